@@ -74,6 +74,8 @@ type backend interface {
 	load(ctx context.Context, database, name string) (*table, error)
 	// commit makes s the head of a branch and changes properties, unless the branch has moved since t was loaded.
 	commit(ctx context.Context, t *table, branch string, s *snapshot, change propertyChange) error
+	// setSchema changes the schema, unless somebody else has since t was loaded.
+	setSchema(ctx context.Context, t *table, update *schemaUpdate) error
 	// addSpec adds a partition spec, without making it the default.
 	addSpec(ctx context.Context, t *table, spec partitionSpec) error
 	// removeSnapshots removes snapshots from the metadata, unless a branch or a tag has moved since t was loaded.

@@ -31,6 +31,7 @@ type committer struct {
 	untried int
 	// previous is the snapshot of its newest commit, or 0.
 	previous int64
+	files    storage // of the table as it was last loaded
 }
 
 func (c *committer) Close() error {
@@ -89,6 +90,7 @@ func (c *committer) loadOwn(ctx context.Context, uuid string) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.files = t.files
 	return t, cmp.Or(sameTable(t, uuid), writable(t))
 }
 
@@ -101,6 +103,7 @@ type commit struct {
 	snapshotID  int64
 	added       []manifest // of the committable's files; they serve all attempts
 	deleteSpec  int        // of the equality deletes in added
+	resolved    []dataFile // the position deletes that the current attempt adds to the committable's
 	// refused are the files of an attempt that met a conflict. A proxy may have repeated a request that succeeded, so they are deleted only
 	// once the table shows that it did not.
 	refused []string
@@ -121,6 +124,9 @@ func (c *commit) run(ctx context.Context) error {
 
 // attempt applies I1.
 func (c *commit) attempt(ctx context.Context) error {
+	if err := c.alterFirst(ctx); err != nil {
+		return err
+	}
 	turn := turnOf(c.committable.Table)
 	turn.Lock()
 	defer turn.Unlock()

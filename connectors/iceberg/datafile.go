@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -292,11 +293,14 @@ type fileScan struct {
 	split  *splitState
 	spec   []transform
 	filter *deleteFilter
+	// initial has values for the fields that the file lacks, by id.
+	initial map[int]types.Value
 }
 
 // each calls visit for each batch, with its position in the file, until visit fails. A batch has the fields, and may have further columns.
 func (f *fileScan) each(fields []field, visit func(b *column.Batch, first int64) error) (err error) {
 	s, constants := f.split, map[int]types.Value{} // files from Hive lack their partition columns
+	maps.Copy(constants, f.initial)
 	for i, v := range (&dataFile{Partition: s.Partition}).values(f.spec) {
 		if f.spec[i].name == identity && f.spec[i].known {
 			constants[f.spec[i].Source] = v

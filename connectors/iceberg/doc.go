@@ -2,9 +2,10 @@
 //
 // [Source] reads a snapshot, or follows new appends. [Sink] appends or upserts exactly once. [RowSource] and [RowSink] do the same
 // for SQL's batches of rows. Data files are Parquet. Format versions 1 and 2 are read and written; version 3 is read unless the
-// query needs one of its new types or default values.
+// query needs one of its new types or default values. [WriteTables] copies many tables for package pipeline.
 //
-// The package implements the table specification on Weir's own Parquet and Avro code.
+// The package is large because it implements the table specification, on Weir's own Parquet and Avro code, and its reading, writing and
+// maintenance all work on the same unexported model of metadata and manifests.
 //
 // Reading order:
 //
@@ -13,6 +14,8 @@
 //   - Reading: source.go, plan.go, prune.go, eventtime.go, reader.go, datafile.go, deletes.go, positions.go.
 //     Package internal/keyindex holds the keys of equality deletes.
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go.
+//   - Writing many tables with position deletes: tables.go, distributor.go and target.go (schemas), indexedwriter.go, indexedtable.go,
+//     index.go and unindexed.go (the index of keys), gather.go, resolve.go, keyless.go and alter.go (commits).
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go.
 //   - Go types: typed.go.
 //
@@ -30,4 +33,9 @@
 //	I6  A file is deleted only by the writer that has made it and knows that the catalog lacks it, or because a
 //	    snapshot that this package has expired refers to it and no other snapshot does. No directory is listed
 //	    to find such files.
+//	I7  A series is the indexed writers of one attempt. A writer's index has the location of each of its keys, among the rows that were
+//	    live at its mark and the rows in the files of its series. The mark moves only before a table's first row of a checkpoint.
+//	I8  The commit of indexed writers scans the files that others have added since their marks, and deletes the rows whose keys it
+//	    replaces. So a compaction at any time costs a scan, and never a delete.
+//	I9  Indexed writers begin a new commit at each schema change. The change is committed directly before it, and only then.
 package iceberg

@@ -108,6 +108,9 @@ func appended(array json.RawMessage, element any) json.RawMessage {
 func (e metadataEditor) commit(ctx context.Context, t *table, branch string, s *snapshot, change propertyChange) error {
 	return e.update(ctx, t, s.Time, func(m map[string]json.RawMessage) {
 		m["properties"] = change.applied(t.Properties)
+		if change.schema != nil {
+			change.schema.apply(m)
+		}
 		refs := maps.Clone(t.Refs)
 		refs[branch] = t.moved(branch, s)
 		m["snapshots"], m["refs"] = appended(m["snapshots"], s), mustJSON(refs)
@@ -128,8 +131,16 @@ func (c propertyChange) applied(properties map[string]string) json.RawMessage {
 
 func (e metadataEditor) setProperties(ctx context.Context, t *table, set map[string]string, remove []string) error {
 	return e.update(ctx, t, max(nowMillis(), t.LastUpdated), func(m map[string]json.RawMessage) {
-		m["properties"] = propertyChange{set, remove}.applied(t.Properties)
+		m["properties"] = propertyChange{set: set, remove: remove}.applied(t.Properties)
 	})
+}
+
+func (u *schemaUpdate) apply(m map[string]json.RawMessage) {
+	m["schemas"], m["current-schema-id"], m["last-column-id"] = appended(m["schemas"], u.schema), mustJSON(u.schema.ID), mustJSON(u.lastID)
+}
+
+func (e metadataEditor) setSchema(ctx context.Context, t *table, update *schemaUpdate) error {
+	return e.update(ctx, t, max(nowMillis(), t.LastUpdated), update.apply)
 }
 
 func (e metadataEditor) addSpec(ctx context.Context, t *table, spec partitionSpec) error {

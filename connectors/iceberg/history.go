@@ -50,10 +50,15 @@ func (t *table) commitRecord(key string) (r commitRecord, ok bool) {
 	return r, scans(t.Properties[key], "%d %d", &r.number, &r.time)
 }
 
-// propertyChange sets and removes properties of a table.
+func (t *table) forgottenUntil() (int64, error) {
+	return strconv.ParseInt(t.Properties[forgottenKey], 10, 64)
+}
+
+// propertyChange sets and removes properties of a table. With a snapshot, it may also change the schema.
 type propertyChange struct {
 	set    map[string]string
 	remove []string
+	schema *schemaUpdate
 }
 
 // record returns the change that records a commit at the time at. It removes the oldest records beyond maxRecords.
@@ -71,7 +76,7 @@ func (c *committable) record(t *table, at int64) (change propertyChange) {
 		}
 	}
 	slices.SortFunc(others, func(a, b commitRecord) int { return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.key, b.key)) })
-	forgotten, err := strconv.ParseInt(t.Properties[forgottenKey], 10, 64)
+	forgotten, err := t.forgottenUntil()
 	if err != nil && len(others) > 0 { // somebody has edited the properties
 		forgotten = at
 	}
@@ -92,9 +97,9 @@ func (c *committable) recorded(t *table) (made, known bool) {
 	if r, ok := t.commitRecord(recordPrefix + c.Series); ok {
 		return r.number >= c.Number, true
 	}
-	forgotten, err := strconv.ParseInt(t.Properties[forgottenKey], 10, 64)
+	forgotten, err := t.forgottenUntil()
 	// A series is committed in order, so a missing record can only mean that its first commit is still to come.
-	return false, c.Number == 0 && err == nil && forgotten < c.Since-maxClockSkew
+	return false, (c.Number == 0 || c.Opens) && err == nil && forgotten < c.Since-maxClockSkew
 }
 
 // coveredBy reports whether history has every snapshot of its branch that is newer than the committable.

@@ -38,6 +38,8 @@ type dataFile struct {
 	Upper       map[int][]byte `json:"upper,omitempty"`
 	Offsets     []int64        `json:"offsets,omitempty"`
 	EqualityIDs []int64        `json:"equality,omitempty"`
+	// Spec is the partition spec of a file in a committable, if that may differ from the committable's.
+	Spec *int `json:"spec,omitempty"`
 
 	// Only other writers set these. They are kept when manifests are merged.
 	key, sortOrder, referenced any

@@ -25,6 +25,7 @@ type metadata struct {
 	Location      string            `json:"location"`
 	LastSequence  int64             `json:"last-sequence-number"`
 	LastUpdated   int64             `json:"last-updated-ms"`
+	LastColumn    int               `json:"last-column-id"`
 	Schemas       []schema          `json:"schemas"`
 	CurrentSchema int               `json:"current-schema-id"`
 	Specs         []partitionSpec   `json:"partition-specs"`

@@ -45,6 +45,7 @@ type output struct {
 	batch column.Batch // rows that wait
 	bytes int          // estimated, of batch
 	file  *openFile
+	path  string // of the file that gets the rows that wait; "" until it is needed
 	done  []dataFile
 }
 
@@ -88,6 +89,19 @@ func (o *output) addPosition(path string, row int64) error {
 	return o.flush()
 }
 
+// next returns the file and the position of the next row. The rows of one call of add go into one file.
+func (o *output) next() (path string, row int64) {
+	if w := o.writer; o.path == "" {
+		dir := strings.TrimSuffix(cmp.Or(w.settings.dataPath, w.tables.table.Location+"/data"), "/")
+		suffix := []string{"", "-positions", "-deletes"}[o.layout.content]
+		o.path = fmt.Sprintf("%s/%s%05d-%s%s%s.parquet", dir, o.partition.folder, w.ctx.Subtask, w.tag, newUUID(), suffix)
+	}
+	if o.file != nil {
+		row = o.file.Rows
+	}
+	return o.path, row + int64(o.batch.N)
+}
+
 func (o *output) create() error {
 	w, l := o.writer, o.layout
 	t, err := w.tables.get(context.Background())
@@ -98,8 +112,7 @@ func (o *output) create() error {
 		return err
 	}
 	f := &openFile{dataFile: dataFile{Content: l.content, Format: parquetFormat, Partition: o.partition.values}}
-	dir, suffix := strings.TrimSuffix(cmp.Or(w.settings.dataPath, t.Location+"/data"), "/"), []string{"", "-positions", "-deletes"}[l.content]
-	f.Path = fmt.Sprintf("%s/%s%05d-%s%s.parquet", dir, o.partition.folder, w.ctx.Subtask, newUUID(), suffix)
+	f.Path, _ = o.next()
 	if f.to, err = t.files.create(f.Path); err != nil {
 		return err
 	}
@@ -164,7 +177,7 @@ func (o *output) finish() (err error) {
 			f.stats[i].report(&f.dataFile, field, o.layout.metrics[i].length)
 		}
 	}
-	o.done, o.file, o.batch = append(o.done, f.dataFile), nil, column.Batch{}
+	o.done, o.file, o.path, o.batch = append(o.done, f.dataFile), nil, "", column.Batch{}
 	o.writer.open--
 	return nil
 }
@@ -173,6 +186,15 @@ func (o *output) abort() {
 	if o.file != nil {
 		o.file.to.Abort()
 	}
+}
+
+// discard drops the rows that wait and the open file, and frees their share of the writer's memory.
+func (o *output) discard() {
+	if o.abort(); o.file != nil {
+		o.writer.open--
+	}
+	o.writer.waiting -= o.bytes
+	o.file, o.batch, o.bytes = nil, column.Batch{}, 0
 }
 
 // statistics are those of a top-level column of a file.

@@ -88,7 +88,7 @@ func (r *reader) prepare(ctx context.Context, s *splitState) (_ *fileScan, err e
 		return nil, err
 	}
 	filter, err := r.deletes.filter(ctx, t, s, spec)
-	return &fileScan{t, s, spec, filter}, err
+	return &fileScan{table: t, split: s, spec: spec, filter: filter}, err
 }
 
 // chunk is one message from a split's goroutine to the reader.

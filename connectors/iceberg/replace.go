@@ -64,6 +64,12 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 	}
 	s := t.newSnapshot(newSnapshotID(), parent)
 	s.Summary = r.summary(parent)
+	if r.update != nil {
+		if t.CurrentSchema != r.table.CurrentSchema {
+			return nil, false, errOverlap
+		}
+		s.Schema = r.update.schema.ID
+	}
 	manifests, written, err = r.writeManifests(t, s, files, manifests)
 	if err == nil {
 		written, err = append(written, s.ManifestList), t.saveList(s, manifests)
@@ -71,7 +77,7 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 	if err != nil {
 		return written, false, err
 	}
-	return written, true, r.catalog.commit(ctx, t, branch, s, propertyChange{})
+	return written, true, r.catalog.commit(ctx, t, branch, s, propertyChange{schema: r.update})
 }
 
 // validate fails unless the rewrite leaves the rows of the files now as they are.
@@ -170,7 +176,7 @@ func (r *rewrite) summary(parent *snapshot) map[string]string {
 	s := r.summaryOf(parent, added, removed)
 	// Iceberg's library looks for new position deletes only in overwrites and deletes. It must see these, or its own rewrite of a masked
 	// file would succeed and rely on the equality deletes that are gone.
-	if s["operation"] = "replace"; len(r.masked) > 0 {
+	if s["operation"] = "replace"; len(r.masked) > 0 || r.update != nil {
 		s["operation"] = "overwrite"
 	}
 	return s

@@ -294,7 +294,11 @@ func (r *rest) commit(ctx context.Context, t *table, branch string, s *snapshot,
 		ref
 	}{"set-snapshot-ref", branch, t.moved(branch, s)}
 	updates := append([]any{record{"action": "add-snapshot", "snapshot": s}, move}, change.updates()...)
-	err := r.update(ctx, t, []record{unchanged}, updates...)
+	requirements := []record{unchanged}
+	if change.schema != nil {
+		requirements, updates = append(requirements, t.schemaUnchanged()...), append(change.schema.updates(), updates...)
+	}
+	err := r.update(ctx, t, requirements, updates...)
 	if e := (*statusError)(nil); errors.As(err, &e) && e.status == http.StatusBadRequest && strings.Contains(e.text, "sequence number") {
 		return fmt.Errorf("%w: %s", errConflict, e.text) // a commit to another branch has taken the number
 	}
@@ -313,7 +317,26 @@ func (c propertyChange) updates() []any {
 }
 
 func (r *rest) setProperties(ctx context.Context, t *table, set map[string]string, remove []string) error {
-	return r.update(ctx, t, []record{}, propertyChange{set, remove}.updates()...)
+	return r.update(ctx, t, []record{}, propertyChange{set: set, remove: remove}.updates()...)
+}
+
+func (t *table) schemaUnchanged() []record {
+	return []record{
+		{"type": "assert-current-schema-id", "current-schema-id": t.CurrentSchema},
+		{"type": "assert-last-assigned-field-id", "last-assigned-field-id": t.lastFieldID()},
+	}
+}
+
+func (u *schemaUpdate) updates() []any {
+	const lastAdded = -1
+	return []any{
+		record{"action": "add-schema", "schema": u.schema, "last-column-id": u.lastID},
+		record{"action": "set-current-schema", "schema-id": lastAdded},
+	}
+}
+
+func (r *rest) setSchema(ctx context.Context, t *table, update *schemaUpdate) error {
+	return r.update(ctx, t, t.schemaUnchanged(), update.updates()...)
 }
 
 func (r *rest) addSpec(ctx context.Context, t *table, spec partitionSpec) error {

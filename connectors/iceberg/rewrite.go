@@ -50,7 +50,7 @@ func (t *table) liveFiles(s *snapshot) (files []liveFile, manifests []manifest, 
 	return files, manifests, err
 }
 
-// rewrite is one compaction. It removes all equality deletes of its snapshot, and combines small files.
+// rewrite is one compaction. It removes all equality deletes of its snapshot, and combines small files and position deletes.
 type rewrite struct {
 	*committer
 	maintenanceSettings
@@ -61,32 +61,52 @@ type rewrite struct {
 	deletes deleteCache
 	writer  *writer // only its means to write files are used
 
+	fields []field // of the new data files
+	// A backfill copies all files, with the initial values of new fields by id, and commits update with them.
+	initial map[int]types.Value
+	update  *schemaUpdate
+
 	removed map[string]liveFile // by path
 	masked  map[string]bool     // the data files that get one new position delete file in place of their deletes
 	added   []liveFile
 }
 
-func (c *committer) rewrite(ctx context.Context, t *table, s writeSettings) (err error) {
+func (c *committer) rewrite(ctx context.Context, t *table, s writeSettings) error {
 	base := t.head(cmp.Or(c.Branch, mainBranch))
 	if base == nil || !s.maintenance.rewrite.enabled {
 		return nil
 	}
-	r := &rewrite{committer: c, maintenanceSettings: s.maintenance, table: t, base: base, index: deleteIndex{}}
-	r.removed, r.masked, s.fileSize = map[string]liveFile{}, map[string]bool{}, r.fileSize
-	r.writer = &writer{destination: c.destination, ctx: c.ctx, table: t, settings: s}
-	r.writer.tables = tableCache{name: c.Table, catalog: c.catalog, table: t, loaded: timeservice.Wall{}.Nanos()}
-	if r.files, _, err = t.liveFiles(base); err == nil {
+	s.fileSize = s.maintenance.fileSize
+	r := c.newRewrite(t, base, s)
+	if err := r.prepare(ctx); err != nil || len(r.removed) == 0 {
+		return err
+	}
+	return r.commit(ctx)
+}
+
+func (c *committer) newRewrite(t *table, base *snapshot, s writeSettings) *rewrite {
+	return &rewrite{
+		committer: c, maintenanceSettings: s.maintenance, table: t, base: base, index: deleteIndex{}, writer: c.fileWriter(t, s),
+		fields: t.schema(t.CurrentSchema).Fields, removed: map[string]liveFile{}, masked: map[string]bool{},
+	}
+}
+
+// prepare writes the new files, and deletes them again after an error.
+func (r *rewrite) prepare(ctx context.Context) (err error) {
+	if r.files, _, err = r.table.liveFiles(r.base); err == nil {
 		err = r.write(ctx)
 	}
 	r.deletes.close()
 	if err != nil {
 		r.discard()
-		return err
 	}
-	if len(r.removed) == 0 {
-		return nil
-	}
-	return r.commit(ctx)
+	return err
+}
+
+// fileWriter returns a writer of which only the means to write files may be used.
+func (c *committer) fileWriter(t *table, s writeSettings) *writer {
+	tables := tableCache{name: c.Table, catalog: c.catalog, table: t, loaded: timeservice.Wall{}.Nanos()}
+	return &writer{destination: c.destination, usage: &usage{}, ctx: c.ctx, tables: tables, table: t, settings: s}
 }
 
 // discard deletes the files that the rewrite has written. No request to commit them may have been sent.
@@ -131,13 +151,17 @@ func (r *rewrite) write(ctx context.Context) error {
 }
 
 func (r *rewrite) writePartition(ctx context.Context, files, equalities []liveFile) error {
+	if r.update != nil {
+		return r.copy(ctx, files)
+	}
 	small := r.small(files)
 	var group []liveFile
 	for _, f := range files {
 		copied := small[f.Path]
-		if !copied && slices.ContainsFunc(equalities, func(d liveFile) bool { return r.table.mayDelete(d, f) }) {
+		scattered := len(r.index.positions(f.partition, f.Path, f.sequence)) >= max(2, r.minFiles) && readable(&f.dataFile) == nil
+		if !copied && (scattered || slices.ContainsFunc(equalities, func(d liveFile) bool { return r.table.mayDelete(d, f) })) {
 			var err error
-			if copied, err = r.resolveDeletes(ctx, f); err != nil {
+			if copied, err = r.resolveDeletes(ctx, f, scattered); err != nil {
 				return err
 			}
 		}
@@ -215,19 +239,19 @@ func (r *rewrite) open(ctx context.Context, f liveFile) (*fileScan, error) {
 	}
 	current := &table{metadata: r.table.metadata, files: t.files}
 	filter, err := r.deletes.filter(ctx, current, s, spec)
-	return &fileScan{current, s, spec, filter}, err
+	return &fileScan{table: current, split: s, spec: spec, filter: filter, initial: r.initial}, err
 }
 
 // resolveDeletes finds the rows of a file that equality deletes apply to. It writes position deletes for them, or reports that the file
-// is better copied without them.
-func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile) (copied bool, err error) {
+// is better copied without them. scattered means that it has many files of position deletes, which are combined in any case.
+func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile, scattered bool) (copied bool, err error) {
 	file, err := r.open(ctx, f)
 	if err != nil {
 		return false, err
 	}
 	defer file.filter.close()
 	live := &rowSet{rows: f.Rows}
-	if len(file.filter.sets) == 0 {
+	if len(file.filter.sets) == 0 && !scattered {
 		return false, nil
 	}
 	if err := file.each(nil, func(b *column.Batch, first int64) error {
@@ -239,7 +263,7 @@ func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile) (copied bool, 
 		return false, err
 	}
 	switch dead := f.Rows - live.count(); {
-	case dead == file.filter.positions.count():
+	case dead == file.filter.positions.count() && !scattered:
 		return false, nil
 	case dead*100 >= f.Rows*deadPercent || f.Size <= r.fileSize/tinyShare:
 		return true, nil
@@ -260,7 +284,7 @@ func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile) (copied bool, 
 
 // copy writes the live rows of some files of one partition into new ones.
 func (r *rewrite) copy(ctx context.Context, files []liveFile) error {
-	fields := r.table.schema(r.table.CurrentSchema).Fields
+	fields := r.fields
 	for i := range fields {
 		if err := fields[i].unsupported(); err != nil {
 			return fmt.Errorf("column %w", err)

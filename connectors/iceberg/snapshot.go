@@ -39,7 +39,6 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 		return nil, nil, err
 	}
 	s = t.newSnapshot(c.snapshotID, parent)
-	s.Summary = c.summary(parent, nil)
 	var old []manifest
 	if parent != nil {
 		if old, err = t.manifests(parent.ManifestList); err != nil {
@@ -57,6 +56,7 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 	if err := t.completeCounts(old); err != nil {
 		return nil, nil, err
 	}
+	c.resolved = nil
 	if c.committable.Replace {
 		if old, written, err = c.removeAll(t, s, parent, old); err != nil {
 			return nil, written, err
@@ -66,7 +66,14 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 			return nil, written, err
 		}
 	}
-	return s, append(written, s.ManifestList), t.saveList(s, slices.Concat(c.added, old))
+	resolved, paths, err := c.resolve(ctx, t, settings)
+	if written = append(written, paths...); err != nil {
+		return nil, written, err
+	}
+	if s.Summary == nil {
+		s.Summary = c.summary(parent, nil)
+	}
+	return s, append(written, s.ManifestList), t.saveList(s, slices.Concat(resolved, c.added, old))
 }
 
 // specOfDeletes returns the partition spec for the committable's equality deletes. Those of a partitioned spec apply only to their own
@@ -97,7 +104,7 @@ func (c *commit) writeAdded(t *table, deleteSpec int) error {
 	}
 	out := manifestSet{table: t, snapshot: c.snapshotID}
 	for _, f := range c.committable.Files {
-		spec := c.committable.Spec
+		spec := *cmp.Or(f.Spec, &c.committable.Spec)
 		if f.Content == equalityDeletes && deleteSpec != spec {
 			spec, f.Partition = deleteSpec, nil
 		}
@@ -241,10 +248,14 @@ func (c *committer) summaryOf(parent *snapshot, added, removed []dataFile) map[s
 }
 
 func (c *commit) summary(parent *snapshot, removed []dataFile) map[string]string {
-	s := c.summaryOf(parent, c.committable.Files, removed)
+	files := slices.Concat(c.committable.Files, c.resolved)
+	s := c.summaryOf(parent, files, removed)
+	if c.committable.Indexed != nil {
+		s[seriesKey] = c.committable.Series
+	}
 	s[commitIDKey], s["weir.checkpoint-id"] = c.committable.ID, fmt.Sprint(c.committable.Checkpoint)
-	switch counts := fileCounts(c.committable.Files); {
-	case counts["data-files"] == 0 && len(c.committable.Files)+len(removed) > 0:
+	switch counts := fileCounts(files); {
+	case counts["data-files"] == 0 && len(files)+len(removed) > 0:
 		s["operation"] = "delete"
 	case counts["delete-files"] > 0 || removed != nil:
 		s["operation"] = "overwrite"

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,11 +49,15 @@ type committable struct {
 	Global bool `json:"global,omitempty"`
 	// Replace deletes all other files. Files may then be empty.
 	Replace bool `json:"replace,omitempty"`
+	// Opens marks the first of a series whose numbers do not start at 0.
+	Opens bool `json:"opens,omitempty"`
+	// Indexed is set by the sink of WriteTables.
+	Indexed *indexedCommit `json:"indexed,omitempty"`
 	// Tasks is set in place of Files.
 	Tasks tasks `json:"tasks,omitzero"`
 }
 
-func (c *committable) changesRows() bool { return len(c.Files) > 0 || c.Replace }
+func (c *committable) changesRows() bool { return len(c.Files) > 0 || c.Replace || c.Indexed != nil }
 
 // writerState lets a job that restarts by itself notice that its table was replaced. A job that is submitted again may mean the new one.
 type writerState struct {
@@ -87,8 +92,15 @@ type place struct {
 	row       int64
 }
 
+// usage is what the outputs of a subtask hold in memory.
+type usage struct {
+	open    int // files
+	waiting int // bytes
+}
+
 type writer struct {
 	*destination
+	*usage
 	ctx        connectors.WriterContext
 	tables     tableCache
 	table      *table  // as of the last call of bind
@@ -111,11 +123,10 @@ type writer struct {
 	touched []*partition
 	values  []types.Value
 	buffer  []byte
-	open    int // files
-	waiting int // bytes
 	upserts int // rows since the last committable
 	sealed  []committable
 	series  string
+	tag     string // is part of the names of its files
 	number  int
 	idle    bool // the last checkpoint had no rows, and none has come since
 }
@@ -124,7 +135,7 @@ func (d *destination) newWriter(ctx connectors.WriterContext, states [][]byte) (
 	if d.ReplaceAll && ctx.Parallelism > 1 {
 		return nil, d.Table.failure(permanentf("a sink that replaces all rows must have one subtask, and this has %d", ctx.Parallelism))
 	}
-	w := &writer{destination: d, ctx: ctx, partitions: map[string]*partition{}, latest: map[string]place{}}
+	w := &writer{destination: d, usage: &usage{}, ctx: ctx, partitions: map[string]*partition{}, latest: map[string]place{}}
 	w.tables = tableCache{name: d.Table, catalog: d.Table.Catalog.connect()}
 	t, err := w.tables.get(context.Background())
 	if errors.Is(err, ErrNotExist) && d.Create && ctx.Fresh {
@@ -201,11 +212,20 @@ func (w *writer) bind(t *table) error {
 	if err != nil {
 		return err
 	}
-	w.table, w.schema, w.fields = t, names, fields
-	w.sources, w.values, w.key, w.keyColumns = nil, nil, nil, nil
+	w.schema = names
 	if w.conversion, err = conversionOf(fields, w.columns, true, w.typed); err != nil {
 		return err
 	}
+	if err := w.bindFields(t, fields); err != nil || !w.Upsert && !w.settings.upsert {
+		return err
+	}
+	return w.bindKey(t.schema(t.CurrentSchema), fields)
+}
+
+// bindFields prepares w for rows that have the given fields, without a key.
+func (w *writer) bindFields(t *table, fields []field) (err error) {
+	w.table, w.fields = t, fields
+	w.sources, w.values, w.key, w.keyColumns = nil, nil, nil, nil
 	if w.spec, err = t.transforms(t.DefaultSpec); err != nil {
 		return err
 	}
@@ -216,9 +236,6 @@ func (w *writer) bind(t *table) error {
 		w.sources, w.values = append(w.sources, accessorOf(fields, f.Source)), append(w.values, nil)
 	}
 	w.data = newLayout(dataContent, fields, w.settings.metrics)
-	if w.Upsert || w.settings.upsert {
-		return w.bindKey(t.schema(t.CurrentSchema), fields)
-	}
 	return nil
 }
 
@@ -306,22 +323,31 @@ func (w *writer) write(in *column.Batch) error {
 			w.upsert(p, &b, row, op.Retracts())
 		}
 	}
+	if err := w.addRows(&b); err != nil {
+		return err
+	}
+	if w.upserts >= maxKeys {
+		return w.seal()
+	}
+	return w.spill(slices.Values(w.order))
+}
+
+// addRows passes the new rows and keys of the touched partitions to their outputs.
+func (w *writer) addRows(b *column.Batch) error {
 	b.Ops, b.Times = nil, nil
 	keys := column.Batch{N: b.N}
 	for _, c := range w.keyColumns {
 		keys.Columns = append(keys.Columns, b.Columns[c])
 	}
-	width, keyWidth := rowBytes(&b), rowBytes(&keys)
+	width, keyWidth := rowBytes(b), rowBytes(&keys)
 	for _, p := range w.touched {
-		if err := cmp.Or(p.data.add(&b, p.newRows, width), p.keys.add(&keys, p.newKeys, keyWidth)); err != nil {
+		if err := cmp.Or(p.data.add(b, p.newRows, width), p.keys.add(&keys, p.newKeys, keyWidth)); err != nil {
 			return err
 		}
 		p.newRows, p.newKeys, p.touched = p.newRows[:0], p.newKeys[:0], false
 	}
-	if w.touched = w.touched[:0]; w.upserts >= maxKeys {
-		return w.seal()
-	}
-	return w.spill()
+	w.touched = w.touched[:0]
+	return nil
 }
 
 // rowBytes estimates the memory of a row.
@@ -354,16 +380,16 @@ func (w *writer) upsert(p *partition, b *column.Batch, row int32, deletes bool) 
 }
 
 // spill writes out the largest partitions if too many rows wait.
-func (w *writer) spill() error {
-	if w.waiting <= maxWaiting {
+func (u *usage) spill(partitions iter.Seq[*partition]) error {
+	if u.waiting <= maxWaiting {
 		return nil
 	}
 	var all []*output
-	for _, p := range w.order {
+	for p := range partitions {
 		all = append(all, &p.data, &p.keys)
 	}
 	slices.SortStableFunc(all, func(a, b *output) int { return b.bytes - a.bytes })
-	for i := 0; w.waiting > maxWaiting/2; i++ {
+	for i := 0; u.waiting > maxWaiting/2; i++ {
 		if err := all[i].finish(); err != nil {
 			return err
 		}

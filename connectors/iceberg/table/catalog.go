@@ -54,6 +54,23 @@ func newCatalog(name string, o *connector.Options) (connector.Catalog, error) {
 	return c, c.Check()
 }
 
+// Configured is for package pipeline. It returns the catalog, and why each option that has no effect has none.
+func (c *catalog) Configured() (_ iceberg.Catalog, ignored map[string]string) {
+	ignored = map[string]string{}
+	for key := range c.options {
+		declared := otherOptions
+		for _, d := range ownOptions {
+			if matches(d.Key, key) && (d.Key == key || len(d.Key) > len(declared.Key) && declared.Key != key) {
+				declared = d
+			}
+		}
+		if declared.Ignored {
+			ignored[key] = declared.Description
+		}
+	}
+	return c.Catalog, ignored
+}
+
 func (c *catalog) table(database, name string) iceberg.Table {
 	return iceberg.Table{Catalog: c.Catalog, Database: database, Name: name}
 }

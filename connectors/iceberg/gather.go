@@ -1,0 +1,200 @@
+package iceberg
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// This file commits the parts of all indexed writers: one snapshot for each table that has changed in a checkpoint.
+
+var errUnaligned = permanentf("iceberg: the sink needs aligned checkpoints; unset execution.checkpointing.unaligned.forced")
+
+// tablesSink is the last operator of WriteTables, and has the settings of all.
+type tablesSink struct {
+	catalog    Catalog
+	properties map[string]string
+}
+
+func (s *tablesSink) destination(database, name string) *destination {
+	return &destination{SinkConfig: SinkConfig{Table: Table{s.catalog, database, name}, Properties: s.properties}}
+}
+
+func (s *tablesSink) Check() error { return cmp.Or(s.catalog.Check(), checkProperties(s.properties)) }
+
+func (s *tablesSink) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.Writer[commitPart], error) {
+	ctx.DescribeWriter(connectors.WriterInfo{Destination: "Iceberg tables"})
+	return &gatherer{writer: writerID(ctx), tables: map[stage]gathered{}, opened: map[string]bool{}}, nil
+}
+
+func (s *tablesSink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
+	return &tablesCommitter{tablesSink: s, ctx: ctx, backend: s.catalog.connect(), tables: map[string]*tableCommitter{}}, nil
+}
+
+// gatherer merges the parts that arrive between two barriers.
+type gatherer struct {
+	writer string
+	tables map[stage]gathered
+	opened map[string]bool // the tables that it has prepared a commit for
+}
+
+// stage is the time between two schema changes of a table.
+type stage struct {
+	table  string // its UUID
+	number int
+}
+
+// gathered are the parts of one stage, by subtask. A subtask has several after an aborted checkpoint.
+type gathered [][]committable
+
+func (g *gatherer) Write(p *commitPart, _ flow.Time) error {
+	var c committable
+	if err := json.Unmarshal(p.Committable, &c); err != nil {
+		return err
+	}
+	of := stage{c.Table, c.Indexed.Stage}
+	if g.tables[of] == nil {
+		g.tables[of] = make(gathered, p.Parallelism)
+	}
+	parts := g.tables[of]
+	parts[p.Subtask] = append(parts[p.Subtask], c)
+	return nil
+}
+
+// merge returns one committable with the files of all parts.
+func (g gathered) merge() (committable, error) {
+	sum := slices.Concat(g...)[0]
+	indexed := *sum.Indexed
+	indexed.Marks, indexed.Deleted = nil, nil
+	sum.Files, sum.Indexed = nil, &indexed
+	truncated, altered := 0, 0
+	for _, parts := range g {
+		var files, deleted []dataFile
+		for _, c := range parts {
+			if c.Series != sum.Series {
+				return sum, errUnaligned
+			}
+			if c.Replace {
+				indexed.Truncated, files, deleted = slices.Concat(indexed.Truncated, files, deleted), nil, nil
+			}
+			files, sum.Since, sum.Sequence = append(files, c.Files...), min(sum.Since, c.Since), min(sum.Sequence, c.Sequence)
+			indexed.Marks, deleted = withMarks(indexed.Marks, c.Indexed.Marks...), append(deleted, c.Indexed.Deleted...)
+			indexed.Ambiguous = indexed.Ambiguous || c.Indexed.Ambiguous
+			if c.Indexed.Change != nil {
+				altered++
+			}
+		}
+		sum.Files, indexed.Deleted = append(sum.Files, files...), append(indexed.Deleted, deleted...)
+		if slices.ContainsFunc(parts, func(c committable) bool { return c.Replace }) {
+			truncated++
+		}
+	}
+	if sum.Replace = truncated > 0; truncated%len(g) != 0 || altered%len(g) != 0 {
+		return sum, errUnaligned
+	}
+	return sum, nil
+}
+
+func (g *gatherer) Prepare(id flow.CheckpointID, _ bool) (out [][]byte, err error) {
+	inOrder := func(a, b stage) int { return cmp.Or(cmp.Compare(a.table, b.table), cmp.Compare(a.number, b.number)) }
+	for _, s := range slices.SortedFunc(maps.Keys(g.tables), inOrder) {
+		c, err := g.tables[s].merge()
+		if err != nil {
+			return nil, err
+		}
+		c.ID, c.Writer, c.Checkpoint, c.Number, c.Opens = newUUID(), g.writer, id, commitNumber(s.number, id), !g.opened[s.table]
+		out, g.opened[s.table] = append(out, mustJSON(c)), true
+	}
+	clear(g.tables)
+	return out, nil
+}
+
+func (g *gatherer) Flush() error                { return nil }
+func (g *gatherer) Snapshot() ([][]byte, error) { return nil, nil }
+func (g *gatherer) Close() error                { return nil }
+
+type tablesCommitter struct {
+	*tablesSink
+	ctx     connectors.WriterContext
+	backend backend
+	tables  map[string]*tableCommitter // by UUID
+}
+
+type tableCommitter struct {
+	committer
+	maintenance *maintenanceSettings // nil until its first commit
+}
+
+func (c *tablesCommitter) Close() error {
+	c.backend.close()
+	return nil
+}
+
+// Recover commits what the checkpoint has, in order, whichever subtask it was dealt to.
+func (c *tablesCommitter) Recover(ctx context.Context, r connectors.Recovery) error {
+	_, err := c.commitAll(ctx, r.Committables)
+	return err
+}
+
+func (c *tablesCommitter) Commit(ctx context.Context, encoded [][]byte) error {
+	tables, err := c.commitAll(ctx, encoded)
+	for i := 0; i < len(tables) && err == nil; i++ {
+		err = c.tables[tables[i]].maintainIfDue(ctx, tables[i])
+	}
+	return err
+}
+
+// commitAll returns the UUIDs of the tables.
+func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]string, error) {
+	byTable, scratch := map[string][][]byte{}, map[string][]dataFile{}
+	for _, data := range encoded {
+		var one committable
+		if err := json.Unmarshal(data, &one); err != nil || one.Indexed == nil {
+			return nil, permanentf("iceberg: the checkpoint belongs to another sink")
+		}
+		if c.tables[one.Table] == nil {
+			to := c.destination(one.Indexed.Database, one.Indexed.Name)
+			c.tables[one.Table] = &tableCommitter{committer: committer{destination: to, ctx: c.ctx, catalog: c.backend, writer: writerID(c.ctx)}}
+		}
+		byTable[one.Table] = append(byTable[one.Table], data)
+		scratch[one.Table] = slices.Concat(scratch[one.Table], one.Indexed.Deleted, one.Indexed.Truncated)
+	}
+	tables := slices.Sorted(maps.Keys(byTable))
+	for _, uuid := range tables {
+		t := c.tables[uuid]
+		if _, err := t.commitAll(ctx, byTable[uuid]); err != nil {
+			return nil, err
+		}
+		for _, f := range scratch[uuid] {
+			t.files.discard(f.Path)
+		}
+	}
+	return tables, nil
+}
+
+func (c *tableCommitter) maintainIfDue(ctx context.Context, uuid string) error {
+	now := timeservice.Wall{}.Nanos()
+	if c.maintenance == nil {
+		t, err := c.loadOwn(ctx, uuid)
+		if err != nil {
+			return c.Table.failure(err)
+		}
+		s, err := writeSettingsOf(t.Properties, c.Properties)
+		if err != nil {
+			return c.Table.failure(err)
+		}
+		c.maintenance = &s.maintenance
+		c.maintenance.rewrite.since, c.maintenance.expire.since = now, now
+	}
+	due := tasks{Rewrite: c.maintenance.rewrite.due(1, false, now), Expire: c.maintenance.expire.due(1, false, now)}
+	if due == (tasks{}) {
+		return nil
+	}
+	return c.maintain(ctx, uuid, due)
+}

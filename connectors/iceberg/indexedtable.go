@@ -1,0 +1,251 @@
+package iceberg
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/sql/column"
+)
+
+// maxCheckpoint takes the place of the checkpoint in indexedFile.pending, until the barrier that follows the file's rows.
+const maxCheckpoint = 1<<40 - 1
+
+// indexedTable writes one table in one subtask of an indexedWriter.
+type indexedTable struct {
+	writer
+	operator  *indexedWriter
+	uuid      string
+	prefix    string
+	started   int64  // the table's last update before this writer's first row, in milliseconds
+	text      string // of binding
+	binding   pieceLayout
+	keyFields []field
+
+	stage int
+	marks []indexMark
+	files map[uint64]*indexedFile // by fileID; nil until the table is first loaded
+
+	// Since the last barrier:
+	active    bool
+	sealed    []committable // of earlier stages
+	change    *schemaChange
+	truncated bool
+	ambiguous bool
+	deleted   deletedRows
+	done      []dataFile // data files and position deletes
+	doneKeys  []dataFile
+}
+
+// begin prepares for the rows of a piece.
+func (t *indexedTable) begin(ctx context.Context, text string) error {
+	if t.active && text == t.text {
+		return nil
+	}
+	if err := t.closeFiles(); err != nil {
+		return err
+	}
+	if text != t.text {
+		t.text, t.binding = text, pieceLayout{}
+		if err := json.Unmarshal([]byte(text), &t.binding); err != nil {
+			return err
+		}
+		t.Table.Database, t.Table.Name = t.binding.Database, t.binding.Name
+		t.tables.name = t.Table
+	}
+	if t.active {
+		if t.files == nil { // a table without a key may get one, once it is truncated
+			t.files = map[uint64]*indexedFile{}
+		}
+		return t.bindPieces(t.table)
+	}
+	loaded, err := t.tables.reload(ctx)
+	if err != nil {
+		return err
+	}
+	t.settings, err = indexedSettingsOf(loaded, t.Properties)
+	if err = cmp.Or(sameTable(loaded, t.uuid), err); err != nil {
+		return err
+	}
+	t.active, t.started = true, cmp.Or(t.started, loaded.LastUpdated)
+	if err := t.bindPieces(loaded); err != nil || t.key == nil {
+		return err
+	}
+	return t.catchUp(ctx)
+}
+
+// indexedSettingsOf returns the settings of a table, unless indexed writers cannot write it.
+func indexedSettingsOf(t *table, job map[string]string) (writeSettings, error) {
+	s, err := writeSettingsOf(t.Properties, job)
+	switch {
+	case err != nil:
+	case t.Version == 1:
+		err = permanentf("changes need format version 2, and the table has version 1")
+	case !s.record:
+		err = permanentf("'commit.record-in-properties' cannot be 'false': the writers need to know which checkpoints are committed")
+	}
+	return s, cmp.Or(writable(t), err)
+}
+
+func (t *indexedTable) bindPieces(loaded *table) error {
+	fields := t.binding.Fields
+	if err := t.bindFields(loaded, fields); err != nil {
+		return permanentf("%w", err)
+	}
+	t.keyFields = nil
+	for _, at := range t.binding.Key {
+		t.keyFields, t.key = append(t.keyFields, fields[at]), append(t.key, accessorOf(fields, fields[at].ID))
+	}
+	if t.keyColumns = t.binding.Key; t.key == nil {
+		t.keyFields = fields
+		for at := range fields {
+			t.keyColumns = append(t.keyColumns, at)
+		}
+	}
+	t.keys = newLayout(equalityDeletes, t.keyFields, func(string) metricsMode { return metricsMode{} })
+	return nil
+}
+
+// write applies the rows of a batch, which has the types of the binding's fields.
+func (t *indexedTable) write(b column.Batch) error {
+	if t.key == nil {
+		for _, row := range b.Selected() {
+			if b.Op(int(row)).Retracts() {
+				all := t.touch(nil, nil)
+				all.newKeys = append(all.newKeys, row)
+			} else {
+				p := t.partitionOf(&b, int(row))
+				p.newRows = append(p.newRows, row)
+			}
+		}
+	} else if err := t.upsert(&b); err != nil {
+		return err
+	}
+	if err := t.addRows(&b); err != nil || t.deleted.count < maxKeys {
+		return err
+	}
+	return t.writeDeleted()
+}
+
+// upsert updates the index, and notes the position deletes of the rows that are replaced.
+func (t *indexedTable) upsert(b *column.Batch) (err error) {
+	o, rows := t.operator, b.Selected()
+	o.buffer.fill(t.prefix, t.key, b, rows)
+	var p *partition
+	var next location // of the first new row of p
+	var gone []int
+	locations := o.lookUp(len(rows))
+	for i, at := range locations {
+		row := rows[i]
+		if f := t.files[at.File]; f != nil { // otherwise the row is gone, or in a file that the committer scans
+			t.deleted.add(f, at.Row)
+		}
+		t.ambiguous = t.ambiguous || *at == severalRows
+		if b.Op(int(row)).Retracts() {
+			all := t.touch(nil, nil)
+			all.newKeys, *at, gone = append(all.newKeys, row), location{}, append(gone, i)
+			continue
+		}
+		if p == nil || len(t.spec) > 0 {
+			if of := t.partitionOf(b, int(row)); of != p {
+				if next, err = t.nextLocation(of); err != nil {
+					return err
+				}
+				p = of
+			}
+		}
+		*at, p.newRows = location{next.File, next.Row + int64(len(p.newRows))}, append(p.newRows, row)
+	}
+	for _, i := range slices.DeleteFunc(gone, func(i int) bool { return *locations[i] != location{} }) {
+		o.index.Delete(o.buffer.hashes[i], &o.buffer.keys[i])
+	}
+	return nil
+}
+
+// nextLocation returns where the next rows of a partition go.
+func (t *indexedTable) nextLocation(p *partition) (at location, err error) {
+	path, row := p.data.next()
+	at = location{fileID(path), row}
+	if f := t.files[at.File]; f == nil || f.path != path {
+		f = &indexedFile{path: path, spec: t.table.DefaultSpec, partition: p.values, pending: commitNumber(t.stage, maxCheckpoint)}
+		t.operator.unsealed = append(t.operator.unsealed, f)
+		_, err = t.addFile(f)
+	}
+	return at, err
+}
+
+func (t *indexedTable) writeDeleted() error {
+	files, err := t.deleted.write(&t.writer)
+	t.done = append(t.done, files...)
+	return err
+}
+
+// closeFiles completes the files of all partitions.
+func (t *indexedTable) closeFiles() error {
+	for _, p := range t.order {
+		if err := cmp.Or(p.data.finish(), p.keys.finish()); err != nil {
+			return err
+		}
+	}
+	t.collect()
+	return nil
+}
+
+// collect takes the complete files from the partitions, and forgets those.
+func (t *indexedTable) collect() {
+	for _, p := range t.order {
+		for _, f := range p.data.done {
+			f.Spec = new(t.table.DefaultSpec)
+			t.done = append(t.done, f)
+		}
+		t.doneKeys = append(t.doneKeys, p.keys.done...)
+	}
+	t.partitions, t.order, t.touched = map[string]*partition{}, nil, nil
+}
+
+// discard deletes what was written since the last barrier.
+func (t *indexedTable) discard() {
+	for _, p := range t.order {
+		p.data.discard()
+		p.keys.discard()
+	}
+	t.collect()
+	for _, f := range slices.Concat(t.done, t.doneKeys) {
+		t.tables.table.files.discard(f.Path)
+	}
+	t.done, t.doneKeys, t.deleted = nil, nil, deletedRows{}
+}
+
+// truncate deletes all rows. Their entries in the index then refer to unknown files.
+func (t *indexedTable) truncate() {
+	t.discard()
+	clear(t.files)
+	t.truncated = true
+}
+
+// seal completes the files of the current stage, and adds them to t.sealed as this subtask's part of a commit.
+func (t *indexedTable) seal() error {
+	if err := t.closeFiles(); err != nil {
+		return err
+	}
+	if err := t.writeDeleted(); err != nil {
+		return err
+	}
+	c := committable{
+		Table: t.uuid, Spec: t.table.DefaultSpec, Series: t.series, Since: t.table.LastUpdated, Sequence: t.table.LastSequence,
+		Files: t.done, Replace: t.truncated,
+		Indexed: &indexedCommit{
+			Database: t.Table.Database, Name: t.Table.Name, Stage: t.stage, Change: t.change, Keyless: t.key == nil, Marks: t.marks,
+			Ambiguous: t.ambiguous, Deleted: t.doneKeys,
+		},
+	}
+	for _, f := range t.keyFields {
+		c.Indexed.Key = append(c.Indexed.Key, int64(f.ID))
+	}
+	if len(t.done)+len(t.doneKeys) > 0 || t.truncated || t.change != nil {
+		t.sealed = append(t.sealed, c)
+	}
+	t.truncated, t.ambiguous, t.change, t.done, t.doneKeys = false, false, nil, nil, nil
+	return nil
+}

@@ -1,0 +1,129 @@
+package replica
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"io"
+
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Name names a table of the sink.
+type Name struct{ Database, Table string }
+
+func (n Name) String() string { return n.Database + "." + n.Table }
+
+// Table describes a table of the source at one point of the stream. It is never modified.
+type Table struct {
+	// ID stays the same when the table is renamed. Source is its name, for messages.
+	ID      uint64
+	Source  string
+	Targets []Name
+	Columns []Column
+	// Key has indexes in Columns. A table without a key may have equal rows.
+	Key []int
+}
+
+// Column describes a column of a Table.
+type Column struct {
+	// ID stays the same when the column is renamed or gets another type.
+	ID int
+	types.Field
+	// Initial is for an added column: one row with the value that it has in older rows, encoded by column.Codec. It is nil for NULL.
+	Initial []byte
+}
+
+// Types returns the types of the columns.
+func (t *Table) Types() []types.Type {
+	all := make([]types.Type, len(t.Columns))
+	for i, c := range t.Columns {
+		all[i] = c.Type
+	}
+	return all
+}
+
+// Kind says what a Batch reports.
+type Kind uint8
+
+const (
+	// Rows has inserts, upserts and deletes. A delete may have only its key. In a table without a key it has the whole row, and removes
+	// one that is equal.
+	Rows Kind = iota
+	// Schema precedes the first rows of a table in each attempt, and the first rows after a change.
+	Schema
+	// Truncate says that all rows were removed.
+	Truncate
+	// Reload voids all rows, because a new snapshot follows.
+	Reload
+	// Drop is the last batch of a table.
+	Drop
+)
+
+// Batch is some rows of a table, or a change of it.
+type Batch struct {
+	Kind  Kind
+	Table *Table
+	Rows  column.Batch
+}
+
+// RowCount implements operators.Bundle.
+func (b *Batch) RowCount() int { return max(1, b.Rows.RowCount()) }
+
+// Cut implements operators.Bundle.
+func (b *Batch) Cut(from, to int) any {
+	part := *b
+	if b.Kind == Rows {
+		part.Rows = *b.Rows.Cut(from, to).(*column.Batch)
+	}
+	return &part
+}
+
+// Codec encodes a Batch. It is only needed where operators are not chained.
+type Codec struct{}
+
+// Fingerprint implements flow.Codec.
+func (Codec) Fingerprint() string { return "replica.Batch/1" }
+
+// Append implements flow.Codec.
+func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
+	table, err := json.Marshal(b.Table)
+	if err != nil {
+		return buf, err
+	}
+	return column.Codec{}.Append(AppendText(append(buf, byte(b.Kind)), string(table)), &b.Rows)
+}
+
+// Read implements flow.Codec.
+func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
+	if len(buf) == 0 {
+		return nil, io.ErrUnexpectedEOF
+	}
+	*b = Batch{Kind: Kind(buf[0])}
+	table, buf, err := ReadText(buf[1:])
+	if err == nil {
+		err = json.Unmarshal([]byte(table), &b.Table)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return column.Codec{}.Read(buf, &b.Rows)
+}
+
+// AppendText appends a string with its length.
+func AppendText(buf []byte, text string) []byte {
+	return append(binary.AppendUvarint(buf, uint64(len(text))), text...)
+}
+
+// ReadText reverses AppendText.
+func ReadText(buf []byte) (text string, rest []byte, err error) {
+	n, width := binary.Uvarint(buf)
+	if width <= 0 || n > uint64(len(buf)-width) {
+		return "", nil, io.ErrUnexpectedEOF
+	}
+	return string(buf[width : width+int(n)]), buf[width+int(n):], nil
+}
+
+// Single is the option of an operator that has one subtask whatever the job's parallelism, because it needs the whole stream in order.
+func Single(n *jobgraph.Node) { n.Parallelism, n.Fixed = 1, true }

@@ -1,0 +1,69 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/connectors"
+)
+
+// Behavior is a value of Flink CDC's schema.change.behavior.
+type Behavior string
+
+// The behaviors.
+const (
+	Exception Behavior = "exception"
+	Evolve    Behavior = "evolve"
+	TryEvolve Behavior = "try_evolve"
+	Lenient   Behavior = "lenient"
+	Ignore    Behavior = "ignore"
+)
+
+// Change is a kind of schema change, as include.schema.changes names it.
+type Change string
+
+// The kinds of changes.
+const (
+	AddColumn       Change = "add.column"
+	AlterColumnType Change = "alter.column.type"
+	CreateTable     Change = "create.table"
+	DropColumn      Change = "drop.column"
+	DropTable       Change = "drop.table"
+	RenameColumn    Change = "rename.column"
+	TruncateTable   Change = "truncate.table"
+)
+
+// Changes lists all kinds.
+var Changes = []Change{AddColumn, AlterColumnType, CreateTable, DropColumn, DropTable, RenameColumn, TruncateTable}
+
+// Policy says what a sink does with schema changes.
+type Policy struct {
+	Behavior Behavior
+	Excluded []Change
+}
+
+// Applies reports whether a sink applies a change. It returns an error if the job must fail. what describes the change.
+func (p Policy) Applies(c Change, what string) (bool, error) {
+	switch {
+	case slices.Contains(p.Excluded, c):
+		return false, nil
+	case c == CreateTable:
+		return true, nil
+	case p.Behavior == Exception:
+		return false, connectors.Permanent(fmt.Errorf("%s, and schema.change.behavior is 'exception'; choose another behavior, or list "+
+			"%s in exclude.schema.changes, and resume from the last checkpoint", what, c))
+	}
+	return p.Behavior != Ignore, nil
+}
+
+// Options are what a sink needs to know of its pipeline.
+type Options struct {
+	Policy
+	// UID begins the UIDs of the sink's operators, and Name is the name of the last.
+	UID, Name string
+	// Snapshots says that the source emits the rows that its tables already have.
+	Snapshots bool
+	// Properties and Partitioning are for the tables that the sink creates.
+	Properties   map[string]string
+	Partitioning map[Name][]string
+}
