@@ -60,6 +60,9 @@ chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into ta
 	WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test ./chaos -run '^TestPipeline$$' -count=1 -v -timeout=2h \
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
 
+test-pipelines: bin/iceberg databases ## a pipeline file from PostgreSQL into Iceberg, with pgbench and killed nodes; PyIceberg and DuckDB compare the tables. Needs the same as test-all
+	WEIR_TEST_PIPELINES=$(CURDIR)/$< WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestPipeline' -count=1 -v -timeout=30m
+
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux
 	go run ./chaos/soak/cmd -node bin/node $(SOAKARGS)
 

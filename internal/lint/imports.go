@@ -32,7 +32,7 @@ var owners = map[string][]string{
 	"github.com/hashicorp/go-hclog":     {"cluster"},
 	"github.com/cockroachdb/pebble":     {"state/disk", "bench/state"},
 	"github.com/brianvoe/gofakeit":      {"connectors/generator/table"},
-	"go.yaml.in/yaml":                   {"node", "web", "security"},
+	"go.yaml.in/yaml":                   {"node", "web", "security", "connectors/pipeline"},
 	"github.com/google/pprof":           {"node"},
 	"go.opentelemetry.io/proto":         forTests,
 	"go.opentelemetry.io/otel":          {"metrics/export", "metrics/spancontext", "cmd/e2e-node", "tests"},

@@ -49,6 +49,7 @@ type runFlags struct {
 	failAfter    time.Duration
 	verify       bool
 	verbose      bool
+	checkOnly    bool
 	again        string // the command that goes on with a job that was stopped
 
 	// for a cluster
@@ -82,10 +83,11 @@ var backends = []string{"heap", disk.Pebble, disk.Runs}
 func runCommand(jobs []registry.Job) *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
-		Use: "run JOB | ./PROGRAM [JOB]", Short: "Run a job on a cluster, or in this process", Args: cobra.ArbitraryArgs, GroupID: groupJobs,
+		Use: "run JOB | ./PROGRAM [JOB] | PIPELINE.yaml", Short: "Run a job on a cluster, or in this process", Args: cobra.ArbitraryArgs, GroupID: groupJobs,
 		Long: "Run a job on a cluster and follow its progress. Ctrl-C detaches and leaves the job running.\n\n" +
 			"PROGRAM is your own executable, whose main function calls node.Main. It is uploaded to the cluster, so its\n" +
 			"jobs need not be compiled into the nodes.\n\n" +
+			"PIPELINE.yaml is a pipeline file of Flink CDC, which copies the tables of a database and follows their changes.\n\n" +
 			"With --local the job runs in this process. Ctrl-C then stops it with a checkpoint to resume from; a second\n" +
 			"Ctrl-C quits immediately.\n\n" +
 			"run [--local] -py FILE [ARGUMENTS] runs a PyFlink program; run -py FILE --help lists its options.\n\n" +
@@ -99,6 +101,12 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 1 && isPipeline(jobs, args[0]) {
+				return f.runPipeline(c, args[0])
+			}
+			if f.checkOnly {
+				return usageError{errors.New("--check needs a pipeline file, whose name ends in .yaml or .yml")}
+			}
 			if len(args) > 0 && len(args) < 3 && isProgram(jobs, args[0]) {
 				return f.program(c, args)
 			}
@@ -144,10 +152,16 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 	fl.DurationVar(&f.failAfter, "fail-after", 0, "make a subtask panic after this long, to test recovery")
 	fl.BoolVar(&f.verify, "verify", false, "when the job finishes, compare its committed output with a sequential computation")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
+	fl.BoolVar(&f.checkOnly, "check", false, "with a pipeline file: test its connections and rights, print its tables, and run nothing")
 	f.addCluster(c)
 	completeParams(c, jobs)
 	completeSettings(c, settings.OfJob)
 	return c
+}
+
+func isPipeline(jobs []registry.Job, name string) bool {
+	isJob := slices.ContainsFunc(jobs, func(j registry.Job) bool { return j.Name == name })
+	return !isJob && slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
 }
 
 // program runs a job of an executable.

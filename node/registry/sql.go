@@ -36,9 +36,12 @@ func buildSQL(p map[string]string) (*stream.Job, error) {
 	return replay(SQL, p["script"], names)
 }
 
-// ShownName returns the display name of a job. SQL jobs and the jobs of jars have their own names.
+// IsPlanned reports whether a name is that of a built-in job whose parameters hold its whole plan, and its display name.
+func IsPlanned(name string) bool { return name == SQL || name == Jar || name == Pipeline }
+
+// ShownName returns the display name of a job.
 func ShownName(j metadata.Job) string {
-	if (j.Name == SQL || j.Name == Jar) && j.Program == "" {
+	if IsPlanned(j.Name) && j.Program == "" {
 		for _, arg := range j.Args {
 			if name, ok := strings.CutPrefix(arg, "name="); ok && name != "" {
 				return name
@@ -48,7 +51,7 @@ func ShownName(j metadata.Job) string {
 	return j.Name
 }
 
-// Named returns the job with the given name: one of jobs, or the built-in job of SQL or of jars.
+// Named returns the job with the given name: one of jobs, or the built-in job of SQL, of jars or of pipelines.
 func Named(jobs []Job, name string) (Job, error) {
 	job, err := Find(jobs, name)
 	if err != nil && name == SQL {
@@ -56,6 +59,9 @@ func Named(jobs []Job, name string) (Job, error) {
 	}
 	if err != nil && name == Jar {
 		return jarJob(), nil
+	}
+	if err != nil && name == Pipeline {
+		return pipelineJob(), nil
 	}
 	return job, err
 }

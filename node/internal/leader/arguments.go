@@ -68,7 +68,7 @@ func expandArg(stored string) (string, error) {
 // sealedArg returns a parameter as the record of a job stores it. The name of a SQL job stays readable, for lists of
 // jobs.
 func (m *Metadata) sealedArg(program, name, value string) (_ string, err error) {
-	if program != registry.SQL && program != registry.Jar || name != "name" {
+	if !registry.IsPlanned(program) || name != "name" {
 		if value, err = compressArg(value); err == nil {
 			value, err = m.keys.Seal(value)
 		}

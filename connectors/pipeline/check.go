@@ -1,0 +1,52 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"text/tabwriter"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/secretref"
+)
+
+// Check connects to the source and the sink, and prints the selected tables with their targets and types. It changes nothing. Its error
+// lists what would make the job fail at its start, with the statements that fix it.
+func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
+	d, err := p.define(secretref.Resolve)
+	if err != nil {
+		return err
+	}
+	plan, err := database.DescribeCapture(ctx, d.capture)
+	if err != nil {
+		return err
+	}
+	problems, w := plan.Problems, tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, s := range plan.Tables {
+		t, err := d.tableOf(s)
+		if err != nil {
+			problems = append(problems, err)
+			continue
+		}
+		for _, target := range t.Targets {
+			state, err := d.sink.describe(ctx, target)
+			if err != nil { // the other tables would repeat it
+				return errors.Join(append(problems, err, w.Flush())...)
+			}
+			fmt.Fprintf(w, "%s -> %s (%s)\n", t.Source, target, state)
+		}
+		for i, c := range t.Columns {
+			fmt.Fprintf(w, "  %s\t%s\t%s", c.Name, s.Columns[i].Type, c.Type)
+			if slices.Contains(t.Key, i) {
+				fmt.Fprint(w, ", key")
+			}
+			fmt.Fprintln(w)
+		}
+	}
+	if len(plan.Tables) == 0 && len(problems) == 0 {
+		problems = append(problems, errors.New(`'tables' selects no table; a dot separates database, schema and table, and \. matches any character`))
+	}
+	return errors.Join(append(problems, w.Flush())...)
+}

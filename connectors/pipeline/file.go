@@ -1,0 +1,220 @@
+package pipeline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
+)
+
+// setting is the value of a key. That of a list has its elements, separated by commas.
+type setting struct {
+	value  string
+	line   int
+	nested bool // it is a mapping, or a list of something else than scalars
+}
+
+// section is a mapping of a file: the source, the sink, the pipeline, or a route.
+type section struct {
+	name     string
+	line     int
+	settings map[string]setting
+}
+
+// file has the sections of a pipeline file.
+type file struct {
+	source, sink, pipeline section
+	routes                 []section
+}
+
+// mistake is an error at a line.
+type mistake struct {
+	line int
+	text string
+}
+
+// mistakes collects the errors of a file, so that one run reports them all.
+type mistakes []mistake
+
+func (m *mistakes) add(line int, format string, args ...any) {
+	*m = append(*m, mistake{line, fmt.Sprintf(format, args...)})
+}
+
+func (m mistakes) err(name string) error {
+	var all []error
+	for _, one := range slices.SortedStableFunc(slices.Values(m), func(a, b mistake) int { return a.line - b.line }) {
+		all = append(all, fmt.Errorf("%s, line %d: %s", name, max(1, one.line), one.text))
+	}
+	return errors.Join(all...)
+}
+
+func resolved(n *yaml.Node) *yaml.Node { return cmp.Or(n.Alias, n) }
+
+// eachKey visits the keys of a mapping.
+func (m *mistakes) eachKey(name string, n *yaml.Node, visit func(key string, line int, value *yaml.Node)) {
+	if n.Kind != yaml.MappingNode && n.ShortTag() != "!!null" {
+		m.add(n.Line, "%s must be a mapping of keys to values", name)
+		return
+	}
+	seen := map[string]int{}
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key := n.Content[i]
+		if first, twice := seen[key.Value]; twice {
+			m.add(key.Line, "%s has the key '%s' twice; the first is in line %d", name, key.Value, first)
+			continue
+		}
+		seen[key.Value] = key.Line
+		visit(key.Value, key.Line, resolved(n.Content[i+1]))
+	}
+}
+
+func (m *mistakes) section(name string, line int, n *yaml.Node) section {
+	s := section{name: name, line: line, settings: map[string]setting{}}
+	m.eachKey(name, n, func(key string, line int, value *yaml.Node) {
+		v := setting{line: line, nested: value.Kind == yaml.MappingNode}
+		if value.ShortTag() != "!!null" {
+			v.value = value.Value
+		}
+		if value.Kind == yaml.SequenceNode {
+			var elements []string
+			for _, e := range value.Content {
+				elements, v.nested = append(elements, resolved(e).Value), v.nested || resolved(e).Kind != yaml.ScalarNode
+			}
+			v.value = strings.Join(elements, ",")
+		}
+		secret.Learn(key, v.value)
+		s.settings[key] = v
+	})
+	return s
+}
+
+func parseFile(name, text string) (f file, err error) {
+	var document, second yaml.Node
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	if err := decoder.Decode(&document); err != nil || len(document.Content) == 0 {
+		return f, fmt.Errorf("%s is no pipeline file, which has the sections source and sink: %w", name, cmp.Or(err, errors.New("it is empty")))
+	}
+	var m mistakes
+	if decoder.Decode(&second) == nil && len(second.Content) > 0 && second.Content[0].ShortTag() != "!!null" {
+		m.add(second.Line, "a file has one pipeline, and a second document begins here")
+	}
+	f.source.name, f.sink.name, f.pipeline.name = "source", "sink", "pipeline"
+	sections := map[string]*section{"source": &f.source, "sink": &f.sink, "pipeline": &f.pipeline}
+	m.eachKey("the file", document.Content[0], func(key string, line int, value *yaml.Node) {
+		switch {
+		case sections[key] != nil:
+			*sections[key] = m.section(key, line, value)
+		case key == "route" && value.Kind != yaml.SequenceNode && value.ShortTag() != "!!null":
+			m.add(line, "route must be a list of rules, each of which begins with '- '")
+		case key == "route":
+			for _, rule := range value.Content {
+				f.routes = append(f.routes, m.section("route", rule.Line, resolved(rule)))
+			}
+		case key == "transform":
+			m.add(line, "the section 'transform' is not supported: project and filter in a SQL job that reads the copied tables")
+		default:
+			m.add(line, "there is no section '%s'%s", key, nearest.Hint(key, []string{"source", "sink", "route", "pipeline"}, ""))
+		}
+	})
+	return f, m.err(name)
+}
+
+// values returns the settings of a section without their lines.
+func (s section) values() map[string]string {
+	all := map[string]string{}
+	for key, v := range s.settings {
+		all[key] = v.value
+	}
+	return all
+}
+
+// keys reads the settings of a section. finish refuses those that were not read (I1).
+type keys struct {
+	section
+	mistakes *mistakes
+	expand   func(key, value string) (string, error) // replaces references to secrets
+	known    []string
+}
+
+func (k *keys) failf(key, format string, args ...any) {
+	k.mistakes.add(cmp.Or(k.settings[key].line, k.line), "%s: %s", k.name, fmt.Sprintf(format, args...))
+}
+
+// text returns the value of a key, or fallback if the section lacks it.
+func (k *keys) text(key, fallback string) string {
+	k.known = append(k.known, key)
+	s, given := k.settings[key]
+	if s.nested {
+		k.failf(key, "'%s' takes a single value; quote it if it begins with a bracket", key)
+	}
+	if !given || s.nested {
+		return fallback
+	}
+	value, err := k.expand(key, s.value)
+	if err != nil {
+		k.failf(key, "%v", err)
+	}
+	return value
+}
+
+func (k *keys) required(key string) string {
+	value := k.text(key, "")
+	if s := k.settings[key]; s.value == "" && !s.nested {
+		k.failf(key, "the key '%s' is missing or empty", key)
+	}
+	return value
+}
+
+// choice returns one of choices, whatever its case in the file. The first is the default. advice may be "".
+func (k *keys) choice(key, advice string, choices ...string) string {
+	value := k.text(key, choices[0])
+	at := slices.IndexFunc(choices, func(c string) bool { return strings.EqualFold(c, value) })
+	if at < 0 {
+		k.failf(key, "'%s' is '%s', and takes %s", key, secret.Hide(key, value), strings.TrimSuffix(strings.Join(choices, ", ")+": "+advice, ": "))
+	}
+	return choices[max(0, at)]
+}
+
+func (k *keys) flag(key string) bool { return k.choice(key, "", "false", "true") == "true" }
+
+// withPrefix returns the values of the keys that begin with prefix, by the rest of their names.
+func (k *keys) withPrefix(prefix string) map[string]string {
+	all := map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(k.settings)) {
+		if rest, ok := strings.CutPrefix(key, prefix); ok {
+			all[rest] = k.text(key, "")
+		}
+	}
+	return all
+}
+
+// refusal says why Weir does not honour some keys of Flink CDC. A final * stands for any text.
+type refusal struct {
+	keys   []string
+	reason string
+}
+
+func (k *keys) finish(refusals ...refusal) {
+	for _, key := range slices.Sorted(maps.Keys(k.settings)) {
+		at := slices.IndexFunc(refusals, func(r refusal) bool {
+			return slices.ContainsFunc(r.keys, func(pattern string) bool {
+				prefix, wild := strings.CutSuffix(pattern, "*")
+				return key == pattern || wild && strings.HasPrefix(key, prefix)
+			})
+		})
+		switch {
+		case slices.Contains(k.known, key):
+		case at >= 0:
+			k.failf(key, "the key '%s' is not supported: %s", key, refusals[at].reason)
+		default:
+			k.failf(key, "there is no key '%s'%s", key, nearest.Hint(key, k.known, ""))
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package pipeline
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/secretref"
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/stream"
+)
+
+// Pipeline is a valid pipeline file.
+type Pipeline struct {
+	// Name and Parallelism are those of the section "pipeline". Parallelism is the job's default, which the caller applies.
+	Name        string
+	Parallelism int
+
+	fileName   string
+	file       file
+	references []string // to secrets, as the text spells them
+}
+
+// Parse reads and validates a pipeline file, without connecting to anything. name is for errors, which have line numbers.
+func Parse(name, text string) (*Pipeline, error) {
+	f, err := parseFile(name, text)
+	if err != nil {
+		return nil, err
+	}
+	p := &Pipeline{fileName: name, file: f, references: secret.References(text)}
+	d, err := p.define(func(string) (string, error) { return secretref.Placeholder, nil })
+	if err != nil {
+		return nil, err
+	}
+	p.Name, p.Parallelism = d.name, d.parallelism
+	return p, nil
+}
+
+// JSON returns the pipeline in a form that Parse reads. Unlike in YAML, the secrets in it are found and masked wherever it is shown.
+func (p *Pipeline) JSON() string {
+	var routes []map[string]string
+	for _, r := range p.file.routes {
+		routes = append(routes, r.values())
+	}
+	var out strings.Builder
+	e := json.NewEncoder(&out)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", " ")
+	// Strings can always be encoded.
+	_ = e.Encode(map[string]any{"source": p.file.source.values(), "sink": p.file.sink.values(), "route": routes, "pipeline": p.file.pipeline.values()})
+	return out.String()
+}
+
+// JobName is the name of every pipeline's job, so that a renamed pipeline finds its checkpoints.
+const JobName = "cdc-pipeline"
+
+// Job resolves the pipeline's references to secrets, and returns its job.
+func (p *Pipeline) Job() (*stream.Job, error) {
+	d, err := p.define(secretref.Resolve)
+	if err != nil {
+		return nil, err
+	}
+	job, uid := stream.NewJob(JobName), d.options.UID
+	events := stream.FromStrict(job, database.Capture(d.capture), stream.NoWatermarks[database.Event](),
+		replica.Single, stream.UID(uid+"source"), stream.Name(d.sourceName))
+	batches := stream.AddOperator[replica.Batch]("convert", []stream.OperatorInput{stream.AsOperatorInput(events, nil)}, func(n *jobgraph.Node) {
+		n.New = func() operators.Operator { return &converter{definition: d} }
+	}, replica.Single, stream.UID(uid+"route"), stream.Name("Route"))
+	d.sink.add(batches.WithCodec(replica.Codec{}), d.options)
+	return job, nil
+}
+
+// definition is what the keys of a file mean.
+type definition struct {
+	name        string
+	parallelism int
+	source
+	router
+	sink    sink
+	options replica.Options
+}
+
+func (p *Pipeline) define(resolve func(reference string) (string, error)) (*definition, error) {
+	var m mistakes
+	keysOf := func(s section) *keys {
+		return &keys{section: s, mistakes: &m, expand: func(key, value string) (string, error) {
+			return secretref.Expand(key, value, func(reference string) (string, error) {
+				if !slices.Contains(p.references, reference) { // a cluster has authorized only those
+					return "", fmt.Errorf("write the reference %s without escapes", reference)
+				}
+				return resolve(reference)
+			})
+		}}
+	}
+	d := &definition{}
+	d.readPipeline(keysOf(p.file.pipeline))
+	d.readSource(keysOf(p.file.source))
+	for _, r := range p.file.routes {
+		d.readRoute(keysOf(r))
+	}
+	d.readSink(keysOf(p.file.sink))
+	return d, m.err(p.fileName)
+}
+
+func (d *definition) readPipeline(k *keys) {
+	d.name = k.text("name", "Flink CDC Pipeline Job")
+	var err error
+	if d.parallelism, err = strconv.Atoi(k.text("parallelism", "1")); err != nil || d.parallelism < 1 {
+		k.failf("parallelism", "'parallelism' takes an integer from 1")
+	}
+	d.firstMatch = k.choice("route-mode", "", "ALL_MATCH", "FIRST_MATCH") == "FIRST_MATCH"
+	d.options.Behavior = replica.Behavior(k.choice("schema.change.behavior", "", string(replica.Lenient), string(replica.Evolve),
+		string(replica.TryEvolve), string(replica.Exception), string(replica.Ignore)))
+	if prefix := k.text("operator.uid.prefix", ""); prefix != "" {
+		d.options.UID = prefix + "-"
+	}
+	k.choice("execution.runtime-mode", "a pipeline follows its source until it is stopped", "STREAMING")
+	k.choice("sink.partitioning.strategy", "rows are distributed by table and key", "SINK_DEFINED", "PRIMARY_KEY")
+	k.finish(
+		refusal{[]string{"local-time-zone", "transform.*", "user-defined-function", "model"}, "only transforms would use it; remove it"},
+		refusal{[]string{"schema.operator.uid"}, "use 'operator.uid.prefix'"},
+		refusal{[]string{"schema-operator.*"}, "schema changes flow with the rows, and nothing waits for them; remove it"},
+		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},
+	)
+}

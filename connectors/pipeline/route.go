@@ -1,0 +1,122 @@
+package pipeline
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// splitList splits a list of patterns at the commas that are not within brackets.
+func splitList(list string) (all []string) {
+	depth, from := 0, 0
+	for i := 0; i <= len(list); i++ {
+		switch {
+		case i == len(list), list[i] == ',' && depth == 0:
+			if item := strings.TrimSpace(list[from:i]); item != "" {
+				all = append(all, item)
+			}
+			from = i + 1
+		case list[i] == '\\' && i+1 < len(list):
+			i++
+		case strings.IndexByte("([{", list[i]) >= 0:
+			depth++
+		case strings.IndexByte(")]}", list[i]) >= 0:
+			depth--
+		}
+	}
+	return all
+}
+
+// splitPattern returns the regular expressions between the dots of a pattern. In Flink CDC, an escaped dot matches any character.
+func splitPattern(pattern string) []string {
+	const anyCharacter = "\x00"
+	parts := strings.Split(strings.ReplaceAll(pattern, `\.`, anyCharacter), ".")
+	for i := range parts {
+		parts[i] = strings.ReplaceAll(parts[i], anyCharacter, ".")
+	}
+	return parts
+}
+
+// route is a rule of the section "route".
+type route struct {
+	source       *regexp.Regexp
+	sink, symbol string
+}
+
+type router struct {
+	routes     []route
+	firstMatch bool
+}
+
+var groupReference = regexp.MustCompile(`\$(\d)`)
+
+func (r *router) readRoute(k *keys) {
+	defer k.finish()
+	var alternatives []string
+	for _, pattern := range splitList(k.required("source-table")) {
+		alternatives = append(alternatives, strings.Join(splitPattern(pattern), `\.`))
+	}
+	rule := route{sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
+	k.text("description", "") // it is for readers of the file
+	var err error
+	if rule.source, err = regexp.Compile("^(?:" + strings.Join(alternatives, "|") + ")$"); err != nil {
+		k.failf("source-table", "'source-table': %v", err)
+		return
+	}
+	if rule.sink != "" && !rule.mayName() {
+		k.failf("sink-table", "'sink-table' must be database.table, and may refer only to groups that 'source-table' has")
+	}
+	r.routes = append(r.routes, rule)
+}
+
+// mayName reports whether the rule's result can be the name of a table.
+func (r route) mayName() bool {
+	groups := groupReference.FindAllStringSubmatch(r.sink, -1)
+	if r.symbol != "" || groups == nil {
+		return strings.Count(r.sink, ".") == 1
+	}
+	return !slices.ContainsFunc(groups, func(g []string) bool { return int(g[1][0]-'0') > r.source.NumSubexp() })
+}
+
+// tableID is the name that routes match.
+func (s *source) tableID(name database.TableName) string {
+	if s.withDatabase {
+		return s.database + "." + name.Schema + "." + name.Name
+	}
+	return name.Schema + "." + name.Name
+}
+
+// targets returns the sink's tables for a table of the source.
+func (d *definition) targets(name database.TableName) (all []replica.Name, err error) {
+	id := d.tableID(name)
+	for _, r := range d.routes {
+		if !r.source.MatchString(id) || d.firstMatch && all != nil {
+			continue
+		}
+		template := r.sink
+		if r.symbol == "" {
+			template = r.source.ReplaceAllString(id, groupReference.ReplaceAllString(r.sink, "$${$1}"))
+		}
+		parts := strings.Split(template, ".")
+		if len(parts) != 2 || slices.Contains(parts, "") {
+			return nil, fmt.Errorf("%s is routed to %s, which is not database.table", id, template)
+		}
+		for i := 0; i < len(parts) && r.symbol != ""; i++ {
+			parts[i] = strings.ReplaceAll(parts[i], r.symbol, name.Name)
+		}
+		if to := (replica.Name{Database: parts[0], Table: parts[1]}); !slices.Contains(all, to) {
+			all = append(all, to)
+		}
+	}
+	switch {
+	case all != nil:
+		return all, nil
+	case d.withDatabase:
+		return nil, fmt.Errorf("%s has three parts, and the sink's tables have two: add a route for it, or unset table-id.include-database", id)
+	}
+	return []replica.Name{{Database: name.Schema, Table: name.Name}}, nil
+}

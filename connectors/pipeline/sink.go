@@ -1,0 +1,189 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/iceberg"
+	_ "github.com/weirstream/weir/connectors/iceberg/table" // the options of catalogs
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/stream"
+)
+
+// sink is what the section "sink" means.
+type sink interface {
+	add(in stream.Stream[replica.Batch], o replica.Options)
+	// wantsOldRows reports whether an update is to have its old row also if the key stays the same.
+	wantsOldRows() bool
+	// describe says in a few words what the job would do about a table. It changes nothing.
+	describe(ctx context.Context, name replica.Name) (string, error)
+}
+
+func (d *definition) readSink(k *keys) {
+	switch kind := k.required("type"); kind {
+	case "iceberg":
+		d.options.Name = k.text("name", "Iceberg")
+		d.readChanges(k)
+		d.readIceberg(k)
+	case "values":
+		d.options.Name = k.text("name", "Values")
+		d.readValues(k)
+	case "":
+	default:
+		k.failf("type", "the type '%s' is not supported: there are iceberg and values", kind)
+	}
+}
+
+// changesNamed returns the kinds of changes that the list of a key names. A word such as "drop" stands for all that contain it.
+func changesNamed(k *keys, key string) (all []replica.Change) {
+	for _, word := range connector.Split(k.text(key, ""), ",") {
+		before := len(all)
+		for _, c := range replica.Changes {
+			if word == "all" || word == string(c) || slices.Contains(strings.Split(string(c), "."), word) || word+".type" == string(c) {
+				all = append(all, c)
+			}
+		}
+		if len(all) == before {
+			k.failf(key, "'%s': there is no schema change '%s', only %v", key, word, replica.Changes)
+		}
+	}
+	return all
+}
+
+func (d *definition) readChanges(k *keys) {
+	const excludeKey = "exclude.schema.changes"
+	included, excluded := changesNamed(k, "include.schema.changes"), changesNamed(k, excludeKey)
+	if _, given := k.settings[excludeKey]; !given && d.options.Behavior == replica.Lenient {
+		for _, c := range []replica.Change{replica.TruncateTable, replica.DropTable} {
+			if !slices.Contains(included, c) {
+				excluded = append(excluded, c)
+			}
+		}
+	}
+	for _, c := range replica.Changes {
+		if included != nil && !slices.Contains(included, c) && c != replica.CreateTable {
+			excluded = append(excluded, c)
+		}
+	}
+	d.options.Excluded = excluded
+}
+
+type icebergSink struct{ catalog iceberg.Catalog }
+
+func (s icebergSink) add(in stream.Stream[replica.Batch], o replica.Options) {
+	iceberg.WriteTables(in, s.catalog, o)
+}
+
+func (icebergSink) wantsOldRows() bool { return false }
+
+func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, error) {
+	_, err := iceberg.Table{Catalog: s.catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
+	if errors.Is(err, iceberg.ErrNotExist) {
+		return "to be created", nil
+	}
+	return "exists", err
+}
+
+func (d *definition) readIceberg(k *keys) {
+	d.sink = icebergSink{readCatalog(k)}
+	d.options.Properties = k.withPrefix("table.properties.")
+	if _, given := d.options.Properties["location"]; given {
+		k.failf("table.properties.location", "'table.properties.location' would give all tables one directory; set the catalog's warehouse")
+	}
+	k.choice("table.properties.format-version", "", "2")
+	for _, name := range slices.Sorted(maps.Keys(d.options.Properties)) {
+		config := iceberg.SinkConfig{Properties: map[string]string{name: d.options.Properties[name]}}
+		config.Table = iceberg.Table{Catalog: iceberg.Catalog{Warehouse: "/"}, Database: "any", Name: "table"} // only the property is checked
+		if err := iceberg.RowSink(config, nil).Check(); err != nil {
+			k.failf("table.properties."+name, "%v", errors.Unwrap(err))
+		}
+	}
+	const interval = "sink.compaction.commit.interval"
+	commits := k.text(interval, "10")
+	if n, err := strconv.Atoi(commits); err != nil || n < 1 {
+		k.failf(interval, "'%s' takes an integer from 1", interval)
+	}
+	if k.flag("sink.compaction.enabled") {
+		d.options.Properties[iceberg.RewriteProperty] = "true"
+		d.options.Properties["flink-maintenance.rewrite.schedule.commit-count"] = commits
+	}
+	d.options.Partitioning = readPartitioning(k)
+	k.finish(
+		refusal{[]string{"hadoop.conf.*"}, "set catalog.properties.s3.*, or configure the file system on the nodes"},
+		refusal{[]string{"sink.compaction.commit.parallelism"}, "the committer compacts one table at a time; remove it"},
+		refusal{[]string{"job.id.prefix"}, "each commit has an id of its own; remove it"},
+	)
+}
+
+var quotedKey = regexp.MustCompile(`'([\w.-]+)'`)
+
+// readCatalog passes the catalog's properties to SQL's catalog, which has them under the same names.
+func readCatalog(k *keys) iceberg.Catalog {
+	const prefix = "catalog.properties."
+	given := k.withPrefix(prefix)
+	keyOf := func(option string) string { return prefix + strings.Replace(option, "catalog-type", "type", 1) }
+	if _, ok := given["io-impl"]; ok { // the scheme of a path selects the same
+		k.choice(prefix+"io-impl", "Weir has file systems of its own", "org.apache.iceberg.io.ResolvingFileIO",
+			"org.apache.iceberg.aws.s3.S3FileIO", "org.apache.iceberg.hadoop.HadoopFileIO")
+	}
+	options := []ast.Option{{Key: "type", Value: "iceberg"}}
+	for _, key := range slices.Sorted(maps.Keys(given)) {
+		switch key {
+		case "io-impl", "name":
+		case "type":
+			options = append(options, ast.Option{Key: "catalog-type", Value: given[key]})
+		default:
+			options = append(options, ast.Option{Key: key, Value: given[key]})
+		}
+	}
+	made, err := connector.NewCatalog(k.text(prefix+"name", "cdc-iceberg-catalog"), options)
+	if err != nil {
+		for line := range strings.SplitSeq(err.Error(), "\n") {
+			at := ""
+			line = quotedKey.ReplaceAllStringFunc(line, func(quoted string) string {
+				key := keyOf(strings.Trim(quoted, "'"))
+				if _, ok := k.settings[key]; ok && at == "" {
+					at = key
+				} else if key != prefix+"type" {
+					return quoted
+				}
+				return "'" + key + "'"
+			})
+			k.failf(at, "%s", line)
+		}
+		return iceberg.Catalog{}
+	}
+	catalog, ignored := made.(interface {
+		Configured() (iceberg.Catalog, map[string]string)
+	}).Configured()
+	for _, option := range slices.Sorted(maps.Keys(ignored)) {
+		k.failf(keyOf(option), "the key '%s' is not supported: %s; remove it", keyOf(option), ignored[option])
+	}
+	return catalog
+}
+
+var sizedTransform = regexp.MustCompile(`^(\w+)\[(\d+)\]\((.*)\)$`)
+
+// readPartitioning reads a list such as "db.a:day(at),region;db.b:bucket[8](id)".
+func readPartitioning(k *keys) map[replica.Name][]string {
+	all := map[replica.Name][]string{}
+	for _, entry := range connector.Split(k.text("partition.key", ""), ";") {
+		table, terms, _ := strings.Cut(entry, ":")
+		var name replica.Name
+		name.Database, name.Table, _ = strings.Cut(strings.TrimSpace(table), ".")
+		for _, term := range splitList(terms) {
+			all[name] = append(all[name], sizedTransform.ReplaceAllString(term, "$1($2, $3)"))
+		}
+		if name.Table == "" || all[name] == nil {
+			k.failf("partition.key", "'partition.key': %s must be database.table:column,column", entry)
+		}
+	}
+	return all
+}

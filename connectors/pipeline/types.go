@@ -1,0 +1,75 @@
+package pipeline
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/sql/types"
+)
+
+var (
+	text = types.Type{Kind: types.Varchar, Length: types.MaxLength}
+	// plainTypes maps PostgreSQL's types, without their modifiers. All others become their text.
+	plainTypes = map[string]types.Type{
+		"boolean": {Kind: types.Boolean}, "smallint": {Kind: types.SmallInt}, "integer": {Kind: types.Int}, "bigint": {Kind: types.BigInt},
+		"oid": {Kind: types.BigInt}, "real": {Kind: types.Float}, "double precision": {Kind: types.Double}, "date": {Kind: types.Date},
+		"bytea": {Kind: types.Varbinary, Length: types.MaxLength}, "time without time zone": {Kind: types.Time, Precision: 6},
+		"timestamp without time zone": {Kind: types.Timestamp, Precision: 6},
+		"timestamp with time zone":    {Kind: types.TimestampLtz, Precision: 6},
+	}
+	modifier = regexp.MustCompile(`\(.*\)`)
+)
+
+// typeOf maps a type of PostgreSQL.
+func (s *source) typeOf(declared string) types.Type {
+	if element, isArray := strings.CutSuffix(declared, "[]"); isArray {
+		if element == "box" { // its elements are separated by semicolons
+			return text
+		}
+		return types.Type{Kind: types.Array, Elem: new(s.typeOf(element))}
+	}
+	name := modifier.ReplaceAllString(declared, "")
+	if t, ok := plainTypes[name]; ok {
+		return t
+	}
+	switch {
+	case declared == "bit(1)":
+		return types.Of(types.Boolean)
+	case name != "numeric" || s.decimals == "string":
+		return text
+	case s.decimals == "double":
+		return types.Of(types.Double)
+	}
+	var precision, scale int
+	if _, err := fmt.Sscanf(declared, "numeric(%d,%d)", &precision, &scale); err != nil {
+		return text // it may have any number of digits
+	}
+	if precision, scale = max(precision, scale, precision-scale), max(0, scale); precision > types.MaxDigits {
+		return text
+	}
+	return types.DecimalOf(precision, scale)
+}
+
+// parseValue converts a value as PostgreSQL prints it.
+func parseValue(t types.Type, printed string) (types.Value, error) {
+	unsigned, negative := strings.CutPrefix(printed, "-")
+	if unsigned == "infinity" && (t.Kind == types.Date || t.IsTimestamp()) { // beyond all real values, as DuckDB stores it
+		limit := int64(math.MaxInt64)
+		if t.Kind == types.Date {
+			limit = math.MaxInt32
+		}
+		if negative {
+			return -limit, nil
+		}
+		return limit, nil
+	}
+	v, err := jdbc.ParseValue(t, printed, time.UTC)
+	if err != nil && t.Kind == types.Decimal {
+		err = fmt.Errorf("%w; to copy it, set debezium.decimal.handling.mode to string or double", err)
+	}
+	return v, err
+}
