@@ -103,7 +103,8 @@ func (s *pipelineScene) background(env []string, command string) *exec.Cmd {
 }
 
 func (s *pipelineScene) pgbench(flags string) *exec.Cmd {
-	return s.background(s.env, fmt.Sprintf("pgbench %s -c 2 -R 40 -T 3600 -b tpcb-like -f %s/writes.sql --max-tries 10 %q", flags, s.data, s.db.URL))
+	const command = "pgbench %s -c 2 -R 40 -T 3600 -b tpcb-like -f %s/writes.sql --max-tries 10 %q"
+	return s.background(s.env, fmt.Sprintf(command, flags, s.data, s.db.URL))
 }
 
 // java runs a command of Iceberg's Java library on a table.
@@ -182,8 +183,9 @@ func TestPipelineOnCluster(t *testing.T) {
 	s.env = append(s.env, "WEIR_NODE="+strings.Join(addresses, ","))
 	var nodes [3]*exec.Cmd
 	start := func(i int) {
-		nodes[i] = s.background(envs[i], fmt.Sprintf("weir start --data-dir node%d --bootstrap-expect 3 --join %s -D taskmanager.numberOfTaskSlots=1 "+
-			`-D execution.checkpointing.dir="$PWD/checkpoints" -D execution.checkpointing.interval=2s`, i, strings.Join(join, ",")))
+		nodes[i] = s.background(envs[i], fmt.Sprintf("weir start --data-dir node%d --bootstrap-expect 3 --join %s "+
+			`-D taskmanager.numberOfTaskSlots=1 -D execution.checkpointing.dir="$PWD/checkpoints" -D execution.checkpointing.interval=2s`,
+			i, strings.Join(join, ",")))
 	}
 	ready := func() {
 		s.patiently("all nodes are ready", func() error {

@@ -197,7 +197,7 @@ func (d *distributor) load(ctx context.Context, source *replica.Table, name repl
 		return loaded, err
 	}
 	if slices.Contains(d.options.Excluded, replica.CreateTable) {
-		return nil, permanentf("it does not exist, and %s is excluded from the schema changes; create it for %s", replica.CreateTable, source.Source)
+		return nil, permanentf("it does not exist, and %s is excluded; create it for %s", replica.CreateTable, source.Source)
 	}
 	def := Definition{Partitioning: d.options.Partitioning[name], Properties: d.options.Properties}
 	for _, c := range source.Columns {
@@ -228,7 +228,7 @@ func (d *distributor) adopt(loaded *table, source *replica.Table, name replica.N
 			return nil, permanentf("it has rows already, and %s has no key, so its snapshot would add them again; resume the earlier job "+
 				"from its checkpoint, or drop the Iceberg table", source.Source)
 		}
-		d.ctx.Log.Warn("the table has rows already: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
+		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
 	}
 	return &target{Name: name, UUID: loaded.UUID, Sources: map[uint64]*mapping{}}, nil
 }

@@ -21,7 +21,8 @@ func WriteTables(in stream.Stream[replica.Batch], c Catalog, o replica.Options) 
 		n.New, n.Format = func() operators.Operator { return &distributor{sink: sink, options: o} }, "iceberg.targets/1"
 	}, replica.Single, stream.UID(o.UID+"schemas"), stream.Name("Iceberg schemas"))
 	pieces = pieces.WithCodec(pieceCodec{}).PartitionBy(func(p *piece, n int) int { return p.Subtask % n })
-	parts := stream.AddOperator[commitPart]("iceberg-writer", []stream.OperatorInput{stream.AsOperatorInput(pieces, nil)}, func(n *jobgraph.Node) {
+	inputs := []stream.OperatorInput{stream.AsOperatorInput(pieces, nil)}
+	parts := stream.AddOperator[commitPart]("iceberg-writer", inputs, func(n *jobgraph.Node) {
 		n.New, n.Format = func() operators.Operator { return &indexedWriter{sink: sink} }, "iceberg.index/1"
 	}, stream.UID(o.UID+"writer"), stream.Name("Iceberg writer"))
 	// Barriers never overtake the records of a custom partitioning, unless the operator after it is fixed at one subtask.

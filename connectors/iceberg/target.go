@@ -43,9 +43,10 @@ type mappedColumn struct {
 
 // matches reports whether a source table is as it was. m may be nil.
 func (m *mapping) matches(source *replica.Table) bool {
-	return m != nil && slices.Equal(m.Key, source.Key) && slices.EqualFunc(m.Columns, source.Columns, func(a mappedColumn, b replica.Column) bool {
+	same := func(a mappedColumn, b replica.Column) bool {
 		return a.ID == b.ID && a.Name == b.Name && a.Type == b.Type.String()
-	})
+	}
+	return m != nil && slices.Equal(m.Key, source.Key) && slices.EqualFunc(m.Columns, source.Columns, same)
 }
 
 func (m *mapping) feeds(id int) bool {

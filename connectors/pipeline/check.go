@@ -25,7 +25,7 @@ func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
 	}
 	problems, w := plan.Problems, tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for _, s := range plan.Tables {
-		t, err := d.tableOf(s)
+		t, err := d.tableOf(s, nil)
 		if err != nil {
 			problems = append(problems, err)
 			continue
@@ -46,7 +46,7 @@ func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
 		}
 	}
 	if len(plan.Tables) == 0 && len(problems) == 0 {
-		problems = append(problems, errors.New(`'tables' selects no table; a dot separates database, schema and table, and \. matches any character`))
+		problems = append(problems, errors.New(`'tables' selects no table; dots separate the parts of a name, and \. matches any character`))
 	}
 	return errors.Join(append(problems, w.Flush())...)
 }

@@ -88,7 +88,7 @@ func (c *converter) take(e *database.Event) error {
 	t := c.tables[e.Table.ID]
 	if t == nil || e.Kind == database.EventSchema {
 		c.Flush()
-		table, err := c.tableOf(e.Table)
+		table, err := c.tableOf(e.Table, e.Previous)
 		if err != nil {
 			return err
 		}
@@ -109,13 +109,14 @@ func (c *converter) take(e *database.Event) error {
 	return nil
 }
 
-// tableOf maps the types of a table, and routes it.
-func (d *definition) tableOf(s *database.TableSchema) (t *replica.Table, err error) {
+// tableOf maps the types of a table, and routes it. previous may be nil.
+func (d *definition) tableOf(s, previous *database.TableSchema) (t *replica.Table, err error) {
 	t = &replica.Table{ID: s.ID, Source: d.tableID(s.TableName), Key: s.Key}
 	for _, c := range s.Columns {
 		mapped := replica.Column{ID: c.ID, Field: types.Field{Name: c.Name, Type: d.typeOf(c.Type), Comment: c.Comment}}
 		mapped.Type.NotNull = c.NotNull
-		if c.Initial != nil {
+		isOld := func(old database.ColumnSchema) bool { return old.ID == c.ID }
+		if c.Initial != nil && previous != nil && !slices.ContainsFunc(previous.Columns, isOld) {
 			if mapped.Initial, err = encodeInitial(mapped.Type, *c.Initial); err != nil {
 				return nil, fmt.Errorf("the default of column %s of %s: %w", c.Name, t.Source, err)
 			}

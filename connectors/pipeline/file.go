@@ -177,7 +177,8 @@ func (k *keys) choice(key, advice string, choices ...string) string {
 	value := k.text(key, choices[0])
 	at := slices.IndexFunc(choices, func(c string) bool { return strings.EqualFold(c, value) })
 	if at < 0 {
-		k.failf(key, "'%s' is '%s', and takes %s", key, secret.Hide(key, value), strings.TrimSuffix(strings.Join(choices, ", ")+": "+advice, ": "))
+		takes := strings.TrimSuffix(strings.Join(choices, ", ")+": "+advice, ": ")
+		k.failf(key, "'%s' is '%s', and takes %s", key, secret.Hide(key, value), takes)
 	}
 	return choices[max(0, at)]
 }

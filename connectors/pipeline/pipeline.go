@@ -48,12 +48,13 @@ func (p *Pipeline) JSON() string {
 	for _, r := range p.file.routes {
 		routes = append(routes, r.values())
 	}
+	f := p.file
+	all := map[string]any{"source": f.source.values(), "sink": f.sink.values(), "route": routes, "pipeline": f.pipeline.values()}
 	var out strings.Builder
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", " ")
-	// Strings can always be encoded.
-	_ = e.Encode(map[string]any{"source": p.file.source.values(), "sink": p.file.sink.values(), "route": routes, "pipeline": p.file.pipeline.values()})
+	_ = e.Encode(all) // strings can always be encoded
 	return out.String()
 }
 
@@ -69,7 +70,8 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 	job, uid := stream.NewJob(JobName), d.options.UID
 	events := stream.FromStrict(job, database.Capture(d.capture), stream.NoWatermarks[database.Event](),
 		replica.Single, stream.UID(uid+"source"), stream.Name(d.sourceName))
-	batches := stream.AddOperator[replica.Batch]("convert", []stream.OperatorInput{stream.AsOperatorInput(events, nil)}, func(n *jobgraph.Node) {
+	inputs := []stream.OperatorInput{stream.AsOperatorInput(events, nil)}
+	batches := stream.AddOperator[replica.Batch]("convert", inputs, func(n *jobgraph.Node) {
 		n.New = func() operators.Operator { return &converter{definition: d} }
 	}, replica.Single, stream.UID(uid+"route"), stream.Name("Route"))
 	d.sink.add(batches.WithCodec(replica.Codec{}), d.options)

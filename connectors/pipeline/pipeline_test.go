@@ -148,8 +148,8 @@ func TestExcludedChanges(t *testing.T) {
 		with("pipeline", "schema.change.behavior: EVOLVE"):         "[]",
 		with("sink", "exclude.schema.changes: [drop]"):             "[drop.column drop.table]",
 		with("sink", "include.schema.changes: [column, truncate]"): "[drop.table]",
-		with("sink", "include.schema.changes: add\n  exclude.schema.changes: [create]"): "[alter.column.type create.table drop.column drop.table " +
-			"rename.column truncate.table]",
+		with("sink", "include.schema.changes: add\n  exclude.schema.changes: [create]"): "[alter.column.type create.table drop.column " +
+			"drop.table rename.column truncate.table]",
 	} {
 		if got := fmt.Sprint(slices.Compact(slices.Sorted(slices.Values(define(t, text).options.Excluded)))); got != want {
 			t.Errorf("got %s, want %s", got, want)

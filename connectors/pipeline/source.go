@@ -52,7 +52,8 @@ func (d *definition) readSource(k *keys) {
 	if slot := d.capture.Slot; slot != "" && !slotName.MatchString(slot) {
 		k.failf("slot.name", "'slot.name' takes 1 to 63 lower-case letters, digits and underscores")
 	}
-	mode, snapshots := k.choice("scan.startup.mode", "", "initial", "latest-offset"), k.choice("debezium.snapshot.mode", "", "initial", "never")
+	mode := k.choice("scan.startup.mode", "", "initial", "latest-offset")
+	snapshots := k.choice("debezium.snapshot.mode", "", "initial", "never")
 	d.capture.SkipSnapshot = mode != "initial" || snapshots != "initial"
 	d.options.Snapshots = !d.capture.SkipSnapshot
 	d.decimals = k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")

@@ -28,6 +28,9 @@ var layers = []struct {
 // builtin lists the built-in connectors. A program that imports only sql has them, so the bundle of sql imports it.
 const builtin = "connectors/builtin"
 
+// pipelines joins a source to a sink, so it may import both.
+const pipelines = "connectors/pipeline"
+
 const toolkitPlace = "the toolkit of connectors"
 
 // toolkit is the contract of connectors, and what the engine and all connectors share. It talks to no server.
@@ -115,7 +118,7 @@ func checkLayers(r *Repo, report func(*File, token.Pos, string, ...any)) {
 			case slices.Contains(never[from.folder], to.folder):
 				report(f, s.Pos(), "%s must never import %s: a job is data until something runs it; pass an interface or move the code",
 					from.folder, to.folder)
-			case from.layer == "connectors" && to.layer == "connectors" && !f.Test && f.Dir != builtin && !mayShare(f.Dir, dir):
+			case from.layer == "connectors" && to.layer == "connectors" && !f.Test && f.Dir != builtin && f.Dir != pipelines && !mayShare(f.Dir, dir):
 				report(f, s.Pos(), "%s imports the connector %s: move what both need to connectors/kit or connectors/internal", f.Dir, dir)
 			case to.height <= from.height:
 			case f.Dir == "sql" && isBundle(f) && dir == builtin:

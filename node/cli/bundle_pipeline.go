@@ -49,7 +49,7 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 		return f.run(c.ErrOrStderr(), c.ErrOrStderr(), job)
 	}
 	if f.replace != "" {
-		return usageError{errors.New("--replace does not apply to a pipeline file: stop the job with a savepoint, and give that to --from-savepoint")}
+		return usageError{errors.New("--replace does not apply to a pipeline file: stop the job, and resume with --from-savepoint")}
 	}
 	f.params = params
 	return f.connect.with(c, func(s *session) error { return f.runOnCluster(s, []registry.Job{job}, job.Name, true) })

@@ -83,7 +83,8 @@ var backends = []string{"heap", disk.Pebble, disk.Runs}
 func runCommand(jobs []registry.Job) *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
-		Use: "run JOB | ./PROGRAM [JOB] | PIPELINE.yaml", Short: "Run a job on a cluster, or in this process", Args: cobra.ArbitraryArgs, GroupID: groupJobs,
+		Use: "run JOB | ./PROGRAM [JOB] | PIPELINE.yaml", Short: "Run a job on a cluster, or in this process",
+		Args: cobra.ArbitraryArgs, GroupID: groupJobs,
 		Long: "Run a job on a cluster and follow its progress. Ctrl-C detaches and leaves the job running.\n\n" +
 			"PROGRAM is your own executable, whose main function calls node.Main. It is uploaded to the cluster, so its\n" +
 			"jobs need not be compiled into the nodes.\n\n" +
