@@ -45,7 +45,8 @@ func (j *job) conclude(e scheduler.JobStatus) {
 		j.save(func() { j.end(e.State) }) // checkpoints are deleted only when nobody could want them any more
 	})
 	meanwhile, abrupt := map[scheduler.State]scheduler.State{scheduler.Cancelled: scheduler.Cancelling, scheduler.Failed: scheduler.Failing}[e.State]
-	if !abrupt || len(j.graph.Cleaners()) == 0 {
+	cleans := len(j.graph.Cleaners()) > 0
+	if _, settled := j.coord.Restore(); !abrupt || !cleans && settled {
 		end()
 		return
 	}
@@ -54,10 +55,28 @@ func (j *job) conclude(e scheduler.JobStatus) {
 	}
 	j.post(suspend{"the job has ended"})
 	j.env.later(j.self, j.life, cleanUpLimit, func() {
-		j.env.Log.Warn("the job ends before its sinks are cleaned up: transactions and uploads may stay open", "job", j.id, "waited", cleanUpLimit)
+		if cleans {
+			j.env.Log.Warn("the job ends before its sinks are cleaned up: transactions and uploads may stay open", "job", j.id, "waited", cleanUpLimit)
+		}
 		end()
 	})
-	j.cleanUpWhenQuiet(end)
+	if cleans {
+		j.cleanUpWhenQuiet(end)
+	} else {
+		j.whenSettled(end)
+	}
+}
+
+// whenSettled waits until it is known which checkpoint is the last. A job that resumed earlier could start from a manifest
+// that this master goes on to delete.
+func (j *job) whenSettled(done func()) {
+	j.env.later(j.self, j.life, quietPoll, func() {
+		if _, settled := j.coord.Restore(); settled || j.coord.State() == checkpoint.Closed {
+			done()
+		} else {
+			j.whenSettled(done)
+		}
+	})
 }
 
 // cleanUpWhenQuiet waits until no checkpoint or savepoint can complete any more.
