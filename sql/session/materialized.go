@@ -126,6 +126,9 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 		return err
 	}
 	m.Key, m.Full = q.Key(), m.Full || st.Mode == "" && m.Freshness >= fullThreshold && q.Bounded()
+	if err := s.checkMaintained(q, st.Table.As); err != nil {
+		return err
+	}
 	e, err := s.Catalog.NewMaterialized(st.Table, script, storedFields(q.Columns), m)
 	if err != nil {
 		return err
@@ -351,6 +354,9 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 	script string) (note string, err error) {
 	q, err := s.planRefreshed(old.Materialized, query)
 	if err != nil {
+		return "", err
+	}
+	if err := s.checkMaintained(q, query); err != nil {
 		return "", err
 	}
 	e, err := s.Catalog.RedefineMaterialized(old, query, script, storedFields(q.Columns), q.Key())

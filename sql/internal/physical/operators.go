@@ -71,6 +71,9 @@ func (p *Plan) factory(n *logical.Node) factory {
 		if n.Async != nil {
 			return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
 		}
+		if global := p.globalGroup(n, spec); global != nil {
+			return global
+		}
 		spec.Deferred = p.isOnlyStored(n, op)
 		return either(c, aggregation.NewGroup, batch.NewHashAggregate, spec)
 	case *logical.LocalGroupOp:

@@ -1,0 +1,58 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// An aggregation without GROUP BY has its row before the first input, and again after the last one is retracted.
+func TestMaterializedAggregateOfNoRows(t *testing.T) {
+	s, dir := pgConnect(t, startPostgresNode(t, 8), ""), t.TempDir()
+	s.expect(`CREATE TABLE feed (k INT, v INT) WITH ('connector' = 'filesystem', 'path' = '`+dir+`', 'format' = 'csv',
+		'source.monitor-interval' = '50 ms'); SET 'parallelism.default' = '2';
+		CREATE VIEW alarms AS SELECT k, SUM(v) AS v FROM feed GROUP BY k HAVING SUM(v) > 100`, "")
+	create := func(name, query string) {
+		s.notices = ""
+		s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE %s FRESHNESS = INTERVAL '1' SECOND AS %s", name, query), "")
+	}
+	create("counted", "SELECT COUNT(*) + 1 AS n, MAX(v) AS most, SUM(v) / COUNT(*) AS mean FROM alarms")
+	create("crossed", "SELECT * FROM (SELECT COUNT(*) AS n FROM alarms) a, (SELECT COUNT(DISTINCT k) AS ks FROM feed) b")
+	create("divided", "SELECT 100 / COUNT(*) AS part FROM alarms")
+	if !strings.Contains(s.notices, "divide by NULLIF") {
+		t.Errorf("the missing row of a division by zero is not reported: %s", s.notices)
+	}
+	const all = "SELECT * FROM counted; SELECT * FROM crossed; SELECT * FROM divided"
+	s.await(all, "1|| 0|0")
+	addInput(t, dir, "raised", "1,200\n2,5\n")
+	s.await(all, "2|200|200 1|2 100")
+	addInput(t, dir, "cleared", "1,-200\n")
+	s.await(all, "1|| 0|2")
+	s.expect("ALTER MATERIALIZED TABLE counted SUSPEND; ALTER MATERIALIZED TABLE counted RESUME", "")
+	addInput(t, dir, "again", "2,300\n")
+	s.await(all, "2|305|305 1|2 100")
+}
+
+// Nothing makes a row leave a table as time passes, so a query that needs that is refused.
+func TestMaterializedTablesAndTheClock(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 4), "")
+	s.expect(`CREATE TABLE events (k INT, ts TIMESTAMP_LTZ(3), seen AS NOW()) WITH ('connector' = 'datagen', 'rows-per-second' = '1');
+		CREATE VIEW aged AS SELECT k, TIMESTAMPDIFF(SECOND, ts, CURRENT_TIMESTAMP) AS age FROM events`, "")
+	for query, function := range map[string]string{
+		"SELECT k FROM events WHERE ts > NOW() - INTERVAL '8' SECOND":                         "NOW",
+		"SELECT k FROM events WHERE CAST(ts AS DATE) = CURRENT_DATE":                          "CURRENT_DATE",
+		"SELECT k FROM events WHERE k > UNIX_TIMESTAMP()":                                     "UNIX_TIMESTAMP",
+		"SELECT k FROM aged WHERE age < 60":                                                   "CURRENT_TIMESTAMP",
+		"SELECT k FROM aged GROUP BY k HAVING MIN(age) < 60":                                  "CURRENT_TIMESTAMP",
+		"SELECT a.k FROM events a LEFT JOIN aged b ON a.k = b.age":                            "CURRENT_TIMESTAMP",
+		"SELECT k FROM events WHERE k IN (SELECT k FROM events WHERE ts > CURRENT_TIMESTAMP)": "CURRENT_TIMESTAMP",
+	} {
+		s.expect("CREATE MATERIALIZED TABLE recent AS "+query, "!cannot filter or join by "+function)
+	}
+	s.expect("CREATE MATERIALIZED TABLE recent AS SELECT k FROM events WHERE ts > PROCTIME() - INTERVAL '8' SECOND AND seen > ts", "")
+	s.expect("ALTER MATERIALIZED TABLE recent AS SELECT k FROM aged WHERE age < 60", "!cannot filter")
+	s.expect("CREATE MATERIALIZED TABLE ages AS SELECT k, MIN(age) AS age FROM aged GROUP BY k HAVING COUNT(*) > 1", "")
+	if !strings.Contains(s.notices, "CURRENT_TIMESTAMP is evaluated when a row changes") {
+		t.Errorf("a column that depends on the clock is not reported: %s", s.notices)
+	}
+}

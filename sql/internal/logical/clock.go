@@ -1,0 +1,83 @@
+package logical
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/sql/expr"
+)
+
+// clockFunctions return the time at which they are evaluated. PROCTIME is left out: by writing it, a query asks for the
+// time at which each row is processed.
+var clockFunctions = []string{
+	"NOW", "CURRENT_TIMESTAMP", "CURRENT_ROW_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_DATE", "CURRENT_TIME", "LOCALTIME", "UNIX_TIMESTAMP",
+}
+
+// ClockUse finds a function of the current time in the plan upstream of top; "" if there is none. filters says that its value
+// decides which rows a filter or a join passes. The computed columns of tables do not count: they are data of the source.
+func ClockUse(top *Node) (function string, filters bool) {
+	derived := map[*Node][]string{} // for each column, the function from which it is computed
+	for _, n := range InputsFirst(top) {
+		var in []string
+		for _, input := range n.Inputs {
+			in = append(in, derived[input]...)
+		}
+		conditions := n.Conditions()
+		if join := n.Join(); join != nil {
+			for k, left := range join.Keys[LeftSide] {
+				right := len(n.Inputs[LeftSide].Columns) + join.Keys[RightSide][k]
+				conditions = append(conditions, &expr.Column{Index: left}, &expr.Column{Index: right})
+			}
+		}
+		for _, x := range conditions {
+			if name := clockIn(x, in); name != "" {
+				return name, true
+			}
+		}
+		derived[n] = clockColumns(n, in)
+		function = cmp.Or(function, cmp.Or(derived[n]...))
+	}
+	return function, false
+}
+
+// clockColumns returns for each column of n the clock function from which it is computed. in has those of its inputs' columns.
+func clockColumns(n *Node, in []string) []string {
+	out := make([]string, len(n.Columns))
+	switch {
+	case n.IsProjection():
+		for c, x := range n.Projection() {
+			out[c] = clockIn(x, in)
+		}
+	case n.IsFilter(), n.Join() != nil, n.Kind == KindRank, n.Kind == KindDeduplicate, n.Kind == KindDistinct, n.Kind == KindStabilize:
+		copy(out, in)
+	case n.Kind == KindUnion:
+		for c, name := range in {
+			out[c%len(out)] = cmp.Or(out[c%len(out)], name)
+		}
+	case OpOf[GroupOp](n) != nil:
+		keys := copy(out, Picked(in, OpOf[GroupOp](n).Keys))
+		for i, call := range n.Calls {
+			out[keys+i] = cmp.Or(Picked(in, call.Spec.Args)...)
+			if call.Spec.Filter >= 0 {
+				out[keys+i] = cmp.Or(out[keys+i], in[call.Spec.Filter])
+			}
+		}
+	}
+	return out
+}
+
+// clockIn returns a clock function that x calls, or from which one of its columns is computed.
+func clockIn(x expr.Expr, columns []string) (name string) {
+	expr.Walk(x, func(x expr.Expr) bool {
+		switch x := x.(type) {
+		case *expr.Column:
+			name = columns[x.Index]
+		case *expr.Call:
+			if x.Volatile && slices.Contains(clockFunctions, x.Name) {
+				name = x.Name
+			}
+		}
+		return name == ""
+	})
+	return name
+}

@@ -1,0 +1,31 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
+// returns an error if the table would keep rows that the query no longer has, and a warning for each lesser difference.
+func (q *Query) CheckMaintained() (warnings []string, err error) {
+	function, filters := logical.ClockUse(q.node)
+	switch {
+	case function == "" || q.Bounded():
+	case filters:
+		return nil, fmt.Errorf("a materialized table cannot filter or join by %s, because rows would not enter or leave it as time "+
+			"passes: put that condition into the queries that read the table, or use PROCTIME() to test each row once, when it arrives", function)
+	default:
+		warnings = append(warnings, function+" is evaluated when a row changes: the table's values do not change as time passes")
+	}
+	order := logical.InputsFirst(q.node)
+	for _, n := range order {
+		if !n.IsGlobalAggregate() {
+			continue
+		}
+		if why := q.job.binder.Planner().WhyNoEmptyResult(n, order); why != "" {
+			warnings = append(warnings, "an aggregation without GROUP BY has no row while its input is empty, because "+why)
+		}
+	}
+	return warnings, nil
+}
