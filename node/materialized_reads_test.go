@@ -38,6 +38,8 @@ func TestMaterializedReads(t *testing.T) {
 		"SELECT COUNT(*) FROM @ WHERE s <> '3' AND k >= 100", "SELECT k FROM @ WHERE ts < '1970-01-01T00:00:02.0001Z' ORDER BY k",
 		"SELECT s FROM @ WHERE s > '8' LIMIT 3", "SELECT s FROM @ WHERE k > 5 AND k % 1000 = 1 LIMIT 3 OFFSET 2",
 		"SELECT k FROM @ ORDER BY k DESC LIMIT 2", "SELECT a.s, b.s FROM @ a, @ b WHERE a.k = 1 AND b.k = 2",
+		"SELECT COUNT(*), SUM(k) FROM @ WHERE k BETWEEN 1 AND 3000", "SELECT k, s FROM @ WHERE k IN (7, 8, 20001, 8)",
+		"SELECT a.k, b.s FROM @ a JOIN @ b ON b.k = a.k WHERE a.s = '1' AND a.k < 30 ORDER BY 1",
 		"SELECT * FROM (SELECT SUM(k) FROM @ WHERE s = '1') a, (SELECT MAX(ts) FROM @ WHERE k < 5) b",
 	} {
 		want := s.run(strings.ReplaceAll(query, "@", "source"))
@@ -49,6 +51,8 @@ func TestMaterializedReads(t *testing.T) {
 		}
 	}
 	s.expect("EXPLAIN SELECT k FROM runs WHERE s > '8' AND ts > '1970-01-01' LIMIT 3", "~filterBy=[s, ts], fetch=[3]")
+	s.expect("EXPLAIN SELECT s FROM runs WHERE k = 1 OR k = 2", "~lookup=[2 keys]")
+	s.expect("EXPLAIN SELECT * FROM heap JOIN runs USING (k) WHERE heap.s = '1'", "~lookup=[keys of the join]")
 	s.expect(`CREATE TABLE ticks (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '100');
 		CREATE MATERIALIZED TABLE daily FRESHNESS = INTERVAL '1' DAY AS SELECT COUNT(*) AS c FROM ticks; SELECT c FROM daily WHERE c < 0`, "")
 	wait.Until(t, "REFRESH brings newer rows", func() bool {

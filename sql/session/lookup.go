@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session/internal/materialized"
 	"github.com/weirstream/weir/sql/types"
@@ -25,14 +26,14 @@ type definition struct {
 	expires time.Time
 }
 
-// Lookup is a query that selects columns of one key of a materialized table. It runs without a plan or a job.
+// Lookup is a query that selects columns of some keys of a materialized table. It runs without a plan or a job.
 type Lookup struct {
 	session *Session
 	table   *materialized.Table
 	alias   string
 	fields  []types.Field
 	columns []int
-	key     []ast.Expr // a literal or a parameter for each column of the key
+	key     [][]ast.Expr // for each column of the key, the literals and parameters that it may equal
 }
 
 // PlanLookup returns nil unless a statement is such a query. Execute runs all others, and reports their mistakes.
@@ -56,7 +57,15 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 	if l.table == nil {
 		return nil
 	}
-	if l.key = make([]ast.Expr, len(l.table.Key)); !l.restrict(body.Where) || slices.Contains(l.key, nil) {
+	l.key = make([][]ast.Expr, len(l.table.Key))
+	if !l.restrict(body.Where) {
+		return nil
+	}
+	keys := 1
+	for _, values := range l.key {
+		keys = min(keys*len(values), contract.MaxKeys+1)
+	}
+	if keys == 0 || keys > contract.MaxKeys || keys > 1 && q.Query.Limit != nil {
 		return nil
 	}
 	for _, item := range body.Items {
@@ -109,23 +118,34 @@ func (l *Lookup) column(x ast.Expr) int {
 
 // restrict reports whether a condition only gives values to columns of the key, each once.
 func (l *Lookup) restrict(x ast.Expr) bool {
-	b, ok := x.(*ast.Binary)
-	if !ok || b.Op != "=" {
-		return ok && b.Op == "AND" && l.restrict(b.L) && l.restrict(b.R)
+	switch x := x.(type) {
+	case *ast.In:
+		return !x.Not && x.Query == nil && l.restrictColumn(x.X, x.List)
+	case *ast.Binary:
+		return x.Op == "=" && l.restrictColumn(x.L, []ast.Expr{x.R}) || x.Op == "AND" && l.restrict(x.L) && l.restrict(x.R)
 	}
-	k := slices.Index(l.table.Key, l.column(b.L))
+	return false
+}
+
+// restrictColumn reports whether x is a column of the key that has no values yet, and these are literals or parameters.
+func (l *Lookup) restrictColumn(x ast.Expr, values []ast.Expr) bool {
+	k := slices.Index(l.table.Key, l.column(x))
 	if k < 0 || l.key[k] != nil {
 		return false
 	}
-	value, t := b.R, l.table.Types[l.table.Key[k]]
-	if cast, ok := value.(*ast.Cast); ok && types.Same(cast.To, types.Of(t.Kind)) && !t.IsTimestamp() {
-		value = cast.X // the cast changes no value that Run accepts
+	t := l.table.Types[l.table.Key[k]]
+	for _, value := range values {
+		if cast, ok := value.(*ast.Cast); ok && types.Same(cast.To, types.Of(t.Kind)) && !t.IsTimestamp() {
+			value = cast.X // the cast changes no value that Run accepts
+		}
+		switch value.(type) {
+		case *ast.Literal, *ast.Parameter:
+			l.key[k] = append(l.key[k], value)
+		default:
+			return false
+		}
 	}
-	switch value.(type) {
-	case *ast.Literal, *ast.Parameter:
-		l.key[k] = value
-	}
-	return l.key[k] != nil
+	return true
 }
 
 // storedAlike reports whether values of two types are equal exactly if they are stored alike.
@@ -142,52 +162,94 @@ func holds(t types.Type, n int64) bool {
 
 // Describe is Session.Describe for the lookup.
 func (l *Lookup) Describe(parameterType func(*ast.Parameter, types.Type) types.Type) []types.Field {
-	for k, x := range l.key {
-		if p, ok := x.(*ast.Parameter); ok {
-			parameterType(p, l.table.Types[l.table.Key[k]])
+	for k, values := range l.key {
+		for _, x := range values {
+			if p, ok := x.(*ast.Parameter); ok {
+				parameterType(p, l.table.Types[l.table.Key[k]])
+			}
 		}
 	}
 	return l.fields
 }
 
+// argumentFunc returns the type and the value of a parameter.
+type argumentFunc = func(*ast.Parameter) (types.Type, types.Value, error)
+
 // Run writes the result to out. It returns false, and writes nothing, if the query needs Execute after all.
 func (l *Lookup) Run(ctx context.Context, argument func(*ast.Parameter) (types.Type, types.Value, error), out results.Output) (
 	ran bool, err error) {
-	values := make([]types.Value, len(l.key))
-	for k, x := range l.key {
-		var t types.Type
-		switch x := x.(type) {
-		case *ast.Parameter:
-			t, values[k], err = argument(x)
-		case *ast.Literal:
-			if x.Kind == ast.String {
-				t, values[k] = types.Of(types.Varchar), x.Text
-			} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && x.Kind == ast.Number { // or the planner takes it
-				t, values[k] = types.Of(types.BigInt), n
-			}
-		}
-		own := l.table.Types[l.table.Key[k]]
-		if err != nil || values[k] == nil || !storedAlike(t, own) || t.IsWhole() && !holds(own, values[k].(int64)) {
-			return false, err
-		}
+	keys, err := l.keys(argument)
+	if keys == nil {
+		return false, err
 	}
-	rows, _, err := l.table.Collect(ctx, materialized.Read{Keys: [][]byte{l.table.PackKey(values)}})
+	read, ok := l.table.ReadOf(keys)
+	if !ok {
+		return false, nil
+	}
+	rows, _, err := l.table.Collect(ctx, read)
 	if errors.Is(err, ErrTableChanged) {
 		return false, nil
 	} else if err != nil {
 		return false, err
 	}
-	all, err := matview.NewStoredRows(l.table.Types, rows).Next()
-	if err != nil {
-		return false, err
-	}
-	b := column.Batch{N: all.N}
-	for _, c := range l.columns {
-		b.Columns = append(b.Columns, all.Columns[c])
-	}
 	if err := out.Begin(l.fields, false); err != nil {
 		return true, err
 	}
-	err = out.Rows(&b)
+	err = l.write(matview.NewStoredRows(l.table.Types, rows), out)
 	return true, errors.Join(err, out.End(err))
+}
+
+// keys returns each combination of the values of the key's columns; nil if one of them needs the planner.
+func (l *Lookup) keys(argument argumentFunc) ([][]types.Value, error) {
+	keys := [][]types.Value{nil}
+	for k, values := range l.key {
+		var longer [][]types.Value
+		for _, x := range values {
+			v, err := keyValue(x, l.table.Types[l.table.Key[k]], argument)
+			if v == nil {
+				return nil, err
+			}
+			for _, key := range keys {
+				longer = append(longer, append(slices.Clip(key), v))
+			}
+		}
+		keys = longer
+	}
+	return keys, nil
+}
+
+// keyValue returns a literal or a parameter as a value of a column with type own; nil if that needs the planner.
+func keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v types.Value, err error) {
+	var t types.Type
+	switch x := x.(type) {
+	case *ast.Parameter:
+		t, v, err = argument(x)
+	case *ast.Literal:
+		if x.Kind == ast.String {
+			t, v = types.Of(types.Varchar), x.Text
+		} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && x.Kind == ast.Number { // or the planner takes it
+			t, v = types.Of(types.BigInt), n
+		}
+	}
+	if err != nil || v == nil || !storedAlike(t, own) || t.IsWhole() && !holds(own, v.(int64)) {
+		return nil, err
+	}
+	return v, nil
+}
+
+// write writes the selected columns of rows.
+func (l *Lookup) write(rows *matview.StoredRows, out results.Output) error {
+	for {
+		all, err := rows.Next()
+		if err != nil || all.N == 0 {
+			return err
+		}
+		b := column.Batch{N: all.N}
+		for _, c := range l.columns {
+			b.Columns = append(b.Columns, all.Columns[c])
+		}
+		if err := out.Rows(&b); err != nil {
+			return err
+		}
+	}
 }

@@ -28,7 +28,7 @@ import (
 // depends on it.
 const StoreBuckets = 1 << 14
 
-// StoreFilter is what a query pushes down into a scan. The zero value selects all rows and columns.
+// StoreFilter selects the rows and columns of a scan. The zero value selects all rows and columns.
 type StoreFilter struct {
 	// Tests must all hold for a row.
 	Tests []StoreTest `json:"tests,omitempty"`

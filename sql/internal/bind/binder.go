@@ -27,7 +27,8 @@ func (b *Binder) restart(n needs) {
 	b.last = &pass{
 		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history)}, catalog: b.catalog, withHistory: b.mode(true), needs: n,
 		scans: map[string]*logical.Node{}, planned: map[string]*result{}, logs: map[string]map[string]*ast.CreateTable{},
-		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
+		joinOperands: map[*ast.TableRef]bool{},
+		needDomain:   map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
 	}
 }
 
@@ -127,6 +128,8 @@ type pass struct {
 	asked       *asked // of the current SELECT
 	alive       *lifetimes
 	complete    bool // all columns stay: an error can say more then
+	// joinOperands has the tables that are named in a join.
+	joinOperands map[*ast.TableRef]bool
 	// needDomain has the queries that could not be planned without a domain. Each is tried once, or nested ones would double the work.
 	needDomain map[*ast.Query]bool
 	failures   map[*ast.Query]int

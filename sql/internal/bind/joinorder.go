@@ -61,6 +61,11 @@ func (p *pass) joinTree(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error
 	if p.Mode.AvoidsCrossProducts && !outer.general() {
 		j.flatten(t)
 	}
+	for _, operand := range append([]ast.TableExpr{t.L, t.R}, j.operands...) {
+		if ref, ok := operand.(*ast.TableRef); ok {
+			p.joinOperands[ref] = true
+		}
+	}
 	if len(j.operands) < 3 || p.operands[j.operands[0]].node != nil { // or this is a part of the tree that is being joined
 		return p.join(t, pool, outer)
 	}

@@ -18,7 +18,7 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 	name := strings.Join(t.Path, ".")
 	shown, _ := p.needs.columns(t.Table)
 	id := name + syntax.Digest(ref.Hints, syntax.Unresolved) + fmt.Sprint(names(shown))
-	if n := p.scans[id]; n != nil {
+	if n := p.scans[id]; n != nil && (!p.joinOperands[ref] || !isIndexed(n)) {
 		return n, nil
 	}
 	if t.Connector == nil {
@@ -79,6 +79,9 @@ func (p *pass) noteShared(t *contract.Relation, ref *ast.TableRef, log *contract
 		}
 	}
 }
+
+// isIndexed reports whether n is the scan of a table whose keys can be looked up.
+func isIndexed(n *logical.Node) bool { return n.Scan() != nil && n.Scan().From.Indexed }
 
 // newScan creates a source of the columns that are needed of a table.
 func (p *pass) newScan(t *contract.Relation, ref *ast.TableRef, from *contract.Scan, needs *needs) (*logical.Node, error) {

@@ -63,6 +63,8 @@ type Scan struct {
 	// Narrowed replaces Source and Filtered in the final plan. limit is how many rows that pass the filter are enough,
 	// or 0. The notes are for EXPLAIN.
 	Narrowed func(columns []Column, used Filter, limit int) (source connectors.Source[column.Batch], notes []string)
+	// Indexed says that Narrowed looks keys up. Each operand of a join then gets a source of its own, with its own keys.
+	Indexed bool
 	// Mirrored says that Source emits the input of matview.NewMirror, for a materialized table with the key MirroredBy.
 	Mirrored   bool
 	MirroredBy []int

@@ -2,5 +2,5 @@
 // its types by aliases, so their fields and methods are public API.
 //
 // Start with catalog.go, which has tables and connectors, and settings.go. filter.go is what a source is told of the
-// rows that a job uses.
+// rows that a job uses, and keys.go derives from that which keys it can look up.
 package contract

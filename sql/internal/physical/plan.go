@@ -69,6 +69,7 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	}
 	p.planErrors()
 	p.pushDown()
+	p.planJoinFilters()
 	p.planUpserts()
 	p.planSharedScans()
 	return p

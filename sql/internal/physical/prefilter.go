@@ -50,7 +50,7 @@ func testOf(x expr.Expr) prefilter.Test {
 		return prefilter.And(testsOf(c.Args))
 	case ok && c.Name == "OR":
 		return prefilter.Or(testsOf(c.Args))
-	case ok && c.Name == "IN":
+	case ok && c.Name == "IN" && !logical.Unpushable(c): // a long list is faster in the hash table of the filter
 		var tests []prefilter.Test
 		for _, item := range c.Args[1:] {
 			tests = append(tests, testOf(&expr.Call{Name: "=", Args: []expr.Expr{c.Args[0], item}}))

@@ -148,15 +148,24 @@ func (d demand) beforeFilter(conditions []expr.Expr) demand {
 		in.early = union(in.early, expr.Columns(c))
 		own = append(own, expr.Conjuncts(c)...)
 	}
-	if len(d.anyOf) == 1 && len(own)+len(d.anyOf[0]) <= maxConditions && !slices.ContainsFunc(own, logical.Unpushable) {
+	if len(d.anyOf) == 1 && len(own)+len(d.anyOf[0]) <= maxConditions && !slices.ContainsFunc(own, unpushable) {
 		in.passing = d.passing
 	}
-	own = slices.DeleteFunc(own, logical.Unpushable)
+	own = slices.DeleteFunc(own, unpushable)
 	for _, above := range d.anyOf {
 		all := slices.Concat(own, above)
 		in.anyOf = append(in.anyOf, all[:min(len(all), maxConditions)])
 	}
 	return in
+}
+
+// unpushable is logical.Unpushable, but lets an IN pass whose constants a source could look up.
+func unpushable(condition expr.Expr) bool {
+	c, ok := condition.(*expr.Call)
+	if ok && c.Name == "IN" && len(c.Args)-1 <= contract.MaxKeys {
+		return logical.Unpushable(c.Args[0])
+	}
+	return logical.Unpushable(condition)
 }
 
 // beforeProjection is the demand on the input of a projection. That input has width columns.
@@ -175,10 +184,10 @@ func (d demand) beforeProjection(columns []expr.Expr, width int) demand {
 		for i, c := range above {
 			all[i] = expr.Over(c, columns)
 		}
-		if slices.ContainsFunc(all, logical.Unpushable) {
+		if slices.ContainsFunc(all, unpushable) {
 			in.passing = 0
 		}
-		in.anyOf = append(in.anyOf, slices.DeleteFunc(all, logical.Unpushable))
+		in.anyOf = append(in.anyOf, slices.DeleteFunc(all, unpushable))
 	}
 	return in
 }

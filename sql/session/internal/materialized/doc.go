@@ -3,11 +3,12 @@
 // The rows of such a table are the keyed state of the last operator of its job (exec.NewStore). A reader never talks to
 // that job: it fetches rows of the latest completed checkpoint.
 //
-// Reading order: table.go. A query or a batch job fetches what it needs into a spool (snapshot.go, pushdown.go), and
-// scans that (source.go). A streaming job fetches the table again and again (follow.go, fetcher.go). lookup.go serves
-// lookup joins. The session's goroutine plans; the goroutines of jobs fetch and read. Invariants:
+// Reading order: table.go. Each scan of a query or a batch job (snapshot.go) fetches what it needs (pushdown.go,
+// joins.go) into a spool (spool.go), and reads that (source.go). A streaming job fetches the table again and again
+// (follow.go, fetcher.go). lookup.go serves lookup joins. The session's goroutine plans; the goroutines of jobs fetch
+// and read. Invariants:
 //
-//	I1  A query fetches each table once, so all its scans see the same checkpoint.
+//	I1  All fetches of a table in one query see the same checkpoint: the Fetch of a Snapshot ensures that.
 //	I2  No row is emitted before its fetch is complete, so a fetch that breaks off can start again at a newer checkpoint.
 //	I3  Fetches never go back in time, and one reader follows a table. So no key returns to an older row.
 package materialized

@@ -14,15 +14,18 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// PackKey packs the values of the key's columns.
-func (t *Table) PackKey(values []types.Value) []byte {
-	var row column.Builder
-	var all []int
-	for i, k := range t.Key {
-		row.Types, all = append(row.Types, t.Types[k]), append(all, i)
+// packKeys packs keys, each of which has a value for every column of the table's key.
+func (t *Table) packKeys(keys [][]types.Value) (packed [][]byte) {
+	var rows column.Builder
+	for _, k := range t.Key {
+		rows.Types = append(rows.Types, t.Types[k])
 	}
-	row.Row(operators.Insert, values...)
-	return rowdata.FormOf(row.Types...).Append(nil, &row.Batch, all, 0)
+	form, all := rowdata.FormOf(rows.Types...), rowdata.UpTo(len(t.Key))
+	for i, key := range keys {
+		rows.Row(operators.Insert, key...)
+		packed = append(packed, form.Append(nil, &rows.Batch, all, i))
+	}
+	return packed
 }
 
 // Collect returns the stored rows of a read.

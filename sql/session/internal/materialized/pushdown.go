@@ -2,72 +2,73 @@ package materialized
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/plan"
-	"github.com/weirstream/weir/sql/types"
 )
 
-// maxKeyBytes bounds the keys of one fetch, and maxTestBytes the text of one comparison. They must fit into a URL.
-const maxKeyBytes, maxTestBytes = 4 << 10, 128
+// maxKeyBytes bounds the keys of one fetch, and maxTestBytes the text of one comparison. They must fit into a request.
+const maxKeyBytes, maxTestBytes = 1 << 20, 128
 
-// need is the part of a table that a scan needs, with notes for EXPLAIN.
-func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (r Read, notes []string) {
-	at := t.positions(columns)
+// need is the part of a table that a scan needs.
+type need struct {
+	columns []int // the position in the table of each column of the scan
+	filter  matview.StoreFilter
+	keys    contract.KeySet // those that the scan's conditions allow
+}
+
+// need returns what a scan needs, with notes for EXPLAIN.
+func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (n need, notes []string) {
+	n.columns = t.positions(columns)
 	comparisons, exact := used.StoredComparisons()
 	var by []string
-	equal := map[int]types.Value{}
 	for _, c := range comparisons {
-		n, _ := c.Value.(int64)
+		integer, _ := c.Value.(int64)
 		text, _ := c.Value.(string)
-		if c.Op == "=" {
-			equal[at[c.Column]] = c.Value
-		}
-		if by = append(by, columns[c.Column].Name); len(text) > maxTestBytes {
+		by = append(by, columns[c.Column].Name)
+		if len(text) > maxTestBytes {
 			exact = false
 			continue
 		}
-		r.Filter.Tests = append(r.Filter.Tests, matview.StoreTest{Column: at[c.Column], Op: c.Op, Int: n, Text: []byte(text)})
+		n.filter.Tests = append(n.filter.Tests, matview.StoreTest{Column: n.columns[c.Column], Op: c.Op, Int: integer, Text: []byte(text)})
 	}
-	if slices.Sort(by); by != nil {
+	if by != nil {
+		slices.Sort(by)
 		notes = append(notes, "filterBy=["+strings.Join(slices.Compact(by), ", ")+"]")
 	}
-	var key []types.Value
-	for _, k := range t.Key {
-		key = append(key, equal[k])
-	}
-	if key != nil && !slices.Contains(key, nil) {
-		return Read{Keys: [][]byte{t.PackKey(key)}}, append(notes, "lookup")
-	}
 	for c := range t.Types {
-		if !slices.Contains(at, c) {
-			r.Filter.Unused = append(r.Filter.Unused, c)
+		if !slices.Contains(n.columns, c) {
+			n.filter.Unused = append(n.filter.Unused, c)
 		}
 	}
-	if exact && limit > 0 {
-		r.Filter.Limit, notes = limit, append(notes, fmt.Sprintf("fetch=[%d]", limit))
+	var key []int
+	for _, c := range t.Key {
+		key = append(key, slices.Index(n.columns, c))
 	}
-	return r, notes
+	n.keys = contract.KeysOf(used, key)
+	switch _, known := t.ReadOf(n.keys); {
+	case known && len(n.keys) == 1:
+		notes = append(notes, "lookup")
+	case known:
+		notes = append(notes, fmt.Sprintf("lookup=[%d keys]", len(n.keys)))
+	case exact && limit > 0:
+		n.filter.Limit, notes = limit, append(notes, fmt.Sprintf("fetch=[%d]", limit))
+	}
+	return n, notes
 }
 
-// union is one read that serves several scans. Each of them checks its own conditions.
-func union(needs []Read) (all Read) {
-	for i, r := range needs {
-		switch {
-		case i == 0 || reflect.DeepEqual(r, all):
-			all = r
-		case r.Keys != nil && all.Keys != nil:
-			all.Keys = slices.Concat(all.Keys, r.Keys)
-		default:
-			isUsed := func(c int) bool { return !slices.Contains(r.Filter.Unused, c) }
-			all = Read{Filter: matview.StoreFilter{Unused: slices.DeleteFunc(slices.Clone(all.Filter.Unused), isUsed)}}
-		}
+// ReadOf returns the read of the rows that have some keys. ok is false if only a scan can find them.
+func (t *Table) ReadOf(keys contract.KeySet) (r Read, ok bool) {
+	if t.Key == nil || !keys.Complete() {
+		return Read{}, false
 	}
-	if len(slices.Concat(all.Keys...)) > maxKeyBytes {
-		all.Keys = nil
+	r = Read{Keys: t.packKeys(keys), NoRows: len(keys) == 0}
+	size := 0
+	for _, key := range r.Keys {
+		size += len(key)
 	}
-	return all
+	return r, size <= maxKeyBytes
 }

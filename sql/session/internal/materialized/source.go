@@ -3,6 +3,7 @@ package materialized
 import (
 	"context"
 	"strconv"
+	"sync"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
@@ -14,10 +15,55 @@ import (
 // splitBlocks is the number of the spool's blocks in a split.
 const splitBlocks = 16
 
-// source is one scan of a Snapshot. It runs only in queries, which take no checkpoints.
+// source is one scan of a table. It fetches its rows into a spool, and then reads that. It runs only in jobs that take no
+// checkpoints.
 type source struct {
-	snapshot *Snapshot
-	columns  []int // positions in the table
+	table *Table
+	need
+	spool spool
+
+	// joined.prefetch uses these, and narrows need.keys. After that each scan belongs to its own enumerator.
+	joined  *joinedScans
+	joins   []*joinKeys
+	fetched bool // the spool has all rows
+	large   bool // it has too many rows to give keys to a join
+
+	once sync.Once
+	err  error // of the fetch
+}
+
+func newSource(t *Table, n need) *source {
+	s := &source{table: t, need: n}
+	s.joined = &joinedScans{scans: []*source{s}}
+	return s
+}
+
+// load fetches the rows, once.
+func (s *source) load(ctx context.Context) error {
+	s.once.Do(func() {
+		s.err = s.joined.prefetch(ctx)
+		if s.err == nil && !s.fetched {
+			s.err = s.fetch(ctx, Read{Filter: s.filter})
+		}
+	})
+	return s.err
+}
+
+func (s *source) fetch(ctx context.Context, r Read) error {
+	s.fetched = true
+	return s.spool.fill(ctx, s.table.Fetch, r)
+}
+
+// eachBatch visits the rows of the spool, until visit returns false.
+func (s *source) eachBatch(visit func(*column.Batch) bool) error {
+	blocks, err := s.spool.blocks()
+	r := s.reader(blockRange{0, blocks})
+	for more := true; more && err == nil; {
+		var b column.Batch
+		b, err = r.next()
+		more = err == nil && b.N > 0 && visit(&b)
+	}
+	return err
 }
 
 // blockRange is the state of a split.
@@ -29,7 +75,10 @@ func (*source) Close() error  { return nil }
 
 func (s *source) Enumerator() (connectors.Enumerator, error) {
 	return kit.DiscoverOnce(connectors.Pull, func(ctx context.Context) (splits []connectors.Split, _ error) {
-		blocks, err := s.snapshot.load(ctx) // I2
+		if err := s.load(ctx); err != nil { // I2
+			return nil, connectors.Permanent(err)
+		}
+		blocks, err := s.spool.blocks()
 		if err != nil {
 			return nil, connectors.Permanent(err)
 		}
@@ -45,8 +94,12 @@ func (s *source) Reader(connectors.ReaderContext) (connectors.Reader[column.Batc
 }
 
 func (s *source) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
-	r := &splitReader{source: s, rows: matview.NewStoredRows(s.snapshot.Types, nil)}
+	r := s.reader(blockRange{})
 	return r, kit.DecodeState(split, &r.left)
+}
+
+func (s *source) reader(blocks blockRange) *splitReader {
+	return &splitReader{source: s, left: blocks, rows: matview.NewStoredRows(s.table.Types, nil)}
 }
 
 type splitReader struct {
@@ -58,24 +111,34 @@ type splitReader struct {
 func (r *splitReader) Position() []byte { return kit.EncodeState(r.left) }
 
 func (r *splitReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
-	all, err := r.rows.Next()
-	switch {
-	case err != nil:
-	case all.N > 0:
-		b := column.Batch{N: all.N}
-		for _, c := range r.columns {
-			b.Columns = append(b.Columns, all.Columns[c])
-		}
-		emit(&b, flow.MinTime)
-	case r.left.From == r.left.To:
-		return connectors.SplitDone, 0, nil
-	default:
-		s := r.snapshot
-		err = s.withSpool(func() { r.rows = matview.NewStoredRows(s.Types, s.spool.Read(r.left.From, nil)) })
-		r.left.From++
-	}
+	b, err := r.next()
 	if err != nil {
 		return connectors.Idle, 0, connectors.Permanent(err)
 	}
+	if b.N == 0 {
+		return connectors.SplitDone, 0, nil
+	}
+	emit(&b, flow.MinTime)
 	return connectors.More, 0, nil
+}
+
+// next returns a new batch with the columns of the scan. It is empty after the last row.
+func (r *splitReader) next() (b column.Batch, err error) {
+	all, err := r.rows.Next()
+	for ; err == nil && all.N == 0 && r.left.From < r.left.To; r.left.From++ {
+		var block []byte
+		block, err = r.spool.block(r.left.From)
+		if err == nil {
+			r.rows = matview.NewStoredRows(r.table.Types, block)
+			all, err = r.rows.Next()
+		}
+	}
+	if err != nil {
+		return b, err
+	}
+	b.N = all.N
+	for _, c := range r.columns {
+		b.Columns = append(b.Columns, all.Columns[c])
+	}
+	return b, nil
 }
