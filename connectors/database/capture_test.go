@@ -139,6 +139,17 @@ var captureCases = map[string]func(c *changeCase){
 			c.t.Error("no checkpoint was requested at the end of the transaction")
 		}
 	},
+	"connection_lost_in_transaction": func(c *changeCase) { // the rows are too many for the queue and the socket
+		c.exec("CREATE TABLE h (n INT, note TEXT); ALTER TABLE h REPLICA IDENTITY FULL")
+		m := c.mirror().started()
+		c.exec("INSERT INTO h SELECT i, repeat('x', 500) FROM generate_series(1, 40000) i")
+		m.await(database.EventInsert, 1)
+		c.exec("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = current_database()")
+		c.exec("DELETE FROM t")
+		if m.await(database.EventDelete, 1); m.counts[database.EventInsert] != 40000 {
+			c.t.Errorf("%d rows have arrived", m.counts[database.EventInsert])
+		}
+	},
 	"old_slot": func(c *changeCase) {
 		c.mirror().started().stop()
 		c.exec("UPDATE t SET n = -1; TRUNCATE t; INSERT INTO t VALUES (1, 1, 'fixed')")

@@ -15,28 +15,8 @@ import (
 
 // sqlCases run SQL jobs whose tables share a slot.
 var sqlCases = map[string]func(c *changeCase){
-	"sql_transfers": func(c *changeCase) { // each transaction has many batches of both tables, and keeps their sum
-		c.exec("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (LIKE a INCLUDING ALL); " +
-			"INSERT INTO a SELECT generate_series(1, 1400), 0; INSERT INTO b SELECT * FROM a")
-		const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) || ' ' || CAST(COUNT(*) AS STRING) " +
-			"FROM (SELECT n FROM a UNION ALL SELECT n FROM b)"
-		x := c.startSQL(c.declare("a", "a", "id INT, n INT", "")+c.declare("b", "b", "id INT, n INT", ""), query, local.Config{})
-		x.becomes("0 0 2800")
-		const transfers = 8
-		for i := range transfers {
-			if i == transfers/2 {
-				x.Inject(x.Actors()[len(x.Actors())-1], "a failure")
-			}
-			c.exec("UPDATE a SET n = n + 1; UPDATE b SET n = n - 1")
-			x.until("the transfer", func(rows []string) bool {
-				if len(rows) != 1 || !strings.HasPrefix(rows[0], "0 ") || !strings.HasSuffix(rows[0], " 2800") {
-					c.t.Fatalf("a checkpoint has %q", rows)
-				}
-				return rows[0] == fmt.Sprint("0 ", i+1, " 2800")
-			})
-		}
-		st.Equal(c.t, c.column("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()"), c.name)
-	},
+	"sql_transfers": func(c *changeCase) { transfers(c, false) },
+	"sql_unaligned": func(c *changeCase) { transfers(c, true) },
 	"sql_job_grows": func(c *changeCase) { // by a column of t, a new table, and a second reading of t with a watermark
 		c.exec("CREATE TABLE u (k TEXT PRIMARY KEY); INSERT INTO u VALUES ('x'); ALTER TABLE t ADD at TIMESTAMP(3) DEFAULT '2026-01-01'")
 		tables := c.declare("t", "t", "id INT, n INT, note STRING", ", 'slot.shared' = 'true'") +
@@ -59,6 +39,39 @@ var sqlCases = map[string]func(c *changeCase){
 		_, err = x.Wait()
 		st.Fails(c.t, err, "public.t, at")
 	},
+}
+
+// transfers runs transactions that have many batches of two tables, and keep their sum. Unaligned barriers overtake parts of them.
+func transfers(c *changeCase, unaligned bool) {
+	whole := func(rows []string) bool {
+		return len(rows) == 1 && strings.HasPrefix(rows[0], "0 ") && strings.HasSuffix(rows[0], " 2800")
+	}
+	c.exec("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (LIKE a INCLUDING ALL); " +
+		"INSERT INTO a SELECT generate_series(1, 1400), 0; INSERT INTO b SELECT * FROM a")
+	const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) || ' ' || CAST(COUNT(*) AS STRING) " +
+		"FROM (SELECT n FROM a UNION ALL SELECT n FROM b)"
+	x := c.startSQL(c.declare("a", "a", "id INT, n INT", "")+c.declare("b", "b", "id INT, n INT", ""), query, local.Config{UnalignedCheckpoints: unaligned, CheckpointDir: c.t.TempDir()})
+	x.becomes("0 0 2800")
+	const n = 6
+	for i := range n {
+		if i == n/2 {
+			x.Inject(x.Actors()[len(x.Actors())-1], "a failure")
+		}
+		c.exec("UPDATE a SET n = n + 1; UPDATE b SET n = n - 1")
+		x.until("the transfer", func(rows []string) bool {
+			if !unaligned && !whole(rows) {
+				c.t.Fatalf("a checkpoint has %q", rows)
+			}
+			return slices.Equal(rows, []string{fmt.Sprint("0 ", i+1, " 2800")})
+		})
+	}
+	st.Equal(c.t, c.column("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()"), c.name)
+	c.exec("UPDATE a SET n = n + 1; UPDATE b SET n = n - 1")
+	_, err := x.StopWithSavepoint(c.t.Context(), "drained", true)
+	st.Must(c.t, err)
+	if _, err := x.Wait(); err != nil || !whole(x.result.Rows()) {
+		c.t.Errorf("the drained job has %q, %v", x.result.Rows(), err)
+	}
 }
 
 // declare returns the CREATE TABLE of a table in the case's slot. Its key is its first column.

@@ -94,7 +94,8 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 		name := b.unique(names, strings.TrimSpace(n.Text+" "+op.Hints), " ")
 		members = append(members, contract.SharedMember{Name: name, Table: op.From.Shared.Table, Columns: op.Read})
 		letters, _ := op.Source.(interface{ KeepsLetters() bool })
-		spec.Members = append(spec.Members, exec.SharedMemberSpec{Types: typesOf(op.Read), KeepsLetters: letters != nil && letters.KeepsLetters()})
+		member := exec.SharedMemberSpec{Types: typesOf(op.Read), KeepsLetters: letters != nil && letters.KeepsLetters()}
+		spec.Members = append(spec.Members, member)
 		parts = append(parts, fmt.Sprintf(logical.ScanState, name))
 	}
 	var err error
