@@ -51,23 +51,40 @@ type binlogFollower struct {
 	labels   map[string]*string // see exactLabel
 	txn      binlogTransaction
 	warned   map[string]bool // the tables whose foreign keys were reported
+
+	// For Capture.
+	held    []event     // see hold
+	skipped binlogPlace // the last rows of a pending table
+	repeats bool        // an earlier session may have emitted rows of the next transaction
 }
 
-// session runs until there is an error.
-func (f *binlogFollower) session(ctx context.Context) (err error) {
+// connect opens the pool, which the caller must close.
+func (f *binlogFollower) connect() (err error) {
 	if f.config, err = f.Server.mysqlConfig(); err != nil {
 		return err
 	}
 	f.config.ParseTime, f.config.Params = false, map[string]string{"time_zone": "'+00:00'"}
 	connector, err := mysql.NewConnector(f.config)
-	if err != nil {
+	if err == nil {
+		f.pool = sql.OpenDB(connector)
+	}
+	return err
+}
+
+// session runs until there is an error.
+func (f *binlogFollower) session(ctx context.Context) (err error) {
+	if err := f.connect(); err != nil {
 		return err
 	}
-	f.pool = sql.OpenDB(connector)
 	defer f.pool.Close()
+	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
 	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
-		err = f.snapshot(ctx, f.at.Captured[f.at.Snapshots[0].Table].tableName)
+		if s := f.at.Snapshots[0]; f.capture != nil {
+			err = f.snapshotWhole(ctx, s)
+		} else {
+			err = f.snapshot(ctx, f.at.Captured[s.Table].tableName)
+		}
 	}
 	if err != nil {
 		return err
@@ -148,7 +165,7 @@ func (f *binlogFollower) prepare(ctx context.Context) error {
 		return err
 	}
 	f.at.Selection, f.at.singleTable = f.name(), singleTable{}
-	return f.save(ctx)
+	return f.savePosition(ctx)
 }
 
 // id is the key of a table in logPosition.Captured.
@@ -161,8 +178,8 @@ func (f *binlogFollower) id(n tableName) string {
 
 // selects reports whether the configuration selects a table. Any goroutine may call it.
 func (f *binlogFollower) selects(n tableName) bool {
-	if f.matcher != nil {
-		return f.matcher.matches(n)
+	if f.byPattern() {
+		return f.matches(n)
 	}
 	return f.id(n) == f.id(f.single)
 }
@@ -175,18 +192,20 @@ func (f *binlogFollower) snapshot(ctx context.Context, name tableName) error {
 	} else if t == nil { // the log will report what happened to it
 		return f.endSnapshot(ctx)
 	}
+	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error { return f.readPage(ctx, t, p) })
+}
+
+func (f *binlogFollower) readPage(ctx context.Context, t *mysqlTable, p *snapshotPage) error {
 	var order []string
 	for _, i := range t.order {
-		order = append(order, enclose("`", t.columns[f.keyAt[i]].Name))
+		order = append(order, enclose("`", t.columns[t.of.keyAt[i]].Name))
 	}
-	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
-		where, args := "TRUE", []any(nil)
-		if p.after != nil {
-			where, args = f.keyCondition(t, ">", p.after)
-		}
-		// The parameter makes this a prepared statement, whose FLOAT values are not rounded.
-		return f.selectRows(ctx, t, where+" ORDER BY "+strings.Join(order, ", ")+" LIMIT ?", append(args, p.limit), p.add)
-	})
+	where, args := "TRUE", []any(nil)
+	if p.after != nil {
+		where, args = f.keyCondition(t, ">", p.after)
+	}
+	// The parameter makes this a prepared statement, whose FLOAT values are not rounded.
+	return f.selectRows(ctx, t, where+" ORDER BY "+strings.Join(order, ", ")+" LIMIT ?", append(args, p.limit), p.add)
 }
 
 // keyCondition compares the key with = or >. It is spelled out, because (a, b) > (?, ?) would not use the index.
@@ -195,7 +214,7 @@ func (f *binlogFollower) keyCondition(t *mysqlTable, operator string, key []stri
 	var equalArgs []any
 	equal := ""
 	for _, i := range t.order {
-		c := &t.columns[f.keyAt[i]]
+		c := &t.columns[t.of.keyAt[i]]
 		place, arg := c.argument(key[i])
 		alternatives = append(alternatives, equal+enclose("`", c.Name)+" "+operator+" "+place)
 		equal, equalArgs = equal+enclose("`", c.Name)+" = "+place+" AND ", append(equalArgs, arg)
@@ -323,19 +342,33 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 			return f.commit(ctx)
 		}
 	case *replication.HeartbeatEvent: // the log may end with events that belong to no transaction
-		if h := f.at.Horizon; h != nil && !f.txn.open && !(binlogPlace{f.here.File, uint64(e.Header.LogPos)}).before(*h) {
-			f.at.Horizon = &binlogPlace{}
-			return f.save(ctx)
+		if f.at.Behind && !f.txn.open && f.txn.mysql == nil && f.txn.mariadb == nil {
+			f.here.Offset = max(f.here.Offset, uint64(e.Header.LogPos))
+			return f.commit(ctx)
 		}
 	case *replication.GenericEvent:
 		if e.Header.EventType == replication.XA_PREPARE_LOG_EVENT && len(x.Data) > 0 && x.Data[0] == 0 { // else it commits in one phase
 			f.rememberPrepared()
 		} else if e.Header.EventType == replication.INCIDENT_EVENT {
-			err = f.sendGap(ctx, tableName{cmp.Or(f.Tables.Schema, f.single.Schema), cmp.Or(f.Tables.Table, f.single.Name)},
-				"the server reports an incident in which it has failed to log a change")
+			err = f.incident(ctx)
 		}
 	}
 	if err != nil || !ends {
+		return err
+	}
+	return f.commit(ctx)
+}
+
+// incident handles an event that may concern any table.
+func (f *binlogFollower) incident(ctx context.Context) (err error) {
+	const what = "the server reports an incident in which it has failed to log a change"
+	if f.capture == nil {
+		return f.sendGap(ctx, tableName{cmp.Or(f.Tables.Schema, f.single.Schema), cmp.Or(f.Tables.Table, f.single.Name)}, what)
+	}
+	for _, id := range f.at.capturedIDs() {
+		err = cmp.Or(err, f.lose(ctx, f.at.Captured[id].tableName, what))
+	}
+	if err != nil {
 		return err
 	}
 	return f.commit(ctx)
@@ -353,6 +386,7 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 	} else if f.gtids != nil && f.txn.addTo(f.gtids) {
 		f.at.GTIDs = new(f.gtids.String())
 	}
+	f.repeats = f.repeats && !f.txn.open
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
 	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() {
 		return err
@@ -369,9 +403,17 @@ func (f *binlogFollower) savePosition(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, e := range f.held {
+		f.push(e)
+	}
+	f.held = nil
 	return f.save(ctx)
 }
 
+// sendGap reports that rows of a table have changed without being listed in the log.
 func (f *binlogFollower) sendGap(ctx context.Context, table tableName, what string) error {
+	if f.capture != nil {
+		return f.reload(ctx, table, what)
+	}
 	return f.send(ctx, f.gap(f.selection, table, what))
 }

@@ -29,6 +29,8 @@ type binlogTableState struct {
 	Assumed   bool        `json:"assumed,omitempty"`
 	// Shadow marks the working table of an online schema change. Its DDL is tracked, and its rows are ignored.
 	Shadow bool `json:"shadow,omitempty"`
+	// Doubt is for Capture: why the table that a working table replaces must then be read again.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 // mysqlTable is a table as the catalog describes it now.
@@ -39,6 +41,8 @@ type mysqlTable struct {
 	key     []string
 	hidden  int
 	problem error
+	details []ColumnSchema // without IDs
+	comment string
 
 	columns layout // those of the follower
 	order   []int  // see keyOrder
@@ -85,14 +89,14 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 			err = f.each(ctx, text, []any{name.Schema, name.Name}, func(row []*string) bool { add(row); return true })
 		}
 	}
-	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1)", "tables", "", func(row []*string) {
-		if t.charset = *row[1]; *row[0] == "SYSTEM VERSIONED" {
+	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1), table_comment", "tables", "", func(row []*string) {
+		if t.charset, t.comment = *row[1], *row[2]; *row[0] == "SYSTEM VERSIONED" {
 			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read " +
 				"it with jdbc")
 		}
 	})
-	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key", "columns", " ORDER BY ordinal_position",
-		t.addColumn)
+	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key, is_nullable, "+
+		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment", "columns", " ORDER BY ordinal_position", t.addColumn)
 	var primary []string
 	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
 		func(row []*string) {
@@ -116,6 +120,7 @@ func (t *mysqlTable) addColumn(row []*string) {
 	c := mysqlColumn{Name: name, Place: len(t.all)}
 	(&tokens{rest: tokenize(definition)}).columnType(&c)
 	c.Type, c.Charset = *row[1], *row[3]
+	t.details = append(t.details, ColumnSchema{Name: name, Type: definition, NotNull: *row[5] == "NO", Default: *row[6], Comment: *row[7]})
 	if t.all = append(t.all, c); *row[4] == "PRI" {
 		t.key = append(t.key, name)
 	}
@@ -136,6 +141,9 @@ func (f *binlogFollower) inspect(ctx context.Context, name tableName) (*mysqlTab
 	if err != nil || t == nil {
 		return nil, err
 	}
+	if f.capture != nil {
+		return t, f.checkWhole(t)
+	}
 	if t.columns, err = t.all.pick(f.columns); err != nil || t.problem != nil {
 		return nil, fmt.Errorf("cannot capture table %s: %w", name, cmp.Or(t.problem, err))
 	}
@@ -152,14 +160,10 @@ func (f *binlogFollower) inspect(ctx context.Context, name tableName) (*mysqlTab
 func (f *binlogFollower) inspectAll(ctx context.Context) (tables []*mysqlTable, err error) {
 	names := []tableName{f.single}
 	if f.byPattern() {
-		names = nil
-		err = f.each(ctx, "SELECT table_schema, table_name FROM information_schema.tables "+
-			"WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2", nil, func(row []*string) bool {
-			if name := (tableName{*row[0], *row[1]}); f.selects(name) {
-				names = append(names, name)
-			}
-			return true
-		})
+		names, err = f.listNames(ctx)
+	}
+	if err == nil && f.capture != nil {
+		err = errors.Join(f.capture.missing(names)...)
 	}
 	for i := 0; err == nil && i < len(names); i++ {
 		var t *mysqlTable
@@ -209,6 +213,9 @@ func (f *binlogFollower) checkLogged(ctx context.Context, name tableName) error 
 
 // reconcile brings the tables of a restored position up to date with the configuration.
 func (f *binlogFollower) reconcile(ctx context.Context) error {
+	if f.capture != nil {
+		return f.reselect(ctx)
+	}
 	if f.at.Selection == f.name() && f.byPattern() { // the log reports new tables
 		return nil
 	}

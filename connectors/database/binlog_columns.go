@@ -30,6 +30,9 @@ type mysqlColumn struct {
 	Size     int      `json:"size,omitempty"`   // of a BINARY or a BIT
 	Labels   []string `json:"labels,omitempty"` // of an ENUM or a SET
 	Scale    int      `json:"scale,omitempty"`  // the digits after the point, of a number or of seconds
+
+	ID    int          `json:"id,omitempty"`    // see ColumnSchema; 0 until Capture has emitted the column
+	Added *addedColumn `json:"added,omitempty"` // set by ALTER TABLE … ADD
 }
 
 // keepsValuesOf reports whether redefining a column from old to c leaves the text of its values as it is, provided that

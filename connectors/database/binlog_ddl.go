@@ -88,13 +88,17 @@ type columnChange struct {
 	after       string
 	conditional bool // IF EXISTS, IF NOT EXISTS
 	generated   bool // the definition has an expression
+	numbered    bool // it has AUTO_INCREMENT
+	initial     addedColumn
 }
 
 // column reads a column definition with its attributes.
 func (p *tokens) column() (change columnChange) {
 	c := &mysqlColumn{Name: p.next().text}
 	change.to, change.definition = c.Name, c
+	serial := p.peek().is("SERIAL")
 	p.columnType(c)
+	change.initial, change.numbered = p.initial(c), serial
 	shorthands := map[string]string{"ASCII": "latin1", "UNICODE": "ucs2", "BYTE": "binary"}
 	for len(p.rest) > 0 {
 		if charset := p.charsetOption(); charset != "" {
@@ -107,6 +111,7 @@ func (p *tokens) column() (change columnChange) {
 			if t := p.next(); t.quote == 0 {
 				change.first, c.Charset = t.is("FIRST"), cmp.Or(shorthands[strings.ToUpper(t.text)], c.Charset)
 				change.generated = change.generated || t.is("AS")
+				change.numbered = change.numbered || t.isAny("AUTO_INCREMENT", "SERIAL")
 			}
 		}
 	}
@@ -129,6 +134,8 @@ type tableChange struct {
 	converts bool        // existing columns get that character set too
 	rename   *tableName  // the new name
 	losses   []tableName // tables whose rows change without being logged
+	primary  bool        // a clause names the primary key
+	defaults bool        // a clause may set a column's default
 }
 
 // addColumns reads the elements of a table definition.
@@ -148,6 +155,7 @@ func (p *tokens) alterTable(table tableName) (c tableChange) {
 		p.next()
 	}
 	p.skip("NOWAIT")
+	c.primary = slices.ContainsFunc(p.rest, func(t token) bool { return t.is("PRIMARY") || t.quote == '`' && t.text == "PRIMARY" })
 	for _, clause := range p.list() {
 		c.addClause(clause, table)
 	}
@@ -194,7 +202,9 @@ func (c *tableChange) addClause(p *tokens, table tableName) {
 		p.skip("TO")
 		change.to = p.next().text
 		c.columns = append(c.columns, change)
-	case p.accept("RENAME", "INDEX"), p.accept("RENAME", "KEY"), p.accept("ALTER"), p.accept("ORDER"):
+	case p.accept("RENAME", "INDEX"), p.accept("RENAME", "KEY"), p.accept("ORDER"):
+	case p.accept("ALTER"):
+		c.defaults = true
 	case p.accept("RENAME"):
 		p.skip("TO", "AS")
 		c.rename = new(p.table())
@@ -226,6 +236,9 @@ func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layo
 			return nil, false
 		case change.definition != nil:
 			result[at] = change.definition.resolved(charset, mariadb)
+			if result[at].ID = l[at].ID; l[at].Added != nil {
+				result[at].Added = &addedColumn{}
+			}
 		default:
 			result[at].Name = change.to
 		}
@@ -236,7 +249,12 @@ func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layo
 			if result.has(change.to) {
 				return nil, false
 			}
-			result = append(result, change.definition.resolved(charset, mariadb))
+			added := change.definition.resolved(charset, mariadb)
+			if l != nil {
+				added.Added = new(change.initial)
+				added.Added.Known = added.Added.Known && (added.Added.Value == nil || added.Type == change.definition.Type)
+			}
+			result = append(result, added)
 		}
 		if at := result.index(change.to); at >= 0 && (change.first || change.after != "") {
 			moved := result[at]
@@ -248,6 +266,9 @@ func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layo
 		}
 	}
 	for i := range result {
+		if c.defaults && result[i].Added != nil {
+			result[i].Added = &addedColumn{}
+		}
 		if result[i].Place = i; c.converts && result[i].Charset != "" {
 			result[i].Charset = ""
 			result[i] = result[i].resolved(charset, mariadb)

@@ -99,10 +99,16 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		if tables, err = f.inspectAll(ctx); err != nil {
 			return err
 		}
-		stable = slices.EqualFunc(before, tables, func(a, b *mysqlTable) bool { return fmt.Sprint(a.all) == fmt.Sprint(b.all) })
+		stable = slices.EqualFunc(before, tables, func(a, b *mysqlTable) bool { return a.digest() == b.digest() })
 	}
 	end := binlogPlace{f.at.File, f.at.LSN}
 	for _, t := range tables {
+		if f.capture != nil {
+			if f.adopt(t); !f.at.Copied {
+				f.at.schedule(snapshot{Table: f.id(t.tableName), Catalog: t.digest()})
+			}
+			continue
+		}
 		captured := t.captured()
 		if f.Start != (BinlogStart{}) {
 			captured.Described, captured.Hidden = end, &t.hidden
@@ -110,6 +116,7 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		f.at.capture(f.id(t.tableName), captured)
 		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)
 	}
+	f.at.consistentAtStart()
 	switch {
 	case f.Start.GTIDs != "" && !f.hasGTIDs:
 		return errors.New("the start position is a set of GTIDs, but the server's gtid_mode is not ON")
@@ -144,6 +151,12 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 	}
 	f.ctx.Log.Info("resuming on another server", "server_id", f.serverID, "previous", f.at.ServerID, "gtids", *f.at.GTIDs)
 	f.at.ServerID, f.at.File, f.at.LSN, f.at.Horizon = f.serverID, "", 0, nil
+	f.at.Snapshots, f.skipped = slices.Clone(f.at.Snapshots), binlogPlace{}
+	for i, s := range f.at.Snapshots {
+		if s.File != "" { // a place in the other server's log; the snapshot is scheduled again
+			f.at.Snapshots[i] = snapshot{Table: s.Table, After: s.After}
+		}
+	}
 	for _, id := range f.at.capturedIDs() {
 		t := *f.at.Captured[id]
 		t.Described = binlogPlace{}

@@ -33,7 +33,13 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	if slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) {
 		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
 	}
-	if d == nil || d.mapID != e.TableID {
+	if stale := d == nil || d.mapID != e.TableID; stale && f.capture != nil {
+		var err error
+		if d, err = f.wholeDecoder(ctx, e.Table); d == nil {
+			return err
+		}
+		f.decoders[d.id] = d
+	} else if stale {
 		columns, err := f.columnsOf(ctx, e.Table)
 		if err != nil {
 			return err
@@ -108,10 +114,16 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 			old = row
 			continue
 		}
-		if updates && !sameKey(old, row, f.keyAt) {
-			err = f.sendChange(ctx, d, old, EventDelete, at)
-		}
-		if err == nil {
+		switch {
+		case f.capture != nil && kind == EventDelete:
+			err = f.sendWhole(ctx, d, event{kind: kind, before: row, time: at})
+		case f.capture != nil:
+			err = f.sendWhole(ctx, d, event{kind: kind, row: row, before: old, time: at})
+		case updates && !sameKey(old, row, f.keyAt):
+			if err = f.sendChange(ctx, d, old, EventDelete, at); err == nil {
+				err = f.sendChange(ctx, d, row, kind, at)
+			}
+		default:
 			err = f.sendChange(ctx, d, row, kind, at)
 		}
 		if err != nil {
@@ -148,8 +160,8 @@ func (f *binlogFollower) decodeRow(
 			}
 		}
 	}
-	if !hasKey(row, f.keyAt) {
-		return nil, fmt.Errorf("a logged row of %s has NULL in the key %q: it was written before the table had that key", d.tableName, f.Key)
+	if !hasKey(row, d.of.keyAt) {
+		return nil, fmt.Errorf("a logged row of %s has NULL in the key %q: it was written before the table had that key", d.tableName, d.of.Key)
 	}
 	return row, nil
 }

@@ -21,7 +21,12 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) err
 	switch verb := p.next(); {
 	case verb.is("TRUNCATE"):
 		p.skip("TABLE")
-		return f.lose(ctx, p.table(), "the table was truncated")
+		name := p.table()
+		if id := f.id(name); f.capture != nil && !f.pending(id) {
+			f.hold(EventTruncate, f.at.Captured[id].Definition, nil)
+			return nil
+		}
+		return f.lose(ctx, name, "the table was truncated")
 	case verb.is("DROP"):
 		return f.drop(ctx, p)
 	case verb.is("CREATE"):
@@ -59,8 +64,12 @@ func (f *binlogFollower) lose(ctx context.Context, name tableName, what string) 
 }
 
 // forget is lose for a table that no longer exists.
-func (f *binlogFollower) forget(ctx context.Context, name tableName, what string) error {
-	err := f.lose(ctx, name, what)
+func (f *binlogFollower) forget(ctx context.Context, name tableName, what string) (err error) {
+	if t := f.at.Captured[f.id(name)]; t != nil && f.capture != nil {
+		f.hold(EventDrop, t.Definition, nil)
+	} else {
+		err = f.lose(ctx, name, what)
+	}
 	if id := f.id(name); f.at.Captured[id] != nil {
 		f.at.release(id)
 		delete(f.decoders, id)
@@ -119,6 +128,9 @@ func (f *binlogFollower) create(ctx context.Context, p *tokens) error {
 	if conditional && f.at.Captured[f.id(name)] != nil || !f.selects(name) && !f.shadows(name) {
 		return nil
 	}
+	if f.capture != nil && f.selects(name) {
+		return f.reload(ctx, name, "it was created")
+	}
 	t, err := f.created(ctx, name, cmp.Or(p.group(), p), p)
 	switch {
 	case err != nil:
@@ -153,7 +165,7 @@ func (f *binlogFollower) created(ctx context.Context, name tableName, elements, 
 		c.addColumns(elements.list(), false)
 		t.Layout, _ = c.apply(nil, t.Charset, f.flavor == protocol.MariaDBFlavor)
 	}
-	t.tableName, t.Shadow, t.Assumed = name, !f.selects(name), false
+	t.tableName, t.Shadow, t.Assumed, t.Definition = name, !f.selects(name), false, nil
 	return t, nil
 }
 
@@ -175,7 +187,16 @@ func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
 			return err
 		}
 	}
-	if err := f.change(ctx, name, c); err != nil || c.rename == nil || f.id(*c.rename) == f.id(name) {
+	if c.rename == nil || f.id(*c.rename) == f.id(name) {
+		return f.change(ctx, name, c)
+	}
+	if f.capture != nil { // its columns are looked up under the new name
+		if err := f.rename(ctx, [][2]tableName{{name, *c.rename}}); err != nil {
+			return err
+		}
+		return f.change(ctx, *c.rename, c)
+	}
+	if err := f.change(ctx, name, c); err != nil {
 		return err
 	}
 	return f.rename(ctx, [][2]tableName{{name, *c.rename}})
@@ -202,7 +223,13 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 		}
 	}
 	if t.Shadow {
+		t = *f.at.Captured[f.id(name)]
+		t.Doubt = cmp.Or(old.Doubt, c.doubt())
+		f.redefine(t)
 		return nil
+	}
+	if f.capture != nil {
+		return f.altered(ctx, name, old, c.doubt())
 	}
 	f.noteRewrites(name, c, old.Layout)
 	return f.recheck(ctx, name)
@@ -249,6 +276,10 @@ func (f *binlogFollower) rename(ctx context.Context, pairs [][2]tableName) (err 
 		from, to := pairs[i][0], pairs[i][1]
 		if online[f.id(from)] {
 			continue // the pair that gives its name to the working table replaces it
+		}
+		if f.capture != nil {
+			err = f.moved(ctx, from, to, online[f.id(to)])
+			continue
 		}
 		old, replaced := f.at.Captured[f.id(from)], f.at.Captured[f.id(to)]
 		if err = f.forget(ctx, from, "the table was renamed or replaced"); err != nil || !f.selects(to) { // err ends the loop

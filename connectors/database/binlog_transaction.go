@@ -108,7 +108,9 @@ func (f *binlogFollower) decideXA(statement string) bool {
 	xid, rollback := strings.CutPrefix(statement, "XA ROLLBACK ")
 	xid, commit := strings.CutPrefix(xid, "XA COMMIT ")
 	if touched := f.at.Prepared[xid]; touched != nil {
-		f.txn.touched, f.txn.rolledBack, f.at.Prepared = touched, rollback, maps.Clone(f.at.Prepared)
+		unlisted := func(keys [][]string) bool { return keys == nil }
+		skipped := f.capture != nil && slices.ContainsFunc(slices.Collect(maps.Values(touched)), unlisted) // see skip
+		f.txn.touched, f.txn.rolledBack, f.at.Prepared = touched, rollback || skipped, maps.Clone(f.at.Prepared)
 		delete(f.at.Prepared, xid)
 	}
 	return rollback || commit
@@ -121,8 +123,12 @@ func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error 
 		if captured == nil {
 			continue
 		}
-		t, err := f.inspect(ctx, captured.tableName)
-		if err == nil && touched[id] == nil {
+		f.at.Behind, f.at.Horizon = true, nil
+		var t *mysqlTable
+		var err error
+		if f.capture != nil {
+			t, err = f.repairable(ctx, id, touched[id])
+		} else if t, err = f.inspect(ctx, captured.tableName); err == nil && touched[id] == nil {
 			what := fmt.Sprintf("a transaction of more than %d rows was rolled back after its rows had been logged", mostTouched)
 			err = f.sendGap(ctx, captured.tableName, what)
 		}
@@ -147,11 +153,11 @@ func (f *binlogFollower) repairRow(ctx context.Context, t *mysqlTable, key []str
 	if err != nil {
 		return err
 	}
-	if len(rows) > 0 && slices.Equal(rowKey(rows[0], f.keyAt), key) { // the collation may find a key in another case
+	if len(rows) > 0 && slices.Equal(rowKey(rows[0], t.of.keyAt), key) { // the collation may find a key in another case
 		return f.sendRow(ctx, &t.rowOrigin, rows[0], EventUpdate, 0)
 	}
-	row := make([]*string, len(f.columns))
-	for i, at := range f.keyAt {
+	row := make([]*string, len(t.columns))
+	for i, at := range t.of.keyAt {
 		row[at] = &key[i]
 	}
 	if err := f.sendRow(ctx, &t.rowOrigin, row, EventDelete, 0); err != nil || len(rows) == 0 {

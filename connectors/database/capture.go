@@ -12,7 +12,7 @@ import (
 // CaptureConfig configures Capture. The server needs the settings and privileges that ChangesConfig lists.
 type CaptureConfig struct {
 	Server Server
-	// Tables lists tables to capture. They must exist when the job first starts.
+	// Tables lists tables to capture. They must exist when the job first starts. In MySQL, Schema is the database.
 	Tables []TableName
 	// Filter selects further tables, also those that are created later. It is not asked about system schemas, partitions,
 	// the table weir_commits, and the working tables of online schema change tools. Any goroutine may call it.
@@ -30,7 +30,7 @@ type TableSchema struct {
 	ID      uint64
 	Columns []ColumnSchema
 	// Key has the indexes in Columns of the primary key, or of PostgreSQL's replica identity index, in the key's order.
-	// It is empty for a table without a key, which may have equal rows.
+	// It is empty for a table of PostgreSQL without a key, which may have equal rows.
 	Key     []int  `json:",omitempty"`
 	Comment string `json:",omitempty"`
 }
@@ -40,7 +40,8 @@ type ColumnSchema struct {
 	// ID stays the same when the column is renamed or gets another type. It is never used for another column of the table.
 	ID   int
 	Name string
-	// Type is as in ColumnInfo: "numeric(8,2)", "timestamp(3) with time zone", "integer[]". A domain has its base type.
+	// Type is as in ColumnInfo: "numeric(8,2)", "timestamp(3) with time zone", "integer[]", "int(10) unsigned". A
+	// domain has its base type.
 	Type    string
 	NotNull bool `json:",omitempty"`
 	// Default is the expression of the column's default in the server's SQL, or empty.
@@ -94,7 +95,7 @@ type Event struct {
 	// Values is the new row, with a value for each column in the form of Change.Values. It is always complete.
 	Values []*string
 	// Before is the old row of a delete, and of an update that changes the key. Only its key is certain to be set, except
-	// in a table without a key. Other updates have it if the server logs whole rows (REPLICA IDENTITY FULL).
+	// in a table without a key. Other updates have it if the server logs whole rows (MySQL; REPLICA IDENTITY FULL).
 	Before []*string
 	// Replaces says that a row with the key of Values may have been emitted before. If it is false, the key is new.
 	Replaces bool
@@ -102,11 +103,12 @@ type Event struct {
 	Time flow.Time
 }
 
-// Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), which it reads
-// through one replication slot. It emits their schemas, snapshots and changes as one ordered stream, from one subtask.
+// Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), or of one MySQL or
+// MariaDB server. It reads one replication slot or binary log, and emits the tables' schemas, snapshots and changes as one
+// ordered stream, from one subtask.
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
-// with Changes.
+// with Changes. A transaction of MySQL that a checkpoint or a lost connection divides is emitted again from its start.
 func Capture(c CaptureConfig) connectors.Source[Event] { return &captureSource{c} }
 
 type captureSource struct{ CaptureConfig }
@@ -117,11 +119,9 @@ func (c *CaptureConfig) check() error {
 	switch err := c.Server.check(); {
 	case err != nil:
 		return err
-	case c.Server.isMySQL():
-		return errors.New("database: Capture reads only PostgreSQL; read tables of MySQL with Changes")
 	case len(c.Tables) == 0 && c.Filter == nil:
 		return errors.New("database: Capture needs Tables or Filter")
-	case !slotName.MatchString(c.Slot):
+	case !c.Server.isMySQL() && !slotName.MatchString(c.Slot):
 		return errSlotName(c.Slot)
 	}
 	return nil
@@ -135,9 +135,9 @@ func (c *CaptureConfig) reader() *changeReader {
 }
 
 // missing returns an error for each listed table that was not found.
-func (c *CaptureConfig) missing(found []*pgTable) (all []error) {
+func (c *CaptureConfig) missing(found []tableName) (all []error) {
 	for _, name := range c.Tables {
-		if !slices.ContainsFunc(found, func(t *pgTable) bool { return t.tableName == tableName(name) }) {
+		if !slices.Contains(found, tableName(name)) {
 			all = append(all, errMissingTable(tableName(name).String()))
 		}
 	}
@@ -149,7 +149,7 @@ func (s *captureSource) Check() error { return s.check() }
 func (s *captureSource) Bounded() bool { return false }
 
 func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
-	return logEnumerator(s.Slot, s.SkipSnapshot), nil
+	return logEnumerator(cmp.Or(s.Slot, "log"), s.SkipSnapshot), nil
 }
 
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 )
 
@@ -21,12 +22,17 @@ func DescribeCapture(ctx context.Context, c CaptureConfig) (plan CapturePlan, er
 	if err := c.check(); err != nil {
 		return plan, err
 	}
+	if c.Server.isMySQL() {
+		r := c.reader()
+		r.ctx.Log = slog.New(slog.DiscardHandler)
+		return describeMySQL(ctx, r)
+	}
 	err = inspect(ctx, c.reader(), "describe the tables", func(ctx context.Context, f *pgFollower) error {
 		catalog, err := f.stableCatalog(ctx)
 		if err != nil {
 			return err
 		}
-		plan = CapturePlan{Problems: c.missing(catalog.tables)}
+		plan = CapturePlan{Problems: c.missing(namesOfTables(catalog.tables))}
 		if len(catalog.tables) == 0 && plan.Problems == nil {
 			plan.Problems = append(plan.Problems, errNothingSelected)
 		}

@@ -42,10 +42,12 @@ type mirror struct {
 	held, waiting, requested bool
 }
 
-// mirror starts to capture the schema public.
+func (c *changeCase) isMySQL() bool { return strings.HasPrefix(c.config.URL, "mysql") }
+
+// mirror starts to capture the schema public, or the case's database of MySQL.
 func (c *changeCase) mirror() *mirror {
 	return c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: c.name, Filter: func(n database.TableName) bool {
-		return n.Schema == "public"
+		return n.Schema == "public" || n.Schema == c.name
 	}})
 }
 
@@ -178,6 +180,9 @@ func (m *mirror) saw(want ...string) {
 
 // dump returns a line for each table and each row of the schema public.
 func (m *mirror) dump() (lines []string) {
+	if m.isMySQL() {
+		return m.dumpMySQL()
+	}
 	m.exec("SET TimeZone = UTC")
 	for _, table := range m.column("SELECT relname FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') " +
 		"AND NOT relispartition") {
@@ -186,6 +191,19 @@ func (m *mirror) dump() (lines []string) {
 		lines = append(lines, table+" has "+m.column("SELECT string_agg(attname, ','" + columns)[0])
 		values := m.column(`SELECT string_agg(format('CASE WHEN %I IS NULL THEN ''NULL'' ELSE concat(%1$I) END', attname), ', '` + columns)[0]
 		for _, row := range m.column("SELECT concat_ws(',', " + values + ") FROM " + quoted) {
+			lines = append(lines, table+": "+row)
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+func (m *mirror) dumpMySQL() (lines []string) {
+	const tables = `SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name NOT LIKE '\_%'`
+	for _, table := range m.column(tables) {
+		names := m.column("SHOW COLUMNS FROM " + table)
+		lines = append(lines, table+" has "+strings.Join(names, ","))
+		for _, row := range m.column("SELECT concat_ws(',', IFNULL(" + strings.Join(names, ", 'NULL'), IFNULL(") + ", 'NULL')) FROM " + table) {
 			lines = append(lines, table+": "+row)
 		}
 	}

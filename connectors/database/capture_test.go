@@ -215,7 +215,14 @@ var captureCases = map[string]func(c *changeCase){
 // randomHistory issues transactions and DDL, while the job reads a little, takes checkpoints and fails.
 func randomHistory(c *changeCase, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 62))
-	c.exec("CREATE TABLE h (id INT, n INT); ALTER TABLE h REPLICA IDENTITY FULL; INSERT INTO t SELECT generate_series(2, 700)")
+	randomStatement := randomPostgres
+	if c.isMySQL() {
+		randomStatement = randomMySQL
+		c.exec("CREATE TABLE h (id INT PRIMARY KEY, n INT); INSERT INTO t (id) " +
+			"WITH RECURSIVE s (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM s WHERE i < 700) SELECT i FROM s")
+	} else {
+		c.exec("CREATE TABLE h (id INT, n INT); ALTER TABLE h REPLICA IDENTITY FULL; INSERT INTO t SELECT generate_series(2, 700)")
+	}
 	m := c.mirror()
 	m.await(database.EventRead, 1)
 	m.checkpoint()
@@ -241,7 +248,7 @@ func randomHistory(c *changeCase, seed uint64) {
 	}
 }
 
-func randomStatement(rng *rand.Rand) string {
+func randomPostgres(rng *rand.Rand) string {
 	pick := func(choices ...string) string { return choices[rng.IntN(len(choices))] }
 	statement := pick(
 		"INSERT INTO $t (id) SELECT generate_series($i, $i + 5) ON CONFLICT DO NOTHING", "DELETE FROM $t WHERE id % 23 = $i % 23",
@@ -254,6 +261,12 @@ func randomStatement(rng *rand.Rand) string {
 			"ALTER TABLE $t ALTER $c TYPE BIGINT USING $c + 1", "ALTER TABLE $t ALTER $c SET DEFAULT $i", "ALTER TABLE $t RENAME TO $u",
 			"CREATE TABLE $t (id INT PRIMARY KEY, n INT, note TEXT)", pick("TRUNCATE $t", "DROP TABLE $t", "VACUUM FULL $t"))
 	}
+	return withRandomNames(rng, statement)
+}
+
+// withRandomNames replaces $t and $u by tables, $c and $d by columns, and $i by an integer.
+func withRandomNames(rng *rand.Rand, statement string) string {
+	pick := func(choices ...string) string { return choices[rng.IntN(len(choices))] }
 	tables, columns := []string{"t", "t", "h", "h", "u", "v"}, []string{"n", "a", "b", "c"}
 	return strings.NewReplacer("$t", pick(tables...), "$u", pick(tables...), "$c", pick(columns...), "$d", pick(columns...),
 		"$i", strconv.Itoa(rng.IntN(900))).Replace(statement)

@@ -33,6 +33,8 @@ type logPosition struct {
 	Members []string `json:"members,omitempty"`
 	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
 	Catalog string `json:"catalog,omitempty"`
+	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
+	LastID uint64 `json:"lastID,omitempty"`
 	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
 	Snapshots []snapshot `json:"snapshots,omitempty"`
 	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
@@ -61,15 +63,26 @@ type replay struct {
 	EstimatedRows int64 `json:"estimatedRows,omitempty"`
 	// Seen has the transactions that the snapshot of each table without a key has seen, by the table's key in Captured.
 	Seen map[string]*pgVisibility `json:"seen,omitempty"`
+	// Read has the tables of MySQL whose snapshots Capture has begun.
+	Read []string `json:"read,omitempty"`
 }
 
 func (p *logPosition) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
 
 // complete reports whether the output is the state of the database after a transaction.
-func (p *logPosition) complete() bool { return !p.filling() && !p.Behind && p.Within == nil }
+func (p *logPosition) complete() bool {
+	return !p.filling() && !p.Behind && p.Within == nil && len(p.Prepared) == 0
+}
 
 // fill notes that a snapshot is being read.
 func (p *logPosition) fill() { p.Behind, p.Filling, p.Horizon = true, true, nil }
+
+// consistentAtStart lets a job that takes no snapshot report that with its first position.
+func (p *logPosition) consistentAtStart() {
+	if len(p.Snapshots) == 0 {
+		p.replay = replay{Behind: true, Filling: true, Horizon: &binlogPlace{}}
+	}
+}
 
 // lists reports whether Captured has the tables of a selection.
 func (p *logPosition) lists(s *selection) bool {
@@ -124,6 +137,9 @@ type snapshot struct {
 	Partition uint64 `json:"partition,omitempty"`
 	// NotBefore delays the snapshot until this LSN, so that older changes do not overwrite its rows.
 	NotBefore uint64 `json:"notBefore,omitempty"`
+	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
+	File    string `json:"file,omitempty"`
+	Catalog string `json:"catalog,omitempty"`
 }
 
 func (p *logPosition) encode() []byte {
@@ -162,7 +178,11 @@ func (p *logPosition) schedule(s snapshot) {
 
 // snapshotDue reports whether a snapshot must be read before more of the log.
 func (p *logPosition) snapshotDue() bool {
-	return len(p.Snapshots) > 0 && p.Snapshots[0].NotBefore <= p.LSN && p.Within == nil
+	return len(p.Snapshots) > 0 && p.Within == nil && !p.place().before(binlogPlace{p.Snapshots[0].File, p.Snapshots[0].NotBefore})
+}
+
+func (p *logPosition) place() binlogPlace {
+	return binlogPlace{p.File, p.LSN}
 }
 
 // copiedUpTo records the progress of the first snapshot.

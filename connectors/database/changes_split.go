@@ -213,7 +213,7 @@ func (s *changeSplit[T]) Position() []byte {
 	}
 	unlisted := slices.ContainsFunc(s.selections, func(of *selection) bool { return !at.lists(of) }) // new in this version of the job
 	p := &cdcprogress.Progress{
-		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || at.Behind && !at.filling(),
+		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || !at.complete() && !at.filling(),
 		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Stalled: s.queue.stalled(),
 	}
 	if !s.Server.isMySQL() {

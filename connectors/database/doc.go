@@ -17,7 +17,8 @@
 // follower.go (what both databases share). PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
 // pgsnapshot.go, pgoutput.go, pggenerated.go, and for schema changes pgschema.go and pgrelation.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
-// binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go.
+// binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
+// adds binlog_capture.go, binlog_schema.go and binlog_initial.go.
 //
 // Who runs it: the job's master calls the enumerator, subtasks call readers and writers, a helper goroutine of the subtask calls the
 // committer, the goroutines of stream.Async call lookups. Readers and lookups start goroutines for single queries, and the

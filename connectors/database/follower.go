@@ -71,6 +71,19 @@ func (f *follower) run(ctx context.Context) (err error) {
 	return err
 }
 
+// announce emits the schemas of a restored position again.
+func (f *follower) announce(ctx context.Context) error {
+	if f.selections[0].capture == nil || f.at.Selection == "" {
+		return nil
+	}
+	for _, id := range f.at.capturedIDs() {
+		if s := f.at.Captured[id].Definition; s != nil {
+			f.push(event{kind: EventSchema, from: &rowOrigin{schema: s}, previous: s})
+		}
+	}
+	return f.save(ctx)
+}
+
 // push passes an event to the subtask, even if the queue is full.
 func (f *follower) push(e event) { f.full = f.queue.push(e) }
 
@@ -106,7 +119,7 @@ func (f *follower) awaitRoom(ctx context.Context) error {
 
 // save makes the current position the one that checkpoints record.
 func (f *follower) save(ctx context.Context) error {
-	if h := f.at.Horizon; h != nil && f.at.Within == nil && !(binlogPlace{f.at.File, f.at.LSN}).before(*h) {
+	if h := f.at.Horizon; h != nil && f.at.Within == nil && !f.at.place().before(*h) {
 		if f.at.Filling {
 			f.push(event{kind: EventConsistent})
 		}
@@ -133,7 +146,10 @@ func (f *follower) findHorizon(ctx context.Context, logEnd func(context.Context)
 }
 
 func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, kind EventKind, at flow.Time) error {
-	return f.send(ctx, event{row: row, from: from, kind: kind, time: at})
+	if from.schema != nil && kind == EventDelete {
+		return f.send(ctx, event{before: row, from: from, kind: kind, time: at})
+	}
+	return f.send(ctx, event{row: row, from: from, kind: kind, time: at, replaces: kind == EventUpdate})
 }
 
 // gap is the event for rows of a table that have changed without being listed in the log.

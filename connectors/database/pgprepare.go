@@ -48,8 +48,8 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 	} else {
 		f.follow(tables, now.Offset)
 	}
-	if fresh && len(f.at.Snapshots) == 0 {
-		f.at.replay = replay{Behind: true, Filling: true, Horizon: &binlogPlace{}} // it is consistent from the start
+	if fresh {
+		f.at.consistentAtStart()
 	}
 	return f.save(ctx)
 }
@@ -70,6 +70,13 @@ func (f *pgFollower) keep(all []*pgTable, check func(*pgTable) error) (kept []*p
 	return kept, nil
 }
 
+func namesOfTables(tables []*pgTable) (names []tableName) {
+	for _, t := range tables {
+		names = append(names, t.tableName)
+	}
+	return names
+}
+
 // knows reports whether the position has a table.
 func (f *pgFollower) knows(t *pgTable) bool {
 	known := f.at.Captured[t.id()]
@@ -88,7 +95,7 @@ func (f *pgFollower) usable(c *pgCatalog, of *selection) ([]*pgTable, error) {
 		}
 	}
 	if of.capture != nil && first {
-		if err := errors.Join(of.capture.missing(tables)...); err != nil {
+		if err := errors.Join(of.capture.missing(namesOfTables(tables))...); err != nil {
 			return nil, err
 		}
 	}

@@ -134,19 +134,6 @@ func (f *pgFollower) tableAt(id string) *pgTable {
 	return t
 }
 
-// announce emits the schemas of a restored position again.
-func (f *follower) announce(ctx context.Context) error {
-	for _, id := range f.at.capturedIDs() {
-		if s := f.at.Captured[id].Definition; s != nil {
-			f.push(event{kind: EventSchema, from: &rowOrigin{schema: s}, previous: s})
-		}
-	}
-	if f.at.Catalog == "" {
-		return nil
-	}
-	return f.save(ctx)
-}
-
 // adopt replaces the definitions of the position with those of the catalog, and emits the differences. No two tables have
 // the same name at any point of these events.
 func (f *pgFollower) adopt(tables []*pgTable, now uint64) {

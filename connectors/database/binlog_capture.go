@@ -1,0 +1,306 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+)
+
+// This file has the part of Capture that is about MySQL. The log has DDL in order with the rows, so a change whose effect on
+// existing rows is certain becomes an EventSchema at its place (binlog_schema.go). After any other, the table is pending: its
+// rows are skipped until the log has reached the catalog's present, and it is then defined by the catalog and read again. A
+// new table starts as a pending one. Events about tables are held until their transaction's position is saved.
+
+// pending reports whether the rows of a captured table are skipped.
+func (f *binlogFollower) pending(id string) bool {
+	t := f.at.Captured[id]
+	return t == nil || t.Definition == nil || slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id })
+}
+
+// hold keeps an event about a table until the next position.
+func (f *binlogFollower) hold(kind EventKind, schema, previous *TableSchema) {
+	if schema != nil {
+		f.held = append(f.held, event{kind: kind, from: &rowOrigin{schema: schema}, previous: previous})
+	}
+}
+
+// digest identifies the definition of a table, which may be nil.
+func (t *mysqlTable) digest() string {
+	if t == nil {
+		return "none"
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t.all, t.key, t.details)))
+}
+
+// reload voids the rows of a table, and schedules a snapshot for when the log has reached the present.
+func (f *binlogFollower) reload(ctx context.Context, name tableName, reason string) error {
+	now, err := f.describe(ctx, name)
+	if err != nil {
+		return err
+	}
+	end, _, err := f.end(ctx)
+	if err != nil {
+		return err
+	}
+	id := f.id(name)
+	if f.at.Captured[id] == nil {
+		f.redefine(capturedTable{tableName: name})
+	}
+	waits := slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.After == nil })
+	if schema := f.at.Captured[id].Definition; schema != nil && (!waits || slices.Contains(f.at.Read, id)) {
+		f.ctx.Log.Info("a table is read again, because "+reason, "table", name.String())
+		f.hold(EventReload, schema, nil)
+	}
+	delete(f.decoders, id)
+	f.at.unschedule(id)
+	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
+	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest()})
+	return nil
+}
+
+// listNames returns the tables that a pattern or a filter selects.
+func (f *binlogFollower) listNames(ctx context.Context) (names []tableName, err error) {
+	err = f.each(ctx, "SELECT table_schema, table_name FROM information_schema.tables "+
+		"WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2", nil, func(row []*string) bool {
+		if name := (tableName{*row[0], *row[1]}); f.selects(name) {
+			names = append(names, name)
+		}
+		return true
+	})
+	return names, err
+}
+
+// reselect is reconcile for Capture, whose filter may have changed.
+func (f *binlogFollower) reselect(ctx context.Context) error {
+	for _, id := range f.at.capturedIDs() {
+		if t := f.at.Captured[id]; !t.Shadow && !f.selects(t.tableName) {
+			f.hold(EventDrop, t.Definition, nil)
+			f.at.release(id)
+		}
+	}
+	names, err := f.listNames(ctx)
+	for i := 0; err == nil && i < len(names); i++ {
+		if f.at.Captured[f.id(names[i])] == nil {
+			err = f.reload(ctx, names[i], "")
+		}
+	}
+	return err
+}
+
+// checkWhole fails for a table that cannot be captured with all its columns. Otherwise it prepares the table for reading them.
+func (f *binlogFollower) checkWhole(t *mysqlTable) error {
+	var names []string
+	for _, c := range t.all {
+		names = append(names, c.Name)
+	}
+	columns, err := t.all.pick(names)
+	if len(t.key) == 0 {
+		err = errors.New("it has no primary key: add one, or leave the table out")
+	}
+	if err != nil || t.problem != nil {
+		return fmt.Errorf("cannot capture table %s: %w", t.tableName, cmp.Or(t.problem, err))
+	}
+	of := *f.selection
+	of.read(names, t.key)
+	t.of, t.columns, t.encodings, t.order = &of, columns, columns.encodings(), nil
+	for i := range t.key {
+		t.order = append(t.order, i)
+	}
+	return nil
+}
+
+// snapshotWhole reads the first pending snapshot, unless the table has changed since that was scheduled.
+func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
+	old := f.at.Captured[s.Table]
+	t, err := f.describe(ctx, old.tableName)
+	switch {
+	case err != nil:
+		return err
+	case t.digest() != s.Catalog:
+		return f.postpone(ctx, old.tableName)
+	case t == nil: // it is gone, and the log has not said so
+		f.hold(EventDrop, old.Definition, nil)
+		f.at.release(s.Table)
+		return f.savePosition(ctx)
+	}
+	if err = f.checkWhole(t); err == nil {
+		err = f.checkLogged(ctx, t.tableName)
+	}
+	if err != nil && old.Definition == nil && !passing(err) { // the next DDL on it schedules it again
+		f.ctx.Log.Warn("a new table is selected, but cannot be captured yet", "table", t.String(), "reason", err)
+		return f.endSnapshot(ctx)
+	}
+	if err == nil {
+		err = f.awaitSkipped(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(f.at.Read, s.Table) {
+		f.adopt(t)
+		f.at.Read = append(slices.Clip(f.at.Read), s.Table)
+	}
+	if err := f.savePosition(ctx); err != nil {
+		return err
+	}
+	t.schema = f.at.Captured[s.Table].Definition
+	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
+		failure := f.readPage(ctx, t, p)
+		now, err := f.describe(ctx, t.tableName)
+		if err == nil && now.digest() != s.Catalog {
+			err = cmp.Or(f.postpone(ctx, t.tableName), errNewSession)
+		}
+		return cmp.Or(err, failure)
+	})
+}
+
+// postpone is for a table that is ahead of the log.
+func (f *binlogFollower) postpone(ctx context.Context, name tableName) error {
+	if err := f.reload(ctx, name, "it was altered during its snapshot"); err != nil {
+		return err
+	}
+	return f.savePosition(ctx)
+}
+
+// awaitSkipped waits until queries see the last rows that were skipped. They are in the log a moment earlier.
+func (f *binlogFollower) awaitSkipped(ctx context.Context) error {
+	for {
+		end, _, err := f.end(ctx)
+		if err != nil || !end.before(f.skipped) {
+			return err
+		}
+		if _, err := f.query(ctx, "SELECT SLEEP(0.01)"); err != nil {
+			return err
+		}
+	}
+}
+
+// wholeDecoder returns the decoder for the rows of a table map, or nil if they are skipped.
+func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableMapEvent) (*rowDecoder, error) {
+	name := nameOf(m)
+	id := f.id(name)
+	if f.at.Captured[id] == nil { // it was created without being logged
+		if err := f.reload(ctx, name, ""); err != nil {
+			return nil, err
+		}
+	}
+	if f.pending(id) {
+		f.skip(id)
+		return nil, nil
+	}
+	t, names := *f.at.Captured[id], m.ColumnNameString()
+	hidden := int(m.ColumnCount) - len(t.Layout)
+	if !t.Layout.fits(m) || t.Hidden != nil && hidden != *t.Hidden || names != nil &&
+		!slices.EqualFunc(names[:len(t.Layout)], t.Layout, func(name string, c mysqlColumn) bool { return strings.EqualFold(name, c.Name) }) {
+		now, err := f.describe(ctx, name)
+		if err == nil && now != nil && slices.EqualFunc(now.all, t.Layout, sameColumn) {
+			err = errUnknownLayout(name)
+		}
+		if err == nil {
+			err = f.reload(ctx, name, "it was altered by a statement that is not in the log")
+		}
+		f.skip(id)
+		return nil, err
+	}
+	if t.Hidden == nil {
+		t.Hidden = &hidden
+		f.at.capture(id, t)
+	}
+	described := &mysqlTable{rowOrigin: rowOrigin{tableName: name, schema: t.Definition}, all: t.Layout, key: t.Definition.keyNames()}
+	if err := f.checkWhole(described); err != nil {
+		return nil, err
+	}
+	return &rowDecoder{described.rowOrigin, id, m.TableID, described.columns}, nil
+}
+
+// skip notes that rows of a pending table were left out. If their transaction is only prepared, the snapshot may miss them.
+func (f *binlogFollower) skip(id string) {
+	if f.skipped = f.here; !f.txn.revocable {
+		return
+	}
+	if f.txn.touched == nil {
+		f.txn.touched = touchedRows{}
+	}
+	f.txn.touched[id] = nil
+}
+
+// sendWhole emits a change of a row.
+func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) error {
+	for _, row := range [][]*string{e.before, e.row} {
+		if row != nil && f.txn.revocable {
+			f.txn.touch(d.id, rowKey(row, d.of.keyAt))
+		}
+	}
+	e.from = &d.rowOrigin
+	e.replaces = e.kind == EventUpdate || e.kind == EventInsert && (f.at.Behind || f.repeats || f.txn.revocable || len(f.at.Prepared) > 0)
+	return f.send(ctx, e)
+}
+
+// repairable returns a table whose rolled-back rows can be read again. Otherwise it reloads the table, and returns nil.
+func (f *binlogFollower) repairable(ctx context.Context, id string, keys [][]string) (*mysqlTable, error) {
+	captured := f.at.Captured[id]
+	t, err := f.describe(ctx, captured.tableName)
+	switch {
+	case err != nil:
+		return nil, err
+	case keys == nil || t == nil || f.pending(id) || f.checkWhole(t) != nil || !slices.EqualFunc(t.all, captured.Layout, sameColumn) ||
+		!slices.Equal(t.key, captured.Definition.keyNames()):
+		return nil, f.reload(ctx, captured.tableName, "a transaction was decided after its rows had been logged")
+	}
+	t.schema = captured.Definition
+	return t, nil
+}
+
+// describeMySQL is DescribeCapture for MySQL.
+func describeMySQL(ctx context.Context, r *changeReader) (plan CapturePlan, err error) {
+	f := &binlogFollower{follower: newFollower(r, "", &logPosition{}), selection: r.selections[0], warned: map[string]bool{}}
+	err = r.Server.again(ctx, "describe the tables", func(ctx context.Context) error {
+		if err := f.connect(); err != nil {
+			return err
+		}
+		defer f.pool.Close()
+		names, err := f.listNames(ctx)
+		if err != nil {
+			return err
+		}
+		plan = CapturePlan{Problems: append([]error{f.tryLog(ctx)}, f.capture.missing(names)...)}
+		if len(names) == 0 && len(plan.Problems) == 1 {
+			plan.Problems = append(plan.Problems, errNothingSelected)
+		}
+		for i, name := range names {
+			t, err := f.describe(ctx, name)
+			if t != nil {
+				plan.Tables = append(plan.Tables, t.definition(uint64(i+1)))
+				err = cmp.Or(f.checkWhole(t), f.checkLogged(ctx, name))
+			}
+			plan.Problems = append(plan.Problems, err)
+		}
+		plan.Problems = slices.DeleteFunc(plan.Problems, func(err error) bool { return err == nil })
+		if at := slices.IndexFunc(plan.Problems, passing); at >= 0 {
+			return plan.Problems[at]
+		}
+		return nil
+	})
+	return plan, err
+}
+
+// tryLog checks the server's settings, and that the user may read its log.
+func (f *binlogFollower) tryLog(ctx context.Context) error {
+	if err := f.checkServer(ctx); err != nil {
+		return err
+	}
+	end, _, err := f.end(ctx)
+	if err == nil {
+		err = f.read(ctx, end, nil, func(context.Context, *replication.BinlogEvent) error { return errNewSession })
+	}
+	if errors.Is(err, errNewSession) {
+		return nil
+	}
+	return fmt.Errorf("cannot read the log; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO %s: %w", enclose("`", f.config.User), err)
+}

@@ -1,0 +1,122 @@
+package database_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors/database"
+	st "github.com/weirstream/weir/sql/storetest"
+)
+
+func TestCaptureMySQL(t *testing.T) {
+	t.Parallel()
+	cases := maps.Clone(mysqlCaptureCases)
+	for seed := range *captureSeeds {
+		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, uint64(seed)) }
+	}
+	runCases(t, loggingServer(t, 1), cases)
+}
+
+// follows runs statements one by one, and checks whether the table was read again for each.
+func (m *mirror) follows(reloads bool, statements ...string) {
+	m.t.Helper()
+	for _, statement := range statements {
+		before := m.counts[database.EventReload]
+		m.exec(statement)
+		if reloads {
+			m.await(database.EventReload, 1)
+		}
+		if m.converges(); !reloads && m.counts[database.EventReload] > before {
+			m.t.Errorf("%s has caused a reload: %s", statement, m.log.text)
+		}
+	}
+}
+
+var mysqlCaptureCases = map[string]func(c *changeCase){
+	"schema_changes_in_order": func(c *changeCase) {
+		m := c.mirror().started()
+		m.follows(false,
+			"INSERT INTO t VALUES (2, 2, 'b'); ALTER TABLE t ADD flag BOOL NOT NULL DEFAULT TRUE FIRST; UPDATE t SET flag = 0 WHERE id = 2",
+			"ALTER TABLE t CHANGE id number BIGINT; UPDATE t SET number = 3 WHERE number = 2",
+			"ALTER TABLE t DROP n; DELETE FROM t WHERE number = 3",
+			"ALTER TABLE t RENAME TO u; TRUNCATE u; INSERT INTO u (number) VALUES (5)",
+			"DROP TABLE u; CREATE TABLE v (k INT PRIMARY KEY); INSERT INTO v VALUES (6)")
+		m.saw("insert t 2,2,b", "schema t flag,id,n,note", "update t 0,2,2,b", "schema t flag,number,n,note", "update t 0,3,2,b",
+			"schema t flag,number,note", "delete t", "schema u flag,number,note", "truncate u", "insert u 1,5,NULL",
+			"drop u", "schema v k", "read v 6", "end v")
+	},
+	"values_of_old_rows": func(c *changeCase) {
+		m := c.mirror().started()
+		m.follows(false, "ALTER TABLE t ADD a VARCHAR(9) NOT NULL DEFAULT 'it''s' COMMENT 'x', ADD b DECIMAL(5, 2) DEFAULT -1.5, "+
+			"ADD c INT NOT NULL, ADD d TEXT CHARACTER SET latin1 NOT NULL, ADD e ENUM('x', 'y') DEFAULT 'y', ADD f DATE; "+
+			"ALTER TABLE t ALTER b SET DEFAULT 7")
+		m.follows(true, "ALTER TABLE t ADD g DATETIME DEFAULT NOW()", "ALTER TABLE t ADD h INT AS (id + 1)", "ALTER TABLE t ADD i INT DEFAULT 1.5",
+			"ALTER TABLE t ADD j INT DEFAULT 1e2", "ALTER TABLE t MODIFY b DECIMAL(5, 0)", "ALTER TABLE t DROP c, ADD c INT DEFAULT 3",
+			"ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (c, id)")
+	},
+	"online_schema_change": func(c *changeCase) { // as gh-ost does it, and then as pt-online-schema-change renames a column
+		m := c.mirror().started()
+		m.follows(false, "CREATE TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD a INT DEFAULT 4, CHANGE n m BIGINT; "+
+			"INSERT INTO _t_gho (id, m, note) SELECT * FROM t; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del; "+
+			"INSERT INTO t VALUES (2, 2, 'b', 2)",
+			"CREATE TABLE _t_new (id INT NOT NULL, m BIGINT, note TEXT, a INT DEFAULT 4, PRIMARY KEY (id)); ALTER TABLE _t_new ADD b INT; "+
+				"INSERT INTO _t_new SELECT *, NULL FROM t; RENAME TABLE t TO _t_old, _t_new TO t; DROP TABLE _t_old")
+		m.follows(true, "CREATE TABLE _t_new (id INT NOT NULL, m BIGINT, note TEXT, a INT, b INT, PRIMARY KEY (id)); "+
+			"ALTER TABLE _t_new CHANGE a z INT; INSERT INTO _t_new SELECT * FROM t; RENAME TABLE t TO _t_old, _t_new TO t; DROP TABLE _t_old")
+	},
+	"rolled_back": func(c *changeCase) {
+		m := c.mirror().started()
+		c.exec("XA START 'r'; INSERT INTO t VALUES (2, 2, ''); UPDATE t SET id = 3 WHERE id = 1; XA END 'r'; XA PREPARE 'r'")
+		if m.await(database.EventUpdate, 1); m.checkpoint().Complete() {
+			c.t.Error("a checkpoint with the rows of a prepared transaction is complete")
+		}
+		m.follows(false, "XA ROLLBACK 'r'; INSERT INTO t VALUES (2, 5, '')")
+	},
+	"key_added_later": func(c *changeCase) {
+		m := c.mirror().started()
+		c.exec("CREATE TABLE u (id INT); INSERT INTO u VALUES (1)")
+		m.until(func() bool { return m.log.has("cannot be captured yet") })
+		m.follows(false, "ALTER TABLE u ADD PRIMARY KEY (id)")
+	},
+	"log_rotated": func(c *changeCase) { // no transaction ends at the end of the log
+		m := c.mirror().started()
+		m.stop()
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY); FLUSH BINARY LOGS")
+		m.restore()
+		m.converges()
+	},
+	"described": func(c *changeCase) {
+		c.exec("CREATE TABLE u (a DECIMAL(8, 2) UNSIGNED NOT NULL DEFAULT 1 COMMENT 'euros'); " +
+			"CREATE USER guest@'127.0.0.1'; GRANT SELECT ON described.* TO guest@'127.0.0.1'")
+		config := database.CaptureConfig{Server: c.config, Filter: func(n database.TableName) bool { return n.Schema == c.name }}
+		plan, err := database.DescribeCapture(context.Background(), config)
+		st.Must(c.t, err)
+		if got := fmt.Sprint(plan.Tables[1].Columns[0], plan.Problems); got != "{1 a decimal(8,2) unsigned true 1.00 <nil> euros} "+
+			"[cannot capture table described.u: it has no primary key: add one, or leave the table out]" {
+			c.t.Error(got)
+		}
+		config.Server.URL = "mysql://guest@" + c.Address + "/described"
+		if plan, err = database.DescribeCapture(context.Background(), config); !strings.Contains(fmt.Sprint(plan.Problems), "GRANT REPLICATION") {
+			c.t.Errorf("%v, %q", err, plan.Problems)
+		}
+	},
+}
+
+func randomMySQL(rng *rand.Rand) string {
+	pick := func(choices ...string) string { return choices[rng.IntN(len(choices))] }
+	statement := pick("INSERT IGNORE INTO $t (id) VALUES ($i), ($i + 1000)", "DELETE FROM $t WHERE id % 23 = $i % 23",
+		"UPDATE $t SET $c = $i WHERE id % 5 = $i % 5", "UPDATE $t SET n = id + $i WHERE id % 3 = 0", "UPDATE $t SET id = -id WHERE id % 7 = 0")
+	if rng.IntN(3) == 0 {
+		statement = pick(
+			"ALTER TABLE $t ADD $c INT", "ALTER TABLE $t ADD $c INT DEFAULT $i FIRST", "ALTER TABLE $t ADD $c INT NOT NULL AFTER id",
+			"ALTER TABLE $t ADD $c INT DEFAULT (id + 1)", "ALTER TABLE $t DROP $c", "ALTER TABLE $t RENAME COLUMN $c TO $d",
+			"ALTER TABLE $t MODIFY $c BIGINT", "ALTER TABLE $t MODIFY $c DECIMAL(9, 1)", "ALTER TABLE $t ALTER $c SET DEFAULT $i",
+			"ALTER TABLE $t DROP $c, RENAME TO $u", "RENAME TABLE $t TO x, $u TO $t, x TO $u", "RENAME TABLE $t TO $u",
+			"CREATE TABLE $t (id INT PRIMARY KEY, n INT, note TEXT)", "CREATE TABLE $t LIKE $u", pick("TRUNCATE $t", "DROP TABLE $t"))
+	}
+	return withRandomNames(rng, statement)
+}

@@ -1,0 +1,204 @@
+package database
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// This file turns the DDL of MySQL's log into the schemas of Capture. The tracked layout has the names, the order and the
+// identity of the columns at the position. Their other properties come from the catalog, if that still has the same column.
+
+func (s *TableSchema) keyNames() (names []string) {
+	for _, at := range s.Key {
+		names = append(names, s.Columns[at].Name)
+	}
+	return names
+}
+
+// sameColumn reports whether two columns have the same name, and values of the same form.
+func sameColumn(a, b mysqlColumn) bool {
+	return strings.EqualFold(a.Name, b.Name) && a.Type == b.Type && a.Unsigned == b.Unsigned && a.Scale == b.Scale &&
+		len(a.Labels) == len(b.Labels)
+}
+
+// definition returns the schema of a table of the catalog, with its columns numbered from 1.
+func (t *mysqlTable) definition(id uint64) *TableSchema {
+	s := &TableSchema{TableName: TableName(t.tableName), ID: id, Columns: slices.Clone(t.details), Comment: t.comment}
+	for i := range s.Columns {
+		s.Columns[i].ID = i + 1
+	}
+	for _, name := range t.key {
+		s.Key = append(s.Key, t.all.index(name))
+	}
+	return s
+}
+
+// adopt defines a table without rows by the catalog. Its columns keep the IDs that the log has tracked under their names.
+func (f *binlogFollower) adopt(t *mysqlTable) {
+	entry := t.captured()
+	entry.Layout = slices.Clone(t.all)
+	old := f.at.Captured[f.id(t.tableName)]
+	if old == nil || old.Definition == nil {
+		f.at.LastID++
+		old = &capturedTable{}
+	}
+	schema := t.definition(f.at.LastID)
+	if old.Definition != nil {
+		schema.ID, entry.Numbers = old.Definition.ID, old.Numbers
+	}
+	for i := range entry.Layout {
+		c := &entry.Layout[i]
+		if c.ID = old.columnID(c.Name); c.ID == 0 {
+			entry.Numbers++
+			c.ID = int(entry.Numbers)
+		}
+		schema.Columns[i].ID = c.ID
+	}
+	f.define(entry, schema, old.Definition)
+}
+
+// columnID returns the ID that Capture has emitted for a column of the layout, or 0 for a new one. A layout that was not
+// derived by ALTER TABLE has no IDs, and its columns are recognized by their names.
+func (t *capturedTable) columnID(name string) int {
+	at := t.Layout.index(name)
+	switch {
+	case t.Definition == nil, at >= 0 && t.Layout[at].Added != nil:
+		return 0
+	case at >= 0 && t.Layout[at].ID != 0:
+		return t.Layout[at].ID
+	}
+	for _, c := range t.Definition.Columns {
+		if strings.EqualFold(c.Name, name) && !slices.ContainsFunc(t.Layout, func(other mysqlColumn) bool { return other.ID == c.ID }) {
+			return c.ID
+		}
+	}
+	return 0
+}
+
+// define records a table with its schema, and emits that if it differs from the previous one.
+func (f *binlogFollower) define(t capturedTable, schema, previous *TableSchema) {
+	if t.Definition = previous; !reflect.DeepEqual(schema, previous) {
+		t.Definition = schema
+		f.hold(EventSchema, schema, previous)
+	}
+	f.redefine(t)
+}
+
+// altered handles a captured table whose entry DDL has just changed. before is its previous entry, and doubt a reason to read
+// it again that the statement gives.
+func (f *binlogFollower) altered(ctx context.Context, name tableName, before *capturedTable, doubt string) error {
+	id := f.id(name)
+	t := *f.at.Captured[id]
+	t.Definition, t.Numbers = before.Definition, before.Numbers
+	f.redefine(t)
+	now, err := f.describe(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case doubt != "":
+	case f.pending(id) || slices.Contains(f.at.Read, id): // its snapshot may be newer than the statement
+		doubt = "it was altered during its snapshot"
+	case t.Described != binlogPlace{}:
+		doubt = "a statement on it could not be followed"
+	case now == nil:
+		doubt = "it has been renamed or dropped since it was altered"
+	default:
+		var schema *TableSchema
+		if schema, doubt = t.derive(before.Layout, now); doubt == "" {
+			f.define(t, schema, before.Definition)
+			return nil
+		}
+	}
+	if schema := t.Definition; schema != nil && schema.TableName != TableName(name) { // another table may take its old name
+		renamed := *schema
+		renamed.TableName = TableName(name)
+		f.define(t, &renamed, schema)
+	}
+	return f.reload(ctx, name, doubt)
+}
+
+// derive returns the schema of the table's layout, and gives IDs to its new columns. Otherwise it says why the rows that were
+// emitted with the layout before may differ from those of the table.
+func (t *capturedTable) derive(before layout, now *mysqlTable) (_ *TableSchema, doubt string) {
+	old, numbers, columns := t.Definition, t.Numbers, slices.Clone(t.Layout)
+	schema := &TableSchema{TableName: TableName(t.tableName), ID: old.ID, Comment: now.comment}
+	for i := range columns {
+		c := &columns[i]
+		c.ID = t.columnID(c.Name)
+		was := slices.IndexFunc(old.Columns, func(o ColumnSchema) bool { return o.ID == c.ID })
+		var described ColumnSchema
+		switch at := now.all.index(c.Name); {
+		case before.has(c.Name) && before.index(c.Name) != was:
+			return nil, "the name " + c.Name + " has passed to another column"
+		case was < 0 && (c.Added == nil || !c.Added.Known), was >= 0 && !c.keepsValuesOf(&before[was]),
+			slices.Contains(old.Key, was) && c.Scale != before[was].Scale: // the text of its keys changes
+			return nil, "the values of the column " + c.Name + " were computed or converted"
+		case at >= 0 && sameColumn(*c, now.all[at]):
+			described = now.details[at]
+		case was >= 0 && sameColumn(*c, before[was]):
+			described = old.Columns[was]
+		default:
+			return nil, "the column " + c.Name + " has been altered again"
+		}
+		if was >= 0 {
+			described.Initial = old.Columns[was].Initial
+		} else {
+			numbers++
+			c.ID, described.Initial = int(numbers), c.Added.Value
+		}
+		described.ID, described.Name, c.Added = c.ID, c.Name, nil
+		schema.Columns = append(schema.Columns, described)
+	}
+	for _, at := range old.Key {
+		schema.Key = append(schema.Key, slices.IndexFunc(columns, func(c mysqlColumn) bool { return c.ID == old.Columns[at].ID }))
+	}
+	if slices.Contains(schema.Key, -1) || !slices.EqualFunc(schema.keyNames(), now.key, strings.EqualFold) {
+		return nil, "its key has changed"
+	}
+	t.Layout, t.Numbers = columns, numbers
+	return schema, ""
+}
+
+// doubt says why an ALTER TABLE may have changed rows although the columns are compatible. It is empty if it has not.
+func (c *tableChange) doubt() string {
+	switch {
+	case c.primary:
+		return "its key may have changed"
+	case slices.ContainsFunc(c.columns, func(c columnChange) bool { return c.generated || c.numbered }):
+		return "the values of a column were computed"
+	}
+	return ""
+}
+
+// moved is rename for one pair of Capture. online says that from is the working table that replaces to.
+func (f *binlogFollower) moved(ctx context.Context, from, to tableName, online bool) error {
+	old, replaced := f.at.Captured[f.id(from)], f.at.Captured[f.id(to)]
+	if !f.selects(to) {
+		return f.forget(ctx, from, "")
+	}
+	before, doubt := old, ""
+	if online {
+		before = replaced
+	} else if replaced != nil { // reselect has found it in the catalog, ahead of the log
+		f.hold(EventDrop, replaced.Definition, nil)
+		f.at.release(f.id(to))
+	}
+	if old == nil || !online && old.Shadow {
+		f.at.release(f.id(from))
+		return f.reload(ctx, to, "it was replaced by a table whose columns were not tracked")
+	}
+	if id := f.id(from); !online && (f.pending(id) || slices.Contains(f.at.Read, id)) {
+		doubt = "it was renamed during its snapshot"
+	}
+	if online && old.Doubt != "" {
+		doubt = old.Doubt
+	}
+	t := *old
+	t.tableName, t.Shadow, t.Doubt = to, false, ""
+	f.at.release(f.id(from))
+	delete(f.decoders, f.id(from))
+	f.redefine(t)
+	return f.altered(ctx, to, before, doubt)
+}
