@@ -89,6 +89,9 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if f.finished() {
+		return f.finish(ctx)
+	}
 	f.here = binlogPlace{f.at.File, f.at.LSN}
 	if err := f.savePosition(ctx); err != nil {
 		return err
@@ -374,6 +377,9 @@ func (f *binlogFollower) incident(ctx context.Context) (err error) {
 	return f.commit(ctx)
 }
 
+// finished reports whether a job has read all the snapshots that it is for. One that is postponed needs the log until it is due.
+func (f *binlogFollower) finished() bool { return f.snapshotOnly && len(f.at.Snapshots) == 0 }
+
 // commit moves the position past the current transaction.
 func (f *binlogFollower) commit(ctx context.Context) error {
 	if f.txn.rolledBack {
@@ -388,7 +394,7 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 	}
 	f.repeats = f.repeats && !f.txn.open
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
-	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() {
+	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() && !f.finished() {
 		return err
 	}
 	return errNewSession

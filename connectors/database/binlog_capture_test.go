@@ -15,9 +15,7 @@ import (
 func TestCaptureMySQL(t *testing.T) {
 	t.Parallel()
 	cases := maps.Clone(mysqlCaptureCases)
-	for seed := range *captureSeeds {
-		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, uint64(seed)) }
-	}
+	addRandomHistories(cases)
 	runCases(t, loggingServer(t, 1), cases)
 }
 
@@ -54,7 +52,8 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.follows(false, "ALTER TABLE t ADD a VARCHAR(9) NOT NULL DEFAULT 'it''s' COMMENT 'x', ADD b DECIMAL(5, 2) DEFAULT -1.5, "+
 			"ADD c INT NOT NULL, ADD d TEXT CHARACTER SET latin1 NOT NULL, ADD e ENUM('x', 'y') DEFAULT 'y', ADD f DATE; "+
 			"ALTER TABLE t ALTER b SET DEFAULT 7")
-		m.follows(true, "ALTER TABLE t ADD g DATETIME DEFAULT NOW()", "ALTER TABLE t ADD h INT AS (id + 1)", "ALTER TABLE t ADD i INT DEFAULT 1.5",
+		m.follows(true, "ALTER TABLE t ADD g DATETIME DEFAULT NOW()", "ALTER TABLE t ADD h INT AS (id + 1)",
+			"ALTER TABLE t ADD i INT DEFAULT 1.5",
 			"ALTER TABLE t ADD j INT DEFAULT 1e2", "ALTER TABLE t MODIFY b DECIMAL(5, 0)", "ALTER TABLE t DROP c, ADD c INT DEFAULT 3",
 			"ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (c, id)")
 	},
@@ -76,6 +75,10 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		}
 		m.follows(false, "XA ROLLBACK 'r'; INSERT INTO t VALUES (2, 5, '')")
 	},
+	"snapshot_only": func(c *changeCase) {
+		c.exec("INSERT INTO t (id) WITH RECURSIVE s (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM s WHERE i < 600) SELECT i FROM s")
+		onlySnapshots(c)
+	},
 	"key_added_later": func(c *changeCase) {
 		m := c.mirror().started()
 		c.exec("CREATE TABLE u (id INT); INSERT INTO u VALUES (1)")
@@ -92,7 +95,7 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 	"described": func(c *changeCase) {
 		c.exec("CREATE TABLE u (a DECIMAL(8, 2) UNSIGNED NOT NULL DEFAULT 1 COMMENT 'euros'); " +
 			"CREATE USER guest@'127.0.0.1'; GRANT SELECT ON described.* TO guest@'127.0.0.1'")
-		config := database.CaptureConfig{Server: c.config, Filter: func(n database.TableName) bool { return n.Schema == c.name }}
+		config := database.CaptureConfig{Server: c.config, Filter: c.selects}
 		plan, err := database.DescribeCapture(context.Background(), config)
 		st.Must(c.t, err)
 		if got := fmt.Sprint(plan.Tables[1].Columns[0], plan.Problems); got != "{1 a decimal(8,2) unsigned true 1.00 <nil> euros} "+

@@ -21,6 +21,8 @@ type CaptureConfig struct {
 	Slot, Publication string
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
+	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
+	SnapshotOnly bool
 }
 
 // TableSchema describes a table at one point of a stream of events. It is never modified.
@@ -42,7 +44,8 @@ type ColumnSchema struct {
 	Name string
 	// Type is as in ColumnInfo: "numeric(8,2)", "timestamp(3) with time zone", "integer[]", "int(10) unsigned". A
 	// domain has its base type.
-	Type    string
+	Type string
+	// NotNull is as of the catalog, which may be ahead of the log. Outside of the key, older rows may still have NULL.
 	NotNull bool `json:",omitempty"`
 	// Default is the expression of the column's default in the server's SQL, or empty.
 	Default string `json:",omitempty"`
@@ -121,7 +124,9 @@ func (c *CaptureConfig) check() error {
 		return err
 	case len(c.Tables) == 0 && c.Filter == nil:
 		return errors.New("database: Capture needs Tables or Filter")
-	case !c.Server.isMySQL() && !slotName.MatchString(c.Slot):
+	case c.SnapshotOnly && c.SkipSnapshot:
+		return errSnapshotSkipped
+	case !c.Server.isMySQL() && !c.SnapshotOnly && !slotName.MatchString(c.Slot):
 		return errSlotName(c.Slot)
 	}
 	return nil
@@ -129,7 +134,7 @@ func (c *CaptureConfig) check() error {
 
 func (c *CaptureConfig) reader() *changeReader {
 	return &changeReader{
-		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot),
+		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot), snapshotOnly: c.SnapshotOnly,
 		selections: []*selection{{capture: c, SkipSnapshot: c.SkipSnapshot}},
 	}
 }
@@ -146,7 +151,7 @@ func (c *CaptureConfig) missing(found []tableName) (all []error) {
 
 func (s *captureSource) Check() error { return s.check() }
 
-func (s *captureSource) Bounded() bool { return false }
+func (s *captureSource) Bounded() bool { return s.SnapshotOnly }
 
 func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 	return logEnumerator(cmp.Or(s.Slot, "log"), s.SkipSnapshot), nil

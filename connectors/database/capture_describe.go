@@ -60,6 +60,9 @@ const pgServerQuery = `SELECT current_setting('wal_level'),
 	FROM (SELECT) one LEFT JOIN pg_replication_slots s ON slot_name = $1`
 
 func (f *pgFollower) serverProblems(ctx context.Context) (problems []error, _ error) {
+	if f.snapshotOnly {
+		return nil, nil
+	}
 	rows, err := f.query(ctx, pgServerQuery, f.Slot)
 	if err != nil {
 		return nil, err
@@ -102,6 +105,7 @@ func (f *pgFollower) rightsProblems(ctx context.Context, c *pgCatalog) (problems
 		return true
 	})
 	switch {
+	case f.snapshotOnly:
 	case c.hasPublication && !c.complete:
 		problems = append(problems, f.errIncomplete())
 	case !c.hasPublication && slices.ContainsFunc(oids, func(oid uint64) bool { return !publishable[oid] }):
@@ -112,7 +116,7 @@ func (f *pgFollower) rightsProblems(ctx context.Context, c *pgCatalog) (problems
 			problems = append(problems, fmt.Errorf("row-level security hides rows of %s: run ALTER ROLE %s BYPASSRLS", t.tableName, f.user()))
 		}
 		switch {
-		case t.published || !c.hasPublication:
+		case t.published || !c.hasPublication || f.snapshotOnly:
 		case publishable[t.OID]:
 			problems = append(problems, f.mayPublish(t))
 		default:

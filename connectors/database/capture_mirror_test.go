@@ -39,16 +39,18 @@ type mirror struct {
 	counts        map[database.EventKind]int
 	log           lockedBuffer
 
-	held, waiting, requested bool
+	held, waiting, requested, ended bool
 }
 
 func (c *changeCase) isMySQL() bool { return strings.HasPrefix(c.config.URL, "mysql") }
 
 // mirror starts to capture the schema public, or the case's database of MySQL.
 func (c *changeCase) mirror() *mirror {
-	return c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: c.name, Filter: func(n database.TableName) bool {
-		return n.Schema == "public" || n.Schema == c.name
-	}})
+	return c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: c.name, Filter: c.selects})
+}
+
+func (c *changeCase) selects(n database.TableName) bool {
+	return n.Schema == "public" || n.Schema == c.name
 }
 
 func (c *changeCase) mirrorOf(config database.CaptureConfig) *mirror {
@@ -105,6 +107,7 @@ func (m *mirror) read(done func() bool, idle func() error) (failure error) {
 		for failure == nil && !done() {
 			var status connectors.Status
 			status, _, failure = m.open.Poll(1, func(e *database.Event, _ flow.Time) { m.apply(e) })
+			m.ended = status == connectors.SplitDone
 			if failure == nil && status == connectors.Idle && idle != nil {
 				return idle()
 			} else if failure == nil && status == connectors.Idle && !done() {

@@ -16,16 +16,23 @@ import (
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
-var captureSeeds = flag.Int("capture.seeds", 2, "how many random histories of DDL and transactions TestCapture follows")
+var (
+	captureSeeds = flag.Uint64("capture.seeds", 2, "how many random histories of DDL and transactions run side by side; at most 25")
+	captureFirst = flag.Uint64("capture.first", 0, "the seed of the first")
+)
+
+func addRandomHistories(cases map[string]func(c *changeCase)) {
+	for seed := *captureFirst; seed < *captureFirst+*captureSeeds; seed++ {
+		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, seed) }
+	}
+}
 
 func TestCapture(t *testing.T) {
 	database.LowerHeldRows(t, 3000)
 	cases := maps.Clone(captureCases)
 	maps.Copy(cases, reportedCases)
 	maps.Copy(cases, sqlCases)
-	for seed := range *captureSeeds {
-		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, uint64(seed)) }
-	}
+	addRandomHistories(cases)
 	runCases(t, postgres(t), cases)
 }
 
@@ -150,6 +157,23 @@ var captureCases = map[string]func(c *changeCase){
 			c.t.Errorf("%d rows have arrived", m.counts[database.EventInsert])
 		}
 	},
+	"snapshot_only": func(c *changeCase) {
+		c.exec("CREATE UNLOGGED TABLE h AS SELECT generate_series(1, 5) / 2 n; INSERT INTO t SELECT generate_series(2, 600)")
+		onlySnapshots(c)
+		st.Equal(c.t, c.column("SELECT slot_name FROM pg_replication_slots WHERE database = current_database() "+
+			"UNION ALL SELECT pubname FROM pg_publication"))
+	},
+	"published_during_a_transaction": func(c *changeCase) {
+		c.exec("CREATE SCHEMA staging; CREATE TABLE staging.u (id INT PRIMARY KEY)")
+		m, other := c.mirror().started(), c.session()
+		c.exec("ALTER TABLE staging.u SET SCHEMA public")
+		other.exec("BEGIN; INSERT INTO u VALUES (1)")
+		m.until(func() bool { return c.column("SELECT 1 FROM pg_publication_tables WHERE tablename = 'u'") != nil })
+		other.exec("INSERT INTO u VALUES (2); COMMIT")
+		m.converges()
+		c.exec("INSERT INTO u VALUES (3)")
+		m.converges()
+	},
 	"old_slot": func(c *changeCase) {
 		c.mirror().started().stop()
 		c.exec("UPDATE t SET n = -1; TRUNCATE t; INSERT INTO t VALUES (1, 1, 'fixed')")
@@ -210,6 +234,18 @@ var captureCases = map[string]func(c *changeCase){
 			c.t.Errorf("%q was created", made)
 		}
 	},
+}
+
+// onlySnapshots reads the tables without their changes, first with a restore and then in a batch query. t has 600 rows.
+func onlySnapshots(c *changeCase) {
+	m := c.mirrorOf(database.CaptureConfig{Server: c.config, SnapshotOnly: true, Filter: c.selects})
+	m.await(database.EventRead, 100)
+	m.checkpoint()
+	m.restore()
+	m.until(func() bool { return m.ended })
+	st.Equal(c.t, m.lines(), m.dump()...)
+	table := c.declare("t", "t", "id INT", ", 'scan.startup.mode' = 'snapshot'")
+	st.Equal(c.t, st.Select(c.t, "SET 'execution.runtime-mode' = 'batch';"+table, "COUNT(*); MAX(id)", "t"), "600|600")
 }
 
 // randomHistory issues transactions and DDL, while the job reads a little, takes checkpoints and fails.

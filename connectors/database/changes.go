@@ -34,6 +34,9 @@ type ChangesConfig struct {
 	Publication string
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
+	// SnapshotOnly makes the source bounded: it reads the tables, and no changes. Each page of rows is as of the time at which it
+	// is read. PostgreSQL then needs no slot and no replication.
+	SnapshotOnly bool
 	// Start is where a job without state begins to read the binary log of MySQL. Setting it implies SkipSnapshot.
 	Start BinlogStart
 }
@@ -95,6 +98,8 @@ type changeSource struct{ ChangesConfig }
 
 var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 
+var errSnapshotSkipped = errors.New("database: SnapshotOnly excludes SkipSnapshot and a start position")
+
 func errSlotName(name string) error {
 	return fmt.Errorf("database: invalid slot name %q: use 1 to 63 lower-case letters, digits and underscores", name)
 }
@@ -103,7 +108,9 @@ func (s *changeSource) Check() error {
 	switch {
 	case (s.Table != "") == (s.Tables != TablePattern{}) || len(s.Key) == 0:
 		return errors.New("database: Changes needs Key, and either Table or Tables")
-	case !s.Server.isMySQL() && !slotName.MatchString(s.Slot):
+	case s.SnapshotOnly && s.SkipSnapshot:
+		return errSnapshotSkipped
+	case !s.Server.isMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
 		return errSlotName(s.Slot)
 	case !s.Server.isMySQL() && s.Start != BinlogStart{}:
 		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
@@ -114,7 +121,7 @@ func (s *changeSource) Check() error {
 	return cmp.Or(err, s.Server.check())
 }
 
-func (s *changeSource) Bounded() bool { return false }
+func (s *changeSource) Bounded() bool { return s.SnapshotOnly }
 
 func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
 	return logEnumerator((&selection{Table: s.Table, Tables: s.Tables}).name(), s.SkipSnapshot), nil
@@ -125,7 +132,9 @@ func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[C
 	if err != nil {
 		return nil, err
 	}
-	r := &changeReader{Server: s.Server, Slot: s.Slot, Publication: s.Publication, selections: []*selection{selected}}
+	r := &changeReader{
+		Server: s.Server, Slot: s.Slot, Publication: s.Publication, snapshotOnly: s.SnapshotOnly, selections: []*selection{selected},
+	}
 	return newLogReader(ctx, r, toChange), nil
 }
 

@@ -33,6 +33,8 @@ type logPosition struct {
 	Members []string `json:"members,omitempty"`
 	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
 	Catalog string `json:"catalog,omitempty"`
+	// SnapshotOnly is that of the configuration. Such a position does not say which changes were emitted.
+	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
 	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
 	LastID uint64 `json:"lastID,omitempty"`
 	// Snapshots lists the snapshots still to be read. Only the first may be in progress.

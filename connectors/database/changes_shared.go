@@ -46,8 +46,8 @@ func (s *sharedSource) Check() error {
 	}
 	for _, m := range s.members {
 		switch first := s.members[0]; {
-		case m.Server.isMySQL():
-			return cmp.Or(m.Check(), errors.New("database: only tables of PostgreSQL can share a source"))
+		case m.Server.isMySQL() || m.SnapshotOnly:
+			return cmp.Or(m.Check(), errors.New("database: only tables whose changes are read from PostgreSQL can share a source"))
 		case m.Server.URL != first.Server.URL || m.Slot != first.Slot || m.Publication != first.Publication:
 			return fmt.Errorf("database: the tables that share the slot %s must have the same server, user, password, TLS options "+
 				"and publication", first.Slot)

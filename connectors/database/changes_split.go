@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -35,8 +36,9 @@ type changeReader struct {
 	Server            Server
 	Slot, Publication string
 
-	selections []*selection
-	ctx        connectors.ReaderContext
+	snapshotOnly bool
+	selections   []*selection
+	ctx          connectors.ReaderContext
 	// durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
 	durable atomic.Uint64
 	// unsaved is set from when the first position is known until a completed checkpoint has it.
@@ -82,8 +84,13 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 	if err := json.Unmarshal(s.State, at); err != nil {
 		return nil, fmt.Errorf("database: cannot decode the state of split %s: %w", s.ID, err)
 	}
-	at.Progress = nil
-	if !r.Server.isMySQL() && r.ctx.CheckpointInterval == 0 {
+	restored := at.LSN != 0 || at.Selection != ""
+	if restored && at.SnapshotOnly != r.snapshotOnly {
+		return nil, connectors.Permanent(errors.New("database: a job that reads only a snapshot and one that reads changes " +
+			"cannot take over each other's state: start the job without it"))
+	}
+	at.Progress, at.SnapshotOnly = nil, r.snapshotOnly
+	if !r.Server.isMySQL() && !r.snapshotOnly && r.ctx.CheckpointInterval == 0 {
 		r.ctx.Log.Warn("the job takes no checkpoints, so its replication slot never advances and the server keeps all of its log: "+
 			"set execution.checkpointing.interval, and drop the slot when it is no longer needed", "slot", r.Slot)
 	}
@@ -92,7 +99,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 	// Ends with an error, at the latest when Close cancels ctx.
 	go func() { f.queue.close(kit.Guard(func() error { return f.run(ctx) })) }()
 	split := &changeSplit[T]{
-		logReader: r, queue: f.queue, stop: stop, at: at, restored: at.LSN != 0 || at.Selection != "", owed: !at.complete(),
+		logReader: r, queue: f.queue, stop: stop, at: at, restored: restored && !r.snapshotOnly, owed: !at.complete(),
 	}
 	if r.ctx.Measure != nil {
 		r.ctx.Measure(s.ID, split.measure)
@@ -134,7 +141,9 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		if s.next == len(s.batch) {
 			var err error
 			s.batch, err = s.queue.take(s.batch)
-			if s.next = 0; len(s.batch) == 0 {
+			if s.next = 0; len(s.batch) == 0 && errors.Is(err, errFinished) {
+				return connectors.SplitDone, flow.MaxTime, nil
+			} else if len(s.batch) == 0 {
 				return connectors.Idle, s.nextPoll(), err
 			}
 		}
@@ -172,7 +181,7 @@ func (s *changeSplit[T]) pass(e *event) {
 	}
 	due := s.owed && s.at.complete()
 	s.owed = s.owed && !due || s.at.filling()
-	if s.ctx.RequestCheckpoint != nil && (first || due) {
+	if s.ctx.RequestCheckpoint != nil && !s.snapshotOnly && (first || due) {
 		s.unsaved.Store(first)
 		s.ctx.RequestCheckpoint()
 	}

@@ -2,6 +2,7 @@ package database
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -37,6 +38,16 @@ func newFollower(r *changeReader, splitID string, at *logPosition) *follower {
 // errNewSession ends a session so that the next one can check the tables again, or read a snapshot.
 var errNewSession = errors.New("the session must be restarted")
 
+// errFinished ends a follower that reads only snapshots.
+var errFinished = errors.New("all snapshots are read")
+
+func (f *follower) finish(ctx context.Context) error {
+	if f.at.Behind {
+		f.at.Horizon = &binlogPlace{}
+	}
+	return cmp.Or(f.save(ctx), errFinished)
+}
+
 // run starts one session after another. The time limit for retries starts over whenever a session has made progress.
 func (f *follower) run(ctx context.Context) (err error) {
 	session := (&pgFollower{follower: f}).session
@@ -55,7 +66,7 @@ func (f *follower) run(ctx context.Context) (err error) {
 			if errors.Is(err, errSilent) {
 				f.ctx.Log.Warn("the source connects again", "table", name, "reason", err)
 			}
-			if !errors.Is(err, errNewSession) {
+			if !errors.Is(err, errNewSession) && !errors.Is(err, errFinished) {
 				f.stalled = true
 				f.queue.setStall(err.Error())
 			}

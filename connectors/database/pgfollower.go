@@ -82,6 +82,9 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
 		err = f.snapshot(ctx, f.at.Snapshots[0])
 	}
+	if err == nil && f.snapshotOnly {
+		return f.finish(ctx)
+	}
 	if err == nil {
 		err = f.findHorizon(ctx, f.logEnd)
 	}

@@ -26,23 +26,17 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 		}
 		tables = append(tables, usable...)
 	}
-	if tables, err = f.publishAll(ctx, &c, tables); err != nil {
+	var now binlogPlace
+	fresh := f.at.Selection == "" && f.at.LSN == 0
+	if !f.snapshotOnly {
+		if tables, err = f.publishAll(ctx, &c, tables); err == nil {
+			now, err = f.prepareSlot(ctx, tables)
+		}
+	}
+	if err != nil {
 		return err
 	}
 	f.catalog = c.fingerprint()
-	fresh := f.at.LSN == 0
-	created, err := f.findSlot(ctx)
-	skips := slices.ContainsFunc(f.selections, func(of *selection) bool { return of.SkipSnapshot })
-	if err == nil && fresh && !created && !f.at.Copied && !skips {
-		err = f.skipOldChanges(ctx, tables)
-	}
-	if err != nil {
-		return err
-	}
-	now, err := f.logEnd(ctx)
-	if err != nil {
-		return err
-	}
 	if f.selections[0].capture == nil {
 		f.reconcile(tables, now.Offset)
 	} else {
@@ -52,6 +46,20 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 		f.at.consistentAtStart()
 	}
 	return f.save(ctx)
+}
+
+// prepareSlot finds the position in the slot, and returns the end of the log.
+func (f *pgFollower) prepareSlot(ctx context.Context, tables []*pgTable) (binlogPlace, error) {
+	fresh := f.at.LSN == 0
+	created, err := f.findSlot(ctx)
+	skips := slices.ContainsFunc(f.selections, func(of *selection) bool { return of.SkipSnapshot })
+	if err == nil && fresh && !created && !f.at.Copied && !skips {
+		err = f.skipOldChanges(ctx, tables)
+	}
+	if err != nil {
+		return binlogPlace{}, err
+	}
+	return f.logEnd(ctx)
 }
 
 // keep returns the tables that pass a check. A table that appears while the job runs may still be waiting for its key or its
@@ -135,7 +143,12 @@ func (f *pgFollower) publishAll(ctx context.Context, c *pgCatalog, tables []*pgT
 		for _, same := range c.tables {
 			same.published = same.published || same.OID == t.OID && err == nil
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		// After decoding a transaction that is writing to it now, older minor releases take the table for unpublished until the
+		// connection ends. Such a transaction must commit before the session that follows the table's snapshot.
+		return f.awaitWriters(ctx, t)
 	})
 }
 
@@ -145,16 +158,17 @@ func (f *pgFollower) errIncomplete() error {
 }
 
 func (f *pgFollower) checkTable(t *pgTable) (err error) {
+	logged := !f.snapshotOnly
 	switch {
 	case t.child != "":
 		return fmt.Errorf("the table %s inherits from %s, and its changes are logged separately: make it a partition, "+
 			"or detach it with NO INHERIT", t.child, t.tableName)
-	case t.unlogged != "":
+	case t.unlogged != "" && logged:
 		return fmt.Errorf("%s is an unlogged or a foreign table, so the log lacks its changes: use ALTER TABLE … SET LOGGED, "+
 			"or read %s with jdbc", t.unlogged, t.tableName)
-	case t.unsafe != "" && !t.published:
+	case t.unsafe != "" && !t.published && logged:
 		return errors.New(t.unsafe)
-	case t.filtered:
+	case t.filtered && logged:
 		return fmt.Errorf("the publication %s has a row filter for %s, so the log would lack changes: remove the filter, "+
 			"and use WHERE in the query", f.Publication, t.tableName)
 	case !t.readable:
@@ -164,7 +178,7 @@ func (f *pgFollower) checkTable(t *pgTable) (err error) {
 		t.order, err = t.of.keyOrder(t.tableName, t.key, func(a, b string) bool { return a == b })
 	case len(t.Attributes) == 0:
 		return fmt.Errorf("the table %s has no columns: leave it out", t.tableName)
-	case len(t.key) > 0:
+	case len(t.key) > 0 || !logged:
 	case !t.wholeRows && !t.Partitioned && !t.published:
 		return fmt.Errorf("the table %s has no primary key, and would refuse updates and deletes once it is published: add a primary key, "+
 			"leave the table out, or run ALTER TABLE %s REPLICA IDENTITY FULL", t.tableName, t.quoted(`"`))
@@ -256,6 +270,7 @@ func (f *pgFollower) reconcile(tables []*pgTable, now uint64) {
 		case f.at.Selection == "":
 			f.scheduleFirst(t.of, id, t.order)
 			f.at.EstimatedRows += t.estimate
+		case old != nil && f.snapshotOnly: // its rows are inserts, which must not be repeated
 		case old != nil:
 			f.compare(old, t, now)
 		case t.of.member == "" || !t.of.SkipSnapshot || f.at.lists(t.of):

@@ -103,6 +103,9 @@ func slotInUse(slot, process string) string {
 
 // checkHolder fails while another process reads the slot. The error is temporary unless its client is seen to be alive.
 func (f *pgFollower) checkHolder(ctx context.Context) error {
+	if f.snapshotOnly {
+		return nil
+	}
 	rows, err := f.query(ctx, "SELECT active_pid, COALESCE((SELECT to_jsonb(r) ->> 'reply_time' FROM pg_stat_replication r "+
 		"WHERE pid = active_pid), '') FROM pg_replication_slots WHERE slot_name = $1 AND active", f.Slot)
 	if err != nil || len(rows) == 0 {

@@ -50,7 +50,8 @@ func transfers(c *changeCase, unaligned bool) {
 		"INSERT INTO a SELECT generate_series(1, 1400), 0; INSERT INTO b SELECT * FROM a")
 	const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) || ' ' || CAST(COUNT(*) AS STRING) " +
 		"FROM (SELECT n FROM a UNION ALL SELECT n FROM b)"
-	x := c.startSQL(c.declare("a", "a", "id INT, n INT", "")+c.declare("b", "b", "id INT, n INT", ""), query, local.Config{UnalignedCheckpoints: unaligned, CheckpointDir: c.t.TempDir()})
+	tables := c.declare("a", "a", "id INT, n INT", "") + c.declare("b", "b", "id INT, n INT", "")
+	x := c.startSQL(tables, query, local.Config{UnalignedCheckpoints: unaligned, CheckpointDir: c.t.TempDir()})
 	x.becomes("0 0 2800")
 	const n = 6
 	for i := range n {
@@ -78,9 +79,12 @@ func transfers(c *changeCase, unaligned bool) {
 func (c *changeCase) declare(name, table, columns, options string) string {
 	host, port, err := net.SplitHostPort(c.Address)
 	st.Must(c.t, err)
-	return fmt.Sprintf(`CREATE TABLE %s (%s, PRIMARY KEY (%s) NOT ENFORCED) WITH ('connector' = 'postgres-cdc', 'hostname' = '%s',
-		'port' = '%s', 'username' = 'weir', 'database-name' = '%s', 'slot.name' = '%[6]s', 'table-name' = '%s'%s);`,
-		name, columns, strings.Fields(columns)[0], host, port, c.name, table, options)
+	connector := "'postgres-cdc', 'username' = 'weir', 'slot.name' = '" + c.name + "'"
+	if c.isMySQL() {
+		connector = "'mysql-cdc', 'username' = 'root'"
+	}
+	return fmt.Sprintf(`CREATE TABLE %s (%s, PRIMARY KEY (%s) NOT ENFORCED) WITH ('connector' = %s, 'hostname' = '%s', 'port' = '%s',
+		'database-name' = '%s', 'table-name' = '%s'%s);`, name, columns, strings.Fields(columns)[0], connector, host, port, c.name, table, options)
 }
 
 // sqlJob is a running query. Its result has what its checkpoints have committed.

@@ -144,6 +144,9 @@ func serverOf(o *connector.Options, scheme, db string) url.URL {
 // keyed completes the table with its primary key.
 func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	checkPassthrough(t)
+	if t.Options.String("scan.startup.mode") == "snapshot" {
+		p.config.SnapshotOnly, p.config.SkipSnapshot = true, false
+	}
 	if t.Def.PrimaryKey == nil {
 		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED")
 	}
@@ -153,6 +156,9 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 
 func (p *changesTable) Scan() (*plan.Scan, error) {
 	source := p.onError.Guard(p.gathering(database.Changes))
+	if p.config.SnapshotOnly {
+		return &plan.Scan{Changelog: plan.Appends, Source: source}, nil
+	}
 	return &plan.Scan{Changelog: plan.Upserts, MarksInserts: true, Source: source, Shared: p.sharedScan()}, nil
 }
 

@@ -30,7 +30,7 @@ var overview = connector.Overview{
 	Sources: []connector.SourceGuarantee{{
 		Name: "PostgreSQL and MySQL CDC", Splits: "one",
 		Resumes: "after the last row or the last complete transaction; applying the changes by key reproduces the table",
-		Bounded: "no",
+		Bounded: "with the startup mode `snapshot`",
 	}},
 }
 
@@ -59,8 +59,8 @@ var postgresOptions = slices.Concat([]connector.Option{
 		Description: "Reads the slot as a shared one even if no other table names it, so that a later version of the job can add tables.",
 	},
 	{
-		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "committed-offset"}, Default: "initial",
-		Description: "Only `initial` reads a snapshot first.",
+		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "committed-offset", "snapshot"}, Default: "initial",
+		Description: "`initial` reads a snapshot first, and `snapshot` reads nothing else.",
 	},
 	{Key: "debezium.*", Description: "`publication.name`, `slot.name`, `snapshot.mode` and `database.ssl*` are used. " +
 		"Filters are refused, the rest is ignored."},
@@ -71,8 +71,8 @@ var mysqlOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "3306", Description: "The server's port."},
 	{Key: "server-time-zone", Description: "Time zone in which a TIMESTAMP column shows an instant. The default is the session's."},
 	{
-		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "specific-offset"}, Default: "initial",
-		Description: "Only `initial` reads a snapshot first.",
+		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "specific-offset", "snapshot"}, Default: "initial",
+		Description: "`initial` reads a snapshot first, and `snapshot` reads nothing else.",
 	},
 	{Key: "scan.startup.specific-offset.gtid-set", Description: "For `specific-offset`: the transactions to skip."},
 	{Key: "scan.startup.specific-offset.file", Description: "For `specific-offset` without GTIDs: the file of the binary log."},
