@@ -221,7 +221,8 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 
 // skip notes that rows of a pending table were left out. If their transaction is only prepared, the snapshot may miss them.
 func (f *binlogFollower) skip(id string) {
-	if f.skipped = f.here; !f.txn.revocable {
+	f.skipped = f.here
+	if !f.txn.revocable {
 		return
 	}
 	if f.txn.touched == nil {

@@ -90,7 +90,8 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 		}
 	}
 	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1), table_comment", "tables", "", func(row []*string) {
-		if t.charset, t.comment = *row[1], *row[2]; *row[0] == "SYSTEM VERSIONED" {
+		t.charset, t.comment = *row[1], *row[2]
+		if *row[0] == "SYSTEM VERSIONED" {
 			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read " +
 				"it with jdbc")
 		}

@@ -236,7 +236,8 @@ func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layo
 			return nil, false
 		case change.definition != nil:
 			result[at] = change.definition.resolved(charset, mariadb)
-			if result[at].ID = l[at].ID; l[at].Added != nil {
+			result[at].ID = l[at].ID
+			if l[at].Added != nil {
 				result[at].Added = &addedColumn{}
 			}
 		default:

@@ -104,7 +104,8 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 	end := binlogPlace{f.at.File, f.at.LSN}
 	for _, t := range tables {
 		if f.capture != nil {
-			if f.adopt(t); !f.at.Copied {
+			f.adopt(t)
+			if !f.at.Copied {
 				f.at.schedule(snapshot{Table: f.id(t.tableName), Catalog: t.digest()})
 			}
 			continue

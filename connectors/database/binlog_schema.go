@@ -50,7 +50,8 @@ func (f *binlogFollower) adopt(t *mysqlTable) {
 	}
 	for i := range entry.Layout {
 		c := &entry.Layout[i]
-		if c.ID = old.columnID(c.Name); c.ID == 0 {
+		c.ID = old.columnID(c.Name)
+		if c.ID == 0 {
 			entry.Numbers++
 			c.ID = int(entry.Numbers)
 		}
@@ -79,7 +80,8 @@ func (t *capturedTable) columnID(name string) int {
 
 // define records a table with its schema, and emits that if it differs from the previous one.
 func (f *binlogFollower) define(t capturedTable, schema, previous *TableSchema) {
-	if t.Definition = previous; !reflect.DeepEqual(schema, previous) {
+	t.Definition = previous
+	if !reflect.DeepEqual(schema, previous) {
 		t.Definition = schema
 		f.hold(EventSchema, schema, previous)
 	}
@@ -106,7 +108,8 @@ func (f *binlogFollower) altered(ctx context.Context, name tableName, before *ca
 		doubt = "it has been renamed or dropped since it was altered"
 	default:
 		var schema *TableSchema
-		if schema, doubt = t.derive(before.Layout, now); doubt == "" {
+		schema, doubt = t.derive(before.Layout, now)
+		if doubt == "" {
 			f.define(t, schema, before.Definition)
 			return nil
 		}

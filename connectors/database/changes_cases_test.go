@@ -346,6 +346,15 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		c.exec("UPDATE t2 SET n = 2; ALTER TABLE t2 ADD PRIMARY KEY (id)")
 		r.expect("t:1 1/1", "t2:1 2/0")
 	},
+	"state_without_progress": func(c *changeCase) { // the format before Capture: the table is not read again
+		c.exec("CREATE PUBLICATION state_without_progress FOR TABLE t")
+		lsn := c.column("SELECT lsn - '0/0' FROM pg_create_logical_replication_slot('state_without_progress', 'pgoutput')")[0]
+		table := c.column(`SELECT json_build_object('schema', 'public', 'name', 't', 'oid', oid::bigint, 'files', relfilenode::bigint,
+			'attributes', (SELECT json_object_agg(attname, json_build_object('number', attnum, 'version', a.xmin::text::bigint))
+			FROM pg_attribute a WHERE attrelid = c.oid AND attnum > 0)) FROM pg_class c WHERE relname = 't'`)[0]
+		c.exec("INSERT INTO t VALUES (2, 3, '')")
+		resumeFrom(c, `{"lsn":`+lsn+`,"selection":"public.t","captured":{"public.t":`+table+`}}`).expect("2 3/0")
+	},
 	"single_table_state": func(c *changeCase) {
 		c.exec("INSERT INTO t VALUES (2, 0, 'b'); CREATE PUBLICATION single_table_state FOR TABLE t")
 		lsn := c.column("SELECT lsn - '0/0' FROM pg_create_logical_replication_slot('single_table_state', 'pgoutput')")[0]
@@ -354,7 +363,7 @@ var postgresChangeCases = map[string]func(c *changeCase){
 	},
 }
 
-// resumeFrom starts a replica from state in the format that had one table and no GTIDs.
+// resumeFrom starts a replica from state in an earlier format.
 func resumeFrom(c *changeCase, state string) *replica {
 	r := &replica{t: c.t, saved: map[string]string{}}
 	r.split.ID, r.split.State = c.changes.Table, []byte(state)

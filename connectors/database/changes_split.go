@@ -141,7 +141,8 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		if s.next == len(s.batch) {
 			var err error
 			s.batch, err = s.queue.take(s.batch)
-			if s.next = 0; len(s.batch) == 0 && errors.Is(err, errFinished) {
+			s.next = 0
+			if len(s.batch) == 0 && errors.Is(err, errFinished) {
 				return connectors.SplitDone, flow.MaxTime, nil
 			} else if len(s.batch) == 0 {
 				return connectors.Idle, s.nextPoll(), err
@@ -154,7 +155,8 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 			s.records++
 			emit(&s.record, cmp.Or(e.time, flow.MinTime))
 		}
-		if s.pass(e); e.gap != nil && !converted {
+		s.pass(e)
+		if e.gap != nil && !converted {
 			s.yields()
 			return connectors.More, flow.MinTime, s.ctx.Reject(*e.gap)
 		}

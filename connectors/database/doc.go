@@ -20,6 +20,9 @@
 // binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
 // adds binlog_capture.go, binlog_schema.go and binlog_initial.go.
 //
+// The package is large because change data capture, which is most of it, is public here and uses the unexported connections,
+// retries and watchdog of the readers and writers.
+//
 // Who runs it: the job's master calls the enumerator, subtasks call readers and writers, a helper goroutine of the subtask calls the
 // committer, the goroutines of stream.Async call lookups. Readers and lookups start goroutines for single queries, and the
 // reader of changes one that follows the log.

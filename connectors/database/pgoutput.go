@@ -133,7 +133,8 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 			rest := *m
 			return f.decodeRow(ctx, r, &rest, kind)
 		})
-		if f.messages++; err == nil && f.messages%withinEvery == 0 {
+		f.messages++
+		if err == nil && f.messages%withinEvery == 0 {
 			f.markWithin()
 		}
 		return err
@@ -205,7 +206,8 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 	if f.inside || lsn <= f.at.LSN {
 		return nil
 	}
-	if f.at.LSN = lsn; f.at.Within != nil && lsn > f.at.Within.Commit {
+	f.at.LSN = lsn
+	if f.at.Within != nil && lsn > f.at.Within.Commit {
 		f.at.Within = nil
 	}
 	return f.save(ctx)
@@ -237,7 +239,8 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 	logged := *m // at the tuple of row
 	row := r.tuple(m, &f.slab)
 	if form != 'N' {
-		if old = row; letter != 'D' {
+		old = row
+		if letter != 'D' {
 			m.take(1)
 			logged = *m
 			row = r.tuple(m, &f.slab)
@@ -255,7 +258,8 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 			old[i] = nil
 		}
 	}
-	switch unidentified = unidentified || !hasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, omitted); {
+	unidentified = unidentified || !hasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, omitted)
+	switch {
 	case unidentified && t.schema != nil:
 		return f.reloadNow(ctx, t, "the log has a change that does not identify its row")
 	case unidentified:

@@ -101,7 +101,8 @@ func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure erro
 // follow is reconcile for Capture.
 func (f *pgFollower) follow(tables []*pgTable, now uint64) {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(f.catalog)))
-	switch f.adoptAt = 0; {
+	f.adoptAt = 0
+	switch {
 	case digest == f.at.Catalog:
 	case f.adopts || f.at.Selection == "" || f.at.snapshotDue():
 		f.adopt(tables, now)

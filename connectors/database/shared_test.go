@@ -84,7 +84,8 @@ func (c *changeCase) declare(name, table, columns, options string) string {
 		connector = "'mysql-cdc', 'username' = 'root'"
 	}
 	return fmt.Sprintf(`CREATE TABLE %s (%s, PRIMARY KEY (%s) NOT ENFORCED) WITH ('connector' = %s, 'hostname' = '%s', 'port' = '%s',
-		'database-name' = '%s', 'table-name' = '%s'%s);`, name, columns, strings.Fields(columns)[0], connector, host, port, c.name, table, options)
+		'database-name' = '%s', 'table-name' = '%s'%s);`,
+		name, columns, strings.Fields(columns)[0], connector, host, port, c.name, table, options)
 }
 
 // sqlJob is a running query. Its result has what its checkpoints have committed.

@@ -33,7 +33,8 @@ func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *da
 				e = &change.Encodings[next]
 			}
 			text := change.Values[next]
-			if next++; text == nil || (e == nil || *e == database.Encoding{}) && plainvalue.Set(rows, i, &c.Type, *text) {
+			next++
+			if text == nil || (e == nil || *e == database.Encoding{}) && plainvalue.Set(rows, i, &c.Type, *text) {
 				continue
 			}
 			v, err := p.value(c.Type, *text, e)

@@ -134,7 +134,8 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 			}
 		}
 	})
-	if r.rows += int64(rows); rows > 0 {
+	r.rows += int64(rows)
+	if rows > 0 {
 		s.width = bytes / rows
 	}
 	for r.member = 0; err == nil && r.member < len(s.members); {
@@ -178,7 +179,8 @@ func (in *inbox) Poll(most int, emit func(*database.Change, flow.Time)) (connect
 			return connectors.More, flow.MinTime, nil
 		}
 		c := &in.changes[in.next]
-		if in.next++; c.Reject != nil {
+		in.next++
+		if c.Reject != nil {
 			return connectors.More, flow.MinTime, in.reject(*c.Reject)
 		}
 		emit(&c.Change, flow.MinTime)
