@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -130,6 +131,13 @@ func (s *pipelineScene) patiently(what string, try func() error) {
 	}
 }
 
+func unless(holds bool) error {
+	if holds {
+		return nil
+	}
+	return errors.New("not yet")
+}
+
 // catchUp returns when the sink has a change that is made now.
 func (s *pipelineScene) catchUp() {
 	s.t.Helper()
@@ -232,6 +240,82 @@ func TestPipelineOnCluster(t *testing.T) {
 	s.catchUp()
 	s.shell("weir rescale bank --parallelism 2")
 	s.compare(pgbench)
+}
+
+// query runs a query in DuckDB, where TABLE stands for a table of the catalog.
+func (s *pipelineScene) query(table, query string) string {
+	s.t.Helper()
+	metadata, err := s.java(table, "metadata")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	query = strings.ReplaceAll(query, "TABLE", "iceberg_scan('"+strings.TrimSpace(metadata)+"')")
+	return strings.TrimSpace(s.shell(fmt.Sprintf("%s -W ignore %s/compare.py --query %q", s.python, s.data, query)))
+}
+
+// A transform, the default behavior, and a failure that a changed file overcomes.
+func TestPipelineTransforms(t *testing.T) {
+	s := newPipelineScene(t)
+	s.sql(`CREATE TABLE ends (id integer PRIMARY KEY, day date, at timestamp, secret text);
+		INSERT INTO ends VALUES (1, 'infinity', '-infinity', 'a'), (2, '0044-03-15 BC', '9999-12-31 23:59:59', 'b'), (3, NULL, NULL, 'hidden')`)
+	s.shell(`sed -i '/schema.change.behavior/d; s/tables: .*/tables: postgres.public.(ends|notes|renamed)/' pipeline.yaml
+cat >> pipeline.yaml <<'END'
+transform:
+  - source-table: public.(ends|renamed)
+    projection: \*, CHAR_LENGTH(secret) AS secret
+    filter: secret = 1
+    partition-keys: bucket[2](id)
+END`)
+	const command = "weir run pipeline.yaml --local --checkpoint-dir checkpoints"
+	job := s.background(s.env, command)
+	s.catchUp()
+	s.sql("UPDATE ends SET secret = 'c' WHERE id = 3; UPDATE ends SET secret = 'long' WHERE id = 2; ALTER TABLE ends ADD n integer DEFAULT 5")
+	s.sql("INSERT INTO ends VALUES (4, '0044-03-15 BC', '9999-12-31 23:59:59', 'd', 6)")
+	s.catchUp()
+	s.sql("ALTER TABLE ends RENAME TO renamed; TRUNCATE renamed; INSERT INTO renamed (id, secret) VALUES (5, 'e')")
+	if job.Wait() == nil {
+		t.Fatal("the job has ignored that a table was renamed")
+	}
+	s.refused(command+" --restore latest", 1, "add a route to the old tables")
+	s.shell(`sed -i 's/^route:/&\n  - {source-table: public.renamed, sink-table: lake.ends}/' pipeline.yaml
+sed -i 's/^pipeline:/&\n  route-mode: FIRST_MATCH/' pipeline.yaml`)
+	s.background(s.env, command+" --restore latest")
+	s.catchUp()
+	const want = "1,infinity,-infinity,1,5;3,1,5;4,0044-03-15 (BC),9999-12-31 23:59:59,1,6;5,1,5"
+	if got := s.query("ends", "SELECT string_agg(concat_ws(',', id, day, t.at, secret, n), ';' ORDER BY id) FROM TABLE t"); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+// Each insert reaches Kafka once, although the process is killed. kcat reads the topic.
+func TestPipelineToKafka(t *testing.T) {
+	s := newPipelineScene(t)
+	broker := servertest.Address(servertest.Ports(t))
+	s.background(s.env, "weir kafka --address "+broker)
+	s.patiently("the broker listens", func() error { return unless(servertest.Listens(broker)()) })
+	s.shell(fmt.Sprintf(`sed -i '/^sink:/,$d; s/tables: .*/tables: postgres.public.(pgbench_history|typed)/' pipeline.yaml
+echo 'sink: {type: kafka, properties.bootstrap.servers: "%s", sink.delivery-guarantee: exactly-once}' >> pipeline.yaml
+weir run pipeline.yaml --check`, broker))
+	messages := func() int {
+		out, _ := s.try(fmt.Sprintf("kcat -b %s -C -e -q -X isolation.level=read_committed -t public.pgbench_history", broker))
+		return strings.Count(out, `"op":"c"`)
+	}
+	const command = "weir run pipeline.yaml --local --checkpoint-dir checkpoints"
+	job, pgbench := s.background(s.env, command), s.pgbench("-n")
+	s.patiently("there are messages", func() error { return unless(messages() >= 100) })
+	job.Process.Kill()
+	job.Wait()
+	s.background(s.env, command+" --restore latest")
+	before := messages()
+	s.patiently("there are more messages", func() error { return unless(messages() >= before+100) })
+	pgbench.Process.Kill()
+	s.patiently("there is a message for each row", func() error {
+		var rows int
+		if err := s.db.DB.QueryRow("SELECT count(*) FROM pgbench_history").Scan(&rows); err != nil || messages() == rows {
+			return err
+		}
+		return fmt.Errorf("%d rows, %d messages", rows, messages())
+	})
 }
 
 // One process is killed, and resumes from its last checkpoint. pgbench truncates its history when it starts.

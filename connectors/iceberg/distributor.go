@@ -199,7 +199,10 @@ func (d *distributor) load(ctx context.Context, source *replica.Table, name repl
 	if slices.Contains(d.options.Excluded, replica.CreateTable) {
 		return nil, permanentf("it does not exist, and %s is excluded; create it for %s", replica.CreateTable, source.Source)
 	}
-	def := Definition{Partitioning: d.options.Partitioning[name], Properties: d.options.Properties}
+	def := Definition{Partitioning: d.options.Partitioning[name], Properties: merged(d.options.Properties, source.Properties)}
+	if source.Partitioning != nil {
+		def.Partitioning = source.Partitioning
+	}
 	for _, c := range source.Columns {
 		def.Columns = append(def.Columns, c.Field)
 	}

@@ -38,7 +38,14 @@ func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
 			fmt.Fprintf(w, "%s -> %s (%s)\n", t.Source, target, state)
 		}
 		for i, c := range t.Columns {
-			fmt.Fprintf(w, "  %s\t%s\t%s", c.Name, s.Columns[i].Type, c.Type)
+			at, declared := i, "computed"
+			if t.transform != nil {
+				at = sourceColumn(t.transform.outputs[i], len(s.Columns))
+			}
+			if at >= 0 {
+				declared = s.Columns[at].Type
+			}
+			fmt.Fprintf(w, "  %s\t%s\t%s", c.Name, declared, c.Type)
 			if slices.Contains(t.Key, i) {
 				fmt.Fprint(w, ", key")
 			}

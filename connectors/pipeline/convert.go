@@ -3,6 +3,7 @@ package pipeline
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -11,6 +12,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -27,16 +29,26 @@ type converter struct {
 	out  operators.Output[replica.Batch]
 	emit operators.Next[replica.Batch]
 
+	ctx       *operators.Context
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
 }
 
+// mappedTable is a table of the source with what the sink gets of it.
+type mappedTable struct {
+	*replica.Table
+	source    *database.TableSchema
+	inputs    []types.Type
+	key       []int      // the columns of the source that make up the sink's key
+	transform *transform // nil for none
+}
+
 // tableRows collects the rows of one table.
 type tableRows struct {
-	table *replica.Table
-	types []types.Type
-	rows  *formats.Rows // nil while it holds none
+	*mappedTable
+	evaluator *evaluator    // nil without a transform
+	rows      *formats.Rows // nil while it holds none
 }
 
 func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -44,7 +56,7 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 }
 
 func (c *converter) Open(ctx *operators.Context) error {
-	c.emit, c.tables = c.out.Next(), map[uint64]*tableRows{}
+	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		if err := c.take(e); err != nil {
 			ctx.Fail(connectors.Permanent(err))
@@ -71,8 +83,20 @@ func (c *converter) Finish() bool {
 }
 
 func (c *converter) flush(t *tableRows) {
-	if t.rows != nil && t.rows.Len() > 0 {
-		c.emit(&replica.Batch{Table: t.table, Rows: t.rows.Take()}, flow.MinTime)
+	if t.rows == nil || t.rows.Len() == 0 {
+		return
+	}
+	rows := t.rows.Take()
+	if t.evaluator != nil {
+		result, err := t.evaluator.apply(&rows)
+		if err != nil {
+			c.ctx.Fail(connectors.Permanent(fmt.Errorf("the transform of %s: %w", t.Source, err)))
+		}
+		rows = column.Batch{}
+		rows.Gather(column.Forms(t.Types()), &result, result.Rows)
+	}
+	if rows.N > 0 {
+		c.emit(&replica.Batch{Table: t.Table, Rows: rows}, flow.MinTime)
 	}
 }
 
@@ -92,7 +116,11 @@ func (c *converter) take(e *database.Event) error {
 		if err != nil {
 			return err
 		}
-		t = &tableRows{table: table, types: table.Types()}
+		t = &tableRows{mappedTable: table}
+		if table.transform != nil {
+			now := func() time.Time { return c.ctx.Clock.Now().Std() }
+			t.evaluator = table.transform.compile(len(t.key) > 0, &expr.Env{Zone: c.zone, Now: now})
+		}
 		c.tables[e.Table.ID] = t
 	}
 	switch e.Kind {
@@ -101,7 +129,7 @@ func (c *converter) take(e *database.Event) error {
 	}
 	if kind, ok := changeKinds[e.Kind]; ok {
 		c.Flush()
-		c.emit(&replica.Batch{Kind: kind, Table: t.table}, flow.MinTime)
+		c.emit(&replica.Batch{Kind: kind, Table: t.Table}, flow.MinTime)
 	}
 	if e.Kind == database.EventDrop {
 		delete(c.tables, e.Table.ID)
@@ -109,9 +137,9 @@ func (c *converter) take(e *database.Event) error {
 	return nil
 }
 
-// tableOf maps the types of a table, and routes it. previous may be nil.
-func (d *definition) tableOf(s, previous *database.TableSchema) (t *replica.Table, err error) {
-	t = &replica.Table{ID: s.ID, Source: d.tableID(s.TableName), Key: s.Key}
+// tableOf maps the types of a table, transforms it and routes it. previous may be nil.
+func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable, err error) {
+	t := &replica.Table{ID: s.ID, Source: d.tableID(s.TableName), Key: s.Key}
 	for _, c := range s.Columns {
 		mapped := replica.Column{ID: c.ID, Field: types.Field{Name: c.Name, Type: d.typeOf(c.Type), Comment: c.Comment}}
 		mapped.Type.NotNull = c.NotNull
@@ -123,8 +151,15 @@ func (d *definition) tableOf(s, previous *database.TableSchema) (t *replica.Tabl
 		}
 		t.Columns = append(t.Columns, mapped)
 	}
+	m = &mappedTable{Table: t, source: s, inputs: t.Types(), key: s.Key}
+	if at := slices.IndexFunc(d.transforms, func(r transformRule) bool { return r.source.MatchString(t.Source) }); at >= 0 {
+		if m.transform, m.key, err = d.bind(&d.transforms[at], s.TableName, t); err != nil {
+			return nil, err
+		}
+		m.inputs = m.transform.inputs
+	}
 	t.Targets, err = d.targets(s.TableName)
-	return t, err
+	return m, err
 }
 
 func encodeInitial(t types.Type, printed string) ([]byte, error) {
@@ -139,45 +174,77 @@ func encodeInitial(t types.Type, printed string) ([]byte, error) {
 
 func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	if t.rows == nil {
-		t.rows, c.holding = formats.NewRows(t.types), append(c.holding, t)
+		t.rows, c.holding = formats.NewRows(t.inputs), append(c.holding, t)
 	}
-	switch key := t.table.Key; {
+	switch {
 	case e.Kind == database.EventDelete:
-		err = c.addRow(t, operators.Delete, e.Before)
-	case e.Kind != database.EventUpdate:
-		err = c.addRow(t, operators.Insert, e.Values)
+		err = c.addRow(t, operators.Delete, e.Before, e.Time)
+	case e.Kind == database.EventUpdate:
+		err = c.addUpdate(t, e)
+	case e.Replaces && t.transform != nil && t.transform.filter != nil: // the filter may have to delete an earlier version
+		err = c.addRow(t, operators.UpdateAfter, e.Values, e.Time)
 	default:
-		differs := func(at int) bool { return e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at] }
-		if e.Before != nil && (len(key) == 0 || c.sink.wantsOldRows() || slices.ContainsFunc(key, differs)) {
-			err = c.addRow(t, operators.UpdateBefore, e.Before)
-		}
-		if err == nil {
-			err = c.addRow(t, operators.UpdateAfter, e.Values)
-		}
+		err = c.addRow(t, operators.Insert, e.Values, e.Time)
+	}
+	if err != nil {
+		return err
 	}
 	if c.heldBytes > maxHeldBytes {
 		c.Flush()
 	} else if t.rows.Len() >= column.BatchRows-1 {
 		c.flush(t)
 	}
-	return err
+	return nil
 }
 
-func (c *converter) addRow(t *tableRows, op operators.Op, values []*string) error {
+func (t *mappedTable) errKey(at int) error {
+	return fmt.Errorf("column %s of %s is in primary-keys, and a row has no value for it: it must never be NULL, and the table needs "+
+		"REPLICA IDENTITY FULL", t.source.Columns[at].Name, t.Source)
+}
+
+func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
+	moved := len(t.key) == 0
+	for _, at := range t.key {
+		if e.Before == nil && !slices.Contains(t.source.Key, at) {
+			return t.errKey(at)
+		}
+		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
+	}
+	if e.Before != nil && (moved || c.sink.wantsOldRows()) {
+		if err := c.addRow(t, operators.UpdateBefore, e.Before, e.Time); err != nil {
+			return err
+		}
+	}
+	return c.addRow(t, operators.UpdateAfter, e.Values, e.Time)
+}
+
+var eventTypes = map[operators.Op]string{
+	operators.Insert: "+I", operators.UpdateBefore: "-U", operators.UpdateAfter: "+U", operators.Delete: "-D",
+}
+
+func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, at flow.Time) error {
 	t.rows.Begin(op)
 	for i, printed := range values {
 		if printed == nil {
+			if slices.Contains(t.key, i) {
+				return t.errKey(i)
+			}
 			continue
 		}
-		if c.heldBytes += len(*printed); plainvalue.Set(t.rows, i, &t.types[i], *printed) {
+		c.heldBytes += len(*printed)
+		if plainvalue.Set(t.rows, i, &t.inputs[i], *printed) {
 			continue
 		}
-		v, err := parseValue(t.types[i], *printed)
-		if key := t.table.Key; err != nil && (!op.Retracts() || len(key) == 0 || slices.Contains(key, i)) {
-			return fmt.Errorf("column %s of %s: %w", t.table.Columns[i].Name, t.table.Source, err)
-		} else if err == nil {
+		v, err := parseValue(t.inputs[i], *printed)
+		if err == nil {
 			t.rows.SetValue(i, v)
+		} else if !op.Retracts() || len(t.key) == 0 || slices.Contains(t.key, i) { // a delete needs only its key
+			return fmt.Errorf("column %s of %s: %w", t.source.Columns[i].Name, t.Source, err)
 		}
+	}
+	if t.transform != nil {
+		t.rows.SetText(len(values)+eventTypeColumn, eventTypes[op])
+		t.rows.SetInt(len(values)+timeColumn, int64(at))
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,7 +22,7 @@ type setting struct {
 	nested bool // it is a mapping, or a list of something else than scalars
 }
 
-// section is a mapping of a file: the source, the sink, the pipeline, or a route.
+// section is a mapping of a file: the source, the sink, the pipeline, or a rule.
 type section struct {
 	name     string
 	line     int
@@ -31,7 +32,7 @@ type section struct {
 // file has the sections of a pipeline file.
 type file struct {
 	source, sink, pipeline section
-	routes                 []section
+	routes, transforms     []section
 }
 
 // mistake is an error at a line.
@@ -107,20 +108,19 @@ func parseFile(name, text string) (f file, err error) {
 	}
 	f.source.name, f.sink.name, f.pipeline.name = "source", "sink", "pipeline"
 	sections := map[string]*section{"source": &f.source, "sink": &f.sink, "pipeline": &f.pipeline}
+	lists := map[string]*[]section{"route": &f.routes, "transform": &f.transforms}
 	m.eachKey("the file", document.Content[0], func(key string, line int, value *yaml.Node) {
 		switch {
 		case sections[key] != nil:
 			*sections[key] = m.section(key, line, value)
-		case key == "route" && value.Kind != yaml.SequenceNode && value.ShortTag() != "!!null":
-			m.add(line, "route must be a list of rules, each of which begins with '- '")
-		case key == "route":
+		case lists[key] != nil && value.Kind != yaml.SequenceNode && value.ShortTag() != "!!null":
+			m.add(line, "%s must be a list of rules, each of which begins with '- '", key)
+		case lists[key] != nil:
 			for _, rule := range value.Content {
-				f.routes = append(f.routes, m.section("route", rule.Line, resolved(rule)))
+				*lists[key] = append(*lists[key], m.section(key, rule.Line, resolved(rule)))
 			}
-		case key == "transform":
-			m.add(line, "the section 'transform' is not supported: project and filter in a SQL job that reads the copied tables")
 		default:
-			m.add(line, "there is no section '%s'%s", key, nearest.Hint(key, []string{"source", "sink", "route", "pipeline"}, ""))
+			m.add(line, "there is no section '%s'%s", key, nearest.Hint(key, []string{"source", "sink", "route", "transform", "pipeline"}, ""))
 		}
 	})
 	return f, m.err(name)
@@ -131,6 +131,13 @@ func (s section) values() map[string]string {
 	all := map[string]string{}
 	for key, v := range s.settings {
 		all[key] = v.value
+	}
+	return all
+}
+
+func valuesOf(rules []section) (all []map[string]string) {
+	for _, r := range rules {
+		all = append(all, r.values())
 	}
 	return all
 }
@@ -194,6 +201,28 @@ func (k *keys) withPrefix(prefix string) map[string]string {
 		}
 	}
 	return all
+}
+
+var quotedKey = regexp.MustCompile(`'([\w.-]+)'`)
+
+// report adds the errors of one of SQL's connectors, each at the first key that it names. keyOf returns the key for an option.
+func (k *keys) report(err error, keyOf func(option string) string) {
+	if err == nil {
+		return
+	}
+	for line := range strings.SplitSeq(err.Error(), "\n") {
+		at := ""
+		line = quotedKey.ReplaceAllStringFunc(line, func(quoted string) string {
+			key := keyOf(strings.Trim(quoted, "'"))
+			if _, given := k.settings[key]; given {
+				at = cmp.Or(at, key)
+			} else if quoted != "'catalog-type'" {
+				return quoted
+			}
+			return "'" + key + "'"
+		})
+		k.failf(at, "%s", line)
+	}
 }
 
 // refusal says why Weir does not honour some keys of Flink CDC. A final * stands for any text.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -13,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/secretref"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -44,12 +46,11 @@ func Parse(name, text string) (*Pipeline, error) {
 
 // JSON returns the pipeline in a form that Parse reads. Unlike in YAML, the secrets in it are found and masked wherever it is shown.
 func (p *Pipeline) JSON() string {
-	var routes []map[string]string
-	for _, r := range p.file.routes {
-		routes = append(routes, r.values())
-	}
 	f := p.file
-	all := map[string]any{"source": f.source.values(), "sink": f.sink.values(), "route": routes, "pipeline": f.pipeline.values()}
+	all := map[string]any{
+		"source": f.source.values(), "sink": f.sink.values(), "route": valuesOf(f.routes), "transform": valuesOf(f.transforms),
+		"pipeline": f.pipeline.values(),
+	}
 	var out strings.Builder
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
@@ -73,7 +74,7 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 	inputs := []stream.OperatorInput{stream.AsOperatorInput(events, nil)}
 	batches := stream.AddOperator[replica.Batch]("convert", inputs, func(n *jobgraph.Node) {
 		n.New = func() operators.Operator { return &converter{definition: d} }
-	}, replica.Single, stream.UID(uid+"route"), stream.Name("Route"))
+	}, replica.Single, stream.UID(uid+"route"), stream.Name("Transform and route"))
 	d.sink.add(batches.WithCodec(replica.Codec{}), d.options)
 	return job, nil
 }
@@ -84,8 +85,10 @@ type definition struct {
 	parallelism int
 	source
 	router
-	sink    sink
-	options replica.Options
+	transforms []transformRule
+	zone       *time.Location
+	sink       sink
+	options    replica.Options
 }
 
 func (p *Pipeline) define(resolve func(reference string) (string, error)) (*definition, error) {
@@ -103,10 +106,13 @@ func (p *Pipeline) define(resolve func(reference string) (string, error)) (*defi
 	d := &definition{}
 	d.readPipeline(keysOf(p.file.pipeline))
 	d.readSource(keysOf(p.file.source))
+	d.readSink(keysOf(p.file.sink))
 	for _, r := range p.file.routes {
 		d.readRoute(keysOf(r))
 	}
-	d.readSink(keysOf(p.file.sink))
+	for _, r := range p.file.transforms {
+		d.readTransform(keysOf(r))
+	}
 	return d, m.err(p.fileName)
 }
 
@@ -122,10 +128,17 @@ func (d *definition) readPipeline(k *keys) {
 	if prefix := k.text("operator.uid.prefix", ""); prefix != "" {
 		d.options.UID = prefix + "-"
 	}
+	d.zone = time.Local
+	if zone := k.text("local-time-zone", "systemDefault"); zone != "systemDefault" {
+		if d.zone, err = connector.ParseZone(zone); err != nil {
+			k.failf("local-time-zone", "'local-time-zone': %v", err)
+		}
+	}
+	k.choice("transform.decimal.precision.mode", "decimals follow the rules of SQL", "UP_TO_38")
 	k.choice("execution.runtime-mode", "a pipeline follows its source until it is stopped", "STREAMING")
 	k.choice("sink.partitioning.strategy", "rows are distributed by table and key", "SINK_DEFINED", "PRIMARY_KEY")
 	k.finish(
-		refusal{[]string{"local-time-zone", "transform.*", "user-defined-function", "model"}, "only transforms would use it; remove it"},
+		refusal{[]string{"user-defined-function", "model"}, "transforms call SQL's built-in functions"},
 		refusal{[]string{"schema.operator.uid"}, "use 'operator.uid.prefix'"},
 		refusal{[]string{"schema-operator.*"}, "schema changes flow with the rows, and nothing waits for them; remove it"},
 		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},

@@ -1,19 +1,14 @@
 package pipeline
 
 import (
-	"bufio"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
-	"github.com/weirstream/weir/connectors/internal/replica"
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/secretref"
-	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/operators/operatortest"
 )
 
 const valid = `source:
@@ -52,37 +47,43 @@ func with(section, lines string) string {
 
 func TestMistakes(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                "p.yaml is no pipeline file",
-		"source: [":                       "line 1",
-		"- a":                             "line 1: the file must be a mapping",
-		valid + "transform:\n  - a: b\n":  "line 15: the section 'transform' is not supported",
-		valid + "routes: []\n":            "line 15: there is no section 'routes'",
-		valid + "route: {}\n":             "line 15: route must be a list",
-		valid + "---\nsource: {}\n":       "a second document",
-		valid + "route:\n  - sink: a.b\n": "line 16: route: there is no key 'sink'",
-		valid + "route:\n  - source-table: (a\n    sink-table: a.b\n":   "line 16: route: 'source-table': error parsing",
-		valid + "route:\n  - source-table: a.b\n    sink-table: a.$1\n": "line 17: route: 'sink-table' must be",
-		strings.Replace(valid, "postgres", "mysql", 1):                  "line 2: source: the type 'mysql' is not supported",
-		strings.Replace(valid, "iceberg", "doris", 1):                   "line 10: sink: the type 'doris' is not supported",
-		strings.Replace(valid, "hadoop", "paimon", 1):                   "line 11: sink: the option 'catalog.properties.type' is 'paimon'",
-		strings.Replace(valid, "slot.name", "slot-name", 1):             "line 1: source: the key 'slot.name' is missing",
-		strings.Replace(valid, "app.shard", "other.shard", 1):           "line 6: source: 'tables': all tables must be in one database",
-		strings.Replace(valid, `public.\.*`, `public..*`, 1):            "must be database.schema.table",
-		strings.Replace(valid, "127.0.0.1", "${env:HOST}", 1):           "line 3: source: the option 'hostname' cannot refer to a secret",
-		strings.Replace(valid, "123<&>456", `"\x24{env:PW}"`, 1):        "without escapes",
-		with("source", "username: again"):                               "line 5: source has the key 'username' twice",
-		with("source", "prot: 1"):                                       "line 2: source: there is no key 'prot'",
-		with("source", "port: {a: b}"):                                  "line 2: source: 'port' takes a single value",
-		with("source", "scan.startup.mode: snapshot"):                   "line 2: source: 'scan.startup.mode' is 'snapshot', and takes",
-		with("source", "debezium.column.mask.with.5.chars: a"):          "line 2: source: the key 'debezium.column.mask.with.5.chars' is not",
-		with("sink", "catalog.properties.cache-enabled: false"):         "line 10: sink: the key 'catalog.properties.cache-enabled' is not",
-		with("sink", "catalog.properties.unheard-of: 1"):                "line 10: sink: the key 'catalog.properties.unheard-of' is not",
-		with("sink", "catalog.properties.s3.sse.type: kms"):             "line 10: sink: the option 'catalog.properties.s3.sse.type' is not",
-		with("sink", "table.properties.write.format.default: orc"):      "line 10: sink: 'write.format.default' is 'orc'",
-		with("sink", "exclude.schema.changes: [drop.colum]"):            "there is no schema change 'drop.colum'",
-		with("sink", "partition.key: id"):                               "line 10: sink: 'partition.key'",
-		with("pipeline", "execution.runtime-mode: BATCH"):               "line 14: pipeline: 'execution.runtime-mode' is 'BATCH'",
-		with("pipeline", "user-defined-function:\n    - name: f"):       "line 14: pipeline: the key 'user-defined-function' is not supported",
+		"":                               "p.yaml is no pipeline file",
+		"source: [":                      "line 1",
+		"- a":                            "line 1: the file must be a mapping",
+		valid + "transform:\n  - a: b\n": "line 16: transform: there is no key 'a'",
+		valid + "transform:\n  - {source-table: a.b, filter: a >}\n":          "line 16: transform: 'filter'",
+		valid + "transform:\n  - {source-table: a.b, projection: a FROM t}\n": "only a list of expressions",
+		kafkaFile("b:1", "key.format: csv"):                                   "line 12: sink: 'key.format' is 'csv'",
+		kafkaFile("b:1", "properties.linger.ms: soon"):                        "linger.ms",
+		kafkaFile("b:1", "properties.partitioner.class: a.B"):                 "line 12: sink: 'properties.partitioner.class' is not",
+		kafkaFile("b:1", "exclude.schema.changes: [drop]"):                    "only truncate.table and drop.table can be excluded",
+		valid + "routes: []\n":                                                "line 15: there is no section 'routes'",
+		valid + "route: {}\n":                                                 "line 15: route must be a list",
+		valid + "---\nsource: {}\n":                                           "a second document",
+		valid + "route:\n  - sink: a.b\n":                                     "line 16: route: there is no key 'sink'",
+		valid + "route:\n  - source-table: (a\n    sink-table: a.b\n":         "line 16: route: 'source-table': error parsing",
+		valid + "route:\n  - source-table: a.b\n    sink-table: a.$1\n":       "line 17: route: 'sink-table' refers",
+		strings.Replace(valid, "postgres", "mysql", 1):                        "line 2: source: the type 'mysql' is not supported",
+		strings.Replace(valid, "iceberg", "doris", 1):                         "line 10: sink: the type 'doris' is not supported",
+		strings.Replace(valid, "hadoop", "paimon", 1):                         "line 11: sink: the option 'catalog.properties.type' is 'paimon'",
+		strings.Replace(valid, "slot.name", "slot-name", 1):                   "line 1: source: the key 'slot.name' is missing",
+		strings.Replace(valid, "app.shard", "other.shard", 1):                 "line 6: source: 'tables': all tables must be in one database",
+		strings.Replace(valid, `public.\.*`, `public..*`, 1):                  "must be database.schema.table",
+		strings.Replace(valid, "127.0.0.1", "${env:HOST}", 1):                 "line 3: source: the option 'hostname' cannot refer to a secret",
+		strings.Replace(valid, "123<&>456", `"\x24{env:PW}"`, 1):              "without escapes",
+		with("source", "username: again"):                                     "line 5: source has the key 'username' twice",
+		with("source", "prot: 1"):                                             "line 2: source: there is no key 'prot'",
+		with("source", "port: {a: b}"):                                        "line 2: source: 'port' takes a single value",
+		with("source", "scan.startup.mode: snapshot"):                         "line 2: source: 'scan.startup.mode' is 'snapshot', and takes",
+		with("source", "debezium.column.mask.with.5.chars: a"):                "line 2: source: the key 'debezium.column",
+		with("sink", "catalog.properties.cache-enabled: false"):               "line 10: sink: the key 'catalog.properties.cache-enabled' is not",
+		with("sink", "catalog.properties.unheard-of: 1"):                      "line 10: sink: the key 'catalog.properties.unheard-of' is not",
+		with("sink", "catalog.properties.s3.sse.type: kms"):                   "line 10: sink: the option 'catalog.properties.s3.sse",
+		with("sink", "table.properties.write.format.default: orc"):            "line 10: sink: 'write.format.default' is 'orc'",
+		with("sink", "exclude.schema.changes: [drop.colum]"):                  "there is no schema change 'drop.colum'",
+		with("sink", "partition.key: id"):                                     "line 10: sink: 'partition.key'",
+		with("pipeline", "execution.runtime-mode: BATCH"):                     "line 14: pipeline: 'execution.runtime-mode' is 'BATCH'",
+		with("pipeline", "user-defined-function:\n    - name: f"):             "line 14: pipeline: the key 'user-defined-function' is not",
 	} {
 		if _, err := Parse("p.yaml", text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "123<") {
 			t.Errorf("got %v, want %q", err, want)
@@ -166,55 +167,6 @@ func TestTypes(t *testing.T) {
 		if got := (&source{}).typeOf(declared).String(); got != want {
 			t.Errorf("%s: got %s, want %s", declared, got, want)
 		}
-	}
-}
-
-func texts(values ...string) (all []*string) {
-	for _, v := range values {
-		all = append(all, &v)
-	}
-	return all
-}
-
-func TestValues(t *testing.T) {
-	d := define(t, valid[:strings.Index(valid, "sink:")]+"sink: {type: values}")
-	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
-	table := &database.TableSchema{TableName: database.TableName{Schema: "public", Name: "t"}, Key: []int{0}, Columns: []database.ColumnSchema{
-		{ID: 1, Name: "id", Type: "integer", NotNull: true}, {ID: 2, Name: "price", Type: "numeric(4,1)"},
-	}}
-	for _, e := range []database.Event{
-		{Kind: database.EventSchema}, {Kind: database.EventRead, Values: texts("1", "2.5")},
-		{Kind: database.EventUpdate, Before: texts("1", "2.5"), Values: texts("2", "3.0")}, {Kind: database.EventTruncate},
-		{Kind: database.EventSnapshotEnd}, {Kind: database.EventDelete, Before: append(texts("2"), nil)},
-	} {
-		e.Table = table
-		operatortest.Push(h, 0, e, flow.MinTime)
-	}
-	h.Snapshot()
-	var out strings.Builder
-	w := valuesWriter{bufio.NewWriter(&out)}
-	for _, sent := range operatortest.Take[replica.Batch](h, 0) {
-		var b replica.Batch
-		encoded, err := replica.Codec{}.Append(nil, &sent)
-		if _, err2 := (replica.Codec{}).Read(encoded, &b); err != nil || err2 != nil {
-			t.Fatal(err, err2)
-		}
-		w.Write(&b, flow.MinTime)
-	}
-	const want = "CreateTableEvent{tableId=public.t, schema=columns={`id` INT NOT NULL,`price` DECIMAL(4, 1)}, primaryKeys=id, options=()}" + `
-DataChangeEvent{tableId=public.t, before=[], after=[1, 2.5], op=INSERT, meta=()}
-DataChangeEvent{tableId=public.t, before=[1, 2.5], after=[2, 3.0], op=UPDATE, meta=()}
-TruncateTableEvent{tableId=public.t}
-DataChangeEvent{tableId=public.t, before=[2, null], after=[], op=DELETE, meta=()}
-`
-	if w.Close(); out.String() != want {
-		t.Errorf("got\n%s", out.String())
-	}
-	err := h.Fails(func() {
-		operatortest.Push(h, 0, database.Event{Kind: database.EventInsert, Table: table, Values: texts("3", "NaN")}, flow.MinTime)
-	})
-	if err == nil || !strings.Contains(err.Error(), "column price of public.t") {
-		t.Errorf("NaN: %v", err)
 	}
 }
 

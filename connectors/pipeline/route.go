@@ -50,36 +50,44 @@ type route struct {
 type router struct {
 	routes     []route
 	firstMatch bool
+	twoParts   bool // the sink's tables are database.table
 }
 
 var groupReference = regexp.MustCompile(`\$(\d)`)
 
-func (r *router) readRoute(k *keys) {
-	defer k.finish()
+// compilePatterns returns an expression that matches the ids of the tables that a list of patterns selects.
+func compilePatterns(list string) (*regexp.Regexp, error) {
 	var alternatives []string
-	for _, pattern := range splitList(k.required("source-table")) {
+	for _, pattern := range splitList(list) {
 		alternatives = append(alternatives, strings.Join(splitPattern(pattern), `\.`))
 	}
-	rule := route{sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
-	k.text("description", "") // it is for readers of the file
-	var err error
-	if rule.source, err = regexp.Compile("^(?:" + strings.Join(alternatives, "|") + ")$"); err != nil {
-		k.failf("source-table", "'source-table': %v", err)
-		return
-	}
-	if rule.sink != "" && !rule.mayName() {
-		k.failf("sink-table", "'sink-table' must be database.table, and may refer only to groups that 'source-table' has")
-	}
-	r.routes = append(r.routes, rule)
+	return regexp.Compile("^(?:" + strings.Join(alternatives, "|") + ")$")
 }
 
-// mayName reports whether the rule's result can be the name of a table.
-func (r route) mayName() bool {
-	groups := groupReference.FindAllStringSubmatch(r.sink, -1)
-	if r.symbol != "" || groups == nil {
-		return strings.Count(r.sink, ".") == 1
+// readPattern reads the tables of a rule. It returns nil after a mistake.
+func readPattern(k *keys) *regexp.Regexp {
+	pattern, err := compilePatterns(k.required("source-table"))
+	if err != nil {
+		k.failf("source-table", "'source-table': %v", err)
 	}
-	return !slices.ContainsFunc(groups, func(g []string) bool { return int(g[1][0]-'0') > r.source.NumSubexp() })
+	return pattern
+}
+
+func (r *router) readRoute(k *keys) {
+	rule := route{source: readPattern(k), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
+	k.text("description", "") // it is for readers of the file
+	groups := groupReference.FindAllStringSubmatch(rule.sink, -1)
+	switch {
+	case rule.source == nil || rule.sink == "":
+	case rule.symbol == "" && groups != nil:
+		if slices.ContainsFunc(groups, func(g []string) bool { return int(g[1][0]-'0') > rule.source.NumSubexp() }) {
+			k.failf("sink-table", "'sink-table' refers to a group that 'source-table' lacks")
+		}
+	case r.twoParts && strings.Count(rule.sink, ".") != 1:
+		k.failf("sink-table", "'sink-table' must be database.table")
+	}
+	r.routes = append(r.routes, rule)
+	k.finish()
 }
 
 // tableID is the name that routes match.
@@ -102,21 +110,24 @@ func (d *definition) targets(name database.TableName) (all []replica.Name, err e
 			template = r.source.ReplaceAllString(id, groupReference.ReplaceAllString(r.sink, "$${$1}"))
 		}
 		parts := strings.Split(template, ".")
-		if len(parts) != 2 || slices.Contains(parts, "") {
+		if d.twoParts && len(parts) != 2 || slices.Contains(parts, "") {
 			return nil, fmt.Errorf("%s is routed to %s, which is not database.table", id, template)
 		}
 		for i := 0; i < len(parts) && r.symbol != ""; i++ {
 			parts[i] = strings.ReplaceAll(parts[i], r.symbol, name.Name)
 		}
-		if to := (replica.Name{Database: parts[0], Table: parts[1]}); !slices.Contains(all, to) {
+		last := len(parts) - 1
+		if to := (replica.Name{Database: strings.Join(parts[:last], "."), Table: parts[last]}); !slices.Contains(all, to) {
 			all = append(all, to)
 		}
 	}
 	switch {
 	case all != nil:
 		return all, nil
-	case d.withDatabase:
+	case d.withDatabase && d.twoParts:
 		return nil, fmt.Errorf("%s has three parts, and the sink's tables have two: add a route for it, or unset table-id.include-database", id)
+	case d.withDatabase:
+		name.Schema = d.database + "." + name.Schema
 	}
 	return []replica.Name{{Database: name.Schema, Table: name.Name}}, nil
 }

@@ -32,12 +32,15 @@ func (d *definition) readSink(k *keys) {
 		d.options.Name = k.text("name", "Iceberg")
 		d.readChanges(k)
 		d.readIceberg(k)
+	case "kafka":
+		d.options.Name = k.text("name", "Kafka")
+		d.readKafka(k)
 	case "values":
 		d.options.Name = k.text("name", "Values")
 		d.readValues(k)
 	case "":
 	default:
-		k.failf("type", "the type '%s' is not supported: there are iceberg and values", kind)
+		k.failf("type", "the type '%s' is not supported: there are iceberg, kafka and values", kind)
 	}
 }
 
@@ -92,7 +95,7 @@ func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, e
 }
 
 func (d *definition) readIceberg(k *keys) {
-	d.sink = icebergSink{readCatalog(k)}
+	d.sink, d.twoParts = icebergSink{readCatalog(k)}, true
 	d.options.Properties = k.withPrefix("table.properties.")
 	if _, given := d.options.Properties["location"]; given {
 		k.failf("table.properties.location", "'table.properties.location' would give all tables one directory; set the catalog's warehouse")
@@ -122,8 +125,6 @@ func (d *definition) readIceberg(k *keys) {
 	)
 }
 
-var quotedKey = regexp.MustCompile(`'([\w.-]+)'`)
-
 // readCatalog passes the catalog's properties to SQL's catalog, which has them under the same names.
 func readCatalog(k *keys) iceberg.Catalog {
 	const prefix = "catalog.properties."
@@ -145,19 +146,7 @@ func readCatalog(k *keys) iceberg.Catalog {
 	}
 	made, err := connector.NewCatalog(k.text(prefix+"name", "cdc-iceberg-catalog"), options)
 	if err != nil {
-		for line := range strings.SplitSeq(err.Error(), "\n") {
-			at := ""
-			line = quotedKey.ReplaceAllStringFunc(line, func(quoted string) string {
-				key := keyOf(strings.Trim(quoted, "'"))
-				if _, ok := k.settings[key]; ok && at == "" {
-					at = key
-				} else if key != prefix+"type" {
-					return quoted
-				}
-				return "'" + key + "'"
-			})
-			k.failf(at, "%s", line)
-		}
+		k.report(err, keyOf)
 		return iceberg.Catalog{}
 	}
 	catalog, ignored := made.(interface {
@@ -171,6 +160,15 @@ func readCatalog(k *keys) iceberg.Catalog {
 
 var sizedTransform = regexp.MustCompile(`^(\w+)\[(\d+)\]\((.*)\)$`)
 
+// partitionTerms converts a list of columns and transforms to those of iceberg.Definition.
+func partitionTerms(list string) []string {
+	terms := splitList(list)
+	for i, term := range terms {
+		terms[i] = sizedTransform.ReplaceAllString(term, "$1($2, $3)")
+	}
+	return terms
+}
+
 // readPartitioning reads a list such as "db.a:day(at),region;db.b:bucket[8](id)".
 func readPartitioning(k *keys) map[replica.Name][]string {
 	all := map[replica.Name][]string{}
@@ -178,9 +176,7 @@ func readPartitioning(k *keys) map[replica.Name][]string {
 		table, terms, _ := strings.Cut(entry, ":")
 		var name replica.Name
 		name.Database, name.Table, _ = strings.Cut(strings.TrimSpace(table), ".")
-		for _, term := range splitList(terms) {
-			all[name] = append(all[name], sizedTransform.ReplaceAllString(term, "$1($2, $3)"))
-		}
+		all[name] = partitionTerms(terms)
 		if name.Table == "" || all[name] == nil {
 			k.failf("partition.key", "'partition.key': %s must be database.table:column,column", entry)
 		}

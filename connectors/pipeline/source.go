@@ -19,8 +19,9 @@ type source struct {
 	sourceName   string
 	capture      database.CaptureConfig
 	database     string
-	withDatabase bool   // the ids of tables begin with it
-	decimals     string // debezium.decimal.handling.mode
+	withDatabase bool     // the ids of tables begin with it
+	decimals     string   // debezium.decimal.handling.mode
+	metadata     []string // the further names that transforms may use
 }
 
 var sourceRefusals = []refusal{
@@ -29,7 +30,6 @@ var sourceRefusals = []refusal{
 	{[]string{"connect.max-retries"}, "the job's restart strategy bounds the retries; remove it"},
 	{[]string{"heartbeat.interval", "scan.lsn-commit.*"}, "the slot advances with each checkpoint, also while the tables are idle; remove it"},
 	{[]string{"server-time-zone"}, "timestamps are copied as they are stored, so no time zone applies; remove it"},
-	{[]string{"metadata.list"}, "only transforms would use it; remove it"},
 	{[]string{"debezium.*", "jdbc.properties.*"}, "Weir uses neither Debezium nor a JDBC driver"},
 }
 
@@ -57,6 +57,12 @@ func (d *definition) readSource(k *keys) {
 	d.capture.SkipSnapshot = mode != "initial" || snapshots != "initial"
 	d.options.Snapshots = !d.capture.SkipSnapshot
 	d.decimals = k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")
+	d.metadata = splitList(k.text("metadata.list", ""))
+	for _, name := range d.metadata {
+		if !slices.Contains([]string{"op_ts", "database_name", "schema_name", "table_name"}, name) {
+			k.failf("metadata.list", "'metadata.list' has %s, and takes op_ts, database_name, schema_name and table_name", name)
+		}
+	}
 	k.choice("decoding.plugin.name", "", "pgoutput")
 	k.choice("schema-change.enabled", "changes are always detected; to leave the sink's tables as they are, set schema.change.behavior "+
 		"to ignore", "true")

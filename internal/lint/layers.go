@@ -118,7 +118,8 @@ func checkLayers(r *Repo, report func(*File, token.Pos, string, ...any)) {
 			case slices.Contains(never[from.folder], to.folder):
 				report(f, s.Pos(), "%s must never import %s: a job is data until something runs it; pass an interface or move the code",
 					from.folder, to.folder)
-			case from.layer == "connectors" && to.layer == "connectors" && !f.Test && f.Dir != builtin && f.Dir != pipelines && !mayShare(f.Dir, dir):
+			case from.layer == "connectors" && to.layer == "connectors" && !f.Test &&
+				f.Dir != builtin && f.Dir != pipelines && !mayShare(f.Dir, dir):
 				report(f, s.Pos(), "%s imports the connector %s: move what both need to connectors/kit or connectors/internal", f.Dir, dir)
 			case to.height <= from.height:
 			case f.Dir == "sql" && isBundle(f) && dir == builtin:

@@ -10,10 +10,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Name names a table of the sink.
+// Name names a table of the sink. Except for Iceberg, Database may be empty or have two parts.
 type Name struct{ Database, Table string }
 
-func (n Name) String() string { return n.Database + "." + n.Table }
+func (n Name) String() string {
+	if n.Database == "" {
+		return n.Table
+	}
+	return n.Database + "." + n.Table
+}
 
 // Table describes a table of the source at one point of the stream. It is never modified.
 type Table struct {
@@ -24,6 +29,9 @@ type Table struct {
 	Columns []Column
 	// Key has indexes in Columns. A table without a key may have equal rows.
 	Key []int
+	// Partitioning and Properties take precedence over those of Options.
+	Partitioning []string
+	Properties   map[string]string
 }
 
 // Column describes a column of a Table.
@@ -78,6 +86,14 @@ func (b *Batch) Cut(from, to int) any {
 		part.Rows = *b.Rows.Cut(from, to).(*column.Batch)
 	}
 	return &part
+}
+
+// NextCut implements operators.CutLimiter.
+func (b *Batch) NextCut(row int) int {
+	if b.Kind != Rows {
+		return row
+	}
+	return b.Rows.NextCut(row)
 }
 
 // Codec encodes a Batch. It is only needed where operators are not chained.

@@ -1,6 +1,7 @@
 """Compares the tables of a PostgreSQL schema with their copies in an Iceberg REST catalog: compare.py DATABASE_URL CATALOG_URL.
 
 PyIceberg and DuckDB each read every copy. Their rows are loaded into PostgreSQL, which compares them with the source as multisets.
+compare.py --query SQL only prints the first row of a query in DuckDB.
 """
 
 import glob
@@ -36,13 +37,16 @@ def differences(name: str, rows: list[dict[str, object]]) -> list[str]:
 
 
 def main() -> None:
-    catalog = load_catalog("lake", type="rest", uri=sys.argv[2])
     db = duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})
     db.execute("SET enable_progress_bar = false")
     for extension in ("avro", "iceberg"):
         spec = importlib.util.find_spec("duckdb_extension_" + extension)
         assert spec and spec.submodule_search_locations
         db.load_extension(glob.glob(spec.submodule_search_locations[0] + "/**/*.duckdb_extension", recursive=True)[0])
+    if sys.argv[1] == "--query":
+        print(*db.execute(sys.argv[2]).fetchall()[0])
+        return
+    catalog = load_catalog("lake", type="rest", uri=sys.argv[2])
     failed = False
     for name in psql("SELECT tablename FROM pg_tables WHERE schemaname = 'public' ORDER BY 1"):
         table = catalog.load_table(("lake", name))

@@ -1,0 +1,157 @@
+package pipeline
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/connectors"
+	_ "github.com/weirstream/weir/connectors/format/table" // for checkProperties
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/kafka"
+	_ "github.com/weirstream/weir/connectors/kafka/table" // the options of clients
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/stream"
+)
+
+// kafkaSink writes a message for each change, from one subtask, so that a partition has them in the order of their tables' changes.
+type kafkaSink struct {
+	connectors.Sink[kafka.Message]
+	cluster                        kafka.Cluster
+	policy                         replica.Policy
+	topic                          string // of all messages; "" for one for each table
+	topics                         []topicRule
+	headers                        []kafka.Header
+	tableHeaders                   bool
+	canal, hashesKeys, exactlyOnce bool
+}
+
+type topicRule struct {
+	table *regexp.Regexp
+	topic string
+}
+
+func (d *definition) readKafka(k *keys) {
+	s := &kafkaSink{
+		topic: k.text("topic", ""), tableHeaders: k.flag("sink.add-tableId-to-header-enabled"),
+		canal:       k.choice("value.format", "", "debezium-json", "canal-json") == "canal-json",
+		hashesKeys:  k.choice("partition.strategy", "", "all-to-zero", "hash-by-key") == "hash-by-key",
+		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once") == "exactly-once",
+	}
+	d.sink = s
+	k.choice("key.format", "", "json")
+	k.choice("debezium-json.include-schema.enabled", "", "false")
+	const reason = "messages always have the columns that their table has"
+	if b := d.options.Behavior; b == replica.Exception || b == replica.Ignore {
+		k.failf("type", "schema.change.behavior cannot be '%s': %s", b, reason)
+	}
+	if d.readChanges(k); slices.ContainsFunc(d.options.Excluded, func(c replica.Change) bool {
+		return c != replica.TruncateTable && c != replica.DropTable
+	}) {
+		k.failf("exclude.schema.changes", "only %s and %s can be excluded: %s", replica.TruncateTable, replica.DropTable, reason)
+	}
+	s.policy = d.options.Policy
+	for _, header := range connector.Split(k.text("sink.custom-header", ""), ",") {
+		key, value, ok := strings.Cut(header, ":")
+		if s.headers = append(s.headers, kafka.Header{Key: strings.TrimSpace(key), Value: []byte(strings.TrimSpace(value))}); !ok {
+			k.failf("sink.custom-header", "'sink.custom-header' takes a list of name:value")
+		}
+	}
+	const mapping = "sink.tableId-to-topic.mapping"
+	for _, entry := range connector.Split(k.text(mapping, ""), ";") {
+		pattern, topic, _ := strings.Cut(entry, ":")
+		table, err := compilePatterns(pattern)
+		if s.topics = append(s.topics, topicRule{table, strings.TrimSpace(topic)}); err != nil || strings.TrimSpace(topic) == "" {
+			k.failf(mapping, "'%s': %s must be a pattern of tables, a colon, and a topic", mapping, entry)
+		}
+	}
+	s.connect(k)
+	k.finish()
+}
+
+// connect reads the properties of the client.
+func (s *kafkaSink) connect(k *keys) {
+	const prefix, timeoutKey = "properties.", "transaction.timeout.ms"
+	k.required(prefix + "bootstrap.servers")
+	properties := k.withPrefix(prefix)
+	config := kafka.SinkConfig[kafka.Message]{
+		ExactlyOnce: s.exactlyOnce, TransactionalID: k.text("sink.transactional-id-prefix", ""),
+		Encode: func(v *kafka.Message, _ flow.Time, m *kafka.Message) error { *m = *v; return nil },
+	}
+	if properties["bootstrap.servers"] == "" || !s.checkProperties(k, properties) {
+		return
+	}
+	if millis, err := strconv.Atoi(properties[timeoutKey]); err == nil { // checkProperties has refused other values
+		config.TransactionTimeout = time.Duration(millis) * time.Millisecond
+	}
+	var err error
+	config.Cluster, err = kafka.ClusterOf(properties)
+	s.cluster, s.Sink = config.Cluster, kafka.Sink(config)
+	if err = cmp.Or(err, s.Check()); err != nil {
+		k.failf("type", "%v", err)
+	}
+}
+
+// checkProperties refuses the properties that SQL's connector refuses or ignores.
+func (s *kafkaSink) checkProperties(k *keys, properties map[string]string) bool {
+	statement, err := parser.Stored("CREATE TABLE t (v STRING) WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'raw')")
+	if err != nil {
+		panic(err)
+	}
+	table, before := statement.(*ast.CreateTable), len(*k.mistakes)
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		table.Options = append(table.Options, ast.Option{Key: "properties." + name, Value: properties[name]})
+	}
+	if s.exactlyOnce {
+		table.Options = append(table.Options, ast.Option{Key: "sink.delivery-guarantee", Value: "exactly-once"})
+	}
+	_, err = connector.New([]string{"t"}, table, connector.Env{Ignored: func(keys []string, reason string) {
+		for _, key := range keys {
+			k.failf(key, "the key '%s' is not supported: %s; remove it", key, reason)
+		}
+	}})
+	k.report(err, func(option string) string { return option })
+	return len(*k.mistakes) == before
+}
+
+func (s *kafkaSink) add(in stream.Stream[replica.Batch], o replica.Options) {
+	in.To(s, replica.Single, stream.UID(o.UID+"kafka"), stream.Name(o.Name))
+}
+
+func (*kafkaSink) wantsOldRows() bool { return true }
+
+func (s *kafkaSink) topicOf(name replica.Name) string {
+	if at := slices.IndexFunc(s.topics, func(r topicRule) bool { return r.table.MatchString(name.String()) }); at >= 0 {
+		return cmp.Or(s.topic, s.topics[at].topic)
+	}
+	return cmp.Or(s.topic, name.String())
+}
+
+func (s *kafkaSink) describe(ctx context.Context, name replica.Name) (string, error) {
+	topics, err := s.cluster.Topics(ctx)
+	if !slices.Contains(topics, s.topicOf(name)) {
+		return "the topic " + s.topicOf(name) + ", which the brokers must create", err
+	}
+	return "the topic " + s.topicOf(name), err
+}
+
+// CleanUp implements connectors.Cleaner.
+func (s *kafkaSink) CleanUp() connectors.CleanUp { return connectors.CleanUpOf(s.Sink) }
+
+func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
+	inner, err := s.Sink.Writer(ctx, states)
+	if err != nil {
+		return nil, err
+	}
+	w := &messageWriter{sink: s, log: ctx.Log, tables: map[uint64]*messageTable{}}
+	w.Writer = inner
+	return w, nil
+}
