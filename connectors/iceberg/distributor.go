@@ -128,7 +128,8 @@ func (d *distributor) announce(source *replica.Table) error {
 	for i, name := range source.Targets {
 		now[i] = name.String()
 	}
-	if slices.Sort(before); len(before) > 0 && slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
+	slices.Sort(before)
+	if len(before) > 0 && slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
 		return permanentf("iceberg: the earlier rows of %s are in %v, and it is now routed to %v, because it was renamed or the routes have "+
 			"changed; add a route to the old tables, and resume from the last checkpoint", source.Source, before, now)
 	}

@@ -95,7 +95,8 @@ func (g gathered) merge() (committable, error) {
 			truncated++
 		}
 	}
-	if sum.Replace = truncated > 0; truncated%len(g) != 0 || altered%len(g) != 0 {
+	sum.Replace = truncated > 0
+	if truncated%len(g) != 0 || altered%len(g) != 0 {
 		return sum, errUnaligned
 	}
 	return sum, nil

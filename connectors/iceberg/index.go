@@ -125,7 +125,8 @@ func (t *indexedTable) reindex(ctx context.Context, g gap) error {
 	for _, f := range files {
 		if f.Content == dataContent {
 			id, err := t.addFile(indexedFileOf(f))
-			if r.live[id] = f; err != nil {
+			r.live[id] = f
+			if err != nil {
 				return err
 			}
 		}
@@ -170,7 +171,8 @@ func (r *reindexing) add(ctx context.Context, f liveFile) error {
 			if err != nil {
 				return err
 			}
-			if *at = found; live {
+			*at = found
+			if live {
 				*at = severalRows
 			}
 		}

@@ -97,7 +97,8 @@ func (t *indexedTable) bindPieces(loaded *table) error {
 	for _, at := range t.binding.Key {
 		t.keyFields, t.key = append(t.keyFields, fields[at]), append(t.key, accessorOf(fields, fields[at].ID))
 	}
-	if t.keyColumns = t.binding.Key; t.key == nil {
+	t.keyColumns = t.binding.Key
+	if t.key == nil {
 		t.keyFields = fields
 		for at := range fields {
 			t.keyColumns = append(t.keyColumns, at)

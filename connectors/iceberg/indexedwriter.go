@@ -209,7 +209,8 @@ func (o *indexedWriter) sweep() {
 			}
 			return true
 		})
-		if o.ctx.State().Trim(); done {
+		o.ctx.State().Trim()
+		if done {
 			o.sweeps, o.sweepAt = o.sweeps-1, 0
 		}
 	}

@@ -190,7 +190,8 @@ func (o *output) abort() {
 
 // discard drops the rows that wait and the open file, and frees their share of the writer's memory.
 func (o *output) discard() {
-	if o.abort(); o.file != nil {
+	o.abort()
+	if o.file != nil {
 		o.writer.open--
 	}
 	o.writer.waiting -= o.bytes

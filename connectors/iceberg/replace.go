@@ -176,7 +176,8 @@ func (r *rewrite) summary(parent *snapshot) map[string]string {
 	s := r.summaryOf(parent, added, removed)
 	// Iceberg's library looks for new position deletes only in overwrites and deletes. It must see these, or its own rewrite of a masked
 	// file would succeed and rely on the equality deletes that are gone.
-	if s["operation"] = "replace"; len(r.masked) > 0 || r.update != nil {
+	s["operation"] = "replace"
+	if len(r.masked) > 0 || r.update != nil {
 		s["operation"] = "overwrite"
 	}
 	return s

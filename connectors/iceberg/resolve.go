@@ -125,7 +125,8 @@ func (c *commit) deleteReplaced(ctx context.Context, w *writer) error {
 		}
 		if found.count >= maxKeys || i == len(files)-1 {
 			done, err := found.write(w)
-			if c.resolved = append(c.resolved, done...); err != nil {
+			c.resolved = append(c.resolved, done...)
+			if err != nil {
 				return err
 			}
 		}
@@ -156,7 +157,8 @@ func (d *deletedRows) write(w *writer) (done []dataFile, err error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		files, err := d.writePartition(w, groups[key])
-		if done = append(done, files...); err != nil {
+		done = append(done, files...)
+		if err != nil {
 			return done, err
 		}
 	}

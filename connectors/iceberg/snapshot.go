@@ -67,7 +67,8 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 		}
 	}
 	resolved, paths, err := c.resolve(ctx, t, settings)
-	if written = append(written, paths...); err != nil {
+	written = append(written, paths...)
+	if err != nil {
 		return nil, written, err
 	}
 	if s.Summary == nil {

@@ -225,7 +225,7 @@ var eventTypes = map[operators.Op]string{
 func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, at flow.Time) error {
 	t.rows.Begin(op)
 	for i, printed := range values {
-		if printed == nil {
+		if printed == nil || t.transform != nil && !t.transform.reads[i] {
 			if slices.Contains(t.key, i) {
 				return t.errKey(i)
 			}
@@ -239,7 +239,7 @@ func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, at f
 		if err == nil {
 			t.rows.SetValue(i, v)
 		} else if !op.Retracts() || len(t.key) == 0 || slices.Contains(t.key, i) { // a delete needs only its key
-			return fmt.Errorf("column %s of %s: %w", t.source.Columns[i].Name, t.Source, err)
+			return fmt.Errorf("column %s of %s: %w; a projection can leave the column out", t.source.Columns[i].Name, t.Source, err)
 		}
 	}
 	if t.transform != nil {

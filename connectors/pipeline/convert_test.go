@@ -117,6 +117,7 @@ func TestTransforms(t *testing.T) {
 		{`filter: price > 1`, false, "+1,1,a;1,1,a>1,2,a;1,2,a>1,3,a;1,3,a>1,0,a;-1,0,a",
 			"}\n[],[1, 2.0, a],INSERT;[1, 2.0, a],[1, 3.0, a],UPDATE;[1, 3.0, a],[],DELETE;"},
 		{`projection: 'name, price', primary-keys: name`, true, "1,1,a>1,1,b", "primaryKeys=name, options=()}\n[a, 1.0],[b, 1.0],UPDATE;"},
+		{`projection: 'id, name'`, true, "+1,NaN,a", "[],[1, a],INSERT;"},
 		{`primary-keys: name`, true, ">1,1,b", "the table needs REPLICA IDENTITY FULL"},
 		{`primary-keys: name`, true, "-1,null,null", "the table needs REPLICA IDENTITY FULL"},
 		{`projection: 'id + 1 AS k', primary-keys: k`, true, "+1,1,a", "k must be a column of the source"},

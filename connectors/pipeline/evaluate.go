@@ -41,7 +41,8 @@ func (e *evaluator) apply(b *column.Batch) (out column.Batch, err error) {
 	defer expr.Recover(&err)
 	ops, whole := make([]operators.Op, b.N), make([]int32, 0, b.N)
 	for i := range ops {
-		if ops[i] = b.Op(i); ops[i].Retracts() && !e.keyed && !e.repeatable {
+		ops[i] = b.Op(i)
+		if ops[i].Retracts() && !e.keyed && !e.repeatable {
 			return out, errNotRepeatable
 		}
 		if !e.keyed || !ops[i].Retracts() {

@@ -53,7 +53,8 @@ func (d *definition) readKafka(k *keys) {
 	if b := d.options.Behavior; b == replica.Exception || b == replica.Ignore {
 		k.failf("type", "schema.change.behavior cannot be '%s': %s", b, reason)
 	}
-	if d.readChanges(k); slices.ContainsFunc(d.options.Excluded, func(c replica.Change) bool {
+	d.readChanges(k)
+	if slices.ContainsFunc(d.options.Excluded, func(c replica.Change) bool {
 		return c != replica.TruncateTable && c != replica.DropTable
 	}) {
 		k.failf("exclude.schema.changes", "only %s and %s can be excluded: %s", replica.TruncateTable, replica.DropTable, reason)
@@ -61,7 +62,8 @@ func (d *definition) readKafka(k *keys) {
 	s.policy = d.options.Policy
 	for _, header := range connector.Split(k.text("sink.custom-header", ""), ",") {
 		key, value, ok := strings.Cut(header, ":")
-		if s.headers = append(s.headers, kafka.Header{Key: strings.TrimSpace(key), Value: []byte(strings.TrimSpace(value))}); !ok {
+		s.headers = append(s.headers, kafka.Header{Key: strings.TrimSpace(key), Value: []byte(strings.TrimSpace(value))})
+		if !ok {
 			k.failf("sink.custom-header", "'sink.custom-header' takes a list of name:value")
 		}
 	}
@@ -69,7 +71,8 @@ func (d *definition) readKafka(k *keys) {
 	for _, entry := range connector.Split(k.text(mapping, ""), ";") {
 		pattern, topic, _ := strings.Cut(entry, ":")
 		table, err := compilePatterns(pattern)
-		if s.topics = append(s.topics, topicRule{table, strings.TrimSpace(topic)}); err != nil || strings.TrimSpace(topic) == "" {
+		s.topics = append(s.topics, topicRule{table, strings.TrimSpace(topic)})
+		if err != nil || strings.TrimSpace(topic) == "" {
 			k.failf(mapping, "'%s': %s must be a pattern of tables, a colon, and a topic", mapping, entry)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *kafkaSink) newTable(t *replica.Table) (_ *messageTable, err error) {
 			namespace, schema = schema[:i], schema[i+1:]
 		}
 		to := messageTarget{topic: s.topicOf(name), headers: s.headers, keyStart: fmt.Sprintf(`{"TableId":%s`, quoted(name.String()))}
-		if to.valueEnd = fmt.Sprintf(`,"source":{"db":%s,"table":%s}}`, quoted(schema), quoted(name.Table)); s.canal {
+		to.valueEnd = fmt.Sprintf(`,"source":{"db":%s,"table":%s}}`, quoted(schema), quoted(name.Table))
+		if s.canal {
 			to.valueEnd = fmt.Sprintf(`,"database":%s,"table":%s,"pkNames":%s}`, quoted(schema), quoted(name.Table), quoted(keyNames))
 		}
 		if t.Key != nil {

@@ -104,7 +104,8 @@ func (d *definition) selectors(k *keys, key, list string) (all []selector) {
 			k.failf(key, `'%s': %s must be database.schema.table; a dot separates these, and \. matches any character`, key, pattern)
 			continue
 		}
-		if d.database = cmp.Or(d.database, parts[0]); parts[0] != d.database || strings.ContainsAny(parts[0], `.*+?[]|()\`) {
+		d.database = cmp.Or(d.database, parts[0])
+		if parts[0] != d.database || strings.ContainsAny(parts[0], `.*+?[]|()\`) {
 			k.failf(key, "'%s': all tables must be in one database, whose name is no pattern; %s is not", key, pattern)
 		}
 		schema, err := regexp.Compile("(?i)^(?:" + parts[1] + ")$")

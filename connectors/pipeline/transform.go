@@ -44,7 +44,8 @@ func (d *definition) readTransform(k *keys) {
 	}
 	for _, option := range connector.Split(k.text("table-options", ""), cmp.Or(k.text("table-options.delimiter", ""), ",")) {
 		key, value, ok := strings.Cut(option, "=")
-		if rule.properties[strings.TrimSpace(key)] = strings.TrimSpace(value); !ok {
+		rule.properties[strings.TrimSpace(key)] = strings.TrimSpace(value)
+		if !ok {
 			k.failf("table-options", "'table-options' takes a list of key=value")
 		}
 	}
@@ -92,6 +93,7 @@ const (
 // transform is a rule that is bound to the columns of a table.
 type transform struct {
 	inputs  []types.Type
+	reads   []bool // by input; other values are not parsed, so they cannot fail the job
 	outputs []expr.Expr
 	filter  expr.Expr // nil for none
 	// repeatable means that a deleted row gives the same result as when it was inserted.
@@ -142,9 +144,14 @@ func (d *definition) bind(rule *transformRule, name database.TableName, t *repli
 			return nil, nil, fmt.Errorf("the filter of %s: %w", t.Source, messageOf(err))
 		}
 	}
+	x.reads = make([]bool, len(x.inputs))
 	for _, e := range append(slices.Clip(x.outputs), x.filter) {
-		if e != nil && (!expr.IsDeterministic(e) || slices.ContainsFunc(expr.Columns(e), func(at int) bool { return at >= len(source) })) {
-			x.repeatable = false
+		if e == nil {
+			continue
+		}
+		x.repeatable = x.repeatable && expr.IsDeterministic(e)
+		for _, at := range expr.Columns(e) {
+			x.reads[at], x.repeatable = true, x.repeatable && at < len(source)
 		}
 	}
 	t.Partitioning, t.Properties = rule.partitioning, rule.properties
@@ -168,7 +175,8 @@ func project(items []ast.SelectItem, scope *expr.Scope, source []replica.Column)
 		c := replica.Column{ID: -int(flow.HashString(name)>>33) - 1, Field: types.Field{Type: e.Type().Nullable()}}
 		if at := sourceColumn(e, len(source)); at >= 0 {
 			id := c.ID
-			if c = source[at]; c.Name != name { // it may be there twice
+			c = source[at]
+			if c.Name != name { // it may be there twice
 				c.ID = id
 			}
 		}
@@ -206,7 +214,8 @@ func (x *transform) bindKey(names []string, source []replica.Column, t *replica.
 	var key []int
 	for _, at := range t.Key {
 		i := slices.IndexFunc(x.outputs, func(e expr.Expr) bool { return sourceColumn(e, len(source)) == at })
-		if key = append(key, i); i < 0 && names == nil {
+		key = append(key, i)
+		if i < 0 && names == nil {
 			return nil, fmt.Errorf("the projection of %s lacks the column %s of its key: add it, or set primary-keys", t.Source, source[at].Name)
 		}
 	}

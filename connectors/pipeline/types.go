@@ -48,7 +48,8 @@ func (s *source) typeOf(declared string) types.Type {
 	if _, err := fmt.Sscanf(declared, "numeric(%d,%d)", &precision, &scale); err != nil {
 		return text // it may have any number of digits
 	}
-	if precision, scale = max(precision, scale, precision-scale), max(0, scale); precision > types.MaxDigits {
+	precision, scale = max(precision, scale, precision-scale), max(0, scale)
+	if precision > types.MaxDigits {
 		return text
 	}
 	return types.DecimalOf(precision, scale)

@@ -64,7 +64,8 @@ func (w valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
 		case replica.Schema:
 			var columns, key []string
 			for i, c := range b.Table.Columns {
-				if columns = append(columns, fmt.Sprintf("`%s` %s", c.Name, c.Type)); slices.Contains(b.Table.Key, i) {
+				columns = append(columns, fmt.Sprintf("`%s` %s", c.Name, c.Type))
+				if slices.Contains(b.Table.Key, i) {
 					key = append(key, c.Name)
 				}
 			}
@@ -84,7 +85,8 @@ func (w valuesWriter) rows(target replica.Name, b *replica.Batch) {
 	for _, row := range b.Rows.Selected() {
 		texts := make([]string, len(ts))
 		for i, v := range b.Rows.Values(ts, int(row)) {
-			if texts[i] = "null"; v != nil {
+			texts[i] = "null"
+			if v != nil {
 				texts[i] = types.Text(ts[i], v, time.UTC)
 			}
 		}
