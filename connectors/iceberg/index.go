@@ -94,6 +94,7 @@ func (t *indexedTable) catchUp(ctx context.Context) error {
 // keepPending forgets all files but those of this writer that are not committed yet.
 func (t *indexedTable) keepPending() error {
 	record, ok := t.table.commitRecord(recordPrefix + t.series)
+	// Without a valid property, the table has forgotten no record.
 	if forgotten, err := t.table.forgottenUntil(); !ok && len(t.files) > 0 && err == nil && forgotten > t.started {
 		// After a restart all files are those of another series.
 		return fmt.Errorf("the table has forgotten which checkpoints this job has committed: it keeps those of %d writers", maxRecords)
