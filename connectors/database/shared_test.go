@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
+	"github.com/weirstream/weir/operators"
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
@@ -23,8 +25,12 @@ var sqlCases = map[string]func(c *changeCase){
 			c.declare("u", "u", "k STRING, big AS UPPER(k)", ", 'scan.on-error' = 'skip'") +
 			c.declare("timed", "t", "id INT, `at` TIMESTAMP(3), WATERMARK FOR `at` AS `at`", "")
 		dir := c.t.TempDir()
-		x := c.startSQL(tables, "SELECT CAST(n AS STRING) FROM t", local.Config{CheckpointDir: dir})
+		traces := &spanNames{}
+		x := c.startSQL(tables, "SELECT CAST(n AS STRING) FROM t", local.Config{CheckpointDir: dir, Tracing: traces})
 		x.becomes("0")
+		if !traces.has("TableSourceScan(slot sql_job_grows") || !traces.has("ChangelogNormalize") {
+			c.t.Errorf("the row's trace has %s", traces.text)
+		}
 		x.Stop()
 		_, err := x.Wait()
 		st.Must(c.t, err)
@@ -41,6 +47,38 @@ var sqlCases = map[string]func(c *changeCase){
 	},
 }
 
+// spanNames traces every row.
+type spanNames struct{ lockedBuffer }
+
+func (*spanNames) Sampling(flow.JobID) operators.Sampling {
+	return operators.Sampling{Every: 1, PerSecond: 100}
+}
+func (*spanNames) Wall() int64             { return 1 }
+func (s *spanNames) Report(span flow.Span) { fmt.Fprintln(s, span.Name) }
+
+func TestTablesShareASlot(t *testing.T) {
+	table := func(name, slot, password string) string {
+		return fmt.Sprintf(`CREATE TABLE %s (id INT, PRIMARY KEY (id) NOT ENFORCED) WITH ('connector' = 'postgres-cdc', 'hostname' = '127.0.0.1',
+			'username' = 'u', 'password' = '%s', 'database-name' = 'shop', 'table-name' = '%[1]s', 'slot.name' = '%[3]s');`, name, password, slot)
+	}
+	const query = "SELECT COALESCE(CAST(id AS STRING), '') FROM (SELECT id FROM a UNION ALL SELECT id FROM b UNION ALL SELECT id FROM c)"
+	job, _ := st.Query(table("a", "one", "x")+table("b", "two", "x")+table("c", "one", "x"), query)
+	var sources []string
+	for _, n := range job.Graph().Nodes {
+		if n.Source != nil {
+			sources = append(sources, n.Name+" "+n.UID)
+		}
+	}
+	st.Equal(t, sources, // running jobs find their state by these UIDs
+		"TableSourceScan(slot one of shop) TableSourceScan-03dfe76141c984b7",
+		"TableSourceScan(default_catalog.default_database.b) TableSourceScan-be1e1afdb7500f06")
+	job, _ = st.Query(table("a", "one", "x")+table("b", "two", "x")+table("c", "one", "secret"), query)
+	_, err := job.Build()
+	if st.Fails(t, err, "share the slot one must have the same"); strings.Contains(err.Error(), "secret") {
+		t.Errorf("the error shows the password: %v", err)
+	}
+}
+
 // transfers runs transactions that have many batches of two tables, and keep their sum. Unaligned barriers overtake parts of them.
 func transfers(c *changeCase, unaligned bool) {
 	whole := func(rows []string) bool {
@@ -51,7 +89,7 @@ func transfers(c *changeCase, unaligned bool) {
 	const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) || ' ' || CAST(COUNT(*) AS STRING) " +
 		"FROM (SELECT n FROM a UNION ALL SELECT n FROM b)"
 	tables := c.declare("a", "a", "id INT, n INT", "") + c.declare("b", "b", "id INT, n INT", "")
-	x := c.startSQL(tables, query, local.Config{UnalignedCheckpoints: unaligned, CheckpointDir: c.t.TempDir()})
+	x := c.startSQL(tables, query, local.Config{UnalignedCheckpoints: unaligned, DisableChaining: unaligned, CheckpointDir: c.t.TempDir()})
 	x.becomes("0 0 2800")
 	const n = 6
 	for i := range n {
