@@ -204,7 +204,9 @@ func compareWithScans(t *testing.T, tables map[string]*fakeTable, query string, 
 
 func TestKnownKeysAreLookedUp(t *testing.T) {
 	tables := shop(t, 4200)
-	numbers := func(n int) string { return strings.Trim(strings.ReplaceAll(fmt.Sprint(rowdata.UpTo(n)), " ", ", "), "[]") }
+	numbers := func(n int) string {
+		return strings.Trim(strings.ReplaceAll(fmt.Sprint(rowdata.UpTo(n)), " ", ", "), "[]")
+	}
 	const ofOrders = "SELECT * FROM orders o JOIN customers c ON c.id = o.customer WHERE "
 	for _, c := range [][2]string{
 		{"SELECT * FROM orders WHERE id IN (5, 777)", "orders:2"},

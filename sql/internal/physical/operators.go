@@ -66,16 +66,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.LookupJoinOp:
 		return p.lookupJoin(n, op)
 	case *logical.GroupOp:
-		spec := op.GroupSpec
-		spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
-		if n.Async != nil {
-			return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
-		}
-		if global := p.globalGroup(n, spec); global != nil {
-			return global
-		}
-		spec.Deferred = p.isOnlyStored(n, op)
-		return either(c, aggregation.NewGroup, batch.NewHashAggregate, spec)
+		return p.groupFactory(n, op)
 	case *logical.LocalGroupOp:
 		return creating(batch.NewHashAggregate, opspec.GroupSpec(*op))
 	case *logical.PaneOp:
@@ -143,6 +134,19 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return op
 	}
 	panic(fmt.Sprintf("physical: %s has no operator for %T", n.Kind, n.Op))
+}
+
+func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
+	spec := op.GroupSpec
+	spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
+	if n.Async != nil {
+		return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
+	}
+	if global := p.globalGroup(n, spec); global != nil {
+		return global
+	}
+	spec.Deferred = p.isOnlyStored(n, op)
+	return either(p.of(n), aggregation.NewGroup, batch.NewHashAggregate, spec)
 }
 
 func sinkFactory(n *logical.Node, op *logical.SinkOp) factory {
