@@ -54,6 +54,10 @@ type (
 	RangeTest = contract.RangeTest
 	// MetadataKeyed is a Connector whose primary key includes some metadata.
 	MetadataKeyed = contract.MetadataKeyed
+	// Slot is a replication slot.
+	Slot = contract.Slot
+	// SlotReader is a Connector that reads a Slot.
+	SlotReader = contract.SlotReader
 
 	// Write is what an INSERT wants to write.
 	Write = contract.Write

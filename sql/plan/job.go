@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/internal/physical"
 	"github.com/weirstream/weir/sql/internal/rules"
+	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -123,16 +124,24 @@ func (j *Job) running() *physical.Plan {
 
 // Build makes a job that runs as any other.
 func (j *Job) Build(name string) (*stream.Job, error) {
-	if len(j.sinks) == 0 {
-		return nil, errors.New("the job has no query that writes anything")
-	}
 	job := stream.NewJob(name)
-	j.AddTo(job)
-	if err := j.built.CheckQueriesEmit(); err != nil {
+	if err := j.BuildInto(job); err != nil {
 		return nil, err
 	}
 	return job, nil
 }
+
+// BuildInto is Build for a job that may have other queries, which were planned separately.
+func (j *Job) BuildInto(job *stream.Job) error {
+	if len(j.sinks) == 0 {
+		return errors.New("the job has no query that writes anything")
+	}
+	j.AddTo(job)
+	return j.built.CheckQueriesEmit()
+}
+
+// RecordOf describes an edge that carries rows of these types.
+func RecordOf(ts []types.Type) jobgraph.Record { return physical.RecordOf(ts) }
 
 // AddTo adds the steps of all queries to a job that has others, too.
 func (j *Job) AddTo(job *stream.Job) {

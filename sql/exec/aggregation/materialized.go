@@ -56,15 +56,20 @@ type materializedGroup struct {
 
 	live []int32 // the indexes in groups of those that have rows
 	buf  []byte
+
+	changes *matview.Publisher
+	before  []string // the rows of groups before the current batch, if the table has readers
 }
 
-// NewMaterializedGroup returns a GROUP BY that stores its results as a materialized table. It has no output.
+// NewMaterializedGroup returns a GROUP BY that stores its results as a materialized table. Its outputs are those of a
+// matview.Publisher.
 func NewMaterializedGroup(spec MaterializedGroupSpec) operators.Operator {
 	o := &materializedGroup{
 		groupAggregate: &groupAggregate{spec: spec.Group},
 		tableSpec:      spec,
 		form:           rowdata.FormOf(spec.Sink.Types...),
 		all:            rowdata.UpTo(len(spec.Sink.Types)),
+		changes:        matview.NewPublisher(spec.Sink),
 	}
 	o.out.Form = rowdata.FormOf(o.resultTypes()...)
 	o.checks = exec.SinkCheck(spec.Sink)
@@ -75,7 +80,7 @@ func NewMaterializedGroup(spec MaterializedGroupSpec) operators.Operator {
 
 // Ports implements operators.Operator.
 func (o *materializedGroup) Ports() ([]operators.InputPort, []operators.OutputPort) {
-	return []operators.InputPort{&o.in}, nil
+	return []operators.InputPort{&o.in}, o.changes.Ports()
 }
 
 // Open implements operators.Operator. It adds the row's fields to the layout of a group, chains the Calcs, and opens
@@ -100,8 +105,16 @@ func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	name := "storedgroup1:" + o.aggs.Fingerprint() + "," + matview.StoreFormat(o.tableSpec.Sink.Types, o.tableSpec.Sink.Upserts)
 	codec := opstate.Codec[groupState]{Name: name, Encode: o.appendEntry, Decode: o.readEntry}
 	o.table, err = opstate.OpenTable(ctx, matview.StoreState, codec)
-	return err
+	if err != nil {
+		return err
+	}
+	return matview.OpenPublisher(o.changes, ctx, o.table, func(_ string, v *groupState) (string, int64) {
+		return string(*o.row(v)), int64(min(len(*o.row(v)), 1))
+	})
 }
+
+// Blocked implements operators.Blocker.
+func (o *materializedGroup) Blocked() bool { return o.changes.Blocked() }
 
 // row returns the packed row of a group. It is empty if a filter drops the group.
 func (o *materializedGroup) row(v *groupState) *[]byte {
@@ -143,6 +156,12 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 		return
 	}
 	o.loadGroups(b, rows)
+	if o.changes.HasReaders() {
+		o.before = o.before[:0]
+		for _, v := range o.groups {
+			o.before = append(o.before, string(*o.row(v)))
+		}
+	}
 	o.aggs.SetInput(b)
 	if o.resets {
 		// The path that computes a changelog also resets the accumulators. flush discards that changelog.
@@ -152,6 +171,10 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 		o.accumulate(b, rows, o.batchKeys.KeyOfRow)
 	}
 	o.apply(o.liveResults(b))
+	for k, before := range o.before {
+		o.changes.Replace(before, string(*o.row(o.groups[k])))
+	}
+	o.changes.Flush()
 	o.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 }
 
@@ -201,9 +224,10 @@ func (o *materializedGroup) Watermark(w flow.Watermark) bool {
 }
 
 // ProcessingTime implements operators.Operator.
-func (o *materializedGroup) ProcessingTime(flow.Time) bool { return true }
+func (o *materializedGroup) ProcessingTime(flow.Time) bool { return o.changes.Backfill() }
 
 // Snapshot implements operators.Operator.
 func (o *materializedGroup) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.changes.Snapshot(s)
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }

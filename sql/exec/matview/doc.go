@@ -11,6 +11,9 @@
 // Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
 // them.
 //
+// publish.go passes the table's changes to other tables of the same job, and fills those that are new. narrow.go serves
+// readers that know the table from before a column was added.
+//
 // mirror.go lets another job follow the table. The table's keys are divided into buckets by hash. The mirror receives all
 // rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent
 // twice, or skip versions.

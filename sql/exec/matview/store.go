@@ -1,9 +1,11 @@
 package matview
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -52,6 +54,7 @@ type store struct {
 	ctx     *operators.Context
 	table   *opstate.Table[storedRow]
 	enforce func(*column.Batch) (*column.Batch, error) // applies the table's constraints
+	changes *Publisher
 
 	form, keyForm rowdata.Form
 	all, key      []int // the indexes of all columns, and of the key's columns
@@ -68,12 +71,13 @@ func NewStore(spec opspec.SinkSpec) operators.Operator {
 		o.key = o.all
 	}
 	o.keyForm, o.enforce = rowdata.Project(o.form, o.key), exec.SinkCheck(spec)
+	o.changes = NewPublisher(spec)
 	return o
 }
 
 // Ports implements operators.Operator.
 func (o *store) Ports() ([]operators.InputPort, []operators.OutputPort) {
-	return []operators.InputPort{&o.in}, nil
+	return []operators.InputPort{&o.in}, o.changes.Ports()
 }
 
 // Open implements operators.Operator.
@@ -84,8 +88,17 @@ func (o *store) Open(ctx *operators.Context) (err error) {
 		Name: StoreFormat(o.spec.Types, o.spec.Upserts), Encode: appendRowEntry,
 		Decode: func(d *rowdata.Decoder, v *storedRow) { *v = storedRow{d.Text(), d.Int()} },
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return OpenPublisher(o.changes, ctx, o.table, func(key string, v *storedRow) (string, int64) { return cmp.Or(v.row, key), v.copies })
 }
+
+// Blocked implements operators.Blocker.
+func (o *store) Blocked() bool { return o.changes.Blocked() }
+
+// ProcessingTime implements operators.Operator.
+func (o *store) ProcessingTime(flow.Time) bool { return o.changes.Backfill() }
 
 var errUnknownRow = errors.New("the query retracts a row that the materialized table does not have: a column is not deterministic, " +
 	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")
@@ -108,6 +121,7 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 		o.countCopies(b, rows, values)
 	}
 	o.table.RemoveEmpty(func(v *storedRow) bool { return v.copies == 0 })
+	o.changes.Flush()
 }
 
 // upsert applies the last row of each key, in a table with a primary key. values are the entries of batchKeys.
@@ -117,10 +131,14 @@ func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
 		o.last[k] = rows[i]
 	}
 	for k, i := range o.last {
+		before := values[k].row
 		*values[k] = storedRow{} // without copies, the key is removed
 		if !b.Op(int(i)).Retracts() {
 			o.buf = o.form.Append(o.buf[:0], b, o.all, int(i))
 			*values[k] = storedRow{row: string(o.buf), copies: 1}
+		}
+		if o.changes.HasReaders() {
+			o.changes.Replace(before, values[k].row)
 		}
 	}
 }
@@ -137,8 +155,18 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))
 			return
 		}
+		switch {
+		case !o.changes.HasReaders():
+		case b.Op(int(rows[i])).Retracts():
+			o.changes.Replace(strings.Clone(o.batchKeys.Keys[k]), "")
+		default:
+			o.changes.Replace("", strings.Clone(o.batchKeys.Keys[k]))
+		}
 	}
 }
 
 // Snapshot implements operators.Operator.
-func (o *store) Snapshot(s *state.Snapshot, _ flow.Barrier) error { return o.ctx.State().Snapshot(s) }
+func (o *store) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.changes.Snapshot(s)
+	return o.ctx.State().Snapshot(s)
+}

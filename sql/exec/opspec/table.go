@@ -62,6 +62,9 @@ type SinkSpec struct {
 	// FlushRows and FlushInterval bound a buffer that keeps the last row of each key; there is none if both are 0. It needs Upserts.
 	FlushRows     int
 	FlushInterval flow.Time
+	// Readers, for a materialized table, names those in its job that read it, in the order of the operator's outputs. They
+	// are planned later, so the list is complete only when the operator is created. It may be nil.
+	Readers *[]string
 }
 
 // MirrorSpec describes a materialized table that a job reads as a changelog. Key is nil if the table has no primary

@@ -38,6 +38,9 @@ func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan)
 		scan.Columns[step.Rowtime].Time = logical.Rowtime
 	}
 	scan.Op, scan.Singleton, scan.UniqueKeys = step, step.Single, primaryKey(t.Table, scan)
+	if scan.UniqueKeys == nil && step.Key != nil {
+		scan.UniqueKeys = [][]int{step.Key}
+	}
 	n, err := p.castMetadata(scan, read)
 	if err == nil && slices.ContainsFunc(shown, func(c ast.ColumnDef) bool { return c.As != nil }) {
 		n, err = p.withCalls(n, t, shown)

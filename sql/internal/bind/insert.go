@@ -64,7 +64,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Keyed: len(w.Key) > 0, Step: sink.Step}
 	spec.Sink, spec.Types, spec.Names, spec.DropNulls = sink.Sink, n.Types(), columnsOf(w.Columns), p.Settings.DropNulls
 	if sink.Stored {
-		return p.store(n, name, sink.StoredBy, spec), nil
+		return p.store(n, name, sink, spec), nil
 	}
 	conflict := conflicts[i.OnConflict]
 	if conflict != logical.KeepNewest && len(w.Key) == 0 {
@@ -95,11 +95,12 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 }
 
 // store returns the sink of a materialized table. Its rows are partitioned as they are stored, so a reader finds a key.
-func (p *pass) store(n *logical.Node, name string, key []int, spec *logical.SinkOp) *logical.Node {
+func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *logical.SinkOp) *logical.Node {
+	key := sink.StoredBy
 	if key != nil && n.Updating {
-		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{}, spec)
+		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{KeyDeletes: sink.KeyDeletes}, spec)
 	}
-	spec.Stored, spec.Upserts = true, key
+	spec.Stored, spec.Upserts, spec.Readers = true, key, sink.Readers
 	if key == nil {
 		key = logical.UpTo(len(n.Columns))
 	}

@@ -101,6 +101,8 @@ type Step struct {
 	Bounded bool
 	// Single says that the step has one subtask.
 	Single bool
+	// Key has columns in which no two rows are equal, for a table without a primary key. It may be nil.
+	Key []int
 	// PushWatermark reports whether the step emits the watermarks that its table declares. If not, the planner adds an
 	// operator for them. It is needed only for a table with WATERMARK FOR.
 	PushWatermark func(w StepWatermark) bool
@@ -226,10 +228,24 @@ type Sink struct {
 	// are buffered or that much time has passed. Nothing is buffered if both are 0.
 	FlushRows     int
 	FlushInterval time.Duration
-	// Stored says that the job keeps the rows in its keyed state, by the columns StoredBy, or by all if that is nil. The
-	// other fields do not apply then. It is for materialized tables.
+	// Stored says that the job keeps the rows in its keyed state, by the columns StoredBy, or by all if that is nil. Of
+	// the fields above only KeyDeletes applies then. It is for materialized tables. Readers is opspec.SinkSpec.Readers.
 	Stored   bool
 	StoredBy []int
+	Readers  *[]string
+}
+
+// Slot is a replication slot, which only one job can read at a time.
+type Slot struct {
+	// Database identifies the server and the database. It has no password.
+	Database string `json:"database"`
+	Name     string `json:"name"`
+}
+
+// SlotReader is a Connector that reads a replication slot.
+type SlotReader interface {
+	// Slot returns the zero Slot if the table has none.
+	Slot() Slot
 }
 
 // MetadataKeyed is a Connector whose rows are identified by the primary key only together with some metadata, such as

@@ -168,7 +168,7 @@ func (b *builder) single(nodes []int) bool {
 
 func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 	ts := n.Inputs[input].Types()
-	e := &jobgraph.Edge{From: from, Output: b.of(n).output, To: to, Input: input, Auto: true, Record: recordOf(ts)}
+	e := &jobgraph.Edge{From: from, Output: b.of(n).output, To: to, Input: input, Auto: true, Record: RecordOf(ts)}
 	var keys []int
 	combining := b.combining(n)
 	switch {
@@ -250,8 +250,8 @@ func (b *builder) unique(taken map[string]int, name, by string) string {
 	return next
 }
 
-// recordOf is what travels on an edge: a batch of these types.
-func recordOf(ts []types.Type) jobgraph.Record {
+// RecordOf is what travels on an edge: a batch of these types.
+func RecordOf(ts []types.Type) jobgraph.Record {
 	c := column.ChannelCodec{}
 	names := make(jobgraph.Layout, len(ts))
 	for i, t := range ts {

@@ -118,7 +118,7 @@ func (b *builder) filtered(at inputOf, from []int) (filtered []int) {
 			New: func() operators.Operator { return batch.NewRuntimeFilters(ts, uses) }, Check: func() error { return nil },
 			Parallelism: b.graph.Nodes[id].Parallelism, Fixed: b.graph.Nodes[id].Fixed,
 		})
-		b.graph.AddEdge(&jobgraph.Edge{From: id, To: n.ID, Auto: true, Record: recordOf(ts)})
+		b.graph.AddEdge(&jobgraph.Edge{From: id, To: n.ID, Auto: true, Record: RecordOf(ts)})
 		filtered = append(filtered, n.ID)
 	}
 	return filtered

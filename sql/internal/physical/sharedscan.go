@@ -62,7 +62,7 @@ func (b *builder) addSharedScan(n *logical.Node) []int {
 			Kind: kind.String(), Name: b.unique(b.names, name, " "), UID: b.unique(b.uids, uid+"-"+kind.String(), "-"),
 			New: create, Check: func() error { return nil }, Text: rowsText(n), Parallelism: 1, Fixed: true,
 		})
-		b.graph.AddEdge(&jobgraph.Edge{From: from, Output: output, To: step.ID, Strategy: operators.Forward, Record: recordOf(read)})
+		b.graph.AddEdge(&jobgraph.Edge{From: from, Output: output, To: step.ID, Strategy: operators.Forward, Record: RecordOf(read)})
 		from, output, read = step.ID, 0, n.Types()
 		return step
 	}
