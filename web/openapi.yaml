@@ -2525,6 +2525,11 @@ paths:
           name: key
           schema:
             type: string
+        - description: The location of the checkpoint to read, from a recent answer; by default the latest.
+          in: query
+          name: at
+          schema:
+            type: string
       responses:
         "200":
           content:
@@ -8127,6 +8132,8 @@ components:
       additionalProperties: false
       description: The body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
       properties:
+        at:
+          type: string
         filter:
           type: string
         id:

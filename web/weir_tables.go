@@ -22,6 +22,7 @@ func init() {
 				{name: "id", kind: "string", doc: "The option id in the table's definition. Another one is answered with 409."},
 				{name: "filter", kind: "string", doc: "The rows and columns of a scan, as JSON; {} for all. Without it or a key, no rows are sent."},
 				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated."},
+				{name: "at", kind: "string", doc: "The location of the checkpoint to read, from a recent answer; by default the latest."},
 			},
 		},
 		route{
@@ -41,7 +42,7 @@ func init() {
 // TableReader reads materialized tables from the checkpoints of their jobs. Leader only. A Cluster may have it.
 type TableReader interface {
 	// ReadTable calls sendRows with a checkpoint, then with its rows, and waits for a slow client. A call that begins
-	// after another has returned never gets an older checkpoint.
+	// after another has returned never gets an older checkpoint, unless it asks for one.
 	ReadTable(ctx context.Context, q TableQuery, sendRows func(TableMessage) error) error
 	// DeleteTable succeeds if the job has no checkpoints.
 	DeleteTable(ctx context.Context, job, table string) error
@@ -57,6 +58,8 @@ type TableQuery struct {
 	Filter string
 	// Keys are packed keys. Filter does not apply to them.
 	Keys [][]byte
+	// At is the TableCheckpoint.Location to read; "" for the latest.
+	At string
 }
 
 // TableSelection is the body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
@@ -64,6 +67,7 @@ type TableSelection struct {
 	ID     string   `json:"id,omitempty"`
 	Filter string   `json:"filter,omitempty"`
 	Keys   [][]byte `json:"keys,omitempty"`
+	At     string   `json:"at,omitempty"`
 }
 
 // TableMessage is one line of the answer to GET /weir/v1/tables/{table}.
@@ -87,6 +91,14 @@ type TableCheckpoint struct {
 	Expires int64 `json:"expires,omitempty"`
 	// State is that of the job. It is empty if the job ended so long ago that the cluster has forgotten it.
 	State JobState `json:"state,omitempty"`
+	// Replacing says that the job has ended because a statement is about to start its successor.
+	Replacing bool `json:"replacing,omitempty"`
+	// Filling says why the checkpoint does not have the complete table. No rows are sent then.
+	Filling string `json:"filling,omitempty"`
+	// Stale says why the rows lack input for another reason than the table's freshness, also in a table beneath it. StaleJob
+	// is the job whose own status may say more.
+	Stale    string `json:"stale,omitempty"`
+	StaleJob string `json:"stale-job,omitempty"`
 }
 
 // tablePermission is to use the table in the path. A TableReader sends only state that was written as that table.
@@ -96,7 +108,7 @@ func tablePermission(r *request) security.Permission {
 
 func streamTable(w http.ResponseWriter, r *request) error {
 	values := r.URL.Query()
-	q := TableQuery{Table: r.PathValue("table"), ID: values.Get("id"), Filter: values.Get("filter")}
+	q := TableQuery{Table: r.PathValue("table"), ID: values.Get("id"), Filter: values.Get("filter"), At: values.Get("at")}
 	for _, text := range values["key"] {
 		key, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil {
@@ -112,7 +124,7 @@ func streamTableByBody(w http.ResponseWriter, r *request) error {
 	if err := r.decode(&s, true); err != nil {
 		return err
 	}
-	return r.sendTable(w, TableQuery{Table: r.PathValue("table"), ID: s.ID, Filter: s.Filter, Keys: s.Keys})
+	return r.sendTable(w, TableQuery{Table: r.PathValue("table"), ID: s.ID, Filter: s.Filter, Keys: s.Keys, At: s.At})
 }
 
 func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {

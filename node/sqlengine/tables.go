@@ -18,10 +18,9 @@ import (
 var _ sql.Materializer = (*Cluster)(nil)
 
 const (
-	// tablePatience is how long a read is tried again after its first failure: several elections.
+	// tablePatience is how long a read is tried again after its first failure, which is several elections, and how long a
+	// query waits for a table that is filling.
 	tablePatience = 30 * time.Second
-	// firstCheckpointWait is how long a query waits for the first checkpoint of a table, which the leader then triggers.
-	firstCheckpointWait = 5 * time.Second
 	// The pause between two attempts doubles from the first to the last.
 	firstTablePause, lastTablePause = 10 * time.Millisecond, 250 * time.Millisecond
 )
@@ -37,9 +36,9 @@ func (c *Cluster) MayMaterialize() error {
 // hasEnded reports whether the job of a checkpoint refreshes its table no more.
 func hasEnded(at web.TableCheckpoint) bool { return at.State == "" || at.State.Terminal() }
 
-// ReadTable implements sql.Materializer. It waits for an election, and for a free place at the leader.
+// ReadTable implements sql.Materializer. It waits for an election, for a free place at the leader, and for a table that is filling.
 func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stale string, err error) {
-	q, read := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys}, c.Read
+	q, read := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At}, c.Read
 	if read == nil {
 		read = c.Client.ReadTable
 	}
@@ -52,9 +51,14 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		r.Restart()
 		var local error
 		at, err := read(ctx, q, func(rows []byte) error { local = r.Add(rows); return local })
-		if err == nil && at.Location != "" {
-			return at.Location, staleness(r.Table, at), nil
-		} else if first.IsZero() {
+		switch {
+		case err != nil || at.Location == "" || at.Filling != "":
+		case r.At != "" && at.Location != r.At:
+			return "", "", fmt.Errorf("the leader cannot read %s twice from one checkpoint: upgrade it", r.Table)
+		default:
+			return at.Location, c.staleness(ctx, r.Table, at), nil
+		}
+		if first.IsZero() {
 			first = time.Now()
 		}
 		status := client.StatusOf(err)
@@ -62,14 +66,13 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		switch {
 		case status == http.StatusConflict:
 			err = connectors.Permanent(sql.ErrTableChanged)
-		case err != nil:
-		case hasEnded(at):
-			again, err = false, fmt.Errorf("its job %s has ended without a checkpoint: weir why %[1]s gives the reason", at.Job)
-		case c.Client == nil: // a job has nobody to warn, and would write results of an empty table
-			err = fmt.Errorf("its job %s has not completed a checkpoint yet", at.Job)
-		case time.Since(first) > firstCheckpointWait:
-			return "", fmt.Sprintf("materialized table %s is empty until job %s, which is %s, completes a checkpoint",
-				r.Table, at.Job, at.State), nil
+		case err != nil && at.Filling == "":
+		case hasEnded(at) && !at.Replacing:
+			again, err = false, fmt.Errorf("it is not complete, and is not being filled: %s", c.cause(ctx, at))
+		case c.Client == nil && r.NoRows: // a job that follows the table waits as long as it takes
+			first = time.Now()
+		default:
+			again, err = r.At == "", fmt.Errorf("it is not complete yet: %s", c.fillingText(ctx, at))
 		}
 		if !again || time.Since(first) > tablePatience {
 			return "", "", fmt.Errorf("cannot read the materialized table %s: %w", r.Table, err)
@@ -82,17 +85,58 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 	}
 }
 
-// staleness warns of rows that lack input which has come since. A job that has finished has read all of it.
-func staleness(table string, at web.TableCheckpoint) string {
-	if at.Expires != 0 && time.Now().UnixMilli() >= at.Expires {
-		return fmt.Sprintf("materialized table %s is suspended or overdue, and its rows are as of %s: the leader logs failed refreshes", table,
-			time.UnixMilli(at.Completed).UTC().Format(time.RFC3339))
+// fillingText says why a table is not complete.
+func (c *Cluster) fillingText(ctx context.Context, at web.TableCheckpoint) string {
+	text := cmp.Or(at.Filling, "job "+at.Job+" has not completed a checkpoint") // a leader of an earlier release does not say it
+	if at.Stale != "" {
+		return text + "; " + c.cause(ctx, at)
 	}
-	if !hasEnded(at) || at.State == "FINISHED" || at.Expires != 0 {
+	return text + c.reasonOf(ctx, at.Job)
+}
+
+// cause says why a table is not being refreshed.
+func (c *Cluster) cause(ctx context.Context, at web.TableCheckpoint) string {
+	if at.Stale == "" {
+		return fmt.Sprintf("job %s is %s%s", at.Job, cmp.Or(at.State, "over"), c.reasonOf(ctx, at.Job))
+	}
+	return at.Stale + c.reasonOf(ctx, at.StaleJob)
+}
+
+// reasonOf is a colon and the error for which a job waits or has failed, or else empty.
+func (c *Cluster) reasonOf(ctx context.Context, job string) string {
+	if c.Client == nil || job == "" {
 		return ""
 	}
-	return fmt.Sprintf("materialized table %s is not being refreshed, and its rows are as of %s: job %s is %s", table,
-		time.UnixMilli(at.Completed).UTC().Format(time.RFC3339), at.Job, cmp.Or(at.State, "over"))
+	j, _ := c.Client.Job(ctx, job) // it has no reason for a user who may not see it
+	if j.Reason == "" {
+		return ""
+	}
+	return ": " + j.Reason
+}
+
+func isOverdue(at web.TableCheckpoint) bool {
+	return at.Expires != 0 && time.Now().UnixMilli() >= at.Expires
+}
+
+// isStale reports whether rows lack input which has come since. A job that has finished has read all of it.
+func isStale(at web.TableCheckpoint) bool {
+	stopped := at.State.Terminal() && at.State != "FINISHED" && at.Expires == 0 && !at.Replacing // an earlier release has no Stale
+	return at.Stale != "" || isOverdue(at) || stopped
+}
+
+// staleness is the warning for such rows.
+func (c *Cluster) staleness(ctx context.Context, table string, at web.TableCheckpoint) string {
+	asOf := time.UnixMilli(at.Completed).UTC().Format(time.RFC3339)
+	switch {
+	case isOverdue(at):
+		return fmt.Sprintf("materialized table %s is suspended or overdue, and its rows are as of %s: the leader logs failed refreshes", table,
+			asOf)
+	case !isStale(at):
+		return ""
+	case hasEnded(at):
+		return fmt.Sprintf("materialized table %s is not being refreshed, and its rows are as of %s: %s", table, asOf, c.cause(ctx, at))
+	}
+	return fmt.Sprintf("materialized table %s is stale: %s", table, c.cause(ctx, at))
 }
 
 // CheckpointTable implements sql.Materializer. It waits for a job that is starting.
@@ -132,19 +176,36 @@ func (c *Cluster) SuspendTable(ctx context.Context, t sql.TableJob) error {
 	return err
 }
 
-// TableCheckpoint implements sql.Materializer.
-func (c *Cluster) TableCheckpoint(ctx context.Context, table, id string) (location string, running bool, err error) {
+// TableStatus implements sql.Materializer.
+func (c *Cluster) TableStatus(ctx context.Context, table, id string) (sql.TableStatus, error) {
 	for began := time.Now(); ; {
 		at, err := c.Client.ReadTable(ctx, web.TableQuery{Table: table, ID: id}, func([]byte) error { return nil })
-		if client.StatusOf(err) != http.StatusServiceUnavailable || time.Since(began) > tablePatience {
-			return at.Location, !hasEnded(at), err
+		if err == nil {
+			return c.statusOf(ctx, at), nil
+		} else if client.StatusOf(err) != http.StatusServiceUnavailable || time.Since(began) > tablePatience {
+			return sql.TableStatus{}, err
 		}
 		select {
 		case <-time.After(lastTablePause):
 		case <-ctx.Done():
-			return "", false, ctx.Err()
+			return sql.TableStatus{}, ctx.Err()
 		}
 	}
+}
+
+func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.TableStatus {
+	t := sql.TableStatus{Job: at.Job, Running: !hasEnded(at), Failed: at.State == "FAILED", Location: at.Location}
+	t.Finished = at.State == "FINISHED" || at.State == "" && at.Stale == ""
+	if at.Completed != 0 {
+		t.Completed = time.UnixMilli(at.Completed)
+	}
+	if at.Filling != "" {
+		t.Filling = c.fillingText(ctx, at)
+	}
+	if isStale(at) && (t.Filling == "" || !t.Running) {
+		t.Stale = c.cause(ctx, at)
+	}
+	return t
 }
 
 // DeleteTable implements sql.Materializer.

@@ -3,7 +3,8 @@
 // Permanent objects lie in a Store as the text of their CREATE statement: in memory, or in a cluster's replicated record.
 // Temporary ones, the current database and the settings belong to a Session.
 //
-// Read session.go first, then entry.go, define.go, like.go, alter.go, model.go and materialized.go; external.go and
-// editable.go have registered types of catalogs.
+// Read session.go first, then entry.go, define.go, like.go, alter.go, model.go and materialized.go; inputs.go,
+// dependents.go and dataflow.go say how materialized tables are connected. external.go and editable.go have registered
+// types of catalogs.
 // One goroutine uses a Session at a time; a Store may serve many.
 package catalog

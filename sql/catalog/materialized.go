@@ -1,7 +1,9 @@
 package catalog
 
 import (
+	"cmp"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,6 +30,12 @@ const (
 	optionFull            = "full"
 	optionSuspended       = "suspended"
 	optionRefreshed       = "refreshed"
+	optionBounded         = "bounded"
+	optionCopy            = "copy"
+	optionFrom            = "from"
+	optionInputs          = "inputs"
+	optionDataflow        = "dataflow"
+	optionEarlier         = "earlier"
 	settingPrefix         = "setting."
 )
 
@@ -50,13 +58,36 @@ type Materialized struct {
 	// Refreshed, the start of its last successful job.
 	Full, Suspended bool
 	Refreshed       time.Time
+	// Bounded says that the input ends, so that the table is complete only when its job has finished.
+	Bounded bool
+	// Inputs is nil for a table that an earlier release has created.
+	Inputs []Input
+	// Dataflow is nil if the table has a job that no other can join.
+	Dataflow *Dataflow
+	// Earlier has the IDs from before columns were appended, each with its number of columns. Their readers go on.
+	Earlier map[string]int
+
+	// Copy and From are only in the script of a dataflow. Copy marks the sink that keeps the rows of a captured table.
+	// From is Input.From, in a table that stands for the changes of another.
+	Copy bool
+	From string
+}
+
+// Serves reports whether a reader that knows the table by an ID can read it.
+func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[id] > 0 }
+
+// structured are the options whose values are JSON.
+func (m *Materialized) structured() map[string]any {
+	return map[string]any{optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier}
 }
 
 // Job is the id of the job that refreshes the table.
 func (m *Materialized) Job() string { return m.Jobs[len(m.Jobs)-1] }
 
 func (m *Materialized) flags() map[string]*bool {
-	return map[string]*bool{optionExternal: &m.External, optionFull: &m.Full, optionSuspended: &m.Suspended}
+	return map[string]*bool{
+		optionExternal: &m.External, optionFull: &m.Full, optionSuspended: &m.Suspended, optionBounded: &m.Bounded, optionCopy: &m.Copy,
+	}
 }
 
 // MaterializedOf reads the options of a table. It returns nil if the table is not materialized.
@@ -65,7 +96,15 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 		return nil, nil
 	}
 	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
-	m.ID = optionOf(def.Options, optionID)
+	m.ID, m.From = optionOf(def.Options, optionID), optionOf(def.Options, optionFrom)
+	if m.From != "" {
+		return m, nil
+	}
+	for key, value := range m.structured() {
+		if err := json.Unmarshal([]byte(cmp.Or(optionOf(def.Options, key), "null")), value); err != nil {
+			return nil, fmt.Errorf("the option '%s': %w", key, err)
+		}
+	}
 	for key, flag := range m.flags() {
 		*flag = optionOf(def.Options, key) == "true"
 	}
@@ -97,6 +136,11 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 	for key, flag := range m.flags() { // tableText sorts them
 		if *flag {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: "true"})
+		}
+	}
+	for key, value := range m.structured() {
+		if text, _ := json.Marshal(value); string(text) != "null" { // strings, numbers and times always encode
+			def.Options = append(def.Options, ast.Option{Key: key, Value: string(text)})
 		}
 	}
 	if m.Full {
@@ -137,19 +181,32 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 // RedefineMaterialized is NewMaterialized for old with another query. key is that of the query.
 func (s *Session) RedefineMaterialized(old *Entry, q *ast.Query, script string, fields []types.Field, key []int) (*Entry, error) {
 	m := *old.Materialized
-	m.Key = key
+	m.Key, m.Earlier = key, nil
 	def := ast.CreateTable{Name: old.Table.Name, PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: q}
 	def.PartitionedBy = old.Table.PartitionedBy
 	e, err := s.defineMaterialized(old.Path, def, script, fields, m)
-	same := func(a, b ast.ColumnDef) bool { return a.Name == b.Name && a.Type.Full() == b.Type.Full() }
-	if err == nil && slices.EqualFunc(e.Table.Columns, old.Table.Columns, same) && slices.Equal(e.Materialized.Key, old.Materialized.Key) {
-		e.Materialized.ID = old.Materialized.ID
+	if err == nil {
+		e.keepReaders(old)
 	}
 	sameName := func(a, b ast.ColumnDef) bool { return a.Name == b.Name } // the INSERT checks the types
 	if err == nil && m.External && !slices.EqualFunc(e.Table.Columns, old.Table.Columns, sameName) {
 		return nil, ast.Errorf(q, "the columns of a table in the catalog %s cannot change: drop it, and create it again", old.Path[0])
 	}
 	return e, err
+}
+
+// keepReaders lets the readers of old go on with e, if its rows still have their form. Without a key, rows that differ in a
+// further column would become equal.
+func (e *Entry) keepReaders(old *Entry) {
+	m, was, n := e.Materialized, old.Materialized, len(old.Table.Columns)
+	switch {
+	case len(e.Table.Columns) < n || !slices.EqualFunc(e.Table.Columns[:n], old.Table.Columns, sameColumn) || !slices.Equal(m.Key, was.Key):
+	case len(e.Table.Columns) == n:
+		m.ID, m.Earlier = was.ID, was.Earlier
+	case m.Key != nil:
+		m.Earlier = map[string]int{was.ID: n}
+		maps.Copy(m.Earlier, was.Earlier)
+	}
 }
 
 func (s *Session) defineMaterialized(path []string, def ast.CreateTable, script string, fields []types.Field, m Materialized) (
@@ -195,9 +252,7 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	if err != nil {
 		return err
 	}
-	key := keyOf(ofTable, e.Path...)
-	s.temporary[key] = sink
-	defer delete(s.temporary, key) // nothing was there: it would have hidden e
+	defer s.overlay(map[string]*Entry{keyOf(ofTable, e.Path...): sink})()
 	return ast.Locate(e.Text, plan(insert))
 }
 
@@ -261,7 +316,7 @@ func Scheduled(key, text string) *Entry {
 func (e *Entry) SameRefresh(other *Entry) bool {
 	definition := func(e *Entry) string {
 		m := *e.Materialized
-		m.Jobs, m.Refreshed, m.Suspended = nil, time.Time{}, false
+		m.Jobs, m.Refreshed, m.Suspended, m.Inputs, m.Bounded = nil, time.Time{}, false, nil, false
 		return m.definition(e.Table.Name.Parts, *e.Table) + e.query
 	}
 	return other != nil && definition(e) == definition(other)
@@ -270,7 +325,7 @@ func (e *Entry) SameRefresh(other *Entry) bool {
 // PutMaterialized stores e with m as its description. old is the text that it replaces, and empty for a new table.
 func (s *Session) PutMaterialized(e *Entry, old string, m Materialized) error {
 	key := keyOf(ofTable, e.Path...)
-	text := m.definition(e.Path, *e.Table) + "\nAS " + e.query
+	text := e.With(m).Text
 	err := s.unguarded().Put(key, old, text)
 	if err != nil { // the answer may have been lost
 		if now, _ := s.stored(key); strings.HasSuffix(now, text) { // a cluster may add a comment

@@ -37,6 +37,7 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 // walker finds the tables that a query names, and the names that its WITH clauses make.
 type walker struct {
 	tables []ast.Name
+	refs   []ast.TableRef // those of tables that are read
 	models []ast.Name
 	own    map[string]bool
 	hints
@@ -61,13 +62,14 @@ func (w *walker) walk(v reflect.Value) {
 			return
 		case ast.TableRef:
 			w.tables, w.onTable = append(w.tables, n.Name), append(w.onTable, n.Hints...)
+			w.refs = append(w.refs, n)
 		case ast.Select:
 			w.onSelect = append(w.onSelect, n.Hints...)
 		case ast.Insert:
 			w.tables, w.onTable = append(w.tables, n.Table), append(w.onTable, n.Hints...)
 		case ast.TableArg:
 			if len(n.Table.Parts) > 0 {
-				w.tables = append(w.tables, n.Table)
+				w.tables, w.refs = append(w.tables, n.Table), append(w.refs, ast.TableRef{Name: n.Table})
 			}
 		case ast.ModelArg:
 			w.models = append(w.models, n.Model)

@@ -345,7 +345,7 @@ func (p *parser) drop() ast.Statement {
 	} else {
 		d.Name = p.name("a " + strings.ToLower(d.Kind) + "'s")
 	}
-	if p.isWord("RESTRICT") && d.Kind != "DATABASE" {
+	if p.isWord("RESTRICT") && d.Kind != "DATABASE" && d.Kind != ast.MaterializedTable {
 		p.ignore("RESTRICT", "Weir does not check what depends on it")
 	}
 	d.Cascade = p.acceptOne("CASCADE", "RESTRICT") == "CASCADE"

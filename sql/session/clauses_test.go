@@ -267,8 +267,8 @@ func (*outcome) MayMaterialize() error                                   { retur
 func (*outcome) CheckpointTable(context.Context, session.TableJob) error { return nil }
 func (*outcome) DeleteTable(context.Context, session.TableJob) error     { return nil }
 
-func (*outcome) TableCheckpoint(context.Context, string, string) (string, bool, error) {
-	return "", false, nil
+func (*outcome) TableStatus(context.Context, string, string) (session.TableStatus, error) {
+	return session.TableStatus{}, nil
 }
 
 func (*outcome) ReadTable(context.Context, session.TableRead) (string, string, error) {

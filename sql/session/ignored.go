@@ -147,7 +147,7 @@ func (s *Session) checkClauses(st ast.Statement) {
 			}
 		}
 	case *ast.Drop:
-		if st.Cascade && st.Kind != "DATABASE" && st.Kind != "CATALOG" {
+		if st.Cascade && st.Kind != "DATABASE" && st.Kind != "CATALOG" && st.Kind != ast.MaterializedTable {
 			ignore("CASCADE", "the views and jobs that depend on it stay")
 		}
 	case *ast.Explain:

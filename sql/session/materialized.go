@@ -26,9 +26,8 @@ type Materializer interface {
 	CheckpointTable(ctx context.Context, t TableJob) error
 	// SuspendTable ends the job, if it runs, and waits for that. Its checkpoints stay.
 	SuspendTable(ctx context.Context, t TableJob) error
-	// TableCheckpoint returns the location of the last checkpoint of a table; "" if there is none. id is
-	// catalog.Materialized.ID.
-	TableCheckpoint(ctx context.Context, table, id string) (location string, running bool, err error)
+	// TableStatus says how current a table is. id is catalog.Materialized.ID.
+	TableStatus(ctx context.Context, table, id string) (TableStatus, error)
 	// DeleteTable deletes the checkpoints of a job that has ended.
 	DeleteTable(ctx context.Context, t TableJob) error
 }
@@ -38,6 +37,14 @@ type TableJob struct{ Table, Job string }
 
 // JobName is the name of the jobs of the table.
 func (t TableJob) JobName() string { return JobName("materialized-table_" + t.Table) }
+
+// jobOf is the job of a table, as the table that it is named after.
+func jobOf(e *catalog.Entry) TableJob {
+	if d := e.Materialized.Dataflow; d != nil {
+		return TableJob{d.Head, e.Materialized.Job()}
+	}
+	return TableJob{e.Name(), e.Materialized.Job()}
+}
 
 // Flink's defaults: the freshness in each mode, and the one from which the mode is FULL.
 const defaultFreshness, defaultFullFreshness, fullThreshold = 3 * time.Minute, time.Hour, 30 * time.Minute
@@ -146,20 +153,46 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 			return err
 		}
 	}
-	var id string
-	job, err := s.refreshJob(e, "")
-	if err == nil {
-		id, err = s.startRefresh(ctx, engine, e, "", job)
-	}
+	id, err := s.startNew(ctx, engine, e)
 	switch {
 	case err != nil && m.External:
 		return errors.Join(err, s.Catalog.DropStorage(e))
 	case err == nil && m.Full:
 		s.config.Notes(fmt.Sprintf("%s; it is computed again every %v", madeNote(true, name), m.Freshness))
+	case err == nil && id == "":
+		s.config.Notes(madeNote(true, name) + "; it is filled when the tables that it reads are resumed")
 	case err == nil:
 		s.config.Notes(madeNote(true, name) + "; job " + id + " refreshes it")
 	}
 	return err
+}
+
+// startNew starts to refresh a new table, and stores it. It returns the id of its job, unless that is suspended.
+func (s *Session) startNew(ctx context.Context, engine Materializer, e *catalog.Entry) (string, error) {
+	analyzed, shares, err := s.analyzed(e)
+	if err != nil {
+		return "", err
+	} else if shares {
+		return s.join(ctx, engine, analyzed, "")
+	}
+	job, err := s.ownJob(analyzed)
+	if err != nil {
+		return "", err
+	}
+	return s.startRefresh(ctx, engine, analyzed, "", job)
+}
+
+// ownJob plans the first job of a table that is in no dataflow.
+func (s *Session) ownJob(e *catalog.Entry) (Job, error) {
+	all, err := s.Catalog.MaterializedTables()
+	if err == nil {
+		_, err = s.slotOwner(e, all)
+	}
+	if err != nil {
+		return Job{}, err
+	}
+	s.warnOfMirrors(e, all.ByName)
+	return s.refreshJob(e, "")
 }
 
 // planRefreshed plans the query of a table as its job does.
@@ -198,12 +231,23 @@ func (s *Session) refreshJob(e *catalog.Entry, checkpoint string) (job Job, err 
 // cleanupTime is how long a statement that was canceled may take to record or remove its job.
 const cleanupTime = 10 * time.Second
 
+// uninterrupted returns a context that outlives that of a statement by cleanupTime: a job without its table must not be left behind.
+func uninterrupted(statement context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(statement))
+	stop := context.AfterFunc(statement, func() { time.AfterFunc(cleanupTime, cancel) })
+	return ctx, func() { stop(); cancel() }
+}
+
+// jobsHolding returns those of some jobs whose directory has a checkpoint.
+func jobsHolding(jobs []string, checkpoint string) []string {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return !strings.Contains(checkpoint, job+"/") })
+}
+
 // startRefresh starts a job, and stores e with it in place of the text old. A bounded job that computes a table again
 // must finish first, so readers see the old rows until then.
 func (s *Session) startRefresh(statement context.Context, engine Materializer, e *catalog.Entry, old string, job Job) (string, error) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(statement)) // a job without its table must not be left behind
+	ctx, cancel := uninterrupted(statement)
 	defer cancel()
-	defer context.AfterFunc(statement, func() { time.AfterFunc(cleanupTime, cancel) })()
 	m := *e.Materialized
 	m.Refreshed = time.Now()
 	x, err := s.config.Engine.Start(ctx, job)
@@ -211,7 +255,6 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 		return "", err
 	}
 	t, checkpoint := TableJob{strings.Join(e.Path, "."), x.ID()}, job.Settings[jobconfig.RestorePath]
-	obsolete := func(job string) bool { return !strings.Contains(checkpoint, job+"/") }
 	if m.Full && m.External { // a statement that has claimed the table since it was read may have missed this job
 		err = s.Catalog.MayAlter(e.Path, old)
 	}
@@ -219,7 +262,7 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 		err = x.Wait(statement)
 	}
 	if err == nil {
-		m.Jobs = append(slices.DeleteFunc(slices.Clone(m.Jobs), obsolete), t.Job)
+		m.Jobs = append(jobsHolding(m.Jobs, checkpoint), t.Job)
 		err = s.Catalog.PutMaterialized(e, old, m)
 	}
 	if err != nil {
@@ -229,7 +272,7 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 		s.deleteCheckpoints(ctx, engine, t.Table, []string{t.Job})
 		return "", err
 	}
-	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Jobs), func(job string) bool { return !obsolete(job) })
+	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Jobs), func(job string) bool { return slices.Contains(m.Jobs, job) })
 	s.deleteCheckpoints(ctx, engine, t.Table, unused)
 	return t.Job, nil
 }
@@ -254,7 +297,7 @@ func (s *Session) findMaterialized(name ast.Name) (*catalog.Entry, TableJob, err
 		_, missing := s.Catalog.Find(name)
 		return nil, TableJob{}, cmp.Or[error](err, missing, ast.Errorf(name, "%s is not a materialized table", name.Last()))
 	}
-	return e, TableJob{strings.Join(e.Path, "."), e.Materialized.Job()}, nil
+	return e, jobOf(e), nil
 }
 
 func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializedTable, script string) error {
@@ -266,8 +309,10 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	if err != nil {
 		return err
 	}
-	if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
-		return err
+	if e.Materialized.Dataflow == nil { // the others are checked together with their dataflow
+		if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
+			return err
+		}
 	}
 	if st.Action != "SUSPEND" {
 		e = s.withErrorPolicy(e)
@@ -279,10 +324,12 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 			note = "is suspended"
 		}
 		err = s.Catalog.PutMaterialized(e, e.Text, m)
+	case st.Action == "SUSPEND" && m.Dataflow != nil:
+		note, err = "is suspended", s.suspendMember(ctx, engine, e.Name())
 	case st.Action == "SUSPEND":
-		note, err = "is suspended", suspendMaterialized(ctx, engine, t, m.ID)
+		note, err = "is suspended", suspendMaterialized(ctx, engine, e)
 	case st.Action == "RESUME":
-		note, err = s.resumeMaterialized(ctx, engine, e, t)
+		note, err = s.resumeMaterialized(ctx, engine, e)
 	case st.Action == "REFRESH":
 		note, err = "is refreshed", s.refreshMaterialized(ctx, engine, e, t)
 	default:
@@ -295,57 +342,81 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 }
 
 // suspendMaterialized returns once readers see that the job has ended.
-func suspendMaterialized(ctx context.Context, engine Materializer, t TableJob, id string) error {
-	if err := engine.SuspendTable(ctx, t); err != nil {
+func suspendMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry) error {
+	if err := engine.SuspendTable(ctx, jobOf(e)); err != nil {
 		return err
 	}
-	_, _, _ = awaitEnd(ctx, engine, t, id, cleanupTime) // the job has ended, whatever readers see
+	_, _ = awaitEnd(ctx, engine, e, cleanupTime) // the job has ended, whatever readers see
 	return nil
 }
 
 // endLag is how long RESUME waits for the end of a job that the user may already have seen fail.
 const endLag = 2 * time.Second
 
-// awaitEnd is TableCheckpoint, which it repeats while the job runs. The leader records an end after it reports it.
-func awaitEnd(ctx context.Context, engine Materializer, t TableJob, id string, patience time.Duration) (string, bool, error) {
+// awaitEnd is TableStatus, which it repeats while the job runs. The leader records an end after it reports it.
+func awaitEnd(ctx context.Context, engine Materializer, e *catalog.Entry, patience time.Duration) (TableStatus, error) {
 	const pause = 20 * time.Millisecond
 	for began := time.Now(); ; time.Sleep(pause) {
-		checkpoint, running, err := engine.TableCheckpoint(ctx, t.Table, id)
-		if err != nil || !running || time.Since(began) >= patience {
-			return checkpoint, running, err
+		status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
+		if err != nil || !status.Running || time.Since(began) >= patience {
+			return status, err
 		}
 	}
 }
 
-func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry, t TableJob) (note string, err error) {
-	checkpoint, running, err := awaitEnd(ctx, engine, t, e.Materialized.ID, endLag)
-	if err != nil {
-		return "", err
-	} else if running {
-		return "", fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", t.Table, t.Job)
+func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry) (note string, err error) {
+	resume := s.resumeAlone
+	if e.Materialized.Dataflow != nil {
+		resume = s.resumeMember
 	}
-	job, err := s.refreshJob(e, checkpoint)
-	if err != nil {
-		return "", err
-	}
-	id, err := s.startRefresh(ctx, engine, e, e.Text, job)
+	id, err := resume(ctx, engine, e)
 	return "is resumed; job " + id + " refreshes it", err
+}
+
+// resumeAlone restarts the job of a table that is in no dataflow.
+func (s *Session) resumeAlone(ctx context.Context, engine Materializer, e *catalog.Entry) (id string, err error) {
+	status, err := awaitEnd(ctx, engine, e, endLag)
+	if err != nil {
+		return "", err
+	} else if status.Running {
+		return "", fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", e.Name(), status.Job)
+	}
+	if m := *e.Materialized; m.Inputs == nil { // from now on it keeps its definitions
+		if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
+			return "", err
+		}
+		if slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Kind == catalog.InputView }) {
+			s.warn("an earlier release has created materialized table " + e.Path[2] + ", and has not kept its views. If one has changed " +
+				"since, its rows are wrong: compute it again with ALTER MATERIALIZED TABLE … AS")
+		}
+		e = new(*e)
+		e.Materialized = &m
+	}
+	job, err := s.resumedJob(e, status.Location, nil)
+	if err != nil {
+		return "", err
+	}
+	return s.startRefresh(ctx, engine, e, e.Text, job)
 }
 
 // refreshMaterialized computes a table of bounded input again. The job of another table takes a checkpoint.
 func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry, t TableJob) error {
-	job, err := s.refreshJob(e, "")
-	if err != nil {
-		return err
+	if e.Materialized.Dataflow == nil {
+		job, err := s.refreshJob(e, "")
+		if err != nil {
+			return err
+		}
+		if job.Bounded {
+			if e, _, err = s.analyzed(e); err == nil {
+				_, err = s.recompute(ctx, engine, e, e.Text, t, job)
+			}
+			return err
+		}
 	}
-	if job.Bounded {
-		_, err = s.recompute(ctx, engine, e, e.Text, t, job)
+	if status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID); err != nil {
 		return err
-	}
-	if _, running, err := engine.TableCheckpoint(ctx, t.Table, e.Materialized.ID); err != nil {
-		return err
-	} else if !running {
-		return fmt.Errorf("materialized table %s is suspended, and its input has no end: RESUME it", t.Table)
+	} else if !status.Running {
+		return fmt.Errorf("materialized table %s is suspended, and its input has no end: RESUME it", e.Name())
 	}
 	return engine.CheckpointTable(ctx, t)
 }
@@ -363,13 +434,45 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 	if err != nil {
 		return "", err
 	}
-	job, err := s.refreshJob(e, "")
+	e, shares, err := s.analyzed(e)
 	if err != nil {
 		return "", err
 	}
-	var id string
-	err = s.withoutSchedule(ctx, old, t, func(text string) (err error) { id, err = s.recompute(ctx, engine, e, text, t, job); return err })
+	all, err := s.Catalog.MaterializedTables()
+	if err == nil {
+		err = checkReaders(old, e, all)
+	}
+	if err != nil {
+		return "", err
+	}
+	defer s.releaseSlots(ctx, s.inputsOf(old))
+	if old.Materialized.Dataflow != nil {
+		if note, err = s.redefineMember(ctx, engine, old, e, shares, all); !errors.Is(err, errAlone) {
+			return note, err
+		}
+	}
+	id, err := s.redefineAlone(ctx, engine, old, e, shares, t)
+	if id == "" {
+		return "is changed; it is filled when the tables that it reads are resumed", err
+	}
 	return "is changed; job " + id + " computes it from scratch", err
+}
+
+// redefineAlone replaces the job t, which refreshes no other table than old.
+func (s *Session) redefineAlone(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool, t TableJob) (
+	id string, _ error) {
+	if shares {
+		return s.join(ctx, engine, e, old.Text)
+	}
+	job, err := s.ownJob(e)
+	if err == nil {
+		err = s.Catalog.MayAlter(old.Path, old.Text)
+	}
+	if err != nil {
+		return "", err
+	}
+	err = s.withoutSchedule(ctx, old, t, func(text string) (err error) { id, err = s.recompute(ctx, engine, e, text, t, job); return err })
+	return id, err
 }
 
 // withoutSchedule calls replace with the stored text of e, while no scheduled refresh can write its rows. replace
@@ -428,36 +531,4 @@ func (s *Session) recompute(ctx context.Context, engine Materializer, e *catalog
 		err = fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
 	}
 	return id, err
-}
-
-func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
-	engine, err := s.refresher(d)
-	if err != nil {
-		return err
-	}
-	path, err := s.Catalog.Path(d.Name)
-	if err != nil {
-		return err
-	}
-	e, t, err := s.findMaterialized(d.Name)
-	if err != nil {
-		// If it cannot tell, the first error stands.
-		if other, unknown := s.Catalog.Entry(path); other == nil && unknown == nil && d.IfExists {
-			s.config.Notes("there is no materialized table " + d.Name.Last())
-			return nil
-		}
-		return err
-	}
-	if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
-		return err
-	}
-	if err := suspendMaterialized(ctx, engine, t, e.Materialized.ID); err != nil {
-		return err
-	}
-	if err := s.Catalog.DropMaterialized(e); err != nil {
-		return fmt.Errorf("the table is suspended, but not dropped: %w", err)
-	}
-	s.deleteCheckpoints(ctx, engine, t.Table, e.Materialized.Jobs)
-	s.config.Notes("materialized table " + d.Name.Last() + " is dropped")
-	return nil
 }

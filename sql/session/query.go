@@ -32,6 +32,9 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	if err != nil {
 		return err
 	}
+	for _, p := range s.pins {
+		p.released = !job.Bounded
+	}
 	if shown.out, err = s.config.Output(s.Settings, job.Bounded); err != nil {
 		return err
 	}
@@ -73,7 +76,7 @@ func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, 
 		name = n
 	}
 	name = JobName(name)
-	graph, err := j.Build(name)
+	graph, err := s.graphOf(j, name)
 	used := s.workers.UsedSettings()
 	s.workers.Release()
 	if err != nil {
@@ -87,6 +90,16 @@ func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, 
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
 	}
 	return job, s.review(&job, j, statements)
+}
+
+// graphOf builds a job, or adds it to the dataflow that is being planned.
+func (s *Session) graphOf(j *plan.Job, name string) (*stream.Job, error) {
+	if s.flow == nil {
+		return j.Build(name)
+	}
+	defer s.flow.EndPart()
+	j.Scope = s.flow.Scope
+	return s.flow.Job, j.BuildInto(s.flow.Job)
 }
 
 // review refuses settings and hints that would give wrong results, and warns of options and hints that have no effect.
@@ -387,12 +400,11 @@ func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 
 // replayScript completes cfg. readable are the materialized tables that the job may read.
 func replayScript(name, script string, cfg Config, readable []string) (*stream.Job, error) {
+	if isDataflowScript(script) {
+		return replayDataflow(name, script, cfg, readable)
+	}
 	var c capture
-	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
-	settings[keyLegacyPlan] = "true"
-	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), &c, settings
-	s := New(cfg)
-	s.refreshes, s.readable = true, readable
+	s := replaySession(name, cfg, readable, &c)
 	if err := s.Run(context.Background(), script); err != nil {
 		return nil, s.withOutage(err)
 	}
@@ -402,6 +414,16 @@ func replayScript(name, script string, cfg Config, readable []string) (*stream.J
 	graph := c.job.Graph.Graph()
 	graph.Warnings = append(graph.Warnings, warningsOf(script)...)
 	return c.job.Graph, nil
+}
+
+// replaySession returns a session with an empty catalog, whose job goes to c.
+func replaySession(name string, cfg Config, readable []string, c *capture) *Session {
+	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
+	settings[keyLegacyPlan] = "true"
+	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), c, settings
+	s := New(cfg)
+	s.refreshes, s.readable = true, readable
+	return s
 }
 
 // capture is an Engine that runs nothing.

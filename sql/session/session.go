@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/results"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
 	"github.com/weirstream/weir/sql/table"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/sql/worker"
@@ -125,8 +126,10 @@ type Session struct {
 
 	unresolved error // about the first secret that the current statement could not resolve
 
-	snapshots     snapshots // of the current statement
-	refreshes     bool      // the job that is being planned may be that of a materialized table
+	snapshots     snapshots              // of the current statement
+	pins          map[string]*pin        // of the current statement, by dataflow or table
+	flow          *materialized.Dataflow // that the job which is being planned is a part of; nil for none
+	refreshes     bool                   // the job that is being planned may be that of a materialized table
 	reading       reading
 	readable      []string                                    // in Replay: the materialized tables that the job may read
 	definitions   map[string]definition                       // of lookups, by the names that they were written with
@@ -144,7 +147,7 @@ func New(c Config) *Session {
 	if c.Started == nil {
 		c.Started = func(string, bool) {}
 	}
-	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings), snapshots: snapshots{}}
+	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings), snapshots: snapshots{}, pins: map[string]*pin{}}
 	s.definitions = map[string]definition{}
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
@@ -162,6 +165,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.Catalog, set.Database = s.Catalog.Current()
 	set.Functions, set.ParameterType = s.function, s.parameterType
 	set.StreamingVersion = cmp.Or(set.StreamingVersion, s.defaultStreamingVersion())
+	set.SharedCapture = s.flow != nil && s.flow.Captures
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
 }
@@ -200,7 +204,7 @@ func (s *Session) Run(ctx context.Context, script string) error {
 
 // Execute runs one statement of a script.
 func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) error {
-	s.ignored, s.unresolved, s.snapshots = nil, nil, snapshots{}
+	s.ignored, s.unresolved, s.snapshots, s.pins = nil, nil, snapshots{}, map[string]*pin{}
 	clear(s.definitions) // the statement may change what a name means
 	defer s.snapshots.close()
 	defer s.workers.Release()

@@ -157,6 +157,9 @@ func (s *Session) show(ctx context.Context, st *ast.Show) error {
 			rows = append(rows, []string{n})
 		}
 	}
+	if st.What == "MATERIALIZED TABLES" {
+		return s.showMaterialized(ctx, st, rows)
+	}
 	return s.rows([]string{listedAs[st.What]}, rows)
 }
 
@@ -167,8 +170,9 @@ var listedAs = map[string]string{
 	"PARTITIONS": "partition name", "MODELS": "model name", "MATERIALIZED TABLES": "materialized table name",
 }
 
-func (s *Session) listed(st *ast.Show) ([]string, error) {
-	c, d := s.Catalog.Current()
+// listedPlace returns the catalog and the database of a list.
+func (s *Session) listedPlace(st *ast.Show) (c, d string) {
+	c, d = s.Catalog.Current()
 	if st.Name != nil {
 		parts := st.Name.Parts
 		if st.What == "DATABASES" {
@@ -177,6 +181,11 @@ func (s *Session) listed(st *ast.Show) ([]string, error) {
 			c = parts[0]
 		}
 	}
+	return c, d
+}
+
+func (s *Session) listed(st *ast.Show) ([]string, error) {
+	c, d := s.listedPlace(st)
 	switch st.What {
 	case "TABLES":
 		return s.Catalog.Names(c, d, "")

@@ -16,7 +16,8 @@ import (
 
 // TableReader reads materialized tables.
 type TableReader interface {
-	// ReadTable reads the latest completed checkpoint. Any goroutine may call it. version differs between checkpoints.
+	// ReadTable reads the latest completed checkpoint, and waits while the table is filling. Any
+	// goroutine may call it. version differs between checkpoints.
 	// stale is a warning if the rows lack input for another reason than the table's freshness.
 	ReadTable(ctx context.Context, r TableRead) (version, stale string, err error)
 }
@@ -25,6 +26,8 @@ type TableReader interface {
 type TableRead struct {
 	// Table is catalog.database.table, and ID is catalog.Materialized.ID.
 	Table, ID string
+	// At is the version to read, which an earlier read has returned; "" for the latest.
+	At string
 	materialized.Read
 }
 
@@ -90,12 +93,22 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 	switch {
 	case m == nil || err != nil:
 		return nil, err
-	case s.refreshes && m.ID == "":
+	case s.refreshes && m.From != "":
+		return s.flow.Changes(m.From)
+	case s.refreshes && m.ID == "" && s.flow == nil:
 		return materialized.Sink{Key: m.Key}, nil
+	case s.refreshes && m.ID == "" && m.Copy:
+		return s.flow.Sink(name, path[2], catalog.Fields(def), materialized.Sink{Key: m.Key, KeyDeletes: true}), nil
+	case s.refreshes && m.ID == "":
+		return s.flow.Sink(name, name, catalog.Fields(def), materialized.Sink{Key: m.Key}), nil
 	case m.ID == "" || def.As == nil && !slices.Contains(s.readable, name):
 		return nil, errors.New("the connector 'materialized' is internal: write CREATE MATERIALIZED TABLE")
 	}
-	t, err := s.tableOf(name, def, m)
+	var p *pin
+	if s.reading == inQuery {
+		p = s.pinOf(name, m)
+	}
+	t, err := s.pinnedTable(name, def, m, p)
 	switch {
 	case err != nil:
 		return nil, err
@@ -109,12 +122,21 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 	return s.snapshots[name], nil
 }
 
-func (s *Session) tableOf(name string, def *ast.CreateTable, m *catalog.Materialized) (_ *materialized.Table, err error) {
+// tableOf returns a table whose fetches each read the latest checkpoint.
+func (s *Session) tableOf(name string, def *ast.CreateTable, m *catalog.Materialized) (*materialized.Table, error) {
+	return s.pinnedTable(name, def, m, nil)
+}
+
+// pinnedTable is tableOf with a pin, unless that is nil.
+func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Materialized, p *pin) (_ *materialized.Table, err error) {
 	reader := jobReader
 	if !slices.Contains(s.readable, name) {
 		if reader, err = s.materializer(); err != nil {
 			return nil, err
 		}
+	}
+	if p != nil && reader != nil {
+		reader = pinned{reader, p}
 	}
 	warn := s.config.Dropped
 	if s.reading != inQuery {
@@ -124,7 +146,7 @@ func (s *Session) tableOf(name string, def *ast.CreateTable, m *catalog.Material
 		if reader == nil {
 			return "", fmt.Errorf("only a node can run a job that reads the materialized table %s", name)
 		}
-		version, stale, err := reader.ReadTable(ctx, TableRead{name, m.ID, r})
+		version, stale, err := reader.ReadTable(ctx, TableRead{Table: name, ID: m.ID, Read: r})
 		if stale != "" && warn != nil {
 			warn(stale)
 		}

@@ -14,12 +14,15 @@ import (
 // calls rows for each part of them. After an error they are incomplete.
 func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
 	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
+	if q.At != "" {
+		query.Set("at", q.At)
+	}
 	for _, key := range q.Keys {
 		query.Add("key", base64.RawURLEncoding.EncodeToString(key))
 	}
 	r := Request{Method: "GET", Path: "/weir/v1/tables/" + url.PathEscape(q.Table), Query: query, Repeatable: true}
 	if len(query.Encode()) > web.MaxQuery { // releases up to 0.4 have only GET
-		r.Method, r.Query, r.Body = "POST", nil, web.TableSelection{ID: q.ID, Filter: q.Filter, Keys: q.Keys}
+		r.Method, r.Query, r.Body = "POST", nil, web.TableSelection{ID: q.ID, Filter: q.Filter, Keys: q.Keys, At: q.At}
 	}
 	a, err := c.open(ctx, r, 0)
 	if err != nil {

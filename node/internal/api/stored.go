@@ -101,6 +101,11 @@ func (a *stored) DiscardKept(ctx context.Context, job string) error {
 	return a.removed("the checkpoints of a job are removed", job, a.owners.Discard(ctx, job))
 }
 
+// HoldCheckpoint keeps a checkpoint from being deleted, until release is called.
+func (a *stored) HoldCheckpoint(ctx context.Context, place, why string) (release func(), err error) {
+	return a.owners.Hold(ctx, place, why)
+}
+
 // removed logs a removal, or makes a conflict of the reason against it.
 func (a *stored) removed(what, place string, err error) error {
 	if errors.Is(err, checkpoint.ErrInUse) {

@@ -44,8 +44,9 @@ func init() {
 // Cluster is the API of a node with SQL.
 type Cluster struct {
 	*api.API
-	tables  *tables.Reader
-	hurried sync.Map // the ids of the jobs that are being asked for their first checkpoint
+	tables    *tables.Reader
+	hurried   sync.Map // the ids of the jobs that are being asked for a checkpoint
+	lingering sync.Map // each *heldCheckpoint whose read has ended
 	// self is a client of this node with the rights of the cluster.
 	self func() (*client.Client, error)
 }

@@ -19,26 +19,56 @@ import (
 // headStart is how long a new job may work before a reader has it take a checkpoint. Small inputs are read by then.
 const headStart = time.Second
 
+// holdTime is how long a checkpoint is kept after a scan, for the further reads of the same query.
+const holdTime = 10 * time.Second
+
+// heldCheckpoint is one that a read keeps from being deleted.
+type heldCheckpoint struct {
+	location string
+	release  func()
+}
+
 // ReadTable implements web.TableReader.
 func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	return a.tables.Read(ctx, q, func(m web.TableMessage) error {
-		if at := m.Checkpoint; at != nil && at.Location == "" && at.State == "RUNNING" {
-			a.hurry(session.TableJob{Table: q.Table, Job: at.Job})
+	var held *heldCheckpoint
+	err := a.tables.Read(ctx, q, func(m web.TableMessage) error {
+		switch at := m.Checkpoint; {
+		case at == nil:
+		case at.Filling != "" && at.State == "RUNNING":
+			a.hurry(at.Job)
+		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != ""):
+			release, err := a.HoldCheckpoint(ctx, at.Location, "a query reads the materialized table "+q.Table)
+			if err != nil {
+				return err
+			}
+			held = &heldCheckpoint{at.Location, release}
 		}
 		return send(m)
 	})
+	if held != nil {
+		a.lingering.Store(held, true)
+		time.AfterFunc(holdTime, func() { a.release(held) })
+	}
+	return err
 }
 
-// hurry triggers the first checkpoint of a table, so that its readers need not wait for its FRESHNESS.
-func (a *Cluster) hurry(t session.TableJob) {
+func (a *Cluster) release(held *heldCheckpoint) {
+	if _, lingers := a.lingering.LoadAndDelete(held); lingers {
+		held.release()
+	}
+}
+
+// hurry triggers a checkpoint of a table that is filling, so that its readers need not wait for its FRESHNESS.
+func (a *Cluster) hurry(job string) {
 	own, err := a.self()
-	if _, asked := a.hurried.LoadOrStore(t.Job, true); asked || err != nil {
+	if _, asked := a.hurried.LoadOrStore(job, true); asked || err != nil {
 		return
 	}
 	time.AfterFunc(headStart, func() {
-		defer a.hurried.Delete(t.Job)
-		if j, err := own.Job(a.Ctx, t.Job); err == nil && j.State == "RUNNING" && j.Name == t.JobName() { // the next reader tries again
-			_ = own.Checkpoint(a.Ctx, t.Job) // the next reader tries again
+		defer a.hurried.Delete(job)
+		// After an error, the next reader tries again.
+		if j, err := own.Job(a.Ctx, job); err == nil && j.State == "RUNNING" && strings.HasPrefix(j.Name, web.TableJobPrefix) {
+			_ = own.Checkpoint(a.Ctx, job) // the next reader tries again
 		}
 	})
 }
@@ -102,10 +132,15 @@ func (a *Cluster) DeleteTable(ctx context.Context, job, table string) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	if _, _, err := a.tables.Find(checkpoint.Directory(job, ids[0]), job, table); err != nil {
+	if err := a.tables.Find(checkpoint.Directory(job, ids[0]), job, table); err != nil {
 		// The job of a table in an external catalog keeps no rows.
 		if j, unknown := a.Job(ctx, job); unknown != nil || j.Name != (session.TableJob{Table: table}).JobName() {
 			return err
+		}
+	}
+	for key := range a.lingering.Range {
+		if held := key.(*heldCheckpoint); strings.HasPrefix(held.location, job+"/") {
+			a.release(held)
 		}
 	}
 	// A client that has lost the answer to its change of the catalog takes its new job for unused. The table then keeps it.

@@ -10,17 +10,12 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/exec/matview"
-	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/web"
 )
 
 // maxScans and maxLookups run at once. Further ones are told to ask again, so they hold no stream.
 const maxScans, maxLookups = 4, 256
-
-// refreshGrace is how long after two periods the rows of a scheduled table count as overdue.
-const refreshGrace = time.Minute
 
 // Records are the replicated metadata.
 type Records interface {
@@ -51,18 +46,8 @@ func NewReader(records Records, store checkpoint.Store) *Reader {
 	}
 }
 
-// version is a table as of one checkpoint. It does not change.
-type version struct {
-	web.TableCheckpoint
-	table, id   string
-	uid, format string
-	types       []types.Type
-	full        bool                    // REFRESH_MODE = FULL
-	vertex      *checkpoint.VertexState // nil before the first checkpoint, and in an external catalog
-}
-
-// latest returns the current version of a table.
-func (r *Reader) latest(ctx context.Context, table, id string) (*version, error) {
+// latest returns the current version of a table, or that of the checkpoint at unless that is empty.
+func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, error) {
 	index, err := r.records.ConfirmRecords(ctx)
 	if err != nil {
 		return nil, err
@@ -74,10 +59,10 @@ func (r *Reader) latest(ctx context.Context, table, id string) (*version, error)
 	versions := r.versions
 	v := versions[table]
 	r.mu.Unlock()
-	if v != nil && v.id == id {
+	if v != nil && v.id == id && (at == "" || at == v.Location) {
 		return v, nil
 	}
-	if v, err = r.load(ctx, table, id); err != nil {
+	if v, err = r.load(ctx, table, id, at); err != nil {
 		// Either way an error is returned.
 		if now, _ := r.records.ConfirmRecords(ctx); now != index && !errors.As(err, new(*web.Conflict)) {
 			err = web.Unavailablef("%v: ask again", err) // the checkpoint, or the job, may just have been replaced
@@ -86,56 +71,28 @@ func (r *Reader) latest(ctx context.Context, table, id string) (*version, error)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if at != "" {
+		return v, nil
+	}
 	versions[table] = v // if the records have changed since index, no later read sees this map
 	return v, nil
 }
 
-func (r *Reader) load(ctx context.Context, table, id string) (*version, error) {
-	objects, err := r.records.Objects(ctx)
-	if err != nil {
-		return nil, err
-	}
-	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.ID == id })
-	if e == nil {
-		return nil, web.Conflictf("there is no materialized table %.256s with the id %.64q", table, id)
-	}
-	v := &version{table: table, id: id, uid: matview.StoreUID(table)}
-	for _, c := range e.Table.Columns {
-		v.types = append(v.types, c.Type)
-	}
-	v.full = e.Materialized.Full
-	v.Job, v.format = e.Materialized.Job(), matview.StoreFormat(v.types, e.Materialized.Key)
-	if m := e.Materialized; m.Full && m.Suspended {
-		v.Expires = m.Refreshed.UnixMilli()
-	} else if m.Full {
-		v.Expires = m.Refreshed.Add(2*m.Freshness + refreshGrace).UnixMilli()
-	}
-	v.Location, v.State, err = r.records.LatestCheckpoint(v.Job)
-	if errors.As(err, new(*web.NotFound)) && !e.Materialized.External {
-		return nil, &lostRows{v, err}
-	} else if err != nil || v.Location == "" || e.Materialized.External {
-		return v, err
-	}
-	m, vertex, err := r.Find(v.Location, v.Job, table)
-	if err != nil {
-		return nil, v.lost(err)
-	}
-	v.vertex, v.Completed = vertex, int64(m.Completed)
-	return v, checkComplete(m)
-}
-
-// Find returns the vertex that keeps a table in a checkpoint (I2).
-func (r *Reader) Find(place, job, table string) (*checkpoint.Manifest, *checkpoint.VertexState, error) {
+// Find returns an error unless a checkpoint keeps a table, in any scope.
+func (r *Reader) Find(place, job, table string) error {
 	m, err := checkpoint.LoadAt(r.store, place)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	uid := matview.StoreUID(table)
-	i := slices.IndexFunc(m.Vertices, func(v checkpoint.VertexState) bool { return slices.Contains(v.UIDs, uid) })
-	if i < 0 {
-		return nil, nil, web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
+	keeps := func(uid string) bool { return strings.HasSuffix(uid, matview.StoreUID(table)) }
+	if !slices.ContainsFunc(m.Vertices, func(v checkpoint.VertexState) bool { return slices.ContainsFunc(v.UIDs, keeps) }) {
+		return errNotKept(job, table)
 	}
-	return m, &m.Vertices[i], nil
+	return nil
+}
+
+func errNotKept(job, table string) error {
+	return web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
 }
 
 // Read implements web.TableReader's ReadTable.
@@ -158,17 +115,22 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 	default:
 		return web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), what)
 	}
-	v, err := r.latest(ctx, q.Table, q.ID)
+	v, err := r.latest(ctx, q.Table, q.ID, q.At)
 	if err != nil {
 		return err
 	}
-	if err := send(web.TableMessage{Checkpoint: &v.TableCheckpoint}); err != nil || v.vertex == nil || q.Keys == nil && q.Filter == "" {
+	if err := send(web.TableMessage{Checkpoint: v.status(time.Now())}); err != nil || v.Location == "" || q.Keys == nil && q.Filter == "" {
 		return err
 	}
-	if err = read(ctx, v, q, send); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
+	if v.Filling != "" { // also a client of an earlier release then waits, and never sees a part of the table
+		return web.Unavailablef("it is not complete: %s", v.Filling)
+	} else if v.vertex == nil {
+		return nil
+	}
+	if err = read(ctx, v, q, v.narrowed(send)); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
 		return err
 	}
-	if now, unknown := r.latest(ctx, q.Table, q.ID); unknown != nil || now.Location != v.Location {
+	if now, unknown := r.latest(ctx, q.Table, q.ID, ""); unknown != nil || now.Location != v.Location {
 		return web.Unavailablef("its checkpoint was replaced while it was read (%v): raise execution.checkpointing.num-retained, "+
 			"or its FRESHNESS", err)
 	}

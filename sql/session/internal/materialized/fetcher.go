@@ -7,10 +7,14 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/sql/column"
 )
 
 var errHalfRead = errors.New("a batch job cannot resume in the middle of a materialized table: run it again")
+
+// endOfRound follows the last rows of a table in an unbounded fetcher. It has no columns.
+var endOfRound column.Batch
 
 // fetcher is a source with one split and no position. run is called again after an error that is not permanent.
 type fetcher struct {
@@ -23,9 +27,9 @@ func (fetcher) Check() error    { return nil }
 func (f fetcher) Bounded() bool { return f.bounded }
 func (fetcher) Close() error    { return nil }
 
-func (fetcher) Enumerator() (connectors.Enumerator, error) {
+func (f fetcher) Enumerator() (connectors.Enumerator, error) {
 	return kit.DiscoverOnce(connectors.Eager, func(context.Context) ([]connectors.Split, error) {
-		return []connectors.Split{kit.NewSplit("table", false)}, nil
+		return []connectors.Split{kit.NewSplit("table", f.position(false))}, nil
 	}), nil
 }
 
@@ -34,11 +38,23 @@ func (f fetcher) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.
 	return f, nil
 }
 
+// position is the state of the split. Until an unbounded fetcher has emitted the whole table once, it says that the
+// tables downstream are still filling.
+func (f fetcher) position(begun bool) any {
+	if f.bounded || begun {
+		return begun
+	}
+	return cdcprogress.State{Progress: &cdcprogress.Progress{Filling: true}}
+}
+
 func (f fetcher) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
-	r := &fetchReader{Pages: kit.NewPages[column.Batch](f.ctx, split.ID, patience)}
-	if err := kit.DecodeState(split, &r.begun); err != nil {
-		return nil, err
-	} else if r.begun && f.bounded {
+	r := &fetchReader{Pages: kit.NewPages[column.Batch](f.ctx, split.ID, patience), source: f}
+	if _, filling := cdcprogress.Of(split.State); !filling {
+		if err := kit.DecodeState(split, &r.begun); err != nil {
+			return nil, err
+		}
+	}
+	if r.begun && f.bounded {
 		return nil, connectors.Permanent(errHalfRead)
 	}
 	r.Start(func(ctx context.Context) error {
@@ -49,16 +65,25 @@ func (f fetcher) Open(split connectors.Split) (connectors.SplitReader[column.Bat
 
 type fetchReader struct {
 	*kit.Pages[column.Batch]
-	begun bool
+	source fetcher
+	begun  bool
 }
 
-func (r *fetchReader) Position() []byte { return kit.EncodeState(r.begun) }
+func (r *fetchReader) Position() []byte { return kit.EncodeState(r.source.position(r.begun)) }
 
 func (r *fetchReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
 	b, status, err := r.Next()
-	if b != nil {
-		r.begun = true
+	switch {
+	case b == nil:
+	case r.source.bounded || b.Columns != nil:
+		r.begun = r.source.bounded || r.begun
 		emit(r.Take(), flow.MinTime)
+	default: // endOfRound
+		if request := r.source.ctx.RequestCheckpoint; !r.begun && request != nil {
+			request()
+		}
+		r.Take()
+		r.begun = true
 	}
 	return status, flow.MaxTime, err
 }

@@ -40,8 +40,10 @@ func (s Stream) follow(ctx context.Context, send func(...column.Batch) error) er
 		_, version, err := s.Collect(ctx, Read{NoRows: true})
 		if err == nil && version != known {
 			known, err = version, f.round(ctx)
-		}
-		if err == nil {
+			if err == nil {
+				err = send(endOfRound)
+			}
+		} else if err == nil {
 			err = send()
 		}
 		if err != nil {

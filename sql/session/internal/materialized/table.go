@@ -12,7 +12,12 @@ import (
 )
 
 // Sink is a materialized table in the job that refreshes it.
-type Sink struct{ Key []int }
+type Sink struct {
+	Key []int
+	// KeyDeletes is for the copy of a captured table, which takes the source's upserts as they are.
+	KeyDeletes bool
+	readers    *[]string
+}
 
 // Scan implements plan.Connector.
 func (Sink) Scan() (*plan.Scan, error) {
@@ -21,7 +26,7 @@ func (Sink) Scan() (*plan.Scan, error) {
 
 // Write implements plan.Connector.
 func (s Sink) Write(plan.Write) (*plan.Sink, error) {
-	return &plan.Sink{Stored: true, StoredBy: s.Key}, nil
+	return &plan.Sink{Stored: true, StoredBy: s.Key, KeyDeletes: s.KeyDeletes, Readers: s.readers}, nil
 }
 
 // Read asks for rows of one checkpoint: those with the packed Keys, or else those that pass Filter.

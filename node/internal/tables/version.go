@@ -1,0 +1,269 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/web"
+)
+
+// refreshGrace is how long after two periods the rows of a table count as overdue.
+const refreshGrace = time.Minute
+
+// version is a table as of one checkpoint. It does not change.
+type version struct {
+	web.TableCheckpoint
+	table, id   string
+	uid, format string
+	types       []types.Type
+	columns     int                     // that a reader of an earlier id knows; 0 for all
+	full        bool                    // REFRESH_MODE = FULL
+	vertex      *checkpoint.VertexState // nil before the table's first checkpoint, and in an external catalog
+	locked      time.Time               // until when a statement may be replacing the job, which has ended
+	deadlines   []deadline              // of the table and of those beneath it
+}
+
+// deadline is a reason why a table is stale from some time on.
+type deadline struct {
+	from     time.Time
+	why, job string
+}
+
+// status is the checkpoint as a reader sees it at some time.
+func (v *version) status(now time.Time) *web.TableCheckpoint {
+	at := v.TableCheckpoint
+	at.Replacing = now.Before(v.locked)
+	if i := slices.IndexFunc(v.deadlines, func(d deadline) bool { return !now.Before(d.from) }); i >= 0 {
+		at.Stale, at.StaleJob = v.deadlines[i].why, v.deadlines[i].job
+	}
+	return &at
+}
+
+// narrowed is send for the columns that the reader knows.
+func (v *version) narrowed(send func(web.TableMessage) error) func(web.TableMessage) error {
+	if v.columns == 0 {
+		return send
+	}
+	return func(m web.TableMessage) error {
+		m.Rows = matview.FirstColumns(m.Rows, v.types, v.columns)
+		return send(m)
+	}
+}
+
+// loader makes the version of a table, and for that those of the tables beneath it.
+type loader struct {
+	*Reader
+	objects   map[string]string
+	manifests map[string]*checkpoint.Manifest // by their locations
+	beneath   map[string]*version             // by table and location; nil for one that cannot be loaded, or is being loaded
+}
+
+func (r *Reader) load(ctx context.Context, table, id, at string) (*version, error) {
+	objects, err := r.records.Objects(ctx)
+	if err != nil {
+		return nil, err
+	}
+	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.Serves(id) })
+	if e == nil {
+		return nil, web.Conflictf("there is no materialized table %.256s with the id %.64q", table, id)
+	}
+	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Jobs, job)) {
+		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
+	}
+	l := loader{r, objects, map[string]*checkpoint.Manifest{}, map[string]*version{}}
+	v, err := l.version(e, at)
+	if at != "" && errors.As(err, new(*lostRows)) {
+		return nil, web.Invalidf("the checkpoint of the query was deleted before all its tables were read: run it again, or raise " +
+			"execution.checkpointing.num-retained")
+	} else if err != nil {
+		return nil, err
+	}
+	v.id, v.columns = id, e.Materialized.Earlier[id]
+	return v, nil
+}
+
+// version loads a table from the checkpoint at, or from the latest if that is empty.
+func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
+	m := e.Materialized
+	member := cmp.Or(m.Dataflow.Member(e.Name()), &catalog.Member{})
+	v := &version{table: e.Name(), uid: member.Scope + matview.StoreUID(e.Name()), full: m.Full} // I2
+	for _, c := range e.Table.Columns {
+		v.types = append(v.types, c.Type)
+	}
+	v.Job, v.format = m.Job(), matview.StoreFormat(v.types, m.Key)
+	v.Location, v.State, err = l.records.LatestCheckpoint(v.Job)
+	if errors.As(err, new(*web.NotFound)) && !m.External {
+		return nil, &lostRows{v, err}
+	} else if err != nil {
+		return nil, err
+	}
+	v.Location = cmp.Or(at, v.Location)
+	var manifest *checkpoint.Manifest
+	if v.Location != "" && !m.External {
+		if manifest, err = l.open(v, m); err != nil {
+			return nil, err
+		}
+	}
+	l.noteJob(v, e, manifest)
+	if !m.External {
+		v.noteSources(e, member, manifest)
+	}
+	l.noteInputs(v, e, member)
+	return v, nil
+}
+
+// open finds the vertex of a table in its checkpoint.
+func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint.Manifest, err error) {
+	if manifest = l.manifests[v.Location]; manifest == nil {
+		if manifest, err = checkpoint.LoadAt(l.store, v.Location); err != nil {
+			return nil, v.lost(err)
+		}
+		l.manifests[v.Location] = manifest
+	}
+	v.Completed = int64(manifest.Completed)
+	if v.vertex = manifest.Operator(v.uid); v.vertex == nil && m.Dataflow == nil {
+		return nil, errNotKept(v.Job, v.table)
+	}
+	return manifest, checkComplete(manifest)
+}
+
+// noteJob adds the deadlines that follow from the state of a table's job. manifest may be nil.
+func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Manifest) {
+	m := e.Materialized
+	final := manifest != nil && manifest.Kind == flow.Final
+	switch {
+	case m.Full:
+		from := m.Refreshed.Add(2*m.Freshness + refreshGrace)
+		if m.Suspended {
+			from = m.Refreshed
+		}
+		v.Expires, v.deadlines = from.UnixMilli(), []deadline{{from, "its schedule is suspended, or its refresh is overdue", ""}}
+	case v.State == "FINISHED" || v.State == "" && final:
+	case v.State == "" || v.State.Terminal():
+		v.locked = l.lockedUntil(m.Dataflow)
+		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}
+	case manifest != nil:
+		completed := time.UnixMilli(v.Completed).UTC()
+		why := fmt.Sprintf("job %s has completed no checkpoint since %s", v.Job, completed.Format(time.RFC3339))
+		v.deadlines = []deadline{{completed.Add(2*m.Freshness + refreshGrace), why, v.Job}}
+	}
+}
+
+// lockedUntil returns until when a statement may be replacing the job of a dataflow; the zero time if none is.
+func (l *loader) lockedUntil(d *catalog.Dataflow) (until time.Time) {
+	if d == nil {
+		return until
+	}
+	for _, m := range d.Members {
+		e := catalog.FindMaterialized(l.objects, m.Name, func(m *catalog.Materialized) bool { return m.Dataflow != nil })
+		if e != nil && e.Materialized.Dataflow.Locked.After(until) {
+			until = e.Materialized.Dataflow.Locked
+		}
+	}
+	return until
+}
+
+// noteSources says whether the table is complete in a checkpoint, which may be nil, and whether a source is stalled (I3).
+func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest *checkpoint.Manifest) {
+	switch {
+	case v.vertex == nil:
+		v.Filling = fmt.Sprintf("job %s has not completed a checkpoint with its rows", v.Job)
+		return
+	case e.Materialized.Bounded && manifest.Kind != flow.Final:
+		why := fmt.Sprintf("job %s has not read all of its input", v.Job)
+		if slices.ContainsFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.Generated }) {
+			v.deadlines = append(v.deadlines, deadline{why: why}) // users watch such a table grow
+		} else {
+			v.Filling = why
+		}
+	}
+	for _, s := range manifest.Sources {
+		scope := s.UID[:strings.IndexByte(s.UID, '/')+1]
+		captured := slices.ContainsFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Capture == scope })
+		if !captured && scope != member.Scope {
+			continue
+		}
+		splits := slices.Clone(s.Pending)
+		for _, r := range s.Readers {
+			splits = append(splits, r.Splits...)
+		}
+		if len(splits) == 0 && (captured || slices.Contains(undiscovered, string(s.Enumerator))) {
+			v.Filling = "its source has not started"
+		}
+		for _, split := range splits {
+			p, _ := cdcprogress.Of(split.State) // other sources have the zero Progress, which is complete
+			v.noteProgress(p, captured && member.Filled)
+		}
+	}
+}
+
+// undiscovered are the states of connectors.Fixed and kit.DiscoverOnce before they have returned their splits.
+var undiscovered = []string{"\x00", "false"}
+
+// noteProgress takes the progress of one source. filled says that its snapshots are for other tables.
+func (v *version) noteProgress(p cdcprogress.Progress, filled bool) {
+	snapshot := fmt.Sprintf("its source is reading a snapshot of %s, and has %d of about %d rows", strings.Join(p.Pending, ", "), p.Rows,
+		max(p.Rows, p.EstimatedRows))
+	switch {
+	case p.Stalled != "":
+		v.deadlines = append(v.deadlines, deadline{why: "its source cannot be read: " + p.Stalled})
+	case filled && len(p.Pending) > 0:
+		v.deadlines = append(v.deadlines, deadline{why: snapshot})
+	}
+	switch {
+	case p.InTransaction:
+		v.Filling = "its source is in the middle of a large transaction"
+	case !p.Filling || filled:
+	case len(p.Pending) > 0:
+		v.Filling = snapshot
+	default:
+		v.Filling = "its source has not caught up"
+	}
+}
+
+// noteInputs passes the state of the tables beneath e upwards. One in the same job is judged by the same checkpoint.
+func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member) {
+	for _, in := range catalog.MaterializedInputs(l.objects, e) {
+		at := ""
+		connected := slices.ContainsFunc(e.Materialized.Inputs, func(i catalog.Input) bool { return i.From == in.Name() })
+		if connected && member.Detached {
+			continue // its own job has ended, which says enough
+		} else if connected {
+			at = v.Location
+		}
+		key := in.Name() + "\x00" + at
+		under, known := l.beneath[key]
+		if !known {
+			l.beneath[key] = nil
+			under, _ = l.version(in, at) // a query of that table reports the error
+			l.beneath[key] = under
+		}
+		beneath := "it reads " + in.Path[2] + ", where "
+		switch {
+		case under == nil:
+			v.deadlines = append(v.deadlines, deadline{why: "it reads " + in.Path[2] + ", which cannot be read"})
+			continue
+		case under.Filling != "" && connected && v.vertex != nil:
+			v.Filling = cmp.Or(v.Filling, beneath+under.Filling)
+		case under.Filling != "" && !connected:
+			v.deadlines = append(v.deadlines, deadline{why: beneath + under.Filling})
+		}
+		for _, d := range under.deadlines {
+			if !slices.ContainsFunc(v.deadlines, func(own deadline) bool { return own.from.Equal(d.from) && own.job == d.job }) {
+				v.deadlines = append(v.deadlines, deadline{d.from, beneath + d.why, d.job})
+			}
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Dataflow is a set of materialized tables that one job refreshes. Each of them has a copy of it in its entry, so
+// changing it takes the right to alter them all. If the copies differ, the highest Generation counts.
+type Dataflow struct {
+	ID         string `json:"id"`
+	Generation int    `json:"generation"`
+	// Members are ordered so that each follows those that it reads.
+	Members []Member `json:"members"`
+	// Jobs are Materialized.Jobs of the members that are not Detached. Head is the table after which the last one is named.
+	Jobs []string `json:"jobs"`
+	Head string   `json:"head"`
+	// Locked is set in the entry of the first member while a statement changes the dataflow. It is when the lock expires.
+	// Locker is random, so that no two statements write the same lock.
+	Locked time.Time `json:"locked,omitzero"`
+	Locker string    `json:"locker,omitempty"`
+}
+
+// Member is a table of a Dataflow.
+type Member struct {
+	// Name is catalog.database.table.
+	Name string `json:"name"`
+	// Scope precedes the UIDs of the table's operators. A new one makes them start empty.
+	Scope string `json:"scope,omitempty"`
+	// Filled says that the table was complete in the checkpoint that the job started from.
+	Filled bool `json:"filled,omitempty"`
+	// Suspended is set by SUSPEND. Detached says that the job runs without the table, because it or one of its inputs is
+	// suspended. The table then keeps the rows of an earlier job.
+	Suspended bool `json:"suspended,omitempty"`
+	Detached  bool `json:"detached,omitempty"`
+}
+
+// Member finds a table. It returns nil if there is none, or d is nil.
+func (d *Dataflow) Member(name string) *Member {
+	if d == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(d.Members, func(m Member) bool { return m.Name == name }); i >= 0 {
+		return &d.Members[i]
+	}
+	return nil
+}
+
+// Name is catalog.database.table.
+func (e *Entry) Name() string { return strings.Join(e.Path, ".") }
+
+// With returns the materialized table e with another description, as PutMaterialized stores it.
+func (e *Entry) With(m Materialized) *Entry {
+	changed := *e
+	changed.Materialized, changed.Text = &m, m.definition(e.Path, *e.Table)+"\nAS "+e.query
+	return &changed
+}
+
+// SameQuery reports whether two materialized tables have the same query, over the same definitions.
+func (e *Entry) SameQuery(other *Entry) bool {
+	same := func(a, b Input) bool { return a.Name() == b.Name() && a.SameDefinition(b) }
+	return e.query == other.query && slices.EqualFunc(e.Materialized.Inputs, other.Materialized.Inputs, same)
+}
+
+// IsDropped reports whether a table of the Store surely does not exist. One that the user may not see is not dropped.
+func (s *Session) IsDropped(name string) bool {
+	path := strings.Split(name, ".")
+	return len(path) == 3 && s.MayAlter(path, "") == nil
+}

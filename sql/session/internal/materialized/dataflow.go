@@ -1,0 +1,129 @@
+package materialized
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/stream"
+)
+
+// Dataflow is the job of several stored tables, while it is planned. Each table is a part with a plan of its own, so its
+// operators and their UIDs do not depend on the others. A part reads the tables of earlier parts as their changes.
+type Dataflow struct {
+	Job *stream.Job
+	// Scope precedes the UIDs of the current part. Captures says that it copies the tables of a replication slot.
+	Scope    string
+	Captures bool
+	stored   map[string]*stored
+}
+
+// stored is a table that a part writes.
+type stored struct {
+	uid     string
+	node    *jobgraph.Node // set by EndPart
+	columns []types.Field
+	key     []int
+	readers []string // their scopes
+}
+
+// NewDataflow returns a dataflow without parts.
+func NewDataflow(name string) *Dataflow {
+	return &Dataflow{Job: stream.NewJob(name), stored: map[string]*stored{}}
+}
+
+// Sink returns the connector by which the current part writes the table with a full name. Later parts read it by alias.
+func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Sink {
+	if d.stored[alias] == nil { // the planner asks repeatedly
+		d.stored[alias] = &stored{uid: d.Scope + matview.StoreUID(name), columns: columns, key: sink.Key}
+	}
+	sink.readers = &d.stored[alias].readers
+	return sink
+}
+
+// EndPart makes the tables that the current part has written available to later ones.
+func (d *Dataflow) EndPart() {
+	for _, t := range d.stored {
+		for _, n := range d.Job.Graph().Nodes {
+			if t.node == nil && n.UID == t.uid {
+				t.node = n
+			}
+		}
+	}
+}
+
+// HideCopy marks the table with an alias as the copy of a captured one. Its UID is then that of no materialized table, so
+// no query can read it, and lineage shows the table under its own name.
+func (d *Dataflow) HideCopy(alias, source, captured string) {
+	n := d.stored[alias].node
+	n.UID, n.About = n.UID+"-copy", jobgraph.About{Title: "copy of " + captured}
+	for _, n := range d.Job.Graph().Nodes {
+		if n.About.Reads == source {
+			n.About.Reads = captured
+		}
+	}
+}
+
+// Changes returns the connector by which the current part reads a table of an earlier one.
+func (d *Dataflow) Changes(alias string) (plan.Connector, error) {
+	if d == nil || d.stored[alias] == nil || d.stored[alias].node == nil {
+		return nil, fmt.Errorf("the job does not keep %s", alias)
+	}
+	return changes{d.stored[alias], d.Job.Graph(), d.Scope}, nil
+}
+
+// changes is a stored table of the same job, as a changelog.
+type changes struct {
+	*stored
+	graph  *jobgraph.Graph
+	reader string
+}
+
+// Write implements plan.Connector.
+func (changes) Write(plan.Write) (*plan.Sink, error) {
+	return nil, errors.New("only its own query writes it")
+}
+
+// Scan implements plan.Connector.
+func (c changes) Scan() (*plan.Scan, error) {
+	return &plan.Scan{Changelog: plan.Retracts, Step: c.step}, nil
+}
+
+func (c changes) step(columns []plan.Column) (*plan.Step, error) {
+	var picked, key []int
+	var ts []types.Type
+	for _, want := range columns {
+		i := slices.IndexFunc(c.columns, func(f types.Field) bool { return f.Name == want.Name })
+		if i < 0 || c.columns[i].Type.Physical() != want.Type.Physical() {
+			return nil, fmt.Errorf("it has no column %s of type %v", want.Name, want.Type)
+		}
+		picked, ts = append(picked, i), append(ts, want.Type)
+	}
+	for _, k := range c.key {
+		key = append(key, slices.Index(picked, k))
+	}
+	if slices.Contains(key, -1) {
+		key = nil
+	}
+	create := func() operators.Operator { return matview.NewSubscriber(ts, picked) }
+	return &plan.Step{Make: create, Feed: c.feed, Rowtime: -1, Single: c.node.Fixed, Key: key}, nil
+}
+
+// feed connects an operator to the reader's output of the table. The changes of a key stay in their subtask, and so in order.
+func (c changes) feed(to *jobgraph.Node) {
+	if !slices.Contains(c.readers, c.reader) {
+		c.readers = append(c.readers, c.reader)
+	}
+	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
+	var ts []types.Type
+	for _, f := range c.columns {
+		ts = append(ts, f.Type)
+	}
+	output := slices.Index(c.readers, c.reader)
+	c.graph.AddEdge(&jobgraph.Edge{From: c.node.ID, Output: output, To: to.ID, Auto: true, Tied: true, Record: plan.RecordOf(ts)})
+}

@@ -1,0 +1,312 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
+)
+
+// This file decides which dataflow a materialized table belongs to, and what each statement means for its members.
+
+// analyzed returns a table with the inputs of its new query, in no dataflow yet. shares says that it can be in one: it is
+// refreshed continuously, and any session can plan it.
+func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err error) {
+	warnings, ignored, unused := slices.Clone(s.warnings), slices.Clone(s.ignored), s.config.Unused
+	s.config.Unused = func(string) {} // the plan that runs has its own warnings
+	job, err := s.refreshJob(e, "")
+	s.warnings, s.ignored, s.config.Unused = warnings, ignored, unused
+	if err != nil {
+		return nil, false, err
+	}
+	m := *e.Materialized
+	if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
+		return nil, false, err
+	}
+	m.Dataflow, m.Bounded = nil, job.Bounded && !m.Full && !m.External
+	shares = !m.Full && !m.External && !job.Bounded && !RunsWorkers(job.Script) &&
+		!slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Temporary })
+	var private []plan.Slot
+	for _, in := range m.Inputs {
+		if in.Slots != nil && (!shares || !in.Plain || !s.canCopy(in)) {
+			private = append(private, in.Slots...)
+		}
+	}
+	for i := range m.Inputs {
+		in := &m.Inputs[i]
+		in.Plain = in.Plain && shares && !slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return slices.Contains(private, slot) })
+		in.Streams = in.Kind != catalog.InputMaterialized && !isCopied(*in) && readsUnbounded(job, in.Name())
+	}
+	changed := *e
+	changed.Materialized = &m
+	return &changed, shares, nil
+}
+
+// readsUnbounded reports whether a job may have an unbounded source for a table. One source may read several tables.
+func readsUnbounded(job Job, table string) bool {
+	read := false
+	for _, n := range job.Graph.Graph().Nodes {
+		if n.About.Reads == table && n.Source != nil {
+			return !n.Source.Bounded
+		}
+		read = read || n.About.Reads == table && n.Kind != "LookupJoin"
+	}
+	return read
+}
+
+// isCopied reports whether an input of a new query is read from a copy that other tables can share.
+func isCopied(in catalog.Input) bool { return in.Plain && in.Slots != nil }
+
+// canCopy reports whether the source can read all columns of a captured table.
+func (s *Session) canCopy(in catalog.Input) bool {
+	in.From = "copy"
+	definitions, insert, err := s.Catalog.CopyScript(in)
+	return err == nil && s.addCopies(materialized.NewDataflow(""), setStatement(keyCapture, "")+definitions+insert) == nil
+}
+
+// homeOf returns a table of the dataflow that e should join, or nil. needed says that it must, because of a slot.
+func (s *Session) homeOf(e *catalog.Entry, all catalog.Tables) (home *catalog.Entry, needed bool, err error) {
+	if home, err = s.slotOwner(e, all); home != nil || err != nil {
+		return home, true, err
+	}
+	inputs := e.Materialized.Inputs
+	if slices.ContainsFunc(inputs, func(in catalog.Input) bool { return in.Streams }) {
+		return nil, false, nil // a change of the table beneath it would make it read that stream again
+	}
+	for _, in := range inputs {
+		if other := all.ByName[in.Name()]; in.Plain && other != nil && other.Materialized.Dataflow != nil {
+			return other, false, nil
+		}
+	}
+	return nil, false, nil
+}
+
+// connectMember makes e a member of d, in place of an earlier definition. It reads from d what that has.
+func (s *Session) connectMember(d *dataflow, e *catalog.Entry) {
+	m, name := *e.Materialized, e.Name()
+	var copies []catalog.Input
+	common := m.Settings
+	for _, member := range d.Members {
+		other := d.tables[member.Name].Materialized
+		copies, common = append(copies, other.Inputs...), other.Settings
+	}
+	copies = slices.DeleteFunc(copies, func(in catalog.Input) bool { return in.Capture == "" })
+	m.Inputs, m.Settings = slices.Clone(m.Inputs), s.memberSettings(m.Settings, common)
+	for i := range m.Inputs {
+		in := &m.Inputs[i]
+		if in.Plain && in.Kind == catalog.InputMaterialized && d.Member(in.Name()) != nil {
+			in.From = in.Name()
+		} else if isCopied(*in) {
+			d.captures = assignCopy(in, copies) || d.captures
+			copies = append(copies, *in)
+		}
+	}
+	switch {
+	case len(d.Members) == 0:
+		d.Members = []catalog.Member{{Name: name}}
+	case d.Member(name) == nil:
+		d.Members = append(d.Members, catalog.Member{Name: name, Scope: newScope()})
+	}
+	if d.was.Member(name) == nil {
+		m.Jobs = nil
+	}
+	member := *e
+	member.Materialized = &m
+	d.tables[name], d.subject = &member, name
+}
+
+// assignCopy finds the copy of a captured table among those of a dataflow. It reports whether a new one is needed. The
+// names of new ones are random, so they never meet the state of one that was dropped.
+func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
+	in.From, in.Capture = in.Path[2]+"$"+randomName(), newScope()
+	for _, other := range copies {
+		if sharesSlot(*in, other) {
+			in.Capture = other.Capture
+		}
+		if other.Name() == in.Name() && other.SameDefinition(*in) {
+			in.From, in.Capture = other.From, other.Capture
+			return false
+		}
+	}
+	return true
+}
+
+// join starts to refresh e, which is new or has been alone in its job. It returns the id of its job, unless that is suspended.
+func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entry, old string) (id string, err error) {
+	var d *dataflow
+	err = retryChanges(ctx, func() error {
+		all, err := s.Catalog.MaterializedTables()
+		if err != nil {
+			return err
+		} else if now := all.ByName[e.Name()]; now == nil && old != "" || now != nil && now.Text != old {
+			return catalog.ErrChanged
+		}
+		home, needed, err := s.homeOf(e, all)
+		if err != nil {
+			return err
+		}
+		if home != nil {
+			if d, err = s.loadDataflow(ctx, engine, home, all.ByName); err == nil {
+				s.connectMember(d, e)
+				id, err = s.applyChange(ctx, engine, d)
+			}
+			if needed || !errors.As(err, new(unchanged)) || errors.Is(err, catalog.ErrChanged) {
+				return err
+			}
+			s.warn(fmt.Sprintf("materialized table %s cannot join the job of %s: %v", e.Path[2], home.Path[2], err))
+		}
+		d = newDataflow(all.ByName)
+		s.connectMember(d, e)
+		id, err = s.applyChange(ctx, engine, d)
+		return err
+	})
+	if err == nil {
+		s.warnOfMirrors(d.tables[e.Name()], d.stored)
+	}
+	return id, err
+}
+
+// warnOfMirrors says which changing tables e follows from outside their job.
+func (s *Session) warnOfMirrors(e *catalog.Entry, all map[string]*catalog.Entry) {
+	for _, in := range e.Materialized.Inputs {
+		other := all[in.Name()]
+		if other != nil && in.Plain && in.From == "" && !other.Materialized.Full && !other.Materialized.Bounded {
+			s.warn(fmt.Sprintf("materialized table %s follows %s from another job: it reads all of it again after each change, and "+
+				"a query may see the two at different times", e.Path[2], in.Path[2]))
+		}
+	}
+}
+
+// changeMember applies edit to the dataflow of a table. It returns the id of the job that it has started, if any.
+func (s *Session) changeMember(ctx context.Context, engine Materializer, name string, edit func(d *dataflow) error) (id string, err error) {
+	err = retryChanges(ctx, func() error {
+		all, err := s.Catalog.MaterializedTables()
+		if err != nil {
+			return err
+		}
+		e := all.ByName[name]
+		if e == nil || e.Materialized.Dataflow == nil {
+			return catalog.ErrChanged
+		}
+		d, err := s.loadDataflow(ctx, engine, e, all.ByName)
+		if err != nil {
+			return err
+		}
+		if d.subject = name; d.Member(name) == nil {
+			return errLeftOver
+		}
+		if err = edit(d); err == nil {
+			id, err = s.applyChange(ctx, engine, d)
+		}
+		return err
+	})
+	return id, err
+}
+
+// errLeftOver is about a table that the others of its dataflow no longer list.
+var errLeftOver = errors.New("a DROP of this materialized table was interrupted: drop it again")
+
+// suspendMember stops the job if nothing else needs it. Otherwise the job goes on without the table and its readers.
+func (s *Session) suspendMember(ctx context.Context, engine Materializer, name string) error {
+	_, err := s.changeMember(ctx, engine, name, func(d *dataflow) error {
+		stopped := d.downstream(name)
+		if !slices.ContainsFunc(d.attached(), func(m catalog.Member) bool { return !slices.Contains(stopped, m.Name) }) {
+			d.start = false
+			return nil
+		}
+		d.Member(name).Suspended = true
+		return d.refuseRefill(stopped)
+	})
+	return err
+}
+
+// resumeMember restarts the job of a table, or takes the table back into it.
+func (s *Session) resumeMember(ctx context.Context, engine Materializer, table *catalog.Entry) (id string, err error) {
+	name := table.Name()
+	return s.changeMember(ctx, engine, name, func(d *dataflow) error {
+		m, e := d.Member(name), d.tables[name]
+		for _, in := range d.inputs(name) {
+			if d.Member(in) != nil && d.Member(in).Detached {
+				return fmt.Errorf("materialized table %s reads %s, which is not being refreshed: RESUME that first", e.Path[2], d.tables[in].Path[2])
+			}
+		}
+		if !m.Detached && d.status.Running && e.Materialized.Dataflow.Generation == d.Generation {
+			if status, err := awaitEnd(ctx, engine, e, endLag); err != nil {
+				return err
+			} else if status.Running {
+				return fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", name, e.Materialized.Job())
+			}
+		}
+		m.Suspended, d.start, d.tables[name] = false, true, s.withErrorPolicy(e)
+		return nil
+	})
+}
+
+// errAlone says that a table has no other members in its dataflow.
+var errAlone = errors.New("the table is alone in its job")
+
+// redefineMember gives a member the new definition e. It and its readers are filled again, and the others go on.
+func (s *Session) redefineMember(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool, all catalog.Tables) (
+	note string, _ error) {
+	name, how := e.Name(), "computes it again"
+	id, err := s.changeMember(ctx, engine, name, func(d *dataflow) error {
+		if len(d.Members) == 1 {
+			return errAlone
+		} else if d.tables[name].Materialized.ID != old.Materialized.ID {
+			return catalog.ErrChanged
+		}
+		owner, err := s.slotOwner(e, all)
+		switch {
+		case err != nil:
+			return err
+		case !shares:
+			return fmt.Errorf("materialized table %s shares its job with others, so its query needs unbounded input, and no temporary "+
+				"tables or functions of a session: drop it, and create it again", e.Path[2])
+		case owner != nil && d.Member(owner.Name()) == nil:
+			return fmt.Errorf("materialized table %s cannot move to the job of %s, which reads a slot that it needs: drop it, and "+
+				"create it again", e.Path[2], owner.Path[2])
+		}
+		refilled := d.downstream(name)
+		// The same query would meet the same bad row in the log, or the same damaged checkpoint.
+		d.scratch = e.SameQuery(old) && (d.status.Failed || d.lost != nil)
+		if d.scratch {
+			how, refilled = "computes all its tables from scratch", []string{name}
+			for _, m := range d.Members {
+				if m.Name != name {
+					refilled = append(refilled, m.Name)
+				}
+			}
+		}
+		if err := d.refuseRefill(refilled[1:]); err != nil {
+			return err
+		}
+		next := *e.Materialized
+		next.Jobs = d.tables[name].Materialized.Jobs
+		s.connectMember(d, e.With(next))
+		for _, member := range refilled {
+			if !d.Member(member).Detached {
+				d.refill(member)
+			}
+		}
+		d.Member(name).Suspended, d.start = false, true
+		if slices.ContainsFunc(d.inputs(name), func(in string) bool { return d.Member(in).Detached }) {
+			return fmt.Errorf("the new query of %s reads a table that is suspended: RESUME that first", e.Path[2])
+		}
+		return nil
+	})
+	return "is changed; job " + id + " " + how, err
+}
+
+// shortNames lists tables by the last parts of their names.
+func shortNames(tables []*catalog.Entry) string {
+	var names []string
+	for _, e := range tables {
+		names = append(names, e.Path[2])
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,73 @@
+package session
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/longlock"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
+)
+
+// pin makes one query read all tables of a job from one checkpoint, however often it fetches them.
+type pin struct {
+	tables map[string]string // their ids, by their names; complete when the query is planned
+	// released is set for a query without an end, before it starts. Its lookup joins read the latest checkpoint.
+	released bool
+
+	mu       longlock.Mutex // guards location, and is held while that is being chosen
+	location string
+}
+
+// pinOf returns the pin of the current statement for a table.
+func (s *Session) pinOf(name string, m *catalog.Materialized) *pin {
+	key := name
+	if member := m.Dataflow.Member(name); member != nil && !member.Detached {
+		key = m.Dataflow.ID
+	}
+	if s.pins[key] == nil {
+		s.pins[key] = &pin{tables: map[string]string{}}
+	}
+	s.pins[key].tables[name] = m.ID
+	return s.pins[key]
+}
+
+// pinned is a TableReader that obeys a pin.
+type pinned struct {
+	TableReader
+	*pin
+}
+
+// ReadTable implements TableReader.
+func (p pinned) ReadTable(ctx context.Context, r TableRead) (version, stale string, err error) {
+	if p.released {
+		return p.TableReader.ReadTable(ctx, r)
+	}
+	p.mu.Lock()
+	if p.location == "" && len(p.tables) == 1 { // the first read chooses
+		defer p.mu.Unlock()
+		p.location, stale, err = p.TableReader.ReadTable(ctx, r)
+		return p.location, stale, err
+	}
+	if p.location == "" {
+		p.location, err = p.choose(ctx)
+	}
+	r.At = p.location
+	p.mu.Unlock()
+	if err != nil {
+		return "", "", err
+	}
+	return p.TableReader.ReadTable(ctx, r)
+}
+
+// choose returns a checkpoint in which all tables are complete. It waits for one after the other, as they stay complete.
+func (p pinned) choose(ctx context.Context) (location string, err error) {
+	nothing := materialized.Read{NoRows: true, Restart: func() {}, Add: func([]byte) error { return nil }}
+	for _, name := range slices.Sorted(maps.Keys(p.tables)) {
+		if location, _, err = p.TableReader.ReadTable(ctx, TableRead{Table: name, ID: p.tables[name], Read: nothing}); err != nil {
+			return "", err
+		}
+	}
+	return location, nil
+}
