@@ -46,4 +46,8 @@ func TestMaterializedTableBeyondMemoryWithStalledClients(t *testing.T) {
 	if !strings.Contains(out, `"rows":2`) {
 		t.Errorf("the state of a group: %s%s", out, errOut)
 	}
+
+	// A table that joins the job is filled from the rows on its disk.
+	s.expect("CREATE MATERIALIZED TABLE stacked AS SELECT COUNT(*) AS n, SUM(c) AS c, SUM(CHAR_LENGTH(s)) AS size FROM wide", "")
+	s.await("TABLE stacked", fmt.Sprint(groups, "|", 2*groups, "|", 4000*groups))
 }

@@ -1,0 +1,171 @@
+package node
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/web"
+)
+
+const eachSecond = " FRESHNESS = INTERVAL '1' SECOND AS "
+
+// createFeed declares the table feed over a new directory, which it returns.
+func createFeed(s *pgSession) (dir string) {
+	dir = s.t.TempDir()
+	s.expect(`CREATE TABLE feed (g STRING, n INT) WITH ('connector' = 'filesystem', 'path' = '`+dir+`', 'format' = 'csv',
+		'source.monitor-interval' = '200 ms')`, "")
+	return dir
+}
+
+// runningJobs counts those of the cluster.
+func runningJobs(s *pgSession) int { return strings.Count(s.run("SHOW JOBS"), "|RUNNING|") }
+
+// awaitNotice repeats a query until it gets a notice with a text.
+func awaitNotice(s *pgSession, query, text string) {
+	s.t.Helper()
+	wait.Until(s.t, "the notice "+text, func() bool {
+		s.notices = ""
+		s.run(query)
+		return strings.Contains(s.notices, text)
+	})
+}
+
+// awaitState waits until SHOW MATERIALIZED TABLES has a state for a table.
+func awaitState(s *pgSession, table, state string) {
+	s.t.Helper()
+	wait.Until(s.t, table+" is "+state, func() bool {
+		return strings.HasPrefix(s.run("SHOW MATERIALIZED TABLES LIKE '"+table+"'"), table+"|"+state+"|")
+	})
+}
+
+// Tables join the job of those that they read, and are filled from its state.
+func TestStackedTablesShareOneJob(t *testing.T) { bubble.Test(t, testStackedTablesShareOneJob) }
+
+func testStackedTablesShareOneJob(t *testing.T) {
+	port := startPostgresNode(t, 2)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\na,1\nb,5\n,7\n"+strings.Repeat("c,0\n", 1000))
+	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE bag"+eachSecond+"TABLE feed", "")
+	s.await("SELECT COUNT(*) FROM bag", "1004")
+	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT NULLIF(g, '') AS g, SUM(n) AS n FROM bag GROUP BY NULLIF(g, '')", "")
+	s.expect("SELECT * FROM sums ORDER BY n", "c|0 a|2 b|5 |7") // the first answer is complete
+
+	var creators sync.WaitGroup
+	for name, query := range map[string]string{
+		"total": "SELECT COUNT(*) AS c, SUM(n) AS n FROM sums", "big": "SELECT * FROM sums WHERE n > 2",
+		"pairs": "SELECT COUNT(*) AS c FROM sums a JOIN sums b ON a.n < b.n", "counted": "SELECT COUNT(*) AS c FROM bag",
+	} {
+		other := pgConnect(t, port, "")
+		creators.Go(func() { other.expect("CREATE MATERIALIZED TABLE "+name+" AS "+query, "") })
+	}
+	creators.Wait()
+	const all = "SELECT t.c, t.n, p.c, k.c, (SELECT SUM(n) FROM big) FROM total t, pairs p, counted k"
+	s.expect(all, "4|14|6|1004|12")
+	if n := runningJobs(s); n != 1 {
+		t.Errorf("%d jobs run", n)
+	}
+	addInput(t, dir, "2", "a,3\nd,1\n")
+	s.await(all, "5|18|9|1006|17")
+
+	// A suspended table and its readers keep their rows, and the others go on.
+	s.expect("ALTER MATERIALIZED TABLE sums SUSPEND", "")
+	addInput(t, dir, "3", "b,-5\n")
+	s.await("SELECT c FROM counted", "1007")
+	s.expect("SELECT * FROM total", "5|18")
+	awaitNotice(s, "TABLE total", "total is not being refreshed")
+	awaitState(s, "total", "SUSPENDED")
+	awaitState(s, "bag", "RUNNING")
+	s.expect("ALTER MATERIALIZED TABLE total RESUME", "!reads sums, which is not being refreshed")
+	s.expect("ALTER MATERIALIZED TABLE sums RESUME; "+all, "5|13|9|1007|12")
+
+	// Readers keep their columns, and refuse to lose them.
+	const sums = "ALTER MATERIALIZED TABLE sums AS SELECT NULLIF(g, '') AS g, %s FROM %s GROUP BY NULLIF(g, '')"
+	s.expect(fmt.Sprintf(sums, "SUM(n) AS other", "bag"), "!cannot be planned")
+	s.expect(fmt.Sprintf(sums, "SUM(n) AS n", "big"), "!cannot read big, which depends on it")
+	s.expect(fmt.Sprintf(sums, "COUNT(*) AS c, SUM(2 * n) AS n", "bag")+"; SELECT * FROM big ORDER BY n", "a|10 |14")
+	s.expect(all, "5|26|9|1007|24")
+
+	s.expect("DROP MATERIALIZED TABLE sums RESTRICT", "!sums is read by big, pairs, total")
+	s.expect("DROP MATERIALIZED TABLE sums CASCADE; CREATE MATERIALIZED TABLE sums AS SELECT MAX(n) AS n FROM bag; TABLE sums", "7")
+	s.expect("ALTER MATERIALIZED TABLE bag SUSPEND; DROP MATERIALIZED TABLE sums; CREATE MATERIALIZED TABLE late AS TABLE counted", "")
+	s.expect("TABLE late", "!is not being filled")
+	addInput(t, dir, "4", "e,1\n")
+	s.expect("ALTER MATERIALIZED TABLE bag RESUME", "")
+	s.await("TABLE late", "1008")
+	s.notices = ""
+	s.expect("DROP MATERIALIZED TABLE bag CASCADE; SHOW MATERIALIZED TABLES", "")
+	if n := runningJobs(s); n != 0 || strings.Contains(s.notices, "remain") {
+		t.Errorf("%d jobs run; notices: %s", n, s.notices)
+	}
+}
+
+// A table keeps the definitions that it was created with, and a failing one can be taken out of its job.
+func TestTablesKeepTheirDefinitions(t *testing.T) { bubble.Test(t, testTablesKeepTheirDefinitions) }
+
+func testTablesKeepTheirDefinitions(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 2), "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\na,500\n")
+	s.expect("ALTER TABLE feed ADD twice AS 2 * n; CREATE VIEW small AS SELECT * FROM feed WHERE n < 100", "")
+	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(twice) AS n FROM small GROUP BY g", "")
+	s.await("TABLE sums", "a|2")
+	s.expect("ALTER VIEW small AS TABLE feed; ALTER TABLE feed MODIFY twice AS 3 * n; ALTER MATERIALIZED TABLE sums SUSPEND", "")
+	s.expect("ALTER TABLE feed SET ('path' = '"+t.TempDir()+"'); ALTER MATERIALIZED TABLE sums RESUME", "!feed, which now selects other data")
+	s.expect("ALTER TABLE feed SET ('path' = '"+dir+"', 'source.monitor-interval' = '300 ms'); ALTER MATERIALIZED TABLE sums RESUME", "")
+	s.expect("CREATE MATERIALIZED TABLE ratio AS SELECT g, 12 / n AS r FROM sums", "")
+	addInput(t, dir, "2", "a,2\na,500\n")
+	s.await("TABLE ratio", "a|2")
+
+	addInput(t, dir, "3", "a,-3\n")
+	awaitState(s, "sums", "FAILED")
+	s.expect("SHOW MATERIALIZED TABLES LIKE 'ratio'", "~ivision by zero")
+	awaitNotice(s, "TABLE sums", "ivision by zero")
+	s.expect("ALTER MATERIALIZED TABLE ratio SUSPEND", "")
+	s.await("TABLE sums", "a|0")
+	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(twice) AS n FROM small GROUP BY g", "")
+	s.await("TABLE sums", "a|3000")
+	s.expect("ALTER MATERIALIZED TABLE ratio RESUME; TABLE ratio", "a|0")
+}
+
+// A table of the last release has no inputs and no dataflow in its entry. It goes on, and others follow it from outside.
+func TestTableOfAnEarlierRelease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for checkpoints")
+	}
+	t.Parallel()
+	port := portblock.For(t)
+	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2", fmt.Sprint("weir.postgres.port=", port)).leads(2)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\n")
+	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
+	const key = "table\x00default_catalog\x00default_database\x00sums"
+	objects, err := n.Objects(t.Context())
+	if err == nil {
+		released := regexp.MustCompile(`(?m)^  '(inputs|dataflow|setting\.table\.optimizer\..*)' = .*\n`).ReplaceAllString(objects[key], "")
+		released = strings.Replace(released, "',\n)", "'\n)", 1)
+		err = n.PutObject(t.Context(), web.ObjectChange{Key: key, Old: objects[key], Text: released})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.await("TABLE sums", "a|1")
+	s.expect("CREATE MATERIALIZED TABLE total"+eachSecond+"SELECT SUM(n) AS n FROM sums; TABLE total", "1")
+	if !strings.Contains(s.notices, "total follows sums from another job") {
+		t.Errorf("notices: %s", s.notices)
+	}
+	s.expect("ALTER MATERIALIZED TABLE sums SUSPEND", "")
+	awaitNotice(s, "TABLE total", "total is stale: it reads sums, where job")
+	awaitState(s, "total", "STALE")
+	addInput(t, dir, "2", "a,2\n")
+	s.expect("ALTER MATERIALIZED TABLE sums RESUME", "")
+	s.await("TABLE total", "3")
+	s.expect("DROP MATERIALIZED TABLE sums", "!is read by total")
+}
