@@ -63,6 +63,16 @@ var reportedCases = map[string]func(c *changeCase){
 		m.restore()
 		m.converges()
 	},
+	// PeerDB did not take the index of REPLICA IDENTITY USING INDEX for the key. Its INCLUDE columns are no part of that.
+	"replica_identity_index": func(c *changeCase) {
+		c.exec("ALTER TABLE t ALTER n SET NOT NULL; CREATE UNIQUE INDEX i ON t (n) INCLUDE (note); ALTER TABLE t REPLICA IDENTITY USING INDEX i")
+		m := c.mirror().started()
+		c.exec("INSERT INTO t VALUES (2, 2, NULL), (3, 3, 'c'); UPDATE t SET id = 10, note = 'z' WHERE id = 1; " +
+			"UPDATE t SET n = 20 WHERE id = 2; DELETE FROM t WHERE id = 3")
+		if m.converges(); m.counts[database.EventReload] != 0 {
+			c.t.Errorf("the table was read again: %s", m.log.text)
+		}
+	},
 	// Debezium fails on a table whose only unique index has an expression.
 	"index_on_an_expression": func(c *changeCase) {
 		c.exec("ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL; CREATE UNIQUE INDEX ON t (id, COALESCE(note, ''))")

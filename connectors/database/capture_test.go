@@ -28,7 +28,8 @@ func addRandomHistories(cases map[string]func(c *changeCase)) {
 }
 
 func TestCapture(t *testing.T) {
-	database.LowerHeldRows(t, 3000)
+	database.LowerLimits()
+	t.Parallel()
 	cases := maps.Clone(captureCases)
 	maps.Copy(cases, reportedCases)
 	maps.Copy(cases, sqlCases)
@@ -169,6 +170,7 @@ var captureCases = map[string]func(c *changeCase){
 		c.exec("ALTER TABLE staging.u SET SCHEMA public")
 		other.exec("BEGIN; INSERT INTO u VALUES (1)")
 		m.until(func() bool { return c.column("SELECT 1 FROM pg_publication_tables WHERE tablename = 'u'") != nil })
+		m.until(func() bool { return m.log.has("wait for an open transaction") })
 		other.exec("INSERT INTO u VALUES (2); COMMIT")
 		m.converges()
 		c.exec("INSERT INTO u VALUES (3)")

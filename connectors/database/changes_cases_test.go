@@ -209,10 +209,10 @@ var sharedCases = map[string]func(c *changeCase){
 }
 
 func TestPostgresChangeCases(t *testing.T) {
+	database.LowerLimits()
 	t.Parallel()
 	cases := maps.Clone(sharedCases)
 	maps.Copy(cases, postgresChangeCases)
-	database.LowerSlotWarning(t, 1<<20)
 	s := postgres(t)
 	runCases(t, s, cases)
 
@@ -241,6 +241,44 @@ const partitioned = "DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, no
 	"CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (10); INSERT INTO t VALUES (1, 0, 'a')"
 
 var postgresChangeCases = map[string]func(c *changeCase){
+	"old_slot": func(c *changeCase) { // a job without state updates the sink of an earlier one, and sees no old value
+		c.exec("ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (2, 0, ''), (3, 0, '')")
+		old := c.follow()
+		old.expect("1 1/1", "2 1/0", "3 1/0")
+		old.open.Close()
+		c.exec("UPDATE t SET n = -1; DELETE FROM t WHERE id = 2; UPDATE t SET id = 4 WHERE id = 3")
+		c.exec("UPDATE t SET n = 7")
+		r := newReplica(c.t, c.changes)
+		r.saved, r.rows = old.rows, maps.Clone(old.rows)
+		if r.until(func(n int) bool { return n > 0 }, ""); !r.last.Deleted || r.last.Values[1] != nil {
+			c.t.Errorf("the first change is %+v", r.last)
+		}
+		r.checkpoint()
+		r.restore()
+		if r.expect("1 7/1", "4 7/0"); len(r.history) != 2 {
+			c.t.Errorf("the rows were %q", r.history)
+		}
+		r.open.Close()
+		c.exec("TRUNCATE t; INSERT INTO t VALUES (5, 5, '')")
+		r = newReplica(c.t, c.changes)
+		r.expect("5 5/0")
+		r.warns("truncated before its snapshot")
+	},
+	"slot_older_than_publication": func(c *changeCase) {
+		c.exec("SELECT pg_create_logical_replication_slot(current_database(), 'pgoutput')")
+		c.exec("UPDATE t SET n = 5")
+		r := c.follow()
+		r.expect("1 1/1")
+	},
+	"large_values_of_moved_rows": func(c *changeCase) { // each look-up but the last of a key finds no row, or another
+		c.exec("ALTER TABLE t ALTER note SET STORAGE EXTERNAL; INSERT INTO t SELECT i, 0, repeat('x', 9000 + i) FROM generate_series(2, 5) i")
+		r := c.follow()
+		r.open.Close()
+		c.exec("UPDATE t SET n = 2; UPDATE t SET id = 9 WHERE id = 2; UPDATE t SET id = 2 WHERE id = 3; UPDATE t SET id = 3 WHERE id = 9")
+		c.exec("DELETE FROM t WHERE id >= 4; INSERT INTO t VALUES (4, 4, 'new'); UPDATE t SET n = 3 WHERE id = 1")
+		r.restore()
+		r.expect("1 3/1", "2 2/9003", "3 2/9002", "4 4/3")
+	},
 	"generated_column": func(c *changeCase) {
 		c.exec("ALTER TABLE t DROP note, ADD note TEXT GENERATED ALWAYS AS (repeat('x', n)) STORED")
 		r := c.follow()

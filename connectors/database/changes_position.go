@@ -94,6 +94,20 @@ func (p *logPosition) lists(s *selection) bool {
 	return p.Selection == s.name()
 }
 
+// keepMembers forgets the members that the job no longer has. That must precede its first checkpoint, which has dropped their state
+// downstream, and may be taken before the server answers.
+func (p *logPosition) keepMembers(selections []*selection) {
+	gone := func(member string) bool {
+		return member != "" && !slices.ContainsFunc(selections, func(of *selection) bool { return of.member == member })
+	}
+	p.Members = slices.DeleteFunc(slices.Clone(p.Members), gone)
+	for _, id := range p.capturedIDs() {
+		if gone(p.Captured[id].Member) {
+			p.release(id)
+		}
+	}
+}
+
 // singleTable is the state in the format that had only one table. A new split also starts in this format.
 type singleTable struct {
 	// Copied says that the snapshot is complete or skipped. Until then, After is the key of the last row read.
@@ -139,6 +153,9 @@ type snapshot struct {
 	Partition uint64 `json:"partition,omitempty"`
 	// NotBefore delays the snapshot until this LSN, so that older changes do not overwrite its rows.
 	NotBefore uint64 `json:"notBefore,omitempty"`
+	// First says that the job has emitted no row of the PostgreSQL table. Of the changes before the snapshot, it emits only the keys of
+	// deleted rows, which a sink may have from an earlier job. Old values could fail the job although they have been corrected.
+	First bool `json:"first,omitempty"`
 	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
 	File    string `json:"file,omitempty"`
 	Catalog string `json:"catalog,omitempty"`
@@ -176,6 +193,11 @@ func (p *logPosition) capturedIDs() []string { return slices.Sorted(maps.Keys(p.
 func (p *logPosition) schedule(s snapshot) {
 	p.Snapshots = append(slices.Clip(p.Snapshots), s)
 	p.fill()
+}
+
+// awaitsFirst reports whether a table has a pending snapshot that is First.
+func (p *logPosition) awaitsFirst(id string) bool {
+	return slices.ContainsFunc(p.Snapshots, func(s snapshot) bool { return s.First && s.Table == id })
 }
 
 // snapshotDue reports whether a snapshot must be read before more of the log.

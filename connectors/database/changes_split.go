@@ -90,6 +90,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 			"cannot take over each other's state: start the job without it"))
 	}
 	at.Progress, at.SnapshotOnly = nil, r.snapshotOnly
+	at.keepMembers(r.selections)
 	if !r.Server.isMySQL() && !r.snapshotOnly && r.ctx.CheckpointInterval == 0 {
 		r.ctx.Log.Warn("the job takes no checkpoints, so its replication slot never advances and the server keeps all of its log: "+
 			"set execution.checkpointing.interval, and drop the slot when it is no longer needed", "slot", r.Slot)
@@ -225,7 +226,7 @@ func (s *changeSplit[T]) Position() []byte {
 	unlisted := slices.ContainsFunc(s.selections, func(of *selection) bool { return !at.lists(of) }) // new in this version of the job
 	p := &cdcprogress.Progress{
 		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || !at.complete() && !at.filling(),
-		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Stalled: s.queue.stalled(),
+		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Members: at.Members, Stalled: s.queue.stalled(),
 	}
 	if !s.Server.isMySQL() {
 		p.LSN = at.LSN

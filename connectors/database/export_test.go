@@ -9,16 +9,6 @@ func AllowShortSilence(t *testing.T) {
 	t.Cleanup(func() { leastSilence = before })
 }
 
-// LowerSlotWarning sets the size at which slots are reported, until a test ends. No source of PostgreSQL may be open.
-func LowerSlotWarning(t *testing.T, bytes uint64) {
-	before := slotWarning
-	slotWarning = bytes
-	t.Cleanup(func() { slotWarning = before })
-}
-
-// LowerHeldRows sets the size of a transaction that a checkpoint waits for, until a test ends. The test must not be a parallel one.
-func LowerHeldRows(t *testing.T, rows int) {
-	before := mostHeldRows
-	mostHeldRows = rows
-	t.Cleanup(func() { mostHeldRows = before })
-}
+// LowerLimits lowers the size at which slots are reported to 1 MiB, and that of a transaction which a checkpoint waits for to 3,000 rows.
+// They stay so, since parallel tests read them. A test must call it before t.Parallel.
+func LowerLimits() { slotWarning, mostHeldRows = 1<<20, 3000 }

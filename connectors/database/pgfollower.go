@@ -36,7 +36,8 @@ type pgFollower struct {
 	quiet  time.Duration // how long the replication connection has been waited for since its last message
 	sender uint32        // the server's process of the last replication connection; 0 before the first
 
-	holder slotHolder
+	holder  slotHolder
+	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
 
 	adoptAt uint64 // where in the log Capture adopts a catalog that has changed; 0 for nowhere
 	adopts  bool   // the next session does so at once
@@ -293,6 +294,8 @@ func (f *pgFollower) receive(ctx context.Context) error {
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == "55000" { // the slot may have been invalidated
 		_, lost := f.findSlot(ctx)
 		return cmp.Or(lost, err)
+	} else if ok && pg.Code == "42704" { // the publication did not exist at this place of the log
+		return f.skipUnpublished(ctx, err)
 	}
 	return err
 }

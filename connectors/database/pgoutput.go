@@ -141,7 +141,7 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 	case 'T':
 		m.take(5) // the number of tables, and options
 		for reported := map[*pgTable]bool{}; len(m.b) > 0; {
-			if err := f.once(m.number(4), func(r *pgRelation) error { return f.truncate(ctx, r.table, reported) }); err != nil {
+			if err := f.once(m.number(4), func(r *pgRelation) error { return f.truncate(ctx, r, reported) }); err != nil {
 				return err
 			}
 		}
@@ -214,9 +214,13 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 }
 
 // truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
-func (f *pgFollower) truncate(ctx context.Context, t *pgTable, reported map[*pgTable]bool) error {
+func (f *pgFollower) truncate(ctx context.Context, r *pgRelation, reported map[*pgTable]bool) error {
+	t := r.table
 	switch {
 	case reported[t]:
+	case r.early:
+		f.ctx.Log.Warn("the table was truncated before its snapshot: if the sink has rows of an earlier job, the truncated ones stay there",
+			"table", t.String())
 	case t.schema != nil && t.Partitioned:
 		return f.reloadNow(ctx, t, "it was truncated, as a whole or in a partition")
 	case t.schema != nil:
@@ -260,6 +264,11 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 	}
 	unidentified = unidentified || !hasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, omitted)
 	switch {
+	case r.early:
+		if old != nil && !unidentified && hasKey(old, keyAt) && (letter == 'D' || !sameKey(old, row, keyAt)) {
+			f.emit(t, EventDelete, nil, onlyKey(old, keyAt))
+		}
+		return nil
 	case unidentified && t.schema != nil:
 		return f.reloadNow(ctx, t, "the log has a change that does not identify its row")
 	case unidentified:
@@ -291,6 +300,15 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		f.emit(t, EventUpdate, row, nil)
 	}
 	return nil
+}
+
+// onlyKey returns a row that is NULL outside its key.
+func onlyKey(row []*string, keyAt []int) []*string {
+	key := make([]*string, len(row))
+	for _, at := range keyAt {
+		key[at] = row[at]
+	}
+	return key
 }
 
 // emit passes on a change of the current transaction.

@@ -52,14 +52,22 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 func (f *pgFollower) prepareSlot(ctx context.Context, tables []*pgTable) (binlogPlace, error) {
 	fresh := f.at.LSN == 0
 	created, err := f.findSlot(ctx)
-	skips := slices.ContainsFunc(f.selections, func(of *selection) bool { return of.SkipSnapshot })
-	if err == nil && fresh && !created && !f.at.Copied && !skips {
+	// Changes reads an old slot for its deletes, and so brings the sink of an earlier job up to date.
+	reads := f.readsAlone() || slices.ContainsFunc(f.selections, func(of *selection) bool { return of.SkipSnapshot })
+	f.oldSlot = fresh && !created && !f.at.Copied
+	if err == nil && f.oldSlot && !reads {
+		f.oldSlot = false
 		err = f.skipOldChanges(ctx, tables)
 	}
 	if err != nil {
 		return binlogPlace{}, err
 	}
 	return f.logEnd(ctx)
+}
+
+// readsAlone reports whether the follower is that of Changes.
+func (f *pgFollower) readsAlone() bool {
+	return f.selections[0].member == "" && f.selections[0].capture == nil
 }
 
 // keep returns the tables that pass a check. A table that appears while the job runs may still be waiting for its key or its
@@ -267,6 +275,8 @@ func (f *pgFollower) reconcile(tables []*pgTable, now uint64) {
 		switch old := f.at.Captured[id]; {
 		case f.at.Selection == "" && f.saved.LSN != 0 && f.splitID != t.of.name() && f.splitID != id:
 			f.schedule(t, snapshot{NotBefore: now}) // the single-table state is that of another table
+		case f.at.Selection == "" && f.oldSlot && !t.of.SkipSnapshot:
+			f.schedule(t, snapshot{NotBefore: now, First: true})
 		case f.at.Selection == "":
 			f.scheduleFirst(t.of, id, t.order)
 			f.at.EstimatedRows += t.estimate
@@ -274,7 +284,7 @@ func (f *pgFollower) reconcile(tables []*pgTable, now uint64) {
 		case old != nil:
 			f.compare(old, t, now)
 		case t.of.member == "" || !t.of.SkipSnapshot || f.at.lists(t.of):
-			f.schedule(t, snapshot{NotBefore: now})
+			f.schedule(t, snapshot{NotBefore: now, First: t.of.member != "" && !f.at.lists(t.of)})
 		}
 		captured[id] = t.captured()
 	}

@@ -36,6 +36,7 @@ type pgRelation struct {
 	names  []string // of the values in a tuple
 	places []int    // index of each of the table's selected columns in a tuple, or -1
 	added  []int    // the selected columns that were added after these rows
+	early  bool     // these rows precede the table's first snapshot
 }
 
 // tuple reads a row.
@@ -53,7 +54,7 @@ func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) 
 	relations := make([]pgRelation, len(tables))
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]
-		relations[i] = pgRelation{table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names)}
+		relations[i] = pgRelation{table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names), early: f.at.awaitsFirst(t.id())}
 		if t.schema != nil && !t.reloading {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
 		}

@@ -80,10 +80,25 @@ func (f *pgFollower) skipOldChanges(ctx context.Context, tables []*pgTable) erro
 	if err != nil {
 		return err
 	}
-	f.ctx.Log.Warn("the job starts without state on an existing slot, and skips the changes before its snapshot: "+
-		"if the sink has rows of an earlier job, those that were deleted or truncated since stay there", "slot", f.Slot)
+	f.warnOfSkipping()
 	f.at.LSN = max(f.at.LSN, toNumber(rows[0][0]))
 	return f.awaitWriters(ctx, tables...)
+}
+
+func (f *pgFollower) warnOfSkipping() {
+	f.ctx.Log.Warn("the job starts without state on an existing slot, and skips the changes before its snapshot: "+
+		"if the sink has rows of an earlier job, those that were deleted or truncated since stay there", "slot", f.Slot)
+}
+
+// skipUnpublished handles the server's refusal to decode changes that are older than the publication. If they precede the first
+// snapshots of all tables, the next session begins with those.
+func (f *pgFollower) skipUnpublished(ctx context.Context, refusal error) error {
+	if !f.readsAlone() || len(f.at.Snapshots) == 0 || !f.at.Snapshots[0].First {
+		return refusal
+	}
+	f.warnOfSkipping()
+	f.inside, f.at.Within, f.at.LSN = false, nil, max(f.at.LSN, f.at.Snapshots[0].NotBefore)
+	return cmp.Or(f.save(ctx), errNewSession)
 }
 
 // slotHolder is the server's process that was found reading the slot.

@@ -115,6 +115,9 @@ func (f *pgFollower) snapshotWithoutKey(ctx context.Context, t *pgTable, s snaps
 	return err
 }
 
+// awaitWriters warns after this many rounds of 0.1 s, and then at this interval.
+const firstWriterWarning, writerWarningEvery = 30, 600
+
 // awaitWriters waits for the transactions that are now writing to some tables. What they wrote before a table was
 // published is not in the log, so the snapshot must see it.
 func (f *pgFollower) awaitWriters(ctx context.Context, tables ...*pgTable) error {
@@ -129,8 +132,13 @@ func (f *pgFollower) awaitWriters(ctx context.Context, tables ...*pgTable) error
 	if err != nil || rows[0][0] == nil {
 		return err
 	}
-	for waitFor := *rows[0][0]; err == nil && len(rows) > 0; {
-		rows, err = f.query(ctx, "SELECT pg_sleep(0.1)"+writers+" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, waitFor)
+	for waitFor, round := *rows[0][0], 1; err == nil && len(rows) > 0; round++ {
+		rows, err = f.query(ctx, "SELECT pg_sleep(0.1), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+writers+
+			" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, waitFor)
+		if round%writerWarningEvery == firstWriterWarning && len(rows) > 0 {
+			f.ctx.Log.Warn("a snapshot, and all changes of its slot, wait for an open transaction that has written to the table: "+
+				"commit or end it", "table", *rows[0][2], "process", *rows[0][1], "slot", f.Slot)
+		}
 	}
 	return err
 }

@@ -3,12 +3,17 @@ package database_test
 import (
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/connectortest"
+	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/operators"
@@ -17,8 +22,10 @@ import (
 
 // sqlCases run SQL jobs whose tables share a slot.
 var sqlCases = map[string]func(c *changeCase){
-	"sql_transfers": func(c *changeCase) { transfers(c, false) },
-	"sql_unaligned": func(c *changeCase) { transfers(c, true) },
+	"sql_transfers":     func(c *changeCase) { transfers(c, false) },
+	"sql_unaligned":     func(c *changeCase) { transfers(c, true) },
+	"sql_job_changes":   changedJobs,
+	"sql_table_returns": returningTable,
 	"sql_job_grows": func(c *changeCase) { // by a column of t, a new table, and a second reading of t with a watermark
 		c.exec("CREATE TABLE u (k TEXT PRIMARY KEY); INSERT INTO u VALUES ('x'); ALTER TABLE t ADD at TIMESTAMP(3) DEFAULT '2026-01-01'")
 		tables := c.declare("t", "t", "id INT, n INT, note STRING", ", 'slot.shared' = 'true'") +
@@ -31,9 +38,7 @@ var sqlCases = map[string]func(c *changeCase){
 		if !traces.has("TableSourceScan(slot sql_job_grows") || !traces.has("ChangelogNormalize") {
 			c.t.Errorf("the row's trace has %s", traces.text)
 		}
-		x.Stop()
-		_, err := x.Wait()
-		st.Must(c.t, err)
+		x.stop()
 		c.exec("INSERT INTO t VALUES (2, 5, 'b', '2026-01-01'); INSERT INTO u VALUES ('y')")
 		x = c.startSQL(tables, "SELECT note FROM t UNION ALL SELECT big FROM u UNION ALL "+
 			"SELECT CAST(window_start AS STRING) FROM TUMBLE(TABLE timed, DESCRIPTOR(`at`), INTERVAL '1' DAY) "+
@@ -42,9 +47,84 @@ var sqlCases = map[string]func(c *changeCase){
 		c.exec("INSERT INTO t VALUES (3, 0, 'c', '2026-01-03')")
 		x.becomes("2026-01-01 00:00:00.000", "X", "Y", "b", "c")
 		c.exec("TRUNCATE u; INSERT INTO u VALUES ('z'); TRUNCATE t")
-		_, err = x.Wait()
+		_, err := x.Wait()
 		st.Fails(c.t, err, "public.t, at")
 	},
+}
+
+// changedJobs resumes a job in ways that read a table again. No state may get its rows twice, or miss those of another table.
+func changedJobs(c *changeCase) {
+	c.exec("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1)")
+	narrow, wide, u := c.declare("t", "t", "id INT", ""), c.declare("t", "t", "id INT, n INT", ""), c.declare("u", "u", "id INT", "")
+	const count, join = "SELECT CAST(COUNT(*) AS STRING) FROM t", "SELECT 'joined' FROM t JOIN u ON t.id = u.id"
+	const both = count + " UNION ALL SELECT 'u' FROM u"
+	config := local.Config{CheckpointDir: c.t.TempDir()}
+	x := c.startSQL(narrow, count, config)
+	x.becomes("1")
+	x.stop()
+	config.Restore = "latest"
+	for i, step := range []struct{ tables, query string }{{narrow + u, both}, {wide + u, both}, {wide, count}} {
+		c.exec(fmt.Sprintf("INSERT INTO t VALUES (%d)", i+2))
+		config.AllowNonRestoredState = false
+		job, _ := st.Query(step.tables, "SELECT COALESCE(line, 'NULL') FROM ("+step.query+") q (line)")
+		_, err := local.Start(job, config)
+		st.Fails(c.t, err, "GroupAggregate-")
+		config.AllowNonRestoredState = true
+		if i == 1 {
+			_, err = c.startSQL(wide+u, join, local.Config{
+				CheckpointDir: c.copyOf(config.CheckpointDir), Restore: "latest", AllowNonRestoredState: true,
+			}).Wait()
+			st.Fails(c.t, err, "would lack the rows that were already read of default_catalog.default_database.u")
+		}
+		x = c.startSQL(step.tables, step.query, config)
+		x.until("the count", func(rows []string) bool { return slices.Contains(rows, fmt.Sprint(i+2)) })
+		x.stop()
+	}
+}
+
+func (c *changeCase) copyOf(dir string) string {
+	to := c.t.TempDir()
+	st.Must(c.t, os.CopyFS(to, os.DirFS(dir)))
+	return to
+}
+
+// returningTable removes a table from a job and adds it again. Flink CDC kept such a table in its savepoints. Here the job between
+// takes its checkpoint while the server does not answer.
+func returningTable(c *changeCase) {
+	c.exec("CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u VALUES (1, 0, 'old')")
+	u := c.changes
+	u.Table = "public.u"
+	members := map[string]database.ChangesConfig{"t": c.changes, "u": u}
+	splits, err := connectortest.Splits(database.SharedChanges(members))
+	st.Must(c.t, err)
+	run := func(members map[string]database.ChangesConfig, untilComplete bool) (rows []string) {
+		reader, err := database.SharedChanges(members).Reader(connectors.ReaderContext{Wake: func() {}})
+		st.Must(c.t, err)
+		open, err := reader.Open(splits[0])
+		st.Must(c.t, err)
+		defer open.Close()
+		st.Must(c.t, wait.Within(*changesPatience, func() (err error) {
+			if untilComplete {
+				_, _, err = open.Poll(100, func(x *database.SharedChange, _ flow.Time) {
+					if x.Reject != nil {
+						c.t.Fatal(x.Reject.Reason)
+					}
+					rows = append(rows, x.Member+" "+orNull(x.Values[0])+" "+orNull(x.Values[2]))
+				})
+				st.Must(c.t, err)
+			}
+			splits[0].State = open.Position()
+			if p, _ := cdcprogress.Of(splits[0].State); untilComplete && !p.Complete() {
+				return fmt.Errorf("the progress is %+v", p)
+			}
+			return nil
+		}))
+		return rows
+	}
+	st.Equal(c.t, run(members, true), "t 1 a", "u 1 old")
+	run(map[string]database.ChangesConfig{"t": c.changes}, false)
+	c.exec("TRUNCATE u; INSERT INTO u VALUES (2, 0, 'bad'), (3, 0, 'bad'); DELETE FROM u WHERE id = 3; UPDATE u SET note = 'new'")
+	st.Equal(c.t, run(members, true), "u 3 NULL", "u 2 new") // a delete, and the snapshot
 }
 
 // spanNames traces every row.
@@ -63,15 +143,15 @@ func TestTablesShareASlot(t *testing.T) {
 	}
 	const query = "SELECT COALESCE(CAST(id AS STRING), '') FROM (SELECT id FROM a UNION ALL SELECT id FROM b UNION ALL SELECT id FROM c)"
 	job, _ := st.Query(table("a", "one", "x")+table("b", "two", "x")+table("c", "one", "x"), query)
-	var sources []string
+	var uids []string
 	for _, n := range job.Graph().Nodes {
-		if n.Source != nil {
-			sources = append(sources, n.Name+" "+n.UID)
+		if n.Source != nil || n.Kind == "ChangelogNormalize" {
+			uids = append(uids, n.UID)
 		}
 	}
-	st.Equal(t, sources, // running jobs find their state by these UIDs
-		"TableSourceScan(slot one of shop) TableSourceScan-03dfe76141c984b7",
-		"TableSourceScan(default_catalog.default_database.b) TableSourceScan-be1e1afdb7500f06")
+	st.Equal(t, uids, // running jobs find their state by these: the slot one, a, the table b with its own source, and c
+		"TableSourceScan-03dfe76141c984b7", "ChangelogNormalize-2775cbfadc92c2fe",
+		"TableSourceScan-be1e1afdb7500f06", "ChangelogNormalize-7056db1b38e46ff6", "ChangelogNormalize-47ee15ed57bd253c")
 	job, _ = st.Query(table("a", "one", "x")+table("b", "two", "x")+table("c", "one", "secret"), query)
 	_, err := job.Build()
 	if st.Fails(t, err, "share the slot one must have the same"); strings.Contains(err.Error(), "secret") {
@@ -140,6 +220,13 @@ func (c *changeCase) startSQL(tables, query string, config local.Config) sqlJob 
 	st.Must(c.t, err)
 	c.t.Cleanup(x.Close)
 	return sqlJob{x, result, c.t}
+}
+
+func (x sqlJob) stop() {
+	x.t.Helper()
+	x.Stop()
+	_, err := x.Wait()
+	st.Must(x.t, err)
 }
 
 func (x sqlJob) until(what string, holds func(rows []string) bool) {

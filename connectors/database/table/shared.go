@@ -2,12 +2,15 @@ package table
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/plan"
 )
@@ -25,25 +28,65 @@ func (p *changesTable) sharedScan() *plan.SharedScan {
 	}
 }
 
+// Definition is a digest of what a shared source reads for the table. A table whose definition changes gets a new snapshot.
+func (p *changesTable) Definition(columns []plan.Column) string {
+	c := p.config
+	definition := fmt.Sprintf("%q %q %q %q", c.Table, c.Tables.Schema, c.Tables.Table, c.Key)
+	for _, read := range columns {
+		definition += fmt.Sprintf(" %q %q %s", read.Name, read.Metadata, read.Type.Nullable())
+	}
+	digest := sha256.Sum256([]byte(definition))
+	return hex.EncodeToString(digest[:6])
+}
+
 // sharedSource reads the changes of several tables as one stream, and divides them among the readers that each table would have alone.
 type sharedSource struct {
 	connectors.Source[database.SharedChange]
 	members []plan.SharedMember
 	places  map[string]int // of the members, by their IDs
+	states  []combinedState
+}
+
+// combinedState is the state of an operator that has the rows of several members.
+type combinedState struct {
+	members     []int
+	description string
+}
+
+// Combine is called by the planner for each combinedState.
+func (s *sharedSource) Combine(members []int, state string) {
+	s.states = append(s.states, combinedState{members, state})
+}
+
+// checkResume refuses a position that has some members of a combinedState and lacks others. That state starts empty, and would never
+// get the rows that were already read.
+func (s *sharedSource) checkResume(split connectors.Split) error {
+	progress, _ := cdcprogress.Of(split.State) // without it, no member continues
+	continues := make([]bool, len(s.members))
+	for id, i := range s.places {
+		continues[i] = slices.Contains(progress.Members, id)
+	}
+	for _, state := range s.states {
+		fresh := slices.IndexFunc(state.members, func(i int) bool { return !continues[i] })
+		old := slices.IndexFunc(state.members, func(i int) bool {
+			return continues[i] && !s.members[i].Table.(*changesTable).config.SkipSnapshot
+		})
+		if fresh >= 0 && old >= 0 {
+			return connectors.Permanent(fmt.Errorf("the table %s is new in the job or declared differently, so the state of %q starts empty, "+
+				"and would lack the rows that were already read of %s: start the job without its state, or declare that table under "+
+				"a new name, so that it is read again too",
+				s.members[state.members[fresh]].Name, state.description, s.members[state.members[old]].Name))
+		}
+	}
+	return nil
 }
 
 func newSharedSource(members []plan.SharedMember) (connectors.Source[column.Batch], error) {
 	s, configs := &sharedSource{members: members, places: map[string]int{}}, map[string]database.ChangesConfig{}
 	for i, m := range members {
-		c := m.Table.(*changesTable).configOf(m.Columns)
-		// Checkpoints have these IDs. A table whose definition changes gets another, and so a new snapshot.
-		definition := fmt.Sprintf("%q %q %q %q", c.Table, c.Tables.Schema, c.Tables.Table, c.Key)
-		for _, read := range m.Columns {
-			definition += fmt.Sprintf(" %q %q %s", read.Name, read.Metadata, read.Type.Nullable())
-		}
-		digest := sha256.Sum256([]byte(definition))
-		id := fmt.Sprintf("%s#%x", m.Name, digest[:6])
-		configs[id], s.places[id] = c, i
+		table := m.Table.(*changesTable)
+		id := m.Name + "#" + table.Definition(m.Columns) // checkpoints have these IDs
+		configs[id], s.places[id] = table.configOf(m.Columns), i
 	}
 	s.Source = database.SharedChanges(configs)
 	return s, nil
@@ -54,7 +97,7 @@ func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[c
 	if err != nil {
 		return nil, err
 	}
-	r := &sharedReader{changes: changes, places: s.places, ctx: ctx}
+	r := &sharedReader{changes: changes, source: s, ctx: ctx}
 	for _, m := range s.members {
 		table, in := m.Table.(*changesTable), &inbox{}
 		rows, err := table.onError.Guard(table.gathering(func(database.ChangesConfig) connectors.Source[database.Change] {
@@ -78,7 +121,7 @@ func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[c
 // sharedReader implements exec.MemberReader.
 type sharedReader struct {
 	changes connectors.Reader[database.SharedChange]
-	places  map[string]int
+	source  *sharedSource
 	ctx     connectors.ReaderContext
 	inboxes []*inbox
 	readers []connectors.Reader[column.Batch]
@@ -91,6 +134,9 @@ func (r *sharedReader) Member() int { return r.member }
 func (r *sharedReader) RowsRead() int64 { return r.rows }
 
 func (r *sharedReader) Open(s connectors.Split) (connectors.SplitReader[column.Batch], error) {
+	if err := r.source.checkResume(s); err != nil {
+		return nil, err
+	}
 	changes, err := r.changes.Open(s)
 	if err != nil {
 		return nil, err
@@ -126,7 +172,7 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 	r, rows, bytes := s.of, 0, 0
 	limit := min(r.ctx.BatchRows(column.BatchRows), max(1, pollBytes/max(1, s.width)))
 	status, next, err := s.SplitReader.Poll(limit, func(c *database.SharedChange, _ flow.Time) {
-		in := r.inboxes[r.places[c.Member]]
+		in := r.inboxes[r.source.places[c.Member]]
 		in.changes, rows = append(in.changes, *c), rows+1
 		for _, v := range c.Values {
 			if v != nil {

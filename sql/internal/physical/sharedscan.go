@@ -25,6 +25,18 @@ type scanGroup struct {
 	scans []*logical.Node
 }
 
+// sharedTable is what contract.SharedScan.Table implements.
+type sharedTable interface {
+	// Definition is a digest of what the source reads for the table. When it changes, the source reads the table from its start.
+	Definition(columns []contract.Column) string
+}
+
+// combinedSource is what the result of contract.SharedScan.Source implements.
+type combinedSource interface {
+	// Combine says that one state has the rows of several members, so that they can start only together.
+	Combine(members []int, state string)
+}
+
 // planSharedScans groups the scans by their logs. A table that is alone keeps the source, the UID and the state of earlier releases.
 func (p *Plan) planSharedScans() {
 	var groups []*scanGroup
@@ -46,6 +58,45 @@ func (p *Plan) planSharedScans() {
 		for _, n := range g.scans {
 			c := p.of(n)
 			c.group, c.notes = g, append(c.notes, "shared=["+g.log.Log+"]")
+		}
+	}
+}
+
+// sharedIdentity ties the state of n to the shared scans upstream. Such a scan emits all its rows again when its definition changes, and
+// when it joins or leaves a shared source. State that has those rows must not be restored then. It is empty without shared scans.
+func (p *Plan) sharedIdentity(n *logical.Node) string {
+	if !n.HasKeyedState() {
+		return ""
+	}
+	var lines []string
+	for _, up := range logical.InputsFirst(n) {
+		if g, op := p.of(up).group, up.Scan(); g != nil {
+			lines = append(lines, "\n"+g.log.Log+" "+memberName(up)+" "+op.From.Shared.Table.(sharedTable).Definition(op.Read))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func memberName(scan *logical.Node) string {
+	return strings.TrimSpace(scan.Text + " " + scan.Scan().Hints)
+}
+
+// combine tells the source of a group which of its members meet in the state of an operator. A SinkMaterializer does not count: the
+// sink still has the rows that it lacks.
+func (p *Plan) combine(g *scanGroup, source combinedSource) {
+	for _, n := range logical.InputsFirst(p.sinks...) {
+		if !n.HasKeyedState() || n.Kind == logical.KindSinkMaterializer {
+			continue
+		}
+		var members []int
+		for _, up := range logical.InputsFirst(n) {
+			if p.of(up).group == g {
+				members = append(members, slices.Index(g.scans, up))
+			}
+		}
+		if len(members) > 1 {
+			source.Combine(members, n.State.Description)
 		}
 	}
 }
@@ -91,7 +142,7 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 	names := map[string]int{}
 	for _, n := range g.scans {
 		op := n.Scan()
-		name := b.unique(names, strings.TrimSpace(n.Text+" "+op.Hints), " ")
+		name := b.unique(names, memberName(n), " ")
 		members = append(members, contract.SharedMember{Name: name, Table: op.From.Shared.Table, Columns: op.Read})
 		letters, _ := op.Source.(interface{ KeepsLetters() bool })
 		member := exec.SharedMemberSpec{Types: typesOf(op.Read), KeepsLetters: letters != nil && letters.KeepsLetters()}
@@ -100,6 +151,7 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 	}
 	var err error
 	if spec.Source, err = g.log.Source(members); err == nil {
+		b.combine(g, spec.Source.(combinedSource))
 		err = spec.Source.Check()
 	}
 	state, kind := fmt.Sprintf(logical.ScanState, g.log.Log), logical.KindTableScan.String()

@@ -34,6 +34,9 @@ func newNaming(p *Plan) *naming {
 // identity returns logical.Node.Identity of n, for the operator that was chosen.
 func (p *Plan) identity(n *logical.Node) string { return n.Identity(p.of(n).batch) }
 
+// identity adds to that of the plan which snapshots the state of n has seen.
+func (g *naming) identity(n *logical.Node) string { return g.Plan.identity(n) + g.sharedIdentity(n) }
+
 // uid returns the UID of n.
 func (g *naming) uid(n *logical.Node) string {
 	if op := logical.OpOf[logical.SinkOp](n); op != nil && op.Stored {
