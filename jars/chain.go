@@ -39,10 +39,12 @@ type chain struct {
 	request    frame
 	answer     frame
 	blocked    bool
-	onPartial  func(op byte, b *body) // partial, made once
-	emitted    record
-	state      chainState
-	last       flow.CheckpointID // of the barrier after which the job ends; 0 before
+	// wantsFull says that the chain measures idleness, and full is what it was last told about its outputs.
+	wantsFull, full bool
+	onPartial       func(op byte, b *body) // partial, made once
+	emitted         record
+	state           chainState
+	last            flow.CheckpointID // of the barrier after which the job ends; 0 before
 	// saved is the operator state between BeforeBarrier and Snapshot, and position the checksum of the head's.
 	saved, position []byte
 }
@@ -59,7 +61,7 @@ func newChain(p *plan, index int) *chain {
 		}
 	}
 	c.inputs, c.outputs = make([]operators.Input[record], inputs), make([]operators.Output[record], outputs)
-	c.onPartial, c.woken = c.partial, func() { c.call(c.request.begin(opInput)) }
+	c.onPartial, c.woken = c.partial, func() { c.input(c.request.begin(opInput)) }
 	return c
 }
 
@@ -83,7 +85,7 @@ func (c *chain) Open(ctx *operators.Context) error {
 	for i := range c.outputs {
 		c.outputs[i].Next()
 	}
-	if err := c.state.open(ctx, c.vertex.Keyed, c.plan.firstID(ctx.RestoredCheckpoint)); err != nil {
+	if err := c.state.open(ctx, c.plan, c.vertex); err != nil {
 		return err
 	}
 	c.session = newSession(context.Background())
@@ -109,12 +111,12 @@ func (c *chain) ready() {
 	ctx := c.ctx
 	ctx.Coordinator.Send([]byte{eventHello})
 	c.request.begin(opOpen).int32(c.index).text(ctx.Name).int32(ctx.MaxParallelism).int32(ctx.Subtask).int32(ctx.Parallelism).
-		int32(max(0, int(ctx.Attempt)-1)).bool(ctx.AllowNonRestoredState).bool(ctx.RestoredCheckpoint == 0)
+		int32(max(0, int(ctx.Attempt)-1)).bool(c.plan.Batch).bool(ctx.AllowNonRestoredState).bool(ctx.RestoredCheckpoint == 0)
 	for _, v := range c.plan.Vertices {
 		c.request.int32(ctx.Coordinator.ParallelismOf(v.UID))
 	}
 	c.state.addRestored(&c.request)
-	c.call(&c.request)
+	c.wantsFull = c.call(&c.request).bool()
 	c.listen()
 }
 
@@ -142,6 +144,16 @@ func (c *chain) must(err error) {
 func (c *chain) call(request *frame) *body {
 	b, err := c.session.call(*request, c.onPartial)
 	c.must(err)
+	return b
+}
+
+// input sends an opInput. Weir gives a subtask with full outputs no records, which the chain must not take for idleness.
+func (c *chain) input(request *frame) *body {
+	b := c.call(request)
+	if full := c.wantsFull && (c.blocked || c.ctx.Task.Full()); full != c.full {
+		c.full = full
+		c.call(c.request.begin(opFull).bool(full))
+	}
 	return b
 }
 
@@ -191,7 +203,7 @@ func (c *chain) take(input int, values []record, times []flow.Time) {
 	for i := range values {
 		c.request.int8(elementRecord).int8(input).int64(int64(times[i])).bytes(values[i].Data)
 		if len(c.request) >= frameBytes || i == len(values)-1 {
-			c.call(&c.request)
+			c.input(&c.request)
 			c.request.begin(opInput)
 		}
 	}
@@ -213,7 +225,7 @@ func (c *chain) HearWatermark(w flow.Watermark) {
 // advance reports whether the operators have seen w. In the BATCH mode the records that were held back come first.
 func (c *chain) advance(w flow.Watermark) bool {
 	c.ready()
-	return !c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle)).more()
+	return !c.input(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle)).more()
 }
 
 // Watermark is not called.
@@ -221,6 +233,12 @@ func (c *chain) Watermark(flow.Watermark) bool { return true }
 
 // ProcessingTime has nothing to do, because the JVM keeps the timers.
 func (c *chain) ProcessingTime(flow.Time) bool { return true }
+
+// EndInput implements operators.InputEnder.
+func (c *chain) EndInput(input int) {
+	c.ready()
+	c.call(c.request.begin(opEndInput).int8(input))
+}
 
 func (c *chain) Finish() bool {
 	if c.ready(); c.phase == running || c.phase == releasing {
@@ -257,11 +275,11 @@ func (c *chain) BeforeBarrier(b flow.Barrier) {
 	}
 }
 
-// Snapshot adds the operator state. The subtask adds the tables afterwards.
+// Snapshot adds the operator state and the tables.
 func (c *chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	c.state.snapshot(s, b.Checkpoint, c.saved)
+	saved := c.saved
 	c.saved = nil
-	return nil
+	return c.state.snapshot(s, b.Checkpoint, saved)
 }
 
 // CheckpointCompleted lets sinks commit. After the last checkpoint it also closes the operators, because a function may

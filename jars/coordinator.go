@@ -2,6 +2,8 @@ package jars
 
 import (
 	"context"
+	"maps"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -14,9 +16,12 @@ import (
 // completion.
 const lastInputTime = 2 * time.Second
 
+// operatorID matches Flink's ID of an operator.
+var operatorID = regexp.MustCompile(`^[0-9a-f]{32}$`)
+
 // coordinator implements operators.Coordinator. It runs Flink's OperatorCoordinators, and with them the enumerators of
-// sources, in the job's JVM on the master: see Coordinators.java. The state of a vertex is Flink's ID of the
-// checkpoint, followed by what the JVM has saved.
+// sources, in the job's JVM on the master: see Coordinators.java. The state under a UID is Flink's ID of the
+// checkpoint, followed by the ID and the state of each coordinator that is stored there.
 type coordinator struct {
 	*results
 	plan *plan
@@ -39,10 +44,16 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 	restoredID := p.firstID(ctx.Restored)
 	open := new(frame).begin(opStart).bool(ctx.Restored == 0)
 	for _, v := range p.Vertices {
-		state := body{rest: ctx.States[v.UID]}
-		restoredID = max(restoredID, state.int64())
-		open.int32(ctx.ParallelismOf(v.UID)).bytes(state.rest)
+		open.int32(ctx.ParallelismOf(v.UID))
 	}
+	var states []byte
+	for _, uid := range slices.Sorted(maps.Keys(ctx.States)) {
+		if state := (body{rest: ctx.States[uid]}); operatorID.MatchString(uid) { // the others are sources of SQL
+			restoredID = max(restoredID, state.int64())
+			states = append(states, state.rest...)
+		}
+	}
+	open.bytes(states)
 	c.offset = restoredID - int64(ctx.Restored)
 	for _, subtask := range c.subtasks {
 		ctx.Send(subtask, *new(frame).int8(eventHello).int64(c.offset))
@@ -103,7 +114,13 @@ func (c *coordinator) dispatch(b *body) error {
 func (c *coordinator) save(flinkID int64, next func() []byte) {
 	states := map[string][]byte{}
 	for _, v := range c.plan.Vertices {
-		states[v.UID] = append(*new(frame).int64(flinkID), next()...)
+		for _, uid := range v.coordinatedUIDs() {
+			states[uid] = *new(frame).int64(flinkID)
+		}
+		for saved := (body{rest: next()}); saved.more(); {
+			id, state := string(saved.bytes()), saved.bytes()
+			states[v.owner(id)] = append(states[v.owner(id)], *new(frame).text(id).bytes(state)...)
+		}
 	}
 	c.ctx.Saved(flow.CheckpointID(flinkID-c.offset), states)
 }

@@ -9,8 +9,8 @@
 // tablebridge.
 //
 // Reading order: program.go (main() in a client JVM), settings.go, plan.go (the job's graph), chain.go (the operator),
-// state.go, source.go, coordinator.go and results.go (on the master), session.go and wire.go (the protocol), jvm.go
-// (processes), sdk.go.
+// state.go, operatorstate.go, source.go, coordinator.go and results.go (on the master), session.go and wire.go (the
+// protocol), jvm.go (processes), sdk.go, hadoop.go.
 //
 // Invariants:
 //
@@ -20,4 +20,5 @@
 //	I3  Keyed state crosses the connection for a record only if it does not fit into the JVM's heap.
 //	I4  A JVM serves one job, and ends with the process that started it.
 //	I5  A standby opens no operator, because a sink would abort the transactions of the running job.
+//	I6  State is stored under the ID of its own operator, and is found again in whatever chain that runs.
 package jars

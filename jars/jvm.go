@@ -265,7 +265,8 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	if slices.ContainsFunc(strings.Split(jar, "\n"), hasNewerScala) {
 		sdk = slices.DeleteFunc(sdk, func(path string) bool { return scalaOfSDK.MatchString(filepath.Base(path)) })
 	}
-	main := []string{"-cp", strings.Join(append([]string{runner}, sdk...), string(os.PathListSeparator)), "weir.jars.Main", dir, jar}
+	classPath, module := withHadoop(append([]string{runner}, sdk...))
+	main := []string{"-cp", strings.Join(classPath, string(os.PathListSeparator)), "weir.jars.Main", dir, jar}
 	if l.graph.Digest != "" {
 		graph, err := l.graph.local(l.fetch, filepath.Join(dir, "graph.zip"))
 		if err != nil {
@@ -275,6 +276,9 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	}
 	const logger = "-Dorg.slf4j.simpleLogger."
 	own := []string{logger + "log.org.apache=warn", logger + "log.org.apache.flink.metrics=error", logger + "showThreadName=false"}
+	if module != "" {
+		own = append(own, "-Dweir.hadoopModule="+module)
+	}
 	for _, name := range samplePackages {
 		own = append(own, logger+"log.org.apache.flink."+name+"=info")
 	}

@@ -65,6 +65,27 @@ type vertex struct {
 	Coordinated bool `json:"coordinated,omitempty"`
 	// Keyed are the IDs of the operators with keyed state, in the order of their tables.
 	Keyed []string `json:"keyed,omitempty"`
+	// Operators are the IDs of all operators, beginning with UID, and Coordinators of those that have one. Plans of
+	// earlier releases have neither.
+	Operators    []string `json:"operators,omitempty"`
+	Coordinators []string `json:"coordinators,omitempty"`
+}
+
+// owner returns the UID under which an operator's state is stored: its own, so that the state follows it into another
+// chain, or that of the chain if the plan does not list it.
+func (v *vertex) owner(operator string) string {
+	if slices.Contains(v.Operators, operator) {
+		return operator
+	}
+	return v.UID
+}
+
+// coordinatedUIDs returns those under which the job's coordinator stores state for the vertex.
+func (v *vertex) coordinatedUIDs() []string {
+	if (v.Source || v.Coordinated && v.Operators == nil) && !slices.Contains(v.Coordinators, v.UID) {
+		return append([]string{v.UID}, v.Coordinators...)
+	}
+	return v.Coordinators
 }
 
 // edge has an output of its own. The outputs of a vertex are numbered in the order of its edges.
@@ -159,7 +180,10 @@ func Identity(planText string) string {
 		return planText
 	}
 	p.Graph, p.Jar.Path = File{}, "" // a node plans a copy of the jar in a temporary directory
-	identity, _ := json.Marshal(p)   // it was parsed from JSON
+	for i := range p.Vertices {      // the plans of earlier releases lack them
+		p.Vertices[i].Operators, p.Vertices[i].Coordinators = nil, nil
+	}
+	identity, _ := json.Marshal(p) // it was parsed from JSON
 	return string(identity)
 }
 
@@ -188,9 +212,8 @@ func (p *plan) javaPart() *stream.Job {
 	coordination := &jobgraph.Coordination{Start: p.startCoordinator}
 	job.Graph().Coordination = coordination
 	for i, v := range p.Vertices {
-		if job.Graph().AddNode(p.node(i)); v.Source || v.Coordinated {
-			coordination.UIDs = append(coordination.UIDs, v.UID)
-		}
+		job.Graph().AddNode(p.node(i))
+		coordination.UIDs = append(coordination.UIDs, v.coordinatedUIDs()...)
 	}
 	for _, e := range p.Edges {
 		if e.From == inQuery || e.To == inQuery {
@@ -227,6 +250,9 @@ func (p *plan) node(index int) *jobgraph.Node {
 		Group: v.Group, NoChainBefore: true, NoChainAfter: true, Check: func() error { return nil },
 		New:  func() operators.Operator { return newChain(p, index) },
 		Text: func(v any) string { return fmt.Sprintf("a Java object of %d bytes", len(v.(*record).Data)-1) },
+	}
+	if len(v.Operators) > 1 {
+		n.Inner = v.Operators[1:]
 	}
 	if v.Source {
 		n.Kind = "source"

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +29,10 @@ type Program struct {
 	Arguments []string
 	// Settings are Flink's configuration, which the program may override.
 	Settings map[string]string
+	// ConfDir has a configuration file of Flink with defaults for Settings; "" for none.
+	ConfDir string
+	// NodeBackend is the state backend of a job that names none; "" for the heap.
+	NodeBackend string
 	// Parallelism, Savepoint and AllowNonRestored replace those of Settings, unless they are zero.
 	Parallelism      int
 	Savepoint        string
@@ -132,8 +137,14 @@ func (p Program) prepare() (*launch, *frame, error) {
 	if p.Class = cmp.Or(p.Class, archive.MainClass); p.Class == "" {
 		return nil, nil, fmt.Errorf("%s: the jar's manifest has no Main-Class: name the class with -c CLASS", cmp.Or(p.Name, p.Jar))
 	}
-	config := map[string]string{jobconfig.Parallelism: "1"}
+	config := map[string]string{}
 	maps.Copy(config, p.Settings)
+	if p.ConfDir != "" {
+		config[confDirKey] = p.ConfDir
+	}
+	if backend, _ := jobconfig.BackendOf(p.NodeBackend); slices.Contains(backend.Names, "rocksdb") {
+		config[nodeBackendKey] = "rocksdb"
+	}
 	if p.Parallelism > 0 {
 		config[jobconfig.Parallelism] = strconv.Itoa(p.Parallelism)
 	}

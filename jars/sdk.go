@@ -72,7 +72,7 @@ const (
 
 const (
 	mavenCentral = "https://repo.maven.apache.org/maven2"
-	// downloadTime and maxDownload, in bytes, limit the download of one jar. The largest has 41 MB.
+	// downloadTime and maxDownload, in bytes, limit the download of one jar. The largest has 52 MB.
 	downloadTime, maxDownload = 10 * time.Minute, 64 << 20
 	// barWidth is that of the progress bar, in characters.
 	barWidth = 20

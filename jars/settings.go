@@ -2,6 +2,8 @@ package jars
 
 import (
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,6 +15,10 @@ const (
 	unalignedKey = "execution.checkpointing.unaligned.enabled"
 	// releaseKey names the release of Flink that a jar was built for.
 	releaseKey = "weir.jar.flink-version"
+	// nodeBackendKey tells the planner in the JVM that the nodes have RocksDB's counterpart, and confDirKey where
+	// the client has Flink's configuration.
+	nodeBackendKey = "weir.jar.node-state-backend"
+	confDirKey     = "weir.jar.conf-dir"
 	// clientOptionsKey takes the place of subprocess.TaskJavaOptions in the JVM that runs main().
 	clientOptionsKey = "env.java.opts.client"
 	// oldOptionsKey is the name of subprocess.AllJavaOptions before Flink 1.17.
@@ -44,6 +50,14 @@ func jobSettings(config map[string]string) (own map[string]string, ignored []str
 		}
 	}
 	return own, ignored
+}
+
+// ConfDir returns the folder in which "flink run" would find its configuration; "" for none.
+func ConfDir() string {
+	if dir := os.Getenv("FLINK_CONF_DIR"); dir != "" || os.Getenv(homeEnv) == "" {
+		return dir
+	}
+	return filepath.Join(os.Getenv(homeEnv), "conf")
 }
 
 // javaSettings returns the settings of the JVMs.

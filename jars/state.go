@@ -1,7 +1,7 @@
 package jars
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -12,23 +12,18 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// The section with the operator state of a chain: Flink's ID of the checkpoint, and the bytes of OperatorStates.java.
-// Every subtask restores those of all, and the JVM takes its share. A chain without state has no section.
-const (
-	operatorSection = "flink.operators"
-	operatorFormat  = "flink2"
-)
-
-// tablePrefix and Flink's ID of an operator name the table of its keyed state and timers. Table.java describes the entries.
+// tablePrefix and Flink's ID of an operator name the table of its keyed state and timers. StateTable.java describes the entries.
 const tablePrefix = "flink.keyed."
 
 // chainState is what Weir stores for a chain (I3).
 type chainState struct {
 	ctx    *operators.Context
+	vertex *vertex
 	key    codec.Key[string]
+	stores []*keyed.Store // one for each table
 	tables []*state.Table[string, string]
 	// restored is the operator state of each earlier subtask, and restoredID is Flink's ID of its checkpoint; 0 for none.
-	restored   [][]byte
+	restored   []restoredPart
 	restoredID int64
 	// offset is the coordinator's, which comes before the first barrier.
 	offset    int64
@@ -55,38 +50,52 @@ func groupOf(key string) int {
 	return int(key[0])<<8 | int(key[1])
 }
 
-func (s *chainState) open(ctx *operators.Context, keyedOperators []string, firstID int64) (err error) {
-	s.ctx, s.completed, s.restoredID = ctx, ctx.RestoredCheckpoint, firstID
+func (s *chainState) open(ctx *operators.Context, p *plan, v *vertex) (err error) {
+	s.ctx, s.vertex, s.completed, s.restoredID = ctx, v, ctx.RestoredCheckpoint, p.firstID(ctx.RestoredCheckpoint)
 	if s.key, err = entryKey(ctx.MaxParallelism); err != nil {
 		return err
 	}
-	for _, id := range keyedOperators {
-		table, err := keyed.OpenTable(ctx.State(), tablePrefix+id, s.key, codec.MustFor[string]())
-		if err != nil {
+	for _, id := range v.Keyed {
+		if err := s.openTable(id); err != nil {
 			return err
 		}
-		s.tables = append(s.tables, table)
 	}
-	return ctx.Restore.All(ctx.UID, operatorSection, operatorFormat, func(section []byte) error {
-		b := body{rest: section}
-		if s.restoredID = b.int64(); b.err != nil {
-			return fmt.Errorf("%w: the operator state has %d bytes", state.ErrDamaged, len(section))
+	return s.restoreOperators(p)
+}
+
+// openTable restores the table of an operator from under whatever UID it was stored.
+func (s *chainState) openTable(id string) error {
+	name, own := tablePrefix+id, *s.ctx
+	own.UID, own.Restore = s.vertex.owner(id), nil
+	table, err := keyed.OpenTable(own.State(), name, s.key, codec.MustFor[string]())
+	if err != nil {
+		return err
+	}
+	s.stores, s.tables = append(s.stores, own.State()), append(s.tables, table)
+	for _, uid := range ownersOf(s.ctx.Restore, name) {
+		if err := table.Rows.Restore(s.ctx.Restore, uid, name); err != nil {
+			return err
 		}
-		s.restored = append(s.restored, append([]byte(nil), b.rest...))
+	}
+	return nil
+}
+
+// ownersOf returns the UIDs under which r, which may be nil, has sections of a name.
+func ownersOf(r *state.Restore, name string) (uids []string) {
+	if r == nil {
 		return nil
-	})
+	}
+	for _, f := range r.Files {
+		for _, section := range f.Sections() {
+			if section.Name == name && !slices.Contains(uids, section.Operator) {
+				uids = append(uids, section.Operator)
+			}
+		}
+	}
+	return uids
 }
 
 func (s *chainState) flinkID(id flow.CheckpointID) int64 { return int64(id) + s.offset }
-
-// addRestored completes opOpen.
-func (s *chainState) addRestored(request *frame) {
-	request.int64(s.restoredID).int32(len(s.restored))
-	for _, part := range s.restored {
-		request.bytes(part)
-	}
-	s.restored = nil
-}
 
 // serve takes replyChanges, or writes the answer to replyGet or replyScan.
 func (s *chainState) serve(op byte, b *body, answer *frame) {
@@ -126,8 +135,14 @@ func scan(table *state.Table[string, string], prefix string, answer *frame) {
 	be.PutUint32((*answer)[at:], visited)
 }
 
-func (s *chainState) snapshot(to *state.Snapshot, id flow.CheckpointID, operatorState []byte) {
-	if len(operatorState) > 0 {
-		to.AddBytes(s.ctx.Section(operatorSection, state.Union, operatorFormat), append(*new(frame).int64(s.flinkID(id)), operatorState...))
+func (s *chainState) snapshot(to *state.Snapshot, id flow.CheckpointID, operatorState []byte) error {
+	if err := s.snapshotOperators(to, id, operatorState); err != nil {
+		return err
 	}
+	for _, store := range s.stores {
+		if err := store.Snapshot(to); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -204,7 +204,7 @@ func TestStateExceedsTheHeap(t *testing.T) {
 func TestRefusalNamesEverything(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		own := map[string]string{"flink1": "iterate", "flink2": `enableAsyncState, in "Keyed Reduce"`}[s.sdk]
-		s.fails(own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "unsupported")
+		s.fails(`WithMasterCheckpointHook, in "Source: Custom Source"`+"\n  "+own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "all")
 	})
 }
 
@@ -308,12 +308,6 @@ func TestSourceThatIgnoresCancelDoesNotOutliveItsAttempt(t *testing.T) {
 	withSDKs(t, func(s suite) {
 		s.sameLines(s.run("--local", "-Drestart-strategy=fixed-delay", "-c", "Habits", s.jar, "deaf", s.TempDir()+"/lock"), "7\n")
 	}, "flink1")
-}
-
-func TestKeysThatOnlyRocksDBWouldFindAreRefused(t *testing.T) {
-	eachSDK(t, func(s suite) {
-		s.fails(`state "seen" has keys of byte[]`, "--local", "-Dstate.backend=rocksdb", "-c", "Habits", s.jar, "bytes")
-	})
 }
 
 func TestProgramWithoutCheckpointsFails(t *testing.T) {

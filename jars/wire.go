@@ -13,9 +13,9 @@ import (
 const (
 	opMain       = iota + 1 // class, directory, detached, arguments, settings → a call, or nothing when main() has returned
 	opAnswer                // to a call: success, bytes → as opMain. Or to replyGet or replyScan, within their request
-	opStart                 // of coordinators: fresh, each vertex's parallelism and state, checkpoint → elements
+	opStart                 // of coordinators: fresh, each vertex's parallelism, their states, checkpoint → elements
 	opCoordinate            // elements → elements
-	opOpen                  // vertex, the subtask's place, each vertex's parallelism, restored operator state
+	opOpen                  // vertex, the subtask's place, each vertex's parallelism, restored operator state → whether it wants opFull
 	opInput                 // elements → a byte if the watermark has to wait; also runs the timers that are due
 	opEvent                 // from the coordinator
 	opPoll                  // most records → outcome, records so far
@@ -24,6 +24,8 @@ const (
 	opCompleted             // checkpoint
 	opClose                 // the job's last checkpoint is complete
 	opLookup                // first: query, number, the subtask's place. Then keys → for each, a count and rows
+	opFull                  // whether the subtask's outputs are full
+	opEndInput              // an input that has ended before the other
 )
 
 const (

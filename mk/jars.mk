@@ -55,9 +55,19 @@ bin/jars/flink1/old.jar: jars/java/flink1/test/OldKafka.java bin/jars/flink1/lib
 	$(JAVAC) -nowarn -cp '$(@D)/old/lib/*:$(@D)/lib/*' -d $(@D)/old $<
 	jar --create --file $@ --main-class OldKafka -C $(@D)/old .
 
+bin/jars/iceberg: tools/testservers/flink-iceberg/pom.xml
+	$(MAVEN)
+	touch $@
+
+# The jobs with Iceberg's connector, which is in the folder lib of the jar. The test adds test.jar with -C.
+bin/jars/flink1/lake.jar: jars/java/flink1/test/Lake.java bin/jars/flink1/test.jar bin/jars/iceberg bin/jars/connectors
+	mkdir -p $(@D)/lake/lib && cp bin/jars/iceberg/* $(@D)/lake/lib
+	$(JAVAC) -nowarn -cp '$(@D)/test.jar:$(@D)/lib/*:bin/jars/iceberg/*:bin/jars/connectors/hadoop-client-api.jar' -d $(@D)/lake $<
+	jar --create --no-compress --file $@ --main-class Lake -C $(@D)/lake .
+
 bin/jars/flink1/scala.jar: jars/java/flink1/test/Words.scala bin/jars/flink1/lib
 	java -XX:TieredStopAtLevel=1 -cp '$(@D)/lib/*' scala.tools.nsc.Main -usejavacp -nowarn -d $@ $<
 
 # What the suites of the web UI, YARN and Kubernetes submit.
 SAMPLE_JAR = bin/jars/flink2/sdk bin/jars/flink2/test.jar
-TEST_JARS  = $(SDKS:=/sdk) $(SDKS:=/test.jar) bin/jars/flink1/old.jar bin/jars/flink1/scala.jar
+TEST_JARS  = $(SDKS:=/sdk) $(SDKS:=/test.jar) bin/jars/flink1/old.jar bin/jars/flink1/scala.jar bin/jars/flink1/lake.jar

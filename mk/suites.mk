@@ -133,6 +133,9 @@ test-jars: build jars-lint bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jar
 test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka $(GOTEST) -- -count=1 -run '^TestKafkaWithKills$$/flink2' ./jars
 
+test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar ## a job jar from Kafka to Iceberg, taken over from Flink with a backlog, rescaled and killed. Needs Linux, Maven and Java 17
+	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 20m -v -run '^TestTakeOver' ./jars
+
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
 
 test-formats: ## pyarrow and fastavro read Parquet and Avro files of Weir. Needs Python

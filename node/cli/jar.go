@@ -120,7 +120,7 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 		return err
 	}
 	program := jars.Program{
-		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: given.Settings, Detached: f.detached,
+		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: given.Settings, Detached: f.detached, ConfDir: jars.ConfDir(),
 		Savepoint: f.fromSavepoint, AllowNonRestored: f.allowNonRestored, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(),
 	}
 	if c.Flags().Changed("parallelism") {
@@ -158,6 +158,7 @@ func (f *jarFlags) runOnCluster(s *session, program jars.Program) error {
 	if _, err := s.TaskManagers(s.ctx); err != nil && client.StatusOf(err) == 0 { // fail before the program starts
 		return err
 	}
+	program.NodeBackend = s.nodeBackend()
 	following := *s
 	ctx, leave := context.WithCancel(s.ctx)
 	following.ctx = ctx
@@ -170,6 +171,18 @@ func (f *jarFlags) runOnCluster(s *session, program jars.Program) error {
 		return nil
 	}
 	return err
+}
+
+// nodeBackend returns the state backend of the nodes, which decides how the state of a program that names none behaves.
+func (s *session) nodeBackend() string {
+	all, err := s.Settings(s.ctx)
+	if err != nil {
+		s.say("note: cannot read the nodes' state backend, so state behaves as on the heap unless the job names another: %v", err)
+	}
+	if i := slices.IndexFunc(all, func(s web.Setting) bool { return s.Key == jobconfig.StateBackend }); i >= 0 {
+		return all[i].Value
+	}
+	return ""
 }
 
 func (f *jarFlags) submit(s *session, job jars.Job) (jars.Running, error) {
@@ -240,6 +253,7 @@ func (f *jarFlags) replaceJar(s *session, program jars.Program) error {
 	if program.Settings[jobconfig.Parallelism] == "" {
 		program.Parallelism = cmp.Or(program.Parallelism, old.Parallelism)
 	}
+	program.NodeBackend = s.nodeBackend()
 	program.SQL = jars.NewDialog(func([]byte) ([]byte, error) {
 		return nil, errors.New("a Table program cannot be upgraded in place: stop the job with a savepoint, and resume with -s")
 	})

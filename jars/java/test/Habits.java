@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.apache.flink.api.common.functions.RichMapFunction;
-import org.apache.flink.api.common.state.MapStateDescriptor;
+import org.apache.flink.api.common.state.ValueStateDescriptor;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.fs.Path;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
@@ -44,11 +46,22 @@ public class Habits {
         public void cancel() {}
     }
 
-    static class ByBytes extends RichMapFunction<Long, Boolean> {
+    /** Emits whether a value that it has read is the object in the state. */
+    static class Shares extends RichMapFunction<Long, Boolean> {
         @Override
         public Boolean map(Long n) throws Exception {
-            return getRuntimeContext().getMapState(new MapStateDescriptor<>("seen", byte[].class, Long.class)).contains(new byte[1]);
+            var state = getRuntimeContext().getState(new ValueStateDescriptor<>("value", long[].class));
+            state.update(new long[1]);
+            return state.value() == state.value();
         }
+    }
+
+    /** Reports what a worker finds of Hadoop, which the jar does not contain. */
+    private static String hadoop(String path) throws Exception {
+        Object settings = Class.forName("org.apache.flink.runtime.util.HadoopUtils")
+            .getMethod("getHadoopConfiguration", Configuration.class).invoke(null, new Configuration());
+        return settings.getClass().getMethod("get", String.class).invoke(settings, "site") + " "
+            + new Path(path).getFileSystem().getClass().getSimpleName();
     }
 
     /** A restart would succeed, and lose what a sink like this has buffered. */
@@ -77,7 +90,14 @@ public class Habits {
                 return;
             }
             case "deaf" -> env.addSource(new Deaf(args[1])).keyBy(n -> n).map(n -> 7 / n).print();
-            case "bytes" -> env.fromSequence(1, 1).keyBy(n -> n).map(new ByBytes()).print();
+            case "shares" -> {
+                System.out.println(env.fromSequence(1, 1).keyBy(n -> n).map(new Shares()).executeAndCollect(1));
+                return;
+            }
+            case "hadoop" -> {
+                System.out.println(hadoop(args[1]));
+                env.fromData(args[1]).map(Habits::hadoop).print();
+            }
             case "sink" -> env.fromSequence(1, 1).addSink(new FailsOnce(args[1]));
             default -> env.fromSequence(1, 1).map(Habits::timeOut).print();
         }

@@ -2,6 +2,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.OpenContext;
@@ -16,6 +17,8 @@ import org.apache.flink.core.execution.CheckpointingMode;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.metrics.Counter;
+import org.apache.flink.runtime.checkpoint.MasterTriggerRestoreHook;
+import org.apache.flink.streaming.api.checkpoint.WithMasterCheckpointHook;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
@@ -30,10 +33,33 @@ public class Limits {
         @Override
         public Integer map(Long n) throws Exception {
             ValueState<byte[]> state = getRuntimeContext().getState(new ValueStateDescriptor<>("visits", byte[].class));
-            if (state.value() == null) {
-                state.update(new byte[VALUE_BYTES]);
-            }
-            return (int) state.value()[0]++;
+            byte[] visits = Objects.requireNonNullElseGet(state.value(), () -> new byte[VALUE_BYTES]);
+            int before = visits[0]++;
+            state.update(visits);
+            return before;
+        }
+    }
+
+    /** A key whose note takes no part in equals(). */
+    public static class Noted {
+        public long id;
+        public long note;
+
+        static Noted of(long n) {
+            Noted key = new Noted();
+            key.id = n % KEYS;
+            key.note = n;
+            return key;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Noted that && id == that.id;
+        }
+
+        @Override
+        public int hashCode() {
+            return Long.hashCode(id);
         }
     }
 
@@ -59,6 +85,13 @@ public class Limits {
             }
             state.update(n);
             return n;
+        }
+    }
+
+    static class Hooked extends Habits.Locked implements WithMasterCheckpointHook<Long> {
+        @Override
+        public MasterTriggerRestoreHook<Long> createMasterTriggerRestoreHook() {
+            return null;
         }
     }
 
@@ -88,6 +121,12 @@ public class Limits {
         switch (args[0]) {
             case "state" -> env.fromSequence(0, 3 * KEYS - 1).keyBy(n -> n % KEYS).map(new Visits()).countWindowAll(3 * KEYS).sum(0)
                 .print().setParallelism(1);
+            case "equal keys" -> env.fromSequence(0, 3 * KEYS - 1).setParallelism(1).keyBy(Noted::of).map(new Visits())
+                .countWindowAll(3 * KEYS).sum(0).print().setParallelism(1);
+            case "settings" -> {
+                System.out.println(env.getParallelism() + " " + env.getMaxParallelism() + " " + env.getConfig().isObjectReuseEnabled());
+                env.fromSequence(1, 2).map(n -> n);
+            }
             case "file" -> env.fromSequence(1, 100).countWindowAll(100).sum(0)
                 .map(sum -> Files.writeString(Path.of(args[1]), sum.toString()).toString());
             case "heap" -> env.fromData(1 << 30).map(size -> new byte[size].length).print();
@@ -105,6 +144,7 @@ public class Limits {
             }
             default -> {
                 Legacy.unsupported(env);
+                env.addSource(new Hooked());
                 env.fromSequence(1, 2).keyBy(n -> n).asQueryableState("numbers");
             }
         }

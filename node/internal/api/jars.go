@@ -84,6 +84,7 @@ func (a *submissions) PlanJar(ctx context.Context, s web.Submission, p jars.Prog
 	}
 	defer func() { _ = os.RemoveAll(p.Dir) }() // its files are in the store
 	p.Class, p.Settings, p.Savepoint, p.AllowNonRestored = s.Program, s.Settings, s.FromSavepoint, s.AllowNonRestored
+	p.NodeBackend = string(a.Set.StateBackend)
 	if p.Parallelism = s.Parallelism; s.Settings[jobconfig.Parallelism] == "" {
 		p.Parallelism = cmp.Or(s.Parallelism, a.Set.Parallelism)
 	}

@@ -2,6 +2,7 @@ package weir.jars;
 
 import java.util.Map;
 import org.apache.flink.api.common.restartstrategy.RestartStrategies;
+import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.api.java.ExecutionEnvironment;
 import org.apache.flink.runtime.state.CheckpointableKeyedStateBackend;
 import org.apache.flink.streaming.api.graph.StreamGraph;
@@ -36,6 +37,11 @@ final class Release {
                 throw client.refuse(Refusal.unsupported("the DataSet API"));
             });
         }
+    }
+
+    /** Flink 1 cannot switch the TTL of a state on or off. */
+    static boolean migratesTtl(TypeSerializerSnapshot<?> old, TypeSerializerSnapshot<?> now) {
+        return false;
     }
 
     static void check(StreamGraph graph, Support support, ClassLoader loader) {

@@ -8,6 +8,8 @@ import org.apache.flink.contrib.streaming.state.EmbeddedRocksDBStateBackend;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.SinkFunction;
 import org.apache.flink.streaming.api.functions.source.SourceFunction;
+import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
+import org.apache.flink.streaming.api.operators.ChainingStrategy;
 import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 
 /** What Flink 2 has moved or removed. */
@@ -28,6 +30,10 @@ class Legacy {
         Pipelines.show("readTextFile", env.readTextFile(dir + "/in"));
         env.fromSequence(1, 5).map(n -> "writeAsText " + n).writeAsText(dir + "/out/text");
         Pipelines.show("createInput", env.createInput(new CollectionInputFormat<>(List.of(1, 2), IntSerializer.INSTANCE), Types.INT));
+    }
+
+    static void chain(AbstractStreamOperator<?> operator) {
+        operator.setChainingStrategy(ChainingStrategy.ALWAYS);
     }
 
     static boolean checkpointing(RuntimeContext context) {

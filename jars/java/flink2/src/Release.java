@@ -1,8 +1,10 @@
 package weir.jars;
 
 import java.util.Map;
+import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.runtime.event.WatermarkEvent;
 import org.apache.flink.runtime.state.CheckpointableKeyedStateBackend;
+import org.apache.flink.runtime.state.ttl.TtlAwareSerializerSnapshotWrapper;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
 import org.apache.flink.streaming.api.operators.Output;
@@ -49,6 +51,14 @@ final class Release {
 
     /** Flink 2 has no DataSet API to intercept. */
     static void install(Client client) {}
+
+    /** Reports whether values of an old type can be migrated if their TTL is switched on or off. */
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    static boolean migratesTtl(TypeSerializerSnapshot old, TypeSerializerSnapshot now) {
+        TypeSerializerSnapshot before = new TtlAwareSerializerSnapshotWrapper(old).getTtlAwareSerializerSnapshot();
+        return new TtlAwareSerializerSnapshotWrapper(now).getTtlAwareSerializerSnapshot().resolveSchemaCompatibility(before)
+            .isCompatibleAfterMigration();
+    }
 
     static void check(StreamGraph graph, Support support, ClassLoader loader) {
         for (StreamNode node : graph.getStreamNodes()) {

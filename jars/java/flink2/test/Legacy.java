@@ -5,6 +5,7 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.legacy.SinkFunction;
 import org.apache.flink.streaming.api.functions.source.legacy.SourceFunction;
+import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 
 /** What Flink 2 has moved or added. */
@@ -18,6 +19,9 @@ class Legacy {
     static void pipelines(StreamExecutionEnvironment env, String dir) {
         env.configure(Configuration.fromMap(Map.of("state.backend.type", "rocksdb")));
     }
+
+    /** Operators are chained by default. */
+    static void chain(AbstractStreamOperator<?> operator) {}
 
     static boolean checkpointing(RuntimeContext context) {
         return CheckpointingOptions.isCheckpointingEnabled(((StreamingRuntimeContext) context).getJobConfiguration());

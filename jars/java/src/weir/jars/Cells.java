@@ -16,17 +16,31 @@ import org.apache.flink.util.function.FunctionUtils;
 import weir.jars.CellMap.Cell;
 
 /**
- * One keyed state: a cache of its values by key and namespace, and which of them Weir does not have yet. A mutable value that was read
- * counts as changed, because programs for Flink's heap backend may modify it without calling update().
+ * One keyed state: a cache of its values by key and namespace, and which of them Weir does not have yet. It behaves in one of two ways.
+ *
+ * <p>Like Flink's heap backend, it caches the program's own objects, and compares keys with equals(). A mutable value that was read counts
+ * as changed, because such programs may modify it without calling update().
+ *
+ * <p>Like RocksDB, it caches the bytes of all that is mutable, and compares keys by their bytes.
  */
 @SuppressWarnings({"unchecked", "rawtypes"})
 abstract class Cells implements InternalKvState {
+    /** The value of a cell whose key stays in the cache, while its value is only in the table. */
+    private static final Object DROPPED = new Object();
+
+    /** A key and a namespace, as the cache has them. */
+    record Slot(Object key, Object namespace) {}
+
     StateDescriptor descriptor;
     KeyedBackend backend;
-    private boolean keysChecked;
     private TypeSerializer namespaces;
     private TypeSerializer values;
-    private boolean mutable;
+    /** Whether a function can change a cached value. */
+    private boolean shared;
+    private boolean packsValues;
+    private boolean packsNamespaces;
+    /** Whether equal keys may differ in their bytes, so that only the cache can find them. */
+    private boolean keepsKeys;
     private Section section;
     private Expiry expiry;
     /** How many stored entries are not cached. While there are none, a miss needs no request. */
@@ -40,17 +54,42 @@ abstract class Cells implements InternalKvState {
         namespaces = namespaceSerializer;
         descriptor = declared;
         values = declared.getSerializer();
-        mutable = !values.isImmutableType() || declared.getType() == StateDescriptor.Type.LIST;
+        boolean mutable = !values.isImmutableType() || declared.getType() == StateDescriptor.Type.LIST;
+        shared = mutable && !owner.likeRocksDb;
+        packsValues = mutable && owner.likeRocksDb;
+        packsNamespaces = owner.likeRocksDb && !KeyTypes.isPlain(namespaces);
+        keepsKeys = !owner.likeRocksDb && !(KeyTypes.equalsMatchesBytes(getKeySerializer()) && KeyTypes.equalsMatchesBytes(namespaces));
         section = new Section(owner.table, declared.getName(), 2, owner.getKeySerializer(), namespaces, values);
         expiry = new Expiry(this, section, owner.getKeyGroupRange());
-        uncached = section.open(owner, owner::hasRoom, parts -> add(parts[0], parts[1], parts[2]));
+        section.open(owner, owner::hasRoom, (key, value) -> add(backend.cacheKey(key[0]), cacheNamespace(key[1]), parse(value)), key -> {
+            if (keepsKeys) {
+                Object[] parts = section.decodeKey(key);
+                add(parts[0], parts[1], DROPPED);
+            } else {
+                uncached++;
+            }
+        });
+    }
+
+    /** Returns what the cache has for a value. */
+    Object pack(Object value) {
+        return packsValues ? new Packed(Packed.serialize(values, value, backend.scratch), 0) : value;
+    }
+
+    Object unpack(Object cached) {
+        return packsValues ? Packed.deserialize(values, ((Packed) cached).bytes(), 0) : cached;
+    }
+
+    /** Returns what the cache has for a value of the table. */
+    Object parse(byte[] stored) throws IOException {
+        return packsValues ? new Packed(stored, 0) : Packed.deserialize(values, stored, 0);
+    }
+
+    private Object cacheNamespace(Object space) {
+        return packsNamespaces ? new Packed(Packed.serialize(namespaces, space, backend.scratch), 0) : space;
     }
 
     private Cell add(Object key, Object space, Object stored) {
-        if (!keysChecked) {
-            backend.checkEquals(getKeySerializer(), key, descriptor.getName());
-            keysChecked = true;
-        }
         Cell cell = cells.add(key, space);
         cell.value = stored;
         cell.stored = stored != null;
@@ -60,29 +99,41 @@ abstract class Cells implements InternalKvState {
     /** Returns null, or a cell without a value, if there is no entry. */
     private Cell find(Object key, Object space) {
         Cell cell = cells.get(key, space);
-        if (cell != null || uncached == 0) {
-            return cell;
+        if (cell == null && uncached > 0) {
+            cell = add(key, space, fetch(key, space));
+            uncached -= cell.stored ? 1 : 0;
+        } else if (cell != null && cell.value == DROPPED) {
+            cell.value = fetch(cell.key, cell.namespace);
+            if (cell.value == null) {
+                throw new Refusal("a key of state \"" + descriptor.getName() + "\" was modified after it was stored: "
+                    + "do not reuse objects of " + key.getClass().getName() + ", or set state.backend.type to rocksdb");
+            }
         }
-        try {
-            cell = add(key, space, section.get(backend.groupOf(key), key, space));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        uncached -= cell.stored ? 1 : 0;
         return cell;
     }
 
-    /** Returns the value of an entry that was just read from the table: the cached one, if there is one. */
-    final Object current(Object key, Object space, Object stored) {
-        Cell cell = cells.get(key, space);
-        return cell == null ? stored : cell.value;
+    private Object fetch(Object key, Object space) {
+        try {
+            byte[] stored = section.get(backend.groupOf(key), key, space);
+            return stored == null ? null : parse(stored);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
-    private Object key() {
-        if (backend.getCurrentKey() == null) {
-            throw new NullPointerException("No key set. This method should not be called outside of a keyed context.");
-        }
-        return backend.getCurrentKey();
+    /** Returns the value of an entry that was just read from the table: the cached one, if there is one. It may be null. */
+    final Object current(Object key, Object space, byte[] stored) throws IOException {
+        Cell cell = cells.get(backend.cacheKey(key), cacheNamespace(space));
+        Object cached = cell == null || cell.value == DROPPED ? parse(stored) : cell.value;
+        return cached == null ? null : unpack(cached);
+    }
+
+    final Slot slot() {
+        return slot(namespace);
+    }
+
+    final Slot slot(Object space) {
+        return new Slot(backend.currentCacheKey(), cacheNamespace(space));
     }
 
     private void touch(Cell cell) {
@@ -94,28 +145,42 @@ abstract class Cells implements InternalKvState {
 
     /** Returns null if there is no value. */
     final Object read() {
-        Cell cell = find(key(), namespace);
+        Cell cell = find(backend.currentCacheKey(), cacheNamespace(namespace));
         if (cell == null || cell.value == null) {
             return null;
-        } else if (mutable) {
+        } else if (shared) {
             touch(cell);
         }
-        return cell.value;
+        return unpack(cell.value);
+    }
+
+    /** Returns a value as the cache has it, or null. A change to it must be stored. */
+    final Object cached(Slot slot) {
+        Cell cell = find(slot.key, slot.namespace);
+        return cell == null ? null : cell.value;
     }
 
     /** null removes the value. */
     final void write(Object value) {
-        write(key(), namespace, value);
+        store(backend.currentCacheKey(), cacheNamespace(namespace), value == null ? null : pack(value));
     }
 
-    /** Is write after read has returned before. That has marked a mutable value as changed already. */
+    /** Is write after read has returned before. That has marked a shared value as changed already. */
     final void replace(Object before, Object value) {
-        if (value != before || !mutable) {
+        if (value != before || !shared) {
             write(value);
         }
     }
 
     final void write(Object key, Object space, Object value) {
+        store(backend.cacheKey(key), cacheNamespace(space), value == null ? null : pack(value));
+    }
+
+    final void store(Slot slot, Object cached) {
+        store(slot.key, slot.namespace, cached);
+    }
+
+    private void store(Object key, Object space, Object value) {
         Cell cell = find(key, space);
         if (value == null && (cell == null || !cell.stored)) {
             forget(cell);
@@ -152,7 +217,8 @@ abstract class Cells implements InternalKvState {
         }
         if (merged != null) {
             namespace = target;
-            write(read() == null ? merged : merge.apply(read(), merged));
+            Object own = read();
+            write(own == null ? merged : backend.likeRocksDb ? merge.apply(merged, own) : merge.apply(own, merged));
         }
         namespace = before;
     }
@@ -181,19 +247,28 @@ abstract class Cells implements InternalKvState {
 
     final void dropCache() throws IOException {
         writeChanges();
-        uncached += cells.stream().filter(cell -> cell.stored).count();
-        cells = new CellMap();
+        if (keepsKeys) {
+            cells.stream().forEach(cell -> cell.value = DROPPED);
+        } else {
+            uncached += cells.stream().filter(cell -> cell.stored).count();
+            cells = new CellMap();
+        }
     }
 
     /** The state may change while the stream is consumed. */
     final Stream<Tuple2<Object, Object>> slots() throws IOException {
         if (uncached == 0) {
-            return cells.stream().filter(c -> c.value != null).map(c -> Tuple2.of(c.key, c.namespace)).toList().stream();
+            return cells.stream().filter(c -> c.value != null).toList().stream()
+                .map(c -> Tuple2.of(unpackKey(getKeySerializer(), c.key), unpackKey(namespaces, c.namespace)));
         }
         writeChanges();
         return StreamSupport.stream(backend.getKeyGroupRange().spliterator(), false)
             .flatMap(FunctionUtils.uncheckedFunction(group -> section.scan(group).keys().stream()))
             .map(FunctionUtils.uncheckedFunction(section::decodeKey)).map(parts -> Tuple2.of(parts[0], parts[1]));
+    }
+
+    static Object unpackKey(TypeSerializer serializer, Object cached) {
+        return cached instanceof Packed packed ? Packed.deserialize(serializer, packed.bytes(), 0) : cached;
     }
 
     @Override

@@ -58,6 +58,7 @@ final class Client implements Session {
         while (in.available() > 0) {
             settings.setString(Wire.readText(in), Wire.readText(in));
         }
+        JobSettings.addDefaults(settings);
         current = this;
         Main.initializeFileSystems(settings);
         ContextEnvironment.install();

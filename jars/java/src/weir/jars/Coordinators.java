@@ -81,12 +81,12 @@ final class Coordinators implements Session {
         FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
         vertices = graph.chains().size();
         int[] parallelism = new int[vertices];
-        Map<String, byte[]> states = new HashMap<>();
         for (int vertex = 0; vertex < vertices; vertex++) {
             parallelism[vertex] = in.readInt();
-            for (DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in)); part.available() > 0;) {
-                states.put(Wire.readText(part), Wire.readBytes(part));
-            }
+        }
+        Map<String, byte[]> states = new HashMap<>();
+        for (DataInputDeserializer saved = new DataInputDeserializer(Wire.readBytes(in)); saved.available() > 0;) {
+            states.put(Wire.readText(saved), Wire.readBytes(saved));
         }
         long checkpoint = in.readLong();
         for (int vertex = 0; vertex < vertices; vertex++) {

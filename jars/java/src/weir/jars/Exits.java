@@ -21,7 +21,9 @@ final class Exits {
     private final List<Clock> clocks = new ArrayList<>();
     private long sentTime = Long.MIN_VALUE;
     private boolean sentIdle;
-    /** Whether Weir has sent the end of the input or the last barrier, which records must not follow. */
+    /** Whether Weir has sent the end of the input. Other chains still take records, but SQL operators do not. */
+    private boolean ended;
+    /** Whether Weir has sent the last barrier, which records must not follow. */
     private boolean sealed;
 
     Exits(Wire wire) {
@@ -44,11 +46,14 @@ final class Exits {
             partitioner.setup(channels);
         }
         SerializationDelegate routed = new SerializationDelegate(null);
+        boolean toQuery = link.groups() == 0;
         return new Clock() {
             @Override
             public void record(StreamRecord record) throws IOException {
                 if (sealed) {
-                    throw Refusal.unsupported("an operator that emits records to another chain after the end of its input");
+                    throw Refusal.unsupported("an operator that emits records to another chain after the job's last checkpoint");
+                } else if (ended && toQuery) {
+                    throw Refusal.unsupported("an operator that emits records to a table after the end of its input");
                 }
                 routed.setInstance(record);
                 int group = partitioner == null ? 0 : partitioner.selectChannel(routed);
@@ -91,6 +96,10 @@ final class Exits {
             throw new Refusal(serializer.getClass().getName() + " does not read exactly the bytes that it has written");
         }
         return record;
+    }
+
+    void end() {
+        ended = true;
     }
 
     void seal() {

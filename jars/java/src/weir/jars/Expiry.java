@@ -5,11 +5,18 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.flink.api.common.state.StateDescriptor;
 import org.apache.flink.api.common.state.StateTtlConfig;
+import org.apache.flink.api.common.typeutils.TypeSerializer;
+import org.apache.flink.api.common.typeutils.base.ListSerializer;
+import org.apache.flink.api.common.typeutils.base.MapSerializer;
 import org.apache.flink.runtime.state.KeyGroupRange;
 import org.apache.flink.runtime.state.StateEntry;
 import org.apache.flink.runtime.state.internal.InternalKvState;
+import org.apache.flink.runtime.state.ttl.TtlStateFactory;
+import org.apache.flink.runtime.state.ttl.TtlValue;
 
 /**
  * Lets the cleanup of a TTL walk through the stored entries of a state, again and again. Flink asks for a visitor at each access to the
@@ -48,6 +55,25 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
         }
     }
 
+    /** Adds or removes the timestamps of a TTL if only one of two serializers has them. New ones say that the value was just written. */
+    static Object convert(Object value, TypeSerializer from, TypeSerializer to) {
+        boolean had = TtlStateFactory.TtlSerializer.isTtlStateSerializer(from);
+        if (had == TtlStateFactory.TtlSerializer.isTtlStateSerializer(to)) {
+            return value;
+        }
+        long now = System.currentTimeMillis();
+        UnaryOperator<Object> one = v -> had ? ((TtlValue) v).getUserValue() : new TtlValue(v, now);
+        TypeSerializer timed = had ? from : to;
+        if (timed instanceof ListSerializer) {
+            ((List) value).replaceAll(one);
+        } else if (timed instanceof MapSerializer) {
+            ((Map) value).replaceAll((key, v) -> one.apply(v));
+        } else {
+            return one.apply(value);
+        }
+        return value;
+    }
+
     Expiry allow(int entries) {
         credit += entries;
         return this;
@@ -64,10 +90,11 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
         credit -= REQUEST_COST;
         try {
             if (done < keys.size()) {
-                done += section.read(keys.subList(done, keys.size()), parts -> {
-                    Object value = cells.current(parts[0], parts[1], parts[2]);
+                done += section.read(keys.subList(done, keys.size()), (key, stored) -> {
+                    Object value = cells.current(key[0], key[1], stored);
+                    credit -= value instanceof Map map ? map.size() : value instanceof List list ? list.size() : 0;
                     if (value != null) {
-                        entries.add(new StateEntry.SimpleStateEntry(parts[0], parts[1], value));
+                        entries.add(new StateEntry.SimpleStateEntry(key[0], key[1], value));
                     }
                 });
             } else {
@@ -88,8 +115,11 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
         update(entry, null);
     }
 
+    /** Flink offers a copy of a map even if nothing in it has expired. */
     @Override
     public void update(StateEntry entry, Object value) {
-        cells.write(entry.getKey(), entry.getNamespace(), value);
+        if (!(value instanceof Map rest && rest.size() == ((Map) entry.getState()).size())) {
+            cells.write(entry.getKey(), entry.getNamespace(), value);
+        }
     }
 }

@@ -6,10 +6,12 @@ import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.flink.core.fs.Path;
 import org.apache.flink.runtime.checkpoint.Checkpoints;
+import org.apache.flink.runtime.checkpoint.MasterState;
 import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.checkpoint.OperatorSubtaskState;
 import org.apache.flink.runtime.checkpoint.metadata.CheckpointMetadata;
@@ -22,12 +24,15 @@ final class FlinkSavepoint {
     final String path;
     final long checkpoint;
     private final Map<String, OperatorState> operators = new TreeMap<>();
+    /** The names of the master hooks that have state. */
+    private final List<String> hooks;
 
     FlinkSavepoint(String given, ClassLoader loader) throws IOException {
         Path file = metadata(given).makeQualified(metadata(given).getFileSystem());
         path = file.getParent().toString();
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(file.getFileSystem().open(file)))) {
             CheckpointMetadata metadata = Checkpoints.loadCheckpointMetadata(in, loader, path);
+            hooks = metadata.getMasterStates().stream().map(MasterState::name).toList();
             checkpoint = metadata.getCheckpointId();
             metadata.getOperatorStates().forEach(state -> operators.put(state.getOperatorID().toHexString(), state));
         } catch (FileNotFoundException | EOFException e) {
@@ -60,6 +65,10 @@ final class FlinkSavepoint {
 
     /** Refuses state that cannot be read, and unless it may be dropped, state that none of the claimed operators has. */
     void check(Collection<String> claimed, boolean dropUnclaimed) {
+        if (!hooks.isEmpty() && !dropUnclaimed) {
+            throw new Refusal(path + " has state of the master hooks " + hooks + ", which Weir does not run: drop it with "
+                + "--allow-non-restored-state");
+        }
         operators.forEach((id, operator) -> {
             if (claimed.contains(id)) {
                 operator.getStates().forEach(state -> checkFormat(id, state));

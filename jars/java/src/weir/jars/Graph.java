@@ -22,7 +22,8 @@ record Graph(String name, byte[] id, ExecutionConfig config, Configuration setti
 
     /**
      * An output of an operator. It leads to the step with this index, or, if step is -1, through the vertex's output with the index exit
-     * to another vertex, which has so many key groups. tag is null for the main output. partitioner is null unless it needs the record.
+     * to another vertex, which has so many key groups; a query has 0. tag is null for the main output. partitioner is null unless it needs
+     * the record.
      */
     record Link(OutputTag<?> tag, int step, int exit, int vertex, StreamPartitioner<?> partitioner, int groups) implements Serializable {}
 

@@ -23,6 +23,9 @@ import org.apache.flink.util.FlinkUserCodeClassLoader;
 
 /** Loads the classes of a job by Flink's rules. */
 final class JobClasses {
+    /** The system property with the path of flink-hadoop-fs, if that has to find Hadoop among the job's jars. */
+    private static final String HADOOP_MODULE = "weir.hadoopModule";
+
     private JobClasses() {}
 
     /** As on Flink, the jars in the folder lib of a jar count too. They are unpacked into dir. */
@@ -48,6 +51,9 @@ final class JobClasses {
                     }
                 }
             }
+        }
+        if (System.getProperty(HADOOP_MODULE) != null) {
+            urls.add(new File(System.getProperty(HADOOP_MODULE)).toURI().toURL());
         }
         return new ChildFirstClassLoader(urls.toArray(URL[]::new), new ShadedGuava(),
             CoreOptions.getParentFirstLoaderPatterns(new Configuration()), FlinkUserCodeClassLoader.NOOP_EXCEPTION_HANDLER);

@@ -14,6 +14,7 @@ import org.apache.flink.api.common.state.State;
 import org.apache.flink.api.common.state.StateDescriptor;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.java.tuple.Tuple2;
+import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.CheckpointOptions;
 import org.apache.flink.runtime.state.CheckpointStreamFactory;
 import org.apache.flink.runtime.state.CheckpointableKeyedStateBackend;
@@ -49,6 +50,11 @@ final class KeyedBackend implements Release.Backend {
     }
 
     final StateTable table;
+    /** Whether states behave like those of RocksDB, and not like those of the heap backend. */
+    final boolean likeRocksDb;
+    /** Is for serializing one object at a time. */
+    final DataOutputSerializer scratch = Wire.buffer();
+    private final boolean packsKeys;
     private final StateBackend.KeyedStateBackendParameters parameters;
     /** The states as operators see them, which may have a TTL. */
     private final Map<String, InternalKvState> declared = new HashMap<>();
@@ -56,11 +62,14 @@ final class KeyedBackend implements Release.Backend {
     private final Map<String, Timers> timers = new HashMap<>();
     private final List<KeySelectionListener> listeners = new ArrayList<>();
     private Object key;
+    private Object cacheKey;
     private int shortages = Heap.shortages();
 
     private KeyedBackend(StateBackend.KeyedStateBackendParameters parameters, StateTable table) {
         this.parameters = parameters;
         this.table = table;
+        likeRocksDb = parameters.getEnv().getJobConfiguration().containsKey(JobSettings.COMPARES_BYTES);
+        packsKeys = likeRocksDb && !KeyTypes.isPlain(parameters.getKeySerializer());
     }
 
     ClassLoader loader() {
@@ -79,26 +88,29 @@ final class KeyedBackend implements Release.Backend {
         }
     }
 
-    /** Refuses a key that the program's backend would find again by its bytes, and that the cache would not. */
-    void checkEquals(TypeSerializer serializer, Object sample, String state) {
-        if (parameters.getEnv().getJobConfiguration().containsKey(JobSettings.COMPARES_BYTES)) {
-            Object copy = serializer.copy(sample);
-            if (!copy.equals(sample) || copy.hashCode() != sample.hashCode()) {
-                throw new Refusal("state \"" + state + "\" has keys of " + sample.getClass().getTypeName()
-                    + ", which Weir compares as objects, unlike RocksDB: use a type with equals() and hashCode()");
-            }
+    /** Returns a key as the caches of the states have it. */
+    Object cacheKey(Object of) {
+        return !packsKeys || of == null ? of
+            : new Packed(Packed.serialize(getKeySerializer(), of, scratch), KeyGroupRangeAssignment.assignToKeyGroup(of, groups()));
+    }
+
+    Object currentCacheKey() {
+        if (cacheKey == null) {
+            throw new NullPointerException("No key set. This method should not be called outside of a keyed context.");
         }
+        return cacheKey;
     }
 
     int groups() {
         return parameters.getNumberOfKeyGroups();
     }
 
+    /** Takes a key, or its form in a cache. */
     int groupOf(Object of) {
-        int group = KeyGroupRangeAssignment.assignToKeyGroup(of, groups());
+        int group = of instanceof Packed packed ? packed.group() : KeyGroupRangeAssignment.assignToKeyGroup(of, groups());
         if (!getKeyGroupRange().contains(group)) {
             throw new Refusal("key group " + group + " is not in " + getKeyGroupRange() + ": the key selector and the hashCode() of "
-                + of.getClass().getName() + " must give the same result in every JVM");
+                + Cells.unpackKey(getKeySerializer(), of).getClass().getName() + " must give the same result in every JVM");
         }
         return group;
     }
@@ -139,7 +151,7 @@ final class KeyedBackend implements Release.Backend {
     @Override
     public State createOrUpdateInternalState(TypeSerializer namespaces, StateDescriptor descriptor,
         StateSnapshotTransformer.StateSnapshotTransformFactory transformers) throws IOException {
-        Cells state = States.create(descriptor);
+        Cells state = States.create(descriptor, likeRocksDb);
         state.open(this, namespaces, descriptor);
         states.put(descriptor.getName(), state);
         return state;
@@ -199,6 +211,7 @@ final class KeyedBackend implements Release.Backend {
             listeners.get(i).keySelected(next);
         }
         key = next;
+        cacheKey = cacheKey(next);
     }
 
     @Override

@@ -3,6 +3,7 @@ package weir.jars;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RunnableFuture;
+import org.apache.flink.api.connector.source.ExternallyInducedSourceReader;
 import org.apache.flink.api.java.tuple.Tuple2;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.CheckpointOptions;
@@ -54,6 +55,7 @@ final class Operator implements OperatorEventDispatcher {
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
     private StateTable table;
+    private final boolean[] ended = new boolean[2];
     private final OperatorEventGateway gateway;
     /** Is null unless the operator takes events from a coordinator. */
     OperatorEventHandler events;
@@ -80,6 +82,9 @@ final class Operator implements OperatorEventDispatcher {
         table = keyed;
         if (operator instanceof SourceOperator source) {
             source.initReader();
+            if (source.getSourceReader() instanceof ExternallyInducedSourceReader) {
+                throw Refusal.unsupported("an ExternallyInducedSourceReader, in \"" + config.getOperatorName() + "\"");
+            }
         }
         operator.initializeState(!sorted ? new StreamTaskStateInitializerImpl(task.getEnvironment(), new KeyedBackend.Factory(table))
             : new StreamTaskStateInitializerImpl(task.getEnvironment(), new BatchExecutionStateBackend(),
@@ -138,13 +143,25 @@ final class Operator implements OperatorEventDispatcher {
         }
     }
 
+    boolean hasEnded(int input) {
+        return ended[input];
+    }
+
+    /** Inputs count from 0. Only the first call for each has an effect. */
+    void endInput(int input) throws Exception {
+        if (!ended[input] && operator instanceof BoundedMultiInput many) {
+            many.endInput(input + 1);
+        }
+        ended[input] = true;
+    }
+
     /** Ends the input. As on Flink, timers in processing time that are not due yet never fire. */
     void finish() throws Exception {
         if (operator instanceof BoundedOneInput one) {
             one.endInput();
-        } else if (operator instanceof BoundedMultiInput many) {
-            for (int input = 1; input <= inputs(); input++) {
-                many.endInput(input);
+        } else {
+            for (int input = 0; input < inputs(); input++) {
+                endInput(input);
             }
         }
         CompletableFuture<Void> quiet = timers.map(ProcessingTimeService::quiesce).orElse(FutureUtils.completedVoidFuture());
@@ -154,6 +171,19 @@ final class Operator implements OperatorEventDispatcher {
         }
         task.runMail();
         operator.finish();
+    }
+
+    /**
+     * Lets a committer commit what it still has when the job's last checkpoint is complete, as it does at the end of a batch job on Flink.
+     * Sinks such as Iceberg's give their last committables a checkpoint ID that no checkpoint reaches.
+     */
+    void commitRest() throws Exception {
+        if (factory instanceof CommitterOperatorFactory) {
+            String field = "lastCompletedCheckpointId";
+            Object completed = Support.field(operator.getClass(), operator, field);
+            operator.notifyCheckpointComplete(Long.MAX_VALUE);
+            Support.setField(operator.getClass(), operator, field, completed); // a job that is resumed must wait for checkpoints again
+        }
     }
 
     /** Sends the changes of keyed state to Weir, and adds the operator state to out. */

@@ -25,12 +25,17 @@ import org.apache.flink.runtime.state.memory.ByteStreamStateHandle;
 
 /**
  * The list, union and broadcast states of a chain, as Flink's backend writes them. A restored subtask gets those of all earlier
- * subtasks, and takes its share by Flink's rules.
+ * subtasks, whatever chain its operators were in, and takes its share by Flink's rules. operatorstate.go also reads this format.
  */
 final class OperatorStates {
+    /** How far a subtask was. CONCLUDED is ENDED at the last checkpoint of a job. */
+    static final int RUNNING = 0, ENDED = 1, CONCLUDED = 2;
+
     private final TaskInfo info;
     private final long checkpoint;
+    /** The earlier parallelism of the chain's head. */
     private int before;
+    private boolean concluded;
     /** The earlier subtasks whose input had ended. */
     private final BitSet finished = new BitSet();
     /** By operator ID and earlier subtask. */
@@ -45,12 +50,16 @@ final class OperatorStates {
         this.info = info;
         checkpoint = in.readLong();
         for (int n = in.readInt(); n > 0; n--) {
+            boolean ofHead = in.readBoolean();
             DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in));
-            int subtask = part.readInt();
-            before = part.readInt();
-            finished.set(subtask, part.readBoolean());
+            int subtask = part.readInt(), parallelism = part.readInt(), ending = part.readByte();
+            concluded |= ending == CONCLUDED;
+            if (ofHead) {
+                before = parallelism;
+                finished.set(subtask, ending != RUNNING);
+            }
             while (part.available() > 0) {
-                read(subtask, part);
+                read(subtask, parallelism, part);
             }
         }
     }
@@ -76,6 +85,10 @@ final class OperatorStates {
         }
     }
 
+    boolean concluded() {
+        return concluded;
+    }
+
     /** Reports whether all earlier subtasks had reached the end of their input. */
     boolean allFinished() {
         return before > 0 && finished.cardinality() == before;
@@ -87,12 +100,12 @@ final class OperatorStates {
     }
 
     /** Returns the snapshot of a subtask, given what {@link #write} has written for its operators. It is empty if it says nothing. */
-    static DataOutputSerializer snapshot(TaskInfo info, boolean ended, DataOutputSerializer operators) throws IOException {
+    static DataOutputSerializer snapshot(TaskInfo info, int ending, DataOutputSerializer operators) throws IOException {
         DataOutputSerializer out = Wire.buffer();
-        if (ended || operators.length() > 0) {
+        if (ending != RUNNING || operators.length() > 0) {
             out.writeInt(info.getIndexOfThisSubtask());
             out.writeInt(info.getNumberOfParallelSubtasks());
-            out.writeBoolean(ended);
+            out.writeByte(ending);
             out.write(operators.getSharedBuffer(), 0, operators.length());
         }
         return out;
@@ -120,7 +133,7 @@ final class OperatorStates {
         }
     }
 
-    private void read(int subtask, DataInputDeserializer in) throws IOException {
+    private void read(int subtask, int parallelism, DataInputDeserializer in) throws IOException {
         String id = Wire.readText(in);
         stateful.put(id, Wire.readText(in));
         if (!in.readBoolean()) {
@@ -137,7 +150,7 @@ final class OperatorStates {
             states.put(name, new OperatorStateHandle.StateMetaInfo(offsets, mode));
         }
         ByteStreamStateHandle bytes = new ByteStreamStateHandle(UUID.randomUUID().toString(), Wire.readBytes(in));
-        handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(before, List.of())))
+        handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(parallelism, List.of())))
             .set(subtask, List.of(new OperatorStreamStateHandle(states, bytes)));
     }
 
@@ -145,8 +158,8 @@ final class OperatorStates {
     void checkClaimed(Set<String> operators) {
         stateful.forEach((id, name) -> {
             if (!operators.contains(id)) {
-                throw new Refusal("the checkpoint has state of operator \"" + name + "\" (" + id + "), which is no longer in this chain: "
-                    + "keep its uid and its place, or drop the state with --allow-non-restored-state");
+                throw new Refusal("the checkpoint has state of operator \"" + name + "\" (" + id + "), which the job does not have: "
+                    + "keep its uid, or drop the state with --allow-non-restored-state");
             }
         });
     }

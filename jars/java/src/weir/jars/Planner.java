@@ -89,7 +89,8 @@ final class Planner {
         support.refuseIfAny();
         Map<String, String> settings = JobSettings.of(graph, configuration);
         settings.forEach(job.putObject("settings")::put);
-        if (settings.getOrDefault("state.backend.type", settings.getOrDefault("state.backend", "")).matches("(?i).*(rocksdb|forst).*")) {
+        boolean keyed = graph.getStreamNodes().stream().anyMatch(node -> node.getStateKeySerializer() != null);
+        if (JobSettings.asksForRocksDb(settings, keyed && graph.getJobType() != JobType.BATCH)) {
             configuration.setString(JobSettings.COMPARES_BYTES, "true");
         }
         if (graph.getJobType() == JobType.BATCH) {
@@ -112,7 +113,7 @@ final class Planner {
         for (JobVertex vertex : vertices) {
             List<StreamConfig> chain = chainOf(vertex);
             List<Graph.Step> steps = steps(chains.size(), chain);
-            describe(vertex, chain, described.addObject().put("coordinated", steps.stream().anyMatch(s -> s.coordinator() != null)));
+            describe(vertex, chain, steps, described.addObject());
             chains.add(steps);
         }
         queries.addTo(plan, edges, heads);
@@ -190,7 +191,7 @@ final class Planner {
         return STRATEGIES.getOrDefault(by.getClass().getSimpleName(), choosesChannel ? "CUSTOM" : "");
     }
 
-    private void describe(JobVertex vertex, List<StreamConfig> chain, ObjectNode to) {
+    private void describe(JobVertex vertex, List<StreamConfig> chain, List<Graph.Step> steps, ObjectNode to) {
         List<StreamNode> nodes = chain.stream().map(c -> graph.getStreamNode(c.getVertexID())).toList();
         boolean single = false;
         for (StreamNode node : nodes) {
@@ -206,8 +207,18 @@ final class Planner {
         } else if (nodes.get(0).getInEdges().isEmpty()) {
             to.put("source", true).put("bounded", graph.getJobType() == JobType.BATCH);
         }
-        ArrayNode keyed = to.putArray("keyed");
-        chain.stream().filter(c -> c.getStateKeySerializer(loader) != null).forEach(c -> keyed.add(c.getOperatorID().toHexString()));
+        to.put("coordinated", steps.stream().anyMatch(s -> s.coordinator() != null));
+        ArrayNode operators = to.putArray("operators"), keyed = to.putArray("keyed"), coordinators = to.putArray("coordinators");
+        for (int i = 0; i < chain.size(); i++) {
+            String id = chain.get(i).getOperatorID().toHexString();
+            operators.add(id);
+            if (chain.get(i).getStateKeySerializer(loader) != null) {
+                keyed.add(id);
+            }
+            if (steps.get(i).coordinator() != null) {
+                coordinators.add(id);
+            }
+        }
     }
 
     /** As on Flink, a vertex that sets no maximum parallelism takes that of its state. */

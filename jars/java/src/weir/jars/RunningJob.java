@@ -94,7 +94,7 @@ final class RunningJob {
         if (status() == JobStatus.CANCELED) {
             throw new JobCancellationException(id, failure == null ? "the job was cancelled" : failure, null);
         } else if (failure != null) {
-            throw new JobExecutionException(id, failure);
+            throw new JobExecutionException(id, failure, Causes.of(failure, client.loader));
         }
         return new Result();
     }

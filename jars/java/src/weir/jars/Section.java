@@ -6,17 +6,27 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.common.typeutils.TypeSerializerSchemaCompatibility;
 import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.state.KeyGroupRange;
+import org.apache.flink.util.function.ThrowingConsumer;
 
 /** The entries of one state in a StateTable. They consist of parts: first those of the key, and then, except for timers, the value. */
 @SuppressWarnings({"unchecked", "rawtypes"})
 final class Section {
+    /** A part that has the bytes which its serializer would write. */
+    interface Serialized {
+        void writeTo(DataOutputSerializer out) throws IOException;
+    }
+
+    /** Takes the parts of an entry's key, and the bytes of its value. */
+    interface EntryConsumer {
+        void accept(Object[] key, byte[] value) throws IOException;
+    }
+
     private final StateTable table;
     private final String name;
     private final int keyParts;
@@ -34,14 +44,14 @@ final class Section {
     }
 
     /**
-     * Rewrites the stored entries if the serializers have changed, and passes them to a consumer while it wants more. Returns how many
-     * others there are.
+     * Rewrites the stored entries if the serializers have changed, and passes them to a consumer while it wants more. Of the others,
+     * rest gets the keys.
      */
-    long open(KeyedBackend backend, BooleanSupplier wanted, Consumer<Object[]> to) throws IOException {
+    void open(KeyedBackend backend, BooleanSupplier wanted, EntryConsumer to, ThrowingConsumer<byte[], IOException> rest)
+        throws IOException {
         Iterator<byte[]> headers = table.headers(backend.getKeyGroupRange(), name).iterator();
         byte[] previous = null;
         TypeSerializer[] readers = serializers;
-        long left = 0;
         for (int group : backend.getKeyGroupRange()) {
             byte[] header = headers.next();
             if (header == null) {
@@ -57,10 +67,11 @@ final class Section {
             while (done < keys.size() && wanted.getAsBoolean()) {
                 done += read(keys.subList(done, keys.size()), to);
             }
-            left += keys.size() - done;
+            for (byte[] key : keys.subList(done, keys.size())) {
+                rest.accept(key);
+            }
         }
         writeHeaders(backend.getKeyGroupRange());
-        return left;
     }
 
     /** Is called after entries were written, because the serializer of a POJO adds the subclasses that it has seen to its snapshot. */
@@ -86,7 +97,9 @@ final class Section {
         for (int i = 0; i < serializers.length; i++) {
             TypeSerializerSnapshot old = TypeSerializerSnapshot.readVersionedSnapshot(in, loader);
             TypeSerializerSchemaCompatibility fit = serializers[i].snapshotConfiguration().resolveSchemaCompatibility(old);
-            if (fit.isCompatibleWithReconfiguredSerializer()) {
+            if (i >= keyParts && fit.isIncompatible() && Release.migratesTtl(old, serializers[i].snapshotConfiguration())) {
+                readers[i] = old.restoreSerializer();
+            } else if (fit.isCompatibleWithReconfiguredSerializer()) {
                 readers[i] = fit.getReconfiguredSerializer();
             } else if (fit.isCompatibleAfterMigration() && i >= keyParts) {
                 readers[i] = old.restoreSerializer();
@@ -107,6 +120,9 @@ final class Section {
             for (byte[] value : table.get(keys.subList(done, keys.size()))) {
                 byte[] key = keys.get(done++);
                 Object[] parts = decode(readers, key, value);
+                if (readers.length > keyParts) {
+                    parts[keyParts] = Expiry.convert(parts[keyParts], readers[keyParts], serializers[keyParts]);
+                }
                 if (Arrays.equals(key, key(group, parts))) {
                     put(group, parts);
                 } else {
@@ -125,11 +141,11 @@ final class Section {
     }
 
     /** Reads the entries of the first keys, as far as they exist, and returns the number of those keys. */
-    int read(List<byte[]> keys, Consumer<Object[]> to) throws IOException {
+    int read(List<byte[]> keys, EntryConsumer to) throws IOException {
         List<byte[]> values = table.get(keys);
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i) != null) {
-                to.accept(decode(serializers, keys.get(i), values.get(i)));
+                to.accept(decodeKey(keys.get(i)), values.get(i));
             }
         }
         return values.size();
@@ -149,16 +165,15 @@ final class Section {
     }
 
     /** Returns null if there is no entry. */
-    Object get(int group, Object... parts) throws IOException {
-        byte[] value = table.get(List.of(key(group, parts))).get(0);
-        return value == null ? null : serializers[keyParts].deserialize(new DataInputDeserializer(value));
+    byte[] get(int group, Object... parts) throws IOException {
+        return table.get(List.of(key(group, parts))).get(0);
     }
 
     void put(int group, Object... parts) throws IOException {
         byte[] key = key(group, parts);
         scratch.clear();
         if (serializers.length > keyParts) {
-            serializers[keyParts].serialize(parts[keyParts], scratch);
+            write(keyParts, parts[keyParts]);
         }
         table.put(key, scratch);
     }
@@ -167,10 +182,18 @@ final class Section {
         table.put(key(group, parts), null);
     }
 
+    private void write(int index, Object part) throws IOException {
+        if (part instanceof Serialized bytes) {
+            bytes.writeTo(scratch);
+        } else {
+            serializers[index].serialize(part, scratch);
+        }
+    }
+
     private byte[] key(int group, Object... parts) throws IOException {
         StateTable.prefix(scratch, group, name, StateTable.ENTRY);
         for (int i = 0; i < keyParts; i++) {
-            serializers[i].serialize(parts[i], scratch);
+            write(i, parts[i]);
         }
         return scratch.getCopyOfBuffer();
     }

@@ -24,7 +24,8 @@ final class SqlSession {
     /** Is held from a request to its reply, because the call after a question is its answer. */
     private static final ReentrantLock TURN = new ReentrantLock(true);
     /** Settings that only concern the start of the program. */
-    private static final Set<String> UNUSED = Set.of("execution.attached", "execution.target", "weir.jar.flink-version");
+    private static final Set<String> UNUSED =
+        Set.of("execution.attached", "execution.target", "jobmanager.scheduler", "weir.jar.flink-version", JobSettings.NODE_BACKEND);
 
     private final int number = Client.current == null ? -1 : call(Map.of("op", "open", "protocol", PROTOCOL)).get("session").asInt();
     private final Supplier<Map<String, String>> settings;

@@ -13,23 +13,22 @@ import org.apache.flink.api.common.functions.ReduceFunction;
 import org.apache.flink.api.common.state.AggregatingStateDescriptor;
 import org.apache.flink.api.common.state.ReducingStateDescriptor;
 import org.apache.flink.api.common.state.StateDescriptor;
-import org.apache.flink.api.common.typeutils.base.MapSerializer;
 import org.apache.flink.runtime.state.internal.InternalAggregatingState;
 import org.apache.flink.runtime.state.internal.InternalListState;
 import org.apache.flink.runtime.state.internal.InternalMapState;
 import org.apache.flink.runtime.state.internal.InternalReducingState;
 import org.apache.flink.runtime.state.internal.InternalValueState;
 
-/** Flink's five kinds of keyed state, with the behaviour of its heap backend. A list or a map is one value. */
+/** Flink's five kinds of keyed state, of which RocksDB has its own list and map. A list or a map is one value. */
 @SuppressWarnings({"unchecked", "rawtypes"})
 final class States {
     private States() {}
 
-    static Cells create(StateDescriptor descriptor) {
+    static Cells create(StateDescriptor descriptor, boolean likeRocksDb) {
         return switch (descriptor.getType()) {
             case VALUE -> new Value();
-            case LIST -> new Elements();
-            case MAP -> new Entries();
+            case LIST -> likeRocksDb ? new PackedList() : new Elements();
+            case MAP -> likeRocksDb ? new PackedMap() : new Entries();
             case REDUCING -> new Reducing();
             case AGGREGATING -> new Aggregating();
             default -> throw Refusal.unsupported("state of the kind " + descriptor.getType());
@@ -50,6 +49,11 @@ final class States {
     }
 
     private abstract static class Appending extends Cells {
+        /** The heap backend takes null as the request to clear the state. RocksDB passes it to the function. */
+        boolean clears(Object added) {
+            return added == null && !backend.likeRocksDb;
+        }
+
         public Object getInternal() {
             return read();
         }
@@ -96,16 +100,6 @@ final class States {
     }
 
     private static final class Entries extends Cells implements InternalMapState {
-        private boolean mapKeysChecked;
-
-        private Object checked(Object key) {
-            if (!mapKeysChecked && key != null) {
-                backend.checkEquals(((MapSerializer) getValueSerializer()).getKeySerializer(), key, descriptor.getName());
-                mapKeysChecked = true;
-            }
-            return key;
-        }
-
         private Map view() {
             Object map = read();
             return map == null ? Collections.emptyMap() : (Map) map;
@@ -118,12 +112,12 @@ final class States {
 
         @Override
         public Object get(Object key) {
-            return view().get(checked(key));
+            return view().get(key);
         }
 
         @Override
         public boolean contains(Object key) {
-            return view().containsKey(checked(key));
+            return view().containsKey(key);
         }
 
         @Override
@@ -137,7 +131,7 @@ final class States {
             if (map == null) {
                 write(map = new HashMap());
             }
-            map.put(checked(key), value);
+            map.put(key, value);
         }
 
         @Override
@@ -190,7 +184,7 @@ final class States {
         @Override
         public void add(Object value) throws Exception {
             Object before = read();
-            replace(before, value == null || before == null ? value : function().reduce(before, value));
+            replace(before, clears(value) || before == null ? value : function().reduce(before, value));
         }
 
         @Override
@@ -214,7 +208,7 @@ final class States {
         public void add(Object value) {
             Object accumulator = read();
             replace(accumulator,
-                value == null ? null : function().add(value, accumulator == null ? function().createAccumulator() : accumulator));
+                clears(value) ? null : function().add(value, accumulator == null ? function().createAccumulator() : accumulator));
         }
 
         @Override

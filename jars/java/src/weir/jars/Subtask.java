@@ -22,6 +22,7 @@ import org.apache.flink.streaming.api.functions.source.ContinuousFileReaderOpera
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
+import org.apache.flink.streaming.runtime.operators.TimestampsAndWatermarksOperator;
 import org.apache.flink.streaming.runtime.operators.sink.SinkWriterOperatorFactory;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
@@ -51,11 +52,19 @@ final class Subtask implements Session {
     private final List<Target> inputs = new ArrayList<>();
     private final List<TypeSerializer<?>> serializers = new ArrayList<>();
     private Task task;
+    private Backpressure backpressure;
     /** Is null unless the head is a source. */
     private SourceDriver source;
     /** Is null unless the head's inputs are held back. */
     private SortedInputs held;
     private Progress progress = Progress.RUNNING;
+    /** Whether the operators have finished in this attempt. */
+    private boolean finished;
+    /** Whether Flink would take a checkpoint after the operators have finished. */
+    private boolean finalCheckpoints;
+    /** Whether the input had ended at the job's last barrier. */
+    private boolean concluding;
+    private long lastCheckpoint = Long.MAX_VALUE;
     private volatile boolean metricsDue;
     private boolean blocked;
     private long watermark = Long.MIN_VALUE;
@@ -93,6 +102,8 @@ final class Subtask implements Session {
                 case Wire.FINISH -> finish();
                 case Wire.SNAPSHOT -> snapshot(in.readLong(), in.readBoolean());
                 case Wire.COMPLETED -> completed(in.readLong());
+                case Wire.END_INPUT -> endInput(in.readByte());
+                case Wire.FULL -> backpressure.setOutputsFull(in.readBoolean());
                 default -> throw new IOException("unknown request " + op);
             }
             task.checkFailure();
@@ -124,6 +135,7 @@ final class Subtask implements Session {
         List<Graph.Step> steps = graph.chains().get(in.readInt());
         TaskInfo info = new TaskInfoImpl(Wire.readText(in), in.readInt(), in.readInt(), in.readInt(), in.readInt());
         Thread.currentThread().setName(info.getTaskNameWithSubtasks());
+        finalCheckpoints = !in.readBoolean() && !JobSettings.hasNodeInterval(graph.settings());
         boolean dropUnclaimed = in.readBoolean();
         FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
         int[] parallelism = new int[graph.chains().size()];
@@ -132,6 +144,9 @@ final class Subtask implements Session {
         }
         OperatorStates states = new OperatorStates(info, in);
         task = Task.create(graph, info, bundle, states, metrics, wire::wake, steps.get(0).splits());
+        backpressure = new Backpressure(task.getEnvironment().getMetricGroup().getIOMetricGroup());
+        wire.beforeWake = backpressure::awaitTurn;
+        pause();
         createChain(steps, graph.config().isObjectReuseEnabled(), parallelism);
         if (!dropUnclaimed) {
             states.checkClaimed(chain.stream().map(o -> o.config.getOperatorID().toHexString()).collect(Collectors.toSet()));
@@ -155,10 +170,20 @@ final class Subtask implements Session {
         if (source instanceof Reader ? states.allFinished() : states.finished()) { // a reader may get the splits of another
             progress = Progress.ENDED_EARLIER;
         }
+        if (states.concluded()) {
+            conclude();
+        }
         wire.every(Metrics.PERIOD, () -> {
             metricsDue = true;
             wire.wake();
         });
+        reply.writeBoolean(source == null && chain.stream().anyMatch(o -> o.operator instanceof TimestampsAndWatermarksOperator));
+    }
+
+    /** Counts the time until the next turn as backpressure, and asks for that turn. */
+    private void pause() {
+        backpressure.awaitTurn();
+        wire.wake();
     }
 
     private void connectHead(Operator head) throws Exception {
@@ -231,6 +256,8 @@ final class Subtask implements Session {
         int outcome = progress == Progress.RUNNING ? source.poll(most) : SourceDriver.ENDED;
         if (outcome == SourceDriver.ENDED && progress == Progress.RUNNING) {
             progress = Progress.ENDED;
+        } else if (outcome == SourceDriver.MORE) {
+            backpressure.awaitTurn();
         }
         reply.writeByte(outcome);
         reply.writeLong(source.read);
@@ -252,10 +279,19 @@ final class Subtask implements Session {
         } else { // one that was drained continues after a restore
             source.finished();
         }
-        exits.seal();
+        finished = true;
+        exits.end();
+    }
+
+    /** One of two inputs has ended. Records that are held back come first, so then it waits for finish(). */
+    private void endInput(int input) throws Exception {
+        if (held == null && progress == Progress.RUNNING) {
+            chain.get(0).endInput(input);
+        }
     }
 
     private void runMail() throws Exception {
+        backpressure.beginTurn();
         wire.awake();
         task.runMail();
     }
@@ -266,9 +302,12 @@ final class Subtask implements Session {
         while (in.available() > 0) {
             if (in.readByte() == Wire.RECORD) {
                 int input = in.readByte();
+                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
+                if (finished || chain.get(0).hasEnded(input)) { // as on Flink, what an operator emits after its end goes no further
+                    continue;
+                }
                 progress = Progress.RUNNING;
                 setIdle(false);
-                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
                 if (held == null) {
                     inputs.get(input).record(record);
                 } else {
@@ -312,8 +351,15 @@ final class Subtask implements Session {
         if (source != null) {
             source.checkFailure();
         }
-        for (Operator operator : chain) {
-            operator.operator.prepareSnapshotPreBarrier(checkpoint);
+        pause();
+        if (!finished || finalCheckpoints) {
+            for (Operator operator : chain) {
+                operator.operator.prepareSnapshotPreBarrier(checkpoint);
+            }
+        }
+        if (last) {
+            lastCheckpoint = checkpoint;
+            concluding = finished;
         }
         DataOutputSerializer states = Wire.buffer();
         CRC32 position = new CRC32();
@@ -323,7 +369,8 @@ final class Subtask implements Session {
                 position.update(states.getSharedBuffer(), 0, states.length());
             }
         }
-        Wire.writeBytes(reply, OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), progress != Progress.RUNNING, states));
+        int ending = concluding ? OperatorStates.CONCLUDED : progress == Progress.RUNNING ? OperatorStates.RUNNING : OperatorStates.ENDED;
+        Wire.writeBytes(reply, OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), ending, states));
         reply.writeLong(position.getValue());
         sendAccumulators(false);
         if (last) {
@@ -337,6 +384,15 @@ final class Subtask implements Session {
     private void completed(long checkpoint) throws Exception {
         for (int i = chain.size() - 1; i >= 0; i--) {
             chain.get(i).operator.notifyCheckpointComplete(checkpoint);
+        }
+        if (concluding && checkpoint >= lastCheckpoint) {
+            conclude();
+        }
+    }
+
+    private void conclude() throws Exception {
+        for (Operator operator : chain) {
+            operator.commitRest();
         }
     }
 

@@ -2,6 +2,7 @@ package weir.jars;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.commons.lang3.reflect.FieldUtils;
@@ -10,11 +11,14 @@ import org.apache.flink.api.common.io.FinalizeOnMaster;
 import org.apache.flink.api.common.io.InitializeOnMaster;
 import org.apache.flink.api.common.io.OutputFormat;
 import org.apache.flink.runtime.jobgraph.JobType;
+import org.apache.flink.streaming.api.checkpoint.WithMasterCheckpointHook;
 import org.apache.flink.streaming.api.graph.StreamEdge;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
 import org.apache.flink.streaming.api.operators.InputSelectable;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
+import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
+import org.apache.flink.streaming.api.operators.UdfStreamOperatorFactory;
 import org.apache.flink.streaming.runtime.operators.sink.CommitterOperatorFactory;
 import org.apache.flink.streaming.runtime.tasks.MultipleInputStreamTask;
 
@@ -51,6 +55,8 @@ final class Support {
             add("an OutputFormat with work on the JobManager, such as writeAsText to a distributed file system" + in);
         } else if (operator.startsWith("org.apache.flink.table.")) {
             add("an operator of Flink's planner" + in);
+        } else if (factory instanceof UdfStreamOperatorFactory<?> udf && udf.getUserFunction() instanceof WithMasterCheckpointHook) {
+            add("a WithMasterCheckpointHook" + in);
         } else if (operator.contains(".Queryable")) {
             add("queryable state" + in);
         } else if (node.getJobVertexClass() == MultipleInputStreamTask.class) {
@@ -58,11 +64,20 @@ final class Support {
         } else if (InputSelectable.class.isAssignableFrom(factory.getStreamOperatorClass(loader))
             && !SortedInputs.awaitsBroadcast(factory.getStreamOperatorClass(loader))) {
             add("an InputSelectable operator" + in);
+        } else if (!batch && watchesOneInput(factory.getStreamOperatorClass(loader))) {
+            add("an operator that overrides processWatermark1 or processWatermark2" + in);
         } else if (node.getOutEdges().stream().anyMatch(edge -> edge.getIntermediateDatasetIdToProduce() != null)) {
             add("cache()" + in);
         } else if (!node.getManagedMemoryOperatorScopeUseCaseWeights().isEmpty() && (!batch || node.getInputRequirements().isEmpty())) {
             add("an operator with managed memory, such as those of fullWindowPartition" + in);
         }
+    }
+
+    /** Weir merges the watermarks of both inputs, which makes no difference only to Flink's own methods. */
+    private static boolean watchesOneInput(Class<?> operator) {
+        return TwoInputStreamOperator.class.isAssignableFrom(operator) && Arrays.stream(operator.getMethods()).anyMatch(method ->
+            method.getName().matches("processWatermark[12]")
+                && method.getDeclaringClass().getClassLoader() != StreamNode.class.getClassLoader());
     }
 
     private static boolean needsMaster(OutputFormat<?> format) throws IOException {

@@ -15,6 +15,7 @@ import org.apache.flink.runtime.state.KeyGroupedInternalPriorityQueue;
 import org.apache.flink.runtime.state.Keyed;
 import org.apache.flink.runtime.state.PriorityComparator;
 import org.apache.flink.runtime.state.heap.HeapPriorityQueue;
+import org.apache.flink.streaming.api.operators.TimerSerializer;
 import org.apache.flink.util.CloseableIterator;
 
 /** A queue of timers, and how it differs from the last snapshot. A timer that fires before the next snapshot is never serialized. */
@@ -25,24 +26,34 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
     private final KeyedBackend backend;
     private final Section section;
     private final InternalPriorityQueue queue = new HeapPriorityQueue(PriorityComparator.forPriorityComparableObjects(), INITIAL_CAPACITY);
-    // Each timer of the queue is in one of these maps, which lead from an equal one to it.
+    /** Is null unless the queue copies its timers and compares their bytes, because RocksDB would differ from equals(). */
+    private final TypeSerializer packer;
+    // Each timer of the queue is in one of these maps, under its identity.
     private final Map<Object, Object> stored = new HashMap<>();
     private Map<Object, Object> added = new HashMap<>();
-    /** Those that the table still has. */
+    /** The identities of those that the table still has. */
     private List<Object> removed = new ArrayList<>();
 
     Timers(KeyedBackend backend, String name, TypeSerializer serializer) throws IOException {
         this.backend = backend;
+        boolean plain = serializer instanceof TimerSerializer timers && KeyTypes.isPlain(timers.getKeySerializer())
+            && KeyTypes.isPlain(timers.getNamespaceSerializer());
+        packer = backend.likeRocksDb && !plain ? serializer : null;
         section = new Section(backend.table, name, 1, serializer);
-        section.open(backend, () -> true, parts -> {
-            if (stored.putIfAbsent(parts[0], parts[0]) == null) {
-                queue.add(parts[0]);
+        section.open(backend, () -> true, (key, none) -> {
+            if (stored.putIfAbsent(identity(key[0]), key[0]) == null) {
+                queue.add(key[0]);
             }
-        });
+        }, none -> {});
     }
 
+    private Object identity(Object timer) {
+        return packer == null ? timer : new Packed(Packed.serialize(packer, timer, backend.scratch), groupOf(timer));
+    }
+
+    /** Takes a timer or its identity. */
     private int groupOf(Object timer) {
-        return backend.groupOf(((Keyed) timer).getKey());
+        return timer instanceof Packed packed ? packed.group() : backend.groupOf(((Keyed) timer).getKey());
     }
 
     /** Deletes first, because a timer may have been removed and added again. */
@@ -60,16 +71,17 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
 
     /** Returns the equal timer of the queue, or null. */
     private Object forget(Object timer) {
-        Object own = added.remove(timer);
-        if (own == null && (own = stored.remove(timer)) != null) {
-            removed.add(own);
+        Object identity = identity(timer), own = added.remove(identity);
+        if (own == null && (own = stored.remove(identity)) != null) {
+            removed.add(packer == null ? own : identity);
         }
         return own;
     }
 
     @Override
     public boolean add(Object timer) {
-        return !stored.containsKey(timer) && added.putIfAbsent(timer, timer) == null && queue.add(timer);
+        Object identity = identity(timer), own = packer == null ? timer : packer.copy(timer);
+        return !stored.containsKey(identity) && added.putIfAbsent(identity, own) == null && queue.add(own);
     }
 
     @Override
@@ -116,7 +128,7 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
 
     @Override
     public Set getSubsetForKeyGroup(int group) {
-        return Stream.concat(stored.keySet().stream(), added.keySet().stream())
+        return Stream.concat(stored.values().stream(), added.values().stream())
             .filter(t -> groupOf(t) == group).collect(Collectors.toSet());
     }
 }

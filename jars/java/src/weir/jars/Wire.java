@@ -25,7 +25,7 @@ import org.apache.flink.util.InstantiationUtil;
 final class Wire {
     // Requests.
     static final int MAIN = 1, ANSWER = 2, START = 3, COORDINATE = 4, OPEN = 5, INPUT = 6, EVENT = 7, POLL = 8, FINISH = 9, SNAPSHOT = 10,
-        COMPLETED = 11, CLOSE = 12, LOOKUP = 13;
+        COMPLETED = 11, CLOSE = 12, LOOKUP = 13, FULL = 14, END_INPUT = 15;
     // Replies.
     static final int DONE = 1, FAILED = 2, OUTPUT = 3, CHANGES = 4, GET = 5, SCAN = 6, TO_COORDINATOR = 7, METRICS = 8, BLOCKED = 9,
         WAKE = 10;
@@ -46,6 +46,8 @@ final class Wire {
         void write(DataOutputSerializer out) throws IOException;
     }
 
+    /** Runs before each WAKE is sent, on the thread that asks for it. */
+    volatile Runnable beforeWake = () -> {};
     private final SocketChannel channel;
     /** Sends WAKE. Another thread might be interrupted while it writes, which would close the connection. */
     private final ScheduledExecutorService waker = new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
@@ -86,6 +88,7 @@ final class Wire {
     /** Asks for a request, unless that was done since the last {@link #awake}. Any thread may call it. */
     void wake() {
         if (!woken.getAndSet(true)) {
+            beforeWake.run();
             waker.submit(() -> {
                 write(WAKE, buffer());
                 return null;

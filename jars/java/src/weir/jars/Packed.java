@@ -1,0 +1,54 @@
+package weir.jars;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import org.apache.flink.api.common.typeutils.TypeSerializer;
+import org.apache.flink.core.memory.DataInputDeserializer;
+import org.apache.flink.core.memory.DataOutputSerializer;
+
+/** A key or a value as RocksDB has it: serialized, and equal to those with the same bytes. group is the key group of a key. */
+@SuppressWarnings({"unchecked", "rawtypes"})
+record Packed(byte[] bytes, int group) implements Section.Serialized {
+    /** Overwrites scratch. */
+    static byte[] serialize(TypeSerializer serializer, Object value, DataOutputSerializer scratch) {
+        scratch.clear();
+        append(serializer, value, scratch);
+        return scratch.getCopyOfBuffer();
+    }
+
+    static void append(TypeSerializer serializer, Object value, DataOutputSerializer to) {
+        try {
+            serializer.serialize(value, to);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    static Object deserialize(TypeSerializer serializer, byte[] bytes, int from) {
+        try {
+            return serializer.deserialize(new DataInputDeserializer(bytes, from, bytes.length - from));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void writeTo(DataOutputSerializer out) throws IOException {
+        out.write(bytes);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Packed packed && group == packed.group && Arrays.equals(bytes, packed.bytes);
+    }
+
+    @Override
+    public int hashCode() {
+        int hash = 0;
+        for (byte b : bytes) { // with the usual factor of 31, consecutive integers would collide
+            hash = hash * 0x01000193 + b;
+        }
+        return hash;
+    }
+}
