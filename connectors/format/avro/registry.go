@@ -52,58 +52,30 @@ func (m registered[T]) Check() error {
 // headerSize is the length of the header: a zero byte and a schema ID of four bytes.
 const headerSize = 5
 
-// maxSchemas bounds the schemas that a decoder remembers. A topic has few, but bad messages may name any number.
-const maxSchemas = 1000
-
 func (m registered[T]) Decoder() (format.Decoder[T], error) {
 	client, err := m.registry.client()
 	if err != nil {
 		return nil, err
 	}
-	type known struct {
-		decode decodeDatum[T]
-		err    error
-	}
-	schemas := map[uint32]known{}
+	decoders := schemaregistry.NewCache(client, func(s *schemaregistry.Schema) (decodeDatum[T], error) {
+		if s.Type != schemaregistry.Avro {
+			return nil, fmt.Errorf("it is a %v schema, not an Avro schema; use the format '%s', which skips Confluent's header",
+				s.Type, strings.ToLower(s.Type.String()))
+		}
+		return decoderOf[T](&m.options, s.Texts()...)
+	})
 	return func(data []byte, v *T) (bool, error) {
 		if len(data) < headerSize || data[0] != 0 {
 			return false, errors.New("the message does not start with a zero byte and a schema ID, as Confluent's serializers write it; " +
 				"for Avro without that header use the format 'avro', or avro.Messages in Go")
 		}
-		id := binary.BigEndian.Uint32(data[1:])
-		k, ok := schemas[id]
-		if !ok {
-			texts, err := fetch(client, int(id))
-			if format.IsUnavailable(err) {
-				return false, err
-			}
-			if k.err = err; err == nil {
-				k.decode, k.err = decoderOf[T](&m.options, texts...)
-			}
-			if len(schemas) == maxSchemas {
-				clear(schemas)
-			}
-			schemas[id] = k
+		decode, err := decoders.Get(binary.BigEndian.Uint32(data[1:]))
+		if err != nil {
+			return false, err
 		}
-		if k.err != nil {
-			return false, fmt.Errorf("schema %d: %w", id, k.err)
-		}
-		rest, err := k.decode(data[headerSize:], v)
+		rest, err := decode(data[headerSize:], v)
 		return whole(rest, err)
 	}, nil
-}
-
-// fetch asks the registry for a schema. The result has it last, after the schemas that it refers to.
-func fetch(client *schemaregistry.Client, id int) ([]string, error) {
-	s, err := client.ByID(id)
-	if err != nil {
-		return nil, err
-	}
-	if s.Type != schemaregistry.Avro {
-		return nil, fmt.Errorf("it is a %v schema, not an Avro schema; use the format '%s', which skips Confluent's header",
-			s.Type, strings.ToLower(s.Type.String()))
-	}
-	return s.Texts(), nil
 }
 
 func (m registered[T]) Encoder() (format.Encoder[T], error) {

@@ -97,18 +97,27 @@ func (l *Language) newFormat(t *connector.Table, o *connector.Options) (*formats
 
 func (r registered) fetch(id int) (*Schema, error) {
 	s, err := r.client.ByID(id)
-	if err == nil && s.Type != r.Type {
-		err = fmt.Errorf("its type is %v, and the format '%s' needs %v", s.Type, r.Format, r.Type)
+	if err == nil {
+		err = r.checkType(s)
 	}
 	return s, err
 }
 
-// maxSchemas bounds the schemas that a decoder remembers. A topic has few, but bad messages may name any number.
-const maxSchemas = 1000
+func (r registered) checkType(s *Schema) error {
+	if s.Type != r.Type {
+		return fmt.Errorf("its type is %v, and the format '%s' needs %v", s.Type, r.Format, r.Type)
+	}
+	return nil
+}
 
 func (r registered) decoder(columns formats.Schema) (formats.Decoder, error) {
 	var reader *Schema
-	known := map[uint32]formats.Decoder{}
+	decoders := schemaregistry.NewCache(r.client, func(writer *Schema) (formats.Decoder, error) {
+		if err := r.checkType(writer); err != nil {
+			return nil, err
+		}
+		return r.Decoder(writer, reader, columns)
+	})
 	return func(data []byte, to *formats.Rows) (err error) {
 		id, payload, framed := format.CutRegistryHeader(data)
 		if !framed {
@@ -121,31 +130,12 @@ func (r registered) decoder(columns formats.Schema) (formats.Decoder, error) {
 			}
 			reader = own
 		}
-		decode := known[id]
-		if decode == nil {
-			if decode, err = r.decoderOf(int(id), reader, columns); err != nil {
-				return err
-			}
-			if len(known) == maxSchemas {
-				clear(known)
-			}
-			known[id] = decode
+		decode, err := decoders.Get(id)
+		if err != nil {
+			return err
 		}
 		return decode(payload, to)
 	}, nil
-}
-
-// decoderOf fails only in an outage. For a schema that cannot be used it returns a decoder that says so.
-func (r registered) decoderOf(id int, reader *Schema, columns formats.Schema) (decode formats.Decoder, err error) {
-	writer, err := r.fetch(id)
-	if err == nil {
-		decode, err = r.Decoder(writer, reader, columns)
-	}
-	if err == nil || format.IsUnavailable(err) {
-		return decode, err
-	}
-	refusal := fmt.Errorf("schema %d: %w", id, err)
-	return func([]byte, *formats.Rows) error { return refusal }, nil
 }
 
 func (r registered) encoder(columns formats.Schema) (_ formats.Encoder, err error) {
