@@ -166,6 +166,11 @@ func TestCatalogSchemas(t *testing.T) {
 		"oneofs_of_one_name": { // confluentinc/schema-registry 2076
 			sr.TypeProtobuf, proto3 + `message M { oneof o { T t = 1; } message T { oneof o { E e = 1; } } enum E { ON = 0; } }`,
 			"\x00\x0a\x02\x08\x00", "t.e", "ON", false},
+		"map_as_entries": { // confluentinc/schema-registry 3461
+			sr.TypeProtobuf, proto3 + `import "confluent/meta.proto"; package p; message M {
+			repeated .p.M.MEntry m = 1 [(confluent.field_meta) = {doc: "x"}]; optional int32 n = 2;
+			message MEntry { option map_entry = true; string key = 1; int32 value = 2; } }`,
+			"\x00\x0a\x05\x0a\x01a\x10\x07", "m['a']; n", "7|NULL", false},
 		"second_message": {
 			sr.TypeProtobuf, proto3 + `import "confluent/meta.proto"; message A { uint64 n = 1; }
 			message B { A a = 1 [(confluent.field_meta).doc = "x"]; }`,
@@ -238,6 +243,13 @@ func TestCatalogEvolution(t *testing.T) {
 		w.send("p", "", w.register("p-value", sr.TypeProtobuf, proto3+"message V { "+version[0]+" }")+"\x00"+version[1])
 	}
 	w.expect("n", "p", "1", "2", "3")
+
+	// Fields are renamed, while another is widened, an enum grows, and a number is used again.
+	w.send("r", "", w.register("r-value", sr.TypeProtobuf, proto3+`message V { string name = 1; int32 n = 2; repeated P ps = 3; E e = 4;
+		int32 gone = 5; message P { int32 a = 1; } enum E { A = 0; B = 1; } }`)+"\x00\x0a\x03Ann\x10\x02\x1a\x02\x08\x03\x20\x01\x28\x09")
+	w.register("r-value", sr.TypeProtobuf, proto3+`message V { string who = 1; int64 wide = 2; repeated P parts = 3; E e = 4;
+		string fresh = 5; message P { int32 b = 1; } enum E { A = 0; } }`)
+	w.expect("who; wide; parts[1].b; e; fresh", "r", "Ann|2|3|B|NULL")
 
 	// confluentinc/ksql 4636: a message whose schema has another language.
 	w.send("p", "", w.register("other", sr.TypeAvro, `"int"`)+"\x02", "no header", "\x00\x00\x00\x10\x00unknown")

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/bufbuild/protocompile"
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -67,7 +69,7 @@ func compile(s *schemaformat.Schema) (protoreflect.MessageDescriptors, error) {
 		// Confluent's Python and .NET clients register a descriptor in Base64, which some registries return as it is.
 		descriptor, notBase64 := base64.StdEncoding.DecodeString(text)
 		if notBase64 != nil { // it is the text of a .proto file
-			return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
+			return sourceOf(name, text)
 		}
 		found.Proto = new(descriptorpb.FileDescriptorProto)
 		err = proto.Unmarshal(descriptor, found.Proto)
@@ -84,6 +86,42 @@ func compile(s *schemaformat.Schema) (protoreflect.MessageDescriptors, error) {
 		return nil, errors.New("the Protobuf schema has no message type")
 	}
 	return compiled[0].Messages(), nil
+}
+
+// sourceOf returns the text of a .proto file for the compiler. Confluent's registry prints a map as a repeated message
+// with the option map_entry, which the compiler accepts only in a descriptor.
+func sourceOf(name, text string) (found protocompile.SearchResult, err error) {
+	if !strings.Contains(text, mapEntryOption) {
+		return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
+	}
+	handler := reporter.NewHandler(nil)
+	file, err := parser.Parse(name, strings.NewReader(text), handler)
+	if err != nil {
+		return found, err
+	}
+	parsed, err := parser.ResultFromAST(file, false, handler)
+	if err != nil {
+		return found, err
+	}
+	found.Proto = parsed.FileDescriptorProto()
+	markMapEntries(found.Proto.MessageType)
+	return found, nil
+}
+
+const mapEntryOption = "map_entry"
+
+func markMapEntries(messages []*descriptorpb.DescriptorProto) {
+	for _, m := range messages {
+		options := m.GetOptions().GetUninterpretedOption()
+		at := slices.IndexFunc(options, func(o *descriptorpb.UninterpretedOption) bool {
+			return len(o.Name) == 1 && !o.Name[0].GetIsExtension() && o.Name[0].GetNamePart() == mapEntryOption
+		})
+		if at >= 0 {
+			m.Options.MapEntry = new(options[at].GetIdentifierValue() == "true")
+			m.Options.UninterpretedOption = slices.Delete(options, at, at+1)
+		}
+		markMapEntries(m.NestedType)
+	}
 }
 
 // setJSONNames supplies the names that generated code omits, and that the compiler requires to be distinct.
@@ -141,41 +179,6 @@ func cutType(all protoreflect.MessageDescriptors, data []byte) (m protoreflect.M
 		all = m.Messages()
 	}
 	return m, rest, nil
-}
-
-// readableAs reports whether the field numbers of writer mean the same in reader.
-func readableAs(writer, reader protoreflect.MessageDescriptor, seen map[protoreflect.FullName]bool) bool {
-	if seen[writer.FullName()] {
-		return true
-	}
-	seen[writer.FullName()] = true
-	for i := range writer.Fields().Len() {
-		w := writer.Fields().Get(i)
-		r, named := reader.Fields().ByNumber(w.Number()), reader.Fields().ByName(w.Name())
-		switch {
-		case named != nil && named.Number() != w.Number():
-			return false
-		case r == nil:
-		case r.Kind() != w.Kind(), r.IsList() != w.IsList(), w.Message() != nil && !readableAs(w.Message(), r.Message(), seen):
-			return false
-		case w.Enum() != nil && w.Enum().Values().Len() > r.Enum().Values().Len(): // only the writer knows the new names
-			return false
-		}
-	}
-	return true
-}
-
-// decoderFor matches fields by number where that is right, so that they may be renamed, and otherwise by name.
-func decoderFor(writer, reader protoreflect.MessageDescriptor) (format.Decoder[map[string]any], error) {
-	switch {
-	case reader == nil:
-	case reader.Name() != writer.Name():
-		return nil, fmt.Errorf("the message is of the type %s, and the table of %s; declare a table without the option 'schema-id'",
-			writer.FullName(), reader.FullName())
-	case readableAs(writer, reader, map[protoreflect.FullName]bool{}):
-		writer = reader
-	}
-	return protobuf.Maps(protobuf.TypeOf(writer)).Decoder()
 }
 
 func registryDecoder(writer, reader *schemaformat.Schema, columns formats.Schema) (formats.Decoder, error) {
