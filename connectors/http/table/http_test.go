@@ -395,3 +395,13 @@ func testRestarts(t *testing.T, status string) {
 	st.Must(t, err)
 	st.Equal(t, s.requests()[3:], "GET /?k=a", `POST / [{"k":"a","v":1}]`)
 }
+
+func TestTimeoutWithoutAUnitIsInSeconds(t *testing.T) {
+	t.Parallel()
+	s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ int) {
+		wait.Elapse(100 * time.Millisecond) // longer than the timeout in milliseconds
+		io.WriteString(w, one[len("200 "):])
+	})
+	st.Equal(t, find(t, table(s.URL, "~request.timeout", "60", "lookup.max-retries", "0"), "'a'"), "a|1")
+	st.Must(t, st.Run(t, table(s.URL, "http.sink.request.timeout", "60", "sink.max-retries", "0")+insert))
+}

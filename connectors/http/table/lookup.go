@@ -41,7 +41,7 @@ func readLookup(o *connector.Options, e endpoint, address string, f *formats.For
 		t.cache.RetryMissing = true
 		o.Ignore("lookup.partial-cache.cache-missing-key", "with continue-on-error, a missing key may be a failed lookup")
 	}
-	t.method, t.timeout, t.concurrency = o.String("lookup-method"), readTimeout(o, lookupPrefix+"request.timeout"), 1
+	t.method, t.timeout, t.concurrency = o.String("lookup-method"), readFlinkTimeout(o, lookupPrefix+"request.timeout"), 1
 	if o.Bool("asyncPolling") {
 		t.concurrency = readConcurrency(o, lookupPrefix+"request.thread-pool.size")
 	}

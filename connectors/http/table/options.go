@@ -76,7 +76,8 @@ var lookupOptions = []option{
 	{Key: "asyncPolling", Type: connector.Bool, Default: "true", Description: "If false, a subtask sends one request at a time."},
 	{Key: lookupPrefix + "request.thread-pool.size", Type: connector.Int, Min: 1, Default: "8",
 		Description: "Concurrent lookups per subtask."},
-	{Key: lookupPrefix + "request.timeout", Type: connector.Duration, Default: "30 s", Description: "Timeout of one attempt."},
+	{Key: lookupPrefix + "request.timeout", Type: connector.Duration, Default: "30 s",
+		Description: "Timeout of one attempt. A number without a unit is in seconds."},
 	{Key: lookupPrefix + "header.*", Secret: true, Description: "A header. An `Authorization` of `user:password` is basic authentication."},
 	{Key: lookupPrefix + "use-raw-authorization-header", Type: connector.Bool, Default: "false", Description: "Send even that as it is."},
 	{Key: lookupPrefix + "result-type", Choices: []string{"single-value", "array"}, Description: "It follows from each response."},
@@ -100,7 +101,8 @@ var sinkOptions = []option{
 	{Key: sinkPrefix + "request.batch.size", Type: connector.Int, Min: 1, Default: "500", Description: "Most rows in such an array."},
 	{Key: sinkPrefix + "writer.thread-pool.size", Type: connector.Int, Min: 1, Default: "1",
 		Description: "Concurrent requests per subtask. With more than one, rows lose their order."},
-	{Key: sinkPrefix + "request.timeout", Type: connector.Duration, Default: "30 s", Description: "Timeout of one attempt."},
+	{Key: sinkPrefix + "request.timeout", Type: connector.Duration, Default: "30 s",
+		Description: "Timeout of one attempt. A number without a unit is in seconds."},
 	{Key: sinkPrefix + "header.*", Secret: true, Description: "A header, as for lookups."},
 	{Key: sinkPrefix + "error.code", Default: "3XX,4XX,5XX", Description: "Statuses that are failures."},
 	{Key: sinkPrefix + "error.code.exclude", Description: "Statuses that count as delivered nevertheless, such as `409`."},
@@ -187,6 +189,15 @@ func readTimeout(o *connector.Options, key string) time.Duration {
 		o.Failf("'%s' must be positive", key)
 	}
 	return o.Duration(key)
+}
+
+// readFlinkTimeout reads a timeout that Flink's connector takes as a number of seconds, although it documents a duration.
+func readFlinkTimeout(o *connector.Options, key string) time.Duration {
+	timeout := readTimeout(o, key)
+	if seconds, err := strconv.ParseInt(strings.TrimSpace(o.Peek(key)), 10, 32); err == nil { // otherwise it has a unit
+		return time.Duration(seconds) * time.Second
+	}
+	return timeout
 }
 
 func readConcurrency(o *connector.Options, key string) int {

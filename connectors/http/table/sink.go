@@ -36,7 +36,7 @@ func readSink(o *connector.Options, e endpoint, address string, f *formats.Forma
 		contentType = "application/json"
 	}
 	e.method, e.header = o.String("insert-method"), readHeader(o, sinkPrefix+"header.", contentType, false)
-	e.timeout, e.concurrency = readTimeout(o, sinkPrefix+"request.timeout"), readConcurrency(o, sinkPrefix+"writer.thread-pool.size")
+	e.timeout, e.concurrency = readFlinkTimeout(o, sinkPrefix+"request.timeout"), readConcurrency(o, sinkPrefix+"writer.thread-pool.size")
 	e.retry = retryPolicy{int(o.Int("sink.max-retries")), 100 * time.Millisecond, 10 * time.Second, 2}
 	e.success, e.transient = statuses("2XX,3XX,4XX,5XX"), readStatuses(o, sinkPrefix+"retry-codes")
 	failures, excluded := readStatuses(o, sinkPrefix+"error.code"), readStatuses(o, sinkPrefix+"error.code.exclude")
