@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
 
@@ -168,4 +170,49 @@ func TestTableOfAnEarlierRelease(t *testing.T) {
 	s.expect("ALTER MATERIALIZED TABLE sums RESUME", "")
 	s.await("TABLE total", "3")
 	s.expect("DROP MATERIALIZED TABLE sums", "!is read by total")
+}
+
+// A statement that was interrupted is completed by the next. Nobody changes a job that has a table which they may not use.
+func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for checkpoints")
+	}
+	t.Parallel()
+	dir, port := t.TempDir(), portblock.For(t)
+	policies := nodetest.Put(t, filepath.Join(dir, "policies.json"), `{"policies": [{"name": "private", "resources": {"table": {"values":
+		["default_catalog.default_database.hidden"]}},
+		"denyPolicyItems": [{"users": ["bob"], "accesses": [{"type": "use", "isAllowed": true}]}]}]}`)
+	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {operator: {users: [ann, bob]}}\nranger: {file: '"+policies+"'}\n")
+	logins := map[string]string{}
+	for _, user := range []string{"ann", "bob"} {
+		_, out, _ := node(t, nil, "token", "new", user, "--access-file", access)
+		logins[user] = "sslmode=require user=" + user + " password=" + strings.TrimSpace(out)
+	}
+	n := startNode(t, nil, newSecret(t).setting(), "weir.access.file="+access, "taskmanager.numberOfTaskSlots=2",
+		fmt.Sprint("weir.postgres.port=", port)).leads(2)
+	ann, bob := pgConnect(t, port, logins["ann"]), pgConnect(t, port, logins["bob"])
+	feed := createFeed(ann)
+	addInput(t, feed, "1", "a,1\n")
+	ann.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE bag"+eachSecond+"TABLE feed", "")
+	ann.await("TABLE bag", "a|1")
+
+	const key = "table\x00default_catalog\x00default_database\x00bag"
+	ann.expect("CREATE MATERIALIZED TABLE hidden AS SELECT SUM(n) AS n FROM bag; CREATE MATERIALIZED TABLE c AS SELECT COUNT(*) FROM bag", "")
+	between, _ := n.Objects(t.Context()) // PutObject fails without them
+	ann.expect("ALTER MATERIALIZED TABLE hidden AS SELECT SUM(10 * n) AS n FROM bag; TABLE hidden", "10")
+	after, _ := n.Objects(t.Context())
+	if err := n.PutObject(t.Context(), web.ObjectChange{Key: key, Old: after[key], Text: between[key]}); err != nil {
+		t.Fatal(err)
+	}
+	awaitNotice(ann, "TABLE bag", "bag is not being refreshed")
+	addInput(t, feed, "2", "a,2\n")
+	ann.expect("ALTER MATERIALIZED TABLE bag RESUME", "")
+	ann.await("SELECT b.n, h.n FROM (SELECT SUM(n) AS n FROM bag) b, hidden h", "3|30")
+
+	bob.expect("DROP MATERIALIZED TABLE c", "!also refreshes a table that you may not use")
+	bob.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE own"+eachSecond+"SELECT MAX(n) AS n FROM bag; TABLE own", "2")
+	if !strings.Contains(bob.notices, "own cannot join the job of bag") || runningJobs(ann) != 2 {
+		t.Errorf("%d jobs run; notices: %s", runningJobs(ann), bob.notices)
+	}
+	awaitState(ann, "hidden", "RUNNING")
 }

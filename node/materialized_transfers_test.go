@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/servertest"
@@ -116,7 +117,7 @@ func (a *auditor) read(url string) {
 	var transfers int64
 	_, err = fmt.Sscanf(got, fmt.Sprintf("0 0 0 %d %[1]d %[1]d 0 0|%%d\n", 2*accounts), &transfers)
 	if err != nil || transfers < a.transfers {
-		a.t.Fatalf("read %d is %q, after %d transfers", a.checked+1, got, a.transfers)
+		a.t.Errorf("read %d is %q, after %d transfers", a.checked+1, got, a.transfers)
 	}
 	if transfers > a.transfers {
 		a.versions++
@@ -132,8 +133,25 @@ func (a *auditor) follow(urls []string, n int) {
 		for _, url := range urls {
 			a.read(url)
 		}
-		return a.versions >= goal
+		return a.versions >= goal || a.t.Failed()
 	})
+}
+
+// watch reads from one node until stop is called, so that kills also hit reads that are under way.
+func watch(t *testing.T, url string) (stop func()) {
+	a := &auditor{t: t}
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ctx.Err() == nil && !t.Failed() {
+			a.read(url)
+			wait.Elapse(200 * time.Millisecond) // a node that is down refuses at once
+		}
+		a.report()
+	})
+	stop = func() { cancel(); running.Wait() }
+	t.Cleanup(stop)
+	return stop
 }
 
 // settle compares the tables with the bank, in which nothing changes any more.
@@ -145,6 +163,10 @@ func (a *auditor) settle(b bank, url string) {
 	if got, err := pgQuery(a.t, url, "SELECT branch, cents FROM branches ORDER BY branch"); got != want {
 		a.t.Errorf("the branches are %q, %v; PostgreSQL has %q", got, err, want)
 	}
+	a.report()
+}
+
+func (a *auditor) report() {
 	a.t.Logf("%d reads were checked, with %d different answers; %d failed", a.checked, a.versions, a.failed)
 }
 
@@ -222,6 +244,9 @@ func TestTransfersUnderKills(t *testing.T) {
 	}
 	c, random := newClient(t, addresses...), rand.New(rand.NewPCG(*transferSeed, 1))
 	var joined []string
+	for _, url := range urls {
+		defer watch(t, url)()
+	}
 	for kill := range *transferKills {
 		a.follow(urls, 3)
 		victim := nodes[random.IntN(len(nodes))]

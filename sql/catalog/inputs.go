@@ -109,7 +109,8 @@ func (s *Session) addInputs(all map[string]*Input, q *ast.Query) error {
 		}
 		key := keyOf(ofTable, path...)
 		if all[key] == nil {
-			if all[key], err = s.newInput(e); err == nil && e.View != nil {
+			all[key], err = s.newInput(e)
+			if err == nil && e.View != nil {
 				err = s.addInputs(all, e.View.Query)
 			}
 		}

@@ -407,9 +407,10 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 			return err
 		}
 		if job.Bounded {
-			if e, _, err = s.analyzed(e); err == nil {
-				_, err = s.recompute(ctx, engine, e, e.Text, t, job)
+			if e, _, err = s.analyzed(e); err != nil {
+				return err
 			}
+			_, err = s.recompute(ctx, engine, e, e.Text, t, job)
 			return err
 		}
 	}

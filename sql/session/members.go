@@ -151,7 +151,8 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 			return err
 		}
 		if home != nil {
-			if d, err = s.loadDataflow(ctx, engine, home, all.ByName); err == nil {
+			d, err = s.loadDataflow(ctx, engine, home, all.ByName)
+			if err == nil {
 				s.connectMember(d, e)
 				id, err = s.applyChange(ctx, engine, d)
 			}
@@ -197,12 +198,14 @@ func (s *Session) changeMember(ctx context.Context, engine Materializer, name st
 		if err != nil {
 			return err
 		}
-		if d.subject = name; d.Member(name) == nil {
+		d.subject = name
+		if d.Member(name) == nil {
 			return errLeftOver
 		}
-		if err = edit(d); err == nil {
-			id, err = s.applyChange(ctx, engine, d)
+		if err := edit(d); err != nil {
+			return err
 		}
+		id, err = s.applyChange(ctx, engine, d)
 		return err
 	})
 	return id, err

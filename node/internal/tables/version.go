@@ -126,14 +126,16 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 
 // open finds the vertex of a table in its checkpoint.
 func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint.Manifest, err error) {
-	if manifest = l.manifests[v.Location]; manifest == nil {
+	manifest = l.manifests[v.Location]
+	if manifest == nil {
 		if manifest, err = checkpoint.LoadAt(l.store, v.Location); err != nil {
 			return nil, v.lost(err)
 		}
 		l.manifests[v.Location] = manifest
 	}
 	v.Completed = int64(manifest.Completed)
-	if v.vertex = manifest.Operator(v.uid); v.vertex == nil && m.Dataflow == nil {
+	v.vertex = manifest.Operator(v.uid)
+	if v.vertex == nil && m.Dataflow == nil {
 		return nil, errNotKept(v.Job, v.table)
 	}
 	return manifest, checkComplete(manifest)
