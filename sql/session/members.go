@@ -228,7 +228,7 @@ func (s *Session) suspendMember(ctx context.Context, engine Materializer, name s
 	return err
 }
 
-// resumeMember restarts the job of a table, or takes the table back into it.
+// resumeMember restarts the job of a table, or makes the table a part of it again.
 func (s *Session) resumeMember(ctx context.Context, engine Materializer, table *catalog.Entry) (id string, err error) {
 	name := table.Name()
 	return s.changeMember(ctx, engine, name, func(d *dataflow) error {
