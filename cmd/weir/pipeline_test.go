@@ -162,7 +162,7 @@ func (s *pipelineScene) compare(pgbench *exec.Cmd) {
 		s.t.Fatal("pgbench has ended by itself")
 	}
 	s.catchUp()
-	s.catchUp() // the tables of a checkpoint are committed one after another
+	s.catchUp() // the tables of a checkpoint are committed separately
 	s.patiently("the tables are equal", func() error {
 		out, status := s.try(fmt.Sprintf("%s -W ignore %s/compare.py %q http://%s", s.python, s.data, s.db.URL, s.catalog))
 		if s.t.Log(out); status != 0 {
@@ -192,7 +192,7 @@ func TestPipelineOnCluster(t *testing.T) {
 	var nodes [3]*exec.Cmd
 	start := func(i int) {
 		nodes[i] = s.background(envs[i], fmt.Sprintf("weir start --data-dir node%d --bootstrap-expect 3 --join %s "+
-			`-D taskmanager.numberOfTaskSlots=1 -D execution.checkpointing.dir="$PWD/checkpoints" -D execution.checkpointing.interval=2s`,
+			`-D taskmanager.numberOfTaskSlots=1 -D execution.checkpointing.dir="$PWD/checkpoints" -D execution.checkpointing.interval=5s`,
 			i, strings.Join(join, ",")))
 	}
 	ready := func() {
@@ -316,6 +316,15 @@ weir run pipeline.yaml --check`, broker))
 		}
 		return fmt.Errorf("%d rows, %d messages", rows, messages())
 	})
+}
+
+func TestPipelineSnapshot(t *testing.T) {
+	s := newPipelineScene(t)
+	s.shell(`sed -i 's/tables: .*/tables: postgres.public.notes\n  scan.startup.mode: snapshot/' pipeline.yaml
+weir run pipeline.yaml --local`)
+	if rows, err := s.java("notes", "read"); err != nil || strings.Count(rows, "\n") != 50 {
+		t.Errorf("%v:\n%s", err, rows)
+	}
 }
 
 // One process is killed, and resumes from its last checkpoint. pgbench truncates its history when it starts.

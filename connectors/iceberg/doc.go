@@ -15,7 +15,7 @@
 //     Package internal/keyindex holds the keys of equality deletes.
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go.
 //   - Writing many tables with position deletes: tables.go, distributor.go and target.go (schemas), indexedwriter.go, indexedtable.go,
-//     index.go and unindexed.go (the index of keys), gather.go, resolve.go, keyless.go and alter.go (commits).
+//     index.go and unindexed.go (the index of keys), gather.go, resolve.go, keyless.go and alter.go (commits), pool.go.
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go.
 //   - Go types: typed.go.
 //

@@ -34,7 +34,7 @@ func (s *tablesSink) Writer(ctx connectors.WriterContext, _ [][]byte) (connector
 }
 
 func (s *tablesSink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
-	return &tablesCommitter{tablesSink: s, ctx: ctx, backend: s.catalog.connect(), tables: map[string]*tableCommitter{}}, nil
+	return &tablesCommitter{tablesSink: s, ctx: ctx, pool: catalogPool{catalog: s.catalog}, tables: map[string]*tableCommitter{}}, nil
 }
 
 // gatherer merges the parts that arrive between two barriers.
@@ -122,9 +122,9 @@ func (g *gatherer) Close() error                { return nil }
 
 type tablesCommitter struct {
 	*tablesSink
-	ctx     connectors.WriterContext
-	backend backend
-	tables  map[string]*tableCommitter // by UUID
+	ctx    connectors.WriterContext
+	pool   catalogPool
+	tables map[string]*tableCommitter // by UUID
 }
 
 type tableCommitter struct {
@@ -133,7 +133,7 @@ type tableCommitter struct {
 }
 
 func (c *tablesCommitter) Close() error {
-	c.backend.close()
+	c.pool.close()
 	return nil
 }
 
@@ -145,8 +145,10 @@ func (c *tablesCommitter) Recover(ctx context.Context, r connectors.Recovery) er
 
 func (c *tablesCommitter) Commit(ctx context.Context, encoded [][]byte) error {
 	tables, err := c.commitAll(ctx, encoded)
-	for i := 0; i < len(tables) && err == nil; i++ {
-		err = c.tables[tables[i]].maintainIfDue(ctx, tables[i])
+	for i := 0; i < len(tables) && err == nil; i++ { // one at a time, which bounds the memory
+		t := c.tables[tables[i]]
+		t.catalog = c.pool.first()
+		err = t.maintainIfDue(ctx, tables[i])
 	}
 	return err
 }
@@ -161,22 +163,23 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 		}
 		if c.tables[one.Table] == nil {
 			to := c.destination(one.Indexed.Database, one.Indexed.Name)
-			c.tables[one.Table] = &tableCommitter{committer: committer{destination: to, ctx: c.ctx, catalog: c.backend, writer: writerID(c.ctx)}}
+			c.tables[one.Table] = &tableCommitter{committer: committer{destination: to, ctx: c.ctx, writer: writerID(c.ctx)}}
 		}
 		byTable[one.Table] = append(byTable[one.Table], data)
 		scratch[one.Table] = slices.Concat(scratch[one.Table], one.Indexed.Deleted, one.Indexed.Truncated)
 	}
 	tables := slices.Sorted(maps.Keys(byTable))
-	for _, uuid := range tables {
-		t := c.tables[uuid]
-		if _, err := t.commitAll(ctx, byTable[uuid]); err != nil {
-			return nil, err
+	return tables, c.pool.each(len(tables), func(i int, b backend) error {
+		t := c.tables[tables[i]]
+		t.catalog = b
+		if _, err := t.commitAll(ctx, byTable[tables[i]]); err != nil {
+			return err
 		}
-		for _, f := range scratch[uuid] {
+		for _, f := range scratch[tables[i]] {
 			t.files.discard(f.Path)
 		}
-	}
-	return tables, nil
+		return nil
+	})
 }
 
 func (c *tableCommitter) maintainIfDue(ctx context.Context, uuid string) error {

@@ -60,7 +60,7 @@ func (t *indexedTable) begin(ctx context.Context, text string) error {
 		}
 		return t.bindPieces(t.table)
 	}
-	loaded, err := t.tables.reload(ctx)
+	loaded, err := t.tables.get(ctx) // it may be from the last barrier, which only makes the mark older
 	if err != nil {
 		return err
 	}

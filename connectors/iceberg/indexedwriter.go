@@ -35,13 +35,14 @@ type indexedWriter struct {
 	emit operators.Next[commitPart]
 
 	ctx       *operators.Context
-	catalog   backend
+	catalog   catalogPool
 	series    string
 	usage     usage
 	index     *state.Table[string, location]
 	restored  map[string][]indexMark   // by UUID, of the tables that have had no rows since the restore
 	tables    map[string]*indexedTable // by tablePrefix
 	active    []*indexedTable          // have had rows since the last barrier
+	recent    []*indexedTable          // were active before that barrier
 	unsealed  []*indexedFile
 	buffer    keyBuffer
 	locations []*location
@@ -54,7 +55,7 @@ func (o *indexedWriter) Ports() ([]operators.InputPort, []operators.OutputPort) 
 }
 
 func (o *indexedWriter) Open(ctx *operators.Context) error {
-	o.ctx, o.emit, o.tables, o.catalog = ctx, o.out.Next(), map[string]*indexedTable{}, o.sink.catalog.connect()
+	o.ctx, o.emit, o.tables, o.catalog = ctx, o.out.Next(), map[string]*indexedTable{}, catalogPool{catalog: o.sink.catalog}
 	o.in.Record = func(p *piece, _ flow.Time) { o.take(p) }
 	key, err := codec.KeyFor[string]()
 	if err != nil {
@@ -115,7 +116,7 @@ func (o *indexedWriter) tableOf(uuid string) *indexedTable {
 	t := &indexedTable{operator: o, uuid: uuid, prefix: prefix, marks: o.restored[uuid]}
 	t.writer = writer{
 		destination: o.sink.destination("", ""), usage: &o.usage, ctx: connectors.WriterContext{Subtask: c.Subtask, Log: c.Log},
-		tables: tableCache{catalog: o.catalog}, series: o.series, tag: fileTag(o.series),
+		tables: tableCache{catalog: o.catalog.first()}, series: o.series, tag: fileTag(o.series),
 	}
 	if t.marks == nil {
 		t.marks = []indexMark{nothingIndexed}
@@ -186,16 +187,33 @@ func (o *indexedWriter) lookUp(n int) []*location {
 
 // EmitDeferred implements operators.Deferrer.
 func (o *indexedWriter) EmitDeferred() {
-	for _, t := range o.active {
-		if err := t.seal(); err != nil {
-			o.ctx.Fail(t.Table.failure(err))
+	for _, t := range o.recent {
+		if !t.active {
+			t.tables.table = nil // the metadata of idle tables would add up
 		}
+	}
+	ctx, cancel := stopping(o.ctx)
+	defer cancel()
+	own := o.catalog.first()
+	if err := o.catalog.each(len(o.active), func(i int, b backend) error {
+		t := o.active[i]
+		t.usage, t.tables.catalog = &usage{}, b
+		defer func() { t.usage, t.tables.catalog = &o.usage, own }()
+		err := t.seal()
+		if err == nil { // for the next rows, which would otherwise wait for one table after another
+			_, err = t.tables.reload(ctx)
+		}
+		return t.Table.failure(err)
+	}); err != nil {
+		o.ctx.Fail(err)
+	}
+	for _, t := range o.active {
 		for _, c := range t.sealed {
 			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, mustJSON(c)}, flow.MinTime)
 		}
-		t.active, t.sealed, t.table, t.tables.table = false, nil, nil, nil // the metadata of idle tables would add up
+		t.active, t.sealed, t.table = false, nil, nil
 	}
-	o.active = nil
+	o.recent, o.active, o.usage = o.active, nil, usage{}
 	o.sweep()
 }
 
@@ -242,8 +260,6 @@ func (o *indexedWriter) Close() error {
 	for _, t := range o.active {
 		t.discard()
 	}
-	if o.catalog != nil {
-		o.catalog.close()
-	}
+	o.catalog.close()
 	return nil
 }

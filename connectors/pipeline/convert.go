@@ -140,9 +140,9 @@ func (c *converter) take(e *database.Event) error {
 // tableOf maps the types of a table, transforms it and routes it. previous may be nil.
 func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable, err error) {
 	t := &replica.Table{ID: s.ID, Source: d.tableID(s.TableName), Key: s.Key}
-	for _, c := range s.Columns {
+	for i, c := range s.Columns {
 		mapped := replica.Column{ID: c.ID, Field: types.Field{Name: c.Name, Type: d.typeOf(c.Type), Comment: c.Comment}}
-		mapped.Type.NotNull = c.NotNull
+		mapped.Type.NotNull = c.NotNull && slices.Contains(s.Key, i) // the log may have NULLs from before the constraint
 		isOld := func(old database.ColumnSchema) bool { return old.ID == c.ID }
 		if c.Initial != nil && previous != nil && !slices.ContainsFunc(previous.Columns, isOld) {
 			if mapped.Initial, err = encodeInitial(mapped.Type, *c.Initial); err != nil {

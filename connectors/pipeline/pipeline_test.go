@@ -74,7 +74,7 @@ func TestMistakes(t *testing.T) {
 		with("source", "username: again"):                                     "line 5: source has the key 'username' twice",
 		with("source", "prot: 1"):                                             "line 2: source: there is no key 'prot'",
 		with("source", "port: {a: b}"):                                        "line 2: source: 'port' takes a single value",
-		with("source", "scan.startup.mode: snapshot"):                         "line 2: source: 'scan.startup.mode' is 'snapshot', and takes",
+		with("source", "scan.startup.mode: earliest"):                         "line 2: source: 'scan.startup.mode' is 'earliest', and takes",
 		with("source", "debezium.column.mask.with.5.chars: a"):                "line 2: source: the key 'debezium.column",
 		with("sink", "catalog.properties.cache-enabled: false"):               "line 10: sink: the key 'catalog.properties.cache-enabled' is not",
 		with("sink", "catalog.properties.unheard-of: 1"):                      "line 10: sink: the key 'catalog.properties.unheard-of' is not",

@@ -52,9 +52,13 @@ func (d *definition) readSource(k *keys) {
 	if slot := d.capture.Slot; slot != "" && !slotName.MatchString(slot) {
 		k.failf("slot.name", "'slot.name' takes 1 to 63 lower-case letters, digits and underscores")
 	}
-	mode := k.choice("scan.startup.mode", "", "initial", "latest-offset")
+	mode := k.choice("scan.startup.mode", "", "initial", "latest-offset", "snapshot")
 	snapshots := k.choice("debezium.snapshot.mode", "", "initial", "never")
-	d.capture.SkipSnapshot = mode != "initial" || snapshots != "initial"
+	d.capture.SkipSnapshot = mode == "latest-offset" || snapshots == "never"
+	d.capture.SnapshotOnly = mode == "snapshot"
+	if d.capture.SnapshotOnly && d.capture.SkipSnapshot {
+		k.failf("debezium.snapshot.mode", "'debezium.snapshot.mode' cannot be 'never' if 'scan.startup.mode' is 'snapshot'")
+	}
 	d.options.Snapshots = !d.capture.SkipSnapshot
 	d.decimals = k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")
 	d.metadata = splitList(k.text("metadata.list", ""))
