@@ -116,11 +116,13 @@ func (i *inlet) frame(h header, payload []byte) (*flow.Frame, error) {
 
 // Recycle implements flow.Origin. Credit goes back when half of the window has gathered. That of a large frame goes back at
 // once, because its producer may wait for it, and the frame is not reused, because it would keep its records alive.
+// So does that of a barrier: an unaligned checkpoint takes barriers without telling the producer a limit, so the producer's
+// initial window, which is smaller than the inlet's, would be used up for good.
 func (i *inlet) Recycle(f *flow.Frame) {
 	if i.state.Load() != opened {
 		return
 	}
-	if f.Seq <= i.newestLarge.Load() {
+	if _, barrier := f.Element.(flow.Barrier); barrier || f.Seq <= i.newestLarge.Load() {
 		i.owed.Add(1)
 		i.repayAll()
 		return

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 )
 
@@ -65,6 +66,23 @@ func TestCreditOfALargeFrameIsNotGathered(t *testing.T) {
 	f.Origin.Recycle(f)
 	if n := await(t, "credit", pr.grants); n != 1 || len(f.Origin.(*inlet).free) > 0 {
 		t.Errorf("%d credits came back, or the frame is kept", n)
+	}
+}
+
+func TestCreditOfABarrierIsNotGathered(t *testing.T) {
+	p := newPlane(t, nil)
+	_, c := p.register(t, reduceOne, lanesOf(t, 1, 8))
+	pr := newProducer()
+	ch, err := p.pool.Open(p.peer, Open{reduceOne, 0}, codecOf[event](t), pr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	await(t, "credit", pr.grants)
+	send(t, ch, 1, flow.Barrier{Checkpoint: 1})
+	f := await(t, "frame", c.frames)
+	f.Origin.Recycle(f)
+	if n := await(t, "credit", pr.grants); n != 1 {
+		t.Errorf("%d credits came back", n)
 	}
 }
 
