@@ -4,6 +4,7 @@
 // The stateful operators are in subpackages:
 //
 //	join         regular, interval, window, temporal and lookup joins
+//	multijoin    a chain of regular joins as one operator
 //	aggregation  GROUP BY, set operations, scalar subqueries
 //	window       window table functions, and aggregation over panes
 //	rank         Top-N, deduplication, ORDER BY

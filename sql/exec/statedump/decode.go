@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/join"
 	"github.com/weirstream/weir/sql/exec/match"
+	"github.com/weirstream/weir/sql/exec/multijoin"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/over"
 	"github.com/weirstream/weir/sql/exec/rank"
@@ -37,8 +38,8 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 			err = fmt.Errorf("%w: %v", state.ErrDamaged, r)
 		}
 	}()
-	p, err := newStatePrinter(description)
-	if err != nil {
+	var described exec.Description
+	if err := json.Unmarshal(description, &described); err != nil {
 		return err
 	}
 	// A format such as "entries1(w1:string,group2:row1:i)" names the key's codec and, after the first comma, the value's.
@@ -46,6 +47,15 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	// last part.
 	_, name, _ := strings.Cut(format, ",")
 	parts := strings.Split(name, ":")
+	if multijoin.IsFormat(parts[0]) { // its keys are not packed rows
+		return multijoin.Print(described.Rows, parts, key, section, func(hash uint64, entry statetext.Object) error {
+			return visit(hash, jsontext.Append(nil, entry))
+		})
+	}
+	p, err := newStatePrinter(described)
+	if err != nil {
+		return err
+	}
 	value := valuePrinterOf(p, parts)
 	if value == nil {
 		return fmt.Errorf("the format %s is not known to this version", format)
@@ -77,12 +87,8 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	return nil
 }
 
-// newStatePrinter builds a Printer from an exec.Description in JSON.
-func newStatePrinter(description []byte) (p *statetext.Printer, err error) {
-	var d exec.Description
-	if err := json.Unmarshal(description, &d); err != nil {
-		return nil, err
-	}
+// newStatePrinter builds a Printer for an operator of one or two inputs.
+func newStatePrinter(d exec.Description) (p *statetext.Printer, err error) {
 	p = &statetext.Printer{}
 	p.Key, err = statetext.NewRowPrinter(d.Key)
 	for i := 0; i < len(d.Rows) && err == nil; i++ {

@@ -1,0 +1,351 @@
+package multijoin
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"slices"
+	"unsafe"
+
+	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+)
+
+// This file has the one structure of the join's state: a multiset of entries for each 32-bit hash of a key, called a
+// bucket. The key itself is not stored, since the rows contain it.
+//
+// A small bucket is one value of a state table, page 0. A large one is spread over the pages 1 to n by linear hashing of
+// its entries, and page 0 then has only n and the load. So a change costs the same in a bucket of any size, and a state
+// backend with a disk can evict the pages of a hot key one by one.
+
+// pageLoad is the average load up to which a page is filled. The load of an entry is its size in bytes, but at most a
+// quarter of this, so that wide rows share pages too. Checkpoints depend on it: it is a variable only for tests.
+var pageLoad int64 = 768
+
+// page is a value of the state table.
+type page struct {
+	// entries is only ever extended in place, into spare bytes that follow it in memory. Any other change makes a copy. So
+	// snapshots and emitted rows may share its memory.
+	entries string
+	spare   int32
+	// Only in page 0: the number of further pages, and the load of the bucket.
+	pages uint32
+	load  int64
+}
+
+// extend appends n bytes to the page, and returns them for the caller to fill.
+func (p *page) extend(n int) []byte {
+	size := len(p.entries)
+	buf := unsafe.Slice(unsafe.StringData(p.entries), size+int(p.spare))
+	if n > int(p.spare) {
+		buf = append(slices.Grow([]byte(nil), size+n+min(size/2, int(pageLoad))), p.entries...)
+	}
+	p.entries, p.spare = rowdata.View(buf[:size+n]), int32(min(cap(buf)-size-n, math.MaxInt32))
+	return buf[size : size+n]
+}
+
+// splice replaces the bytes from up to to.
+func (p *page) splice(from, to int, with []byte) {
+	old := p.entries
+	p.entries, p.spare = "", 0
+	if size := len(old) - (to - from) + len(with); size > 0 {
+		buf := p.extend(size)
+		copy(buf, old[:from])
+		copy(buf[from:], with)
+		copy(buf[from+len(with):], old[to:])
+	}
+}
+
+// buckets is a state table of buckets.
+type buckets struct {
+	table *state.Table[uint64, page]
+	// width is the size in bytes of the entries of an index, which may repeat. It is 0 for rows, which have a header
+	// instead: twice their size, plus 1 if a count of equal rows follows.
+	width int
+	key   uint64 // of the current call on the table; a local variable would move to the heap
+}
+
+func pageKey(hash, number uint32) uint64 { return uint64(hash)<<32 | uint64(number) }
+
+// hashOfPage puts all pages of a bucket into the key group of its key. Checkpoints depend on it.
+func hashOfPage(k uint64) uint64 { return k>>32<<32 | flow.HashUint64(k)>>32 }
+
+// pageKeyCodec writes the key of a page as the bucket's hash and the page's number.
+var pageKeyCodec = opstate.Codec[uint64]{
+	Name: "bucket1",
+	Encode: func(buf []byte, k *uint64) []byte {
+		return rowdata.AppendInt(binary.LittleEndian.AppendUint32(buf, uint32(*k>>32)), int64(uint32(*k)))
+	},
+	Decode: func(d *rowdata.Decoder, k *uint64) {
+		if len(d.Buf) < 4 {
+			d.Damaged = true
+			return
+		}
+		hash := binary.LittleEndian.Uint32(d.Buf)
+		d.Buf = d.Buf[4:]
+		*k = pageKey(hash, uint32(d.Int()))
+	},
+}
+
+// pageCodec writes the entries of a page. For page 0 of a large bucket it writes none, and then its two numbers. The
+// load of a small bucket is not written: a decoded page has 0, and buckets.head computes it.
+func pageCodec(name string) opstate.Codec[page] {
+	return opstate.Codec[page]{
+		Name: name,
+		Encode: func(buf []byte, p *page) []byte {
+			buf = rowdata.AppendText(buf, p.entries)
+			if p.entries == "" {
+				buf = rowdata.AppendInt(rowdata.AppendInt(buf, int64(p.pages)), p.load)
+			}
+			return buf
+		},
+		Decode: func(d *rowdata.Decoder, p *page) {
+			*p = page{entries: d.Text()}
+			if p.entries == "" {
+				p.pages, p.load = uint32(d.Int()), d.Int()
+			}
+		},
+	}
+}
+
+func openBuckets(store *keyed.Store, name, format string, width int) (*buckets, error) {
+	k, err := codec.KeyFor[uint64]()
+	if err != nil {
+		return nil, err
+	}
+	k.Codec, k.Hash = pageKeyCodec, func(k *uint64) uint64 { return hashOfPage(*k) }
+	k.HashAll = func(keys []uint64, out []uint64) {
+		for i, k := range keys {
+			out[i] = hashOfPage(k)
+		}
+	}
+	table, err := keyed.OpenTable(store, name, k, pageCodec(format))
+	return &buckets{table: table, width: width}, err
+}
+
+// read returns a copy of a page, which is zero if there is none.
+func (b *buckets) read(hash, number uint32) page {
+	b.key = pageKey(hash, number)
+	if p := b.table.Get(hashOfPage(b.key), &b.key); p != nil {
+		return *p
+	}
+	return page{}
+}
+
+// edit returns a page for writing, until the next call on the table. It creates the page if necessary.
+func (b *buckets) edit(hash, number uint32) *page {
+	b.key = pageKey(hash, number)
+	p, _ := b.table.Upsert(hashOfPage(b.key), &b.key)
+	return p
+}
+
+func (b *buckets) drop(hash, number uint32) {
+	b.key = pageKey(hash, number)
+	b.table.Delete(hashOfPage(b.key), &b.key)
+}
+
+// readAhead lets a state backend with a disk load n buckets at once.
+func (b *buckets) readAhead(n int, hash func(i int) uint32) {
+	if n > 1 {
+		state.ReadAhead(b.table.Rows, n, func(i int) uint64 { return pageKey(hash(i), 0) })
+	}
+}
+
+// head is edit for page 0.
+func (b *buckets) head(hash uint32) *page {
+	p := b.edit(hash, 0)
+	if p.load == 0 {
+		for rest := p.entries; rest != ""; {
+			var entry string
+			entry, _, rest = b.next(rest)
+			p.load += loadOf(entry)
+		}
+	}
+	return p
+}
+
+func loadOf(entry string) int64 { return min(int64(len(entry)), pageLoad/4) }
+
+// entryHash selects the page of an entry within its bucket. Checkpoints depend on it.
+func entryHash(entry string) uint32 { return uint32(flow.HashString(entry)) }
+
+// pageOf returns the number of the page for an entry's hash, in a bucket with so many further pages.
+func pageOf(hash, pages uint32) uint32 {
+	if pages == 0 {
+		return 0
+	}
+	mask := uint32(1)<<bits.Len32(pages-1) - 1
+	if hash&mask >= pages {
+		mask >>= 1
+	}
+	return hash&mask + 1
+}
+
+// buddy returns the page that shares its entries with the last of so many pages, which are at least 2.
+func buddy(pages uint32) uint32 { return pages - 1<<(bits.Len32(pages-1)-1) }
+
+// next splits the first entry off the entries of a page.
+func (b *buckets) next(entries string) (entry string, count int64, rest string) {
+	if b.width > 0 {
+		return entries[:b.width], 1, entries[b.width:]
+	}
+	header, at := rowdata.Uvarint(entries)
+	count = 1
+	if header&1 != 0 {
+		n, w := rowdata.Uvarint(entries[at:])
+		count, at = int64(n), at+w
+	}
+	return entries[at : at+header>>1], count, entries[at+header>>1:]
+}
+
+// appendHeader appends what precedes an entry with a count.
+func (b *buckets) appendHeader(buf []byte, entry string, count int64) []byte {
+	switch {
+	case b.width > 0:
+		return buf
+	case count == 1:
+		return binary.AppendUvarint(buf, uint64(len(entry))<<1)
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(buf, uint64(len(entry))<<1|1), uint64(count))
+}
+
+// find returns where an entry begins and ends in a page, with its header. count is 0 if the page does not have it.
+func (b *buckets) find(entries, wanted string) (from, to int, count int64) {
+	for rest := entries; rest != ""; from = to {
+		var entry string
+		entry, count, rest = b.next(rest)
+		to = len(entries) - len(rest)
+		if entry == wanted {
+			return from, to, count
+		}
+	}
+	return 0, 0, 0
+}
+
+// count returns how many copies of a row a bucket has.
+func (b *buckets) count(hash uint32, row string) int64 {
+	p := b.read(hash, 0)
+	if p.pages > 0 {
+		p = b.read(hash, pageOf(entryHash(row), p.pages))
+	}
+	_, _, count := b.find(p.entries, row)
+	return count
+}
+
+// locate returns page 0 of a bucket for writing, and the number of the page for an entry.
+func (b *buckets) locate(hash uint32, entry string) (head *page, number uint32) {
+	head = b.head(hash)
+	if head.pages > 0 {
+		number = pageOf(entryHash(entry), head.pages)
+	}
+	return head, number
+}
+
+// add adds count copies of an entry, which is 1 in an index. It reports whether the bucket has one more entry now.
+func (b *buckets) add(hash uint32, entry string, count int64) (created bool) {
+	var room [2 * binary.MaxVarintLen64]byte
+	p, number := b.locate(hash, entry)
+	p.load += loadOf(entry)
+	load, pages := p.load, p.pages
+	if number > 0 {
+		p = b.edit(hash, number)
+	}
+	if b.width == 0 {
+		if from, to, had := b.find(p.entries, entry); had > 0 {
+			p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had+count))
+			b.head(hash).load -= loadOf(entry)
+			return false
+		}
+	}
+	header := b.appendHeader(room[:0], entry, count)
+	buf := p.extend(len(header) + len(entry))
+	copy(buf[copy(buf, header):], entry)
+	if load > int64(max(pages, 1))*pageLoad {
+		b.split(hash)
+	}
+	return true
+}
+
+// remove removes count copies of an entry, or all if there are fewer. It returns how many the bucket had.
+func (b *buckets) remove(hash uint32, entry string, count int64) (had int64) {
+	p, number := b.locate(hash, entry)
+	if number > 0 {
+		p = b.edit(hash, number)
+	}
+	from, to, had := b.find(p.entries, entry)
+	if had > count {
+		var room [2 * binary.MaxVarintLen64]byte
+		p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had-count))
+		return had
+	}
+	if had > 0 {
+		p.splice(from, to, nil)
+	}
+	if number > 0 {
+		if p.entries == "" {
+			b.drop(hash, number)
+		}
+		p = b.head(hash)
+	}
+	if had > 0 {
+		p.load -= loadOf(entry)
+	}
+	for p.pages > 0 && p.load*3 < int64(p.pages)*pageLoad {
+		b.merge(hash)
+		p = b.head(hash)
+	}
+	if p.pages == 0 && p.entries == "" {
+		b.drop(hash, 0)
+	}
+	return had
+}
+
+// write replaces the entries of a page other than 0.
+func (b *buckets) write(hash, number uint32, entries string) {
+	if entries == "" {
+		b.drop(hash, number)
+		return
+	}
+	*b.edit(hash, number) = page{entries: entries}
+}
+
+// split adds a page to a bucket, and moves the entries that belong there.
+func (b *buckets) split(hash uint32) {
+	head := b.head(hash)
+	pages, entries := max(head.pages, 1)+1, head.entries
+	head.pages, head.entries, head.spare = pages, "", 0
+	if pages > 2 {
+		entries = b.read(hash, buddy(pages)).entries
+	}
+	kept, moved := make([]byte, 0, len(entries)), make([]byte, 0, len(entries))
+	for entries != "" {
+		entry, _, rest := b.next(entries)
+		if whole := entries[:len(entries)-len(rest)]; pageOf(entryHash(entry), pages) == pages {
+			moved = append(moved, whole...)
+		} else {
+			kept = append(kept, whole...)
+		}
+		entries = rest
+	}
+	b.write(hash, buddy(pages), string(kept))
+	b.write(hash, pages, string(moved))
+}
+
+// merge undoes the last split of a bucket.
+func (b *buckets) merge(hash uint32) {
+	pages := b.head(hash).pages
+	entries := b.read(hash, buddy(pages)).entries + b.read(hash, pages).entries
+	b.drop(hash, pages)
+	if pages > 2 {
+		b.write(hash, buddy(pages), entries)
+		b.head(hash).pages--
+		return
+	}
+	b.drop(hash, 1)
+	head := b.head(hash)
+	head.pages, head.entries = 0, entries
+}

@@ -1,0 +1,67 @@
+// Package multijoin is the multi-way join: a chain of regular inner and left joins as one operator, which stores each input
+// row once and no intermediate result. It is a delta join, as in Materialize and differential dataflow.
+//
+// # State
+//
+// The inputs form a tree, in which each but the root is joined with its parent. The planner makes the fact table the root, where
+// inner joins allow that. The rows of an input are stored in the subtask of one key: that of the join with the parent, or for the
+// root that of one child.
+//
+// Each other key on which the input is joined has an index, in the subtask of that key. An index has a locator of 4 or 8
+// bytes for each row, and no columns. For line LEFT JOIN purchase LEFT JOIN product:
+//
+//	line      rows by line.purchase, and an index by line.product
+//	purchase  rows by purchase.id
+//	product   rows by product.id
+//
+// Rows and locators are found by 32 bits of the hash of their key, and the key is compared only when a row is read.
+//
+// # Rounds
+//
+// Changes on different keys meet in different subtasks. So the subtasks work in rounds, which give all changes one order. A round
+// takes the changes that have arrived at each subtask, and cancels the retractions and insertions of equal rows. Each row
+// is then unchanged, retracted or inserted, and state stays as it is until the round ends.
+//
+// A result is retracted if all its rows were there before the round, and at least one is retracted. It is inserted if all its
+// rows are there after the round, and at least one is inserted. The first input with a changed row produces it, in an order
+// that has parents before their children. So a changed row of input i is joined with:
+//
+//   - the unchanged rows of each input before i;
+//   - the unchanged rows of each input after i, and its changes of the same sign.
+//
+// Each change of the result is thus emitted exactly once, and none is undone within the round. A left join needs no match counts.
+// Its padding is treated as a row of the right input, which exists for each key that has no other row.
+//
+// A changed row travels along a path through the tree. Each stage of the path sends the rows so far, called a tuple, to the
+// subtask of the next key. The last stage is in the subtask of the last join's key, so the output is partitioned as that of a
+// chain of binary joins, and a retraction follows its insertion on the same channel. A round emits all its retractions before
+// its first insertion.
+//
+// The subtasks exchange tuples on a feedback edge, in steps. A step has one message from each subtask to each other one, which also
+// says whether the sender has work left. A single subtask sends no messages.
+//
+// # Example
+//
+// State has the line (1, purchase 7, product 3) and the product (3, "pen"), so the result is (1, NULL, "pen"). One round brings the
+// purchase (7, "web"), and changes the product to (3, "ink"). The purchase is the first row of its key, so its padding is retracted:
+//
+//	start                 path                                                  output
+//	-padding of 7         unchanged line 1, then product "pen" (retracted)      -D (1, NULL, "pen")
+//	+purchase "web"       unchanged line 1, then product "ink" (inserted)       +I (1, "web", "ink")
+//	-product "pen"        index, unchanged line 1, but no unchanged purchase    nothing
+//	+product "ink"        the same                                              nothing
+//
+// # Files
+//
+// operator.go collects the input, and round.go runs the rounds. changes.go applies a round to state. path.go plans the stages,
+// probe.go runs them, and queue.go moves tuples between them. result.go builds the output, and message.go is what travels between
+// subtasks. input.go has the state of an input, bucket.go its data structure, and row.go the format of a row. statetext.go prints
+// stored state.
+//
+// The invariants of package exec apply, and these:
+//
+//	I1  A snapshot is taken between two rounds, when no subtask has pending rows. The output before its barrier is therefore
+//	    exactly the join of the input before it. That also holds for unaligned checkpoints, whose barriers wait here.
+//	I2  The bytes of a stored or pending row are never overwritten, so tuples and results refer to them without a copy.
+//	I3  The tuples in memory are bounded, however many results a change has: a stage pauses while a later one is congested.
+package multijoin

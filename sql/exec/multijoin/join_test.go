@@ -1,0 +1,423 @@
+package multijoin
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
+)
+
+var seeds = flag.Int("seeds", 40, "how many random joins TestAgainstNestedLoops runs")
+
+// All inputs have these columns. A key is one of keyChoices on each side, so its types agree.
+var (
+	columnTypes = []types.Type{exectest.Integer, exectest.Text, exectest.Integer, exectest.Integer}
+	keyChoices  = [][][]int{{{0}, {2}, {3}}, {{0}, {2}, {3}}, {{1}}, {{0, 1}, {2, 1}}}
+)
+
+// bag is a multiset of rows.
+type bag map[string]int
+
+func (b bag) apply(c exectest.Change) {
+	if c.Op.Retracts() {
+		b[c.Row]--
+	} else {
+		b[c.Row]++
+	}
+	if b[c.Row] == 0 {
+		delete(b, c.Row)
+	}
+}
+
+func complete(inputs ...opspec.MultiJoinInput) opspec.MultiJoinSpec {
+	inputs[0].Parent, inputs[0].Keys = opspec.NoParent, inputs[1].ParentKeys
+	for i := range inputs {
+		inputs[i].Types = columnTypes
+	}
+	last := inputs[len(inputs)-1]
+	return opspec.MultiJoinSpec{
+		Inputs: inputs, Output: rowdata.UpTo(len(inputs) * len(columnTypes)), PartitionInput: last.Parent, PartitionKeys: last.ParentKeys,
+	}
+}
+
+// randomSpec returns a tree of two to five inputs. Unique is set at random, since the result must not depend on it.
+func randomSpec(r *rand.Rand, outer bool) opspec.MultiJoinSpec {
+	inputs := []opspec.MultiJoinInput{{Unique: r.IntN(2) == 0}}
+	for range 1 + r.IntN(4) {
+		keys, parent := keyChoices[r.IntN(len(keyChoices))], r.IntN(len(inputs))
+		inputs = append(inputs, opspec.MultiJoinInput{
+			Parent: parent, Keys: keys[r.IntN(len(keys))], ParentKeys: keys[r.IntN(len(keys))],
+			Outer: inputs[parent].Outer || outer && r.IntN(2) == 0, Unique: r.IntN(2) == 0,
+		})
+	}
+	return complete(inputs...)
+}
+
+// nestedLoops joins tables one after the other, as SQL defines it.
+func nestedLoops(spec opspec.MultiJoinSpec, tables []bag) bag {
+	result := maps.Clone(tables[0])
+	for i, in := range spec.Inputs[1:] {
+		next, right := bag{}, map[string][]string{}
+		for row := range tables[i+1] {
+			right[row] = strings.Fields(row)
+		}
+		for left, n := range result {
+			parent, matched := strings.Fields(left)[in.Parent*len(columnTypes):], false
+			for row, values := range right {
+				equal := true
+				for k, c := range in.Keys {
+					equal = equal && values[c] != "-" && values[c] == parent[in.ParentKeys[k]]
+				}
+				if equal {
+					next[left+" "+row], matched = n*tables[i+1][row], true
+				}
+			}
+			if in.Outer && !matched {
+				next[left+strings.Repeat(" -", len(columnTypes))] = n
+			}
+		}
+		result = next
+	}
+	return result
+}
+
+// model feeds a cluster, and checks its output.
+type model struct {
+	*cluster
+	written  opspec.MultiJoinSpec // the join as SQL has it, whose root is input 0
+	tables   []bag
+	rows     [][]string // of tables, in a slice to choose from
+	retracts bool
+	results  []bag // by subtask
+	// expected has the join of the input before each barrier and each watermark.
+	expected map[flow.Element]bag
+	last     flow.CheckpointID
+}
+
+func newModel(t testing.TB, r *rand.Rand, spec opspec.MultiJoinSpec) *model {
+	m := &model{cluster: &cluster{t: t, random: r, spec: spec, clock: timeservice.NewManual(1)}, expected: map[flow.Element]bag{}}
+	m.written = spec
+	m.emitted, m.rows = m.check, make([][]string, len(spec.Inputs))
+	for range spec.Inputs {
+		m.tables = append(m.tables, bag{})
+	}
+	return m
+}
+
+// share returns the results that a subtask must emit: those of its keys of the last join.
+func (m *model) share(all bag, subtask int) bag {
+	last, own := m.written.Inputs[len(m.tables)-1], bag{}
+	for row, n := range all {
+		parent := strings.Join(strings.Fields(row)[last.Parent*len(columnTypes):][:len(columnTypes)], " ")
+		if m.subtaskOf(exectest.Inserted(parent), columnTypes, last.ParentKeys) == subtask {
+			own[row] = n
+		}
+	}
+	return own
+}
+
+// restart restores the snapshots of the current tables at another parallelism.
+func (m *model) restart(parallelism int, snapshots [][]byte, onDisk bool) {
+	m.start(parallelism, snapshots, onDisk)
+	m.results = nil
+	all := nestedLoops(m.written, m.tables)
+	for i := range parallelism {
+		m.results = append(m.results, m.share(all, i))
+	}
+}
+
+func (m *model) check(subtask int, element any) {
+	got := m.results[subtask]
+	switch e := element.(type) {
+	case exectest.Change:
+		got.apply(e)
+		if got[e.Row] < 0 {
+			m.t.Fatalf("subtask %d retracts %s, which it has not inserted", subtask, e.Row)
+		}
+	case flow.Barrier:
+		if want := m.share(m.expected[e], subtask); !maps.Equal(got, want) {
+			m.t.Fatalf("at %v subtask %d has\n%v\nwant\n%v", e, subtask, got, want)
+		}
+	case flow.Watermark:
+		for row, n := range m.share(m.expected[e], subtask) {
+			if got[row] < n {
+				m.t.Fatalf("in subtask %d %v has overtaken %s", subtask, e, row)
+			}
+		}
+	}
+}
+
+func (m *model) change(input int, changes ...exectest.Change) {
+	for _, c := range changes {
+		m.tables[input].apply(c)
+	}
+	m.send(input, changes...)
+}
+
+// changeAtRandom sends a few changes. Values are few, so there are duplicates, NULLs and keys with many rows.
+func (m *model) changeAtRandom(values, most int) {
+	r, input := m.random, m.random.IntN(len(m.tables))
+	rows := &m.rows[input]
+	for range 1 + r.IntN(4) {
+		if len(*rows) > 0 && m.retracts && r.IntN(2*most) < len(*rows)+most/2 {
+			i := r.IntN(len(*rows))
+			row := (*rows)[i]
+			*rows = slices.Delete(*rows, i, i+1)
+			m.change(input, exectest.Change{Op: []operators.Op{operators.Delete, operators.UpdateBefore}[r.IntN(2)], Row: row})
+		} else if len(*rows) < most {
+			fields := make([]string, len(columnTypes))
+			for k := range fields {
+				fields[k] = []string{"-", "0", "-70", "9000000000", "1", "2"}[r.IntN(values)]
+			}
+			row := strings.Join(fields, " ")
+			if len(*rows) > 0 && r.IntN(6) == 0 {
+				row = (*rows)[0]
+			}
+			*rows = append(*rows, row)
+			m.change(input, exectest.Inserted(row))
+		}
+	}
+}
+
+func (m *model) barrier() flow.CheckpointID {
+	m.last++
+	b := flow.Barrier{Checkpoint: m.last}
+	m.expected[b] = nestedLoops(m.written, m.tables)
+	m.broadcast(b)
+	return m.last
+}
+
+// finish ends the input, and checks the final result.
+func (m *model) finish() {
+	m.broadcast(flow.Watermark{Time: flow.MaxTime})
+	m.broadcast(flow.EndOfInput{})
+	m.settle()
+	all := nestedLoops(m.written, m.tables)
+	for i, s := range m.subtasks {
+		if want := m.share(all, i); !s.drained || !maps.Equal(m.results[i], want) {
+			m.t.Fatalf("subtask %d (drained: %v) ends with\n%v\nwant\n%v", i, s.drained, m.results[i], want)
+		}
+	}
+	m.checkpoint(m.barrier())
+}
+
+// setLimits replaces the limits of the package until the test ends.
+func setLimits(t *testing.T, load int64, budget, queued int, mask uint32) {
+	oldLoad, oldBudget, oldQueued, oldMask := pageLoad, stepBudget, maxQueued, hashMask
+	t.Cleanup(func() { pageLoad, stepBudget, maxQueued, hashMask = oldLoad, oldBudget, oldQueued, oldMask })
+	pageLoad, stepBudget, maxQueued, hashMask = load, budget, queued, mask
+}
+
+// Random joins get random changes in random interleavings, with checkpoints that complete, are aborted, or are restored at
+// another parallelism and on another backend. At each barrier the output must be exactly the join of the input before it.
+func TestAgainstNestedLoops(t *testing.T) {
+	for seed := range *seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(uint64(seed), 0))
+			if seed%2 == 0 { // the mask leaves only the key group, so that keys collide
+				setLimits(t, 8, 2+r.IntN(20), 1+r.IntN(10), []uint32{7 << 29, hashMask}[r.IntN(2)])
+			}
+			grows := seed%5 == 0 // only then does a watermark promise results
+			m := newModel(t, r, randomSpec(r, !grows))
+			m.retracts = !grows
+			if root := r.IntN(len(m.tables)); !m.spec.Inputs[root].Outer {
+				m.spec.Inputs = opspec.Rerooted(m.spec.Inputs, root)
+			}
+			m.restart(1+r.IntN(4), nil, r.IntN(4) == 0)
+			values, most := 3+r.IntN(4), 16-2*len(m.tables)
+			for event := range 120 {
+				m.changeAtRandom(values, most)
+				switch r.IntN(30) {
+				case 0:
+					m.restart(1+r.IntN(4), m.checkpoint(m.barrier()), r.IntN(4) == 0)
+				case 1:
+					id := m.barrier()
+					m.changeAtRandom(values, most)
+					m.checkpoint(id)
+				case 2:
+					id := m.barrier()
+					for range r.IntN(200) {
+						m.step()
+					}
+					for _, s := range m.subtasks {
+						s.aborts = append(s.aborts, id)
+					}
+				case 3, 4, 5:
+					w := flow.Watermark{Time: flow.Time(event)}
+					if grows {
+						m.expected[w] = nestedLoops(m.written, m.tables)
+					}
+					m.broadcast(w)
+				}
+				for range r.IntN(2) * r.IntN(60) {
+					m.step()
+				}
+			}
+			if seed%3 == 0 && !grows {
+				m.retractAll()
+			}
+			m.finish()
+		})
+	}
+}
+
+// retractAll checks that no state remains of retracted rows.
+func (m *model) retractAll() {
+	for input, rows := range m.rows {
+		for _, row := range rows {
+			m.change(input, exectest.Deleted(row))
+		}
+	}
+	m.settle()
+	for _, s := range m.subtasks {
+		for _, in := range s.op.inputs {
+			left := in.rows.table.Rows.Count()
+			for _, x := range in.indexes {
+				left += x.locators.table.Rows.Count()
+			}
+			if left > 0 {
+				m.t.Fatalf("subtask %d has %d pages of input %d", s.index, left, in.number)
+			}
+		}
+	}
+}
+
+// star joins input 0 with one table on its column 0, and with another on its column 2.
+func star(outer bool) opspec.MultiJoinSpec {
+	return complete(opspec.MultiJoinInput{},
+		opspec.MultiJoinInput{Keys: []int{0}, ParentKeys: []int{0}, Outer: outer, Unique: true},
+		opspec.MultiJoinInput{Keys: []int{0}, ParentKeys: []int{2}, Outer: outer, Unique: true})
+}
+
+// logged makes the model record the output.
+func (m *model) logged() *[]string {
+	var log []string
+	m.emitted = func(_ int, element any) {
+		if c, ok := element.(exectest.Change); ok {
+			log = append(log, c.String())
+		}
+	}
+	return &log
+}
+
+// oneRound delivers all waiting frames of a single subtask before it begins a round.
+func (m *model) oneRound() {
+	s := m.subtasks[0]
+	for i := range m.spec.Inputs {
+		for _, e := range s.lanes[i] {
+			s.runner.Frame(&flow.Frame{Lane: i, Element: e, Origin: s})
+		}
+		s.lanes[i] = nil
+	}
+	m.settle()
+}
+
+func TestChangesOfOneRound(t *testing.T) {
+	ins, del := exectest.Inserted, exectest.Deleted
+	const line, padded = "7 line 3 1", "7 line 3 1 - - - - 3 pen - -"
+	for name, c := range map[string]struct {
+		changes [3][]exectest.Change
+		want    []string
+	}{
+		"the example of the package comment": {
+			[3][]exectest.Change{1: {ins("7 web - -")}, 2: {del("3 pen - -"), ins("3 ink - -")}},
+			[]string{"-D " + padded, "+I 7 line 3 1 7 web - - 3 ink - -"},
+		},
+		"an update of no stored column": {[3][]exectest.Change{0: {del(line), ins(line)}, 2: {del("3 pen - -"), ins("3 pen - -")}}, nil},
+		"a row that comes and goes":     {[3][]exectest.Change{1: {ins("7 web - -"), del("7 web - -")}}, nil},
+		"an unknown row of the left":    {[3][]exectest.Change{0: {del("7 old 3 1")}}, []string{"-D 7 old 3 1 - - - - 3 pen - -"}},
+		"an unknown row of the right":   {[3][]exectest.Change{2: {del("3 old - -")}}, nil},
+		"an update of an unknown row": {
+			[3][]exectest.Change{1: {del("7 web - -"), ins("7 web - -")}}, []string{"-D " + padded, "+I 7 line 3 1 7 web - - 3 pen - -"},
+		},
+	} {
+		m := newModel(t, rand.New(rand.NewPCG(1, 0)), star(true))
+		m.start(1, nil, false)
+		log := m.logged()
+		m.send(0, ins(line))
+		m.send(2, ins("3 pen - -"))
+		m.oneRound()
+		for input, changes := range c.changes {
+			m.send(input, changes...)
+		}
+		m.oneRound()
+		if want := append([]string{"+I " + padded}, c.want...); !slices.Equal(*log, want) {
+			t.Errorf("%s: %q, want %q", name, *log, want)
+		}
+	}
+}
+
+// One key has all rows. No page grows with them, and a change with that many results keeps the queues short. All its retractions
+// precede its insertions.
+func TestHotKey(t *testing.T) {
+	const rows, budget, queued, parallelism = 4000, 50, 100, 3
+	setLimits(t, pageLoad, budget, queued, hashMask)
+	m := newModel(t, rand.New(rand.NewPCG(1, 0)), star(false))
+	m.start(parallelism, nil, false)
+	log := m.logged()
+	m.send(1, exectest.Inserted("7 web - -"))
+	m.send(2, exectest.Inserted("3 pen - -"))
+	for i := range rows {
+		m.send(0, exectest.Inserted(fmt.Sprint("7 line 3 ", i)))
+	}
+	m.settle()
+	for _, s := range m.subtasks {
+		for _, b := range []*buckets{s.op.inputs[0].rows, s.op.indexes[0].locators} {
+			b.table.Read(0, 2*rows, func(_ *uint64, p *page) bool {
+				if int64(len(p.entries)) > 4*pageLoad {
+					t.Errorf("a page has %d bytes", len(p.entries))
+				}
+				return true
+			})
+		}
+	}
+	*log = nil
+	m.send(2, exectest.Deleted("3 pen - -"), exectest.Inserted("3 ink - -"))
+	for m.step() {
+		for _, s := range m.subtasks {
+			for _, l := range slices.Concat(s.op.levels[:]...) {
+				if l.queued > queued+2*parallelism*budget {
+					t.Fatalf("%d tuples wait at one level", l.queued)
+				}
+			}
+		}
+	}
+	inserts := func(line string) bool { return line[0] == '+' }
+	if first := slices.IndexFunc(*log, inserts); len(*log) != 2*rows || first != rows {
+		t.Errorf("%d changes, of which number %d is the first insertion", len(*log), first)
+	}
+	m.rows = [][]string{nil, {"7 web - -"}, {"3 ink - -"}}
+	for i := range rows {
+		m.rows[0] = append(m.rows[0], fmt.Sprint("7 line 3 ", i))
+	}
+	m.retractAll()
+}
+
+// A message from another node may be damaged in any way.
+func FuzzMessage(f *testing.F) {
+	m := message{tuples: []*tuples{{rows: []string{"\x00a"}, heads: []tupleHead{{1, 2}}}}, updates: []indexUpdate{{3, 4, 5, insertion}}}
+	data, _ := messageCodec{}.Append(nil, &m)
+	f.Add(data)
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var first, second message
+		if _, err := (messageCodec{}).Read(data, &first); err != nil {
+			return
+		}
+		once, _ := messageCodec{}.Append(nil, &first)
+		_, err := messageCodec{}.Read(once, &second)
+		if twice, _ := (messageCodec{}).Append(nil, &second); err != nil || !slices.Equal(once, twice) {
+			t.Errorf("%x becomes %x: %v", once, twice, err)
+		}
+	})
+}

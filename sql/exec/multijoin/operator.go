@@ -1,0 +1,157 @@
+package multijoin
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+)
+
+// operator is one subtask of a multi-way join.
+type operator struct {
+	spec     opspec.MultiJoinSpec
+	inputs   []*input
+	indexes  []*index
+	messages operators.Input[message]
+	out      exec.Out
+	ctx      *operators.Context
+	store    *keyed.Store
+	result   result
+
+	subtaskOfGroup []uint16
+	ownHash        uint32 // a hash whose bucket this subtask owns
+
+	// The plan. The arrays are indexed by sign, and the paths then by their input.
+	rowPaths, paddingPaths [2][]*path
+	levels                 [2][]level
+	stages                 []*stage
+
+	// The input for the next round.
+	memory                    arena
+	pendingRows, pendingBytes int
+	roundRows                 int // at which the subtask is saturated
+	received, processed       int64
+	stop                      inputStop
+	pausing                   bool // a round has begun, and pauseEnd may not have come
+	pauseEnd                  flow.Time
+
+	// The current round.
+	phase        phase
+	steps        int
+	taken        int  // rows of this subtask
+	wasSaturated bool // when it took them
+	peers        []peer
+	heard        int       // peers with a message in their inbox
+	own          status    // after the last step
+	agreed       inputStop // of all subtasks, at the end of the last round
+	blockedSince int64     // when the last step ended, if the outputs were full then
+
+	// The current step.
+	budget   int
+	sent     [2]bool // by sign: tuples have left for other subtasks
+	unsent   bool    // the messages wait for Send
+	accesses int     // of state, since it was last trimmed
+
+	// Scratch memory.
+	free     []*tuples
+	buf      []byte
+	value    keyValue
+	selected []indexUpdate
+	touched  byte // keeps the compiler from dropping the reads that only warm the cache
+}
+
+// New returns a multi-way join. Its node in the job graph needs the edge of Feedback.
+func New(spec opspec.MultiJoinSpec) operators.Operator {
+	o := &operator{spec: spec, roundRows: minRoundRows}
+	o.inputs, o.indexes = newInputs(spec.Inputs)
+	for _, in := range spec.Inputs {
+		o.result.form = slices.Concat(o.result.form, rowdata.FormOf(in.Types...))
+	}
+	o.out.Form = rowdata.Project(o.result.form, spec.Output)
+	return o
+}
+
+// Ports implements operators.Operator.
+func (o *operator) Ports() (inputs []operators.InputPort, outputs []operators.OutputPort) {
+	for _, in := range o.inputs {
+		inputs = append(inputs, &in.port)
+	}
+	return append(inputs, &o.messages), []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *operator) Open(ctx *operators.Context) error {
+	o.ctx, o.store, o.peers = ctx, ctx.State(), make([]peer, ctx.Parallelism)
+	groups := uint64(ctx.MaxParallelism)
+	o.ownHash = uint32((uint64(ctx.Groups.From)<<32 + groups - 1) / groups)
+	for g := range ctx.MaxParallelism {
+		o.subtaskOfGroup = append(o.subtaskOfGroup, uint16(flow.SubtaskOf(g, ctx.Parallelism, ctx.MaxParallelism)))
+	}
+	o.planPaths()
+	r := &o.result
+	r.output, r.emit = o.spec.Output, o.out.Emitter()
+	r.all.Columns, r.picked.Columns = make([]column.Column, len(r.form)), make([]column.Column, len(r.output))
+	if o.spec.Condition != nil {
+		r.condition = o.spec.Condition(opspec.NewRuntime(ctx))
+	}
+	o.messages.Record = o.receive
+	for _, in := range o.inputs {
+		in.port.Record = func(b *column.Batch, _ flow.Time) { o.collect(in, b) }
+		if err := in.open(o.store); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// collect keeps the rows of a batch for the next round.
+func (o *operator) collect(in *input, b *column.Batch) {
+	for _, i := range rowdata.RowsOf(b) {
+		o.buf = in.format.encode(o.buf[:0], b, int(i))
+		if hasNull(rowdata.View(o.buf), in.required) {
+			continue
+		}
+		c := change{row: o.memory.add(o.buf), sign: insertion, count: 1}
+		c.hash = in.format.hash(c.row, in.key)
+		if b.Op(int(i)).Retracts() {
+			c.sign = retraction
+		}
+		in.pending = append(in.pending, c)
+		o.pendingRows, o.pendingBytes, o.received = o.pendingRows+1, o.pendingBytes+len(c.row), o.received+1
+	}
+	o.awaitPause()
+}
+
+// Watermark implements operators.Operator. The engine passes a watermark only after the results of the rows before it.
+func (o *operator) Watermark(flow.Watermark) bool { return true }
+
+// Finish implements operators.Operator.
+func (o *operator) Finish() bool { return true }
+
+// Snapshot implements operators.Operator.
+func (o *operator) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	if o.phase != idle || o.pendingRows > 0 {
+		return errors.New("a multi-way join cannot take a snapshot while it has rows to process")
+	}
+	mayHaveRows := func(in *input) bool { return o.store.MayHaveKeys(in.rows.table.Rows) }
+	mayHaveLocators := func(x *index) bool { return o.store.MayHaveKeys(x.locators.table.Rows) }
+	if o.out.Description != nil && (slices.ContainsFunc(o.inputs, mayHaveRows) || slices.ContainsFunc(o.indexes, mayHaveLocators)) {
+		s.AddBytes(o.ctx.Section(exec.DescriptionState, state.Task, exec.DescriptionFormat), o.out.Description)
+	}
+	return o.store.Snapshot(s)
+}
+
+// Close implements operators.Operator.
+func (o *operator) Close() error { return nil }
+
+// Retention implements exec.Retainer.
+func (o *operator) Retention() exec.Retention {
+	return exec.RetainedByTTL(0, "every row of all its inputs", exec.AdviceTTL+" before the job starts, or join within a time interval")
+}

@@ -1,0 +1,162 @@
+package multijoin
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/exec/opspec"
+)
+
+// This file plans the paths on which changes find their results.
+
+// path joins the changes of one sign of one input with all other inputs. A tuple on it has a row for each input that it has
+// visited, in that order.
+type path struct {
+	start int
+	sign  sign
+	slots []int // for each input, the position of its row in a tuple; -1 if the result has NULLs for it
+	first *stage
+}
+
+// stageKind is what a stage does with a tuple.
+type stageKind uint8
+
+const (
+	// stageStart has the changed rows, and only sends them on.
+	stageStart stageKind = iota
+	// stageLookup extends a tuple by the matching rows of an input that is stored by the join key.
+	stageLookup
+	// stageIndex repeats a tuple for each locator that an index has for the join key.
+	stageIndex
+	// stageFetch follows a stageIndex, and extends a tuple by the matching rows at its locator.
+	stageFetch
+	// stageEmit emits a complete tuple.
+	stageEmit
+)
+
+// stage is one hop of a path. All subtasks have the same stages, and each has its own queue for them.
+type stage struct {
+	number int // among all stages of the join
+	kind   stageKind
+	path   *path
+	next   *stage
+	level  int // the position on the path. All paths end at the same level
+	width  int // rows in each tuple that arrives
+
+	// The join key of a tuple is sourceKey of its row at slot, which is a row of source. The stage runs in the subtask of that key,
+	// except that a stageFetch runs in the subtask of its locator.
+	source    *input
+	slot      int
+	sourceKey key
+
+	// The stage finds rows of target that have the join key in targetKey.
+	target    *input
+	targetKey key
+	index     *index
+	// outer pads a tuple without a match, and seesDelta also finds the rows that the round changes with the path's sign.
+	outer, seesDelta bool
+
+	queue    queue
+	cursor   cursor
+	outgoing []*tuples // for each other subtask, what the next message has for this stage; nil until it is needed
+}
+
+// link is a step from one input to its parent or to a child. child is the one of the two that describes the join.
+type link struct{ from, to, child *input }
+
+// cost ranks the links that a path may take next. Those that may drop a tuple come before those that cannot, and those that
+// find one row before those that multiply the tuples.
+func (l link) cost() (c int) {
+	down := l.to == l.child
+	if down && l.child.Outer {
+		c++
+	}
+	if !l.to.Unique || !down && !slices.Equal(l.child.ParentKeys, l.to.Keys) {
+		c += 2
+	}
+	return c
+}
+
+// nextLink returns the best link from an input that the path has visited to one that it has not. If the path is that of a
+// padding, it never enters the children of its start.
+func (p *path) nextLink(inputs []*input, padding bool) (best link, ok bool) {
+	for _, child := range inputs {
+		if child.Parent == opspec.NoParent {
+			continue
+		}
+		l := link{inputs[child.Parent], child, child}
+		if p.slots[child.number] >= 0 {
+			l.from, l.to = l.to, l.from
+		}
+		usable := p.slots[l.from.number] >= 0 && p.slots[l.to.number] < 0 && (!padding || child.Parent != p.start)
+		if usable && (!ok || l.cost() < best.cost()) {
+			best, ok = l, true
+		}
+	}
+	return best, ok
+}
+
+// newPath plans the path for the changed rows of an input, or for the changes of its padding. A tuple of the latter begins with
+// some row that has the key, which the result does not show.
+func (o *operator) newPath(start *input, s sign, padding bool) *path {
+	p := &path{start: start.number, sign: s, slots: slices.Repeat([]int{-1}, len(o.inputs))}
+	p.slots[p.start] = 0
+	var last *stage
+	add := func(next stage) {
+		next.number, next.path = len(o.stages), p
+		if last == nil {
+			p.first = &next
+		} else {
+			last.next, next.level = &next, last.level+1
+		}
+		last, o.stages = &next, append(o.stages, &next)
+	}
+	add(stage{kind: stageStart, width: 1})
+	width := 1
+	for l, ok := p.nextLink(o.inputs, padding); ok; l, ok = p.nextLink(o.inputs, padding) {
+		from, to := l.child.ParentKeys, l.child.Keys
+		if l.from == l.child {
+			from, to = to, from
+		}
+		hop := stage{
+			kind: stageLookup, width: width, source: l.from, slot: p.slots[l.from.number], sourceKey: l.from.format.keyOf(from),
+			target: l.to, targetKey: l.to.format.keyOf(to), index: l.to.indexOn(to),
+			outer: l.to == l.child && l.child.Outer, seesDelta: l.to.rank > start.rank,
+		}
+		if hop.index != nil {
+			hop.kind = stageIndex
+			add(hop)
+			hop.kind = stageFetch
+		}
+		add(hop)
+		p.slots[l.to.number] = width
+		width++
+	}
+	if padding {
+		p.slots[p.start] = -1
+	}
+	by := o.inputs[o.spec.PartitionInput]
+	add(stage{kind: stageEmit, width: width, source: by, slot: p.slots[by.number], sourceKey: by.format.keyOf(o.spec.PartitionKeys)})
+	last.level = o.emitLevel()
+	return p
+}
+
+// emitLevel is the level of the last stage of each path. It follows the start, and two stages for each link.
+func (o *operator) emitLevel() int { return 2*len(o.inputs) - 1 }
+
+// planPaths creates all paths and stages.
+func (o *operator) planPaths() {
+	for s := range o.levels {
+		o.levels[s] = make([]level, o.emitLevel()+1)
+		o.rowPaths[s], o.paddingPaths[s] = make([]*path, len(o.inputs)), make([]*path, len(o.inputs))
+		for i, in := range o.inputs {
+			o.rowPaths[s][i] = o.newPath(in, sign(s), false)
+			if in.Outer {
+				o.paddingPaths[s][i] = o.newPath(in, sign(s), true)
+			}
+		}
+	}
+	for _, st := range o.stages {
+		l := o.levelOf(st)
+		l.stages = append(l.stages, st)
+	}
+}
