@@ -291,6 +291,7 @@ var sessionGroup = []Setting{
 	{Key: "table.optimizer.batch-plan-version", Type: Integer, Scope: Planner},
 	{Key: "table.optimizer.streaming-plan-version", Type: Integer, Scope: Planner},
 	{Key: "table.optimizer.legacy-plan", Type: Boolean, Scope: Planner},
+	{Key: "table.optimizer.multi-join.enabled", Type: Boolean, Scope: Planner, Values: onOff},
 	{Key: "table.optimizer.disabled-rules", Type: String, Scope: Planner | Optimizer},
 	{Key: "table.optimizer.statistics", Type: String, Scope: Planner | Optimizer},
 	{

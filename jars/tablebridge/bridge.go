@@ -218,7 +218,8 @@ func (b *bridge) Complete(j *session.Job, attach bool) error {
 			j.Files = append(j.Files, worker.File{Path: f.Path, Digest: f.Digest, Size: f.Size, Content: f.Content})
 		}
 	}
-	j.Jar, j.Older, j.Bounded = &session.JarJob{Plan: job.Plan, Settings: job.Settings}, nil, j.Graph.Graph().Bounded()
+	j.Jar, j.Bounded = &session.JarJob{Plan: job.Plan, Settings: job.Settings}, j.Graph.Graph().Bounded()
+	j.Older, j.Oldest = nil, nil
 	j.Used = slices.Concat(j.Used, jvmSettings(), []string{"pipeline.jars"})
 	return nil
 }

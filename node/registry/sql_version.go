@@ -7,20 +7,25 @@ import (
 )
 
 // OlderSQL returns other parameters for the built-in SQL job if a checkpoint needs the plan of an earlier release, and else nil.
-func OlderSQL(params map[string]string, m *checkpoint.Manifest) (map[string]string, error) {
+func OlderSQL(params map[string]string, m *checkpoint.Manifest) (chosen map[string]string, err error) {
 	script, ok := olderScript(params["script"])
 	if !ok {
 		return nil, nil
 	}
-	before := maps.Clone(params)
-	before["script"] = script
-	newest, err := buildSQL(params)
+	best, err := buildSQL(params)
 	if err != nil {
 		return nil, err
 	}
-	older, err := buildSQL(before)
-	if err != nil || !needsOlder(newest, older, func(uid string) bool { return m.Operator(uid) != nil }) {
-		return nil, err
+	for ; ok; script, ok = olderScript(script) {
+		before := maps.Clone(params)
+		before["script"] = script
+		older, err := buildSQL(before)
+		if err != nil {
+			return nil, err
+		}
+		if needsOlder(best, older, func(uid string) bool { return m.Operator(uid) != nil }) {
+			best, chosen = older, before
+		}
 	}
-	return before, nil
+	return chosen, nil
 }

@@ -19,20 +19,19 @@ func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(
 		return nil, err
 	}
 	changes := plan.Compare(before, after.Description)
-	script, ok := sql.OlderScript(next.Params["script"])
-	if !ok || lostOperators(changes) == 0 {
-		return changes, nil
-	}
-	fresh.Params = maps.Clone(next.Params)
-	fresh.Params["script"] = script
-	if after, err = graph(fresh); err != nil {
-		return nil, err
-	}
-	if older := plan.Compare(before, after.Description); lostOperators(older) < lostOperators(changes) {
-		if sql.HasCorrectedPlan(next.Params["script"]) {
-			older.Warning = sql.LegacyPlanWarning
+	script, warning := next.Params["script"], ""
+	for older, ok := sql.OlderScript(script); ok && lostOperators(changes) > 0; older, ok = sql.OlderScript(script) {
+		if sql.HasCorrectedPlan(script) {
+			warning = sql.LegacyPlanWarning
 		}
-		next.Params, changes = fresh.Params, older
+		script, fresh.Params = older, maps.Clone(next.Params)
+		fresh.Params["script"] = script
+		if after, err = graph(fresh); err != nil {
+			return nil, err
+		}
+		if with := plan.Compare(before, after.Description); lostOperators(with) < lostOperators(changes) {
+			next.Params, changes, with.Warning = fresh.Params, with, warning
+		}
 	}
 	return changes, nil
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/sql/catalog"
 	sql "github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
@@ -29,29 +28,17 @@ func TestUpgradeKeepsTheWindows(t *testing.T) {
 		}
 		return s
 	}
-	graph := func(s web.Submission) (web.Graph, error) {
-		job, err := sql.Replay("sql", s.Params["script"], nil)
-		if err != nil {
-			return web.Graph{}, err
-		}
-		g, err := job.BuildFor(jobgraph.Options{})
-		if err != nil {
-			return web.Graph{}, err
-		}
-		d, err := g.Describe()
-		return web.Graph{Description: d}, err
-	}
 	for _, c := range []struct{ version, was, next string }{
 		{"", "COUNT(DISTINCT u) + SUM(a) + SUM(b)", "COUNT(DISTINCT u)"},
 		{"", "SUM(a) + LAST_VALUE(u)", "CAST(LAST_VALUE(u ORDER BY a) AS BIGINT)"},
 		{"1", "COUNT(*) + SUM(a) + SUM(b)", "COUNT(*) + COUNT(DISTINCT u)"},
 		{"1", "COUNT(DISTINCT u) + SUM(a)", "COUNT(DISTINCT u) + SUM(a * 100)"},
 	} {
-		before, err := graph(submission(c.version, c.was))
+		before, err := graphOfSubmission(submission(c.version, c.was))
 		if err != nil {
 			t.Fatal(err)
 		}
-		changes, err := CompareWith(before.Description, new(submission("", c.next)), graph)
+		changes, err := CompareWith(before.Description, new(submission("", c.next)), graphOfSubmission)
 		if err != nil || lostOperators(changes) > 0 || len(changes.Lost()) == 0 {
 			t.Errorf("%s to %s: %v\n%s", c.was, c.next, err, changes)
 		} else if strings.Contains(changes.String(), "results stay wrong") != strings.Contains(c.next, "ORDER BY") {

@@ -131,10 +131,13 @@ func planFor(j sql.Job, savepoint string) *stream.Job {
 	}
 	store := checkpoint.NewPlaces(checkpoint.NewMemory(nil), "", func(string) (checkpoint.Store, error) { return nil, errors.ErrUnsupported })
 	found, err := checkpoint.FindRestore(store, savepoint, checkpoint.Expect{Job: registry.SQL})
-	if err == nil && sql.NeedsOlder(j.Graph, j.Older, func(uid string) bool { return found.Manifest.Operator(uid) != nil }) {
-		return j.Older
+	best := j.Graph
+	for _, older := range append([]*stream.Job{j.Older}, j.Oldest...) {
+		if err == nil && sql.NeedsOlder(best, older, func(uid string) bool { return found.Manifest.Operator(uid) != nil }) {
+			best = older
+		}
 	}
-	return j.Graph
+	return best
 }
 
 // add remembers a job under a name of its own, and forgets the oldest of those that have ended.

@@ -116,6 +116,7 @@ const (
 const (
 	StreamingV1 = contract.StreamingV1
 	StreamingV2 = contract.StreamingV2
+	StreamingV3 = contract.StreamingV3
 
 	// NewestStreaming is the version of new jobs.
 	NewestStreaming = contract.NewestStreaming

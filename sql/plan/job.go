@@ -191,7 +191,15 @@ func (j *Job) explain(p *physical.Plan, n *logical.Node, changelog bool) string 
 func (j *Job) Optimized() bool { return j.binder.Planner().Mode.Optimized }
 
 // StreamingVersion is the oldest Settings.StreamingVersion that gives the plan of the job.
-func (j *Job) StreamingVersion() int { return max(StreamingV1, j.binder.Planner().UsedVersion) }
+func (j *Job) StreamingVersion() int {
+	if j.binder.Planner().HasMultiJoin {
+		return StreamingV3
+	}
+	return j.BinaryJoinVersion()
+}
+
+// BinaryJoinVersion is StreamingVersion for the same job without multi-way joins.
+func (j *Job) BinaryJoinVersion() int { return max(StreamingV1, j.binder.Planner().UsedVersion) }
 
 // Corrected reports whether Settings.LegacyPlan would give the job another plan.
 func (j *Job) Corrected() bool { return j.binder.Planner().Corrected }

@@ -117,8 +117,10 @@ func (s *Session) checkHints(planned *plan.Job, statements []ast.Node) error {
 					s.ignore("option of the hint LOOKUP", "lookups are batched and keep the order of rows", o.Key)
 				}
 			}
-		case h.Name == "MULTI_JOIN":
-			s.ignore("hint", "Weir chooses the join algorithm itself", h.Name)
+		case h.Name == "MULTI_JOIN" || h.Name == "NO_MULTI_JOIN":
+			if h.Options != nil {
+				s.ignore("hint", "it takes the names of tables", h.Name)
+			}
 		case slices.Contains(joinHints, h.Name) && h.Args == nil:
 			s.ignore("hint", "it takes the names of tables", h.Name)
 		case slices.Contains(joinHints, h.Name):

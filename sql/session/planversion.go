@@ -18,8 +18,13 @@ import (
 
 const keyStreamingVersion = "table.optimizer.streaming-plan-version"
 
-// defaultVersionLine begins a script whose version the user has not chosen, so that a savepoint may need the older one.
-var defaultVersionLine = fmt.Sprintf("SET '%s' = '%d'; -- by default\n", keyStreamingVersion, plan.NewestStreaming)
+// These lines begin a script whose version the user has not chosen, so that a savepoint may need an older one. The line of
+// version 3 also says which older version gives another plan: version 1, unless it names version 2.
+const (
+	version2Line     = "SET '" + keyStreamingVersion + "' = '2'; -- by default\n"
+	version3Line     = "SET '" + keyStreamingVersion + "' = '3'; -- by default\n"
+	version3And2Line = "SET '" + keyStreamingVersion + "' = '3'; -- by default, else 2\n"
+)
 
 // Release 0.4 planned some clauses wrongly, and the right plan cannot use its state. A stored script has the wrong plan
 // unless it sets keyLegacyPlan. Any other job has the right one, unless its savepoint needs the wrong one.
@@ -43,7 +48,10 @@ func (s *Session) tolerates(refusal error) bool {
 }
 
 // HasCorrectedPlan reports whether the OlderScript of a Job's Script gives wrong results.
-func HasCorrectedPlan(script string) bool { return strings.HasPrefix(script, correctedLine) }
+func HasCorrectedPlan(script string) bool {
+	rest, corrected := strings.CutPrefix(script, correctedLine)
+	return corrected && !strings.HasPrefix(rest, version3Line) && !strings.HasPrefix(rest, version3And2Line)
+}
 
 // streamingVersion is the version that the settings name; 0 for none.
 func (s Settings) streamingVersion() (int, error) {
@@ -70,38 +78,66 @@ func (s *Session) defaultStreamingVersion() int {
 }
 
 // pinVersion names the defaults in the script of a job that its plan depends on.
-// With a savepoint it also sets Job.Older, to the result of older.
+// With a savepoint it also sets Job.Older and Job.Oldest, to the results of older under the settings of earlier releases.
 func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) error {
-	var key, value string // of the older plan
-	if s.Settings[keyStreamingVersion] == "" && j.StreamingVersion() != plan.StreamingV1 {
-		job.Script, key, value = defaultVersionLine+job.Script, keyStreamingVersion, strconv.Itoa(plan.StreamingV1)
+	var steps []Settings // each leads to an older plan, in the order of OlderScript
+	var line string
+	chosen := s.Settings[keyStreamingVersion] != ""
+	if !chosen && j.StreamingVersion() == plan.StreamingV3 {
+		line, steps = version3Line, append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV2)})
 	}
-	if s.Settings[keyLegacyPlan] == "" && j.Corrected() {
-		job.Script, key, value = correctedLine+job.Script, keyLegacyPlan, "true"
+	corrected := s.Settings[keyLegacyPlan] == "" && j.Corrected()
+	if corrected {
+		steps = append(steps, Settings{keyLegacyPlan: "true"})
 	}
-	if key == "" || jobconfig.Value(s.Settings, jobconfig.RestorePath) == "" {
+	if !chosen && j.BinaryJoinVersion() == plan.StreamingV2 {
+		steps = append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV1)})
+		line = map[string]string{"": version2Line, version3Line: version3And2Line}[line]
+	}
+	job.Script = line + job.Script
+	if corrected {
+		job.Script = correctedLine + job.Script
+	}
+	if steps == nil || jobconfig.Value(s.Settings, jobconfig.RestorePath) == "" {
 		return nil
 	}
-	if key == keyLegacyPlan {
+	if corrected {
 		s.warn(LegacyPlanWarning)
 	}
 	set, warnings, unused := maps.Clone(s.Settings), slices.Clone(s.warnings), s.config.Unused
-	set[key], s.config.Unused = value, func(string) {} // the older plan may not run, and its graph has its warnings
+	s.config.Unused = func(string) {} // an older plan may not run, and its graph has its warnings
 	defer func() { s.warnings, s.config.Unused = warnings, unused }()
-	return s.withSettings(set, func() error {
-		before, err := older()
-		job.Older = before.Graph
-		return err
-	})
+	var graphs []*stream.Job
+	for _, step := range steps {
+		maps.Copy(set, step)
+		err := s.withSettings(maps.Clone(set), func() error {
+			before, err := older()
+			graphs = append(graphs, before.Graph)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	job.Older, job.Oldest = graphs[0], graphs[1:]
+	return nil
 }
 
 // OlderScript returns a Job's Script as earlier releases plan it. ok is false if that is the same plan, or the user has chosen a version.
+// The result may have an older script in turn.
 func OlderScript(script string) (older string, ok bool) {
-	older, ok = strings.CutPrefix(script, correctedLine)
-	if ok {
-		return older, true
+	rest, corrected := strings.CutPrefix(script, correctedLine)
+	first := script[:len(script)-len(rest)]
+	if body, ok := strings.CutPrefix(rest, version3And2Line); ok {
+		return first + version2Line + body, true
 	}
-	return strings.CutPrefix(script, defaultVersionLine)
+	if body, ok := strings.CutPrefix(rest, version3Line); ok {
+		return first + body, true
+	}
+	if corrected {
+		return rest, true
+	}
+	return strings.CutPrefix(script, version2Line)
 }
 
 // NeedsOlder reports whether older restores more operators than newest does from a savepoint.

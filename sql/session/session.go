@@ -48,6 +48,8 @@ type Job struct {
 	Graph *stream.Job
 	// Older is Graph as earlier releases plan it, if that differs and the job starts from a savepoint: see NeedsOlder.
 	Older *stream.Job
+	// Oldest are the plans of still earlier releases that differ from Older, the newest first.
+	Oldest []*stream.Job
 	// Script are statements that plan the same job in another process; empty for a Query.
 	Script string
 	// Settings are those of the session.

@@ -61,6 +61,8 @@ var switches = []struct {
 	{"table.exec.source.cdc-events-duplicate", "true", func(p *plan.Settings) *bool { return &p.Duplicates }},
 	{"table.exec.sink.not-null-enforcer", "drop", func(p *plan.Settings) *bool { return &p.DropNulls }},
 	{"table.optimizer.runtime-filter.enabled", "false", func(p *plan.Settings) *bool { return &p.NoRuntimeFilters }},
+	{"table.optimizer.multi-join.enabled", "true", func(p *plan.Settings) *bool { return &p.MultiJoins }},
+	{"table.optimizer.multi-join.enabled", "false", func(p *plan.Settings) *bool { return &p.NoMultiJoins }},
 	{jobconfig.ShuffleMode, "all_exchanges_blocking", func(p *plan.Settings) *bool { return &p.Blocking }},
 	{"table.exec.legacy-cast-behaviour", "enabled", func(p *plan.Settings) *bool { return &p.LegacyCasts }},
 	{"table.optimizer.non-deterministic-update.strategy", "try_resolve", func(p *plan.Settings) *bool { return &p.RememberLookups }},

@@ -212,6 +212,11 @@ func (r *rig) settle() {
 		r.work = r.work[1:]
 		next()
 	}
+	for _, k := range r.tasks {
+		for head, ok := k.op.(operators.Iterator); ok && head.Ready(); {
+			head.Work()
+		}
+	}
 	if r.cold != nil {
 		r.cold.MakeRoom()
 	}

@@ -110,6 +110,7 @@ var expiringQueries = map[string]string{
 	"join":                   "SELECT l.id, r.s FROM a l JOIN b r ON l.k = r.k",
 	"full join":              "SELECT l.id, r.s FROM a l FULL JOIN b r ON l.k = r.id",
 	"join, hot key":          "SELECT l.id, r.s FROM a l LEFT JOIN b r ON l.hot = r.hot + 3",
+	"three tables":           "SELECT l.id, r.s, x.s FROM a l LEFT JOIN b r ON l.k = r.id LEFT JOIN b x ON l.id = x.id",
 	"semi join":              "SELECT id FROM a WHERE k IN (SELECT id FROM b)",
 	"anti join":              "SELECT id FROM a WHERE NOT EXISTS (SELECT 1 FROM b WHERE b.id = a.k)",
 	"scalar subquery":        "SELECT (SELECT s FROM b WHERE b.id = a.k) FROM a",
@@ -135,6 +136,9 @@ var retractedQueries = map[string]string{
 	"intersect":       "SELECT k FROM changes INTERSECT ALL SELECT id FROM upserts",
 	"join":            "SELECT l.id, r.s FROM changes l FULL JOIN upserts r ON l.k = r.id",
 	"join, hot key":   "SELECT l.id, r.s FROM changes l LEFT JOIN upserts r ON l.hot = r.hot + 3",
+	"multi-way join":  "SELECT l.id, r.s, x.s FROM changes l LEFT JOIN upserts r ON l.k = r.id LEFT JOIN upserts x ON l.id = x.id",
+	"multi-way join, hot key": "SELECT l.id, r.s, x.s FROM changes l LEFT JOIN upserts r ON l.hot = r.hot + 3 " +
+		"LEFT JOIN upserts x ON l.s = x.s AND l.hot = x.hot LEFT JOIN upserts y ON l.hot = y.id - 5000000",
 	"scalar subquery": "SELECT (SELECT s FROM upserts u WHERE u.k = c.id AND MOD(u.id, 2) = 0) FROM changes c",
 	"top-n":           topN("changes", "PARTITION BY k ORDER BY id", 1),
 	"top-n, hot key":  topN("changes", "PARTITION BY hot ORDER BY id DESC", 2),
@@ -192,8 +196,16 @@ type query struct {
 	ttl   time.Duration
 }
 
+// version is that of the streaming planner: the one with multi-way joins for a query that could have one.
+func (q query) version() int {
+	if strings.Count(q.text, " JOIN ") > 1 {
+		return plan.StreamingV3
+	}
+	return plan.StreamingV1
+}
+
 func (q query) plan(t *testing.T, in *input) (*plan.Job, *jobgraph.Graph) {
-	job := plan.NewJob(catalog{in}, plan.Settings{TTL: q.ttl, RememberLookups: true})
+	job := plan.NewJob(catalog{in}, plan.Settings{TTL: q.ttl, RememberLookups: true, StreamingVersion: q.version()})
 	switch s := parse(t, q.text).(type) {
 	case *ast.Insert:
 		if err := job.Insert(s); err != nil {

@@ -22,11 +22,13 @@ type lifetimes struct {
 	lookups []ast.Hint
 	// joins are the arguments of the join hints.
 	joins []hintedTable
+	// multiJoins are those of MULTI_JOIN and NO_MULTI_JOIN.
+	multiJoins []hintedTable
 }
 
 // lifetimes reads the hints of a SELECT.
 func (p *pass) lifetimes(s *ast.Select) (*lifetimes, error) {
-	l := &lifetimes{joins: hintedTables(s.Hints)}
+	l := &lifetimes{joins: hintedTables(s.Hints), multiJoins: multiJoinTables(s.Hints)}
 	for _, h := range s.Hints {
 		if asksForRetries(h) {
 			l.lookups = append(l.lookups, h)

@@ -280,7 +280,7 @@ func (p *pass) joined(l, r rel, kind logical.JoinKind, on []ast.Expr, t ast.Node
 		}
 		rest = append(rest, c)
 	}
-	op := logical.JoinOp{Kind: kind, Hint: p.hintFor(l, r)}
+	op := logical.JoinOp{Kind: kind, Hint: p.hintFor(l, r), MultiJoin: p.multiJoinChoice(l, r)}
 	ttls := []flow.Time{p.ttl(l), p.ttl(r)}
 	for _, e := range equals {
 		a, b, err := p.alike(e, &lefts, &rights, t)

@@ -101,6 +101,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 		p.singleGroup(out, s, items[0].X, r.scope)
 	}
 	p.noteUnusedHints()
+	p.noteUnusedMultiJoinHints()
 	p.noteUnusedTTLs()
 	return out, by, p.alive.check(tables)
 }

@@ -21,6 +21,8 @@ type Settings struct {
 	LegacyPlan bool
 	// SharedCapture sets SharedScan.Always for all tables. No key sets it.
 	SharedCapture bool
+	// MultiJoins and NoMultiJoins are table.optimizer.multi-join.enabled = true and false. With neither, the planner chooses.
+	MultiJoins, NoMultiJoins bool
 	// Disabled is table.optimizer.disabled-rules.
 	Disabled []Rule
 	// TwoPhase is table.optimizer.agg-phase-strategy = TWO_PHASE: streaming jobs also pre-aggregate floating-point sums, whose rounding
@@ -93,9 +95,11 @@ const (
 	StreamingV1 = 1
 	// StreamingV2 has one set for all those windows of a key.
 	StreamingV2 = 2
+	// StreamingV3 runs a chain of regular joins as one multi-way join.
+	StreamingV3 = 3
 
 	// NewestStreaming is the version of new jobs.
-	NewestStreaming = StreamingV2
+	NewestStreaming = StreamingV3
 )
 
 // Rule is the name of an optimizer rule, as in the setting table.optimizer.disabled-rules.

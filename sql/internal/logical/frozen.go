@@ -50,6 +50,7 @@ var kindNames = [numKinds]string{
 	KindSetOp:               "SetOp",
 	KindSingleValue:         "SingleValue",
 	KindJoin:                "Join",
+	KindMultiJoin:           "MultiJoin",
 	KindIntervalJoin:        "IntervalJoin",
 	KindWindowJoin:          "WindowJoin",
 	KindTemporalJoin:        "TemporalJoin",
@@ -122,6 +123,7 @@ const (
 	distinctState     = "rows of %s in %s"                      // columns, tables
 	SetOpState        = "%s of %s and %s"                       // INTERSECT or EXCEPT, left and right tables
 	joinState         = "%s with %s by %s = %s"                 // left and right tables, left and right keys
+	MultiJoinState    = "join of %s by %s"                      // tables, EqualKeysText of each join
 	TemporalJoinState = "%s with versions of %s by %s = %s"     // left and right tables, left and right keys
 	LookupJoinState   = "rows of %s with those found in %s"     // tables, LookupJoinText
 	processState      = "state of %s"                           // function
@@ -132,6 +134,9 @@ const (
 	// OverParameters is the last part of an OVER's State.Parameters, after the names of its aggregates. Its values are
 	// the node's Text, whether the frame is ROWS and not RANGE, and how far the frame reaches back.
 	OverParameters = "%s %v %d"
+	// MultiJoinParameters is a line of State.Parameters for each input of a multi-way join. Its values are the fields
+	// Parent, ParentKeys, Outer and Unique of opspec.MultiJoinInput.
+	MultiJoinParameters = "%d %v %v %v"
 	// OrderedPartSuffix and FilteredPartSuffix form the suffix argument of PartName, for an aggregate with ORDER BY or
 	// FILTER. Their value is the origin of the sort key or of the condition.
 	OrderedPartSuffix  = " ORDER BY %s"

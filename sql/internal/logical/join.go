@@ -38,6 +38,23 @@ type JoinHint struct {
 	Text     string
 }
 
+// The hints that choose between a multi-way join and joins of two inputs.
+const (
+	MultiJoinHint   = "MULTI_JOIN"
+	NoMultiJoinHint = "NO_MULTI_JOIN"
+)
+
+// MultiJoinChoice says whether a streaming join becomes part of a multi-way join, if that is possible.
+type MultiJoinChoice uint8
+
+// The choices. A hint that cannot be followed gets a warning, and the setting does not.
+const (
+	MultiJoinIfCheaper MultiJoinChoice = iota
+	MultiJoinBySetting
+	MultiJoinByHint
+	NeverMultiJoin
+)
+
 // Keeps reports whether the join emits rows of a side that have no match.
 func (j *JoinOp) Keeps(side int) bool {
 	if side == LeftSide {

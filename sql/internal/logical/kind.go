@@ -47,6 +47,7 @@ const (
 	// Joins.
 
 	KindJoin         // is a regular join: time does not bound its state
+	KindMultiJoin    // runs several regular joins; only package physical creates it
 	KindIntervalJoin // joins rows whose times are close
 	KindWindowJoin   // joins rows of equal windows
 	KindTemporalJoin // joins with the versions of a table

@@ -58,6 +58,7 @@ type JoinOp struct {
 	Conditions []expr.Expr
 	Band       *opspec.Band
 	Hint       JoinHint
+	MultiJoin  MultiJoinChoice
 	// BuildLeft and Broadcast are the choices for a hash join.
 	BuildLeft, Broadcast bool
 	// Time is set for an interval join or a window join.

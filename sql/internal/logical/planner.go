@@ -20,6 +20,8 @@ type Planner struct {
 	IgnoredClauses map[string]string
 	// UsedVersion is the newest streaming plan version that has introduced one of the nodes made so far; 0 for none.
 	UsedVersion int
+	// HasMultiJoin says that the job has a multi-way join, which needs contract.StreamingV3. UsedVersion does not count it.
+	HasMultiJoin bool
 	// Corrected says that Settings.LegacyPlan would give another plan.
 	Corrected bool
 }

@@ -17,6 +17,7 @@ var titleVerbs = map[logical.Kind]string{
 	logical.KindWindowAggregate:     "aggregate by",
 	logical.KindLocalGroupAggregate: "pre-aggregate by",
 	logical.KindJoin:                "join on",
+	logical.KindMultiJoin:           "join on",
 	logical.KindRank:                "rank by",
 	logical.KindChangelogNormalize:  "latest row by",
 }

@@ -48,7 +48,7 @@ func (m *meter) measure(op operators.Operator) operators.Operator {
 	switch typed := op.(type) {
 	case operators.SourceHead:
 		return timedSource{typed, w}
-	case operators.WatermarkOwner, operators.Blocker, operators.CheckpointListener, operators.Flusher:
+	case operators.WatermarkOwner, operators.Blocker, operators.CheckpointListener, operators.Flusher, operators.Iterator:
 		return op // a wrapper would hide these methods
 	}
 	return timedOperator{op, w}

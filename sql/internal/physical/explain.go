@@ -37,7 +37,8 @@ func (p *Plan) Explain(top *logical.Node, o ExplainOptions) string {
 			fmt.Fprintf(&text, "Reused(step=[%d])\n", k)
 			return
 		}
-		fmt.Fprintf(&text, "%s(%s)", n.Name(), strings.Join(p.details(n, o.Changelog), ", "))
+		runs := p.replaced(n)
+		fmt.Fprintf(&text, "%s(%s)", runs.Name(), strings.Join(p.details(runs, o.Changelog), ", "))
 		if readers[n] > 1 {
 			numbers[n] = len(numbers) + 1
 			fmt.Fprintf(&text, " step=[%d]", numbers[n])
@@ -45,8 +46,8 @@ func (p *Plan) Explain(top *logical.Node, o ExplainOptions) string {
 		if o.Rows != nil {
 			fmt.Fprintf(&text, " estimatedRows=[%s]", rounded(o.Rows(n)))
 		}
-		text.WriteString(o.Meters[n].String() + "\n")
-		for _, in := range n.Inputs {
+		text.WriteString(o.Meters[runs].String() + "\n")
+		for _, in := range runs.Inputs {
 			write(in, depth+1)
 		}
 	}
@@ -98,7 +99,7 @@ func rounded(rows float64) string {
 func (p *Plan) retention(n *logical.Node) (r exec.Retention, ok bool) {
 	sink := logical.OpOf[logical.SinkOp](n)
 	keyed := sink != nil && sink.Stored || n.HasKeyedState()
-	if p.planner.Settings.Batch || !keyed || p.of(n).retired {
+	if p.planner.Settings.Batch || !keyed || p.of(n).retired || p.replaced(n) != n {
 		return r, false
 	}
 	op, ok := p.factory(n)().(exec.Retainer)

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/multijoin"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -60,6 +61,7 @@ func (p *Plan) AddTo(g *jobgraph.Graph, o GraphOptions) {
 
 // add adds a node and all below it, and returns where its rows come out.
 func (b *builder) add(n *logical.Node) []int {
+	n = b.replaced(n)
 	if at, ok := b.ports[n]; ok {
 		return at
 	}
@@ -114,6 +116,9 @@ func (b *builder) add(n *logical.Node) []int {
 	}
 	b.addRevisedEdges(n, step.ID)
 	configure(step, n.Op)
+	if n.Kind == logical.KindMultiJoin {
+		step.Feedback = multijoin.Feedback(len(n.Inputs))
+	}
 	b.ports[n] = []int{step.ID}
 	return b.ports[n]
 }

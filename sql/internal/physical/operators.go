@@ -130,7 +130,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return sinkFactory(n, op)
 	case *logical.RecordsOp:
 		return creating(op.Make, eventTime(op.Time))
-	case factory: // of a node that planUpserts has added
+	case factory: // of a node that planUpserts or planMultiJoins has added
 		return op
 	}
 	panic(fmt.Sprintf("physical: %s has no operator for %T", n.Kind, n.Op))

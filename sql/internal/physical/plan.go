@@ -35,6 +35,8 @@ type choice struct {
 	// group is set for a scan that shares its source.
 	group *scanGroup
 
+	// replacement is the multi-way join that runs in place of this join and those before it. It is not part of the plan.
+	replacement *logical.Node
 	// feeds run in place of the inputs with the same index. They have the same columns, and are not part of the plan.
 	feeds map[int]*logical.Node
 	// deletes emit keys whose source row is gone. They are the second input of a SinkMaterializer.
@@ -72,6 +74,7 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	p.planJoinFilters()
 	p.planUpserts()
 	p.planSharedScans()
+	p.planMultiJoins()
 	return p
 }
 

@@ -20,6 +20,7 @@ func newNaming(p *Plan) *naming {
 	g := &naming{Plan: p, sinksOf: map[*logical.Node][]string{}, identities: map[string]int{}}
 	for _, s := range p.sinks {
 		for _, n := range logical.InputsFirst(s) {
+			n = p.replaced(n)
 			if _, known := g.sinksOf[n]; !known {
 				g.identities[g.identity(n)]++
 			}

@@ -20,6 +20,9 @@ import (
 
 // running are the nodes whose rows the operator of n gets.
 func (p *Plan) running(n *logical.Node) []*logical.Node {
+	if r := p.of(n).replacement; r != nil {
+		return []*logical.Node{r}
+	}
 	all := slices.Clone(n.Inputs)
 	for i, feed := range p.of(n).feeds {
 		all[i] = feed
