@@ -49,6 +49,9 @@ test-limits: build bin/s3server ## the limits that the manual states, at each an
 	python3 tools/limits/run.py --node bin/node $(LIMITSARGS); cases=$$?; $(if $(LIMITSARGS),,$(LIMIT_TESTS) &&) exit $$cases
 LIMIT_TESTS = WEIR_TEST_LIMITS=1 WEIR_S3_SERVER=$(CURDIR)/bin/s3server go test -p 1 ./cep ./ml ./local ./connectors/files -run '^TestLimit'
 
+test-multi-join: build ## multi-way joins at parallelism 4 on two nodes under kill -9, against SQLite: JOINARGS=--measure compares state and CPU instead. Needs Python 3.10 and Linux
+	python3 tools/limits/multijoin.py --node bin/node $(JOINARGS)
+
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
 	go test ./chaos -run '^TestOverload$$' -count=1 -v -overload.node=$(CURDIR)/bin/node
 

@@ -64,7 +64,7 @@ def free_ports(ports: range) -> Iterator[int]:
 
 
 class Cluster:
-    """Three nodes with one slot each, so a job of parallelism 3 uses them all. Requests go to a follower.
+    """By default three nodes with one slot each, so a job of parallelism 3 uses them all. Requests go to a follower.
 
     memory is the limit of each process in bytes, as ulimit -d sets it; 0 for none.
     """
@@ -78,13 +78,14 @@ class Cluster:
         self.ports: dict[str, int] = {}  # of the follower, by the names in PORT_SETTINGS
 
     @contextmanager
-    def running(self) -> Iterator["Cluster"]:
-        ports = [{name: next(self.free) for name in PORT_SETTINGS} for _ in range(3)]
+    def running(self, nodes: int = 3, slots: int = 1) -> Iterator["Cluster"]:
+        ports = [{name: next(self.free) for name in PORT_SETTINGS} for _ in range(nodes)]
         join = ",".join(f"127.0.0.1:{own['weir.gossip']}" for own in ports)
         self.root.mkdir(exist_ok=True)
         with self.stack:
             for i, own in enumerate(ports):
-                args = ["start", f"--data-dir={self.root}/node{i}", "--slots=1", "--bootstrap-expect=3", f"--join={join}", *self.flags]
+                args = ["start", f"--data-dir={self.root}/node{i}", f"--slots={slots}", f"--bootstrap-expect={nodes}", f"--join={join}"]
+                args += self.flags
                 args += [f"-D{name}.port={port}" for name, port in own.items()] + [f"-Dexecution.checkpointing.dir={self.root}/store"]
                 self.arguments.append(args)
                 self.nodes.append(self.start(i))
@@ -113,7 +114,7 @@ class Cluster:
                 process.kill()
 
     def leader(self) -> str:
-        """Returns the leader's URL, or "" until all three nodes are there. A node that has ended has refused to start."""
+        """Returns the leader's URL, or "" until all nodes are there. A node that has ended has refused to start."""
         for i, node in enumerate(self.nodes):
             if node.poll() is not None:
                 raise Refused((self.root / f"node{i}.log").read_text()[-2000:])
@@ -121,7 +122,7 @@ class Cluster:
             members = self.request("GET", "/weir/v1/members")["members"]
         except (OSError, Refused):
             return ""
-        return next((m["http"] for m in members if m["leader"] and len(members) == 3), "")
+        return next((m["http"] for m in members if m["leader"] and len(members) == len(self.nodes)), "")
 
     def request(self, method: str, path: str, body: object = None, port: str = "rest") -> Any:
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
