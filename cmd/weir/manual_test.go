@@ -28,7 +28,7 @@ var pages = []string{
 	"README.md", "docs/start/getting-started.md", "docs/start/install.md",
 	"docs/sql/guide.md", "docs/start/from-flink.md", "docs/operate/cluster.md", "docs/operate/production.md",
 	"docs/operate/recovery.md",
-	"docs/sql/statements.md", "docs/sql/queries.md", "docs/sql/types.md",
+	"docs/sql/statements.md", "docs/sql/queries.md", "docs/sql/types.md", "docs/sql/multi-way-joins.md",
 }
 
 // asWeir makes this test's binary the command weir.
