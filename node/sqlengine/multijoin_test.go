@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/exec/statedump"
 	sql "github.com/weirstream/weir/sql/session"
@@ -80,7 +82,8 @@ func graphOfSubmission(s web.Submission) (web.Graph, error) {
 func TestClusterKeepsReleasedJoins(t *testing.T) {
 	next := submissionOf(t, readReleasedJoins(t, "job.sql"))
 	store := checkpoint.NewPlaces(checkpoint.NewMemory(nil), "", func(string) (checkpoint.Store, error) { return nil, errors.ErrUnsupported })
-	found, err := checkpoint.FindRestore(store, releasedJoins+"savepoint", checkpoint.Expect{Job: registry.SQL})
+	savepoint, _ := filepath.Abs(releasedJoins + "savepoint")
+	found, err := checkpoint.FindRestore(store, savepoint, checkpoint.Expect{Job: registry.SQL})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,18 +112,20 @@ func TestStateOfAMultiJoinIsPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := local.Start(job, local.Config{CheckpointDir: t.TempDir()})
+	dir := t.TempDir()
+	x, err := local.Start(job, local.Config{CheckpointDir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer x.Close()
+	wait.During(t, x, "the job runs", func() bool { return x.Status().State == scheduler.Running })
 	var dump bytes.Buffer
 	wait.During(t, x, "a savepoint has the first row", func() bool {
-		at, err := x.Savepoint(t.Context(), t.TempDir())
-		if err != nil { // the job is not running yet
-			return false
+		at, err := x.Savepoint(t.Context(), "savepoints")
+		if err != nil {
+			t.Fatal(err)
 		}
-		c, err := inspect.Open(at)
+		c, err := inspect.Open(filepath.Join(dir, at))
 		if err != nil {
 			t.Fatal(err)
 		}

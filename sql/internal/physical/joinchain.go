@@ -186,7 +186,7 @@ func (c *joinChain) pays(next *joinChain) bool {
 	if len(c.conditions) > 0 && (c.manyToMany || !last.Unique) { // they would be tested only after all joins
 		return false
 	}
-	if isUnique(c.inputs[last.Parent], last.ParentKeys) || c.hasOneKey(last) {
+	if isUnique(c.inputs[last.Parent], last.ParentKeys) || last.Unique && c.hasOneKey(last) {
 		return true
 	}
 	drops, selective := false, len(c.conditions) > 0
