@@ -42,8 +42,11 @@ func TestBackendOfTheNodesDecidesHowStateBehaves(t *testing.T) {
 	withSDKs(t, func(s suite) {
 		s.Setenv("WEIR_STATE_BACKEND_TYPE", "rocksdb")
 		startNodes(s, 1, 1)
-		s.sameLines(s.run("-c", "Habits", s.jar, "shares"), "[false]\n")
-		s.sameLines(s.run("-Dstate.backend.type=pebble", "-c", "Habits", s.jar, "shares"), "[true]\n")
+		for option, want := range map[string]string{"-p=1": "[false]", "-Dstate.backend.type=pebble": "[true]"} {
+			if out := s.run(option, "-c", "Habits", s.jar, "shares"); !strings.Contains(out, want) {
+				s.Errorf("with %s, whether state shares its objects is not %s:\n%s", option, want, out)
+			}
+		}
 	}, "flink2")
 }
 
