@@ -144,7 +144,7 @@ public class Limits {
             }
             default -> {
                 Legacy.unsupported(env);
-                env.addSource(new Hooked());
+                env.addSource(new Hooked()).print();
                 env.fromSequence(1, 2).keyBy(n -> n).asQueryableState("numbers");
             }
         }
