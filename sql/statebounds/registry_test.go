@@ -35,6 +35,9 @@ var exempt = map[string]string{
 	"operators.Stateless": "it has no state",
 	"operators.Chain":     "it is not an operator",
 
+	"connectors/iceberg.distributor":   "its state is the schema of each target table",
+	"connectors/iceberg.indexedWriter": "its state has one entry for each row of its tables, and it needs a catalog to run",
+
 	"sql/exec/batch.":               batchOnly,
 	"sql/exec/remote.calc":          "its queue has a capacity",
 	"sql/exec/join.asyncLookupJoin": "its queue has a capacity",
