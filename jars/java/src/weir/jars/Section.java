@@ -95,10 +95,12 @@ final class Section {
         TypeSerializer[] readers = serializers.clone();
         boolean same = true;
         for (int i = 0; i < serializers.length; i++) {
+            int at = in.getPosition();
             TypeSerializerSnapshot old = TypeSerializerSnapshot.readVersionedSnapshot(in, loader);
             TypeSerializerSchemaCompatibility fit = serializers[i].snapshotConfiguration().resolveSchemaCompatibility(old);
             if (i >= keyParts && fit.isIncompatible() && Release.migratesTtl(old, serializers[i].snapshotConfiguration())) {
-                readers[i] = old.restoreSerializer();
+                DataInputDeserializer again = new DataInputDeserializer(header, at, header.length - at); // that check has modified old
+                readers[i] = TypeSerializerSnapshot.readVersionedSnapshot(again, loader).restoreSerializer();
             } else if (fit.isCompatibleWithReconfiguredSerializer()) {
                 readers[i] = fit.getReconfiguredSerializer();
             } else if (fit.isCompatibleAfterMigration() && i >= keyParts) {
