@@ -168,9 +168,17 @@ func (d *distributor) bind(source *replica.Table, name replica.Name) (*feed, err
 	if err := sameTable(loaded, t.UUID); err != nil {
 		return nil, err
 	}
-	change, err := t.follow(loaded, source, d.options.Policy, func(text string) { d.ctx.Log.Warn(text, "table", name.String()) })
+	wasMerged := t.Merged
+	emptied, err := d.join(t, source)
+	if err != nil {
+		return nil, err
+	}
+	change, err := t.follow(loaded, source, d.options.Policy, func(text string) { d.warn(t, text) })
 	if err != nil {
 		return nil, connectors.Permanent(err)
+	}
+	if t.Merged && !wasMerged && len(t.Key) > 0 {
+		d.warn(t, source.Source+" shares the Iceberg table with other tables; their rows replace and delete each other if their keys are equal")
 	}
 	d.targets[name.String()] = t
 	f, err := newFeed(t, source)
@@ -178,6 +186,9 @@ func (d *distributor) bind(source *replica.Table, name replica.Name) (*feed, err
 		return f, err
 	}
 	d.broadcast(piece{Kind: schemaPiece, Table: t.UUID, Binding: f.binding, Change: string(mustJSON(change))})
+	if emptied {
+		d.broadcast(piece{Kind: truncatePiece, Table: t.UUID, Binding: f.binding})
+	}
 	for id, feeds := range d.feeds { // the other sources of the target
 		for i, other := range feeds {
 			if other.target == t && id != source.ID {
@@ -188,6 +199,26 @@ func (d *distributor) bind(source *replica.Table, name replica.Name) (*feed, err
 		}
 	}
 	return f, nil
+}
+
+func (d *distributor) warn(t *target, text string) { d.ctx.Log.Warn(text, "table", t.Name.String()) }
+
+// join accounts for the rows that dropped tables have left in the target of a new source. If the source has the name of such a table, its
+// snapshot takes the place of those rows, and join reports whether they are to be deleted.
+func (d *distributor) join(t *target, source *replica.Table) (bool, error) {
+	if t.Sources[source.ID] != nil {
+		return false, nil
+	}
+	id, returns := t.Left[source.Source]
+	delete(t.Left, source.Source)
+	t.Merged = t.Merged || len(t.Left) > 0
+	switch {
+	case !returns:
+		return false, nil
+	case id == source.ID:
+		return d.empty(t, replica.Reload, source.Source+" is selected and copied again")
+	}
+	return d.empty(t, replica.Truncate, source.Source+" was dropped and created again")
 }
 
 // load loads a target. If the job has not written it yet, it may create it.
@@ -241,36 +272,50 @@ func (d *distributor) truncate(f *feed, b *replica.Batch) error {
 	what := b.Table.Source + " is copied again"
 	if b.Kind == replica.Truncate {
 		what = b.Table.Source + " was truncated"
-		if applies, err := d.options.Applies(replica.TruncateTable, what); err != nil {
-			return err
-		} else if !applies {
-			d.ctx.Log.Warn(what+"; the Iceberg table keeps its rows, because "+string(replica.TruncateTable)+" is not applied",
-				"table", f.target.Name.String())
-			return nil
-		}
 	}
-	if f.target.Merged {
-		return permanentf("%s, and its rows cannot be told from those of the other tables that are routed here; drop the Iceberg table, and "+
-			"start the pipeline without its checkpoint", what)
+	emptied, err := d.empty(f.target, b.Kind, what)
+	if emptied {
+		d.broadcast(piece{Kind: truncatePiece, Table: f.target.UUID, Binding: f.binding})
 	}
-	f.target.Emptied, d.encoded = true, nil
-	d.broadcast(piece{Kind: truncatePiece, Table: f.target.UUID, Binding: f.binding})
-	return nil
+	return err
+}
+
+// empty reports whether a Truncate or a Reload deletes the rows of a target. If so, the caller must tell the writers.
+func (d *distributor) empty(t *target, kind replica.Kind, what string) (bool, error) {
+	applies, err := d.options.Applies(replica.TruncateTable, what)
+	switch {
+	case kind == replica.Truncate && err != nil:
+		return false, err
+	case kind == replica.Truncate && !applies:
+		d.warn(t, what+"; the Iceberg table keeps its rows, because "+string(replica.TruncateTable)+" is not applied")
+		return false, nil
+	case t.Merged:
+		return false, permanentf("%s, and its rows cannot be told from those of the other tables that are routed here; drop the Iceberg "+
+			"table, and start the pipeline without its checkpoint", what)
+	case !applies:
+		d.warn(t, what+"; the Iceberg table is emptied first, and loses the rows that the source no longer has")
+	}
+	t.Emptied, d.encoded = true, nil
+	return true, nil
 }
 
 func (d *distributor) drop(f *feed, source *replica.Table) error {
 	what := source.Source + " was dropped, or is no longer selected"
 	applies, err := d.options.Applies(replica.DropTable, what)
-	if applies && d.options.Behavior != replica.TryEvolve {
+	if applies && d.options.Behavior == replica.Evolve {
 		err = permanentf("%s, and the sink does not drop tables; list %s in exclude.schema.changes to keep the Iceberg table, and resume from "+
 			"the last checkpoint", what, replica.DropTable)
 	}
 	if err != nil {
 		return err
 	}
-	d.ctx.Log.Warn(what+"; the Iceberg table is kept", "table", f.target.Name.String())
-	delete(f.target.Sources, source.ID)
-	d.encoded = nil
+	t := f.target
+	d.warn(t, what+"; the Iceberg table is kept")
+	delete(t.Sources, source.ID)
+	if t.Left == nil {
+		t.Left = map[string]uint64{}
+	}
+	t.Left[source.Source], d.encoded = source.ID, nil
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
@@ -37,6 +38,7 @@ type tablesJob struct {
 	sink    *tablesSink
 	options replica.Options
 	attempt int
+	log     strings.Builder // of the distributor
 
 	distributor *operatortest.Harness
 	writers     []*operatortest.Harness
@@ -68,6 +70,7 @@ func (j *tablesJob) start(parallelism int, disk bool) {
 	}
 	d := &distributor{sink: j.sink, options: j.options}
 	j.distributor, j.writers = operatortest.Open(j.t, operatortest.Setup{New: func() operators.Operator { return d }, Restore: own}), nil
+	d.ctx.Log = slog.New(slog.NewTextHandler(&j.log, nil))
 	d.out.writers, d.out.groups = parallelism, flow.DefaultMaxParallelism
 	for i := range parallelism {
 		j.writers = append(j.writers, operatortest.Open(j.t, operatortest.Setup{
@@ -476,6 +479,96 @@ func TestTablesMergeSources(t *testing.T) {
 	j.row(one, operators.Insert, int64(1), "again")
 	j.commitAll()
 	j.want("t", "id, a, b", "[1 again <nil>]", "[1099511627776 <nil> b]")
+	j.wantWarning("if their keys are equal")
+}
+
+func (j *tablesJob) wantWarning(text string) {
+	j.t.Helper()
+	if !strings.Contains(j.log.String(), text) {
+		j.t.Errorf("the log lacks %q:\n%s", text, &j.log)
+	}
+}
+
+// A table that was dropped, or was not selected for a while, comes back with a snapshot.
+func TestTablesComeBack(t *testing.T) {
+	for _, c := range []struct {
+		behavior      replica.Behavior
+		id            uint64
+		before, after string // the first column
+		want, warning string
+	}{
+		{replica.Lenient, 1, "1 n int", "1 n int", "n|[2]", "is emptied first"},
+		{replica.Lenient, 1, "1 id int", "1 id int", "id|[2]", "is emptied first"},
+		{replica.Lenient, 2, "1 id int", "1 id int", "id|[1]|[2]", "was dropped and created again; the Iceberg table keeps its rows"},
+		{replica.TryEvolve, 2, "1 id int", "1 id long", "id|[2]", ""},
+		{replica.TryEvolve, 2, "1 n int", "1 id int", "n, id|[<nil> 2]", ""},
+	} {
+		j := newTablesJob(t, c.behavior)
+		j.options.Excluded = map[replica.Behavior][]replica.Change{replica.Lenient: {replica.TruncateTable}}[c.behavior]
+		j.start(1, false)
+		old, next := sourceTable(1, "t", c.before), sourceTable(c.id, "t", c.after)
+		next.Source = old.Source
+		j.row(old, operators.Insert, int64(1))
+		j.row(old, operators.Insert, int64(2))
+		j.send(replica.Drop, old, column.Batch{})
+		j.commitAll()
+		j.start(2, false)
+		j.row(next, operators.Insert, int64(2))
+		j.commitAll()
+		j.want("t", strings.Split(c.want, "|")...)
+		j.wantWarning(c.warning)
+	}
+}
+
+func TestTruncationSparesRowsOfDroppedTable(t *testing.T) {
+	j := newTablesJob(t, replica.TryEvolve)
+	j.start(1, false)
+	old, next := sourceTable(1, "t", "1 id int"), sourceTable(2, "t", "1 id int")
+	j.row(old, operators.Insert, int64(1))
+	j.send(replica.Drop, old, column.Batch{})
+	err := j.distributor.Fails(func() { j.send(replica.Truncate, next, column.Batch{}) })
+	if err == nil || !strings.Contains(err.Error(), "cannot be told from those of the other tables") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestLenientKeepsValuesOfOldColumns(t *testing.T) {
+	j := newTablesJob(t, replica.Lenient)
+	j.start(1, false)
+	j.row(sourceTable(1, "t", "1 id int", "2 a string", "3 gone string"), operators.Insert, int64(1), "a", "g")
+	j.announce(sourceTable(1, "t", "1 id int", "2 b string"))
+	j.announce(sourceTable(1, "t", "1 id int", "2 b string", "4 a string"))
+	j.commitAll()
+	j.want("t", "id, a_1, gone, b, a", "[1 a g <nil> <nil>]")
+	j.wantWarning("column gone of public.s1 was dropped")
+	j.wantWarning("column a of public.s1 was renamed to b")
+}
+
+func TestColumnKeepsValuesWhenItsTransformChanges(t *testing.T) {
+	j := newTablesJob(t, replica.Evolve)
+	j.start(1, false)
+	for i, c := range []string{"2 a string", "-9 a string", "2 a string"} {
+		source := sourceTable(1, "t", "1 id int", c)
+		j.announce(source)
+		j.row(source, operators.Insert, int64(i), "v")
+	}
+	j.commitAll()
+	j.want("t", "id, a", "[0 v]", "[1 v]", "[2 v]")
+}
+
+func TestKeylessTableDeletesRowsWithListsAndNaN(t *testing.T) {
+	j := newTablesJob(t, replica.Evolve)
+	j.start(1, false)
+	source := sourceTable(1, "t", "1 x double", "2 l int")
+	source.Columns[1].Type = types.Type{Kind: types.Array, Elem: new(types.Of(types.Int))}
+	lists := []types.Value{nil, []types.Value{}, []types.Value{nil}, []types.Value{int64(1), int64(2)}}
+	for _, list := range lists {
+		j.row(source, operators.Insert, math.NaN(), list)
+	}
+	j.row(source, operators.Delete, math.NaN(), lists[1])
+	j.row(source, operators.Delete, math.NaN(), lists[3])
+	j.commitAll()
+	j.want("t", "x, l", "[NaN <nil>]", "[NaN [<nil>]]")
 }
 
 func TestTablesRefuse(t *testing.T) {

@@ -21,9 +21,11 @@ type target struct {
 	Key     []int               `json:"key,omitempty"` // field ids
 	LastID  int                 `json:"last-id"`
 	Sources map[uint64]*mapping `json:"sources"`
-	// Retired are the fields whose columns were dropped. A new column with the name of one does not get its values.
+	// Left has the IDs of the sources that were dropped, by name. Their rows are still there.
+	Left map[string]uint64 `json:"left,omitempty"`
+	// Retired are the fields that have lost their columns. A new column with the name of one does not get its values.
 	Retired []int `json:"retired,omitempty"`
-	// Merged means that it has had several sources at once. Emptied means that no row has followed its last truncation.
+	// Merged means that it has the rows of several sources. Emptied means that no row has followed its last truncation.
 	Merged  bool `json:"merged,omitempty"`
 	Emptied bool `json:"emptied,omitempty"`
 }
@@ -155,12 +157,12 @@ func (f *follower) mapColumns() error {
 	f.Sources[f.source.ID] = next
 	known := map[int]mappedColumn{}
 	for _, was := range previous { // first those that give up a name, which another may take
-		at := slices.IndexFunc(next.Columns, func(c mappedColumn) bool { return c.ID == was.ID })
+		at := successor(was, previous, next.Columns)
 		var err error
 		if at < 0 {
 			err = f.dropColumn(was)
 		} else {
-			known[was.ID] = was
+			known[next.Columns[at].ID] = was
 			next.Columns[at].Field, err = f.keepColumn(was, at)
 		}
 		if err != nil {
@@ -184,6 +186,17 @@ func (f *follower) mapColumns() error {
 	return nil
 }
 
+// successor returns the index of a column in next, or -1. A column that becomes a computed one, or the reverse, keeps only its name.
+func successor(was mappedColumn, previous, next []mappedColumn) int {
+	if at := slices.IndexFunc(next, func(c mappedColumn) bool { return c.ID == was.ID }); at >= 0 {
+		return at
+	}
+	return slices.IndexFunc(next, func(c mappedColumn) bool {
+		isOld := slices.ContainsFunc(previous, func(old mappedColumn) bool { return old.ID == c.ID })
+		return c.Name == was.Name && (c.ID < 0 || was.ID < 0) && !isOld
+	})
+}
+
 func (f *follower) remove(id int) {
 	f.Fields = slices.DeleteFunc(f.Fields, func(field field) bool { return field.ID == id })
 }
@@ -192,10 +205,20 @@ func (f *follower) dropColumn(was mappedColumn) error {
 	applies, err := f.applies(replica.DropColumn, was.Name, "was dropped")
 	if applies && !f.keepsColumns() {
 		f.remove(was.Field)
-	} else if !f.Merged {
-		f.Retired = append(f.Retired, was.Field)
+		return nil
 	}
+	if applies && was.Field != 0 {
+		f.warn(fmt.Sprintf("column %s of %s was dropped; the Iceberg table keeps it, with NULL in new rows", was.Name, f.source.Source))
+	}
+	f.retire(was.Field)
 	return err
+}
+
+// retire keeps a later column from taking over a field by its name, unless other sources may need to.
+func (f *follower) retire(id int) {
+	if !f.Merged {
+		f.Retired = append(f.Retired, id)
+	}
 }
 
 // renamedAway is the field of a renamed column that is to get a new one.
@@ -211,9 +234,9 @@ func (f *follower) keepColumn(was mappedColumn, at int) (int, error) {
 	switch {
 	case !applies:
 	case f.Merged && slices.Contains(f.source.Key, at): // the other sources still have the old name
-	case f.keepsColumns() && !slices.Contains(f.source.Key, at) && len(f.source.Key) > 0: // the columns that identify rows must stay whole
-		return renamedAway, nil
-	case f.Merged:
+	case f.Merged, f.keepsColumns() && !slices.Contains(f.source.Key, at) && len(f.source.Key) > 0: // what identifies rows must stay whole
+		f.warn(fmt.Sprintf("column %s of %s was renamed to %s; its older values stay under the old name", was.Name, f.source.Source, name))
+		f.retire(was.Field)
 		return renamedAway, nil
 	default:
 		if other := slices.IndexFunc(f.Fields, func(field field) bool { return field.Name == name }); other >= 0 {

@@ -36,7 +36,7 @@ type Table struct {
 
 // Column describes a column of a Table.
 type Column struct {
-	// ID stays the same when the column is renamed or gets another type.
+	// ID stays the same when the column is renamed or gets another type. It is negative for a column that a transform has named.
 	ID int
 	types.Field
 	// Initial is for an added column: one row with the value that it has in older rows, encoded by column.Codec. It is nil for NULL.
