@@ -119,7 +119,7 @@ func (c *converter) take(e *database.Event) error {
 		t = &tableRows{mappedTable: table}
 		if table.transform != nil {
 			now := func() time.Time { return c.ctx.Clock.Now().Std() }
-			t.evaluator = table.transform.compile(len(t.key) > 0, &expr.Env{Zone: c.zone, Now: now})
+			t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: now})
 		}
 		c.tables[e.Table.ID] = t
 	}
@@ -157,6 +157,12 @@ func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable,
 			return nil, err
 		}
 		m.inputs = m.transform.inputs
+	}
+	for _, at := range m.key {
+		if c := s.Columns[at]; d.rounds(c.Type) {
+			return nil, fmt.Errorf("column %s is in the key of %s, and different values of it may become the same double; set "+
+				"debezium.decimal.handling.mode to precise or string", c.Name, t.Source)
+		}
 	}
 	t.Targets, err = d.targets(s.TableName)
 	return m, err

@@ -114,6 +114,8 @@ func TestTransforms(t *testing.T) {
 			"+1,1,a;>1,2,a", "primaryKeys=k, options=()}\n[],[1, app.t, +I, 7],INSERT;[],[1, app.t, +U, 7],UPDATE;"},
 		{`projection: 'id, 10 / price AS ratio', filter: price <> 0 AND ratio > 2`, true, "+1,0,a;+2,2,b;>2,9,b;-3,null,null",
 			"}\n[],[2, 5.000000],INSERT;[2, null],[],DELETE;[3, null],[],DELETE;"},
+		{`projection: 'id, id AS copy, name', filter: name = 'a'`, true, ">1,1,hidden;1,1,hidden>1,2,hidden;-1,2,hidden",
+			"}\n" + strings.Repeat("[1, null, null],[],DELETE;", 4)},
 		{`filter: price > 1`, false, "+1,1,a;1,1,a>1,2,a;1,2,a>1,3,a;1,3,a>1,0,a;-1,0,a",
 			"}\n[],[1, 2.0, a],INSERT;[1, 2.0, a],[1, 3.0, a],UPDATE;[1, 3.0, a],[],DELETE;"},
 		{`projection: 'name, price', primary-keys: name`, true, "1,1,a>1,1,b", "primaryKeys=name, options=()}\n[a, 1.0],[b, 1.0],UPDATE;"},
@@ -133,6 +135,29 @@ func TestTransforms(t *testing.T) {
 		got := short.Replace(printed(t, file, c.keyed, strings.Split(c.events, ";")...))
 		if !strings.Contains(got, c.want) || strings.HasSuffix(c.want, ";") && !strings.HasSuffix(got, c.want) {
 			t.Errorf("%s:\ngot  %s\nwant %s", c.rule, got, c.want)
+		}
+	}
+}
+
+func TestRoundedKeyIsRefused(t *testing.T) {
+	d := define(t, strings.Replace(onlySource, "source:\n", "source:\n  debezium.decimal.handling.mode: double\n", 1)+"sink: {type: values}")
+	for declared, refused := range map[string]bool{"numeric": true, "numeric(16,0)": true, "numeric(15,2)": false, "bigint": false} {
+		_, err := d.tableOf(&database.TableSchema{Columns: []database.ColumnSchema{{Name: "id", Type: declared}}, Key: []int{0}}, nil)
+		if (err != nil) != refused {
+			t.Errorf("%s: %v", declared, err)
+		}
+	}
+}
+
+func TestRuleWithDatabaseIsRefused(t *testing.T) {
+	for rule, refused := range map[string]bool{
+		"transform: [{source-table: app.public.t, projection: id}]":    true,
+		"route: [{source-table: 'a.b,app.public.t', sink-table: a.b}]": true,
+		"route: [{source-table: public.a|public.b, sink-table: a.b}]":  false,
+	} {
+		_, err := Parse("p.yaml", onlySource+"sink: {type: values}\n"+rule)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "app.public.t would match no table") {
+			t.Errorf("%s: %v", rule, err)
 		}
 	}
 }

@@ -12,16 +12,18 @@ import (
 // evaluator applies a transform to batches.
 //
 // In a table with a key, a retracted row may have only that key. So it is not filtered, and its computed columns are NULL. An update that
-// the filter rejects becomes a delete, because the row's earlier version may have passed.
+// the filter rejects becomes a delete, because the row's earlier version may have passed. With a filter, every delete has only its key,
+// so that the sink never gets the values of a rejected row in one.
 type evaluator struct {
 	*transform
+	key     []int // indexes in outputs
 	keyed   bool
 	kernels []expr.Kernel // nil for a column that is only copied
 	passes  expr.Filter
 }
 
-func (x *transform) compile(keyed bool, env *expr.Env) *evaluator {
-	e := &evaluator{transform: x, keyed: keyed, kernels: make([]expr.Kernel, len(x.outputs))}
+func (x *transform) compile(key []int, env *expr.Env) *evaluator {
+	e := &evaluator{transform: x, key: key, keyed: len(key) > 0, kernels: make([]expr.Kernel, len(x.outputs))}
 	for i, output := range x.outputs {
 		if _, copied := output.(*expr.Column); !copied {
 			e.kernels[i] = expr.Compile(output, env)
@@ -61,6 +63,9 @@ func (e *evaluator) apply(b *column.Batch) (out column.Batch, err error) {
 	for i, kernel := range e.kernels {
 		if kernel == nil {
 			out.Columns[i] = b.Columns[e.outputs[i].(*expr.Column).Index]
+			if e.keyed && e.passes != nil && !slices.Contains(e.key, i) {
+				clearDeleted(&out.Columns[i], ops)
+			}
 			continue
 		}
 		c := &out.Columns[i]
@@ -77,6 +82,16 @@ func (e *evaluator) apply(b *column.Batch) (out column.Batch, err error) {
 		}
 	}
 	return out, nil
+}
+
+// clearDeleted makes a column NULL in the deletes. Other columns may share its memory.
+func clearDeleted(c *column.Column, ops []operators.Op) {
+	c.Nulls = slices.Clone(c.Nulls)
+	for row, op := range ops {
+		if op == operators.Delete {
+			c.SetNull(row)
+		}
+	}
 }
 
 // kept returns the rows of the result, and changes the ops of the updates of which only one half has passed the filter.

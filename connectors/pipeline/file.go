@@ -100,6 +100,9 @@ func parseFile(name, text string) (f file, err error) {
 	var document, second yaml.Node
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	if err := decoder.Decode(&document); err != nil || len(document.Content) == 0 {
+		if err != nil && strings.Contains(err.Error(), "unknown anchor") { // it quotes the value, which may be a password
+			err = errors.New("a value begins with *, and is no alias of an anchor; quote it")
+		}
 		return f, fmt.Errorf("%s is no pipeline file, which has the sections source and sink: %w", name, cmp.Or(err, errors.New("it is empty")))
 	}
 	var m mistakes

@@ -115,6 +115,13 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
+func TestPasswordThatLooksLikeAnAlias(t *testing.T) {
+	_, err := Parse("p.yaml", "source:\n  password: *hunter2\n")
+	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "quote it") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestSelectionAndRoutes(t *testing.T) {
 	const routes = `route:
   - {source-table: 'shard_(\.*).orders', sink-table: 'all.orders'}

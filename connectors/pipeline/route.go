@@ -65,16 +65,22 @@ func compilePatterns(list string) (*regexp.Regexp, error) {
 }
 
 // readPattern reads the tables of a rule. It returns nil after a mistake.
-func readPattern(k *keys) *regexp.Regexp {
-	pattern, err := compilePatterns(k.required("source-table"))
+func (s *source) readPattern(k *keys) *regexp.Regexp {
+	list := k.required("source-table")
+	for _, one := range splitList(list) {
+		if parts := splitPattern(one); len(parts) == 3 && !s.withDatabase && !strings.Contains(parts[1], "|") {
+			k.failf("source-table", "'source-table': %s would match no table; write schema.table, or set table-id.include-database", one)
+		}
+	}
+	pattern, err := compilePatterns(list)
 	if err != nil {
 		k.failf("source-table", "'source-table': %v", err)
 	}
 	return pattern
 }
 
-func (r *router) readRoute(k *keys) {
-	rule := route{source: readPattern(k), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
+func (d *definition) readRoute(k *keys) {
+	rule := route{source: d.readPattern(k), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
 	k.text("description", "") // it is for readers of the file
 	groups := groupReference.FindAllStringSubmatch(rule.sink, -1)
 	switch {
@@ -83,10 +89,10 @@ func (r *router) readRoute(k *keys) {
 		if slices.ContainsFunc(groups, func(g []string) bool { return int(g[1][0]-'0') > rule.source.NumSubexp() }) {
 			k.failf("sink-table", "'sink-table' refers to a group that 'source-table' lacks")
 		}
-	case r.twoParts && strings.Count(rule.sink, ".") != 1:
+	case d.twoParts && strings.Count(rule.sink, ".") != 1:
 		k.failf("sink-table", "'sink-table' must be database.table")
 	}
-	r.routes = append(r.routes, rule)
+	d.routes = append(d.routes, rule)
 	k.finish()
 }
 

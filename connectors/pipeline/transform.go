@@ -30,7 +30,7 @@ type transformRule struct {
 
 func (d *definition) readTransform(k *keys) {
 	rule := transformRule{
-		source: readPattern(k), key: connector.Split(k.text("primary-keys", ""), ","),
+		source: d.readPattern(k), key: connector.Split(k.text("primary-keys", ""), ","),
 		partitioning: partitionTerms(k.text("partition-keys", "")), properties: map[string]string{},
 	}
 	var err error

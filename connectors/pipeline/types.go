@@ -55,6 +55,17 @@ func (s *source) typeOf(declared string) types.Type {
 	return types.DecimalOf(precision, scale)
 }
 
+// rounds reports whether typeOf may map different values of a type to the same.
+func (s *source) rounds(declared string) bool {
+	const doubleDigits = 15
+	if s.decimals != "double" || modifier.ReplaceAllString(declared, "") != "numeric" {
+		return false
+	}
+	var precision int
+	_, err := fmt.Sscanf(declared, "numeric(%d", &precision)
+	return err != nil || precision > doubleDigits
+}
+
 // parseValue converts a value as PostgreSQL prints it.
 func parseValue(t types.Type, printed string) (types.Value, error) {
 	unsigned, negative := strings.CutPrefix(printed, "-")
