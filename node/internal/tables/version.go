@@ -214,15 +214,20 @@ func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest
 // undiscovered are the states of connectors.Fixed and kit.DiscoverOnce before they have returned their splits.
 var undiscovered = []string{"\x00", "false"}
 
-// noteProgress takes the progress of one source. filled says that its snapshots are for other tables.
+// noteProgress takes the progress of one source. filled says that the table was complete when the source got a further table,
+// whose snapshot must not make it unreadable. The progress does not tell that snapshot from a later one of its own inputs.
 func (v *version) noteProgress(p cdcprogress.Progress, filled bool) {
 	snapshot := fmt.Sprintf("its source is reading a snapshot of %s, and has %d of about %d rows", strings.Join(p.Pending, ", "), p.Rows,
 		max(p.Rows, p.EstimatedRows))
-	switch {
-	case p.Stalled != "":
+	if p.Stalled != "" {
 		v.deadlines = append(v.deadlines, deadline{why: "its source cannot be read: " + p.Stalled})
-	case filled && len(p.Pending) > 0:
-		v.deadlines = append(v.deadlines, deadline{why: snapshot})
+	}
+	if filled && p.Filling {
+		why := "its source has not caught up after a snapshot"
+		if len(p.Pending) > 0 {
+			why = snapshot
+		}
+		v.deadlines = append(v.deadlines, deadline{why: why + "; if it reads the table of that snapshot, its rows may be incomplete"})
 	}
 	switch {
 	case p.InTransaction:
