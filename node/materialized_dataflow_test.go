@@ -216,3 +216,39 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 	}
 	awaitState(ann, "hidden", "RUNNING")
 }
+
+// A multi-way join keeps its state while other tables come and go. A plan that would lose it is refused.
+func TestTablesKeepTheirState(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for checkpoints")
+	}
+	t.Parallel()
+	port := portblock.For(t)
+	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2", fmt.Sprint("weir.postgres.port=", port)).leads(2)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\na,2\n")
+	const triples = "SELECT /*+ MULTI_JOIN */ a.g, a.n + b.n + c.n AS n FROM feed a JOIN feed b ON a.g = b.g JOIN feed c ON b.g = c.g"
+	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE triples"+eachSecond+triples, "")
+	s.await("SELECT COUNT(*) FROM triples", "8")
+	s.expect("CREATE MATERIALIZED TABLE total AS SELECT COUNT(*) AS c FROM triples; TABLE total", "8")
+	s.expect("CREATE MATERIALIZED TABLE large AS SELECT COUNT(*) AS c FROM triples WHERE n > 8; TABLE large", "0")
+	s.expect("CREATE MATERIALIZED TABLE above AS SELECT COUNT(*) AS c, MAX(c) AS most FROM large; TABLE above", "1|0")
+	s.expect("DROP MATERIALIZED TABLE total", "")
+	addInput(t, dir, "2", "a,3\n")
+	s.await("SELECT (SELECT COUNT(*) FROM triples), c, most FROM above", "27|1|1")
+
+	s.expect("ALTER MATERIALIZED TABLE triples SUSPEND", "")
+	const key = "table\x00default_catalog\x00default_database\x00triples"
+	objects, err := n.Objects(t.Context())
+	if err == nil {
+		binaryJoins := strings.Replace(objects[key], "streaming-plan-version' = '3'", "streaming-plan-version' = '2'", 1)
+		err = n.PutObject(t.Context(), web.ObjectChange{Key: key, Old: objects[key], Text: binaryJoins})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.expect("ALTER MATERIALIZED TABLE triples RESUME", "!would lose the state of")
+	s.expect("ALTER MATERIALIZED TABLE triples AS "+triples, "")
+	s.await("SELECT (SELECT COUNT(*) FROM triples), c, most FROM above", "27|1|1")
+}

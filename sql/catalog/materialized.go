@@ -36,6 +36,7 @@ const (
 	optionInputs          = "inputs"
 	optionDataflow        = "dataflow"
 	optionEarlier         = "earlier"
+	optionStateful        = "stateful"
 	settingPrefix         = "setting."
 )
 
@@ -64,6 +65,8 @@ type Materialized struct {
 	Inputs []Input
 	// Dataflow is nil if the table has a job that no other can join.
 	Dataflow *Dataflow
+	// Stateful has the UIDs of the table's operators with state, in the last job of its Dataflow that refreshed it.
+	Stateful []string
 	// Earlier has the IDs from before columns were appended, each with its number of columns. Their readers go on.
 	Earlier map[string]int
 
@@ -78,7 +81,7 @@ func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[i
 
 // structured are the options whose values are JSON.
 func (m *Materialized) structured() map[string]any {
-	return map[string]any{optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier}
+	return map[string]any{optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful}
 }
 
 // Job is the id of the job that refreshes the table.

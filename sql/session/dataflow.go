@@ -339,7 +339,7 @@ func (d *dataflow) stillRuns(ctx context.Context, engine Materializer) bool {
 // startDataflow starts the job of a dataflow, and notes it in d.
 func (s *Session) startDataflow(ctx context.Context, d *dataflow, job Job, checkpoint string) (string, error) {
 	if checkpoint != "" {
-		// The state of members that have left is dropped. The others are planned by their stored definitions, and find theirs.
+		// The state of members that have left is dropped. keepState has checked that the others find theirs.
 		job.Settings[jobconfig.RestorePath], job.Settings[jobconfig.AllowNonRestored] = checkpoint, "true"
 	}
 	x, err := s.config.Engine.Start(ctx, job)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/parser"
@@ -164,7 +165,12 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 		if m.Name == d.subject {
 			planner.config.Unused = s.warn
 		}
-		if job, err = planner.resumedJob(e, "", d.tables); err != nil && m.Name != d.subject {
+		earlier := len(flow.Job.Graph().Nodes)
+		job, err = planner.resumedJob(e, "", d.tables)
+		if err == nil {
+			err = d.keepState(m, flow.Job.Graph().Nodes[earlier:])
+		}
+		if err != nil && m.Name != d.subject {
 			return Job{}, fmt.Errorf("materialized table %s, which the same job refreshes, cannot be planned: %w", e.Path[2], err)
 		} else if err != nil {
 			return Job{}, err
@@ -176,6 +182,27 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 	}
 	job.Name, job.Script, job.Settings, job.Unused = name, script, settingsOf(&common, name), s.warn
 	return job, nil
+}
+
+// keepState notes which operators of a member have state, and refuses a plan that lacks one of the previous job. The
+// restore cannot refuse that, because it must drop the state of other members.
+func (d *dataflow) keepState(member catalog.Member, operators []*jobgraph.Node) error {
+	e := d.tables[member.Name]
+	m := *e.Materialized
+	m.Stateful = nil
+	for _, n := range operators {
+		if n.Format != "" {
+			m.Stateful = append(m.Stateful, n.UID)
+		}
+	}
+	for _, uid := range e.Materialized.Stateful {
+		if strings.HasPrefix(uid, member.Scope) && !slices.Contains(m.Stateful, uid) {
+			return fmt.Errorf("the plan of materialized table %s has changed, and would lose the state of %s: restore the options of "+
+				"its inputs, or compute it again with ALTER MATERIALIZED TABLE … AS", e.Path[2], strings.TrimPrefix(uid, member.Scope))
+		}
+	}
+	d.tables[member.Name] = e.With(m)
+	return nil
 }
 
 // resumedJob is refreshJob with the definitions that the state of e was computed by. members are those of its dataflow.
