@@ -39,7 +39,7 @@ func TestMaterializedReads(t *testing.T) {
 		"SELECT s FROM @ WHERE s > '8' LIMIT 3", "SELECT s FROM @ WHERE k > 5 AND k % 1000 = 1 LIMIT 3 OFFSET 2",
 		"SELECT k FROM @ ORDER BY k DESC LIMIT 2", "SELECT a.s, b.s FROM @ a, @ b WHERE a.k = 1 AND b.k = 2",
 		"SELECT COUNT(*), SUM(k) FROM @ WHERE k BETWEEN 1 AND 3000", "SELECT k, s FROM @ WHERE k IN (7, 8, 20001, 8)",
-		"SELECT a.k, b.s FROM @ a JOIN @ b ON b.k = a.k WHERE a.s = '1' AND a.k < 30 ORDER BY 1",
+		"SELECT DISTINCT s FROM @ WHERE k IN (11, 21)", "SELECT a.k, b.s FROM @ a JOIN @ b ON b.k = a.k WHERE a.s = '1' AND a.k < 30 ORDER BY 1",
 		"SELECT * FROM (SELECT SUM(k) FROM @ WHERE s = '1') a, (SELECT MAX(ts) FROM @ WHERE k < 5) b",
 	} {
 		want := s.run(strings.ReplaceAll(query, "@", "source"))

@@ -65,7 +65,7 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 	for _, values := range l.key {
 		keys = min(keys*len(values), contract.MaxKeys+1)
 	}
-	if keys == 0 || keys > contract.MaxKeys || keys > 1 && q.Query.Limit != nil {
+	if keys == 0 || keys > contract.MaxKeys || keys > 1 && (q.Query.Limit != nil || body.Distinct) {
 		return nil
 	}
 	for _, item := range body.Items {
