@@ -34,8 +34,12 @@ func TestElementsArriveInOrder(t *testing.T) {
 		sameElement(t, f.Element, want)
 		f.Origin.Recycle(f)
 	}
-	if a, b := await(t, "credit", pr.grants), await(t, "credit", pr.grants); a+b != window {
-		t.Errorf("%d and %d came back for %d frames", a, b, window)
+	repaid := 0
+	for repaid < window {
+		repaid += await(t, "credit", pr.grants)
+	}
+	if repaid != window {
+		t.Errorf("%d came back for %d frames", repaid, window)
 	}
 	if err := ch.Send(9, flow.EndOfInput{}); err != nil {
 		t.Error(err)

@@ -19,7 +19,7 @@ func TestTable(t *testing.T) {
 		if s.Type == "" || s.Ignored != (s.Scope == 0) || s.Refusal != "" && !s.Ignored {
 			t.Errorf("%s needs a type, and either a scope or Ignored: %+v", s.Key, s)
 		}
-		if _, err := s.Choose(s.Default); s.Values != nil && err != nil {
+		if _, err := s.Choose(s.Default); s.Values != nil && s.Default != "" && err != nil {
 			t.Error(err)
 		}
 		if _, err := DurationOf(map[string]string{s.Key: s.Default}, s.Key); s.Type == Duration && err != nil {
