@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -90,7 +91,11 @@ func (s *Session) Attach(ctx context.Context, st ast.Statement, script string) e
 	defer s.inJars.End()
 	s.ignored = nil
 	defer s.workers.Release()
-	job, err := s.inserts(script, insertsOf(st))
+	// A program's job cannot fall back to the joins that the savepoint of an earlier release has.
+	binaryJoins := Settings{"table.optimizer.multi-join.enabled": "false"}
+	maps.Copy(binaryJoins, s.Settings)
+	var job Job
+	err := s.withSettings(binaryJoins, func() (err error) { job, err = s.inserts(script, insertsOf(st)); return err })
 	if err == nil {
 		err = s.inJars.Complete(&job, true)
 	}

@@ -133,3 +133,22 @@ func TestOlderPlansOfAMultiJoin(t *testing.T) {
 		t.Errorf("%d different plans, want 4", len(seen))
 	}
 }
+
+// Only joins of two inputs emit the partners of a late or changed row in the order of their arrival.
+func TestMultiJoinsAreAvoidedWhereOrderDecides(t *testing.T) {
+	const (
+		sink = "CREATE TABLE latest (k INT, v INT, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector' = 'print');"
+		from = " FROM dim f JOIN dim x ON f.up = x.id LEFT JOIN dim y ON x.up = y.id"
+	)
+	for insert, want := range map[string]string{
+		"INSERT INTO latest SELECT f.id, y.up" + from + " ON CONFLICT DO DEDUPLICATE":                            "MultiJoin3",
+		"INSERT INTO latest SELECT x.id, f.id" + from + " ON CONFLICT DO DEDUPLICATE":                            "Join Join",
+		"INSERT INTO latest SELECT /*+ MULTI_JOIN(f, x, y) */ x.id, f.id" + from + " ON CONFLICT DO DEDUPLICATE": "MultiJoin3",
+		"INSERT INTO latest SELECT x.id, MAX(f.id)" + from + " GROUP BY x.id":                                    "MultiJoin3",
+		"INSERT INTO latest SELECT x.id, LAST_VALUE(f.id)" + from + " GROUP BY x.id":                             "Join Join",
+	} {
+		if got := strings.Join(joinsOf(submitJoin(t, sink+insert).Graph), " "); got != want {
+			t.Errorf("%s has %s, want %s", insert, got, want)
+		}
+	}
+}

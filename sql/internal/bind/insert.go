@@ -61,7 +61,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	if err != nil {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
-	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Keyed: len(w.Key) > 0, Step: sink.Step}
+	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Key: w.Key, Step: sink.Step}
 	spec.Sink, spec.Types, spec.Names, spec.DropNulls = sink.Sink, n.Types(), columnsOf(w.Columns), p.Settings.DropNulls
 	if sink.Stored {
 		return p.store(n, name, sink, spec), nil

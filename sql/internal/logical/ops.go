@@ -143,8 +143,8 @@ type SinkOp struct {
 	WholeDeletes bool
 	// Stored says that the rows stay in the operator's state: there is no Sink.
 	Stored bool
-	// Keyed says that the table has a primary key, so that a row may replace an earlier one.
-	Keyed bool
+	// Key is the table's primary key, if any. A row may then replace an earlier one.
+	Key []int
 	// Step replaces Sink, unless it is nil.
 	Step *contract.SinkStep
 }

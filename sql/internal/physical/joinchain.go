@@ -43,6 +43,7 @@ const (
 	hasManyInputs  = "too many inputs"
 	inProgram      = "the job has operators of a program"
 	hasFewInputs   = "it needs at least three inputs"
+	needsOrder     = "an operator downstream depends on the order of rows"
 	isSlower       = "changes would visit rows that an earlier join or condition drops"
 )
 

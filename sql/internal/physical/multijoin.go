@@ -23,13 +23,16 @@ func (p *Plan) planMultiJoins() {
 			readers[in]++
 		}
 	}
-	unavailable := p.multiJoinsUnavailable(nodes)
+	unavailable, ordered := p.multiJoinsUnavailable(nodes), orderedNodes(nodes)
 	chains, refused := map[*logical.Node]*joinChain{}, map[*logical.Node]string{}
 	for _, n := range nodes {
 		if n.Kind != logical.KindJoin {
 			continue
 		}
 		refused[n] = cmp.Or(unavailable, p.obstacle(n))
+		if refused[n] == "" && ordered[n] && n.Join().MultiJoin == logical.MultiJoinIfCheaper {
+			refused[n] = needsOrder
+		}
 		if refused[n] != "" {
 			continue
 		}

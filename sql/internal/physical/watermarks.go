@@ -50,7 +50,7 @@ func ignoresOrder(n *logical.Node) bool {
 	case nil, *logical.FilterOp, *logical.ProjectOp:
 		return true
 	case *logical.SinkOp:
-		return op.Upserts == nil && !op.Stored && !op.Keyed
+		return op.Upserts == nil && !op.Stored && len(op.Key) == 0
 	}
 	return false
 }
