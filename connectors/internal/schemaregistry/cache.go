@@ -62,7 +62,8 @@ func (c *Cache[T]) Get(id uint32) (T, error) {
 	if isMissing(err) && !seen {
 		s, err = c.await(int(id), err)
 	}
-	if entry = (cached[T]{missing: isMissing(err), asked: c.now()}); err == nil {
+	entry = cached[T]{missing: isMissing(err), asked: c.now()}
+	if err == nil {
 		entry.value, err = c.build(s)
 	}
 	if format.IsUnavailable(err) {
