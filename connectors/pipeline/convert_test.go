@@ -124,7 +124,7 @@ func TestTransforms(t *testing.T) {
 		{`primary-keys: name`, true, "-1,null,null", "the table needs REPLICA IDENTITY FULL"},
 		{`projection: 'id + 1 AS k', primary-keys: k`, true, "+1,1,a", "k must be a column of the source"},
 		{`projection: name`, true, "+1,1,a", "lacks the column id of its key"},
-		{`projection: 'id, nmae'`, true, "+1,1,a", "nmae"},
+		{`projection: 'id, absent'`, true, "+1,1,a", "absent"},
 		{`projection: 'id, id + 1'`, true, "+1,1,a", "needs a name"},
 		{`projection: 'id, 1 / (id - 1) AS r'`, true, "+1,1,a", "the transform of public.t"},
 		{`projection: '*, NOW() AS seen'`, false, "+1,1,a;-1,1,a", "cannot be computed again"},
