@@ -10,7 +10,7 @@ import (
 // A follower pauses while this many events, or this many bytes of values, wait for the subtask.
 const queueEvents, queueBytes = 8192, 16 << 20
 
-// event is what an Event describes, a gap or a new position. The first two may also carry the position that follows them.
+// event holds the data of an Event, a gap or a new position. The first two may also carry the position that follows them.
 type event struct {
 	kind     EventKind // 0 for a gap or a position
 	replaces bool      // see Event

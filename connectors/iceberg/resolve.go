@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// indexedCommit is what the commit of indexed writers needs in addition to their files.
+// indexedCommit holds the data, other than files, for a commit of indexed writers.
 type indexedCommit struct {
 	Database string `json:"database"`
 	Name     string `json:"name"`

@@ -12,7 +12,7 @@ import (
 
 // This file decides how a table of WriteTables follows the schemas of its sources. alter.go commits the changes.
 
-// target is what the job knows of a table. Checkpoints keep it as JSON. It is ahead of the catalog by the changes that are not
+// target is the job's record of a table. Checkpoints keep it as JSON. It is ahead of the catalog by the changes that are not
 // committed yet.
 type target struct {
 	Name    replica.Name        `json:"name"`

@@ -92,7 +92,7 @@ type place struct {
 	row       int64
 }
 
-// usage is what the outputs of a subtask hold in memory.
+// usage counts the memory that the outputs of a subtask hold.
 type usage struct {
 	open    int // files
 	waiting int // bytes

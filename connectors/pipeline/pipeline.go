@@ -79,7 +79,7 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 	return job, nil
 }
 
-// definition is what the keys of a file mean.
+// definition is a parsed pipeline file.
 type definition struct {
 	name        string
 	parallelism int

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// sink is what the section "sink" means.
+// sink is the parsed section "sink".
 type sink interface {
 	add(in stream.Stream[replica.Batch], o replica.Options)
 	// wantsOldRows reports whether an update is to have its old row also if the key stays the same.

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// source is what the section "source" means.
+// source is the parsed section "source".
 type source struct {
 	sourceName   string
 	capture      database.CaptureConfig

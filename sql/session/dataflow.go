@@ -31,7 +31,7 @@ type dataflow struct {
 	was              catalog.Dataflow
 	stored           map[string]*catalog.Entry // all materialized tables, as they are stored
 
-	// witness is a member whose entry names the current job, and status is what the leader says of it. Both are zero if
+	// witness is a member whose entry names the current job, and status is its status at the leader. Both are zero if
 	// there is no job. lost is why there is no status, as when the checkpoint is damaged.
 	witness *catalog.Entry
 	status  TableStatus

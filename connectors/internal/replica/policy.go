@@ -56,7 +56,7 @@ func (p Policy) Applies(c Change, what string) (bool, error) {
 	return p.Behavior != Ignore, nil
 }
 
-// Options are what a sink needs to know of its pipeline.
+// Options are the settings of a pipeline that apply to its sink.
 type Options struct {
 	Policy
 	// UID begins the UIDs of the sink's operators, and Name is the name of the last.

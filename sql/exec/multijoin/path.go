@@ -17,7 +17,7 @@ type path struct {
 	first *stage
 }
 
-// stageKind is what a stage does with a tuple.
+// stageKind is the operation that a stage applies to a tuple.
 type stageKind uint8
 
 const (

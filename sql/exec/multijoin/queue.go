@@ -11,7 +11,7 @@ type tuples struct {
 	heads []tupleHead
 }
 
-// tupleHead is what a tuple has beside its rows.
+// tupleHead holds the fields of a tuple other than its rows.
 type tupleHead struct {
 	// target has the hash of the stage's join key in its upper half. For a stageFetch it is a locator.
 	target locator

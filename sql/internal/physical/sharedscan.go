@@ -31,7 +31,7 @@ type sharedTable interface {
 	Definition(columns []contract.Column) string
 }
 
-// combinedSource is what the result of contract.SharedScan.Source implements.
+// combinedSource is implemented by the result of contract.SharedScan.Source.
 type combinedSource interface {
 	// Combine says that one state has the rows of several members, so that they can start only together.
 	Combine(members []int, state string)
