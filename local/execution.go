@@ -414,7 +414,7 @@ func (x *Execution) LimitState(bytes int64) {
 	}
 }
 
-// Wait waits until the job ends. It returns an error if the job failed.
+// Wait waits until the job ends. It returns an error if the job failed. Old checkpoints may still be deleted until Close returns.
 func (x *Execution) Wait() (*Result, error) {
 	<-x.done
 	st := x.Status()

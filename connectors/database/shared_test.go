@@ -227,6 +227,7 @@ func (x sqlJob) stop() {
 	x.Stop()
 	_, err := x.Wait()
 	st.Must(x.t, err)
+	x.Close() // waits until old checkpoints are deleted, so that the directory can be copied
 }
 
 func (x sqlJob) until(what string, holds func(rows []string) bool) {
