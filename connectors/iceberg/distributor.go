@@ -99,7 +99,7 @@ func (d *distributor) take(b *replica.Batch) error {
 			err = d.distribute(f, &b.Rows)
 		case replica.Drop:
 			err = d.drop(f, b.Table)
-		default:
+		case replica.Truncate, replica.Reload:
 			err = d.truncate(f, b)
 		}
 		if err != nil {

@@ -2,9 +2,9 @@
 //
 // [Parse] reads a file, and [Pipeline.Job] returns its job. The command "weir run pipeline.yaml" does both.
 //
-// Reading order: pipeline.go, file.go (the YAML), source.go and sink.go (their keys), route.go, transform.go, types.go, convert.go (the
-// operator that turns the source's events into batches), evaluate.go, the sinks values.go and kafka.go with messages.go, check.go.
-// The sink for Iceberg is iceberg.WriteTables.
+// Reading order: pipeline.go, file.go (the YAML), the keys in settings.go, source.go, snapshot.go and sink.go, route.go, transform.go,
+// types.go, mapping.go, convert.go (the operator that turns the source's events into batches) with rows.go, evaluate.go, the sinks
+// values.go, iceberg.go and kafka.go with messages.go, check.go.
 //
 // Invariants:
 //

@@ -25,8 +25,6 @@ type source struct {
 }
 
 var sourceRefusals = []refusal{
-	{[]string{"scan.incremental.*", "scan.snapshot.*", "chunk-*", "connection.pool.size"},
-		"one reader takes the snapshot, and sizes its queries itself; remove it"},
 	{[]string{"connect.max-retries"}, "the job's restart strategy bounds the retries; remove it"},
 	{[]string{"heartbeat.interval", "scan.lsn-commit.*"}, "the slot advances with each checkpoint, also while the tables are idle; remove it"},
 	{[]string{"server-time-zone"}, "timestamps are copied as they are stored, so no time zone applies; remove it"},
@@ -52,14 +50,7 @@ func (d *definition) readSource(k *keys) {
 	if slot := d.capture.Slot; slot != "" && !slotName.MatchString(slot) {
 		k.failf("slot.name", "'slot.name' takes 1 to 63 lower-case letters, digits and underscores")
 	}
-	mode := k.choice("scan.startup.mode", "", "initial", "latest-offset", "snapshot")
-	snapshots := k.choice("debezium.snapshot.mode", "", "initial", "never")
-	d.capture.SkipSnapshot = mode == "latest-offset" || snapshots == "never"
-	d.capture.SnapshotOnly = mode == "snapshot"
-	if d.capture.SnapshotOnly && d.capture.SkipSnapshot {
-		k.failf("debezium.snapshot.mode", "'debezium.snapshot.mode' cannot be 'never' if 'scan.startup.mode' is 'snapshot'")
-	}
-	d.options.Snapshots = !d.capture.SkipSnapshot
+	d.readSnapshot(k)
 	d.decimals = k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")
 	d.metadata = splitList(k.text("metadata.list", ""))
 	for _, name := range d.metadata {
@@ -70,7 +61,7 @@ func (d *definition) readSource(k *keys) {
 	k.choice("decoding.plugin.name", "", "pgoutput")
 	k.choice("schema-change.enabled", "changes are always detected; to leave the sink's tables as they are, set schema.change.behavior "+
 		"to ignore", "true")
-	k.finish(sourceRefusals...)
+	k.finish(slices.Concat(snapshotRefusals, sourceRefusals)...)
 }
 
 var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)

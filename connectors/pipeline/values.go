@@ -73,7 +73,7 @@ func (w valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
 				strings.Join(columns, ","), strings.Join(key, ";"))
 		case replica.Drop:
 			fmt.Fprintf(w.Writer, "DropTableEvent{tableId=%s}\n", target)
-		default:
+		case replica.Truncate, replica.Reload:
 			fmt.Fprintf(w.Writer, "TruncateTableEvent{tableId=%s}\n", target)
 		}
 	}

@@ -67,6 +67,8 @@ const (
 	Reload
 	// Drop is the last batch of a table.
 	Drop
+	// SnapshotEnd follows the last row of a snapshot of the table. After a Reload, the sink now has a row for each of the source's.
+	SnapshotEnd
 )
 
 // Batch is some rows of a table, or a change of it.

@@ -1,0 +1,124 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/iceberg"
+	_ "github.com/weirstream/weir/connectors/iceberg/table" // the options of catalogs
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/stream"
+)
+
+type icebergSink struct{ catalog iceberg.Catalog }
+
+func (s icebergSink) add(in stream.Stream[replica.Batch], o replica.Options) {
+	iceberg.WriteTables(in, s.catalog, o)
+}
+
+func (icebergSink) wantsOldRows() bool { return false }
+
+func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, error) {
+	_, err := iceberg.Table{Catalog: s.catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
+	if errors.Is(err, iceberg.ErrNotExist) {
+		return "to be created", nil
+	}
+	return "exists", err
+}
+
+func (d *definition) readIceberg(k *keys) {
+	d.sink, d.twoParts = icebergSink{readCatalog(k)}, true
+	d.options.Properties = k.withPrefix("table.properties.")
+	if _, given := d.options.Properties["location"]; given {
+		k.failf("table.properties.location", "'table.properties.location' would give all tables one directory; set the catalog's warehouse")
+	}
+	k.choice("table.properties.format-version", "", "2")
+	for _, name := range slices.Sorted(maps.Keys(d.options.Properties)) {
+		config := iceberg.SinkConfig{Properties: map[string]string{name: d.options.Properties[name]}}
+		config.Table = iceberg.Table{Catalog: iceberg.Catalog{Warehouse: "/"}, Database: "any", Name: "table"} // only the property is checked
+		if err := iceberg.RowSink(config, nil).Check(); err != nil {
+			k.failf("table.properties."+name, "%v", errors.Unwrap(err))
+		}
+	}
+	const interval = "sink.compaction.commit.interval"
+	commits := k.text(interval, "10")
+	if n, err := strconv.Atoi(commits); err != nil || n < 1 {
+		k.failf(interval, "'%s' takes an integer from 1", interval)
+	}
+	if k.flag("sink.compaction.enabled") {
+		d.options.Properties[iceberg.RewriteProperty] = "true"
+		d.options.Properties["flink-maintenance.rewrite.schedule.commit-count"] = commits
+	}
+	d.options.Partitioning = readPartitioning(k)
+	k.finish(
+		refusal{[]string{"hadoop.conf.*"}, "set catalog.properties.s3.*, or configure the file system on the nodes"},
+		refusal{[]string{"sink.compaction.commit.parallelism"}, "the committer compacts one table at a time; remove it"},
+		refusal{[]string{"job.id.prefix"}, "each commit has an id of its own; remove it"},
+	)
+}
+
+// readCatalog passes the catalog's properties to SQL's catalog, which has them under the same names.
+func readCatalog(k *keys) iceberg.Catalog {
+	const prefix = "catalog.properties."
+	given := k.withPrefix(prefix)
+	keyOf := func(option string) string { return prefix + strings.Replace(option, "catalog-type", "type", 1) }
+	if _, ok := given["io-impl"]; ok { // the scheme of a path selects the same
+		k.choice(prefix+"io-impl", "Weir has file systems of its own", "org.apache.iceberg.io.ResolvingFileIO",
+			"org.apache.iceberg.aws.s3.S3FileIO", "org.apache.iceberg.hadoop.HadoopFileIO")
+	}
+	options := []ast.Option{{Key: "type", Value: "iceberg"}}
+	for _, key := range slices.Sorted(maps.Keys(given)) {
+		switch key {
+		case "io-impl", "name":
+		case "type":
+			options = append(options, ast.Option{Key: "catalog-type", Value: given[key]})
+		default:
+			options = append(options, ast.Option{Key: key, Value: given[key]})
+		}
+	}
+	made, err := connector.NewCatalog(k.text(prefix+"name", "cdc-iceberg-catalog"), options)
+	if err != nil {
+		k.report(err, keyOf)
+		return iceberg.Catalog{}
+	}
+	catalog, ignored := made.(interface {
+		Configured() (iceberg.Catalog, map[string]string)
+	}).Configured()
+	for _, option := range slices.Sorted(maps.Keys(ignored)) {
+		k.failf(keyOf(option), "the key '%s' is not supported: %s; remove it", keyOf(option), ignored[option])
+	}
+	return catalog
+}
+
+var sizedTransform = regexp.MustCompile(`^(\w+)\[(\d+)\]\((.*)\)$`)
+
+// partitionTerms converts a list of columns and transforms to those of iceberg.Definition.
+func partitionTerms(list string) []string {
+	terms := splitList(list)
+	for i, term := range terms {
+		terms[i] = sizedTransform.ReplaceAllString(term, "$1($2, $3)")
+	}
+	return terms
+}
+
+// readPartitioning reads a list such as "db.a:day(at),region;db.b:bucket[8](id)".
+func readPartitioning(k *keys) map[replica.Name][]string {
+	all := map[replica.Name][]string{}
+	for _, entry := range connector.Split(k.text("partition.key", ""), ";") {
+		table, terms, _ := strings.Cut(entry, ":")
+		var name replica.Name
+		name.Database, name.Table, _ = strings.Cut(strings.TrimSpace(table), ".")
+		all[name] = partitionTerms(terms)
+		if name.Table == "" || all[name] == nil {
+			k.failf("partition.key", "'partition.key': %s must be database.table:column,column", entry)
+		}
+	}
+	return all
+}
