@@ -23,6 +23,19 @@ type CaptureConfig struct {
 	SkipSnapshot bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
 	SnapshotOnly bool
+	// Recopies returns the requests to copy tables again. It may be nil. The source calls it on any goroutine, at its start and then
+	// about once a second, so it must not block. It may keep returning requests that are done.
+	Recopies func() []Recopy
+}
+
+// Recopy asks Capture for a new snapshot of a table, which it emits between an EventReload and an EventSnapshotEnd.
+//
+// Checkpoints record the ID together with the EventReload. So a request is carried out once, provided that it is made until a completed
+// checkpoint has it. A request for a table that is not captured is logged as a warning, and counts as done.
+type Recopy struct {
+	// ID tells the request from all others of the job and of the jobs whose state it has.
+	ID    string
+	Table TableName
 }
 
 // TableSchema describes a table at one point of a stream of events. It is never modified.

@@ -24,6 +24,47 @@ type Progress struct {
 	Members []string `json:"members,omitempty"`
 	// Stalled is the error after which the source is trying to connect again. It is empty while the source is connected.
 	Stalled string `json:"stalled,omitempty"`
+
+	// Tables has the tables of database.Capture, in the order of their names.
+	Tables []Table `json:"tables,omitempty"`
+	// Recopies has the IDs of the requests to copy a table again that the source has taken up. None is taken up twice.
+	Recopies []string `json:"recopies,omitempty"`
+}
+
+// Phase says what a source is doing with a table.
+type Phase string
+
+// The phases, in their order. A table that is copied again returns to Waiting.
+const (
+	// Waiting precedes the first row of a snapshot.
+	Waiting Phase = "waiting"
+	// Copying lasts until the last row of the snapshot.
+	Copying Phase = "copying"
+	// CatchingUp lasts until all snapshots are read, and the log is replayed to their end.
+	CatchingUp Phase = "catching-up"
+	// Following is the phase of a table whose rows are a state that it had in the database.
+	Following Phase = "following"
+	// Copied ends a table of a source that reads only snapshots.
+	Copied Phase = "copied"
+)
+
+// Table describes the output for one table. Times are in milliseconds since 1970, and 0 for never.
+type Table struct {
+	// ID is that of database.TableSchema. In MySQL, Schema is the database.
+	ID     uint64 `json:"id"`
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+	Phase  Phase  `json:"phase"`
+	// Rows counts the rows of the newest snapshot. EstimatedRows is the server's estimate of their total, or 0. It may be too low.
+	Rows          int64 `json:"rows,omitempty"`
+	EstimatedRows int64 `json:"estimatedRows,omitempty"`
+	// Changes counts the inserts, updates and deletes. The last of them was committed at Changed, and emitted Lag milliseconds later.
+	Changes int64 `json:"changes,omitempty"`
+	Changed int64 `json:"changed,omitempty"`
+	Lag     int64 `json:"lag,omitempty"`
+	// SchemaChange words the last change of the table's definition, as in "added column note". It was emitted at SchemaChanged.
+	SchemaChange  string `json:"schemaChange,omitempty"`
+	SchemaChanged int64  `json:"schemaChanged,omitempty"`
 }
 
 // Complete reports whether the output is the state of the database after one of its transactions.
