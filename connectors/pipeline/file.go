@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/secretref"
 )
 
 // setting is the value of a key. That of a list has its elements, separated by commas.
@@ -37,23 +38,32 @@ type file struct {
 
 // mistake is an error at a line.
 type mistake struct {
-	line int
-	text string
+	line    int
+	text    string
+	ignored bool // it is no error, but the report of a key without effect
 }
 
 // mistakes collects the errors of a file, so that one run reports them all.
 type mistakes []mistake
 
 func (m *mistakes) add(line int, format string, args ...any) {
-	*m = append(*m, mistake{line, fmt.Sprintf(format, args...)})
+	*m = append(*m, mistake{line: line, text: fmt.Sprintf(format, args...)})
+}
+
+func (m mistakes) lines(name string, ignored bool) (all []string) {
+	for _, one := range slices.SortedStableFunc(slices.Values(m), func(a, b mistake) int { return a.line - b.line }) {
+		if one.ignored == ignored {
+			all = append(all, fmt.Sprintf("%s, line %d: %s", name, max(1, one.line), one.text))
+		}
+	}
+	return all
 }
 
 func (m mistakes) err(name string) error {
-	var all []error
-	for _, one := range slices.SortedStableFunc(slices.Values(m), func(a, b mistake) int { return a.line - b.line }) {
-		all = append(all, fmt.Errorf("%s, line %d: %s", name, max(1, one.line), one.text))
+	if all := m.lines(name, false); all != nil {
+		return errors.New(strings.Join(all, "\n"))
 	}
-	return errors.Join(all...)
+	return nil
 }
 
 func resolved(n *yaml.Node) *yaml.Node { return cmp.Or(n.Alias, n) }
@@ -145,12 +155,13 @@ func valuesOf(rules []section) (all []map[string]string) {
 	return all
 }
 
-// keys reads the settings of a section. finish refuses those that were not read (I1).
+// keys reads the settings of a section. finish refuses or reports those that were not read (I1).
 type keys struct {
 	section
 	mistakes *mistakes
 	expand   func(key, value string) (string, error) // replaces references to secrets
 	known    []string
+	ignored  []refusal
 }
 
 func (k *keys) failf(key, format string, args ...any) {
@@ -234,20 +245,52 @@ type refusal struct {
 	reason string
 }
 
-func (k *keys) finish(refusals ...refusal) {
-	for _, key := range slices.Sorted(maps.Keys(k.settings)) {
-		at := slices.IndexFunc(refusals, func(r refusal) bool {
-			return slices.ContainsFunc(r.keys, func(pattern string) bool {
-				prefix, wild := strings.CutSuffix(pattern, "*")
-				return key == pattern || wild && strings.HasPrefix(key, prefix)
-			})
-		})
-		switch {
-		case slices.Contains(k.known, key):
-		case at >= 0:
-			k.failf(key, "the key '%s' is not supported: %s", key, refusals[at].reason)
-		default:
-			k.failf(key, "there is no key '%s'%s", key, nearest.Hint(key, k.known, ""))
+// closest returns the reason of the longest pattern that matches a key, and the length of that pattern, or 0.
+func closest(key string, all []refusal) (reason string, length int) {
+	for _, r := range all {
+		for _, pattern := range r.keys {
+			prefix, wild := strings.CutSuffix(pattern, "*")
+			if (key == pattern || wild && strings.HasPrefix(key, prefix)) && len(pattern) > length {
+				reason, length = r.reason, len(pattern)
+			}
 		}
 	}
+	return reason, length
+}
+
+// ignore makes finish accept the keys that match patterns, and report them as ignored. It is for keys that cannot change results. A final
+// * stands for any text. Of the patterns here and in refusals, the longest decides.
+func (k *keys) ignore(reason string, patterns ...string) {
+	k.ignored = append(k.ignored, refusal{patterns, reason})
+}
+
+// ignoreNow reports a key as ignored, if the section has it. It is for a key that has no effect with the value that it has.
+func (k *keys) ignoreNow(key, reason string) {
+	k.known = append(k.known, key)
+	if s, given := k.settings[key]; given {
+		*k.mistakes = append(*k.mistakes, mistake{s.line, fmt.Sprintf("%s: the key '%s' is ignored: %s", k.name, key, reason), true})
+	}
+}
+
+func (k *keys) finish(refusals ...refusal) {
+	known := slices.Clone(k.known)
+	for _, key := range slices.Sorted(maps.Keys(k.settings)) {
+		whyRefused, refused := closest(key, refusals)
+		whyIgnored, ignored := closest(key, k.ignored)
+		switch {
+		case slices.Contains(known, key):
+		case ignored > refused:
+			k.ignoreNow(key, whyIgnored)
+		case refused > 0:
+			k.failf(key, "the key '%s' is not supported: %s", key, whyRefused)
+		default:
+			k.failf(key, "there is no key '%s'%s", key, nearest.Hint(key, known, ""))
+		}
+	}
+}
+
+// Ignored returns a message for each key of the file that has no effect in Weir, with its line and the reason.
+func (p *Pipeline) Ignored() []string {
+	d, _ := p.define(func(string) (string, error) { return secretref.Placeholder, nil }) // Parse has returned its errors
+	return d.findings.lines(p.fileName, true)
 }

@@ -51,6 +51,7 @@ type router struct {
 	routes     []route
 	firstMatch bool
 	twoParts   bool // the sink's tables are database.table
+	findings   *mistakes
 }
 
 var groupReference = regexp.MustCompile(`\$(\d)`)

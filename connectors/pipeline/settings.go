@@ -9,6 +9,7 @@ import (
 )
 
 func (d *definition) readPipeline(k *keys) {
+	d.findings = k.mistakes
 	d.name = k.text("name", "Flink CDC Pipeline Job")
 	var err error
 	if d.parallelism, err = strconv.Atoi(k.text("parallelism", "1")); err != nil || d.parallelism < 1 {
@@ -29,10 +30,10 @@ func (d *definition) readPipeline(k *keys) {
 	k.choice("transform.decimal.precision.mode", "decimals follow the rules of SQL", "UP_TO_38")
 	k.choice("execution.runtime-mode", "a pipeline follows its source until it is stopped", "STREAMING")
 	k.choice("sink.partitioning.strategy", "rows are distributed by table and key", "SINK_DEFINED", "PRIMARY_KEY")
+	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
 	k.finish(
 		refusal{[]string{"user-defined-function", "model"}, "transforms call SQL's built-in functions"},
 		refusal{[]string{"schema.operator.uid"}, "use 'operator.uid.prefix'"},
-		refusal{[]string{"schema-operator.*"}, "schema changes flow with the rows, and nothing waits for them; remove it"},
 		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},
 	)
 }
