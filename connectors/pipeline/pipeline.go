@@ -67,7 +67,7 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 		return nil, err
 	}
 	job, uid := stream.NewJob(JobName), d.options.UID
-	events := stream.FromStrict(job, database.Capture(d.capture), stream.NoWatermarks[database.Event](),
+	events := stream.FromStrict(job, d.events(), stream.NoWatermarks[database.Event](),
 		replica.Single, stream.UID(uid+"source"), stream.Name(d.sourceName))
 	inputs := []stream.OperatorInput{stream.AsOperatorInput(events, nil)}
 	batches := stream.AddOperator[replica.Batch]("convert", inputs, func(n *jobgraph.Node) {

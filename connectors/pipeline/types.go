@@ -25,7 +25,7 @@ var (
 )
 
 // typeOf maps a type of PostgreSQL.
-func (s *source) typeOf(declared string) types.Type {
+func (s postgres) typeOf(declared string) types.Type {
 	if element, isArray := strings.CutSuffix(declared, "[]"); isArray {
 		if element == "box" { // its elements are separated by semicolons
 			return text
@@ -56,7 +56,7 @@ func (s *source) typeOf(declared string) types.Type {
 }
 
 // rounds reports whether typeOf may map different values of a type to the same.
-func (s *source) rounds(declared string) bool {
+func (s postgres) rounds(declared string) bool {
 	const doubleDigits = 15
 	if s.decimals != "double" || modifier.ReplaceAllString(declared, "") != "numeric" {
 		return false
