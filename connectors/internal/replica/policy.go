@@ -63,6 +63,8 @@ type Options struct {
 	UID, Name string
 	// Snapshots says that the source emits the rows that its tables already have.
 	Snapshots bool
+	// Bounded says that the job ends after its snapshot. It then fails instead of stopping a table.
+	Bounded bool
 	// Properties and Partitioning are for the tables that the sink creates.
 	Properties   map[string]string
 	Partitioning map[Name][]string
