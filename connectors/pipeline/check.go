@@ -8,7 +8,6 @@ import (
 	"slices"
 	"text/tabwriter"
 
-	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/secretref"
 )
 
@@ -19,7 +18,7 @@ func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	plan, err := database.DescribeCapture(ctx, d.capture)
+	plan, err := d.describeSource(ctx)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/flow"
@@ -12,13 +11,14 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/state"
 )
 
 // maxHeldBytes bounds the text of the rows that wait for their batches to fill.
 const maxHeldBytes = 4 << 20
 
-// converter is the operator that turns the source's events into typed batches, one table in each. It has no state, because it emits
-// what it holds before each barrier.
+// converter is the operator that turns the source's events into typed batches, one table in each. It emits what it holds before
+// each barrier, so its only state is the tables that it has stopped.
 type converter struct {
 	operators.Stateless
 	*definition
@@ -26,7 +26,12 @@ type converter struct {
 	out  operators.Output[replica.Batch]
 	emit operators.Next[replica.Batch]
 
-	ctx       *operators.Context
+	ctx   *operators.Context
+	stops *replica.Stops
+	now   func() time.Time
+	// refuse is called for a table whose schema or rows cannot be converted. Its held rows are discarded.
+	refuse func(t *replica.Table, reason error)
+
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
@@ -43,14 +48,34 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&c.in}, []operators.OutputPort{&c.out}
 }
 
-func (c *converter) Open(ctx *operators.Context) error {
+func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
+	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
-		if err := c.take(e); err != nil {
-			ctx.Fail(connectors.Permanent(err))
+		if kind, changes := changeKind(e.Kind); changes {
+			c.change(kind, e)
+		} else if e.Table != nil && !c.stops.Stopped(e.Table.ID) {
+			c.take(e)
 		}
 	}
+	c.stops, err = replica.OpenStops(ctx, c.options)
+	return err
+}
+
+func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	c.stops.Snapshot(c.ctx, s)
 	return nil
+}
+
+func (c *converter) stop(t *replica.Table, reason error) {
+	if err := c.stops.Stop(t, reason); err != nil {
+		c.ctx.Fail(err)
+	}
+}
+
+// nameOf returns a table with only its ID and name.
+func (c *converter) nameOf(s *database.TableSchema) *replica.Table {
+	return &replica.Table{ID: s.ID, Source: c.tableID(s.TableName)}
 }
 
 // Flush implements operators.Flusher.
@@ -71,14 +96,18 @@ func (c *converter) Finish() bool {
 }
 
 func (c *converter) flush(t *tableRows) {
-	if t.rows == nil || t.rows.Len() == 0 {
-		return
+	if t.rows != nil && t.rows.Len() > 0 {
+		c.emitRows(t, t.rows.Take())
 	}
-	rows := t.rows.Take()
+}
+
+func (c *converter) emitRows(t *tableRows, rows column.Batch) {
 	if t.evaluator != nil {
 		result, err := t.evaluator.apply(&rows)
 		if err != nil {
-			c.ctx.Fail(connectors.Permanent(fmt.Errorf("the transform of %s: %w", t.Source, err)))
+			t.rows = nil
+			c.refuse(t.Table, fmt.Errorf("the transform of %s: %w", t.Source, err))
+			return
 		}
 		rows = column.Batch{}
 		rows.Gather(column.Forms(t.Types()), &result, result.Rows)
@@ -88,39 +117,75 @@ func (c *converter) flush(t *tableRows) {
 	}
 }
 
-var changeKinds = map[database.EventKind]replica.Kind{
-	database.EventSchema: replica.Schema, database.EventTruncate: replica.Truncate, database.EventReload: replica.Reload,
-	database.EventDrop: replica.Drop, database.EventSnapshotEnd: replica.SnapshotEnd,
+// changeKind returns the kind of batch for an event that reports a change of a table.
+func changeKind(kind database.EventKind) (_ replica.Kind, changes bool) {
+	switch kind {
+	case database.EventSchema:
+		return replica.Schema, true
+	case database.EventTruncate:
+		return replica.Truncate, true
+	case database.EventReload:
+		return replica.Reload, true
+	case database.EventDrop:
+		return replica.Drop, true
+	case database.EventSnapshotEnd:
+		return replica.SnapshotEnd, true
+	}
+	return replica.Rows, false
 }
 
-func (c *converter) take(e *database.Event) error {
-	if e.Table == nil {
-		return nil
-	}
-	t := c.tables[e.Table.ID]
-	if t == nil || e.Kind == database.EventSchema {
-		c.Flush()
-		table, err := c.tableOf(e.Table, e.Previous)
-		if err != nil {
-			return err
-		}
-		t = &tableRows{mappedTable: table}
-		if table.transform != nil {
-			now := func() time.Time { return c.ctx.Clock.Now().Std() }
-			t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: now})
-		}
-		c.tables[e.Table.ID] = t
-	}
+// take adds the rows of an event to those that are held.
+func (c *converter) take(e *database.Event) {
 	switch e.Kind {
 	case database.EventRead, database.EventInsert, database.EventUpdate, database.EventDelete:
-		return c.addChange(t, e)
+	default:
+		return
 	}
-	if kind, ok := changeKinds[e.Kind]; ok {
-		c.Flush()
-		c.emit(&replica.Batch{Kind: kind, Table: t.Table}, flow.MinTime)
+	t, err := c.rowsOf(e)
+	if err != nil {
+		c.refuse(c.nameOf(e.Table), err)
+	} else if err := c.addChange(t, e); err != nil {
+		t.rows = nil
+		c.refuse(t.Table, err)
 	}
-	if e.Kind == database.EventDrop {
+}
+
+// change emits a change of a table, after all held rows.
+func (c *converter) change(kind replica.Kind, e *database.Event) {
+	c.Flush()
+	if kind == replica.Reload && c.stops.Stopped(e.Table.ID) { // its schema may have changed meanwhile
 		delete(c.tables, e.Table.ID)
 	}
-	return nil
+	if !c.stops.Admit(&replica.Batch{Kind: kind, Table: c.nameOf(e.Table)}) {
+		return
+	}
+	t, err := c.rowsOf(e)
+	switch {
+	case err == nil:
+		c.emit(&replica.Batch{Kind: kind, Table: t.Table}, flow.MinTime)
+	case kind == replica.Drop: // the sink may know it from an earlier attempt
+		c.emit(&replica.Batch{Kind: kind, Table: c.nameOf(e.Table)}, flow.MinTime)
+	default:
+		c.refuse(c.nameOf(e.Table), err)
+	}
+	if kind == replica.Drop {
+		delete(c.tables, e.Table.ID)
+	}
+}
+
+// rowsOf returns the table of an event. It maps the table if that is new or has changed.
+func (c *converter) rowsOf(e *database.Event) (*tableRows, error) {
+	if t := c.tables[e.Table.ID]; t != nil && e.Kind != database.EventSchema {
+		return t, nil
+	}
+	table, err := c.tableOf(e.Table, e.Previous)
+	if err != nil {
+		return nil, err
+	}
+	t := &tableRows{mappedTable: table}
+	if table.transform != nil {
+		t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: c.now})
+	}
+	c.tables[e.Table.ID] = t
+	return t, nil
 }

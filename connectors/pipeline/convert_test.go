@@ -41,6 +41,7 @@ func convert(t *testing.T, d *definition, keyed bool, events ...string) (all []r
 		}
 		return values
 	}
+	d.options.Bounded = true // so that an error fails the job, instead of stopping the table
 	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
 	if err := h.Fails(func() {
 		operatortest.Push(h, 0, database.Event{Kind: database.EventSchema, Table: table}, flow.MinTime)

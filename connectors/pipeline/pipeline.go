@@ -104,6 +104,7 @@ func (p *Pipeline) define(resolve func(reference string) (string, error)) (*defi
 	d := &definition{}
 	d.readPipeline(keysOf(p.file.pipeline))
 	d.readSource(keysOf(p.file.source))
+	d.options.Bounded = d.capture.SnapshotOnly
 	d.readSink(keysOf(p.file.sink))
 	for _, r := range p.file.routes {
 		d.readRoute(keysOf(r))

@@ -100,13 +100,13 @@ func (s *Stops) add(stop Stop) {
 		"table", stop.Source, "reason", stop.Reason)
 }
 
-// Stop stops a table for all its targets, and returns nil. If the job must fail instead, as with the behavior Exception, it returns the
-// reason as a permanent error. Only the table's ID and Source are used.
+// Stop stops a table for all its targets, and returns nil. If the job must fail instead, as with the behavior Exception or a bounded
+// job, it returns the reason as a permanent error. Only the table's ID and Source are used.
 //
 // The reason says what the target cannot take, and what would remove the cause. The advice to copy the table again is added wherever it
 // is shown. An error that a retry may cure, or that concerns all tables, is no reason to stop one.
 func (s *Stops) Stop(t *Table, reason error) error {
-	if s.options.Behavior == Exception {
+	if s.options.Behavior == Exception || s.options.Bounded {
 		return connectors.Permanent(reason)
 	}
 	stop := Stop{Table: t.ID, Source: t.Source, Reason: reason.Error()}
@@ -126,6 +126,7 @@ func (s *Stops) Stopped(id uint64) bool {
 // Admit reports whether a batch is to be applied. Those of a stopped table are not, including Schema and SnapshotEnd.
 //
 // A Reload or a Drop ends the stop, and is admitted. Its Table may have changes that the caller has not applied, and no Schema need follow.
+// That of a Drop has only its ID and Source if the table could not be mapped.
 func (s *Stops) Admit(b *Batch) bool {
 	if !s.Stopped(b.Table.ID) {
 		return true
