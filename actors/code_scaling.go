@@ -73,3 +73,10 @@ func (c Code) Rescaled(g *jobgraph.JobGraph) (*jobgraph.JobGraph, error) {
 	o.NoChaining = g.Options().NoChaining
 	return g.With(o)
 }
+
+// WithParams is c with some parameters replaced or added.
+func (c Code) WithParams(params []Param) Code {
+	replaced := func(old Param) bool { return slices.ContainsFunc(params, func(p Param) bool { return p.Name == old.Name }) }
+	c.Params = append(slices.DeleteFunc(slices.Clone(c.Params), replaced), params...)
+	return c
+}

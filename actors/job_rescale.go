@@ -77,7 +77,7 @@ func (j *job) rescaleRequested(m RescaleJob) {
 		j.env.Jobs.answer(j.id, Answer{Request: m.Request, Err: first})
 		return
 	}
-	j.beginRescale(&rescale{request: m.Request, graph: graph, code: j.spec.Code.With(graph.Options())})
+	j.beginRescale(&rescale{request: m.Request, graph: graph, code: j.spec.Code.With(graph.Options()).WithParams(m.Params)})
 }
 
 // rescaled is the graph that m asks for, or why the job cannot have it.
@@ -108,7 +108,7 @@ func (j *job) rescaled(m RescaleJob) (graph *jobgraph.JobGraph, err error) {
 
 // Apply makes the graph that m asks for.
 func (m RescaleJob) Apply(g *jobgraph.JobGraph) (_ *jobgraph.JobGraph, err error) {
-	if m.Parallelism != 0 || len(m.Operators) == 0 {
+	if m.Parallelism != 0 || len(m.Operators) == 0 && len(m.Params) == 0 {
 		if g, err = g.Rescale(m.Parallelism, m.All); err != nil {
 			return nil, err
 		}

@@ -276,6 +276,9 @@ type (
 		Operators    map[string]int
 		KeepVertices bool
 		Request      string
+		// Params replace or add parameters of the job, and must not change its graph. The caller has recorded them for the next leader.
+		// With Params, Parallelism may be 0.
+		Params []Param
 		// The JobManager fills these in: the slots that the job has or could have, and scheduler.SlotPool.Mixed.
 		room  int
 		mixed bool
