@@ -79,11 +79,17 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	defer f.pool.Close()
 	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
-	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
+	if err = f.prepare(ctx); err == nil {
+		err = f.recopy(ctx)
+	}
+	for err == nil && f.at.snapshotDue() {
 		if s := f.at.Snapshots[0]; f.capture != nil {
 			err = f.snapshotWhole(ctx, s)
 		} else {
 			err = f.snapshot(ctx, f.at.Captured[s.Table].tableName)
+		}
+		if err == nil {
+			err = f.recopy(ctx)
 		}
 	}
 	if err != nil {
@@ -195,20 +201,7 @@ func (f *binlogFollower) snapshot(ctx context.Context, name tableName) error {
 	} else if t == nil { // the log will report what happened to it
 		return f.endSnapshot(ctx)
 	}
-	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error { return f.readPage(ctx, t, p) })
-}
-
-func (f *binlogFollower) readPage(ctx context.Context, t *mysqlTable, p *snapshotPage) error {
-	var order []string
-	for _, i := range t.order {
-		order = append(order, enclose("`", t.columns[t.of.keyAt[i]].Name))
-	}
-	where, args := "TRUE", []any(nil)
-	if p.after != nil {
-		where, args = f.keyCondition(t, ">", p.after)
-	}
-	// The parameter makes this a prepared statement, whose FLOAT values are not rounded.
-	return f.selectRows(ctx, t, where+" ORDER BY "+strings.Join(order, ", ")+" LIMIT ?", append(args, p.limit), p.add)
+	return f.copyRows(ctx, t, nil)
 }
 
 // keyCondition compares the key with = or >. It is spelled out, because (a, b) > (?, ?) would not use the index.
@@ -345,7 +338,7 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 			return f.commit(ctx)
 		}
 	case *replication.HeartbeatEvent: // the log may end with events that belong to no transaction
-		if f.at.Behind && !f.txn.open && f.txn.mysql == nil && f.txn.mariadb == nil {
+		if (f.at.Behind || f.recopyDue()) && !f.txn.open && f.txn.mysql == nil && f.txn.mariadb == nil {
 			f.here.Offset = max(f.here.Offset, uint64(e.Header.LogPos))
 			return f.commit(ctx)
 		}
@@ -394,7 +387,7 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 	}
 	f.repeats = f.repeats && !f.txn.open
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
-	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() && !f.finished() {
+	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() && !f.finished() && !f.recopyDue() {
 		return err
 	}
 	return errNewSession

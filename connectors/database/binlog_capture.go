@@ -150,8 +150,7 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 		return err
 	}
 	t.schema = f.at.Captured[s.Table].Definition
-	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
-		failure := f.readPage(ctx, t, p)
+	return f.copyRows(ctx, t, func(ctx context.Context, failure error) error {
 		now, err := f.describe(ctx, t.tableName)
 		if err == nil && now.digest() != s.Catalog {
 			err = cmp.Or(f.postpone(ctx, t.tableName), errNewSession)
@@ -238,7 +237,7 @@ func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) 
 			f.txn.touch(d.id, rowKey(row, d.of.keyAt))
 		}
 	}
-	e.from = &d.rowOrigin
+	e.from, e.whole = &d.rowOrigin, e.before != nil
 	e.replaces = e.kind == EventUpdate || e.kind == EventInsert && (f.at.Behind || f.repeats || f.txn.revocable || len(f.at.Prepared) > 0)
 	return f.send(ctx, e)
 }

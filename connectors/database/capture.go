@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	columnar "github.com/weirstream/weir/sql/column"
 )
 
 // CaptureConfig configures Capture. The server needs the settings and privileges that ChangesConfig lists.
@@ -26,6 +27,29 @@ type CaptureConfig struct {
 	// Recopies returns the requests to copy tables again. It may be nil. The source calls it on any goroutine, at its start and then
 	// about once a second, so it must not block. It may keep returning requests that are done.
 	Recopies func() []Recopy
+	Snapshot SnapshotConfig
+}
+
+// SnapshotConfig says how the existing rows are read. A restored job may have other values.
+type SnapshotConfig struct {
+	// Readers is the number of connections that read chunks of one table side by side. The default is 1.
+	Readers int
+	// ChunkRows is the most rows that one query reads; fewer if they are large. The default is 8,192.
+	ChunkRows int
+	// RowsPerSecond and BytesPerSecond limit all readers together, and count the text of the values. 0 means no limit.
+	RowsPerSecond, BytesPerSecond int
+	// Batches returns a builder for one reader of a table, or nil to have an event for each row. It may itself be nil. Any goroutine
+	// may call it.
+	Batches func(*TableSchema) BatchBuilder
+}
+
+// BatchBuilder converts the rows of a snapshot on their reader's goroutine.
+type BatchBuilder interface {
+	// Add adds a row in the form of Event.Values, with nil for NULL. It must not keep the memory. If it reports false, it has added
+	// nothing, and the row becomes an event of its own.
+	Add(values [][]byte) bool
+	// Take returns the rows that were added since the last call.
+	Take() *columnar.Batch
 }
 
 // Recopy asks Capture for a new snapshot of a table, which it emits between an EventReload and an EventSnapshotEnd.
@@ -110,9 +134,13 @@ type Event struct {
 	Previous *TableSchema
 	// Values is the new row, with a value for each column in the form of Change.Values. It is always complete.
 	Values []*string
+	// Batch replaces Values in an EventRead of several rows, which a BatchBuilder has converted.
+	Batch *columnar.Batch
 	// Before is the old row of a delete, and of an update that changes the key. Only its key is certain to be set, except
 	// in a table without a key. Other updates have it if the server logs whole rows (MySQL; REPLICA IDENTITY FULL).
 	Before []*string
+	// Whole says that Before has every column, so that nil in it is NULL.
+	Whole bool
 	// Replaces says that a row with the key of Values may have been emitted before. If it is false, the key is new.
 	Replaces bool
 	// Time is the commit time of a change that the log reports, and otherwise 0.
@@ -139,6 +167,8 @@ func (c *CaptureConfig) check() error {
 		return errors.New("database: Capture needs Tables or Filter")
 	case c.SnapshotOnly && c.SkipSnapshot:
 		return errSnapshotSkipped
+	case min(c.Snapshot.Readers, c.Snapshot.ChunkRows, c.Snapshot.RowsPerSecond, c.Snapshot.BytesPerSecond) < 0:
+		return errors.New("database: the numbers of SnapshotConfig cannot be negative")
 	case !c.Server.isMySQL() && !c.SnapshotOnly && !slotName.MatchString(c.Slot):
 		return errSlotName(c.Slot)
 	}
@@ -147,7 +177,7 @@ func (c *CaptureConfig) check() error {
 
 func (c *CaptureConfig) reader() *changeReader {
 	return &changeReader{
-		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot), snapshotOnly: c.SnapshotOnly,
+		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot), snapshotOnly: c.SnapshotOnly, snapshots: c.Snapshot,
 		selections: []*selection{{capture: c, SkipSnapshot: c.SkipSnapshot}},
 	}
 }
@@ -173,8 +203,12 @@ func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
 	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
 		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
+		record.Whole = e.whole
 		if e.from != nil {
 			record.Table = e.from.schema
+		}
+		if e.batch != nil {
+			record.Values, record.Batch = nil, e.batch.rows
 		}
 		return e.kind != 0
 	}), nil

@@ -259,7 +259,25 @@ func (t *mirrorTable) key(values []*string) (key string) {
 
 var kindNames = strings.Fields("none schema read insert update delete truncate reload drop end consistent")
 
+// applyBatch applies the rows that a textBatches has built.
+func (m *mirror) applyBatch(e database.Event) {
+	batch := e.Batch
+	for row := range batch.N {
+		e.Batch, e.Values = nil, make([]*string, len(batch.Columns))
+		for i := range batch.Columns {
+			if c := &batch.Columns[i]; !c.Null(row) {
+				e.Values[i] = &c.Texts[row]
+			}
+		}
+		m.apply(&e)
+	}
+}
+
 func (m *mirror) apply(e *database.Event) {
+	if e.Batch != nil {
+		m.applyBatch(*e)
+		return
+	}
 	m.counts[e.Kind]++
 	if e.Kind == database.EventConsistent {
 		return

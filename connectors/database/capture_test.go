@@ -23,7 +23,7 @@ var (
 
 func addRandomHistories(cases map[string]func(c *changeCase)) {
 	for seed := *captureFirst; seed < *captureFirst+*captureSeeds; seed++ {
-		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, seed) }
+		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, seed, database.SnapshotConfig{}) }
 	}
 }
 
@@ -251,7 +251,7 @@ func onlySnapshots(c *changeCase) {
 }
 
 // randomHistory issues transactions and DDL, while the job reads a little, takes checkpoints and fails.
-func randomHistory(c *changeCase, seed uint64) {
+func randomHistory(c *changeCase, seed uint64, snapshots database.SnapshotConfig) {
 	rng := rand.New(rand.NewPCG(seed, 62))
 	randomStatement := randomPostgres
 	if c.isMySQL() {
@@ -261,7 +261,7 @@ func randomHistory(c *changeCase, seed uint64) {
 	} else {
 		c.exec("CREATE TABLE h (id INT, n INT); ALTER TABLE h REPLICA IDENTITY FULL; INSERT INTO t SELECT generate_series(2, 700)")
 	}
-	m := c.mirror()
+	m := c.mirrorWith(snapshots)
 	m.await(database.EventRead, 1)
 	m.checkpoint()
 	for step := range 150 {

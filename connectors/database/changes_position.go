@@ -39,6 +39,8 @@ type logPosition struct {
 	LastID uint64 `json:"lastID,omitempty"`
 	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
 	Snapshots []snapshot `json:"snapshots,omitempty"`
+	// Recopies has the IDs of the requests to copy a table again that were taken up.
+	Recopies []string `json:"recopies,omitempty"`
 	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
 
@@ -149,6 +151,10 @@ type snapshot struct {
 	Table string `json:"table"`
 	// After is the key of the last row read, in the declared order of its columns.
 	After []string `json:"after,omitempty"`
+	// Blocks is set once a PostgreSQL table without a key is read by blocks.
+	Blocks *blockProgress `json:"blocks,omitempty"`
+	// Estimate is for Capture: the server's estimate of the table's rows, or nil until that is asked for.
+	Estimate *int64 `json:"estimate,omitempty"`
 	// Partition limits the snapshot to the PostgreSQL partition with this OID.
 	Partition uint64 `json:"partition,omitempty"`
 	// NotBefore delays the snapshot until this LSN, so that older changes do not overwrite its rows.

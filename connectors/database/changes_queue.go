@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	columnar "github.com/weirstream/weir/sql/column"
 )
 
 // A follower pauses while this many events, or this many bytes of values, wait for the subtask.
@@ -13,14 +14,33 @@ const queueEvents, queueBytes = 8192, 16 << 20
 // event holds the data of an Event, a gap or a new position. The first two may also carry the position that follows them.
 type event struct {
 	kind     EventKind // 0 for a gap or a position
+	whole    bool      // see Event
 	replaces bool      // see Event
 	row      []*string // the selection's columns. Only Capture has a deleted row in before instead.
 	before   []*string
-	from     *rowOrigin
-	previous *TableSchema
-	time     flow.Time
-	gap      *connectors.Reject // rows have changed that the log does not list
-	at       *logPosition
+	// batch has several rows of a snapshot, and row then only the key of the last.
+	batch *rowBatch
+	// undivided marks a row of a snapshot that no position can describe, so that a checkpoint must wait for the next position.
+	undivided bool
+	from      *rowOrigin
+	previous  *TableSchema
+	time      flow.Time
+	gap       *connectors.Reject // rows have changed that the log does not list
+	at        *logPosition
+}
+
+// rowBatch is an Event.Batch with the memory that it takes.
+type rowBatch struct {
+	rows  *columnar.Batch
+	bytes int
+}
+
+// rows is the number of records that an event stands for.
+func (e *event) rows() int {
+	if e.batch == nil {
+		return 1
+	}
+	return e.batch.rows.N
 }
 
 // rowOrigin holds the metadata that the rows of one table share.
@@ -57,6 +77,9 @@ func (q *changeQueue) push(e event) (full bool) {
 		q.events[n-1].at = e.at
 	} else {
 		q.events, q.bytes = append(q.events, e), q.bytes+rowBytes(e.row)+rowBytes(e.before)
+	}
+	if e.batch != nil {
+		q.bytes += e.batch.bytes
 	}
 	if full = len(q.events) >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
 		<-q.room // a signal from before the queue filled up

@@ -37,6 +37,7 @@ type changeReader struct {
 	Slot, Publication string
 
 	snapshotOnly bool
+	snapshots    SnapshotConfig
 	selections   []*selection
 	ctx          connectors.ReaderContext
 	// durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
@@ -89,6 +90,15 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 		return nil, connectors.Permanent(errors.New("database: a job that reads only a snapshot and one that reads changes " +
 			"cannot take over each other's state: start the job without it"))
 	}
+	var tables *tableProgress
+	if c := r.selections[0].capture; c != nil {
+		tables = newTableProgress(at.Progress)
+	}
+	if !restored && !at.Copied { // the first snapshots fulfil them
+		for _, request := range r.recopies() {
+			at.Recopies = append(at.Recopies, request.ID)
+		}
+	}
 	at.Progress, at.SnapshotOnly = nil, r.snapshotOnly
 	at.keepMembers(r.selections)
 	if !r.Server.isMySQL() && !r.snapshotOnly && r.ctx.CheckpointInterval == 0 {
@@ -100,7 +110,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 	// Ends with an error, at the latest when Close cancels ctx.
 	go func() { f.queue.close(kit.Guard(func() error { return f.run(ctx) })) }()
 	split := &changeSplit[T]{
-		logReader: r, queue: f.queue, stop: stop, at: at, restored: restored && !r.snapshotOnly, owed: !at.complete(),
+		logReader: r, queue: f.queue, stop: stop, at: at, restored: restored && !r.snapshotOnly, owed: !at.complete(), tables: tables,
 	}
 	if r.ctx.Measure != nil {
 		r.ctx.Measure(s.ID, split.measure)
@@ -118,6 +128,8 @@ type changeSplit[T any] struct {
 	next    int     // index in batch
 	record  T
 	records int64
+	tables  *tableProgress // nil except for Capture
+	now     flow.Time      // when the current Poll began; only set for tables
 
 	restored bool // an earlier attempt may have emitted rows beyond the position
 	at       *logPosition
@@ -132,7 +144,10 @@ type changeSplit[T any] struct {
 
 func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.Status, flow.Time, error) {
 	s.overdue = s.deadline != 0 && s.ctx.Clock.Now() >= s.deadline
-	for range most {
+	if s.tables != nil {
+		s.now = s.ctx.Clock.Now()
+	}
+	for most > 0 {
 		if s.yields() {
 			return connectors.More, flow.MinTime, nil
 		}
@@ -151,9 +166,10 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		}
 		e := &s.batch[s.next]
 		s.next++
+		most -= e.rows()
 		converted := s.convert(e, s.restored, &s.record)
 		if converted {
-			s.records++
+			s.records += int64(e.rows())
 			emit(&s.record, cmp.Or(e.time, flow.MinTime))
 		}
 		s.pass(e)
@@ -168,7 +184,13 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 
 // pass moves the position past an event.
 func (s *changeSplit[T]) pass(e *event) {
-	if e.kind == EventRead {
+	if s.tables != nil {
+		s.tables.note(e, s.now)
+	}
+	if e.kind == EventSnapshotEnd && s.tables != nil {
+		s.tables.noteEstimates(s.at, s.at.Snapshots[:min(1, len(s.at.Snapshots))])
+	}
+	if e.kind == EventRead && !e.undivided {
 		s.copied = *e
 	} else if e.kind != 0 || e.gap != nil {
 		s.ahead = true
@@ -227,6 +249,9 @@ func (s *changeSplit[T]) Position() []byte {
 	p := &cdcprogress.Progress{
 		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || !at.complete() && !at.filling(),
 		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Members: at.Members, Stalled: s.queue.stalled(),
+	}
+	if s.tables != nil {
+		p.Tables, p.Recopies = s.tables.list(&at), at.Recopies
 	}
 	if !s.Server.isMySQL() {
 		p.LSN = at.LSN

@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
@@ -29,6 +31,14 @@ type follower struct {
 
 	at    logPosition  // may be ahead of saved within a transaction
 	saved *logPosition // the last position passed to the subtask; a new session starts from it
+
+	paced    time.Duration            // when, on the monotonic clock, the limits allow for the pages read so far
+	requests atomic.Pointer[[]Recopy] // nil while all are known to be taken up
+}
+
+// another returns a follower that serves only the queries of another connection.
+func (f *follower) another() *follower {
+	return &follower{changeReader: f.changeReader, watch: newWatchdog(&f.Server)}
 }
 
 func newFollower(r *changeReader, splitID string, at *logPosition) *follower {
@@ -58,6 +68,13 @@ func (f *follower) run(ctx context.Context) (err error) {
 	if len(f.selections) > 1 {
 		name = "the tables of the slot " + f.Slot
 	}
+	f.requests.Store(new(f.recopies()))
+	// watching has the goroutine, which ends with ctx.
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	watching.Go(func() { f.watchRecopies(ctx) })
 	for err = f.announce(ctx); err == nil; {
 		err = f.Server.again(ctx, "capture changes of "+name, func(ctx context.Context) error {
 			f.at = *f.saved
@@ -181,6 +198,14 @@ func rowKey(row []*string, keyAt []int) []string {
 	return key
 }
 
+// textsOf returns the values of a row without NULL.
+func textsOf(row []*string) (texts []string) {
+	for _, v := range row {
+		texts = append(texts, *v)
+	}
+	return texts
+}
+
 func hasKey(row []*string, keyAt []int) bool {
 	return !slices.ContainsFunc(keyAt, func(at int) bool { return row[at] == nil || row[at] == omitted })
 }
@@ -213,65 +238,11 @@ func (f *follower) scheduleAgain(of *selection, s snapshot, column string) {
 	f.at.schedule(s)
 }
 
-// A snapshot is read in pages, so that no query stays open while the job is backpressured: an open query would block
-// ALTER TABLE, and all writers queued after it. The number of rows adapts so that a page has about snapshotPageBytes.
-const (
-	snapshotFirstRows, snapshotMostRows = 512, 8192
-	snapshotPageBytes                   = 8 << 20
-)
-
-// snapshotPage collects the rows of one query.
-type snapshotPage struct {
-	after []string // the key after which the page starts; nil for the first page
-	limit int
-	rows  [][]*string
-	bytes int
-}
-
-// add appends a row, and reports whether the page has room for more.
-func (p *snapshotPage) add(row []*string) bool {
-	p.rows, p.bytes = append(p.rows, row), p.bytes+rowBytes(row)
-	return !p.overflows()
-}
-
-func (p *snapshotPage) overflows() bool { return p.bytes > 4*snapshotPageBytes }
-
-// copyTable reads the first pending snapshot to its end. Its pages need not be consistent with each other, because the
-// log is replayed from a position before all of them.
-func (f *follower) copyTable(ctx context.Context, from *rowOrigin, read func(*snapshotPage) error) error {
-	for p := (snapshotPage{limit: snapshotFirstRows}); ; {
-		p.after, p.rows, p.bytes = f.at.Snapshots[0].After, p.rows[:0], 0
-		if err := read(&p); err != nil {
-			return err
-		}
-		f.at.Rows += int64(len(p.rows))
-		for _, row := range p.rows {
-			if err := f.send(ctx, event{row: row, from: from, kind: EventRead, replaces: f.at.Snapshots[0].Partition != 0}); err != nil {
-				return err
-			}
-		}
-		if len(p.rows) < p.limit && !p.overflows() {
-			f.push(event{kind: EventSnapshotEnd, from: from})
-			return f.endSnapshot(ctx)
-		}
-		f.at.copiedUpTo(rowKey(p.rows[len(p.rows)-1], from.of.keyAt))
-		if err := f.save(ctx); err != nil {
-			return err
-		}
-		p.limit = min(4*p.limit, snapshotMostRows, 1+snapshotPageBytes/(1+p.bytes/len(p.rows)))
-	}
-}
-
-func (f *follower) endSnapshot(ctx context.Context) error {
-	f.at.Snapshots = f.at.Snapshots[1:]
-	f.at.fill()
-	return f.save(ctx)
-}
-
 // rowSlab allocates rows in bulk.
 type rowSlab struct {
-	cells []*string
-	texts []string
+	cells  []*string
+	texts  []string
+	buffer []byte
 }
 
 const slabCells = 1024
@@ -284,4 +255,21 @@ func (s *rowSlab) row(n int) (cells []*string, texts []string) {
 	cells, texts = s.cells[:n:n], s.texts[:n:n]
 	s.cells, s.texts = s.cells[n:], s.texts[n:]
 	return cells, texts
+}
+
+// copyOf returns a row of values, of which nil is NULL.
+func (s *rowSlab) copyOf(values [][]byte) []*string {
+	s.buffer = s.buffer[:0]
+	for _, v := range values {
+		s.buffer = append(s.buffer, v...)
+	}
+	rest := string(s.buffer) // one allocation for the whole row
+	cells, texts := s.row(len(values))
+	for i, v := range values {
+		if v != nil {
+			texts[i], rest = rest[:len(v)], rest[len(v):]
+			cells[i] = &texts[i]
+		}
+	}
+	return cells
 }

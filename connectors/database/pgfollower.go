@@ -24,8 +24,7 @@ type pgFollower struct {
 	db  *pgconn.PgConn
 	log *pgconn.PgConn // the replication connection; nil during a snapshot
 	decoding
-	slab   rowSlab
-	buffer []byte
+	slab rowSlab
 
 	tables   map[uint64][]*pgTable // the captured tables of all selections, by their OIDs and those of their partitions
 	catalog  string                // the fingerprint of the catalog when the session began
@@ -80,8 +79,13 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 	if err := f.checkHolder(ctx); err != nil {
 		return err
 	}
-	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
-		err = f.snapshot(ctx, f.at.Snapshots[0])
+	if err = f.prepare(ctx); err == nil {
+		err = f.recopy(ctx)
+	}
+	for err == nil && f.at.snapshotDue() {
+		if err = f.snapshot(ctx, f.at.Snapshots[0]); err == nil {
+			err = f.recopy(ctx)
+		}
 	}
 	if err == nil && f.snapshotOnly {
 		return f.finish(ctx)
@@ -131,34 +135,7 @@ func (f *pgFollower) endOldSender(ctx context.Context) error {
 
 // each calls row with the values of each row of a query, until it returns false.
 func (f *pgFollower) each(ctx context.Context, text string, args []string, row func([]*string) bool) error {
-	return f.watch.run(ctx, func(ctx context.Context) error { return f.eachUnwatched(ctx, f.watch.tag+text, args, row) })
-}
-
-func (f *pgFollower) eachUnwatched(ctx context.Context, text string, args []string, row func([]*string) bool) error {
-	params := make([][]byte, len(args))
-	for i, a := range args {
-		params[i] = []byte(a)
-	}
-	result := f.db.ExecParams(ctx, text, params, nil, nil, nil)
-	for more := true; more && result.NextRow(); {
-		f.watch.heard()
-		values := result.Values()
-		f.buffer = f.buffer[:0]
-		for _, v := range values {
-			f.buffer = append(f.buffer, v...)
-		}
-		rest := string(f.buffer) // one allocation for the whole row
-		cells, texts := f.slab.row(len(values))
-		for i, v := range values {
-			if v != nil {
-				texts[i], rest = rest[:len(v)], rest[len(v):]
-				cells[i] = &texts[i]
-			}
-		}
-		more = row(cells)
-	}
-	_, err := result.Close()
-	return err
+	return f.eachBytes(ctx, text, args, func(values [][]byte) bool { return row(f.slab.copyOf(values)) })
 }
 
 func (f *pgFollower) query(ctx context.Context, text string, args ...string) (rows [][]*string, err error) {
@@ -304,7 +281,7 @@ func (f *pgFollower) receive(ctx context.Context) error {
 func (f *pgFollower) betweenTransactions(ctx context.Context) error {
 	switch {
 	case f.inside:
-	case f.at.snapshotDue():
+	case f.at.snapshotDue(), f.recopyDue():
 		return errNewSession
 	case f.adoptAt != 0:
 		if f.at.LSN >= f.adoptAt {

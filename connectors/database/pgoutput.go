@@ -26,6 +26,7 @@ type decoding struct {
 	commit    uint64    // the LSN of its commit record
 	xid       uint32    // its ID
 	visible   bool      // queries are known to see it
+	wholeOld  bool      // the old row of the current message has every column
 	// emitted counts its messages by relation, including those of earlier sessions. repeated counts those that are still to come again.
 	emitted, repeated map[uint64]int
 	messages          int
@@ -254,6 +255,7 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		return errShort
 	}
 	unidentified := len(keyAt) == 0 && (letter != 'I' && form != 'O' || slices.Contains(old, omitted))
+	f.wholeOld = form == 'O' && !slices.Contains(old, omitted) && (!t.Partitioned || len(keyAt) == 0)
 	for i, v := range old {
 		if row[i] == omitted && v != nil { // an omitted value is never NULL, but a partition may log a key as a "whole" row
 			row[i] = v
@@ -317,7 +319,8 @@ func (f *pgFollower) emit(t *pgTable, kind EventKind, row, before []*string) {
 		row, before = before, nil
 	}
 	replaces := kind == EventUpdate || kind == EventInsert && f.at.Filling && len(t.key) > 0
-	f.push(event{kind: kind, row: row, before: before, from: &t.rowOrigin, time: f.committed, replaces: replaces})
+	whole := before != nil && f.wholeOld
+	f.push(event{kind: kind, row: row, before: before, whole: whole, from: &t.rowOrigin, time: f.committed, replaces: replaces})
 }
 
 // complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,15 +9,20 @@ import (
 	"strings"
 )
 
-// selectFrom is a query for the selected columns of a table, up to and including the word WHERE.
-func (t *pgTable) selectFrom() string {
+// selectList has the selected columns of a table.
+func (t *pgTable) selectList() string {
 	list := make([]string, len(t.of.columns))
 	for i, name := range t.of.columns {
 		if list[i] = "NULL"; t.has(name) {
 			list[i] = enclose(`"`, name)
 		}
 	}
-	return "SELECT " + strings.Join(list, ", ") + " FROM " + t.quoted(`"`) + " WHERE "
+	return strings.Join(list, ", ")
+}
+
+// selectFrom is a query for the selected columns of a table, up to and including the word WHERE.
+func (t *pgTable) selectFrom() string {
+	return "SELECT " + t.selectList() + " FROM " + t.quoted(`"`) + " WHERE "
 }
 
 // keyLists returns the key's columns and their parameters in the order of its index. Parameters are numbered as in Key.
@@ -50,69 +56,115 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 	if s.Partition == 0 {
 		t.reloading = false
 	}
+	if err := f.estimateRows(func() (map[string]int64, error) { return f.estimates(ctx) }); err != nil {
+		return err
+	}
 	if len(t.of.Key) == 0 {
-		return f.snapshotWithoutKey(ctx, t, s)
+		return f.snapshotWithoutKey(ctx, t)
 	}
-	key, params := t.keyLists()
-	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
-		text := t.selectFrom() + condition
-		if p.after != nil {
-			text += fmt.Sprintf(" AND (%s) > (%s)", key, params)
+	scan := f.scanOf(t, func(reader *pgFollower) pageReader {
+		return func(ctx context.Context, p *snapshotPage) error {
+			keys, args := t.keyRange(p.after, p.upTo)
+			return reader.eachBytes(ctx, fmt.Sprint(t.selectFrom(), condition, keys, " LIMIT ", p.limit), args, p.addBytes)
 		}
-		return f.unlessAltered(ctx, t, f.each(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d", text, key, p.limit), p.after, p.add))
+	})
+	scan.bound = func(ctx context.Context, after []string, rows int) ([]string, error) {
+		var columns []string
+		for _, name := range t.of.Key {
+			columns = append(columns, enclose(`"`, name))
+		}
+		keys, args := t.keyRange(after, nil)
+		found, err := f.query(ctx, fmt.Sprintf("SELECT %s FROM %s WHERE %s%s OFFSET %d LIMIT 1",
+			strings.Join(columns, ", "), t.quoted(`"`), condition, keys, rows-1), args...)
+		if err != nil || len(found) == 0 {
+			return nil, err
+		}
+		return textsOf(found[0]), nil
+	}
+	return f.copyTable(ctx, scan)
+}
+
+// keyRange continues a condition with the keys above after, up to and including upTo, and with their order. Either may be nil.
+func (t *pgTable) keyRange(after, upTo []string) (text string, args []string) {
+	columns, _ := t.keyLists()
+	compare := func(operator string, key []string) {
+		if key == nil {
+			return
+		}
+		var places []string
+		for _, i := range t.order {
+			args = append(args, key[i])
+			places = append(places, fmt.Sprint("$", len(args)))
+		}
+		text += fmt.Sprintf(" AND (%s) %s (%s)", columns, operator, strings.Join(places, ", "))
+	}
+	compare(">", after)
+	compare("<=", upTo)
+	return text + " ORDER BY " + columns, args
+}
+
+// scanOf returns a scan without its bound. pages returns the reader for a connection.
+func (f *pgFollower) scanOf(t *pgTable, pages func(*pgFollower) pageReader) *tableScan {
+	return &tableScan{
+		from: &t.rowOrigin, read: pages(f),
+		check: func(ctx context.Context, failure error) error { return f.unlessAltered(ctx, t, failure) },
+		connect: func(ctx context.Context) (_ pageReader, _ func(), err error) {
+			reader := &pgFollower{follower: f.another()}
+			if reader.db, err = reader.connect(ctx, false); err != nil {
+				return nil, nil, err
+			}
+			return pages(reader), func() { _ = reader.db.Close(ctx) }, nil // it has only read
+		},
+	}
+}
+
+// eachBytes is each for values that are valid only during the call.
+func (f *pgFollower) eachBytes(ctx context.Context, text string, args []string, row func([][]byte) bool) error {
+	params := make([][]byte, len(args))
+	for i, a := range args {
+		params[i] = []byte(a)
+	}
+	return f.watch.run(ctx, func(ctx context.Context) error {
+		result := f.db.ExecParams(ctx, f.watch.tag+text, params, nil, nil, nil)
+		for more := true; more && result.NextRow(); {
+			f.watch.heard()
+			more = row(result.Values())
+		}
+		_, err := result.Close()
+		return err
 	})
 }
 
-// pgVisibility is the set of transactions that a query has seen: all before Next, except the Running ones.
-type pgVisibility struct {
-	Next    uint32   `json:"next"`
-	Running []uint32 `json:"running,omitempty"`
+// estimates returns the server's estimates of the rows of the captured tables.
+func (f *pgFollower) estimates(ctx context.Context) (map[string]int64, error) {
+	all := map[string]int64{}
+	const text = "SELECT oid, GREATEST(reltuples, pg_stat_get_live_tuples(oid))::bigint FROM pg_class " +
+		"WHERE oid = ANY ($1::oid[]) AND relkind = 'r'"
+	err := f.each(ctx, text, []string{oidArray(slices.Sorted(maps.Keys(f.tables)))}, func(row []*string) bool {
+		all[f.tables[toNumber(row[0])][0].id()] += int64(toNumber(row[1]))
+		return true
+	})
+	return all, err
 }
 
-// sees compares IDs as the server does, modulo 2^32.
-func (v *pgVisibility) sees(xid uint32) bool {
-	return int32(xid-v.Next) < 0 && !slices.Contains(v.Running, xid)
-}
-
-// snapshotWithoutKey reads a table in one transaction. Its changes cannot be applied twice, so the position records which
-// transactions that has seen, and the log skips those. An interrupted snapshot starts over.
-func (f *pgFollower) snapshotWithoutKey(ctx context.Context, t *pgTable, s snapshot) error {
-	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
-	for _, text := range []string{
-		"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SET LOCAL idle_in_transaction_session_timeout = 0",
-		"LOCK TABLE " + t.quoted(`"`) + " IN ACCESS SHARE MODE", "DECLARE weir NO SCROLL CURSOR FOR " + t.selectFrom() + "TRUE",
-	} {
-		if _, err := f.query(ctx, text); err != nil {
-			return f.unlessAltered(ctx, t, err)
+// recopy takes up the requests to copy tables again.
+func (f *pgFollower) recopy(ctx context.Context) error {
+	if !f.recopyDue() {
+		return nil
+	}
+	var now binlogPlace
+	var err error
+	if !f.snapshotOnly {
+		if now, err = f.logEnd(ctx); err != nil {
+			return err
 		}
 	}
-	rows, err := f.query(ctx, "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())")
-	if err := f.unlessAltered(ctx, t, err); err != nil {
-		return err
-	}
-	seen := map[string]*pgVisibility{}
-	maps.Copy(seen, f.at.Seen)
-	if seen[s.Table] != nil {
-		f.push(event{kind: EventReload, from: &t.rowOrigin})
-	}
-	v := &pgVisibility{Next: uint32(toNumber(rows[0][0]))}
-	for _, row := range rows[1:] {
-		v.Running = append(v.Running, uint32(toNumber(row[0])))
-	}
-	seen[s.Table], f.at.Seen = v, seen
-	if err := f.save(ctx); err != nil {
-		return err
-	}
-	err = f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
-		return f.each(ctx, fmt.Sprintf("FETCH %d FROM weir", p.limit), nil, func(row []*string) bool {
-			p.add(row) // a cursor cannot return the rest of a page again
-			return true
-		})
+	_, err = f.takeRecopies(func(id string) error {
+		t := f.tables[f.at.Captured[id].OID][0]
+		f.reload(t, t.schema, recopyReason, now.Offset)
+		return nil
 	})
-	if err == nil {
-		_, err = f.query(ctx, "COMMIT")
-	}
-	return err
+	return cmp.Or(err, f.save(ctx))
 }
 
 // awaitWriters warns after this many rounds of 0.1 s, and then at this interval.

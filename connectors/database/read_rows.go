@@ -72,14 +72,16 @@ func (r *rowReader) begin(s *TableSchema) error {
 }
 
 // byKey reads a table with a key, whose rows are emitted while no query is open.
-func (r *rowReader) byKey(lookUp func(key []string, row func([]*string) bool) error, page func(*snapshotPage) error) error {
+func (r *rowReader) byKey(
+	from *rowOrigin, lookUp func(key []string, row func([]*string) bool) error, page func(*snapshotPage) error,
+) error {
 	for more := r.all || len(r.keys) > 0; more && r.refusal == nil; {
-		p := snapshotPage{after: r.after, limit: snapshotMostRows}
+		p := snapshotPage{rowMaker: &rowMaker{from: from}, after: r.after, limit: snapshotMostRows}
 		if r.all {
 			if err := page(&p); err != nil {
 				return err
 			}
-			more = len(p.rows) == p.limit || p.overflows()
+			more = p.continues()
 		} else {
 			if err := lookUp(r.keys[0], p.add); err != nil {
 				return err
@@ -87,11 +89,11 @@ func (r *rowReader) byKey(lookUp func(key []string, row func([]*string) bool) er
 			r.keys = r.keys[1:]
 			more = len(r.keys) > 0
 		}
-		for _, row := range p.rows {
-			r.passRow(row)
+		for _, e := range p.events {
+			r.passRow(e.row)
 		}
-		if len(p.rows) > 0 {
-			r.after = rowKey(p.rows[len(p.rows)-1], r.schema.Key)
+		if p.finish(); p.rows > 0 {
+			r.after = p.last
 		}
 	}
 	return nil
@@ -109,10 +111,10 @@ func (r *rowReader) fromMySQL(ctx context.Context, f *binlogFollower) error {
 	if err := r.begin(t.definition(1)); err != nil {
 		return err
 	}
-	return r.byKey(func(key []string, row func([]*string) bool) error {
+	return r.byKey(&t.rowOrigin, func(key []string, row func([]*string) bool) error {
 		where, args := f.keyCondition(t, "=", key)
 		return f.selectRows(ctx, t, where, args, row)
-	}, func(p *snapshotPage) error { return f.readPage(ctx, t, p) })
+	}, func(p *snapshotPage) error { return f.pagesOf(t)(ctx, p) })
 }
 
 func (r *rowReader) fromPostgres(ctx context.Context, f *pgFollower) error {
@@ -130,13 +132,10 @@ func (r *rowReader) fromPostgres(ctx context.Context, f *pgFollower) error {
 		return f.each(ctx, t.selectFrom()+"TRUE", nil, r.passRow)
 	}
 	columns, params := t.keyLists()
-	return r.byKey(func(key []string, row func([]*string) bool) error {
+	return r.byKey(&t.rowOrigin, func(key []string, row func([]*string) bool) error {
 		return f.each(ctx, fmt.Sprintf("%s(%s) = (%s)", t.selectFrom(), columns, params), key, row)
 	}, func(p *snapshotPage) error {
-		condition := "TRUE"
-		if p.after != nil {
-			condition = fmt.Sprintf("(%s) > (%s)", columns, params)
-		}
-		return f.each(ctx, fmt.Sprintf("%s%s ORDER BY %s LIMIT %d", t.selectFrom(), condition, columns, p.limit), p.after, p.add)
+		keys, args := t.keyRange(p.after, nil)
+		return f.eachBytes(ctx, fmt.Sprint(t.selectFrom(), "TRUE", keys, " LIMIT ", p.limit), args, p.addBytes)
 	})
 }

@@ -13,6 +13,10 @@ import (
 )
 
 func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
+	if e.Batch != nil {
+		c.addBatch(t, e)
+		return nil
+	}
 	if t.rows == nil {
 		t.rows, c.holding = formats.NewRows(t.inputs), append(c.holding, t)
 	}
@@ -21,7 +25,7 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 		err = c.addRow(t, operators.Delete, e.Before, e.Time)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
-	case e.Replaces && t.transform != nil && t.transform.filter != nil: // the filter may have to delete an earlier version
+	case t.upserts(e):
 		err = c.addRow(t, operators.UpdateAfter, e.Values, e.Time)
 	default:
 		err = c.addRow(t, operators.Insert, e.Values, e.Time)
@@ -35,6 +39,11 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 		c.flush(t)
 	}
 	return nil
+}
+
+// upserts reports whether a new row counts as an update, because a filter may have to delete an earlier version of it.
+func (t *mappedTable) upserts(e *database.Event) bool {
+	return e.Replaces && t.transform != nil && t.transform.filter != nil
 }
 
 func (t *mappedTable) errKey(at int) error {

@@ -1,0 +1,67 @@
+package database
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/backoff"
+)
+
+const recopyReason = "that was requested"
+
+// recopies returns the present requests to copy tables again.
+func (r *changeReader) recopies() []Recopy {
+	if c := r.selections[0].capture; c != nil && c.Recopies != nil {
+		return c.Recopies()
+	}
+	return nil
+}
+
+// watchRecopies passes the requests to the follower until ctx ends.
+func (f *follower) watchRecopies(ctx context.Context) {
+	if c := f.selections[0].capture; c == nil || c.Recopies == nil {
+		return
+	}
+	for backoff.Sleep(ctx, statusEvery) {
+		f.requests.Store(new(f.recopies()))
+	}
+}
+
+// recopyDue reports whether there is a new request. It is cheap enough to be called after each transaction.
+func (f *follower) recopyDue() bool {
+	requests := f.requests.Load()
+	if requests == nil {
+		return false
+	}
+	if slices.ContainsFunc(*requests, func(r Recopy) bool { return !slices.Contains(f.at.Recopies, r.ID) }) {
+		return true
+	}
+	f.requests.CompareAndSwap(requests, nil)
+	return false
+}
+
+// takeRecopies calls reload with the key in Captured of the table of each new request, and reports whether there was a request.
+// The caller must then save the position.
+func (f *follower) takeRecopies(reload func(id string) error) (taken bool, _ error) {
+	requests := f.requests.Load()
+	if requests == nil {
+		return false, nil
+	}
+	for _, r := range *requests {
+		if slices.Contains(f.at.Recopies, r.ID) {
+			continue
+		}
+		ids := f.at.capturedIDs()
+		at := slices.IndexFunc(ids, func(id string) bool {
+			t := f.at.Captured[id]
+			return t.Definition != nil && t.Definition.TableName == r.Table
+		})
+		if at < 0 {
+			f.ctx.Log.Warn("a table cannot be copied again, because it is not captured", "table", tableName(r.Table).String())
+		} else if err := reload(ids[at]); err != nil {
+			return false, err
+		}
+		f.at.Recopies, taken = append(slices.Clip(f.at.Recopies), r.ID), true
+	}
+	return taken, nil
+}

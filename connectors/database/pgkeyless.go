@@ -1,0 +1,184 @@
+package database
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"strconv"
+)
+
+// The changes of a table without a key cannot be applied twice. So its snapshot must have exactly the rows that one transaction sees:
+// the position records which other transactions that has seen, and the log skips those.
+//
+// If the table is only appended to, most of its rows are read before that transaction, in ranges of blocks. These are the old rows: those
+// written before a chosen transaction ID. The position has a checksum of their places and writers. The transaction computes that again
+// on the server. If it is the same, the rows emitted are those that the transaction sees, and it only reads the newer ones. Otherwise the
+// table is voided, and the transaction reads all of it.
+
+// pgVisibility is the set of transactions that a query has seen: all before Next, except the Running ones.
+type pgVisibility struct {
+	Next    uint32   `json:"next"`
+	Running []uint32 `json:"running,omitempty"`
+}
+
+// sees compares IDs as the server does, modulo 2^32.
+func (v *pgVisibility) sees(xid uint32) bool {
+	return int32(xid-v.Next) < 0 && !slices.Contains(v.Running, xid)
+}
+
+// blockProgress describes the old rows that were read of a table without a key. snapshot.After has the number of the next block.
+type blockProgress struct {
+	// Cut is the lowest ID of a transaction whose rows are not old. Any ID gives the right result.
+	Cut uint32 `json:"cut"`
+	// Sum adds up the rows' hashes.
+	Sum  uint64 `json:"sum"`
+	Done bool   `json:"done,omitempty"`
+}
+
+// isOld is the condition for an old row. A frozen row keeps its writer's ID, which may have wrapped around; it then counts as newer.
+func (b *blockProgress) isOld() string {
+	return fmt.Sprintf("((xmin::text::bigint - %d) & 4294967295) >= 1073741824", b.Cut)
+}
+
+// rowHash identifies a version of a row by its place, its writer and its file, in which CLUSTER may have moved it to another's place.
+func (t *pgTable) rowHash() string {
+	return fmt.Sprintf("hashtidextended(ctid, xmin::text::bigint # (SELECT pg_relation_filenode(%d)::bigint << 32))", t.OID)
+}
+
+// copiedBlocks records that the old rows before a block were read, or with nil that all were.
+func (p *logPosition) copiedBlocks(next []string, sum uint64) {
+	p.copiedUpTo(next)
+	s := &p.Snapshots[0]
+	s.Blocks = &blockProgress{Cut: s.Blocks.Cut, Sum: s.Blocks.Sum + sum, Done: next == nil}
+}
+
+// leastBlocks is the size of 1 MiB, up to which one transaction reads a whole table.
+const leastBlocks = 128
+
+// pgBlocksQuery returns the number of a table's blocks, the rows in each, a cut, and whether to read it by blocks. Before version 14, the
+// server would scan the whole table for each range.
+const pgBlocksQuery = `SELECT pg_relation_size(oid) / current_setting('block_size')::int,
+		CASE WHEN relpages > 0 AND reltuples > 0 THEN ceil(reltuples / relpages) ELSE 64 END::int, txid_snapshot_xmin(txid_current_snapshot()),
+		current_setting('server_version_num')::int >= 140000 AND relkind = 'r' AND current_setting('track_counts')::bool
+			AND NOT pg_is_in_recovery() AND pg_stat_get_tuples_updated(oid) + pg_stat_get_tuples_deleted(oid) = 0
+	FROM pg_class WHERE oid = $1`
+
+// snapshotWithoutKey reads the first pending snapshot, which is of t.
+func (f *pgFollower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
+	if f.at.Seen[t.id()] == nil {
+		if err := f.readOldRows(ctx, t); err != nil {
+			return err
+		}
+	}
+	return f.readInTransaction(ctx, t)
+}
+
+// readOldRows reads a table by blocks, if it has begun to or that is likely to last.
+func (f *pgFollower) readOldRows(ctx context.Context, t *pgTable) error {
+	rows, err := f.query(ctx, pgBlocksQuery, fmt.Sprint(t.OID))
+	if err != nil || len(rows) == 0 || rows[0][0] == nil { // the transaction finds out that the table is gone
+		return err
+	}
+	blocks, density := toNumber(rows[0][0]), toNumber(rows[0][1])
+	if f.at.Snapshots[0].Blocks == nil && isTrue(rows[0][3]) && blocks > leastBlocks {
+		f.at.copiedUpTo([]string{"0"})
+		f.at.Snapshots[0].Blocks = &blockProgress{Cut: uint32(toNumber(rows[0][2]))}
+	}
+	old := f.at.Snapshots[0].Blocks
+	if old == nil || old.Done {
+		return nil
+	}
+	s := f.scanOf(t, func(reader *pgFollower) pageReader {
+		return func(ctx context.Context, p *snapshotPage) error { return reader.readBlocks(ctx, t, old, p) }
+	})
+	s.byBlocks, s.bound = true, func(_ context.Context, after []string, rows int) ([]string, error) {
+		if end := toNumber(&after[0]) + max(1, uint64(rows)/density); end < blocks {
+			return []string{fmt.Sprint(end)}, nil
+		}
+		return nil, nil
+	}
+	return f.scanTable(ctx, s)
+}
+
+func (f *pgFollower) readBlocks(ctx context.Context, t *pgTable, old *blockProgress, p *snapshotPage) error {
+	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s AND ctid >= '(%s,0)'",
+		t.rowHash(), t.selectList(), t.quoted(`"`), old.isOld(), p.after[0])
+	if p.upTo != nil {
+		text += fmt.Sprintf(" AND ctid < '(%s,0)'", p.upTo[0])
+	}
+	p.whole = true
+	return f.eachBytes(ctx, text, nil, func(values [][]byte) bool {
+		hash, _ := strconv.ParseInt(string(values[0]), 10, 64) // the server has printed this number
+		p.sum += uint64(hash)
+		p.addBytes(values[1:])
+		return true
+	})
+}
+
+// readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over.
+func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
+	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
+	for _, text := range []string{
+		"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SET LOCAL idle_in_transaction_session_timeout = 0",
+		"LOCK TABLE " + t.quoted(`"`) + " IN ACCESS SHARE MODE",
+	} {
+		if _, err := f.query(ctx, text); err != nil {
+			return f.unlessAltered(ctx, t, err)
+		}
+	}
+	rows, err := f.query(ctx, "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())")
+	if err := f.unlessAltered(ctx, t, err); err != nil {
+		return err
+	}
+	condition, voids, err := f.remainingRows(ctx, t)
+	if err == nil {
+		_, err = f.query(ctx, "DECLARE weir NO SCROLL CURSOR FOR "+t.selectFrom()+condition)
+	}
+	if err != nil {
+		return f.unlessAltered(ctx, t, err)
+	}
+	if voids {
+		f.push(event{kind: EventReload, from: &t.rowOrigin})
+	}
+	v := &pgVisibility{Next: uint32(toNumber(rows[0][0]))}
+	for _, row := range rows[1:] {
+		v.Running = append(v.Running, uint32(toNumber(row[0])))
+	}
+	seen := map[string]*pgVisibility{}
+	maps.Copy(seen, f.at.Seen)
+	seen[t.id()], f.at.Seen = v, seen
+	if err := f.save(ctx); err != nil {
+		return err
+	}
+	err = f.copyTable(ctx, &tableScan{from: &t.rowOrigin, read: func(ctx context.Context, p *snapshotPage) error {
+		return f.eachBytes(ctx, fmt.Sprintf("FETCH %d FROM weir", p.limit), nil, func(values [][]byte) bool {
+			p.addBytes(values) // a cursor cannot return the rest of a page again
+			return true
+		})
+	}})
+	if err == nil {
+		_, err = f.query(ctx, "COMMIT")
+	}
+	return err
+}
+
+// remainingRows returns the condition for the rows that the open transaction must read, and whether those emitted so far are void.
+func (f *pgFollower) remainingRows(ctx context.Context, t *pgTable) (condition string, voids bool, _ error) {
+	old, interrupted := f.at.Snapshots[0].Blocks, f.at.Seen[t.id()] != nil
+	if old == nil || interrupted {
+		return "TRUE", interrupted, nil
+	}
+	rows, err := f.query(ctx, fmt.Sprintf("SELECT COALESCE(sum(%s), 0) FROM %s WHERE %s", t.rowHash(), t.quoted(`"`), old.isOld()))
+	if err != nil {
+		return "", false, err
+	}
+	sum, _ := new(big.Int).SetString(*rows[0][0], 10) // the server has printed this number
+	if sum.And(sum, new(big.Int).SetUint64(1<<64-1)).Uint64() == old.Sum {
+		return "NOT " + old.isOld(), false, nil
+	}
+	f.ctx.Log.Info("a table is read again, because it has no key and rows were updated, deleted or moved during its snapshot",
+		"table", t.String())
+	return "TRUE", true, nil
+}

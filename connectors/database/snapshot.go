@@ -1,0 +1,272 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/connectors/kit"
+	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// A snapshot is read in pages, so that no query stays open while the job is backpressured: an open query would block ALTER TABLE,
+// and all writers queued after it. Pages need not be consistent with each other, because the log is replayed from a position
+// before all of them.
+//
+// Several readers each take a chunk: a range of keys that the follower finds by skipping a page of rows in the key's index. So chunks
+// are even however the keys are distributed. They are emitted in order, and the position is one key whatever the number of readers.
+
+// The number of rows in a page grows from snapshotFirstRows to SnapshotConfig.ChunkRows, for as long as it has at most about
+// snapshotPageBytes.
+const (
+	snapshotFirstRows, snapshotMostRows = 512, 8192
+	snapshotPageBytes                   = 8 << 20
+)
+
+// lonePages is how many pages of a table are read before further connections are opened, which a small table would not repay.
+const lonePages = 2
+
+// pageReader fills a page from one connection.
+type pageReader func(context.Context, *snapshotPage) error
+
+// tableScan says how a snapshot reads its table. Its functions are called on the follower's goroutine.
+type tableScan struct {
+	from *rowOrigin
+	// read uses the follower's connection. connect opens another, and is nil if the table has only one reader.
+	read    pageReader
+	connect func(context.Context) (_ pageReader, disconnect func(), _ error)
+	// bound returns the end of the chunk of so many rows that follows a key, or nil if that is the last chunk.
+	bound func(ctx context.Context, after []string, rows int) ([]string, error)
+	// check is called after a query, with its error or nil. It fails if the table no longer has the definition of from. It may be nil.
+	check func(ctx context.Context, failure error) error
+	// byBlocks says that bounds are numbers of PostgreSQL's blocks. Each chunk is then one page, which no checkpoint divides.
+	byBlocks bool
+
+	rows int // of the next page
+}
+
+func (s *tableScan) checked(ctx context.Context, failure error) error {
+	if s.check == nil {
+		return failure
+	}
+	return s.check(ctx, failure)
+}
+
+// copyTable reads the first pending snapshot to its end.
+func (f *follower) copyTable(ctx context.Context, s *tableScan) error {
+	if err := f.scanTable(ctx, s); err != nil {
+		return err
+	}
+	f.push(event{kind: EventSnapshotEnd, from: s.from})
+	return f.endSnapshot(ctx)
+}
+
+func (f *follower) endSnapshot(ctx context.Context) error {
+	f.at.Snapshots = f.at.Snapshots[1:]
+	f.at.fill()
+	return f.save(ctx)
+}
+
+// scanTable emits the rows that follow the position of the first pending snapshot.
+func (f *follower) scanTable(ctx context.Context, s *tableScan) error {
+	s.rows = min(snapshotFirstRows, f.snapshots.mostRows())
+	rows := f.newRowMaker(s)
+	for pages := 0; ; pages++ {
+		if pages == lonePages && f.snapshots.Readers > 1 && s.connect != nil {
+			if done, err := f.scanInParallel(ctx, s); done || err != nil {
+				return err
+			}
+		}
+		p := &snapshotPage{rowMaker: rows, after: f.at.Snapshots[0].After, limit: s.rows}
+		var err error
+		if s.byBlocks {
+			p.upTo, err = s.bound(ctx, p.after, p.limit)
+		}
+		p.failure = err
+		if err == nil {
+			p.fill(ctx, s.read)
+		}
+		if done, err := f.emitPage(ctx, s, p); done || err != nil {
+			return err
+		}
+	}
+}
+
+// emitPage passes on the rows of a page and the position after them. It reports whether they were the table's last.
+func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) (done bool, _ error) {
+	if err := s.checked(ctx, p.failure); err != nil {
+		return false, err
+	}
+	for _, e := range p.events {
+		e.replaces, e.undivided = f.at.Snapshots[0].Partition != 0, s.byBlocks
+		if s.byBlocks {
+			f.push(e)
+		} else if err := f.send(ctx, e); err != nil {
+			return false, err
+		}
+	}
+	f.at.Rows += int64(p.rows)
+	next := p.upTo
+	if p.continues() {
+		next = p.last
+	}
+	done = next == nil
+	switch {
+	case s.byBlocks:
+		f.at.copiedBlocks(next, p.sum)
+	case done: // the end of the snapshot follows, and the subtask knows the last key
+		f.pace(ctx, p)
+		return true, ctx.Err()
+	default:
+		f.at.copiedUpTo(next)
+	}
+	if err := f.save(ctx); err != nil {
+		return false, err
+	}
+	s.rows = min(4*s.rows, f.snapshots.mostRows(), 1+f.snapshots.mostBytes()/(1+p.bytes/max(1, p.rows)))
+	f.pace(ctx, p)
+	return done, ctx.Err()
+}
+
+// chunk is a range of keys that one reader reads.
+type chunk struct {
+	after, upTo []string
+	rows        int
+	pages       chan *snapshotPage // one, unless rows were inserted or are large
+}
+
+// read passes on the pages of a chunk, and closes the channel.
+func (c *chunk) read(ctx context.Context, read pageReader, rows *rowMaker) {
+	defer close(c.pages)
+	for after, limit := c.after, c.rows; ; {
+		p := &snapshotPage{rowMaker: rows, after: after, upTo: c.upTo, limit: limit}
+		p.fill(ctx, read)
+		select {
+		case c.pages <- p:
+		case <-ctx.Done():
+			return
+		}
+		if p.failure != nil || !p.continues() {
+			return
+		}
+		after, limit = p.last, p.rows
+	}
+}
+
+// scanInParallel is scanTable with further connections. It reports false if the server has refused the first of them.
+func (f *follower) scanInParallel(ctx context.Context, s *tableScan) (done bool, _ error) {
+	ctx, stop := context.WithCancel(ctx)
+	// readers has the goroutines, which end with ctx.
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	defer stop()
+	work, window := make(chan *chunk, 2*f.snapshots.Readers), 0
+	defer close(work)
+	for n := range f.snapshots.Readers {
+		read, disconnect, err := s.connect(ctx)
+		if err != nil {
+			f.ctx.Log.Warn("a snapshot has fewer readers than configured, because it cannot open another connection",
+				"table", s.from.String(), "readers", max(1, n), "reason", err)
+			break
+		}
+		rows := f.newRowMaker(s)
+		window += 2 // one chunk that is being read, and one that waits
+		readers.Go(func() {
+			defer disconnect()
+			for c := range work {
+				c.read(ctx, read, rows)
+			}
+		})
+	}
+	if window == 0 {
+		return false, nil
+	}
+	var open []*chunk
+	for after, more := f.at.Snapshots[0].After, true; ; open = open[1:] {
+		for more && len(open) < window {
+			upTo, err := s.bound(ctx, after, s.rows)
+			if err != nil {
+				return false, s.checked(ctx, err)
+			}
+			c := &chunk{after: after, upTo: upTo, rows: s.rows, pages: make(chan *snapshotPage, 1)}
+			work <- c
+			open, after, more = append(open, c), upTo, upTo != nil
+		}
+		for p := range open[0].pages {
+			if done, err := f.emitPage(ctx, s, p); done || err != nil {
+				return done, err
+			}
+		}
+		if ctx.Err() != nil {
+			return false, ctx.Err()
+		}
+	}
+}
+
+// fill reads the page, and records the error.
+func (p *snapshotPage) fill(ctx context.Context, read pageReader) {
+	p.failure = kit.Guard(func() error {
+		if err := read(ctx, p); err != nil {
+			return err
+		}
+		p.finish()
+		return nil
+	})
+}
+
+// continues reports whether the page's range may have rows after its last. A full page that ends with upTo has none.
+func (p *snapshotPage) continues() bool {
+	return !p.whole && (p.rows >= p.limit || p.overflows()) && (p.upTo == nil || !slices.Equal(p.last, p.upTo))
+}
+
+// pace waits until the limits on the load allow for a page that was read.
+func (f *follower) pace(ctx context.Context, p *snapshotPage) {
+	cost := f.snapshots.cost(p.rows, p.bytes)
+	if cost == 0 {
+		return
+	}
+	now := time.Duration(timeservice.Wall{}.Nanos())
+	f.paced = max(f.paced+cost, now)
+	backoff.Sleep(ctx, f.paced-now)
+}
+
+// cost is the time that the limits allot to so many rows and bytes.
+func (c *SnapshotConfig) cost(rows, bytes int) time.Duration {
+	share := func(n, perSecond int) time.Duration {
+		if perSecond == 0 {
+			return 0
+		}
+		return time.Duration(n) * time.Second / time.Duration(perSecond)
+	}
+	return max(share(rows, c.RowsPerSecond), share(bytes, c.BytesPerSecond))
+}
+
+// mostRows and mostBytes bound a page. It has at most a second's worth of a limit, so that the load is even.
+func (c *SnapshotConfig) mostRows() int {
+	rows := cmp.Or(c.ChunkRows, snapshotMostRows)
+	return min(rows, cmp.Or(c.RowsPerSecond, rows))
+}
+
+func (c *SnapshotConfig) mostBytes() int {
+	return min(snapshotPageBytes, cmp.Or(c.BytesPerSecond, snapshotPageBytes))
+}
+
+// estimateRows gives Capture's pending snapshots the server's estimates. ask returns them by the keys of logPosition.Captured.
+func (f *follower) estimateRows(ask func() (map[string]int64, error)) error {
+	if f.selections[0].capture == nil || !slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Estimate == nil }) {
+		return nil
+	}
+	estimates, err := ask()
+	if err != nil {
+		return err
+	}
+	f.at.Snapshots = slices.Clone(f.at.Snapshots)
+	for i := range f.at.Snapshots {
+		s := &f.at.Snapshots[i]
+		s.Estimate = cmp.Or(s.Estimate, new(estimates[s.Table]))
+	}
+	return nil
+}
