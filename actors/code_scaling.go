@@ -76,7 +76,9 @@ func (c Code) Rescaled(g *jobgraph.JobGraph) (*jobgraph.JobGraph, error) {
 
 // WithParams is c with some parameters replaced or added.
 func (c Code) WithParams(params []Param) Code {
-	replaced := func(old Param) bool { return slices.ContainsFunc(params, func(p Param) bool { return p.Name == old.Name }) }
+	replaced := func(old Param) bool {
+		return slices.ContainsFunc(params, func(p Param) bool { return p.Name == old.Name })
+	}
 	c.Params = append(slices.DeleteFunc(slices.Clone(c.Params), replaced), params...)
 	return c
 }
