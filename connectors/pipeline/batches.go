@@ -49,8 +49,7 @@ func (b *batchBuilder) Add(values [][]byte) bool {
 		}
 	}
 	if b.transform != nil {
-		b.rows.SetText(len(values)+eventTypeColumn, eventTypes[operators.Insert])
-		b.rows.SetInt(len(values)+timeColumn, 0)
+		b.transform.setMetadata(b.rows, operators.Insert, &database.Event{Kind: database.EventRead})
 	}
 	return true
 }

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"log/slog"
@@ -77,7 +76,7 @@ func printed(t *testing.T, file string, keyed bool, events ...string) string {
 		return err.Error()
 	}
 	var out strings.Builder
-	w := valuesWriter{bufio.NewWriter(&out)}
+	w, _ := valuesSink{out: &out}.Writer(connectors.WriterContext{}, nil)
 	for _, b := range batches {
 		w.Write(&b, flow.MinTime)
 	}
@@ -116,14 +115,14 @@ func TestTransforms(t *testing.T) {
 		{`projection: 'id, 10 / price AS ratio', filter: price <> 0 AND ratio > 2`, true, "+1,0,a;+2,2,b;>2,9,b;-3,null,null",
 			"}\n[],[2, 5.000000],INSERT;[2, null],[],DELETE;[3, null],[],DELETE;"},
 		{`projection: 'id, id AS copy, name', filter: name = 'a'`, true, ">1,1,hidden;1,1,hidden>1,2,hidden;-1,2,hidden",
-			"}\n" + strings.Repeat("[1, null, null],[],DELETE;", 4)},
+			"}\n[1, 1, null],[],DELETE;"},
 		{`filter: price > 1`, false, "+1,1,a;1,1,a>1,2,a;1,2,a>1,3,a;1,3,a>1,0,a;-1,0,a",
 			"}\n[],[1, 2.0, a],INSERT;[1, 2.0, a],[1, 3.0, a],UPDATE;[1, 3.0, a],[],DELETE;"},
 		{`projection: 'name, price', primary-keys: name`, true, "1,1,a>1,1,b", "primaryKeys=name, options=()}\n[a, 1.0],[b, 1.0],UPDATE;"},
 		{`projection: 'id, name'`, true, "+1,NaN,a", "[],[1, a],INSERT;"},
 		{`primary-keys: name`, true, ">1,1,b", "the table needs REPLICA IDENTITY FULL"},
 		{`primary-keys: name`, true, "-1,null,null", "the table needs REPLICA IDENTITY FULL"},
-		{`projection: 'id + 1 AS k', primary-keys: k`, true, "+1,1,a", "k must be a column of the source"},
+		{`projection: id, primary-keys: k`, true, "+1,1,a", "the projection has no column k"},
 		{`projection: name`, true, "+1,1,a", "lacks the column id of its key"},
 		{`projection: 'id, absent'`, true, "+1,1,a", "absent"},
 		{`projection: 'id, id + 1'`, true, "+1,1,a", "needs a name"},
@@ -191,10 +190,6 @@ func TestKafkaMessages(t *testing.T) {
 			if err := w.Write(&b, flow.MinTime); err != nil {
 				t.Fatal(err)
 			}
-		}
-		d.sink.(*kafkaSink).policy = replica.Policy{Behavior: replica.Evolve}
-		if err := w.Write(&batches[2], flow.MinTime); err == nil || !strings.Contains(err.Error(), "public.t was truncated") {
-			t.Errorf("evolve: %v", err)
 		}
 		if _, err := w.Prepare(1, true); err != nil {
 			t.Fatal(err)

@@ -40,7 +40,7 @@ type file struct {
 type mistake struct {
 	line    int
 	text    string
-	ignored bool // it is no error, but the report of a key without effect
+	ignored bool // it is no error, but a warning, as for a key without effect
 }
 
 // mistakes collects the errors of a file, so that one run reports them all.
@@ -267,9 +267,14 @@ func (k *keys) ignore(reason string, patterns ...string) {
 // ignoreNow reports a key as ignored, if the section has it. It is for a key that has no effect with the value that it has.
 func (k *keys) ignoreNow(key, reason string) {
 	k.known = append(k.known, key)
-	if s, given := k.settings[key]; given {
-		*k.mistakes = append(*k.mistakes, mistake{s.line, fmt.Sprintf("%s: the key '%s' is ignored: %s", k.name, key, reason), true})
+	if _, given := k.settings[key]; given {
+		k.warnf(key, "the key '%s' is ignored: %s", key, reason)
 	}
+}
+
+func (k *keys) warnf(key, format string, args ...any) {
+	k.failf(key, format, args...)
+	(*k.mistakes)[len(*k.mistakes)-1].ignored = true
 }
 
 func (k *keys) finish(refusals ...refusal) {
@@ -289,7 +294,8 @@ func (k *keys) finish(refusals ...refusal) {
 	}
 }
 
-// Ignored returns a message for each key of the file that has no effect in Weir, with its line and the reason.
+// Ignored returns a message for each key of the file that has no effect in Weir, or probably not the intended one, with its line and
+// the reason.
 func (p *Pipeline) Ignored() []string {
 	d, _ := p.define(func(string) (string, error) { return secretref.Placeholder, nil }) // Parse has returned its errors
 	return d.findings.lines(p.fileName, true)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +15,10 @@ import (
 	"github.com/weirstream/weir/connectors/kafka"
 	_ "github.com/weirstream/weir/connectors/kafka/table" // the options of clients
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/javaregexp"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/stream"
 )
@@ -26,16 +27,19 @@ import (
 type kafkaSink struct {
 	connectors.Sink[kafka.Message]
 	cluster                        kafka.Cluster
-	policy                         replica.Policy
+	options                        replica.Options
 	topic                          string // of all messages; "" for one for each table
 	topics                         []topicRule
 	headers                        []kafka.Header
 	tableHeaders                   bool
 	canal, hashesKeys, exactlyOnce bool
+	withSchema                     bool // values have the schema of Kafka Connect
+	values                         formats.JSONOptions
+	keys                           *formats.Format
 }
 
 type topicRule struct {
-	table *regexp.Regexp
+	table *javaregexp.Regexp
 	topic string
 }
 
@@ -44,22 +48,12 @@ func (d *definition) readKafka(k *keys) {
 		topic: k.text("topic", ""), tableHeaders: k.flag("sink.add-tableId-to-header-enabled"),
 		canal:       k.choice("value.format", "", "debezium-json", "canal-json") == "canal-json",
 		hashesKeys:  k.choice("partition.strategy", "", "all-to-zero", "hash-by-key") == "hash-by-key",
-		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once") == "exactly-once",
+		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once", "none") == "exactly-once",
 	}
 	d.sink = s
-	k.choice("key.format", "", "json")
-	k.choice("debezium-json.include-schema.enabled", "", "false")
-	const reason = "messages always have the columns that their table has"
-	if b := d.options.Behavior; b == replica.Exception || b == replica.Ignore {
-		k.failf("type", "schema.change.behavior cannot be '%s': %s", b, reason)
-	}
+	s.readFormats(k)
 	d.readChanges(k)
-	if slices.ContainsFunc(d.options.Excluded, func(c replica.Change) bool {
-		return c != replica.TruncateTable && c != replica.DropTable
-	}) {
-		k.failf("exclude.schema.changes", "only %s and %s can be excluded: %s", replica.TruncateTable, replica.DropTable, reason)
-	}
-	s.policy = d.options.Policy
+	s.options = d.options
 	for _, header := range connector.Split(k.text("sink.custom-header", ""), ",") {
 		key, value, ok := strings.Cut(header, ":")
 		s.headers = append(s.headers, kafka.Header{Key: strings.TrimSpace(key), Value: []byte(strings.TrimSpace(value))})
@@ -70,7 +64,7 @@ func (d *definition) readKafka(k *keys) {
 	const mapping = "sink.tableId-to-topic.mapping"
 	for _, entry := range connector.Split(k.text(mapping, ""), ";") {
 		pattern, topic, _ := strings.Cut(entry, ":")
-		table, err := compilePatterns(pattern)
+		table, err := javaregexp.CompileWhole(selectorExpression(pattern))
 		s.topics = append(s.topics, topicRule{table, strings.TrimSpace(topic)})
 		if err != nil || strings.TrimSpace(topic) == "" {
 			k.failf(mapping, "'%s': %s must be a pattern of tables, a colon, and a topic", mapping, entry)
@@ -78,6 +72,32 @@ func (d *definition) readKafka(k *keys) {
 	}
 	s.connect(k)
 	k.finish()
+}
+
+func (s *kafkaSink) readFormats(k *keys) {
+	format := formats.Debezium.Name
+	if s.canal {
+		format = formats.Canal.Name
+		k.ignore("value.format is canal-json", "debezium-json.*")
+	} else {
+		s.withSchema = k.flag("debezium-json.include-schema.enabled")
+	}
+	s.values = readJSONOptions(k, format+".")
+	if k.choice("key.format", "", "json", "csv") == "csv" {
+		s.keys = formats.CSV(formats.CSVDefaults())
+	} else {
+		s.keys = formats.JSON(readJSONOptions(k, "json."))
+	}
+}
+
+func readJSONOptions(k *keys, prefix string) formats.JSONOptions {
+	k.ignore("it is for reading", prefix+"ignore-parse-errors", prefix+"fail-on-missing-field")
+	return formats.JSONOptions{
+		ISO8601:          k.choice(prefix+"timestamp-format.standard", "", "SQL", "ISO-8601") != "SQL",
+		MapNullKey:       k.choice(prefix+"map-null-key.mode", "", "FAIL", "DROP", "LITERAL"),
+		MapNullLiteral:   k.text(prefix+"map-null-key.literal", "null"),
+		IgnoreNullFields: k.flag(prefix + "encode.ignore-null-fields"), PlainDecimals: k.flag(prefix + "encode.decimal-as-plain-number"),
+	}
 }
 
 // connect reads the properties of the client.
@@ -103,13 +123,13 @@ func (s *kafkaSink) connect(k *keys) {
 	}
 }
 
-// checkProperties refuses the properties that SQL's connector refuses or ignores.
+// checkProperties refuses or reports the properties as SQL's connector does.
 func (s *kafkaSink) checkProperties(k *keys, properties map[string]string) bool {
 	statement, err := parser.Stored("CREATE TABLE t (v STRING) WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'raw')")
 	if err != nil {
 		panic(err)
 	}
-	table, before := statement.(*ast.CreateTable), len(*k.mistakes)
+	table := statement.(*ast.CreateTable)
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		table.Options = append(table.Options, ast.Option{Key: "properties." + name, Value: properties[name]})
 	}
@@ -118,11 +138,11 @@ func (s *kafkaSink) checkProperties(k *keys, properties map[string]string) bool 
 	}
 	_, err = connector.New([]string{"t"}, table, connector.Env{Ignored: func(keys []string, reason string) {
 		for _, key := range keys {
-			k.failf(key, "the key '%s' is not supported: %s; remove it", key, reason)
+			k.ignoreNow(key, reason)
 		}
 	}})
 	k.report(err, func(option string) string { return option })
-	return len(*k.mistakes) == before
+	return err == nil
 }
 
 func (s *kafkaSink) add(in stream.Stream[replica.Batch], o replica.Options) {
@@ -131,30 +151,40 @@ func (s *kafkaSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 
 func (*kafkaSink) wantsOldRows() bool { return true }
 
-func (s *kafkaSink) topicOf(name replica.Name) string {
-	if at := slices.IndexFunc(s.topics, func(r topicRule) bool { return r.table.MatchString(name.String()) }); at >= 0 {
-		return cmp.Or(s.topic, s.topics[at].topic)
+func (s *kafkaSink) topicOf(name replica.Name) (string, error) {
+	for _, rule := range s.topics {
+		if matches, err := rule.table.Match(name.String()); matches || err != nil {
+			return cmp.Or(s.topic, rule.topic), err
+		}
 	}
-	return cmp.Or(s.topic, name.String())
+	return cmp.Or(s.topic, name.String()), nil
 }
 
 func (s *kafkaSink) describe(ctx context.Context, name replica.Name) (string, error) {
-	topics, err := s.cluster.Topics(ctx)
-	if !slices.Contains(topics, s.topicOf(name)) {
-		return "the topic " + s.topicOf(name) + ", which the brokers must create", err
+	topic, err := s.topicOf(name)
+	if err != nil {
+		return "", err
 	}
-	return "the topic " + s.topicOf(name), err
+	topics, err := s.cluster.Topics(ctx)
+	if !slices.Contains(topics, topic) {
+		return "the topic " + topic + ", which the brokers must create", err
+	}
+	return "the topic " + topic, err
 }
 
 // CleanUp implements connectors.Cleaner.
 func (s *kafkaSink) CleanUp() connectors.CleanUp { return connectors.CleanUpOf(s.Sink) }
 
 func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
+	schemas, states, err := openSchemas(ctx, s.options, states)
+	if err != nil {
+		return nil, err
+	}
 	inner, err := s.Sink.Writer(ctx, states)
 	if err != nil {
 		return nil, err
 	}
-	w := &messageWriter{sink: s, log: ctx.Log, tables: map[uint64]*messageTable{}}
+	w := &messageWriter{sink: s, log: ctx.Log, schemas: schemas, tables: map[uint64]*messageTable{}}
 	w.Writer = inner
 	return w, nil
 }

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
@@ -15,42 +17,48 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // messageWriter writes batches as Flink CDC's messages.
 type messageWriter struct {
 	connectors.WrappedWriter[kafka.Message]
-	sink   *kafkaSink
-	log    *slog.Logger
-	tables map[uint64]*messageTable
+	sink    *kafkaSink
+	log     *slog.Logger
+	schemas *schemas
+	tables  map[uint64]*messageTable
 }
 
 // messageTable encodes the rows of one table.
 type messageTable struct {
-	*replica.Table
+	*shownTable
 	row, key formats.Encoder
 	targets  []messageTarget
 }
 
 // messageTarget has what all messages for one target have in common.
 type messageTarget struct {
-	topic              string
-	headers            []kafka.Header
-	keyStart, valueEnd string
+	topic                string
+	headers              []kafka.Header
+	id                   column.Column // the first field of its keys
+	valueStart, valueEnd string
 }
 
-// encodedRow is a row and its key as JSON. The key lacks its opening brace.
-type encodedRow struct{ key, value []byte }
+// change is a message before the parts of a target are added. before and after may be nil.
+type change struct {
+	op            operators.Op
+	keys          [][]byte // by target
+	before, after []byte
+}
 
 func quoted(v any) []byte {
-	text, _ := json.Marshal(v) // it gets only strings
+	text, _ := json.Marshal(v) // it gets only strings, numbers and collections of those
 	return text
 }
 
-func (s *kafkaSink) newTable(t *replica.Table) (_ *messageTable, err error) {
-	var all, key formats.Schema
+func (s *kafkaSink) newTable(t *shownTable) (_ *messageTable, err error) {
+	all, key := formats.Schema{}, formats.Schema{Fields: []types.Field{{Name: "TableId", Type: text}}}
 	for _, c := range t.Columns {
 		all.Fields = append(all.Fields, c.Field)
 	}
@@ -58,8 +66,8 @@ func (s *kafkaSink) newTable(t *replica.Table) (_ *messageTable, err error) {
 	for _, at := range t.Key {
 		key.Fields, keyNames = append(key.Fields, all.Fields[at]), append(keyNames, all.Fields[at].Name)
 	}
-	m, format := &messageTable{Table: t}, formats.JSON(formats.JSONOptions{})
-	if m.row, err = format.Encoder(all); err != nil {
+	m := &messageTable{shownTable: t}
+	if m.row, err = formats.JSON(s.values).Encoder(all); err != nil {
 		return nil, err
 	}
 	for _, name := range t.Targets {
@@ -67,13 +75,18 @@ func (s *kafkaSink) newTable(t *replica.Table) (_ *messageTable, err error) {
 		if i := strings.LastIndexByte(schema, '.'); i >= 0 {
 			namespace, schema = schema[:i], schema[i+1:]
 		}
-		to := messageTarget{topic: s.topicOf(name), headers: s.headers, keyStart: fmt.Sprintf(`{"TableId":%s`, quoted(name.String()))}
+		to := messageTarget{headers: s.headers, id: column.Column{Texts: []string{name.String()}}}
+		if to.topic, err = s.topicOf(name); err != nil {
+			return nil, err
+		}
+		if !topicName.MatchString(to.topic) {
+			return nil, fmt.Errorf("%q is no name of a topic, which has up to 249 ASCII letters, digits, '.', '_' and '-'; add a route", to.topic)
+		}
 		to.valueEnd = fmt.Sprintf(`,"source":{"db":%s,"table":%s}}`, quoted(schema), quoted(name.Table))
 		if s.canal {
 			to.valueEnd = fmt.Sprintf(`,"database":%s,"table":%s,"pkNames":%s}`, quoted(schema), quoted(name.Table), quoted(keyNames))
-		}
-		if t.Key != nil {
-			to.keyStart += ","
+		} else if s.withSchema {
+			to.valueStart, to.valueEnd = fmt.Sprintf(`{"schema":%s,"payload":`, quoted(envelopeSchema(all.Fields))), to.valueEnd+"}"
 		}
 		if s.tableHeaders {
 			to.headers = append([]kafka.Header{
@@ -82,81 +95,118 @@ func (s *kafkaSink) newTable(t *replica.Table) (_ *messageTable, err error) {
 		}
 		m.targets = append(m.targets, to)
 	}
-	m.key, err = format.Encoder(key)
+	m.key, err = s.keys.Encoder(key)
 	return m, err
 }
 
-func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) (err error) {
-	if b.Kind == replica.Schema || w.tables[b.Table.ID] == nil {
-		if w.tables[b.Table.ID], err = w.sink.newTable(b.Table); err != nil {
-			return connectors.Permanent(fmt.Errorf("%s: %w", b.Table.Source, err))
+var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+
+func (w *messageWriter) Snapshot() ([][]byte, error) {
+	states, err := w.Writer.Snapshot()
+	return slices.Concat(states, w.schemas.states()), err
+}
+
+func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
+	if !w.schemas.Admit(b) {
+		return nil
+	}
+	changes, err := w.changesOf(b)
+	if err != nil {
+		return w.schemas.Stop(b.Table, err)
+	}
+	for _, c := range changes {
+		if err := w.send(w.tables[b.Table.ID], c); err != nil {
+			return err
 		}
 	}
-	switch source := b.Table.Source; b.Kind {
+	return nil
+}
+
+// changesOf applies a batch to its table, and returns its messages. An error concerns only that table.
+func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
+	id, source := b.Table.ID, b.Table.Source
+	if b.Kind == replica.Drop {
+		delete(w.tables, id)
+		applies, err := w.schemas.drop(b.Table)
+		if applies {
+			w.log.Warn(source + " was dropped, or is no longer selected; no message reports that")
+		}
+		return nil, err
+	}
+	if b.Kind == replica.Schema || b.Kind == replica.Reload || w.tables[id] == nil {
+		shown, _, err := w.schemas.announce(b.Table)
+		if err != nil {
+			return nil, err
+		}
+		if w.tables[id], err = w.sink.newTable(shown); err != nil {
+			return nil, fmt.Errorf("%s: %w", source, err)
+		}
+	}
+	switch b.Kind {
 	case replica.Rows:
-		return w.writeRows(w.tables[b.Table.ID], &b.Rows)
+		return w.tables[id].changesOf(&b.Rows)
 	case replica.Truncate:
-		return w.skip(replica.TruncateTable, source+" was truncated")
-	case replica.Drop:
-		delete(w.tables, b.Table.ID)
-		return w.skip(replica.DropTable, source+" was dropped, or is no longer selected")
+		applies, err := w.sink.options.Applies(replica.TruncateTable, source+" was truncated")
+		if applies && w.sink.options.Behavior != replica.TryEvolve {
+			return nil, fmt.Errorf("%s was truncated, which no message can express; delete its rows where the topic is read, or list %s in "+
+				"exclude.schema.changes", source, replica.TruncateTable)
+		}
+		if err == nil {
+			w.log.Warn(source + " was truncated; no message reports that")
+		}
+		return nil, err
 	case replica.Reload:
 		if w.sink.exactlyOnce && len(b.Table.Key) == 0 {
-			return connectors.Permanent(fmt.Errorf("%s must be copied again, and has no key by which its messages would replace the "+
-				"earlier ones; exclude it, or set sink.delivery-guarantee to at-least-once", source))
+			return nil, fmt.Errorf("%s must be copied again, and has no key by which its messages would replace the earlier ones; give it "+
+				"primary-keys, or set sink.delivery-guarantee to at-least-once", source)
 		}
 		w.log.Warn(source + " is copied again; its rows are written again, and no message deletes those that it no longer has")
 	}
-	return nil
+	return nil, nil
 }
 
-// skip deals with a change that no message can express.
-func (w *messageWriter) skip(c replica.Change, what string) error {
-	applies, err := w.sink.policy.Applies(c, what)
-	if applies && w.sink.policy.Behavior != replica.TryEvolve {
-		err = connectors.Permanent(fmt.Errorf("%s, which no message can express; list %s in exclude.schema.changes, and resume from the last "+
-			"checkpoint", what, c))
+// encode returns a row as the value after of a change.
+func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) {
+	c.op = b.Op(int(row))
+	if c.after, err = t.row(nil, b, int(row)); err != nil {
+		return c, err
 	}
-	if err == nil {
-		w.log.Warn(what + "; no message reports that")
+	key := column.Batch{N: 1, Columns: make([]column.Column, 1+len(t.Key))}
+	for i, at := range t.Key {
+		key.Columns[1+i].Gather(t.Columns[at].Type.Physical(), 0, &b.Columns[at], []int32{row})
 	}
-	return err
+	c.keys = make([][]byte, len(t.targets))
+	for i := 0; i < len(t.targets) && err == nil; i++ {
+		key.Columns[0] = t.targets[i].id
+		c.keys[i], err = t.key(nil, &key, 0)
+	}
+	return c, err
 }
 
-func (t *messageTable) encode(b *column.Batch, row int) (r encodedRow, err error) {
-	if r.value, err = t.row(nil, b, row); err != nil {
-		return r, err
+func (t *messageTable) changesOf(rows *column.Batch) (all []change, err error) {
+	b, err := t.arrange(rows)
+	if err != nil {
+		return nil, err
 	}
-	keys := *b
-	connector.Narrow(&keys, t.Key, make([]column.Column, len(t.Key)))
-	r.key, err = t.key(nil, &keys, row)
-	r.key = bytes.TrimPrefix(r.key, []byte("{"))
-	return r, err
-}
-
-func (w *messageWriter) writeRows(t *messageTable, b *column.Batch) error {
-	var before encodedRow
+	var old change
 	for _, i := range b.Selected() {
-		row, err := t.encode(b, int(i))
-		switch op := b.Op(int(i)); {
+		c, err := t.encode(&b, i)
+		switch {
 		case err != nil:
-			return connectors.Permanent(fmt.Errorf("%s: %w", t.Source, err))
-		case op == operators.UpdateBefore:
-			before = row
+			return nil, fmt.Errorf("%s: %w", t.Source, err)
+		case c.op == operators.UpdateBefore:
+			old = c
 			continue
-		case op == operators.Delete:
-			err = w.send(t, op, row.key, row.value, nil)
-		case before.key != nil && !bytes.Equal(before.key, row.key): // each key has messages of its own
-			err = cmp.Or(w.send(t, operators.Delete, before.key, before.value, nil), w.send(t, operators.Insert, row.key, nil, row.value))
+		case c.op == operators.Delete:
+			c.before, c.after = c.after, nil
+		case old.keys != nil && !bytes.Equal(old.keys[0], c.keys[0]): // each key has messages of its own
+			all, c.op = append(all, change{op: operators.Delete, keys: old.keys, before: old.after}), operators.Insert
 		default:
-			err = w.send(t, op, row.key, before.value, row.value)
+			c.before = old.after
 		}
-		if err != nil {
-			return err
-		}
-		before = encodedRow{}
+		all, old = append(all, c), change{}
 	}
-	return nil
+	return all, nil
 }
 
 var (
@@ -183,11 +233,11 @@ func (s *kafkaSink) envelope(op operators.Op, before, after []byte) []byte {
 	return fmt.Appendf(nil, `{"before":%s,"after":%s,"op":"%s"`, rows[0], rows[1], debeziumOps[op])
 }
 
-func (w *messageWriter) send(t *messageTable, op operators.Op, key, before, after []byte) error {
-	value := slices.Clip(w.sink.envelope(op, before, after))
-	for _, to := range t.targets {
-		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers}
-		m.Key, m.Value = append([]byte(to.keyStart), key...), append(value, to.valueEnd...)
+func (w *messageWriter) send(t *messageTable, c change) error {
+	value := w.sink.envelope(c.op, c.before, c.after)
+	for i, to := range t.targets {
+		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers, Key: c.keys[i]}
+		m.Value = slices.Concat([]byte(to.valueStart), value, []byte(to.valueEnd))
 		if w.sink.hashesKeys {
 			m.Partition = -1
 		}
@@ -196,4 +246,38 @@ func (w *messageWriter) send(t *messageTable, op operators.Op, key, before, afte
 		}
 	}
 	return nil
+}
+
+var connectTypes = map[types.Kind]string{
+	types.Boolean: "boolean", types.TinyInt: "int16", types.SmallInt: "int16", types.Int: "int32", types.BigInt: "int64",
+	types.Float: "float", types.Double: "double", types.Binary: "bytes", types.Varbinary: "bytes", types.Decimal: "bytes",
+	types.Array: "array", types.Map: "map", types.Row: "struct",
+}
+
+// connectSchema describes how values of a type are written, as Kafka Connect's JSON converter does. Dates and times are strings.
+func connectSchema(t types.Type) map[string]any {
+	schema := map[string]any{"type": cmp.Or(connectTypes[t.Kind], "string"), "optional": !t.NotNull}
+	switch t.Kind {
+	case types.Decimal:
+		schema["name"], schema["version"] = "org.apache.kafka.connect.data.Decimal", 1
+		schema["parameters"] = map[string]string{"scale": strconv.Itoa(t.Scale), "connect.decimal.precision": strconv.Itoa(t.Precision)}
+	case types.Array:
+		schema["items"] = connectSchema(*t.Elem)
+	case types.Map:
+		schema["keys"], schema["values"] = connectSchema(text), connectSchema(*t.Elem)
+	case types.Row:
+		var fields []any
+		for _, f := range t.Fields {
+			field := connectSchema(f.Type)
+			field["field"], fields = f.Name, append(fields, field)
+		}
+		schema["fields"] = fields
+	}
+	return schema
+}
+
+func envelopeSchema(columns []types.Field) map[string]any {
+	row := types.Type{Kind: types.Row, Fields: columns}
+	fields := []types.Field{{Name: "before", Type: row}, {Name: "after", Type: row}}
+	return connectSchema(types.Type{Kind: types.Row, NotNull: true, Fields: fields})
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -79,12 +78,10 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 
 // definition is a parsed pipeline file.
 type definition struct {
-	name        string
-	parallelism int
+	settings
 	source
 	router
 	transforms []transformRule
-	zone       *time.Location
 	sink       sink
 	options    replica.Options
 }
@@ -105,6 +102,7 @@ func (p *Pipeline) define(resolve func(reference string) (string, error)) (*defi
 	d.readPipeline(keysOf(p.file.pipeline))
 	d.readSource(keysOf(p.file.source))
 	d.options.Bounded = d.capture.SnapshotOnly
+	d.checkRuntimeMode(keysOf(p.file.pipeline))
 	d.readSink(keysOf(p.file.sink))
 	for _, r := range p.file.routes {
 		d.readRoute(keysOf(r))

@@ -8,23 +8,26 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/javaregexp"
 )
 
 // splitList splits a list of patterns at the commas that are not within brackets.
 func splitList(list string) (all []string) {
-	depth, from := 0, 0
+	depth, from, inClass := 0, 0, false
 	for i := 0; i <= len(list); i++ {
 		switch {
-		case i == len(list), list[i] == ',' && depth == 0:
+		case i == len(list), list[i] == ',' && depth == 0 && !inClass:
 			if item := strings.TrimSpace(list[from:i]); item != "" {
 				all = append(all, item)
 			}
 			from = i + 1
 		case list[i] == '\\' && i+1 < len(list):
 			i++
-		case strings.IndexByte("([{", list[i]) >= 0:
+		case inClass || list[i] == '[':
+			inClass = list[i] != ']'
+		case list[i] == '(' || list[i] == '{':
 			depth++
-		case strings.IndexByte(")]}", list[i]) >= 0:
+		case list[i] == ')' || list[i] == '}':
 			depth--
 		}
 	}
@@ -41,9 +44,15 @@ func splitPattern(pattern string) []string {
 	return parts
 }
 
+// tablePattern selects tables by their ids.
+type tablePattern struct {
+	*javaregexp.Regexp
+	text string
+}
+
 // route is a rule of the section "route".
 type route struct {
-	source       *regexp.Regexp
+	source       tablePattern
 	sink, symbol string
 }
 
@@ -51,43 +60,57 @@ type router struct {
 	routes     []route
 	firstMatch bool
 	twoParts   bool // the sink's tables are database.table
-	findings   *mistakes
 }
 
-var groupReference = regexp.MustCompile(`\$(\d)`)
+var groupReference = regexp.MustCompile(`\$\d`)
 
-// compilePatterns returns an expression that matches the ids of the tables that a list of patterns selects.
-func compilePatterns(list string) (*regexp.Regexp, error) {
+// routeExpression returns the regular expression for the list of patterns of a route.
+func routeExpression(list string) string {
 	var alternatives []string
 	for _, pattern := range splitList(list) {
 		alternatives = append(alternatives, strings.Join(splitPattern(pattern), `\.`))
 	}
-	return regexp.Compile("^(?:" + strings.Join(alternatives, "|") + ")$")
+	return strings.Join(alternatives, "|")
 }
 
-// readPattern reads the tables of a rule. It returns nil after a mistake.
-func (s *source) readPattern(k *keys) *regexp.Regexp {
-	list := k.required("source-table")
-	for _, one := range splitList(list) {
-		if parts := splitPattern(one); len(parts) == 3 && !s.withDatabase && !strings.Contains(parts[1], "|") {
-			k.failf("source-table", "'source-table': %s would match no table; write schema.table, or set table-id.include-database", one)
+// selectorExpression is routeExpression for transforms and topics. There, Flink CDC ignores case, and matches each part of an id on its
+// own, so that a.b|c selects a.c.
+func selectorExpression(list string) string {
+	alternatives := []string{routeExpression(list)}
+	for _, pattern := range splitList(list) {
+		parts := splitPattern(pattern)
+		if !slices.ContainsFunc(parts, func(part string) bool { return strings.Count(part, "(") != strings.Count(part, ")") }) {
+			alternatives = append(alternatives, "(?:"+strings.Join(parts, `)\.(?:`)+")")
 		}
 	}
-	pattern, err := compilePatterns(list)
-	if err != nil {
-		k.failf("source-table", "'source-table': %v", err)
+	return "(?i)" + strings.Join(alternatives, "|")
+}
+
+// readPattern reads the tables of a rule. Its Regexp is nil after a mistake.
+func (s *source) readPattern(k *keys, expression func(list string) string) tablePattern {
+	const key = "source-table"
+	p := tablePattern{text: k.required(key)}
+	for _, one := range splitList(p.text) {
+		if parts := splitPattern(one); len(parts) == 3 && !s.withDatabase && !strings.Contains(parts[1], "|") {
+			k.failf(key, `'%s': %s would match no table, whose ids have two parts; \. matches any character, and for PostgreSQL, `+
+				"table-id.include-database adds the database", key, one)
+		}
 	}
-	return pattern
+	var err error
+	if p.Regexp, err = javaregexp.CompileWhole(expression(p.text)); err != nil {
+		k.failf(key, "'%s': %v", key, err)
+	}
+	return p
 }
 
 func (d *definition) readRoute(k *keys) {
-	rule := route{source: d.readPattern(k), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
+	rule := route{source: d.readPattern(k, routeExpression), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
 	k.text("description", "") // it is for readers of the file
-	groups := groupReference.FindAllStringSubmatch(rule.sink, -1)
+	groups := groupReference.FindAllString(rule.sink, -1)
 	switch {
-	case rule.source == nil || rule.sink == "":
+	case rule.source.Regexp == nil || rule.sink == "":
 	case rule.symbol == "" && groups != nil:
-		if slices.ContainsFunc(groups, func(g []string) bool { return int(g[1][0]-'0') > rule.source.NumSubexp() }) {
+		if slices.ContainsFunc(groups, func(g string) bool { return int(g[1]-'0') > rule.source.Groups() }) {
 			k.failf("sink-table", "'sink-table' refers to a group that 'source-table' lacks")
 		}
 	case d.twoParts && strings.Count(rule.sink, ".") != 1:
@@ -109,12 +132,19 @@ func (s *source) tableID(name database.TableName) string {
 func (d *definition) targets(name database.TableName) (all []replica.Name, err error) {
 	id := d.tableID(name)
 	for _, r := range d.routes {
-		if !r.source.MatchString(id) || d.firstMatch && all != nil {
+		match, err := r.source.Matcher().Find(id)
+		if err != nil {
+			return nil, fmt.Errorf("matching %s with the route for %s: %w", id, r.source.text, err)
+		}
+		if match == nil || d.firstMatch && all != nil {
 			continue
 		}
 		template := r.sink
 		if r.symbol == "" {
-			template = r.source.ReplaceAllString(id, groupReference.ReplaceAllString(r.sink, "$${$1}"))
+			template = groupReference.ReplaceAllStringFunc(r.sink, func(reference string) string {
+				group := match[2*(reference[1]-'0'):]
+				return id[max(0, group[0]):max(0, group[1])]
+			})
 		}
 		parts := strings.Split(template, ".")
 		if d.twoParts && len(parts) != 2 || slices.Contains(parts, "") {
@@ -137,4 +167,58 @@ func (d *definition) targets(name database.TableName) (all []replica.Name, err e
 		name.Schema = d.database + "." + name.Schema
 	}
 	return []replica.Name{{Database: name.Schema, Table: name.Name}}, nil
+}
+
+// unmatchedRules returns a warning for each route and transform that applies to none of the tables with these ids.
+func (d *definition) unmatchedRules(ids []string) (warnings []string) {
+	check := func(kind string, rules []tablePattern, onlyFirst bool) {
+		taken := map[string]bool{}
+		for _, rule := range rules {
+			matches, applies := false, false
+			for _, id := range ids {
+				if ok, _ := rule.Match(id); ok { // tableOf reports the error
+					matches, applies, taken[id] = true, applies || !taken[id], onlyFirst
+				}
+			}
+			switch {
+			case !matches && len(ids) > 0:
+				warnings = append(warnings, fmt.Sprintf("the %s for %s matches no table; the tables have ids such as %s", kind, rule.text, ids[0]))
+			case matches && !applies:
+				warnings = append(warnings, fmt.Sprintf("the %s for %s has no effect: earlier rules take all its tables", kind, rule.text))
+			}
+		}
+	}
+	var routes, transforms []tablePattern
+	for _, r := range d.routes {
+		routes = append(routes, r.source)
+	}
+	for _, r := range d.transforms {
+		transforms = append(transforms, r.source)
+	}
+	check("route", routes, d.firstMatch)
+	check("transform", transforms, true)
+	return warnings
+}
+
+// sharedKeys returns a warning for each target in which the rows of several tables may replace each other.
+func sharedKeys(tables []*mappedTable) (warnings []string) {
+	type keySpace struct {
+		target    replica.Name
+		constants string
+	}
+	first, warned := map[keySpace]string{}, map[replica.Name]bool{}
+	for _, t := range tables {
+		for _, target := range t.Targets {
+			space := keySpace{target, t.keyConstants()}
+			if other := first[space]; other == "" {
+				first[space] = t.Source
+			} else if len(t.Key) > 0 && !warned[target] {
+				warned[target] = true
+				warnings = append(warnings, fmt.Sprintf("%s and %s are merged into %s, where rows with equal keys replace each other; if their "+
+					"keys overlap, add __schema_name__ and __table_name__ to the projection and the primary-keys of a transform",
+					other, t.Source, target))
+			}
+		}
+	}
+	return warnings
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/plainvalue"
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
@@ -22,13 +21,13 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	}
 	switch {
 	case e.Kind == database.EventDelete:
-		err = c.addRow(t, operators.Delete, e.Before, e.Time)
+		err = c.addRow(t, operators.Delete, e.Before, e)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
 	case t.upserts(e):
-		err = c.addRow(t, operators.UpdateAfter, e.Values, e.Time)
+		err = c.addRow(t, operators.UpdateAfter, e.Values, e)
 	default:
-		err = c.addRow(t, operators.Insert, e.Values, e.Time)
+		err = c.addRow(t, operators.Insert, e.Values, e)
 	}
 	if err != nil {
 		return err
@@ -59,25 +58,18 @@ func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
 		}
 		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
 	}
-	if e.Before != nil && (moved || c.sink.wantsOldRows()) {
-		if err := c.addRow(t, operators.UpdateBefore, e.Before, e.Time); err != nil {
+	if e.Before != nil && (moved || c.sink.wantsOldRows() || t.transform != nil && t.transform.filter != nil) {
+		if err := c.addRow(t, operators.UpdateBefore, e.Before, e); err != nil {
 			return err
 		}
 	}
-	return c.addRow(t, operators.UpdateAfter, e.Values, e.Time)
+	return c.addRow(t, operators.UpdateAfter, e.Values, e)
 }
 
-var eventTypes = map[operators.Op]string{
-	operators.Insert: "+I", operators.UpdateBefore: "-U", operators.UpdateAfter: "+U", operators.Delete: "-D",
-}
-
-func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, at flow.Time) error {
+func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, e *database.Event) error {
 	t.rows.Begin(op)
 	for i, printed := range values {
 		if printed == nil || t.transform != nil && !t.transform.reads[i] {
-			if slices.Contains(t.key, i) {
-				return t.errKey(i)
-			}
 			continue
 		}
 		c.heldBytes += len(*printed)
@@ -92,8 +84,7 @@ func (c *converter) addRow(t *tableRows, op operators.Op, values []*string, at f
 		}
 	}
 	if t.transform != nil {
-		t.rows.SetText(len(values)+eventTypeColumn, eventTypes[op])
-		t.rows.SetInt(len(values)+timeColumn, int64(at))
+		t.transform.setMetadata(t.rows, op, e)
 	}
 	return nil
 }

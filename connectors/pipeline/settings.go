@@ -2,11 +2,20 @@ package pipeline
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/connector"
 )
+
+// settings is the parsed section "pipeline", as far as it is not in replica.Options.
+type settings struct {
+	name        string
+	parallelism int
+	zone        *time.Location
+	findings    *mistakes // of the whole file
+}
 
 func (d *definition) readPipeline(k *keys) {
 	d.findings = k.mistakes
@@ -28,12 +37,21 @@ func (d *definition) readPipeline(k *keys) {
 		}
 	}
 	k.choice("transform.decimal.precision.mode", "decimals follow the rules of SQL", "UP_TO_38")
-	k.choice("execution.runtime-mode", "a pipeline follows its source until it is stopped", "STREAMING")
-	k.choice("sink.partitioning.strategy", "rows are distributed by table and key", "SINK_DEFINED", "PRIMARY_KEY")
+	k.choice(runtimeModeKey, "", "STREAMING", "BATCH")
+	k.ignore("each sink decides how it distributes rows", "sink.partitioning.strategy")
+	k.ignore("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid")
 	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
 	k.finish(
 		refusal{[]string{"user-defined-function", "model"}, "transforms call SQL's built-in functions"},
-		refusal{[]string{"schema.operator.uid"}, "use 'operator.uid.prefix'"},
 		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},
 	)
+}
+
+const runtimeModeKey = "execution.runtime-mode"
+
+// checkRuntimeMode is called once the source is read. A pipeline that only takes a snapshot ends in either mode.
+func (d *definition) checkRuntimeMode(k *keys) {
+	if strings.EqualFold(k.settings[runtimeModeKey].value, "BATCH") && !d.capture.SnapshotOnly {
+		k.failf(runtimeModeKey, "'%s' is 'BATCH', which needs a source whose scan.startup.mode is snapshot", runtimeModeKey)
+	}
 }

@@ -1,11 +1,11 @@
 package pipeline
 
 import (
-	"bufio"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/flow"
@@ -90,7 +90,7 @@ func printedEvents(t *testing.T, d *definition, events ...database.Event) string
 	}
 	h.Snapshot()
 	var out strings.Builder
-	w := valuesWriter{bufio.NewWriter(&out)}
+	w, _ := valuesSink{out: &out}.Writer(connectors.WriterContext{}, nil)
 	for _, b := range operatortest.Take[replica.Batch](h, 0) {
 		w.Write(&b, flow.MinTime)
 	}

@@ -3,37 +3,39 @@ package pipeline
 import (
 	"bufio"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/pipeline/internal/dialect"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/stream"
 )
 
-// valuesSink prints what the source emits, at least once. It is for trying a pipeline.
-type valuesSink struct{ out io.Writer }
+// valuesSink prints Flink CDC's events, at least once. It is for trying a pipeline.
+type valuesSink struct {
+	out     io.Writer
+	options replica.Options
+}
 
 func (d *definition) readValues(k *keys) {
-	sink := valuesSink{os.Stdout}
+	d.readChanges(k)
+	sink := valuesSink{os.Stdout, d.options}
 	if k.choice("print.enabled", "", "true", "false") == "false" {
 		sink.out = io.Discard
 	}
 	d.sink = sink
-	const reason = "the sink 'values' only prints, and prints every schema change"
-	if b := d.options.Behavior; b == replica.Exception || b == replica.Ignore {
-		k.failf("type", "schema.change.behavior cannot be '%s': %s", b, reason)
-	}
-	k.choice("materialized.in.memory", reason, "false")
-	k.choice("error.on.schema.change", reason, "false")
-	k.finish(refusal{[]string{"include.schema.changes", "exclude.schema.changes", "sink.api"}, reason})
+	k.choice("error.on.schema.change", "to fail at a schema change, set schema.change.behavior to exception", "false")
+	k.ignore("it is for the tests of Flink CDC", "materialized.in.memory", "sink.api")
+	k.finish()
 }
 
 func (s valuesSink) add(in stream.Stream[replica.Batch], o replica.Options) {
@@ -41,57 +43,140 @@ func (s valuesSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 }
 
 func (valuesSink) wantsOldRows() bool                                     { return true }
+func (valuesSink) usesTableOption(string) bool                            { return true }
 func (valuesSink) describe(context.Context, replica.Name) (string, error) { return "printed", nil }
 func (valuesSink) Check() error                                           { return nil }
 
 func (valuesSink) Committer(connectors.WriterContext) (connectors.Committer, error) { return nil, nil }
 
-func (s valuesSink) Writer(connectors.WriterContext, [][]byte) (connectors.Writer[replica.Batch], error) {
-	return valuesWriter{bufio.NewWriter(s.out)}, nil
+func (s valuesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
+	schemas, _, err := openSchemas(ctx, s.options, states)
+	return &valuesWriter{Writer: bufio.NewWriter(s.out), schemas: schemas, tables: map[uint64]*shownTable{}}, err
 }
 
-type valuesWriter struct{ *bufio.Writer }
+type valuesWriter struct {
+	*bufio.Writer
+	schemas *schemas
+	tables  map[uint64]*shownTable
+}
 
-func (w valuesWriter) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.Flush() }
-func (w valuesWriter) Snapshot() ([][]byte, error)                       { return nil, nil }
-func (w valuesWriter) Close() error                                      { return w.Flush() }
+func (w *valuesWriter) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.Flush() }
+func (w *valuesWriter) Snapshot() ([][]byte, error)                       { return w.schemas.states(), nil }
+func (w *valuesWriter) Close() error                                      { return w.Flush() }
 
-func (w valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
-	for _, target := range b.Table.Targets {
-		switch b.Kind {
-		case replica.Rows:
-			w.rows(target, b)
-		case replica.Schema:
-			var columns, key []string
-			for i, c := range b.Table.Columns {
-				columns = append(columns, fmt.Sprintf("`%s` %s", c.Name, c.Type))
-				if slices.Contains(b.Table.Key, i) {
-					key = append(key, c.Name)
-				}
-			}
-			fmt.Fprintf(w.Writer, "CreateTableEvent{tableId=%s, schema=columns={%s}, primaryKeys=%s, options=()}\n", target,
-				strings.Join(columns, ","), strings.Join(key, ";"))
-		case replica.Drop:
-			fmt.Fprintf(w.Writer, "DropTableEvent{tableId=%s}\n", target)
-		case replica.Truncate, replica.Reload:
-			fmt.Fprintf(w.Writer, "TruncateTableEvent{tableId=%s}\n", target)
+func (w *valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
+	if !w.schemas.Admit(b) {
+		return nil
+	}
+	if err := w.write(b); err != nil {
+		return w.schemas.Stop(b.Table, err)
+	}
+	return nil
+}
+
+func (w *valuesWriter) write(b *replica.Batch) error {
+	if b.Kind == replica.Drop {
+		delete(w.tables, b.Table.ID)
+		applies, err := w.schemas.drop(b.Table)
+		if applies {
+			w.print(b.Table, "DropTable", "")
+		}
+		return err
+	}
+	if b.Kind == replica.Schema || b.Kind == replica.Reload || w.tables[b.Table.ID] == nil {
+		if err := w.announce(b.Table); err != nil {
+			return err
+		}
+	}
+	switch t := w.tables[b.Table.ID]; b.Kind {
+	case replica.Rows:
+		rows, err := t.arrange(&b.Rows)
+		if err == nil {
+			w.printRows(&t.Table, &rows)
+		}
+		return err
+	case replica.Truncate:
+		applies, err := w.schemas.policy.Applies(replica.TruncateTable, t.Source+" was truncated")
+		if applies {
+			w.print(b.Table, "TruncateTable", "")
+		}
+		return err
+	case replica.Reload:
+		w.print(b.Table, "TruncateTable", "")
+	}
+	return nil
+}
+
+// print prints an event for each target. Flush returns the error.
+func (w *valuesWriter) print(t *replica.Table, event, format string, args ...any) {
+	for _, target := range t.Targets {
+		fmt.Fprintf(w.Writer, "%sEvent{tableId=%s%s}\n", event, target, fmt.Sprintf(format, args...))
+	}
+}
+
+// announce prints the changes of the columns, or the whole table if it is new in this attempt or has another key or name.
+func (w *valuesWriter) announce(given *replica.Table) error {
+	t, changes, err := w.schemas.announce(given)
+	if err != nil {
+		return err
+	}
+	before := w.tables[t.ID]
+	w.tables[t.ID] = t
+	sameColumn := func(a, b int) bool { return before.Columns[a].ID == t.Columns[b].ID }
+	if before == nil || !slices.Equal(before.Targets, t.Targets) || !slices.EqualFunc(before.Key, t.Key, sameColumn) {
+		w.printTable(&t.Table)
+		return nil
+	}
+	for _, c := range changes {
+		switch c.kind {
+		case replica.AddColumn:
+			w.print(given, "AddColumn", ", addedColumns=[ColumnWithPosition{column=`%s` %s, position=LAST, existedColumnName=null}]",
+				c.after.Name, c.after.Type)
+		case replica.DropColumn:
+			w.print(given, "DropColumn", ", droppedColumnNames=[%s]", c.before.Name)
+		case replica.RenameColumn:
+			w.print(given, "RenameColumn", ", nameMapping={%s=%s}", c.before.Name, c.after.Name)
+		case replica.AlterColumnType:
+			w.print(given, "AlterColumnType", ", typeMapping={%s=%s}, oldTypeMapping={%[1]s=%[3]s}", c.after.Name, c.after.Type, c.before.Type)
 		}
 	}
 	return nil
 }
 
-func (w valuesWriter) rows(target replica.Name, b *replica.Batch) {
-	ts, before := b.Table.Types(), ""
-	for _, row := range b.Rows.Selected() {
+func (w *valuesWriter) printTable(t *replica.Table) {
+	var columns, key, properties []string
+	for _, c := range t.Columns {
+		columns = append(columns, fmt.Sprintf("`%s` %s", c.Name, c.Type))
+	}
+	for _, at := range t.Key {
+		key = append(key, t.Columns[at].Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.Properties)) {
+		properties = append(properties, name+"="+t.Properties[name])
+	}
+	partitioning, options := "", ""
+	if len(t.Partitioning) > 0 {
+		partitioning = ", partitionKeys=" + strings.Join(t.Partitioning, ";")
+	}
+	if properties != nil {
+		options = "{" + strings.Join(properties, ", ") + "}"
+	}
+	w.print(t, "CreateTable", ", schema=columns={%s}, primaryKeys=%s%s, options=(%s)", strings.Join(columns, ","), strings.Join(key, ";"),
+		partitioning, options)
+}
+
+func (w *valuesWriter) printRows(t *replica.Table, b *column.Batch) {
+	ts, before := t.Types(), ""
+	for _, row := range b.Selected() {
 		texts := make([]string, len(ts))
-		for i, v := range b.Rows.Values(ts, int(row)) {
-			texts[i] = "null"
-			if v != nil {
-				texts[i] = types.Text(ts[i], v, time.UTC)
+		for i, v := range b.Values(ts, int(row)) {
+			texts[i] = dialect.Text(ts[i], v)
+			if ts[i].IsBytes() && v != nil {
+				texts[i] = base64.StdEncoding.EncodeToString([]byte(v.(string)))
 			}
 		}
 		after, op := strings.Join(texts, ", "), "INSERT"
-		switch b.Rows.Op(int(row)) {
+		switch b.Op(int(row)) {
 		case operators.UpdateBefore:
 			before = after
 			continue
@@ -100,7 +185,7 @@ func (w valuesWriter) rows(target replica.Name, b *replica.Batch) {
 		case operators.Delete:
 			before, after, op = after, "", "DELETE"
 		}
-		fmt.Fprintf(w.Writer, "DataChangeEvent{tableId=%s, before=[%s], after=[%s], op=%s, meta=()}\n", target, before, after, op)
+		w.print(t, "DataChange", ", before=[%s], after=[%s], op=%s, meta=()", before, after, op)
 		before = ""
 	}
 }

@@ -1,0 +1,112 @@
+package pipeline
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// keptMessages is a writer without a broker.
+type keptMessages struct {
+	connectors.Writer[kafka.Message]
+	all []kafka.Message
+}
+
+func (k *keptMessages) Write(m *kafka.Message, _ flow.Time) error {
+	k.all = append(k.all, *m)
+	return nil
+}
+
+// messagesOf runs the steps of a scenario. It returns the messages, the last batch, and the stopped tables.
+func messagesOf(t *testing.T, keys string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
+	d, kept := define(t, kafkaFile("127.0.0.1:1", keys)), &keptMessages{}
+	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler)}
+	w := &messageWriter{sink: d.sink.(*kafkaSink), log: ctx.Log, tables: map[uint64]*messageTable{}}
+	w.Writer = kept
+	w.schemas, _, _ = openSchemas(ctx, w.sink.options, nil)
+	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
+	source := scriptedSource{tables: map[string]*database.TableSchema{}}
+	for _, step := range steps {
+		operatortest.Push(h, 0, source.event(step), flow.MinTime)
+	}
+	h.Snapshot()
+	for _, last = range operatortest.Take[replica.Batch](h, 0) {
+		if err := w.Write(&last, flow.MinTime); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return kept.all, last, fmt.Sprintf("%s", w.schemas.States())
+}
+
+func TestMessagesAreReadBack(t *testing.T) {
+	const table = "t has *id integer, d numeric(6,2), day date, clock time without time zone, seen timestamp with time zone, " +
+		"raw bytea, list integer[], v text"
+	const row = `|100.50|2024-02-29|10:11:12|2024-02-29 10:11:12.345678+00|\x00ff|{1,NULL}|`
+	for keys, format := range map[string]*formats.Format{
+		"":                         formats.Changes(formats.Debezium, formats.JSONOptions{}, false),
+		"value.format: canal-json": formats.Changes(formats.Canal, formats.JSONOptions{}, false),
+		"debezium-json.include-schema.enabled: true":        formats.Changes(formats.Debezium, formats.JSONOptions{}, true),
+		"debezium-json.timestamp-format.standard: ISO-8601": formats.Changes(formats.Debezium, formats.JSONOptions{ISO8601: true}, false),
+	} {
+		messages, sent, _ := messagesOf(t, keys, table, "t + 1"+row+"null", "t ~ 1"+row+"null -> 1"+row+`"é"`, "t - 1"+row+`"é"`)
+		var schema formats.Schema
+		for _, c := range sent.Table.Columns {
+			schema.Fields = append(schema.Fields, types.Field{Name: c.Name, Type: c.Type})
+		}
+		decode, _ := format.Decoder(schema)
+		ts := sent.Table.Types()
+		rows := formats.NewRows(ts)
+		for _, m := range messages {
+			if err := decode(m.Value, rows); err != nil {
+				t.Fatalf("%s: %v", m.Value, err)
+			}
+		}
+		read := rows.Take()
+		if read.N != 4 {
+			t.Fatalf("%s: %d rows", keys, read.N)
+		}
+		for i := range read.N {
+			if got, want := fmt.Sprint(read.Op(i), read.Values(ts, i)), fmt.Sprint(sent.Rows.Op(i), sent.Rows.Values(ts, i)); got != want {
+				t.Errorf("%s: got %s, want %s", keys, got, want)
+			}
+		}
+	}
+}
+
+func TestMessageOptions(t *testing.T) {
+	steps := []string{"t has *id text, v text", "t has *id text, v text, added integer", "t + a,b|null|1"}
+	for keys, want := range map[string]string{
+		"key.format: csv": `public.t,"a,b" {"before":null,"after":{"id":"a,b","v":null,"added":1},"op":"c",`,
+		"debezium-json.encode.ignore-null-fields: true": `"after":{"id":"a,b","added":1},`,
+		"\npipeline: {schema.change.behavior: ignore}":  `{"TableId":"public.t","id":"a,b"} {"before":null,"after":{"id":"a,b","v":null},`,
+		"debezium-json.include-schema.enabled: true": `{"schema":{"fields":[{"field":"before","fields":[{"field":"id","optional":false,` +
+			`"type":"string"},`,
+	} {
+		messages, _, _ := messagesOf(t, keys, steps...)
+		if got := fmt.Sprintf("%s %s", messages[0].Key, messages[0].Value); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s", keys, got)
+		}
+	}
+}
+
+func TestKafkaStopsOneTable(t *testing.T) {
+	messages, _, stops := messagesOf(t, "\npipeline: {schema.change.behavior: evolve}", "a has *id integer", "b has *id integer",
+		"größe has *id integer", "größe + 1", "a truncate", "a + 1", "b + 2", "b drop")
+	if len(messages) != 1 || messages[0].Topic != "public.b" {
+		t.Errorf("got %v", messages)
+	}
+	if !strings.Contains(stops, "public.a was truncated, which no message") || !strings.Contains(stops, "is no name of a topic") {
+		t.Errorf("got %s", stops)
+	}
+}
