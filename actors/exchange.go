@@ -124,8 +124,8 @@ type addressedFrame struct {
 	frame *flow.Frame
 }
 
-// sendFrame posts a frame to a consumer in this process. A restored operator may emit before the region runs, from a timer that is
-// due or a call that returns. Its consumer may not be spawned by then, and the frame would be lost, so it waits. Credit bounds how many.
+// sendFrame posts a frame to a consumer in this process. An operator may emit while it opens, before the region runs.
+// Its consumer may not be spawned by then, and the frame would be lost, so it waits. Credit bounds how many.
 func (s *subtask) sendFrame(to *actor.PID, f *flow.Frame) {
 	if !s.started {
 		s.unsent = append(s.unsent, addressedFrame{to, f})

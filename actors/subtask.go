@@ -100,10 +100,9 @@ type subtask struct {
 	alignment  readerAlignment
 	reporting  bool // the needs of its reader
 
-	// awaitsStart says that restored in-flight data must be processed first, once the region runs. Until then, frames stay in
-	// their lanes, and alarms and results of helper goroutines in deferred.
-	awaitsStart bool
-	deferred    []any
+	// Until the region runs, frames stay in their lanes, and alarms and results of helper goroutines in deferred. Restored in-flight
+	// data must precede them, and a call that waited for credit would keep the subtask from receiving start.
+	deferred []any
 	// unsent holds the frames that were emitted before the region runs.
 	unsent []addressedFrame
 }
@@ -125,9 +124,6 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	s.stats.attach(d.Attempt, meter, env.Clock.Now(), runsAt{in.place, env.nodeName(c.Self().Id) + "/" + subtaskName(id, d.Attempt), cmp.Or(d.Code.Name, d.Code.Job), graph.Vertices[id.Vertex]})
 	s.outbox = newOutbox(s.mailbox.Wake, s.sendFrame)
 	s.outbox.attend, s.mailbox.nudge = s.attend, s.outbox.nudge
-	if env.Workers != nil {
-		s.outbox.over = s.life.over
-	}
 	s.serve(c.Self())
 	props := actor.PropsFromProducer(func() actor.Actor { return s },
 		actor.WithDispatcher(env.dispatcher(in.place.Slot, id.Vertex)), actor.WithMailbox(func() actor.Mailbox { return s.mailbox }))
@@ -175,13 +171,13 @@ func (s *subtask) Receive(c actor.Context) {
 	case takeSnapshot:
 		s.runner.Overtake(s.outbox.unaligned, s.mailbox)
 	case async:
-		if s.awaitsStart {
+		if !s.started {
 			s.deferred = append(s.deferred, m)
 			return
 		}
 		m.done()
 	case alarm:
-		if s.awaitsStart {
+		if !s.started {
 			s.deferred = append(s.deferred, m)
 			return
 		}
@@ -206,12 +202,16 @@ func (s *subtask) control(msg any) (handled bool) {
 		s.runner.CheckpointCompleted(m.Checkpoint)
 	case start:
 		s.started = true
+		if s.env.Workers != nil {
+			s.outbox.over = s.life.over
+		}
 		s.sendEarlyFrames()
 		s.dial()
 		if !s.deploy.Last {
-			s.begin()
+			s.runner.Start()
 			s.readShuffles()
 		}
+		s.postDeferred()
 		s.relayWatermark()
 		s.startAlignment()
 		if s.deploy.Last {
@@ -255,6 +255,14 @@ func (s *subtask) control(msg any) (handled bool) {
 	return true
 }
 
+// postDeferred delivers what has waited for the region to start.
+func (s *subtask) postDeferred() {
+	for _, m := range s.deferred {
+		s.mailbox.PostUserMessage(m)
+	}
+	s.deferred = nil
+}
+
 func (s *subtask) checkpointCompleted(id flow.CheckpointID) {
 	s.completed = max(s.completed, id)
 	s.given.completed(id)
@@ -290,10 +298,7 @@ func (s *subtask) Open() bool {
 	if s.outbox.urgent {
 		return !s.runner.SnapshotStalled(s.outbox.unaligned, s.mailbox)
 	}
-	// Without debloating the first frames are full. They wait for the start, by which the subtask knows whether to cut them
-	// into pieces for unaligned checkpoints.
-	early := s.awaitsStart || !s.started && s.env.Debloat.Disabled
-	return drained && !s.runner.Blocked() && !early
+	return drained && !s.runner.Blocked() && s.started
 }
 
 // Next implements Hooks.

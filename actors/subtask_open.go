@@ -50,7 +50,7 @@ func (s *subtask) open(c actor.Context) {
 // opened reports that the subtask is ready.
 func (s *subtask) opened(c actor.Context, runner *operators.TaskRunner) {
 	s.closeFiles()
-	s.runner, s.awaitsStart = runner, runner.AwaitsStart()
+	s.runner = runner
 	s.publishWiring()
 	s.env.note(s.self.Id, fmt.Sprintf("attempt %d is restored, from %s", int64(s.deploy.Attempt), s.origin()))
 	s.flushedAt = s.env.Clock.Nanos()

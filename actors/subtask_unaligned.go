@@ -48,16 +48,6 @@ func (s *subtask) attend() {
 	}
 }
 
-// begin lets a subtask whose region has started process its restored in-flight data, and then what has waited for that.
-func (s *subtask) begin() {
-	s.awaitsStart = false
-	s.runner.Start()
-	for _, m := range s.deferred {
-		s.mailbox.PostUserMessage(m)
-	}
-	s.deferred = nil
-}
-
 // acknowledgement is the message that reports a snapshot.
 func acknowledgement(ack checkpoint.Ack, unaligned bool, inFlight int64) any {
 	if unaligned {
