@@ -104,6 +104,20 @@ func TestStateFollowsUIDs(t *testing.T) {
 	})
 }
 
+// The new chains separate a finished operator from its source, and join a running one to a source that has ended.
+func TestOperatorsFinishOnceInWhateverChain(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		startNodes(s, 1, 2)
+		dir, from := s.moved("", nil, "stop", "ending")
+		s.checkSums(dir, "ended")
+		dir, _ = s.moved(from, []string{"-p", "2"}, "ending")
+		if _, err := os.Stat(filepath.Join(dir, "ended")); err == nil {
+			s.Error("an operator has finished a second time")
+		}
+		s.checkSums(dir, "open", "list")
+	})
+}
+
 // Release 0.4 has stored the state of all operators under the heads of their chains.
 func TestSavepointOfRelease04(t *testing.T) {
 	withSDKs(t, func(s suite) {
@@ -135,7 +149,7 @@ func TestTTLIsSwitchedOnAndOff(t *testing.T) {
 func TestProgramSeesInputsEndAndCauses(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		s.sameLines(s.run("--local", "-Drestart-strategy=none", "-c", "Sides", s.jar, s.TempDir()+"/ended"),
-			"ended [1, 2]\ncause Sides$Refused: no: 7\ncause java.lang.ArithmeticException: / by zero\n")
+			"one input 7\nended [1, 2]\ncause Sides$Refused: no: 7\ncause java.lang.ArithmeticException: / by zero\n")
 		s.fails("overrides processWatermark1", "--local", "-c", "Sides", s.jar)
 	})
 }

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.functions.AbstractRichFunction;
 import org.apache.flink.api.common.functions.OpenContext;
 import org.apache.flink.api.common.state.ListState;
 import org.apache.flink.api.common.state.ListStateDescriptor;
@@ -32,8 +33,8 @@ import org.apache.flink.util.Collector;
 /**
  * Sums numbers in operator state and in keyed state, of operators that are not the heads of their chains. The arguments are a directory
  * and words: "stop" prints a savepoint after some numbers, and otherwise the sums are written there. "short" leaves an operator out, and
- * "filter" adds one. "ttl" gives keyed state a TTL. The savepoint in the folder testdata is of this program,
- * so its uids and its states must not change.
+ * "filter" adds one. "ttl" gives keyed state a TTL, and "ending" adds branches that end early. The savepoint in the folder testdata is of
+ * this program, so its uids and its states must not change.
  */
 public class Moved {
     private static final long NUMBERS = 3000, KEYS = 5;
@@ -41,11 +42,13 @@ public class Moved {
     /** Passes the numbers on, and at the end writes its sum to a file. */
     static class ListSum extends AbstractStreamOperator<Long> implements OneInputStreamOperator<Long, Long> {
         private final String dir;
+        private final String name;
         private ListState<Long> saved;
         private long sum;
 
-        ListSum(String dir) {
+        ListSum(String dir, String name) {
             this.dir = dir;
+            this.name = name;
             Legacy.chain(this);
         }
 
@@ -57,7 +60,7 @@ public class Moved {
 
         @Override
         public void finish() throws IOException {
-            write(dir, "list", sum);
+            write(dir, name, sum);
         }
 
         @Override
@@ -128,6 +131,41 @@ public class Moved {
         }
     }
 
+    /** Its first subtask emits all numbers and ends. If it lasts, the others wait until they are cancelled. */
+    static class Uneven extends AbstractRichFunction implements Legacy.ParallelSource<Long> {
+        private final boolean lasts;
+        private volatile boolean cancelled;
+
+        Uneven(boolean lasts) {
+            this.lasts = lasts;
+        }
+
+        @Override
+        public void run(SourceContext<Long> out) throws InterruptedException {
+            boolean first = getRuntimeContext().getTaskInfo().getIndexOfThisSubtask() == 0;
+            for (long n = 0; first && n < NUMBERS; n++) {
+                out.collect(n);
+            }
+            while (!first && lasts && !cancelled) {
+                Thread.sleep(100);
+            }
+        }
+
+        @Override
+        public void cancel() {
+            cancelled = true;
+        }
+    }
+
+    /** Adds branches that have ended, wholly or in one subtask, when the job is stopped. Their chains differ at parallelism 1 and 2. */
+    private static void addEnding(StreamExecutionEnvironment env, String dir, boolean stop) {
+        env.fromSequence(0, NUMBERS - 1).uid("side").setParallelism(1).map(n -> n).uid("passes")
+            .transform("ended", Types.LONG, new ListSum(dir, "ended")).uid("ended");
+        env.addSource(new Uneven(stop), Types.LONG).uid("uneven").setParallelism(2)
+            .transform("first", Types.LONG, new ListSum(dir, "first")).uid("first").setParallelism(2)
+            .transform("open", Types.LONG, new ListSum(dir, "open")).uid("open");
+    }
+
     private static void write(String dir, String name, long sum) throws IOException {
         Files.writeString(Files.createTempFile(Files.createDirectories(Path.of(dir, name)), "", ""), sum + "\n");
     }
@@ -144,14 +182,18 @@ public class Moved {
             numbers = numbers.filter(n -> true).startNewChain();
         }
         if (!words.contains("short")) {
-            numbers = numbers.transform("list", Types.LONG, new ListSum(dir)).uid("list");
+            numbers = numbers.transform("list", Types.LONG, new ListSum(dir, "list")).uid("list");
         }
         numbers = numbers.keyBy(n -> n % KEYS).process(new KeyedSum(dir, "head", ttl)).uid("head");
         DataStreamUtils.reinterpretAsKeyedStream(numbers, n -> n % KEYS).process(new KeyedSum(dir, "inner", ttl)).uid("inner");
+        List<String> awaited = words.contains("ending") ? List.of("running", "ended", "first") : List.of("running");
+        if (words.contains("ending")) {
+            addEnding(env, dir, words.contains("stop"));
+        }
         JobClient job = env.executeAsync("moved");
         var result = job.getJobExecutionResult();
         if (words.contains("stop")) {
-            while (!result.isDone() && !new File(dir, "running").exists()) {
+            while (!result.isDone() && !awaited.stream().allMatch(name -> new File(dir, name).exists())) {
                 Thread.sleep(100);
             }
             System.out.println("savepoint=" + Resumed.stop(job, dir));

@@ -5,6 +5,7 @@ import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.BoundedMultiInput;
+import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
 import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
@@ -49,6 +50,20 @@ public class Sides {
         public void processWatermark1(Watermark watermark) {}
     }
 
+    /** Can have one input or two, and gets one. */
+    static class Either extends Watches implements OneInputStreamOperator<Long, Long> {
+        @Override
+        public void processElement(StreamRecord<Long> record) {
+            System.out.println("one input " + record.getValue());
+        }
+
+        @Override
+        public void endInput(int input) {}
+
+        @Override
+        public void finish() {}
+    }
+
     static class Refused extends Exception {
         Refused(String message) {
             super(message);
@@ -72,6 +87,7 @@ public class Sides {
             }
             return n;
         })).transform("sides", Types.LONG, args.length == 0 ? new Watches() : new Ends(file));
+        env.fromSequence(7, 7).transform("either", Types.LONG, new Either());
         env.execute();
         env.fromSequence(0, 0).map(Sides::divide);
         try {

@@ -7,6 +7,7 @@ import org.apache.flink.api.java.io.CollectionInputFormat;
 import org.apache.flink.contrib.streaming.state.EmbeddedRocksDBStateBackend;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.SinkFunction;
+import org.apache.flink.streaming.api.functions.source.ParallelSourceFunction;
 import org.apache.flink.streaming.api.functions.source.SourceFunction;
 import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.ChainingStrategy;
@@ -15,6 +16,8 @@ import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 /** What Flink 2 has moved or removed. */
 class Legacy {
     interface Source<T> extends SourceFunction<T> {}
+
+    interface ParallelSource<T> extends ParallelSourceFunction<T> {}
 
     interface Sink<T> extends SinkFunction<T> {}
 

@@ -4,6 +4,7 @@ import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.legacy.SinkFunction;
+import org.apache.flink.streaming.api.functions.source.legacy.ParallelSourceFunction;
 import org.apache.flink.streaming.api.functions.source.legacy.SourceFunction;
 import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
@@ -11,6 +12,8 @@ import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 /** What Flink 2 has moved or added. */
 class Legacy {
     interface Source<T> extends SourceFunction<T> {}
+
+    interface ParallelSource<T> extends ParallelSourceFunction<T> {}
 
     interface Sink<T> extends SinkFunction<T> {}
 

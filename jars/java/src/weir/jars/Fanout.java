@@ -30,6 +30,10 @@ final class Fanout implements Release.OperatorOutput {
         only = routes.length == 1 && tag == null && copier == null ? target.processor() : null;
     }
 
+    boolean isEmpty() {
+        return routes.length == 0;
+    }
+
     @Override
     public void collect(StreamRecord<Object> record) {
         if (only == null) {

@@ -52,6 +52,7 @@ final class Operator implements OperatorEventDispatcher {
     /** Whether it gets its records key by key, and so keeps only the state of the current key. */
     final boolean sorted;
     private final Task task;
+    private final int inputs;
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
     private StateTable table;
@@ -76,6 +77,8 @@ final class Operator implements OperatorEventDispatcher {
             StreamOperatorFactoryUtil.createOperator(factory, task, config, output, this);
         operator = created.f0;
         timers = created.f1;
+        boolean one = operator instanceof Input, two = operator instanceof TwoInputStreamOperator;
+        inputs = one && two ? config.getInputs(loader).length : two ? 2 : one ? 1 : 0;
     }
 
     void open(StateTable keyed) throws Exception {
@@ -94,11 +97,11 @@ final class Operator implements OperatorEventDispatcher {
     }
 
     int inputs() {
-        return operator instanceof TwoInputStreamOperator ? 2 : operator instanceof Input ? 1 : 0;
+        return inputs;
     }
 
     Target input(int index) {
-        if (!(operator instanceof TwoInputStreamOperator two)) {
+        if (inputs == 1 || !(operator instanceof TwoInputStreamOperator two)) {
             return new OneInput((Input) operator, RecordProcessorUtils.getRecordProcessor((Input) operator));
         }
         return index == 0

@@ -31,13 +31,28 @@ final class OperatorStates {
     /** How far a subtask was. CONCLUDED is ENDED at the last checkpoint of a job. */
     static final int RUNNING = 0, ENDED = 1, CONCLUDED = 2;
 
+    /** The earlier parallelism of an operator, and those of its subtasks whose input had ended. */
+    private record Ends(int parallelism, BitSet subtasks) {
+        Ends(int parallelism) {
+            this(parallelism, new BitSet());
+        }
+
+        boolean all() {
+            return subtasks.cardinality() == parallelism;
+        }
+
+        boolean include(TaskInfo subtask) {
+            return all() || parallelism == subtask.getNumberOfParallelSubtasks() && subtasks.get(subtask.getIndexOfThisSubtask());
+        }
+    }
+
     private final TaskInfo info;
     private final long checkpoint;
-    /** The earlier parallelism of the chain's head. */
-    private int before;
     private boolean concluded;
-    /** The earlier subtasks whose input had ended. */
-    private final BitSet finished = new BitSet();
+    /** Is null if the chain's head has left no state. */
+    private Ends ofHead;
+    /** By ID, for the operators with state. They may have been in different chains. */
+    private final Map<String, Ends> ends = new HashMap<>();
     /** By operator ID and earlier subtask. */
     private final Map<String, List<List<OperatorStateHandle>>> handles = new HashMap<>();
     /** The names of the operators that have any state, keyed state included, by ID. */
@@ -50,16 +65,18 @@ final class OperatorStates {
         this.info = info;
         checkpoint = in.readLong();
         for (int n = in.readInt(); n > 0; n--) {
-            boolean ofHead = in.readBoolean();
+            boolean head = in.readBoolean();
             DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in));
             int subtask = part.readInt(), parallelism = part.readInt(), ending = part.readByte();
             concluded |= ending == CONCLUDED;
-            if (ofHead) {
-                before = parallelism;
-                finished.set(subtask, ending != RUNNING);
+            if (head) {
+                ofHead = ofHead == null ? new Ends(parallelism) : ofHead;
+                ofHead.subtasks.set(subtask, ending != RUNNING);
             }
             while (part.available() > 0) {
-                read(subtask, parallelism, part);
+                String id = Wire.readText(part);
+                ends.computeIfAbsent(id, k -> new Ends(parallelism)).subtasks.set(subtask, ending != RUNNING);
+                read(id, subtask, parallelism, part);
             }
         }
     }
@@ -70,8 +87,8 @@ final class OperatorStates {
         saved.getSubtaskStates().forEach((subtask, state) -> all.set(subtask, List.copyOf(state.getManagedOperatorState())));
         handles.put(id.toHexString(), all);
         if (head) {
-            before = saved.getParallelism();
-            finished.set(0, before, saved.isFullyFinished());
+            ofHead = new Ends(saved.getParallelism());
+            ofHead.subtasks.set(0, saved.getParallelism(), saved.isFullyFinished());
         }
     }
 
@@ -91,12 +108,18 @@ final class OperatorStates {
 
     /** Reports whether all earlier subtasks had reached the end of their input. */
     boolean allFinished() {
-        return before > 0 && finished.cardinality() == before;
+        return ofHead != null && ofHead.all();
     }
 
     /** Reports whether this subtask continues one that had reached the end of its input. */
     boolean finished() {
-        return allFinished() || before == info.getNumberOfParallelSubtasks() && finished.get(info.getIndexOfThisSubtask());
+        return ofHead != null && ofHead.include(info);
+    }
+
+    /** Is finished() for one operator. It returns the given answer for an operator without state. */
+    boolean finished(OperatorID id, boolean stateless) {
+        Ends own = ends.get(id.toHexString());
+        return own == null ? stateless : own.include(info);
     }
 
     /** Returns the snapshot of a subtask, given what {@link #write} has written for its operators. It is empty if it says nothing. */
@@ -133,8 +156,7 @@ final class OperatorStates {
         }
     }
 
-    private void read(int subtask, int parallelism, DataInputDeserializer in) throws IOException {
-        String id = Wire.readText(in);
+    private void read(String id, int subtask, int parallelism, DataInputDeserializer in) throws IOException {
         stateful.put(id, Wire.readText(in));
         if (!in.readBoolean()) {
             return;

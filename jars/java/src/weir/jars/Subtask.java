@@ -47,6 +47,8 @@ final class Subtask implements Session {
     private final DataOutputSerializer reply = Wire.buffer();
     /** The operators, each after the one that feeds it. */
     private final List<Operator> chain = new ArrayList<>();
+    /** Those that have finished before the restored checkpoint. */
+    private final List<Operator> finishedEarlier = new ArrayList<>();
     /** What close() has to close, in order. */
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Target> inputs = new ArrayList<>();
@@ -167,9 +169,7 @@ final class Subtask implements Session {
             operator.open(table);
         }
         connectHead(chain.get(0));
-        if (source instanceof Reader ? states.allFinished() : states.finished()) { // a reader may get the splits of another
-            progress = Progress.ENDED_EARLIER;
-        }
+        restoreProgress(states);
         if (states.concluded()) {
             conclude();
         }
@@ -178,6 +178,15 @@ final class Subtask implements Session {
             wire.wake();
         });
         reply.writeBoolean(source == null && chain.stream().anyMatch(o -> o.operator instanceof TimestampsAndWatermarksOperator));
+    }
+
+    /** The operators may come from different chains, of which only some had ended. One without state follows the head. */
+    private void restoreProgress(OperatorStates states) {
+        boolean ended = source instanceof Reader ? states.allFinished() : states.finished(); // a reader may get the splits of another
+        if (ended || source == null && chain.stream().anyMatch(o -> states.finished(o.config.getOperatorID(), false))) {
+            progress = Progress.ENDED_EARLIER;
+            chain.stream().filter(o -> states.finished(o.config.getOperatorID(), true)).forEach(finishedEarlier::add);
+        }
     }
 
     /** Counts the time until the next turn as backpressure, and asks for that turn. */
@@ -270,7 +279,8 @@ final class Subtask implements Session {
             return;
         }
         for (Operator operator : chain) {
-            if (progress != Progress.ENDED_EARLIER || operator.factory instanceof SinkWriterOperatorFactory) {
+            boolean again = progress == Progress.ENDED_EARLIER && finishedEarlier.contains(operator);
+            if (!again || operator.factory instanceof SinkWriterOperatorFactory) {
                 operator.finish();
             }
         }
@@ -352,8 +362,8 @@ final class Subtask implements Session {
             source.checkFailure();
         }
         pause();
-        if (!finished || finalCheckpoints) {
-            for (Operator operator : chain) {
+        for (Operator operator : chain) {
+            if (!finished || finalCheckpoints || operator.output.isEmpty()) { // a sink was told that checkpoints are on, and may flush here
                 operator.operator.prepareSnapshotPreBarrier(checkpoint);
             }
         }

@@ -17,10 +17,10 @@ import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
 import org.apache.flink.streaming.api.operators.InputSelectable;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
-import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
 import org.apache.flink.streaming.api.operators.UdfStreamOperatorFactory;
 import org.apache.flink.streaming.runtime.operators.sink.CommitterOperatorFactory;
 import org.apache.flink.streaming.runtime.tasks.MultipleInputStreamTask;
+import org.apache.flink.streaming.runtime.tasks.TwoInputStreamTask;
 
 /** Collects what a job uses that Weir cannot run, so that one refusal names all of it. */
 final class Support {
@@ -64,7 +64,8 @@ final class Support {
         } else if (InputSelectable.class.isAssignableFrom(factory.getStreamOperatorClass(loader))
             && !SortedInputs.awaitsBroadcast(factory.getStreamOperatorClass(loader))) {
             add("an InputSelectable operator" + in);
-        } else if (!batch && watchesOneInput(factory.getStreamOperatorClass(loader))) {
+        } else if (!batch && node.getJobVertexClass() == TwoInputStreamTask.class
+            && watchesOneInput(factory.getStreamOperatorClass(loader))) {
             add("an operator that overrides processWatermark1 or processWatermark2" + in);
         } else if (node.getOutEdges().stream().anyMatch(edge -> edge.getIntermediateDatasetIdToProduce() != null)) {
             add("cache()" + in);
@@ -75,9 +76,8 @@ final class Support {
 
     /** Weir merges the watermarks of both inputs, which makes no difference only to Flink's own methods. */
     private static boolean watchesOneInput(Class<?> operator) {
-        return TwoInputStreamOperator.class.isAssignableFrom(operator) && Arrays.stream(operator.getMethods()).anyMatch(method ->
-            method.getName().matches("processWatermark[12]")
-                && method.getDeclaringClass().getClassLoader() != StreamNode.class.getClassLoader());
+        return Arrays.stream(operator.getMethods()).anyMatch(method -> method.getName().matches("processWatermark[12]")
+            && method.getDeclaringClass().getClassLoader() != StreamNode.class.getClassLoader());
     }
 
     private static boolean needsMaster(OutputFormat<?> format) throws IOException {
