@@ -134,6 +134,13 @@ func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
 		return nil, err
 	}
 	if b.Kind == replica.Schema || b.Kind == replica.Reload || w.tables[id] == nil {
+		if before := w.tables[id]; before != nil && !slices.Equal(before.Targets, b.Table.Targets) {
+			if w.sink.options.Behavior == replica.Exception {
+				return nil, fmt.Errorf("%s was renamed to %s, and schema.change.behavior is 'exception'; route it to its earlier target",
+					before.Source, source)
+			}
+			w.log.Warn(before.Source + " was renamed to " + source + "; its later messages have the new name, and may go to another topic")
+		}
 		shown, _, err := w.schemas.announce(b.Table)
 		if err != nil {
 			return nil, err

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -17,8 +18,9 @@ import (
 // source's tables, and the tables that they have stopped.
 type schemas struct {
 	*replica.Stops
-	policy replica.Policy
-	tables map[uint64][]shownColumn
+	policy  replica.Policy
+	tables  map[uint64][]shownColumn
+	encoded []byte // tables as a state; nil after a change
 }
 
 // shownColumn is a column as a sink shows it.
@@ -26,7 +28,14 @@ type shownColumn struct {
 	ID   int
 	Name string
 	Type types.Type
-	Gone bool `json:",omitempty"` // the source no longer has it, so it is NULL
+	Gone bool // the source no longer has it, so it is NULL
+}
+
+// storedColumn is a shownColumn in the state, with its type as SQL writes it.
+type storedColumn struct {
+	ID         int
+	Name, Type string
+	Gone       bool `json:",omitempty"`
 }
 
 // columnChange is a change that was applied. before is zero for an added column, and after for a dropped one.
@@ -47,20 +56,47 @@ func openSchemas(ctx connectors.WriterContext, o replica.Options, states [][]byt
 	for _, state := range states {
 		if encoded, ok := bytes.CutPrefix(state, []byte(schemasPrefix)); !ok {
 			others = append(others, state)
-		} else if err := json.Unmarshal(encoded, &s.tables); err != nil {
+		} else if err := s.restore(encoded); err != nil {
 			return nil, nil, fmt.Errorf("the columns in the sink's state: %w", err)
 		}
 	}
 	return s, others, nil
 }
 
+func (s *schemas) restore(encoded []byte) error {
+	var stored map[uint64][]storedColumn
+	if err := json.Unmarshal(encoded, &stored); err != nil {
+		return err
+	}
+	for id, columns := range stored {
+		for _, c := range columns {
+			t, err := parser.Type(c.Type)
+			if err != nil {
+				return err
+			}
+			s.tables[id] = append(s.tables[id], shownColumn{c.ID, c.Name, t, c.Gone})
+		}
+	}
+	return nil
+}
+
 func (s *schemas) states() [][]byte {
-	return append(s.States(), append([]byte(schemasPrefix), quoted(s.tables)...))
+	if s.encoded == nil {
+		stored := map[uint64][]storedColumn{}
+		for id, columns := range s.tables {
+			for _, c := range columns {
+				stored[id] = append(stored[id], storedColumn{c.ID, c.Name, c.Type.Full(), c.Gone})
+			}
+		}
+		s.encoded = append([]byte(schemasPrefix), quoted(stored)...)
+	}
+	return append(s.States(), s.encoded)
 }
 
 // drop forgets a table, and reports whether the change applies.
 func (s *schemas) drop(t *replica.Table) (bool, error) {
 	delete(s.tables, t.ID)
+	s.encoded = nil
 	return s.policy.Applies(replica.DropTable, t.Source+" was dropped, or is no longer selected")
 }
 
@@ -84,7 +120,7 @@ func (s *schemas) announce(t *replica.Table) (_ *shownTable, applied []columnCha
 	}
 	shown, err := show(t, e.columns)
 	if err == nil {
-		s.tables[t.ID] = e.columns
+		s.tables[t.ID], s.encoded = e.columns, nil
 	}
 	return shown, e.applied, err
 }

@@ -42,7 +42,8 @@ func (d *definition) readPipeline(k *keys) {
 	k.ignore("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid")
 	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
 	k.finish(
-		refusal{[]string{"user-defined-function", "model"}, "transforms call SQL's built-in functions"},
+		refusal{[]string{"user-defined-function", "model"},
+			"transforms have the built-in functions of Flink CDC and of SQL, and run no Java"},
 		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},
 	)
 }

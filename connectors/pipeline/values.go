@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -170,10 +171,7 @@ func (w *valuesWriter) printRows(t *replica.Table, b *column.Batch) {
 	for _, row := range b.Selected() {
 		texts := make([]string, len(ts))
 		for i, v := range b.Values(ts, int(row)) {
-			texts[i] = dialect.Text(ts[i], v)
-			if ts[i].IsBytes() && v != nil {
-				texts[i] = base64.StdEncoding.EncodeToString([]byte(v.(string)))
-			}
+			texts[i] = valueText(ts[i], v)
 		}
 		after, op := strings.Join(texts, ", "), "INSERT"
 		switch b.Op(int(row)) {
@@ -188,4 +186,33 @@ func (w *valuesWriter) printRows(t *replica.Table, b *column.Batch) {
 		w.print(t, "DataChange", ", before=[%s], after=[%s], op=%s, meta=()", before, after, op)
 		before = ""
 	}
+}
+
+func valueText(t types.Type, v types.Value) string {
+	var parts []string
+	switch v := v.(type) {
+	case string:
+		if t.IsBytes() {
+			return base64.StdEncoding.EncodeToString([]byte(v))
+		}
+	case []types.Entry:
+		if t.Kind == types.Map {
+			for _, e := range v {
+				parts = append(parts, valueText(*t.Key, e.Key)+" -> "+valueText(*t.Elem, e.Value))
+			}
+			return "{" + strings.Join(parts, ", ") + "}"
+		}
+	case []types.Value:
+		if t.Kind == types.Row {
+			for i, f := range t.Fields {
+				parts = append(parts, fmt.Sprintf("%s: %s -> %s", f.Name, f.Type, valueText(f.Type, v[i])))
+			}
+			return "{" + strings.Join(parts, ", ") + "}"
+		}
+		for _, element := range v {
+			parts = append(parts, valueText(*t.Elem, element))
+		}
+		return "[" + strings.Join(parts, ", ") + "]"
+	}
+	return dialect.Text(t, v)
 }

@@ -3,6 +3,7 @@ package dialect
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,6 +75,9 @@ func (b *binder) replace(e ast.Expr) (expr.Expr, error) {
 
 func (b *binder) call(e *ast.Call) (expr.Expr, error) {
 	name := strings.ToUpper(e.Name.Last())
+	if err := b.coerce(name, e); err != nil {
+		return nil, err
+	}
 	bind := map[string]func(args []expr.Expr) (expr.Expr, error){
 		"CONCAT": b.join, "TRIM": trim, "DATE_FORMAT": b.dateFormat, "DATE_FORMAT_TZ": dateFormatInZone, "DATE_ADD": b.dateAdd,
 		"TIMESTAMPDIFF": b.timestampDiff, "TIMESTAMP_DIFF": b.timestampDiff, "TIMESTAMPADD": b.timestampAdd,
@@ -94,6 +98,23 @@ func (b *binder) call(e *ast.Call) (expr.Expr, error) {
 		err = fmt.Errorf("%s does not take these arguments: it is %[1]s(%s)", name, usage)
 	}
 	return x, err
+}
+
+// takesText has the functions whose first argument may also be a number or a BOOLEAN, which is cast to a string.
+var takesText = []string{
+	"CHAR_LENGTH", "UPPER", "LOWER", "SUBSTR", "SUBSTRING", "REGEXP_REPLACE", "PARSE_JSON", "TRY_PARSE_JSON", "TO_DATE", "TO_TIMESTAMP",
+	"UNIX_TIMESTAMP",
+}
+
+func (b *binder) coerce(name string, e *ast.Call) error {
+	if len(e.Args) == 0 || !slices.Contains(takesText, name) {
+		return nil
+	}
+	args, err := b.all(e.Args[0])
+	if err == nil && (args[0].Type().IsNumber() || args[0].Type().Kind == types.Boolean) {
+		b.bound[e.Args[0]], err = b.toText(args[0])
+	}
+	return err
 }
 
 // usages has the functions that SQL lacks.
