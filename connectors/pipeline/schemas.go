@@ -2,15 +2,15 @@ package pipeline
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"slices"
+	"log/slog"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
-	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -19,29 +19,20 @@ import (
 type schemas struct {
 	*replica.Stops
 	policy  replica.Policy
-	tables  map[uint64][]shownColumn
+	log     *slog.Logger
+	tables  map[uint64]*replica.Layout
 	encoded []byte // tables as a state; nil after a change
 }
 
-// shownColumn is a column as a sink shows it.
-type shownColumn struct {
-	ID   int
-	Name string
-	Type types.Type
-	Gone bool // the source no longer has it, so it is NULL
-}
+// anyType has the rules of messages, whose fields can change to any type.
+type anyType struct{}
 
-// storedColumn is a shownColumn in the state, with its type as SQL writes it.
-type storedColumn struct {
-	ID         int
-	Name, Type string
-	Gone       bool `json:",omitempty"`
-}
+func (anyType) Holds(f replica.Field, t types.Type) bool { return types.Same(f.Type, t) }
+func (anyType) Widens(replica.Field, types.Type) bool    { return true }
 
-// columnChange is a change that was applied. before is zero for an added column, and after for a dropped one.
-type columnChange struct {
-	kind          replica.Change
-	before, after shownColumn
+func (anyType) NewField(c types.Field, lastID *int) (replica.Field, error) {
+	*lastID++
+	return replica.Field{ID: *lastID, Field: c}, nil
 }
 
 // schemasPrefix tells the encoded columns from the other states of a writer.
@@ -49,46 +40,23 @@ const schemasPrefix = "pipeline.schemas/1\n"
 
 // openSchemas restores from the states of a writer, and returns the other states.
 func openSchemas(ctx connectors.WriterContext, o replica.Options, states [][]byte) (_ *schemas, others [][]byte, err error) {
-	s := &schemas{policy: o.Policy, tables: map[uint64][]shownColumn{}}
+	s := &schemas{policy: o.Policy, log: cmp.Or(ctx.Log, slog.Default()), tables: map[uint64]*replica.Layout{}}
 	if s.Stops, states, err = replica.WriterStops(ctx, o, states); err != nil {
 		return nil, nil, err
 	}
 	for _, state := range states {
 		if encoded, ok := bytes.CutPrefix(state, []byte(schemasPrefix)); !ok {
 			others = append(others, state)
-		} else if err := s.restore(encoded); err != nil {
+		} else if err := json.Unmarshal(encoded, &s.tables); err != nil {
 			return nil, nil, fmt.Errorf("the columns in the sink's state: %w", err)
 		}
 	}
 	return s, others, nil
 }
 
-func (s *schemas) restore(encoded []byte) error {
-	var stored map[uint64][]storedColumn
-	if err := json.Unmarshal(encoded, &stored); err != nil {
-		return err
-	}
-	for id, columns := range stored {
-		for _, c := range columns {
-			t, err := parser.Type(c.Type)
-			if err != nil {
-				return err
-			}
-			s.tables[id] = append(s.tables[id], shownColumn{c.ID, c.Name, t, c.Gone})
-		}
-	}
-	return nil
-}
-
 func (s *schemas) states() [][]byte {
 	if s.encoded == nil {
-		stored := map[uint64][]storedColumn{}
-		for id, columns := range s.tables {
-			for _, c := range columns {
-				stored[id] = append(stored[id], storedColumn{c.ID, c.Name, c.Type.Full(), c.Gone})
-			}
-		}
-		s.encoded = append([]byte(schemasPrefix), quoted(stored)...)
+		s.encoded = append([]byte(schemasPrefix), quoted(s.tables)...)
 	}
 	return append(s.States(), s.encoded)
 }
@@ -100,92 +68,32 @@ func (s *schemas) drop(t *replica.Table) (bool, error) {
 	return s.policy.Applies(replica.DropTable, t.Source+" was dropped, or is no longer selected")
 }
 
-// announce takes the present schema of a table. After an error, the earlier columns stay.
-func (s *schemas) announce(t *replica.Table) (_ *shownTable, applied []columnChange, err error) {
-	e := evolution{policy: s.policy, source: t.Source}
-	before, known := s.tables[t.ID]
-	for _, old := range before {
-		e.follow(old, t)
-	}
-	for _, c := range t.Columns {
-		next := shownColumn{ID: c.ID, Name: c.Name, Type: c.Type.Nullable()}
-		if !known {
-			e.columns = append(e.columns, next)
-		} else if !slices.ContainsFunc(e.columns, func(shown shownColumn) bool { return shown.ID == c.ID && !shown.Gone }) {
-			e.add(next)
+// announce takes the present schema of a table, and returns the changes that were applied.
+func (s *schemas) announce(t *replica.Table) (_ *shownTable, edits []replica.Edit, err error) {
+	layout := s.tables[t.ID]
+	if layout == nil {
+		layout = &replica.Layout{LastID: len(t.Columns)}
+		for i, c := range t.Columns {
+			layout.Fields = append(layout.Fields, replica.Field{ID: i + 1, Field: c.Field})
 		}
 	}
-	if e.err != nil {
-		return nil, nil, e.err
-	}
-	shown, err := show(t, e.columns)
-	if err == nil {
-		s.tables[t.ID], s.encoded = e.columns, nil
-	}
-	return shown, e.applied, err
-}
-
-// evolution derives the next columns of a table.
-type evolution struct {
-	policy  replica.Policy
-	source  string
-	columns []shownColumn
-	applied []columnChange
-	err     error
-}
-
-// applies decides about a change, and records it.
-func (e *evolution) applies(c columnChange, format string, args ...any) bool {
-	applies, err := e.policy.Applies(c.kind, e.source+": "+fmt.Sprintf(format, args...))
-	if err != nil {
-		e.err = err
-	}
-	if applies {
-		e.applied = append(e.applied, c)
-	}
-	return applies
-}
-
-// follow keeps or changes an earlier column. Lenient keeps the old name of a renamed column, whose new name is then added.
-func (e *evolution) follow(old shownColumn, t *replica.Table) {
-	at := slices.IndexFunc(t.Columns, func(c replica.Column) bool { return c.ID == old.ID })
-	lenient := e.policy.Behavior == replica.Lenient
-	switch {
-	case old.Gone:
-	case at < 0:
-		if !lenient && e.applies(columnChange{kind: replica.DropColumn, before: old}, "the column %s was dropped", old.Name) {
-			return
+	if !layout.Sources[t.ID].Matches(t) {
+		layout.Emptied, layout.Retired = true, nil // there are no older rows to keep apart
+		if edits, err = layout.Follow(t, anyType{}, s.policy, func(text string) { s.log.Warn(text) }); err != nil {
+			return nil, nil, err
 		}
-		old.Gone = true
-	case lenient && t.Columns[at].Name != old.Name && !slices.Contains(t.Key, at) && !slices.Contains(e.policy.Excluded, replica.RenameColumn):
-		old.Gone = true
-	default:
-		next := old
-		next.Name = t.Columns[at].Name
-		if next.Name != old.Name && e.applies(columnChange{replica.RenameColumn, old, next}, "the column %s was renamed", old.Name) {
-			old = next
-		}
-		old = e.alter(old, t.Columns[at].Type.Nullable())
+		s.tables[t.ID], s.encoded = layout, nil
 	}
-	e.columns = append(e.columns, old)
-}
-
-func (e *evolution) alter(old shownColumn, to types.Type) shownColumn {
-	next := old
-	next.Type = to
-	if !types.Same(old.Type, to) && e.applies(columnChange{replica.AlterColumnType, old, next}, "the column %s became %s", old.Name, to) {
-		return next
+	shown := &shownTable{Table: *t, given: t}
+	shown.Columns, shown.Key = nil, nil
+	for _, f := range layout.Fields {
+		shown.Columns = append(shown.Columns, replica.Column{ID: f.ID, Field: f.Field})
+		shown.from = append(shown.from, layout.Sources[t.ID].ColumnOf(f.ID))
 	}
-	return old
-}
-
-// add appends a column. One that is gone is used again for a column of its name.
-func (e *evolution) add(c shownColumn) {
-	if at := slices.IndexFunc(e.columns, func(old shownColumn) bool { return old.Gone && old.Name == c.Name }); at >= 0 {
-		e.columns[at] = e.alter(shownColumn{ID: c.ID, Name: c.Name, Type: e.columns[at].Type}, c.Type)
-	} else if e.applies(columnChange{kind: replica.AddColumn, after: c}, "the column %s was added", c.Name) {
-		e.columns = append(e.columns, c)
+	for _, id := range layout.Key {
+		shown.Key = append(shown.Key, layout.IndexOf(id))
 	}
+	return shown, edits, nil
 }
 
 // shownTable is a table with the columns that a sink shows.
@@ -193,34 +101,6 @@ type shownTable struct {
 	replica.Table
 	given *replica.Table
 	from  []int // by column: its index in given, or -1
-}
-
-func show(t *replica.Table, columns []shownColumn) (*shownTable, error) {
-	s := &shownTable{Table: *t, given: t}
-	s.Columns, s.Key = nil, nil
-	for _, c := range columns {
-		at := slices.IndexFunc(t.Columns, func(given replica.Column) bool { return given.ID == c.ID && !c.Gone })
-		twin := slices.IndexFunc(s.Columns, func(other replica.Column) bool { return other.Name == c.Name })
-		c.Type.NotNull = at >= 0 && t.Columns[at].Type.NotNull
-		shown := replica.Column{ID: c.ID, Field: types.Field{Name: c.Name, Type: c.Type}}
-		switch {
-		case twin < 0:
-			s.Columns, s.from = append(s.Columns, shown), append(s.from, at)
-		case s.from[twin] < 0:
-			s.Columns[twin], s.from[twin] = shown, at
-		case at >= 0:
-			return nil, fmt.Errorf("%s has a new column %s, and a renamed column still has that name in the sink; let the sink apply %s",
-				t.Source, c.Name, replica.RenameColumn)
-		}
-	}
-	for _, at := range t.Key {
-		if !slices.Contains(s.from, at) {
-			return nil, fmt.Errorf("the key of %s has the column %s, which was not added in the sink; let the sink apply %s",
-				t.Source, t.Columns[at].Name, replica.AddColumn)
-		}
-		s.Key = append(s.Key, slices.Index(s.from, at))
-	}
-	return s, nil
 }
 
 // arrange returns rows of the given table with the columns that are shown.

@@ -117,7 +117,7 @@ func (w *valuesWriter) print(t *replica.Table, event, format string, args ...any
 
 // announce prints the changes of the columns, or the whole table if it is new in this attempt or has another key or name.
 func (w *valuesWriter) announce(given *replica.Table) error {
-	t, changes, err := w.schemas.announce(given)
+	t, edits, err := w.schemas.announce(given)
 	if err != nil {
 		return err
 	}
@@ -128,17 +128,17 @@ func (w *valuesWriter) announce(given *replica.Table) error {
 		w.printTable(&t.Table)
 		return nil
 	}
-	for _, c := range changes {
-		switch c.kind {
+	for _, e := range edits {
+		switch f := e.Field; e.Change {
 		case replica.AddColumn:
-			w.print(given, "AddColumn", ", addedColumns=[ColumnWithPosition{column=`%s` %s, position=LAST, existedColumnName=null}]",
-				c.after.Name, c.after.Type)
+			w.print(given, "AddColumn", ", addedColumns=[ColumnWithPosition{column=`%s` %s, position=LAST, existedColumnName=null}]", f.Name, f.Type)
 		case replica.DropColumn:
-			w.print(given, "DropColumn", ", droppedColumnNames=[%s]", c.before.Name)
+			w.print(given, "DropColumn", ", droppedColumnNames=[%s]", f.Name)
 		case replica.RenameColumn:
-			w.print(given, "RenameColumn", ", nameMapping={%s=%s}", c.before.Name, c.after.Name)
+			w.print(given, "RenameColumn", ", nameMapping={%s=%s}", e.OldName, f.Name)
 		case replica.AlterColumnType:
-			w.print(given, "AlterColumnType", ", typeMapping={%s=%s}, oldTypeMapping={%[1]s=%[3]s}", c.after.Name, c.after.Type, c.before.Type)
+			old := before.Columns[slices.IndexFunc(before.Columns, func(c replica.Column) bool { return c.ID == f.ID })]
+			w.print(given, "AlterColumnType", ", typeMapping={%s=%s}, oldTypeMapping={%[1]s=%[3]s}", f.Name, f.Type.Nullable(), old.Type.Nullable())
 		}
 	}
 	return nil
