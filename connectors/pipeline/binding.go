@@ -19,7 +19,7 @@ import (
 const (
 	eventTypeColumn = iota
 	timeColumn
-	wholeColumn // not NULL for an old row that has all its columns
+	wholeColumn // not NULL for an old row that has all the columns that are read
 )
 
 // transform is a rule that is bound to the columns of a table.
@@ -45,18 +45,19 @@ func (x *transform) setMetadata(rows *formats.Rows, op operators.Op, e *database
 	}
 	rows.SetText(x.width+eventTypeColumn, eventTypes[op])
 	rows.SetInt(x.width+timeColumn, int64(e.Time))
-	if op.Retracts() && (e.Whole || len(x.sourceKey) == 0 || x.hasMoreThanKey(e.Before)) {
+	if op.Retracts() && (e.Whole || len(x.sourceKey) == 0 || x.hasInputs(e.Before)) {
 		rows.SetInt(x.width+wholeColumn, 1)
 	}
 }
 
-func (x *transform) hasMoreThanKey(row []*string) bool {
+// hasInputs reports whether a row has a value in each column that is read.
+func (x *transform) hasInputs(row []*string) bool {
 	for i, v := range row {
-		if v != nil && !slices.Contains(x.sourceKey, i) {
-			return true
+		if v == nil && x.reads[i] {
+			return false
 		}
 	}
-	return false
+	return true
 }
 
 // sourceColumns returns the columns of the source that an expression reads.

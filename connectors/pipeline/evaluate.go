@@ -50,7 +50,7 @@ func (x *transform) compile(key []int, env *expr.Env) *evaluator {
 var (
 	errNotRepeatable = errors.New("a row was updated or deleted, and its earlier result cannot be computed again, because the table " +
 		"has no key and the transform uses the time, metadata of the change, or random values; set primary-keys")
-	errSoftDelete = errors.New("SOFT_DELETE keeps the old row, and a change has only its key; the table needs REPLICA IDENTITY FULL")
+	errSoftDelete = errors.New("SOFT_DELETE keeps the old row, and the log lacks some of its columns; the table needs REPLICA IDENTITY FULL")
 )
 
 // apply returns the result for a batch, which is valid until the next call.
@@ -117,17 +117,17 @@ func (e *evaluator) judge(b *column.Batch, ops []operators.Op, keysOnly bool) ([
 	for i := range ops {
 		ops[i] = b.Op(i)
 		complete := !b.Columns[e.width+wholeColumn].Null(i)
-		switch at := slices.IndexFunc(e.key, func(k int) bool { return !e.fromKey[k] }); {
+		switch {
 		case ops[i] == operators.UpdateAfter && (i == 0 || ops[i-1] != operators.UpdateBefore):
 			whole, lone = append(whole, int32(i)), append(lone, int32(i))
 		case !ops[i].Retracts(), complete && !keysOnly && (e.stable || e.rule.softDelete):
 			whole = append(whole, int32(i))
 		case !keyed:
 			return nil, errNotRepeatable
-		case !complete && at >= 0:
-			return nil, fmt.Errorf("column %s is in primary-keys, and an old row lacks it; the table needs REPLICA IDENTITY FULL",
-				e.names[e.key[at]])
 		default:
+			if err := e.checkKey(b, i); err != nil && !complete {
+				return nil, err
+			}
 			partial = append(partial, int32(i))
 		}
 	}
@@ -154,6 +154,16 @@ func (e *evaluator) judge(b *column.Batch, ops []operators.Op, keysOnly bool) ([
 		}
 	}
 	return verdicts, nil
+}
+
+// checkKey returns an error if a row has no value in a column that the key reads.
+func (e *evaluator) checkKey(b *column.Batch, row int) error {
+	for _, i := range e.key {
+		if !e.fromKey[i] && slices.ContainsFunc(e.sourceColumns(e.outputs[i]), func(at int) bool { return b.Columns[at].Null(row) }) {
+			return fmt.Errorf("column %s is in primary-keys, and an old row lacks it; the table needs REPLICA IDENTITY FULL", e.names[i])
+		}
+	}
+	return nil
 }
 
 // kept returns the rows of the result. It changes the ops of soft deletes, and of the updates of which the filter rejects one half.

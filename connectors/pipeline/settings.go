@@ -41,11 +41,9 @@ func (d *definition) readPipeline(k *keys) {
 	k.ignore("each sink decides how it distributes rows", "sink.partitioning.strategy")
 	k.ignore("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid")
 	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
-	k.finish(
-		refusal{[]string{"user-defined-function", "model"},
-			"transforms have the built-in functions of Flink CDC and of SQL, and run no Java"},
-		refusal{[]string{"flink-conf", "execution.*", "state.*"}, "give the job's settings to the command, as -D KEY=VALUE"},
-	)
+	k.ignore("as in Flink CDC, the job's settings are not read from the file; give them to the command, as -D KEY=VALUE",
+		"flink-conf", "execution.*", "state.*", "restart-strategy*")
+	k.finish(refusal{[]string{"user-defined-function", "model"}, "transforms have only the built-in functions of Flink CDC and SQL"})
 }
 
 const runtimeModeKey = "execution.runtime-mode"
