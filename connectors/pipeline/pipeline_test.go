@@ -90,6 +90,16 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
+func TestBatchModeAndJobSettings(t *testing.T) {
+	p, err := Parse("p.yaml", with("source", "scan.startup.mode: snapshot")+"  execution.runtime-mode: batch\n  flink-conf: {a: b}\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := p.Ignored(); len(got) != 1 || !strings.Contains(got[0], "line 17: pipeline: the key 'flink-conf' is ignored") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestSecrets(t *testing.T) {
 	p, err := Parse("p.yaml", with("sink", "catalog.properties.s3.access-key-id: id\n  catalog.properties.s3.secret-access-key: 'a\"b987'"))
 	if err != nil {
