@@ -148,7 +148,8 @@ func (e *evaluator) judge(b *column.Batch, ops []operators.Op, keysOnly bool) ([
 			ops[i], kinds.Texts[i], partial = operators.Delete, eventTypes[operators.UpdateBefore], append(partial, i)
 		}
 	}
-	if slices.Sort(partial); len(partial) > 0 {
+	slices.Sort(partial)
+	if len(partial) > 0 {
 		for _, i := range e.mayPass(b, partial) {
 			verdicts[i] = possible
 		}
