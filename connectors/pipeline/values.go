@@ -52,11 +52,12 @@ func (valuesSink) Committer(connectors.WriterContext) (connectors.Committer, err
 
 func (s valuesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
 	schemas, _, err := openSchemas(ctx, s.options, states)
-	return &valuesWriter{Writer: bufio.NewWriter(s.out), schemas: schemas, tables: map[uint64]*shownTable{}}, err
+	return &valuesWriter{Writer: bufio.NewWriter(s.out), silent: s.out == io.Discard, schemas: schemas, tables: map[uint64]*shownTable{}}, err
 }
 
 type valuesWriter struct {
 	*bufio.Writer
+	silent  bool
 	schemas *schemas
 	tables  map[uint64]*shownTable
 }
@@ -92,7 +93,7 @@ func (w *valuesWriter) write(b *replica.Batch) error {
 	switch t := w.tables[b.Table.ID]; b.Kind {
 	case replica.Rows:
 		rows, err := t.arrange(&b.Rows)
-		if err == nil {
+		if err == nil && !w.silent {
 			w.printRows(&t.Table, &rows)
 		}
 		return err
