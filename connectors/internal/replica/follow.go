@@ -21,12 +21,14 @@ type Edit struct {
 // follower applies one version of a source table to a Layout.
 type follower struct {
 	*Layout
-	source *Table
-	old    *Mapping // nil for a new source
-	rules  TypeRules
-	policy Policy
-	warn   func(text string)
-	edits  []Edit
+	source  *Table
+	old     *Mapping // nil for a new source
+	rules   TypeRules
+	policy  Policy
+	warn    func(text string)
+	edits   []Edit
+	skipped []Skip
+	late    []int // the IDs of the columns that are added after rows were written without them
 }
 
 // Follow changes l for a new or changed source table, and returns the edits of the target in an order in which they can be applied one
@@ -60,11 +62,12 @@ func (l *Layout) Follow(source *Table, rules TypeRules, p Policy, warn func(stri
 }
 
 // applies asks the policy about a change of a column, and warns if it is not applied.
-func (f *follower) applies(c Change, column, how string) (bool, error) {
-	what := fmt.Sprintf("column %s of %s %s", column, f.source.Source, how)
+func (f *follower) applies(c Change, was MappedColumn, how string) (bool, error) {
+	what := fmt.Sprintf("column %s of %s %s", was.Name, f.source.Source, how)
 	applies, err := f.policy.Applies(c, what)
 	if !applies && err == nil {
 		f.warn(fmt.Sprintf("%s; the target stays as it is, because %s is not applied", what, c))
+		f.skipped = append(f.skipped, Skip{c, was})
 	}
 	return applies, err
 }
@@ -79,7 +82,7 @@ func (f *follower) mapColumns() error {
 	}
 	var previous []MappedColumn
 	if f.old != nil {
-		previous = f.old.Columns
+		previous = f.rewind()
 	}
 	f.Sources[f.source.ID] = next
 	known := map[int]MappedColumn{}
@@ -110,7 +113,30 @@ func (f *follower) mapColumns() error {
 			return err
 		}
 	}
+	next.Skipped = f.skipped
 	return nil
+}
+
+// rewind returns the source's previous columns, without the skipped changes that the policy now applies. These are then found again.
+func (f *follower) rewind() []MappedColumn {
+	previous := slices.Clone(f.old.Columns)
+	for _, s := range f.old.Skipped {
+		at := slices.IndexFunc(previous, func(c MappedColumn) bool { return c.ID == s.Was.ID })
+		switch {
+		case !f.policy.catchesUp(s):
+			f.skipped = append(f.skipped, s)
+		case s.Change == DropColumn && at < 0 && f.IndexOf(s.Was.Field) >= 0:
+			previous = slices.Insert(previous, 0, s.Was)
+		case at < 0:
+		case s.Change == AddColumn && previous[at].Field == 0:
+			previous, f.late = slices.Delete(previous, at, at+1), append(f.late, s.Was.ID)
+		case s.Change == RenameColumn && previous[at].Field != 0:
+			previous[at].Name = f.Fields[f.IndexOf(previous[at].Field)].Name
+		case s.Change == AlterColumnType:
+			previous[at].Type = ""
+		}
+	}
+	return previous
 }
 
 // successor returns the index of a column in next, or -1. A column that becomes a computed one, or the reverse, keeps only its name.
@@ -146,7 +172,7 @@ func (f *follower) displace(at int) {
 }
 
 func (f *follower) dropColumn(was MappedColumn) error {
-	applies, err := f.applies(DropColumn, was.Name, "was dropped")
+	applies, err := f.applies(DropColumn, was, "was dropped")
 	switch {
 	case was.Field == 0:
 	case applies && !f.keepsColumns():
@@ -176,7 +202,7 @@ func (f *follower) keepColumn(was MappedColumn, at int) (int, error) {
 	if name == was.Name || was.Field == 0 {
 		return was.Field, nil
 	}
-	applies, err := f.applies(RenameColumn, was.Name, "was renamed to "+name)
+	applies, err := f.applies(RenameColumn, was, "was renamed to "+name)
 	switch {
 	case !applies, f.Fields[f.IndexOf(was.Field)].Name == name:
 	case f.Merged && slices.Contains(f.source.Key, at): // the other sources still have the old name
@@ -197,13 +223,18 @@ func (f *follower) keepColumn(was MappedColumn, at int) (int, error) {
 // has rows from before the column.
 func (f *follower) addColumn(c Column, added bool) (int, error) {
 	at := f.indexNamed(c.Name)
-	if !added || f.Emptied {
+	late := slices.Contains(f.late, c.ID)
+	if !added || f.Emptied || late {
 		c.Initial = nil
+	}
+	if late && !f.Emptied {
+		f.warn(fmt.Sprintf("column %s of %s was not copied so far, and is NULL in the target's older rows; to fill it, run: weir pipeline "+
+			"reload JOB %[2]s", c.Name, f.source.Source))
 	}
 	if at >= 0 && c.Initial == nil && !slices.Contains(f.Retired, f.Fields[at].ID) && f.Sources[f.source.ID].ColumnOf(f.Fields[at].ID) < 0 {
 		return f.Fields[at].ID, nil
 	}
-	if applies, err := f.applies(AddColumn, c.Name, "is new"); !applies {
+	if applies, err := f.applies(AddColumn, MappedColumn{ID: c.ID, Name: c.Name}, "is new"); !applies {
 		return 0, err
 	}
 	if c.Initial != nil && f.Merged {
@@ -235,7 +266,7 @@ func (f *follower) retype(c Column, id int) (int, error) {
 		return id, nil
 	}
 	how := fmt.Sprintf("has the type %s, where the target has %s", c.Type.Nullable(), field.Type.Nullable())
-	applies, err := f.applies(AlterColumnType, c.Name, how)
+	applies, err := f.applies(AlterColumnType, MappedColumn{ID: c.ID, Name: c.Name}, how)
 	c.Name = field.Name
 	switch {
 	case !applies:

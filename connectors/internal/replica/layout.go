@@ -46,6 +46,21 @@ type Layout struct {
 type Mapping struct {
 	Columns []MappedColumn `json:"columns"`
 	Key     []int          `json:"key,omitempty"`
+	Skipped []Skip         `json:"skipped,omitempty"`
+}
+
+// Skip is a change of a column that the policy has kept from the target. Was is the column before it, or the added one.
+type Skip struct {
+	Change Change       `json:"change"`
+	Was    MappedColumn `json:"was"`
+}
+
+// Behind reports whether a policy applies a change that an earlier one has skipped. Follow then catches up, although m Matches.
+func (m *Mapping) Behind(p Policy) bool { return slices.ContainsFunc(m.Skipped, p.catchesUp) }
+
+func (p Policy) catchesUp(s Skip) bool {
+	applies, _ := p.Applies(s.Change, "") // Exception is only about changes that happen under it
+	return applies
 }
 
 // MappedColumn is a column of a source table.
