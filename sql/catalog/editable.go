@@ -123,12 +123,20 @@ func (s *Session) drop(n ast.Node, e *Entry) error {
 	return s.remove(e)
 }
 
+// columnEditor is a connector.EditableCatalog that takes ALTER TABLE with ADD, MODIFY, DROP and RENAME of a column.
+type columnEditor interface {
+	EditColumns(database, name string, a *ast.AlterTable) error
+}
+
 func (s *Session) alterExternal(c connector.EditableCatalog, a *ast.AlterTable, path []string) error {
 	if err := s.refuseOrphans(a.Name, path...); err != nil && a.RenameTo != nil {
 		return err
 	}
 	return s.editTable(a.Name, path, a.RenameTo != nil, func() error {
 		if a.RenameTo == nil {
+			if editor, ok := c.(columnEditor); ok && len(a.Set)+len(a.Reset) == 0 {
+				return editor.EditColumns(path[1], path[2], a)
+			}
 			if len(a.Set)+len(a.Reset) == 0 {
 				return errors.New("ALTER TABLE supports only SET, RESET and RENAME TO here")
 			}

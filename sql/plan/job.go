@@ -192,13 +192,13 @@ func (j *Job) Optimized() bool { return j.binder.Planner().Mode.Optimized }
 
 // StreamingVersion is the oldest Settings.StreamingVersion that gives the plan of the job.
 func (j *Job) StreamingVersion() int {
-	if j.binder.Planner().HasMultiJoin {
+	if p := j.binder.Planner(); p.HasMultiJoin || p.HasSinkOperators {
 		return StreamingV3
 	}
 	return j.BinaryJoinVersion()
 }
 
-// BinaryJoinVersion is StreamingVersion for the same job without multi-way joins.
+// BinaryJoinVersion is StreamingVersion for the same job without what StreamingV3 adds.
 func (j *Job) BinaryJoinVersion() int { return max(StreamingV1, j.binder.Planner().UsedVersion) }
 
 // Corrected reports whether Settings.LegacyPlan would give the job another plan.

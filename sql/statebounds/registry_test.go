@@ -36,6 +36,7 @@ var exempt = map[string]string{
 	"operators.Chain":     "it is not an operator",
 
 	"connectors/iceberg.distributor":   "its state is the schema of each target table",
+	"connectors/iceberg.router":        "its state is the UUID of its table",
 	"connectors/iceberg.indexedWriter": "its state has one entry for each row of its tables, and it needs a catalog to run",
 
 	"sql/exec/batch.":               batchOnly,

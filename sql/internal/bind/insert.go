@@ -33,7 +33,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		return nil, err
 	}
 	n := p.whole(r)
-	w := contract.Write{Overwrite: i.Overwrite, Bounded: n.Bounded(), Partition: map[string]string{}}
+	w := contract.Write{Overwrite: i.Overwrite, Bounded: n.Bounded(), Batch: p.Settings.Batch, Partition: map[string]string{}}
 	for _, static := range i.Partition {
 		w.Partition[static.Key] = static.Value
 	}
@@ -87,6 +87,10 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		spec.Upserts, spec.FlushRows, spec.FlushInterval = w.Key, sink.FlushRows, flow.Duration(sink.FlushInterval)
 	}
 	out := logical.NewSink(n, name, spec)
+	if sink.Operators != nil && !p.Settings.Batch && p.Settings.StreamingVersion >= contract.StreamingV3 {
+		spec.Operators, p.HasSinkOperators = sink.Operators, true
+		out.State.Description += ", in stages" // another UID, so that the savepoint of an older plan selects that
+	}
 	if n.Updating && len(w.Key) > 0 {
 		out.KeyBy(w.Key)
 	}

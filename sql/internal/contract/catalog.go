@@ -147,6 +147,14 @@ type SinkStep struct {
 	Added func(step *jobgraph.Node)
 }
 
+// SinkOperators write a table with several operators.
+type SinkOperators interface {
+	// First returns the one that takes the rows. accept is as in SinkStep.
+	First(accept func(*column.Batch) (*column.Batch, error)) operators.Operator
+	// Extend adds the others to the graph, after the node of the first. Their UIDs must begin with its UID.
+	Extend(g *jobgraph.Graph, first *jobgraph.Node)
+}
+
 // Column is a column as a connector sees it.
 type Column struct {
 	Name string
@@ -197,6 +205,8 @@ type Write struct {
 	Overwrite bool
 	// Bounded says that the query ends.
 	Bounded bool
+	// Batch says that the job runs in batch mode.
+	Batch bool
 	// Partition has the values of PARTITION (…), by column.
 	Partition map[string]string
 	// Listed are the indexes of the columns that the INSERT names; nil if it names none.
@@ -216,6 +226,8 @@ type Sink struct {
 	Sink      connectors.Sink[column.Batch]
 	// Step is set in place of Sink by a table whose rows go to other steps of the same job.
 	Step *SinkStep
+	// Operators replace Sink in a streaming job from StreamingV3 on, unless they are nil. They have other state, and get no buffer.
+	Operators SinkOperators
 	// Parallelism is that of the sink; 0 for the job's.
 	Parallelism int
 	// KeyDeletes says that a sink of Upserts needs only the key of a Delete, and ignores one for a key that it does not have. Such a sink

@@ -147,6 +147,8 @@ type SinkOp struct {
 	Key []int
 	// Step replaces Sink, unless it is nil.
 	Step *contract.SinkStep
+	// Operators run in place of Sink, unless they are nil.
+	Operators contract.SinkOperators
 }
 
 // WatermarkOp makes the watermarks of a table that a Step reads. Only the fields about watermarks are set.

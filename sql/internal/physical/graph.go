@@ -116,6 +116,9 @@ func (b *builder) add(n *logical.Node) []int {
 	}
 	b.addRevisedEdges(n, step.ID)
 	configure(step, n.Op)
+	if sink := logical.OpOf[logical.SinkOp](n); sink != nil && sink.Operators != nil {
+		sink.Operators.Extend(b.graph, step)
+	}
 	if n.Kind == logical.KindMultiJoin {
 		step.Feedback = multijoin.Feedback(len(n.Inputs))
 	}

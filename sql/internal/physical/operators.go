@@ -157,6 +157,9 @@ func sinkFactory(n *logical.Node, op *logical.SinkOp) factory {
 	if op.Mover != nil {
 		spec.Moves = op.Mover.Moves
 	}
+	if op.Operators != nil {
+		return func() operators.Operator { return op.Operators.First(exec.SinkCheck(spec)) }
+	}
 	if op.Step == nil {
 		return creating(exec.NewSink, spec)
 	}
