@@ -2,7 +2,8 @@ package iceberg
 
 import (
 	"context"
-	"reflect"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/sql/types"
@@ -22,26 +23,69 @@ func (m *metadata) lastFieldID() int {
 	return max(m.LastColumn, highest(m.schema(m.CurrentSchema).Fields))
 }
 
-// schemaUpdate makes a new schema the current one.
+// schemaUpdate makes a schema the current one.
 type schemaUpdate struct {
 	schema schema
 	lastID int
+	// known means that the table has had the schema before. unused adds the schema, and keeps the current one.
+	known, unused bool
 }
 
-// update returns the schema that follows the table's current one, or nil if that has the change already.
-func (c *schemaChange) update(t *table) (*schemaUpdate, error) {
-	current := t.schema(t.CurrentSchema)
-	next := schema{Type: structKind, Identifier: current.Identifier}
-	for _, s := range t.Schemas {
-		next.ID = max(next.ID, s.ID+1)
+// updateTo returns the update that gives the table a schema, or nil if it has that already. It ignores the schema's id.
+func (m *metadata) updateTo(next schema, lastID int) *schemaUpdate {
+	same := func(s schema) bool {
+		return string(mustJSON(s.Fields)) == string(mustJSON(next.Fields)) &&
+			slices.Equal(slices.Sorted(slices.Values(s.Identifier)), slices.Sorted(slices.Values(next.Identifier)))
 	}
-	added := slices.Clone(c.Add)
+	if same(*m.schema(m.CurrentSchema)) {
+		return nil
+	}
+	u := &schemaUpdate{schema: next, lastID: max(lastID, m.lastFieldID())}
+	if at := slices.IndexFunc(m.Schemas, same); at >= 0 { // a REST catalog would not add it again
+		u.schema, u.known = m.Schemas[at], true
+		return u
+	}
+	u.schema.Type, u.schema.ID = structKind, 0
+	for _, s := range m.Schemas {
+		u.schema.ID = max(u.schema.ID, s.ID+1)
+	}
+	return u
+}
+
+// reserveIDs keeps other engines from giving their columns the field ids up to last, which files have before the schema does. Catalogs
+// take the table's last id from its schemas, so it adds one that is never used. It returns errConflict if t is out of date.
+func reserveIDs(ctx context.Context, b backend, t *table, last int) error {
+	if t.inNessie() { // it keeps only the current schema
+		return nil
+	}
+	next := *t.schema(t.CurrentSchema)
+	next.Fields = append(slices.Clone(next.Fields), field{ID: last, Name: fmt.Sprint("_reserved_", last), Type: fieldType{kind: "int"}})
+	u := t.updateTo(next, last)
+	u.unused = true
+	return b.setSchema(ctx, t, u)
+}
+
+// updateBy returns the update that makes some changes in their order, or nil if the table has them already.
+func (m *metadata) updateBy(changes ...*schemaChange) (_ *schemaUpdate, err error) {
+	next, lastID := *m.schema(m.CurrentSchema), 0
+	for _, c := range changes {
+		if next, err = c.applyTo(next); err != nil {
+			return nil, err
+		}
+		lastID = max(lastID, c.LastID)
+	}
+	return m.updateTo(next, lastID), nil
+}
+
+func (c *schemaChange) applyTo(current schema) (schema, error) {
+	next := schema{Identifier: current.Identifier}
+	var added []field
 	for _, f := range c.Add {
 		switch now := fieldWithID(current.Fields, f.ID); {
-		case now != nil && now.Name == f.Name && now.Type.kind == f.Type.kind: // by an earlier attempt
-			added = added[1:]
-		case f.ID <= t.lastFieldID():
-			return nil, permanentf("another engine has added a column at the same time as the job has added %s, and both have the id %d; "+
+		case now == nil:
+			added = append(added, f)
+		case now.Name != f.Name || now.Type.kind != f.Type.kind: // otherwise an earlier attempt has added it
+			return next, permanentf("another engine has added a column at the same time as the job has added %s, and both have the id %d; "+
 				"drop the Iceberg table, and start the pipeline without its checkpoint", f.Name, f.ID)
 		}
 	}
@@ -57,9 +101,10 @@ func (c *schemaChange) update(t *table) (*schemaUpdate, error) {
 		}
 	}
 	next.Fields = append(next.Fields, added...)
-	for i, f := range next.Fields {
-		if slices.ContainsFunc(next.Fields[:i], func(other field) bool { return other.Name == f.Name }) {
-			return nil, permanentf("another engine has added the column %s, which the job needs to add; drop or rename it there", f.Name)
+	own := slices.Concat(c.Add, c.Alter)
+	for i, f := range next.Fields { // a column that another engine has added meanwhile gives up its name
+		if fieldWithID(own, f.ID) == nil && slices.ContainsFunc(own, func(other field) bool { return other.Name == f.Name }) {
+			next.Fields[i].Name = freeName(next.Fields, f.Name)
 		}
 	}
 	if c.Key != nil {
@@ -71,31 +116,52 @@ func (c *schemaChange) update(t *table) (*schemaUpdate, error) {
 	}) {
 		next.Identifier = nil
 	}
-	if reflect.DeepEqual(next.Fields, current.Fields) && slices.Equal(next.Identifier, current.Identifier) {
-		return nil, nil
-	}
-	return &schemaUpdate{next, max(c.LastID, t.lastFieldID())}, nil
+	return next, nil
 }
 
-// alterFirst applies the committable's schema change, unless the table has it.
-func (c *commit) alterFirst(ctx context.Context) error {
+// freeName returns a name for a field that must give up its own.
+func freeName(fields []field, name string) string {
+	for n := 1; ; n++ {
+		if free := fmt.Sprintf("%s_%d", name, n); indexByName(fields, free) < 0 {
+			return free
+		}
+	}
+}
+
+// errCommitted means that the table has the committable.
+var errCommitted = errors.New("it is committed")
+
+// prepare does what precedes the committable's snapshot: it stages its steps, or applies its schema change.
+func (c *commit) prepare(ctx context.Context) error {
 	indexed := c.committable.Indexed
-	if indexed == nil || indexed.Change == nil {
+	if c.committable.Steps == nil && (indexed == nil || indexed.Change == nil) {
 		return nil
 	}
 	t, err := c.loadOwn(ctx, c.committable.Table)
 	if err != nil {
 		return err
 	}
-	if done, err := c.committed(t, t.ancestors(t.head(mainBranch))); done || err != nil { // later changes may have followed
-		return err
+	if !c.first { // later changes may have followed
+		if done, err := c.committed(t, t.ancestors(c.parentIn(t))); err != nil {
+			return err
+		} else if done {
+			return errCommitted
+		}
 	}
-	update, err := indexed.Change.update(t)
+	if c.committable.Steps != nil {
+		return c.stage(ctx, t)
+	}
+	return c.alter(ctx, t, indexed.Change)
+}
+
+// alter applies a schema change, unless the table has it.
+func (c *commit) alter(ctx context.Context, t *table, change *schemaChange) error {
+	update, err := t.updateBy(change)
 	if err != nil || update == nil {
 		return err
 	}
 	initial := map[int]types.Value{}
-	for id, encoded := range indexed.Change.Initial {
+	for id, encoded := range change.Initial {
 		if fieldWithID(t.schema(t.CurrentSchema).Fields, id) != nil {
 			continue
 		}

@@ -224,7 +224,7 @@ type Definition struct {
 	Key []string
 	// Partitioning has columns and transforms of columns: year(c), month(c), day(c), hour(c), bucket(n, c) and truncate(n, c).
 	Partitioning []string
-	// Properties are the table's. When a table is created, "format-version" may be 1 or 2 (the default), and "location" places it.
+	// Properties are the table's. When a table is created, "format-version" may be 1, 2 (the default) or 3, and "location" places it.
 	Properties map[string]string
 }
 
@@ -262,8 +262,8 @@ func (d Definition) draft() (*draft, error) {
 		return nil, err
 	}
 	s := settings{job: d.Properties}
-	if out.version = int(s.number("format-version", writeVersion, 1)); out.version > writeVersion {
-		return nil, fmt.Errorf("format version %d can only be read; use 'format-version' = '%d'", out.version, writeVersion)
+	if out.version = int(s.number("format-version", defaultVersion, 1)); out.version > newestVersion {
+		return nil, fmt.Errorf("format version %d is not supported; 'format-version' takes 1 to %d", out.version, newestVersion)
 	}
 	maps.Copy(out.properties, d.Properties)
 	delete(out.properties, "location")
@@ -350,15 +350,22 @@ func (t Table) SetProperties(ctx context.Context, set map[string]string, remove 
 		if err := checkProperties(set); err != nil {
 			return err
 		}
-		const tries = 10
-		for try := 1; ; try++ {
-			loaded, err := b.load(ctx, t.Database, t.Name)
-			if err == nil {
-				err = b.setProperties(ctx, loaded, set, remove)
-			}
-			if !errors.Is(err, errConflict) || try == tries {
-				return err
-			}
-		}
+		return t.edit(ctx, b, func(loaded *table) error { return b.setProperties(ctx, loaded, set, remove) })
 	})
+}
+
+// editTries bounds the attempts at a change of a table's definition that conflicts with other writers.
+const editTries = 10
+
+// edit loads the table for change, and again after a conflict.
+func (t Table) edit(ctx context.Context, b backend, change func(loaded *table) error) error {
+	for try := 1; ; try++ {
+		loaded, err := b.load(ctx, t.Database, t.Name)
+		if err == nil {
+			err = change(loaded)
+		}
+		if !errors.Is(err, errConflict) || try == editTries {
+			return err
+		}
+	}
 }

@@ -81,7 +81,7 @@ func (c *committer) commitAll(ctx context.Context, encoded [][]byte) (request co
 	return request, nil
 }
 
-// loadOwn loads the table, unless it was replaced or can no longer be written.
+// loadOwn loads the table, unless it was replaced.
 func (c *committer) loadOwn(ctx context.Context, uuid string) (*table, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (c *committer) loadOwn(ctx context.Context, uuid string) (*table, error) {
 		return nil, err
 	}
 	c.files = t.files
-	return t, cmp.Or(sameTable(t, uuid), writable(t))
+	return t, sameTable(t, uuid)
 }
 
 // commit is the work of committing one committable.
@@ -103,7 +103,12 @@ type commit struct {
 	snapshotID  int64
 	added       []manifest // of the committable's files; they serve all attempts
 	deleteSpec  int        // of the equality deletes in added
-	resolved    []dataFile // the position deletes that the current attempt adds to the committable's
+	version     int        // the format version of added
+	resolved    []dataFile // the position deletes or deletion vectors that the current attempt adds to the committable's files
+	spent       []string   // the files that nothing needs once the commit is made
+	// Once the steps are staged, changes has their schema changes. rewritten means that rows are no longer where their writers put them.
+	changes   []*schemaChange
+	rewritten bool
 	// refused are the files of an attempt that met a conflict. A proxy may have repeated a request that succeeded, so they are deleted only
 	// once the table shows that it did not.
 	refused []string
@@ -113,6 +118,9 @@ func (c *commit) run(ctx context.Context) error {
 	retry := kit.Retry{GiveUp: cmp.Or(c.Table.Catalog.RetryTimeout, DefaultRetryTimeout)}
 	for {
 		err := c.attempt(ctx)
+		if err == nil && c.previous == c.snapshotID {
+			c.files.discard(c.spent...)
+		}
 		if err == nil || errors.Is(err, ErrNotExist) {
 			return err
 		}
@@ -124,7 +132,9 @@ func (c *commit) run(ctx context.Context) error {
 
 // attempt applies I1.
 func (c *commit) attempt(ctx context.Context) error {
-	if err := c.alterFirst(ctx); err != nil {
+	if err := c.prepare(ctx); errors.Is(err, errCommitted) {
+		return nil
+	} else if err != nil {
 		return err
 	}
 	turn := turnOf(c.committable.Table)
@@ -137,7 +147,7 @@ func (c *commit) attempt(ctx context.Context) error {
 	if r, ok := t.Refs[c.branch]; ok && r.Type != "branch" {
 		return permanentf("%s is a tag, not a branch", c.branch)
 	}
-	parent := cmp.Or(t.head(c.branch), t.head(mainBranch))
+	parent := c.parentIn(t)
 	history := t.ancestors(parent)
 	c.warnOfRollback(t, history)
 	if done, err := c.committed(t, history); done || err != nil {
@@ -145,17 +155,41 @@ func (c *commit) attempt(ctx context.Context) error {
 	}
 	t.files.discard(c.refused...)
 	c.refused = nil
+	update, err := t.updateBy(c.changes...)
+	if err != nil {
+		return err
+	}
 	s, written, err := c.snapshot(ctx, t, parent)
 	if err != nil {
 		t.files.discard(written...)
 		return err
 	}
-	if err = c.catalog.commit(ctx, t, c.branch, s, c.committable.record(t, s.Time)); errors.Is(err, errConflict) {
+	change := c.committable.record(t, s.Time)
+	if update != nil {
+		s.Schema, change.schema = update.schema.ID, update
+	}
+	if err = c.catalog.commit(ctx, t, c.branch, s, change); errors.Is(err, errConflict) {
 		c.refused = written
 	} else if err == nil {
 		c.previous = s.ID
+		c.noteSpent(t)
 	}
 	return err
+}
+
+// parentIn returns the snapshot that the commit builds on, or nil. A new branch starts from main.
+func (c *commit) parentIn(t *table) *snapshot { return cmp.Or(t.head(c.branch), t.head(mainBranch)) }
+
+// noteSpent adds the files of the committable that were only read for a commit to t.
+func (c *commit) noteSpent(t *table) {
+	for _, f := range c.committable.Keys {
+		c.spent = append(c.spent, f.Path)
+	}
+	for _, f := range c.committable.Files {
+		if t.becomesVector(f) {
+			c.spent = append(c.spent, f.Path)
+		}
+	}
 }
 
 // warnOfRollback tells the log if the branch no longer has the committer's previous commit. The job does not write those rows again.

@@ -30,6 +30,8 @@ type deleteFile struct {
 	vector      *blob // nil unless it is a deletion vector
 }
 
+func (f *deleteFile) id() string { return (&dataFile{Path: f.path, blob: f.vector}).id() }
+
 func deleteFileOf(e *entry) (deleteFile, error) {
 	f := deleteFile{path: e.Path, rows: e.Rows, sequence: e.sequence}
 	if e.Content == equalityDeletes {

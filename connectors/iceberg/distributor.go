@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/connectors"
@@ -16,54 +17,50 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-const (
-	targetsSection = "targets"
-	// flushBytes bounds the rows that wait in the exchange, which counts a piece as one record.
-	flushBytes = 1 << 20
-)
+const targetsSection = "targets"
 
 // distributor is the operator that maps the tables of a source to their targets, and sends each row to the writer of its key.
 type distributor struct {
 	operators.Stateless
+	dealer
 	sink    *tablesSink
 	options replica.Options
 	in      operators.Input[replica.Batch]
-	out     exchangeOutput
-	emit    operators.Next[piece]
 
-	ctx       *operators.Context
-	catalog   backend
-	targets   map[string]*target // by name; they are its state
-	feeds     map[uint64][]*feed // by the ID of the source table
-	encoded   []byte             // targets as JSON; nil after a change
-	buffer    keyBuffer
-	unflushed int // bytes
+	ctx     *operators.Context
+	catalog backend
+	stops   *replica.Stops
+	targets map[string]*target // by name; they are its state
+	feeds   map[uint64][]*feed // by the ID of the source table
+	encoded []byte             // targets as JSON; nil after a change
 }
 
-// exchangeOutput learns how many writers there are. It has no exchange if the only writer is chained to it.
-type exchangeOutput struct {
-	operators.Output[piece]
-	exchange        operators.Partition
-	writers, groups int
-}
+// refusal is an error that stops one source table: its target cannot take it.
+type refusal struct{ error }
 
-func (o *exchangeOutput) Partition(spec operators.PartitionSpec, ship operators.Shipper) (_ operators.Partition, err error) {
-	o.writers, o.groups = spec.Channels, spec.MaxParallelism
-	o.exchange, err = o.Output.Partition(spec, ship)
-	return o.exchange, err
-}
+func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
 func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&d.in}, []operators.OutputPort{&d.out}
 }
 
-func (d *distributor) Open(ctx *operators.Context) error {
-	d.ctx, d.emit, d.catalog, d.out.writers = ctx, d.out.Next(), d.sink.catalog.connect(), max(1, d.out.writers)
-	d.targets, d.feeds = map[string]*target{}, map[uint64][]*feed{}
+func (d *distributor) Open(ctx *operators.Context) (err error) {
+	d.open()
+	d.ctx, d.catalog, d.targets, d.feeds = ctx, d.sink.catalog.connect(), map[string]*target{}, map[uint64][]*feed{}
 	d.in.Record = func(b *replica.Batch, _ flow.Time) {
-		if err := d.take(b); err != nil {
+		if !d.stops.Admit(b) {
+			return
+		}
+		err := d.take(b)
+		if errors.As(err, &refusal{}) {
+			err = d.stop(b.Table, err)
+		}
+		if err != nil {
 			ctx.Fail(err)
 		}
+	}
+	if d.stops, err = replica.OpenStops(ctx, d.options); err != nil {
+		return err
 	}
 	return ctx.Restore.All(ctx.UID, targetsSection, jsonFormat, func(body []byte) error { return json.Unmarshal(body, &d.targets) })
 }
@@ -73,6 +70,7 @@ func (d *distributor) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 		d.encoded = mustJSON(d.targets)
 	}
 	s.AddBytes(d.ctx.Section(targetsSection, state.Union, jsonFormat), d.encoded)
+	d.stops.Snapshot(d.ctx, s)
 	return nil
 }
 
@@ -83,31 +81,36 @@ func (d *distributor) Close() error {
 	return nil
 }
 
+func (d *distributor) stop(source *replica.Table, reason error) error {
+	delete(d.feeds, source.ID)
+	return d.stops.Stop(source, reason)
+}
+
 func (d *distributor) take(b *replica.Batch) error {
-	if b.Kind == replica.Schema {
-		return d.announce(b.Table)
-	}
-	if d.feeds[b.Table.ID] == nil { // a restored source may report a change before it announces the table
-		if err := d.announce(b.Table); err != nil {
+	switch {
+	case b.Kind == replica.Drop:
+		return d.drop(b.Table)
+	case b.Kind == replica.Schema, b.Kind == replica.Reload:
+		return d.announce(b)
+	case d.feeds[b.Table.ID] == nil: // a restored source may report a change before it announces the table
+		if err := d.announce(b); err != nil {
 			return err
 		}
 	}
 	for _, f := range d.feeds[b.Table.ID] {
 		var err error
-		switch b.Kind {
-		case replica.Rows:
+		switch t := f.target; {
+		case b.Kind == replica.Rows:
 			err = d.distribute(f, &b.Rows)
-		case replica.Drop:
-			err = d.drop(f, b.Table)
-		case replica.Truncate, replica.Reload:
+		case b.Kind == replica.Truncate:
 			err = d.truncate(f, b)
+		case b.Kind == replica.SnapshotEnd && t.Copying != nil && *t.Copying == b.Table.ID:
+			t.Copying, d.encoded = nil, nil
+			d.broadcast(&f.route, piece{Kind: endPiece})
 		}
 		if err != nil {
 			return d.tableOf(f.target.Name).failure(err)
 		}
-	}
-	if b.Kind == replica.Drop {
-		delete(d.feeds, b.Table.ID)
 	}
 	return nil
 }
@@ -116,31 +119,47 @@ func (d *distributor) tableOf(name replica.Name) Table {
 	return Table{d.sink.catalog, name.Database, name.Table}
 }
 
-// announce binds a source table to its targets, and alters those.
-func (d *distributor) announce(source *replica.Table) error {
-	var before []string
+// targetsOf returns the names of the targets that a source has fed so far.
+func (d *distributor) targetsOf(id uint64) (names []string) {
 	for name, t := range d.targets {
-		if t.Sources[source.ID] != nil {
-			before = append(before, name)
+		if t.Sources[id] != nil {
+			names = append(names, name)
 		}
 	}
-	now := make([]string, len(source.Targets))
+	slices.Sort(names)
+	return names
+}
+
+// leave ends the rows of a source in a target, which keeps those that it has.
+func (d *distributor) leave(t *target, id uint64) {
+	t.Leave(&replica.Table{ID: id, Source: t.Names[id]})
+	delete(t.Names, id)
+	d.encoded = nil
+}
+
+// announce binds the source table of a batch to its targets, and alters those.
+func (d *distributor) announce(b *replica.Batch) error {
+	source := b.Table
+	before, now := d.targetsOf(source.ID), make([]string, len(source.Targets))
 	for i, name := range source.Targets {
 		now[i] = name.String()
 	}
-	slices.Sort(before)
-	if len(before) > 0 && slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
-		return permanentf("iceberg: the earlier rows of %s are in %v, and it is now routed to %v, because it was renamed or the routes have "+
-			"changed; add a route to the old tables, and resume from the last checkpoint", source.Source, before, now)
-	}
 	for _, name := range before {
 		if !slices.Contains(now, name) {
-			delete(d.targets[name].Sources, source.ID)
+			d.leave(d.targets[name], source.ID)
 		}
 	}
-	d.feeds[source.ID], d.encoded = nil, nil
+	isNew := func(name string) bool { return !slices.Contains(before, name) }
+	if b.Kind != replica.Reload && len(before) > 0 && slices.ContainsFunc(now, isNew) {
+		return refusef("iceberg: the earlier rows of %s are in %v, and it is now routed to %v, because it was renamed or the routes have "+
+			"changed", source.Source, before, now)
+	}
+	d.feeds[source.ID] = nil
 	for _, name := range source.Targets {
-		f, err := d.bind(source, name)
+		f, err := d.bind(b, name)
+		for try := 1; errors.Is(err, errConflict) && try < editTries; try++ {
+			f, err = d.bind(b, name)
+		}
 		if err != nil {
 			return d.tableOf(name).failure(err)
 		}
@@ -149,87 +168,161 @@ func (d *distributor) announce(source *replica.Table) error {
 	return nil
 }
 
-func (d *distributor) bind(source *replica.Table, name replica.Name) (*feed, error) {
-	t := d.targets[name.String()]
-	if t != nil && t.Sources[source.ID].matches(source) {
+// bind lets a target follow the source table of a batch, and begins a new copy for a Reload. After an error the target is as it was.
+func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
+	source, reload, t := b.Table, b.Kind == replica.Reload, d.targets[name.String()]
+	if t != nil && !reload && t.Sources[source.ID].Matches(source) && !t.Sources[source.ID].Behind(d.options.Policy) {
+		if t.Names[source.ID] != source.Source {
+			t.Names[source.ID], d.encoded = source.Source, nil
+		}
 		return newFeed(t, source)
 	}
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
-	loaded, err := d.load(ctx, source, name, t == nil)
+	loaded, t, err := d.load(ctx, b, name)
 	if err != nil {
 		return nil, err
 	}
-	if t == nil {
-		if t, err = d.adopt(loaded, source, name); err != nil {
-			return nil, err
-		}
+	next := *t
+	next.Layout, next.Names = *t.Clone(), maps.Clone(t.Names)
+	next.Names[source.ID] = source.Source
+	replaces, err := d.join(&next, b)
+	var change *schemaChange
+	if err == nil {
+		change, err = next.follow(loaded, source, d.options.Policy, d.warner(t))
 	}
-	if err := sameTable(loaded, t.UUID); err != nil {
-		return nil, err
+	if err != nil {
+		return nil, refusal{err}
 	}
-	wasMerged := t.Merged
-	emptied, err := d.join(t, source)
+	f, err := newFeed(&next, source)
+	if err == nil && change != nil && len(change.Add) > 0 {
+		err = d.reserve(ctx, loaded, &next)
+	}
 	if err != nil {
 		return nil, err
 	}
-	change, err := t.follow(loaded, source, d.options.Policy, func(text string) { d.warn(t, text) })
-	if err != nil {
-		return nil, connectors.Permanent(err)
+	*t, f.target, d.targets[name.String()], d.encoded = next, t, t, nil
+	for _, kind := range replaces {
+		d.broadcast(&f.route, piece{Kind: kind})
 	}
-	if t.Merged && !wasMerged && len(t.Key) > 0 {
-		d.warn(t, source.Source+" shares the Iceberg table with other tables; their rows replace and delete each other if their keys are equal")
+	if change != nil {
+		d.broadcast(&f.route, piece{Kind: schemaPiece, Change: string(mustJSON(change))})
 	}
-	d.targets[name.String()] = t
-	f, err := newFeed(t, source)
-	if err != nil || change == nil {
-		return f, err
-	}
-	d.broadcast(piece{Kind: schemaPiece, Table: t.UUID, Binding: f.binding, Change: string(mustJSON(change))})
-	if emptied {
-		d.broadcast(piece{Kind: truncatePiece, Table: t.UUID, Binding: f.binding})
-	}
-	for id, feeds := range d.feeds { // the other sources of the target
-		for i, other := range feeds {
-			if other.target == t && id != source.ID {
-				if feeds[i], err = newFeed(t, other.source); err != nil {
-					return nil, err
-				}
+	for _, id := range slices.Sorted(maps.Keys(t.Sources)) { // the other sources of the target
+		at := slices.IndexFunc(d.feeds[id], func(other *feed) bool { return other.target == t })
+		if at >= 0 && id != source.ID {
+			if d.feeds[id][at], err = newFeed(t, d.feeds[id][at].source); err != nil {
+				return nil, err
 			}
 		}
 	}
 	return f, nil
 }
 
-func (d *distributor) warn(t *target, text string) { d.ctx.Log.Warn(text, "table", t.Name.String()) }
-
-// join accounts for the rows that dropped tables have left in the target of a new source. If the source has the name of such a table, its
-// snapshot takes the place of those rows, and join reports whether they are to be deleted.
-func (d *distributor) join(t *target, source *replica.Table) (bool, error) {
-	if t.Sources[source.ID] != nil {
-		return false, nil
+// reserve reserves the ids of a target's new fields.
+func (d *distributor) reserve(ctx context.Context, loaded *table, t *target) error {
+	t.LastID++
+	err := reserveIDs(ctx, d.catalog, loaded, t.LastID)
+	if connectors.IsPermanent(err) {
+		d.warner(t)(fmt.Sprintf("cannot reserve the ids of new columns, so no other engine may add one until they are committed: %v", err))
+		return nil
 	}
-	id, returns := t.Left[source.Source]
-	delete(t.Left, source.Source)
-	t.Merged = t.Merged || len(t.Left) > 0
-	switch {
-	case !returns:
-		return false, nil
-	case id == source.ID:
-		return d.empty(t, replica.Reload, source.Source+" is selected and copied again")
-	}
-	return d.empty(t, replica.Truncate, source.Source+" was dropped and created again")
+	return err
 }
 
-// load loads a target. If the job has not written it yet, it may create it.
-func (d *distributor) load(ctx context.Context, source *replica.Table, name replica.Name, mayCreate bool) (*table, error) {
-	to := d.tableOf(name)
-	loaded, err := to.load(ctx, d.catalog)
-	if !errors.Is(err, ErrNotExist) || !mayCreate {
-		return loaded, err
+func (d *distributor) warner(t *target) func(string) {
+	return func(text string) { d.ctx.Log.Warn(text, "table", t.Name.String()) }
+}
+
+// join decides whether the rows that follow a batch take the place of those that its target has. It returns the pieces that say so.
+func (d *distributor) join(t *target, b *replica.Batch) (pieces []pieceKind, err error) {
+	source, warn := b.Table, d.warner(t)
+	isNew, copied := t.Sources[source.ID] == nil, b.Kind == replica.Reload
+	var emptied bool
+	left, returns := t.Left[source.Source]
+	if copied && isNew {
+		delete(t.Left, source.Source)
+		t.Merged = t.Merged || len(t.Left)+len(t.Sources) > 0
+		copied = !t.Merged || returns
+	} else if isNew {
+		copied = returns && left == source.ID && d.options.Snapshots
+		emptied, err = t.Join(source, d.options.Policy, warn)
 	}
+	if copied && !emptied && err == nil {
+		_, err = t.Empty(&replica.Batch{Kind: replica.Reload, Table: source}, d.options.Policy, warn)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case copied:
+		t.Copying = &source.ID
+		return []pieceKind{copyPiece}, nil
+	case isNew && t.Copying != nil && t.Sources[*t.Copying] == nil:
+		warn("the source of a new copy was dropped before its end; the rows of " + source.Source + " replace those of the table")
+		t.Copying = nil
+		return []pieceKind{truncatePiece, endPiece}, nil
+	case emptied:
+		return []pieceKind{truncatePiece}, nil
+	}
+	return nil, nil
+}
+
+// load returns a target with its table. If the job has not written it yet, or for a Reload, it may create it.
+func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.Name) (*table, *target, error) {
+	to, t := d.tableOf(name), d.targets[name.String()]
+	loaded, err := to.load(ctx, d.catalog)
+	absent := errors.Is(err, ErrNotExist)
+	switch {
+	case err != nil && !absent:
+		return nil, nil, err
+	case t == nil:
+	case !absent && loaded.UUID == t.UUID:
+		return loaded, t, nil
+	case b.Kind != replica.Reload:
+		return nil, nil, refusef("it was dropped or replaced")
+	default:
+		if err := d.forget(t, b.Table); err != nil {
+			return nil, nil, err
+		}
+	}
+	if absent {
+		if loaded, err = d.create(ctx, b.Table, name); err != nil {
+			return nil, nil, err
+		}
+	}
+	if _, err := indexedSettingsOf(loaded, d.options.Properties, true); err != nil {
+		return nil, nil, refusal{err}
+	}
+	loaded.files.report(d.ctx.Log, to)
+	head := loaded.head(mainBranch)
+	if head != nil && head.Summary["total-records"] != "0" && d.options.Snapshots && b.Kind != replica.Reload {
+		if len(b.Table.Key) == 0 {
+			return nil, nil, refusef("it has rows already, and %s has no key, so its snapshot would add them again", b.Table.Source)
+		}
+		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
+	}
+	return loaded, &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}}, nil
+}
+
+// forget ends the record of a table that was dropped. It stops its sources, except for the one that is copied again.
+func (d *distributor) forget(t *target, copied *replica.Table) error {
+	for _, id := range slices.Sorted(maps.Keys(t.Sources)) {
+		if id == copied.ID {
+			continue
+		}
+		reason := fmt.Errorf("iceberg: table %s was dropped or replaced", t.Name)
+		if err := d.stop(&replica.Table{ID: id, Source: t.Names[id]}, reason); err != nil {
+			return err
+		}
+	}
+	delete(d.targets, t.Name.String())
+	d.encoded = nil
+	return nil
+}
+
+func (d *distributor) create(ctx context.Context, source *replica.Table, name replica.Name) (*table, error) {
 	if slices.Contains(d.options.Excluded, replica.CreateTable) {
-		return nil, permanentf("it does not exist, and %s is excluded; create it for %s", replica.CreateTable, source.Source)
+		return nil, refusef("it does not exist, and %s is excluded; create it for %s", replica.CreateTable, source.Source)
 	}
 	def := Definition{Partitioning: d.options.Partitioning[name], Properties: merged(d.options.Properties, source.Properties)}
 	if source.Partitioning != nil {
@@ -243,6 +336,10 @@ func (d *distributor) load(ctx context.Context, source *replica.Table, name repl
 			def.Key = append(def.Key, source.Columns[at].Name)
 		}
 	}
+	if _, err := def.draft(); err != nil {
+		return nil, refusal{err}
+	}
+	to := d.tableOf(name)
 	if err := to.create(ctx, d.catalog, def); err != nil && !errors.Is(err, ErrExist) {
 		return nil, err
 	}
@@ -252,150 +349,74 @@ func (d *distributor) load(ctx context.Context, source *replica.Table, name repl
 // isIdentifier reports whether Iceberg allows an identifier field to have a type.
 func isIdentifier(t types.Type) bool { return t.NotNull && t.Comparable() && !t.IsFloating() }
 
-// adopt begins the state of a target.
-func (d *distributor) adopt(loaded *table, source *replica.Table, name replica.Name) (*target, error) {
-	if _, err := indexedSettingsOf(loaded, d.options.Properties); err != nil {
-		return nil, err
-	}
-	loaded.files.report(d.ctx.Log, d.tableOf(name))
-	if head := loaded.head(mainBranch); head != nil && head.Summary["total-records"] != "0" && d.options.Snapshots {
-		if len(source.Key) == 0 {
-			return nil, permanentf("it has rows already, and %s has no key, so its snapshot would add them again; resume the earlier job "+
-				"from its checkpoint, or drop the Iceberg table", source.Source)
-		}
-		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
-	}
-	return &target{Name: name, UUID: loaded.UUID, Sources: map[uint64]*mapping{}}, nil
-}
-
 func (d *distributor) truncate(f *feed, b *replica.Batch) error {
-	what := b.Table.Source + " is copied again"
-	if b.Kind == replica.Truncate {
-		what = b.Table.Source + " was truncated"
-	}
-	emptied, err := d.empty(f.target, b.Kind, what)
-	if emptied {
-		d.broadcast(piece{Kind: truncatePiece, Table: f.target.UUID, Binding: f.binding})
-	}
-	return err
-}
-
-// empty reports whether a Truncate or a Reload deletes the rows of a target. If so, the caller must tell the writers.
-func (d *distributor) empty(t *target, kind replica.Kind, what string) (bool, error) {
-	applies, err := d.options.Applies(replica.TruncateTable, what)
-	switch {
-	case kind == replica.Truncate && err != nil:
-		return false, err
-	case kind == replica.Truncate && !applies:
-		d.warn(t, what+"; the Iceberg table keeps its rows, because "+string(replica.TruncateTable)+" is not applied")
-		return false, nil
-	case t.Merged:
-		return false, permanentf("%s, and its rows cannot be told from those of the other tables that are routed here; drop the Iceberg "+
-			"table, and start the pipeline without its checkpoint", what)
-	case !applies:
-		d.warn(t, what+"; the Iceberg table is emptied first, and loses the rows that the source no longer has")
-	}
-	t.Emptied, d.encoded = true, nil
-	return true, nil
-}
-
-func (d *distributor) drop(f *feed, source *replica.Table) error {
-	what := source.Source + " was dropped, or is no longer selected"
-	applies, err := d.options.Applies(replica.DropTable, what)
-	if applies && d.options.Behavior == replica.Evolve {
-		err = permanentf("%s, and the sink does not drop tables; list %s in exclude.schema.changes to keep the Iceberg table, and resume from "+
-			"the last checkpoint", what, replica.DropTable)
-	}
+	emptied, err := f.target.Empty(b, d.options.Policy, d.warner(f.target))
 	if err != nil {
-		return err
+		return refusal{err}
 	}
-	t := f.target
-	d.warn(t, what+"; the Iceberg table is kept")
-	delete(t.Sources, source.ID)
-	if t.Left == nil {
-		t.Left = map[string]uint64{}
+	if emptied {
+		d.encoded = nil
+		d.broadcast(&f.route, piece{Kind: truncatePiece})
 	}
-	t.Left[source.Source], d.encoded = source.ID, nil
 	return nil
 }
 
-func (d *distributor) broadcast(p piece) {
-	for p.Subtask = range d.out.writers {
-		d.send(&p)
+// drop uses only the ID and the name of the source.
+func (d *distributor) drop(source *replica.Table) error {
+	what := source.Source + " was dropped, or is no longer selected"
+	if _, err := d.options.Applies(replica.DropTable, what); err != nil {
+		return err
 	}
+	for _, name := range d.targetsOf(source.ID) {
+		d.warner(d.targets[name])(what + "; the Iceberg table is kept")
+		d.leave(d.targets[name], source.ID)
+	}
+	delete(d.feeds, source.ID)
+	return nil
 }
 
-func (d *distributor) send(p *piece) {
-	p.Parallelism = d.out.writers
-	d.emit(p, flow.MinTime)
-	d.unflushed += len(p.Binding) + p.Rows.RowCount()*rowBytes(&p.Rows)
-	if d.unflushed >= flushBytes && d.out.exchange != nil {
-		d.out.exchange.Flush()
-		d.unflushed = 0
-	}
-}
-
-// distribute sends copies of the rows, because the batch is borrowed.
 func (d *distributor) distribute(f *feed, in *column.Batch) error {
+	b, err := f.convert(in)
+	if err != nil {
+		return refusal{err}
+	}
 	if f.target.Emptied {
 		f.target.Emptied, d.encoded = false, nil
 	}
-	b, err := f.convert(in)
-	if err != nil {
-		return connectors.Permanent(err)
-	}
-	rows := make([][]int32, d.out.writers)
-	if f.key == nil || d.out.writers == 1 {
-		rows[flow.HashString(f.target.UUID)%uint64(len(rows))] = b.Selected()
-	} else {
-		d.buffer.fill(tablePrefix(f.target.UUID), f.key, &b, b.Selected())
-		for i, row := range b.Selected() {
-			to := flow.SubtaskOf(flow.KeyGroup(d.buffer.hashes[i], d.out.groups), d.out.writers, d.out.groups)
-			rows[to] = append(rows[to], row)
-		}
-	}
-	for to := range rows {
-		if len(rows[to]) > 0 {
-			p := piece{Subtask: to, Table: f.target.UUID, Binding: f.binding}
-			p.Rows.Gather(f.forms, &b, rows[to])
-			d.send(&p)
-		}
-	}
+	d.deal(&f.route, &b, flow.HashString(f.target.UUID))
 	return nil
 }
 
 // feed converts the rows of one source table for one target. They get all the fields that any source of the target has.
 type feed struct {
+	route
 	target     *target
 	source     *replica.Table
-	binding    string
 	columns    []int // for each field of the binding, its column in the source, or -1
-	forms      []types.Physical
 	conversion *conversion
-	key        []accessor
 }
 
 func newFeed(t *target, source *replica.Table) (*feed, error) {
 	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table}
 	var columns []types.Field
-	for _, field := range t.Fields {
+	for _, field := range t.Stored {
 		if !t.isFed(field.ID) {
 			continue
 		}
-		at := slices.IndexFunc(t.Sources[source.ID].Columns, func(c mappedColumn) bool { return c.Field == field.ID })
+		at := t.Sources[source.ID].ColumnOf(field.ID)
 		b.Fields, f.columns, columns = append(b.Fields, field), append(f.columns, at), append(columns, types.Field{Type: field.sql()})
 		if at >= 0 {
 			columns[len(columns)-1] = source.Columns[at].Field
 		}
 	}
 	for _, id := range t.Key {
-		b.Key, f.key = append(b.Key, pathTo(b.Fields, id)[0]), append(f.key, accessorOf(b.Fields, id))
+		b.Key = append(b.Key, pathTo(b.Fields, id)[0])
 	}
 	var err error
 	if f.conversion, err = conversionOf(b.Fields, columns, true, false); err != nil {
-		return nil, permanentf("%s: %w; let schema.change.behavior apply %s", source.Source, err, replica.AlterColumnType)
+		return nil, refusef("%s: %w; let schema.change.behavior apply %s", source.Source, err, replica.AlterColumnType)
 	}
-	f.binding, f.forms = string(mustJSON(b)), column.Forms(sqlTypes(b.Fields))
+	f.route = newRoute(t.UUID, b)
 	return f, nil
 }
 

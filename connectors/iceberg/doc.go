@@ -1,8 +1,8 @@
 // Package iceberg reads and writes Apache Iceberg tables in a REST, Hadoop, Hive, JDBC or Glue catalog.
 //
 // [Source] reads a snapshot, or follows new appends. [Sink] appends or upserts exactly once. [RowSource] and [RowSink] do the same
-// for SQL's batches of rows. Data files are Parquet. Format versions 1 and 2 are read and written; version 3 is read unless the
-// query needs one of its new types or default values. [WriteTables] copies many tables for package pipeline.
+// for SQL's batches of rows. Data files are Parquet. Format versions 1 to 3 are read and written, except for the new types and
+// the default values of version 3. [WriteTables] copies many tables for package pipeline, and [IndexedSink] writes one for SQL.
 //
 // The package is large because it implements the table specification, on Weir's own Parquet and Avro code, and its reading, writing and
 // maintenance all work on the same unexported model of metadata and manifests.
@@ -10,12 +10,13 @@
 // Reading order:
 //
 //   - The table format: schema.go, evolution.go, convert.go, values.go, partition.go, metadata.go, manifest.go.
-//   - Catalogs: catalog.go, rest.go, hadoop.go, metastore.go, edit.go, storage.go.
+//   - Catalogs: catalog.go, rest.go, hadoop.go, metastore.go, edit.go, columns.go, storage.go.
 //   - Reading: source.go, plan.go, prune.go, eventtime.go, reader.go, datafile.go, deletes.go, positions.go.
 //     Package internal/keyindex holds the keys of equality deletes.
-//   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go.
-//   - Writing many tables with position deletes: tables.go, distributor.go and target.go (schemas), indexedwriter.go, indexedtable.go,
-//     index.go and unindexed.go (the index of keys), gather.go, resolve.go, keyless.go and alter.go (commits), pool.go.
+//   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go, overwrite.go, staging.go, vectors.go.
+//   - Writing with an index of keys: tables.go, distributor.go and target.go (many tables), router.go (one table), dealer.go,
+//     indexedwriter.go, indexedtable.go, index.go and unindexed.go (the index), gather.go, copy.go, resolve.go, keyless.go and alter.go
+//     (commits), pool.go, readback.go.
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go.
 //   - Go types: typed.go.
 //
@@ -38,4 +39,8 @@
 //	I8  The commit of indexed writers scans the files that others have added since their marks, and deletes the rows whose keys it
 //	    replaces. So a compaction at any time costs a scan, and never a delete.
 //	I9  Indexed writers begin a new commit at each schema change. The change is committed directly before it, and only then.
+//	I10 From format version 3 on, a data file has at most one deletion vector, which has all its deleted positions. Writers always write
+//	    position delete files, and the commit merges them into the vectors of the snapshot that it builds on.
+//	I11 The rows of an overwrite, or of a new copy of a table, stay in checkpoints as steps until the last has come. The steps are
+//	    committed to a private table, whose files and schema then replace those of the real one in one commit.
 package iceberg

@@ -49,6 +49,10 @@ func (d *draft) firstMetadata(location string) []byte {
 	} else {
 		m["last-sequence-number"] = 0
 	}
+	if d.version >= vectorsVersion {
+		m["next-row-id"] = 0
+		delete(m, "current-snapshot-id") // it no longer takes -1
+	}
 	return mustJSON(m)
 }
 
@@ -117,6 +121,9 @@ func (e metadataEditor) commit(ctx context.Context, t *table, branch string, s *
 		if t.Version > 1 {
 			m["last-sequence-number"] = mustJSON(s.Sequence)
 		}
+		if s.FirstRow != nil {
+			m["next-row-id"] = mustJSON(*s.FirstRow + *s.AddedRows)
+		}
 		if branch == mainBranch {
 			m["current-snapshot-id"], m["snapshot-log"] = mustJSON(s.ID), appended(m["snapshot-log"], logEntry{s.Time, s.ID})
 		}
@@ -136,7 +143,16 @@ func (e metadataEditor) setProperties(ctx context.Context, t *table, set map[str
 }
 
 func (u *schemaUpdate) apply(m map[string]json.RawMessage) {
-	m["schemas"], m["current-schema-id"], m["last-column-id"] = appended(m["schemas"], u.schema), mustJSON(u.schema.ID), mustJSON(u.lastID)
+	m["last-column-id"] = mustJSON(u.lastID)
+	if !u.known {
+		m["schemas"] = appended(m["schemas"], u.schema)
+	}
+	if !u.unused {
+		m["current-schema-id"] = mustJSON(u.schema.ID)
+	}
+	if m["schema"] != nil && !u.unused { // for early readers of version 1
+		m["schema"] = mustJSON(u.schema)
+	}
 }
 
 func (e metadataEditor) setSchema(ctx context.Context, t *table, update *schemaUpdate) error {

@@ -16,21 +16,37 @@ import (
 
 var errUnaligned = permanentf("iceberg: the sink needs aligned checkpoints; unset execution.checkpointing.unaligned.forced")
 
-// tablesSink is the last operator of WriteTables, and has the settings of all.
+// tablesSink is the last operator of WriteTables and of an IndexedSink, and has the settings of all.
 type tablesSink struct {
-	catalog    Catalog
-	properties map[string]string
+	catalog Catalog
+	config  SinkConfig // it names a table only for an IndexedSink
 }
 
 func (s *tablesSink) destination(database, name string) *destination {
-	return &destination{SinkConfig: SinkConfig{Table: Table{s.catalog, database, name}, Properties: s.properties}}
+	d := &destination{SinkConfig: s.config}
+	d.Table = Table{s.catalog, database, name}
+	return d
 }
 
-func (s *tablesSink) Check() error { return cmp.Or(s.catalog.Check(), checkProperties(s.properties)) }
+func (s *tablesSink) Check() error {
+	return cmp.Or(s.catalog.Check(), checkProperties(s.config.Properties))
+}
 
-func (s *tablesSink) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.Writer[commitPart], error) {
-	ctx.DescribeWriter(connectors.WriterInfo{Destination: "Iceberg tables"})
-	return &gatherer{writer: writerID(ctx), tables: map[stage]gathered{}, opened: map[string]bool{}}, nil
+func (s *tablesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[commitPart], error) {
+	g := &gatherer{
+		only: s.config.Table, writer: writerID(ctx), tables: map[stage]gathered{}, opened: map[string]bool{}, copies: map[string]*heldCopy{},
+	}
+	info := connectors.WriterInfo{Destination: "Iceberg tables"}
+	if g.only.Name != "" {
+		info.Destination = "Iceberg table " + g.only.String()
+	}
+	ctx.DescribeWriter(info)
+	for _, encoded := range states {
+		if err := json.Unmarshal(encoded, &g.copies); err != nil {
+			return nil, permanentf("iceberg: the checkpoint belongs to another sink")
+		}
+	}
+	return g, nil
 }
 
 func (s *tablesSink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
@@ -39,9 +55,11 @@ func (s *tablesSink) Committer(ctx connectors.WriterContext) (connectors.Committ
 
 // gatherer merges the parts that arrive between two barriers.
 type gatherer struct {
+	only   Table // of an IndexedSink
 	writer string
 	tables map[stage]gathered
-	opened map[string]bool // the tables that it has prepared a commit for
+	opened map[string]bool      // the tables that it has prepared a commit for
+	copies map[string]*heldCopy // by UUID; they are its state
 }
 
 // stage is the time between two schema changes of a table.
@@ -73,7 +91,7 @@ func (g gathered) merge() (committable, error) {
 	indexed := *sum.Indexed
 	indexed.Marks, indexed.Deleted = nil, nil
 	sum.Files, sum.Indexed = nil, &indexed
-	truncated, altered := 0, 0
+	truncated, altered, ended := 0, 0, 0
 	for _, parts := range g {
 		var files, deleted []dataFile
 		for _, c := range parts {
@@ -89,36 +107,63 @@ func (g gathered) merge() (committable, error) {
 			if c.Indexed.Change != nil {
 				altered++
 			}
+			if c.Indexed.Ends {
+				ended++
+			}
+			indexed.Copy = indexed.Copy || c.Indexed.Copy
 		}
 		sum.Files, indexed.Deleted = append(sum.Files, files...), append(indexed.Deleted, deleted...)
 		if slices.ContainsFunc(parts, func(c committable) bool { return c.Replace }) {
 			truncated++
 		}
 	}
-	sum.Replace = truncated > 0
-	if truncated%len(g) != 0 || altered%len(g) != 0 {
+	sum.Replace, indexed.Ends = truncated > 0, ended > 0
+	if truncated%len(g) != 0 || ended%len(g) != 0 || altered%len(g) != 0 {
 		return sum, errUnaligned
 	}
 	return sum, nil
 }
 
-func (g *gatherer) Prepare(id flow.CheckpointID, _ bool) (out [][]byte, err error) {
+func (g *gatherer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err error) {
 	inOrder := func(a, b stage) int { return cmp.Or(cmp.Compare(a.table, b.table), cmp.Compare(a.number, b.number)) }
 	for _, s := range slices.SortedFunc(maps.Keys(g.tables), inOrder) {
 		c, err := g.tables[s].merge()
 		if err != nil {
 			return nil, err
 		}
+		if c.Indexed.Copy {
+			held := cmp.Or(g.copies[s.table], &heldCopy{})
+			held.add(c)
+			g.copies[s.table] = held
+			if !c.Indexed.Ends {
+				continue
+			}
+			c = held.whole(c)
+			delete(g.copies, s.table)
+		}
 		c.ID, c.Writer, c.Checkpoint, c.Number, c.Opens = newUUID(), g.writer, id, commitNumber(s.number, id), !g.opened[s.table]
 		out, g.opened[s.table] = append(out, mustJSON(c)), true
 	}
 	clear(g.tables)
+	if last && g.only.Name != "" {
+		for uuid := range g.opened { // there is at most one
+			names := &indexedCommit{Database: g.only.Database, Name: g.only.Name}
+			out = append(out, mustJSON(committable{Table: uuid, Indexed: names, Tasks: tasks{Last: true}}))
+		}
+	}
 	return out, nil
 }
 
-func (g *gatherer) Flush() error                { return nil }
-func (g *gatherer) Snapshot() ([][]byte, error) { return nil, nil }
-func (g *gatherer) Close() error                { return nil }
+// Snapshot returns at most one state, which a rescale gives to the first subtask. Only that one gets parts.
+func (g *gatherer) Snapshot() ([][]byte, error) {
+	if len(g.copies) == 0 {
+		return nil, nil
+	}
+	return [][]byte{mustJSON(g.copies)}, nil
+}
+
+func (g *gatherer) Flush() error { return nil }
+func (g *gatherer) Close() error { return nil }
 
 type tablesCommitter struct {
 	*tablesSink
@@ -130,6 +175,7 @@ type tablesCommitter struct {
 type tableCommitter struct {
 	committer
 	maintenance *maintenanceSettings // nil until its first commit
+	last        bool                 // the job ends or stops
 }
 
 func (c *tablesCommitter) Close() error {
@@ -165,6 +211,11 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 			to := c.destination(one.Indexed.Database, one.Indexed.Name)
 			c.tables[one.Table] = &tableCommitter{committer: committer{destination: to, ctx: c.ctx, writer: writerID(c.ctx)}}
 		}
+		c.tables[one.Table].last = one.Tasks.Last
+		if one.Tasks.Last {
+			byTable[one.Table] = slices.Clip(byTable[one.Table]) // it is maintained also without a commit
+			continue
+		}
 		byTable[one.Table] = append(byTable[one.Table], data)
 		scratch[one.Table] = slices.Concat(scratch[one.Table], one.Indexed.Deleted, one.Indexed.Truncated)
 	}
@@ -196,8 +247,8 @@ func (c *tableCommitter) maintainIfDue(ctx context.Context, uuid string) error {
 		c.maintenance = &s.maintenance
 		c.maintenance.rewrite.since, c.maintenance.expire.since = now, now
 	}
-	due := tasks{Rewrite: c.maintenance.rewrite.due(1, false, now), Expire: c.maintenance.expire.due(1, false, now)}
-	if due == (tasks{}) {
+	due := tasks{Rewrite: c.maintenance.rewrite.due(1, c.last, now), Expire: c.maintenance.expire.due(1, c.last, now), Last: c.last}
+	if !due.Rewrite && !due.Expire {
 		return nil
 	}
 	return c.maintain(ctx, uuid, due)

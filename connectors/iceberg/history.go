@@ -154,7 +154,7 @@ func (c *commit) committed(t *table, history []*snapshot) (bool, error) {
 		return false, nil
 	}
 	sign := "lost its earlier rows"
-	if files := c.committable.Files; len(files) > 0 {
+	if files := c.committable.writtenFiles(); len(files) > 0 {
 		sign = "the rows of " + files[0].Path
 	}
 	return false, permanentf("cannot tell whether checkpoint %d was committed, because the snapshots of that time have expired. "+
@@ -164,8 +164,9 @@ func (c *commit) committed(t *table, history []*snapshot) (bool, error) {
 
 // checkFilesExist fails if a file of the committable is gone, or reports that the sink is configured to skip it then.
 func (c *commit) checkFilesExist(t *table) (skip bool, err error) {
-	for i := 0; c.added == nil && i < len(c.committable.Files); i++ {
-		path := c.committable.Files[i].Path
+	files := c.committable.writtenFiles()
+	for i := 0; c.added == nil && i < len(files); i++ {
+		path := files[i].Path
 		if err := t.files.stat(path); errors.Is(err, fs.ErrNotExist) && c.SkipLostCommits {
 			c.ctx.Log.Warn("skipping a commit whose files no longer exist", "checkpoint", c.committable.Checkpoint, "file", path)
 			return true, nil
@@ -182,7 +183,7 @@ func (c *commit) checkFilesExist(t *table) (skip bool, err error) {
 
 func (c *commit) hasFiles(t *table, s *snapshot) (found bool, err error) {
 	paths := map[string]bool{}
-	for _, f := range c.committable.Files {
+	for _, f := range c.committable.writtenFiles() {
 		paths[f.Path] = true
 	}
 	manifests, err := t.manifests(s.ManifestList)

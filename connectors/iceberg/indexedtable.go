@@ -16,6 +16,7 @@ const maxCheckpoint = 1<<40 - 1
 type indexedTable struct {
 	writer
 	operator  *indexedWriter
+	index     string // see piece.Table
 	uuid      string
 	prefix    string
 	started   int64  // the table's last update before this writer's first row, in milliseconds
@@ -26,6 +27,8 @@ type indexedTable struct {
 	stage int
 	marks []indexMark
 	files map[uint64]*indexedFile // by fileID; nil until the table is first loaded
+	// copying means that the rows are held back (I11). files then has only theirs.
+	copying bool
 
 	// Since the last barrier:
 	active    bool
@@ -33,6 +36,7 @@ type indexedTable struct {
 	change    *schemaChange
 	truncated bool
 	ambiguous bool
+	ends      bool // a copy has
 	deleted   deletedRows
 	done      []dataFile // data files and position deletes
 	doneKeys  []dataFile
@@ -64,28 +68,45 @@ func (t *indexedTable) begin(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	t.settings, err = indexedSettingsOf(loaded, t.Properties)
+	t.settings, err = indexedSettingsOf(loaded, t.Properties, !t.binding.Appends)
 	if err = cmp.Or(sameTable(loaded, t.uuid), err); err != nil {
 		return err
 	}
 	t.active, t.started = true, cmp.Or(t.started, loaded.LastUpdated)
-	if err := t.bindPieces(loaded); err != nil || t.key == nil {
+	if err := t.bindPieces(loaded); err != nil || t.key == nil || t.copying {
+		return err
+	}
+	if t.binding.Partial {
+		t.marks = []indexMark{nothingIndexed} // so each commit scans the files of others
+		if t.files == nil {
+			t.files = map[uint64]*indexedFile{}
+		}
+		return nil
+	}
+	if t.catchUp(ctx) == nil {
+		return nil
+	}
+	// Its snapshot may have expired since the table was loaded. Any other failure happens again.
+	if loaded, err = t.tables.reload(ctx); err != nil {
+		return err
+	}
+	if err := cmp.Or(sameTable(loaded, t.uuid), t.bindPieces(loaded)); err != nil {
 		return err
 	}
 	return t.catchUp(ctx)
 }
 
 // indexedSettingsOf returns the settings of a table, unless indexed writers cannot write it.
-func indexedSettingsOf(t *table, job map[string]string) (writeSettings, error) {
+func indexedSettingsOf(t *table, job map[string]string, deletes bool) (writeSettings, error) {
 	s, err := writeSettingsOf(t.Properties, job)
 	switch {
 	case err != nil:
-	case t.Version == 1:
-		err = permanentf("changes need format version 2, and the table has version 1")
+	case t.Version < positionsVersion && deletes:
+		err = permanentf("changes need format version 2 or 3, and the table has version 1")
 	case !s.record:
 		err = permanentf("'commit.record-in-properties' cannot be 'false': the writers need to know which checkpoints are committed")
 	}
-	return s, cmp.Or(writable(t), err)
+	return s, err
 }
 
 func (t *indexedTable) bindPieces(loaded *table) error {
@@ -98,13 +119,14 @@ func (t *indexedTable) bindPieces(loaded *table) error {
 		t.keyFields, t.key = append(t.keyFields, fields[at]), append(t.key, accessorOf(fields, fields[at].ID))
 	}
 	t.keyColumns = t.binding.Key
-	if t.key == nil {
-		t.keyFields = fields
+	metrics := t.settings.metrics // the bounds of keys spare the committer files
+	if t.key == nil && !t.binding.Appends {
+		t.keyFields, metrics = fields, func(string) metricsMode { return metricsMode{} }
 		for at := range fields {
 			t.keyColumns = append(t.keyColumns, at)
 		}
 	}
-	t.keys = newLayout(equalityDeletes, t.keyFields, func(string) metricsMode { return metricsMode{} })
+	t.keys = newLayout(equalityDeletes, t.keyFields, metrics)
 	return nil
 }
 
@@ -238,15 +260,15 @@ func (t *indexedTable) seal() error {
 		Files: t.done, Replace: t.truncated,
 		Indexed: &indexedCommit{
 			Database: t.Table.Database, Name: t.Table.Name, Stage: t.stage, Change: t.change, Keyless: t.key == nil, Marks: t.marks,
-			Ambiguous: t.ambiguous, Deleted: t.doneKeys,
+			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends,
 		},
 	}
 	for _, f := range t.keyFields {
 		c.Indexed.Key = append(c.Indexed.Key, int64(f.ID))
 	}
-	if len(t.done)+len(t.doneKeys) > 0 || t.truncated || t.change != nil {
+	if len(t.done)+len(t.doneKeys) > 0 || t.truncated || t.change != nil || t.ends {
 		t.sealed = append(t.sealed, c)
 	}
-	t.truncated, t.ambiguous, t.change, t.done, t.doneKeys = false, false, nil, nil, nil
+	t.truncated, t.ambiguous, t.ends, t.change, t.done, t.doneKeys = false, false, false, nil, nil, nil
 	return nil
 }

@@ -1,9 +1,11 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/connectors"
@@ -39,7 +41,8 @@ type indexedWriter struct {
 	series    string
 	usage     usage
 	index     *state.Table[string, location]
-	restored  map[string][]indexMark   // by UUID, of the tables that have had no rows since the restore
+	restored  map[string][]indexMark   // by piece.Table, of the tables that have had no rows since the restore
+	copies    map[string]heldFiles     // likewise
 	tables    map[string]*indexedTable // by tablePrefix
 	active    []*indexedTable          // have had rows since the last barrier
 	recent    []*indexedTable          // were active before that barrier
@@ -64,7 +67,7 @@ func (o *indexedWriter) Open(ctx *operators.Context) error {
 	if o.index, err = keyed.OpenTable(ctx.State(), indexSection, key, codec.MustFor[location]()); err != nil {
 		return err
 	}
-	return o.restoreMarks()
+	return cmp.Or(o.restoreMarks(), o.restoreCopies())
 }
 
 // restoreMarks reads the marks of all old subtasks, since any of them may have had some of this one's keys.
@@ -104,8 +107,8 @@ func stopping(c *operators.Context) (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-func (o *indexedWriter) tableOf(uuid string) *indexedTable {
-	prefix := tablePrefix(uuid)
+func (o *indexedWriter) tableOf(index string) *indexedTable {
+	prefix := tablePrefix(index)
 	if t := o.tables[prefix]; t != nil {
 		return t
 	}
@@ -113,7 +116,8 @@ func (o *indexedWriter) tableOf(uuid string) *indexedTable {
 	if o.series == "" { // not in Open: a standby does not know its attempt yet
 		o.series = fmt.Sprintf("%016x", flow.HashString(fmt.Sprint(c.Job, "/", c.Run, "/", c.UID, "/", c.Attempt)))
 	}
-	t := &indexedTable{operator: o, uuid: uuid, prefix: prefix, marks: o.restored[uuid]}
+	uuid, _, _ := strings.Cut(index, keySeparator)
+	t := &indexedTable{operator: o, index: index, uuid: uuid, prefix: prefix, marks: o.restored[index]}
 	t.writer = writer{
 		destination: o.sink.destination("", ""), usage: &o.usage, ctx: connectors.WriterContext{Subtask: c.Subtask, Log: c.Log},
 		tables: tableCache{catalog: o.catalog.first()}, series: o.series, tag: fileTag(o.series),
@@ -121,7 +125,11 @@ func (o *indexedWriter) tableOf(uuid string) *indexedTable {
 	if t.marks == nil {
 		t.marks = []indexMark{nothingIndexed}
 	}
-	delete(o.restored, uuid)
+	if files, ok := o.copies[index]; ok {
+		t.resumeCopy(files)
+	}
+	delete(o.restored, index)
+	delete(o.copies, index)
 	o.tables[prefix] = t
 	return t
 }
@@ -137,10 +145,13 @@ func (o *indexedWriter) take(p *piece) {
 }
 
 func (o *indexedWriter) write(t *indexedTable, p *piece) error {
-	if t.active && p.Kind == schemaPiece { // before the binding changes
+	if t.active && (p.Kind == schemaPiece || p.Kind == copyPiece) { // before the binding changes
 		if err := t.seal(); err != nil {
 			return err
 		}
+	}
+	if p.Kind == copyPiece { // before begin, which would index the old rows
+		t.resumeCopy(nil)
 	}
 	if !t.active || p.Binding != t.text {
 		if !t.active {
@@ -156,8 +167,16 @@ func (o *indexedWriter) write(t *indexedTable, p *piece) error {
 	case schemaPiece:
 		t.stage++
 		return json.Unmarshal([]byte(p.Change), &t.change)
-	case truncatePiece:
+	case copyPiece:
+		t.stage++
 		t.truncate()
+		return nil
+	case truncatePiece, endPiece:
+		if p.Kind == endPiece {
+			t.endCopy()
+		} else {
+			t.truncate()
+		}
 		o.sweeps = min(o.sweeps+1, 2) // the rest of the current pass, and a whole one
 		return nil
 	}
@@ -249,9 +268,10 @@ func (o *indexedWriter) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 		marks[uuid] = m
 	}
 	for _, t := range o.tables {
-		marks[t.uuid] = t.marks
+		marks[t.index] = t.marks
 	}
 	s.AddBytes(o.ctx.Section(marksSection, state.Union, jsonFormat), mustJSON(marks))
+	s.AddBytes(o.ctx.Section(copiesSection, state.Union, jsonFormat), o.encodeCopies())
 	return nil
 }
 

@@ -44,6 +44,7 @@ func (c *commit) deleteEqual(ctx context.Context, w *writer) error {
 		}
 	}
 	files, err := c.filesAfterCommit(t)
+	files = slices.DeleteFunc(files, func(f liveFile) bool { return f.Content != dataContent })
 	var found deletedRows
 	for i := len(files) - 1; i >= 0 && err == nil && missing > 0; i-- {
 		file := indexedFileOf(files[i])
@@ -66,15 +67,4 @@ func (c *commit) deleteEqual(ctx context.Context, w *writer) error {
 	}
 	c.resolved, err = found.write(w)
 	return err
-}
-
-// filesAfterCommit returns the data files that the table has with the committable, the oldest first.
-func (c *commit) filesAfterCommit(t *table) (files []liveFile, err error) {
-	if head := t.head(mainBranch); head != nil && !c.committable.Replace {
-		files, _, err = t.liveFiles(head)
-	}
-	for _, f := range c.committable.Files {
-		files = append(files, liveFile{entry: &entry{dataFile: f}, spec: *f.Spec})
-	}
-	return slices.DeleteFunc(files, func(f liveFile) bool { return f.Content != dataContent }), err
 }

@@ -41,10 +41,10 @@ type dataFile struct {
 	// Spec is the partition spec of a file in a committable, if that may differ from the committable's.
 	Spec *int `json:"spec,omitempty"`
 
-	// Only other writers set these. They are kept when manifests are merged.
+	// No committable has these. They are kept when manifests are merged.
 	key, sortOrder, referenced any
-	// blob is set for a deletion vector. Only format version 3 has them, so it is never written.
-	blob *blob
+	blob                       *blob  // of a deletion vector
+	firstRow                   *int64 // the row id of a data file's first row
 }
 
 // values returns the partition values of the file.
@@ -74,6 +74,7 @@ type manifest struct {
 	files, rows                     [3]int64 // by status; -1 if a list of version 1 does not say
 	partitions                      []any    // a summary for each partition field, as in the file
 	key                             any
+	firstRow                        *int64 // the first row id that its files inherit; nil until a list of version 3 has it
 }
 
 // hasLiveFiles reports whether the manifest may have files that are not deleted.
@@ -90,6 +91,14 @@ func number(v any, fallback int64) int64 {
 		return x
 	}
 	return fallback
+}
+
+// optionalNumber returns an int or a long of Avro that is not negative, or nil.
+func optionalNumber(v any) *int64 {
+	if n := number(v, -1); n >= 0 {
+		return &n
+	}
+	return nil
 }
 
 func as[T any](v any) T {
@@ -136,7 +145,7 @@ func (t *table) manifests(list string) (all []manifest, err error) {
 			path: as[string](r["manifest_path"]), length: number(r["manifest_length"], 0), spec: int(number(r["partition_spec_id"], 0)),
 			content: int(number(r["content"], dataContent)), sequence: number(r["sequence_number"], 0),
 			minSequence: number(r["min_sequence_number"], 0), snapshot: number(r["added_snapshot_id"], -1),
-			partitions: as[[]any](r["partitions"]), key: r["key_metadata"],
+			partitions: as[[]any](r["partitions"]), key: r["key_metadata"], firstRow: optionalNumber(r["first_row_id"]),
 		}
 		if m.path == "" {
 			return permanentf("%s is not a manifest list", list)
@@ -179,7 +188,7 @@ func (t *table) entries(m *manifest, visit func(e *entry, spec []transform) erro
 	if err != nil {
 		return err
 	}
-	names, seen := make([]string, len(spec)), int64(0)
+	names, seen, inherited := make([]string, len(spec)), int64(0), int64(0)
 	err = readAvro(t, m.path, func(schema []byte) error {
 		fields := fieldsAt(schema, "data_file", "partition")
 		for i := range spec {
@@ -201,6 +210,10 @@ func (t *table) entries(m *manifest, visit func(e *entry, spec []transform) erro
 		if e.status == deleted {
 			return nil
 		}
+		if e.firstRow == nil && m.firstRow != nil {
+			e.firstRow = new(*m.firstRow + inherited)
+			inherited += e.Rows
+		}
 		return visit(e, spec)
 	})
 	if listed := m.files[existing] + m.files[added]; err == nil && seen < listed {
@@ -221,6 +234,7 @@ func entryOf(r record, m *manifest, partition []string) *entry {
 			Values: mapOf(f["value_counts"], count), Nulls: mapOf(f["null_value_counts"], count), NaNs: mapOf(f["nan_value_counts"], count),
 			Lower: mapOf(f["lower_bounds"], as[[]byte]), Upper: mapOf(f["upper_bounds"], as[[]byte]),
 			key: f["key_metadata"], sortOrder: f["sort_order_id"], referenced: f["referenced_data_file"],
+			firstRow: optionalNumber(f["first_row_id"]),
 		},
 	}
 	if offset := number(f["content_offset"], -1); offset >= 0 {
@@ -324,7 +338,11 @@ func (t *transform) avroType() any {
 	case types.Time:
 		return record{"type": "long", "logicalType": "time-micros"}
 	case types.Timestamp, types.TimestampLtz:
-		return record{"type": "long", "logicalType": "timestamp-micros", "adjust-to-utc": t.to.Kind == types.TimestampLtz}
+		unit := "timestamp-micros"
+		if t.to.Nanos() {
+			unit = "timestamp-nanos"
+		}
+		return record{"type": "long", "logicalType": unit, "adjust-to-utc": t.to.Kind == types.TimestampLtz}
 	case types.Decimal:
 		maps.Copy(fixed, record{"size": decimalSize(t.to.Precision), "logicalType": "decimal", "precision": t.to.Precision, "scale": t.to.Scale})
 		return fixed
@@ -398,6 +416,10 @@ func entryType(version int, spec []transform) record {
 	}
 	file = slices.Concat([]record{required(134, "content", "int")}, file, rest,
 		[]record{optional(135, "equality_ids", listType(136, "int")), optional(143, "referenced_data_file", "string")})
+	if version >= vectorsVersion {
+		file = append(file, optional(142, "first_row_id", "long"), optional(144, "content_offset", "long"),
+			optional(145, "content_size_in_bytes", "long"))
+	}
 	return recordType("manifest_entry", required(0, "status", "int"), optional(1, "snapshot_id", "long"),
 		optional(3, "sequence_number", "long"), optional(4, "file_sequence_number", "long"), required(2, "data_file", recordType("r2", file...)))
 }
@@ -416,10 +438,14 @@ func listEntryType(version int) record {
 	}
 	summary := recordType("r508", required(509, "contains_null", "boolean"), optional(518, "contains_nan", "boolean"),
 		optional(510, "lower_bound", "bytes"), optional(511, "upper_bound", "bytes"))
-	return recordType("manifest_file", append(fields, required(503, "added_snapshot_id", "long"),
+	fields = append(fields, required(503, "added_snapshot_id", "long"),
 		count(504, "added_files_count", "int"), count(505, "existing_files_count", "int"), count(506, "deleted_files_count", "int"),
 		count(512, "added_rows_count", "long"), count(513, "existing_rows_count", "long"), count(514, "deleted_rows_count", "long"),
-		optional(507, "partitions", listType(508, summary)), optional(519, "key_metadata", "bytes"))...)
+		optional(507, "partitions", listType(508, summary)), optional(519, "key_metadata", "bytes"))
+	if version >= vectorsVersion {
+		fields = append(fields, optional(520, "first_row_id", "long"))
+	}
+	return recordType("manifest_file", fields...)
 }
 
 // mustJSON encodes a value that cannot fail to.
@@ -518,13 +544,20 @@ func (w *manifestWriter) add(e *entry) {
 		w.lower[i], w.upper[i] = widen(w.lower[i], w.upper[i], v)
 	}
 	const blockSize = int64(64 << 20) // version 1 requires it, and nobody reads it
-	r := record{"status": e.status, "snapshot_id": e.snapshot, "data_file": record{
+	file := record{
 		"content": e.Content, "file_path": e.Path, "file_format": e.Format, "partition": partition, "record_count": e.Rows,
 		"file_size_in_bytes": e.Size, "block_size_in_bytes": blockSize, "column_sizes": pairsOf(e.ColumnSizes), "value_counts": pairsOf(e.Values),
 		"null_value_counts": pairsOf(e.Nulls), "nan_value_counts": pairsOf(e.NaNs), "lower_bounds": pairsOf(e.Lower),
 		"upper_bounds": pairsOf(e.Upper), "key_metadata": e.key, "split_offsets": listOf(e.Offsets), "equality_ids": listOf(e.EqualityIDs),
 		"sort_order_id": e.sortOrder, "referenced_data_file": e.referenced,
-	}}
+	}
+	if e.blob != nil {
+		file["content_offset"], file["content_size_in_bytes"] = e.blob.offset, e.blob.size
+	}
+	if e.firstRow != nil {
+		file["first_row_id"] = *e.firstRow
+	}
+	r := record{"status": e.status, "snapshot_id": e.snapshot, "data_file": file}
 	if e.status != added {
 		r["file_sequence_number"] = e.fileSequence
 	}
@@ -603,7 +636,8 @@ func (s *manifestSet) save() (all []manifest, err error) {
 	return all, nil
 }
 
-// saveList writes the manifest list of s. The manifests that s adds get its sequence number.
+// saveList writes the manifest list of s. The manifests that s adds get its sequence number. From version 3 on, the data
+// manifests without row ids get them, and s counts these.
 func (t *table) saveList(s *snapshot, all []manifest) error {
 	header := map[string]string{"snapshot-id": fmt.Sprint(s.ID), "parent-snapshot-id": "null", "format-version": strconv.Itoa(t.Version)}
 	if s.Parent != nil {
@@ -611,6 +645,9 @@ func (t *table) saveList(s *snapshot, all []manifest) error {
 	}
 	if t.Version > 1 {
 		header["sequence-number"] = fmt.Sprint(s.Sequence)
+	}
+	if t.Version >= vectorsVersion {
+		s.FirstRow, s.AddedRows, header["first-row-id"] = new(t.NextRow), new(int64), fmt.Sprint(t.NextRow)
 	}
 	file := newAvroFile(listEntryType(t.Version), header)
 	for _, m := range all {
@@ -620,6 +657,12 @@ func (t *table) saveList(s *snapshot, all []manifest) error {
 		r := record{
 			"manifest_path": m.path, "manifest_length": m.length, "partition_spec_id": m.spec, "content": m.content,
 			"sequence_number": m.sequence, "min_sequence_number": m.minSequence, "added_snapshot_id": m.snapshot, "key_metadata": m.key,
+		}
+		if m.firstRow != nil {
+			r["first_row_id"] = *m.firstRow
+		} else if s.FirstRow != nil && m.content == dataContent {
+			r["first_row_id"] = *s.FirstRow + *s.AddedRows
+			*s.AddedRows += m.rows[added] + m.rows[existing]
 		}
 		if m.partitions != nil {
 			r["partitions"] = m.partitions

@@ -14,8 +14,10 @@ import (
 
 const (
 	mainBranch = "main"
-	// Format versions up to these can be read and written.
-	readVersion, writeVersion = 3, 2
+	// The format versions that have introduced position deletes, and deletion vectors with row lineage.
+	positionsVersion, vectorsVersion = 2, 3
+	// newestVersion is the highest that is supported, and defaultVersion that of new tables.
+	newestVersion, defaultVersion = vectorsVersion, positionsVersion
 )
 
 // metadata is the part of a table's metadata that this package uses.
@@ -35,11 +37,19 @@ type metadata struct {
 	Snapshots     []snapshot        `json:"snapshots"`
 	Log           []logEntry        `json:"snapshot-log"`
 	Refs          map[string]ref    `json:"refs"`
+	NextRow       int64             `json:"next-row-id"`
+	SortOrders    []sortOrder       `json:"sort-orders"`
 	// Early writers of version 1 have only these.
 	OnlySchema *schema          `json:"schema"`
 	OnlySpec   []partitionField `json:"partition-spec"`
 
 	byID map[int64]*snapshot
+}
+
+type sortOrder struct {
+	Fields []struct {
+		Source int `json:"source-id"`
+	}
 }
 
 type snapshot struct {
@@ -50,6 +60,9 @@ type snapshot struct {
 	ManifestList string            `json:"manifest-list"`
 	Summary      map[string]string `json:"summary"`
 	Schema       int               `json:"schema-id"`
+	// From version 3 on, the snapshot has assigned AddedRows row ids from FirstRow on.
+	FirstRow  *int64 `json:"first-row-id,omitempty"`
+	AddedRows *int64 `json:"added-rows,omitempty"`
 }
 
 type logEntry struct {
@@ -74,7 +87,7 @@ func permanentf(format string, args ...any) error {
 func parseMetadata(data []byte) (*metadata, error) {
 	m := &metadata{byID: map[int64]*snapshot{}}
 	err := json.Unmarshal(data, m)
-	if m.Version > readVersion {
+	if m.Version > newestVersion {
 		return nil, permanentf("format version %d is not supported", m.Version)
 	}
 	if len(m.Schemas) == 0 && m.OnlySchema != nil {

@@ -89,12 +89,15 @@ func (o *output) addPosition(path string, row int64) error {
 	return o.flush()
 }
 
+func (w *writer) dataDir() string {
+	return strings.TrimSuffix(cmp.Or(w.settings.dataPath, w.tables.table.Location+"/data"), "/")
+}
+
 // next returns the file and the position of the next row. The rows of one call of add go into one file.
 func (o *output) next() (path string, row int64) {
 	if w := o.writer; o.path == "" {
-		dir := strings.TrimSuffix(cmp.Or(w.settings.dataPath, w.tables.table.Location+"/data"), "/")
 		suffix := []string{"", "-positions", "-deletes"}[o.layout.content]
-		o.path = fmt.Sprintf("%s/%s%05d-%s%s%s.parquet", dir, o.partition.folder, w.ctx.Subtask, w.tag, newUUID(), suffix)
+		o.path = fmt.Sprintf("%s/%s%05d-%s%s%s.parquet", w.dataDir(), o.partition.folder, w.ctx.Subtask, w.tag, newUUID(), suffix)
 	}
 	if o.file != nil {
 		row = o.file.Rows

@@ -112,6 +112,12 @@ func decodeVector(data []byte, visit func(row int64)) (n int64, err error) {
 	return n, in.err
 }
 
+// A Roaring bitmap begins with a cookie. A container with more than maxArrayValues is a bit set of containerWords words.
+const (
+	cookieWithoutRuns, cookieWithRuns = 12346, 12347
+	maxArrayValues, containerWords    = 4096, 1024
+)
+
 // bitmapReader reads Roaring bitmaps. After an error it returns zeros.
 type bitmapReader struct {
 	rest []byte
@@ -137,14 +143,14 @@ func (r *bitmapReader) number(size int) uint64 {
 
 // bitmap reads a 32-bit bitmap. It has a container for each value of the upper 16 bits.
 func (r *bitmapReader) bitmap(visit func(int64)) {
-	const withoutRuns, withRuns, maxContainers, offsetsFrom = 12346, 12347, 1 << 16, 4
+	const maxContainers, offsetsFrom = 1 << 16, 4
 	var runs []byte // a bit for each container
 	cookie, containers := r.number(4), 0
 	switch {
-	case cookie&0xffff == withRuns:
+	case cookie&0xffff == cookieWithRuns:
 		containers = int(cookie>>16) + 1
 		runs = r.bytes((containers + 7) / 8)
-	case cookie == withoutRuns:
+	case cookie == cookieWithoutRuns:
 		containers = int(min(r.number(4), maxContainers))
 	case r.err == nil:
 		r.err = errors.New("it is not a Roaring bitmap")
@@ -160,7 +166,6 @@ func (r *bitmapReader) bitmap(visit func(int64)) {
 }
 
 func (r *bitmapReader) container(values int, runs bool, visit func(int64)) {
-	const maxArray, words = 4096, 1024
 	switch {
 	case runs:
 		for n := r.number(2); n > 0 && r.err == nil; n-- {
@@ -169,12 +174,12 @@ func (r *bitmapReader) container(values int, runs bool, visit func(int64)) {
 				visit(first + i)
 			}
 		}
-	case values <= maxArray:
+	case values <= maxArrayValues:
 		for range values {
 			visit(int64(r.number(2)))
 		}
 	default:
-		for i := range int64(words) {
+		for i := range int64(containerWords) {
 			for w := r.number(8); w != 0; w &= w - 1 {
 				visit(i<<6 | int64(bits.TrailingZeros64(w)))
 			}

@@ -306,7 +306,6 @@ func testRefusals(t *testing.T, l lake) {
 	l.do(t, "v3", "add-default", "seven")
 	expect(t, l.script, "id", "v3", "1", "2")
 	fails("seven", "v3", "default value of format version 3")
-	wantError(t, execute(l.script+"INSERT INTO v3 VALUES (1, 1)"), "format version 3 can only be read")
 	l.do(t, "v3", "delete-first-rows")
 	expect(t, l.script, "id", "v3", "2")
 	l.do(t, "v3", "add", "v", "variant")

@@ -55,6 +55,9 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 	if t.Version != r.table.Version || !slices.Contains(t.ancestors(parent), t.byID[r.base.ID]) {
 		return nil, false, errOverlap
 	}
+	if r.base.FirstRow == nil && parent.FirstRow != nil { // the old rows have got ids, which their copies lack
+		return nil, false, errOverlap
+	}
 	files, manifests, err := t.liveFiles(parent)
 	if err == nil {
 		err = r.validate(ctx, t, files)
@@ -84,14 +87,16 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 func (r *rewrite) validate(ctx context.Context, t *table, now []liveFile) error {
 	old, newestEquality := map[string]bool{}, int64(-1)
 	for _, f := range r.files {
-		if old[f.Path] = true; f.Content == equalityDeletes {
+		old[f.id()] = true
+		if f.Content == equalityDeletes {
 			newestEquality = max(newestEquality, f.sequence)
 		}
 	}
 	live, fresh := map[string]bool{}, deleteIndex{}
 	for _, f := range now {
-		switch live[f.Path] = true; {
-		case old[f.Path]:
+		live[f.id()] = true
+		switch {
+		case old[f.id()]:
 		case f.Content == dataContent && f.sequence < newestEquality: // another rewrite has made it, and relies on those deletes
 			return errOverlap
 		case f.Content == equalityDeletes && f.sequence <= r.base.Sequence: // it would not apply to the new files
@@ -105,11 +110,12 @@ func (r *rewrite) validate(ctx context.Context, t *table, now []liveFile) error 
 		}
 	}
 	for _, f := range r.files {
-		_, removed := r.removed[f.Path]
-		if (removed || r.masked[f.Path]) && !live[f.Path] {
+		_, removed := r.removed[f.id()]
+		if (removed || r.masked[f.Path]) && !live[f.id()] {
 			return errOverlap
 		}
-		if !removed || f.Content != dataContent {
+		vectored := r.masked[f.Path] && t.Version >= vectorsVersion // I10
+		if !removed && !vectored || f.Content != dataContent {
 			continue
 		}
 		rows, err := t.deletedPositions(ctx, f.Path, f.Rows, fresh.positions(f.partition, f.Path, f.sequence))
@@ -122,12 +128,6 @@ func (r *rewrite) validate(ctx context.Context, t *table, now []liveFile) error 
 
 // writeManifests returns the manifests of s. old are those of its parent, and files their entries.
 func (r *rewrite) writeManifests(t *table, s *snapshot, files []liveFile, old []manifest) (all []manifest, written []string, err error) {
-	changed := map[string]bool{}
-	for _, f := range files {
-		if _, removed := r.removed[f.Path]; removed {
-			changed[f.manifest] = true
-		}
-	}
 	out := manifestSet{table: t, snapshot: s.ID}
 	for _, f := range r.added {
 		f.snapshot = s.ID
@@ -135,28 +135,10 @@ func (r *rewrite) writeManifests(t *table, s *snapshot, files []liveFile, old []
 			return nil, nil, err
 		}
 	}
-	var kept []manifest
-	for _, m := range slices.Backward(old) {
-		if !changed[m.path] {
-			if m.hasLiveFiles() {
-				kept = append(kept, m)
-			}
-			continue
-		}
-		if !t.knowsSpec(m.spec) {
-			return nil, nil, fmt.Errorf("partition spec %d has a transform that is not supported", m.spec)
-		}
-		if err := t.entries(&m, func(e *entry, _ []transform) error {
-			e.status = existing
-			if _, removed := r.removed[e.Path]; removed { // other engines find the files to delete by these entries
-				e.status, e.snapshot = deleted, s.ID
-			}
-			return out.add(m.spec, e)
-		}); err != nil {
-			return nil, nil, err
-		}
+	kept, _, err := out.remove(old, removalOf(files, func(id string) bool { return r.removed[id].entry != nil }))
+	if err != nil {
+		return nil, nil, err
 	}
-	slices.Reverse(kept)
 	all, err = out.save()
 	for _, m := range all {
 		written = append(written, m.path)

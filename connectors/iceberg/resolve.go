@@ -25,6 +25,9 @@ type indexedCommit struct {
 	Marks   []indexMark `json:"marks,omitempty"`
 	// Ambiguous means that a replaced key has several rows, which only a scan of all files finds.
 	Ambiguous bool `json:"ambiguous,omitempty"`
+	// Copy means that the rows belong to a new copy of the table, and Ends that they are its last.
+	Copy bool `json:"copy,omitempty"`
+	Ends bool `json:"ends,omitempty"`
 	// Deleted are files with the keys of the deletes, and Truncated those whose rows a truncation has removed. Neither become part of the
 	// table, and they are removed after the commit.
 	Deleted   []dataFile `json:"deleted,omitempty"`
@@ -34,41 +37,58 @@ type indexedCommit struct {
 // commitNumber orders the commits of a series to one table.
 func commitNumber(stage int, id flow.CheckpointID) int { return stage<<40 | int(id) }
 
-// resolve applies I8: it writes position deletes for the replaced rows in files that the writers did not know. It returns their
-// manifests, and the paths of all that it has written.
-func (c *commit) resolve(ctx context.Context, t *table, settings writeSettings) (manifests []manifest, written []string, err error) {
+// resolve sets c.resolved to the deletes that depend on the snapshot that the commit builds on (I8, I10). It returns the delete files
+// that they replace.
+func (c *commit) resolve(ctx context.Context, w *writer, parent *snapshot) (superseded removal, err error) {
+	c.resolved = nil
 	switch indexed := c.committable.Indexed; {
-	case indexed == nil:
-		return nil, nil, nil
-	case indexed.Keyless:
-		err = c.deleteEqual(ctx, c.fileWriter(t, settings))
-	default:
-		err = c.deleteReplaced(ctx, c.fileWriter(t, settings))
+	case indexed != nil && indexed.Keyless:
+		err = c.deleteEqual(ctx, w)
+	case indexed != nil:
+		err = c.deleteUnindexed(ctx, w)
+	case len(c.committable.Keys) > 0 && parent != nil && !c.committable.Replace:
+		var files []liveFile
+		if files, _, err = w.table.liveFiles(parent); err == nil {
+			err = c.deleteReplaced(ctx, w, files, c.committable.Keys[0].EqualityIDs, c.committable.Keys)
+		}
 	}
-	out := manifestSet{table: t, snapshot: c.snapshotID}
+	deletes := slices.DeleteFunc(slices.Concat(c.committable.Files, c.resolved), func(f dataFile) bool { return !w.table.becomesVector(f) })
+	if err != nil || len(deletes) == 0 {
+		return superseded, err
+	}
+	files, err := c.filesAfterCommit(w.table)
+	if err != nil {
+		return superseded, err
+	}
+	vectors, ids, err := w.mergeVectors(ctx, files, deletes)
 	for _, f := range c.resolved {
-		written = append(written, f.Path)
-		err = cmp.Or(err, out.add(*f.Spec, &entry{status: added, snapshot: c.snapshotID, dataFile: f}))
+		w.table.files.discard(f.Path)
 	}
-	if err == nil {
-		manifests, err = out.save()
-	}
-	for _, m := range manifests {
-		written = append(written, m.path)
-	}
-	return manifests, written, err
+	c.resolved = vectors
+	return removalOf(files, func(id string) bool { return ids[id] }), err
 }
 
-// replacedKeys returns the keys that the committable writes or deletes. The caller releases the set.
-func (c *commit) replacedKeys(ctx context.Context, t *table) (*equalitySet, error) {
-	set, err := t.newEqualitySet(c.committable.Indexed.Key)
+// filesAfterCommit returns the files of the snapshot that the commit builds on, and the committable's data files, the oldest first.
+func (c *commit) filesAfterCommit(t *table) (files []liveFile, err error) {
+	if parent := c.parentIn(t); parent != nil && !c.committable.Replace {
+		files, _, err = t.liveFiles(parent)
+	}
+	for _, f := range c.committable.Files {
+		if f.Content == dataContent {
+			files = append(files, liveFile{entry: &entry{dataFile: f}, spec: *cmp.Or(f.Spec, &c.committable.Spec)})
+		}
+	}
+	return files, err
+}
+
+// loadKeys returns the values of some fields in some files. The caller releases the set.
+func (t *table) loadKeys(ctx context.Context, ids []int64, files []dataFile) (*equalitySet, error) {
+	set, err := t.newEqualitySet(ids)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range slices.Concat(c.committable.Files, c.committable.Indexed.Deleted) {
-		if f.Content != positionDeletes && err == nil {
-			err = set.load(ctx, t, deleteFile{path: f.Path, rows: f.Rows, sequence: 1})
-		}
+	for i := 0; i < len(files) && err == nil; i++ {
+		err = set.load(ctx, t, deleteFile{path: files[i].Path, rows: files[i].Rows, sequence: 1})
 	}
 	if err == nil {
 		err = set.keys.Seal(ctx)
@@ -92,18 +112,31 @@ func (c *commit) unindexedFiles(t *table) ([]liveFile, error) {
 	return slices.DeleteFunc(files, func(f liveFile) bool { return !g.has(f) }), err
 }
 
-// deleteReplaced adds to c.resolved the deletes of the rows in unindexed files whose keys the committable replaces.
-func (c *commit) deleteReplaced(ctx context.Context, w *writer) error {
+// deleteUnindexed applies I8.
+func (c *commit) deleteUnindexed(ctx context.Context, w *writer) error {
 	files, err := c.unindexedFiles(w.table)
-	if err != nil || len(files) == 0 {
+	if err != nil {
 		return err
 	}
-	set, err := c.replacedKeys(ctx, w.table)
+	indexed := c.committable.Indexed
+	keys := slices.DeleteFunc(slices.Clone(c.committable.Files), func(f dataFile) bool { return f.Content != dataContent })
+	return c.deleteReplaced(ctx, w, files, indexed.Key, append(keys, indexed.Deleted...))
+}
+
+// deleteReplaced adds to c.resolved the deletes of those rows of some files that equal a row of keys in the fields with some ids.
+func (c *commit) deleteReplaced(ctx context.Context, w *writer, files []liveFile, ids []int64, keys []dataFile) error {
+	files = slices.DeleteFunc(files, func(f liveFile) bool {
+		return f.Content != dataContent || !slices.ContainsFunc(keys, func(k dataFile) bool { return w.table.mayShare(ids, &k, &f.dataFile) })
+	})
+	if len(files) == 0 {
+		return nil
+	}
+	set, err := w.table.loadKeys(ctx, ids, keys)
 	if err != nil {
 		return err
 	}
 	defer release([]*equalitySet{set})
-	scan := keyScan{table: w.table, key: set.fields}
+	scan := keyScan{table: w.table, head: c.parentIn(w.table), key: set.fields}
 	defer scan.deletes.close()
 	var key []byte
 	var found deletedRows

@@ -299,8 +299,9 @@ func (r *rest) commit(ctx context.Context, t *table, branch string, s *snapshot,
 		requirements, updates = append(requirements, t.schemaUnchanged()...), append(change.schema.updates(), updates...)
 	}
 	err := r.update(ctx, t, requirements, updates...)
-	if e := (*statusError)(nil); errors.As(err, &e) && e.status == http.StatusBadRequest && strings.Contains(e.text, "sequence number") {
-		return fmt.Errorf("%w: %s", errConflict, e.text) // a commit to another branch has taken the number
+	if e := (*statusError)(nil); errors.As(err, &e) && e.status == http.StatusBadRequest &&
+		(strings.Contains(e.text, "sequence number") || strings.Contains(e.text, "first-row-id")) {
+		return fmt.Errorf("%w: %s", errConflict, e.text) // a commit to another branch has taken the numbers
 	}
 	return err
 }
@@ -329,10 +330,14 @@ func (t *table) schemaUnchanged() []record {
 
 func (u *schemaUpdate) updates() []any {
 	const lastAdded = -1
-	return []any{
-		record{"action": "add-schema", "schema": u.schema, "last-column-id": u.lastID},
-		record{"action": "set-current-schema", "schema-id": lastAdded},
+	add := record{"action": "add-schema", "schema": u.schema, "last-column-id": u.lastID}
+	switch {
+	case u.unused:
+		return []any{add}
+	case u.known:
+		return []any{record{"action": "set-current-schema", "schema-id": u.schema.ID}}
 	}
+	return []any{add, record{"action": "set-current-schema", "schema-id": lastAdded}}
 }
 
 func (r *rest) setSchema(ctx context.Context, t *table, update *schemaUpdate) error {

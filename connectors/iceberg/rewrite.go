@@ -66,7 +66,7 @@ type rewrite struct {
 	initial map[int]types.Value
 	update  *schemaUpdate
 
-	removed map[string]liveFile // by path
+	removed map[string]liveFile // by id
 	masked  map[string]bool     // the data files that get one new position delete file in place of their deletes
 	added   []liveFile
 }
@@ -138,13 +138,13 @@ func (r *rewrite) write(ctx context.Context) error {
 	for _, f := range r.files {
 		if _, gone := r.removed[f.Path]; f.Content == dataContent && !gone && !r.masked[f.Path] {
 			for _, d := range r.index.positions(f.partition, f.Path, f.sequence) {
-				needed[d.path] = true
+				needed[d.id()] = true
 			}
 		}
 	}
 	for _, f := range r.files {
-		if f.Content != dataContent && !needed[f.Path] {
-			r.removed[f.Path] = f
+		if f.Content != dataContent && !needed[f.id()] {
+			r.removed[f.id()] = f
 		}
 	}
 	return nil
@@ -157,8 +157,10 @@ func (r *rewrite) writePartition(ctx context.Context, files, equalities []liveFi
 	small := r.small(files)
 	var group []liveFile
 	for _, f := range files {
-		copied := small[f.Path]
-		scattered := len(r.index.positions(f.partition, f.Path, f.sequence)) >= max(2, r.minFiles) && readable(&f.dataFile) == nil
+		positions := r.index.positions(f.partition, f.Path, f.sequence)
+		dead := func(d deleteFile) bool { return d.vector != nil && d.rows*100 >= f.Rows*deadPercent }
+		copied := small[f.Path] || slices.ContainsFunc(positions, dead) && readable(&f.dataFile) == nil
+		scattered := len(positions) >= max(2, r.minFiles) && readable(&f.dataFile) == nil
 		if !copied && (scattered || slices.ContainsFunc(equalities, func(d liveFile) bool { return r.table.mayDelete(d, f) })) {
 			var err error
 			if copied, err = r.resolveDeletes(ctx, f, scattered); err != nil {
@@ -198,10 +200,12 @@ func (r *rewrite) small(files []liveFile) map[string]bool {
 
 // mayDelete reports whether equality deletes may apply to a row of a data file, by their sequence numbers and bounds.
 func (t *table) mayDelete(deletes, data liveFile) bool {
-	if deletes.sequence <= data.sequence {
-		return false
-	}
-	for _, wide := range deletes.EqualityIDs {
+	return deletes.sequence > data.sequence && t.mayShare(deletes.EqualityIDs, &deletes.dataFile, &data.dataFile)
+}
+
+// mayShare reports whether a row of deletes may equal one of data in the fields with some ids, by the bounds of the files.
+func (t *table) mayShare(ids []int64, deletes, data *dataFile) bool {
+	for _, wide := range ids {
 		id := int(wide)
 		fields, path := t.find(id)
 		if nulls, counted := deletes.Nulls[id]; path == nil || !counted || nulls > 0 {
@@ -269,6 +273,9 @@ func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile, scattered bool
 		return true, nil
 	}
 	r.masked[f.Path] = true
+	if r.table.Version >= vectorsVersion {
+		return false, r.mask(f, live)
+	}
 	return false, r.output(f, file.spec, positionLayout(), func(o *output) error {
 		for row := range f.Rows {
 			if live.has(row) {
@@ -282,9 +289,27 @@ func (r *rewrite) resolveDeletes(ctx context.Context, f liveFile, scattered bool
 	})
 }
 
+// mask writes the deletion vector that leaves only some rows of a file.
+func (r *rewrite) mask(f liveFile, live *rowSet) error {
+	dead, out := &rowSet{rows: f.Rows}, puffinFile{writer: r.writer}
+	for row := range f.Rows {
+		if !live.has(row) {
+			dead.add(row)
+		}
+	}
+	vectors, err := out.finish(out.add(f, dead))
+	for _, v := range vectors {
+		r.added = append(r.added, liveFile{entry: &entry{status: added, dataFile: v}, spec: f.spec})
+	}
+	return err
+}
+
 // copy writes the live rows of some files of one partition into new ones.
 func (r *rewrite) copy(ctx context.Context, files []liveFile) error {
-	fields := r.fields
+	fields, lineage := r.fields, r.table.Version >= vectorsVersion
+	if lineage {
+		fields = slices.Concat(fields, lineageFields)
+	}
 	for i := range fields {
 		if err := fields[i].unsupported(); err != nil {
 			return fmt.Errorf("column %w", err)
@@ -300,8 +325,11 @@ func (r *rewrite) copy(ctx context.Context, files []liveFile) error {
 			if err != nil {
 				return err
 			}
-			err = file.each(fields, func(b *column.Batch, _ int64) error {
+			err = file.each(fields, func(b *column.Batch, first int64) error {
 				b.Columns = b.Columns[:len(fields)]
+				if lineage {
+					inheritLineage(b, f, first)
+				}
 				err := o.add(b, b.Selected(), rowBytes(b))
 				if err == nil && o.bytes > maxWaiting {
 					err = o.flush()

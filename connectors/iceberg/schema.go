@@ -21,6 +21,7 @@ type field struct {
 	Type     fieldType       `json:"type"`
 	Doc      string          `json:"doc,omitempty"`
 	Initial  json.RawMessage `json:"initial-default,omitempty"`
+	Default  json.RawMessage `json:"write-default,omitempty"`
 }
 
 // fieldType is a type of Iceberg.

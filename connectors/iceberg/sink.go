@@ -21,7 +21,7 @@ const UpsertProperty = "write.upsert.enabled"
 type SinkConfig struct {
 	Table Table
 	// Create creates the table if it is absent when a job starts without a checkpoint. It gets the sink's columns, Key, Partitioning
-	// and Properties.
+	// and Properties. A RowSink that resumes also adds those of its nullable columns that the table has never had.
 	Create bool
 	// Key names the columns that identify a row in an upsert. The default is the table's identifier columns.
 	Key []string
@@ -33,6 +33,12 @@ type SinkConfig struct {
 	// ReplaceAll makes the first commit of a job delete all rows that the table had, unless the job starts from a
 	// checkpoint or a savepoint. The sink must have one subtask.
 	ReplaceAll bool
+	// Overwrite commits once, at the end of the input. That replaces the partitions which the job has rows for, or all rows of a table
+	// without partitions. The sink must have one subtask.
+	Overwrite bool
+	// PositionDeletes makes upserts write position deletes or deletion vectors in place of equality deletes, which some engines cannot
+	// read. Each commit then reads the keys of all files whose bounds overlap its own, which suits jobs with few commits.
+	PositionDeletes bool
 	// Branch is the branch to commit to; "" is main. A new one starts from main.
 	Branch string
 	// Properties override the table's for this job.
@@ -144,6 +150,9 @@ func (d *destination) Check() error {
 		if _, reserved := d.Summary[key]; reserved {
 			err = errors.New("the summary of a snapshot cannot be given the key " + key)
 		}
+	}
+	if d.Overwrite && d.ReplaceAll {
+		err = errors.New("a sink cannot both overwrite partitions and replace all rows")
 	}
 	return cmp.Or(d.Table.check(), d.Table.failure(err))
 }

@@ -50,31 +50,55 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := c.writeAdded(t, deleteSpec); err != nil {
+	if err := cmp.Or(c.writeAdded(t, deleteSpec), t.completeCounts(old)); err != nil {
 		return nil, nil, err
 	}
-	if err := t.completeCounts(old); err != nil {
-		return nil, nil, err
+	gone, err := c.resolve(ctx, c.fileWriter(t, settings), parent)
+	for _, f := range c.resolved {
+		written = append(written, f.Path)
 	}
-	c.resolved = nil
-	if c.committable.Replace {
-		if old, written, err = c.removeAll(t, s, parent, old); err != nil {
-			return nil, written, err
-		}
-	} else if settings.merge {
-		if old, written, err = t.mergeManifests(old, s.ID, settings); err != nil {
-			return nil, written, err
-		}
+	switch {
+	case err != nil:
+	case c.committable.Replace:
+		gone = allFiles
+	case c.committable.Overwrite:
+		gone, err = c.overwritten(t, old)
 	}
-	resolved, paths, err := c.resolve(ctx, t, settings)
-	written = append(written, paths...)
 	if err != nil {
 		return nil, written, err
 	}
-	if s.Summary == nil {
-		s.Summary = c.summary(parent, nil)
+	out := manifestSet{table: t, snapshot: s.ID}
+	old, removed, err := out.remove(old, gone)
+	for _, f := range c.resolved {
+		err = cmp.Or(err, out.add(*f.Spec, &entry{status: added, snapshot: s.ID, dataFile: f}))
 	}
-	return s, append(written, s.ManifestList), t.saveList(s, slices.Concat(resolved, c.added, old))
+	if err != nil {
+		return nil, written, err
+	}
+	changed, err := out.save()
+	for _, m := range changed {
+		written = append(written, m.path)
+	}
+	if err == nil && settings.merge {
+		var whole []string
+		old, whole, err = t.mergeManifests(old, s.ID, settings)
+		written = append(written, whole...)
+	}
+	if err != nil {
+		return nil, written, err
+	}
+	s.Summary = c.summary(parent, slices.Concat(c.ownFiles(t), c.resolved), removed)
+	return s, append(written, s.ManifestList), t.saveList(s, slices.Concat(changed, c.added, old))
+}
+
+// ownFiles returns the files of the committable that become part of the table as they are.
+func (c *commit) ownFiles(t *table) []dataFile {
+	return slices.DeleteFunc(slices.Clone(c.committable.Files), t.becomesVector)
+}
+
+// becomesVector reports whether the table takes a file only in the form of deletion vectors.
+func (m *metadata) becomesVector(f dataFile) bool {
+	return f.Content == positionDeletes && m.Version >= vectorsVersion
 }
 
 // specOfDeletes returns the partition spec for the committable's equality deletes. Those of a partitioned spec apply only to their own
@@ -100,11 +124,11 @@ func (c *commit) specOfDeletes(ctx context.Context, t *table, old []manifest) (i
 var errSpecAdded = errors.New("the table lacks the partition spec without fields that was added to it")
 
 func (c *commit) writeAdded(t *table, deleteSpec int) error {
-	if c.added != nil && c.deleteSpec == deleteSpec {
+	if c.added != nil && c.deleteSpec == deleteSpec && c.version == t.Version {
 		return nil
 	}
 	out := manifestSet{table: t, snapshot: c.snapshotID}
-	for _, f := range c.committable.Files {
+	for _, f := range c.ownFiles(t) {
 		spec := *cmp.Or(f.Spec, &c.committable.Spec)
 		if f.Content == equalityDeletes && deleteSpec != spec {
 			spec, f.Partition = deleteSpec, nil
@@ -115,7 +139,7 @@ func (c *commit) writeAdded(t *table, deleteSpec int) error {
 	}
 	all, err := out.save()
 	if err == nil {
-		c.added, c.deleteSpec = all, deleteSpec
+		c.added, c.deleteSpec, c.version = all, deleteSpec, t.Version
 	}
 	return err
 }
@@ -204,6 +228,13 @@ func (t *table) knowsSpec(id int) bool {
 func fileCounts(files []dataFile) map[string]int64 {
 	counts := map[string]int64{}
 	for _, f := range files {
+		if f.blob != nil {
+			counts["files-size"] += f.blob.size
+			counts["delete-files"]++
+			counts["dvs"]++
+			counts["position-deletes"] += f.Rows
+			continue
+		}
 		counts["files-size"] += f.Size
 		if f.Content == dataContent {
 			counts["data-files"]++
@@ -248,13 +279,15 @@ func (c *committer) summaryOf(parent *snapshot, added, removed []dataFile) map[s
 	return merged(c.Summary, s)
 }
 
-func (c *commit) summary(parent *snapshot, removed []dataFile) map[string]string {
-	files := slices.Concat(c.committable.Files, c.resolved)
+func (c *commit) summary(parent *snapshot, files, removed []dataFile) map[string]string {
 	s := c.summaryOf(parent, files, removed)
-	if c.committable.Indexed != nil {
+	if c.committable.Indexed != nil && !c.rewritten {
 		s[seriesKey] = c.committable.Series
 	}
 	s[commitIDKey], s["weir.checkpoint-id"] = c.committable.ID, fmt.Sprint(c.committable.Checkpoint)
+	if c.committable.Overwrite {
+		s["replace-partitions"] = "true"
+	}
 	switch counts := fileCounts(files); {
 	case counts["data-files"] == 0 && len(files)+len(removed) > 0:
 		s["operation"] = "delete"

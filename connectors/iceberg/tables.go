@@ -14,21 +14,27 @@ import (
 // WriteTables is the sink of package pipeline. It keeps many tables of a catalog equal to those of a source, exactly once, and creates
 // and alters them as needed. It writes position deletes, and commits one snapshot for each table that has changed in a checkpoint.
 //
-// in must come from one subtask.
-func WriteTables(in stream.Stream[replica.Batch], c Catalog, o replica.Options) {
-	sink := &tablesSink{catalog: c, properties: o.Properties}
+// in must come from one subtask. Of c it uses the table's catalog, SkipLostCommits and UncertainCommits.
+func WriteTables(in stream.Stream[replica.Batch], c SinkConfig, o replica.Options) {
+	sink := &tablesSink{c.Table.Catalog, SinkConfig{
+		Properties: o.Properties, SkipLostCommits: c.SkipLostCommits, UncertainCommits: c.UncertainCommits,
+	}}
 	pieces := stream.AddOperator[piece]("iceberg-schemas", []stream.OperatorInput{stream.AsOperatorInput(in, nil)}, func(n *jobgraph.Node) {
 		n.New, n.Format = func() operators.Operator { return &distributor{sink: sink, options: o} }, "iceberg.targets/1"
 	}, replica.Single, stream.UID(o.UID+"schemas"), stream.Name("Iceberg schemas"))
-	pieces = pieces.WithCodec(pieceCodec{}).PartitionBy(func(p *piece, n int) int { return p.Subtask % n })
+	pieces = pieces.WithCodec(pieceCodec{}).PartitionBy(writerOf)
 	inputs := []stream.OperatorInput{stream.AsOperatorInput(pieces, nil)}
 	parts := stream.AddOperator[commitPart]("iceberg-writer", inputs, func(n *jobgraph.Node) {
-		n.New, n.Format = func() operators.Operator { return &indexedWriter{sink: sink} }, "iceberg.index/1"
+		n.New, n.Format = func() operators.Operator { return &indexedWriter{sink: sink} }, indexFormat
 	}, stream.UID(o.UID+"writer"), stream.Name("Iceberg writer"))
-	// Barriers never overtake the records of a custom partitioning, unless the operator after it is fixed at one subtask.
-	parts.PartitionBy(func(*commitPart, int) int { return 0 }).
-		To(sink, stream.Parallelism(1), stream.UID(o.UID+"committer"), stream.Name(o.Name))
+	parts.PartitionBy(committerOf).To(sink, stream.Parallelism(1), stream.UID(o.UID+"committer"), stream.Name(o.Name))
 }
+
+const indexFormat = "iceberg.index/1"
+
+// Barriers never overtake the records of these partitionings, unless the operator after them is fixed at one subtask.
+func writerOf(p *piece, n int) int     { return p.Subtask % n }
+func committerOf(*commitPart, int) int { return 0 }
 
 // pieceLayout says which fields the rows of a piece have. It travels as JSON.
 type pieceLayout struct {
@@ -36,6 +42,9 @@ type pieceLayout struct {
 	Name     string  `json:"name"`
 	Fields   []field `json:"fields"`
 	Key      []int   `json:"key,omitempty"` // indexes in Fields
+	// Appends means that no row is deleted. Partial keeps the rows of other writers out of the index.
+	Appends bool `json:"appends,omitempty"`
+	Partial bool `json:"partial,omitempty"`
 }
 
 // pieceKind says what a piece has.
@@ -45,13 +54,19 @@ const (
 	rowsPiece pieceKind = iota
 	truncatePiece
 	schemaPiece
+	// The pieces between these two are a new copy of the table.
+	copyPiece
+	endPiece
 )
+
+// keySeparator may follow the UUID in piece.Table, with a text that tells several indexes of that table apart.
+const keySeparator = "/"
 
 // piece is the rows of one table for one writer, or a change of that table, which all writers get.
 type piece struct {
 	Kind                 pieceKind
 	Subtask, Parallelism int
-	Table                string // its UUID
+	Table                string // names its index: its UUID, and see keySeparator
 	Binding              string
 	Change               string // a schemaChange as JSON
 	Rows                 column.Batch

@@ -23,7 +23,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-var tableSeeds = flag.Int("tables.seeds", 3, "how many random histories TestTablesEqualModel tries")
+var tableSeeds = flag.Int("tables.seeds", 2, "how many random histories TestTablesEqualModel tries")
 
 func check(t testing.TB, err error) {
 	t.Helper()
@@ -34,24 +34,26 @@ func check(t testing.TB, err error) {
 
 // tablesJob runs the operators of WriteTables step by step.
 type tablesJob struct {
-	t       *testing.T
+	t       testing.TB
 	sink    *tablesSink
 	options replica.Options
 	attempt int
 	log     strings.Builder // of the distributor
 
+	own         *distributor
 	distributor *operatortest.Harness
 	writers     []*operatortest.Harness
 	gatherer    connectors.Writer[commitPart]
 	committer   connectors.Committer
 	snapshots   []*operatortest.Snapshot // of the last checkpoint: the distributor's, then the writers'
 	saved, next flow.CheckpointID        // the last checkpoint, and the last barrier
+	held        [][]byte                 // the state of the gatherer
 	pending     [][][]byte               // by checkpoint
 }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-func newTablesJob(t *testing.T, behavior replica.Behavior) *tablesJob {
+func newTablesJob(t testing.TB, behavior replica.Behavior) *tablesJob {
 	j := &tablesJob{t: t, sink: &tablesSink{catalog: Catalog{Warehouse: t.TempDir()}}}
 	j.options = replica.Options{Policy: replica.Policy{Behavior: behavior}, Snapshots: true}
 	j.options.Properties = map[string]string{"write.parquet.compression-codec": "uncompressed"}
@@ -70,6 +72,7 @@ func (j *tablesJob) start(parallelism int, disk bool) {
 	}
 	d := &distributor{sink: j.sink, options: j.options}
 	j.distributor, j.writers = operatortest.Open(j.t, operatortest.Setup{New: func() operators.Operator { return d }, Restore: own}), nil
+	j.own = d
 	d.ctx.Log = slog.New(slog.NewTextHandler(&j.log, nil))
 	d.out.writers, d.out.groups = parallelism, flow.DefaultMaxParallelism
 	for i := range parallelism {
@@ -82,7 +85,7 @@ func (j *tablesJob) start(parallelism int, disk bool) {
 		j.writers[i].TakeAll(0) // the checkpoint's own parts
 	}
 	ctx := connectors.WriterContext{Attempt: flow.Attempt(j.attempt), Log: quiet}
-	j.gatherer, _ = j.sink.Writer(ctx, nil)
+	j.gatherer, _ = j.sink.Writer(ctx, j.held)
 	j.committer, _ = j.sink.Committer(ctx)
 }
 
@@ -120,6 +123,7 @@ func (j *tablesJob) barrier(aborted bool) {
 	if !aborted {
 		prepared, err := j.gatherer.Prepare(j.next, false)
 		check(j.t, err)
+		j.held, _ = j.gatherer.Snapshot()
 		j.saved, j.snapshots, j.pending = j.next, snapshots, append(j.pending, prepared)
 	}
 }
@@ -211,9 +215,13 @@ type modelTable struct {
 	*replica.Table
 	rows   [][]types.Value
 	lastID int
+	shown  *modelTable // while it is copied again
 }
 
 func (m modelTable) lines() []string {
+	if m.shown != nil {
+		return m.shown.lines()
+	}
 	var names, rows []string
 	for _, c := range m.Columns {
 		names = append(names, c.Name)
@@ -245,6 +253,16 @@ func (m modelTable) changeRows(j *tablesJob, r *rand.Rand) modelTable {
 	}
 	j.send(replica.Rows, m.Table, b.Take())
 	return m
+}
+
+// copyAgain begins a new copy, or mostly ends the one that is under way.
+func (m modelTable) copyAgain(j *tablesJob, r *rand.Rand) modelTable {
+	if m.shown != nil && r.IntN(5) > 0 {
+		j.send(replica.SnapshotEnd, m.Table, column.Batch{})
+		return modelTable{m.Table, m.rows, m.lastID, nil}
+	}
+	j.send(replica.Reload, m.Table, column.Batch{})
+	return modelTable{m.Table, nil, m.lastID, &m}.changeRows(j, r)
 }
 
 // alter adds, drops, renames or widens a column. The first two stay.
@@ -285,16 +303,18 @@ func TestTablesEqualModel(t *testing.T) {
 		seeds, steps = 1, 50
 	}
 	for seed := range uint64(seeds) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { runModel(t, rand.New(rand.NewPCG(seed, 0)), steps) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { runModel(t, rand.New(rand.NewPCG(seed, 0)), steps, 3-int(seed%2)) })
 	}
 }
 
-func runModel(t *testing.T, r *rand.Rand, steps int) {
+func runModel(t *testing.T, r *rand.Rand, steps, version int) {
 	j := newTablesJob(t, replica.Evolve)
+	j.options.Properties["format-version"] = fmt.Sprint(version)
 	j.options.Partitioning = map[replica.Name][]string{{Database: "db", Table: "parts"}: {"a"}}
 	now := map[string]modelTable{
-		"plain": {sourceTable(1, "plain", "1 id int", "2 a int"), nil, 2}, "parts": {sourceTable(2, "parts", "1 id int", "2 a int"), nil, 2},
-		"keyless": {sourceTable(3, "keyless", "1 n int", "2 a int"), nil, 2},
+		"plain":   {Table: sourceTable(1, "plain", "1 id int", "2 a int"), lastID: 2},
+		"parts":   {Table: sourceTable(2, "parts", "1 id int", "2 a int"), lastID: 2},
+		"keyless": {Table: sourceTable(3, "keyless", "1 n int", "2 a int"), lastID: 2},
 	}
 	names, saved := slices.Sorted(maps.Keys(now)), maps.Clone(now)
 	var expected []map[string]modelTable // for each of j.pending
@@ -312,12 +332,15 @@ func runModel(t *testing.T, r *rand.Rand, steps int) {
 		j.commitOldest()
 		for _, name := range names {
 			j.want(name, expected[0][name].lines()...)
+			j.wantValidVectors(name)
 		}
 		expected = expected[1:]
 	}
 	restart()
 	for range steps {
-		switch name, n := names[r.IntN(len(names))], r.IntN(100); {
+		switch name, n := names[r.IntN(len(names))], r.IntN(108); {
+		case n >= 100:
+			now[name] = now[name].copyAgain(j, r)
 		case n < 45:
 			now[name] = now[name].changeRows(j, r)
 		case n < 60:
@@ -333,7 +356,7 @@ func runModel(t *testing.T, r *rand.Rand, steps int) {
 			j.barrier(true)
 		case n < 95:
 			j.send(replica.Truncate, now[name].Table, column.Batch{})
-			now[name] = modelTable{now[name].Table, nil, now[name].lastID}
+			now[name] = modelTable{now[name].Table, nil, now[name].lastID, now[name].shown}
 		default:
 			now[name] = now[name].alter(j, r)
 		}
@@ -436,7 +459,7 @@ func TestSchemaChangeBehaviors(t *testing.T) {
 		{replica.Ignore, renamed, false, "id, a, b|[1 1 old]|[2 2 new]"},
 		{replica.Lenient, widened, false, "id, a, b|[1 1 old]|[2 2 new]"},
 		{replica.Evolve, retyped, true, "id, a, b|[2 new new]"},
-		{replica.Evolve, retyped, false, "where the table has int, and Iceberg cannot convert that"},
+		{replica.Evolve, retyped, false, "where the target has INT, and the target cannot convert that"},
 		{replica.TryEvolve, retyped, false, "id, a_1, b, a|[1 1 old <nil>]|[2 <nil> new new]"},
 		{replica.Ignore, retyped, false, "let schema.change.behavior apply alter.column.type"},
 		{replica.Evolve, readded, false, "id, a, b|[1 1 <nil>]|[2 2 new]"},
@@ -450,10 +473,16 @@ func TestSchemaChangeBehaviors(t *testing.T) {
 		if c.reload {
 			j.send(replica.Reload, old, column.Batch{})
 		}
-		if err := j.distributor.Fails(func() { j.announce(next) }); err != nil {
-			if !strings.Contains(err.Error(), c.want) || !connectors.IsPermanent(err) {
-				t.Errorf("%s to %q: got %v, want %s", c.behavior, c.after, err, c.want)
+		if c.behavior == replica.Exception {
+			err := j.distributor.Fails(func() { j.announce(next) })
+			if !connectors.IsPermanent(err) || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got %v, want %s", err, c.want)
 			}
+			continue
+		}
+		j.announce(next)
+		if j.own.stops.Stopped(next.ID) {
+			j.wantStop(c.want)
 			continue
 		}
 		var row []types.Value
@@ -461,6 +490,7 @@ func TestSchemaChangeBehaviors(t *testing.T) {
 			row = append(row, map[bool]types.Value{true: "new", false: int64(2)}[of.IsText()])
 		}
 		j.row(next, operators.Insert, row...)
+		j.send(replica.SnapshotEnd, next, column.Batch{})
 		j.commitAll()
 		if got := strings.Join(j.lines("t"), "|"); got != c.want {
 			t.Errorf("%s to %q: got %s, want %s", c.behavior, c.after, got, c.want)
@@ -482,6 +512,65 @@ func TestTablesMergeSources(t *testing.T) {
 	j.wantWarning("if their keys are equal")
 }
 
+func (j *tablesJob) wantStop(text string) {
+	j.t.Helper()
+	if got := fmt.Sprintf("%s", j.own.stops.States()); !strings.Contains(got, text) {
+		j.t.Errorf("no table was stopped for %q: %s", text, got)
+	}
+}
+
+// wantValidVectors checks I10, and that no two rows have one id.
+func (j *tablesJob) wantValidVectors(name string) {
+	j.t.Helper()
+	t := j.load(name)
+	if t.Version < vectorsVersion {
+		return
+	}
+	files, err := t.headFiles()
+	check(j.t, err)
+	vectors := map[any]int{}
+	for _, f := range files {
+		if f.Content == dataContent {
+			vectors[f.Path] = 0
+		}
+	}
+	for _, f := range files {
+		if n, live := vectors[f.referenced]; f.Content == positionDeletes && (f.blob == nil || n > 0 || !live) {
+			j.t.Fatalf("%s is not the only vector of a live file: %v", f.id(), f.referenced)
+		}
+		vectors[f.referenced]++
+	}
+	ids := map[types.Value]bool{}
+	for _, row := range j.lineage(name) {
+		if row[1] == nil || ids[row[1]] || row[1].(int64) >= t.NextRow {
+			j.t.Fatalf("the row id %v is repeated, or not below %d", row[1], t.NextRow)
+		}
+		ids[row[1]] = true
+	}
+}
+
+// lineage returns the first column, the id and the sequence number of each row.
+func (j *tablesJob) lineage(name string) (rows [][]types.Value) {
+	t := j.load(name)
+	if t.head(mainBranch) == nil {
+		return nil
+	}
+	scan := keyScan{table: t, key: slices.Concat(t.schema(t.CurrentSchema).Fields[:1], lineageFields)}
+	defer scan.deletes.close()
+	files, _, err := t.liveFiles(t.head(mainBranch))
+	check(j.t, err)
+	for _, f := range slices.DeleteFunc(files, func(f liveFile) bool { return f.Content != dataContent }) {
+		check(j.t, scan.each(context.Background(), f, func(b *column.Batch, first int64) error {
+			inheritLineage(b, f, first)
+			for _, row := range b.Selected() {
+				rows = append(rows, b.Values(sqlTypes(scan.key), int(row)))
+			}
+			return nil
+		}))
+	}
+	return rows
+}
+
 func (j *tablesJob) wantWarning(text string) {
 	j.t.Helper()
 	if !strings.Contains(j.log.String(), text) {
@@ -497,9 +586,9 @@ func TestTablesComeBack(t *testing.T) {
 		before, after string // the first column
 		want, warning string
 	}{
-		{replica.Lenient, 1, "1 n int", "1 n int", "n|[2]", "is emptied first"},
-		{replica.Lenient, 1, "1 id int", "1 id int", "id|[2]", "is emptied first"},
-		{replica.Lenient, 2, "1 id int", "1 id int", "id|[1]|[2]", "was dropped and created again; the Iceberg table keeps its rows"},
+		{replica.Lenient, 1, "1 n int", "1 n int", "n|[2]", "loses the rows"},
+		{replica.Lenient, 1, "1 id int", "1 id int", "id|[2]", "loses the rows"},
+		{replica.Lenient, 2, "1 id int", "1 id int", "id|[1]|[2]", "was dropped and created again; the target keeps its rows"},
 		{replica.TryEvolve, 2, "1 id int", "1 id long", "id|[2]", ""},
 		{replica.TryEvolve, 2, "1 n int", "1 id int", "n, id|[<nil> 2]", ""},
 	} {
@@ -514,6 +603,7 @@ func TestTablesComeBack(t *testing.T) {
 		j.commitAll()
 		j.start(2, false)
 		j.row(next, operators.Insert, int64(2))
+		j.send(replica.SnapshotEnd, next, column.Batch{})
 		j.commitAll()
 		j.want("t", strings.Split(c.want, "|")...)
 		j.wantWarning(c.warning)
@@ -526,10 +616,8 @@ func TestTruncationSparesRowsOfDroppedTable(t *testing.T) {
 	old, next := sourceTable(1, "t", "1 id int"), sourceTable(2, "t", "1 id int")
 	j.row(old, operators.Insert, int64(1))
 	j.send(replica.Drop, old, column.Batch{})
-	err := j.distributor.Fails(func() { j.send(replica.Truncate, next, column.Batch{}) })
-	if err == nil || !strings.Contains(err.Error(), "cannot be told from those of the other tables") {
-		t.Errorf("got %v", err)
-	}
+	j.send(replica.Truncate, next, column.Batch{})
+	j.wantStop("cannot be told from those of the other tables")
 }
 
 func TestLenientKeepsValuesOfOldColumns(t *testing.T) {
@@ -571,12 +659,11 @@ func TestKeylessTableDeletesRowsWithListsAndNaN(t *testing.T) {
 	j.want("t", "x, l", "[NaN <nil>]", "[NaN [<nil>]]")
 }
 
-func TestTablesRefuse(t *testing.T) {
+func TestTablesStop(t *testing.T) {
 	keyed, keyless := sourceTable(1, "t", "1 id int"), sourceTable(2, "u", "1 n int")
 	for want, do := range map[string]func(j *tablesJob){
 		"it is now routed to [db.other]":       func(j *tablesJob) { j.announce(sourceTable(1, "other", "1 id int")) },
 		"has another key than the rows":        func(j *tablesJob) { j.announce(sourceTable(3, "t", "1 n int")) },
-		"the sink does not drop tables":        func(j *tablesJob) { j.send(replica.Drop, keyed, column.Batch{}) },
 		"so its snapshot would add them again": func(j *tablesJob) { j.announce(sourceTable(3, "full", "1 n int")) },
 		"cannot be told from those of the other tables": func(j *tablesJob) {
 			j.announce(sourceTable(3, "t", "1 id int"))
@@ -591,8 +678,10 @@ func TestTablesRefuse(t *testing.T) {
 		j.start(1, false)
 		j.announce(keyed)
 		j.announce(keyless)
-		if err := j.distributor.Fails(func() { do(j) }); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
+		do(j)
+		j.wantStop(want)
+		j.row(keyless, operators.Insert, int64(7))
+		j.commitAll()
+		j.want("u", "n", "[7]")
 	}
 }

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -87,9 +88,10 @@ func (g gap) has(f liveFile) bool {
 	return f.Content == dataContent && (g.all || f.fileSequence > g.sequence && !strings.Contains(path.Base(f.Path), fileTag(g.series)))
 }
 
-// keyScan reads the keys of the live rows in the head of main.
+// keyScan reads the keys of the live rows in a snapshot.
 type keyScan struct {
 	table   *table
+	head    *snapshot // nil for that of main
 	key     []field
 	deletes deleteCache
 }
@@ -105,7 +107,7 @@ func (s *keyScan) each(ctx context.Context, f liveFile, visit func(b *column.Bat
 	}
 	split := &splitState{Path: f.Path, Rows: f.Rows, Parts: 1, Spec: f.spec, Partition: f.Partition, Sequence: f.sequence}
 	if f.manifest != "" { // else it is not committed yet
-		split.Deletes = s.table.head(mainBranch).ManifestList
+		split.Deletes = cmp.Or(s.head, s.table.head(mainBranch)).ManifestList
 	}
 	filter, err := s.deletes.filter(ctx, s.table, split, spec)
 	if err == nil {

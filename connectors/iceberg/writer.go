@@ -49,20 +49,29 @@ type committable struct {
 	Global bool `json:"global,omitempty"`
 	// Replace deletes all other files. Files may then be empty.
 	Replace bool `json:"replace,omitempty"`
+	// Overwrite deletes the other files of the partitions that Files are in.
+	Overwrite bool `json:"overwrite,omitempty"`
+	// Keys are equality deletes that the commit turns into position deletes.
+	Keys []dataFile `json:"keys,omitempty"`
+	// Steps are set in place of Files, if these are what some committables leave of an empty table (I11).
+	Steps []committable `json:"steps,omitempty"`
 	// Opens marks the first of a series whose numbers do not start at 0.
 	Opens bool `json:"opens,omitempty"`
-	// Indexed is set by the sink of WriteTables.
+	// Indexed is set if the files are those of indexed writers.
 	Indexed *indexedCommit `json:"indexed,omitempty"`
 	// Tasks is set in place of Files.
 	Tasks tasks `json:"tasks,omitzero"`
 }
 
-func (c *committable) changesRows() bool { return len(c.Files) > 0 || c.Replace || c.Indexed != nil }
+func (c *committable) changesRows() bool {
+	return len(c.Files)+len(c.Keys)+len(c.Steps) > 0 || c.Replace || c.Indexed != nil
+}
 
 // writerState lets a job that restarts by itself notice that its table was replaced. A job that is submitted again may mean the new one.
 type writerState struct {
-	Run   string `json:"run"`
-	Table string `json:"table"` // its UUID
+	Run       string         `json:"run"`
+	Table     string         `json:"table"` // its UUID
+	Overwrite overwriteState `json:"overwrite,omitzero"`
 }
 
 // partition has the rows of one partition since the last committable.
@@ -129,11 +138,17 @@ type writer struct {
 	tag     string // is part of the names of its files
 	number  int
 	idle    bool // the last checkpoint had no rows, and none has come since
+
+	overwrite overwriteState
+	ended     bool // the input has
 }
 
 func (d *destination) newWriter(ctx connectors.WriterContext, states [][]byte) (*writer, error) {
 	if d.ReplaceAll && ctx.Parallelism > 1 {
 		return nil, d.Table.failure(permanentf("a sink that replaces all rows must have one subtask, and this has %d", ctx.Parallelism))
+	}
+	if d.Overwrite && ctx.Parallelism > 1 {
+		return nil, d.Table.failure(permanentf("a sink that overwrites must have one subtask, and this has %d", ctx.Parallelism))
 	}
 	w := &writer{destination: d, usage: &usage{}, ctx: ctx, partitions: map[string]*partition{}, latest: map[string]place{}}
 	w.tables = tableCache{name: d.Table, catalog: d.Table.Catalog.connect()}
@@ -142,6 +157,9 @@ func (d *destination) newWriter(ctx connectors.WriterContext, states [][]byte) (
 		if err = d.Table.create(context.Background(), w.tables.catalog, d.definition()); err == nil || errors.Is(err, ErrExist) {
 			t, err = w.tables.get(context.Background())
 		}
+	}
+	if err == nil && d.Create && !d.typed && !ctx.Fresh {
+		t, err = w.addNewColumns(t)
 	}
 	if err == nil {
 		err = w.start(t, states)
@@ -154,25 +172,22 @@ func (d *destination) newWriter(ctx connectors.WriterContext, states [][]byte) (
 	return w, nil
 }
 
-func writable(t *table) error {
-	if t.Version > writeVersion {
-		return permanentf("tables of format version %d can only be read", t.Version)
-	}
-	return nil
-}
-
 func (w *writer) start(t *table, states [][]byte) (err error) {
 	for _, data := range states {
 		var s writerState
 		if json.Unmarshal(data, &s) == nil && s.Run == w.ctx.Run {
 			err = cmp.Or(err, sameTable(t, s.Table))
 		}
+		w.overwrite.Steps, w.overwrite.Done = append(w.overwrite.Steps, s.Overwrite.Steps...), w.overwrite.Done || s.Overwrite.Done
 	}
 	if err != nil {
 		return err
 	}
-	if w.settings, err = writeSettingsOf(t.Properties, w.Properties); cmp.Or(writable(t), err) != nil {
-		return cmp.Or(writable(t), err)
+	if len(w.overwrite.Steps) > 0 && !w.Overwrite {
+		return permanentf("the checkpoint has rows that are to overwrite the table, and the job no longer overwrites it")
+	}
+	if w.settings, err = writeSettingsOf(t.Properties, w.Properties); err != nil {
+		return err
 	}
 	if w.settings.record {
 		w.series = strconv.FormatInt(newSnapshotID(), 16)
@@ -195,7 +210,7 @@ func (w *writer) refresh() error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(sameTable(t, w.table.UUID), writable(t)); err != nil {
+	if err := sameTable(t, w.table.UUID); err != nil {
 		return err
 	}
 	if t.CurrentSchema == w.table.CurrentSchema && t.DefaultSpec == w.table.DefaultSpec {
@@ -203,6 +218,19 @@ func (w *writer) refresh() error {
 	}
 	if err := w.bind(t); err != nil {
 		return permanentf("the table has changed: %w", err)
+	}
+	return nil
+}
+
+// refreshAfterRows is refresh, once rows are written and before they are committed. A later change comes after all of these rows, so it
+// applies to them as to the table's older rows.
+func (w *writer) refreshAfterRows() error {
+	written := w.fields
+	if err := w.refresh(); err != nil {
+		return err
+	}
+	if name := replaced(written, w.fields); name != "" { // not permanent: after a restart the rows go into the new column
+		return fmt.Errorf("column %s was dropped and added again while rows were written; they must be written again", name)
 	}
 	return nil
 }
@@ -235,6 +263,11 @@ func (w *writer) bindFields(t *table, fields []field) (err error) {
 		}
 		w.sources, w.values = append(w.sources, accessorOf(fields, f.Source)), append(w.values, nil)
 	}
+	for _, f := range t.schema(t.CurrentSchema).Fields { // readers give a column that a file lacks its initial default
+		if fieldWithID(fields, f.ID) == nil && !slices.Equal(f.Default, f.Initial) {
+			return fmt.Errorf("column %s has a default value for writers, which is not supported; write the column", f.Name)
+		}
+	}
 	w.data = newLayout(dataContent, fields, w.settings.metrics)
 	return nil
 }
@@ -266,6 +299,9 @@ func (w *writer) bindKey(s *schema, fields []field) error {
 		key, w.key, w.keyColumns = append(key, fields[path[0]]), append(w.key, accessorOf(fields, id)), append(w.keyColumns, path[0])
 	}
 	w.global = slices.ContainsFunc(w.spec, func(f transform) bool { return f.name != void && !slices.Contains(ids, f.Source) })
+	if w.global && w.Overwrite {
+		return errors.New("cannot overwrite partitions with upserts, because the table is partitioned by a column outside the key")
+	}
 	w.keys, w.positions = newLayout(equalityDeletes, key, w.settings.metrics), positionLayout()
 	return nil
 }
@@ -397,12 +433,16 @@ func (u *usage) spill(partitions iter.Seq[*partition]) error {
 	return nil
 }
 
-// seal completes all files, and makes a committable of them.
-func (w *writer) seal() error {
-	c := committable{
+func (w *writer) newCommittable() committable {
+	return committable{
 		ID: newUUID(), Writer: writerID(w.ctx), Series: w.series, Number: w.number, Table: w.table.UUID, Spec: w.table.DefaultSpec,
 		Global: w.global, Replace: w.ReplaceAll && w.ctx.Fresh && w.number == 0,
 	}
+}
+
+// seal completes all files, and makes a committable of them.
+func (w *writer) seal() error {
+	c := w.newCommittable()
 	for _, p := range w.order {
 		if err := cmp.Or(p.data.finish(), p.keys.finish()); err != nil {
 			return err
@@ -411,16 +451,15 @@ func (w *writer) seal() error {
 		if err != nil {
 			return err
 		}
-		c.Files = append(append(append(c.Files, p.data.done...), p.keys.done...), positions...)
-	}
-	if len(c.Files) > 0 || c.Replace {
-		// A change after this check comes after all of these rows, so it applies to them as to the table's older rows.
-		written := w.fields
-		if err := w.refresh(); err != nil {
-			return err
+		keys := p.keys.done
+		if w.PositionDeletes || w.Overwrite {
+			c.Keys, keys = append(c.Keys, keys...), nil
 		}
-		if name := replaced(written, w.fields); name != "" { // not permanent: after a restart the rows go into the new column
-			return fmt.Errorf("column %s was dropped and added again while rows were written; they must be written again", name)
+		c.Files = append(append(append(c.Files, p.data.done...), keys...), positions...)
+	}
+	if c.changesRows() {
+		if err := w.refreshAfterRows(); err != nil {
+			return err
 		}
 		c.Since, c.Sequence = w.tables.table.LastUpdated, w.tables.table.LastSequence
 		w.sealed, w.number = append(w.sealed, c), w.number+1
@@ -462,12 +501,20 @@ func (w *writer) writePositions(p *partition) ([]dataFile, error) {
 
 func (w *writer) Flush() error { return nil }
 
+// Watermark implements connectors.WatermarkHearer.
+func (w *writer) Watermark(mark flow.Watermark) { w.ended = mark.Time == flow.MaxTime }
+
 func (w *writer) Snapshot() ([][]byte, error) {
-	return [][]byte{mustJSON(writerState{w.ctx.Run, w.table.UUID})}, nil
+	return [][]byte{mustJSON(writerState{w.ctx.Run, w.table.UUID, w.overwrite})}, nil
 }
 
 func (w *writer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err error) {
-	if err := w.seal(); err != nil {
+	err = w.seal()
+	idle := len(w.sealed) == 0
+	if err == nil && w.Overwrite {
+		err = w.holdUntilEnd(last)
+	}
+	if err != nil {
 		return nil, w.Table.failure(err)
 	}
 	for _, c := range w.sealed {
@@ -478,7 +525,7 @@ func (w *writer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err err
 	if due := (tasks{m.rewrite.due(len(w.sealed), last, now), m.expire.due(len(w.sealed), last, now), last}); due.Rewrite || due.Expire {
 		out = append(out, mustJSON(committable{ID: newUUID(), Checkpoint: id, Table: w.table.UUID, Tasks: due}))
 	}
-	w.sealed, w.idle = nil, len(w.sealed) == 0
+	w.sealed, w.idle = nil, idle
 	return out, nil
 }
 
@@ -486,7 +533,7 @@ func (w *writer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err err
 func (w *writer) Close() error {
 	var files []dataFile
 	for _, c := range w.sealed {
-		files = append(files, c.Files...)
+		files = slices.Concat(files, c.Files, c.Keys)
 	}
 	for _, p := range w.order {
 		p.data.abort()

@@ -17,16 +17,19 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-type icebergSink struct{ catalog iceberg.Catalog }
+type icebergSink struct {
+	replica.TargetReader
+	config iceberg.SinkConfig
+}
 
 func (s icebergSink) add(in stream.Stream[replica.Batch], o replica.Options) {
-	iceberg.WriteTables(in, s.catalog, o)
+	iceberg.WriteTables(in, s.config, o)
 }
 
 func (icebergSink) wantsOldRows() bool { return false }
 
 func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, error) {
-	_, err := iceberg.Table{Catalog: s.catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
+	_, err := iceberg.Table{Catalog: s.config.Table.Catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
 	if errors.Is(err, iceberg.ErrNotExist) {
 		return "to be created", nil
 	}
@@ -34,12 +37,15 @@ func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, e
 }
 
 func (d *definition) readIceberg(k *keys) {
-	d.sink, d.twoParts = icebergSink{readCatalog(k)}, true
+	c := iceberg.SinkConfig{Table: iceberg.Table{Catalog: readCatalog(k)}, SkipLostCommits: k.flag("sink.skip-lost-commits")}
+	choices := map[string]iceberg.UncertainCommits{"skip": iceberg.SkipUncertain, "repeat": iceberg.RepeatUncertain}
+	c.UncertainCommits = choices[k.choice("sink.uncertain-commits", "", "fail", "skip", "repeat")]
+	d.sink, d.twoParts = icebergSink{iceberg.ReadTables(c.Table.Catalog), c}, true
 	d.options.Properties = k.withPrefix("table.properties.")
 	if _, given := d.options.Properties["location"]; given {
 		k.failf("table.properties.location", "'table.properties.location' would give all tables one directory; set the catalog's warehouse")
 	}
-	k.choice("table.properties.format-version", "", "2")
+	k.choice("table.properties.format-version", "", "2", "3")
 	for _, name := range slices.Sorted(maps.Keys(d.options.Properties)) {
 		config := iceberg.SinkConfig{Properties: map[string]string{name: d.options.Properties[name]}}
 		config.Table = iceberg.Table{Catalog: iceberg.Catalog{Warehouse: "/"}, Database: "any", Name: "table"} // only the property is checked

@@ -229,3 +229,31 @@ func (c *catalog) SetOptions(database, name string, set []ast.Option, reset []st
 	}
 	return c.table(database, name).SetProperties(context.Background(), properties, reset...)
 }
+
+// EditColumns is ALTER TABLE with ADD, MODIFY, DROP, or RENAME of a column.
+func (c *catalog) EditColumns(database, name string, a *ast.AlterTable) error {
+	var changes []iceberg.ColumnChange
+	hasKey, isStored := a.AddKey != nil || a.DropKey, a.Watermark == nil && !a.DropWatermark
+	for i, col := range slices.Concat(a.Add, a.Modify) {
+		hasKey, isStored = hasKey || col.PrimaryKey != nil, isStored && col.As == nil && !col.Metadata
+		change := iceberg.ColumnChange{To: types.Field{Name: col.Name, Type: col.Type, Comment: col.Comment}, First: col.First, After: col.After}
+		if i >= len(a.Add) {
+			change.Name, change.To.Name = col.Name, ""
+		}
+		changes = append(changes, change)
+	}
+	for _, column := range a.DropColumns {
+		changes = append(changes, iceberg.ColumnChange{Name: column, Drop: true})
+	}
+	if r := a.RenameColumn; r != nil {
+		changes = append(changes, iceberg.ColumnChange{Name: r[0], To: types.Field{Name: r[1]}})
+	}
+	switch {
+	case hasKey:
+		return errors.New("changing the primary key of an Iceberg table is not supported")
+	case !isStored:
+		return fmt.Errorf("an Iceberg table has no watermark, and no computed or metadata columns; add them with CREATE TEMPORARY TABLE … "+
+			"(…) LIKE %s", name)
+	}
+	return c.table(database, name).AlterColumns(context.Background(), changes...)
+}

@@ -100,7 +100,7 @@ var writeAliases = [][2]string{
 
 var writeOptions = []option{
 	{Key: "partitioning", Description: "Partitions a new table by transforms, as in `region, day(ts), bucket(16, id)`."},
-	{Key: "format-version", Type: connector.Int, Min: 1, Description: "The format version of a new table: 1 or 2 (the default)."},
+	{Key: "format-version", Type: connector.Int, Min: 1, Description: "The format version of a new table: 1, 2 (the default) or 3."},
 	{Key: "location", Description: "The directory of a new table in a REST catalog."},
 	{Key: "write.*", Description: "A [table property](connectors/iceberg.md#table-properties). It overrides the table's own."},
 	{Key: "commit.*", Description: "The same."},
@@ -111,7 +111,7 @@ var writeOptions = []option{
 	{Key: "compaction-enabled", Type: connector.Bool, Description: "Overrides `" + iceberg.RewriteProperty + "`."},
 	{Key: "snapshot-property.*", Description: "An entry for the summary of each snapshot."},
 	{Key: "write-parallelism", Type: connector.Int, Min: 1, Default: "1",
-		Description: "Parallelism of the sink. Each subtask commits its own snapshot for each checkpoint."},
+		Description: "How many subtasks write files."},
 	{Key: "sink.parallelism", Type: connector.Int, Min: 1, Description: "The same."},
 	{Key: replaceAll, Type: connector.Bool, Default: "false",
 		Description: "The first commit of a job that restores no state deletes all earlier rows."},

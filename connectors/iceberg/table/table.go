@@ -32,7 +32,7 @@ var overview = connector.Overview{
 	}},
 	Sinks: []connector.SinkGuarantee{{
 		Name: "Iceberg", Delivery: "exactly once, appending or by key",
-		Visible: "at the next checkpoint, as one snapshot per subtask",
+		Visible: "at the next checkpoint, as one snapshot",
 	}},
 }
 
@@ -195,8 +195,11 @@ func (c *icebergTable) filtered(columns []plan.Column, filter plan.Filter) (_ co
 }
 
 func (c *icebergTable) Write(w plan.Write) (*plan.Sink, error) {
-	if w.Overwrite {
-		return nil, errors.New("INSERT OVERWRITE is not supported for Iceberg tables")
+	switch {
+	case w.Overwrite && !w.Bounded:
+		return nil, errors.New("INSERT OVERWRITE needs a query that ends; SET 'execution.runtime-mode' = 'batch'")
+	case w.Overwrite && c.parallelism > 1:
+		return nil, errors.New("INSERT OVERWRITE has one writer; add /*+ OPTIONS('write-parallelism' = '1') */")
 	}
 	fields, err := connector.FieldsOf(w.Columns)
 	config, out := c.write, &plan.Sink{Parallelism: c.parallelism}
@@ -204,7 +207,12 @@ func (c *icebergTable) Write(w plan.Write) (*plan.Sink, error) {
 	if len(w.Key) > 0 && w.Changelog != plan.Appends {
 		config.Upsert, out.Changelog, out.KeyDeletes = true, plan.Upserts, true
 	}
+	config.Overwrite, config.PositionDeletes = w.Overwrite, w.Batch
 	out.Sink = iceberg.RowSink(config, fields)
+	onMain, recorded := cmp.Or(config.Branch, "main") == "main", !strings.EqualFold(config.Properties["commit.record-in-properties"], "false")
+	if (len(w.Key) > 0 || c.parallelism > 1) && onMain && recorded && !config.ReplaceAll && !config.Overwrite {
+		out.Operators = iceberg.NewIndexedSink(config, fields, c.parallelism, w.Bounded)
+	}
 	return out, err
 }
 

@@ -18,7 +18,7 @@ var unsupported = []struct {
 	harmless string   // the value that changes nothing, if there is one
 	advice   string
 }{
-	{[]string{"overwrite-enabled"}, "false", "Weir only appends and upserts"},
+	{[]string{"overwrite-enabled"}, "false", "write INSERT OVERWRITE"},
 	{[]string{"limit"}, "-1", "write LIMIT in the query"},
 	{[]string{"equality-field-columns"}, "", "declare a PRIMARY KEY"},
 	{[]string{"use-dynamic-iceberg-sink"}, "false", "write one INSERT for each table"},
