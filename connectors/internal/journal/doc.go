@@ -1,0 +1,15 @@
+// Package journal is the sink of a pipeline for servers that cannot hide writes until a checkpoint completes: relational databases,
+// ClickHouse and Elasticsearch. It records the rows and schema changes of each checkpoint as a list of steps, and applies those once the
+// checkpoint is complete. So a replay of the source never meets a target that has the later schema.
+//
+// Read in this order: store.go (what a connector provides), step.go, sink.go, planner.go (tables to targets), writer.go (steps to
+// committables), committer.go, values.go and text.go.
+//
+// Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.
+//
+//	I1  Steps are applied in order, and only after their checkpoint has completed.
+//	I2  The store's progress record says which steps are applied. A step that changes a table's definition is recorded before any
+//	    other follows, so only it can be repeated.
+//	I3  A stopped target gets no step until a new copy begins. It keeps its rows until that copy is complete.
+//	I4  Memory does not grow with the rows of a checkpoint: large steps beyond a budget wait in the store.
+package journal

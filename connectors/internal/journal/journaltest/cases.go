@@ -1,0 +1,198 @@
+package journaltest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// Verify runs the tests that all servers must pass. It must be the first to use the server.
+func (x Target) Verify(t *testing.T) {
+	t.Run("large checkpoint", x.largeCheckpoint)
+	t.Run("random", x.Random)
+	t.Run("no copy is left", func(t *testing.T) {
+		if all := x.Tables(t); slices.ContainsFunc(all, func(name string) bool { return strings.Contains(name, "weir") }) {
+			t.Errorf("the tables are %q", all)
+		}
+	})
+	t.Run("behaviors", x.behaviors)
+	t.Run("types", x.types)
+	t.Run("keys", x.keys)
+	t.Run("stop and copy again", x.stopAndCopy)
+	t.Run("merged", x.merged)
+	t.Run("existing table", x.existing)
+	t.Run("older checkpoint", x.olderCheckpoint)
+}
+
+func (x Target) largeCheckpoint(t *testing.T) {
+	j, table := x.Start(t, replica.Evolve), Table(1, "large", "id:int*", "s:text")
+	j.Sink.Budget = 1
+	j.Restart()
+	var rows []string
+	for i := range 60 {
+		rows = append(rows, fmt.Sprintf("+%d|%s", i, strings.Repeat("x ", 50_000)))
+	}
+	batches := []replica.Batch{Rows(table, rows[:50]...), Rows(table, rows[50:]...)}
+	j.check(j.write(batches))
+	j.Restart() // what it has staged is garbage
+	j.check(j.write(batches))
+	j.check(j.checkpoint())
+	if n, size := x.Staged(t), len(j.committables[0]); n != 3 || size > 10_000 || slices.Contains(x.Tables(t), "large") {
+		t.Errorf("before the commit, %d steps are staged, the committable has %d bytes, and the tables are %q", n, size, x.Tables(t))
+	}
+	j.Restart()
+	j.ReadsBack(Rows(table, rows...))
+	if n := x.Staged(t); n != 0 {
+		t.Errorf("%d steps are still staged", n)
+	}
+}
+
+// behaviors adds a column with a default, drops one, renames one, widens one, and then truncates, renames and drops the table.
+func (x Target) behaviors(t *testing.T) {
+	evolved := []string{"added=x id=1 n=1 renamed=b", "added=y id=2 n=2 renamed=c"}
+	for behavior, want := range map[replica.Behavior][]string{
+		replica.Evolve: evolved, replica.TryEvolve: evolved, replica.Exception: nil,
+		replica.Lenient: {"added=x dropped=a id=1 n=1 old=b", "added=y id=2 n=2 renamed=c"},
+		replica.Ignore:  {"dropped=a id=1 n=1 old=b", "id=2 n=2 old=c"},
+	} {
+		t.Run(string(behavior), func(t *testing.T) {
+			name, j := "b_"+string(behavior), x.Start(t, behavior)
+			if behavior == replica.Lenient { // as package pipeline does
+				j = x.Start(t, behavior, replica.TruncateTable, replica.DropTable)
+			}
+			j.Commit(Rows(Table(1, name, "id:int*", "dropped:text", "old:text", "n:int"), "+1|a|b|1"))
+			columns := []string{"id:int*", "", "renamed:text", "n:bigint", "added:text=x"}
+			table := Table(1, name, columns...)
+			if behavior == replica.Exception {
+				if err := j.Try(Event(replica.Schema, table)); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "column dropped") {
+					t.Fatal(err)
+				}
+				return
+			}
+			j.Commit(Event(replica.Schema, table), Rows(table, "+2|c|2|y"))
+			x.Has(t, name, want...)
+			evolves := slices.Equal(want, evolved)
+			if evolves {
+				want = nil
+			}
+			if behavior != replica.Ignore {
+				name += "2"
+			}
+			table = Table(1, "b_"+string(behavior)+"2", columns...)
+			j.Commit(Event(replica.Schema, table), Event(replica.Truncate, table))
+			x.Has(t, name, want...)
+			j.Commit(Event(replica.Drop, &replica.Table{ID: 1, Source: table.Source}))
+			if all := x.Tables(t); slices.Contains(all, name) == evolves {
+				t.Errorf("after the drop, the tables are %q", all)
+			}
+		})
+	}
+}
+
+func (x Target) types(t *testing.T) {
+	columns := []string{
+		"id:int*", "a:bool", "b:bigint", "c:float", "d:double", "e:money", "f:huge", "g:text", "h:bytes", "i:date", "j:time", "k:timestamp",
+		"l:instant", "m:text[]",
+	}
+	values := []string{
+		"true", "-9223372036854775808", "0.1", "0.30000000000000004", "-12345678.90", "1234567890123456789012345678.0123456789",
+		`it's "ü😀" \N\ `, "AP8nXA==", "1901-02-03", "23:59:59.000001", "2024-03-31 02:30:00.123456", "2100-01-01 00:00:00.000001",
+		`["a,b",null,"\"{}\\",""]`,
+	}
+	rows := []string{"+1|" + strings.Join(values, "|"), "+2" + strings.Repeat("|null", len(values)), "+3|false|0|0|0|0|0|||1970-01-01"}
+	j, table := x.Start(t, replica.Evolve), Table(1, "types", columns...)
+	j.Commit(Rows(table, rows...))
+	j.ReadsBack(Rows(table, rows...))
+
+	j.Commit(Rows(Table(2, "defaults", "id:int*"), "+1"))
+	defaults := slices.Clone(columns)
+	for i, v := range values {
+		defaults[i+1] += "=" + v
+	}
+	table = Table(2, "defaults", defaults...)
+	j.Commit(Event(replica.Schema, table))
+	j.ReadsBack(Rows(table, rows[0]))
+	if x.NeedsKeys {
+		return
+	}
+	columns[0] = "id:int"
+	table = Table(3, "keyless", columns...)
+	j.Commit(Rows(table, slices.Concat(rows, rows)...))
+	j.Commit(Rows(table, "-"+rows[0][1:], "-"+rows[1][1:], "-"+rows[2][1:], "-"+rows[2][1:]))
+	j.ReadsBack(Rows(table, rows[:2]...))
+	j.Stops("lacks a row", Rows(table, "-"+strings.Replace(rows[0][1:], "it's", "IT'S", 1)))
+}
+
+// keys has keys that collations and delimiters confuse, in another order than their columns.
+func (x Target) keys(t *testing.T) {
+	j, table := x.Start(t, replica.Evolve), Table(1, "keys", "order:text*", "Group By:text*")
+	table.Key = []int{1, 0}
+	rows := []string{"+a|x", "+A|x", "+a |x", "+ä|x", "+b_c|a", "+c|a_b", "+|", "+" + strings.Repeat("ü", 300) + "|x"}
+	j.Commit(Rows(table, rows...), Rows(table, "+gone|x", "-gone|x", "-a|x", "+a|x", "+a|x", "-never|x"))
+	j.ReadsBack(Rows(table, rows...))
+	j.Commit(Rows(table, "-a|x"))
+	j.ReadsBack(Rows(table, rows[1:]...))
+}
+
+func (x Target) stopAndCopy(t *testing.T) {
+	j, table, other := x.Start(t, replica.Evolve), Table(1, "stopped", "id:int*", "v:int"), Table(2, "running", "id:int*")
+	j.Commit(Rows(table, "+1|1", "+2|2"), Rows(other, "+1"))
+	table = Table(1, "stopped", "id:int*", "v:text")
+	j.Stops("column v of src.stopped has the type STRING", Event(replica.Schema, table), Rows(table, "+3|c"), Rows(other, "+2"))
+	j.Restart()
+	j.Stops("src.stopped", Rows(table, "+4|d"), Rows(other, "+3"))
+	x.Has(t, "running", "id=1", "id=2", "id=3")
+	j.Commit(Event(replica.Reload, table), Rows(table, "+1|a"))
+	x.Has(t, "stopped", "id=1 v=1", "id=2 v=2")
+	j.Commit(Rows(table, "+3|c"), Event(replica.SnapshotEnd, table))
+	x.Has(t, "stopped", "id=1 v=a", "id=3 v=c")
+
+	// Here the committer stops the table, and misses a change of its columns before the job hears of that.
+	j, table = x.Start(t, replica.Evolve, replica.AlterColumnType), Table(1, "narrow", "id:int*", "v:int")
+	j.Commit(Rows(table, "+1|1"))
+	table, wider := Table(1, "narrow", "id:int*", "v:bigint"), Table(1, "narrow", "id:int*", "v:bigint", "w:int")
+	j.Stops("4000000000 does not fit column v", Event(replica.Schema, table), Rows(table, "+2|4000000000"), Event(replica.Schema, wider))
+	j.Restart()
+	j.Stops("src.narrow", Rows(wider, "+3|3|3"))
+	x.Has(t, "narrow", "id=1 v=1")
+	j.Commit(Event(replica.Reload, wider), Rows(wider, "+3|3|3"), Event(replica.SnapshotEnd, wider))
+	j.Commit(Rows(wider, "+4|4|4"))
+	x.Has(t, "narrow", "id=3 v=3 w=3", "id=4 v=4 w=4")
+}
+
+func (x Target) merged(t *testing.T) {
+	j, a, b := x.Start(t, replica.Evolve), Table(1, "merged", "id:int*", "a:int"), Table(2, "merged", "id:int*", "a:bigint", "b:text")
+	b.Source = "shard.merged"
+	j.Commit(Rows(a, "+1|1"), Rows(b, "+2|4000000000|x"), Rows(a, "+3|3"))
+	j.Stops("cannot be told from those of the other tables", Event(replica.Truncate, a), Rows(b, "+4|4|y"))
+	x.Has(t, "merged", "a=1 id=1", "a=4000000000 b=x id=2", "a=3 id=3", "a=4 b=y id=4")
+}
+
+// existing starts pipelines on the tables of earlier ones.
+func (x Target) existing(t *testing.T) {
+	keyed, keyless := Table(1, "kept", "id:int*", "a:int"), Table(2, "appended", "a:int")
+	x.Start(t, replica.Evolve).Commit(Rows(keyed, "+1|1", "+2|2"), Rows(keyless, "+1"))
+	j := x.Start(t, replica.Evolve)
+	j.Stops("has rows already", Rows(Table(1, "kept", "id:int*", "a:int", "b:int"), "+1|5|5"), Rows(keyless, "+1"))
+	x.Has(t, "kept", "a=5 b=5 id=1", "a=2 id=2")
+	j.Commit(Event(replica.Reload, keyless), Rows(keyless, "+1", "+1"), Event(replica.SnapshotEnd, keyless))
+	x.Has(t, "appended", "a=1", "a=1")
+	x.Start(t, replica.Evolve, replica.CreateTable).Stops("create.table is excluded", Rows(Table(1, "absent", "id:int*"), "+1"))
+}
+
+func (x Target) olderCheckpoint(t *testing.T) {
+	j, table := x.Start(t, replica.Evolve), Table(1, "older", "a:int")
+	j.Commit(Rows(table, "+1"))
+	states, committables := j.states, j.committables
+	j.Commit(Rows(table, "+2"))
+	j.states, j.committables = states, committables
+	j.Restart()
+	if err := j.Try(Rows(table, "+2")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "after the restored checkpoint") {
+		t.Error(err)
+	}
+	x.Has(t, "older", "a=1", "a=2")
+}

@@ -1,0 +1,115 @@
+package journal
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"slices"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// Sink keeps tables of a server equal to those of a source, exactly once. It must have one subtask. It implements connectors.Sink and
+// replica.TargetReader.
+type Sink struct {
+	Server  Server
+	Options replica.Options
+	// Budget is how many bytes of large uncommitted steps are kept in memory and in checkpoints; 16 MB for 0. The others wait in the
+	// store, as do all steps with rows if it is negative.
+	Budget int
+}
+
+// Check implements connectors.Sink. A connector checks its configuration when it makes the Server.
+func (Sink) Check() error { return nil }
+
+// Committer implements connectors.Sink.
+func (s Sink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
+	store, err := s.Server.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &committer{store: store, options: s.Options, log: ctx.Log}, nil
+}
+
+func place(s Server, name replica.Name) (replica.Name, error) {
+	name = s.Place(name)
+	if name.Table == Table {
+		return name, fmt.Errorf("%s: the sink keeps its progress in a table with this name; add a route", name)
+	}
+	if checker, ok := s.(NameChecker); ok {
+		if err := checker.CheckName(name); err != nil {
+			return name, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return name, nil
+}
+
+// outside calls work with a store that belongs to no job.
+func (s Sink) outside(work func(Store) error) error {
+	store, err := s.Server.Open(connectors.WriterContext{Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	return work(store)
+}
+
+// Uncompared implements replica.TargetReader.
+func (s Sink) Uncompared(ctx context.Context, t *replica.Table, target replica.Name) (names []string, err error) {
+	if target, err = place(s.Server, target); err != nil {
+		return nil, err
+	}
+	err = s.outside(func(store Store) error {
+		var stored *Stored
+		err := store.Do(ctx, "", func(ctx context.Context) (err error) {
+			stored, err = store.Describe(ctx, target)
+			return err
+		})
+		if err != nil {
+			return err
+		} else if stored == nil {
+			return fmt.Errorf("%s at %v: %w", target, s.Server, fs.ErrNotExist)
+		}
+		for _, c := range t.Columns {
+			if !store.Keeps(c.Type) || !stored.Schemaless && !slices.Contains(stored.Columns, c.Name) {
+				names = append(names, c.Name)
+			}
+		}
+		return nil
+	})
+	return names, err
+}
+
+// ReadTarget implements replica.TargetReader.
+func (s Sink) ReadTarget(ctx context.Context, t *replica.Table, target replica.Name, each func(rows *column.Batch) error) error {
+	var fields []types.Field
+	for _, c := range t.Columns {
+		fields = append(fields, c.Field)
+	}
+	rows, size := column.Builder{Types: t.Types()}, 0
+	err := s.outside(func(store Store) error {
+		return store.Read(ctx, s.Server.Place(target), fields, func(values []types.Value) error {
+			for _, v := range values {
+				if text, ok := v.(string); ok {
+					size += len(text)
+				}
+			}
+			rows.Row(operators.Insert, values...)
+			if rows.N < column.BatchRows && size < maxHeldBytes {
+				return nil
+			}
+			size = 0
+			return each(new(rows.Take()))
+		})
+	})
+	if err != nil || rows.N == 0 {
+		return err
+	}
+	return each(new(rows.Take()))
+}

@@ -1,0 +1,187 @@
+package journal
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Action says what a Step does to its table.
+type Action string
+
+// The actions.
+const (
+	Create   Action = "create"
+	Write    Action = "write to"
+	Truncate Action = "truncate"
+	Alter    Action = "alter"
+	// Rename gives the table From the name Table.
+	Rename Action = "rename a table to"
+	Drop   Action = "drop"
+	// CreateCopy creates an empty table that will replace From. Unless the step is Reshaped, that exists, and serves as the model.
+	CreateCopy Action = "begin a new copy in"
+	// Swap gives the table the rows of the copy From at once, and its columns too if the step is Reshaped. From ceases to exist as a copy.
+	Swap Action = "replace the rows of"
+)
+
+// Step is one change of one table.
+type Step struct {
+	Action Action
+	// Version grows from step to step. A Write also owns the len(Rows) versions after its own.
+	Version uint64
+	// Target identifies the target across renames. Table is that or, if Copy is set, its new copy.
+	Target uint64
+	Table  replica.Name
+	From   replica.Name `json:",omitzero"`
+	Copy   bool         `json:",omitempty"`
+	// Reshaped says that the new copy may have other columns or another key than the target.
+	Reshaped bool `json:",omitempty"`
+	// Fields are the table's columns after the step. Key has indexes in them.
+	Fields []types.Field
+	Key    []int         `json:",omitempty"`
+	Edit   *replica.Edit `json:",omitempty"`
+
+	// Columns has for each field its index in Types, which are those of the source; -1 if it gets NULL.
+	Columns []int        `json:",omitempty"`
+	Types   []types.Type `json:",omitempty"`
+	// Complete says that the table has all rows of its source, so a delete must find its row.
+	Complete bool `json:",omitempty"`
+	// Staged is the key of the entry that has the step's body, if the committable does not.
+	Staged string `json:",omitempty"`
+
+	Rows []Row `json:"-"`
+	body []byte
+}
+
+// Row has a value for each field of a Step. In a table with a key, a delete has only that.
+type Row struct {
+	Values  []types.Value
+	Deletes bool
+}
+
+// Initial returns the value that an added column has in the older rows.
+func (s *Step) Initial() (types.Value, error) {
+	if s.Edit.Initial == nil {
+		return nil, nil
+	}
+	var b column.Batch
+	if _, err := (column.Codec{}).Read(s.Edit.Initial, &b); err != nil {
+		return nil, err
+	}
+	return b.Columns[0].Value(s.Edit.Field.Type, 0), nil
+}
+
+// Names returns the names of the fields at some indexes, or of all for nil.
+func (s *Step) Names(indexes []int) (names []string) {
+	if indexes == nil {
+		for _, f := range s.Fields {
+			names = append(names, f.Name)
+		}
+	}
+	for _, at := range indexes {
+		names = append(names, s.Fields[at].Name)
+	}
+	return names
+}
+
+// KeyNames returns the names of the key's fields.
+func (s *Step) KeyNames() []string { return s.Names(append([]int{}, s.Key...)) }
+
+// Fed returns the indexes of the fields to which a Write gives values. In a table without a key they identify the row of a delete.
+func (s *Step) Fed() (indexes []int) {
+	for i, at := range s.Columns {
+		if at >= 0 {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// Missing returns the error for a delete that has found no equal row in a table without a key; nil if that is to be expected.
+func (s *Step) Missing() error {
+	if !s.Complete {
+		return nil
+	}
+	return Refusef("the table has no key, and lacks a row that the source has deleted: someone else has changed it, its types do not keep " +
+		"the values, or a computed column does not always give the same result")
+}
+
+// decode sets Rows.
+func (s *Step) decode(body []byte) error {
+	var b column.Batch
+	if _, err := (column.Codec{}).Read(body, &b); err != nil {
+		return fmt.Errorf("the rows in the checkpoint are damaged: %v", err) // not wrapped: an EOF would count as the server's
+	}
+	width, fed := len(s.Fields), s.Fed()
+	values := make([]types.Value, b.N*width)
+	s.Rows = make([]Row, b.N)
+	for i := range s.Rows {
+		row, set := Row{Values: values[i*width : (i+1)*width], Deletes: b.Op(i).Retracts()}, fed
+		if row.Deletes && len(s.Key) > 0 {
+			set = s.Key
+		}
+		for _, f := range set {
+			from, to := &s.Types[s.Columns[f]], &s.Fields[f]
+			v := b.Columns[s.Columns[f]].Value(*from, i)
+			converted, fits := convert(from, &to.Type, v)
+			if !fits {
+				return Refusef("the value %.60s does not fit column %s, which is %s; let schema.change.behavior apply %s", Text(*from, v), to.Name,
+					to.Type.Nullable(), replica.AlterColumnType)
+			}
+			row.Values[f] = converted
+		}
+		s.Rows[i] = row
+	}
+	return nil
+}
+
+// commit is the steps of one checkpoint.
+type commit struct {
+	// Pipeline stays the same across restores, and Writer names an attempt. N counts the commits of the pipeline from 1.
+	Pipeline, Writer string
+	N                uint64
+	Steps            []*Step
+}
+
+const commitFormat = "journal.commit/1"
+
+func (c *commit) encode() ([]byte, error) {
+	header, err := json.Marshal(c)
+	encoded := replica.AppendText(replica.AppendText(nil, commitFormat), string(header))
+	for _, s := range c.Steps {
+		encoded = replica.AppendText(encoded, string(s.body))
+	}
+	return encoded, err
+}
+
+func decodeCommit(encoded []byte) (*commit, error) {
+	format, rest, err := replica.ReadText(encoded)
+	if err != nil || format != commitFormat {
+		return nil, fmt.Errorf("a committable has the format %.40q, and not %s", format, commitFormat)
+	}
+	c := &commit{}
+	header, rest, err := replica.ReadText(rest)
+	if err == nil {
+		err = json.Unmarshal([]byte(header), c)
+	}
+	for i := 0; err == nil && i < len(c.Steps); i++ {
+		var body string
+		body, rest, err = replica.ReadText(rest)
+		c.Steps[i].body = []byte(body)
+	}
+	return c, err
+}
+
+// StagedPrefix begins the keys of the entries that have rows. Those of one commit share their first CommitPrefixLength bytes.
+const StagedPrefix, CommitPrefixLength = "staged/", len("staged/") + 2*idLength + 1
+
+// idLength is the number of hexadecimal digits of a pipeline's ID, and of the numbers in keys.
+const idLength = 16
+
+// stagedKey is the lowest key of the bodies of a commit.
+func stagedKey(pipeline string, n uint64) string {
+	return fmt.Sprintf("%s%s/%016x", StagedPrefix, pipeline, n)
+}

@@ -1,0 +1,250 @@
+package journal
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Limits, in bytes.
+const (
+	// maxHeldBytes bounds the rows of all tables that wait for their steps, and so the size of a step.
+	maxHeldBytes = 4 << 20
+	// smallStep is the size up to which a step is not worth a request of its own to stage it.
+	smallStep     = 32 << 10
+	defaultBudget = 16 << 20
+)
+
+// state is what a writer keeps in checkpoints, as JSON.
+type state struct {
+	Format   string `json:"format"`
+	Pipeline string `json:"pipeline"`
+	// N is the number of the last commit.
+	N       uint64          `json:"n"`
+	Version uint64          `json:"version"`
+	Targets json.RawMessage `json:"targets"`
+}
+
+const stateFormat = "journal.targets/1"
+
+// writer collects the steps of a checkpoint.
+type writer struct {
+	planner
+	state  state // its Targets are nil after a change
+	id     string
+	store  Store
+	stops  *replica.Stops
+	budget int // what is left of it
+	// pending has the bytes that the uncommitted commits take from the budget, by their N.
+	pending map[uint64]int
+
+	feeds     map[uint64]*feed // by the ID of the source table
+	holding   []*feed
+	heldBytes int
+}
+
+// feed collects the rows of an announced table.
+type feed struct {
+	source  uint64
+	types   []types.Type
+	forms   []types.Physical
+	targets []*target
+	rows    column.Batch
+}
+
+func idOf(parts ...any) string {
+	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
+	return hex.EncodeToString(sum[:idLength/2])
+}
+
+// Writer implements connectors.Sink.
+func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
+	ctx.DescribeWriter(connectors.WriterInfo{Destination: s.Server.String()})
+	w := &writer{
+		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
+		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: idOf(ctx.Job, ctx.Run, ctx.UID, ctx.Attempt),
+		budget: cmp.Or(s.Budget, defaultBudget), pending: map[uint64]int{}, feeds: map[uint64]*feed{},
+	}
+	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
+		return nil, err
+	}
+	for _, encoded := range states {
+		if err := json.Unmarshal(encoded, &w.state); err != nil || w.state.Format != stateFormat {
+			return nil, connectors.Permanent(errors.Join(fmt.Errorf("the sink's state does not have the format %s", stateFormat), err))
+		}
+		if err := json.Unmarshal(w.state.Targets, &w.targets); err != nil {
+			return nil, err
+		}
+	}
+	// With the clock, versions also exceed those that an earlier pipeline has left in the tables.
+	w.version = max(w.state.Version, uint64(ctx.Clock.Now())*uint64(time.Millisecond), 1)
+	if w.store, err = s.Server.Open(ctx); err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
+	if !w.stops.Admit(b) {
+		return nil
+	}
+	id := b.Table.ID
+	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows {
+		return w.hold(f, &b.Rows)
+	}
+	if err := w.flush(); err != nil {
+		return err
+	}
+	w.state.Targets = nil
+	if err := w.plan(b); err != nil {
+		delete(w.feeds, id)
+		return w.stops.Stop(b.Table, err)
+	}
+	if b.Kind == replica.Rows {
+		return w.hold(w.feeds[id], &b.Rows)
+	}
+	return nil
+}
+
+func (w *writer) plan(b *replica.Batch) error {
+	id := b.Table.ID
+	if b.Kind == replica.Drop {
+		delete(w.feeds, id)
+		return w.drop(b.Table)
+	}
+	// A restored source may report a change before it announces the table.
+	if w.feeds[id] == nil || b.Kind == replica.Schema || b.Kind == replica.Reload {
+		if err := w.announce(b.Table, b.Kind == replica.Reload); err != nil {
+			return err
+		}
+		ts := b.Table.Types()
+		w.feeds[id] = &feed{source: id, types: ts, forms: column.Forms(ts), targets: w.targetsOf(id)}
+	}
+	switch b.Kind {
+	case replica.Truncate:
+		return w.truncate(b)
+	case replica.SnapshotEnd:
+		for _, t := range w.feeds[id].targets {
+			w.swap(t)
+		}
+	}
+	return nil
+}
+
+func (w *writer) hold(f *feed, rows *column.Batch) error {
+	selected := rows.Selected()
+	if f.rows.N == 0 && len(selected) > 0 {
+		w.holding = append(w.holding, f)
+	}
+	f.rows.Gather(f.forms, rows, selected)
+	const valueBytes = 8
+	for _, c := range rows.Columns {
+		w.heldBytes += len(selected) * valueBytes
+		for i := 0; i < len(selected) && len(c.Texts) > 0; i++ {
+			w.heldBytes += len(c.Texts[selected[i]])
+		}
+	}
+	if w.heldBytes < maxHeldBytes {
+		return nil
+	}
+	return w.flush()
+}
+
+// flush turns the held rows into steps.
+func (w *writer) flush() error {
+	for _, f := range w.holding {
+		body, err := column.Codec{}.Append(nil, &f.rows)
+		for i := 0; err == nil && i < len(f.targets); i++ {
+			t := f.targets[i]
+			if t.Emptied {
+				t.Emptied, w.state.Targets = false, nil
+			}
+			err = w.keep(w.write(t, f.source, f.types, f.rows.N), body)
+		}
+		if err != nil {
+			return err
+		}
+		f.rows = column.Batch{}
+	}
+	w.holding, w.heldBytes = nil, 0
+	return nil
+}
+
+// keep puts the body of a step into the committable, or into the store (I4).
+func (w *writer) keep(s *Step, body []byte) error {
+	n := w.state.N + 1
+	switch {
+	case len(body) <= smallStep && w.budget >= 0:
+		s.body = body
+	case len(body) <= w.budget:
+		s.body, w.budget, w.pending[n] = body, w.budget-len(body), w.pending[n]+len(body)
+	default:
+		s.Staged = fmt.Sprintf("%s/%s/%016x", stagedKey(w.state.Pipeline, n), w.id, s.Version)
+		return w.store.Do(context.Background(), "", func(ctx context.Context) error { return w.store.Save(ctx, s.Staged, body) })
+	}
+	return nil
+}
+
+// Flush does nothing, because rows become visible only with a checkpoint.
+func (w *writer) Flush() error { return nil }
+
+func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
+	if err := w.flush(); err != nil || len(w.steps) == 0 {
+		return nil, err
+	}
+	w.state.N++
+	encoded, err := (&commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Steps: w.steps}).encode()
+	w.steps = nil
+	return [][]byte{encoded}, err
+}
+
+func (w *writer) Snapshot() (_ [][]byte, err error) {
+	if w.state.Targets == nil {
+		if w.state.Targets, err = json.Marshal(w.targets); err != nil {
+			return nil, err
+		}
+	}
+	w.state.Version = w.version
+	encoded, err := json.Marshal(w.state)
+	return append(w.stops.States(), encoded), err
+}
+
+// Committed implements connectors.CommitHearer. It stops the sources of the targets that the committer has stopped.
+func (w *writer) Committed([][]byte) {
+	var p progress
+	load := func(ctx context.Context) error { return p.load(ctx, w.store, w.state.Pipeline) }
+	// A failure only delays the report and the budget until the next commit: the committer skips a stopped target by itself.
+	if err := w.store.Do(context.Background(), "", load); err != nil {
+		w.warn("cannot read which tables are stopped: " + err.Error())
+		return
+	}
+	for n, size := range w.pending {
+		if n <= p.N {
+			w.budget += size
+			delete(w.pending, n)
+		}
+	}
+	for _, t := range w.targets {
+		if stop := p.Stopped[t.ID]; stop != nil && !stop.Resumed && stop.Version >= t.Copied {
+			for _, id := range slices.Sorted(maps.Keys(t.Names)) {
+				// It returns no error: where the job must fail instead, the committer has stopped no target.
+				_ = w.stops.Stop(&replica.Table{ID: id, Source: t.Names[id]}, errors.New(stop.Reason))
+			}
+		}
+	}
+}
+
+func (w *writer) Close() error { return w.store.Close() }
