@@ -43,8 +43,9 @@ func (mysqlDialect) catalogQueries() catalogQueries {
 			WHERE schema_name NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys') OR schema_name = DATABASE()`,
 		tables: "SELECT '', table_name FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'SEQUENCE'",
 		columns: `SELECT c.column_name, LOWER(column_type), is_nullable = 'NO', IFNULL(seq_in_index, 0), column_comment
-			FROM information_schema.columns c LEFT JOIN information_schema.statistics s ON s.table_schema = DATABASE()
-				AND BINARY s.table_name = BINARY c.table_name AND s.column_name = c.column_name AND index_name = 'PRIMARY'
+			FROM information_schema.columns c LEFT JOIN information_schema.statistics s ON s.table_schema = IFNULL(NULLIF(?, ''), DATABASE())
+				AND s.table_name = ? AND BINARY s.table_name = BINARY c.table_name AND s.column_name = c.column_name
+				AND index_name = 'PRIMARY'
 			WHERE c.table_schema = IFNULL(NULLIF(?, ''), DATABASE()) AND c.table_name = ? ORDER BY ordinal_position`,
 	}
 }
@@ -63,9 +64,13 @@ func (d *DB) Tables(ctx context.Context) ([]TableName, error) {
 
 // Describe returns the columns of a table or view; none if it does not exist.
 func (d *DB) Describe(ctx context.Context, t TableName) ([]ColumnInfo, error) {
+	args := []any{t.Schema, t.Name}
+	if d.IsMySQL() { // its placeholders have no numbers
+		args = append(args, args...)
+	}
 	return catalogRows(ctx, d, "describe "+t.Name, d.syntax.catalogQueries().columns, func(c *ColumnInfo) []any {
 		return []any{&c.Name, &c.Type, &c.NotNull, &c.KeyPosition, &c.Comment}
-	}, t.Schema, t.Name)
+	}, args...)
 }
 
 // catalogRows returns the rows of a query. targets returns the places for the columns of one.

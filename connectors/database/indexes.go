@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,10 +27,15 @@ const uniqueIndexesQuery = `SELECT index_name, LOWER(column_name), IFNULL((SELEC
 	FROM information_schema.statistics s
 	WHERE table_schema = IFNULL(?, DATABASE()) AND table_name = ? AND non_unique = 0 AND column_name IS NOT NULL`
 
+// quotedPair matches a table of MySQL that is quoted, as is its database.
+var quotedPair = regexp.MustCompile("^`((?:[^`]|``)+)`\\.`((?:[^`]|``)+)`$")
+
 func (mysqlDialect) uniqueIndexes(ctx context.Context, db *sql.DB, t *table) (*indexes, error) {
 	var schema any
 	name := t.name
-	if before, after, ok := strings.Cut(name, "."); ok {
+	if m := quotedPair.FindStringSubmatch(name); m != nil {
+		schema, name = strings.ReplaceAll(m[1], "``", "`"), strings.ReplaceAll(m[2], "``", "`")
+	} else if before, after, ok := strings.Cut(name, "."); ok {
 		schema, name = before, after
 	}
 	rows, err := db.QueryContext(ctx, uniqueIndexesQuery, schema, name, schema, name)
