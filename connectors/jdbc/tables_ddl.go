@@ -1,0 +1,288 @@
+package jdbc
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// This file creates and alters the tables of a pipeline. MySQL commits each such statement, so all of them can be repeated.
+
+var (
+	postgresKinds = map[types.Kind]string{
+		types.Boolean: "boolean", types.TinyInt: "smallint", types.SmallInt: "smallint", types.Int: "integer", types.BigInt: "bigint",
+		types.Float: "real", types.Double: "double precision", types.Binary: "bytea", types.Varbinary: "bytea", types.Date: "date",
+		types.Time: "time", types.Timestamp: "timestamp", types.TimestampLtz: "timestamptz",
+	}
+	// MySQL's TIMESTAMP ends in 2038.
+	mysqlKinds = map[types.Kind]string{
+		types.Boolean: "BOOLEAN", types.TinyInt: "TINYINT", types.SmallInt: "SMALLINT", types.Int: "INT", types.BigInt: "BIGINT",
+		types.Float: "FLOAT", types.Double: "DOUBLE", types.Binary: "LONGBLOB", types.Varbinary: "LONGBLOB", types.Date: "DATE",
+		types.Time: "TIME(6)", types.Timestamp: "DATETIME(6)", types.TimestampLtz: "DATETIME(6)",
+	}
+)
+
+// Limits of the servers.
+const (
+	maxFractionDigits = 6
+	postgresNameBytes = 63
+	mysqlKeyBytes     = 3072
+	mysqlScale        = 30
+)
+
+// storesText reports whether the server has no type that keeps the values of t, so that they are stored as journal.Text.
+func (s *store) storesText(t types.Type) bool {
+	if t.Kind == types.Array {
+		return s.db.IsMySQL() || t.Elem.Kind == types.Array || s.storesText(*t.Elem)
+	}
+	return t.IsTemporal() && t.Precision > maxFractionDigits || s.db.IsMySQL() && t.Scale > mysqlScale
+}
+
+func (s *store) postgresType(t types.Type) string {
+	switch {
+	case s.storesText(t), journal.IsText(t):
+		return "text"
+	case t.Kind == types.Array:
+		return s.postgresType(*t.Elem) + "[]"
+	case t.Kind == types.Decimal:
+		return fmt.Sprintf("numeric(%d,%d)", t.Precision, t.Scale)
+	}
+	return postgresKinds[t.Kind]
+}
+
+// typeOf returns the type of a field of a step.
+func (s *store) typeOf(step *journal.Step, at int) string {
+	t, isKey := step.Fields[at].Type, slices.Contains(step.Key, at)
+	isText := func(t types.Type) bool { return s.storesText(t) || journal.IsText(t) }
+	const fixedBytes, characterBytes = 20, 4 // the most that another column of the key takes; UTF-8
+	room, sharers := mysqlKeyBytes, 0
+	for _, k := range step.Key {
+		if t := step.Fields[k].Type; isText(t) || t.IsBytes() {
+			sharers++
+		} else {
+			room -= fixedBytes
+		}
+	}
+	switch {
+	case !s.db.IsMySQL():
+		return s.postgresType(t)
+	case isText(t) && isKey:
+		return fmt.Sprintf("VARCHAR(%d) CHARACTER SET utf8mb4 COLLATE %s", room/sharers/characterBytes, s.binary)
+	case isText(t):
+		return "LONGTEXT CHARACTER SET utf8mb4"
+	case t.IsBytes() && isKey:
+		return fmt.Sprintf("VARBINARY(%d)", room/sharers)
+	case t.Kind == types.Decimal:
+		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
+	}
+	return mysqlKinds[t.Kind]
+}
+
+// checkNames refuses the names that PostgreSQL would cut.
+func (s *store) checkNames(names ...string) error {
+	for _, name := range names {
+		if !s.db.IsMySQL() && len(name) > postgresNameBytes {
+			return journal.Refusef("the name %s is longer than PostgreSQL's %d bytes; shorten it by a route or a projection", name,
+				postgresNameBytes)
+		}
+	}
+	return nil
+}
+
+func (s *store) define(ctx context.Context, step *journal.Step) error {
+	if err := s.checkNames(append(step.Names(nil), step.Table.Database, step.Table.Table)...); err != nil {
+		return err
+	}
+	if s.db.IsMySQL() && s.binary == "" {
+		// The collations without NO PAD take 'a' and 'a ' for one key.
+		const text = "SELECT MAX(collation_name) FROM information_schema.collations WHERE collation_name IN ('utf8mb4_nopad_bin', " +
+			"'utf8mb4_0900_bin')"
+		if err := s.queryValue(ctx, &s.binary, "SELECT COALESCE(("+text+"), 'utf8mb4_bin')"); err != nil {
+			return err
+		}
+	}
+	table := s.quoted(step.Table)
+	switch step.Action {
+	case journal.Create:
+		return s.create(ctx, step)
+	case journal.CreateCopy:
+		if err := s.exec(ctx, "DROP TABLE IF EXISTS "+table); err != nil {
+			return err
+		} else if step.Reshaped {
+			return s.create(ctx, step)
+		} else if s.db.IsMySQL() {
+			return s.exec(ctx, "CREATE TABLE "+table+" LIKE "+s.quoted(step.From))
+		}
+		return s.exec(ctx, "CREATE TABLE "+table+" (LIKE "+s.quoted(step.From)+" INCLUDING ALL)")
+	case journal.Truncate: // unlike TRUNCATE, this is part of the transaction, and blocks no reader
+		return s.exec(ctx, "DELETE FROM "+table)
+	case journal.Drop:
+		return s.exec(ctx, "DROP TABLE "+table)
+	case journal.Rename:
+		return s.rename(ctx, step.From, step.Table)
+	case journal.Swap:
+		return s.swap(ctx, step)
+	}
+	return s.alter(ctx, step)
+}
+
+// createSchema looks first, because even IF NOT EXISTS needs the privilege to create one.
+func (s *store) createSchema(ctx context.Context, name string) error {
+	text, one := "SELECT 1 FROM pg_namespace WHERE nspname = $1", 0
+	if s.db.IsMySQL() {
+		text = "SELECT 1 FROM information_schema.schemata WHERE schema_name = ?"
+	}
+	if err := s.queryValue(ctx, &one, text, name); err != nil || one == 1 {
+		return err
+	}
+	return s.exec(ctx, "CREATE SCHEMA IF NOT EXISTS "+s.db.Names(name))
+}
+
+func (s *store) create(ctx context.Context, step *journal.Step) error {
+	var parts []string
+	for i, f := range step.Fields {
+		parts = append(parts, s.db.Names(f.Name)+" "+s.typeOf(step, i))
+	}
+	if len(step.Key) > 0 {
+		parts = append(parts, "PRIMARY KEY ("+s.db.Names(step.KeyNames()...)+")")
+	}
+	text := "CREATE TABLE " + s.quoted(step.Table) + " (" + strings.Join(parts, ", ") + ")"
+	if s.db.IsMySQL() {
+		text += " ENGINE = InnoDB"
+	}
+	if err := s.createSchema(ctx, step.Table.Database); err != nil {
+		return err
+	}
+	return s.exec(ctx, text)
+}
+
+func (s *store) rename(ctx context.Context, from, to replica.Name) error {
+	if err := s.createSchema(ctx, to.Database); err != nil {
+		return err
+	}
+	if s.db.IsMySQL() {
+		return s.exec(ctx, "RENAME TABLE "+s.quoted(from)+" TO "+s.quoted(to))
+	}
+	if from.Database != to.Database {
+		moved := replica.Name{Database: from.Database, Table: "_weir_moved"} // both schemas may have either name
+		err := s.exec(ctx, "ALTER TABLE "+s.quoted(from)+" RENAME TO "+s.db.Names(moved.Table),
+			"ALTER TABLE "+s.quoted(moved)+" SET SCHEMA "+s.db.Names(to.Database))
+		if err != nil {
+			return err
+		}
+		from = replica.Name{Database: to.Database, Table: moved.Table}
+	}
+	return s.exec(ctx, "ALTER TABLE "+s.quoted(from)+" RENAME TO "+s.db.Names(to.Table))
+}
+
+func indexOf(columns []database.ColumnInfo, name string) int {
+	return slices.IndexFunc(columns, func(c database.ColumnInfo) bool { return c.Name == name })
+}
+
+func (s *store) alter(ctx context.Context, step *journal.Step) error {
+	columns, err := s.columns(ctx, step.Table)
+	if err != nil {
+		return err
+	}
+	e, alter := step.Edit, "ALTER TABLE "+s.quoted(step.Table)
+	name, exists, at := s.db.Names(e.Field.Name), indexOf(columns, e.Field.Name) >= 0, slices.Index(step.Names(nil), e.Field.Name)
+	wasText := exists && strings.HasSuffix(columns[indexOf(columns, e.Field.Name)].Type, "text")
+	switch {
+	case e.Change == replica.DropColumn && !exists:
+		return nil
+	case e.Change == replica.DropColumn:
+		return s.exec(ctx, alter+" DROP COLUMN "+name)
+	case e.Change == replica.RenameColumn:
+		return s.exec(ctx, alter+" RENAME COLUMN "+s.db.Names(e.OldName)+" TO "+name)
+	case e.Change == replica.AlterColumnType && s.storesText(e.Field.Type) && !wasText:
+		return journal.Refusef("column %s has the type %s, which the server can only store as text", e.Field.Name, e.Field.Type)
+	case e.Change == replica.AlterColumnType && s.db.IsMySQL():
+		return s.exec(ctx, alter+" MODIFY COLUMN "+name+" "+s.typeOf(step, at))
+	case e.Change == replica.AlterColumnType:
+		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+s.typeOf(step, at))
+	case !exists:
+		if err := s.exec(ctx, alter+" ADD COLUMN "+name+" "+s.typeOf(step, at)); err != nil {
+			return err
+		}
+	}
+	initial, err := step.Initial()
+	if err != nil || initial == nil {
+		return err
+	}
+	value, err := s.argument(&e.Field.Field, initial)
+	if err == nil {
+		_, err = s.tx.ExecContext(ctx, "UPDATE "+s.quoted(step.Table)+" SET "+name+" = "+s.place(1, s.typeOf(step, at)), value)
+	}
+	return err
+}
+
+// swap keeps the table if it can, and with it the indexes, privileges and views that others have added.
+func (s *store) swap(ctx context.Context, step *journal.Step) error {
+	want, err := s.columns(ctx, step.From)
+	if err != nil {
+		return err
+	}
+	have, err := s.columns(ctx, step.Table)
+	table, copied, names := s.quoted(step.Table), s.quoted(step.From), s.db.Names(step.Names(nil)...)
+	old := s.quoted(replica.Name{Database: step.From.Database, Table: step.From.Table + "_old"})
+	statements := []string{"DELETE FROM " + table}
+	switch {
+	case err != nil:
+		return err
+	case len(want) == 0 && s.db.IsMySQL(): // it is repeated
+		return s.exec(ctx, "DROP TABLE IF EXISTS "+old)
+	case len(want) == 0:
+		return journal.Refusef("its new copy %s does not exist", step.From)
+	case len(have) == 0:
+		return s.rename(ctx, step.From, step.Table)
+	case !step.Reshaped:
+	case s.db.IsMySQL():
+		return s.exec(ctx, fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, old, copied), "DROP TABLE "+old)
+	default:
+		var key string
+		const text = "SELECT conname FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'p'"
+		if err := s.queryValue(ctx, &key, text, table); err != nil {
+			return err
+		}
+		for _, change := range s.reshape(have, want, key) {
+			statements = append(statements, "ALTER TABLE "+table+" "+change)
+		}
+	}
+	refill := fmt.Sprintf("INSERT INTO %s (%s) SELECT %[2]s FROM %s", table, names, copied)
+	return s.exec(ctx, append(statements, refill, "DROP TABLE "+copied)...)
+}
+
+// reshape returns the changes that give an empty table of PostgreSQL other columns. key names its primary key.
+func (s *store) reshape(have, want []database.ColumnInfo, key string) (changes []string) {
+	rekeyed := !slices.Equal(keyOf(have), keyOf(want))
+	if rekeyed && key != "" {
+		changes = append(changes, "DROP CONSTRAINT "+s.db.Names(key))
+	}
+	for _, c := range have {
+		switch at := indexOf(want, c.Name); {
+		case at < 0:
+			changes = append(changes, "DROP COLUMN "+s.db.Names(c.Name))
+			continue
+		case want[at].Type != c.Type:
+			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" TYPE "+want[at].Type+" USING NULL")
+		}
+		if rekeyed && c.KeyPosition > 0 {
+			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" DROP NOT NULL")
+		}
+	}
+	for _, c := range want {
+		if indexOf(have, c.Name) < 0 {
+			changes = append(changes, "ADD COLUMN "+s.db.Names(c.Name)+" "+c.Type)
+		}
+	}
+	if rekeyed && keyOf(want) != nil {
+		changes = append(changes, "ADD PRIMARY KEY ("+s.db.Names(keyOf(want)...)+")")
+	}
+	return changes
+}

@@ -1,0 +1,199 @@
+package jdbc_test
+
+import (
+	"database/sql"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors"
+	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/internal/testing/servertest"
+)
+
+// copyTarget is a database that a pipeline writes.
+type copyTarget struct {
+	jt.Target
+	db *sql.DB
+}
+
+func (x copyTarget) query(t *testing.T, text string) (all []map[string]string) {
+	t.Helper()
+	rows, err := x.db.Query(fmt.Sprint(text, " -- ", rand.Int())) // the driver would keep the columns that it has seen for a text
+	if err != nil {
+		t.Fatal(text, err)
+	}
+	defer rows.Close()
+	names, _ := rows.Columns()
+	for rows.Next() {
+		places, row := make([]any, len(names)), map[string]string{}
+		for i := range places {
+			places[i] = new(sql.NullString)
+		}
+		rows.Scan(places...)
+		for i, p := range places {
+			if v := p.(*sql.NullString); v.Valid {
+				row[names[i]] = v.String
+			}
+		}
+		all = append(all, row)
+	}
+	if err := rows.Err(); err != nil {
+		t.Fatal(text, err)
+	}
+	return all
+}
+
+func (x copyTarget) run(t *testing.T, text string) {
+	t.Helper()
+	if _, err := x.db.Exec(text); err != nil {
+		t.Fatal(text, err)
+	}
+}
+
+func newCopyTarget(t *testing.T, d *servertest.Database, url, quote string) (x copyTarget) {
+	server, err := jdbc.Tables(jdbc.Config{URL: fmt.Sprintf(url, d.Address)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	x.db, x.Server = d.DB, server
+	x.Read = func(t *testing.T, table string) []map[string]string {
+		return x.query(t, "SELECT * FROM lake."+quote+table+quote)
+	}
+	x.Staged = func(t *testing.T) int {
+		return len(x.query(t, "SELECT id FROM weir_pipelines WHERE id LIKE 'staged/%'"))
+	}
+	x.Tables = func(t *testing.T) (names []string) {
+		for _, row := range x.query(t, "SELECT table_name AS n FROM information_schema.tables WHERE table_schema = 'lake'") {
+			names = append(names, row["n"])
+		}
+		return names
+	}
+	return x
+}
+
+func needsPipelines(t *testing.T) {
+	if os.Getenv("WEIR_TEST_PIPELINES") == "" {
+		t.Skip("make test-pipeline-sinks runs this with PostgreSQL and MariaDB")
+	}
+}
+
+// The tests that follow Verify try faults that were reported for the JDBC sinks of Debezium, Kafka Connect, PeerDB and others.
+
+func TestTablesInPostgres(t *testing.T) {
+	needsPipelines(t)
+	d := servertest.Postgres(t)
+	x := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=weir", `"`)
+	x.run(t, "ALTER DATABASE postgres SET TimeZone = 'Asia/Kolkata'")
+	x.Verify(t)
+	x.reports(t)
+	t.Run("infinity after a finite value, NaN, and years BC", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "special", "id:int*", "at:instant", "d:date", "f:double", "ats:timestamp[]")
+		rows := jt.Rows(table, `+1|2024-01-01 00:00:00|0001-01-01|NaN|["2024-01-01 00:00:00.5"]`, "+2|-infinity|infinity|-Infinity|[]")
+		j.Commit(rows)
+		j.ReadsBack(rows)
+		if got := x.query(t, "SELECT id FROM lake.special WHERE at = '2024-01-01 00:00Z' OR at = '-infinity'"); len(got) != 2 {
+			t.Error(got)
+		}
+	})
+	t.Run("a zero byte stops only its table", func(t *testing.T) {
+		j, bad, good := x.Start(t, replica.Evolve), jt.Table(1, "zero", "id:int*", "s:text"), jt.Table(2, "beside", "s:text")
+		j.Commit(jt.Event(replica.Schema, bad), jt.Event(replica.Schema, good))
+		j.Stops("zero byte", jt.Rows(good, "+a"), jt.Rows(bad, "+1|a\x00"), jt.Event(replica.Schema, good), jt.Rows(good, "+b"))
+		x.Has(t, "beside", "s=a", "s=b")
+	})
+	t.Run("long names are not cut", func(t *testing.T) {
+		x.Start(t, replica.Evolve).Stops("63 bytes", jt.Rows(jt.Table(1, strings.Repeat("n", 64), "id:int*"), "+1"))
+	})
+	t.Run("a new copy keeps indexes, views and types", func(t *testing.T) {
+		x.run(t, `CREATE TABLE lake.own (id uuid PRIMARY KEY, n int, note text DEFAULT 'kept'); CREATE INDEX own_n ON lake.own (n);
+			CREATE VIEW own_view AS SELECT id FROM lake.own`)
+		const id = "00000000-0000-0000-0000-00000000000a"
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "own", "id:text*", "n:int")
+		j.Commit(jt.Rows(table, "+"+id+"|1"), jt.Event(replica.Reload, table), jt.Rows(table, "+"+id+"|2"), jt.Event(replica.SnapshotEnd, table))
+		x.Has(t, "own", "id="+id+" n=2 note=kept")
+		if len(x.query(t, "SELECT 1 FROM own_view, pg_indexes WHERE indexname = 'own_n'")) != 1 {
+			t.Error("the index or the view is gone")
+		}
+		j.Commit(jt.Event(replica.Drop, table)) // the view prevents that
+		x.Has(t, "own")
+	})
+	t.Run("a missing privilege fails the job, and loses nothing", func(t *testing.T) {
+		x.run(t, "CREATE ROLE guest LOGIN; GRANT ALL ON weir_pipelines TO guest")
+		j := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=guest", `"`).Start(t, replica.Evolve)
+		err := j.Try(jt.Rows(jt.Table(1, "granted", "a:int"), "+1"))
+		if !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "permission") {
+			t.Fatal(err)
+		}
+		x.run(t, "GRANT ALL ON SCHEMA lake TO guest")
+		j.Restart()
+		x.Has(t, "granted", "a=1")
+	})
+}
+
+func TestTablesInMySQL(t *testing.T) {
+	needsPipelines(t)
+	d := servertest.MariaDB(t, "--sql-mode=", "--default-time-zone=+05:30", "--character-set-server=latin1")
+	x := newCopyTarget(t, d, "jdbc:mysql://%s/mysql?user=root", "`")
+	x.Verify(t)
+	x.reports(t)
+	t.Run("the first and the last day", func(t *testing.T) {
+		j := x.Start(t, replica.Evolve)
+		j.Commit(jt.Rows(jt.Table(1, "days", "id:bytes*", "at:timestamp"), "+YQ==|0001-01-01 00:00:00", "+Yg==|9999-12-31 23:59:59.999999"))
+		x.Has(t, "days", "at=0001-01-01 00:00:00.000000 id=a", "at=9999-12-31 23:59:59.999999 id=b")
+	})
+	t.Run("what MySQL cannot store is not cut or replaced", func(t *testing.T) {
+		x.Start(t, replica.Evolve).Stops("too long", jt.Rows(jt.Table(1, "long", "id:text*"), "+"+strings.Repeat("x", 769)))
+		x.Start(t, replica.Evolve).Stops("NaN", jt.Rows(jt.Table(1, "nan", "id:int*", "f:double"), "+1|NaN"))
+	})
+}
+
+func (x copyTarget) reports(t *testing.T) {
+	t.Run("names in mixed case, with dots and quotes", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "Mixed.Case", "ID:int*", "a\"b`c.d:int")
+		j.Commit(jt.Rows(table, "+1|1"), jt.Event(replica.Reload, table), jt.Rows(table, "+2|2"), jt.Event(replica.SnapshotEnd, table))
+		x.Has(t, "Mixed.Case", "ID=2 a\"b`c.d=2")
+	})
+	t.Run("only the key is NOT NULL", func(t *testing.T) {
+		table := jt.Table(1, "nullable", "id:int*", "v:int")
+		table.Columns[0].Type.NotNull, table.Columns[1].Type.NotNull = false, true
+		x.Start(t, replica.Evolve).Commit(jt.Rows(table, "+1|1"))
+		got := x.query(t, "SELECT is_nullable AS n FROM information_schema.columns WHERE table_name = 'nullable' ORDER BY ordinal_position")
+		if !slices.Equal([]string{got[0]["n"], got[1]["n"]}, []string{"NO", "YES"}) {
+			t.Error(got)
+		}
+	})
+	t.Run("a second unique index", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.mails (id int PRIMARY KEY, mail int UNIQUE)")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "mails", "id:int*", "mail:int")
+		j.Commit(jt.Rows(table, "+1|1", "+2|2"))
+		j.Commit(jt.Rows(table, "+1|3", "+2|1", "+1|2"))
+		j.Stops("src.mails", jt.Rows(table, "+3|1"))
+		x.Has(t, "mails", "id=1 mail=2", "id=2 mail=1")
+	})
+	t.Run("a table with another key", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.unkeyed (id int)")
+		x.Start(t, replica.Evolve).Stops("it exists with the key []", jt.Rows(jt.Table(1, "unkeyed", "id:int*"), "+1"))
+	})
+	t.Run("a target that someone drops", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "lost", "id:int*")
+		j.Commit(jt.Rows(table, "+1"))
+		x.run(t, "DROP TABLE lake.lost")
+		j.Stops("src.lost", jt.Rows(table, "+2"))
+		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1", "+2"), jt.Event(replica.SnapshotEnd, table))
+		x.Has(t, "lost", "id=1", "id=2")
+	})
+	t.Run("a target that is restored from a backup", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "behind", "id:int*")
+		j.Commit(jt.Rows(table, "+1"))
+		x.run(t, "DELETE FROM weir_pipelines")
+		if err := j.Try(jt.Rows(table, "+2")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "lacks the changes") {
+			t.Error(err)
+		}
+	})
+}
