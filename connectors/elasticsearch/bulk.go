@@ -191,6 +191,20 @@ func transient(status int) bool {
 		status >= http.StatusInternalServerError
 }
 
+// newRequest returns an authenticated request to the current host.
+func (b *bulk) newRequest(ctx context.Context, method, path string, body []byte) (*http.Request, error) {
+	c := b.cluster
+	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.Hosts[b.host%len(c.Hosts)], "/")+path, bytes.NewReader(body))
+	switch {
+	case err != nil:
+	case c.APIKey != "":
+		req.Header.Set("Authorization", "ApiKey "+c.APIKey)
+	case c.User != "":
+		req.SetBasicAuth(c.User, c.Password)
+	}
+	return req, err
+}
+
 // post returns a result for each item.
 func (b *bulk) post(ctx context.Context, items []item, size int) ([]result, error) {
 	body := make([]byte, 0, size)
@@ -199,19 +213,12 @@ func (b *bulk) post(ctx context.Context, items []item, size int) ([]result, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	c := b.cluster
-	at := strings.TrimSuffix(c.Hosts[b.host%len(c.Hosts)], "/") + "/_bulk?filter_path=items.*.status,items.*.error"
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, at, bytes.NewReader(body))
+	req, err := b.newRequest(ctx, http.MethodPost, "/_bulk?filter_path=items.*.status,items.*.error", body)
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-ndjson")
-	if c.APIKey != "" {
-		req.Header.Set("Authorization", "ApiKey "+c.APIKey)
-	} else if c.User != "" {
-		req.SetBasicAuth(c.User, c.Password)
-	}
-	resp, err := c.Client.Do(req)
+	resp, err := b.cluster.Client.Do(req)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 // Package elasticsearch writes documents to Elasticsearch and OpenSearch, by their bulk API.
 //
-// Read in this order: sink.go (what is written, and when), bulk.go (a request and its answer).
+// Read in this order: sink.go (what is written, and when), bulk.go (a request and its answer). tables.go and tables_indexes.go are
+// the sink of a pipeline.
 //
 // Who runs it: subtasks encode the records. The goroutine of a kit.Writer sends one batch while the next one fills.
 //
