@@ -4,6 +4,7 @@ import (
 	// The built-in connectors, formats and file systems register themselves.
 	_ "github.com/weirstream/weir/connectors/blackhole/table"
 	_ "github.com/weirstream/weir/connectors/cassandra/table"
+	_ "github.com/weirstream/weir/connectors/clickhouse/table"
 	_ "github.com/weirstream/weir/connectors/database/table"
 	_ "github.com/weirstream/weir/connectors/elasticsearch/table"
 	_ "github.com/weirstream/weir/connectors/files/table"

@@ -1,0 +1,13 @@
+// Package clickhouse writes rows to ClickHouse, through its HTTP interface and in the format RowBinary.
+//
+//	clickhouse.Sink(clickhouse.SinkConfig[Click]{Server: s, Table: "clicks", ExactlyOnce: true}) // appends
+//	clickhouse.Sink(clickhouse.SinkConfig[Stock]{Server: s, Table: "stock", Key: []string{"item"}}) // upserts
+//
+// Read in this order: server.go (requests and their errors), describe.go, insert.go (rows to bytes), sink.go, writer.go. tables.go and
+// tables_ddl.go are the sink of a pipeline.
+//
+// Who runs it: subtasks encode the records. The goroutine of a kit.Writer sends them, or with ExactlyOnce that of the committer.
+//
+//	I1  An INSERT has the same deduplication token and the same bytes whenever it is repeated.
+//	I2  A writer's versions are higher than those in the table, in the restored checkpoint, and on the clock when it starts.
+package clickhouse

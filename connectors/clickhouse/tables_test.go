@@ -1,0 +1,98 @@
+package clickhouse_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors/clickhouse"
+	"github.com/weirstream/weir/connectors/clickhouse/internal/testserver"
+	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/storetest"
+)
+
+func newTarget(t *testing.T, c testserver.ClickHouse) jt.Target {
+	server, err := clickhouse.Tables(clickhouse.Server{URL: c.URL})
+	storetest.Must(t, err)
+	return jt.Target{
+		Server: server,
+		Tables: func(t *testing.T) []string {
+			return c.Query(t, "SELECT name FROM system.tables WHERE database = 'lake'")
+		},
+		Staged: func(t *testing.T) int {
+			return len(c.Query(t, "SELECT id FROM weir_pipelines WHERE id LIKE 'staged/%'"))
+		},
+		Read: func(t *testing.T, table string) (all []map[string]string) {
+			for _, line := range c.Query(t, "SELECT * FROM lake.`"+table+"` FINAL FORMAT JSONEachRow") {
+				var fields map[string]json.RawMessage
+				storetest.Must(t, json.Unmarshal([]byte(line), &fields))
+				row := map[string]string{}
+				for name, v := range fields {
+					if string(v) != "null" && !strings.HasPrefix(name, "_weir_") {
+						row[name] = strings.Trim(string(v), `"`)
+					}
+				}
+				all = append(all, row)
+			}
+			return all
+		},
+	}
+}
+
+// The tests that follow Verify try faults that were reported for PeerDB and for the sink connectors of Altinity and ClickHouse.
+func TestTables(t *testing.T) {
+	c := testserver.Current(t)
+	x := newTarget(t, c)
+	x.Verify(t)
+	t.Run("NULL stays NULL, also beside a default", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "nulls", "id:int*", "at:instant", "price:money=1.5")
+		j.Commit(jt.Rows(jt.Table(1, "nulls", "id:int*", "at:instant"), "+1|null"),
+			jt.Event(replica.Schema, table), jt.Rows(table, "+2|null|null"))
+		c.Query(t, "OPTIMIZE TABLE lake.nulls FINAL")
+		x.Has(t, "nulls", "id=1 price=1.5", "id=2")
+	})
+	t.Run("a changed key leaves no row, also after a merge", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "moved", "id:int*", "_version:int")
+		j.Commit(jt.Rows(table, "+1|9", "-1|null", "+2|1", "-3|null", "+3|1"))
+		c.Query(t, "OPTIMIZE TABLE lake.moved FINAL")
+		j.Restart()
+		x.Has(t, "moved", "_version=1 id=2", "_version=1 id=3")
+	})
+	t.Run("equal rows without a key do not collapse", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "equal", "a:int")
+		j.Commit(jt.Rows(table, "+1", "+1", "+1", "+null"), jt.Rows(table, "-1"))
+		c.Query(t, "OPTIMIZE TABLE lake.equal FINAL")
+		x.Has(t, "equal", "a=1", "a=1", "")
+	})
+	t.Run("a date out of range is not clamped", func(t *testing.T) {
+		x.Start(t, replica.Evolve).Stops("from 1900-01-01 to 2299-12-31", jt.Rows(jt.Table(1, "far", "id:int*", "d:date"), "+1|9999-12-31"))
+		x.Start(t, replica.Evolve).Stops("out of range", jt.Rows(jt.Table(1, "endless", "id:int*", "at:instant"), "+1|infinity"))
+	})
+	t.Run("NaN, arrays and odd names", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "it's 100%", "id:int*", "a`\\b:double", "c:int[]")
+		rows := jt.Rows(table, "+1|NaN|[1,null]", "+2|-Infinity|null")
+		j.Commit(rows)
+		j.ReadsBack(rows)
+		storetest.Equal(t, c.Query(t, "SELECT c FROM lake.`it's 100%` ORDER BY id"), "[1,NULL]", "[]")
+	})
+	t.Run("a table with its own names, partitions and types", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.own (id UInt16, day Date, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) "+
+			"PARTITION BY day ORDER BY id COMMENT 'mine'")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "own", "id:int*", "day:date")
+		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|2024-01-01", "+2|2024-01-01"), jt.Event(replica.SnapshotEnd, table))
+		j.Commit(jt.Rows(table, "+1|2024-01-02", "-2|null"))
+		storetest.Equal(t, c.Query(t, "SELECT id, day FROM lake.own FINAL"), "1\t2024-01-02")
+		storetest.Equal(t, c.Query(t, "SELECT partition_key, comment FROM system.tables WHERE name = 'own'"), "day\tmine")
+		j.Stops("out of range", jt.Rows(table, "+70000|2024-01-01"))
+	})
+	t.Run("a table that cannot delete", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.plain (id Int32) ENGINE = ReplacingMergeTree ORDER BY id")
+		x.Start(t, replica.Evolve).Stops("ReplacingMergeTree(version, is_deleted)", jt.Rows(jt.Table(1, "plain", "id:int*"), "+1"))
+	})
+}
+
+func TestTablesNeedANewServer(t *testing.T) {
+	j := newTarget(t, testserver.Old(t)).Start(t, replica.Evolve)
+	storetest.FailsPermanently(t, j.Try(jt.Rows(jt.Table(1, "t", "id:int*"), "+1")), "needs ClickHouse 23.2, and the server has 18.16")
+}
