@@ -28,12 +28,24 @@ func (d *definition) readSink(k *keys) {
 	case "kafka":
 		d.options.Name = k.text("name", "Kafka")
 		d.readKafka(k)
+	case "jdbc":
+		d.options.Name = k.text("name", "JDBC")
+		d.readChanges(k)
+		d.readJDBC(k)
+	case "clickhouse":
+		d.options.Name = k.text("name", "ClickHouse")
+		d.readChanges(k)
+		d.readClickHouse(k)
+	case "elasticsearch":
+		d.options.Name = k.text("name", "Elasticsearch")
+		d.readChanges(k)
+		d.readElasticsearch(k)
 	case "values":
 		d.options.Name = k.text("name", "Values")
 		d.readValues(k)
 	case "":
 	default:
-		k.failf("type", "the type '%s' is not supported: there are iceberg, kafka and values", kind)
+		k.failf("type", "the type '%s' is not supported: there are iceberg, kafka, jdbc, clickhouse, elasticsearch and values", kind)
 	}
 }
 
