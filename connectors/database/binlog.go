@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,10 +36,9 @@ const (
 // binlogFollower captures tables of MySQL or MariaDB by reading the binary log as a replica does.
 type binlogFollower struct {
 	*follower
-	*selection
+	*selection // the current one; see binlog_shared.go
 	pool       *sql.DB
 	config     *mysql.Config
-	single     tableName // the table, unless there is a pattern
 	flavor     string
 	serverID   uint32
 	foldsNames bool // table names are case-insensitive
@@ -86,6 +86,7 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 		if s := f.at.Snapshots[0]; f.capture != nil {
 			err = f.snapshotWhole(ctx, s)
 		} else {
+			f.turnTo(f.at.Captured[s.Table].Member)
 			err = f.snapshot(ctx, f.at.Captured[s.Table].tableName)
 		}
 		if err == nil {
@@ -160,37 +161,34 @@ func (f *binlogFollower) prepare(ctx context.Context) error {
 	if err := f.checkServer(ctx); err != nil {
 		return err
 	}
-	var qualified bool
-	if f.single.Schema, f.single.Name, qualified = strings.Cut(f.Table, "."); !qualified {
-		f.single = tableName{f.config.DBName, f.Table}
-	}
 	var err error
 	if f.at.Selection == "" && f.at.File == "" {
 		err = f.begin(ctx)
 	} else if err = f.resume(ctx); err == nil {
-		err = f.reconcile(ctx)
+		err = f.forEach(func() error { return f.reconcile(ctx) })
 	}
 	if err != nil {
 		return err
 	}
-	f.at.Selection, f.at.singleTable = f.name(), singleTable{}
+	f.at.Selection, f.at.Members, f.at.singleTable = f.name(), nil, singleTable{}
+	for _, of := range f.selections {
+		if of.member != "" {
+			f.at.Selection, f.at.Members = sharedSelection, append(f.at.Members, of.member)
+		}
+	}
 	return f.savePosition(ctx)
 }
 
-// id is the key of a table in logPosition.Captured.
+// id is the key in logPosition.Captured of a table of the current selection.
 func (f *binlogFollower) id(n tableName) string {
+	id := n.String()
 	if f.foldsNames {
-		return strings.ToLower(n.String())
+		id = strings.ToLower(id)
 	}
-	return n.String()
-}
-
-// selects reports whether the configuration selects a table. Any goroutine may call it.
-func (f *binlogFollower) selects(n tableName) bool {
-	if f.byPattern() {
-		return f.matches(n)
+	if f.member != "" {
+		return f.member + " " + id
 	}
-	return f.id(n) == f.id(f.single)
+	return id
 }
 
 // snapshot reads the first pending snapshot.
@@ -290,7 +288,7 @@ func (f *binlogFollower) replica(conn net.Conn) replication.BinlogSyncerConfig {
 			}
 			name := nameOf(e.Table)
 			if _, known := selected[name]; !known {
-				selected[name] = f.selects(name)
+				selected[name] = slices.ContainsFunc(f.selections, func(of *selection) bool { return f.has(of, name) })
 			}
 			if !selected[name] {
 				return nil
@@ -321,18 +319,18 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 	ends := f.txn.observe(e)
 	switch x := e.Event.(type) {
 	case *replication.RowsEvent:
-		err = f.rows(ctx, e.Header, x)
+		err = f.forEach(func() error { return f.rows(ctx, e.Header, x) })
 	case *replication.TransactionPayloadEvent: // a compressed transaction
 		for i := 0; err == nil && i < len(x.Events); i++ {
 			err = f.handle(ctx, x.Events[i])
 		}
 	case *replication.QueryEvent:
-		err = f.statement(ctx, string(x.Schema), string(x.Query))
+		err = f.forEach(func() error { return f.statement(ctx, string(x.Schema), string(x.Query)) })
 	case *replication.ExecuteLoadQueryEvent: // LOAD DATA in statement format; the library does not decode its text
 		const headers = 19 + 26
 		rest := e.RawData[min(len(e.RawData), headers+int(x.StatusVars)):]
 		schema, text, _ := bytes.Cut(rest, []byte{0})
-		err = f.statement(ctx, string(schema), string(text))
+		err = f.forEach(func() error { return f.statement(ctx, string(schema), string(text)) })
 	case *replication.RotateEvent:
 		if !f.txn.open && f.gtids == nil {
 			return f.commit(ctx)
@@ -359,7 +357,10 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 func (f *binlogFollower) incident(ctx context.Context) (err error) {
 	const what = "the server reports an incident in which it has failed to log a change"
 	if f.capture == nil {
-		return f.sendGap(ctx, tableName{cmp.Or(f.Tables.Schema, f.single.Schema), cmp.Or(f.Tables.Table, f.single.Name)}, what)
+		return f.forEach(func() error {
+			single := f.single(f.selection)
+			return f.sendGap(ctx, tableName{cmp.Or(f.Tables.Schema, single.Schema), cmp.Or(f.Tables.Table, single.Name)}, what)
+		})
 	}
 	for _, id := range f.at.capturedIDs() {
 		err = cmp.Or(err, f.lose(ctx, f.at.Captured[id].tableName, what))

@@ -27,6 +27,8 @@ type binlogTableState struct {
 	// that rows from before that place were decoded with it.
 	Described binlogPlace `json:"described,omitzero"`
 	Assumed   bool        `json:"assumed,omitempty"`
+	// Surveyed is for a Capture that has started at an earlier place of the log: the definitions include all DDL up to here.
+	Surveyed binlogPlace `json:"surveyed,omitzero"`
 	// Shadow marks the working table of an online schema change. Its DDL is tracked, and its rows are ignored.
 	Shadow bool `json:"shadow,omitempty"`
 	// Doubt is for Capture: why the table that a working table replaces must then be read again.
@@ -49,23 +51,39 @@ type mysqlTable struct {
 }
 
 func (t *mysqlTable) captured() capturedTable {
-	return capturedTable{tableName: t.tableName, binlogTableState: binlogTableState{Layout: t.all, Charset: t.charset}}
+	return capturedTable{tableName: t.tableName, Member: t.of.member, binlogTableState: binlogTableState{Layout: t.all, Charset: t.charset}}
 }
 
 // selectRows is each for the follower's columns of a table. where is the rest of the query after that keyword.
 func (f *binlogFollower) selectRows(ctx context.Context, t *mysqlTable, where string, args []any, row func([]*string) bool) error {
 	list := make([]string, len(t.columns))
+	var spatial []int
 	for i := range t.columns {
 		list[i] = t.columns[i].selected()
+		if t.columns[i].isSpatial() {
+			spatial = append(spatial, i)
+		}
 	}
-	return f.each(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+t.quoted("`")+" WHERE "+where, args, func(values []*string) bool {
+	var failure error
+	err := f.each(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+t.quoted("`")+" WHERE "+where, args, func(values []*string) bool {
 		for i, v := range values {
 			if v != nil && t.encodings[i].Hex {
 				*v = `\x` + hex.EncodeToString([]byte(*v))
 			}
 		}
+		for _, i := range spatial {
+			if values[i] == nil {
+				continue
+			}
+			*values[i], failure = spatialText(*values[i])
+			if failure != nil {
+				failure = fmt.Errorf("column %s of %s: %w", t.columns[i].Name, t.tableName, failure)
+				return false
+			}
+		}
 		return row(values)
 	})
+	return cmp.Or(failure, err)
 }
 
 // oldFraction matches a type with fractional seconds in MariaDB's old format, whose length the log does not give.
@@ -109,6 +127,9 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 		})
 	if primary != nil { // otherwise a unique index stands in for it
 		t.key = primary
+	}
+	if slices.ContainsFunc(t.all, func(c mysqlColumn) bool { return c.isSpatial() && slices.Contains(t.key, c.Name) }) {
+		t.problem = errors.New("its key has a spatial column, which cannot be read in order: give it another primary key")
 	}
 	if err != nil || t.all == nil {
 		return nil, err
@@ -159,7 +180,7 @@ func (f *binlogFollower) inspect(ctx context.Context, name tableName) (*mysqlTab
 
 // inspectAll inspects the selected tables, and checks that the log has their changes.
 func (f *binlogFollower) inspectAll(ctx context.Context) (tables []*mysqlTable, err error) {
-	names := []tableName{f.single}
+	names := []tableName{f.single(f.selection)}
 	if f.byPattern() {
 		names, err = f.listNames(ctx)
 	}
@@ -217,11 +238,14 @@ func (f *binlogFollower) reconcile(ctx context.Context) error {
 	if f.capture != nil {
 		return f.reselect(ctx)
 	}
-	if f.at.Selection == f.name() && f.byPattern() { // the log reports new tables
+	if f.member != "" && !f.at.lists(f.selection) {
+		return f.join(ctx)
+	}
+	if f.at.lists(f.selection) && f.byPattern() { // the log reports new tables
 		return nil
 	}
 	tables, err := f.inspectAll(ctx)
-	if err != nil || f.at.Selection == f.name() {
+	if err != nil || f.at.lists(f.selection) {
 		return err
 	}
 	for _, id := range f.at.capturedIDs() {
@@ -266,7 +290,7 @@ func (f *binlogFollower) assume(ctx context.Context, name tableName) error {
 	if err != nil {
 		return err
 	} else if t == nil {
-		t = &mysqlTable{rowOrigin: rowOrigin{tableName: name}}
+		t = &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
 	}
 	captured := t.captured()
 	captured.Hidden, captured.Shadow = &t.hidden, !f.selects(name)
@@ -278,6 +302,7 @@ func (f *binlogFollower) assume(ctx context.Context, name tableName) error {
 
 // redefine records a new definition of a table.
 func (f *binlogFollower) redefine(t capturedTable) {
+	t.Member = f.member
 	f.at.capture(f.id(t.tableName), t)
 	delete(f.decoders, f.id(t.tableName))
 	clear(f.labels)

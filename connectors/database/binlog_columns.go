@@ -122,6 +122,8 @@ var (
 func (c *mysqlColumn) loggedAs() []byte {
 	if c.isBytes() || c.isText() {
 		return loggedStrings
+	} else if c.isSpatial() {
+		return []byte{protocol.MYSQL_TYPE_GEOMETRY}
 	}
 	return loggedTypes[c.Type]
 }
@@ -153,8 +155,8 @@ func (l layout) encodings() []Encoding {
 	return all
 }
 
-// selected is the expression whose text in a snapshot equals the text of the same value in the log. Bytes are the
-// exception: selectRows encodes them, because HEX returns NULL for a result above max_allowed_packet.
+// selected is the expression whose text in a snapshot equals the text of the same value in the log. Bytes and spatial
+// values are the exception: selectRows encodes them, because HEX returns NULL for a result above max_allowed_packet.
 func (c *mysqlColumn) selected() string {
 	switch name := enclose("`", c.Name); {
 	case c.Place < 0:
@@ -248,6 +250,9 @@ func (c *mysqlColumn) stringText(s string, meta uint16) (string, error) {
 	}
 	if c.isBytes() {
 		return `\x` + hex.EncodeToString(padded(c.Size)), nil
+	}
+	if c.isSpatial() {
+		return spatialText(s)
 	}
 	return framing.Decode(s, c.charset())
 }

@@ -134,6 +134,7 @@ type tableChange struct {
 	converts bool        // existing columns get that character set too
 	rename   *tableName  // the new name
 	losses   []tableName // tables whose rows change without being logged
+	shrinks  bool        // the only loss is that of partitions
 	primary  bool        // a clause names the primary key
 	defaults bool        // a clause may set a column's default
 }
@@ -168,8 +169,9 @@ func (c *tableChange) addClause(p *tokens, table tableName) {
 		return is, p.conditional()
 	}
 	switch {
-	case p.accept("DROP", "PARTITION"), p.accept("TRUNCATE", "PARTITION"), p.accept("CONVERT", "PARTITION"),
-		p.accept("DISCARD"), p.accept("IMPORT"):
+	case p.accept("DROP", "PARTITION"), p.accept("TRUNCATE", "PARTITION"), p.accept("CONVERT", "PARTITION"):
+		c.losses, c.shrinks = append(c.losses, table), true
+	case p.accept("DISCARD"), p.accept("IMPORT"):
 		c.losses = append(c.losses, table)
 	case p.accept("EXCHANGE", "PARTITION"):
 		p.skipPast("TABLE")

@@ -84,10 +84,18 @@ func (f *binlogFollower) end(ctx context.Context) (at binlogPlace, gtids *string
 
 // begin sets the position of a job without state, and lists its tables.
 func (f *binlogFollower) begin(ctx context.Context) error {
+	inspectAll := func() (all []*mysqlTable, _ error) {
+		err := f.forEach(func() error {
+			tables, err := f.inspectAll(ctx)
+			all = append(all, tables...)
+			return err
+		})
+		return all, err
+	}
 	var tables []*mysqlTable
 	// The layouts must be those at the position, so they are read both before and after it.
 	for stable := false; !stable; {
-		before, err := f.inspectAll(ctx)
+		before, err := inspectAll()
 		if err != nil {
 			return err
 		}
@@ -96,12 +104,12 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 			return err
 		}
 		f.at.File, f.at.LSN, f.at.GTIDs, f.at.ServerID = end.File, end.Offset, gtids, f.serverID
-		if tables, err = f.inspectAll(ctx); err != nil {
+		if tables, err = inspectAll(); err != nil {
 			return err
 		}
 		stable = slices.EqualFunc(before, tables, func(a, b *mysqlTable) bool { return a.digest() == b.digest() })
 	}
-	end := binlogPlace{f.at.File, f.at.LSN}
+	end, earlier := f.at.place(), f.Start != BinlogStart{}
 	for _, t := range tables {
 		if f.capture != nil {
 			f.adopt(t)
@@ -110,23 +118,22 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 			}
 			continue
 		}
+		f.selection = t.of
 		captured := t.captured()
-		if f.Start != (BinlogStart{}) {
+		if earlier {
 			captured.Described, captured.Hidden = end, &t.hidden
 		}
 		f.at.capture(f.id(t.tableName), captured)
 		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)
 	}
 	f.at.consistentAtStart()
-	switch {
-	case f.Start.GTIDs != "" && !f.hasGTIDs:
-		return errors.New("the start position is a set of GTIDs, but the server's gtid_mode is not ON")
-	case f.Start.GTIDs != "":
-		f.at.File, f.at.LSN, f.at.GTIDs = "", 0, &f.Start.GTIDs
-	case f.Start.File != "":
-		f.at.File, f.at.LSN, f.at.GTIDs = f.Start.File, uint64(max(f.Start.Offset, binlogFirstEvent)), nil
+	if err := f.moveToStart(ctx); err != nil {
+		return err
 	}
-	return f.resume(ctx)
+	if err := f.resume(ctx); err != nil || !earlier || f.capture == nil {
+		return err
+	}
+	return f.survey(ctx, tables, end)
 }
 
 // resume checks that the position is valid on this server, and gives it GTIDs if it has none yet.
@@ -160,7 +167,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 	}
 	for _, id := range f.at.capturedIDs() {
 		t := *f.at.Captured[id]
-		t.Described = binlogPlace{}
+		t.Described, t.Surveyed = binlogPlace{}, binlogPlace{}
 		f.at.capture(id, t)
 	}
 	return nil

@@ -27,6 +27,7 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) err
 			return nil
 		}
 		return f.lose(ctx, name, "the table was truncated")
+	case verb.isAny("DROP", "CREATE", "ALTER", "RENAME") && f.surveyed():
 	case verb.is("DROP"):
 		return f.drop(ctx, p)
 	case verb.is("CREATE"):
@@ -181,6 +182,10 @@ func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
 	c := p.alterTable(name)
 	if ignores && unique { // the server deletes the rows that violate the new key
 		c.losses = append(c.losses, name)
+	}
+	if id := f.id(name); c.shrinks && f.capture != nil && f.capture.IgnoresTruncate && f.at.Captured[id] != nil {
+		f.hold(EventTruncate, f.at.Captured[id].Definition, nil)
+		c.losses = nil
 	}
 	for _, lost := range c.losses {
 		if err := f.lose(ctx, lost, "ALTER TABLE has removed or exchanged rows of the table or of a partition"); err != nil {

@@ -123,6 +123,7 @@ func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error 
 		if captured == nil {
 			continue
 		}
+		f.turnTo(captured.Member)
 		f.at.Behind, f.at.Horizon = true, nil
 		var t *mysqlTable
 		var err error

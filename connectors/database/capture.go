@@ -22,6 +22,11 @@ type CaptureConfig struct {
 	Slot, Publication string
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
+	// Start is as in ChangesConfig. A table that was altered since, after changes of its rows, gets a snapshot in place of those.
+	Start BinlogStart
+	// IgnoresTruncate says that the consumer keeps its rows at an EventTruncate. A partition that is dropped, detached or truncated is
+	// then reported as one too, and not as an EventReload.
+	IgnoresTruncate bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
 	SnapshotOnly bool
 	// Recopies returns the requests to copy tables again. It may be nil. The source calls it on any goroutine, at its start and then
@@ -153,7 +158,10 @@ type Event struct {
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
 // with Changes. A transaction of MySQL that a checkpoint or a lost connection divides is emitted again from its start.
-func Capture(c CaptureConfig) connectors.Source[Event] { return &captureSource{c} }
+func Capture(c CaptureConfig) connectors.Source[Event] {
+	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
+	return &captureSource{c}
+}
 
 type captureSource struct{ CaptureConfig }
 
@@ -172,13 +180,13 @@ func (c *CaptureConfig) check() error {
 	case !c.Server.isMySQL() && !c.SnapshotOnly && !slotName.MatchString(c.Slot):
 		return errSlotName(c.Slot)
 	}
-	return nil
+	return c.Start.check(&c.Server)
 }
 
 func (c *CaptureConfig) reader() *changeReader {
 	return &changeReader{
 		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot), snapshotOnly: c.SnapshotOnly, snapshots: c.Snapshot,
-		selections: []*selection{{capture: c, SkipSnapshot: c.SkipSnapshot}},
+		selections: []*selection{{capture: c, SkipSnapshot: c.SkipSnapshot, Start: c.Start}},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -41,12 +42,14 @@ type ChangesConfig struct {
 	Start BinlogStart
 }
 
-// BinlogStart is a position in the binary log: either a set of GTIDs, or a file and an offset.
+// BinlogStart is a position in the binary log: a set of GTIDs, a file and an offset, or a time.
 type BinlogStart struct {
 	// GTIDs lists the transactions to skip, in the server's notation.
 	GTIDs  string
 	File   string
 	Offset uint32
+	// Time selects the first transaction of its second or a later one. time.Unix(0, 0) is the oldest that the server has.
+	Time time.Time
 }
 
 // Change is an insert, an update or a delete of the row with one key.
@@ -112,13 +115,20 @@ func (s *changeSource) Check() error {
 		return errSnapshotSkipped
 	case !s.Server.isMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
 		return errSlotName(s.Slot)
-	case !s.Server.isMySQL() && s.Start != BinlogStart{}:
-		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
-	case s.Start != BinlogStart{} && s.Start.GTIDs == "" && s.Start.File == "":
-		return errors.New("database: a start position needs a set of GTIDs, or a file with its offset")
 	}
 	_, err := s.Tables.compile()
-	return cmp.Or(err, s.Server.check())
+	return cmp.Or(s.Start.check(&s.Server), err, s.Server.check())
+}
+
+func (s BinlogStart) check(server *Server) error {
+	switch {
+	case s == BinlogStart{}:
+	case !server.isMySQL():
+		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
+	case (s.GTIDs == "" && s.File == "") == s.Time.IsZero():
+		return errors.New("database: a start position needs a set of GTIDs, or a file with its offset, or else a time")
+	}
+	return nil
 }
 
 func (s *changeSource) Bounded() bool { return s.SnapshotOnly }

@@ -60,7 +60,7 @@ var (
 
 // isAuxiliary reports whether a table serves Weir's sinks or an online schema change.
 func isAuxiliary(n tableName) bool {
-	return n.Name == "weir_commits" || workingTable.MatchString(n.Name)
+	return n.Name == "weir_commits" || n.Name == "weir_pipelines" || strings.HasPrefix(n.Name, "_weir_") || workingTable.MatchString(n.Name)
 }
 
 // matches also accepts a name that equals its pattern, for tables that have special characters in their names.

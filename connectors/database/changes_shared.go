@@ -19,7 +19,7 @@ type SharedChange struct {
 	Reject *connectors.Reject
 }
 
-// SharedChanges is Changes for several configurations with the same PostgreSQL server, slot and publication. Their changes
+// SharedChanges is Changes for several configurations with the same server, slot, publication and Start. Their changes
 // form one stream, in which a checkpoint falls between two transactions for all of them. They may select the same table.
 //
 // The keys of members are IDs that checkpoints record. A member whose ID is new in a restored job reads its snapshot, and the
@@ -27,7 +27,7 @@ type SharedChange struct {
 func SharedChanges(members map[string]ChangesConfig) connectors.Source[SharedChange] {
 	s := &sharedSource{ids: slices.Sorted(maps.Keys(members))}
 	for _, id := range s.ids {
-		s.members = append(s.members, newChangeSource(members[id]))
+		s.members = append(s.members, newChangeSource(members[id].shareable()))
 	}
 	return s
 }
@@ -46,8 +46,11 @@ func (s *sharedSource) Check() error {
 	}
 	for _, m := range s.members {
 		switch first := s.members[0]; {
-		case m.Server.isMySQL() || m.SnapshotOnly:
-			return cmp.Or(m.Check(), errors.New("database: only tables whose changes are read from PostgreSQL can share a source"))
+		case m.SnapshotOnly:
+			return cmp.Or(m.Check(), errors.New("database: only tables whose changes are read can share a source"))
+		case first.Server.isMySQL() && (m.Server.URL != first.Server.URL || m.Start != first.Start):
+			return errors.New("database: the tables that share a connection to the binary log must have the same server, user, password, " +
+				"TLS options and start position")
 		case m.Server.URL != first.Server.URL || m.Slot != first.Slot || m.Publication != first.Publication:
 			return fmt.Errorf("database: the tables that share the slot %s must have the same server, user, password, TLS options "+
 				"and publication", first.Slot)
@@ -62,7 +65,7 @@ func (s *sharedSource) Check() error {
 func (s *sharedSource) Bounded() bool { return false }
 
 func (s *sharedSource) Enumerator() (connectors.Enumerator, error) {
-	return logEnumerator(s.members[0].Slot, false), nil
+	return logEnumerator(cmp.Or(s.members[0].Slot, "log"), false), nil
 }
 
 func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[SharedChange], error) {

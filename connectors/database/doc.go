@@ -12,13 +12,14 @@
 // rows with columns.go.
 //
 // Change data capture has three sources: changes.go (declared columns), changes_shared.go (several of those through one
-// slot), and capture.go with capture_describe.go (whole tables and their schemas). They share changes_selection.go,
+// slot), and capture.go with capture_describe.go, capture_mark.go and read_rows.go (whole tables and their schemas). They share changes_selection.go,
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go and
 // mysqlsnapshot.go; Capture adds capture_recopy.go and capture_progress.go.
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
-// pgoutput.go, pggenerated.go, and for schema changes pgschema.go and pgrelation.go.
+// pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go and pgrelation.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
+// binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
 // binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
 // adds binlog_capture.go, binlog_schema.go and binlog_initial.go.
 //

@@ -65,7 +65,9 @@ func (f *follower) run(ctx context.Context) (err error) {
 		session = (&binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}).session
 	}
 	name := f.selections[0].name()
-	if len(f.selections) > 1 {
+	if len(f.selections) > 1 && f.Server.isMySQL() {
+		name = "the tables that share the binary log"
+	} else if len(f.selections) > 1 {
 		name = "the tables of the slot " + f.Slot
 	}
 	f.requests.Store(new(f.recopies()))

@@ -28,6 +28,8 @@ type pgTableState struct {
 	// Only Capture has these: the result of pgSignatureQuery, and the number of columns including the dropped ones.
 	Signature string `json:"signature,omitempty"`
 	Numbers   uint64 `json:"numbers,omitempty"`
+	// PartitionFiles is for Capture too. It has the file number of each of Partitions.
+	PartitionFiles []uint64 `json:"partitionFiles,omitempty"`
 }
 
 type pgAttribute struct {
@@ -51,9 +53,10 @@ type pgTable struct {
 	unlogged  string // it, or a partition of it, whose changes are not in the log
 	unsafe    string // why publishing it would make the application's updates fail, and the cure
 
-	wholeRows bool     // it has REPLICA IDENTITY FULL
-	estimate  int64    // of its rows
-	leaves    []uint64 // the partitions that hold rows
+	someColumns bool     // the user may read only some of its columns, and so not xmin
+	wholeRows   bool     // it has REPLICA IDENTITY FULL
+	estimate    int64    // of its rows
+	leaves      []uint64 // the partitions that hold rows
 	// hidesTruncate says that the publication leaves out TRUNCATE of the table, or of single partitions.
 	hidesTruncate bool
 	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
@@ -157,7 +160,7 @@ func (f *pgFollower) listTables(ctx context.Context, of *selection) (tables []*p
 	}
 	err := f.each(ctx, text, args, func(row []*string) bool {
 		if name := (tableName{*row[1], *row[2]}); !of.byPattern() || of.matches(name) {
-			t := &pgTable{readable: isTrue(row[3]) && (of.capture == nil || isTrue(row[4]))}
+			t := &pgTable{readable: isTrue(row[3]) && (of.capture == nil || isTrue(row[4])), someColumns: !isTrue(row[4])}
 			t.tableName, t.of, t.OID, t.Attributes = name, of, toNumber(row[0]), map[string]pgAttribute{}
 			for _, column := range of.columns {
 				t.Attributes[column] = pgAttribute{}
@@ -253,6 +256,9 @@ func (t *pgTable) addMember(row []*string) {
 		t.Partitioned, t.wholeRows = isTrue(row[8]), isTrue(row[11])
 	} else if t.Partitions = append(t.Partitions, oid); !isTrue(row[8]) {
 		t.leaves = append(t.leaves, oid)
+	}
+	if t.of.capture != nil && toNumber(row[1]) != t.OID {
+		t.PartitionFiles = append(t.PartitionFiles, toNumber(row[3]))
 	}
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(toNumber(row[12]))
 	const refuses = ", and would refuse updates once it is published: "

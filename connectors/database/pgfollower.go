@@ -35,6 +35,8 @@ type pgFollower struct {
 	quiet  time.Duration // how long the replication connection has been waited for since its last message
 	sender uint32        // the server's process of the last replication connection; 0 before the first
 
+	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
+
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
 
@@ -186,16 +188,6 @@ func (f *pgFollower) tablesOf(ctx context.Context, oid uint64) ([]*pgTable, erro
 		}
 	}
 	return nil, err
-}
-
-// lookUp reads the current row of a key.
-func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]*string, error) {
-	if err := f.awaitVisible(ctx); err != nil {
-		return nil, err
-	}
-	columns, params := t.keyLists()
-	rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", t.selectFrom(), columns, params), key...)
-	return rows, f.unlessAltered(ctx, t, err)
 }
 
 func (f *pgFollower) write(m pgproto3.FrontendMessage) error {

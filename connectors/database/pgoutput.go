@@ -211,6 +211,10 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 	if f.at.Within != nil && lsn > f.at.Within.Commit {
 		f.at.Within = nil
 	}
+	if f.withholds() {
+		f.saved = new(f.at)
+		return nil
+	}
 	return f.save(ctx)
 }
 
@@ -222,7 +226,7 @@ func (f *pgFollower) truncate(ctx context.Context, r *pgRelation, reported map[*
 	case r.early:
 		f.ctx.Log.Warn("the table was truncated before its snapshot: if the sink has rows of an earlier job, the truncated ones stay there",
 			"table", t.String())
-	case t.schema != nil && t.Partitioned:
+	case t.schema != nil && t.Partitioned && !t.of.capture.IgnoresTruncate:
 		return f.reloadNow(ctx, t, "it was truncated, as a whole or in a partition")
 	case t.schema != nil:
 		f.push(event{kind: EventTruncate, from: &t.rowOrigin, time: f.committed})

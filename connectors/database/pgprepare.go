@@ -52,6 +52,9 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 func (f *pgFollower) prepareSlot(ctx context.Context, tables []*pgTable) (binlogPlace, error) {
 	fresh := f.at.LSN == 0
 	created, err := f.findSlot(ctx)
+	if err == nil {
+		err = f.checkTimeline(ctx)
+	}
 	// Changes reads an old slot for its deletes, and so brings the sink of an earlier job up to date.
 	reads := f.readsAlone() || slices.ContainsFunc(f.selections, func(of *selection) bool { return of.SkipSnapshot })
 	f.oldSlot = fresh && !created && !f.at.Copied

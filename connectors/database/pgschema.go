@@ -207,6 +207,8 @@ func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *captured
 	}
 	if reason != "" {
 		f.reload(t, old.Definition, reason, now)
+	} else if t.whyShrunk(old) != "" {
+		f.push(event{kind: EventTruncate, from: &rowOrigin{schema: old.Definition}})
 	}
 	for _, oid := range t.Partitions {
 		if reason == "" && !slices.Contains(old.Partitions, oid) { // it may have been attached with rows
@@ -240,16 +242,14 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 		}
 		return ids
 	}
-	rewritten := t.Files != old.Files
+	rewritten, shrunk := t.rewrittenSince(old), t.whyShrunk(old)
 	switch {
 	case !slices.Equal(keyIDs(t.schema), keyIDs(old.Definition)):
 		return "its key has changed"
-	case slices.ContainsFunc(old.Partitions, func(oid uint64) bool { return !slices.Contains(t.Partitions, oid) }):
-		return "a partition was dropped or detached"
-	case len(t.key) == 0 && len(t.Partitions) > len(old.Partitions):
+	case shrunk != "" && !t.of.capture.IgnoresTruncate:
+		return shrunk
+	case len(t.key) == 0 && slices.ContainsFunc(t.Partitions, func(oid uint64) bool { return !slices.Contains(old.Partitions, oid) }):
 		return "it has a new partition, and no key"
-	case rewritten && t.hidesTruncate:
-		return "it may have been truncated, which its publication does not report"
 	}
 	byNumber, added := map[uint64]pgAttribute{}, uint64(0)
 	for _, was := range old.Attributes {
@@ -271,6 +271,30 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 		return "columns were added and dropped again"
 	}
 	return ""
+}
+
+// whyShrunk says why a table may have lost rows that the log does not list. It is empty if it has not.
+func (t *pgTable) whyShrunk(old *capturedTable) string {
+	switch {
+	case slices.ContainsFunc(old.Partitions, func(oid uint64) bool { return !slices.Contains(t.Partitions, oid) }):
+		return "a partition was dropped or detached"
+	case t.hidesTruncate && t.rewrittenSince(old):
+		return "it may have been truncated, which its publication does not report"
+	}
+	return ""
+}
+
+// rewrittenSince reports whether the table, or a partition that it has kept, has a new file.
+func (t *pgTable) rewrittenSince(old *capturedTable) bool {
+	if !t.Partitioned || len(old.PartitionFiles) != len(old.Partitions) {
+		return t.Files != old.Files
+	}
+	for i, oid := range t.Partitions {
+		if was, kept := slices.BinarySearch(old.Partitions, oid); kept && old.PartitionFiles[was] != t.PartitionFiles[i] {
+			return true
+		}
+	}
+	return false
 }
 
 // printsAlike reports whether a value has the same text in two types, between which a column was altered without a rewrite.

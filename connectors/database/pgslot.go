@@ -43,13 +43,14 @@ func (f *pgFollower) findSlot(ctx context.Context) (created bool, _ error) {
 		"WHERE slot_name = $1", f.Slot)
 	created = err == nil && len(rows) == 0 && f.at.LSN == 0
 	if created {
-		rows, err = f.query(ctx, "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput')", f.Slot)
+		rows, err = f.query(ctx, f.createSlotQuery(), f.Slot)
 	}
 	switch {
 	case err != nil:
 		return false, err
 	case len(rows) == 0:
-		return false, fmt.Errorf("the slot %s is gone, and with it the changes since the checkpoint: start the job without its state", f.Slot)
+		return false, fmt.Errorf("the slot %s is gone, and with it the changes since the checkpoint: start the job without its state. "+
+			"A slot survives a failover only from PostgreSQL 17 on, if the standby has sync_replication_slots", f.Slot)
 	case isTrue(rows[0][1]):
 		return false, errSlotLost(f.Slot)
 	case rows[0][0] == nil:

@@ -29,6 +29,7 @@ type changesTable struct {
 	pgName  string   // the database of PostgreSQL; empty for MySQL
 	varying []string // the metadata keys in which the tables of a pattern differ
 	shared  bool     // the option slot.shared
+	binlog  string   // the option binlog.name
 	onError connector.OnError
 	zone    *time.Location // in which a TIMESTAMP shows an instant
 }
@@ -77,6 +78,7 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "schema_only",
 		Start:        startOf(o),
 	}
+	p.binlog = o.String("binlog.name")
 	p.selectTables("database_name", db, table)
 	if o.Has("server-time-zone") {
 		var err error
@@ -118,7 +120,7 @@ func defaultSlot(schema, table string) string {
 	return "weir_" + strings.ToLower(schema+"_"+table)
 }
 
-// startOf reads the position of the startup mode specific-offset.
+// startOf reads the position of the startup modes that begin at an earlier place of the log.
 func startOf(o *connector.Options) database.BinlogStart {
 	const prefix = "scan.startup.specific-offset."
 	offset := o.Int(prefix + "pos")
@@ -130,6 +132,13 @@ func startOf(o *connector.Options) database.BinlogStart {
 		o.Failf("'scan.startup.mode' = 'specific-offset' needs '%sgtid-set', or '%[1]sfile' and '%[1]spos'", prefix)
 	case !specific && start != database.BinlogStart{}:
 		o.Failf("'%s*' needs 'scan.startup.mode' = 'specific-offset'", prefix)
+	}
+	const timeKey = "scan.startup.timestamp-millis"
+	switch mode := o.String("scan.startup.mode"); {
+	case (mode == "timestamp") != o.Has(timeKey):
+		o.Failf("'scan.startup.mode' = 'timestamp' and '%s' need each other", timeKey)
+	case mode == "timestamp", mode == "earliest-offset":
+		start.Time = time.UnixMilli(o.Int(timeKey))
 	}
 	return start
 }

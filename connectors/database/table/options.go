@@ -71,12 +71,15 @@ var mysqlOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "3306", Description: "The server's port."},
 	{Key: "server-time-zone", Description: "Time zone in which a TIMESTAMP column shows an instant. The default is the session's."},
 	{
-		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "specific-offset", "snapshot"}, Default: "initial",
+		Key: "scan.startup.mode", Default: "initial",
+		Choices:     []string{"initial", "earliest-offset", "latest-offset", "specific-offset", "timestamp", "snapshot"},
 		Description: "`initial` reads a snapshot first, and `snapshot` reads nothing else.",
 	},
 	{Key: "scan.startup.specific-offset.gtid-set", Description: "For `specific-offset`: the transactions to skip."},
 	{Key: "scan.startup.specific-offset.file", Description: "For `specific-offset` without GTIDs: the file of the binary log."},
 	{Key: "scan.startup.specific-offset.pos", Type: connector.Int, Description: "The offset in that file at which a transaction starts."},
+	{Key: "scan.startup.timestamp-millis", Type: connector.Int, Description: "For `timestamp`: milliseconds since 1970."},
+	{Key: "binlog.name", Description: "The tables of one job that have the same name here share one connection to the binary log."},
 	{Key: "jdbc.properties.*", Description: "Parameters of a JDBC URL, such as `sslMode`."},
 	{Key: "debezium.*", Description: "`snapshot.mode` and `database.ssl.mode` are used. Filters are refused, the rest is ignored."},
 }, connector.IgnoredBecause("Weir chooses its server ID and heartbeat itself", "server-id", "heartbeat.interval"))

@@ -18,10 +18,15 @@ import (
 // pollBytes is about the most text that one poll of a shared source reads.
 const pollBytes = 8 << 20
 
-// sharedScan lets the tables that name one slot share it. It is nil for MySQL.
+// sharedScan lets the tables that name one slot share it. The tables of MySQL must ask for that, because jobs of earlier releases have
+// a source for each.
 func (p *changesTable) sharedScan() *plan.SharedScan {
-	if p.pgName == "" {
+	switch {
+	case p.pgName != "":
+	case p.binlog == "":
 		return nil
+	default:
+		return &plan.SharedScan{Log: "binlog " + p.binlog, Always: true, Table: p, Source: newSharedSource}
 	}
 	return &plan.SharedScan{
 		Server: p.config.Server.String(), Log: "slot " + p.config.Slot + " of " + p.pgName, Always: p.shared, Table: p, Source: newSharedSource,

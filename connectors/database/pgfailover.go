@@ -1,0 +1,93 @@
+package database
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// A promoted standby begins a new timeline, and uses the LSNs after the end of its log for other transactions than the old primary has.
+// A job that has read further would keep changes that no longer exist, and skip new ones. So the position has its timeline.
+
+// createSlotQuery returns the statement that creates the slot $1. From PostgreSQL 17 on, standbys can keep a copy of it.
+func (f *pgFollower) createSlotQuery() string {
+	const failoverSince = 17
+	var major int
+	_, _ = fmt.Sscanf(f.db.ParameterStatus("server_version"), "%d", &major) // an unknown version gets a plain slot
+	if major < failoverSince {
+		return "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput')"
+	}
+	return "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput', failover => NOT pg_is_in_recovery())"
+}
+
+// checkTimeline fails if the server's history lacks a part of the log that the job has read. Otherwise it records the timeline.
+func (f *pgFollower) checkTimeline(ctx context.Context) error {
+	identity, err := f.askSender(ctx, "IDENTIFY_SYSTEM")
+	if err != nil {
+		return err
+	}
+	now, err := strconv.ParseUint(identity[1], 10, 32)
+	if err != nil {
+		return fmt.Errorf("the server's timeline: %w", err)
+	}
+	old := f.at.Timeline
+	if old == 0 || old == now {
+		f.at.Timeline = now
+		return nil
+	}
+	var fork uint64
+	if now > old {
+		history, err := f.askSender(ctx, fmt.Sprint("TIMELINE_HISTORY ", now))
+		if err != nil {
+			return err
+		}
+		fork = endOfTimeline(history[1], old)
+	}
+	if fork < f.at.LSN {
+		return fmt.Errorf("a failover has lost transactions that the job has read: it is at %X/%X of timeline %d, which the server's "+
+			"timeline %d has only up to %X/%X. Drop the slot %s, empty the sink, and start the job without its state; to prevent this, "+
+			"list the standby in synchronized_standby_slots", f.at.LSN>>32, uint32(f.at.LSN), old, now, fork>>32, uint32(fork), f.Slot)
+	}
+	f.ctx.Log.Info("resuming after a failover", "timeline", now, "previous", old)
+	if f.at.Behind && (f.at.Horizon == nil || f.at.Horizon.Offset > fork) {
+		f.ctx.Log.Warn("the server has failed over while tables were copied: if it has lost transactions, the copies may have their rows; " +
+			"compare them with the source, or copy them again")
+		f.at.Horizon = nil
+	}
+	f.at.Timeline = now
+	return nil
+}
+
+// askSender returns the row of a command of the replication protocol, which has at least two values.
+func (f *pgFollower) askSender(ctx context.Context, command string) (values []string, _ error) {
+	conn, err := f.connect(ctx, true)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(ctx) // it has only read
+	err = f.Server.inTime(ctx, 0, func(ctx context.Context) error {
+		results, err := conn.Exec(ctx, command).ReadAll()
+		if err != nil {
+			return err
+		} else if len(results) == 0 || len(results[0].Rows) == 0 || len(results[0].Rows[0]) < 2 {
+			return fmt.Errorf("%s: %w", command, errShort)
+		}
+		for _, v := range results[0].Rows[0] {
+			values = append(values, string(v))
+		}
+		return nil
+	})
+	return values, err
+}
+
+// endOfTimeline returns the LSN at which a history file leaves a timeline, or 0 if it does not descend from that.
+func endOfTimeline(history string, timeline uint64) uint64 {
+	for line := range strings.Lines(history) {
+		var parent, high, low uint64
+		if _, err := fmt.Sscanf(line, "%d %X/%X", &parent, &high, &low); err == nil && parent == timeline {
+			return high<<32 | low
+		}
+	}
+	return 0
+}
