@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
@@ -100,6 +99,7 @@ func (s *changes[T]) Check() error {
 type selection struct {
 	database, collection   string // empty unless there is just one
 	databases, collections *regexp.Regexp
+	filter                 func(database, collection string) bool // may be nil
 }
 
 func (s *changes[T]) selection() (_ *selection, err error) {
@@ -132,7 +132,7 @@ func (s *selection) hasDatabase(name string) bool {
 }
 
 func (s *selection) has(database, collection string) bool {
-	return s.hasDatabase(database) && !strings.HasPrefix(collection, "system.") &&
+	return s.hasDatabase(database) && !strings.HasPrefix(collection, "system.") && (s.filter == nil || s.filter(database, collection)) &&
 		(s.collections.MatchString(collection) || s.collection == "" && s.collections.MatchString(database+"."+collection))
 }
 
@@ -173,14 +173,9 @@ func (s *changes[T]) Enumerator() (connectors.Enumerator, error) {
 }
 
 // locate fixes the start of the stream, and then lists the collections: the stream has all of a later one.
-func (s *changes[T]) locate(ctx context.Context, c *client, selected *selection, state *changesState) error {
-	reply, err := c.Database("admin").RunCommand(ctx, bson.M{"ping": 1}).Raw()
-	if err != nil {
+func (s *changes[T]) locate(ctx context.Context, c *client, selected *selection, state *changesState) (err error) {
+	if state.Start, err = c.clusterTime(ctx); err != nil {
 		return err
-	}
-	var replicated bool
-	if state.Start.T, state.Start.I, replicated = reply.Lookup("operationTime").TimestampOK(); !replicated {
-		return connectors.Permanent(errors.New("the server is standalone, and change streams need a replica set, which may have one member"))
 	}
 	if since := s.config.Since; !since.IsZero() {
 		state.Start = bson.Timestamp{T: uint32(since.Unix())}
@@ -188,29 +183,9 @@ func (s *changes[T]) locate(ctx context.Context, c *client, selected *selection,
 	if s.config.SkipSnapshot || !s.config.Since.IsZero() {
 		return nil
 	}
-	state.Snapshot = nil
-	databases := []string{selected.database}
-	if selected.database == "" {
-		if databases, err = c.ListDatabaseNames(ctx, bson.D{}); err != nil {
-			return err
-		}
+	if state.Snapshot, err = selected.list(ctx, c, "collection"); err != nil {
+		return err
 	}
-	for _, db := range databases {
-		if !selected.hasDatabase(db) {
-			continue
-		}
-		names, err := c.Database(db).ListCollectionNames(ctx, bson.M{"type": "collection"},
-			options.ListCollections().SetAuthorizedCollections(true))
-		if err != nil {
-			return err
-		}
-		for _, name := range names {
-			if selected.has(db, name) {
-				state.Snapshot = append(state.Snapshot, db+"."+name)
-			}
-		}
-	}
-	slices.Sort(state.Snapshot)
 	if state.Unmatched = len(state.Snapshot) == 0; state.Unmatched && s.config.SnapshotOnly {
 		return connectors.Permanent(errors.New("no such collection exists"))
 	}
@@ -260,7 +235,7 @@ func (r *changesReader[T]) Open(split connectors.Split) (connectors.SplitReader[
 	}
 	s.Pages = kit.NewPages[event](&r.ctx, split.ID, c.Server.giveUp())
 	f := &follower{
-		client: r.client, selected: selected, at: s.state, pages: s.Pages, log: r.ctx.Log,
+		client: r.client, selected: selected, at: s.state, deliver: s.Send, log: r.ctx.Log,
 		fetchSize: c.FetchSize, snapshotOnly: c.SnapshotOnly, postImages: c.PostImages, ignoreDrops: c.IgnoreDrops,
 	}
 	if s.state.Unmatched && s.state.Token == nil && r.ctx.Log != nil {

@@ -16,7 +16,6 @@ import (
 	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 
 	"github.com/weirstream/weir/connectors"
-	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -30,20 +29,27 @@ type event struct {
 	database, collection string
 	doc, token           bson.Raw
 	time                 flow.Time
+
+	// For Capture. moved says that the collection was dropped or renamed, and to has its new name if that is selected.
+	moved       bool
+	change      bool // the stream has reported it, and not just its own progress
+	to          string
+	transaction bson.Timestamp // its cluster time; zero outside of one
 }
 
 // follower reads the snapshot and the change stream on the goroutine of its pages.
 type follower struct {
 	client   *client
 	selected *selection
-	at       changesState // after the last page that was sent
-	pages    *kit.Pages[event]
+	at       changesState                            // after the last page that was sent
+	deliver  func(page []event, pending int64) error // as kit.Pages.Send; it may move at back to an event of the page
 	log      *slog.Logger
 
 	fetchSize                             int
 	snapshotOnly, postImages, ignoreDrops bool
 
-	sharded bool // the server is a sharded cluster
+	reportsMoves bool // drops and renames are events
+	sharded      bool // the server is a sharded cluster
 
 	database, collection string // of the previous change, to save allocations
 	wanted               bool
@@ -92,14 +98,14 @@ func (f *follower) copyCollection(ctx context.Context, c *mongo.Collection) erro
 			page[i] = event{op: Snapshot, database: database, collection: name, doc: doc}
 		}
 		if left = max(0, left-int64(len(docs))); !known {
-			return f.pages.Send(page, -1)
+			return f.deliver(page, -1)
 		}
-		return f.pages.Send(page, left)
+		return f.deliver(page, left)
 	})
 	if err != nil {
 		return err
 	}
-	return f.pages.Send(make([]event, 1), -1)
+	return f.deliver(make([]event, 1), -1)
 }
 
 // pipeline filters by collection on the server. It also drops the description of an update, with which the event of a
@@ -191,12 +197,14 @@ func (f *follower) send(page []event) error {
 	if len(page) > 0 {
 		f.at.Token = page[len(page)-1].token
 	}
-	return f.pages.Send(page, pending)
+	return f.deliver(page, pending)
 }
 
 func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error) {
 	var kind []byte
 	var key, namespace, to bson.Raw
+	var at bson.Timestamp
+	inTransaction := false
 	for rest := []byte(raw[4:]); len(rest) > 1; {
 		element, after, ok := bsoncore.ReadElement(rest)
 		if rest = after; !ok {
@@ -221,12 +229,17 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 			ms, _ := v.DateTimeOK()
 			e.time = flow.Time(ms)
 		case "clusterTime":
-			seconds, _, _ := v.TimestampOK()
-			e.time = cmp.Or(e.time, flow.Time(seconds)*1000)
+			at.T, at.I, _ = v.TimestampOK()
+			e.time = cmp.Or(e.time, flow.Time(at.T)*1000)
+		case "txnNumber":
+			inTransaction = true
 		}
 	}
+	if inTransaction {
+		e.transaction = at
+	}
 	wanted := f.note(namespace)
-	e.database, e.collection = f.database, f.collection
+	e.database, e.collection, e.change = f.database, f.collection, true
 	switch string(kind) {
 	case "insert":
 		e.op = Inserted
@@ -235,7 +248,10 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 	case "delete":
 		e.op, e.doc = Deleted, key
 	case "drop", "rename":
-		if wanted || f.note(to) {
+		e.moved = f.reportsMoves
+		if e.moved && f.note(to) {
+			e.to = f.database + "." + f.collection
+		} else if !e.moved && (wanted || f.note(to)) {
 			err = f.dropped(string(kind))
 		}
 		fallthrough

@@ -1,0 +1,357 @@
+package mongodb
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/kit"
+	"github.com/weirstream/weir/internal/cdcprogress"
+)
+
+// captureState is the state of Capture's split. Copies share their maps and slices, so these are replaced and never modified.
+type captureState struct {
+	changesState
+	// Tables has the IDs of the collections at the position, by DATABASE.COLLECTION.
+	Tables   map[string]uint64 `json:"tables"`
+	LastID   uint64            `json:"lastID"`
+	Recopies []string          `json:"recopies,omitempty"`
+	// Fresh says that no reader has opened the split.
+	Fresh        bool `json:"fresh,omitempty"`
+	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
+	// Behind lasts until no snapshot is pending, and the stream has reached Horizon: the cluster time after the last one.
+	Behind  bool           `json:"behind,omitempty"`
+	Horizon bson.Timestamp `json:"horizon,omitzero"`
+	// Idle is a cluster time whose changes the stream had all reported when it last had none.
+	Idle bson.Timestamp `json:"idle,omitzero"`
+
+	cdcprogress.State // only in checkpoints
+}
+
+// reached reports whether the changes up to a cluster time precede the position.
+func (s *captureState) reached(at bson.Timestamp) bool {
+	return !s.Idle.Before(at) || tokenTime(s.Token).After(at)
+}
+
+// tokenTime returns the cluster time with which a resume token begins, or zero.
+func tokenTime(token bson.Raw) bson.Timestamp {
+	const timestampTag = 0x82
+	text, _ := token.Lookup("_data").StringValueOK()
+	b, err := hex.DecodeString(text[:min(len(text), 18)])
+	if err != nil || len(b) < 9 || b[0] != timestampTag {
+		return bson.Timestamp{}
+	}
+	return bson.Timestamp{T: binary.BigEndian.Uint32(b[1:]), I: binary.BigEndian.Uint32(b[5:])}
+}
+
+// step is what the split emits between two of its positions.
+type step struct {
+	tables []database.Event // changes of collections
+	row    database.Event   // its Kind is 0 for none
+	// The position is state if that is set, and then moves past the document of a snapshot, or to the token.
+	state      *captureState
+	doc, token bson.Raw
+	// transaction is the cluster time of the row's transaction, or zero outside of one. estimate is that of the rows left in a snapshot.
+	transaction bson.Timestamp
+	estimate    int64
+}
+
+// captureFollower turns the pages of a follower into steps, and keeps the list of collections.
+type captureFollower struct {
+	follower
+	config  *Capture
+	state   captureState // except for changesState, which is follower.at
+	steps   *kit.Pages[step]
+	page    []step           // not yet sent
+	held    []database.Event // for the next step with a state
+	schemas map[string]*database.TableSchema
+
+	// listed has the selected collections that existed at listedAt, and are not in the state. A changed filter may have added them, or the
+	// stream may be about to tell where they come from. It is nil before the listing.
+	listed   map[string]bool
+	listedAt bson.Timestamp
+	quiet    bool // the last reply of the stream had no change
+}
+
+// errSnapshotDue ends the stream's cursor.
+var errSnapshotDue = errors.New("a snapshot is due")
+
+func (f *captureFollower) run(ctx context.Context) error {
+	f.deliver = func(page []event, pending int64) error { return f.convert(ctx, page, pending) }
+	if err := f.announce(ctx); err != nil {
+		return f.client.failure("list the collections", err)
+	}
+	for {
+		for len(f.at.Snapshot) > 0 {
+			name := f.at.Snapshot[0]
+			if err := f.snapshot(ctx); err != nil {
+				return f.client.failure("snapshot of "+name, err)
+			}
+		}
+		if f.snapshotOnly {
+			return nil
+		}
+		if err := f.fetch(ctx); !errors.Is(err, errSnapshotDue) {
+			return err
+		}
+	}
+}
+
+// announce emits the schemas of the state, and drops the collections that are no longer selected. It does so once.
+func (f *captureFollower) announce(ctx context.Context) (err error) {
+	if f.listed != nil {
+		return nil
+	}
+	names, err := f.selected.list(ctx, f.client, "collection")
+	if err != nil {
+		return err
+	}
+	series, err := f.selected.list(ctx, f.client, "timeseries")
+	if err != nil {
+		return err
+	} else if series != nil {
+		f.log.Warn("time series collections have no change stream, and are not copied", "collections", series)
+	}
+	if f.listedAt, err = f.client.clusterTime(ctx); err != nil {
+		return err
+	}
+	f.listed, f.schemas = map[string]bool{}, map[string]*database.TableSchema{}
+	for _, name := range names {
+		if f.state.Tables[name] == 0 {
+			f.listed[name] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.state.Tables)) {
+		schema := schemaOf(name, f.state.Tables[name])
+		e := database.Event{Kind: database.EventSchema, Table: schema, Previous: schema}
+		if f.state.Fresh {
+			e.Previous = nil
+		}
+		f.schemas[name], f.held = schema, append(f.held, e)
+		if !f.selected.has(schema.Schema, schema.Name) {
+			f.drop(name)
+		}
+	}
+	f.state.Fresh = false
+	f.save()
+	return f.flush(-1)
+}
+
+// save adds a step with the held events and the state.
+func (f *captureFollower) save() {
+	f.state.changesState = f.at
+	f.page, f.held = append(f.page, step{tables: f.held, state: new(f.state)}), nil
+}
+
+func (f *captureFollower) flush(pending int64) error {
+	page := f.page
+	f.page = nil
+	return f.steps.Send(page, pending)
+}
+
+func (f *captureFollower) hold(kind database.EventKind, name string) {
+	f.held = append(f.held, database.Event{Kind: kind, Table: f.schemas[name]})
+}
+
+// define emits a new name: that of a new collection if previous is nil.
+func (f *captureFollower) define(name string, previous *database.TableSchema) {
+	id := f.state.LastID + 1
+	if previous != nil {
+		id = previous.ID
+	}
+	f.state.Tables, f.state.LastID = maps.Clone(f.state.Tables), max(id, f.state.LastID)
+	f.state.Tables[name], f.schemas[name] = id, schemaOf(name, id)
+	f.held = append(f.held, database.Event{Kind: database.EventSchema, Table: f.schemas[name], Previous: previous})
+	delete(f.listed, name)
+}
+
+func (f *captureFollower) forget(name string) {
+	f.state.Tables = maps.Clone(f.state.Tables)
+	delete(f.state.Tables, name)
+	delete(f.schemas, name)
+	if at := slices.Index(f.at.Snapshot, name); at >= 0 {
+		f.at.Snapshot = slices.Delete(slices.Clone(f.at.Snapshot), at, at+1)
+		if at == 0 {
+			f.at.Range = idRange{}
+		}
+	}
+}
+
+func (f *captureFollower) drop(name string) {
+	if f.schemas[name] != nil {
+		f.hold(database.EventDrop, name)
+		f.forget(name)
+	}
+}
+
+// schedule adds a snapshot, whose reads include all that the stream has reported (I2).
+func (f *captureFollower) schedule(name string) {
+	if at := tokenTime(f.at.Token); at.After(f.at.Start) {
+		f.at.Start = at
+	}
+	if !slices.Contains(f.at.Snapshot, name) {
+		f.at.Snapshot, f.state.Behind = append(slices.Clip(f.at.Snapshot), name), true
+	}
+}
+
+// moved handles a drop or a rename. to is empty unless the collection has got a selected name.
+//
+// The new name gets a snapshot, because the server may not have found the documents of earlier updates under the old one.
+func (f *captureFollower) moved(from, to string) {
+	delete(f.listed, from)
+	switch old := f.schemas[from]; {
+	case to == "":
+		f.drop(from)
+		return
+	case f.schemas[to] != nil:
+		f.drop(from)
+		f.hold(database.EventReload, to)
+	case old != nil:
+		f.hold(database.EventReload, from)
+		f.forget(from)
+		f.define(to, old)
+	default:
+		f.define(to, nil)
+	}
+	f.schedule(to)
+}
+
+// convert is follower.deliver.
+func (f *captureFollower) convert(ctx context.Context, page []event, pending int64) (err error) {
+	if len(f.at.Snapshot) > 0 {
+		err = f.convertSnapshot(ctx, page, pending)
+	} else {
+		err = f.convertChanges(page)
+	}
+	if err != nil && !errors.Is(err, errSnapshotDue) { // the page is read again, or the job fails
+		f.page = nil
+		return err
+	}
+	if failure := f.flush(-1); failure != nil {
+		return failure
+	}
+	return err
+}
+
+func (f *captureFollower) convertSnapshot(ctx context.Context, page []event, left int64) error {
+	name := f.at.Snapshot[0]
+	if page[0].doc == nil {
+		now, err := f.client.clusterTime(ctx)
+		if err != nil {
+			return err
+		}
+		f.hold(database.EventSnapshotEnd, name)
+		f.at.Snapshot, f.at.Range, f.state.Horizon = f.at.Snapshot[1:], idRange{}, now
+		f.save()
+		return nil
+	}
+	for _, e := range page {
+		row, err := rowOf(e.doc)
+		if err != nil {
+			return connectors.Permanent(err)
+		}
+		f.page = append(f.page, step{row: database.Event{Kind: database.EventRead, Table: f.schemas[name], Values: row}, doc: e.doc})
+	}
+	f.page[len(f.page)-1].estimate = left
+	return nil
+}
+
+var eventKinds = [...]database.EventKind{Inserted: database.EventInsert, Updated: database.EventUpdate, Deleted: database.EventDelete}
+
+// convertChanges stops after a change that needs a snapshot.
+func (f *captureFollower) convertChanges(page []event) error {
+	for i := range page {
+		e := &page[i]
+		f.at.Token = e.token
+		name := e.database + "." + e.collection
+		switch {
+		case e.moved:
+			f.moved(name, e.to)
+		case e.doc != nil && f.schemas[name] == nil:
+			existed := f.listed[name]
+			f.define(name, nil)
+			if existed {
+				f.schedule(name)
+			} else { // the stream has all of its documents
+				f.hold(database.EventSnapshotEnd, name)
+			}
+		}
+		if len(f.at.Snapshot) > 0 { // it has this change
+			f.save()
+			return errSnapshotDue
+		}
+		if f.held != nil { // the position follows the row, so that no checkpoint falls between them
+			f.save()
+		} else {
+			f.page = append(f.page, step{})
+		}
+		if err := f.fill(&f.page[len(f.page)-1], e, f.schemas[name]); err != nil {
+			return connectors.Permanent(fmt.Errorf("%s: %w", name, err))
+		}
+	}
+	return f.afterPage(len(page) == 0 || !page[0].change)
+}
+
+func (f *captureFollower) fill(s *step, e *event, schema *database.TableSchema) error {
+	s.token, s.transaction = e.token, e.transaction
+	if e.doc == nil {
+		return nil
+	}
+	row, err := rowOf(e.doc)
+	s.row = database.Event{Kind: eventKinds[e.op], Table: schema, Values: row, Replaces: e.op == Updated || f.state.Behind, Time: e.time}
+	if e.op == Deleted && err == nil {
+		s.row.Values, s.row.Before, s.row.Replaces = nil, []*string{row[0], nil}, false
+	}
+	return err
+}
+
+// afterPage does what waits for the stream to reach a time, or is asked for from outside. quiet says that the reply had no change.
+func (f *captureFollower) afterPage(quiet bool) error {
+	f.state.changesState = f.at
+	changed := quiet && !f.quiet // a step ends the last transaction
+	f.quiet = quiet
+	if at := tokenTime(f.at.Token); quiet && at.After(f.state.Idle) {
+		f.state.Idle, changed = at, true
+	}
+	if len(f.listed) > 0 && f.state.reached(f.listedAt) {
+		for _, name := range slices.Sorted(maps.Keys(f.listed)) {
+			f.define(name, nil)
+			f.schedule(name)
+		}
+	}
+	for _, r := range f.config.recopies() {
+		if slices.Contains(f.state.Recopies, r.ID) {
+			continue
+		}
+		f.state.Recopies, changed = append(slices.Clip(f.state.Recopies), r.ID), true
+		if name := r.Table.Schema + "." + r.Table.Name; f.schemas[name] == nil {
+			f.log.Warn("a collection cannot be copied again, because it is not captured", "collection", name)
+		} else {
+			f.hold(database.EventReload, name)
+			f.schedule(name)
+		}
+	}
+	if f.state.Behind && len(f.at.Snapshot) == 0 && f.state.reached(f.state.Horizon) {
+		f.state.Behind, f.held = false, append(f.held, database.Event{Kind: database.EventConsistent})
+	}
+	if changed || f.held != nil {
+		var open bson.Timestamp
+		if len(f.page) > 0 && !quiet && len(f.at.Snapshot) == 0 {
+			open = f.page[len(f.page)-1].transaction
+		}
+		f.save()
+		f.page[len(f.page)-1].transaction = open
+	}
+	if len(f.at.Snapshot) > 0 {
+		return errSnapshotDue
+	}
+	return nil
+}

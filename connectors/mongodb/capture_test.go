@@ -1,0 +1,162 @@
+package mongodb_test
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/mongodb"
+	"github.com/weirstream/weir/connectors/mongodb/internal/testserver"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/testing/wait"
+	st "github.com/weirstream/weir/sql/storetest"
+	"github.com/weirstream/weir/timeservice"
+)
+
+var kindNames = strings.Fields("none schema read insert update delete truncate reload drop end consistent")
+
+// captured reads a Capture, and resumes it from its position whenever it has read what was expected.
+type captured struct {
+	*mongodb.Capture
+	t        *testing.T
+	position []byte
+}
+
+func (c *captured) expect(want ...string) {
+	c.t.Helper()
+	r := st.Open(c.t, c.Capture, c.position)
+	var got []string
+	for len(got) < len(want) {
+		for _, e := range r.Read(1) {
+			if e.Table == nil || e.Previous == e.Table {
+				continue
+			}
+			text := kindNames[e.Kind] + " " + e.Table.Name
+			if e.Values != nil {
+				text += " " + *e.Values[1]
+			} else if e.Before != nil {
+				text += " " + *e.Before[0]
+			} else if e.Previous != nil {
+				text += " was " + e.Previous.Name
+			}
+			got = append(got, text)
+		}
+	}
+	st.Equal(c.t, got, want...)
+	c.position = r.Position()
+	r.Stop()
+}
+
+func TestSourceOfPipelines(t *testing.T) {
+	if os.Getenv("WEIR_TEST_PIPELINES") == "" {
+		t.Skip("make test-pipeline-sources runs this")
+	}
+	s := testserver.MongoDB(t, "set", "--oplogSize", "1", "--syncdelay", "1")
+	capture := func(t *testing.T, db string) *captured {
+		return &captured{t: t, Capture: &mongodb.Capture{
+			Server: at(s.Address), Database: db, Filter: func(n database.TableName) bool { return !strings.HasPrefix(n.Name, "other") },
+		}}
+	}
+	t.Run("collections", func(t *testing.T) { captureCollections(t, s, capture(t, "shop")) })
+	t.Run("transaction", func(t *testing.T) { captureTransaction(t, s, capture(t, "bank")) })
+	t.Run("nothing_selected", func(t *testing.T) {
+		plan, err := capture(t, "absent").Describe(t.Context())
+		st.Must(t, err)
+		st.Fails(t, plan.Problems[0], "no collection is selected")
+	})
+	t.Run("oplog", func(t *testing.T) { // Flink CDC could not resume after a quiet time, in which other databases had filled the oplog
+		s.Python(t, `client.quiet.a.insert_one({"_id": 1})`)
+		stale := capture(t, "quiet")
+		stale.expect("schema a", `read a {"_id":1}`, "end a")
+		r := st.Open(t, stale.Capture, stale.position)
+		wait.Until(t, "the oplog has moved on", func() bool {
+			moved := s.Python(t, `client.busy.a.insert_one({"v": "x" * 400000}); time.sleep(0.3)
+print(client.local["oplog.rs"].count_documents({"ns": "quiet.a"}))`)[0] == "0"
+			reached, err := stale.Mark(t.Context())
+			st.Must(t, err)
+			wait.Until(t, "the job has kept up", func() bool {
+				_, _, err := r.Poll(100, func(*database.Event, flow.Time) {})
+				st.Must(t, err)
+				return reached(r.Position())
+			})
+			return moved
+		})
+		st.FailsPermanently(t, st.Open(t, stale.Capture, stale.position).Failure(), "the oplog no longer has the job's position")
+		stale.position = r.Position()
+		s.Python(t, `client.quiet.a.insert_one({"_id": 2})`)
+		stale.expect(`insert a {"_id":2}`)
+	})
+}
+
+// captureCollections also has the drop and the rename at which Flink CDC failed.
+func captureCollections(t *testing.T, s *testserver.Mongo, c *captured) {
+	s.Python(t, `db.a.insert_many([{"_id": 1}, {"_id": "1"}]); db.other.insert_one({"_id": 9})`)
+	c.expect("schema a", `read a {"_id":1}`)
+	s.Python(t, `db.a.update_one({"_id": 1}, {"$set": {"n": 2.0}}); db.a.delete_one({"_id": "1"}); db.other.drop()`)
+	c.expect("end a", `update a {"_id":1,"n":2.0}`, `delete a "1"`)
+	s.Python(t, `db.a.update_one({"_id": 1}, {"$set": {"n": 3}}); db.a.rename("b")`)
+	r := st.Open(t, c.Capture, c.position) // whether the update still finds its document depends on the server's version
+	for r.Read(1)[0].Kind != database.EventReload {
+		c.position = r.Position()
+	}
+	r.Stop()
+	c.expect("reload a", "schema b was a", `read b {"_id":1,"n":3}`, "end b")
+	s.Python(t, `db.other.insert_one({"_id": 5}); db.other.aggregate([{"$out": "b"}])`)
+	c.expect("reload b", `read b {"_id":5}`, "end b")
+	c.Recopies = func() []database.Recopy {
+		return []database.Recopy{{ID: "x", Table: database.TableName{Schema: "shop", Name: "b"}}}
+	}
+	c.expect("reload b", `read b {"_id":5}`, "end b")
+	c.Filter = func(n database.TableName) bool { return n.Name != "b" }
+	c.expect("drop b", "schema other", `read other {"_id":5}`, "end other")
+	if p, _ := cdcprogress.Of(c.position); len(p.Tables) != 1 || p.Tables[0].Rows != 1 || p.Tables[0].Phase != cdcprogress.CatchingUp {
+		t.Errorf("the progress is %+v", p)
+	}
+	var rows []string
+	st.Must(t, c.ReadRows(t.Context(), database.TableName{Schema: "shop", Name: "b"}, [][]string{{`"5"`}, {"5"}}, func(e *database.Event) error {
+		rows = append(rows, fmt.Sprint(kindNames[e.Kind], len(e.Values)))
+		return nil
+	}))
+	st.Equal(t, rows, "schema0", "read2")
+	s.Python(t, `client.drop_database("shop"); db.c.insert_one({"_id": 7})`)
+	c.expect("drop other", "schema c", `read c {"_id":7}`, "end c")
+}
+
+// captureTransaction reads one change at a time, while a checkpoint is waiting. The collection is new, and needs no snapshot.
+func captureTransaction(t *testing.T, s *testserver.Mongo, c *captured) {
+	s.Python(t, `client.bank.a.insert_one({"_id": 1})`)
+	c.expect("schema a", `read a {"_id":1}`, "end a")
+	held, inserts := false, 0
+	c.FetchSize = 2
+	reader, err := c.Reader(connectors.ReaderContext{
+		Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler), Wake: func() {},
+		HoldCheckpoint: func(hold bool) bool { held = hold; return inserts%5 != 0 || held },
+	})
+	st.Must(t, err)
+	defer reader.Close()
+	open, err := reader.Open(connectors.Split{State: c.position})
+	st.Must(t, err)
+	defer open.Close()
+	poll := func() {
+		_, _, err := open.Poll(1, func(e *database.Event, _ flow.Time) {
+			if e.Kind == database.EventInsert {
+				inserts++
+			}
+		})
+		st.Must(t, err)
+	}
+	wait.Until(t, "the job has caught up", func() bool { poll(); p, _ := cdcprogress.Of(open.Position()); return p.Complete() })
+	s.Python(t, `for i in 0, 5:
+	with client.start_session() as s, s.start_transaction(): client.bank.b.insert_many([{"_id": i + k} for k in range(5)], session=s)`)
+	wait.Until(t, "both transactions have ended", func() bool {
+		if poll(); !held && inserts%5 != 0 {
+			t.Fatalf("a checkpoint may follow %d inserts", inserts)
+		}
+		return inserts == 10 && !held
+	})
+}
