@@ -62,7 +62,7 @@ func TestMistakes(t *testing.T) {
 		valid + "route:\n  - sink: a.b\n":                                     "line 16: route: there is no key 'sink'",
 		valid + "route:\n  - source-table: (a\n    sink-table: a.b\n":         "line 16: route: 'source-table': a group has no",
 		valid + "route:\n  - source-table: a.b\n    sink-table: a.$1\n":       "line 17: route: 'sink-table' refers",
-		strings.Replace(valid, "postgres", "mysql", 1):                        "line 2: source: the type 'mysql' is not supported",
+		strings.Replace(valid, "postgres", "db2", 1):                          "line 2: source: the type 'db2' is not supported",
 		strings.Replace(valid, "iceberg", "doris", 1):                         "line 10: sink: the type 'doris' is not supported",
 		strings.Replace(valid, "hadoop", "paimon", 1):                         "line 11: sink: the option 'catalog.properties.type' is 'paimon'",
 		strings.Replace(valid, "slot.name", "slot-name", 1):                   "line 1: source: the key 'slot.name' is missing",

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -32,13 +33,20 @@ type system interface {
 	describe(context.Context, database.CaptureConfig) (database.CapturePlan, error)
 	// read has the contract of database.ReadRows.
 	read(ctx context.Context, c database.CaptureConfig, table database.TableName, keys [][]string, emit func(*database.Event) error) error
+	// mark has the contract of database.Mark.
+	mark(context.Context, database.CaptureConfig) (reached func(split []byte) bool, _ error)
 	// typeOf maps a ColumnSchema.Type, whose values parseValue then reads.
 	typeOf(declared string) types.Type
 	// rounds reports whether typeOf may map different values of a type to the same.
 	rounds(declared string) bool
 }
 
-func (s *source) events() connectors.Source[database.Event] { return s.system.events(s.capture) }
+func (d *definition) events() connectors.Source[database.Event] {
+	c := d.capture
+	applies, err := d.options.Applies(replica.TruncateTable, "")
+	c.IgnoresTruncate = !applies && err == nil
+	return d.system.events(c)
+}
 
 // describeSource checks the server, and lists the selected tables. It changes nothing.
 func (s *source) describeSource(ctx context.Context) (database.CapturePlan, error) {
@@ -61,9 +69,13 @@ func (d *definition) readSource(k *keys) {
 	switch kind := k.required("type"); kind {
 	case "postgres":
 		d.readPostgres(k)
+	case "mysql":
+		d.readMySQL(k)
+	case "mongodb":
+		d.readMongoDB(k)
 	case "":
 	default:
-		k.failf("type", "the type '%s' is not supported: there is only postgres", kind)
+		k.failf("type", "the type '%s' is not supported: there are postgres, mysql and mongodb", kind)
 	}
 }
 
@@ -85,6 +97,12 @@ func (relational) read(
 ) error {
 	return database.ReadRows(ctx, c, table, keys, emit)
 }
+
+func (relational) mark(ctx context.Context, c database.CaptureConfig) (func(split []byte) bool, error) {
+	return database.Mark(ctx, c)
+}
+
+const changesAdvice = "changes are always detected; to leave the sink's tables as they are, set schema.change.behavior to ignore"
 
 // readRelational reads the keys that PostgreSQL and MySQL share, and decides about Debezium's.
 func readRelational(k *keys) relational {

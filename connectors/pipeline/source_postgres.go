@@ -26,8 +26,7 @@ func (d *definition) readPostgres(k *keys) {
 	d.readSnapshot(k)
 	d.readMetadata(k)
 	k.choice("decoding.plugin.name", "", "pgoutput")
-	k.choice("schema-change.enabled", "changes are always detected; to leave the sink's tables as they are, set schema.change.behavior "+
-		"to ignore", "true")
+	k.choice("schema-change.enabled", changesAdvice, "true")
 	k.ignore("the slot advances with each checkpoint, also while the tables are idle", "scan.lsn-commit.*")
 	k.finish(slices.Concat(snapshotRefusals, sourceRefusals)...)
 }

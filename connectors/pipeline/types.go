@@ -1,9 +1,12 @@
 package pipeline
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +26,9 @@ var (
 	}
 	modifier = regexp.MustCompile(`\(.*\)`)
 )
+
+// doubleDigits is how many decimal digits a double always keeps.
+const doubleDigits = 15
 
 // typeOf maps a type of PostgreSQL.
 func (s postgres) typeOf(declared string) types.Type {
@@ -57,7 +63,6 @@ func (s postgres) typeOf(declared string) types.Type {
 
 // rounds reports whether typeOf may map different values of a type to the same.
 func (s postgres) rounds(declared string) bool {
-	const doubleDigits = 15
 	if s.decimals != "double" || modifier.ReplaceAllString(declared, "") != "numeric" {
 		return false
 	}
@@ -66,7 +71,7 @@ func (s postgres) rounds(declared string) bool {
 	return err != nil || precision > doubleDigits
 }
 
-// parseValue converts a value as PostgreSQL prints it.
+// parseValue converts a value as its server prints it.
 func parseValue(t types.Type, printed string) (types.Value, error) {
 	unsigned, negative := strings.CutPrefix(printed, "-")
 	if unsigned == "infinity" && (t.Kind == types.Date || t.IsTimestamp()) { // beyond all real values, as DuckDB stores it
@@ -79,9 +84,26 @@ func parseValue(t types.Type, printed string) (types.Value, error) {
 		}
 		return limit, nil
 	}
+	if t.Kind == types.Binary && !strings.HasPrefix(printed, `\x`) { // a BIT of MySQL
+		n, err := strconv.ParseUint(printed, 10, 64)
+		return string(binary.BigEndian.AppendUint64(nil, n)[8-min(8, t.Length):]), err
+	}
+	if t.Kind == types.Boolean && strings.Trim(unsigned, "0123456789") == "" { // a TINYINT(1) or a BIT(1) of MySQL
+		if printed != "0" && printed != "1" {
+			return nil, fmt.Errorf("a BOOLEAN cannot keep the value %s; to copy it, set %s to false", printed, booleansKey)
+		}
+		return printed == "1", nil
+	}
 	v, err := jdbc.ParseValue(t, printed, time.UTC)
-	if err != nil && t.Kind == types.Decimal {
+	if v == nil && err == nil && t.NotNull {
+		err = errors.New("a zero date is NULL, which a key cannot be")
+	}
+	switch {
+	case err == nil:
+	case t.Kind == types.Decimal:
 		err = fmt.Errorf("%w; to copy it, set debezium.decimal.handling.mode to string or double", err)
+	case t.IsTemporal(), t.Kind == types.Time:
+		err = fmt.Errorf("%w; to copy it from MySQL, list its type in %s", err, asTextKey)
 	}
 	return v, err
 }
