@@ -94,7 +94,8 @@ var (
 		"UPDATE $T SET note = (SELECT string_agg(md5(g || '$1'), '') FROM generate_series(1, 100) g) WHERE id % 200 = $1 % 200",
 	}
 	postgresChanges = []string{
-		"ALTER TABLE $T ALTER $i TYPE BIGINT USING $i + 1", "ALTER TABLE $T ALTER $t TYPE TEXT", "ALTER TABLE $T ADD $i INT DEFAULT random() * 99",
+		"ALTER TABLE $T ALTER $i TYPE BIGINT USING $i + 1", "ALTER TABLE $T ALTER $t TYPE TEXT",
+		"ALTER TABLE $T ADD $i INT DEFAULT random() * 99",
 		"ALTER TABLE shop.$r_a RENAME TO $r_b", "ALTER TABLE shop.$r_b RENAME TO $r_a", "VACUUM FULL $T", "DROP TABLE shop.part",
 		"ALTER TABLE shop.d_a DROP CONSTRAINT d_a_pkey, ADD PRIMARY KEY (id, $i)",
 		"DELETE FROM shop.parts_a WHERE id BETWEEN 1 AND 300; CREATE TABLE shop.part PARTITION OF shop.parts_a FOR VALUES FROM (1) TO (300)",
@@ -258,13 +259,14 @@ func (m *mongoHistory) write(ctx context.Context, rng *rand.Rand) (string, error
 		return text, cmp.Or(err, errors.New("it has its other name"))
 	}
 	var err error
+	field := map[string]string{"$set": "a.b", "$unset": "a.b", "$push": "list"}[kind]
 	switch kind {
 	case "insert":
 		err = m.insert(ctx, name, n, 20)
 	case "delete":
 		_, err = m.db.Collection(name).DeleteMany(ctx, some)
 	default:
-		_, err = m.db.Collection(name).UpdateMany(ctx, some, bson.M{kind: bson.M{map[bool]string{true: "list", false: "a.b"}[kind == "$push"]: n}})
+		_, err = m.db.Collection(name).UpdateMany(ctx, some, bson.M{kind: bson.M{field: n}})
 	}
 	return text, err
 }

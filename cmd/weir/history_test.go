@@ -138,7 +138,7 @@ func (h *history) start() {
 	}
 	command := fmt.Sprintf("exec weir run pipeline.yaml --local --checkpoint-dir checkpoints -D execution.checkpointing.interval=3s "+
 		"--parallelism %d", 1+h.rng.IntN(3))
-	if saved, _ := filepath.Glob(h.dir + "/checkpoints/*/chk-*/_metadata"); saved != nil {
+	if saved, _ := filepath.Glob(h.dir + "/checkpoints/*/chk-*/manifest.json"); saved != nil {
 		command += " --restore latest"
 	}
 	h.note("starts", command)

@@ -19,8 +19,8 @@ type logPosition struct {
 	LSN      uint64 `json:"lsn"`
 	File     string `json:"file,omitempty"`
 	ServerID uint32 `json:"server,omitempty"`
-	// Timeline is that of PostgreSQL in which LSN lies, or 0 if it is not known.
-	Timeline uint64 `json:"timeline,omitempty"`
+	// Timeline is that of PostgreSQL in which LSN lies. It is zero if that is not known.
+	Timeline pgTimeline `json:"timeline,omitzero"`
 	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
 	GTIDs *string `json:"gtids,omitempty"`
 	// Within is set if a part of the next transaction of PostgreSQL was emitted.

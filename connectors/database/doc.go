@@ -12,7 +12,8 @@
 // rows with columns.go.
 //
 // Change data capture has three sources: changes.go (declared columns), changes_shared.go (several of those through one
-// slot), and capture.go with capture_describe.go, capture_mark.go and read_rows.go (whole tables and their schemas). They share changes_selection.go,
+// slot), and capture.go with capture_describe.go, capture_mark.go and read_rows.go (whole tables and their schemas).
+// They share changes_selection.go,
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go and
 // mysqlsnapshot.go; Capture adds capture_recopy.go and capture_progress.go.

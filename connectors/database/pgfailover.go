@@ -3,7 +3,6 @@ package database
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -21,21 +20,36 @@ func (f *pgFollower) createSlotQuery() string {
 	return "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput', failover => NOT pg_is_in_recovery())"
 }
 
+// pgTimeline identifies a timeline. pg_upgrade makes a new system, which keeps the slots and numbers its timelines from 1.
+type pgTimeline struct {
+	System string `json:"system"`
+	Number uint64 `json:"number"`
+}
+
 // checkTimeline fails if the server's history lacks a part of the log that the job has read. Otherwise it records the timeline.
 func (f *pgFollower) checkTimeline(ctx context.Context) error {
+	standby, err := f.query(ctx, "SELECT pg_is_in_recovery()")
+	if err != nil {
+		return err
+	}
 	identity, err := f.askSender(ctx, "IDENTIFY_SYSTEM")
 	if err != nil {
 		return err
 	}
-	now, err := strconv.ParseUint(identity[1], 10, 32)
-	if err != nil {
-		return fmt.Errorf("the server's timeline: %w", err)
+	now := pgTimeline{identity[0], toNumber(&identity[1])}
+	if old := f.at.Timeline; old.System == now.System && old != now {
+		if err := f.checkFork(ctx, old.Number, now.Number); err != nil {
+			return err
+		}
 	}
-	old := f.at.Timeline
-	if old == 0 || old == now {
-		f.at.Timeline = now
-		return nil
+	f.at.Timeline = now
+	if isTrue(standby[0][0]) { // it may pass to another timeline within a session
+		f.at.Timeline = pgTimeline{}
 	}
+	return nil
+}
+
+func (f *pgFollower) checkFork(ctx context.Context, old, now uint64) error {
 	var fork uint64
 	if now > old {
 		history, err := f.askSender(ctx, fmt.Sprint("TIMELINE_HISTORY ", now))
@@ -44,10 +58,14 @@ func (f *pgFollower) checkTimeline(ctx context.Context) error {
 		}
 		fork = endOfTimeline(history[1], old)
 	}
-	if fork < f.at.LSN {
+	read := f.at.LSN
+	if f.at.Within != nil {
+		read = max(read, f.at.Within.Commit+1)
+	}
+	if fork < read {
 		return fmt.Errorf("a failover has lost transactions that the job has read: it is at %X/%X of timeline %d, which the server's "+
 			"timeline %d has only up to %X/%X. Drop the slot %s, empty the sink, and start the job without its state; to prevent this, "+
-			"list the standby in synchronized_standby_slots", f.at.LSN>>32, uint32(f.at.LSN), old, now, fork>>32, uint32(fork), f.Slot)
+			"list the standby in synchronized_standby_slots", read>>32, uint32(read), old, now, fork>>32, uint32(fork), f.Slot)
 	}
 	f.ctx.Log.Info("resuming after a failover", "timeline", now, "previous", old)
 	if f.at.Behind && (f.at.Horizon == nil || f.at.Horizon.Offset > fork) {
@@ -55,7 +73,6 @@ func (f *pgFollower) checkTimeline(ctx context.Context) error {
 			"compare them with the source, or copy them again")
 		f.at.Horizon = nil
 	}
-	f.at.Timeline = now
 	return nil
 }
 

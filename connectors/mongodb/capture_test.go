@@ -118,7 +118,8 @@ func captureCollections(t *testing.T, s *testserver.Mongo, c *captured) {
 		t.Errorf("the progress is %+v", p)
 	}
 	var rows []string
-	st.Must(t, c.ReadRows(t.Context(), database.TableName{Schema: "shop", Name: "b"}, [][]string{{`"5"`}, {"5"}}, func(e *database.Event) error {
+	table := database.TableName{Schema: "shop", Name: "b"}
+	st.Must(t, c.ReadRows(t.Context(), table, [][]string{{`"5"`}, {"5"}}, func(e *database.Event) error {
 		rows = append(rows, fmt.Sprint(kindNames[e.Kind], len(e.Values)))
 		return nil
 	}))

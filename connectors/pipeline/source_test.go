@@ -117,10 +117,16 @@ func TestSourceMySQLValues(t *testing.T) {
 	}
 	_, err := s.DB.Exec(create + "); " + insert + ")")
 	st.Must(t, err)
-	file := sourceFile("mysql", shopTables, fmt.Sprint("port: ", s.Port))
+	const user = " weir@'127.0.0.1'"
+	_, err = s.DB.Exec("CREATE USER" + user + " IDENTIFIED BY 'p@ss/?'; GRANT SELECT ON shop.* TO" + user)
+	st.Must(t, err)
+	file := strings.Replace(sourceFile("mysql", shopTables, fmt.Sprint("port: ", s.Port), "password: p@ss/?"), "root", "weir", 1)
 	p, err := Parse("p.yaml", file)
 	st.Must(t, err)
 	var out strings.Builder
+	st.Fails(t, p.Check(t.Context(), &out), "REPLICATION CLIENT")
+	_, err = s.DB.Exec("GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO" + user)
+	st.Must(t, err)
 	st.Must(t, p.Check(t.Context(), &out))
 	st.Has(t, out.String(), "shop.t -> shop.t", "DECIMAL(20, 0) NOT NULL, key")
 	d := define(t, file)
