@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 )
@@ -42,7 +43,7 @@ func testLargeOutputOfARestoredTimer(t *testing.T) {
 		})
 		stream.Process(fired.Rebalance(), func() stream.ProcessSpec[int64, int64] {
 			return stream.ProcessSpec[int64, int64]{
-				Open:    func(*stream.OpenContext) error { time.Sleep(time.Second); return nil },
+				Open:    func(*stream.OpenContext) error { wait.Elapse(time.Second); return nil }, // longer than the other subtask,
 				Process: func(*stream.ProcessContext[int64], *int64) { received.Add(1) },
 			}
 		}).To(blackhole.Sink[int64]())
@@ -51,7 +52,7 @@ func testLargeOutputOfARestoredTimer(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer x.Close()
-		time.Sleep(10 * time.Second)
+		wait.Elapse(10 * time.Second) // for all records, in virtual time
 		x.Stop()
 		select {
 		case <-x.Done():
@@ -60,7 +61,7 @@ func testLargeOutputOfARestoredTimer(t *testing.T) {
 		}
 	}
 	runBriefly()
-	time.Sleep(time.Minute)
+	wait.Elapse(time.Minute) // until the timer is due
 	config.Restore = "latest"
 	if runBriefly(); received.Load() != emitted {
 		t.Errorf("%d of %d records have arrived", received.Load(), emitted)

@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // An aggregation without GROUP BY has its row before the first input, and again after the last one is retracted.
@@ -33,19 +37,52 @@ func TestMaterializedAggregateOfNoRows(t *testing.T) {
 	s.await(all, "2|305|305 1|2 100")
 }
 
-// Nothing makes a row leave a table as time passes, so a query that needs that is refused.
+// Rows enter and leave tables as time passes, also while their job is down. The tables above them follow.
+func TestMaintainedClockFilters(t *testing.T) { bubble.Test(t, testMaintainedClockFilters) }
+
+func testMaintainedClockFilters(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 4), "")
+	dir, start := createFeed(s), time.Now().Unix()
+	addInput(t, dir, "1", fmt.Sprintf("old,%d\na,%d\na,%[2]d\nb,%d\nlater,%d\n", start-60, start-6, start, start+20))
+	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE newest"+eachSecond+
+		"SELECT g, TO_TIMESTAMP_LTZ(MAX(n), 0) AS ts, COUNT(*) AS n, RAND() AS r FROM feed GROUP BY g", "")
+	s.expect("CREATE MATERIALIZED TABLE recent AS SELECT g, n FROM newest WHERE ts BETWEEN NOW() - INTERVAL '16' SECOND AND NOW()", "")
+	s.expect("CREATE MATERIALIZED TABLE total AS SELECT SUM(a.n) AS n FROM recent a JOIN newest b ON a.g = b.g JOIN newest c ON b.g = c.g", "")
+	const all = "SELECT g FROM recent ORDER BY g; TABLE total"
+	s.await(all, "a b 3")
+	s.expect("EXPLAIN SELECT n FROM recent WHERE g = 'a'", "~lookup")
+	addInput(t, dir, "2", fmt.Sprintf("b,%d\n", start))
+	s.await(all, "a b 4")
+	s.await(all, "b 2")
+	if passed := time.Now().Unix() - start; passed < 10 || passed > 13 {
+		t.Errorf("a has left after %d s", passed)
+	}
+	s.expect("ALTER MATERIALIZED TABLE newest SUSPEND", "")
+	wait.Elapse(10 * time.Second) // b's time ends, and that of later begins
+	s.expect("ALTER MATERIALIZED TABLE newest RESUME", "")
+	s.await(all, "later 1")
+	s.expect("ALTER MATERIALIZED TABLE recent AS SELECT g, n FROM newest WHERE ts + INTERVAL '20' SECOND < NOW() AND g <> 'b'", "")
+	s.await(all, "a old 3")
+
+	s.expect("CREATE MATERIALIZED TABLE counted"+eachSecond+"SELECT COUNT(*) AS n FROM feed WHERE UNIX_TIMESTAMP() - n < 8", "")
+	s.await("TABLE counted", "1")
+	s.await("TABLE counted", "0")
+}
+
+// A condition is refused if the table could not follow it as time passes.
 func TestMaterializedTablesAndTheClock(t *testing.T) {
 	s := pgConnect(t, startPostgresNode(t, 4), "")
 	s.expect(`CREATE TABLE events (k INT, ts TIMESTAMP_LTZ(3), seen AS NOW()) WITH ('connector' = 'datagen', 'rows-per-second' = '1');
 		CREATE VIEW aged AS SELECT k, TIMESTAMPDIFF(SECOND, ts, CURRENT_TIMESTAMP) AS age FROM events`, "")
 	for query, function := range map[string]string{
-		"SELECT k FROM events WHERE ts > NOW() - INTERVAL '8' SECOND":                         "NOW",
-		"SELECT k FROM events WHERE CAST(ts AS DATE) = CURRENT_DATE":                          "CURRENT_DATE",
-		"SELECT k FROM events WHERE k > UNIX_TIMESTAMP()":                                     "UNIX_TIMESTAMP",
-		"SELECT k FROM aged WHERE age < 60":                                                   "CURRENT_TIMESTAMP",
-		"SELECT k FROM aged GROUP BY k HAVING MIN(age) < 60":                                  "CURRENT_TIMESTAMP",
-		"SELECT a.k FROM events a LEFT JOIN aged b ON a.k = b.age":                            "CURRENT_TIMESTAMP",
-		"SELECT k FROM events WHERE k IN (SELECT k FROM events WHERE ts > CURRENT_TIMESTAMP)": "CURRENT_TIMESTAMP",
+		"SELECT k FROM events WHERE k < HOUR(NOW())":                                                    "NOW",
+		"SELECT k FROM events WHERE CAST(ts AS DATE) <> CURRENT_DATE":                                   "CURRENT_DATE",
+		"SELECT k FROM events JOIN (VALUES (1)) v (n) ON k = n WHERE n > UNIX_TIMESTAMP()":              "UNIX_TIMESTAMP",
+		"SELECT k FROM aged WHERE age < 60":                                                             "CURRENT_TIMESTAMP",
+		"SELECT k FROM aged GROUP BY k HAVING MIN(age) < 60":                                            "CURRENT_TIMESTAMP",
+		"SELECT a.k FROM events a LEFT JOIN aged b ON a.k = b.age":                                      "CURRENT_TIMESTAMP",
+		"SELECT k FROM aged WHERE age < UNIX_TIMESTAMP()":                                               "CURRENT_TIMESTAMP",
+		"SELECT a.k FROM events a JOIN events b ON a.k = b.k AND a.ts > NOW() - INTERVAL '1' DAY * b.k": "NOW",
 	} {
 		s.expect("CREATE MATERIALIZED TABLE recent AS "+query, "!cannot filter or join by "+function)
 	}

@@ -182,9 +182,10 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 }
 
 // RedefineMaterialized is NewMaterialized for old with another query. key is that of the query.
-func (s *Session) RedefineMaterialized(old *Entry, q *ast.Query, script string, fields []types.Field, key []int) (*Entry, error) {
+func (s *Session) RedefineMaterialized(old *Entry, q *ast.Query, script string, fields []types.Field, key []int,
+	settings map[string]string) (*Entry, error) {
 	m := *old.Materialized
-	m.Key, m.Earlier = key, nil
+	m.Key, m.Earlier, m.Settings = key, nil, settings
 	def := ast.CreateTable{Name: old.Table.Name, PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: q}
 	def.PartitionedBy = old.Table.PartitionedBy
 	e, err := s.defineMaterialized(old.Path, def, script, fields, m)

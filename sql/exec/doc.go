@@ -11,6 +11,7 @@
 //	over         OVER
 //	match        MATCH_RECOGNIZE
 //	changelog    conversion between upserts and retractions
+//	clockfilter  filters on the current time
 //	matview      the rows of materialized tables
 //	remote       calls of functions that run in a worker process
 //	batch        hash joins, hash aggregation and sorts of bounded input, which spill to disk

@@ -141,16 +141,13 @@ func defineClock() {
 			return batchFunc(func() int64 { return at(env.now(), env) })
 		}), isVolatile, returns(func([]Expr) types.Type { return t }))
 	}
-	instant := func(now time.Time, _ *Env) int64 { return ltz.OfStd(now) }
 	for _, name := range []string{"CURRENT_TIMESTAMP", "NOW", "CURRENT_ROW_TIMESTAMP", "PROCTIME"} {
-		clock(name, ltz, instant)
+		clock(name, ltz, instantAt)
 	}
-	local := func(now time.Time, env *Env) int64 { return ltz.Local(ltz.OfStd(now), env.zone()) }
-	clock("LOCALTIMESTAMP", ts, local)
-	ofDay := func(now time.Time, env *Env) int64 { _, nanos := ts.Split(local(now, env)); return nanos }
-	clock("LOCALTIME", types.Of(types.Time), ofDay)
-	clock("CURRENT_TIME", types.Of(types.Time), ofDay)
-	clock("CURRENT_DATE", types.Of(types.Date), func(now time.Time, env *Env) int64 { days, _ := ts.Split(local(now, env)); return days })
+	clock("LOCALTIMESTAMP", ts, localAt)
+	clock("LOCALTIME", types.Of(types.Time), timeOfDayAt)
+	clock("CURRENT_TIME", types.Of(types.Time), timeOfDayAt)
+	clock("CURRENT_DATE", types.Of(types.Date), dateAt)
 	define("CURRENT_WATERMARK(time)", prepared(func(c *Call, env *Env) any {
 		return intFunc(func(r *row) int64 {
 			if env.Watermark == nil || env.Watermark() == flow.MinTime {

@@ -2,9 +2,15 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/sql/internal/logical"
 )
+
+// HasClockFilter reports whether the plan depends on Settings.MaintainsClock.
+func (q *Query) HasClockFilter() bool {
+	return slices.ContainsFunc(logical.InputsFirst(q.node), func(n *logical.Node) bool { return n.Kind == logical.KindClockFilter })
+}
 
 // CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
 // returns an error if the table would keep rows that the query no longer has, and a warning for each lesser difference.
@@ -13,8 +19,9 @@ func (q *Query) CheckMaintained() (warnings []string, err error) {
 	switch {
 	case function == "" || q.Bounded():
 	case filters:
-		return nil, fmt.Errorf("a materialized table cannot filter or join by %s, because rows would not enter or leave it as time "+
-			"passes: put that condition into the queries that read the table, or use PROCTIME() to test each row once, when it arrives", function)
+		return nil, fmt.Errorf("a materialized table cannot filter or join by %s in this way, because rows would not enter or leave it as "+
+			"time passes: compare the clock with the columns of a stream in WHERE, as in ts > NOW() - INTERVAL '1' HOUR; or put the condition "+
+			"into the queries that read the table; or use PROCTIME() to test each row once, when it arrives", function)
 	default:
 		warnings = append(warnings, function+" is evaluated when a row changes: the table's values do not change as time passes")
 	}

@@ -1,9 +1,25 @@
 package session
 
 import (
+	"maps"
+
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
 )
+
+// planNewQuery plans a query that a table gets by CREATE or ALTER. Its filters follow the clock unless the table's settings say
+// otherwise. m records that only if it matters. A table of release 0.4 lacks the setting, and so keeps its plan.
+func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan.Query, error) {
+	following := *m
+	following.Settings = map[string]string{keyClockFilters: "true"}
+	maps.Copy(following.Settings, m.Settings)
+	q, err := s.planRefreshed(&following, query)
+	if err == nil && q.HasClockFilter() {
+		m.Settings = following.Settings
+	}
+	return q, err
+}
 
 // checkMaintained refuses a new query of a materialized table that its job could not keep up to date, and warns of
 // lesser differences. A table that exists is resumed without this check.

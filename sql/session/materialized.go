@@ -128,7 +128,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if m.Full && st.Freshness == 0 {
 		m.Freshness = defaultFullFreshness
 	}
-	q, err := s.planRefreshed(&m, st.Table.As)
+	q, err := s.planNewQuery(&m, st.Table.As)
 	if err != nil {
 		return err
 	}
@@ -424,14 +424,15 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 
 func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer, old *catalog.Entry, t TableJob, query *ast.Query,
 	script string) (note string, err error) {
-	q, err := s.planRefreshed(old.Materialized, query)
+	m := *old.Materialized
+	q, err := s.planNewQuery(&m, query)
 	if err != nil {
 		return "", err
 	}
 	if err := s.checkMaintained(q, query); err != nil {
 		return "", err
 	}
-	e, err := s.Catalog.RedefineMaterialized(old, query, script, storedFields(q.Columns), q.Key())
+	e, err := s.Catalog.RedefineMaterialized(old, query, script, storedFields(q.Columns), q.Key(), m.Settings)
 	if err != nil {
 		return "", err
 	}

@@ -58,6 +58,7 @@ var switches = []struct {
 }{
 	{keyMode, "batch", func(p *plan.Settings) *bool { return &p.Batch }},
 	{"table.exec.mini-batch.enabled", "true", func(p *plan.Settings) *bool { return &p.MiniBatch }},
+	{keyClockFilters, "true", func(p *plan.Settings) *bool { return &p.MaintainsClock }},
 	{"table.exec.source.cdc-events-duplicate", "true", func(p *plan.Settings) *bool { return &p.Duplicates }},
 	{"table.exec.sink.not-null-enforcer", "drop", func(p *plan.Settings) *bool { return &p.DropNulls }},
 	{"table.optimizer.runtime-filter.enabled", "false", func(p *plan.Settings) *bool { return &p.NoRuntimeFilters }},
@@ -70,6 +71,7 @@ var switches = []struct {
 
 const (
 	keyDeleteDelay  = "table.exec.sink.delete-delay"
+	keyClockFilters = "table.exec.maintain-clock-filters"
 	keyBatchVersion = "table.optimizer.batch-plan-version"
 )
 

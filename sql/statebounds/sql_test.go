@@ -84,6 +84,7 @@ var boundedQueries = map[exec.Bound]map[string]string{
 	exec.BoundByClock: {
 		"interval join by clock": intervalJoin("LEFT", "k", "pt"),
 		"over range by clock":    "SELECT SUM(id) OVER (PARTITION BY k ORDER BY pt" + byRange,
+		"filter by clock":        "SELECT id FROM a WHERE ts > LOCALTIMESTAMP - INTERVAL '2' SECOND",
 		"match by clock":         match("k", "pt", within),
 	},
 	exec.BoundByTTL: {
@@ -146,6 +147,7 @@ var retractedQueries = map[string]string{
 	"temporal join":   "SELECT a.id, u.s FROM a JOIN upserts FOR SYSTEM_TIME AS OF a.ts AS u ON a.id = u.id",
 	"lookup":          "SELECT c.id, d.s FROM changes c JOIN b FOR SYSTEM_TIME AS OF c.pt AS d ON c.k = d.id",
 	"materializer":    "INSERT INTO target SELECT k, s FROM changes",
+	"filter by clock": "SELECT id FROM changes WHERE ts < LOCALTIMESTAMP",
 	"mirrored rows":   "SELECT * FROM mirrored",
 	"stored rows":     "INSERT INTO stored SELECT id, s FROM changes",
 	"stored groups":   "INSERT INTO totals SELECT id, CAST(COUNT(*) AS STRING) FROM changes GROUP BY id",
@@ -205,7 +207,7 @@ func (q query) version() int {
 }
 
 func (q query) plan(t *testing.T, in *input) (*plan.Job, *jobgraph.Graph) {
-	job := plan.NewJob(catalog{in}, plan.Settings{TTL: q.ttl, RememberLookups: true, StreamingVersion: q.version()})
+	job := plan.NewJob(catalog{in}, plan.Settings{TTL: q.ttl, RememberLookups: true, MaintainsClock: true, StreamingVersion: q.version()})
 	switch s := parse(t, q.text).(type) {
 	case *ast.Insert:
 		if err := job.Insert(s); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/aggregation"
 	"github.com/weirstream/weir/sql/exec/changelog"
+	"github.com/weirstream/weir/sql/exec/clockfilter"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/join"
@@ -106,7 +107,7 @@ func newStatePrinter(d exec.Description) (p *statetext.Printer, err error) {
 // valuePrinterOf asks each package of operators for the printer of a format. It returns nil for an unknown one.
 func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	for _, find := range []func(*statetext.Printer, []string) statetext.ValuePrinter{
-		aggregation.ValuePrinter, changelog.ValuePrinter, join.ValuePrinter, match.ValuePrinter,
+		aggregation.ValuePrinter, changelog.ValuePrinter, clockfilter.ValuePrinter, join.ValuePrinter, match.ValuePrinter,
 		over.ValuePrinter, rank.ValuePrinter, window.ValuePrinter,
 	} {
 		if printer := find(p, format); printer != nil {

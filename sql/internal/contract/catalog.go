@@ -99,6 +99,8 @@ type Step struct {
 	Rowtime int
 	// Bounded says that the rows end.
 	Bounded bool
+	// FromSQL says that other queries of the job emit the rows, and not operators of a program.
+	FromSQL bool
 	// Single says that the step has one subtask.
 	Single bool
 	// Key has columns in which no two rows are equal, for a table without a primary key. It may be nil.

@@ -44,6 +44,8 @@ type Settings struct {
 	TTL time.Duration
 	// MiniBatch is table.exec.mini-batch.enabled: a group has one change for all rows that are at hand.
 	MiniBatch bool
+	// MaintainsClock is table.exec.maintain-clock-filters: rows enter and leave a filter on the current time as that passes.
+	MaintainsClock bool
 	// Idleness is table.exec.source.idle-timeout: a split that has had no row for so long holds no watermark back. 0 is for never.
 	Idleness time.Duration
 	// Duplicates is table.exec.source.cdc-events-duplicate: a change of a table with a primary key may come twice.

@@ -35,6 +35,14 @@ func (n *Node) Conditions() []expr.Expr {
 
 // Filter keeps the rows for which all conditions are true.
 func (p *Planner) Filter(in *Node, conditions ...Bound) *Node {
+	if p.maintainsClock(in, conditions) {
+		return p.filterByClock(in, conditions)
+	}
+	return p.calcFilter(in, conditions)
+}
+
+// calcFilter tests each row once, when it arrives.
+func (p *Planner) calcFilter(in *Node, conditions []Bound) *Node {
 	if len(conditions) == 0 {
 		return in
 	}

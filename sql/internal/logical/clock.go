@@ -7,14 +7,9 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 )
 
-// clockFunctions return the time at which they are evaluated. PROCTIME is left out: by writing it, a query asks for the
-// time at which each row is processed.
-var clockFunctions = []string{
-	"NOW", "CURRENT_TIMESTAMP", "CURRENT_ROW_TIMESTAMP", "LOCALTIMESTAMP", "CURRENT_DATE", "CURRENT_TIME", "LOCALTIME", "UNIX_TIMESTAMP",
-}
-
 // ClockUse finds a function of the current time in the plan upstream of top; "" if there is none. filters says that its value
-// decides which rows a filter or a join passes. The computed columns of tables do not count: they are data of the source.
+// decides which rows a filter or a join passes. A ClockFilter does not count, nor do the computed columns of tables, which are data of
+// the source.
 func ClockUse(top *Node) (function string, filters bool) {
 	derived := map[*Node][]string{} // for each column, the function from which it is computed
 	for _, n := range InputsFirst(top) {
@@ -23,6 +18,9 @@ func ClockUse(top *Node) (function string, filters bool) {
 			in = append(in, derived[input]...)
 		}
 		conditions := n.Conditions()
+		if op := OpOf[ClockFilterOp](n); op != nil { // it follows the clock, but not the columns that were computed from that
+			conditions, in = slices.Concat(op.Enter, op.Stay), append(in, "")
+		}
 		if join := n.Join(); join != nil {
 			for k, left := range join.Keys[LeftSide] {
 				right := len(n.Inputs[LeftSide].Columns) + join.Keys[RightSide][k]
@@ -48,7 +46,8 @@ func clockColumns(n *Node, in []string) []string {
 		for c, x := range n.Projection() {
 			out[c] = clockIn(x, in)
 		}
-	case n.IsFilter(), n.Join() != nil, n.Kind == KindRank, n.Kind == KindDeduplicate, n.Kind == KindDistinct, n.Kind == KindStabilize:
+	case n.IsFilter(), n.Join() != nil, n.Kind == KindRank, n.Kind == KindDeduplicate, n.Kind == KindDistinct, n.Kind == KindStabilize,
+		n.Kind == KindClockFilter:
 		copy(out, in)
 	case n.Kind == KindUnion:
 		for c, name := range in {
@@ -73,7 +72,7 @@ func clockIn(x expr.Expr, columns []string) (name string) {
 		case *expr.Column:
 			name = columns[x.Index]
 		case *expr.Call:
-			if x.Volatile && slices.Contains(clockFunctions, x.Name) {
+			if expr.IsClock(x) {
 				name = x.Name
 			}
 		}

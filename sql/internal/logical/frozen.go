@@ -67,6 +67,7 @@ var kindNames = [numKinds]string{
 	KindStabilize:           "Stabilize",
 	KindMaterialize:         "Materialize",
 	KindFinal:               "Final",
+	KindClockFilter:         "ClockFilter",
 	KindTableChanges:        "TableChanges",
 	KindProcess:             "Process",
 	KindChangelogFunction:   "ProcessTableFunction",
@@ -108,6 +109,7 @@ const (
 	ScanState         = "how far %s was read"                   // table
 	sinkState         = "output to %s"                          // table
 	TableChangesState = "copy of %s"                            // table
+	clockFilterState  = "rows of %s until they leave a filter"  // tables
 	NormalizeState    = "rows of %s by key"                     // table
 	materializeState  = "final rows of %s"                      // tables
 	FinalState        = "result of %s"                          // tables

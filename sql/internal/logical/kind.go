@@ -70,6 +70,7 @@ const (
 	KindStabilize          // makes a retraction repeat the non-deterministic values of its insert
 	KindMaterialize        // emits the final rows of a changelog, in batch mode
 	KindFinal              // is KindMaterialize in one subtask, for a query's result
+	KindClockFilter        // is a filter on the current time, whose rows enter and leave as that passes
 	KindTableChanges       // derives the changelog of a materialized table
 
 	// Table functions.

@@ -47,6 +47,12 @@ type ValuesOp struct {
 // FilterOp keeps the rows that meet all conditions.
 type FilterOp struct{ Conditions []Bound }
 
+// ClockFilterOp is a filter on the current time. Its fields are those of opspec.ClockFilterSpec.
+type ClockFilterOp struct {
+	Key         []int
+	Enter, Stay []expr.Expr
+}
+
 // ProjectOp computes each column of its node.
 type ProjectOp struct{ Columns []Bound }
 

@@ -42,6 +42,8 @@ func about(n *logical.Node) (a jobgraph.About) {
 		a.Title = "look up " + n.Text
 	case a.Reads != "":
 		a.Title = "read " + a.Reads
+	case n.Kind == logical.KindClockFilter:
+		a.Title = "filter by the clock"
 	case n.IsFilter():
 		a.Title = "filter"
 	case n.Kind == logical.KindCalc: // nearly every operator is followed by a projection

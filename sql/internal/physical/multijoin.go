@@ -66,7 +66,7 @@ func (p *Plan) multiJoinsUnavailable(nodes []*logical.Node) string {
 			_, ok := lookup.Table.(contract.JobLookup)
 			return ok
 		}
-		return n.Step() != nil || feedsSteps(n)
+		return n.Step() != nil && !n.Step().FromSQL || feedsSteps(n)
 	}
 	switch s := &p.planner.Settings; {
 	case s.Batch:

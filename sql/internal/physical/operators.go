@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/aggregation"
 	"github.com/weirstream/weir/sql/exec/batch"
 	"github.com/weirstream/weir/sql/exec/changelog"
+	"github.com/weirstream/weir/sql/exec/clockfilter"
 	"github.com/weirstream/weir/sql/exec/join"
 	"github.com/weirstream/weir/sql/exec/match"
 	"github.com/weirstream/weir/sql/exec/matview"
@@ -23,6 +24,7 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // factory creates the operator of one subtask.
@@ -54,6 +56,12 @@ func (p *Plan) factory(n *logical.Node) factory {
 			return remoteCalc(n, *p.calcSpec(n), nil)
 		}
 		return creating(exec.NewCalc, *p.calcSpec(n))
+	case *logical.ClockFilterOp:
+		fields := append(slices.Clone(n.Columns), logical.Field{Name: "$now", Type: types.Of(types.BigInt)})
+		return creating(clockfilter.New, opspec.ClockFilterSpec{
+			Types: n.Types(), Key: op.Key, Updating: n.Inputs[0].Updating,
+			Enter: p.joinCondition(n, op.Enter, fields), Stay: p.joinCondition(n, op.Stay, fields),
+		})
 	case *logical.JoinOp:
 		if c.batch {
 			return creating(batch.NewHashJoin, *c.hashJoin)

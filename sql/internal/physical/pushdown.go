@@ -130,7 +130,7 @@ func ignoresWatermarks(n *logical.Node) bool {
 	switch n.Kind {
 	case logical.KindGroupAggregate, logical.KindDistinct, logical.KindJoin, logical.KindLookupJoin, logical.KindRank,
 		logical.KindExpand, logical.KindCorrelate, logical.KindSingleValue, logical.KindSinkMaterializer,
-		logical.KindChangelogNormalize, logical.KindMaterialize:
+		logical.KindChangelogNormalize, logical.KindMaterialize, logical.KindClockFilter:
 		return true
 	}
 	return n.Kind == logical.KindSink && !logical.OpOf[logical.SinkOp](n).Partitioned && !feedsSteps(n)

@@ -32,16 +32,16 @@ func (p *Plan) running(n *logical.Node) []*logical.Node {
 
 // planUpserts decides, for a whole job, how deletes reach the upsert sinks and which state that takes.
 func (p *Plan) planUpserts() {
-	nodes, volatile := logical.InputsFirst(p.sinks...), map[*logical.Node][]bool{}
+	nodes := logical.InputsFirst(p.sinks...)
+	volatile := logical.VolatileColumns(nodes)
 	for _, n := range nodes {
-		volatile[n] = volatileColumns(n, volatile)
 		p.of(n).volatile = volatile[n]
 		if len(n.Inputs) > 0 {
 			p.of(n).volatile = volatile[n.Inputs[0]]
 		}
 		if last := p.of(n).last; last != nil {
 			last.Volatile = volatile[n.Inputs[0]]
-		} else if n.Kind == logical.KindJoin || n.Kind == logical.KindRank {
+		} else if n.Kind == logical.KindJoin || n.Kind == logical.KindRank || n.Kind == logical.KindClockFilter {
 			p.stabilize(n, volatile)
 		}
 	}
@@ -203,42 +203,6 @@ func (b *builder) addRevisedEdges(n *logical.Node, to int) {
 		byKey := &logical.Node{Inputs: []*logical.Node{keys}, PartitionKeys: [][]int{logical.UpTo(len(keys.Columns))}}
 		add(b.edge(byKey, 0, b.ports[keys][0], to), 1)
 	}
-}
-
-// A column is volatile if the retraction of a row may have another value there than its insert had: it comes from a non-deterministic
-// function, a lookup, or the metadata of a changelog. Operators that look a retracted row up in their state must not compare it.
-
-// volatileColumns marks the volatile columns of n; nil if there are none. known has those of its inputs.
-func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
-	if !n.Updating {
-		return nil
-	}
-	marks := make([]bool, len(n.Columns))
-	switch {
-	case n.Scan() != nil:
-		copy(marks, n.Scan().Unstable)
-	case n.Op == nil || n.IsFilter():
-		for _, in := range n.Inputs {
-			for c, is := range known[in] {
-				marks[c] = marks[c] || is
-			}
-		}
-	case n.IsCalc():
-		for c, x := range n.Expressions {
-			marks[c] = logical.IsVolatile(x, known[n.Inputs[0]])
-		}
-	case n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin,
-		n.Kind == logical.KindCorrelate || n.Kind == logical.KindWindowFunction:
-		in := n.Inputs[0]
-		copy(marks, known[in])
-		for c := len(in.Columns); c < len(marks); c++ {
-			marks[c] = known[in] != nil || n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin
-		}
-	}
-	if !slices.Contains(marks, true) {
-		return nil
-	}
-	return marks
 }
 
 // stabilize feeds each input of n that has volatile columns through an operator that retracts rows as they were inserted. That operator

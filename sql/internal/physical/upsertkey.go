@@ -93,7 +93,7 @@ func indexIf(ok bool, c int) int {
 func inputColumn(n *logical.Node, input, c int) int {
 	width := len(n.Inputs[0].Columns)
 	switch n.Kind {
-	case logical.KindAlias, logical.KindUnion:
+	case logical.KindAlias, logical.KindUnion, logical.KindClockFilter:
 		return c
 	case logical.KindRank, logical.KindDistinct, logical.KindOverAggregate,
 		logical.KindLookupJoin, logical.KindTemporalJoin, logical.KindCorrelate:

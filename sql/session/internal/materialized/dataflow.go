@@ -111,7 +111,7 @@ func (c changes) step(columns []plan.Column) (*plan.Step, error) {
 		key = nil
 	}
 	create := func() operators.Operator { return matview.NewSubscriber(ts, picked) }
-	return &plan.Step{Make: create, Feed: c.feed, Rowtime: -1, Single: c.node.Fixed, Key: key}, nil
+	return &plan.Step{Make: create, Feed: c.feed, Rowtime: -1, FromSQL: true, Single: c.node.Fixed, Key: key}, nil
 }
 
 // feed connects an operator to the reader's output of the table. The changes of a key stay in their subtask, and so in order.
