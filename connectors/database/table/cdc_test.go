@@ -63,11 +63,13 @@ func connect(t *testing.T, create string) (*ast.CreateTable, connector.Connector
 
 // The fast path agrees with the type mapping wherever it takes a value.
 func FuzzPlainValues(f *testing.F) {
-	for _, text := range []string{"-12", "2147483648", "t", "1.005", "1e3", "NaN", "2024-02-29 10:00:00.1239", "2023-02-29 10:00:00+00"} {
+	for _, text := range []string{"-12", "2147483648", "t", "1.005", "1e3", "NaN", "2024-02-29 10:00:00.1239", "2023-02-29 10:00:00+00",
+		"2024-02-29", "1900-02-29", "0001-01-01", "9999-12-31 23:59:59.999999+00", "-0", "0.1", "32768", "-9223372036854775807",
+		"9007199254740993", "1234567890.1", "-99999999.99"} {
 		f.Add(text)
 	}
-	printed := regexp.MustCompile(`^([tf]|NaN|-?\d+(\.\d+)?(e-?\d\d?)?|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d{1,6})?(\+00)?)$`)
-	var ts []types.Type
+	printed := regexp.MustCompile(`^([tf]|NaN|-?\d+(\.\d+)?(e-?\d\d?)?|\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d{1,6})?(\+00)?)?)$`)
+	ts := []types.Type{types.DecimalOf(10, 2), types.Of(types.SmallInt), types.Of(types.Date), {Kind: types.Timestamp, Precision: 3}}
 	for _, kind := range []types.Kind{types.Int, types.BigInt, types.Boolean, types.Double, types.Decimal, types.Timestamp,
 		types.TimestampLtz} {
 		ts = append(ts, types.Of(kind))

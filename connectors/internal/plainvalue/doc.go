@@ -1,2 +1,2 @@
-// Package plainvalue parses the most common values of change data capture into a batch, without boxing them (set.go).
+// Package plainvalue parses the most common values of change data capture into a batch, without boxing them (set.go, parse.go).
 package plainvalue
