@@ -10,7 +10,7 @@ import (
 var owners = map[string][]string{
 	"github.com/vmihailenco/msgpack":    {"codec"},
 	"github.com/golang/snappy":          {"state"},
-	"github.com/klauspost/compress":     {"connectors/framing"},
+	"github.com/klauspost/compress":     {"connectors/framing", "connectors/format/parquet"},
 	"github.com/pierrec/lz4":            {"connectors/framing"},
 	"github.com/ulikunitz/xz":           {"connectors/framing"},
 	"github.com/parquet-go/parquet-go":  {"connectors/format/parquet", "bench/connectors"},

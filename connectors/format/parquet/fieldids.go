@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 	"unsafe"
@@ -91,6 +92,9 @@ func NewIDWriter(to io.Writer, fields []IDField, codec string, groupSize int64) 
 	options, err := writerOptions(codec)
 	if err != nil {
 		return nil, err
+	}
+	if codec == "zstd" {
+		options = append(options, parquet.Compression(newFastZstd()))
 	}
 	w := &IDWriter{groupSize: groupSize}
 	root, schema, err := w.compile(IDField{Type: types.Of(types.Row), Children: fields})
@@ -258,8 +262,9 @@ func (w *IDWriter) gather(n *idNode, v *Vector, from, end int) (err error) {
 	if n.Type.NotNull {
 		defined = 0
 	}
-	if v.Nulls == nil && !packed && n.Type.Kind != types.Binary {
-		w.gatherPresent(n, v, from, end, defined)
+	plain := hasCells && !packed && n.Type.Kind != types.Binary && n.Type.Kind != types.Float && n.Type.Kind != types.Time
+	if plain && (v.Nulls == nil || !n.Type.NotNull && max(len(v.Ints), len(v.Floats), len(v.Texts)) >= end) {
+		w.gatherPlain(n, v, from, end, defined)
 		return nil
 	}
 	for i := from; i < end && err == nil; i++ {
@@ -283,32 +288,34 @@ func (w *IDWriter) gather(n *idNode, v *Vector, from, end int) (err error) {
 	return err
 }
 
-// gatherPresent is gather for a top-level leaf without nulls or values to check. Each loop does one thing, because a Value that is
-// copied right after a part of it was written stalls the processor.
-func (w *IDWriter) gatherPresent(n *idNode, v *Vector, from, end, defined int) {
-	out := slices.Grow(w.values[n.first], end-from)[:end-from]
-	switch kind, form := n.Type.Kind, n.Type.Physical(); {
-	case kind == types.BigInt || n.Type.IsTimestamp():
+// gatherPlain is gather for a top-level leaf whose values need neither a check nor a conversion.
+func (w *IDWriter) gatherPlain(n *idNode, v *Vector, from, end, defined int) {
+	w.values[n.first] = slices.Grow(w.values[n.first], end-from)[:end-from]
+	out := cellsOf(w.values[n.first])
+	restOf := func(example parquet.Value) uint64 { return cellOf(example.Level(0, defined, n.first)).rest }
+	switch n.Type.Physical() {
+	case types.Ints:
+		rest := restOf(n.ofInt(0))
 		for i, x := range v.Ints[from:end] {
-			out[i] = parquet.Int64Value(x)
+			out[i] = cell{bits: uint64(x), rest: rest}
 		}
-	case form == types.Ints:
-		for i, x := range v.Ints[from:end] {
-			out[i] = n.ofInt(x)
-		}
-	case form == types.Floats:
+	case types.Floats:
+		rest := restOf(n.ofFloat(0))
 		for i, x := range v.Floats[from:end] {
-			out[i] = n.ofFloat(x)
+			out[i] = cell{bits: math.Float64bits(x), rest: rest}
 		}
 	default:
+		rest := restOf(parquet.ByteArrayValue(nil))
 		for i, x := range v.Texts[from:end] {
-			out[i] = parquet.ByteArrayValue(unsafe.Slice(unsafe.StringData(x), len(x)))
+			out[i] = cell{unsafe.StringData(x), uint64(len(x)), rest}
 		}
 	}
-	for i := 0; defined > 0 && i < len(out); i++ { // a column writer ignores the levels and the index of a required value
-		out[i] = out[i].Level(0, defined, n.first)
+	null := cellOf(parquet.NullValue().Level(0, 0, n.first))
+	for i := 0; v.Nulls != nil && i < len(out); i++ {
+		if v.null(from + i) {
+			out[i] = null
+		}
 	}
-	w.values[n.first] = out
 }
 
 // ErrValue is wrapped by the error for a value that its field cannot hold.
