@@ -128,7 +128,7 @@ func freeName(fields []field, name string) string {
 	}
 }
 
-// errCommitted means that the table has the committable.
+// errCommitted means that the table has the committable, or that it is skipped.
 var errCommitted = errors.New("it is committed")
 
 // prepare does what precedes the committable's snapshot: it stages its steps, or applies its schema change.
@@ -148,10 +148,17 @@ func (c *commit) prepare(ctx context.Context) error {
 			return errCommitted
 		}
 	}
-	if c.committable.Steps != nil {
-		return c.stage(ctx, t)
+	if c.committable.Steps == nil {
+		return c.alter(ctx, t, indexed.Change)
 	}
-	return c.alter(ctx, t, indexed.Change)
+	if c.first { // held files are old enough to be taken for orphans
+		if skip, err := c.checkFilesExist(t); err != nil {
+			return err
+		} else if skip {
+			return errCommitted
+		}
+	}
+	return c.stage(ctx, t)
 }
 
 // alter applies a schema change, unless the table has it.

@@ -98,8 +98,9 @@ func (d *distributor) take(b *replica.Batch) error {
 		}
 	}
 	for _, f := range d.feeds[b.Table.ID] {
-		var err error
+		err := d.confirm(f.target, b)
 		switch t := f.target; {
+		case err != nil:
 		case b.Kind == replica.Rows:
 			err = d.distribute(f, &b.Rows)
 		case b.Kind == replica.Truncate:
@@ -113,6 +114,17 @@ func (d *distributor) take(b *replica.Batch) error {
 		}
 	}
 	return nil
+}
+
+// confirm loads a restored target before the writers do, which cannot stop a table if it was dropped meanwhile.
+func (d *distributor) confirm(t *target, b *replica.Batch) error {
+	if t.confirmed {
+		return nil
+	}
+	ctx, cancel := stopping(d.ctx)
+	defer cancel()
+	_, _, err := d.load(ctx, b, t.Name)
+	return err
 }
 
 func (d *distributor) tableOf(name replica.Name) Table {
@@ -277,6 +289,7 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		return nil, nil, err
 	case t == nil:
 	case !absent && loaded.UUID == t.UUID:
+		t.confirmed = true
 		return loaded, t, nil
 	case b.Kind != replica.Reload:
 		return nil, nil, refusef("it was dropped or replaced")
@@ -301,7 +314,7 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		}
 		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
 	}
-	return loaded, &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}}, nil
+	return loaded, &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}, confirmed: true}, nil
 }
 
 // forget ends the record of a table that was dropped. It stops its sources, except for the one that is copied again.

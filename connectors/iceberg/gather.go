@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -176,6 +178,7 @@ type tableCommitter struct {
 	committer
 	maintenance *maintenanceSettings // nil until its first commit
 	last        bool                 // the job ends or stops
+	gone        bool                 // the table of a pipeline was dropped or replaced
 }
 
 func (c *tablesCommitter) Close() error {
@@ -193,8 +196,10 @@ func (c *tablesCommitter) Commit(ctx context.Context, encoded [][]byte) error {
 	tables, err := c.commitAll(ctx, encoded)
 	for i := 0; i < len(tables) && err == nil; i++ { // one at a time, which bounds the memory
 		t := c.tables[tables[i]]
-		t.catalog = c.pool.first()
-		err = t.maintainIfDue(ctx, tables[i])
+		if !t.gone {
+			t.catalog = c.pool.first()
+			err = t.maintainIfDue(ctx, tables[i])
+		}
 	}
 	return err
 }
@@ -223,7 +228,15 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 	return tables, c.pool.each(len(tables), func(i int, b backend) error {
 		t := c.tables[tables[i]]
 		t.catalog = b
-		if _, err := t.commitAll(ctx, byTable[tables[i]]); err != nil {
+		_, err := t.commitAll(ctx, byTable[tables[i]])
+		t.gone = c.config.Table.Name == "" && (errors.Is(err, ErrNotExist) || errors.Is(err, errReplaced))
+		switch {
+		case t.gone && t.SkipLostCommits:
+			c.ctx.Log.Warn("skipping the commits to a table that was dropped or replaced", "table", t.Table.String())
+			return nil
+		case t.gone:
+			return fmt.Errorf("%w; or, to stop only this table, set 'sink.skip-lost-commits' and resume from the last checkpoint", err)
+		case err != nil:
 			return err
 		}
 		for _, f := range scratch[tables[i]] {

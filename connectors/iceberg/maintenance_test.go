@@ -70,10 +70,14 @@ func TestMaintenanceKeepsRows(t *testing.T) {
 	}{
 		"copies": {}, "masks": {more: masking}, "buckets": {partitioning: []string{"bucket(2, id)"}},
 		"rows move": {partitioning: []string{"truncate(1, name)"}}, "rows move, masks": {[]string{"truncate(1, name)"}, masking},
+		"vectors": {more: masking},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table, want := newTable(t), model{}
 			start(t, upserts(table, c.partitioning...)).write(want.apply(items(0, 200)...)...)
+			if name == "vectors" {
+				alter(t, table, func(m object) { m["format-version"], m["next-row-id"] = 3, 0 })
+			}
 			s := start(t, maintainer(table, compacting(slices.Concat(c.more, expiring, []string{rewriteKey + "schedule.commit-count", "2"})...)))
 			for round := range int64(6) {
 				s.write(want.apply(changes(round)...)...)
@@ -85,7 +89,7 @@ func TestMaintenanceKeepsRows(t *testing.T) {
 			if masks := total(t, table, "position-deletes") > 0; masks != (c.more != nil) {
 				t.Errorf("position deletes: %v", masks)
 			}
-			files := len(filesOf(table, "data/*.parquet")) + len(filesOf(table, "data/*/*.parquet"))
+			files := len(filesOf(table, "data/*.p*")) + len(filesOf(table, "data/*/*.parquet"))
 			live := total(t, table, "data-files") + total(t, table, "delete-files")
 			if files != live || c.more == nil && live > 4 {
 				t.Errorf("%d files, of which %d are live", files, live)

@@ -62,12 +62,29 @@ func (f *openFile) Write(p []byte) (int, error) {
 	return f.to.Write(p)
 }
 
+// directRows is the size from which a batch is written as it is. Smaller ones are cheaper to combine.
+const directRows = 256
+
+// isAll reports whether rows are those from 0 to n-1, in order.
+func isAll(rows []int32, n int) bool {
+	for i, row := range rows {
+		if int(row) != i {
+			return false
+		}
+	}
+	return len(rows) == n
+}
+
 // add takes some rows of b, each of about width bytes.
 func (o *output) add(b *column.Batch, rows []int32, width int) error {
 	if len(rows) == 0 {
 		return nil
 	}
 	w := o.writer
+	if o.file != nil && o.batch.N == 0 && len(rows) >= directRows && isAll(rows, b.N) {
+		o.rows += int64(len(rows))
+		return o.write(b)
+	}
 	o.batch.Gather(o.layout.forms, b, rows)
 	o.rows, o.bytes, w.waiting = o.rows+int64(len(rows)), o.bytes+len(rows)*width, w.waiting+len(rows)*width
 	if o.file != nil && o.batch.N >= column.BatchRows || o.batch.N >= openAtRows && w.open < maxOpenFiles {
@@ -135,7 +152,18 @@ func (o *output) flush() error {
 			return err
 		}
 	}
-	f, b := o.file, &o.batch
+	b := o.batch
+	o.batch.N, o.bytes, o.writer.waiting = 0, 0, o.writer.waiting-o.bytes
+	err := o.write(&b)
+	for i, c := range b.Columns {
+		b.Columns[i] = column.Column{Ints: c.Ints[:0], Floats: c.Floats[:0], Texts: c.Texts[:0]}
+	}
+	return err
+}
+
+// write writes all rows of b to the open file, and completes that if it is full. No rows may wait.
+func (o *output) write(b *column.Batch) error {
+	f := o.file
 	vectors := make([]parquet.Vector, len(b.Columns))
 	for i := range b.Columns {
 		vectors[i] = parquet.Vector(b.Columns[i])
@@ -149,10 +177,6 @@ func (o *output) flush() error {
 		return err
 	}
 	f.Rows += int64(b.N)
-	for i, c := range b.Columns {
-		b.Columns[i] = column.Column{Ints: c.Ints[:0], Floats: c.Floats[:0], Texts: c.Texts[:0]}
-	}
-	b.N, o.bytes, o.writer.waiting = 0, 0, o.writer.waiting-o.bytes
 	if f.parquet.Size() >= o.writer.settings.fileSize {
 		return o.finish()
 	}
@@ -209,6 +233,16 @@ type statistics struct {
 }
 
 func extend[T int64 | float64](s *statistics, bounds []T, c *column.Column, values []T) []T {
+	if c.Nulls == nil && len(values) > 0 {
+		low, high := values[0], values[0]
+		for _, v := range values {
+			low, high = min(low, v), max(high, v)
+		}
+		if low <= high && bounds != nil { // else there is a NaN
+			bounds[0], bounds[1] = min(bounds[0], low), max(bounds[1], high)
+			return bounds
+		}
+	}
 	for i, v := range values {
 		switch {
 		case c.Nulls != nil && c.Null(i):

@@ -12,9 +12,11 @@ type removal struct {
 	// touches reports whether a manifest may have one, and has whether an entry of such a manifest is one.
 	touches func(m *manifest) bool
 	has     func(e *entry, spec []transform) bool
+	// again has the paths that the snapshot also adds, as after a restore from the middle of a copy that has since been committed.
+	again map[string]bool
 }
 
-var allFiles = removal{func(*manifest) bool { return true }, func(*entry, []transform) bool { return true }}
+var allFiles = removal{touches: func(*manifest) bool { return true }, has: func(*entry, []transform) bool { return true }}
 
 // removalOf selects some of a snapshot's files by their ids.
 func removalOf(files []liveFile, has func(id string) bool) removal {
@@ -22,7 +24,10 @@ func removalOf(files []liveFile, has func(id string) bool) removal {
 	for _, f := range files {
 		touched[f.manifest] = touched[f.manifest] || has(f.id())
 	}
-	return removal{func(m *manifest) bool { return touched[m.path] }, func(e *entry, _ []transform) bool { return has(e.id()) }}
+	return removal{
+		touches: func(m *manifest) bool { return touched[m.path] },
+		has:     func(e *entry, _ []transform) bool { return has(e.id()) },
+	}
 }
 
 // overwritten selects the files of the partitions that the committable has rows for. old are the manifests of the table.
@@ -39,8 +44,8 @@ func (c *commit) overwritten(t *table, old []manifest) (removal, error) {
 		partitions[partitionKey(id, f.values(spec))] = true
 	}
 	return removal{
-		func(m *manifest) bool { return m.spec == id },
-		func(e *entry, spec []transform) bool { return partitions[partitionKey(id, e.values(spec))] },
+		touches: func(m *manifest) bool { return m.spec == id },
+		has:     func(e *entry, spec []transform) bool { return partitions[partitionKey(id, e.values(spec))] },
 	}, err
 }
 
@@ -61,6 +66,9 @@ func (s *manifestSet) remove(old []manifest, r removal) (kept []manifest, remove
 			e.status = existing
 			if r.has(e, spec) {
 				e.status, e.snapshot, removed = deleted, s.snapshot, append(removed, e.dataFile)
+			}
+			if e.status == deleted && r.again[e.Path] { // other engines would delete the file when this snapshot expires
+				return nil
 			}
 			return s.add(m.spec, e)
 		}); err != nil {

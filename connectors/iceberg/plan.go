@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -124,10 +125,12 @@ type plannedFile struct {
 	before    flow.Time // see timeBounds.before
 }
 
+var errReplaced = errors.New("the table was replaced")
+
 func sameTable(t *table, uuid string) error {
 	if uuid != "" && t.UUID != uuid {
-		return permanentf("the table was replaced: its UUID is %s, and the job has been using %s; start the job without its checkpoint",
-			t.UUID, uuid)
+		return permanentf("%w: its UUID is %s, and the job has been using %s; start the job without its checkpoint",
+			errReplaced, t.UUID, uuid)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -230,6 +231,18 @@ func TestCopyReplacesRowsInOneCommit(t *testing.T) {
 	}
 }
 
+func TestCopyFailsIfItsFilesWereRemoved(t *testing.T) {
+	c := newReportCase(t, 2)
+	c.send(replica.Reload, c.source, column.Batch{})
+	c.commit(1, 2, "a")
+	check(t, os.RemoveAll(c.sink.catalog.Warehouse+"/db/t/data"))
+	c.send(replica.SnapshotEnd, c.source, column.Batch{})
+	c.barrier(false)
+	if err := c.committer.Commit(context.Background(), c.pending[0]); err == nil || !strings.Contains(err.Error(), "no longer exists") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRenamedTableIsCopiedToItsNewTarget(t *testing.T) {
 	c := newReportCase(t, 2)
 	c.commit(1, 1, "a")
@@ -251,7 +264,13 @@ func TestRenamedTableIsCopiedToItsNewTarget(t *testing.T) {
 func TestDroppedTargetIsCreatedByCopy(t *testing.T) {
 	c := newReportCase(t, 2)
 	c.commit(1, 1, "a")
+	c.put(1, 1, "b")
+	c.barrier(false)
 	check(t, Table{c.sink.catalog, "db", "t"}.Drop(context.Background()))
+	c.sink.config.SkipLostCommits = true
+	c.start(1, false)
+	c.commit(1, 1, "c")
+	c.wantStop("it was dropped or replaced")
 	c.send(replica.Reload, c.source, column.Batch{})
 	c.put(2, 2, "b")
 	c.send(replica.SnapshotEnd, c.source, column.Batch{})

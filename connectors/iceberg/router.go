@@ -44,11 +44,11 @@ func (s *IndexedSink) Extend(g *jobgraph.Graph, first *jobgraph.Node) {
 		return n
 	}
 	writers := add(first, "writer", &jobgraph.Node{
-		Kind: "iceberg-writer", Parallelism: s.parallelism, Format: indexFormat,
+		Kind: "iceberg-writer", Parallelism: s.parallelism, Format: "index of the keys of " + first.About.Writes,
 		New: func() operators.Operator { return &indexedWriter{sink: sink} },
 	}, writerOf, edgeRecord(pieceCodec{}))
 	add(writers, "committer", &jobgraph.Node{
-		Kind: first.Kind, Parallelism: 1, Format: "iceberg.commits/1",
+		Kind: first.Kind, Parallelism: 1, Format: "commits to " + first.About.Writes,
 		New: func() operators.Operator { return operators.NewSink[commitPart](sink) },
 	}, committerOf, edgeRecord(codec.MustFor[commitPart]()))
 }

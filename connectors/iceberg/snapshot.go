@@ -67,6 +67,10 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 	if err != nil {
 		return nil, written, err
 	}
+	gone.again = map[string]bool{}
+	for _, f := range c.committable.Files {
+		gone.again[f.Path] = true
+	}
 	out := manifestSet{table: t, snapshot: s.ID}
 	old, removed, err := out.remove(old, gone)
 	for _, f := range c.resolved {

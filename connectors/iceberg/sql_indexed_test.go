@@ -1,6 +1,7 @@
 package iceberg_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"github.com/weirstream/weir/connectors/iceberg"
 	"github.com/weirstream/weir/connectors/iceberg/internal/testserver"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -142,4 +145,36 @@ func TestSQLInRESTCatalog(t *testing.T) {
 	same(t, java("days", "read"), "5|a", "12|b", "6|null", "4|c")
 	testAlter(t, lake)
 	same(t, java("altered", "read"), "1.5|1|null|1|null", "2.5|5000000000|new|2|(3)")
+}
+
+// choosing is an engine whose new jobs get the newest plan. It only notes them.
+type choosing struct {
+	engine
+	job *session.Job
+}
+
+func (choosing) ChoosesPlan() bool { return true }
+
+func (e choosing) Start(_ context.Context, j session.Job) (session.Execution, error) {
+	*e.job = j
+	return e.engine, nil
+}
+
+// The state of release 0.4 selects the plan that it has had.
+func TestSQLKeepsReleasedSink(t *testing.T) {
+	const released = "Sink-f425986f82f32a82" // the UID in its checkpoints
+	var job session.Job
+	s := session.New(session.Config{Store: catalog.NewMemory(), Engine: choosing{job: &job}})
+	must(t, s.Run(t.Context(), hadoopCatalog(t.TempDir())+numbers+`CREATE TABLE prior (k BIGINT, c BIGINT, PRIMARY KEY (k) NOT ENFORCED);
+		INSERT INTO prior SELECT MOD(n, 300), COUNT(*) FROM numbers GROUP BY MOD(n, 300);`))
+	script, differs := session.OlderScript(job.Script)
+	older, err := session.Replay(job.Name, script, nil)
+	must(t, err)
+	nodes := older.Graph().Nodes
+	if !differs || nodes[len(nodes)-1].UID != released || len(job.Graph.Graph().Nodes) != len(nodes)+2 {
+		t.Errorf("the older plan ends with %s: %s", nodes[len(nodes)-1].UID, job.Script)
+	}
+	if !session.NeedsOlder(job.Graph, older, func(uid string) bool { return uid == released }) {
+		t.Error("a released savepoint gets the new plan")
+	}
 }

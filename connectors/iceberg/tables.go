@@ -25,12 +25,10 @@ func WriteTables(in stream.Stream[replica.Batch], c SinkConfig, o replica.Option
 	pieces = pieces.WithCodec(pieceCodec{}).PartitionBy(writerOf)
 	inputs := []stream.OperatorInput{stream.AsOperatorInput(pieces, nil)}
 	parts := stream.AddOperator[commitPart]("iceberg-writer", inputs, func(n *jobgraph.Node) {
-		n.New, n.Format = func() operators.Operator { return &indexedWriter{sink: sink} }, indexFormat
+		n.New, n.Format = func() operators.Operator { return &indexedWriter{sink: sink} }, "iceberg.index/1"
 	}, stream.UID(o.UID+"writer"), stream.Name("Iceberg writer"))
 	parts.PartitionBy(committerOf).To(sink, stream.Parallelism(1), stream.UID(o.UID+"committer"), stream.Name(o.Name))
 }
-
-const indexFormat = "iceberg.index/1"
 
 // Barriers never overtake the records of these partitionings, unless the operator after them is fixed at one subtask.
 func writerOf(p *piece, n int) int     { return p.Subtask % n }

@@ -18,7 +18,6 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -148,11 +147,18 @@ func wideRows(source *replica.Table, first, n int64) column.Batch {
 	return b.Take()
 }
 
-func TestThousandTables(t *testing.T) {
-	OutsideCI(t)
+// newChainedJob has one writer, which gets the pieces directly: a harness would keep them.
+func newChainedJob(t testing.TB) *tablesJob {
 	j := newTablesJob(t, replica.Evolve)
 	j.options.Properties = nil
 	j.start(1, false)
+	j.own.emit = func(p *piece, _ flow.Time) { j.operators[len(j.operators)-1].take(p) }
+	return j
+}
+
+func TestThousandTables(t *testing.T) {
+	OutsideCI(t)
+	j := newChainedJob(t)
 	var peak uint64
 	measure := func() {
 		var m runtime.MemStats
@@ -162,7 +168,7 @@ func TestThousandTables(t *testing.T) {
 	}
 	for id := range uint64(1000) {
 		source := wideTable(id)
-		j.send(replica.Rows, source, wideRows(source, 0, 500))
+		check(t, j.own.take(&replica.Batch{Table: source, Rows: wideRows(source, 0, 500)}))
 	}
 	measure()
 	j.barrier(false)
@@ -185,19 +191,14 @@ func BenchmarkTablesSnapshot(b *testing.B) {
 	for i := range int64(200) {
 		batches = append(batches, wideRows(source, i*column.BatchRows, column.BatchRows))
 	}
-	j := newTablesJob(b, replica.Evolve)
-	j.options.Properties = nil
-	j.start(1, false)
-	j.announce(source)
-	f := j.own.feeds[source.ID][0]
-	j.own.emit = func(p *piece, _ flow.Time) { operatortest.Push(j.writers[0], 0, *p, flow.MinTime) }
+	j := newChainedJob(b)
 	b.ResetTimer()
 	for i := 0; i*column.BatchRows < b.N; i++ {
 		rows := &batches[i%len(batches)]
 		for row := range rows.N {
 			rows.Columns[0].Ints[row] = int64(i*column.BatchRows + row)
 		}
-		check(b, j.own.distribute(f, rows))
+		check(b, j.own.take(&replica.Batch{Table: source, Rows: *rows}))
 	}
 	j.commitAll()
 }

@@ -43,6 +43,7 @@ type tablesJob struct {
 	own         *distributor
 	distributor *operatortest.Harness
 	writers     []*operatortest.Harness
+	operators   []*indexedWriter // of writers
 	gatherer    connectors.Writer[commitPart]
 	committer   connectors.Committer
 	snapshots   []*operatortest.Snapshot // of the last checkpoint: the distributor's, then the writers'
@@ -71,6 +72,7 @@ func (j *tablesJob) start(parallelism int, disk bool) {
 		own, ofWriters = j.snapshots[:1], j.snapshots[1:]
 	}
 	d := &distributor{sink: j.sink, options: j.options}
+	j.operators = nil
 	j.distributor, j.writers = operatortest.Open(j.t, operatortest.Setup{New: func() operators.Operator { return d }, Restore: own}), nil
 	j.own = d
 	d.ctx.Log = slog.New(slog.NewTextHandler(&j.log, nil))
@@ -78,7 +80,8 @@ func (j *tablesJob) start(parallelism int, disk bool) {
 	for i := range parallelism {
 		j.writers = append(j.writers, operatortest.Open(j.t, operatortest.Setup{
 			New: func() operators.Operator {
-				return &indexedWriter{sink: j.sink, series: fmt.Sprint("series", j.attempt)}
+				j.operators = append(j.operators, &indexedWriter{sink: j.sink, series: fmt.Sprint("series", j.attempt)})
+				return j.operators[len(j.operators)-1]
 			},
 			Subtask: i, Parallelism: parallelism, Restore: ofWriters, Disk: disk,
 		}))

@@ -25,6 +25,8 @@ type target struct {
 	Names map[uint64]string `json:"names"`
 	// Copying is the ID of the source whose new copy is held back; nil for none.
 	Copying *uint64 `json:"copying,omitempty"`
+
+	confirmed bool // this attempt has loaded the table
 }
 
 func (t *target) isFed(id int) bool {
