@@ -262,7 +262,8 @@ func (d Definition) draft() (*draft, error) {
 		return nil, err
 	}
 	s := settings{job: d.Properties}
-	if out.version = int(s.number("format-version", defaultVersion, 1)); out.version > newestVersion {
+	out.version = int(s.number("format-version", defaultVersion, 1))
+	if out.version > newestVersion {
 		return nil, fmt.Errorf("format version %d is not supported; 'format-version' takes 1 to %d", out.version, newestVersion)
 	}
 	maps.Copy(out.properties, d.Properties)
