@@ -37,6 +37,7 @@ func randomTable(rng *rand.Rand, more ...string) string {
 type sqlHistory struct {
 	*servertest.Database
 	postgres bool
+	queries  int
 }
 
 func newSQLHistory(t *testing.T, postgres bool) *sqlHistory {
@@ -154,7 +155,8 @@ func (s *sqlHistory) mark(n int) error {
 
 // rows returns the rows of a query, and then its columns, as dump.py has them.
 func (s *sqlHistory) rows(query string) (lines []string, _ error) {
-	rows, err := s.DB.Query(query)
+	s.queries++
+	rows, err := s.DB.Query(fmt.Sprint(query, " -- ", s.queries)) // a prepared statement would keep the old columns
 	if err != nil {
 		return nil, err
 	}

@@ -166,9 +166,12 @@ func (h *history) checkJob() {
 
 func (h *history) step() {
 	h.checkJob()
-	if text, err := h.db.change(h.rng); err == nil {
-		h.note("changes", text)
-	} else {
+	for range 10 {
+		text, err := h.db.change(h.rng)
+		if err == nil {
+			h.note("changes", text)
+			break
+		}
 		h.note("refused", fmt.Sprint(text, ": ", err))
 	}
 	switch n := h.rng.IntN(300); {
