@@ -54,6 +54,8 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		if kind, changes := changeKind(e.Kind); changes {
 			c.change(kind, e)
+		} else if e.Kind == database.EventConsistent {
+			c.logUnmatchedRules()
 		} else if e.Table != nil && !c.stops.Stopped(e.Table.ID) {
 			c.take(e)
 		}
@@ -70,6 +72,20 @@ func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 func (c *converter) stop(t *replica.Table, reason error) {
 	if err := c.stops.Stop(t, reason); err != nil {
 		c.ctx.Fail(err)
+	}
+}
+
+// logUnmatchedRules warns of routes and transforms without a table. A stopped table may not be among those that it knows.
+func (c *converter) logUnmatchedRules() {
+	if c.stops.States() != nil {
+		return
+	}
+	var ids []string
+	for _, t := range c.tables {
+		ids = append(ids, t.Source)
+	}
+	for _, warning := range c.unmatchedRules(ids) {
+		c.ctx.Log.Warn(warning)
 	}
 }
 
@@ -163,6 +179,7 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	switch {
 	case err == nil:
 		c.emit(&replica.Batch{Kind: kind, Table: t.Table}, flow.MinTime)
+		c.noteRename(e, t.mappedTable)
 	case kind == replica.Drop: // the sink may know it from an earlier attempt
 		c.emit(&replica.Batch{Kind: kind, Table: c.nameOf(e.Table)}, flow.MinTime)
 	default:

@@ -6,8 +6,11 @@
 // types.go, mapping.go, convert.go (the operator that turns the source's events into batches) with rows.go, evaluate.go, the sinks
 // values.go, iceberg.go and kafka.go with messages.go, check.go.
 //
+// For a running job: status.go reads its checkpoints, renames.go has renamed tables copied, and verify.go compares the source with the
+// targets, through verify_read.go and checksums.go.
+//
 // Invariants:
 //
-//	I1  A key is honoured, or refused with its name and line.
+//	I1  A key is honoured, or else refused or reported as ignored, with its name and line.
 //	I2  No error contains the value of a secret, and Parse resolves no reference to one.
 package pipeline

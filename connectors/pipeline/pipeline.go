@@ -24,6 +24,7 @@ type Pipeline struct {
 	fileName   string
 	file       file
 	references []string // to secrets, as the text spells them
+	reloads    []database.Recopy
 }
 
 // Parse reads and validates a pipeline file, without connecting to anything. name is for errors, which have line numbers.
@@ -65,6 +66,7 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.capture.Recopies = func() []database.Recopy { return append(d.renames.list(), p.reloads...) }
 	job, uid := stream.NewJob(JobName), d.options.UID
 	events := stream.FromStrict(job, d.events(), stream.NoWatermarks[database.Event](),
 		replica.Single, stream.UID(uid+"source"), stream.Name(d.sourceName))
@@ -84,6 +86,7 @@ type definition struct {
 	transforms []transformRule
 	sink       sink
 	options    replica.Options
+	renames    renames
 }
 
 func (p *Pipeline) define(resolve func(reference string) (string, error)) (*definition, error) {

@@ -1,0 +1,43 @@
+package pipeline
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/connectors/database"
+)
+
+// renames passes requests from the converter back to the source in the same slot: a table whose new name leads to other targets is
+// copied into those. The requests are no state. If one is lost in a failure, the sink keeps the table stopped until it is reloaded.
+type renames struct {
+	// mu guards requests, which the source reads on a goroutine of its own.
+	mu       sync.Mutex
+	requests []database.Recopy
+}
+
+func (r *renames) list() []database.Recopy {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.requests)
+}
+
+// noteRename asks for a new copy of a table if an EventSchema gives it another target.
+func (c *converter) noteRename(e *database.Event, t *mappedTable) {
+	if _, lake := c.sink.(icebergSink); !lake { // the other sinks rename their tables, or keep none
+		return
+	}
+	if e.Previous == nil || e.Previous.TableName == e.Table.TableName || !c.options.Snapshots {
+		return
+	}
+	if before, err := c.targets(e.Previous.TableName); err == nil && slices.Equal(before, t.Targets) { // without a route it had no target
+		return
+	}
+	c.ctx.Log.Info("a renamed table is copied into its new targets", "table", t.Source, "targets", t.Targets)
+	r := &c.renames
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.requests = slices.DeleteFunc(r.requests, func(old database.Recopy) bool { return old.Table == e.Previous.TableName })
+	id := fmt.Sprintf("renamed/%s/%d", t.Source, c.now().UnixMilli())
+	r.requests = append(r.requests, database.Recopy{ID: id, Table: e.Table.TableName})
+}
