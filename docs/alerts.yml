@@ -39,6 +39,13 @@ groups:
         annotations:
           summary: '{{ $labels.job_name }} went back past a damaged checkpoint, so output that it had committed may be there twice.'
           do: weir why {{ $labels.job_name }}
+      - alert: WeirPipelineHasStoppedTables
+        expr: weir_jobmanager_job_stopped_tables > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job_name }} no longer copies {{ $value }} of its tables, so their targets are out of date.'
+          do: weir pipeline status {{ $labels.job_name }}
       - alert: WeirCannotDeleteCheckpoints
         expr: weir_jobmanager_job_undeleted_checkpoints > 0
         for: 10m

@@ -88,6 +88,12 @@ func (r *request) diagnose(j *Job, c *Checkpoints, now flow.Time) *Diagnosis {
 		d.addFaults(c, r.fullDisks())
 	}
 	d.Faults = append(d.Faults, storeFaults(j, c)...)
+	if f := stoppedTables(j); f != nil {
+		d.Faults = append(d.Faults, *f)
+		if d.Answer.Kind != failed {
+			d.Answer = *f
+		}
+	}
 	return d
 }
 

@@ -53,6 +53,8 @@ type Job struct {
 	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table.
 	TablesRead    []string `json:"tables-read,omitempty"`
 	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes
+	// StoppedTables are the tables that a running pipeline no longer copies.
+	StoppedTables []PipelineTable `json:"stopped-tables,omitempty"`
 }
 
 // TaskCounts counts subtasks by Flink's states.

@@ -2006,6 +2006,59 @@ paths:
       summary: Recent log lines about a job, from all members.
     parameters:
       - $ref: '#/components/parameters/jobid'
+  /weir/v1/jobs/{jobid}/pipeline:
+    get:
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Pipeline'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: The tables of a pipeline, as of its last checkpoint.
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+  /weir/v1/jobs/{jobid}/pipeline/tables/{source}/reload:
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+      - $ref: '#/components/parameters/source'
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReloadRequest'
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Triggered'
+          description: Started.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Trigger a new copy of one table of a pipeline, which also resumes a stopped table. It is done when the copy has begun.
+  /weir/v1/jobs/{jobid}/pipeline/verify:
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ComparisonRequest'
+      responses:
+        "200":
+          content:
+            application/x-ndjson:
+              schema:
+                type: string
+          description: 'Lines of JSON: some with progress, and last one with result or with error.'
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Compares the tables of a pipeline with their targets while it runs, and names the keys that differ.
   /weir/v1/jobs/{jobid}/rescale:
     parameters:
       - $ref: '#/components/parameters/jobid'
@@ -2131,7 +2184,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: The status of a savepoint, a stop or a rescale.
+      summary: The status of a savepoint, a stop, a rescale or the reload of a table.
     parameters:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/triggerid'
@@ -2380,7 +2433,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: Turns SQL, a Python program or an executable into a submission, without starting it.
+      summary: Turns SQL, a pipeline file, a Python program or an executable into a submission, without starting it.
   /weir/v1/programs:
     get:
       responses:
@@ -2658,6 +2711,13 @@ components:
       description: The rescaleUuid of a rescale in the history.
       in: path
       name: rescaleuuid
+      required: true
+      schema:
+        type: string
+    source:
+      description: A table of a pipeline's source, such as public.orders.
+      in: path
+      name: source
       required: true
       schema:
         type: string
@@ -3304,6 +3364,16 @@ components:
         - free
         - started
       type: object
+    ComparisonRequest:
+      additionalProperties: false
+      description: The body of POST /weir/v1/jobs/{jobid}/pipeline/verify.
+      properties:
+        tables:
+          description: Names of the source's tables, or of targets. The default is all.
+          items:
+            type: string
+          type: array
+      type: object
     Completion:
       additionalProperties: false
       description: The body of POST /weir/v1/executables/{digest}.
@@ -3651,7 +3721,7 @@ components:
           description: Sentences of their own
           type: string
         page:
-          description: 'page of the job that tells more: why, checkpoints, failures, or "" for its graph.'
+          description: 'page of the job that tells more: why, checkpoints, failures, tables, or "" for its graph.'
           type: string
         since:
           description: When it began, 0 where that is not known.
@@ -6514,6 +6584,11 @@ components:
           type: integer
         state:
           $ref: '#/components/schemas/JobState'
+        stopped-tables:
+          description: The tables that a running pipeline no longer copies.
+          items:
+            $ref: '#/components/schemas/PipelineTable'
+          type: array
         tables-read:
           description: The SQL tables that it scans or looks up, as catalog.database.table.
           items:
@@ -7208,6 +7283,92 @@ components:
         - default
         - doc
       type: object
+    Pipeline:
+      additionalProperties: false
+      description: The response to GET /weir/v1/jobs/{jobid}/pipeline.
+      properties:
+        checkpoint:
+          description: The one that the tables are described by; 0 if the job has none.
+          format: int64
+          type: integer
+        completed:
+          description: (milliseconds since the epoch)
+          format: int64
+          type: integer
+        leftovers:
+          description: leftovers says what remains on the source when the job has ended, and how to remove it.
+          type: string
+        stalled:
+          description: The error after which the source is trying to connect again.
+          type: string
+        tables:
+          description: By name
+          items:
+            $ref: '#/components/schemas/PipelineTable'
+          type: array
+      required:
+        - checkpoint
+        - completed
+        - tables
+      type: object
+    PipelineTable:
+      additionalProperties: false
+      description: One table of a pipeline's source.
+      properties:
+        changed:
+          description: (milliseconds since the epoch)
+          format: int64
+          type: integer
+        changes:
+          description: changes counts its inserts, updates and deletes. The last was committed at Changed, and read Lag milliseconds later.
+          format: int64
+          type: integer
+        estimated-rows:
+          format: int64
+          type: integer
+        lag:
+          format: int64
+          type: integer
+        name:
+          type: string
+        phase:
+          enum:
+            - waiting
+            - copying
+            - catching-up
+            - following
+            - copied
+            - stopped
+          type: string
+        reason:
+          description: reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded.
+          type: string
+        rows:
+          description: rows counts the rows of its newest snapshot, of about EstimatedRows.
+          format: int64
+          type: integer
+        schema-change:
+          description: schema-change describes its last schema change, which was read at SchemaChanged.
+          type: string
+        schema-changed:
+          description: (milliseconds since the epoch)
+          format: int64
+          type: integer
+        since:
+          description: (milliseconds since the epoch)
+          format: int64
+          type: integer
+        targets:
+          items:
+            type: string
+          type: array
+      required:
+        - name
+        - phase
+        - rows
+        - changes
+        - lag
+      type: object
     Preparation:
       additionalProperties: false
       description: The body of POST /weir/v1/prepare.
@@ -7226,9 +7387,10 @@ components:
             - executable
             - sql
             - python
+            - pipeline
           type: string
         location:
-          description: A path on the leader's machine, or an HTTP URL. SQL may be given as Text instead.
+          description: A path on the leader's machine, or an HTTP URL. SQL or a pipeline may be given as Text instead.
           type: string
         previous:
           allOf:
@@ -7239,7 +7401,7 @@ components:
             - $ref: '#/components/schemas/Submission'
           description: submission has the rest. For SQL and Python, its Settings are those of the session. The job is compared with the state in its FromSavepoint.
         text:
-          description: SQL, instead of a location
+          description: The script or pipeline file, instead of a location
           type: string
       required:
         - kind
@@ -7327,11 +7489,12 @@ components:
           description: error, and the HTTP status it would have had.
           type: string
         kind:
-          description: Savepoint, stop or rescale
+          description: Savepoint, stop, rescale or reload
           enum:
             - savepoint
             - stop
             - rescale
+            - reload
           type: string
         location:
           description: location of the savepoint, once it is done.
@@ -7388,6 +7551,15 @@ components:
         - records-out
         - bytes-in
         - bytes-out
+      type: object
+    ReloadRequest:
+      additionalProperties: false
+      description: The body of POST /weir/v1/jobs/{jobid}/pipeline/tables/{source}/reload.
+      properties:
+        trigger-id:
+          description: trigger-id, 32 hex digits of the client's own, makes the request safe to repeat.
+          pattern: ^[0-9a-f]{32}$
+          type: string
       type: object
     RescaleRequest:
       additionalProperties: false

@@ -105,6 +105,7 @@ var pathParams = []param{
 	{name: "piece", kind: "integer", doc: "A piece of the file, from 0."},
 	{name: "program", kind: "string", doc: "The name of a job in the binary."},
 	{name: "rescaleuuid", kind: "string", doc: "The rescaleUuid of a rescale in the history."},
+	{name: "source", kind: "string", doc: "A table of a pipeline's source, such as public.orders."},
 	{name: "subtaskindex", kind: "integer", doc: "A subtask of the vertex, from 0."},
 	{name: "table", kind: "string", doc: "A materialized table, as catalog.database.table."},
 	{name: "taskmanagerid", kind: "string", doc: "A taskmanager: the name of its member."},

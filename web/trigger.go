@@ -19,6 +19,7 @@ const (
 	checkpointTrigger triggerKind = "checkpoint"
 	stopTrigger       triggerKind = "stop"
 	rescaleTrigger    triggerKind = "rescale"
+	reloadTrigger     triggerKind = "reload"
 	disposalTrigger   triggerKind = "removal"
 )
 

@@ -35,7 +35,7 @@ type Finding struct {
 	More    string `json:"more,omitempty"` // sentences of their own
 	// Since is when it began, 0 where that is not known.
 	Since flow.Time `json:"since,omitempty"`
-	// Page of the job that tells more: why, checkpoints, failures, or "" for its graph.
+	// Page of the job that tells more: why, checkpoints, failures, tables, or "" for its graph.
 	Page string `json:"page,omitempty"`
 }
 
@@ -404,6 +404,9 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 		wrong = append(wrong, about(timeHeld, a.Text, "why", a.Since))
 	}
 	if f, _ := checkpointFault(&full, &c, now); f != nil && d.Answer.Kind != failed {
+		wrong = append(wrong, about(failed, strings.TrimPrefix(f.Text, "This job "), f.Page, f.Since))
+	}
+	if f := stoppedTables(&full); f != nil {
 		wrong = append(wrong, about(failed, strings.TrimPrefix(f.Text, "This job "), f.Page, f.Since))
 	}
 	for _, f := range storeFaults(&full, &c) {

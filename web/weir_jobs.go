@@ -39,7 +39,7 @@ func init() {
 		},
 		route{
 			method: get, path: "/weir/v1/jobs/{jobid}/triggers/{triggerid}", leader: true, answer: getTrigger, out: Progress{},
-			doc: "The status of a savepoint, a stop or a rescale.",
+			doc: "The status of a savepoint, a stop, a rescale or the reload of a table.",
 		},
 		route{
 			method: get, path: "/weir/v1/jobs/{jobid}/checkpoints", leader: true, answer: getCheckpoints, out: Checkpoints{},
@@ -98,7 +98,7 @@ type Triggered struct {
 
 // Progress is the answer to GET /weir/v1/jobs/{jobid}/triggers/{triggerid}.
 type Progress struct {
-	Kind string `json:"kind" enum:"savepoint,stop,rescale"` // savepoint, stop or rescale
+	Kind string `json:"kind" enum:"savepoint,stop,rescale,reload"` // savepoint, stop, rescale or reload
 	Done bool   `json:"done"`
 	// Location of the savepoint, once it is done.
 	Location string `json:"location,omitempty"`

@@ -10,7 +10,7 @@ func init() {
 	declare(
 		route{
 			method: post, path: "/weir/v1/prepare", leader: true, answer: postPrepare, in: Preparation{}, out: Prepared{},
-			doc: "Turns SQL, a Python program or an executable into a submission, without starting it.",
+			doc: "Turns SQL, a pipeline file, a Python program or an executable into a submission, without starting it.",
 		},
 		route{
 			method: post, path: "/weir/v1/checkpoints/newest", leader: true, answer: postNewest, in: Directories{}, out: Newest{},
@@ -37,14 +37,15 @@ const (
 	ExecutableJob = "executable"
 	SQLJob        = "sql"
 	PythonJob     = "python"
+	PipelineJob   = "pipeline"
 )
 
 // Preparation is the body of POST /weir/v1/prepare.
 type Preparation struct {
-	Kind string `json:"kind" enum:"built-in,executable,sql,python"`
-	// Location is a path on the leader's machine, or an HTTP URL. SQL may be given as Text instead.
+	Kind string `json:"kind" enum:"built-in,executable,sql,python,pipeline"`
+	// Location is a path on the leader's machine, or an HTTP URL. SQL or a pipeline may be given as Text instead.
 	Location string `json:"location,omitempty"`
-	Text     string `json:"text,omitempty"` // sQL, instead of a location
+	Text     string `json:"text,omitempty"` // the script or pipeline file, instead of a location
 	// Arguments are those of a jar or a Python program. Without a Location they are the options of "run -py".
 	Arguments []string `json:"arguments,omitempty"`
 	// Submission has the rest. For SQL and Python, its Settings are those of the session. The job is compared with the state in its

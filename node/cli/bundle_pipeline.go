@@ -3,15 +3,20 @@
 package cli
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/connectors/pipeline"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/web/client"
 )
 
 // runPipeline runs a pipeline file as the built-in job registry.Pipeline.
@@ -42,15 +47,79 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 	if !c.Flags().Changed("parallelism") {
 		f.parallelism = p.Parallelism
 	}
-	params := []string{registry.PipelineDefinition + "=" + p.JSON(), "name=" + p.Name}
+	reloads, err := f.reloads(p)
+	if err != nil {
+		return err
+	}
+	f.params = []string{registry.PipelineDefinition + "=" + p.JSON(), "name=" + p.Name, registry.PipelineReloads + "=" + reloads}
 	if f.local {
-		words := flagWords(c, func(fl *pflag.Flag) bool { return fl.Name != "restore" && fl.Name != "fail-after" })
-		f.again, f.params = commandLine(append(append([]string{"run", path}, words...), "--restore", "latest")...), params
+		for _, warning := range p.Ignored() { // a cluster returns them to the submitter
+			fmt.Fprintln(c.ErrOrStderr(), "warning:", warning)
+		}
+		words := flagWords(c, func(fl *pflag.Flag) bool {
+			return !slices.Contains([]string{"restore", "fail-after", "reload"}, fl.Name)
+		})
+		f.again = commandLine(append(append([]string{"run", path}, words...), "--restore", "latest")...)
 		return f.run(c.ErrOrStderr(), c.ErrOrStderr(), job)
 	}
-	if f.replace != "" {
-		return usageError{errors.New("--replace does not apply to a pipeline file: stop the job, and resume with --from-savepoint")}
+	return f.connect.with(c, func(s *session) error {
+		if f.replace != "" {
+			return f.replacePipeline(s, job)
+		}
+		return f.runOnCluster(s, []registry.Job{job}, job.Name, true)
+	})
+}
+
+// reloads returns the requests of --reload as a parameter.
+func (f *runFlags) reloads(p *pipeline.Pipeline) (string, error) {
+	if len(f.reload) == 0 {
+		return "", nil
 	}
-	f.params = params
-	return f.connect.with(c, func(s *session) error { return f.runOnCluster(s, []registry.Job{job}, job.Name, true) })
+	if f.restore == "" && f.fromSavepoint == "" && f.replace == "" {
+		return "", usageError{errors.New("--reload needs --restore, --from-savepoint or --replace: a new pipeline copies all tables anyway")}
+	}
+	var all []cdcreport.Reload
+	for _, table := range f.reload {
+		r := cdcreport.Reload{ID: client.NewKey(), Table: table}
+		if err := p.Reload(r.ID, r.Table); err != nil {
+			return "", usageError{fmt.Errorf("--reload: %w", err)}
+		}
+		all = append(all, r)
+	}
+	text, err := json.Marshal(all)
+	return string(text), err
+}
+
+// replacePipeline upgrades a running pipeline to another file. It keeps the job's settings, unless the flags change them.
+func (f *runFlags) replacePipeline(s *session, job registry.Job) error {
+	if f.fromSavepoint != "" {
+		return usageError{errors.New("--replace takes a savepoint of its own: omit --from-savepoint")}
+	}
+	old, err := s.job(f.replace, liveJob)
+	if err == nil {
+		old, err = s.Job(s.ctx, old.ID)
+	}
+	if err != nil {
+		return err
+	}
+	if old.Config.Program != registry.Pipeline {
+		return fmt.Errorf("job %s is not a pipeline", old.ID)
+	}
+	was := submittedAs(old)
+	next, _, err := f.submission([]registry.Job{job}, job.Name, true)
+	if err != nil {
+		return err
+	}
+	settings := map[string]string{}
+	maps.Copy(settings, was.Settings)
+	maps.Copy(settings, next.Settings)
+	next.Settings, next.Key = settings, client.NewKey()
+	change, err := compareGraphs(s, old.ID, was, next)
+	if err == nil {
+		err = change.refusal(f.allowNonRestored)
+	}
+	if err != nil {
+		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+	}
+	return s.handOver(old, was, next, f.replaceTime, nil)
 }

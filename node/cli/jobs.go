@@ -58,7 +58,7 @@ func jobTable(jobs []web.Job, now time.Time, width int) string {
 	}
 	t := newTable("Job", "Name", "State", "×", "Restarts", "Started", "For", "")
 	for _, j := range jobs {
-		t.AppendRow(table.Row{j.ID, j.Name, j.State, j.Parallelism, j.Restarts, moment(j.Started), lasted(j, now), firstLine(j.Reason)})
+		t.AppendRow(table.Row{j.ID, j.Name, j.State, j.Parallelism, j.Restarts, moment(j.Started), lasted(j, now), listedReason(j)})
 	}
 	alignRight(t, 4, 5)
 	return t.fit(width, "Started", "Name", "Restarts")
@@ -136,6 +136,7 @@ func jobText(j web.Job, now time.Time, width int) string {
 	if len(j.Vertices) > 0 {
 		b.WriteString(vertexTable(j, width) + keyedStateTable(j, width))
 	}
+	b.WriteString(stoppedText(j.ID, j.StoppedTables, nil))
 	for i, f := range j.Failures {
 		if i == maxFailures {
 			fmt.Fprintf(&b, "  … and %d earlier failures\n", len(j.Failures)-maxFailures)
@@ -197,8 +198,9 @@ func subtaskStates(all []web.Subtask) string {
 // done is what commands that change a job print.
 type done struct {
 	Job       string `json:"job"`
-	Done      string `json:"done"` // cancelled, stopped, savepoint, rescaled, removed
+	Done      string `json:"done"` // cancelled, stopped, savepoint, rescaled, removed, reloading
 	Savepoint string `json:"savepoint,omitempty"`
+	Leftovers string `json:"leftovers,omitempty"` // of a pipeline, on its source
 }
 
 func cancelCommand() *cobra.Command {
@@ -220,7 +222,10 @@ func cancelCommand() *cobra.Command {
 		if j.State != "CANCELLED" {
 			return fmt.Errorf("job %s ended before it could be cancelled: it is %s", j.ID, j.State)
 		}
-		return s.print(done{Job: j.ID, Done: "cancelled"}, func() string { return "job " + j.ID + " is cancelled\n" })
+		left := s.leftovers(j)
+		return s.print(done{Job: j.ID, Done: "cancelled", Leftovers: left}, func() string {
+			return strings.TrimSpace("job "+j.ID+" is cancelled\n"+left) + "\n"
+		})
 	})
 }
 
@@ -247,8 +252,10 @@ func stopCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(done{j.ID, "stopped", at}, func() string {
-			return fmt.Sprintf("job %s has stopped; savepoint %s\nresume with: %s\n", j.ID, at, s.resumeLine(whole, at))
+		left := s.leftovers(whole)
+		return s.print(done{j.ID, "stopped", at, left}, func() string {
+			text := fmt.Sprintf("job %s has stopped; savepoint %s\nresume with: %s\n", j.ID, at, s.resumeLine(whole, at))
+			return strings.TrimSpace(text+left) + "\n"
 		})
 	})
 }
@@ -287,7 +294,7 @@ func savepointCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(done{j.ID, "savepoint", at}, func() string { return at + "\n" })
+		return s.print(done{Job: j.ID, Done: "savepoint", Savepoint: at}, func() string { return at + "\n" })
 	})
 }
 

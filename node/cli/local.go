@@ -34,6 +34,7 @@ import (
 
 // runFlags are the flags of node run.
 type runFlags struct {
+	reload  []string                // tables of a pipeline
 	started chan<- *local.Execution // gets a local job that has started; may be nil
 
 	local        bool
@@ -105,8 +106,8 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 			if len(args) == 1 && isPipeline(jobs, args[0]) {
 				return f.runPipeline(c, args[0])
 			}
-			if f.checkOnly {
-				return usageError{errors.New("--check needs a pipeline file, whose name ends in .yaml or .yml")}
+			if f.checkOnly || len(f.reload) > 0 {
+				return usageError{errors.New("--check and --reload need a pipeline file, whose name ends in .yaml or .yml")}
 			}
 			if len(args) > 0 && len(args) < 3 && isProgram(jobs, args[0]) {
 				return f.program(c, args)
@@ -153,6 +154,8 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 	fl.DurationVar(&f.failAfter, "fail-after", 0, "make a subtask panic after this long, to test recovery")
 	fl.BoolVar(&f.verify, "verify", false, "when the job finishes, compare its committed output with a sequential computation")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
+	fl.StringArrayVar(&f.reload, "reload", nil, "with a pipeline file that resumes from a checkpoint or savepoint: a table to copy again; "+
+		"may be repeated")
 	fl.BoolVar(&f.checkOnly, "check", false, "with a pipeline file: test its connections and rights, print its tables, and run nothing")
 	f.addCluster(c)
 	completeParams(c, jobs)

@@ -61,8 +61,8 @@ func (f *runFlags) addCluster(c *cobra.Command) {
 	fl.BoolVarP(&f.detached, "detached", "d", false, "on a cluster: submit the job, print its id, and return without waiting")
 	fl.StringVar(&f.fromSavepoint, "from-savepoint", "", "on a cluster: savepoint or checkpoint to resume from: a name in the "+
 		"checkpoint store, an absolute path shared by all nodes, or s3://bucket/path")
-	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade to PROGRAM; it stops with a savepoint, from which "+
-		"the new version resumes")
+	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade to PROGRAM or PIPELINE.yaml; it stops with a "+
+		"savepoint, from which the new version resumes")
 	fl.DurationVar(&f.replaceTime, "replace-timeout", replaceTime, "with --replace: roll back to the old version if the new one "+
 		"completes no checkpoint within this time")
 	fl.StringArrayVar(&f.also, "also", nil, "on a cluster: a build of PROGRAM for nodes with another OS or architecture; may be repeated")

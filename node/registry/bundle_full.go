@@ -3,14 +3,27 @@
 package registry
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/connectors/pipeline"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/stream"
 )
 
-func buildPipeline(definition string) (*stream.Job, error) {
+// ParsePipeline is pipeline.Parse.
+func ParsePipeline(name, text string) (*PipelineFile, error) {
+	p, err := pipeline.Parse(name, text)
+	if err != nil {
+		return nil, err
+	}
+	return &PipelineFile{p.Name, p.Parallelism, p}, nil
+}
+
+func buildPipeline(params map[string]string) (*stream.Job, error) {
+	definition := params[PipelineDefinition]
 	var form struct{ Source, Sink map[string]string }
 	if json.Unmarshal([]byte(definition), &form) != nil { // in any other form, its passwords would not be masked
 		return nil, errors.New("the definition of a pipeline must be JSON whose values are strings; node run FILE.yaml converts a file")
@@ -18,6 +31,15 @@ func buildPipeline(definition string) (*stream.Job, error) {
 	p, err := pipeline.Parse("the definition", definition)
 	if err != nil {
 		return nil, err
+	}
+	var reloads []cdcreport.Reload
+	if err := json.Unmarshal([]byte(cmp.Or(params[PipelineReloads], "[]")), &reloads); err != nil {
+		return nil, fmt.Errorf("%s: %w", PipelineReloads, err)
+	}
+	for _, r := range reloads {
+		if err := p.Reload(r.ID, r.Table); err != nil {
+			return nil, err
+		}
 	}
 	return p.Job()
 }

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-func buildPipeline(string) (*stream.Job, error) {
-	return nil, errors.New("this binary has no pipelines: build it without -tags weir_lean")
+var errNoPipelines = errors.New("this binary has no pipelines: build it without -tags weir_lean")
+
+// ParsePipeline fails in a lean binary.
+func ParsePipeline(string, string) (*PipelineFile, error) { return nil, errNoPipelines }
+
+func buildPipeline(map[string]string) (*stream.Job, error) {
+	return nil, errNoPipelines
 }

@@ -2,6 +2,7 @@ package sqlengine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,7 +17,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/jars/tablebridge"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/results"
 	sql "github.com/weirstream/weir/sql/session"
@@ -87,6 +90,24 @@ func PlanScript(ctx context.Context, c *client.Client, script string, settings s
 		return web.Prepared{}, err
 	}
 	return onlyJob(jobs, notes)
+}
+
+// PlanPipeline returns the submission of a pipeline file. settings are those of a session, and parallelism is 0 for the file's.
+func PlanPipeline(text string, parallelism int, settings sql.Settings) (web.Prepared, error) {
+	p, err := registry.ParsePipeline("the pipeline file", text)
+	if err != nil {
+		return web.Prepared{}, err
+	}
+	s := web.Submission{Program: registry.Pipeline, Parallelism: cmp.Or(parallelism, p.Parallelism)}
+	s.Params = map[string]string{registry.PipelineDefinition: p.JSON(), "name": cmp.Or(settings[jobconfig.Name], p.Name)}
+	s.Settings, _ = jobSettings(settings)
+	notes := p.Ignored()
+	for _, key := range slices.Sorted(maps.Keys(jobconfig.Normalize(settings))) {
+		if _, used := s.Settings[key]; !used && key != jobconfig.Name {
+			notes = append(notes, "the setting "+key+" has no effect on a pipeline")
+		}
+	}
+	return web.Prepared{Submission: s, Notes: notes}, nil
 }
 
 func onlyJob(jobs []web.Submission, notes []string) (web.Prepared, error) {

@@ -53,6 +53,7 @@ type API struct {
 	*commands
 	*submissions
 	*stored
+	*pipelines
 	*telemetry
 
 	extend   sync.Once
@@ -71,6 +72,7 @@ var _ interface {
 	web.LiveSettings
 	web.LossHistory
 	web.MBeans
+	web.Pipelines
 	web.RescaleHistory
 	web.SavepointRemover
 	web.Scaler
@@ -95,6 +97,11 @@ func New(scope *proc.Scope, p Parts) *API {
 			Scope: scope, meta: meta, loader: p.Loader, dispatcher: p.Dispatcher, sweeper: p.Sweeper, host: p.Host, access: p.Access, env: env,
 		},
 		stored: &stored{Scope: scope, meta: meta, storage: p.Storage, owners: p.Owners},
+	}
+	a.pipelines = newPipelines(scope, a.commands)
+	a.jobs.pipelines = a.pipelines
+	if scope.Set.Roles.Has(cluster.JobManager) {
+		scope.Go(a.watchPipelines)
 	}
 	a.telemetry = &telemetry{
 		Scope: scope, ActorTree: p.Actors, Monitor: p.Monitor, Recorder: p.Recorder, DiskWatch: p.Disks, meta: meta, ring: p.Ring,

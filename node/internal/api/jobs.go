@@ -27,6 +27,7 @@ type jobs struct {
 	events     *observe.Events
 	peers      *peers.Peers
 	env        *actors.Env
+	pipelines  *pipelines
 }
 
 // Leading implements web.Node.
@@ -77,7 +78,7 @@ func (a *jobs) job(j metadata.Job) web.Job {
 	if s := a.env.Jobs.Status(j.ID); j.Ended == 0 && s.Attempt > 0 {
 		w.State, w.Reason, w.Attempt, w.Restarts = web.JobState(s.State.String()), s.Reason, int64(s.Attempt), int64(s.Restarts)
 	}
-	w.Reason = secret.Scrub(w.Reason)
+	w.Reason, w.StoppedTables = secret.Scrub(w.Reason), a.pipelines.stoppedTables(j.ID)
 	return w
 }
 
@@ -112,7 +113,7 @@ func (a *jobs) Warnings(id string) []string {
 	if !ok {
 		return nil
 	}
-	warnings := a.dispatcher.Warnings(j)
+	warnings := append(a.dispatcher.Warnings(j), a.pipelines.ignoredKeys(j)...)
 	if spec, ok := a.env.Jobs.Spec(j.ID); ok && spec.Graph != nil {
 		warnings = append(warnings, spec.Graph.Notes()...)
 	}

@@ -95,6 +95,9 @@ func (a *submissions) given(ctx context.Context, s web.Submission) (registry.Job
 // Graph implements web.Jobs.
 func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, error) {
 	s, err := a.resolveJar(ctx, s)
+	if err == nil {
+		s, err = withPipelineFile(s)
+	}
 	if err != nil {
 		return web.Graph{}, err
 	}
@@ -158,6 +161,9 @@ func (a *submissions) codeFor(ctx context.Context, s web.Submission) (actors.Cod
 // Submit implements web.Commands.
 func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string, error) {
 	s, err := a.resolveJar(ctx, asked)
+	if err == nil {
+		s, err = withPipelineFile(s)
+	}
 	if err != nil {
 		return "", err
 	}

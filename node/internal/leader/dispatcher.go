@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"errors"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster"
@@ -103,6 +104,23 @@ func (d *Dispatcher) Rescale(ctx context.Context, m actors.RescaleJob) (err erro
 		}
 		return s.State == scheduler.Running && s.Attempt > before || s.State.Terminal(), nil
 	})
+}
+
+// ChangeParam gives a job another value of a parameter that has no secret, and that its graph does not depend on. The job restarts from a
+// new checkpoint with it. The value is recorded first, so that the next leader has it.
+func (d *Dispatcher) ChangeParam(ctx context.Context, id flow.JobID, name, value string) error {
+	var before map[string]string
+	err := d.meta.change(d.meta.Term(), id, func(_ *metadata.Job, o *JobOptions) {
+		before, o.Params = o.Params, overridden(o.Params, map[string]string{name: value})
+	})
+	if err != nil {
+		return web.Conflictf("job %s: %v", id, err)
+	}
+	m := actors.RescaleJob{Job: id, Params: []actors.Param{{Name: name, Value: value}}, Request: cluster.NewIncarnation()}
+	if _, err = d.Ask(ctx, id, m.Request, m); errors.As(err, new(*web.Conflict)) { // it was refused, and must not take effect later
+		err = errors.Join(err, d.meta.change(d.meta.Term(), id, func(_ *metadata.Job, o *JobOptions) { o.Params = before }))
+	}
+	return err
 }
 
 // GraphOf is the graph as the job's master has it; of a job that was over before this node led it is built again.

@@ -191,6 +191,9 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 		secret.Learn(k, v)
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
+	for _, name := range slices.Sorted(maps.Keys(o.Params)) {
+		code = code.WithParams([]actors.Param{{Name: name, Value: o.Params[name]}})
+	}
 	code.Program = j.Program
 	code = code.WithModes(settings.Modes(o.Settings))
 	code = code.With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})

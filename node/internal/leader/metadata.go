@@ -141,6 +141,7 @@ type JobOptions struct {
 	Scaling      jobgraph.Scaling      `json:",omitzero"`  // the parallelism of single operators
 	Requirements map[string]web.Bounds `json:",omitempty"` // Flink's resource requirements, by UID
 	Fallback     actors.Fallback       `json:",omitzero"`  // the latest, so that it outlives the leader that saw it
+	Params       map[string]string     `json:",omitempty"` // changed while the job ran; they have no secrets
 }
 
 // OptionsOf are those of a job's record. What cannot be read was refused when the job was submitted.

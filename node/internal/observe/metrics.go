@@ -117,6 +117,7 @@ func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metri
 	}
 	addNumbers(set, jobManagerScope, web.ClusterNumbers(), &o, node)
 	undeleted := own(set, jobScope, "undeleted_checkpoints", "Old checkpoints that the store has refused to delete.")
+	stopped := own(set, jobScope, "stopped_tables", "Tables that a pipeline no longer copies, because of a change that it cannot apply.")
 	for _, j := range m.cluster.LiveJobs(ctx) {
 		labels, number := jobLabels(node, j.Job), 0
 		addNumbers(set, jobScope, web.JobNumbers(), j, labels)
@@ -124,6 +125,7 @@ func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metri
 			number = u.Number
 		}
 		undeleted.Add(float64(number), labels)
+		stopped.Add(float64(len(j.Job.StoppedTables)), labels)
 	}
 	return m.addFallbacks(ctx, set, node)
 }

@@ -133,6 +133,13 @@ func (a *Cluster) submissionOf(ctx context.Context, own *client.Client, p web.Pr
 			}
 		}
 		return sqlengine.PlanScript(ctx, own, p.Text, session)
+	case web.PipelineJob:
+		if file != "" {
+			if p.Text, err = readScript(file); err != nil {
+				return out, err
+			}
+		}
+		return sqlengine.PlanPipeline(p.Text, p.Submission.Parallelism, p.Submission.Settings)
 	case web.PythonJob:
 		options := []string{"--node", a.Access.Credentials.URL(a.Access.Address)}
 		if a.Access.Credentials.Secret != nil {
@@ -143,7 +150,8 @@ func (a *Cluster) submissionOf(ctx context.Context, own *client.Client, p web.Pr
 		}
 		return sqlengine.PlanPython(ctx, append(options, p.Arguments...), session, dir)
 	}
-	return out, fmt.Errorf("kind %.40q: it must be %s, %s, %s or %s", p.Kind, web.BuiltInJob, web.ExecutableJob, web.SQLJob, web.PythonJob)
+	return out, fmt.Errorf("kind %.40q: it must be %s, %s, %s, %s or %s", p.Kind, web.BuiltInJob, web.ExecutableJob, web.SQLJob,
+		web.PythonJob, web.PipelineJob)
 }
 
 func readScript(file string) (string, error) {

@@ -32,7 +32,7 @@ export interface Job extends Tables {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; changed: number; parallelism: number
   'max-parallelism': number; attempt: number; restarts: number; fingerprint?: string
   config: { 'restart-strategy': string; params?: Record<string, string>; 'from-savepoint'?: string; program?: string; executable?: string; settings?: Record<string, string> }
-  vertices?: Vertex[]; edges?: Edge[]; failures?: Failure[]; progress?: Progress; latency?: Latency
+  vertices?: Vertex[]; edges?: Edge[]; failures?: Failure[]; progress?: Progress; latency?: Latency; 'stopped-tables'?: { name: string }[]
 }
 
 export type Kind = 'limit' | 'held' | 'time' | 'fail' | 'none'

@@ -10,6 +10,7 @@ import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './hi
 import { JobSql, scriptOf } from './lineage'
 import { Logs } from './logs'
 import { Answer, Cells, Empty, Icon, Load, Mark, ProgressBar, Question, Rate } from './parts'
+import { Tables, isPipeline, leftovers } from './pipeline'
 import { Profile } from './profile'
 import { choose, jobPage, route } from './route'
 import { Sample } from './sample'
@@ -35,7 +36,8 @@ export function JobPage({ id, page }: { id: string; page: string }) {
       {page === 'actors' && <Actors job={j.id} />}
       {page === 'settings' && <Settings j={j} />}
       {page === 'sql' && <JobSql job={j} />}
-      {page !== 'sql' && !jobPages.some(([p]) => p === page) && <Empty title="This job has no such page." />}
+      {page === 'tables' && <Tables job={j} now={d.now} />}
+      {page !== 'sql' && page !== 'tables' && !jobPages.some(([p]) => p === page) && <Empty title="This job has no such page." />}
     </main>
   </>
 }
@@ -44,8 +46,9 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
   const j = d.job
   useEffect(() => { document.querySelector('.tabs [aria-current]')?.scrollIntoView({ inline: 'center', block: 'nearest' }) }, [page])
   const failures = j.failures?.length ?? 0
-  const marks: Record<string, Kind | undefined> = { '': d.holds?.kind, why: d.waits.some((w) => w.holder) ? 'time' : undefined }
-  const tabs = scriptOf(j) ? [jobPages[0], ['sql', 'SQL'], ...jobPages.slice(1)] : jobPages
+  const marks: Record<string, Kind | undefined> = { '': d.holds?.kind, why: d.waits.some((w) => w.holder) ? 'time' : undefined, tables: j['stopped-tables'] && 'fail' }
+  const own = scriptOf(j) ? [['sql', 'SQL']] : isPipeline(j) ? [['tables', 'Tables']] : []
+  const tabs = [jobPages[0], ...own, ...jobPages.slice(1)]
   return <div class="jobhead">
     <div class="row">
       <h1>{unqualified(j.name)}</h1>
@@ -75,7 +78,7 @@ function Acts({ j }: { j: Job }) {
   const triggered = async (path: string, body: unknown) => finished(j.id, (await post<{ 'request-id': string }>(path, body))['request-id'])
   const savepoint = () => run('Taking a savepoint', async () => `The savepoint is ${(await triggered(`jobs/${enc(j.id)}/savepoints`, {})).location}`)
   const stop = () => run('Stopping', async () => `Stopped. Its savepoint is ${(await triggered(`jobs/${enc(j.id)}/stop`, {})).location}`)
-  const cancel = () => run('Cancelling', async () => { await post(`weir/v1/jobs/${enc(j.id)}/cancel`); return 'The job is being cancelled.' })
+  const cancel = () => run('Cancelling', async () => { await post(`weir/v1/jobs/${enc(j.id)}/cancel`); return `The job is being cancelled. ${await leftovers(j).catch(() => 'Its page Tables names the slot that it leaves.')}`.trim() })
   const rescale = (body: RescaleRequest, done: string) => run('Rescaling', async () => { await triggered(`weir/v1/jobs/${enc(j.id)}/rescale`, body); return done })
   return <>
     {!j.ended && <div class="acts"><button type="button" class="btn" onClick={savepoint}>Savepoint</button>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { call, type Executable, type Program, newKey, post, retry, useLive } from './api'
-import { Answer, Empty, Mark } from './parts'
+import { Answer, Mark } from './parts'
+import { PipelineForm, pipelineProgram } from './pipeline'
 import { choose, jobPage, route } from './route'
 
 /** A job that can be started: of the nodes' binary, or of a program that was handed to the cluster. */
@@ -13,13 +14,14 @@ export function Start() {
   if (!own || !handed.data && !handed.error) return <main id="main" tabIndex={-1} />
   const all: Choice[] = own.map((p) => ({ ...p, key: p.name }))
   for (const e of handed.data?.executables ?? []) for (const p of e.jobs ?? []) all.push({ ...p, key: p.name + '@' + e.digest.slice(0, 12), program: e })
+  all.push({ key: pipelineProgram, name: 'Pipeline file', doc: 'copy a database, as with Flink CDC' })
   const picked = all.find((p) => p.key === route.value.query.get('job')) ?? all[0]
   return <main id="main" tabIndex={-1}>
-    <Answer of={{ kind: 'none', subject: '', text: all.length ? 'Start a job, or upload a program with jobs of its own.' : 'The nodes have no jobs: upload a program.' }} />
-    {picked ? <div class="cols list">
+    <Answer of={{ kind: 'none', subject: '', text: 'Start a job, or upload a program with jobs of its own.' }} />
+    <div class="cols list">
       <nav class="pickl" aria-label="Jobs">{all.map((p) => <a href={'#/start?job=' + encodeURIComponent(p.key)} aria-current={p === picked ? 'true' : undefined} onClick={(e) => { e.preventDefault(); choose('job', p.key) }}><b>{p.name}</b><span class="q">{p.program && p.program.name + ': '}{p.doc}</span></a>)}</nav>
-      <Form key={picked.key} p={picked} />
-    </div> : <Empty title="Jobs are built into a program."><code class="cmd">node.Main(myJobs...)</code></Empty>}
+      {picked.key === pipelineProgram ? <PipelineForm /> : <Form key={picked.key} p={picked} />}
+    </div>
     <Upload />
   </main>
 }
