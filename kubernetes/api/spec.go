@@ -38,7 +38,8 @@ type CommonSpec struct {
 
 // JobSpec describes a job.
 type JobSpec struct {
-	// The job's file, as local:///path in the JobManager's container or as an HTTP URL: a .sql file, a .py file or a Go executable.
+	// The job's file, as local:///path in the JobManager's container or as an HTTP URL: a .sql file, a .py file, a pipeline
+	// file (.yaml) or a Go executable.
 	JarURI string `json:"jarURI,omitempty"`
 	// A SQL script with one INSERT or one statement set, instead of jarURI.
 	SQL string `json:"sql,omitempty"`

@@ -31,7 +31,10 @@ type BlueGreen struct {
 // defaultMaxPending is in records. Two jobs that have both caught up differ by about one poll of a source.
 const defaultMaxPending = 1000
 
-const pythonDriver = "org.apache.flink.client.python.PythonDriver"
+// The main classes with which Flink starts a Python program and a pipeline file.
+const pythonDriver, cdcDriver = "org.apache.flink.client.python.PythonDriver", "org.apache.flink.cdc.cli.CliFrontend"
+
+func isPipelineFile(extension string) bool { return extension == ".yaml" || extension == ".yml" }
 
 func (j *Job) versionedParallelism() int {
 	if j.Reactive {
@@ -52,6 +55,9 @@ func (p *Plan) readJob(name string, settings configuration) error {
 	errs := []error{err, p.readBlueGreen(j.BlueGreen)}
 	if source.Kind == web.PythonJob && j.EntryClass != "" && j.EntryClass != pythonDriver {
 		p.ignore("the Python file is the program", "spec.job.entryClass")
+	}
+	if source.Kind == web.PipelineJob && j.BlueGreen != nil {
+		errs = append(errs, errors.New("spec.job.blueGreen does not apply to a pipeline: two versions cannot share its slot and its targets"))
 	}
 	s := &source.Submission
 	s.Parallelism, s.Settings = int(j.Parallelism), map[string]string{}
@@ -115,7 +121,8 @@ func (p *Plan) readBlueGreen(b *api.BlueGreenSpec) (err error) {
 	return nil
 }
 
-// sourceOf finds out what kind of job it is. It understands how Flink's examples start Python and SQL, where the jar is only a driver.
+// sourceOf finds out what kind of job it is. It understands how Flink's examples start Python, SQL and pipeline files, where the jar
+// is only a driver.
 func sourceOf(j *api.JobSpec) (s web.Preparation, err error) {
 	kind := ""
 	if j.JarURI != "" {
@@ -133,6 +140,17 @@ func sourceOf(j *api.JobSpec) (s web.Preparation, err error) {
 			return s, errors.New("spec.job.args must name the Python program with -py FILE or -pym MODULE")
 		}
 		return web.Preparation{Kind: web.PythonJob, Arguments: j.Args}, nil
+	case j.EntryClass == cdcDriver:
+		files := slices.DeleteFunc(slices.Clone(j.Args), func(a string) bool { return a == "--use-mini-cluster" })
+		if len(files) != 1 || !isPipelineFile(path.Ext(files[0])) {
+			return s, errors.New("spec.job.args must be the path of a pipeline file; Flink CDC's other options are not supported")
+		}
+		return web.Preparation{Kind: web.PipelineJob, Location: files[0]}, nil
+	case isPipelineFile(kind) && (j.EntryClass != "" || len(j.Args) > 0):
+		return s, errors.New("a pipeline file takes neither spec.job.entryClass nor args")
+	case isPipelineFile(kind):
+		s.Kind = web.PipelineJob
+		return s, nil
 	case kind == ".jar" && len(j.Args) == 1 && path.Ext(j.Args[0]) == ".sql" && strings.Contains(path.Base(s.Location), "sql-runner"):
 		return web.Preparation{Kind: web.SQLJob, Location: j.Args[0]}, nil
 	case kind == ".jar":

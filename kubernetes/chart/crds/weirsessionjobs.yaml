@@ -95,8 +95,8 @@ spec:
                     type: string
                   jarURI:
                     description: 'The job''s file, as local:///path in the JobManager''s
-                      container or as an HTTP URL: a .sql file, a .py file or a Go
-                      executable.'
+                      container or as an HTTP URL: a .sql file, a .py file, a pipeline
+                      file (.yaml) or a Go executable.'
                     type: string
                   parallelism:
                     description: The number of subtasks of each operator.
