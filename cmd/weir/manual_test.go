@@ -31,6 +31,9 @@ var pages = []string{
 	"docs/sql/statements.md", "docs/sql/queries.md", "docs/sql/types.md", "docs/sql/multi-way-joins.md",
 }
 
+// pipelineRecipe needs a database, and has a test of its own.
+const pipelineRecipe = "docs/recipes/copy-a-database.md"
+
 // asWeir makes this test's binary the command weir.
 const asWeir = "TEST_AS_WEIR"
 
@@ -189,6 +192,7 @@ func TestManual(t *testing.T) {
 	if err != nil || len(recipes) == 0 {
 		t.Fatalf("no recipes were found: %v", err)
 	}
+	recipes = slices.DeleteFunc(recipes, func(page string) bool { return page == pipelineRecipe })
 	for _, page := range slices.Concat(pages, recipes) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			for _, tool := range []string{"openssl", "psql"} {
