@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 
 	"github.com/weirstream/weir/connectors"
@@ -286,7 +287,7 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 	absent := errors.Is(err, ErrNotExist)
 	switch {
 	case err != nil && !absent:
-		return nil, nil, err
+		return nil, nil, refusedName(err, b.Table)
 	case t == nil:
 	case !absent && loaded.UUID == t.UUID:
 		t.confirmed = true
@@ -354,9 +355,18 @@ func (d *distributor) create(ctx context.Context, source *replica.Table, name re
 	}
 	to := d.tableOf(name)
 	if err := to.create(ctx, d.catalog, def); err != nil && !errors.Is(err, ErrExist) {
-		return nil, err
+		return nil, refusedName(err, source)
 	}
 	return to.load(ctx, d.catalog)
+}
+
+// refusedName makes a refusal of an error by which a catalog rejects the name or the definition of one table.
+func refusedName(err error, source *replica.Table) error {
+	var status *statusError
+	if errors.Is(err, errFolderName) || errors.As(err, &status) && status.status == http.StatusBadRequest {
+		return refusef("%w; add a route or a transform for %s", err, source.Source)
+	}
+	return err
 }
 
 // isIdentifier reports whether Iceberg allows an identifier field to have a type.

@@ -205,10 +205,12 @@ func absolute(location string) string {
 	return location
 }
 
+var errFolderName = errors.New("cannot be the name of a directory")
+
 func checkFolderNames(names ...string) error {
 	for _, n := range names {
 		if n == "" || n == "." || n == ".." || strings.ContainsAny(n, "/\x00") {
-			return permanentf("%q cannot be the name of a directory", n)
+			return permanentf("%q %w", n, errFolderName)
 		}
 	}
 	return nil

@@ -666,6 +666,7 @@ func TestTablesStop(t *testing.T) {
 	keyed, keyless := sourceTable(1, "t", "1 id int"), sourceTable(2, "u", "1 n int")
 	for want, do := range map[string]func(j *tablesJob){
 		"it is now routed to [db.other]":       func(j *tablesJob) { j.announce(sourceTable(1, "other", "1 id int")) },
+		"directory; add a route":               func(j *tablesJob) { j.announce(sourceTable(4, "odd/name", "1 id int")) },
 		"has another key than the rows":        func(j *tablesJob) { j.announce(sourceTable(3, "t", "1 n int")) },
 		"so its snapshot would add them again": func(j *tablesJob) { j.announce(sourceTable(3, "full", "1 n int")) },
 		"cannot be told from those of the other tables": func(j *tablesJob) {

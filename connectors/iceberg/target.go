@@ -139,6 +139,8 @@ func holds(field *field, t types.Type) bool {
 		return to.Kind == types.Array && holds(&field.Type.children[0], *t.Elem)
 	case t.Kind == types.Decimal:
 		return to.Kind == types.Decimal && to.Scale >= t.Scale && to.Precision-to.Scale >= t.Precision-t.Scale
+	case t.IsBytes() && to.Kind == types.Varbinary:
+		return true
 	case t.IsWhole():
 		return to.IsWhole() && to.Kind >= t.Kind
 	}
