@@ -193,6 +193,9 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
 	loaded, t, err := d.load(ctx, b, name)
+	if err == nil {
+		err = d.evictNamesakes(t, source)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -230,6 +233,18 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 		}
 	}
 	return f, nil
+}
+
+// evictNamesakes stops the other source of a target that last had the name of this one. It was renamed or dropped unnoticed, as while it
+// was stopped, and the two must not be taken for tables that are merged.
+func (d *distributor) evictNamesakes(t *target, source *replica.Table) error {
+	for id, name := range t.Names {
+		if id != source.ID && name == source.Source {
+			d.leave(t, id)
+			return d.stop(&replica.Table{ID: id, Source: name}, fmt.Errorf("iceberg: another table now has the name %s, and its target", name))
+		}
+	}
+	return nil
 }
 
 // reserve reserves the ids of a target's new fields.

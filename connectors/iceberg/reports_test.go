@@ -261,6 +261,16 @@ func TestRenamedTableIsCopiedToItsNewTarget(t *testing.T) {
 	c.has("[5 c]")
 }
 
+func TestNewTableTakesNameOfStoppedOne(t *testing.T) {
+	c := newReportCase(t, 2)
+	c.commit(1, 1, "a")
+	c.announce(sourceTable(1, "t", "1 id long", "2 v int"))
+	c.source = sourceTable(2, "t", "1 id long", "2 v string")
+	c.source.Source = "public.s1"
+	c.commit(5, 5, "c")
+	c.has("[5 c]")
+}
+
 func TestDroppedTargetIsCreatedByCopy(t *testing.T) {
 	c := newReportCase(t, 2)
 	c.commit(1, 1, "a")

@@ -46,6 +46,17 @@ func TestSQLWritesPositionDeletes(t *testing.T) {
 	}
 }
 
+func TestSQLMaintainsAtEnd(t *testing.T) {
+	table := newTable(t)
+	define := connectorTable(table, "id INT, PRIMARY KEY (id) NOT ENFORCED", ", '"+iceberg.ExpireProperty+"' = 'true', '"+expireKey+
+		"max-snapshot-age-seconds' = '0', 'snapshot-property.by' = 'me'")
+	must(t, execute(define+newestPlan+"INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)"))
+	expect(t, define, "id", "t", "1", "1") // it does not upsert
+	if all := snapshotsOf(t, table); len(all) != 1 || all[0]["summary"].(object)["by"] != "me" {
+		t.Errorf("the snapshots are %v", all)
+	}
+}
+
 func TestSQLOverwrite(t *testing.T) { testOverwrite(t, hadoopCatalog(t.TempDir())) }
 
 func testOverwrite(t *testing.T, lake string) {
