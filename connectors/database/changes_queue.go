@@ -2,6 +2,7 @@ package database
 
 import (
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -10,6 +11,11 @@ import (
 
 // A follower pauses while this many events, or this many bytes of values, wait for the subtask.
 const queueEvents, queueBytes = 8192, 16 << 20
+
+// While changes come more slowly than it reads them, Capture lets them gather, because waking for each would cost more than decoding it.
+// The subtask waits for gatherTime or gatherEvents after it has emptied the queue, and the follower of PostgreSQL for gatherTime after it
+// has emptied the socket.
+const gatherTime, gatherEvents = 4 * time.Millisecond, 1024
 
 // event holds the data of an Event, a gap or a new position. The first two may also carry the position that follows them.
 type event struct {
@@ -58,11 +64,12 @@ type changeQueue struct {
 	closed chan struct{}
 
 	// mu guards the fields below.
-	mu     sync.Mutex
-	events []event
-	bytes  int
-	err    error
-	stall  string // why the follower is connecting again
+	mu      sync.Mutex
+	events  []event
+	bytes   int
+	err     error
+	gathers bool   // the subtask polls again by itself
+	stall   string // why the follower is connecting again
 }
 
 func newChangeQueue(wake func()) *changeQueue {
@@ -84,19 +91,26 @@ func (q *changeQueue) push(e event) (full bool) {
 	if full = len(q.events) >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
 		<-q.room // a signal from before the queue filled up
 	}
+	wakes := n == 0
+	if q.gathers {
+		wakes = full || n+1 >= gatherEvents || e.batch != nil
+		q.gathers = !wakes
+	}
 	q.mu.Unlock()
-	if n == 0 {
+	if wakes {
 		q.wake()
 	}
 	return full
 }
 
-// take returns the waiting events, and reuses the memory of used. The error applies once there are no more events.
-func (q *changeQueue) take(used []event) (events []event, _ error) {
+// take returns the waiting events, and reuses the memory of used. The error applies once there are no more events. If there
+// are none, gather says that the caller comes back after gatherTime, and need not be woken for a few.
+func (q *changeQueue) take(used []event, gather bool) (events []event, _ error) {
 	clear(used)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	events, q.events, q.bytes = q.events, used[:0], 0
+	q.gathers = gather && len(events) == 0
 	if len(q.room) == 0 {
 		q.room <- struct{}{}
 	}

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -70,7 +71,14 @@ func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split)
 		LSN       uint64
 		Selection string
 	}
-	if len(splits) == 0 || json.Unmarshal(splits[0].State, &at) != nil {
+	if len(splits) == 0 {
+		return
+	}
+	state := splits[0].State
+	if head, _, found := bytes.Cut(state, []byte(`,"captured":`)); found { // the tables follow, which may take megabytes
+		state = append(slices.Clip(head), '}')
+	}
+	if json.Unmarshal(state, &at) != nil {
 		return
 	}
 	if r.durable.Store(at.LSN); at.Selection != "" && r.unsaved.Swap(false) {
@@ -156,10 +164,13 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		}
 		if s.next == len(s.batch) {
 			var err error
-			s.batch, err = s.queue.take(s.batch)
+			gather := s.tables != nil && len(s.batch) > 0
+			s.batch, err = s.queue.take(s.batch, gather)
 			s.next = 0
 			if len(s.batch) == 0 && errors.Is(err, errFinished) {
 				return connectors.SplitDone, flow.MaxTime, nil
+			} else if len(s.batch) == 0 && gather {
+				return connectors.Idle, s.now.Add(flow.Duration(gatherTime)), err
 			} else if len(s.batch) == 0 {
 				return connectors.Idle, s.nextPoll(), err
 			}

@@ -64,6 +64,9 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 	if replication {
 		c.RuntimeParams["replication"] = "database"
 	}
+	if replication && f.selections[0].capture != nil {
+		c.DialFunc = gathering(c.DialFunc)
+	}
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, f.Server.silenceLimit())
 	return pgconn.ConnectConfig(ctx, c)
 }
