@@ -9,7 +9,7 @@ import (
 	columnar "github.com/weirstream/weir/sql/column"
 )
 
-// A follower pauses while this many events, or this many bytes of values, wait for the subtask.
+// A follower pauses while this many events or rows, or this many bytes of values, wait for the subtask.
 const queueEvents, queueBytes = 8192, 16 << 20
 
 // While changes come more slowly than it reads them, Capture lets them gather, because waking for each would cost more than decoding it.
@@ -66,6 +66,7 @@ type changeQueue struct {
 	// mu guards the fields below.
 	mu      sync.Mutex
 	events  []event
+	batched int // the rows of their batches
 	bytes   int
 	err     error
 	gathers bool   // the subtask polls again by itself
@@ -86,9 +87,9 @@ func (q *changeQueue) push(e event) (full bool) {
 		q.events, q.bytes = append(q.events, e), q.bytes+rowBytes(e.row)+rowBytes(e.before)
 	}
 	if e.batch != nil {
-		q.bytes += e.batch.bytes
+		q.batched, q.bytes = q.batched+e.rows(), q.bytes+e.batch.bytes
 	}
-	if full = len(q.events) >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
+	if full = len(q.events)+q.batched >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
 		<-q.room // a signal from before the queue filled up
 	}
 	wakes := n == 0
@@ -109,7 +110,7 @@ func (q *changeQueue) take(used []event, gather bool) (events []event, _ error) 
 	clear(used)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	events, q.events, q.bytes = q.events, used[:0], 0
+	events, q.events, q.bytes, q.batched = q.events, used[:0], 0, 0
 	q.gathers = gather && len(events) == 0
 	if len(q.room) == 0 {
 		q.room <- struct{}{}
