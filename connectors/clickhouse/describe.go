@@ -49,6 +49,7 @@ func (c *client) info(ctx context.Context) (info serverInfo, err error) {
 type table struct {
 	name    replica.Name
 	engine  string // with its arguments and settings
+	orderBy string
 	columns []column
 	// version and deleted are the columns that a ReplacingMergeTree names; they may be empty.
 	version, deleted string
@@ -71,10 +72,15 @@ func (c *client) describe(ctx context.Context, name replica.Name) (t *table, err
 	if t.columns, err = query[column](ctx, c, request{text: text}); err != nil || len(t.columns) == 0 {
 		return nil, err
 	}
-	text = "SELECT engine_full AS _weir_value FROM system.tables" + where + "name = " + literal(name.Table)
-	if t.engine, err = c.value(ctx, request{text: text}); err != nil {
+	text = "SELECT engine_full, sorting_key FROM system.tables" + where + "name = " + literal(name.Table)
+	found, err := query[struct {
+		Engine  string `json:"engine_full"`
+		OrderBy string `json:"sorting_key"`
+	}](ctx, c, request{text: text})
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
+	t.engine, t.orderBy = found[0].Engine, found[0].OrderBy
 	if engine, arguments := rowbinary.Split(t.engine); strings.HasSuffix(engine, "ReplacingMergeTree") {
 		arguments = slices.DeleteFunc(arguments, func(a string) bool { return a[0] == '\'' }) // the path and the name of a replica
 		arguments = append(arguments, "", "")
@@ -107,8 +113,12 @@ func (t *table) checkKey(key []string) error {
 	if !strings.HasSuffix(t.kind(), "ReplacingMergeTree") {
 		return fmt.Errorf("its engine is %s, which keeps all rows of a key; use ReplacingMergeTree, or write without a key", t.kind())
 	}
-	if !slices.Equal(t.sortingKey(), slices.Sorted(slices.Values(key))) {
-		return fmt.Errorf("it replaces rows by the columns %q of its ORDER BY, and the key is %q; make them the same", t.sortingKey(), key)
+	_, terms := rowbinary.Split("(" + t.orderBy + ")")
+	onlyInExpression := func(name string) bool { // such as toDate(at), which is equal for different keys
+		return !slices.ContainsFunc(terms, func(term string) bool { return rowbinary.Unquote(strings.TrimSuffix(term, " DESC")) == name })
+	}
+	if !slices.Equal(t.sortingKey(), slices.Sorted(slices.Values(key))) || slices.ContainsFunc(key, onlyInExpression) {
+		return fmt.Errorf("it replaces rows by its ORDER BY (%s), and the key is %q; make them the same", t.orderBy, key)
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func TestRetryKeepsToken(t *testing.T) {
 		case strings.Contains(text, "system.columns"):
 			fmt.Fprint(w, `{"name":"id","type":"Int8","sorts":1} {"name":"n","type":"Int8","sorts":0}`)
 		case strings.Contains(text, "system.tables"):
-			fmt.Fprint(w, `{"_weir_value":"MergeTree ORDER BY id"}`)
+			fmt.Fprint(w, `{"engine_full":"MergeTree ORDER BY id","sorting_key":"id"}`)
 		default:
 			inserts <- r.URL.Query().Get("insert_deduplication_token") + text
 			switch len(inserts) {
@@ -162,6 +162,8 @@ func testUpserts(t *testing.T, c testserver.ClickHouse, engine string) {
 	storetest.FailsPermanently(t, open(upserts(c.URL, "a")), "its engine is MergeTree")
 	c.Query(t, "CREATE TABLE b (id Int32, n Int32) ENGINE = ReplacingMergeTree ORDER BY (id, n)")
 	storetest.FailsPermanently(t, open(upserts(c.URL, "b")), "make them the same")
+	c.Query(t, "CREATE TABLE d (id Int32, n Int32) ENGINE = ReplacingMergeTree ORDER BY intDiv(id, 10)")
+	storetest.FailsPermanently(t, open(upserts(c.URL, "d")), "make them the same")
 	c.Query(t, "CREATE TABLE c (id Int32, n Int32) ENGINE = ReplacingMergeTree ORDER BY id")
 	storetest.FailsPermanently(t, storetest.NewWriter(t, clickhouse.Sink(upserts(c.URL, "c"))).Put(item{Gone: true}), "is deleted")
 	storetest.FailsPermanently(t, open(items(c.URL, "absent")), "does not exist")

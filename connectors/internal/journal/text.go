@@ -17,7 +17,7 @@ import (
 // Text returns a value that is not NULL as a string, for a store that has no type for it. Times have at least six fractional digits, and
 // are in UTC. Bytes are in Base64, and arrays are JSON.
 func Text(t types.Type, v types.Value) string {
-	t.Precision = max(t.Precision, 6)
+	t.Precision = max(t.Precision, microseconds)
 	switch sign := Infinity(t, v); {
 	case sign > 0:
 		return "infinity"

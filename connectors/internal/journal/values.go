@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// microseconds is the least precision of the times in a store.
+const microseconds = 6
+
 // rules are the replica.TypeRules of all stores. Their strings have no maximum length.
 type rules struct{}
 
@@ -21,6 +24,9 @@ func (rules) NewField(c types.Field, lastID *int) (replica.Field, error) {
 	}
 	if !t.IsNumber() && !t.IsTemporal() && !IsText(t) && !t.IsBytes() && t.Kind != types.Boolean {
 		return replica.Field{}, fmt.Errorf("column %s has the type %s, which the sink does not support; cast it to STRING", c.Name, c.Type)
+	}
+	if c.Type.IsTemporal() && c.Type.Kind != types.Date { // so the text of a value stays the same when its column is widened
+		c.Type.Precision = max(c.Type.Precision, microseconds)
 	}
 	*lastID++
 	return replica.Field{ID: *lastID, Field: types.Field{Name: c.Name, Type: c.Type}}, nil
@@ -67,10 +73,10 @@ func convert(from, to *types.Type, v types.Value) (types.Value, bool) {
 	case from.IsFloating() && to.IsFloating():
 		x := v.(float64)
 		return v, to.Kind == types.Double || float64(float32(x)) == x || math.IsNaN(x)
-	case from.IsTimestamp() && from.Kind == to.Kind && Infinity(*from, v) == 0:
+	case from.IsTimestamp() && from.Kind == to.Kind && (from.Nanos() || to.Nanos()):
 		at := from.Std(v.(int64))
 		converted := to.OfStd(at)
-		return converted, to.Std(converted).Equal(at)
+		return converted, to.Std(converted).Equal(at) && Infinity(*from, v) == 0
 	}
 	return v, from.Kind == to.Kind || IsText(*from) && IsText(*to) || from.IsBytes() && to.IsBytes()
 }
