@@ -114,6 +114,9 @@ func (t *table) checkKey(key []string) error {
 		return fmt.Errorf("its engine is %s, which keeps all rows of a key; use ReplacingMergeTree, or write without a key", t.kind())
 	}
 	_, terms := rowbinary.Split("(" + t.orderBy + ")")
+	if len(terms) == 1 && strings.HasPrefix(terms[0], "(") { // the server keeps the parentheses of a single column
+		_, terms = rowbinary.Split(terms[0])
+	}
 	onlyInExpression := func(name string) bool { // such as toDate(at), which is equal for different keys
 		return !slices.ContainsFunc(terms, func(term string) bool { return rowbinary.Unquote(strings.TrimSuffix(term, " DESC")) == name })
 	}

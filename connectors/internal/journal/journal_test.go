@@ -1,0 +1,234 @@
+package journal_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/journal"
+	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/types"
+)
+
+type row = map[string]types.Value
+
+// table is never modified, and neither are its rows.
+type table struct {
+	fields []types.Field
+	key    []string
+	rows   []row
+}
+
+// memory is a server that behaves like MySQL: rows and entries are transactional, and a change of a definition commits.
+type memory struct {
+	contents
+	committed contents
+}
+
+type contents struct {
+	tables  map[string]table
+	entries map[string][]byte
+}
+
+func (c contents) clone() contents { return contents{maps.Clone(c.tables), maps.Clone(c.entries)} }
+
+func (m *memory) String() string                                       { return "memory" }
+func (m *memory) Open(connectors.WriterContext) (journal.Store, error) { return m, nil }
+func (m *memory) Place(name replica.Name) replica.Name                 { return name }
+func (m *memory) Transactional() bool                                  { return true }
+func (m *memory) Keeps(types.Type) bool                                { return true }
+func (m *memory) Close() error                                         { return nil }
+
+func (m *memory) Beside(name replica.Name, id uint64) replica.Name {
+	return replica.Name{Database: name.Database, Table: fmt.Sprint("_weir_", id)}
+}
+
+func (m *memory) Do(ctx context.Context, _ string, work func(context.Context) error) error {
+	m.committed = m.clone()
+	err := work(ctx)
+	if err != nil {
+		m.contents = m.committed
+	}
+	return err
+}
+
+func (m *memory) Load(_ context.Context, key string) ([]byte, error) { return m.entries[key], nil }
+
+func (m *memory) Save(_ context.Context, key string, value []byte) error {
+	m.entries[key] = value
+	return nil
+}
+
+func (m *memory) Discard(_ context.Context, from, to string) error {
+	maps.DeleteFunc(m.entries, func(key string, _ []byte) bool { return key >= from && key < to })
+	return nil
+}
+
+func (m *memory) Describe(_ context.Context, name replica.Name) (*journal.Stored, error) {
+	if t, ok := m.tables[name.Table]; ok {
+		return &journal.Stored{Columns: (&journal.Step{Fields: t.fields}).Names(nil), Key: t.key}, nil
+	}
+	return nil, nil
+}
+
+func (m *memory) HasRows(_ context.Context, name replica.Name) (bool, error) {
+	return len(m.tables[name.Table].rows) > 0, nil
+}
+
+func (m *memory) Read(_ context.Context, name replica.Name, columns []types.Field, each func([]types.Value) error) error {
+	for _, r := range m.tables[name.Table].rows {
+		var values []types.Value
+		for _, c := range columns {
+			values = append(values, r[c.Name])
+		}
+		each(values)
+	}
+	return nil
+}
+
+func (m *memory) Apply(_ context.Context, s *journal.Step) error {
+	name := s.Table.Table
+	t, exists := m.tables[name]
+	switch s.Action {
+	case journal.Write:
+		if !exists || len(t.fields) != len(s.Fields) {
+			return journal.Refusef("it has the columns %v", t.fields)
+		}
+		return m.write(s, t)
+	case journal.Truncate:
+		m.tables[name] = table{t.fields, t.key, nil}
+		return nil
+	case journal.Create, journal.CreateCopy:
+		m.tables[name] = table{s.Fields, s.KeyNames(), nil}
+		if model := m.tables[s.From.Table]; s.Action == journal.CreateCopy && !s.Reshaped {
+			m.tables[name] = table{model.fields, model.key, nil}
+		}
+	case journal.Drop:
+		delete(m.tables, name)
+	case journal.Rename, journal.Swap:
+		if from, ok := m.tables[s.From.Table]; ok {
+			m.tables[name] = from
+			delete(m.tables, s.From.Table)
+		}
+	case journal.Alter:
+		m.tables[name] = table{s.Fields, s.KeyNames(), altered(s, t.rows)}
+	}
+	m.committed = m.clone()
+	return nil
+}
+
+func altered(s *journal.Step, rows []row) (all []row) {
+	initial, _ := s.Initial()
+	for _, r := range rows {
+		r = maps.Clone(r)
+		switch e := s.Edit; e.Change {
+		case replica.AddColumn, replica.DropColumn:
+			r[e.Field.Name] = initial
+		case replica.RenameColumn:
+			r[e.Field.Name], r[e.OldName] = r[e.OldName], nil
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+func (m *memory) write(s *journal.Step, t table) error {
+	t.rows = slices.Clone(t.rows)
+	identity := t.key
+	if identity == nil {
+		identity = s.Names(s.Fed())
+	}
+	for _, change := range s.Rows {
+		r := row{}
+		for i, v := range change.Values {
+			r[s.Fields[i].Name] = v
+		}
+		at := slices.IndexFunc(t.rows, func(old row) bool {
+			return !slices.ContainsFunc(identity, func(name string) bool { return fmt.Sprint(old[name]) != fmt.Sprint(r[name]) })
+		})
+		if at >= 0 && (change.Deletes || t.key != nil) {
+			t.rows = slices.Delete(t.rows, at, at+1)
+		} else if change.Deletes && t.key == nil && s.Missing() != nil {
+			return s.Missing()
+		}
+		if !change.Deletes {
+			t.rows = append(t.rows, r)
+		}
+	}
+	m.tables[s.Table.Table] = t
+	return nil
+}
+
+func newTarget() jt.Target {
+	m := &memory{contents: contents{map[string]table{}, map[string][]byte{}}}
+	return jt.Target{
+		Server: m,
+		Tables: func(*testing.T) []string { return slices.Collect(maps.Keys(m.tables)) },
+		Staged: func(*testing.T) int {
+			return strings.Count(strings.Join(slices.Collect(maps.Keys(m.entries)), " "), journal.StagedPrefix)
+		},
+		Read: func(t *testing.T, name string) (all []map[string]string) {
+			found, exists := m.tables[name]
+			if !exists {
+				t.Fatal("there is no table ", name)
+			}
+			for _, r := range found.rows {
+				texts := map[string]string{}
+				for _, f := range found.fields {
+					if r[f.Name] != nil {
+						texts[f.Name] = journal.Text(f.Type, r[f.Name])
+					}
+				}
+				all = append(all, texts)
+			}
+			return all
+		},
+	}
+}
+
+func TestInMemory(t *testing.T) { newTarget().Verify(t) }
+
+func TestRoutes(t *testing.T) {
+	x := newTarget()
+	j, a := x.Start(t, replica.Lenient, replica.DropTable, replica.TruncateTable), jt.Table(1, "a", "id:int*")
+	j.Commit(jt.Rows(a, "+1"), jt.Rows(jt.Table(2, "b", "id:int*"), "+2"))
+
+	j.Commit(jt.Event(replica.Drop, a), jt.Event(replica.Schema, jt.Table(2, "a", "id:int*")))
+	x.Has(t, "a", "id=2")
+	x.Has(t, slices.Max(x.Tables(t)), "id=1") // a_old_…
+
+	moved := jt.Table(2, "c", "id:int*")
+	moved.Source = a.Source
+	j.Stops("it is now routed to lake.c", jt.Event(replica.Schema, moved), jt.Rows(moved, "+3"))
+	j.Commit(jt.Event(replica.Reload, moved), jt.Rows(moved, "+2", "+3"), jt.Event(replica.SnapshotEnd, moved))
+	x.Has(t, "a", "id=2")
+	x.Has(t, "c", "id=2", "id=3")
+
+	j.Stops("keeps its progress", jt.Rows(jt.Table(3, journal.Table, "id:int*"), "+1"))
+}
+
+func TestRenameOntoAnotherTable(t *testing.T) {
+	x := newTarget()
+	x.Start(t, replica.Evolve).Commit(jt.Rows(jt.Table(1, "theirs", "id:int*"), "+1"))
+	j, renamed := x.Start(t, replica.Evolve), jt.Table(1, "theirs", "id:int*")
+	j.Stops("another table has it", jt.Rows(jt.Table(1, "ours", "id:int*"), "+2"), jt.Event(replica.Schema, renamed), jt.Rows(renamed, "+3"))
+	j.Commit(jt.Event(replica.Drop, renamed))
+	x.Has(t, "theirs", "id=1")
+}
+
+func TestChangesThatWereIgnored(t *testing.T) {
+	x := newTarget()
+	j, changed := x.Start(t, replica.Ignore), jt.Table(1, "t", "id:int*", "n:money", "v:text")
+	j.Commit(jt.Rows(jt.Table(1, "t", "id:int*", "n:int"), "+1|1"), jt.Event(replica.Schema, changed), jt.Rows(changed, "+2|2.00|a"))
+	j.Stops("2.50 does not fit column n", jt.Rows(changed, "+3|2.50|b"))
+	x.Has(t, "t", "id=1 n=1", "id=2 n=2")
+	j.Sink.Options.Behavior = replica.Evolve
+	j.Restart()
+	j.Commit(jt.Event(replica.Reload, changed), jt.Rows(changed, "+3|2.50|b"), jt.Event(replica.SnapshotEnd, changed))
+	x.Has(t, "t", "id=3 n=2.50 v=b")
+}
