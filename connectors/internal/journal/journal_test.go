@@ -232,3 +232,13 @@ func TestChangesThatWereIgnored(t *testing.T) {
 	j.Commit(jt.Event(replica.Reload, changed), jt.Rows(changed, "+3|2.50|b"), jt.Event(replica.SnapshotEnd, changed))
 	x.Has(t, "t", "id=3 n=2.50 v=b")
 }
+
+func TestTableCreatedAgainWithFewerColumns(t *testing.T) {
+	x := newTarget()
+	j, old, next := x.Start(t, replica.Evolve, replica.DropTable), jt.Table(1, "t", "id:int*", "v:int"), jt.Table(2, "t", "id:int*")
+	j.Commit(jt.Rows(old, "+1|1"), jt.Event(replica.Drop, old), jt.Rows(next, "+2"))
+	x.Has(t, "t", "id=2")
+	if lacking, err := j.Sink.Uncompared(t.Context(), old, old.Targets[0]); err != nil || !slices.Equal(lacking, []string{"v"}) {
+		t.Errorf("the target lacks %q: %v", lacking, err)
+	}
+}

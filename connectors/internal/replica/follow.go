@@ -114,6 +114,28 @@ func (f *follower) mapColumns() error {
 		}
 	}
 	next.Skipped = f.skipped
+	if f.old == nil {
+		return f.dropVacated(next)
+	}
+	return nil
+}
+
+// dropVacated drops the fields of a dropped table that the table which replaces its rows lacks.
+func (f *follower) dropVacated(next *Mapping) error {
+	vacated := f.Vacated
+	f.Vacated = nil
+	for _, id := range vacated {
+		at := f.IndexOf(id)
+		if at < 0 || next.ColumnOf(id) >= 0 || !f.Emptied || f.keepsColumns() {
+			continue
+		}
+		applies, err := f.applies(DropColumn, MappedColumn{Name: f.Fields[at].Name}, "is gone since the table was created again")
+		if err != nil {
+			return err
+		} else if applies {
+			f.remove(at)
+		}
+	}
 	return nil
 }
 

@@ -36,6 +36,8 @@ type Layout struct {
 	Left map[string]uint64 `json:"left,omitempty"`
 	// Retired are the fields that have lost their columns. A new column with the name of one does not get its values.
 	Retired []int `json:"retired,omitempty"`
+	// Vacated are the fields of the source that has left last. Those that its successor lacks are dropped with its rows.
+	Vacated []int `json:"vacated,omitempty"`
 	// Merged means that it has the rows of several sources.
 	Merged bool `json:"merged,omitempty"`
 	// Emptied means that no row has followed its last truncation. The sink resets it when one does.
@@ -120,6 +122,12 @@ func (l *Layout) Join(source *Table, p Policy, warn func(string)) (bool, error) 
 
 // Leave records that a source no longer feeds the target, which keeps its rows.
 func (l *Layout) Leave(source *Table) {
+	if m := l.Sources[source.ID]; m != nil {
+		l.Vacated = nil
+		for _, c := range m.Columns {
+			l.Vacated = append(l.Vacated, c.Field)
+		}
+	}
 	delete(l.Sources, source.ID)
 	if l.Left == nil {
 		l.Left = map[string]uint64{}
