@@ -31,6 +31,9 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 			return deny("this node has not yet got any policies from Ranger")
 		}
 		request := ranger.Request{User: u.Name, Groups: u.Groups, Access: string(p.Action), Resource: string(p.Kind), Name: p.Name}
+		if p.Action == Read && p.Kind == Table {
+			request.Access = string(Use)
+		}
 		if p.Kind == Job && policies.UsesOwner() {
 			var err error
 			if request.Owner, err = owner(); err != nil {
@@ -46,6 +49,8 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 	}
 	admin, operator := rules.Roles.Admin.has(u), rules.Roles.Operator.has(u)
 	switch {
+	case p.Action == Read && p.Kind == Cluster && !rules.Roles.Reader.has(u): // Ranger may have denied SQL to an operator or an admin
+		return deny("that needs the role reader")
 	case admin:
 		return nil
 	case p.Kind == Secret && rules.grantsSecret(u, p.Name):
@@ -54,8 +59,14 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 		return deny("no rule under secrets in the access file allows it")
 	case p.Action == View && (operator || rules.Roles.Viewer.has(u)):
 		return nil
+	case p.Action == View && rules.Roles.Reader.has(u):
+		return deny("that needs the role viewer")
 	case p.Action == View:
 		return deny("the user has no role")
+	case p.Action == Read && (operator || rules.Roles.Reader.has(u)):
+		return nil
+	case p.Action == Read:
+		return deny("that needs the role reader")
 	case !operators[Permission{Action: p.Action, Kind: p.Kind}]:
 		return deny("that needs the role admin")
 	case !operator:

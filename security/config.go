@@ -30,6 +30,7 @@ type Config struct {
 // Roles lists the members of the built-in roles.
 type Roles struct {
 	Viewer   Members `yaml:"viewer"`
+	Reader   Members `yaml:"reader"`
 	Operator Members `yaml:"operator"`
 	Admin    Members `yaml:"admin"`
 }

@@ -96,7 +96,7 @@ func (g *Guard) finishLogin(w http.ResponseWriter, r *http.Request, rules *rules
 		return u, nil
 	}
 	if rules.policies == nil { // a later policy could deny something to a group that was left out
-		all := slices.Concat(rules.Roles.Viewer.Groups, rules.Roles.Operator.Groups, rules.Roles.Admin.Groups)
+		all := slices.Concat(rules.Roles.Viewer.Groups, rules.Roles.Reader.Groups, rules.Roles.Operator.Groups, rules.Roles.Admin.Groups)
 		for _, rule := range rules.Secrets {
 			all = append(all, rule.Groups...)
 		}

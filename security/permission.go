@@ -113,6 +113,9 @@ const (
 	// Alter creates, changes or drops a table.
 	Use   Action = "use"
 	Alter Action = "alter"
+	// Read queries a materialized table or a view in a node's process, without getting any definition. On the cluster,
+	// it opens a session that can do only that. Ranger's policies for Use of a table decide it too.
+	Read Action = "read"
 	// Administer changes the cluster: its keys, settings, actors and stored snapshots.
 	Administer Action = "administer"
 )
