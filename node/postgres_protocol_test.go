@@ -98,7 +98,7 @@ func (s *pgSession) await(script, want string) {
 }
 
 func startWithClientTables(t *testing.T) (port int) {
-	port = startPostgresNode(t, 2)
+	port = startPostgresNode(t, 6)
 	script, err := os.ReadFile(pgClients + "tables.sql")
 	if err != nil {
 		t.Fatal(err)
@@ -113,6 +113,7 @@ func TestPostgresProtocol(t *testing.T) {
 	port := startWithClientTables(t)
 	for name, test := range map[string]func(*testing.T, *pgSession){
 		"values": testPgValues, "statements": testPgStatements, "messages": testPgMessages, "grafana": testPgGrafana,
+		"copy": testPgCopy, "cursors": testPgCursors, "lists": testPgLists,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, pgConnect(t, port, "")) })
 	}
@@ -146,6 +147,8 @@ func testPgValues(t *testing.T, s *pgSession) {
 		{"SELECT a.k FROM totals a JOIN totals b ON a.k = b.k + $1", "[2]", []any{2}},
 		{`SELECT small FROM "Kinds" WHERE price = $1`, "[]", []any{"-12.341"}},
 		{`SELECT small FROM "Kinds" WHERE price = $1`, "[-2]", []any{-12.34}},
+		{"SELECT k FROM totals WHERE ARRAY_CONTAINS(CAST($1 AS ARRAY<INT>), k) ORDER BY k", "[0 2]", []any{[]any{2, nil, 0}}},
+		{"SELECT k FROM totals WHERE ARRAY_CONTAINS(CAST($1 AS ARRAY<INT>), k)", "[]", []any{[]int32{}}},
 		{"SHOW VIEWS", "[large_totals]", nil},
 		{"SELECT attname FROM pg_attribute WHERE attrelid = $1::regclass AND attnum = ANY($2)", "[value]", []any{"totals", []int16{2}}},
 	} {
@@ -162,12 +165,14 @@ func testPgStatements(t *testing.T, s *pgSession) {
 		{"SELECT $1", "!42P02"},
 		{"SELECT $65535; this is not read", "!42P02"},
 		{"SELECT k FROM totals WHERE k = '1x'", "!22P02"},
-		{"COPY totals TO STDOUT", "!0A000"},
+		{"COPY totals FROM STDIN", "!0A000"},
+		{"SET search_path = pg_catalog; SELECT value FROM weir.default_database.totals WHERE k = 1", "1499500"},
+		{"SET search_path = nowhere", "!22023"},
 		{"SELECT * FROM pg_catalog.pg_locks", "!no system catalog"},
 		{"SET work_mem = '1GB'", "!42704"},
 		{"SET client_encoding = 'LATIN1'", "!always"},
 		{"SET search_path = public, default_database; SELECT current_schema()", "default_database"},
-		{"BEGIN ISOLATION LEVEL REPEATABLE READ", `!always "read committed"`},
+		{"BEGIN ISOLATION LEVEL SERIALIZABLE", "!0A000"},
 		{"SELECT 1", "!25P02"},
 		{"COMMIT; BEGIN READ ONLY; DROP VIEW large_totals", "!25006"},
 		{"ROLLBACK; BEGIN; SET LOCAL TIME ZONE 'Asia/Tokyo'; SELECT instant FROM `Kinds`", "2026-03-05 19:00:00.123+09"},
@@ -248,7 +253,9 @@ func testPgMessages(t *testing.T, s *pgSession) {
 	binary("a huge weight", "1(22P03)", pgtype.NumericOID, 1, 0, 1, 127, 255, 0, 0, 0, 0, 0, 1)
 	binary("a huge scale", "1(22P03)", pgtype.NumericOID, 1, 0, 1, 0, 0, 0, 0, 127, 255, 0, 1)
 	binary("many long numbers", "1(54000)", pgtype.NumericOID, 30000, 0, 1, 0, 38, 0, 0, 0, 0, 0, 1)
-	binary("an array of numbers", "1(22P03)", pgtype.NumericArrayOID, 1, make([]byte, 12)...)
+	binary("an array of numbers", "12", pgtype.NumericArrayOID, 1, make([]byte, 12)...)
+	binary("a huge weight in an array", "1(22P03)", pgtype.NumericArrayOID, 1,
+		0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 6, 164, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 10, 0, 1, 127, 255, 0, 0, 0, 0, 0, 1)
 	var wide []pgproto3.FrontendMessage
 	for i := range 64 {
 		wide = append(wide, &parse{Name: fmt.Sprint(i), Query: "SELECT version(), $65535"})
@@ -317,4 +324,10 @@ func TestPostgresClients(t *testing.T) {
 		run(client, "", filepath.Join(dir, "bin", "python"), pgClients+"clients.py", client, port)
 	}
 	run("jdbc", "", "java", "-cp", dir+":"+dir+"/*", "Jdbc", port)
+	for _, tool := range []string{"cursors", "adbc", "polars", "duckdb"} {
+		run(tool, "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", tool, port)
+	}
+	run("node-postgres", "", "env", "NODE_PATH="+filepath.Join(dir, "node_modules"), "node", pgClients+"client.cjs", port)
+	t.Run("postgres_fdw", func(t *testing.T) { testForeignTables(t, port) })
+	run("dbt", "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", "dbt", port) // last, since it adds tables
 }

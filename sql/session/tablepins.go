@@ -16,8 +16,21 @@ type pin struct {
 	// released is set for a query without an end, before it starts. Its lookup joins read the latest checkpoint.
 	released bool
 
+	dataflow string
+	repeat   transactionCheckpoint // nil unless the query is in a transaction that repeats its reads
+
 	mu       longlock.Mutex // guards location, and is held while that is being chosen
 	location string
+}
+
+// transactionCheckpoint returns the checkpoint at which a transaction reads a dataflow, and calls latest if it has none
+// yet. tables are those of a pin.
+type transactionCheckpoint = func(dataflow string, tables map[string]string, latest func() (string, error)) (string, error)
+
+// transactional is an Engine whose queries may share their checkpoints.
+type transactional interface {
+	// TransactionCheckpoint returns nil if the next query chooses its own.
+	TransactionCheckpoint() transactionCheckpoint
 }
 
 // pinOf returns the pin of the current statement for a table.
@@ -27,7 +40,10 @@ func (s *Session) pinOf(name string, m *catalog.Materialized) *pin {
 		key = m.Dataflow.ID
 	}
 	if s.pins[key] == nil {
-		s.pins[key] = &pin{tables: map[string]string{}}
+		s.pins[key] = &pin{tables: map[string]string{}, dataflow: key}
+		if engine, ok := s.config.Engine.(transactional); ok {
+			s.pins[key].repeat = engine.TransactionCheckpoint()
+		}
 	}
 	s.pins[key].tables[name] = m.ID
 	return s.pins[key]
@@ -45,12 +61,14 @@ func (p pinned) ReadTable(ctx context.Context, r TableRead) (version, stale stri
 		return p.TableReader.ReadTable(ctx, r)
 	}
 	p.mu.Lock()
-	if p.location == "" && len(p.tables) == 1 { // the first read chooses
+	if p.location == "" && len(p.tables) == 1 && p.repeat == nil { // the first read chooses
 		defer p.mu.Unlock()
 		p.location, stale, err = p.TableReader.ReadTable(ctx, r)
 		return p.location, stale, err
 	}
-	if p.location == "" {
+	if p.location == "" && p.repeat != nil {
+		p.location, err = p.repeat(p.dataflow, p.tables, func() (string, error) { return p.choose(ctx) })
+	} else if p.location == "" {
 		p.location, err = p.choose(ctx)
 	}
 	r.At = p.location

@@ -6,11 +6,13 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/ast"
 )
 
 // querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
 func (c *conn) querySystem(p *portal) ([]row, error) {
 	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Load: c.tables}
+	db.OnlyReads = c.engine().MayRun(&ast.Insert{}) != nil
 	_, db.Schema = c.session.Catalog.Current()
 	db.ProcessID = int(binary.BigEndian.Uint32([]byte(c.key)))
 	db.Set = func(name, value string, local bool) (string, error) {

@@ -16,10 +16,12 @@ const idle, inTransaction, failedTransaction = 'I', 'T', 'E'
 // maxSavepoints is for one transaction. The oldest are forgotten, since some drivers never release theirs.
 const maxSavepoints = 1000
 
-// transaction groups statements as READ COMMITTED does for reads. A rollback restores only settings.
+// transaction groups queries. A rollback restores only settings.
 type transaction struct {
 	status     byte
 	wrote      bool              // a statement has done what a rollback cannot undo
+	queried    bool              // its isolation level is fixed
+	snapshot   *snapshot         // nil under READ COMMITTED
 	savepoints []savepoint       // the first is the BEGIN
 	local      map[string]string // the values that SET LOCAL has replaced
 }
@@ -82,8 +84,8 @@ func parseCommand(w words) (*command, error) {
 	if w[0].Is("select") {
 		return nil, nil
 	}
-	if first := w[0].Text; w.accept("copy", "declare", "fetch", "listen", "notify", "prepare") {
-		return nil, errorf("0A000", "%s is not supported: use SELECT, with the driver's parameters and fetch size", strings.ToUpper(first))
+	if first := w[0].Text; w.accept("listen", "notify", "prepare") {
+		return nil, errorf("0A000", "%s is not supported: use SELECT, with the driver's parameters", strings.ToUpper(first))
 	}
 	for _, parse := range []func(*words) *command{transactionCommand, settingCommand, cleanupCommand} {
 		rest := w
@@ -204,6 +206,15 @@ func cleanupCommand(w *words) *command {
 		}}
 	case w.accept("close all"):
 		return &command{tag: "CLOSE CURSOR ALL", run: func(c *conn) error { c.closePortals(); return nil }}
+	case w.accept("close"):
+		name := w.next()
+		return &command{tag: "CLOSE CURSOR", run: func(c *conn) error {
+			if p := c.portals[name]; p == nil || !p.hasRows() {
+				return errorf("34000", "cursor %.80q does not exist", name)
+			}
+			c.closePortal(name)
+			return nil
+		}}
 	case w.accept("unlisten *"):
 		return &command{tag: "UNLISTEN", run: func(*conn) error { return nil }}
 	}
@@ -217,7 +228,12 @@ func (c *conn) mayRun(s *statement) error {
 		return err
 	case c.status == failedTransaction && s.tag != "COMMIT" && s.tag != "ROLLBACK":
 		return errorf("25P02", "current transaction is aborted, commands ignored until end of transaction block")
-	case s.template != nil && writes(s.template.Statement) && c.settings[readOnly] == "on":
+	case s.template == nil:
+		return nil
+	}
+	if err := c.engine().MayRun(s.template.Statement); err != nil {
+		return errorf("42501", "%v", err)
+	} else if writes(s.template.Statement) && c.settings[readOnly] == "on" {
 		return errorf("25006", "a read-only transaction can run only queries")
 	}
 	return nil
@@ -233,12 +249,14 @@ func (c *conn) end(rollBack bool) (err error) {
 	if c.status == idle {
 		return nil
 	}
-	if c.closePortals(); rollBack {
+	c.closePortals()
+	if c.endSnapshot(); rollBack {
 		err = c.rollBack(c.savepoints[0])
 	} else {
 		err = c.restore(c.local)
 	}
 	c.transaction, c.settings[readOnly] = transaction{status: idle}, c.settings["default_"+readOnly]
+	c.settings[isolation] = c.settings["default_"+isolation]
 	return err
 }
 

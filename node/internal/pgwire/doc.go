@@ -3,7 +3,8 @@
 // its Gate does.
 //
 // Reading order: server.go, login.go, messages.go, statement.go, portal.go. commands.go and settings.go are the
-// statements that concern the connection, catalog.go shows the tables, and input.go and output.go convert values.
+// statements that concern the connection, and copy.go and cursor.go those that wrap a query. snapshot.go is REPEATABLE
+// READ. catalog.go and names.go show the tables, and input.go, arrays.go and output.go convert values.
 //
 // Each connection has one goroutine, and one more for each query that runs as a job. Invariants:
 //

@@ -35,6 +35,12 @@ var parameterKinds = map[uint32]types.Kind{
 // argument, and so make it equal to another value.
 func parameterType(t types.Type) types.Type {
 	switch {
+	case t.Kind == types.Array && t.Elem.Kind != types.Array:
+		element := parameterType(*t.Elem)
+		if element.Kind == types.Null {
+			element = types.Of(types.Varchar)
+		}
+		return types.Type{Kind: types.Array, Elem: &element}
 	case t.Kind == types.Decimal:
 		return types.DecimalOf(maxDigits, types.SmallDecimal)
 	case t.Kind == types.Time: // times of different precisions cannot be compared, so parseTemporal checks it
@@ -56,9 +62,15 @@ func (c *conn) binaryArgument(oid uint32, raw []byte) ([]byte, error) {
 		if numericTooLarge(raw) {
 			return nil, fmt.Errorf("a number may have %d digits", maxDigits)
 		}
-	case pgtype.OIDOID, pgtype.QCharOID: // these and the arrays are for queries of the system catalogs
+	case pgtype.OIDOID, pgtype.QCharOID: // these are for queries of the system catalogs
+	case pgtype.NumericArrayOID:
+		if numericsTooLarge(raw) {
+			return nil, fmt.Errorf("an array of numbers may have one dimension, and a number %d digits", maxDigits)
+		}
 	case pgtype.OIDArrayOID, pgtype.QCharArrayOID, pgtype.Int2ArrayOID, pgtype.Int4ArrayOID, pgtype.Int8ArrayOID, pgtype.TextArrayOID,
-		pgtype.VarcharArrayOID, pgtype.BPCharArrayOID, pgtype.NameArrayOID:
+		pgtype.VarcharArrayOID, pgtype.BPCharArrayOID, pgtype.NameArrayOID, pgtype.BoolArrayOID, pgtype.Float4ArrayOID,
+		pgtype.Float8ArrayOID, pgtype.UUIDArrayOID, pgtype.ByteaArrayOID, pgtype.DateArrayOID, pgtype.TimeArrayOID, pgtype.TimestampArrayOID,
+		pgtype.TimestamptzArrayOID:
 		if len(raw) >= 4 && binary.BigEndian.Uint32(raw) > 1 {
 			return nil, errors.New("arrays of arrays are not supported")
 		}
@@ -79,6 +91,22 @@ func numericTooLarge(raw []byte) bool {
 	}
 	_, err := binary.Decode(raw, binary.BigEndian, &h) // the codec reports a short value
 	return err == nil && (max(h.Groups, h.Scale/4) > maxDigits || h.Weight > maxDigits || h.Weight < -maxDigits)
+}
+
+// numericsTooLarge is numericTooLarge for the elements of a binary array.
+func numericsTooLarge(raw []byte) bool {
+	const header = 20 // of one dimension
+	if len(raw) >= 4 && binary.BigEndian.Uint32(raw) > 1 {
+		return true
+	}
+	for raw = raw[min(header, len(raw)):]; len(raw) >= 4; {
+		size := min(max(int(int32(binary.BigEndian.Uint32(raw))), 0), len(raw)-4)
+		if numericTooLarge(raw[4 : 4+size]) {
+			return true
+		}
+		raw = raw[4+size:]
+	}
+	return false
 }
 
 // convert changes a value from the other format to this one.
@@ -114,6 +142,9 @@ func (c *conn) argument(p *portal, x *ast.Parameter) (types.Type, types.Value, e
 		t = decimalTypeOf(text)
 	}
 	v, ok := parseValue(t, text, c.zone)
+	if t.Kind == types.Array {
+		t, v, ok = c.parseArray(t, text)
+	}
 	switch {
 	case ok:
 		return t, v, nil
@@ -201,6 +232,8 @@ func constant(t types.Type, v types.Value, zone *time.Location) (string, error) 
 	switch n, _ := v.(int64); {
 	case v == nil:
 		literal = "NULL"
+	case t.Kind == types.Array:
+		return arrayConstant(*t.Elem, v.([]types.Value), zone)
 	case t.IsBytes():
 		literal = fmt.Sprintf("X'%x'", v)
 	case t.Kind == types.Time:

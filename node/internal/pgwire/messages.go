@@ -43,6 +43,7 @@ func sqlState(err error) string {
 
 // answer serves a client that has logged in, until the connection ends.
 func (c *conn) answer(ctx context.Context) {
+	defer c.endSnapshot()
 	defer c.closePortals()
 	skipping := false // after an error, the extended protocol ignores all up to Sync
 	for {
@@ -143,7 +144,11 @@ func (c *conn) script(ctx context.Context, text string) error {
 		return err
 	}
 	for _, s := range all {
-		if err := c.execute(ctx, &portal{statement: s, simple: true}, 0); err != nil {
+		p := &portal{statement: s, simple: true, adoptsColumns: true}
+		if s.copy != nil {
+			p.formats = s.copy.formats()
+		}
+		if err := c.execute(ctx, p, 0); err != nil {
 			return err
 		}
 	}
@@ -205,6 +210,10 @@ func (c *conn) bind(m *pgproto3.Bind) error {
 		c.closePortal("")
 	}
 	s, err := c.statement(m.PreparedStatement)
+	if err == nil && s.fetch != nil { // its cursor may have been declared again
+		s = new(*s)
+		c.prepareFetch(s)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -214,10 +223,13 @@ func (c *conn) bind(m *pgproto3.Bind) error {
 		return errorf("54000", "a connection may have %d open portals: close some", maxPortals)
 	case len(m.Parameters) != len(s.parameters):
 		return errorf("08P01", "the Bind message has %d parameters, and the statement needs %d", len(m.Parameters), len(s.parameters))
-	case !formats(m.ParameterFormatCodes).fit(len(s.parameters)) || !formats(m.ResultFormatCodes).fit(len(s.columns)):
-		return errorf("08P01", "the format codes do not fit %d parameters and %d columns", len(s.parameters), len(s.columns))
+	case !formats(m.ParameterFormatCodes).fit(len(s.parameters)) || !formats(m.ResultFormatCodes).fit(len(s.described())):
+		return errorf("08P01", "the format codes do not fit %d parameters and %d columns", len(s.parameters), len(s.described()))
 	}
 	p := &portal{statement: s, formats: slices.Clone(m.ResultFormatCodes), arguments: make([][]byte, len(m.Parameters))}
+	if s.copy != nil {
+		p.formats = s.copy.formats()
+	}
 	size := 0
 	for i, raw := range m.Parameters { // they are valid only until the next message
 		if p.arguments[i] = bytes.Clone(raw); formats(m.ParameterFormatCodes).of(i) == pgproto3.BinaryFormat {
@@ -239,11 +251,11 @@ func (c *conn) describe(m *pgproto3.Describe) error {
 		if err != nil {
 			return err
 		}
-		return c.queue(&pgproto3.ParameterDescription{ParameterOIDs: s.parameters}, description(s.columns, nil))
+		return c.queue(&pgproto3.ParameterDescription{ParameterOIDs: s.parameters}, description(s.described(), nil))
 	}
 	p, err := c.portal(m.Name)
 	if err != nil {
 		return err
 	}
-	return c.queue(description(p.columns, p.formats))
+	return c.queue(description(p.described(), p.formats))
 }

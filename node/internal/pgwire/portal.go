@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -26,11 +27,15 @@ type portal struct {
 	arguments [][]byte // in the text format
 	formats   formats
 	simple    bool // the columns are described when it runs
+	// adoptsColumns says that the client has been told of none, so that they may differ from those of the statement.
+	adoptsColumns bool
 
 	ctx     context.Context // nil until it runs
 	cancel  context.CancelFunc
 	pending []row
 	job     *output // of a query that still runs
+	failed  error   // ends its rows
+	fetched int     // the rows that a FETCH has sent
 }
 
 func (c *conn) portal(name string) (*portal, error) {
@@ -66,7 +71,7 @@ func (c *conn) closePortals() {
 
 // execute sends the next rows of a portal, or all if limit is 0.
 func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
-	if p.command == nil && p.system == nil && p.template == nil {
+	if p.command == nil && p.system == nil && p.template == nil && p.fetch == nil {
 		return c.queue(&pgproto3.EmptyQueryResponse{})
 	}
 	if err := c.mayRun(p.statement); err != nil {
@@ -81,18 +86,17 @@ func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
 	}
 	c.running.Store(&p.cancel)
 	defer c.running.Store(nil)
-	if fresh {
-		err = c.open(p)
+	if p.copy != nil || p.tag == "MOVE" {
+		limit = 0
 	}
-	sent := 0
-	if err == nil {
-		sent, err = c.sendRows(p, limit)
-	}
+	sent, err := c.proceed(ctx, p, fresh, limit)
 	switch c.audit(err, true); {
 	case err == nil && limit > 0 && sent == limit:
 		return c.queue(&pgproto3.PortalSuspended{})
 	case err == nil:
-		if p.columns != nil && p.command == nil {
+		if p.copy != nil || p.fetch != nil {
+			tag += " " + strconv.Itoa(sent)
+		} else if p.described() != nil && p.command == nil {
 			tag = "SELECT " + strconv.Itoa(sent)
 		}
 		err = c.queue(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
@@ -102,16 +106,47 @@ func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
 		err = errorf("57014", "the statement was canceled")
 	}
 	p.close()
+	p.failed = err
 	return err
 }
 
-func (c *conn) sendRows(p *portal, limit int) (sent int, err error) {
+// proceed opens a portal if it is fresh, and sends its next rows.
+func (c *conn) proceed(ctx context.Context, p *portal, fresh bool, limit int) (sent int, err error) {
+	switch {
+	case p.fetch != nil:
+		return c.fetchRows(ctx, p, limit)
+	case !fresh && (p.declares != nil || p.copy != nil):
+		return 0, errorf("55000", "the portal of a %s cannot be run again", p.tag)
+	case p.declares != nil:
+		return 0, c.declare(ctx, p)
+	case fresh:
+		if err := c.open(p); err != nil {
+			return 0, err
+		}
+	}
+	if p.copy != nil {
+		return c.copyOut(p)
+	}
 	var m pgproto3.DataRow
-	for err == nil && (limit == 0 || sent < limit) {
+	return c.eachRow(p, limit, func(r row) error {
+		m.Values = r
+		return c.queue(&m)
+	})
+}
+
+// recheckTime is how long a statement sends or awaits rows before the Gate is asked again.
+const recheckTime = time.Second
+
+// eachRow takes the next rows of a portal, or all if limit is 0. After an error it has no more.
+func (c *conn) eachRow(p *portal, limit int, emit func(row) error) (sent int, _ error) {
+	var recheck <-chan time.Time
+	if p.job != nil {
+		recheck = time.Tick(recheckTime)
+	}
+	for p.failed == nil && (limit == 0 || sent < limit) {
 		switch {
 		case len(p.pending) > 0:
-			m.Values, p.pending = p.pending[0], p.pending[1:]
-			sent, err = sent+1, c.queue(&m)
+			sent, p.failed, p.pending = sent+1, emit(p.pending[0]), p.pending[1:]
 		case p.job == nil:
 			return sent, nil
 		default:
@@ -121,11 +156,16 @@ func (c *conn) sendRows(p *portal, limit int) (sent int, err error) {
 			select {
 			case p.pending = <-p.job.batches:
 			case <-p.job.done:
-				return sent, p.job.err
+				p.failed = p.job.err
+				return sent, p.failed
+			case <-recheck:
+				if _, err := c.admit(); err != nil { // the statement is audited once, when it ends
+					p.failed = refused{err}
+				}
 			}
 		}
 	}
-	return sent, err
+	return sent, p.failed
 }
 
 // errChangedResult has PostgreSQL's words, by which drivers know that they must prepare the statement again.
@@ -133,6 +173,11 @@ var errChangedResult = errorf("0A000", "cached plan must not change result type"
 
 // open runs a statement, or starts its job.
 func (c *conn) open(p *portal) (err error) {
+	if p.template != nil && p.isQuery() {
+		if err := c.beginQuery(); err != nil {
+			return err
+		}
+	}
 	columns := p.columns
 	switch {
 	case p.command != nil:
@@ -149,21 +194,30 @@ func (c *conn) open(p *portal) (err error) {
 			c.notice(out.columns[0].Name + ": " + string(r[0]))
 		}
 	}
-	switch same := func(a, b pgcatalog.Column) bool { return a.OID == b.OID && a.Name == b.Name }; {
-	case err != nil || columns == nil:
+	if err != nil || columns == nil {
 		return err
-	case p.simple:
-		p.columns = columns
-		return c.queue(description(columns, nil))
-	case !slices.EqualFunc(columns, p.columns, same): // I4
+	}
+	return c.adopt(p, columns)
+}
+
+// adopt makes columns those of a portal's result, unless the client expects others (I4).
+func (c *conn) adopt(p *portal, columns []pgcatalog.Column) error {
+	same := func(a, b pgcatalog.Column) bool { return a.OID == b.OID && a.Name == b.Name }
+	if !p.adoptsColumns && !slices.EqualFunc(columns, p.columns, same) {
 		return errChangedResult
+	}
+	if p.adoptsColumns {
+		p.columns = columns
+	}
+	if p.simple && p.copy == nil {
+		return c.queue(description(columns, p.formats))
 	}
 	return nil
 }
 
-// lookupOf returns nil unless a statement only reads one key of a materialized table.
+// lookupOf returns nil unless a statement only reads one key of a materialized table, at its latest checkpoint.
 func (c *conn) lookupOf(s *statement) *session.Lookup {
-	if slices.ContainsFunc(s.template.Slots, func(slot parser.Slot) bool { return slot.RowCount }) {
+	if c.repeats() || slices.ContainsFunc(s.template.Slots, func(slot parser.Slot) bool { return slot.RowCount }) {
 		return nil
 	}
 	return c.session.PlanLookup(s.template.Statement)
@@ -188,6 +242,14 @@ func (c *conn) openTemplate(p *portal, out *output) error {
 	parsed, err := parser.Parse(text)
 	if err != nil {
 		return errorf("42601", "%v", err)
+	}
+	hasArray := slices.ContainsFunc(p.template.Slots, func(s parser.Slot) bool { return p.types[s.Parameter].Kind == types.Array })
+	if hasArray && !c.repeats() { // a list of keys is known only now
+		if lookup := c.session.PlanLookup(parsed[0].Statement); lookup != nil {
+			if ran, err := lookup.Run(p.ctx, nil, out); ran || err != nil {
+				return err
+			}
+		}
 	}
 	c.output = out
 	if _, isQuery := parsed[0].Statement.(*ast.QueryStatement); isQuery {

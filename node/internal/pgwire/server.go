@@ -45,7 +45,7 @@ type Gate interface {
 	// TLS is nil if connections are plain.
 	TLS() *tls.Config
 	// Login admits a client. admit is called before each statement; if it fails, the connection ends. done gets the
-	// outcome of that statement.
+	// outcome of that statement, unless admit only checked a running one again. cfg.Engine is an Engine.
 	Login(ctx context.Context, c Credentials) (cfg session.Config, admit func() (done func(error), err error), err error)
 }
 

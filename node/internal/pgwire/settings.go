@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -36,7 +37,6 @@ var defaults = map[string]string{
 // synonyms are other values that a fixed setting satisfies.
 var synonyms = map[string][]string{
 	"client_encoding": {"utf-8", "'utf-8'", "unicode", "sql_ascii"}, "datestyle": {"iso"}, "extra_float_digits": {"2", "3"},
-	isolation: {"read uncommitted"}, "default_" + isolation: {"read uncommitted"},
 }
 
 // reported are the settings that a client is told without asking.
@@ -98,6 +98,8 @@ func (c *conn) set(name, value string, local bool) error {
 		return errorf("42704", "unrecognized configuration parameter %.80q; Weir's own are set with SET 'key' = 'value'", name)
 	case len(value) > maxSetting:
 		return errorf("22023", "the value of %s has more than %d bytes", name, maxSetting)
+	case name == isolation && c.queried && !strings.EqualFold(value, old):
+		return errorf("25001", "SET TRANSACTION ISOLATION LEVEL must be called before any query")
 	case local && c.status == idle:
 		c.report("WARNING", "25P01", "a local setting has no effect outside a transaction")
 		return nil
@@ -145,6 +147,15 @@ func (c *conn) apply(name, value string) error {
 		if value = map[bool]string{false: "off", true: "on"}[on]; c.status == idle {
 			c.settings[readOnly] = value
 		}
+	case isolation, "default_" + isolation:
+		if value = strings.Replace(lower, "uncommitted", "committed", 1); value != repeatableRead && value != defaults[name] {
+			return errorf("0A000", "the isolation level %q is not supported: use READ COMMITTED or REPEATABLE READ", value)
+		}
+		if name == isolation && c.status == idle {
+			return nil // as in PostgreSQL, it has ended with its statement
+		} else if c.status == idle {
+			c.settings[isolation] = value
+		}
 	case "client_min_messages":
 		c.quiet.Store(lower == "warning" || lower == "error")
 	case "application_name", "lock_timeout": // nothing waits for a lock
@@ -167,12 +178,20 @@ func flipOffset(zone string) string {
 	return strings.NewReplacer("+", "-", "-", "+").Replace(zone)
 }
 
-// usePath selects the first database of a search path that exists.
+// usePath selects the first database of a search path that exists. If none does, the schemas that every PostgreSQL has
+// stand for the default database.
 func (c *conn) usePath(path string) (err error) {
+	use := func(name string) error { return c.tellSession(&ast.Use{Name: ast.Name{Parts: []string{name}}}) }
+	standard := false
 	for name := range strings.SplitSeq(path, ",") {
-		if err = c.tellSession(&ast.Use{Name: ast.Name{Parts: []string{strings.Trim(name, `" `)}}}); err == nil {
-			break
+		name = strings.Trim(name, `" `)
+		if err = use(name); err == nil {
+			return nil
 		}
+		standard = standard || slices.Contains([]string{"", "public", "pg_catalog", "information_schema", "$user"}, name)
+	}
+	if standard {
+		return use(catalog.DefaultDatabase)
 	}
 	return err
 }

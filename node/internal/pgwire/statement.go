@@ -15,11 +15,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// statement is a command, a query of the system catalogs, a statement of the session, or empty.
+// statement is a command, a query of the system catalogs, a statement of the session, a FETCH, or empty.
 type statement struct {
 	command  *command
 	system   *pgcatalog.Query
 	template *parser.Template
+	fetch    *fetch
+	// The rows of a query go to a COPY or a cursor if one of these is set.
+	copy     *copyFormat
+	declares *declaration
 
 	tag        string // for CommandComplete
 	size       int    // in bytes
@@ -29,11 +33,61 @@ type statement struct {
 	types map[*ast.Parameter]types.Type
 }
 
+// described returns the columns that the client is told of.
+func (s *statement) described() []pgcatalog.Column {
+	if s.copy != nil || s.declares != nil {
+		return nil
+	}
+	return s.columns
+}
+
+// isQuery reports whether s is a SELECT, or has one inside a COPY or a DECLARE.
+func (s *statement) isQuery() bool {
+	if s.template == nil {
+		return s.system != nil
+	}
+	_, is := s.template.Statement.(*ast.QueryStatement)
+	return is
+}
+
+// hasRows reports whether a portal of s can be a cursor.
+func (s *statement) hasRows() bool { return s.isQuery() && s.copy == nil && s.declares == nil }
+
+// wrapped reads a COPY or a DECLARE. text is the statement without its first word.
+func (c *conn) wrapped(first pgcatalog.Token, text string, declared []uint32) (_ *statement, err error) {
+	var query string
+	var format *copyFormat
+	var cursor *declaration
+	tag := "COPY"
+	if first.Is("copy") {
+		query, format, err = parseCopy(text)
+	} else {
+		tag = "DECLARE CURSOR"
+		query, cursor, err = parseDeclare(text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t, _ := pgcatalog.Next(query); !t.Is("copy") && !t.Is("declare") {
+		all, err := c.split(query, declared, false)
+		if err != nil {
+			return nil, err
+		} else if s := all[0]; s.isQuery() {
+			s.tag, s.copy, s.declares = tag, format, cursor
+			return s, nil
+		}
+	}
+	return nil, errorf("0A000", "%s takes only a query", tag)
+}
+
 // split reads the statements of a text. A text without any has one that is empty. A simple query has no parameters
 // and any other text has one statement, so at most one list of parameters is allocated.
 func (c *conn) split(text string, declared []uint32, simple bool) (all []*statement, err error) {
 	if !utf8.ValidString(text) {
 		return nil, errorf("22021", "the statement is not valid UTF-8")
+	}
+	if text, err = c.withCatalog(text); err != nil {
+		return nil, err
 	}
 	var buf [32]pgcatalog.Token
 	for text != "" {
@@ -51,6 +105,17 @@ func (c *conn) split(text string, declared []uint32, simple bool) (all []*statem
 			return nil, err
 		case s.command != nil:
 			s.tag, s.columns = s.command.tag, s.command.columns()
+		case tokens[0].Is("copy") || tokens[0].Is("declare"):
+			own, _ := textBefore(text, ";")
+			_, own = pgcatalog.Next(own)
+			if s, err = c.wrapped(tokens[0], own, declared); err != nil {
+				return nil, err
+			}
+		case tokens[0].Is("fetch") || tokens[0].Is("move"):
+			s.tag = tagOf(tokens)
+			if s.fetch, err = parseFetch(tokens[1:]); err != nil {
+				return nil, err
+			}
 		case pgcatalog.Owns(tokens):
 			if s.system, err = pgcatalog.Prepare(tokens, declared); err != nil {
 				return nil, err
@@ -85,7 +150,7 @@ func tagOf(tokens []pgcatalog.Token) string {
 	}
 	if tag == "create" || tag == "alter" || tag == "drop" {
 		for _, t := range tokens[1:] {
-			if tag += " " + t.Text; !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace"}, t.Text) {
+			if tag += " " + t.Text; !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace", "alter"}, t.Text) {
 				break
 			}
 		}
@@ -115,6 +180,9 @@ func writes(st ast.Statement) bool {
 
 // prepare finds the types of the parameters and of the result.
 func (c *conn) prepare(ctx context.Context, s *statement) error {
+	if s.fetch != nil {
+		c.prepareFetch(s)
+	}
 	if err := c.mayRun(s); err != nil || s.template == nil {
 		return err
 	}
@@ -152,13 +220,13 @@ func (c *conn) infer(s *statement) (err error) {
 	}
 	for _, slot := range s.template.Slots {
 		if slot.Number > 0 {
-			kind, ok := parameterKinds[s.parameters[slot.Number-1]]
+			declared, ok := declaredType(s.parameters[slot.Number-1])
 			if !ok {
-				return errorf("0A000", "parameter $%d has the type with OID %d: only numbers, strings, bytes, booleans, dates and times "+
-					"are supported", slot.Number, s.parameters[slot.Number-1])
+				return errorf("0A000", "parameter $%d has the type with OID %d: only numbers, strings, bytes, booleans, dates, times "+
+					"and arrays of these are supported", slot.Number, s.parameters[slot.Number-1])
 			}
-			if kind != types.Time { // its precision comes from the context
-				typeOf(slot.Parameter, types.Of(kind))
+			if declared.Kind != types.Time { // its precision comes from the context
+				typeOf(slot.Parameter, declared)
 			}
 		}
 		typeOf(slot.Parameter, slot.Type)
@@ -173,8 +241,8 @@ func (c *conn) infer(s *statement) (err error) {
 	for _, slot := range s.template.Slots {
 		typeOf(slot.Parameter, alike[ast.Parameter{Number: slot.Number, Text: slot.Text}])
 		t := typeOf(slot.Parameter, types.Of(types.Varchar))
-		if n := slot.Number - 1; n >= 0 && parameterKinds[s.parameters[n]] == types.Null {
-			s.parameters[n] = oidOf(t)
+		if n := slot.Number - 1; n >= 0 && (s.parameters[n] == 0 || s.parameters[n] == pgtype.UnknownOID) {
+			s.parameters[n] = parameterOID(t)
 		}
 	}
 	for i, oid := range s.parameters {

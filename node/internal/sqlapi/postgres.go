@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/pgwire"
+	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web/client"
@@ -80,24 +81,41 @@ func (g *postgresGate) Login(ctx context.Context, c pgwire.Credentials) (session
 		case !secret.HasBearer("Bearer "+c.Password, g.tokens...):
 			err = errors.New("the password is not the cluster's token")
 		}
-		return g.sqlSession(ctx, g.own), func() (func(error), error) { return func(error) {}, nil }, err
+		return g.session(ctx, false), func() (func(error), error) { return func(error) {}, nil }, err
 	}
-	u, done, err := g.admit(ctx, c, "PostgreSQL login", nil)
+	needs := security.Permission{} // the login chooses it
+	u, done, err := g.admit(ctx, c, "PostgreSQL login", nil, &needs)
 	if err != nil {
 		return session.Config{}, nil, err
 	}
 	done(nil)
 	again := func() (func(error), error) { // the token may have been revoked, or the role
-		_, done, err := g.admit(ctx, c, "PostgreSQL statement", &u)
+		_, done, err := g.admit(ctx, c, "PostgreSQL statement", &u, &needs)
 		return done, err
 	}
-	return g.sqlSession(security.WithUser(ctx, u), g.own), again, nil
+	return g.session(security.WithUser(ctx, u), needs == readTables), again, nil
+}
+
+// Queries run in the node's process, so they need the same right as a SQL job, unless they only read materialized tables.
+var (
+	submitSQL  = security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}
+	readTables = security.Permission{Action: security.Read, Kind: security.Cluster}
+)
+
+func (g *postgresGate) session(ctx context.Context, reader bool) session.Config {
+	configure := g.sqlSession
+	if reader {
+		configure = g.readerSession
+	}
+	cfg := configure(ctx, g.own)
+	cfg.Engine = &postgresEngine{Cluster: cfg.Engine.(*sqlengine.Cluster), own: g.own, reader: reader}
+	return cfg
 }
 
 // admit authenticates and authorizes a request, and audits it: a refusal at once, or else by done. was is the user
-// of the session, if there is one.
-func (g *postgresGate) admit(ctx context.Context, c pgwire.Credentials, request string, was *security.User) (
-	u security.User, done func(error), err error) {
+// of the session, if there is one. needs is the right of the session, which a login sets.
+func (g *postgresGate) admit(ctx context.Context, c pgwire.Credentials, request string, was *security.User,
+	needs *security.Permission) (u security.User, done func(error), err error) {
 	guard, r := g.Access.Guard, (&http.Request{Header: http.Header{}, RemoteAddr: c.From, TLS: c.TLS}).WithContext(ctx)
 	if c.Password != "" {
 		r.Header.Set("Authorization", "Bearer "+c.Password)
@@ -112,8 +130,14 @@ func (g *postgresGate) admit(ctx context.Context, c pgwire.Credentials, request 
 		err = fmt.Errorf("the credentials belong to user %s: connect with that name", u.Name)
 	case was != nil && was.Encode() != u.Encode():
 		err = errors.New("the user's groups have changed: connect again")
-	default: // queries run in the node's process, so they need the same right as a SQL job
-		e.Permission, e.Status = security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}, http.StatusForbidden
+	default:
+		if was == nil {
+			*needs = submitSQL
+			if guard.Authorize(u, submitSQL, nil) != nil && guard.Authorize(u, readTables, nil) == nil {
+				*needs = readTables
+			}
+		}
+		e.Permission, e.Status = *needs, http.StatusForbidden
 		err = guard.Authorize(u, e.Permission, nil)
 	}
 	if err != nil {

@@ -14,6 +14,8 @@ type Database struct {
 	// Schema is the current one.
 	Name, User, Schema string
 	ProcessID          int
+	// OnlyReads says that the user has no other privilege than to select.
+	OnlyReads bool
 	// Settings are by their names in lower case.
 	Settings map[string]string
 	// Set changes a setting, for the transaction if local is true, and returns its value.
@@ -87,9 +89,11 @@ func newObjects(db *Database) *objects {
 		o.add("pg_settings", "name setting", name, db.Settings[name])
 	}
 	for _, t := range dataTypes {
-		const columns = "oid typname typlen typcategory typinput "
-		o.add("pg_type", columns+"typarray", int(t.oid), t.name, int(t.size), t.category, t.name+"in", int(t.array))
-		o.add("pg_type", columns+"typelem", int(t.array), "_"+t.name, -1, "A", "pg_catalog.array_in", int(t.oid))
+		const columns = "oid typname typlen typcategory typinput typreceive typsend "
+		o.add("pg_type", columns+"typarray", int(t.oid), t.name, int(t.size), t.category, t.name+"in", t.function("recv"), t.function("send"),
+			int(t.array))
+		o.add("pg_type", columns+"typelem", int(t.array), "_"+t.name, -1, "A", "pg_catalog.array_in",
+			objectName{arrayRecv, "array_recv"}, objectName{arrayRecv + 1, "array_send"}, int(t.oid))
 	}
 	return o
 }
@@ -140,6 +144,7 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 	} else {
 		inform("tables", "table_type", "BASE TABLE")
 		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, db.User, t.Key != nil)
+		o.add("pg_stat_user_tables", "relid schemaname relname", oid, t.Schema, t.Name)
 	}
 	o.add("pg_class", "oid relname relnamespace relkind relhasindex", oid, t.Name, schema, kind, t.Key != nil)
 	if t.Comment != "" {
@@ -169,6 +174,7 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 	}
 	inform("table_constraints", "constraint_schema constraint_name constraint_type", t.Schema, name, "PRIMARY KEY")
 	o.add("pg_class", "oid relname relnamespace relkind relam", index, name, schema, "i", o.rows["pg_am"][0][0])
+	o.add("pg_indexes", "schemaname tablename indexname indexdef", t.Schema, t.Name, name, t.indexDefinition())
 	o.add("pg_index", "indexrelid indrelid indnatts indnkeyatts indkey indoption indclass indcollation",
 		index, oid, len(key), len(key), key, zeros, zeros, zeros)
 	o.add("pg_constraint", "oid conname connamespace conrelid conindid conkey", index, name, schema, oid, index, []any(key))

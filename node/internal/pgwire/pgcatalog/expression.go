@@ -87,13 +87,13 @@ func (s *scope) compile(x *node) expression {
 		return expression{integer, func() any { r, _ := of.eval().(record); return r[x.name] }}
 	case "array":
 		elements := s.compileAll(x.args)
-		return expression{arrayOf(commonType(elements)), func() any { return s.evalAll(elements) }}
+		return expression{ArrayOf(commonType(elements)), func() any { return s.evalAll(elements) }}
 	case "and", "or":
 		operands := s.compileAll(x.args)
 		return expression{boolean, func() any { return decide(x.op == "or", 2, func(i int) any { return operands[i].eval() }) }}
 	case "any", "all":
 		left, test := s.compile(x.args[0]), functionNamed(x.name, 2)
-		right := s.compileAs(x.args[1], arrayOf(left.oid))
+		right := s.compileAs(x.args[1], ArrayOf(left.oid))
 		return expression{boolean, func() any {
 			v, array := left.eval(), s.sized(right.eval())
 			if array == nil {
@@ -181,7 +181,7 @@ func (s *scope) subquery(x *node) expression {
 	case len(r.columns) != 1:
 		fail("42601", "the subquery must return one column")
 	case x.name == "array":
-		return expression{arrayOf(r.columns[0].oid), func() any { return slices.Concat(r.rows()...) }}
+		return expression{ArrayOf(r.columns[0].oid), func() any { return slices.Concat(r.rows()...) }}
 	}
 	return expression{r.columns[0].oid, func() any {
 		rows := r.rows()

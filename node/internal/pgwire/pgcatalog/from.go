@@ -77,6 +77,9 @@ func (s *scope) table(path []string) relation {
 func (s *scope) tableFunction(from source) relation {
 	x, expands := s.function(from.call), functions[from.call.name].expands
 	columns := []field{{name: from.alias, oid: x.oid}}
+	if from.call.name == "pg_get_keywords" {
+		columns[0].name = "word"
+	}
 	if from.ordinality {
 		columns = append(columns, field{name: "ordinality", oid: pgtype.Int8OID})
 	}

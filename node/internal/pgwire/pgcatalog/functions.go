@@ -21,9 +21,9 @@ func resultType(oid uint32, args []expression) uint32 {
 	case sameType:
 		return commonType(args)
 	case elementType:
-		return elementOf(args[0].oid)
+		return ElementOf(args[0].oid)
 	case arrayType:
-		return arrayOf(args[0].oid)
+		return ArrayOf(args[0].oid)
 	}
 	return oid
 }
@@ -61,8 +61,8 @@ func define(names string, oid uint32, least, most int, of func(r *run, a []any) 
 }
 
 var (
-	nullTakers   = wordSet("is coalesce nullif concat format_type json_build_object")
-	setFunctions = wordSet("unnest generate_series generate_subscripts _pg_expandarray pg_partition_ancestors")
+	nullTakers   = wordSet("is coalesce nullif concat format format_type json_build_object")
+	setFunctions = wordSet("unnest generate_series generate_subscripts _pg_expandarray pg_partition_ancestors pg_get_keywords")
 )
 
 func init() {
@@ -169,6 +169,7 @@ func defineTextFunctions() {
 		define(name, text, 1, 1, func(_ *run, a []any) any { return of(toText(a[0])) })
 	}
 	define("concat", text, 1, maxTokens, func(_ *run, a []any) any { return joined(a, "") })
+	define("format", text, 1, maxTokens, format)
 	define("length", integer, 1, 1, func(_ *run, a []any) any { return int64(len([]rune(toText(a[0])))) })
 	define("trim btrim", text, 1, 2, func(_ *run, a []any) any { return strings.Trim(toText(a[0]), toText(append(a, " ")[1])) })
 	define("parse_ident", pgtype.TextArrayOID, 1, 1, func(_ *run, a []any) any { return arrayFrom(parseName(a[0])) })
@@ -183,6 +184,32 @@ func defineTextFunctions() {
 		}
 		return string(runes[min(max(from, 0), int64(len(runes))):])
 	})
+}
+
+// format has the specifiers %s, %I and %%, without positions and widths.
+func format(r *run, a []any) any {
+	if a[0] == nil {
+		return nil
+	}
+	var b strings.Builder
+	for rest, args := toText(a[0]), a[1:]; ; rest = rest[1:] {
+		before, after, found := strings.Cut(rest, "%")
+		b.WriteString(before)
+		switch rest = after; {
+		case !found:
+			return r.sized(b.String())
+		case strings.HasPrefix(rest, "%"):
+			b.WriteByte('%')
+			continue
+		case len(args) > 0 && strings.HasPrefix(rest, "s"):
+			b.WriteString(toText(args[0]))
+		case len(args) > 0 && args[0] != nil && strings.HasPrefix(rest, "I"):
+			b.WriteString(QuoteName(toText(args[0])))
+		default:
+			fail("22023", "format supports %%s and %%I, each with an argument, which for %%I is not null")
+		}
+		args = args[1:]
+	}
 }
 
 func (r *run) series(from, to int64) (all []any) {

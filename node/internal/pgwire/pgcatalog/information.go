@@ -1,6 +1,8 @@
 package pgcatalog
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -54,17 +56,26 @@ func (t *Table) keyNames() (names []any) {
 	return names
 }
 
+func (t *Table) indexDefinition() string {
+	key := joined(t.keyNames(), ", ")
+	return "CREATE UNIQUE INDEX " + QuoteName(t.Name+"_pkey") + " ON " + QuoteName(t.Name) + " USING hash (" + key + ")"
+}
+
 func defineCatalogFunctions() {
 	fixed := func(names string, oid uint32, v any) { define(names, oid, 0, 4, func(*run, []any) any { return v }) }
 	// The catalogs list only the tables that the user may use.
-	fixed(`pg_type_is_visible pg_function_is_visible pg_collation_is_visible has_table_privilege has_schema_privilege
-		has_database_privilege has_column_privilege`, boolean, true)
+	fixed("pg_type_is_visible pg_function_is_visible pg_collation_is_visible", boolean, true)
+	define("has_table_privilege has_schema_privilege has_database_privilege has_column_privilege has_any_column_privilege", boolean, 2, 4,
+		func(r *run, a []any) any {
+			return !r.db.OnlyReads || r.matches(a[len(a)-1], `(?i)(^|,)\s*(select|usage|connect)\s*(,|$)`)
+		})
+	define("pg_get_keywords", text, 0, 0, func(*run, []any) any { return arrayFrom(slices.Sorted(maps.Keys(reserved))) })
 	fixed("pg_is_in_recovery pg_relation_is_publishable pg_is_other_temp_schema", boolean, false)
 	fixed("pg_my_temp_schema", pgtype.OIDOID, int64(0))
 	fixed("pg_encoding_to_char", pgtype.NameOID, "UTF8")
 	fixed("pg_table_size pg_relation_size pg_total_relation_size pg_database_size", bigint, nil)
 	fixed("pg_partition_ancestors", regclass, nil)
-	fixed("pg_advisory_unlock_all pg_get_serial_sequence shobj_description", text, nil)
+	fixed("pg_advisory_unlock_all pg_get_serial_sequence pg_get_partkeydef shobj_description", text, nil)
 	// Clients call these on nulls, or on the rows of empty catalogs.
 	for _, name := range strings.Fields(`pg_get_expr pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments
 		pg_get_ruledef pg_get_triggerdef pg_size_pretty json_build_object`) {
@@ -122,7 +133,6 @@ func defineCatalogFunctions() {
 		if n := toInt(append(a, int64(0))[1]); n >= 1 && n <= int64(len(t.Key)) {
 			return t.keyNames()[n-1]
 		}
-		key := joined(t.keyNames(), ", ")
-		return "CREATE UNIQUE INDEX " + QuoteName(t.Name+"_pkey") + " ON " + QuoteName(t.Name) + " USING hash (" + key + ")"
+		return t.indexDefinition()
 	})
 }

@@ -33,7 +33,7 @@ func (t Token) Is(text string) bool { return t.Text == text && (t.Kind == Word |
 func Scan(buf []Token, script string) (tokens []Token, rest string) {
 	for {
 		var t Token
-		if t, script = scanToken(script); t.Kind == End || t.Is(";") {
+		if t, script = Next(script); t.Kind == End || t.Is(";") {
 			return buf, script
 		}
 		buf = append(buf, t)
@@ -43,7 +43,8 @@ func Scan(buf []Token, script string) (tokens []Token, rest string) {
 func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c >= 0x80 }
 
-func scanToken(s string) (Token, string) {
+// Next returns the first token of a text, and what follows it.
+func Next(s string) (Token, string) {
 	for s != "" {
 		n := 1
 		switch c := s[0]; {

@@ -45,7 +45,8 @@ func catch(err *error) {
 }
 
 // sessionFunctions make a query without FROM one of this package, as do all that begin with pg_.
-var sessionFunctions = wordSet("version current_database current_schemas current_setting set_config to_regtype to_regclass format_type")
+var sessionFunctions = wordSet(`version current_database current_schemas current_setting set_config to_regtype to_regclass format_type
+	has_table_privilege has_schema_privilege has_database_privilege has_column_privilege has_any_column_privilege`)
 
 // Owns reports whether a statement is a query of the system catalogs, or of the session's properties.
 func Owns(tokens []Token) bool {

@@ -35,6 +35,18 @@ var dataTypes = []dataType{
 	{2950, 2951, "uuid", "", 16, "U"}, {3802, 3807, "jsonb", "", -1, "U"}, {regnamespace, 4090, "regnamespace", "", 4, "N"},
 }
 
+// arrayRecv is the OID of the function array_recv.
+const arrayRecv = 2400
+
+// function names the function that reads or writes the binary format of t. Drivers choose their decoder by that name.
+// It is not in pg_proc, so its OID only differs from 0.
+func (t dataType) function(suffix string) objectName {
+	if t.category == "D" || slices.Contains([]string{"json", "jsonb", "interval", "numeric", "uuid"}, t.name) {
+		suffix = "_" + suffix
+	}
+	return objectName{int64(t.oid), t.name + suffix}
+}
+
 func findType(is func(dataType) bool) dataType {
 	if i := slices.IndexFunc(dataTypes, is); i >= 0 {
 		return dataTypes[i]
@@ -43,15 +55,17 @@ func findType(is func(dataType) bool) dataType {
 }
 
 func typeOf(oid uint32) dataType { return findType(func(t dataType) bool { return t.oid == oid }) }
-func arrayOf(oid uint32) uint32  { return typeOf(cmp.Or(oid, text)).array }
+
+// ArrayOf is the type of the arrays of a type.
+func ArrayOf(oid uint32) uint32 { return typeOf(cmp.Or(oid, text)).array }
 
 // TypeSize is the size in bytes of the values of a type, or -1 if it varies.
 func TypeSize(oid uint32) int16 { return typeOf(oid).size }
 
 func isObjectName(oid uint32) bool { return oid == regclass || oid == regtype || oid == regnamespace }
 
-// elementOf is 0 unless oid is the type of an array.
-func elementOf(oid uint32) uint32 {
+// ElementOf is 0 unless oid is the type of an array.
+func ElementOf(oid uint32) uint32 {
 	switch oid {
 	case int2vector:
 		return pgtype.Int2OID
@@ -86,8 +100,8 @@ func formatType(oid uint32, modifier int64) string {
 	t := typeOf(oid)
 	name, n := cmp.Or(t.shown, t.name, "???"), modifier-modifierOffset
 	switch {
-	case t.oid == 0 && elementOf(oid) != 0:
-		return formatType(elementOf(oid), modifier) + "[]"
+	case t.oid == 0 && ElementOf(oid) != 0:
+		return formatType(ElementOf(oid), modifier) + "[]"
 	case modifier < 0:
 		return name
 	case oid == pgtype.NumericOID:

@@ -93,7 +93,7 @@ func toText(v any) string {
 		for i, element := range v {
 			if texts[i] = toText(element); element == nil {
 				texts[i] = "NULL"
-			} else if t := texts[i]; t == "" || strings.EqualFold(t, "null") || strings.ContainsAny(t, "{},\"\\ \t\r\n") {
+			} else if t := texts[i]; t == "" || strings.EqualFold(t, "null") || strings.ContainsAny(t, "{},\"\\"+arraySpace) {
 				texts[i] = `"` + arrayEscapes.Replace(t) + `"`
 			}
 		}
@@ -115,7 +115,7 @@ func withoutNulls(values []any) []any {
 	return slices.DeleteFunc(slices.Clone(values), func(v any) bool { return v == nil })
 }
 
-func toArray(v any) (array []any) {
+func toArray(v any) []any {
 	switch v := v.(type) {
 	case nil:
 		return nil
@@ -124,10 +124,55 @@ func toArray(v any) (array []any) {
 	case vector:
 		return v
 	}
-	if err := pgtype.NewMap().Scan(pgtype.TextArrayOID, pgtype.TextFormatCode, []byte(toText(v)), &array); err != nil {
+	array, ok := ParseArray(toText(v))
+	if !ok {
 		fail("22P02", "cannot parse %.40q as an array", toText(v))
 	}
 	return array
+}
+
+const arraySpace = " \t\n\r\v\f"
+
+// ParseArray reads the text of an array of one dimension. Its elements are strings or nil. As in PostgreSQL, and unlike
+// in pgtype, spaces around an element do not count.
+func ParseArray(text string) (array []any, ok bool) {
+	rest, ok := strings.CutPrefix(strings.Trim(text, arraySpace), "{")
+	if !ok || strings.TrimLeft(rest, arraySpace) == "}" {
+		return []any{}, ok
+	}
+	for {
+		var element any
+		if element, rest, ok = parseElement(strings.TrimLeft(rest, arraySpace)); !ok {
+			return nil, false
+		}
+		array, rest = append(array, element), strings.TrimLeft(rest, arraySpace)
+		if !strings.HasPrefix(rest, ",") {
+			return array, rest == "}"
+		}
+		rest = rest[1:]
+	}
+}
+
+func parseElement(text string) (element any, rest string, ok bool) {
+	var b []byte
+	text, quoted := strings.CutPrefix(text, `"`)
+	literal := 0 // the bytes of b up to its last escape
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\' && i+1 < len(text):
+			i++
+			b = append(b, text[i])
+			literal = len(b)
+		case quoted && c == '"':
+			return string(b), text[i+1:], true
+		case !quoted && strings.IndexByte(`{}",`, c) >= 0:
+			value := string(b[:literal]) + strings.TrimRight(string(b[literal:]), arraySpace)
+			return when(literal > 0 || !strings.EqualFold(value, "null"), value), text[i:], value != ""
+		default:
+			b = append(b, c)
+		}
+	}
+	return nil, "", false
 }
 
 func arrayFrom(texts []string) (array []any) {
@@ -189,10 +234,10 @@ func (r *run) cast(v any, oid uint32) any {
 			fail("42P01", "%.80q does not exist", toText(v))
 		}
 		return found
-	case elementOf(oid) != 0:
+	case ElementOf(oid) != 0:
 		elements := slices.Clone(toArray(v))
 		for i, element := range elements {
-			elements[i] = r.cast(element, elementOf(oid))
+			elements[i] = r.cast(element, ElementOf(oid))
 		}
 		return elements
 	case isBool:

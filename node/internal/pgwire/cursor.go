@@ -1,0 +1,150 @@
+package pgwire
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+)
+
+// declaration makes a query the cursor of a DECLARE. A cursor is a portal, as in PostgreSQL.
+type declaration struct {
+	name    string
+	formats formats
+}
+
+// parseDeclare reads what follows the word DECLARE, and returns the text of its query.
+func parseDeclare(text string) (query string, d *declaration, err error) {
+	head, rest := textBefore(text, "for")
+	_, query = pgcatalog.Next(rest)
+	tokens, _ := pgcatalog.Scan(nil, head)
+	w := words(tokens)
+	d = &declaration{name: w.next()}
+	for {
+		switch {
+		case w.accept("binary"):
+			d.formats = formats{pgproto3.BinaryFormat}
+		case w.accept("no scroll", "insensitive", "asensitive"):
+		case w.accept("scroll", "cursor with hold"):
+			return "", nil, errorf("0A000", "SCROLL and WITH HOLD are not supported: a cursor moves forward, and ends with its transaction")
+		case w.accept("cursor without hold", "cursor") && len(w) == 0 && d.name != "" && len(d.name) <= maxSetting:
+			return query, d, nil
+		default:
+			return "", nil, errorf("42601", "the syntax is DECLARE name [BINARY] [NO SCROLL] CURSOR FOR query")
+		}
+	}
+}
+
+// declare starts the query of a DECLARE, so that the cursor has the rows of this moment.
+func (c *conn) declare(ctx context.Context, p *portal) error {
+	d, query := p.declares, *p.statement
+	switch {
+	case c.status == idle:
+		return errorf("25P01", "DECLARE CURSOR can only be used in transaction blocks")
+	case c.portals[d.name] != nil:
+		return errorf("42P03", "cursor %.80q already exists", d.name)
+	case len(c.portals) >= maxPortals:
+		return errorf("54000", "a connection may have %d open portals and cursors: close some", maxPortals)
+	}
+	query.declares = nil
+	cursor := &portal{statement: &query, arguments: p.arguments, formats: d.formats, adoptsColumns: true}
+	cursor.ctx, cursor.cancel = context.WithTimeout(ctx, statementTime)
+	defer context.AfterFunc(p.ctx, cursor.cancel)()
+	if err := c.open(cursor); err != nil {
+		cursor.close()
+		return err
+	}
+	c.portals[d.name] = cursor
+	return nil
+}
+
+// fetch is a FETCH or a MOVE.
+type fetch struct {
+	cursor string
+	count  int // 0 for all rows
+}
+
+// parseFetch reads what follows the word FETCH or MOVE.
+func parseFetch(w words) (*fetch, error) {
+	f := &fetch{count: 1}
+	if len(w) > 1 && !w.accept("next") {
+		if w.accept("forward"); w.accept("all") {
+			f.count = 0
+		} else if len(w) > 0 && w[0].Kind == pgcatalog.Number {
+			var err error
+			if f.count, err = strconv.Atoi(w.next()); err != nil || f.count == 0 {
+				return nil, errorf("0A000", "the number of rows of a FETCH or MOVE must be a positive integer")
+			}
+		}
+	}
+	if w.accept("from", "in"); len(w) != 1 {
+		return nil, errorf("0A000", "a cursor only moves forward: the syntax is FETCH [NEXT | count | ALL] FROM name")
+	}
+	f.cursor = w.next()
+	return f, nil
+}
+
+// prepareFetch gives a FETCH the columns of its cursor, if that exists.
+func (c *conn) prepareFetch(s *statement) {
+	if cursor := c.portals[s.fetch.cursor]; cursor != nil && s.tag == "FETCH" {
+		s.columns = cursor.columns
+	}
+}
+
+// fetchRows runs a FETCH or a MOVE, and sends at most limit rows unless that is 0.
+func (c *conn) fetchRows(ctx context.Context, p *portal, limit int) (sent int, err error) {
+	cursor := c.portals[p.fetch.cursor]
+	if cursor == nil || !cursor.hasRows() {
+		return 0, errorf("34000", "cursor %.80q does not exist", p.fetch.cursor)
+	}
+	if p.fetch.count > 0 {
+		left := p.fetch.count - p.fetched
+		if left == 0 {
+			return 0, nil
+		} else if limit == 0 || left < limit {
+			limit = left
+		}
+	}
+	fresh := cursor.ctx == nil // a portal of the protocol that has not run yet
+	if fresh {
+		cursor.ctx, cursor.cancel = context.WithTimeout(ctx, statementTime)
+	}
+	defer context.AfterFunc(p.ctx, cursor.cancel)()
+	if fresh {
+		cursor.failed = c.open(cursor)
+	}
+	emit := func(r row) error { return c.sendAs(p, cursor, r) }
+	if p.tag == "MOVE" {
+		emit = func(row) error { return nil }
+	} else if err = c.describeFetch(p, cursor); err != nil {
+		return 0, err
+	}
+	sent, err = c.eachRow(cursor, limit, emit)
+	p.fetched += sent
+	if err != nil && p.ctx.Err() == nil && cursor.ctx.Err() != nil {
+		err = errorf("57014", "the cursor was canceled, or has been open for its limit of %v", statementTime)
+	}
+	return sent, err
+}
+
+// describeFetch gives a simple FETCH the columns and the formats of its cursor. A prepared one must have these columns.
+func (c *conn) describeFetch(p, cursor *portal) error {
+	if p.simple {
+		p.formats = cursor.formats
+	}
+	return c.adopt(p, cursor.columns)
+}
+
+// sendAs sends a row of a cursor in the formats of a FETCH.
+func (c *conn) sendAs(p, cursor *portal, r row) (err error) {
+	for i := range r {
+		if format := p.formats.of(i); format != cursor.formats.of(i) {
+			if r[i], err = c.convert(cursor.columns[i].OID, r[i], format); err != nil {
+				return err
+			}
+		}
+	}
+	return c.queue(&pgproto3.DataRow{Values: r})
+}

@@ -1,0 +1,120 @@
+package sqlapi
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+// This file confines the session of a user with the role reader. The API gives that user nothing, so the session reads
+// the catalog and the rows with the rights of the cluster, and checks each table here. All else keeps the user's rights.
+
+var errOnlyReads = errors.New("the role reader may only query materialized tables and views of them: this needs the role operator")
+
+// readerShows are the kinds of SHOW that reveal only names and columns.
+var readerShows = []string{"TABLES", "VIEWS", "DATABASES", "CATALOGS", "COLUMNS", "CURRENT CATALOG", "CURRENT DATABASE", "FUNCTIONS"}
+
+// readerMayRun refuses all but queries. That includes Flink's SET, whose keys can name files and savepoints.
+func readerMayRun(st ast.Statement) error {
+	switch st := st.(type) {
+	case *ast.QueryStatement, *ast.Use:
+		return nil
+	case *ast.Describe:
+		if st.Kind == "TABLE" {
+			return nil
+		}
+	case *ast.Show:
+		if slices.Contains(readerShows, st.What) {
+			return nil
+		}
+	}
+	return errOnlyReads
+}
+
+// readerSession is sqlSession for a reader, who is the user of ctx.
+func (a *Cluster) readerSession(ctx context.Context, own *client.Client) session.Config {
+	u, _ := security.UserOf(ctx)
+	cfg := a.sqlSession(ctx, own)
+	cfg.Store, cfg.Jars = readerCatalog{sqlengine.Catalog(ctx, own), a.Access.Guard, u}, nil
+	cfg.Connect = func([]string, *ast.CreateTable) (plan.Connector, error) { return nil, errOnlyReads }
+	cfg.AllowSecret = func(string) error { return errOnlyReads }
+	cfg.AllowFunction = func() error { return errOnlyReads }
+	read := a.tableReader(security.WithUser(ctx, security.ClusterUser()), own)
+	cfg.Engine.(*sqlengine.Cluster).Read = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error) {
+		e := security.Event{User: u.Name, Method: u.Method, From: a.Access.Address, Request: "PostgreSQL scan", Status: http.StatusOK}
+		e.Permission = security.Permission{Action: security.Read, Kind: security.Table, Name: q.Table}
+		if err := a.Access.Guard.Authorize(u, e.Permission, nil); err != nil {
+			e.Status, e.Reason = http.StatusForbidden, err.Error()
+			a.Access.Guard.Record(e)
+			return web.TableCheckpoint{}, &client.Error{Status: http.StatusForbidden, Errors: []string{err.Error()}}
+		}
+		if q.Filter != "" {
+			a.Access.Guard.Record(e)
+		}
+		return read(ctx, q, rows)
+	}
+	return cfg
+}
+
+// readerCatalog is the part of a catalog that a reader sees.
+type readerCatalog struct {
+	all   catalog.Store
+	guard *security.Guard
+	user  security.User
+}
+
+// Load implements catalog.Store.
+func (c readerCatalog) Load(under string) (map[string]string, error) {
+	objects, err := c.all.Load(under)
+	maps.DeleteFunc(objects, func(key, text string) bool { return !c.shows(key, text) })
+	return objects, err
+}
+
+// Put implements catalog.Store.
+func (readerCatalog) Put(_, _, _ string) error { return errOnlyReads }
+
+// shows hides every object that connects to another system or runs code, and every one that cannot be parsed.
+func (c readerCatalog) shows(key, text string) bool {
+	switch kind, path, _ := strings.Cut(key, "\x00"); kind {
+	case "database":
+		return true
+	case "catalog":
+		parsed, err := parser.Parse(text)
+		if err != nil || len(parsed) != 1 {
+			return false
+		}
+		def, ok := parsed[0].Statement.(*ast.CreateCatalog)
+		return ok && slices.ContainsFunc(def.Options, func(o ast.Option) bool { return o.Key == "type" && o.Value == "generic_in_memory" })
+	case "table":
+		p := security.Permission{Action: security.Read, Kind: security.Table, Name: strings.ReplaceAll(path, "\x00", ".")}
+		return c.guard.Authorize(c.user, p, nil) == nil && isViewOrKept(text)
+	}
+	return false
+}
+
+// isViewOrKept reports whether a definition is that of a view, or of a materialized table whose rows the cluster keeps.
+func isViewOrKept(text string) bool {
+	d, err := parser.ReadDefinition(text)
+	if err != nil {
+		return false
+	}
+	def, isTable := d.Stored.(*ast.CreateTable)
+	if !isTable {
+		return true
+	}
+	m, err := catalog.MaterializedOf(def)
+	return err == nil && m != nil && def.As != nil && !m.External
+}

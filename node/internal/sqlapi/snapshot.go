@@ -1,0 +1,134 @@
+package sqlapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/longlock"
+	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+// postgresEngine is the engine of one connection to PostgreSQL's port: pgwire.Engine.
+type postgresEngine struct {
+	*sqlengine.Cluster
+	own      *client.Client // with the rights of the cluster
+	reader   bool           // the user may only query
+	snapshot atomic.Pointer[snapshot]
+}
+
+// MayRun implements pgwire.Engine.
+func (e *postgresEngine) MayRun(st ast.Statement) error {
+	if e.reader {
+		return readerMayRun(st)
+	}
+	return nil
+}
+
+// Start implements session.Engine.
+func (e *postgresEngine) Start(ctx context.Context, j session.Job) (session.Execution, error) {
+	switch {
+	case !j.Query && e.reader:
+		return nil, errOnlyReads
+	case !j.Query || j.Bounded:
+	case e.snapshot.Load() != nil:
+		return nil, errors.New("a query of an unbounded table cannot be repeated: run it outside the REPEATABLE READ transaction")
+	default:
+		j.Dropped("this query reads an unbounded table, so it runs until it is canceled or reaches its LIMIT, and psql shows no rows " +
+			"until then: use COPY (query) TO STDOUT or a cursor, or query a materialized table")
+	}
+	return e.Cluster.Start(ctx, j)
+}
+
+// RepeatReads implements pgwire.Engine.
+func (e *postgresEngine) RepeatReads(ctx context.Context) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	s := &snapshot{ctx: ctx, own: e.own, locations: map[string]string{}}
+	e.snapshot.Store(s)
+	return func() {
+		e.snapshot.Store(nil)
+		cancel()
+		s.holders.Wait()
+	}
+}
+
+// TransactionCheckpoint is what package session asks of an engine with transactions. It is nil outside a snapshot.
+func (e *postgresEngine) TransactionCheckpoint() func(string, map[string]string, func() (string, error)) (string, error) {
+	if s := e.snapshot.Load(); s != nil {
+		return s.checkpoint
+	}
+	return nil
+}
+
+// snapshot is the checkpoints that one transaction reads.
+type snapshot struct {
+	ctx     context.Context // ends with the transaction, or at its limit
+	own     *client.Client
+	holders sync.WaitGroup
+
+	mu        longlock.Mutex    // guards locations, and is held while one is being chosen
+	locations map[string]string // by dataflow, and by table
+}
+
+// holdAttempts bounds how often a checkpoint may be deleted between being chosen and being held.
+const holdAttempts = 5
+
+// checkpoint returns the checkpoint of a dataflow: the one that latest gave when the transaction first read it. tables
+// are the ids of some of its tables, by their names.
+func (s *snapshot) checkpoint(dataflow string, tables map[string]string, latest func() (string, error)) (location string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names := slices.Sorted(maps.Keys(tables))
+	keys := append([]string{dataflow}, names...) // a table may have changed its dataflow since
+	if i := slices.IndexFunc(keys, func(key string) bool { return s.locations[key] != "" }); i >= 0 {
+		location = s.locations[keys[i]]
+	} else if location, err = s.hold(web.TableQuery{Table: names[0], ID: tables[names[0]]}, latest); err != nil {
+		return "", err
+	}
+	for _, key := range keys {
+		if old := s.locations[key]; old != "" && old != location {
+			return "", fmt.Errorf("the job of %s was replaced during the transaction: run that again", key)
+		}
+		s.locations[key] = location
+	}
+	return location, nil
+}
+
+// hold keeps the latest checkpoint of a table until the snapshot ends. The leader does so for holdTime after each read.
+func (s *snapshot) hold(q web.TableQuery, latest func() (string, error)) (_ string, err error) {
+	renew := func() error {
+		_, err := s.own.ReadTable(s.ctx, q, func([]byte) error { return nil })
+		return err
+	}
+	for range holdAttempts {
+		if q.At, err = latest(); err != nil {
+			return "", err
+		}
+		if err = renew(); err == nil {
+			break
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot keep a checkpoint of %s for the transaction: %w", q.Table, err)
+	}
+	s.holders.Go(func() { // ends with s.ctx
+		for {
+			select {
+			case <-s.ctx.Done():
+				return
+			case <-time.After(holdTime / 4):
+				_ = renew() // if the checkpoint is lost, the next query says so
+			}
+		}
+	})
+	return q.At, nil
+}

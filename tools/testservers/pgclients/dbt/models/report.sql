@@ -1,0 +1,2 @@
+{{ config(materialized='view') }}
+SELECT total FROM {{ ref('overall') }}

@@ -1,0 +1,11 @@
+weir:
+  target: test
+  outputs:
+    test:
+      type: postgres
+      host: 127.0.0.1
+      port: "{{ env_var('WEIR_PORT') | int }}"
+      user: weir
+      password: unused
+      dbname: weir
+      schema: default_database

@@ -1,0 +1,105 @@
+"""Tools that read whole tables, mostly through COPY, read those of tables.sql. The arguments are a tool's name and the port."""
+
+import datetime as dt
+import importlib.resources
+import os
+import shutil
+import sys
+import tempfile
+import time
+from decimal import Decimal
+from pathlib import Path
+
+URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/weir"
+ROW = {
+    "name": "it's",
+    "flag": True,
+    "small": -2,
+    "ratio": 1.5,
+    "price": Decimal("-12.34"),
+    "blob_": b"\x00\xff",
+    "born": dt.date(1969, 12, 31),
+    "clock": dt.time(1, 2, 3),
+    "ts": dt.datetime(2026, 3, 5, 10, 0, 0, 123456),
+    "instant": dt.datetime(2026, 3, 5, 10, 0, 0, 123000, dt.timezone.utc),
+    "nothing": None,
+}
+KINDS = f'SELECT {", ".join(ROW)} FROM "Kinds"'
+TOTALS = [(0, 1501500), (1, 1499500), (2, 1500500)]
+
+
+def same(got: object, want: object) -> None:
+    assert got == want, f"got {got!r}, want {want!r}"
+
+
+def check_adbc() -> None:
+    from adbc_driver_postgresql import dbapi
+
+    with dbapi.connect(URL) as c, c.cursor() as cursor:
+        cursor.execute(KINDS)
+        same(cursor.fetch_arrow_table().to_pylist(), [ROW | {"price": "-12.34"}])  # Arrow has no type for every numeric
+        cursor.execute("SELECT value FROM totals WHERE k = $1", (1,))
+        same(cursor.fetchall(), [(1499500,)])
+        cursor.execute("SELECT k FROM totals WHERE k > 5")
+        same(cursor.fetchall(), [])
+        same(c.adbc_get_table_schema("totals").names, ["k", "value"])
+        schemas = c.adbc_get_objects(depth="tables").read_all().to_pylist()[0]["catalog_db_schemas"]
+        same(sorted(t["table_name"] for s in schemas for t in s["db_schema_tables"]), ["Kinds", "large_totals", "numbers", "totals"])
+
+
+def check_polars() -> None:
+    import polars as pl
+
+    same(pl.read_database_uri(KINDS, URL, engine="connectorx").to_dicts(), [ROW])
+    same(pl.read_database_uri(KINDS, URL, engine="adbc").to_dicts(), [ROW | {"price": "-12.34"}])
+    for protocol in ("binary", "csv", "cursor"):
+        same(sorted(pl.read_database_uri("SELECT * FROM totals", URL, protocol=protocol).rows()), TOTALS)
+    same(pl.read_database_uri("SELECT n FROM numbers", URL, partition_on="n", partition_num=3)["n"].sum(), 4501500)
+
+
+def check_duckdb() -> None:
+    import duckdb
+
+    extension = importlib.resources.files("duckdb_extension_postgres_scanner") / "extensions" / f"v{duckdb.__version__}"
+    c = duckdb.connect(config={"autoinstall_known_extensions": False})
+    c.execute(f"LOAD '{extension}/postgres_scanner.duckdb_extension'")
+    c.execute(f"ATTACH '{URL}' AS w (TYPE postgres, READ_ONLY); USE w.default_database")
+    same(c.execute(KINDS).to_arrow_table().to_pylist(), [ROW])
+    same(c.execute("SELECT * FROM totals ORDER BY k").fetchall(), TOTALS)
+    same(c.execute("SELECT value FROM totals WHERE k = 1").fetchall(), [(1499500,)])
+    same(c.execute("SELECT count(*) FROM large_totals").fetchall(), [(2,)])
+    same(c.execute("SELECT * FROM postgres_query('w', 'SELECT MAX(k) AS k FROM totals')").fetchall(), [(2,)])
+
+
+def check_cursors() -> None:
+    import psycopg
+
+    with psycopg.connect(URL) as c:
+        c.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
+        for binary in (False, True):
+            with c.cursor("named", binary=binary) as cursor:
+                same(cursor.execute(KINDS + " WHERE small = %s", (-2,)).fetchall(), [tuple(ROW.values())])
+        with c.cursor("many") as cursor:
+            cursor.execute("SELECT n FROM numbers ORDER BY n").scroll(1000)
+            same([n for (n,) in cursor], list(range(1001, 3001)))
+        with c.cursor().copy("COPY (SELECT * FROM totals WHERE k < %s) TO STDOUT (FORMAT binary)", (2,)) as copy:
+            copy.set_types(["int4", "int8"])
+            same(sorted(copy.rows()), TOTALS[:2])
+
+
+def check_dbt() -> None:
+    import psycopg
+    from dbt.cli.main import dbtRunner
+
+    os.environ |= {"WEIR_PORT": sys.argv[2], "DO_NOT_TRACK": "1"}
+    with tempfile.TemporaryDirectory() as scratch, psycopg.connect(URL, autocommit=True) as c:
+        os.chdir(shutil.copytree(Path(__file__).parent / "dbt", f"{scratch}/project"))
+        for least, want in ((0, 4501500), (0, 4501500), (1, 3000000)):  # new, unchanged and changed
+            assert dbtRunner().invoke(["build", "--vars", f"least: {least}"]).success
+            deadline = time.monotonic() + 60
+            while (got := c.execute("SELECT total FROM report").fetchall()) != [(want,)]:
+                assert time.monotonic() < deadline, got
+                time.sleep(0.2)
+
+
+globals()["check_" + sys.argv[1]]()
