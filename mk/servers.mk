@@ -73,5 +73,6 @@ kubernetes-binaries: build bin/kubernetes
 
 bin/pgclients: tools/testservers/pgclients/pom.xml tools/testservers/pgclients/requirements.txt tools/testservers/pgclients/Jdbc.java
 	$(MAVEN)
+	npm install --silent --prefix $@ pg@8.23.1
 	python3 -m venv $@ && $@/bin/pip install -q --no-compile -r $(word 2,$^)
 	javac -proc:none -nowarn -d $@ $(word 3,$^) && touch $@

@@ -157,8 +157,8 @@ test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs 
 test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 17, and PYTHON= 3.10 or older
 	WEIR_TEST_SQL_TOOLS=$(CURDIR)/bin go test -count=1 -v ./node/sqlengine -run FlinkTools
 
-test-pgclients: bin/pgclients databases ## psql, pgx, psycopg, asyncpg, SQLAlchemy and JDBC against PostgreSQL's protocol. Needs Python, Maven and Java 17
-	WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
+test-pgclients: bin/pgclients databases ## psql, drivers, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 17
+	WEIR_TEST_DATABASES=1 WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
 test-yarn: $(SAMPLE_JAR)
 test-yarn: bin/hadoop kerberos ## weir yarn on Hadoop's mini cluster, with and without Kerberos. Needs Linux, Maven and Java 17
