@@ -71,6 +71,7 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 		if t.CurrentSchema != r.table.CurrentSchema {
 			return nil, false, errOverlap
 		}
+		r.update = t.updateTo(r.update.schema, r.update.lastID) // reserveIDs may have taken the schema's id meanwhile
 		s.Schema = r.update.schema.ID
 	}
 	manifests, written, err = r.writeManifests(t, s, files, manifests)
