@@ -55,6 +55,7 @@ var owners = map[string][]string{
 	"github.com/pavlo-v-chernykh":       {"connectors/tlsconfig"},
 	"github.com/go-mysql-org/go-mysql":  {"connectors/database"},
 	"github.com/jackc/pgx":              {"connectors/database", "node/internal/pgwire", "tests"},
+	"go.mongodb.org/mongo-driver":       {"connectors/mongodb", "tests"},
 	"github.com/go-sql-driver/mysql":    {"connectors/database"},
 	"github.com/cockroachdb/datadriven": forTests,
 	"modernc.org/sqlite":                forTests,
