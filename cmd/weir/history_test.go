@@ -25,7 +25,7 @@ import (
 var (
 	historySource   = flag.String("history.source", "", "the source of TestRandomHistory: postgres, mariadb, mysql or mongodb")
 	historySeed     = flag.Uint64("history.seed", 1, "its seed")
-	historyDuration = flag.Duration("history.duration", 2*time.Minute, "how long it runs")
+	historyDuration = flag.Duration("history.duration", 2*time.Minute, "how long it makes changes, apart from faults and comparisons")
 	historyRate     = flag.Int("history.rate", 5, "how many transactions and DDL statements it issues in a second")
 	historyPatience = flag.Duration("history.patience", 5*time.Minute, "how long the tables may take to become equal")
 )
@@ -86,7 +86,8 @@ func TestRandomHistory(t *testing.T) {
 	}
 	h.prepare()
 	h.start()
-	for end, round := time.Now().Add(*historyDuration), 1; time.Now().Before(end); round++ {
+	rounds := max(1, int(historyDuration.Seconds())**historyRate/historyRound)
+	for round := 1; round <= rounds; round++ {
 		for range historyRound {
 			h.step()
 			wait.Elapse(time.Second / time.Duration(*historyRate)) // the rate leaves CPU time for other work

@@ -44,7 +44,8 @@ type geometry struct {
 }
 
 func (g *geometry) take(n int) []byte {
-	if g.bad = g.bad || len(g.rest) < n; g.bad {
+	g.bad = g.bad || len(g.rest) < n
+	if g.bad {
 		return make([]byte, n)
 	}
 	taken := g.rest[:n]

@@ -92,7 +92,8 @@ func (r *rowReader) byKey(
 		for _, e := range p.events {
 			r.passRow(e.row)
 		}
-		if p.finish(); p.rows > 0 {
+		p.finish()
+		if p.rows > 0 {
 			r.after = p.last
 		}
 	}

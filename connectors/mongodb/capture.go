@@ -203,7 +203,8 @@ func (c *Capture) ReadRows(ctx context.Context, table database.TableName, keys [
 			if err != nil {
 				return connectors.Permanent(err)
 			}
-			if refusal = emit(&database.Event{Kind: database.EventRead, Table: schema, Values: row}); refusal != nil {
+			refusal = emit(&database.Event{Kind: database.EventRead, Table: schema, Values: row})
+			if refusal != nil {
 				return connectors.Permanent(refusal)
 			}
 		}
@@ -253,7 +254,8 @@ func (c *client) clusterTime(ctx context.Context) (at bson.Timestamp, _ error) {
 		return at, err
 	}
 	var replicated bool
-	if at.T, at.I, replicated = reply.Lookup("operationTime").TimestampOK(); !replicated {
+	at.T, at.I, replicated = reply.Lookup("operationTime").TimestampOK()
+	if !replicated {
 		return at, connectors.Permanent(errStandalone)
 	}
 	return at, nil

@@ -44,7 +44,8 @@ func onlyDatabase(list string) string {
 	for _, pattern := range splitList(list) {
 		names = append(names, splitPattern(pattern)[0])
 	}
-	if names = slices.Compact(names); len(names) == 1 && regexp.QuoteMeta(names[0]) == names[0] {
+	names = slices.Compact(names)
+	if len(names) == 1 && regexp.QuoteMeta(names[0]) == names[0] {
 		return names[0]
 	}
 	return ""
