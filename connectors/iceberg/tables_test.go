@@ -593,7 +593,7 @@ func TestTablesComeBack(t *testing.T) {
 		{replica.Lenient, 1, "1 id int", "1 id int", "id|[2]", "loses the rows"},
 		{replica.Lenient, 2, "1 id int", "1 id int", "id|[1]|[2]", "was dropped and created again; the target keeps its rows"},
 		{replica.TryEvolve, 2, "1 id int", "1 id long", "id|[2]", ""},
-		{replica.TryEvolve, 2, "1 n int", "1 id int", "n, id|[<nil> 2]", ""},
+		{replica.TryEvolve, 2, "1 n int", "1 id int", "id|[2]", ""},
 	} {
 		j := newTablesJob(t, c.behavior)
 		j.options.Excluded = map[replica.Behavior][]replica.Change{replica.Lenient: {replica.TruncateTable}}[c.behavior]
