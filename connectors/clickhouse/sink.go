@@ -98,7 +98,7 @@ func (s *sink[T]) Check() error {
 	case missing >= 0:
 		err = fmt.Errorf("the key column %q is not among the columns %q", s.Key[missing], s.Columns)
 	case s.Deletes != nil && len(s.Key) == 0:
-		err = errors.New("Deletes needs a Key to find the rows")
+		err = errors.New("a sink with Deletes needs a Key to find the rows")
 	default:
 		return nil
 	}

@@ -198,6 +198,9 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step, from string, x 
 	if x.name == next { // the step is repeated
 		return nil
 	}
+	if change != nil && x.Mappings["_source"] != nil {
+		return journal.Refusef("its mapping restricts _source, so its documents cannot be copied to a new index")
+	}
 	err := s.createIndex(ctx, next, x.definition())
 	if err == nil && change != nil {
 		err = s.scroll(ctx, x.name, object{}, func(hits []hit) error {

@@ -134,6 +134,11 @@ func TestTables(t *testing.T) {
 		x.call(t, "DELETE", "/lake.lost", "")
 		j.Stops("does not exist", jt.Rows(table, "+2"))
 	})
+	t.Run("documents without _source are not copied", func(t *testing.T) {
+		x.call(t, "PUT", "/lake.bare", `{"mappings":{"_source":{"enabled":false}}}`)
+		x.Start(t, replica.Evolve).Stops("restricts _source", jt.Rows(jt.Table(1, "bare", "id:int*", "v:int"), "+1|1"),
+			jt.Event(replica.Schema, jt.Table(1, "bare", "id:int*")))
+	})
 	t.Run("a delete without a key", func(t *testing.T) {
 		x.Start(t, replica.Evolve).Stops("set primary-keys", jt.Rows(jt.Table(1, "log", "a:int"), "+1", "-1"))
 	})

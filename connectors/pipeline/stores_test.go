@@ -84,7 +84,9 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 		'' ORDER BY relname) FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relname <> 'weir_pipelines'`
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
 	for _, changes := range [][2][]string{
-		{nil, {"ALTER TABLE a ADD n int DEFAULT 7, DROP gone", "UPDATE a SET id = -id, n = 8 WHERE id < 9", "DELETE FROM log WHERE n = 3"}},
+		{nil, {
+			"ALTER TABLE a ADD n int DEFAULT 7, DROP gone", "UPDATE a SET id = -id, n = 8 WHERE id < 9", "DELETE FROM log WHERE n = 3",
+		}},
 		{{"ALTER TABLE a RENAME price TO cost", "ALTER TABLE a RENAME TO b", "DELETE FROM b WHERE id > 2000",
 			"UPDATE log SET n = 1 WHERE n = 2"},
 			{"ALTER TABLE b ALTER id TYPE text", "INSERT INTO b (id) VALUES ('new')", "DROP TABLE empty"}},

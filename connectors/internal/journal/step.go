@@ -133,6 +133,11 @@ func (s *Step) decode(body []byte) error {
 			}
 			row.Values[f] = converted
 		}
+		for _, f := range s.Key {
+			if row.Values[f] == nil {
+				return Refusef("column %s is in the key, and a row has NULL in it", s.Fields[f].Name)
+			}
+		}
 		s.Rows[i] = row
 	}
 	return nil

@@ -39,7 +39,7 @@ func parseNumber(name string, arguments []string) *Type {
 	}
 	var precision, scale int
 	_, err := fmt.Sscan(strings.Join(arguments, " "), &precision, &scale)
-	if err != nil || scale < 0 || scale > precision || precision > maxDecimalDigits {
+	if err != nil || scale < 0 || scale > precision || precision > maxDecimalDigits { // Parse reports the type
 		return nil
 	}
 	size, limit := 4<<slices.IndexFunc([]int{9, 18, 38, maxDecimalDigits}, func(n int) bool { return precision <= n }), power(10, precision)

@@ -17,7 +17,7 @@ func parseTime(name string, arguments []string, zone *time.Location) (_ *Type, e
 	digits := 0
 	if name == "DateTime64" && len(arguments) > 0 {
 		if digits, err = strconv.Atoi(arguments[0]); err != nil || digits < 0 || digits > 9 {
-			return nil, fmt.Errorf("DateTime64 cannot have the precision %s", arguments[0])
+			return nil, fmt.Errorf("the precision %s is not from 0 to 9", arguments[0])
 		}
 		arguments = arguments[1:]
 	}

@@ -106,6 +106,7 @@ func Parse(text string, zone *time.Location) (t *Type, err error) {
 	case name == "JSON": // with the setting input_format_binary_read_json_as_string
 		t = &Type{encode: encodeString, zero: AppendString(nil, "{}")}
 	case name == "FixedString" && n == 1:
+		// Any other size is reported below, as a type that is not supported.
 		if size, err := strconv.Atoi(arguments[0]); err == nil && size > 0 && size <= maxFixedString {
 			t = fromText(size, func(s string) ([]byte, bool) { return append([]byte(s), make([]byte, max(0, size-len(s)))...), true })
 		}
@@ -240,7 +241,7 @@ func parseEnum(size int, arguments []string) *Type {
 	for _, argument := range arguments {
 		at := strings.LastIndex(argument, "=")
 		n, err := strconv.Atoi(strings.TrimSpace(argument[at+1:]))
-		if at < 0 || err != nil {
+		if at < 0 || err != nil { // Parse reports the type
 			return nil
 		}
 		t.zero = appendInteger(nil, int64(n), size)

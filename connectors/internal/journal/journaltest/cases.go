@@ -136,6 +136,7 @@ func (x Target) keys(t *testing.T) {
 	j.ReadsBack(Rows(table, rows...))
 	j.Commit(Rows(table, "-a|x"))
 	j.ReadsBack(Rows(table, rows[1:]...))
+	j.Stops("column order is in the key", Rows(table, "+null|x"))
 }
 
 func (x Target) stopAndCopy(t *testing.T) {
