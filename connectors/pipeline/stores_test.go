@@ -79,9 +79,10 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 	if err != nil {
 		t.Fatal(err)
 	}
-	const contents = `SELECT string_agg(relname || ': ' || query_to_xml(format($$SELECT count(*), md5(string_agg(r, '' ORDER BY r)) FROM (SELECT
-		(SELECT string_agg(key || value, ',' ORDER BY key) FROM jsonb_each_text(to_jsonb(t))) r FROM %I t) x$$, relname), true, true, '')::text,
-		'' ORDER BY relname) FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relname <> 'weir_pipelines'`
+	const contents = `SELECT string_agg(relname || ': ' || query_to_xml(format($$SELECT count(*), md5(string_agg(r, '' ORDER BY r)) FROM
+		(SELECT (SELECT string_agg(key || value, ',' ORDER BY key) FROM jsonb_each_text(to_jsonb(t))) r FROM %I t) x$$, relname),
+		true, true, '')::text, '' ORDER BY relname)
+		FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relname <> 'weir_pipelines'`
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
 	for _, changes := range [][2][]string{
 		{nil, {
