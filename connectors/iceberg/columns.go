@@ -143,7 +143,9 @@ func (w *writer) addNewColumns(t *table) (*table, error) {
 		}
 		return all
 	}
-	if newColumns(t) == nil {
+	// Ids count from 0. If schemas are missing, a column that seems new may have been renamed or dropped.
+	forgotten := t.inNessie() || slices.ContainsFunc(t.Schemas, func(s schema) bool { return s.ID >= len(t.Schemas) })
+	if forgotten || newColumns(t) == nil {
 		return t, nil
 	}
 	ctx, b := context.Background(), w.tables.catalog

@@ -156,6 +156,9 @@ func (c *commit) attempt(ctx context.Context) error {
 	t.files.discard(c.refused...)
 	c.refused = nil
 	update, err := t.updateBy(c.changes...)
+	if err == nil {
+		err = c.keepKeysIfUnreadable(t, parent)
+	}
 	if err != nil {
 		return err
 	}

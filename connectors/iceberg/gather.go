@@ -62,6 +62,8 @@ type gatherer struct {
 	tables map[stage]gathered
 	opened map[string]bool      // the tables that it has prepared a commit for
 	copies map[string]*heldCopy // by UUID; they are its state
+
+	barrier flow.CheckpointID // the last one
 }
 
 // stage is the time between two schema changes of a table.
@@ -74,6 +76,9 @@ type stage struct {
 type gathered [][]committable
 
 func (g *gatherer) Write(p *commitPart, _ flow.Time) error {
+	if p.After < g.barrier { // that has overtaken it, and the writer will take its files for committed
+		return errUnaligned
+	}
 	var c committable
 	if err := json.Unmarshal(p.Committable, &c); err != nil {
 		return err
@@ -147,6 +152,7 @@ func (g *gatherer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err e
 		out, g.opened[s.table] = append(out, mustJSON(c)), true
 	}
 	clear(g.tables)
+	g.barrier = id
 	if last && g.only.Name != "" {
 		for uuid := range g.opened { // there is at most one
 			names := &indexedCommit{Database: g.only.Database, Name: g.only.Name}

@@ -104,7 +104,8 @@ func indexedSettingsOf(t *table, job map[string]string, deletes bool) (writeSett
 	case t.Version < positionsVersion && deletes:
 		err = permanentf("changes need format version 2 or 3, and the table has version 1")
 	case !s.record:
-		err = permanentf("'commit.record-in-properties' cannot be 'false': the writers need to know which checkpoints are committed")
+		err = permanentf("'commit.record-in-properties' cannot be 'false': the writers need to know which checkpoints are committed. " +
+			"Remove the property; in SQL, it can instead be an option of the table")
 	}
 	return s, err
 }

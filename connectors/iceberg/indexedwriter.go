@@ -24,7 +24,8 @@ const (
 // commitPart is what one writer contributes to the commit of one table.
 type commitPart struct {
 	Subtask, Parallelism int
-	Committable          []byte // as JSON
+	After                flow.CheckpointID // the writer's last barrier, or 0
+	Committable          []byte            // as JSON
 }
 
 // indexedWriter is the operator that writes the files of many tables. Its keyed state has the location of each key's row, so that it
@@ -39,6 +40,7 @@ type indexedWriter struct {
 	ctx       *operators.Context
 	catalog   catalogPool
 	series    string
+	barrier   flow.CheckpointID // the last one
 	usage     usage
 	index     *state.Table[string, location]
 	restored  map[string][]indexMark   // by piece.Table, of the tables that have had no rows since the restore
@@ -228,7 +230,7 @@ func (o *indexedWriter) EmitDeferred() {
 	}
 	for _, t := range o.active {
 		for _, c := range t.sealed {
-			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, mustJSON(c)}, flow.MinTime)
+			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, flow.MinTime)
 		}
 		t.active, t.sealed, t.table = false, nil, nil
 	}
@@ -262,7 +264,7 @@ func (o *indexedWriter) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 	for _, f := range o.unsealed {
 		f.pending = f.pending&^maxCheckpoint | int(b.Checkpoint)
 	}
-	o.unsealed = nil
+	o.unsealed, o.barrier = nil, b.Checkpoint
 	marks := make(map[string][]indexMark, len(o.restored)+len(o.tables))
 	for uuid, m := range o.restored {
 		marks[uuid] = m

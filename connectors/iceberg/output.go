@@ -75,13 +75,24 @@ func isAll(rows []int32, n int) bool {
 	return len(rows) == n
 }
 
+// hasValues reports whether each column of b has a value for each row. One that is all NULL may have none.
+func (l *layout) hasValues(b *column.Batch) bool {
+	for i, form := range l.forms {
+		c := &b.Columns[i]
+		if form == types.Ints && len(c.Ints) < b.N || form == types.Floats && len(c.Floats) < b.N || form == types.Texts && len(c.Texts) < b.N {
+			return false
+		}
+	}
+	return true
+}
+
 // add takes some rows of b, each of about width bytes.
 func (o *output) add(b *column.Batch, rows []int32, width int) error {
 	if len(rows) == 0 {
 		return nil
 	}
 	w := o.writer
-	if o.file != nil && o.batch.N == 0 && len(rows) >= directRows && isAll(rows, b.N) {
+	if o.file != nil && o.batch.N == 0 && len(rows) >= directRows && isAll(rows, b.N) && o.layout.hasValues(b) {
 		o.rows += int64(len(rows))
 		return o.write(b)
 	}

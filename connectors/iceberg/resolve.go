@@ -68,6 +68,24 @@ func (c *commit) resolve(ctx context.Context, w *writer, parent *snapshot) (supe
 	return removalOf(files, func(id string) bool { return ids[id] }), err
 }
 
+// keepKeysIfUnreadable makes equality deletes of the committable's Keys if the table has a file in which their rows cannot be found.
+func (c *commit) keepKeysIfUnreadable(t *table, parent *snapshot) error {
+	own := c.committable
+	if len(own.Keys) == 0 || parent == nil || own.Replace {
+		return nil
+	}
+	files, _, err := t.liveFiles(parent)
+	at := slices.IndexFunc(files, func(f liveFile) bool {
+		return f.blob == nil && readable(&f.dataFile) != nil || f.Content == dataContent && !t.knowsSpec(f.spec)
+	})
+	if err == nil && at >= 0 {
+		c.ctx.Log.Warn("writing equality deletes, because the format or the partitioning of a file is not supported",
+			"table", c.Table.String(), "file", files[at].Path)
+		own.Files, own.Keys, c.added = append(own.Files, own.Keys...), nil, nil
+	}
+	return err
+}
+
 // filesAfterCommit returns the files of the snapshot that the commit builds on, and the committable's data files, the oldest first.
 func (c *commit) filesAfterCommit(t *table) (files []liveFile, err error) {
 	if parent := c.parentIn(t); parent != nil && !c.committable.Replace {

@@ -37,7 +37,8 @@ type SinkConfig struct {
 	// without partitions. The sink must have one subtask.
 	Overwrite bool
 	// PositionDeletes makes upserts write position deletes or deletion vectors in place of equality deletes, which some engines cannot
-	// read. Each commit then reads the keys of all files whose bounds overlap its own, which suits jobs with few commits.
+	// read. Each commit then reads the keys of all files whose bounds overlap its own, which suits jobs with few commits. A table with
+	// files that cannot be read, such as ORC, still gets equality deletes.
 	PositionDeletes bool
 	// Branch is the branch to commit to; "" is main. A new one starts from main.
 	Branch string

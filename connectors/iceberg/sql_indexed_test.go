@@ -136,6 +136,9 @@ func TestResumedSinkAddsColumns(t *testing.T) {
 	must(t, open(false, column("a"), column("b")))
 	must(t, table.AlterColumns(t.Context(), iceberg.ColumnChange{Name: "b", Drop: true}))
 	wantError(t, open(false, column("a"), column("b")), "there is no column b")
+	must(t, table.AlterColumns(t.Context(), iceberg.ColumnChange{Name: "a", To: types.Field{Name: "c"}}))
+	alter(t, table, func(m object) { all := m["schemas"].([]any); m["schemas"] = all[len(all)-1:] })
+	wantError(t, open(false, column("a")), "there is no column a")
 }
 
 func TestSQLInRESTCatalog(t *testing.T) {

@@ -103,7 +103,8 @@ func (s *keyScan) each(ctx context.Context, f liveFile, visit func(b *column.Bat
 		return err
 	}
 	if err := readable(&f.dataFile); err != nil {
-		return err
+		return permanentf("%w; rewrite it with another engine. A SQL job can instead write equality deletes, with "+
+			"'table.optimizer.streaming-plan-version' = '2'", err)
 	}
 	split := &splitState{Path: f.Path, Rows: f.Rows, Parts: 1, Spec: f.spec, Partition: f.Partition, Sequence: f.sequence}
 	if f.manifest != "" { // else it is not committed yet

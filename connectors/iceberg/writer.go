@@ -264,7 +264,7 @@ func (w *writer) bindFields(t *table, fields []field) (err error) {
 		w.sources, w.values = append(w.sources, accessorOf(fields, f.Source)), append(w.values, nil)
 	}
 	for _, f := range t.schema(t.CurrentSchema).Fields { // readers give a column that a file lacks its initial default
-		if fieldWithID(fields, f.ID) == nil && !slices.Equal(f.Default, f.Initial) {
+		if t.Version >= vectorsVersion && fieldWithID(fields, f.ID) == nil && !slices.Equal(f.Default, f.Initial) {
 			return fmt.Errorf("column %s has a default value for writers, which is not supported; write the column", f.Name)
 		}
 	}
