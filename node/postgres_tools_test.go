@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -107,6 +108,7 @@ func testPostgresRepeatableRead(t *testing.T) {
 	s.await("SELECT c > 0 FROM copied", "t")
 	first := s.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT MAX(c) FROM counted")
 	other.await("SELECT c > 70 + "+first+" FROM copied WHERE k = 1", "t") // longer than one read holds a checkpoint
+	s.expect("RESET ALL; SHOW transaction_isolation", "repeatable read")
 	s.expect("SELECT c FROM copied WHERE k = 1; SELECT MAX(c) FROM counted", first+" "+first)
 	s.expect("SAVEPOINT a; SELECT * FROM ticks", "!cannot be repeated")
 	s.expect("ROLLBACK TO a; SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "!25001")
@@ -159,4 +161,15 @@ func testPostgresReader(t *testing.T) {
 		t.Errorf("a running query ends with %v", err)
 	}
 	cursor.expect("FETCH c", "!revoked")
+}
+
+func TestPostgresSuperset(t *testing.T) {
+	python := os.Getenv("WEIR_TEST_SUPERSET")
+	if python == "" {
+		t.Skip("make test-superset runs it")
+	}
+	port := fmt.Sprint(startPostgresNode(t, 1))
+	if out, err := exec.CommandContext(t.Context(), python, pgClients+"chart.py", port).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
 }

@@ -65,3 +65,29 @@ func TestAClientThatDoesNotReadIsDisconnected(t *testing.T) {
 		}
 	})
 }
+
+// holdingEngine notes the context of its snapshot.
+type holdingEngine struct {
+	Engine
+	held context.Context
+}
+
+func (e *holdingEngine) RepeatReads(ctx context.Context) func() {
+	e.held = ctx
+	return func() {}
+}
+
+func TestASnapshotEndsAtItsLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, engine := &conn{}, &holdingEngine{}
+		c.config.Engine, c.status, c.settings = engine, inTransaction, map[string]string{isolation: repeatableRead}
+		defer c.endSnapshot()
+		if err := c.beginQuery(); err != nil {
+			t.Fatal(err)
+		}
+		<-engine.held.Done()
+		if err := c.beginQuery(); err == nil || sqlState(err) != "72000" || !strings.Contains(err.Error(), "10m") {
+			t.Errorf("a query after the limit: %v", err)
+		}
+	})
+}

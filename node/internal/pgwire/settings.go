@@ -71,7 +71,11 @@ func settingCommand(w *words) *command {
 			return &command{tag: "SHOW", show: name}
 		}
 	case w.accept("reset all"):
-		return &command{tag: "RESET", run: func(c *conn) error { return c.restore(c.initial) }}
+		return &command{tag: "RESET", run: func(c *conn) error {
+			initial := maps.Clone(c.initial)
+			delete(initial, isolation) // a transaction keeps its level
+			return c.restore(initial)
+		}}
 	case w.accept("reset"):
 		name := w.settingName()
 		return &command{tag: "RESET", run: func(c *conn) error { return c.set(name, c.initial[name], false) }}
