@@ -160,6 +160,10 @@ test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDB
 test-pgclients: bin/pgclients databases ## psql, drivers, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 17
 	WEIR_TEST_DATABASES=1 WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
+test-superset: ## Superset draws a chart over time of a materialized table. Needs Python 3.11
+	python3 -m venv bin/superset && bin/superset/bin/pip install -q --no-compile -r tools/testservers/pgclients/superset.txt
+	WEIR_TEST_SUPERSET=$(CURDIR)/bin/superset/bin/python go test -count=1 -v ./node -run '^TestPostgresSuperset'
+
 test-yarn: $(SAMPLE_JAR)
 test-yarn: bin/hadoop kerberos ## weir yarn on Hadoop's mini cluster, with and without Kerberos. Needs Linux, Maven and Java 17
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< WEIR_TEST_JARS=$(CURDIR)/bin \
