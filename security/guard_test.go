@@ -256,3 +256,23 @@ func TestFailedLoginsDoNotFloodTheAuditLog(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestAReaderMayOnlyRead(t *testing.T) {
+	r := newRig(t, t.TempDir(), "roles: {viewer: {users: [vi]}, reader: {groups: [boards]}, operator: {users: [op]}}")
+	reader, viewer, operator := User{Name: "dash", Groups: []string{"boards"}}, User{Name: "vi"}, User{Name: "op"}
+	for _, kind := range []Kind{Cluster, Job, Program, Table, Secret} {
+		for _, action := range []Action{View, Submit, Upload, Delete, Control, State, Trace, Use, Alter, Administer} {
+			if p := (Permission{Action: action, Kind: kind, Name: "x"}); r.Authorize(reader, p, nil) == nil {
+				t.Errorf("a reader may %v", p)
+			}
+		}
+	}
+	may := func(u User, kind Kind) bool { return r.Authorize(u, Permission{Action: Read, Kind: kind}, nil) == nil }
+	if !may(reader, Table) || !may(reader, Cluster) || !may(operator, Table) {
+		t.Error("reading is denied")
+	}
+	// An operator to whom Ranger denies SQL must not get a reader's session instead.
+	if may(viewer, Table) || may(viewer, Cluster) || may(operator, Cluster) {
+		t.Error("reading is allowed without the role")
+	}
+}

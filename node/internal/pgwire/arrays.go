@@ -46,7 +46,8 @@ func (c *conn) parseArray(t types.Type, text string) (types.Type, types.Value, b
 		if e == nil {
 			continue
 		}
-		if values[i], ok = parseValue(*t.Elem, e.(string), c.zone); !ok {
+		values[i], ok = parseValue(*t.Elem, e.(string), c.zone)
+		if !ok {
 			return t, nil, false
 		}
 	}

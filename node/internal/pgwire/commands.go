@@ -250,7 +250,8 @@ func (c *conn) end(rollBack bool) (err error) {
 		return nil
 	}
 	c.closePortals()
-	if c.endSnapshot(); rollBack {
+	c.endSnapshot()
+	if rollBack {
 		err = c.rollBack(c.savepoints[0])
 	} else {
 		err = c.restore(c.local)

@@ -70,7 +70,8 @@ type fetch struct {
 func parseFetch(w words) (*fetch, error) {
 	f := &fetch{count: 1}
 	if len(w) > 1 && !w.accept("next") {
-		if w.accept("forward"); w.accept("all") {
+		w.accept("forward")
+		if w.accept("all") {
 			f.count = 0
 		} else if len(w) > 0 && w[0].Kind == pgcatalog.Number {
 			var err error
@@ -79,7 +80,8 @@ func parseFetch(w words) (*fetch, error) {
 			}
 		}
 	}
-	if w.accept("from", "in"); len(w) != 1 {
+	w.accept("from", "in")
+	if len(w) != 1 {
 		return nil, errorf("0A000", "a cursor only moves forward: the syntax is FETCH [NEXT | count | ALL] FROM name")
 	}
 	f.cursor = w.next()

@@ -152,7 +152,8 @@ func (c *conn) apply(name, value string) error {
 			c.settings[readOnly] = value
 		}
 	case isolation, "default_" + isolation:
-		if value = strings.Replace(lower, "uncommitted", "committed", 1); value != repeatableRead && value != defaults[name] {
+		value = strings.Replace(lower, "uncommitted", "committed", 1)
+		if value != repeatableRead && value != defaults[name] {
 			return errorf("0A000", "the isolation level %q is not supported: use READ COMMITTED or REPEATABLE READ", value)
 		}
 		if name == isolation && c.status == idle {

@@ -150,7 +150,8 @@ func tagOf(tokens []pgcatalog.Token) string {
 	}
 	if tag == "create" || tag == "alter" || tag == "drop" {
 		for _, t := range tokens[1:] {
-			if tag += " " + t.Text; !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace", "alter"}, t.Text) {
+			tag += " " + t.Text
+			if !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace", "alter"}, t.Text) {
 				break
 			}
 		}

@@ -195,7 +195,8 @@ func format(r *run, a []any) any {
 	for rest, args := toText(a[0]), a[1:]; ; rest = rest[1:] {
 		before, after, found := strings.Cut(rest, "%")
 		b.WriteString(before)
-		switch rest = after; {
+		rest = after
+		switch {
 		case !found:
 			return r.sized(b.String())
 		case strings.HasPrefix(rest, "%"):

@@ -33,7 +33,8 @@ func (t Token) Is(text string) bool { return t.Text == text && (t.Kind == Word |
 func Scan(buf []Token, script string) (tokens []Token, rest string) {
 	for {
 		var t Token
-		if t, script = Next(script); t.Kind == End || t.Is(";") {
+		t, script = Next(script)
+		if t.Kind == End || t.Is(";") {
 			return buf, script
 		}
 		buf = append(buf, t)

@@ -142,7 +142,8 @@ func ParseArray(text string) (array []any, ok bool) {
 	}
 	for {
 		var element any
-		if element, rest, ok = parseElement(strings.TrimLeft(rest, arraySpace)); !ok {
+		element, rest, ok = parseElement(strings.TrimLeft(rest, arraySpace))
+		if !ok {
 			return nil, false
 		}
 		array, rest = append(array, element), strings.TrimLeft(rest, arraySpace)
