@@ -16,6 +16,9 @@ endif
 test-sql: ## every query of sql/suite in every configuration, or those of some files: ONLY=joins
 	go test ./node/sqlsuite -count=1 -timeout 60m -suite.all -run 'TestSuite$(if $(ONLY),/$(ONLY))'
 
+test-dialect: ## PostgreSQL's dialect against a real PostgreSQL, on generated queries: ARGS='-dialect.seed 2'
+	WEIR_TEST_DATABASES=1 go test ./node/internal/pgwire -count=1 -v -run TestDialectAgainstPostgres -dialect.queries 5000 $(ARGS)
+
 race-all: ## the short tests of all packages with goroutines, under the race detector. Needs a C compiler
 	$(MAKE) race PKG='$(RACY)'
 

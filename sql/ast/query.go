@@ -8,6 +8,8 @@ type Query struct {
 	OrderBy []OrderItem
 	// Offset and Limit are nil where they were not written; FETCH NEXT n ROWS ONLY is a Limit.
 	Offset, Limit Expr
+	// Postgres says that the query is in PostgreSQL's dialect. RepeatsNames says that its columns may have equal names.
+	Postgres, RepeatsNames bool
 }
 
 // CTE is name [(columns)] AS (query).

@@ -15,6 +15,7 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 	w.walk(reflect.ValueOf(q))
 	w.tables = append(w.tables, w.models...)
 	slices.SortFunc(w.tables, func(a, b ast.Name) int { return int(a.Start - b.Start) })
+	w.tables = slices.CompactFunc(w.tables, func(a, b ast.Name) bool { return a.Start == b.Start }) // a tree may share a subquery
 	start, end := q.Span()
 	var b strings.Builder
 	for _, n := range w.tables {

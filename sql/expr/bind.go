@@ -174,7 +174,7 @@ func castHint(x Expr, to string) string {
 	if _, ok := x.(*Literal); ok {
 		return ""
 	}
-	return "write CAST(" + describe(x) + " AS " + to + ")"
+	return "write CAST(" + spell(x) + " AS " + to + ")"
 }
 
 // condition is e as a BOOLEAN.
@@ -248,9 +248,9 @@ func (b *binder) arithmetic(e *ast.Binary, l, r Expr) (Expr, error) {
 	case rt.IsText():
 		hint = castHint(r, "INT")
 	case lt.IsTemporal() && rt.IsTemporal():
-		hint = "write TIMESTAMPDIFF(SECOND, " + describe(r) + ", " + describe(l) + ")"
+		hint = "write TIMESTAMPDIFF(SECOND, " + spell(r) + ", " + spell(l) + ")"
 	case lt.IsTemporal() && rt.IsNumber():
-		hint = "write INTERVAL '" + describe(r) + "' DAY"
+		hint = "write INTERVAL '" + spell(r) + "' DAY"
 	}
 	return nil, wrong(e, "no "+e.Op+" for "+kindOf(lt)+" and "+kindOf(rt), hint)
 }
@@ -273,7 +273,7 @@ func (b *binder) compare(e ast.Node, op string, l, r Expr) (Expr, error) {
 		if lt.IsText() {
 			hint = castHint(l, kindOf(rt))
 			if v, isLiteral := r.(*Literal); isLiteral && rt.IsNumber() && v.Value != nil {
-				hint = "write " + describe(l) + " " + op + " '" + describe(r) + "', or CAST(" + describe(l) + " AS " + kindOf(rt) + ")"
+				hint = "write " + spell(l) + " " + op + " '" + spell(r) + "', or CAST(" + spell(l) + " AS " + kindOf(rt) + ")"
 			}
 		}
 		return nil, wrong(e, "cannot compare "+kindOf(lt)+" with "+kindOf(rt), hint)
@@ -486,7 +486,7 @@ func (b *binder) cast(e *ast.Cast) (Expr, error) {
 	if !CanCast(from, e.To) {
 		hint := ""
 		if from.IsNumber() && e.To.IsTimestamp() {
-			hint = "write TO_TIMESTAMP_LTZ(" + describe(x) + ", 3) for milliseconds since 1970, or 0 for seconds"
+			hint = "write TO_TIMESTAMP_LTZ(" + spell(x) + ", 3) for milliseconds since 1970, or 0 for seconds"
 		}
 		return nil, wrong(e, "no cast from "+kindOf(from)+" to "+kindOf(e.To), hint)
 	}

@@ -130,7 +130,7 @@ func (p *parser) viewColumns(v *ast.CreateView) {
 // queryText reads a query, and gives its text, too.
 func (p *parser) queryText() (*ast.Query, string) {
 	start := p.peek().start
-	q := p.query()
+	q := p.outerQuery(true)
 	return q, p.lexer.src[start:p.last]
 }
 
@@ -161,7 +161,7 @@ func (p *parser) createTable(c created) ast.Statement {
 		s.Like = p.tableLike()
 	}
 	if p.accept("AS") {
-		s.As = p.query()
+		s.As = p.outerQuery(true)
 	}
 	s.At = p.at(c.start)
 	return s

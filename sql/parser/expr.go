@@ -15,8 +15,10 @@ const (
 	bindIs
 	bindCompare
 	bindRange // BETWEEN, IN, LIKE
+	bindOther // || and ~ in PostgreSQL's dialect
 	bindPlus
-	bindTimes // also ||
+	bindTimes // also || in Flink's
+	bindPower
 	bindSign
 )
 
@@ -56,6 +58,11 @@ func (p *parser) prefix() ast.Expr {
 
 // infix continues x by the next operator; nil says that none binds strongly enough.
 func (p *parser) infix(x ast.Expr, least int) ast.Expr {
+	if p.dialect != nil {
+		if y, ok := p.dialectInfix(x, least); ok {
+			return y
+		}
+	}
 	t := p.peek()
 	start := x.Pos()
 	if t.kind == symbol {
@@ -162,7 +169,11 @@ func (p *parser) is(x ast.Expr) ast.Expr {
 		if not {
 			op = "IS NOT DISTINCT FROM"
 		}
-		r := p.binds(bindPlus)
+		least := bindPlus
+		if p.dialect != nil {
+			least = bindCompare
+		}
+		r := p.binds(least)
 		return &ast.Binary{At: p.at(x.Pos()), Op: op, L: x, R: r}
 	}
 	what := p.acceptOne("NULL", "TRUE", "FALSE", "UNKNOWN", "JSON")
@@ -273,6 +284,8 @@ func (p *parser) postfix(x ast.Expr) ast.Expr {
 			p.fail(p.peek(), "more than %d fields or indexes in a row", MaxChain)
 		}
 		switch operand := p.at(x.Pos()); {
+		case p.dialect != nil && p.acceptSymbol("::"):
+			x = p.dialectCast(operand.Start, x)
 		case p.acceptSymbol("::"):
 			x = p.shortCast(x, operand)
 		case p.acceptSymbol("["):
@@ -292,6 +305,11 @@ func (p *parser) postfix(x ast.Expr) ast.Expr {
 func (p *parser) fieldName() string { return p.ident("a field's") }
 
 func (p *parser) primary() ast.Expr {
+	if p.dialect != nil {
+		if x := p.dialectPrimary(); x != nil {
+			return x
+		}
+	}
 	t := p.peek()
 	switch t.kind {
 	case number, decimal, float, text, bytes:

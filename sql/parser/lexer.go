@@ -42,6 +42,8 @@ type lexer struct {
 	inHint bool
 	// postgres adds the tokens of a Template.
 	postgres bool
+	// dialect is set within a query in PostgreSQL's dialect.
+	dialect bool
 }
 
 func (l *lexer) next() token {
@@ -56,6 +58,11 @@ func (l *lexer) next() token {
 }
 
 func (l *lexer) scan() token {
+	if l.dialect {
+		if t, ok := l.scanDialect(); ok {
+			return t
+		}
+	}
 	if l.postgres {
 		if t, ok := l.scanPostgres(); ok {
 			return t
@@ -98,12 +105,14 @@ func (l *lexer) skipSpace() {
 		switch c := rest[0]; {
 		case c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f' || c == '\v':
 			l.pos++
-		case strings.HasPrefix(rest, "--") || strings.HasPrefix(rest, "//"):
+		case strings.HasPrefix(rest, "--") || strings.HasPrefix(rest, "//") && !l.dialect:
 			n := strings.IndexAny(rest, "\r\n")
 			if n < 0 {
 				n = len(rest)
 			}
 			l.pos += n
+		case strings.HasPrefix(rest, "/*") && l.dialect:
+			l.skipNestedComment()
 		case strings.HasPrefix(rest, "/*") && !strings.HasPrefix(rest, "/*+"):
 			n := strings.Index(rest[2:], "*/")
 			if n < 0 {

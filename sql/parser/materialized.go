@@ -41,7 +41,7 @@ func (p *parser) createMaterializedTable(c created) ast.Statement {
 		}
 	}
 	p.expect("AS")
-	t.As = p.query()
+	t.As = p.outerQuery(true)
 	t.At, s.At = p.at(c.start), p.at(c.start)
 	return s
 }
@@ -73,7 +73,7 @@ func (p *parser) alterMaterializedTable(start ast.Pos) ast.Statement {
 	case a.Action == "":
 		p.unexpected("SUSPEND, RESUME, REFRESH or AS")
 	case a.Action == "AS":
-		a.Query = p.query()
+		a.Query = p.outerQuery(true)
 	case p.isWord("PARTITION"):
 		p.fail(p.peek(), "PARTITION is not supported: a materialized table is refreshed as a whole")
 	}

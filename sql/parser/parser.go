@@ -76,7 +76,7 @@ func Expr(src string) (ast.Expr, error) {
 // Query reads a query that stands alone, such as that of a view.
 func Query(src string) (*ast.Query, error) {
 	var q *ast.Query
-	err := whole(src, "query", func(p *parser) { q = p.query() })
+	err := whole(src, "query", func(p *parser) { q = p.outerQuery(true) })
 	return q, err
 }
 
@@ -119,6 +119,8 @@ type parser struct {
 	recursive []string
 	// template is nil unless the statement comes from a PostgreSQL client.
 	template *Template
+	// dialect is nil except in a query in PostgreSQL's dialect.
+	dialect *dialect
 }
 
 func newParser(src string) *parser { return &parser{lexer: lexer{src: src}} }
@@ -457,7 +459,7 @@ func Complete(src string) bool {
 			case open && p.isWord("END"):
 				open = false
 			}
-			complete = p.next().isSymbol(";") && !open
+			complete = p.skim().isSymbol(";") && !open
 		}
 	})
 	if err != nil { // a quote or a comment that may still be closed; all else is for Parse to say
@@ -492,7 +494,7 @@ func OneLine(src string) string {
 	p, line := newParser(src), []byte(nil)
 	_ = p.try(func() {
 		for end := ast.Pos(0); p.peek().kind != eof; end = p.last {
-			t := p.next()
+			t := p.skim()
 			if t.start > end && line != nil {
 				line = append(line, ' ')
 			}

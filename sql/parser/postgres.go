@@ -36,7 +36,7 @@ func (p *parser) quoteName(t token) {
 // unreserve makes the current token a name if only Flink reserves it, such as value: clients do not quote those.
 func (p *parser) unreserve() bool {
 	t := p.peek()
-	if p.template == nil || t.kind != word || notCalled[t.upper] {
+	if p.template == nil && p.dialect == nil || t.kind != word || notCalled[t.upper] {
 		return false
 	}
 	p.tokens[0].kind = quoted
@@ -61,11 +61,18 @@ func (p *parser) parameter() ast.Expr {
 // rowCountParameter reads the $1 or $1::int of a LIMIT.
 func (p *parser) rowCountParameter() ast.Expr {
 	x := p.parameterNumber()
-	if p.acceptSymbol("::") && !p.baseType().IsWhole() {
+	if p.acceptSymbol("::") && !p.castType(x).IsWhole() {
 		p.fail(p.peek(), "a number of rows must be an integer")
 	}
 	p.addSlot(p.at(x.Start), Slot{Parameter: x, Type: types.Of(types.BigInt), RowCount: true})
 	return &ast.Literal{At: p.at(x.Start), Kind: ast.Number, Text: "1"}
+}
+
+func (p *parser) castType(x ast.Expr) types.Type {
+	if p.dialect != nil {
+		return p.dialectCast(x.Pos(), x).To
+	}
+	return p.baseType()
 }
 
 // untyped lets a string literal that looks like a number or a time take the type of what it is compared with.

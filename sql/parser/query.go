@@ -64,6 +64,9 @@ func (p *parser) queryFrom(start ast.Pos, with []ast.CTE, first ast.Body) *ast.Q
 
 // rowCount reads a number of rows, which is not negative.
 func (p *parser) rowCount() ast.Expr {
+	if p.dialect != nil {
+		return p.dialectRowCount()
+	}
 	if p.peek().kind == parameter {
 		return p.rowCountParameter()
 	}
@@ -168,8 +171,9 @@ func (p *parser) selectBody() *ast.Select {
 	s := &ast.Select{}
 	start := p.next().start
 	s.Hints = p.hints()
-	if p.acceptOne("ALL", "DISTINCT", "STREAM") == "DISTINCT" {
+	if (p.dialect == nil || !p.isWord("STREAM")) && p.acceptOne("ALL", "DISTINCT", "STREAM") == "DISTINCT" {
 		s.Distinct = true
+		p.distinctOn(s)
 	}
 	for {
 		s.Items = append(s.Items, p.selectItem())
@@ -177,14 +181,18 @@ func (p *parser) selectBody() *ast.Select {
 			break
 		}
 	}
-	if !p.accept("FROM") {
-		if p.isWord("WHERE", "GROUP", "HAVING", "WINDOW") {
-			p.fail(p.peek(), "%s needs a FROM before it", p.peek().upper)
-		}
+	switch {
+	case p.accept("FROM"):
+		s.From = p.from()
+	case !p.isWord("WHERE", "GROUP", "HAVING", "WINDOW"):
 		s.At = p.at(start)
 		return s
+	case p.dialect == nil:
+		p.fail(p.peek(), "%s needs a FROM before it", p.peek().upper)
+	default:
+		row := &ast.Values{Rows: [][]ast.Expr{{&ast.Literal{Kind: ast.Number, Text: "1"}}}}
+		s.From = &ast.ValuesTable{Values: row, Alias: ast.Alias{Name: "$row", Columns: []string{"$row"}}}
 	}
-	s.From = p.from()
 	if p.accept("WHERE") {
 		s.Where = p.expr()
 	}

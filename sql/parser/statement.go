@@ -11,8 +11,8 @@ func (p *parser) statement() ast.Statement {
 	p.enter()
 	defer p.leave()
 	t := p.peek()
-	if t.kind == symbol && t.text == "(" || p.queryFollows(0) || t.isWord("TABLE") {
-		q := p.query()
+	if t.kind == symbol && t.text == "(" || p.queryFollows(0) || t.isWord("TABLE") || p.dialectFollows() {
+		q := p.outerQuery(false)
 		return &ast.QueryStatement{At: p.at(t.start), Query: q}
 	}
 	if t.kind != word {
@@ -118,7 +118,7 @@ func (p *parser) insert() *ast.Insert {
 		p.once(replaces(i.Partition, partition), t, "PARTITION")
 		i.Partition = partition
 	}
-	i.Query = p.query()
+	i.Query = p.outerQuery(true)
 	if p.accept("ON", "CONFLICT", "DO") {
 		if i.OnConflict = p.acceptOne("DEDUPLICATE", "NOTHING", "ERROR"); i.OnConflict == "" {
 			p.unexpected("DEDUPLICATE, NOTHING or ERROR")

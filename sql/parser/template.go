@@ -24,6 +24,9 @@ type Template struct {
 	Slots []Slot
 
 	rewrites []rewrite
+	// dialect says that queries are in PostgreSQL's dialect. queries are those that must be marked so, in order.
+	dialect bool
+	queries []ast.At
 }
 
 // Slot is one occurrence of a parameter.
@@ -43,8 +46,15 @@ type rewrite struct {
 
 // Postgres reads the first statement of a script in Flink's dialect, extended by what PostgreSQL's clients generate.
 // Statement is nil if there is none.
-func Postgres(script string) (*Template, error) {
-	p, t := newParser(script), &Template{}
+func Postgres(script string) (*Template, error) { return (&Template{}).read(script) }
+
+// PostgresDialect is Postgres, but the queries in the statement are in PostgreSQL's dialect. Render marks them: POSTGRES (query).
+func PostgresDialect(script string) (*Template, error) {
+	return (&Template{dialect: true}).read(script)
+}
+
+func (t *Template) read(script string) (*Template, error) {
+	p := newParser(script)
 	p.template, p.lexer.postgres = t, true
 	one, done, err := p.statementOrEnd()
 	if err != nil {
@@ -60,7 +70,17 @@ func Postgres(script string) (*Template, error) {
 // Render writes the statement in Flink's dialect. constants has an expression for each slot.
 func (t *Template) Render(constants []string) (string, error) {
 	var b strings.Builder
-	if t.render(&b, ast.At{End: ast.Pos(len(t.Text))}, constants); b.Len() > maxRendered {
+	var from ast.Pos
+	for _, q := range t.queries {
+		t.render(&b, ast.At{Start: from, End: q.Start}, constants)
+		separate(&b, t.Text, int(q.Start)-1)
+		b.WriteString("POSTGRES (")
+		t.render(&b, q, constants)
+		b.WriteString(")")
+		from = q.End
+	}
+	t.render(&b, ast.At{Start: from, End: ast.Pos(len(t.Text))}, constants)
+	if b.Len() > maxRendered {
 		return "", fmt.Errorf("the statement has more than %d bytes with the values of its parameters", maxRendered)
 	}
 	return b.String(), nil
@@ -108,7 +128,17 @@ func (p *parser) rewrite(start ast.Pos, parts ...any) {
 
 func (p *parser) addSlot(at ast.At, s Slot) {
 	t := p.template
-	t.rewrites, t.Slots = append(t.rewrites, rewrite{at, []any{len(t.Slots)}}), append(t.Slots, s)
+	if p.dialect != nil {
+		t = p.dialect.template
+	}
+	if t == nil {
+		panic(ast.Errorf(at, "parameters are supported only on PostgreSQL's port; write the value itself"))
+	}
+	parts := []any{len(t.Slots)}
+	if p.dialect != nil && !s.RowCount {
+		parts = []any{"FLINK(", len(t.Slots), ")"}
+	}
+	t.rewrites, t.Slots = append(t.rewrites, rewrite{at, parts}), append(t.Slots, s)
 }
 
 func spanOf(n ast.Node) ast.At { return ast.At{Start: n.Pos(), End: endOf(n)} }

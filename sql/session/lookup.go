@@ -225,9 +225,9 @@ func keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v types.Value,
 	case *ast.Parameter:
 		t, v, err = argument(x)
 	case *ast.Literal:
-		if x.Kind == ast.String {
+		if x.Kind == ast.String && !own.IsWhole() { // in PostgreSQL's dialect, '5' may be a number
 			t, v = types.Of(types.Varchar), x.Text
-		} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && x.Kind == ast.Number { // or the planner takes it
+		} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && (x.Kind == ast.Number || x.Kind == ast.String) {
 			t, v = types.Of(types.BigInt), n
 		}
 	}

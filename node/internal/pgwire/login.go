@@ -24,6 +24,11 @@ import (
 // protocolOption begins the names of startup parameters that extend the protocol.
 const protocolOption = "_pq_."
 
+// dialectDatabase is the database whose queries are in PostgreSQL's dialect.
+const dialectDatabase = "postgres"
+
+func (c *conn) hasDialect() bool { return c.database == dialectDatabase }
+
 // start reads the messages that begin a connection, and reports whether the client has logged in.
 func (c *conn) start(ctx context.Context) bool {
 	if c.socket.SetDeadline(time.Now().Add(loginTime)) != nil {
@@ -88,8 +93,8 @@ func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls
 		return false
 	}
 	// Clients name the database after the user unless they are told another.
-	if name := m.Parameters["database"]; name != "" && name != shown.User && name != "weir" && name != "default_database" {
-		c.fail("FATAL", "3D000", fmt.Errorf("cannot connect to database %q: connect to weir, and select a database with USE", name))
+	if name := m.Parameters["database"]; !slices.Contains([]string{"", shown.User, "weir", "default_database", dialectDatabase}, name) {
+		c.fail("FATAL", "3D000", fmt.Errorf("cannot connect to database %q: connect to postgres or weir, and select a database with USE", name))
 		return false
 	}
 	cfg.Settings = session.Settings{jobconfig.RuntimeMode: "batch"} // the protocol cannot retract a row

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/results"
@@ -31,7 +32,13 @@ var oids = map[types.Kind]uint32{
 	types.Array: pgtype.JSONOID, types.Map: pgtype.JSONOID, types.Multiset: pgtype.JSONOID, types.Row: pgtype.JSONOID,
 }
 
+// spelled are the types whose text PostgreSQL's dialect puts into a string column, by the mark of that column.
+var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID}
+
 func oidOf(t types.Type) uint32 {
+	if oid, ok := spelled[t.Interval]; ok && t.IsText() {
+		return oid
+	}
 	if t.Kind == types.Varchar && t.Length > 0 && t.Length <= maxVarchar {
 		return pgtype.VarcharOID
 	}
@@ -48,7 +55,9 @@ func columnsOf(fields []types.Field) (columns []pgcatalog.Column) {
 		case pgtype.VarcharOID:
 			c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
 		case pgtype.NumericOID:
-			c.Modifier = pgcatalog.NumericModifier(f.Type.Precision, f.Type.Scale)
+			if !f.Type.IsText() {
+				c.Modifier = pgcatalog.NumericModifier(f.Type.Precision, f.Type.Scale)
+			}
 		case pgtype.TimeOID, pgtype.TimestampOID, pgtype.TimestamptzOID:
 			c.Modifier = int32(min(f.Type.Precision, maxPrecision))
 		}
@@ -74,6 +83,8 @@ func description(columns []pgcatalog.Column, f formats) pgproto3.BackendMessage 
 type output struct {
 	formats formats
 	zone    *time.Location
+	dialect bool        // the connection has PostgreSQL's
+	codecs  *pgtype.Map // nil until it is needed
 	fields  []types.Field
 	columns []pgcatalog.Column
 	rows    []row
@@ -124,8 +135,6 @@ func (o *output) Rows(b *column.Batch) (err error) {
 
 func (o *output) End(error) error { return nil }
 
-const timestampLayout = "2006-01-02 15:04:05.999999"
-
 // text is a value as PostgreSQL writes it.
 func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 	switch oid {
@@ -133,13 +142,19 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 		return strconv.FormatBool(v.(bool))[:1]
 	case pgtype.ByteaOID:
 		return `\x` + hex.EncodeToString([]byte(v.(string)))
+	case pgtype.Float4OID, pgtype.Float8OID:
+		if o.dialect {
+			return pgtext.Float(v.(float64), 8*int(pgcatalog.TypeSize(oid)))
+		}
 	case pgtype.TimeOID:
+		if o.dialect {
+			return time.Unix(0, v.(int64)).UTC().Format("15:04:05.999999")
+		}
 		return types.TimeText(v.(int64), t.Precision)
 	case pgtype.TimestampOID:
-		return t.Std(v.(int64)).UTC().Format(timestampLayout)
-	case pgtype.TimestamptzOID: // old offsets have seconds
-		text := t.Std(v.(int64)).In(o.zone).Format(timestampLayout + "-07:00:00")
-		return strings.TrimSuffix(strings.TrimSuffix(text, ":00"), ":00")
+		return pgtext.Timestamp(t.Std(v.(int64)))
+	case pgtype.TimestamptzOID:
+		return pgtext.Instant(t.Std(v.(int64)).In(o.zone))
 	case pgtype.JSONOID:
 		return string(results.AppendJSON(nil, t, v))
 	}
@@ -150,6 +165,19 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 const epochDays = 10957
 
 func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error) {
+	if spelled[t.Interval] == oid {
+		if o.codecs == nil {
+			o.codecs = pgtype.NewMap()
+		}
+		var decoded any = &pgtype.Numeric{}
+		if oid == pgtype.IntervalOID {
+			decoded = &pgtype.Interval{}
+		}
+		if err := o.codecs.Scan(oid, pgtype.TextFormatCode, []byte(v.(string)), decoded); err != nil {
+			return nil, err
+		}
+		return o.codecs.Encode(oid, pgtype.BinaryFormatCode, decoded, nil)
+	}
 	n, _ := v.(int64)
 	switch oid {
 	case pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID:

@@ -185,7 +185,7 @@ func (c *conn) open(p *portal) (err error) {
 	case p.system != nil:
 		p.pending, err = c.querySystem(p)
 	default:
-		out := &output{formats: p.formats, zone: c.zone}
+		out := &output{formats: p.formats, zone: c.zone, dialect: c.hasDialect()}
 		if err = c.openTemplate(p, out); returnsRows(p.template.Statement) {
 			columns, p.pending = out.columns, out.rows
 			break

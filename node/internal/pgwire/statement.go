@@ -122,7 +122,7 @@ func (c *conn) split(text string, declared []uint32, simple bool) (all []*statem
 			}
 			s.parameters, s.columns = s.system.Parameters, s.system.Columns
 		default:
-			if s.template, err = parser.Postgres(text); err != nil {
+			if s.template, err = c.readTemplate(text); err != nil {
 				return nil, errorf("42601", "%v", err)
 			}
 			for _, slot := range s.template.Slots {
@@ -141,6 +141,13 @@ func (c *conn) split(text string, declared []uint32, simple bool) (all []*statem
 		all = []*statement{{}}
 	}
 	return all, nil
+}
+
+func (c *conn) readTemplate(text string) (*parser.Template, error) {
+	if c.hasDialect() {
+		return parser.PostgresDialect(text)
+	}
+	return parser.Postgres(text)
 }
 
 func tagOf(tokens []pgcatalog.Token) string {

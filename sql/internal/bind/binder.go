@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
@@ -12,7 +14,8 @@ type Binder struct {
 	catalog  contract.Catalog
 	settings contract.Settings
 	mode     func(history bool) logical.Mode
-	last     *pass // the latest pass
+	last     *pass     // the latest pass
+	now      time.Time // see pass.now
 }
 
 // New returns a binder. mode is asked for the Mode of a job that does, or does not, read the history of a table.
@@ -27,8 +30,8 @@ func (b *Binder) restart(n needs) {
 	b.last = &pass{
 		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history)}, catalog: b.catalog, withHistory: b.mode(true), needs: n,
 		scans: map[string]*logical.Node{}, planned: map[string]*result{}, logs: map[string]map[string]*ast.CreateTable{},
-		joinOperands: map[*ast.TableRef]bool{},
-		needDomain:   map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
+		joinOperands: map[*ast.TableRef]bool{}, now: b.now,
+		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
 	}
 }
 
@@ -58,6 +61,9 @@ func (b *Binder) bind(q *ast.Query, once func(p *pass) error) error {
 
 // Query returns the plan of a query.
 func (b *Binder) Query(q *ast.Query) (n *logical.Node, _ error) {
+	if q.RepeatsNames && b.settings.Batch && b.settings.Now != nil { // it is not stored, so no other process plans it
+		b.now = b.settings.Now()
+	}
 	err := b.bind(q, func(p *pass) error {
 		r, err := p.query(q, nil, true)
 		if err == nil {
@@ -128,6 +134,9 @@ type pass struct {
 	asked       *asked // of the current SELECT
 	alive       *lifetimes
 	complete    bool // all columns stay: an error can say more then
+	dialect     dialect
+	// now is the time of a query in PostgreSQL's dialect, which is the same for all rows; zero for a job that reads the clock.
+	now time.Time
 	// joinOperands has the tables that are named in a join.
 	joinOperands map[*ast.TableRef]bool
 	// needDomain has the queries that could not be planned without a domain. Each is tried once, or nested ones would double the work.

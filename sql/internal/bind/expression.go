@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -21,6 +22,9 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 	x.Replace = func(e ast.Expr) (expr.Expr, error) {
 		if c, f, ok := s.knows(e); ok {
 			return &expr.Column{Index: c, Name: f.Name, T: f.Type}, nil
+		}
+		if own, err := p.postgresExpr(e, s, x); own != nil || err != nil {
+			return own, err
 		}
 		if p.Settings.ParameterType != nil {
 			if null := p.parameter(e, x); null != nil {
@@ -158,8 +162,13 @@ func (p *pass) milliseconds(e ast.Expr) (int64, error) {
 	return ms, nil
 }
 
-// commonType is the type that values of two types can be had in.
-func (p *pass) commonType(x, y types.Type) (types.Type, bool) { return types.Common(x, y) }
+// commonType is the type that values of two types can be had in. compared says that they are keys of a join.
+func (p *pass) commonType(x, y types.Type, compared bool) (types.Type, bool) {
+	if p.dialect.postgres {
+		return postgres.Common(x, y, compared)
+	}
+	return types.Common(x, y)
+}
 
 // assign is a value for a column of a table.
 func (p *pass) assign(e ast.Expr, s *scope, c contract.Column, table string) (logical.Bound, error) {

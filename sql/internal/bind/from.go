@@ -150,6 +150,7 @@ func (p *pass) checkAsOf(t *ast.TableRef, outer *scope) error {
 
 // named plans a table, a view or a query of WITH.
 func (p *pass) named(t *ast.TableRef) (rel, error) {
+	defer p.inDialect(dialect{})()
 	a := t.Alias
 	if a.Name == "" {
 		a.Name = t.Name.Last()

@@ -344,17 +344,17 @@ func (p *pass) alike(e equal, l, r *scope, t ast.Node) (a, b logical.Bound, err 
 	if logical.SameForm(x, y) {
 		return a, b, nil
 	}
-	to, ok := p.commonType(x, y)
+	to, ok := p.commonType(x, y, true)
 	if !ok {
 		return a, b, at(t, "%s = %s: %v and %v cannot be compared: CAST one of them", a.Text, b.Text, x, y)
 	}
 	if !logical.SameForm(x, to) {
-		if a, err = p.bind(&ast.Cast{X: e.l, To: to}, l); err != nil {
+		if a, err = p.bind(p.converted(ast.At{}, e.l, to), l); err != nil {
 			return a, b, err
 		}
 	}
 	if !logical.SameForm(y, to) {
-		b, err = p.bind(&ast.Cast{X: e.r, To: to}, r)
+		b, err = p.bind(p.converted(ast.At{}, e.r, to), r)
 	}
 	return a, b, err
 }

@@ -59,6 +59,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	if err != nil {
 		return nil, nil, err
 	}
+	if p.dialect.postgres {
+		s.GroupBy = groupedByAliases(s.GroupBy, items, r.scope)
+	}
 	order = slices.Clone(order)
 	for i := range order { // an alias or a place stands for what it names
 		if order[i].X, err = aliased(order[i].X, items, r.scope); err != nil {
@@ -143,7 +146,9 @@ func (p *pass) projected(
 			fields[i].Name = nameOfItem(items[i], i)
 		}
 	}
-	copy(fields, logical.UniqueNames(fields[:len(items)]))
+	if !p.dialect.repeatsNames {
+		copy(fields, logical.UniqueNames(fields[:len(items)]))
+	}
 	n := p.Project(r.node, bounds, fields)
 	if s.Distinct {
 		n = p.Distinct(n, p.ttl(r))

@@ -34,7 +34,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	to := make([]types.Type, len(a.Columns))
 	for i := range to {
 		x, y := a.Columns[i].Type, b.Columns[i].Type
-		t, ok := p.commonType(x, y)
+		t, ok := p.commonType(x, y, false)
 		if !ok {
 			return nil, at(s, "column %d of %s is %v on one side and %v on the other: CAST one of them", i+1, s.Op, x, y)
 		}
@@ -103,7 +103,7 @@ func (p *pass) cast(n *logical.Node, to []types.Type, s ast.Node) (*logical.Node
 		if logical.SameForm(fields[i].Type, t) {
 			continue
 		}
-		b, err := p.bind(&ast.Cast{At: ast.At{Start: s.Pos(), End: s.Pos()}, X: numbered(ast.At{}, i), To: t}, sc)
+		b, err := p.bind(p.converted(ast.At{Start: s.Pos(), End: s.Pos()}, numbered(ast.At{}, i), t), sc)
 		if err != nil {
 			return nil, err
 		}
@@ -126,7 +126,7 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 			if err != nil {
 				return nil, err
 			}
-			if l, ok := e.(*ast.Literal); ok && l.Kind == ast.Null {
+			if l, ok := e.(*ast.Literal); ok && l.Kind == ast.Null && !p.dialect.postgres {
 				return nil, at(e, "a bare NULL in VALUES has no type: write CAST(NULL AS INT), or the type that you mean")
 			}
 			bounds[r], calls = append(bounds[r], b), calls || expr.Remotes(b.X) != nil
@@ -134,7 +134,7 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 				to[i] = b.Field.Type
 				continue
 			}
-			t, ok := p.commonType(to[i], b.Field.Type)
+			t, ok := p.commonType(to[i], b.Field.Type, false)
 			if !ok {
 				return nil, at(e, "column %d of VALUES is %v, and %v here: CAST one of them", i+1, to[i], b.Field.Type)
 			}
@@ -145,6 +145,9 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 	fields := make([]logical.Field, width)
 	for i, t := range to {
 		fields[i] = logical.Field{Name: fmt.Sprintf("EXPR$%d", i), Type: t}
+		if p.dialect.postgres {
+			fields[i].Name = fmt.Sprintf("column%d", i+1)
+		}
 	}
 	if calls {
 		return p.valuesWithCalls(v, bounds, fields)
@@ -155,7 +158,7 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 		for i, b := range bounds[r] {
 			if !logical.SameForm(b.Field.Type, to[i]) {
 				var err error
-				if b, err = p.bind(&ast.Cast{X: v.Rows[r][i], To: to[i]}, &scope{}); err != nil {
+				if b, err = p.bind(p.converted(ast.At{}, v.Rows[r][i], to[i]), &scope{}); err != nil {
 					return nil, err
 				}
 			}

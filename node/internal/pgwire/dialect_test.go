@@ -1,0 +1,239 @@
+package pgwire
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log/slog"
+	"math"
+	"math/rand/v2"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session"
+)
+
+var (
+	dialectQueries = flag.Int("dialect.queries", 0, "how many generated queries to compare with PostgreSQL")
+	dialectSeed    = flag.Uint64("dialect.seed", 1, "the seed of those queries")
+	dialectRecord  = flag.Bool("dialect.record", false, "write PostgreSQL's answers to "+dialectSample)
+)
+
+// dialectSample has a line for each query, followed by one with PostgreSQL's answer.
+const dialectSample = "testdata/dialect.txt"
+
+type localEngine struct{ sqlengine.Local }
+
+func (*localEngine) MayRun(ast.Statement) error         { return nil }
+func (*localEngine) RepeatReads(context.Context) func() { return func() {} }
+
+// localGate admits everybody to sessions with one catalog, whose jobs run in this process.
+type localGate struct {
+	plainGate
+	store catalog.Store
+}
+
+func (g localGate) Login(context.Context, Credentials) (session.Config, func() (func(error), error), error) {
+	return session.Config{Store: g.store, Engine: &localEngine{}}, func() (func(error), error) { return func(error) {}, nil }, nil
+}
+
+// serveLocally returns the URL of a server, without a database.
+func serveLocally(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		Serve(t.Context(), l, localGate{store: catalog.NewMemory()}, slog.New(slog.DiscardHandler))
+	}()
+	t.Cleanup(func() { <-done })
+	return "postgres://ann@" + l.Addr().String() + "/"
+}
+
+func connectAndRun(t *testing.T, url string, statements ...string) *pgx.Conn {
+	t.Helper()
+	c, err := pgx.Connect(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close(context.Background()) })
+	for _, s := range statements {
+		if _, err := c.Exec(t.Context(), s); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return c
+}
+
+const berlin = "SET TIME ZONE 'Europe/Berlin'"
+
+// answer has the names, the types and the rows of a result on one line. exact is false for what the manual says may differ: zeros at the
+// end of a numeric, the sign of a zero, and the last digits of a float.
+func answer(t *testing.T, c *pgx.Conn, query string, exact bool) (string, error) {
+	r := c.PgConn().ExecParams(t.Context(), query, nil, nil, nil, nil)
+	fields := append([]pgconn.FieldDescription(nil), r.FieldDescriptions()...)
+	var b strings.Builder
+	for _, f := range fields {
+		fmt.Fprintf(&b, "%s:%d ", f.Name, f.DataTypeOID)
+	}
+	for r.NextRow() {
+		b.WriteString("|")
+		for i, v := range r.Values() {
+			text := string(v)
+			switch oid := fields[i].DataTypeOID; {
+			case v == nil:
+				text = "NULL"
+			case exact:
+			case oid == pgtype.NumericOID && strings.Contains(text, "."):
+				text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+			case oid == pgtype.Float8OID || oid == pgtype.Float4OID:
+				f, _ := strconv.ParseFloat(text, 64)
+				text = strconv.FormatFloat(math.Copysign(f, f+math.SmallestNonzeroFloat64), 'g', 14, 64)
+			}
+			b.WriteString(" " + text + ";")
+		}
+	}
+	_, err := r.Close()
+	return b.String(), err
+}
+
+func TestDialectAgainstPostgres(t *testing.T) {
+	if *dialectQueries == 0 {
+		t.Skip("make test-dialect runs this with PostgreSQL")
+	}
+	url := servertest.Postgres(t).URL
+	connectAndRun(t, url, "CREATE DATABASE unicode TEMPLATE template0 LOCALE 'C.utf8'")
+	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable)
+	ours := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable)
+	if *dialectRecord {
+		lines := sampleLines(t)
+		for i := 0; i < len(lines); i += 2 {
+			var err error
+			if lines[i+1], err = answer(t, theirs, lines[i], true); err != nil {
+				lines[i+1] = "error"
+			}
+		}
+		os.WriteFile(dialectSample, []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+	}
+	r, counts := rand.New(rand.NewPCG(*dialectSeed, 0)), map[string]int{}
+	for range *dialectQueries {
+		query := generate(r, "Q", 1+r.IntN(3))
+		want, theirErr := answer(t, theirs, query, true)
+		got, err := answer(t, ours, query, true)
+		outcome := "equal"
+		if err == nil && theirErr == nil && got != want {
+			want, theirErr = answer(t, theirs, query, false)
+			got, err = answer(t, ours, query, false)
+			outcome = "equal but for trailing digits"
+		}
+		switch {
+		case err != nil && strings.Contains(err.Error(), "bug"):
+			t.Errorf("%s\n%v", query, err)
+		case err != nil && theirErr != nil:
+			outcome = "an error in both"
+		case err != nil:
+			outcome = "refused"
+			t.Logf("refused: %s\n%v", query, err)
+		case theirErr != nil:
+			outcome = "an error only in PostgreSQL"
+			t.Logf("answered: %s\n%v", query, theirErr)
+		case got != want:
+			outcome = "different"
+			t.Errorf("different: %s\n got %s\nwant %s", query, got, want)
+		}
+		counts[outcome]++
+	}
+	t.Log(counts)
+}
+
+func sampleLines(t *testing.T) []string {
+	text, err := os.ReadFile(dialectSample)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+}
+
+func TestDialectGivesTheRecordedAnswers(t *testing.T) {
+	c := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable)
+	for lines := sampleLines(t); len(lines) > 0; lines = lines[2:] {
+		got, err := answer(t, c, lines[0], true)
+		if err != nil {
+			got = "error"
+		}
+		if got != lines[1] {
+			t.Errorf("%s\n got %s (%v)\nwant %s", lines[0], got, err, lines[1])
+		}
+	}
+}
+
+func TestEachQueryKeepsItsDialect(t *testing.T) {
+	url, query := serveLocally(t), " AS SELECT CAST(x AS INT) AS n FROM (VALUES (2.7)) AS v (x)"
+	flink, dialect := connectAndRun(t, url+"weir", "CREATE VIEW cut"+query), connectAndRun(t, url+"postgres", "CREATE VIEW rounded"+query)
+	connectAndRun(t, url+"postgres", "CREATE VIEW nested AS SELECT avg((SELECT n FROM cut)) FROM rounded", "SELECT * FROM nested")
+	for c, want := range map[*pgx.Conn]string{flink: "n:23 n0:23 EXPR$2:23 | 2; 3; 2;", dialect: "n:23 n:23 int4:23 | 2; 3; 3;"} {
+		if got, err := answer(t, c, "SELECT cut.n, rounded.n, 2.7::int FROM cut, rounded", true); got != want {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+	}
+}
+
+func TestDialectTakesParameters(t *testing.T) {
+	c := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable)
+	for _, x := range []struct {
+		query, want string
+		args        []any
+	}{
+		{"SELECT sum(id) FROM t WHERE id = ANY($1)", "4", []any{[]int32{1, 3}}},
+		{"SELECT count(*) FROM t WHERE id = ANY($1::bigint[])", "0", []any{[]int64{}}},
+		{"SELECT count(*) FROM t WHERE x <> ALL($1)", "2", []any{[]string{"Ann", ""}}},
+		{"SELECT count(*) FROM t WHERE id <> ALL($1)", "0", []any{nil}},
+		{"SELECT x || $2 FROM t WHERE id = $1::int LIMIT $3", "Ann's", []any{1, "'s", 1}},
+		{"SELECT to_char(d - $1::interval, $2) FROM t WHERE n > $3 AND ts < $4", "30", []any{"1 day", "DD", 1.24, "2026-04-01 00:00:00"}},
+		{"SELECT avg(i) FROM t", "-1.5000000000000000", nil},
+		{"SELECT count(DISTINCT now()) FROM t WHERE now() >= current_date", "1", nil},
+	} {
+		var got pgtype.Text
+		if err := c.QueryRow(t.Context(), x.query, x.args...).Scan(&got); err != nil || got.String != x.want {
+			t.Errorf("%s: got %s, %v; want %s", x.query, got.String, err, x.want)
+		}
+	}
+	var span pgtype.Interval
+	if err := c.QueryRow(t.Context(), "SELECT interval '1 year -2 days 3s'").Scan(&span); err != nil ||
+		span != (pgtype.Interval{Months: 12, Days: -2, Microseconds: 3e6, Valid: true}) {
+		t.Errorf("the interval is %v, %v", span, err)
+	}
+}
+
+func TestDialectRefusesByName(t *testing.T) {
+	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
+	for query, want := range map[string]string{
+		"SELECT date_format(ts, 'yyyy') FROM t":       "function date_format(timestamp, unknown)",
+		"SELECT array_agg(i) FROM t":                  "array_agg",
+		"SELECT ln(n) FROM t":                         "ln of a numeric",
+		"SELECT first_value(i) OVER () FROM t":        "first_value",
+		"SELECT x::jsonb FROM t":                      "jsonb",
+		`SELECT x ~ '\yA' FROM t`:                     `\y in a regular expression`,
+		"SELECT ts AT TIME ZONE '+02' FROM t":         `time zone "+02"`,
+		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:  "collation en_US",
+		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one": "does not fit",
+	} {
+		if _, err := answer(t, c, query, true); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", query, err, want)
+		}
+	}
+}

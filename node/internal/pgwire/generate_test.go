@@ -1,0 +1,106 @@
+package pgwire
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strings"
+)
+
+// dialectTable is valid in PostgreSQL and in its dialect. As a view it also shows that a stored query keeps its dialect.
+const dialectTable = `CREATE VIEW t AS SELECT id, s::int2, i::int4, b::int8, n::numeric(12,2), m::numeric(20,5), r::float4, f::float8,
+ x::text, v::varchar(8), o::bool, d::date, ts::timestamp, tz::timestamptz FROM (VALUES
+ (1, '1', '7', '3000000000', '1.25', '0.00012', '0.5', '2.5', 'Ann', 'a%b', 't', '2026-01-31',
+  '2026-03-29 02:30:00', '2026-10-25 00:30:00Z'),
+ (2, '-3', '-20', '-5', '-2.50', '123456.789', '-1.25', '-0.125', '', 'ann', 'f', '2024-02-29',
+  '1999-12-31 23:59:59.5', '2026-10-25 01:30:00Z'),
+ (3, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL),
+ (4, '0', '0', '0', '0', '0', '0', '0', ' é b ', '12', 't', '1969-12-31', '1969-07-20 20:17:40.123456', '2026-03-28 01:30:00.25Z'),
+ (5, '120', '7', '99', '9999.99', '-7.5', '1024', '1e6', 'x,y,,z', 'Ann', 'f', '2027-01-03', '2026-12-20 12:00:00', '2026-01-01 00:00:00Z')
+) AS w (id, s, i, b, n, m, r, f, x, v, o, d, ts, tz)`
+
+// grammar has the alternatives of each symbol, separated by semicolons: first those that end the recursion, then the others. Capital
+// letters in braces are symbols.
+var grammar = map[string][2]string{
+	"I": {"s;i;b;id;0;1;2;-3;10;2147483647;NULL::int", "({I} + {I});({I} - {I});({I} * {I});{I} / {I};{I} % {I};(- {I});abs({I});" +
+		"({N})::int;({F})::bigint;({I})::smallint;length({T});strpos({T}, {T});position({T} in {T});({D} - {D});({B})::int;" +
+		"coalesce({I}, {I});nullif({I}, {I});greatest({I}, {I});CASE WHEN {B} THEN {I} ELSE {I} END;mod({I}, {I});octet_length({T})"},
+	"K": {"0;1;2;3;-1;-2;7;s", ""},
+	"N": {"n;m;1.5;0.001;-2.50;1e3;100.0;'3.14'::numeric", "({N} + {X});({X} - {N});({N} * {X});({N} / {X});({I} / {N});({N} % {X});" +
+		"round({N});round({X}, {K});trunc({N}, {K});floor({N});ceil({N});abs({N});sign({N});(- {N});({X})::numeric;({F})::numeric;" +
+		"CAST({N} AS numeric(14,1));coalesce({N}, {X});least({N}, {X});nullif({X}, {N});CASE {I} WHEN {X} THEN {N} ELSE {X} END;" +
+		"extract({FIELD} from {M});extract(epoch from {V});extract(hour from {V})"},
+	"X": {"", "{I};{N}"},
+	"Y": {"", "{I};{N};{F}"},
+	"F": {"f;r;0.1::float8;'NaN'::float8;0.1::real", "({F} + {Y});({Y} - {F});({F} * {Y});({Y} / {F});round({F});floor({I});abs({F});" +
+		"(- {F});({Y})::float8;({Y})::real;sqrt({F});sign({F});date_part('{FIELD}', {M});date_part('epoch', {V});coalesce({F}, {Y});" +
+		"greatest({Y}, {F});nullif({Y}, {F});power({K}, 2);log(100)"},
+	"T": {"x;v;'a';'';'Ann';',';'n é';NULL::text", "({T} || {T});({T} || {A});concat({A}, {A});concat_ws({T}, {A}, {A});upper({T});" +
+		"lower({T});substring({T} from {K} for {K});" +
+		"substr({T}, {K});left({T}, {K});right({T}, {K});trim({T});trim(leading {T} from {T});" +
+		"rtrim({T}, {T});lpad({T}, {K}, {T});rpad({T}, {K});replace({T}, {T}, {T});split_part({T}, {T}, {K});reverse({T});md5({T});" +
+		"repeat({T}, {K});({A})::text;({A})::varchar(3);coalesce({T}, {T});nullif({T}, {T});least({T}, {T});to_char({M}, '{PICTURE}');" +
+		"CASE WHEN {B} THEN {T} ELSE {T} END"},
+	"B": {"o;true;false;NULL::bool", "({Y} {OP} {Y});({T} {OP} {T});({M} {OP} {M});({V} {OP} {V});({B} AND {B});({B} OR {B});(NOT {B});" +
+		"({A} IS NULL);({B} IS NOT TRUE);({Y} BETWEEN {Y} AND {Y});({Y} IN ({Y}, {Y}, {Y}));({T} NOT IN ({T}, {T}));({T} LIKE {LIKE});" +
+		"({T} NOT ILIKE {LIKE});({T} ~ {RE});({T} !~* {RE});({I} = ANY('{1,7,NULL}'));({T} <> ALL(ARRAY['Ann', 'a']));" +
+		"({M} {OP} '2026-03-29');({Y} {OP} '7');starts_with({T}, {T});({M} BETWEEN {M} AND {M})"},
+	"D": {"d;date '2026-03-01';'2000-01-01'::date", "({D} + {K});({D} - {K});({M})::date;to_date('2026-12-20', 'YYYY-MM-DD');date({M})"},
+	"S": {"ts;timestamp '2026-10-25 02:30:00.5'", "({S} + {V});({D} - {V});date_trunc('{UNIT}', {S});({M})::timestamp;({M})::timestamp(0);" +
+		"({Z} AT TIME ZONE {ZONE});date_bin('15 minutes', {S}, {S});coalesce({D}, {S})"},
+	"Z": {"tz;timestamptz '2026-03-29 02:30';'2026-06-01T10:00:00+05:30'::timestamptz", "({Z} - {V});({V} + {Z});date_trunc('{UNIT}', {Z});" +
+		"date_trunc('{UNIT}', {D});({M})::timestamptz;({S} AT TIME ZONE {ZONE});to_timestamp({Y});greatest({M}, {Z});" +
+		"to_timestamp('2026-01-02 03:04:05.000006', 'YYYY-MM-DD HH24:MI:SS.US');date_trunc('day', {Z}, {ZONE})"},
+	"M": {"", "{D};{S};{Z}"},
+	"V": {"interval '1 day';interval '1 month';'-90 minutes'::interval;interval '1 year 2 mons -3 days 04:05:06.5';interval '2' hour;" +
+		"interval '1.5h'", "({S} - {M});({Z} - {M});({V} + {V});({V} - {V});({V} * {K});({V} / 2);(- {V})"},
+	"A": {"", "{I};{N};{F};{T};{B};{M};{V}"},
+	"C": {"", "{I};{N};{T};{B};{M}"},
+	"G": {"", "count(*);count({C});count(DISTINCT {C});sum({X});sum(f);avg({X});avg(r);min({C});max({Y});stddev({X});var_pop({X});" +
+		"bool_or({B});bool_and({B});sum({X}) FILTER (WHERE {B});round(avg({X}), 2);string_agg({T}, {T} ORDER BY id DESC);" +
+		"sum(DISTINCT {I});coalesce(sum({N}), 0) / count(*);string_agg(DISTINCT x, ',')"},
+	"W": {"", "row_number();rank();dense_rank();ntile(2);percent_rank();cume_dist();lag({C});lead({C}, 2);sum({X});" +
+		"avg({X});count(*);max({I})"},
+
+	"OP":    {"=;<>;<;>=;IS DISTINCT FROM", ""},
+	"FIELD": {"year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
+	"UNIT":  {"year;quarter;month;week;day;hour;minute;second;milliseconds", ""},
+	"ZONE":  {"'UTC';'Europe/Berlin';'Asia/Kolkata';'America/New_York'", ""},
+	"LIKE":  {`'A%';'%n';'_n_';'a\%b';'%';'a!%%' ESCAPE '!';'%É%'`, ""},
+	"RE":    {`'^a';'n+$';'\d{2}';'[xy],';'(a|é).';''`, ""},
+	"PICTURE": {`YYYY-MM-DD;HH24:MI:SS.US;Mon DD, YY;FMMonth FMDD;Day DY;IYYY-IW-ID;"Q"Q WW DDD D;HH12:MI am MS;yyyymmdd;MONTH;` +
+		`YYYY-MM-DD"T"HH24`, ""},
+	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
+	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
+		"SELECT id FROM t WHERE {B} ORDER BY 1;" +
+		"SELECT {G} FROM t;SELECT {G}, {G} FROM t WHERE {B};SELECT {C} AS k, {G} FROM t GROUP BY k ORDER BY k {DIR};" +
+		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +
+		"SELECT DISTINCT {C} FROM t ORDER BY 1;SELECT DISTINCT ON (k) {C} AS k, id FROM t ORDER BY k, id DESC;" +
+		"SELECT {W} OVER (PARTITION BY {B} ORDER BY {C} {DIR}, id) FROM t ORDER BY id;SELECT sum({X}) OVER (ORDER BY i) FROM t ORDER BY id;" +
+		"SELECT {Y} FROM t UNION SELECT {Y} FROM t ORDER BY 1;SELECT {T} FROM t EXCEPT SELECT {T} FROM t ORDER BY 1;" +
+		"SELECT k, k::text, k / 3 FROM (SELECT id, {X} AS k FROM t) u ORDER BY id;" +
+		"SELECT t.id, u.j FROM t LEFT JOIN (SELECT id AS j, {Y} AS k FROM t) u ON k = {Y} ORDER BY 1, 2;" +
+		"SELECT t.id, u.j FROM t JOIN (SELECT id AS j, {M} AS k FROM t) u ON k = {M} ORDER BY 1, 2;" +
+		"SELECT id, {Y} IN (SELECT {Y} FROM t) FROM t ORDER BY id;SELECT id FROM t WHERE {I} > ALL (SELECT {X} FROM t WHERE {B}) ORDER BY id;" +
+		"SELECT (SELECT {G} FROM t WHERE t.i = u.k) FROM (SELECT id AS j, i AS k FROM t) u ORDER BY j"},
+}
+
+var symbol = regexp.MustCompile(`\{[A-Z]+\}`)
+
+// generate expands a symbol. Below depth 0 it takes only alternatives that end the recursion.
+func generate(r *rand.Rand, name string, depth int) string {
+	rules, ok := grammar[name]
+	if !ok {
+		panic(fmt.Sprintf("the grammar has no %s", name))
+	}
+	list := rules[1]
+	if rules[0] != "" {
+		if depth--; list == "" || depth < 0 || r.IntN(4) == 0 {
+			list = rules[0]
+		}
+	}
+	alternatives := strings.Split(list, ";")
+	return symbol.ReplaceAllStringFunc(alternatives[r.IntN(len(alternatives))], func(s string) string {
+		return generate(r, s[1:len(s)-1], depth)
+	})
+}

@@ -1,0 +1,24 @@
+package expr
+
+import "github.com/weirstream/weir/sql/types"
+
+// Scalar is a function of one row that another package defines. It must not keep args.
+type Scalar func(args []types.Value) (types.Value, error)
+
+// NewCall returns a deterministic call of the function that open returns for each kernel. If it is strict, it is not called with a null,
+// and the result is null then. detail tells it from other calls with that name.
+func NewCall(name, detail string, args []Expr, t types.Type, strict bool, open func(*Env) Scalar) *Call {
+	return &Call{Name: name, Detail: detail, Args: args, T: t, compile: func(c *Call, kernels []Kernel, env *Env) Kernel {
+		f, values := open(env), make([]types.Value, len(kernels))
+		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
+			for i := range values {
+				values[i] = r.value(i)
+			}
+			v, err := f(values)
+			if err != nil {
+				throw(&Failure{Msg: err.Error()})
+			}
+			return v
+		}), strict)
+	}}
+}

@@ -1,0 +1,109 @@
+package postgres
+
+import (
+	"errors"
+	"math/big"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// aggregate binds the operations that the parser puts around Flink's aggregates: on their arguments, and on their results.
+func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
+	switch name {
+	case "SUMMAND", "WIDE SUMMAND", "SQUARE", "FLOAT":
+		return b.summand(name, args[0]), true
+	case "CONDITION":
+		return b.of(b.condition(args[0])), true
+	case "TEXT", "SEPARATOR":
+		if args[0].kind != unknownKind && args[0].kind != types.Varchar {
+			b.noFunction("string_agg", args)
+		}
+		v := b.known(args[0])
+		if name == "SEPARATOR" {
+			v.x = b.flinkCall("COALESCE", v.x, &expr.Literal{Value: "", T: text.Required()})
+		}
+		return v, true
+	case "EXTREME":
+		v := b.known(args[0])
+		if kindNames[v.kind] == "" || v.kind == types.Boolean || v.kind == types.Varbinary {
+			b.noFunction("min or max", args)
+		} else if v.kind == types.Varchar {
+			v = b.cast(v, text)
+		}
+		return v, true
+	case "SUM":
+		return b.total(args[0], args[1]), true
+	case "AVG":
+		count := b.of(b.flinkCall("NULLIF", args[1].x, &expr.Literal{Value: int64(0), T: types.Of(types.BigInt).Required()}))
+		return b.arithmetic("/", b.total(args[0], args[1]), count), true
+	case "VAR_SAMP", "VAR_POP", "STDDEV_SAMP", "STDDEV_POP":
+		if isFloating(args[0].kind) {
+			return args[3], true
+		}
+		return b.spread(name, b.total(args[0], args[1]), args[1], b.total(args[2], args[1])), true
+	}
+	return value{}, false
+}
+
+// summand converts a number to a type in which its sum cannot wrap around.
+func (b *binder) summand(name string, v value) value {
+	switch {
+	case !isNumber(v.kind):
+		b.noFunction("sum, avg or a variance", []value{v})
+	case name == "FLOAT" || isFloating(v.kind) && name != "SUMMAND":
+		return b.convert(v, types.Double)
+	case isFloating(v.kind):
+		return v
+	case name == "SUMMAND" && v.kind < types.BigInt:
+		return b.convert(v, types.BigInt)
+	}
+	if v = b.convert(v, types.Decimal); name == "SQUARE" {
+		return b.arithmetic("*", v, v)
+	}
+	return v
+}
+
+// total fails where Flink's sum is null because it has too many digits.
+func (b *binder) total(sum, count value) value {
+	if sum.kind != types.Decimal {
+		return sum
+	}
+	check := func(a []types.Value) (types.Value, error) {
+		if n, _ := a[1].(int64); a[0] == nil && n > 0 {
+			return nil, errors.New("numeric field overflow: a sum has more than 38 digits")
+		}
+		return a[0], nil
+	}
+	sum.x = b.open("sum", sum.x.Type(), false, func(*time.Location) expr.Scalar { return check }, sum.x, count.x)
+	return sum
+}
+
+// spread is the variance or the standard deviation of exact numbers.
+func (b *binder) spread(name string, sum, count, squares value) value {
+	v := loose(b.call(strings.ToLower(name), text, func(a []types.Value) (types.Value, error) {
+		s, n, divisor := numericOf(a[0]), a[1].(int64), a[1].(int64)
+		if strings.HasSuffix(name, "SAMP") {
+			divisor--
+		}
+		if divisor == 0 {
+			return nil, nil
+		}
+		rows := numeric{digits: big.NewInt(n)}
+		deviations := rows.combine("*", numericOf(a[2])).combine("-", s.combine("*", s))
+		if deviations.digits.Sign() <= 0 {
+			return "0", nil
+		}
+		variance, err := divide(deviations, rows.combine("*", numeric{digits: big.NewInt(divisor)}), sum.vague || squares.vague, false)
+		if err != nil {
+			return nil, err
+		} else if strings.HasPrefix(name, "STDDEV") {
+			return variance.root().text()
+		}
+		return variance.text()
+	}, b.spell(sum).x, count.x, b.spell(squares).x))
+	v.vague = sum.vague || squares.vague
+	return v
+}

@@ -1,0 +1,151 @@
+package postgres
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// signature is one overload of a function. Of several, the first whose parameters the arguments widen to is taken.
+type signature struct {
+	params []types.Kind
+	result types.Kind
+	f      func(a arguments) (types.Value, error)
+}
+
+// arguments are the values of a call, none of them null. Numerics are spelled.
+type arguments struct {
+	values []types.Value
+	kinds  []types.Kind
+	zone   *time.Location
+	// kept is for what a function derives from an argument that seldom changes, such as a pattern.
+	kept *kept
+}
+
+type kept struct {
+	key   string
+	value any
+}
+
+// keep returns what derive makes of key, and remembers it for the next row.
+func keep[T any](a arguments, key string, derive func(string) (T, error)) (T, error) {
+	if v, ok := a.kept.value.(T); ok && a.kept.key == key {
+		return v, nil
+	}
+	v, err := derive(key)
+	if err == nil {
+		*a.kept = kept{key, v}
+	}
+	return v, err
+}
+
+func (a arguments) text(i int) string       { return a.values[i].(string) }
+func (a arguments) int(i int) int64         { return a.values[i].(int64) }
+func (a arguments) float(i int) float64     { return a.values[i].(float64) }
+func (a arguments) interval(i int) interval { return intervalOf(a.values[i]) }
+func (a arguments) wall(i int) time.Time    { return wallOf(a.values[i], a.kinds[i], a.zone) }
+
+// textOr is the argument i, or instead if it was left out.
+func (a arguments) textOr(i int, instead string) string {
+	if i < len(a.values) {
+		return a.text(i)
+	}
+	return instead
+}
+
+type overloads map[string][]signature
+
+// functions are the scalar functions that have signatures. timeOperators are the operators on dates, timestamps and intervals.
+var functions, timeOperators = overloads{}, overloads{}
+
+func init() {
+	defineTexts()
+	definePatterns()
+	defineTimes()
+	defineTimeOperators()
+}
+
+var signatureKinds = map[string]types.Kind{
+	"bool": types.Boolean, "int": types.Int, "float": types.Double, "numeric": types.Decimal, "text": types.Varchar, "date": types.Date,
+	"timestamp": types.Timestamp, "timestamptz": types.TimestampLtz, "interval": intervalKind,
+}
+
+// define adds overloads such as "lpad text int text: text". Several are separated by commas.
+func (o overloads) define(signatures string, f func(a arguments) (types.Value, error)) {
+	for one := range strings.SplitSeq(signatures, ",") {
+		head, result, _ := strings.Cut(one, ": ")
+		words := strings.Fields(head)
+		s := signature{result: signatureKinds[result], f: f}
+		for _, w := range words[1:] {
+			s.params = append(s.params, signatureKinds[w])
+		}
+		o[words[0]] = append(o[words[0]], s)
+	}
+}
+
+func (b *binder) noFunction(name string, args []value) {
+	kinds := make([]string, len(args))
+	for i, a := range args {
+		kinds[i] = nameOf(a.kind)
+	}
+	b.fail("function %s(%s) does not exist, or is not supported in PostgreSQL's dialect", name, strings.Join(kinds, ", "))
+}
+
+func (b *binder) function(name string, args []value) value {
+	if v, ok := b.math(name, args); ok {
+		return v
+	}
+	if name == "substring" && len(args) > 1 && !isWhole(args[1].kind) && args[1].parameter == nil { // a string there is a pattern
+		b.noFunction(name, args)
+	}
+	if (name == "extract" || name == "date_part" || name == "date_trunc" || name == "to_char") && len(args) == 2 {
+		if moment := args[map[bool]int{false: 1}[name == "to_char"]]; moment.kind == unknownKind {
+			b.noFunction(name, args)
+		}
+	}
+	if name == "date" && len(args) == 1 {
+		return b.convert(args[0], types.Date)
+	}
+	v, ok := b.overload(name, functions[name], args)
+	if !ok {
+		b.noFunction(name, args)
+	}
+	if name == "extract" {
+		unit, _ := args[0].x.(*expr.Literal).Value.(string)
+		v.scale, v.varies = fieldScale(unit, args[1].kind), false
+	}
+	return v
+}
+
+// overload prefers a signature that needs no conversion.
+func (b *binder) overload(name string, all []signature, args []value) (_ value, ok bool) {
+	i := slices.IndexFunc(all, func(s signature) bool {
+		return slices.EqualFunc(args, s.params, func(a value, k types.Kind) bool { return a.kind == k || a.kind == unknownKind })
+	})
+	if i < 0 {
+		i = slices.IndexFunc(all, func(s signature) bool {
+			return slices.EqualFunc(args, s.params, func(a value, k types.Kind) bool { return widens(a.kind, k) })
+		})
+	}
+	if i < 0 {
+		return value{}, false
+	}
+	s, operands := all[i], make([]expr.Expr, len(args))
+	for i, a := range args {
+		operands[i] = b.convert(a, s.params[i]).x
+		if s.params[i] == intervalKind && name != "+" && name != "-" {
+			name += " of interval"
+		}
+	}
+	x := b.open(name, storage(s.result), true, func(zone *time.Location) expr.Scalar {
+		kept := &kept{}
+		return func(values []types.Value) (types.Value, error) { return s.f(arguments{values, s.params, zone, kept}) }
+	}, operands...)
+	if s.result == types.Decimal {
+		return loose(x), true
+	}
+	return value{x: x, kind: s.result}, true
+}

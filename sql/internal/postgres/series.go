@@ -1,0 +1,69 @@
+package postgres
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// maxSeries bounds the rows of generate_series, which are one array.
+const maxSeries = 1_000_000
+
+// series returns the rows of generate_series as an array.
+func (b *binder) series(args []value) value {
+	if len(args) < 2 || len(args) > 3 {
+		b.noFunction("generate_series", args)
+	}
+	k, step := b.operandKind("to", args[0], args[1]), value{x: &expr.Literal{Value: int64(1), T: types.Of(types.Int)}, kind: types.Int}
+	if len(args) == 3 {
+		step = args[2]
+	}
+	stepKind := intervalKind
+	switch {
+	case k == types.Date:
+		k = types.TimestampLtz
+	case isWhole(k) || k == unknownKind && isWhole(step.kind):
+		k = max(k, types.Int)
+		if step.kind == types.BigInt {
+			k = step.kind
+		}
+		stepKind = k
+	}
+	if !isWhole(k) && !isMoment(k) || !widens(step.kind, stepKind) {
+		b.noFunction("generate_series", args)
+	}
+	t := types.Type{Kind: types.Array, Elem: new(types.Of(k))}
+	return b.of(b.open("generate_series", t, true, func(zone *time.Location) expr.Scalar {
+		return func(a []types.Value) (types.Value, error) { return generate(a[0], a[1].(int64), a[2], k, zone) }
+	}, b.convert(args[0], k).x, b.convert(args[1], k).x, b.convert(step, stepKind).x))
+}
+
+func generate(v types.Value, last int64, step types.Value, k types.Kind, zone *time.Location) (_ types.Value, err error) {
+	size, isNumber := step.(int64)
+	if !isNumber {
+		size = intervalOf(step).span()
+	}
+	if size == 0 {
+		return nil, errors.New("step size cannot equal zero")
+	}
+	all := []types.Value{}
+	for cmp.Compare(v.(int64), last) != cmp.Compare(size, 0) {
+		all = append(all, v)
+		if len(all) > maxSeries {
+			return nil, fmt.Errorf("generate_series may have %d rows", maxSeries)
+		}
+		if isNumber {
+			v, err = wholeArithmetic("+", v.(int64), size, types.BigInt)
+		} else {
+			v, err = shift(v, k, intervalOf(step), zone)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

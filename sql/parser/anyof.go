@@ -1,0 +1,145 @@
+package parser
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// anyOf reads the rest of x = ANY (array) or x <> ALL (array). They become IN, so that keys are looked up.
+func (p *parser) anyOf(x ast.Expr, op string) ast.Expr {
+	t := p.next()
+	all := t.upper == "ALL"
+	if all && op != "<>" || !all && op != "=" {
+		p.fail(t, "%s %s of an array is not supported: only = ANY and <> ALL are", op, t.upper)
+	}
+	p.expectSymbol("(", "")
+	array := p.expr()
+	p.expectSymbol(")", "after the array")
+	in := &ast.In{At: p.at(x.Pos()), X: x, Not: all}
+	var known bool
+	in.List, known = elementsOf(array)
+	if !known {
+		return p.operation(x.Pos(), "ANY", x, array) // only its types are needed
+	}
+	if len(in.List) == 0 {
+		empty := p.operation(x.Pos(), "IN NOTHING", x)
+		return negated(empty, all)
+	}
+	return in
+}
+
+func negated(x ast.Expr, not bool) ast.Expr {
+	if not {
+		return &ast.Unary{At: spanOf(x), Op: "NOT", X: x}
+	}
+	return x
+}
+
+// elementsOf returns the elements of an array that is written out. A null array has one null, which compares alike.
+func elementsOf(array ast.Expr) (list []ast.Expr, known bool) {
+	switch a := array.(type) {
+	case *ast.ArrayExpr:
+		return slices.Clone(a.Items), true
+	case *ast.Literal:
+		if a.Kind == ast.String {
+			return textElements(a), true
+		}
+		return []ast.Expr{a}, a.Kind == ast.Null
+	case *ast.Operation:
+		if a.Name == "FLINK" {
+			return argumentElements(a)
+		}
+		if a.Name != "CAST" || a.To.Kind != types.Array {
+			return nil, false
+		}
+		list, known = elementsOf(a.Args[0])
+		for i, item := range list {
+			list[i] = castElement(item, *a.To.Elem)
+		}
+	}
+	return list, known
+}
+
+// castElement leaves a literal that the cast would not change, because lookups of keys take only literals.
+func castElement(x ast.Expr, to types.Type) ast.Expr {
+	if l, ok := x.(*ast.Literal); ok {
+		n, whole := types.ParseWhole(l.Text)
+		switch {
+		case l.Kind == ast.String && types.Same(to, types.Of(types.Varchar)):
+			return l
+		case whole && strings.Trim(l.Text, "0123456789") == "" && (to.Kind == types.BigInt || to.Kind == types.Int && n == int64(int32(n))):
+			return &ast.Literal{At: l.At, Kind: ast.Number, Text: l.Text}
+		}
+	}
+	return &ast.Operation{At: spanOf(x), Name: "CAST", Args: []ast.Expr{x}, To: to}
+}
+
+// arrayElement matches the next element of '{a, "b"}', with the comma or brace behind it.
+var (
+	arrayElement = regexp.MustCompile(`(?s)^\s*(?:"((?:[^"\\]|\\.)*)"|([^\s{}",\\](?:[^{}",\\]*[^\s{}",\\])?))\s*(,|}$)`)
+	arrayEscape  = regexp.MustCompile(`(?s)\\(.)`)
+)
+
+func textElements(l *ast.Literal) (list []ast.Expr) {
+	rest, opens := strings.CutPrefix(strings.TrimSpace(l.Text), "{")
+	if opens && strings.TrimSpace(rest) == "}" {
+		return nil
+	}
+	for {
+		m := arrayElement.FindStringSubmatch(rest)
+		if m == nil || !opens {
+			panic(ast.Errorf(l, "malformed array literal: write it with one dimension, as '{1,2}'"))
+		}
+		item := &ast.Literal{At: l.At}
+		if !strings.EqualFold(m[2], "NULL") {
+			item.Kind, item.Text = ast.String, arrayEscape.ReplaceAllString(m[1], "$1")+m[2]
+		}
+		list, rest = append(list, item), rest[len(m[0]):]
+		if m[3] == "}" {
+			return list
+		}
+	}
+}
+
+// argumentElements reads the argument of an array parameter: ARRAY[…], a cast of NULL, or ARRAY_REMOVE(…) for an empty array.
+func argumentElements(flink *ast.Operation) (list []ast.Expr, known bool) {
+	switch a := flink.Args[0].(type) {
+	case *ast.Cast:
+		l, ok := a.X.(*ast.Literal)
+		return []ast.Expr{a.X}, ok && l.Kind == ast.Null
+	case *ast.Call:
+		empty := lastUpper(a.Name) == "ARRAY_REMOVE" && len(a.Args) == 2
+		if empty {
+			inner, ok := argumentElements(&ast.Operation{Args: a.Args})
+			empty = ok && len(inner) == 1 && isNullArgument(inner[0]) && isNullArgument(&ast.Operation{Args: a.Args[1:]})
+		}
+		return nil, empty
+	case *ast.ArrayExpr:
+		for _, item := range a.Items {
+			var x ast.Expr = &ast.Operation{At: flink.At, Name: "FLINK", Args: []ast.Expr{item}}
+			if c, ok := item.(*ast.Cast); ok {
+				if l, ok := castElement(c.X, c.To).(*ast.Literal); ok {
+					x = l
+				}
+			}
+			list = append(list, x)
+		}
+		return list, true
+	}
+	return nil, false
+}
+
+func isNullArgument(x ast.Expr) bool {
+	if o, ok := x.(*ast.Operation); ok {
+		x = o.Args[0]
+	}
+	if c, ok := x.(*ast.Cast); ok {
+		x = c.X
+	}
+	l, ok := x.(*ast.Literal)
+	return ok && l.Kind == ast.Null
+}

@@ -1,0 +1,54 @@
+package parser
+
+import (
+	"strings"
+	"testing"
+)
+
+var dialectRenderings = map[string]string{
+	`SELECT "A" FROM T WHERE x = $1 LIMIT $2;`:  `POSTGRES (SELECT "A" FROM T WHERE x = FLINK(1) LIMIT 1);`,
+	`CREATE VIEW "V" AS(SELECT a ~ 'b' FROM t)`: "CREATE VIEW `V` AS POSTGRES ((SELECT a ~ 'b' FROM t))",
+	`INSERT INTO t SELECT 1::int -- the end`:    `INSERT INTO t POSTGRES (SELECT 1::int) -- the end`,
+	`EXPLAIN POSTGRES (SELECT 1 = ANY('{1}'))`:  `EXPLAIN POSTGRES (SELECT 1 = ANY('{1}'))`,
+	`SHOW TABLES`: `SHOW TABLES`,
+}
+
+func renderDialect(script string) (string, error) {
+	template, err := PostgresDialect(script)
+	if err != nil {
+		return "", err
+	}
+	return template.Render(strings.Split(strings.Repeat("1", len(template.Slots)), ""))
+}
+
+func TestTheDialectIsMarkedInTheText(t *testing.T) {
+	for script, want := range dialectRenderings {
+		got, err := renderDialect(script)
+		if err == nil {
+			_, err = Parse(got)
+		}
+		if got != want || err != nil {
+			t.Errorf("%s: got %s, %v", script, got, err)
+		}
+	}
+}
+
+// The shell and the summaries of statements read only tokens.
+func TestTheDialectInAScript(t *testing.T) {
+	script := "POSTGRES (SELECT \"a;\"::int,\n(b) ~ 'c' FROM t); SELECT `d`;"
+	if Complete(script[:len(script)-1]) || !Complete(script) || OneLine(script) != strings.ReplaceAll(script, "\n", " ") {
+		t.Errorf("it is read as %s", OneLine(script))
+	}
+}
+
+func FuzzDialect(f *testing.F) {
+	for script := range dialectRenderings {
+		f.Add(script)
+	}
+	f.Add(`SELECT DISTINCT ON (1) sum(a) OVER w, trim(b), E'\n', interval '1' day FROM generate_series(1, 2) g GROUP BY 1 ORDER BY 2`)
+	f.Fuzz(func(_ *testing.T, script string) {
+		if text, err := renderDialect(script); err == nil {
+			Parse(text)
+		}
+	})
+}

@@ -1,0 +1,133 @@
+package parser
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// maxRepeats bounds the nesting of the calls that repeat their arguments, each of which multiplies the work of planning.
+const maxRepeats = 6
+
+var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif")
+
+// call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
+func (l *lowering) call(c *ast.Call) ast.Expr {
+	name := functionName(c)
+	if len(c.Name.Parts) > 1 || c.JSON != nil || c.IgnoreNulls || c.RespectNulls {
+		refuseInDialect(c, "this call of "+strings.Join(c.Name.Parts, "."))
+	}
+	if repeating[name] {
+		l.repeats++
+		if l.repeats > maxRepeats {
+			refuseInDialect(c, "nesting aggregates or nullif so deeply")
+		}
+		defer func() { l.repeats-- }()
+	}
+	for i, a := range c.Args {
+		unit, ok := a.(*ast.Symbol)
+		switch {
+		case ok && name == "extract":
+			c.Args[i] = &ast.Literal{At: unit.At, Kind: ast.String, Text: strings.ToLower(unit.Word)}
+		case !ok || c.Name.Last() != "trim":
+			c.Args[i] = l.expr(a)
+		}
+	}
+	c.Filter = l.expr(c.Filter)
+	l.order(c.OrderBy)
+	if c.Over != nil {
+		l.window(c.Over)
+	}
+	if x := aggregateOf(c, name); x != nil {
+		return x
+	}
+	if c.Over != nil {
+		return windowFunctionOf(c, name)
+	}
+	switch {
+	case c.Star || c.Distinct || c.Filter != nil || c.OrderBy != nil:
+		refuseInDialect(c, "the aggregate "+name)
+	case name == "grouping":
+		return castTo(types.Int, c)
+	case name == "position" && len(c.Args) == 2:
+		return operationOf(c, "strpos", c.Args[1], c.Args[0])
+	case c.Name.Last() == "trim" && len(c.Args) > 2:
+		return operationOf(c, name, slices.Concat(c.Args[2:], c.Args[1:2])...)
+	case name != strings.ToLower(name): // it was quoted, and is not one of the constructs with such names
+		refuseInDialect(c, "the function "+name)
+	}
+	return operationOf(c, name, c.Args...)
+}
+
+func castTo(k types.Kind, x ast.Expr) ast.Expr {
+	return &ast.Operation{At: spanOf(x), Name: "CAST", Args: []ast.Expr{x}, To: types.Of(k)}
+}
+
+// aggregateOf returns nil unless c is an aggregate of the dialect.
+func aggregateOf(c *ast.Call, name string) ast.Expr {
+	// part is an aggregate of Flink with the modifiers of c, over a function of its argument.
+	part := func(name, of string) *ast.Call {
+		if len(c.Args) != 1 {
+			refuseInDialect(c, c.Name.Last()+" with this number of arguments")
+		}
+		part := callOf(c, name, operationOf(c, of, c.Args[0]))
+		part.Distinct, part.Filter, part.Over = c.Distinct, c.Filter, c.Over
+		return part
+	}
+	switch name {
+	case "count":
+		if c.Star {
+			return c
+		}
+		return part("COUNT", "VALUE")
+	case "min", "max":
+		return part(name, "EXTREME")
+	case "bool_and", "every":
+		return part("MIN", "CONDITION")
+	case "bool_or":
+		return part("MAX", "CONDITION")
+	case "sum":
+		return operationOf(c, "SUM", part("SUM", "SUMMAND"), part("COUNT", "VALUE"))
+	case "avg":
+		return operationOf(c, "AVG", part("SUM", "WIDE SUMMAND"), part("COUNT", "VALUE"))
+	case "stddev", "stddev_samp", "stddev_pop", "variance", "var_samp", "var_pop":
+		if c.Distinct {
+			refuseInDialect(c, "DISTINCT in "+name)
+		}
+		upper := strings.ToUpper(strings.Replace(name, "variance", "var", 1))
+		if !strings.Contains(upper, "_") {
+			upper += "_SAMP"
+		}
+		return operationOf(c, upper, part("SUM", "WIDE SUMMAND"), part("COUNT", "VALUE"), part("SUM", "SQUARE"), part(upper, "FLOAT"))
+	case "string_agg":
+		if len(c.Args) != 2 {
+			refuseInDialect(c, "this call of string_agg")
+		}
+		list := callOf(c, "LISTAGG", operationOf(c, "TEXT", c.Args[0]), operationOf(c, "SEPARATOR", c.Args[1]))
+		list.Distinct, list.Filter, list.Over, list.OrderBy = c.Distinct, c.Filter, c.Over, c.OrderBy
+		if c.Distinct && c.OrderBy == nil { // PostgreSQL sorts to find equal values
+			list.OrderBy = []ast.OrderItem{{X: list.Args[0]}}
+		}
+		return list
+	}
+	return nil
+}
+
+func windowFunctionOf(c *ast.Call, name string) ast.Expr {
+	switch name {
+	case "row_number", "rank", "dense_rank", "percent_rank", "cume_dist":
+		return c
+	case "ntile":
+		return castTo(types.Int, c)
+	case "lag", "lead":
+		if len(c.Args) == 1 || len(c.Args) == 2 {
+			c.Args[0] = operationOf(c, "VALUE", c.Args[0])
+			return c
+		}
+		name += " with a default"
+	}
+	refuseInDialect(c, "the window function "+name)
+	return nil
+}
