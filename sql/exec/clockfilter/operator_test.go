@@ -102,7 +102,7 @@ func followClock(t *testing.T, condition string, step int, seed uint64) {
 			at := max(0, len(rows)-1-rng.IntN(8))
 			h.Do(exectest.Retraction(rows[at]))
 			rows = slices.Delete(rows, at, at+1)
-		case choice < 9: // often to the very millisecond of a change, or the one before it
+		case choice < 9: // often to the very millisecond of a change, or the previous millisecond
 			now += flow.Time([]int{step - 1, 1, step, rng.IntN(3) * step}[rng.IntN(4)])
 			h.Clock(now)
 		}

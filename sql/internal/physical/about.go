@@ -43,7 +43,7 @@ func about(n *logical.Node) (a jobgraph.About) {
 	case a.Reads != "":
 		a.Title = "read " + a.Reads
 	case n.Kind == logical.KindClockFilter:
-		a.Title = "filter by the clock"
+		a.Title = "filter in processing time"
 	case n.IsFilter():
 		a.Title = "filter"
 	case n.Kind == logical.KindCalc: // nearly every operator is followed by a projection
