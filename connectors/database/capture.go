@@ -175,12 +175,10 @@ func (c *CaptureConfig) check() error {
 		return errors.New("database: Capture needs Tables or Filter")
 	case c.SnapshotOnly && c.SkipSnapshot:
 		return errSnapshotSkipped
-	case min(c.Snapshot.Readers, c.Snapshot.ChunkRows, c.Snapshot.RowsPerSecond, c.Snapshot.BytesPerSecond) < 0:
-		return errors.New("database: the numbers of SnapshotConfig cannot be negative")
 	case !c.Server.isMySQL() && !c.SnapshotOnly && !slotName.MatchString(c.Slot):
 		return errSlotName(c.Slot)
 	}
-	return c.Start.check(&c.Server)
+	return cmp.Or(c.Start.check(&c.Server), c.Snapshot.check())
 }
 
 func (c *CaptureConfig) reader() *changeReader {

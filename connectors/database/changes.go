@@ -40,6 +40,8 @@ type ChangesConfig struct {
 	SnapshotOnly bool
 	// Start is where a job without state begins to read the binary log of MySQL. Setting it implies SkipSnapshot.
 	Start BinlogStart
+	// Snapshot has the readers of the snapshot and the limits on their load. Its Batches must be nil.
+	Snapshot SnapshotConfig
 }
 
 // BinlogStart is a position in the binary log: a set of GTIDs, a file and an offset, or a time.
@@ -115,9 +117,11 @@ func (s *changeSource) Check() error {
 		return errSnapshotSkipped
 	case !s.Server.isMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
 		return errSlotName(s.Slot)
+	case s.Snapshot.Batches != nil:
+		return errors.New("database: only Capture takes SnapshotConfig.Batches")
 	}
 	_, err := s.Tables.compile()
-	return cmp.Or(s.Start.check(&s.Server), err, s.Server.check())
+	return cmp.Or(s.Start.check(&s.Server), err, s.Snapshot.check(), s.Server.check())
 }
 
 func (s BinlogStart) check(server *Server) error {
@@ -144,6 +148,7 @@ func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[C
 	}
 	r := &changeReader{
 		Server: s.Server, Slot: s.Slot, Publication: s.Publication, snapshotOnly: s.SnapshotOnly, selections: []*selection{selected},
+		snapshots: s.Snapshot,
 	}
 	return newLogReader(ctx, r, toChange), nil
 }

@@ -51,6 +51,8 @@ func (s *sharedSource) Check() error {
 		case first.Server.isMySQL() && (m.Server.URL != first.Server.URL || m.Start != first.Start):
 			return errors.New("database: the tables that share a connection to the binary log must have the same server, user, password, " +
 				"TLS options and start position")
+		case m.Snapshot.numbers() != first.Snapshot.numbers():
+			return errors.New("database: the tables that share a source must have the same readers and limits for their snapshots")
 		case m.Server.URL != first.Server.URL || m.Slot != first.Slot || m.Publication != first.Publication:
 			return fmt.Errorf("database: the tables that share the slot %s must have the same server, user, password, TLS options "+
 				"and publication", first.Slot)
@@ -69,7 +71,8 @@ func (s *sharedSource) Enumerator() (connectors.Enumerator, error) {
 }
 
 func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[SharedChange], error) {
-	r := &changeReader{Server: s.members[0].Server, Slot: s.members[0].Slot, Publication: s.members[0].Publication}
+	first := s.members[0]
+	r := &changeReader{Server: first.Server, Slot: first.Slot, Publication: first.Publication, snapshots: first.Snapshot}
 	for i, m := range s.members {
 		selected, err := newSelection(&m.ChangesConfig)
 		if err != nil {

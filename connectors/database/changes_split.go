@@ -98,6 +98,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 		return nil, connectors.Permanent(errors.New("database: a job that reads only a snapshot and one that reads changes " +
 			"cannot take over each other's state: start the job without it"))
 	}
+	reported := cmp.Or(at.Progress, &cdcprogress.Progress{})
 	var tables *tableProgress
 	if c := r.selections[0].capture; c != nil {
 		tables = newTableProgress(at.Progress)
@@ -119,6 +120,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 	go func() { f.queue.close(kit.Guard(func() error { return f.run(ctx) })) }()
 	split := &changeSplit[T]{
 		logReader: r, queue: f.queue, stop: stop, at: at, restored: restored && !r.snapshotOnly, owed: !at.complete(), tables: tables,
+		committed: reported.Committed, lag: reported.Lag,
 	}
 	if r.ctx.Measure != nil {
 		r.ctx.Measure(s.ID, split.measure)
@@ -138,6 +140,8 @@ type changeSplit[T any] struct {
 	records int64
 	tables  *tableProgress // nil except for Capture
 	now     flow.Time      // when the current Poll began; only set for tables
+
+	committed, lag int64 // as in the progress of the last checkpoint
 
 	restored bool // an earlier attempt may have emitted rows beyond the position
 	at       *logPosition
@@ -261,6 +265,10 @@ func (s *changeSplit[T]) Position() []byte {
 		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || !at.complete() && !at.filling(),
 		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Members: at.Members, Stalled: s.queue.stalled(),
 	}
+	if p.Committed != s.committed && s.ctx.Clock != nil {
+		s.committed, s.lag = p.Committed, max(1, int64(s.ctx.Clock.Now())-p.Committed)
+	}
+	p.Lag = s.lag
 	if s.tables != nil {
 		p.Tables, p.Recopies = s.tables.list(&at), at.Recopies
 	}

@@ -3,6 +3,7 @@ package database
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -231,6 +232,17 @@ func (f *follower) pace(ctx context.Context, p *snapshotPage) {
 	now := time.Duration(timeservice.Wall{}.Nanos())
 	f.paced = max(f.paced+cost, now)
 	backoff.Sleep(ctx, f.paced-now)
+}
+
+func (c *SnapshotConfig) numbers() [4]int {
+	return [4]int{c.Readers, c.ChunkRows, c.RowsPerSecond, c.BytesPerSecond}
+}
+
+func (c *SnapshotConfig) check() error {
+	if numbers := c.numbers(); slices.Min(numbers[:]) < 0 {
+		return errors.New("database: the numbers of SnapshotConfig cannot be negative")
+	}
+	return nil
 }
 
 // cost is the time that the limits allot to so many rows and bytes.

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/sql/column"
+	st "github.com/weirstream/weir/sql/storetest"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -131,6 +132,22 @@ var snapshotCases = map[string]func(c *changeCase){
 		c.exec("UPDATE t SET id = -id WHERE id % 110 = 0; ALTER TABLE t DROP COLUMN note; ALTER TABLE t ADD a INT DEFAULT 4")
 		m.converges()
 	},
+	"declared_columns": func(c *changeCase) { // the key is declared in another order than that of its index
+		c.exec("CREATE TABLE u (id INT, n INT, note TEXT, PRIMARY KEY (n, id)); INSERT INTO u SELECT i, i % 3, '' FROM " + c.numbers(900))
+		c.changes.Table, c.changes.Key = strings.TrimSuffix(c.changes.Table, "t")+"u", []string{"id", "n"}
+		c.changes.Snapshot = database.SnapshotConfig{Readers: 3, ChunkRows: 40}
+		r := newReplica(c.t, c.changes)
+		r.until(func(n int) bool { return n == 333 }, "")
+		r.checkpoint()
+		r.restore()
+		if r.until(func(int) bool { return len(r.rows) == 900 }, ""); len(r.history) != 900 {
+			c.t.Errorf("%d rows were read", len(r.history))
+		}
+		table := c.declare("t", "t", "id INT", ", 'scan.startup.mode' = 'snapshot', 'scan.snapshot.readers' = '2', "+
+			"'scan.snapshot.max-rows-per-second' = '400'")
+		c.exec("INSERT INTO t (id) SELECT 1 + i FROM " + c.numbers(1299))
+		st.Equal(c.t, st.Select(c.t, "SET 'execution.runtime-mode' = 'batch';"+table, "COUNT(*); MAX(id)", "t"), "1300|1300")
+	},
 	"limited": func(c *changeCase) {
 		c.exec("INSERT INTO t SELECT 1 + i, i, repeat('x', 100) FROM " + c.numbers(1000))
 		for _, config := range []database.SnapshotConfig{
@@ -198,9 +215,12 @@ var snapshotCases = map[string]func(c *changeCase){
 		m.converges()
 		c.exec("ALTER TABLE t ADD flag INT; UPDATE t SET n = 2")
 		m.converges()
-		m.checkpoint()
+		lag := m.checkpoint().Lag
 		m.restore()
 		m.await(database.EventSchema, 2)
+		if now := m.checkpoint().Lag; lag == 0 || now == 0 {
+			c.t.Errorf("the source's lag is %d, and %d after a restore", lag, now)
+		}
 		a, t = m.tableOf("a"), m.tableOf("t")
 		if a.Phase != cdcprogress.Following || a.Rows != 900 || a.EstimatedRows < 500 || a.SchemaChange != "" ||
 			t.Changes != 1 || t.Changed == 0 || t.SchemaChange != "added column flag" || t.SchemaChanged == 0 {

@@ -20,6 +20,8 @@ type Progress struct {
 	LSN uint64 `json:"lsn,omitempty"`
 	// Committed is the commit time of the last transaction that was emitted, in milliseconds since 1970; 0 for none.
 	Committed int64 `json:"committed,omitempty"`
+	// Lag is the time in milliseconds from that commit to the first checkpoint that had it.
+	Lag int64 `json:"lag,omitempty"`
 	// Members has the IDs of the tables of a shared source that a restored job continues to read.
 	Members []string `json:"members,omitempty"`
 	// Stalled is the error after which the source is trying to connect again. It is empty while the source is connected.

@@ -153,6 +153,10 @@ func serverOf(o *connector.Options, scheme, db string) url.URL {
 // keyed completes the table with its primary key.
 func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	checkPassthrough(t)
+	p.config.Snapshot = database.SnapshotConfig{
+		Readers: int(t.Options.Int("scan.snapshot.readers")), RowsPerSecond: int(t.Options.Int("scan.snapshot.max-rows-per-second")),
+		BytesPerSecond: int(t.Options.Size("scan.snapshot.max-bytes-per-second")),
+	}
 	if t.Options.String("scan.startup.mode") == "snapshot" {
 		p.config.SnapshotOnly, p.config.SkipSnapshot = true, false
 	}
