@@ -94,7 +94,13 @@ class Bench:
         }
         file = self.work / f"{name}.yaml"
         file.write_text(json.dumps(pipeline))
-        flags = ["--local", "--checkpoint-dir", f"{file}.checkpoints", "--checkpoint-interval", f"{10 if mode == 'snapshot' else INTERVAL}s"]
+        flags = [
+            "--local",
+            "--checkpoint-dir",
+            f"{file}.checkpoints",
+            "--checkpoint-interval",
+            f"{10 if mode == 'snapshot' else INTERVAL}s",
+        ]
         return [str(Path(self.args.weir).resolve()), "run", str(file), *flags]
 
     def copy(self, c: psycopg.Connection, tool: str, table: str, readers: int = 1) -> tuple[float, float]:
