@@ -108,7 +108,7 @@ func testStackedTablesShareOneJob(t *testing.T) {
 	}
 }
 
-// A table keeps the definitions that it was created with, and a failing one can be taken out of its job.
+// A table keeps the definitions that it was created with, and a failing one is taken out of its job.
 func TestTablesKeepTheirDefinitions(t *testing.T) { bubble.Test(t, testTablesKeepTheirDefinitions) }
 
 func testTablesKeepTheirDefinitions(t *testing.T) {
@@ -126,10 +126,10 @@ func testTablesKeepTheirDefinitions(t *testing.T) {
 	s.await("TABLE ratio", "a|2")
 
 	addInput(t, dir, "3", "a,-3\n")
-	awaitState(s, "sums", "FAILED")
+	awaitState(s, "ratio", "FAILED")
 	s.expect("SHOW MATERIALIZED TABLES LIKE 'ratio'", "~ivision by zero")
-	awaitNotice(s, "TABLE sums", "ivision by zero")
-	s.expect("ALTER MATERIALIZED TABLE ratio SUSPEND", "")
+	awaitNotice(s, "TABLE ratio", "its query has failed")
+	s.expect("TABLE ratio", "a|2")
 	s.await("TABLE sums", "a|0")
 	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(twice) AS n FROM small GROUP BY g", "")
 	s.await("TABLE sums", "a|3000")
@@ -214,6 +214,10 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 	if !strings.Contains(bob.notices, "own cannot join the job of bag") || runningJobs(ann) != 2 {
 		t.Errorf("%d jobs run; notices: %s", runningJobs(ann), bob.notices)
 	}
+	awaitState(ann, "hidden", "RUNNING")
+
+	// The leader restarts the job as its owner.
+	ann.expect("CREATE MATERIALIZED TABLE ratio AS SELECT 1 / (n - 30) AS r FROM hidden; TABLE ratio", "!ivision by zero")
 	awaitState(ann, "hidden", "RUNNING")
 }
 

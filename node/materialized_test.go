@@ -36,7 +36,7 @@ func TestMaterializedTables(t *testing.T) {
 		{"SELECT total FROM totals WHERE k = 1", "total\n1717\n"},
 		{"EXPLAIN SELECT total FROM totals WHERE k = 1", "filterBy=[k]"},
 		{batch + "SELECT COUNT(*) AS c FROM totals WHERE total > (SELECT total FROM totals WHERE k = 2)", "c\n2\n"},
-		{"SHOW MATERIALIZED TABLES", "name,state,age,job id,error\nparity,FINISHED,"},
+		{"SHOW MATERIALIZED TABLES", "name,state,age,lag,size,job id,error\nparity,FINISHED,"},
 		{"SHOW CREATE MATERIALIZED TABLE totals", "FRESHNESS = INTERVAL '1' SECOND"},
 		{"INSERT INTO totals VALUES (1, 1)", "only its own query writes"},
 		{"CREATE MATERIALIZED TABLE totals AS SELECT 1", "already exists"},

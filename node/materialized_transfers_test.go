@@ -197,12 +197,13 @@ func TestTransfers(t *testing.T) {
 		t.Errorf("%s slots and %d jobs", slots, jobs)
 	}
 
-	// The log keeps the bad version of a row that has been corrected.
+	// The log keeps the bad version of a row that has been corrected. The other tables pass it.
 	const ratio = " MATERIALIZED TABLE ratio AS SELECT id, 10 / (branch + 1) AS r FROM checking WHERE id = 0"
 	s.expect("CREATE"+ratio+"; TABLE ratio", "")
 	b.exec("INSERT INTO checking VALUES (0, -1, 0, 0)")
 	awaitState(s, "ratio", "FAILED")
 	b.exec("UPDATE checking SET branch = 1 WHERE id = 0")
+	s.expect("WAIT FOR LSN '"+b.ask("SELECT pg_current_wal_lsn()")+"' ON total WITH (TIMEOUT '3 min')", "")
 	s.expect("ALTER"+ratio+"; TABLE ratio", "0|5")
 	s.expect("SELECT cents, n FROM total", fmt.Sprint("0|", 2*accounts+1))
 
@@ -219,21 +220,9 @@ func TestTransfers(t *testing.T) {
 // TestTransfersUnderKills is make test-tables. Every second kill hits the leader, and every third follows a CREATE, so
 // that it meets a job which is filling a table.
 func TestTransfersUnderKills(t *testing.T) {
-	if *transferKills == 0 {
-		t.Skip("make test-tables runs it")
-	}
+	skipUnlessTables(t)
 	b, a := openBank(t), &auditor{t: t}
-	var nodes []*nodeProcess
-	var urls, addresses []string
-	set := []string{sharedStore(t), "weir.bootstrap-expect=3", "taskmanager.numberOfTaskSlots=1"}
-	for i := range 3 {
-		port := portblock.For(t)
-		n := startNodeProcess(t, nil, append(set[:len(set):len(set)], fmt.Sprint("weir.postgres.port=", port))...)
-		if i == 0 {
-			set = append(set, "weir.join="+n.at.Gossip)
-		}
-		nodes, urls, addresses = append(nodes, n), append(urls, weirURL(port)), append(addresses, n.at.HTTP)
-	}
+	nodes, urls, addresses := startTableCluster(t)
 	run := func(script string) {
 		wait.For(t, script, func() error { _, err := pgQuery(t, urls[0], "SET 'parallelism.default' = '3';"+script); return err })
 	}
@@ -269,6 +258,53 @@ func TestTransfersUnderKills(t *testing.T) {
 			t.Errorf("%s is %q, %v", table, got, err)
 		}
 	}
+}
+
+func skipUnlessTables(t *testing.T) {
+	if *transferKills == 0 {
+		t.Skip("make test-tables runs it")
+	}
+}
+
+// startTableCluster starts three nodes. It returns them with their URLs for PostgreSQL's clients, and their HTTP addresses.
+func startTableCluster(t *testing.T) (nodes []*nodeProcess, urls, addresses []string) {
+	set := []string{sharedStore(t), "weir.bootstrap-expect=3", "taskmanager.numberOfTaskSlots=1"}
+	for i := range 3 {
+		port := portblock.For(t)
+		n := startNodeProcess(t, nil, append(set[:len(set):len(set)], fmt.Sprint("weir.postgres.port=", port))...)
+		if i == 0 {
+			set = append(set, "weir.join="+n.at.Gossip)
+		}
+		nodes, urls, addresses = append(nodes, n), append(urls, weirURL(port)), append(addresses, n.at.HTTP)
+	}
+	return nodes, urls, addresses
+}
+
+// A client reads its own writes, long before the table's freshness has passed.
+func TestWaitForLSN(t *testing.T) {
+	skipUnlessTables(t)
+	b := openBank(t)
+	s := pgConnect(t, startPostgresNode(t, 2), "")
+	s.expect(b.source("checking")+"; CREATE MATERIALIZED TABLE accounts FRESHNESS = INTERVAL '20' MINUTE AS TABLE checking", "")
+	s.expect("CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '20' MINUTE AS SELECT SUM(transfers) AS n FROM accounts", "")
+	for i := 1; i <= 10; i++ {
+		b.exec("UPDATE checking SET transfers = transfers + 1 WHERE id = 1")
+		if i%3 == 0 {
+			b.exec("UPDATE savings SET transfers = 1") // the log ends with a table that is not captured
+		}
+		lsn := b.ask("SELECT pg_current_wal_lsn()")
+		if i%2 == 1 {
+			s.expect("WAIT FOR LSN '"+lsn+"' ON total", "")
+		} else if _, err := s.Exec(t.Context(), "WAIT FOR LSN $1 ON total WITH (TIMEOUT '1 min')", lsn); err != nil {
+			t.Error(err)
+		}
+		s.expect("TABLE total", fmt.Sprint(i))
+	}
+	if row := strings.Split(s.run("SHOW MATERIALIZED TABLES LIKE 'total'"), "|"); !strings.HasSuffix(row[3], "s") || row[4] == "" {
+		t.Errorf("a stacked table has no lag or no size: %q", row)
+	}
+	s.expect("WAIT FOR LSN 'FF/0' ON total WITH (TIMEOUT '300 ms')", "!total has not reached LSN FF/0 within 300ms")
+	s.expect("ALTER MATERIALIZED TABLE accounts SUSPEND; WAIT FOR LSN 'FF/0' ON total", "!it is not being refreshed")
 }
 
 func leaderAmong(t *testing.T, nodes []*nodeProcess, list func(context.Context) ([]web.Member, error)) (leader *nodeProcess) {

@@ -2583,6 +2583,11 @@ paths:
           name: at
           schema:
             type: string
+        - description: A position in the source's log. If the table lacks it, its job is asked for a checkpoint.
+          in: query
+          name: lsn
+          schema:
+            type: integer
       responses:
         "200":
           content:

@@ -1,10 +1,12 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
+	"strconv"
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
@@ -23,6 +25,7 @@ func init() {
 				{name: "filter", kind: "string", doc: "The rows and columns of a scan, as JSON; {} for all. Without it or a key, no rows are sent."},
 				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated."},
 				{name: "at", kind: "string", doc: "The location of the checkpoint to read, from a recent answer; by default the latest."},
+				{name: "lsn", kind: "integer", doc: "A position in the source's log. If the table lacks it, its job is asked for a checkpoint."},
 			},
 		},
 		route{
@@ -60,6 +63,8 @@ type TableQuery struct {
 	Keys [][]byte
 	// At is the TableCheckpoint.Location to read; "" for the latest.
 	At string
+	// LSN has the job take a checkpoint if the table's is lower. The answer does not wait for that.
+	LSN uint64
 }
 
 // TableSelection is the body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
@@ -99,6 +104,16 @@ type TableCheckpoint struct {
 	// is the job whose own status may say more.
 	Stale    string `json:"stale,omitempty"`
 	StaleJob string `json:"stale-job,omitempty"`
+	// LSN is the position in PostgreSQL's log up to which the rows have all commits. It is 0 unless the table follows exactly one
+	// replication slot, and no other job.
+	LSN uint64 `json:"lsn,omitempty"`
+	// Lag is the time from the source's last commit to the first checkpoint that had it, in milliseconds; 0 if it is not known.
+	Lag int64 `json:"lag,omitempty"`
+	// Size is that of the checkpoint's files with the rows, in bytes.
+	Size int64 `json:"size,omitempty"`
+	// Next is set while the table, or another of its job, is being filled again. It describes the job's own last checkpoint, and
+	// Location is then that of the previous rows.
+	Next *TableCheckpoint `json:"next,omitempty"`
 }
 
 // tablePermission is to use the table in the path. A TableReader sends only state that was written as that table.
@@ -109,6 +124,11 @@ func tablePermission(r *request) security.Permission {
 func streamTable(w http.ResponseWriter, r *request) error {
 	values := r.URL.Query()
 	q := TableQuery{Table: r.PathValue("table"), ID: values.Get("id"), Filter: values.Get("filter"), At: values.Get("at")}
+	lsn, err := strconv.ParseUint(cmp.Or(values.Get("lsn"), "0"), 10, 64)
+	if err != nil {
+		return Invalidf("lsn=%.64q: it must be a decimal number", values.Get("lsn"))
+	}
+	q.LSN = lsn
 	for _, text := range values["key"] {
 		key, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil {

@@ -15,7 +15,10 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-var _ sql.Materializer = (*Cluster)(nil)
+var _ interface {
+	sql.Materializer
+	sql.LSNWaiter
+} = (*Cluster)(nil)
 
 const (
 	// tablePatience is how long a read is tried again after its first failure, which is several elections, and how long a
@@ -194,7 +197,17 @@ func (c *Cluster) TableStatus(ctx context.Context, table, id string) (sql.TableS
 }
 
 func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.TableStatus {
-	t := sql.TableStatus{Job: at.Job, Running: !hasEnded(at), Failed: at.State == "FAILED", Location: at.Location}
+	if at.Next != nil {
+		t := c.statusOf(ctx, *at.Next)
+		if t.Filling == "" {
+			t.Stale = cmp.Or(t.Stale, at.Stale, at.Filling)
+		}
+		return t
+	}
+	t := sql.TableStatus{
+		Job: at.Job, Running: !hasEnded(at), Failed: at.State == "FAILED", Location: at.Location, Replacing: at.Replacing,
+		Lag: time.Duration(at.Lag) * time.Millisecond, Size: at.Size,
+	}
 	t.Finished = at.State == "FINISHED" || at.State == "" && at.Stale == ""
 	if at.Completed != 0 {
 		t.Completed = time.UnixMilli(at.Completed)
@@ -206,6 +219,37 @@ func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.Tabl
 		t.Stale = c.cause(ctx, at)
 	}
 	return t
+}
+
+// AwaitLSN implements sql.LSNWaiter.
+func (c *Cluster) AwaitLSN(ctx context.Context, table, id string, lsn uint64) (visible uint64, _ error) {
+	why := errors.New("the leader has not answered")
+	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
+		at, err := c.Client.ReadTable(ctx, web.TableQuery{Table: table, ID: id, LSN: lsn}, func([]byte) error { return nil })
+		complete := at.Filling == "" && at.Location != "" && at.Next == nil
+		switch status := client.StatusOf(err); {
+		case ctx.Err() != nil:
+		case status == http.StatusConflict:
+			return visible, sql.ErrTableChanged
+		case err != nil && status != 0 && status != http.StatusServiceUnavailable:
+			return visible, err
+		case err != nil:
+			why = err
+		case complete && at.LSN == 0:
+			return 0, errors.New("it must follow exactly one replication slot of PostgreSQL, and no table of another job")
+		case complete && at.LSN >= lsn:
+			return at.LSN, nil
+		case hasEnded(at) && !at.Replacing:
+			return at.LSN, fmt.Errorf("it is not being refreshed: %s", c.cause(ctx, at))
+		default:
+			visible, why = at.LSN, errors.New(cmp.Or(at.Filling, at.Stale, "its source has not read that far"))
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return visible, why
+		}
+	}
 }
 
 // DeleteTable implements sql.Materializer.

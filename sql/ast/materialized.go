@@ -10,6 +10,10 @@ type CreateMaterializedTable struct {
 	Freshness time.Duration
 	// Mode is CONTINUOUS, FULL or empty.
 	Mode string
+	// OrAlter says that a table which exists gets this definition.
+	OrAlter bool
+	// StartMode is FROM_BEGINNING, RESUME_OR_FROM_BEGINNING or empty.
+	StartMode string
 }
 
 // AlterMaterializedTable is ALTER MATERIALIZED TABLE.
@@ -21,8 +25,18 @@ type AlterMaterializedTable struct {
 	Query  *Query
 }
 
+// WaitForLSN is WAIT FOR LSN, which waits until a materialized table has the commits up to a position in its source's log.
+type WaitForLSN struct {
+	At
+	LSN   Expr
+	Table Name
+	// Timeout is a duration, or empty.
+	Timeout string
+}
+
 // MaterializedTable is the Kind of DROP MATERIALIZED TABLE.
 const MaterializedTable = "MATERIALIZED TABLE"
 
 func (*CreateMaterializedTable) statement() {}
+func (*WaitForLSN) statement()              {}
 func (*AlterMaterializedTable) statement()  {}

@@ -16,6 +16,8 @@ type Dataflow struct {
 	// Jobs are Materialized.Jobs of the members that are not Detached. Head is the table after which the last one is named.
 	Jobs []string `json:"jobs"`
 	Head string   `json:"head"`
+	// Frozen says that queries read the members from the checkpoint of an earlier job, until all with Previous rows are complete.
+	Frozen bool `json:"frozen,omitempty"`
 	// Locked is set in the entry of the first member while a statement changes the dataflow. It is when the lock expires.
 	// Locker is random, so that no two statements write the same lock.
 	Locked time.Time `json:"locked,omitzero"`
@@ -28,10 +30,11 @@ type Member struct {
 	Name string `json:"name"`
 	// Scope precedes the UIDs of the table's operators. A new one makes them start empty.
 	Scope string `json:"scope,omitempty"`
-	// Filled says that the table was complete in the checkpoint that the job started from.
+	// Filled says that the table was complete in the checkpoint that the job started from, when a source got a further table.
+	// The leader clears it when that source has caught up.
 	Filled bool `json:"filled,omitempty"`
-	// Suspended is set by SUSPEND. Detached says that the job runs without the table, because it or one of its inputs is
-	// suspended. The table then keeps the rows of an earlier job.
+	// Suspended is set by SUSPEND, or when its query fails. Detached says that the job runs without the table, because it or one
+	// of its inputs is suspended. The table then keeps the rows of an earlier job.
 	Suspended bool `json:"suspended,omitempty"`
 	Detached  bool `json:"detached,omitempty"`
 }

@@ -37,6 +37,9 @@ const (
 	optionDataflow        = "dataflow"
 	optionEarlier         = "earlier"
 	optionStateful        = "stateful"
+	optionPrevious        = "previous"
+	optionFailure         = "failure"
+	optionSelected        = "selected"
 	settingPrefix         = "setting."
 )
 
@@ -69,6 +72,12 @@ type Materialized struct {
 	Stateful []string
 	// Earlier has the IDs from before columns were appended, each with its number of columns. Their readers go on.
 	Earlier map[string]int
+	// Selected names the columns of the query, if the statement has listed columns. Otherwise they are the table's.
+	Selected []string
+	// Previous is nil unless the table is being filled again.
+	Previous *Previous
+	// Failure says why the leader has detached the table from its Dataflow.
+	Failure string
 
 	// Copy and From are only in the script of a dataflow. Copy marks the sink that keeps the rows of a captured table.
 	// From is Input.From, in a table that stands for the changes of another.
@@ -81,7 +90,10 @@ func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[i
 
 // structured are the options whose values are JSON.
 func (m *Materialized) structured() map[string]any {
-	return map[string]any{optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful}
+	return map[string]any{
+		optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
+		optionSelected: &m.Selected, optionPrevious: &m.Previous,
+	}
 }
 
 // Job is the id of the job that refreshes the table.
@@ -100,6 +112,7 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 	}
 	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
 	m.ID, m.From = optionOf(def.Options, optionID), optionOf(def.Options, optionFrom)
+	m.Failure = optionOf(def.Options, optionFailure)
 	if m.From != "" {
 		return m, nil
 	}
@@ -146,6 +159,9 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: string(text)})
 		}
 	}
+	if m.Failure != "" {
+		def.Options = append(def.Options, ast.Option{Key: optionFailure, Value: m.Failure})
+	}
 	if m.Full {
 		def.Options = append(def.Options, ast.Option{Key: optionRefreshed, Value: m.Refreshed.UTC().Format(time.RFC3339Nano)})
 	}
@@ -181,20 +197,19 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 	return s.defineMaterialized(path, *t, script, fields, m)
 }
 
-// RedefineMaterialized is NewMaterialized for old with another query. key is that of the query.
-func (s *Session) RedefineMaterialized(old *Entry, q *ast.Query, script string, fields []types.Field, key []int,
+// RedefineMaterialized is NewMaterialized for old with the query, columns, key and comment of def. key is that of the query.
+func (s *Session) RedefineMaterialized(old *Entry, def ast.CreateTable, script string, fields []types.Field, key []int,
 	settings map[string]string) (*Entry, error) {
 	m := *old.Materialized
 	m.Key, m.Earlier, m.Settings = key, nil, settings
-	def := ast.CreateTable{Name: old.Table.Name, PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: q}
-	def.PartitionedBy = old.Table.PartitionedBy
+	def.Name, def.PartitionedBy = old.Table.Name, old.Table.PartitionedBy
 	e, err := s.defineMaterialized(old.Path, def, script, fields, m)
 	if err == nil {
 		e.keepReaders(old)
 	}
 	sameName := func(a, b ast.ColumnDef) bool { return a.Name == b.Name } // the INSERT checks the types
 	if err == nil && m.External && !slices.EqualFunc(e.Table.Columns, old.Table.Columns, sameName) {
-		return nil, ast.Errorf(q, "the columns of a table in the catalog %s cannot change: drop it, and create it again", old.Path[0])
+		return nil, ast.Errorf(def.As, "the columns of a table in the catalog %s cannot change: drop it, and create it again", old.Path[0])
 	}
 	return e, err
 }
@@ -214,18 +229,24 @@ func (e *Entry) keepReaders(old *Entry) {
 }
 
 func (s *Session) defineMaterialized(path []string, def ast.CreateTable, script string, fields []types.Field, m Materialized) (
-	*Entry, error) {
-	m.ID = rand.Text()
+	_ *Entry, err error) {
+	m.ID, m.Selected = rand.Text(), nil
 	for _, f := range fields {
-		def.Columns = append(def.Columns, ast.ColumnDef{Name: f.Name, Type: f.Type})
+		if def.Columns != nil {
+			m.Selected = append(m.Selected, f.Name)
+		}
+	}
+	if def.Columns, err = storedColumns(def.Columns, fields); err != nil {
+		return nil, err
 	}
 	if err := checkTable(&def); err != nil {
 		return nil, err
 	}
+	m.Key = storedKey(m.Key, fields, def.Columns)
 	if def.PrimaryKey != nil {
 		m.Key = nil
 		for _, name := range def.PrimaryKey.Columns {
-			m.Key = append(m.Key, slices.IndexFunc(fields, func(f types.Field) bool { return f.Name == name }))
+			m.Key = append(m.Key, columnAt(def.Columns, name))
 		}
 	}
 	return readEntry(path, m.definition(path, def)+"\nAS "+s.qualified(def.As, script))
@@ -243,8 +264,12 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	}
 	def := placed[0].Statement.(*ast.CreateTable)
 	insert := &ast.Insert{At: def.At, Table: def.Name, Query: def.As}
-	for _, c := range def.Columns {
-		insert.Columns = append(insert.Columns, ast.Name{At: c.At, Parts: []string{c.Name}})
+	selected := e.Materialized.Selected
+	if selected == nil {
+		selected = namesOf(def.Columns)
+	}
+	for _, name := range selected {
+		insert.Columns = append(insert.Columns, ast.Name{At: def.At, Parts: []string{name}})
 	}
 	written := (&Materialized{Freshness: e.Materialized.Freshness, Key: e.Materialized.Key}).definition(e.Path, *def)
 	if e.Materialized.External {
@@ -280,7 +305,7 @@ func FindMaterialized(objects map[string]string, name string, is func(*Materiali
 	return nil
 }
 
-// MaterializedJobs returns Materialized.Jobs of the tables among the objects of a Store, by catalog.database.table.
+// MaterializedJobs returns Materialized.Held of the tables among the objects of a Store, by catalog.database.table.
 func MaterializedJobs(objects map[string]string) map[string][]string {
 	all := map[string][]string{}
 	for key, text := range objects {
@@ -289,7 +314,7 @@ func MaterializedJobs(objects map[string]string) map[string][]string {
 		}
 		if e := readMaterialized(key, text); e != nil {
 			name := strings.Join(e.Path, ".")
-			all[name] = append(all[name], e.Materialized.Jobs...) // names with dots may coincide
+			all[name] = append(all[name], e.Materialized.Held()...) // names with dots may coincide
 		}
 	}
 	return all
@@ -310,6 +335,16 @@ func readMaterialized(key, text string) *Entry {
 func Scheduled(key, text string) *Entry {
 	if strings.Contains(text, quoteText(optionFull)) { // it spares parsing the others
 		if e := readMaterialized(key, text); e != nil && e.Materialized.Full {
+			return e
+		}
+	}
+	return nil
+}
+
+// Continuous returns nil unless an object of a Store is a materialized table with REFRESH_MODE = CONTINUOUS.
+func Continuous(key, text string) *Entry {
+	if strings.Contains(text, quoteText(materializedConnector)) { // it spares parsing the others
+		if e := readMaterialized(key, text); e != nil && !e.Materialized.Full {
 			return e
 		}
 	}
@@ -351,10 +386,7 @@ func (s *Session) DropMaterialized(e *Entry) error {
 
 // materializedText is the statement that creates e.
 func (e *Entry) materializedText() string {
-	text := "CREATE MATERIALIZED TABLE " + quotePath(e.Path)
-	if k := e.Table.PrimaryKey; k != nil {
-		text += fmt.Sprintf(" (CONSTRAINT %s PRIMARY KEY (%s) NOT ENFORCED)", Quote(k.Name), quoteAll(k.Columns))
-	}
+	text := "CREATE MATERIALIZED TABLE " + quotePath(e.Path) + e.listedText()
 	if e.Table.Comment != "" {
 		text += "\nCOMMENT " + quoteText(e.Table.Comment)
 	}

@@ -47,6 +47,9 @@ type Session struct {
 	// CheckModel refuses a new or changed model that could not be called. It may be nil.
 	CheckModel func(path []string, def *ast.CreateModel) error
 
+	// Querying reports whether a query is being planned, which sees tables as Entry.Served has them. It may be nil.
+	Querying func() bool
+
 	store     Store
 	connect   Connect
 	temporary map[string]*Entry
@@ -169,6 +172,11 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 	}
 	if e == nil {
 		return nil, s.missing(name, path)
+	}
+	if s.Querying != nil && s.Querying() {
+		if e, err = e.Served(); err != nil {
+			return nil, err
+		}
 	}
 	// Reading the stored rows of a materialized table does not run its query.
 	if err := e.usable(name); err != nil && e.Materialized == nil && (s.Tolerate == nil || !s.Tolerate(e.refused)) {

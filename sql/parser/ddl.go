@@ -15,6 +15,9 @@ type created struct {
 
 func (p *parser) create() ast.Statement {
 	c := created{start: p.next().start}
+	if p.accept("OR", "ALTER") {
+		return p.createOrAlter(c)
+	}
 	c.replace = p.accept("OR", "REPLACE")
 	c.temporary = p.accept("TEMPORARY")
 	c.isSystem = p.accept("SYSTEM")

@@ -1,22 +1,34 @@
 package parser
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/sql/ast"
 )
 
-func (p *parser) createMaterializedTable(c created) ast.Statement {
+func (p *parser) createOrAlter(c created) ast.Statement {
+	p.expect("MATERIALIZED", "TABLE")
+	if p.isWords("IF", "NOT") {
+		p.fail(p.peek(), "write either OR ALTER or IF NOT EXISTS")
+	}
+	s := p.createMaterializedTable(c)
+	s.OrAlter = true
+	return s
+}
+
+func (p *parser) createMaterializedTable(c created) *ast.CreateMaterializedTable {
 	if c.temporary || c.replace {
-		p.fail(p.peek(), "CREATE MATERIALIZED TABLE does not support TEMPORARY or OR REPLACE: drop the table, and create it again")
+		p.fail(p.peek(), "CREATE MATERIALIZED TABLE does not support TEMPORARY or OR REPLACE: CREATE OR ALTER changes one that exists")
 	}
 	t := &ast.CreateTable{IfNotExists: p.accept("IF", "NOT", "EXISTS")}
 	t.Name = p.name("a table's")
 	if p.acceptSymbol("(") {
 		first := p.peek()
-		if p.tableElements(t); len(t.Columns) > 0 || t.Watermark != nil {
-			p.fail(first, "column lists and watermarks are not supported: a materialized table has the columns of its query")
+		p.tableElements(t)
+		if t.Watermark != nil || slices.ContainsFunc(t.Columns, func(c ast.ColumnDef) bool { return c.As != nil || c.Metadata }) {
+			p.fail(first, "a materialized table cannot have a watermark, computed columns or metadata columns: compute columns in its query")
 		}
 	}
 	t.Comment = p.comment()
@@ -30,6 +42,7 @@ func (p *parser) createMaterializedTable(c created) ast.Statement {
 		t.Options = p.options()
 	}
 	s := &ast.CreateMaterializedTable{Table: t}
+	s.StartMode = p.startMode()
 	if p.accept("FRESHNESS") {
 		p.expectSymbol("=", "")
 		s.Freshness = p.freshness()
@@ -40,10 +53,45 @@ func (p *parser) createMaterializedTable(c created) ast.Statement {
 			p.unexpected("CONTINUOUS or FULL")
 		}
 	}
+	if s.StartMode == "" {
+		s.StartMode = p.startMode()
+	}
 	p.expect("AS")
 	t.As = p.outerQuery(true)
 	t.At, s.At = p.at(c.start), p.at(c.start)
 	return s
+}
+
+// startMode reads the clause START_MODE, if it is there.
+func (p *parser) startMode() string {
+	if !p.accept("START_MODE") {
+		return ""
+	}
+	p.expectSymbol("=", "")
+	if t := p.peek(); t.isWord("FROM_NOW", "FROM_TIMESTAMP", "RESUME_OR_FROM_NOW", "RESUME_OR_FROM_TIMESTAMP") {
+		p.fail(t, "START_MODE = %s is not supported: set the start in the options of the source, such as 'scan.startup.mode'", t.upper)
+	}
+	mode := p.acceptOne("FROM_BEGINNING", "RESUME_OR_FROM_BEGINNING")
+	if mode == "" {
+		p.unexpected("FROM_BEGINNING or RESUME_OR_FROM_BEGINNING")
+	}
+	return mode
+}
+
+// waitForLSN reads what follows WAIT FOR.
+func (p *parser) waitForLSN(start ast.Pos) ast.Statement {
+	p.expect("LSN")
+	w := &ast.WaitForLSN{LSN: p.expr()}
+	p.expect("ON")
+	w.Table = p.name("a table's")
+	if p.accept("WITH") {
+		p.expectSymbol("(", "")
+		p.expect("TIMEOUT")
+		w.Timeout = p.str("a duration")
+		p.expectSymbol(")", "")
+	}
+	w.At = p.at(start)
+	return w
 }
 
 var freshnessUnits = map[string]time.Duration{"SECOND": time.Second, "MINUTE": time.Minute, "HOUR": time.Hour, "DAY": 24 * time.Hour}

@@ -66,6 +66,8 @@ func (p *parser) clientStatement(t token) ast.Statement {
 		}
 		m.At = p.at(t.start)
 		return m
+	case p.accept("WAIT", "FOR"):
+		return p.waitForLSN(t.start)
 	case p.accept("STOP", "JOB"):
 		s := &ast.StopJob{Job: p.str("a job's id")}
 		for p.accept("WITH") {

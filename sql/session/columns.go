@@ -110,6 +110,9 @@ func (s *Session) inspect(t *TableInfo, name ast.Name) error {
 	if err != nil {
 		return err
 	}
+	if e, err = e.Served(); err != nil {
+		return err
+	}
 	if e.View != nil {
 		t.Comment, t.Query = e.View.Comment, secret.Hide("", e.View.Text)
 		t.Columns, err = s.Columns(all(name))

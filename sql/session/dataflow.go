@@ -82,6 +82,17 @@ func (s *Session) loadDataflow(ctx context.Context, engine Materializer, e *cata
 		}
 	}
 	listed := d.was.Members
+	if len(listed) > 0 { // the leader may have been interrupted while it switched to new rows
+		first := memberOf(listed[0].Name)
+		for _, m := range listed {
+			if other := memberOf(m.Name); other != nil {
+				stored[m.Name] = other.Thawed(first)
+			}
+		}
+		if first != nil && first.Materialized.Dataflow.Generation == d.was.Generation {
+			d.was.Frozen = first.Materialized.Dataflow.Frozen
+		}
+	}
 	d.was.Members, d.was.Locked, d.was.Locker = nil, time.Time{}, ""
 	for _, m := range listed {
 		other := memberOf(m.Name)
@@ -211,6 +222,9 @@ func (s *Session) applyChange(statement context.Context, engine Materializer, d 
 		return "", unchanged{err}
 	}
 	checkpoint, err := s.stop(ctx, engine, d)
+	if err == nil {
+		d.keepRows(ctx, engine)
+	}
 	if err == nil && d.start {
 		id, err = s.startDataflow(ctx, d, job, checkpoint)
 	}
@@ -271,11 +285,16 @@ func (s *Session) put(d *dataflow, e *catalog.Entry, m catalog.Materialized) err
 	if stored := d.stored[e.Name()]; stored != nil {
 		old = stored.Text
 	}
-	err := s.Catalog.PutMaterialized(e, old, m)
-	if err == nil {
-		d.stored[e.Name()] = e.With(m)
+	if err := s.Catalog.PutMaterialized(e, old, m); err != nil {
+		return err
 	}
-	return err
+	written := e.With(m)
+	// The leader may have signed the text. If it cannot be read, the next write of this entry reports that.
+	if now, _ := s.Catalog.Materialized(e.Path); now != nil && strings.HasSuffix(now.Text, written.Text) {
+		written.Text = now.Text
+	}
+	d.stored[e.Name()] = written
+	return nil
 }
 
 // abandon releases the lock after an error, and says what the error has left behind.
@@ -379,6 +398,9 @@ func (s *Session) store(d *dataflow) (committed bool, err error) {
 		if !d.Member(name).Detached || m.Jobs == nil {
 			m.Jobs = d.jobsOf(name)
 		}
+		if !d.Member(name).Detached {
+			m.Failure = ""
+		}
 		if err := s.put(d, e, m); err != nil {
 			return i > 0, err
 		}
@@ -410,13 +432,13 @@ func (s *Session) deleteUnused(ctx context.Context, engine Materializer, d *data
 	unused := map[string][]string{} // by job, the tables that it may have kept
 	for _, m := range slices.Concat(d.was.Members, []catalog.Member{{Name: d.subject}}) {
 		if e := before[m.Name]; e != nil {
-			for _, job := range e.Materialized.Jobs {
+			for _, job := range e.Materialized.Held() {
 				unused[job] = append(unused[job], m.Name)
 			}
 		}
 	}
 	for _, m := range d.Members {
-		for _, job := range d.stored[m.Name].Materialized.Jobs {
+		for _, job := range d.stored[m.Name].Materialized.Held() {
 			delete(unused, job)
 		}
 	}

@@ -54,7 +54,8 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	}
 	var inputs []catalog.Input
 	for _, t := range doomed {
-		if err := s.Catalog.MayAlter(t.Path, t.Text); err != nil {
+		// A dataflow is read again when it is changed.
+		if err := s.Catalog.MayAlter(t.Path, t.Text); err != nil && (t.Materialized.Dataflow == nil || !errors.Is(err, catalog.ErrChanged)) {
 			return err
 		}
 		inputs = append(inputs, s.inputsOf(t)...)
@@ -107,6 +108,6 @@ func (s *Session) dropAlone(ctx context.Context, engine Materializer, e *catalog
 	if err := s.Catalog.DropMaterialized(e); err != nil {
 		return fmt.Errorf("the table is suspended, but not dropped: %w", err)
 	}
-	s.deleteCheckpoints(ctx, engine, e.Name(), e.Materialized.Jobs)
+	s.deleteCheckpoints(ctx, engine, e.Name(), e.Materialized.Held())
 	return nil
 }

@@ -94,6 +94,10 @@ func (s *Session) definitionOf(name ast.Name) *materialized.Table {
 	if e == nil || e.Materialized.External {
 		return nil
 	}
+	e, err := e.Served()
+	if err != nil {
+		return nil // likewise
+	}
 	t, _ := s.tableOf(strings.Join(path, "."), e.Table, e.Materialized) // likewise
 	s.definitions[key] = definition{t, now.Add(definitionLife)}
 	return t

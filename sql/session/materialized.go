@@ -124,6 +124,13 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if err != nil {
 		return err
 	}
+	if st.OrAlter {
+		if old, err := s.Catalog.Materialized(path); err != nil {
+			return err
+		} else if old != nil {
+			return s.alterAsCreated(ctx, engine, old, st, script)
+		}
+	}
 	m.Full, m.External = st.Mode == "FULL", s.Catalog.StoresTables(path[0])
 	if m.Full && st.Freshness == 0 {
 		m.Freshness = defaultFullFreshness
@@ -147,6 +154,11 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	}
 	if err := s.Catalog.MayAlter(e.Path, ""); err != nil {
 		return err
+	}
+	if st.StartMode != "" {
+		if err := s.Catalog.CheckStartsAtBeginning(e); err != nil {
+			return err
+		}
 	}
 	if m.External {
 		if err := s.Catalog.CreateStorage(e, st.Table); err != nil {
@@ -259,7 +271,7 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 		err = s.Catalog.MayAlter(e.Path, old)
 	}
 	if err == nil && (m.Full || old != "" && checkpoint == "" && job.Bounded) {
-		err = x.Wait(statement)
+		m.Previous, err = nil, x.Wait(statement)
 	}
 	if err == nil {
 		m.Jobs = append(jobsHolding(m.Jobs, checkpoint), t.Job)
@@ -272,7 +284,7 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 		s.deleteCheckpoints(ctx, engine, t.Table, []string{t.Job})
 		return "", err
 	}
-	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Jobs), func(job string) bool { return slices.Contains(m.Jobs, job) })
+	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Held()), func(job string) bool { return slices.Contains(m.Held(), job) })
 	s.deleteCheckpoints(ctx, engine, t.Table, unused)
 	return t.Job, nil
 }
@@ -333,7 +345,7 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	case st.Action == "REFRESH":
 		note, err = "is refreshed", s.refreshMaterialized(ctx, engine, e, t)
 	default:
-		note, err = s.redefineMaterialized(ctx, engine, e, t, st.Query, script)
+		note, err = s.redefineMaterialized(ctx, engine, e, st.Query, script)
 	}
 	if err == nil {
 		s.config.Notes("materialized table " + st.Name.Last() + " " + note)
@@ -370,6 +382,9 @@ func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e
 		resume = s.resumeMember
 	}
 	id, err := resume(ctx, engine, e)
+	if err == nil {
+		s.awaitSwitch(ctx, engine, e.Path)
+	}
 	return "is resumed; job " + id + " refreshes it", err
 }
 
@@ -422,24 +437,40 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 	return engine.CheckpointTable(ctx, t)
 }
 
-func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer, old *catalog.Entry, t TableJob, query *ast.Query,
-	script string) (note string, err error) {
+func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer, old *catalog.Entry, query *ast.Query, script string) (
+	note string, err error) {
+	e, shares, err := s.redefined(old, ast.CreateTable{PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: query}, script)
+	if err != nil {
+		return "", err
+	}
+	return s.replaceQuery(ctx, engine, old, e, shares)
+}
+
+// redefined returns old with the query, columns, key and comment of def, as analyzed does.
+func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, script string) (_ *catalog.Entry, shares bool, _ error) {
 	m := *old.Materialized
-	q, err := s.planNewQuery(&m, query)
+	q, err := s.planNewQuery(&m, def.As)
+	if err == nil {
+		err = s.checkMaintained(q, def.As)
+	}
 	if err != nil {
-		return "", err
+		return nil, false, err
 	}
-	if err := s.checkMaintained(q, query); err != nil {
-		return "", err
-	}
-	e, err := s.Catalog.RedefineMaterialized(old, query, script, storedFields(q.Columns), q.Key(), m.Settings)
+	e, err := s.Catalog.RedefineMaterialized(old, def, script, storedFields(q.Columns), q.Key(), m.Settings)
 	if err != nil {
-		return "", err
+		return nil, false, err
 	}
-	e, shares, err := s.analyzed(e)
-	if err != nil {
-		return "", err
-	}
+	e.Materialized.Failure = ""
+	return s.analyzed(e)
+}
+
+// replaceQuery computes a table again by the definition e, and waits some time for its new rows.
+func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool) (note string, err error) {
+	defer func() {
+		if err == nil {
+			s.awaitSwitch(ctx, engine, e.Path)
+		}
+	}()
 	all, err := s.Catalog.MaterializedTables()
 	if err == nil {
 		err = checkReaders(old, e, all)
@@ -453,7 +484,7 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 			return note, err
 		}
 	}
-	id, err := s.redefineAlone(ctx, engine, old, e, shares, t)
+	id, err := s.redefineAlone(ctx, engine, old, e, shares, jobOf(old))
 	if id == "" {
 		return "is changed; it is filled when the tables that it reads are resumed", err
 	}
@@ -527,6 +558,15 @@ func (s *Session) awaitRefreshes(ctx context.Context, t TableJob) error {
 func (s *Session) recompute(ctx context.Context, engine Materializer, e *catalog.Entry, old string, t TableJob, job Job) (string, error) {
 	if err := engine.SuspendTable(ctx, t); err != nil {
 		return "", err
+	}
+	if !job.Bounded {
+		stored, err := s.Catalog.Materialized(e.Path)
+		if err != nil || stored == nil {
+			return "", fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, cmp.Or(err, catalog.ErrChanged))
+		}
+		m := *e.Materialized
+		m.Previous = lastRows(ctx, engine, stored)
+		e = e.With(m)
 	}
 	id, err := s.startRefresh(ctx, engine, e, old, job)
 	if err != nil && !e.Materialized.Full {

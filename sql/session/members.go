@@ -289,7 +289,7 @@ func (s *Session) redefineMember(ctx context.Context, engine Materializer, old, 
 			return err
 		}
 		next := *e.Materialized
-		next.Jobs = d.tables[name].Materialized.Jobs
+		next.Jobs, next.Previous = d.tables[name].Materialized.Jobs, d.tables[name].Materialized.Previous
 		s.connectMember(d, e.With(next))
 		for _, member := range refilled {
 			if !d.Member(member).Detached {

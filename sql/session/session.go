@@ -157,6 +157,7 @@ func New(c Config) *Session {
 	s.Catalog.Repeated, s.Catalog.Tolerate = c.Into != nil, s.tolerates
 	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
+	s.Catalog.Querying = func() bool { return s.reading == inQuery }
 	s.openJars()
 	return s
 }
@@ -249,6 +250,8 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 		return s.createMaterialized(ctx, st, script)
 	case *ast.AlterMaterializedTable:
 		return s.alterMaterialized(ctx, st, script)
+	case *ast.WaitForLSN:
+		return s.waitForLSN(ctx, st)
 	case *ast.Drop:
 		if st.Kind == ast.MaterializedTable {
 			return s.dropMaterialized(ctx, st)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/weirstream/weir/internal/units"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 )
@@ -22,18 +23,24 @@ type TableStatus struct {
 	Filling, Stale string
 	// Finished says that the job has read all of its input.
 	Finished bool
+	// Replacing says that the job has ended, and is about to get a successor.
+	Replacing bool
+	// Lag is the time from the source's last commit to the checkpoint that first had it; 0 if it is not known.
+	Lag time.Duration
+	// Size is that of the rows in the checkpoint, in bytes.
+	Size int64
 }
 
 // state is the word for a status in SHOW MATERIALIZED TABLES.
 func (t TableStatus) state(m *catalog.Materialized) string {
 	switch {
-	case t.Failed:
+	case m.Failure != "" || t.Failed && !t.Replacing:
 		return "FAILED"
-	case m.Suspended || !m.Full && !t.Running && !t.Finished:
+	case m.Suspended || !m.Full && !t.Running && !t.Finished && !t.Replacing:
 		return "SUSPENDED"
 	case t.Filling != "":
 		return "FILLING"
-	case t.Stale != "":
+	case t.Stale != "" || t.Replacing:
 		return "STALE"
 	case m.Full:
 		return "SCHEDULED"
@@ -55,7 +62,7 @@ func (s *Session) showMaterialized(ctx context.Context, st *ast.Show, names [][]
 			rows = append(rows, append(name, s.statusColumns(ctx, e)...))
 		}
 	}
-	return s.rows([]string{listedAs[st.What], "state", "age", "job id", "error"}, rows)
+	return s.rows([]string{listedAs[st.What], "state", "age", "lag", "size", "job id", "error"}, rows)
 }
 
 func (s *Session) statusColumns(ctx context.Context, e *catalog.Entry) []string {
@@ -65,14 +72,17 @@ func (s *Session) statusColumns(ctx context.Context, e *catalog.Entry) []string 
 		t, err = engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
 	}
 	if err != nil {
-		return []string{"UNKNOWN", null, e.Materialized.Job(), err.Error()}
+		return []string{"UNKNOWN", null, null, null, e.Materialized.Job(), err.Error()}
 	}
-	age := null
+	age, lag, size := null, null, null
 	if t.Filling == "" && !t.Completed.IsZero() {
 		age = max(time.Since(t.Completed), 0).Round(time.Second).String()
 	}
-	if d := e.Materialized.Dataflow; t.Failed && d.Member(e.Name()) != nil && len(d.Members) > 1 && !d.Member(e.Name()).Detached {
-		t.Stale += "; if the query of one table has failed, SUSPEND or DROP that table, and the others of the job go on"
+	if t.Filling == "" && t.Lag > 0 {
+		lag = t.Lag.String()
 	}
-	return []string{t.state(e.Materialized), age, t.Job, cmp.Or(t.Stale, t.Filling, null)}
+	if t.Location != "" && !e.Materialized.External {
+		size = units.Size(t.Size)
+	}
+	return []string{t.state(e.Materialized), age, lag, size, t.Job, cmp.Or(t.Stale, t.Filling, null)}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"strconv"
 
 	"github.com/weirstream/weir/web"
 )
@@ -16,6 +17,9 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
 	if q.At != "" {
 		query.Set("at", q.At)
+	}
+	if q.LSN != 0 {
+		query.Set("lsn", strconv.FormatUint(q.LSN, 10))
 	}
 	for _, key := range q.Keys {
 		query.Add("key", base64.RawURLEncoding.EncodeToString(key))

@@ -52,20 +52,28 @@ func authorOf(tokens []string, key, signed string) (u security.User, ok bool) {
 	return u, slices.ContainsFunc(tokens, func(token string) bool { return hmac.Equal([]byte(sign(token, u, key, text)), []byte(signed)) })
 }
 
-// PutObject implements web.Catalog. It signs the definitions of scheduled tables.
+// PutObject implements web.Catalog. It signs the definitions of scheduled tables, and of those in a dataflow.
 func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) error {
 	u, known := security.UserOf(ctx)
-	if e := catalog.Scheduled(c.Key, c.Text); known && e != nil && c.Text != c.Old { // an equal text only checks the right to alter
+	if !known || c.Text == c.Old { // an equal text only checks the right to alter
+		return a.API.PutObject(ctx, c)
+	}
+	if e := catalog.Scheduled(c.Key, c.Text); e != nil || inDataflow(c.Key, c.Text) {
 		token, others, err := a.Access.Credentials.HTTPTokens()
 		if err != nil {
 			return err
 		}
-		if author, ok := authorOf(append(others, token), c.Key, c.Old); ok && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
+		if author, ok := authorOf(append(others, token), c.Key, c.Old); ok && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
 			u = author // an administrator's REFRESH or RESUME lends the table no rights
 		}
 		c.Text = sign(token, u, c.Key, c.Text)
 	}
 	return a.API.PutObject(ctx, c)
+}
+
+func inDataflow(key, text string) bool {
+	e := catalog.Continuous(key, text)
+	return e != nil && e.Materialized.Dataflow != nil
 }
 
 // attempt is a refresh of the table with this text, and the pause after it.

@@ -27,16 +27,20 @@ import (
 
 func init() {
 	api.RegisterSQL(api.SQL{
-		Extend:        func(a *api.API) web.Cluster { return newCluster(a) },
-		OpenGateway:   func(a *api.API) error { return a.Cluster().(*Cluster).openGateway() },
-		OpenPostgres:  func(a *api.API) error { return a.Cluster().(*Cluster).openPostgres() },
-		StartSchedule: func(a *api.API) { a.Supervise(a.Ctx, a.Cluster().(*Cluster).scheduleService()) },
-		PlanTables:    planTables,
-		RunsWorkers:   session.RunsWorkers,
-		TablesRead:    session.TablesRead,
-		Tables:        catalog.MaterializedJobs,
-		Files:         worker.Digests,
-		DecodeState:   statedump.Decode,
+		Extend:       func(a *api.API) web.Cluster { return newCluster(a) },
+		OpenGateway:  func(a *api.API) error { return a.Cluster().(*Cluster).openGateway() },
+		OpenPostgres: func(a *api.API) error { return a.Cluster().(*Cluster).openPostgres() },
+		StartSchedule: func(a *api.API) {
+			c := a.Cluster().(*Cluster)
+			a.Supervise(a.Ctx, c.scheduleService())
+			a.Supervise(a.Ctx, c.keeperService())
+		},
+		PlanTables:  planTables,
+		RunsWorkers: session.RunsWorkers,
+		TablesRead:  session.TablesRead,
+		Tables:      catalog.MaterializedJobs,
+		Files:       worker.Digests,
+		DecodeState: statedump.Decode,
 	})
 	session.RegisterTableReader(&sqlengine.Cluster{Read: readForJob})
 }
@@ -47,6 +51,7 @@ type Cluster struct {
 	tables    *tables.Reader
 	hurried   sync.Map // the ids of the jobs that are being asked for a checkpoint
 	lingering sync.Map // each *heldCheckpoint whose read has ended
+	keeper    keeper
 	// self is a client of this node with the rights of the cluster.
 	self func() (*client.Client, error)
 }

@@ -34,8 +34,15 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 	err := a.tables.Read(ctx, q, func(m web.TableMessage) error {
 		switch at := m.Checkpoint; {
 		case at == nil:
+		case at.State == "FAILED" && a.isRecovering(at.Job):
+			at.Replacing = true
+			if at.Next != nil {
+				at.Next.Replacing = true
+			}
 		case at.Filling != "" && at.State == "RUNNING":
-			a.hurry(at.Job)
+			a.hurry(at.Job, headStart)
+		case at.LSN != 0 && at.LSN < q.LSN && at.State == "RUNNING":
+			a.hurry(at.Job, 0)
 		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != ""):
 			release, err := a.HoldCheckpoint(ctx, at.Location, "a query reads the materialized table "+q.Table)
 			if err != nil {
@@ -58,13 +65,13 @@ func (a *Cluster) release(held *heldCheckpoint) {
 	}
 }
 
-// hurry triggers a checkpoint of a table that is filling, so that its readers need not wait for its FRESHNESS.
-func (a *Cluster) hurry(job string) {
+// hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.
+func (a *Cluster) hurry(job string, delay time.Duration) {
 	own, err := a.self()
 	if _, asked := a.hurried.LoadOrStore(job, true); asked || err != nil {
 		return
 	}
-	time.AfterFunc(headStart, func() {
+	time.AfterFunc(delay, func() {
 		defer a.hurried.Delete(job)
 		// After an error, the next reader tries again.
 		if j, err := own.Job(a.Ctx, job); err == nil && j.State == "RUNNING" && strings.HasPrefix(j.Name, web.TableJobPrefix) {

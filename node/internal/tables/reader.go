@@ -34,6 +34,7 @@ type Reader struct {
 	mu       sync.Mutex // guards what follows
 	index    uint64     // of the records that versions are from
 	versions map[string]*version
+	previous map[string]*version // the last one with previous rows, by table
 	open     map[string]*openTable
 	bad      map[string]badReads // by table
 }
@@ -43,6 +44,7 @@ func NewReader(records Records, store checkpoint.Store) *Reader {
 	return &Reader{
 		records: records, store: store, scans: make(chan struct{}, maxScans), lookups: make(chan struct{}, maxLookups),
 		versions: map[string]*version{}, open: map[string]*openTable{}, bad: map[string]badReads{},
+		previous: map[string]*version{},
 	}
 }
 
@@ -58,6 +60,9 @@ func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, er
 	}
 	versions := r.versions
 	v := versions[table]
+	if old := r.previous[table]; old != nil && at == old.Location && id == old.id {
+		v = old
+	}
 	r.mu.Unlock()
 	if v != nil && v.id == id && (at == "" || at == v.Location) {
 		return v, nil
@@ -73,6 +78,9 @@ func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, er
 	defer r.mu.Unlock()
 	if at != "" {
 		return v, nil
+	}
+	if v.next != nil && v.Filling == "" {
+		r.previous[table] = v
 	}
 	versions[table] = v // if the records have changed since index, no later read sees this map
 	return v, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -33,6 +34,9 @@ type version struct {
 	vertex      *checkpoint.VertexState // nil before the table's first checkpoint, and in an external catalog
 	locked      time.Time               // until when a statement may be replacing the job, which has ended
 	deadlines   []deadline              // of the table and of those beneath it
+	next        *version                // of the job's own checkpoint, if this one has previous rows or waits for the switch
+	// slots has the positions of the PostgreSQL sources that the table follows, by their UIDs. One in another job is 0.
+	slots map[string]uint64
 }
 
 // deadline is a reason why a table is stale from some time on.
@@ -45,6 +49,9 @@ type deadline struct {
 func (v *version) status(now time.Time) *web.TableCheckpoint {
 	at := v.TableCheckpoint
 	at.Replacing = now.Before(v.locked)
+	if v.next != nil {
+		at.Next = v.next.status(now)
+	}
 	if i := slices.IndexFunc(v.deadlines, func(d deadline) bool { return !now.Before(d.from) }); i >= 0 {
 		at.Stale, at.StaleJob = v.deadlines[i].why, v.deadlines[i].job
 	}
@@ -75,22 +82,22 @@ func (r *Reader) load(ctx context.Context, table, id, at string) (*version, erro
 	if err != nil {
 		return nil, err
 	}
-	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.Serves(id) })
+	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
 	if e == nil {
-		return nil, web.Conflictf("there is no materialized table %.256s with the id %.64q", table, id)
+		return nil, errNoTable(table, id)
 	}
-	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Jobs, job)) {
+	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
 	}
 	l := loader{r, objects, map[string]*checkpoint.Manifest{}, map[string]*version{}}
-	v, err := l.version(e, at)
+	v, err := l.served(l.thawed(e), id, at)
 	if at != "" && errors.As(err, new(*lostRows)) {
 		return nil, web.Invalidf("the checkpoint of the query was deleted before all its tables were read: run it again, or raise " +
 			"execution.checkpointing.num-retained")
 	} else if err != nil {
 		return nil, err
 	}
-	v.id, v.columns = id, e.Materialized.Earlier[id]
+	v.id = id
 	return v, nil
 }
 
@@ -98,11 +105,9 @@ func (r *Reader) load(ctx context.Context, table, id, at string) (*version, erro
 func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 	m := e.Materialized
 	member := cmp.Or(m.Dataflow.Member(e.Name()), &catalog.Member{})
-	v := &version{table: e.Name(), uid: member.Scope + matview.StoreUID(e.Name()), full: m.Full} // I2
-	for _, c := range e.Table.Columns {
-		v.types = append(v.types, c.Type)
-	}
-	v.Job, v.format = m.Job(), matview.StoreFormat(v.types, m.Key)
+	v := &version{table: e.Name(), full: m.Full, slots: map[string]uint64{}}
+	v.describe(e, member.Scope)
+	v.Job = m.Job()
 	v.Location, v.State, err = l.records.LatestCheckpoint(v.Job)
 	if errors.As(err, new(*web.NotFound)) && !m.External {
 		return nil, &lostRows{v, err}
@@ -121,7 +126,36 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 		v.noteSources(e, member, manifest)
 	}
 	l.noteInputs(v, e, member)
+	if len(v.slots) == 1 {
+		v.LSN = slices.Collect(maps.Values(v.slots))[0]
+	}
 	return v, nil
+}
+
+// describe says under which UID, and in which form, the rows of e are stored.
+func (v *version) describe(e *catalog.Entry, scope string) {
+	v.uid, v.types = scope+matview.StoreUID(e.Name()), nil // I2
+	for _, c := range e.Table.Columns {
+		v.types = append(v.types, c.Type)
+	}
+	v.format = matview.StoreFormat(v.types, e.Materialized.Key)
+}
+
+// sizeOf adds up the files of a vertex, which may be nil.
+func sizeOf(v *checkpoint.VertexState) (size int64) {
+	if v == nil {
+		return 0
+	}
+	older := map[string]bool{} // subtasks may share them
+	for _, t := range v.Subtasks {
+		size += t.Size
+		for _, f := range t.Older {
+			if !older[f.File] {
+				older[f.File], size = true, size+f.Size
+			}
+		}
+	}
+	return size
 }
 
 // open finds the vertex of a table in its checkpoint.
@@ -135,6 +169,7 @@ func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint
 	}
 	v.Completed = int64(manifest.Completed)
 	v.vertex = manifest.Operator(v.uid)
+	v.Size = sizeOf(v.vertex)
 	if v.vertex == nil && m.Dataflow == nil {
 		return nil, errNotKept(v.Job, v.table)
 	}
@@ -152,9 +187,13 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 			from = m.Refreshed
 		}
 		v.Expires, v.deadlines = from.UnixMilli(), []deadline{{from, "its schedule is suspended, or its refresh is overdue", ""}}
+	case m.Failure != "":
+		v.deadlines = []deadline{{why: m.Failure}}
 	case v.State == "FINISHED" || v.State == "" && final:
 	case v.State == "" || v.State.Terminal():
-		v.locked = l.lockedUntil(m.Dataflow)
+		if e.IsAttached() {
+			v.locked = l.lockedUntil(m.Dataflow)
+		}
 		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}
 	case manifest != nil:
 		completed := time.UnixMilli(v.Completed).UTC()
@@ -207,6 +246,12 @@ func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest
 		for _, split := range splits {
 			p, _ := cdcprogress.Of(split.State) // other sources have the zero Progress, which is complete
 			v.noteProgress(p, captured && member.Filled)
+			if p.LSN != 0 {
+				v.slots[s.UID] = p.LSN
+			}
+			if p.Lag > 0 { // the source has measured it up to the barrier
+				v.Lag = max(v.Lag, p.Lag+int64(manifest.Completed-manifest.Started))
+			}
 		}
 	}
 }
@@ -240,6 +285,17 @@ func (v *version) noteProgress(p cdcprogress.Progress, filled bool) {
 	}
 }
 
+// noteSlots takes the positions and the lag of a table that v reads, in the same job if connected.
+func (v *version) noteSlots(under *version, connected bool) {
+	for uid, lsn := range under.slots {
+		if connected {
+			v.slots[uid], v.Lag = lsn, max(v.Lag, under.Lag)
+		} else {
+			v.slots[under.Job+"/"+uid] = 0
+		}
+	}
+}
+
 // noteInputs passes the state of the tables beneath e upwards. One in the same job is judged by the same checkpoint.
 func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member) {
 	for _, in := range catalog.MaterializedInputs(l.objects, e) {
@@ -256,6 +312,9 @@ func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member
 			l.beneath[key] = nil
 			under, _ = l.version(in, at) // a query of that table reports the error
 			l.beneath[key] = under
+		}
+		if under != nil {
+			v.noteSlots(under, connected)
 		}
 		beneath := "it reads " + in.Path[2] + ", where "
 		switch {

@@ -13,14 +13,14 @@ interface Box { x: number; y: number }
 interface Layout { w: number; h: number; boxes: Map<string, Box>; lines: { d: string; x: number; y: number }[] }
 
 /** The places do not change while the job runs: only a new graph, or a turned phone, is laid out anew. */
-export function layout(vertices: { id: string }[], edges: Pick<Edge, 'from' | 'to'>[], down: boolean): Layout {
+export function layout(vertices: { id: string; width?: number }[], edges: Pick<Edge, 'from' | 'to'>[], down: boolean): Layout {
   const g = new dagre.graphlib.Graph({ multigraph: true })
   g.setGraph({ rankdir: down ? 'TB' : 'LR', nodesep: 40, ranksep: down ? 46 : 86, marginx: 8, marginy: 8 })
   g.setDefaultEdgeLabel(() => ({}))
-  for (const v of vertices) g.setNode(v.id, { width, height })
+  for (const v of vertices) g.setNode(v.id, { width: v.width ?? width, height })
   edges.forEach((e, i) => g.setEdge(e.from, e.to, {}, String(i)))
   dagre.layout(g)
-  const boxes = new Map(vertices.map((v) => { const n = g.node(v.id); return [v.id, { x: n.x - width / 2, y: n.y - height / 2 }] }))
+  const boxes = new Map(vertices.map((v) => { const n = g.node(v.id); return [v.id, { x: n.x - n.width / 2, y: n.y - height / 2 }] }))
   const lines = edges.map((e, i) => {
     const p = (g.edge(e.from, e.to, String(i)) as { points: Box[] }).points
     let d = `M${r(p[0].x)} ${r(p[0].y)}`

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks'
 import type { Glance, Job } from './api'
 import { plural, stateText, unqualified } from './format'
-import { cut, height, layout, width } from './graph'
+import { height, layout, width } from './graph'
 import { Materialized, MaterializedList, useMaterialized } from './materialized'
 import { Answer, Empty } from './parts'
 import { jobPage, route, tablePage } from './route'
@@ -32,6 +32,14 @@ export function Lineage({ jobs, now }: { jobs: Glance[]; now: number }) {
   </>
 }
 
+/** A job or a table, in a box that is wide enough for its name. */
+function boxOf(id: string, job?: Glance) {
+  const name = job?.name ?? id.slice(tableID('').length)
+  const place = unqualified(name).split('.')
+  const [first, second] = job ? [unqualified(name), 'job, ' + stateText(job.state)] : [place.pop()!, place.join('.') || 'table']
+  return { id, job, name, first, second, width: Math.max(width, 28 + Math.max(9 * first.length, 7 * second.length)) }
+}
+
 /** The tables that the running SQL jobs read and write. */
 function Drawing({ jobs, picked }: { jobs: Glance[]; picked: string | null }) {
   const all = jobs.flatMap((j) => [
@@ -39,7 +47,7 @@ function Drawing({ jobs, picked }: { jobs: Glance[]; picked: string | null }) {
     ...(j['tables-written'] ?? []).map((t) => ({ from: j.id, to: tableID(t) })),
   ])
   const links = picked ? around(tableID(picked), all) : all
-  const nodes = [...new Set(links.flatMap((l) => [l.from, l.to]))].map((id) => ({ id, job: jobs.find((j) => j.id === id) }))
+  const nodes = [...new Set(links.flatMap((l) => [l.from, l.to]))].map((id) => boxOf(id, jobs.find((j) => j.id === id)))
   const down = innerWidth <= 720
   const l = useMemo(() => layout(nodes, links, down), [JSON.stringify(links), down])
   const tables = nodes.filter((n) => !n.job).length
@@ -52,14 +60,11 @@ function Drawing({ jobs, picked }: { jobs: Glance[]; picked: string | null }) {
       <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
         <path class="bz" d="M0 0l8 4l-8 4z" /></marker>
       {l.lines.map((line) => <path class="flow" stroke-width="1.5" marker-end="url(#arrow)" d={line.d} />)}
-      {nodes.map(({ id, job }) => {
+      {nodes.map(({ id, job, name, first, second, width }) => {
         const { x, y } = l.boxes.get(id)!
-        const name = job?.name ?? id.slice(tableID('').length)
-        const place = unqualified(name).split('.')
-        const [first, second] = job ? [unqualified(name), 'job, ' + stateText(job.state)] : [place.pop()!, place.join('.') || 'table']
         return <a key={id} href={job ? jobPage(id) : tablePage(name)} class={name === picked ? 'pick' : ''} aria-label={`${first}, ${second}`}>
           <title>{name}</title><rect class="box" x={x} y={y} width={width} height={height} rx={job ? 24 : 2} />
-          <text class="nm" x={x + 14} y={y + 34}>{cut(first, 20)}</text><text x={x + 14} y={y + 54}>{cut(second, 24)}</text></a>
+          <text class="nm" x={x + 14} y={y + 34}>{first}</text><text x={x + 14} y={y + 54}>{second}</text></a>
       })}
     </svg></div>
   </>

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -21,6 +22,8 @@ type Dataflow struct {
 	Scope    string
 	Captures bool
 	stored   map[string]*stored
+	table    string // the full name of the table that the current part writes
+	planned  int    // the number of operators in earlier parts
 }
 
 // stored is a table that a part writes.
@@ -42,12 +45,20 @@ func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Si
 	if d.stored[alias] == nil { // the planner asks repeatedly
 		d.stored[alias] = &stored{uid: d.Scope + matview.StoreUID(name), columns: columns, key: sink.Key}
 	}
+	d.table = name
 	sink.readers = &d.stored[alias].readers
 	return sink
 }
 
 // EndPart makes the tables that the current part has written available to later ones.
 func (d *Dataflow) EndPart() {
+	nodes := d.Job.Graph().Nodes
+	for _, n := range nodes[d.planned:] {
+		if !d.Captures {
+			n.Name += nameSuffix(d.table)
+		}
+	}
+	d.planned = len(nodes)
 	for _, t := range d.stored {
 		for _, n := range d.Job.Graph().Nodes {
 			if t.node == nil && n.UID == t.uid {
@@ -55,6 +66,16 @@ func (d *Dataflow) EndPart() {
 			}
 		}
 	}
+}
+
+// nameSuffix ends the names of a table's operators. No chain has operators of two tables, so a failure names its table.
+func nameSuffix(table string) string {
+	return " [" + strings.TrimPrefix(table, "default_catalog.default_database.") + "]"
+}
+
+// IsTaskOf reports whether a subtask with a title such as "Calc [totals] (1/2)" computes the table with a full name.
+func IsTaskOf(title, table string) bool {
+	return strings.HasSuffix(title[:max(strings.LastIndex(title, " ("), 0)], nameSuffix(table))
 }
 
 // HideCopy marks the table with an alias as the copy of a captured one. Its UID is then that of no materialized table, so
@@ -120,6 +141,7 @@ func (c changes) feed(to *jobgraph.Node) {
 		c.readers = append(c.readers, c.reader)
 	}
 	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
+	to.NoChainBefore = true     // see nameSuffix
 	var ts []types.Type
 	for _, f := range c.columns {
 		ts = append(ts, f.Type)

@@ -1,0 +1,100 @@
+package session
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/sql/catalog"
+)
+
+// This file keeps the rows of a table readable while it is filled again. The leader switches to the new ones.
+
+// switchPatience is how long a statement waits for the new rows of its table, and switchPause the time between two looks.
+const switchPatience, switchPause = 30 * time.Second, 100 * time.Millisecond
+
+// lastRows returns the rows that queries get of a stored table whose job has been stopped; nil if it has no complete ones.
+func lastRows(ctx context.Context, engine Materializer, e *catalog.Entry) *catalog.Previous {
+	if p := e.Materialized.Previous; p != nil {
+		return new(*p)
+	} else if e.Materialized.External {
+		return nil
+	}
+	status, err := awaitEnd(ctx, engine, e, cleanupTime)
+	if err != nil || status.Running || status.Location == "" || status.Filling != "" { // queries then wait for the new rows
+		return nil
+	}
+	return e.RowsAt(status.Location)
+}
+
+// keepRows gives the members that are filled again their previous rows. If those are from the stopped job, the other members
+// are read from the same checkpoint, so that a query of several still sees one cut.
+func (d *dataflow) keepRows(ctx context.Context, engine Materializer) {
+	set := func(name string, p *catalog.Previous) {
+		m := *d.tables[name].Materialized
+		m.Previous = p
+		d.tables[name] = d.tables[name].With(m)
+	}
+	var others []string
+	wasFrozen := d.Frozen
+	d.Frozen = false
+	for _, m := range d.attached() {
+		old, was := d.stored[m.Name], d.was.Member(m.Name)
+		if old == nil {
+			continue
+		}
+		p := old.Materialized.Previous
+		if was == nil || was.Scope != m.Scope {
+			p = lastRows(ctx, engine, old)
+			if p != nil {
+				p.Apart = p.Apart || was == nil || was.Detached
+			}
+		} else if p == nil {
+			others = append(others, m.Name)
+		}
+		if wasFrozen && old.Materialized.Previous == nil && was != nil && !was.Detached {
+			p = nil // it is newer than the checkpoint that is served, and no query has seen it
+		}
+		set(m.Name, p)
+		d.Frozen = d.Frozen || p != nil && !p.Apart
+	}
+	if d.Frozen && !wasFrozen {
+		for _, name := range others {
+			set(name, lastRows(ctx, engine, d.stored[name]))
+		}
+	}
+}
+
+// awaitSwitch waits until queries get the new rows of a table, so that the next statement does. It warns if they do not.
+func (s *Session) awaitSwitch(ctx context.Context, engine Materializer, path []string) {
+	for began := time.Now(); ; {
+		all, err := s.Catalog.MaterializedTables()
+		e := all.ByName[(&catalog.Entry{Path: path}).Name()]
+		if err != nil || e == nil || !isSwitching(e, all) { // the statement has had its effect in any case
+			return
+		}
+		status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
+		if err == nil && !status.Running && !status.Finished && !status.Replacing {
+			s.warn("materialized table " + path[2] + " keeps its previous rows: " + status.Stale)
+			return
+		} else if time.Since(began) > switchPatience {
+			s.warn("queries of materialized table " + path[2] + " get its previous rows and columns until the new ones are complete: " +
+				"SHOW MATERIALIZED TABLES has the progress")
+			return
+		}
+		select {
+		case <-time.After(switchPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// isSwitching reports whether e has previous rows, or the leader is still writing the entries of its dataflow.
+func isSwitching(e *catalog.Entry, all catalog.Tables) bool {
+	d := e.Materialized.Dataflow
+	return e.Materialized.Previous != nil || d != nil && slices.ContainsFunc(d.Members, func(m catalog.Member) bool {
+		other := all.ByName[m.Name]
+		return other != nil && other.Materialized.Dataflow != nil && other.Materialized.Dataflow.Frozen
+	})
+}

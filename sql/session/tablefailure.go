@@ -1,0 +1,52 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
+)
+
+// ErrNotDetachable is wrapped by the error of DetachFailed if trying again would not help.
+var ErrNotDetachable = errors.New("the job cannot go on without the table")
+
+// DetachFailed restarts a failed job of several materialized tables without the one whose query has failed, and without its
+// readers. They keep their rows and the cause. table is any table of the job, and task the name of the subtask that has failed.
+// Without a task, the job is restarted with all its tables.
+func (s *Session) DetachFailed(ctx context.Context, table, job, task, cause string) error {
+	engine, err := s.materializer()
+	if err != nil {
+		return err
+	}
+	_, err = s.changeMember(ctx, engine, table, func(d *dataflow) error {
+		members := d.attached()
+		i := slices.IndexFunc(members, func(m catalog.Member) bool { return materialized.IsTaskOf(task, m.Name) })
+		if i < 0 && task != "" || !d.status.Failed || d.status.Job != job {
+			return fmt.Errorf("%w: it has been replaced, or no table's query has failed", ErrNotDetachable)
+		} else if i < 0 {
+			return nil
+		}
+		failed := d.downstream(members[i].Name)
+		if !slices.ContainsFunc(members, func(m catalog.Member) bool { return !slices.Contains(failed, m.Name) }) {
+			return fmt.Errorf("%w: all others read it", ErrNotDetachable)
+		} else if err := d.refuseRefill(failed); err != nil {
+			return fmt.Errorf("%w: %w", ErrNotDetachable, err)
+		}
+		d.Member(failed[0]).Suspended = true
+		for _, name := range failed {
+			m := *d.tables[name].Materialized
+			m.Failure = "it reads " + d.tables[failed[0]].Path[2] + ", whose query has failed: " + cause
+			if name == failed[0] {
+				m.Failure = "its query has failed: " + cause
+			}
+			if !d.Member(name).Detached {
+				d.tables[name] = d.tables[name].With(m)
+			}
+		}
+		return nil
+	})
+	return err
+}
