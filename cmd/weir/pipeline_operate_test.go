@@ -155,6 +155,7 @@ func TestOperatePipelineVerify(t *testing.T) {
 	s.verified("public.notes: id = 2 1/1", "public.notes: id = 4 0/1", "public.odd: code = 'it''s' 1/1",
 		"public.pgbench_accounts: aid = 0 1/0", history, "public.shards: id = 3 1/0")
 	s.refused("weir verify bank public.notes", 1, "id = 4: only in the target")
+	s.refused("weir pipeline reload bank public.shard_2", 1, "shares its target")
 	s.unlogged("DELETE FROM shard_2 WHERE id = 3")
 	for _, table := range []string{"'public.<b>odd/name'", "public.notes", "public.pgbench_accounts", "public.pgbench_history"} {
 		s.shell("weir pipeline reload bank " + table)
@@ -214,4 +215,66 @@ func TestOperatePipelineJob(t *testing.T) {
 	}
 	s.patiently("the slot is dropped", func() error { _, err := s.db.DB.Exec(statements); return err })
 	s.shows(s.shell("psql -Atc 'SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)'"), "0")
+}
+
+// Without a cluster, a stopped table resumes with --reload. The cluster then takes a snapshot, which is verified after its end.
+func TestOperatePipelineLocally(t *testing.T) {
+	s, _ := operatedPipeline(t)
+	s.shell(`sed -i 's/tables: .*/tables: postgres.public.notes/' pipeline.yaml`)
+	const run = "weir run pipeline.yaml --local --checkpoint-dir checkpoints --checkpoint-interval 1s"
+	sum := fmt.Sprintf(`weir sql --local --output csv -e "SET 'execution.runtime-mode' = 'batch';
+		CREATE CATALOG lake WITH ('type' = 'iceberg', 'catalog-type' = 'hadoop', 'warehouse' = '%s/warehouse');
+		SELECT SUM(price) FROM lake.public.notes"`, s.dir)
+	s.refused(run+" --reload public.notes", 2, "--reload needs --restore")
+	job := s.background(s.env, run+" > out 2>&1")
+	s.until(sum, "1262.00")
+	s.sql("UPDATE notes SET price = 'NaN' WHERE id = 1")
+	s.until("cat out", "a table is stopped")
+	job.Process.Signal(os.Interrupt)
+	job.Wait()
+	s.sql("UPDATE notes SET price = 101 WHERE id = 1")
+	s.refused(run+" --restore latest --reload public.other", 2, "does not select the table")
+	job = s.background(s.env, run+" --restore latest --reload public.notes")
+	s.until(sum, "1362.00")
+	job.Process.Kill()
+
+	s.startNode()
+	s.shell(`sed -i 's/slot.name: .*/&\n  scan.startup.mode: snapshot/; s|/warehouse|/other|' pipeline.yaml; weir run pipeline.yaml`)
+	s.verified()
+	s.sql("DELETE FROM notes WHERE id = 5")
+	s.verified("public.notes: id = 5 0/1")
+}
+
+// MariaDB is copied into PostgreSQL on a cluster with users, and the target is changed behind the job's back.
+func TestOperatePipelineAsUsers(t *testing.T) {
+	s := newPostgresUser(t)
+	source := servertest.MariaDB(t, "--log-bin=binlog", "--server-id=1", "--binlog-format=ROW", "--binlog-row-metadata=FULL")
+	if _, err := source.DB.Exec(`CREATE DATABASE shop; USE shop;
+		CREATE TABLE items (code VARCHAR(9) PRIMARY KEY, price DECIMAL(6, 2), at DATETIME(3), flag TINYINT(1), ratio FLOAT, data BLOB);
+		INSERT INTO items VALUES ('a', 1.5, '2024-02-29 01:02:03.456', 1, 0.1, x'00ff'), ('b', NULL, NULL, NULL, NULL, NULL)`); err != nil {
+		t.Fatal(err)
+	}
+	s.shell(fmt.Sprintf(`cat > pipeline.yaml <<'END'
+source: {type: mysql, hostname: 127.0.0.1, port: %d, username: root, tables: shop.\.*}
+sink: {type: jdbc, url: "jdbc:postgresql://127.0.0.1:%d/postgres", username: weir, password: "%s"}
+pipeline: {name: bank}
+END
+echo "roles: {viewer: {users: ['*']}, operator: {groups: [deploy]}}" > access.yaml
+weir token new owner --group deploy --days 1 --access-file access.yaml > owner.token
+weir token new guest --days 1 --access-file access.yaml > guest.token
+weir secret new cluster.secret; weir secret ca cluster.secret > ca.pem`, source.Port, s.db.Port, pipelinePassword))
+	s.background(s.env, "weir start --slots 1 --data-dir node --secret-file cluster.secret -D weir.access.file=access.yaml")
+	const owner, guest = " --ca ca.pem --token-file owner.token", " --ca ca.pem --token-file guest.token"
+	s.until("weir list"+owner+" && echo ready", "ready")
+	s.shell("weir run pipeline.yaml --detached" + owner + "; weir verify bank" + owner)
+	s.sql("UPDATE shop.items SET price = 2 WHERE code = 'a'; INSERT INTO shop.items (code) VALUES ('A')")
+	s.refused("weir verify bank"+owner, 1, "differing keys: 2\n  code = 'A': only in the target\n  code = 'a': the values differ")
+	s.shows(s.shell("weir pipeline status bank"+guest), "shop.items", "following")
+	s.refused("weir verify bank"+guest, 1, "state")
+	s.refused("weir pipeline reload bank shop.items"+guest, 1, "control")
+	s.shell("weir pipeline reload bank shop.items" + owner + "; weir verify bank" + owner)
+	s.shows(s.shell("grep '\"owner\"' node/audit.log"), "/pipeline/tables/shop.items/reload", "/pipeline/verify")
+	if out := s.shell("weir cancel bank" + owner); strings.Contains(out, "slot") {
+		t.Errorf("MariaDB has no slots: %s", out)
+	}
 }

@@ -44,8 +44,27 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 			}
 		}
 	}
-	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, p.outline().tablesOf(progress.Tables, stops)
+	d := p.outline()
+	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress.Tables, stops)
+	if _, keepsTables := d.sink.(replica.TargetReader); keepsTables {
+		s.Merged = mergedTables(s.Tables)
+	}
 	return s, nil
+}
+
+func mergedTables(all []cdcreport.Table) (names []string) {
+	sources := map[string]int{}
+	for _, t := range all {
+		for _, target := range t.Targets {
+			sources[target]++
+		}
+	}
+	for _, t := range all {
+		if slices.ContainsFunc(t.Targets, func(target string) bool { return sources[target] > 1 }) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }
 
 // tablesOf joins what the source and the other operators know. A table that has stopped at its Drop is no longer among the source's.

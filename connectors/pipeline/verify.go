@@ -311,19 +311,27 @@ func (v *verifier) recheckOnce(ctx context.Context, c *comparison) error {
 			}
 		}
 	}
-	target, after := map[uint64]digest{}, map[uint64]digest{}
-	before := after
-	if keys := c.lookups(); keys != nil { // one more sample is cheap
-		before = map[uint64]digest{}
-		if v.readSource(ctx, c, keys, collect(before)) != nil { // only the target may take some key: scan instead
-			before, c.byKey = after, false
+	lookUp := func(into map[uint64]digest) bool {
+		keys, add := c.lookups(), collect(into)
+		once := func(key, row uint64, at rowRef) { // under a collation, several keys find the same row
+			if into[key].rows == 0 {
+				add(key, row, at)
+			}
 		}
+		if keys != nil && v.readSource(ctx, c, keys, once) != nil { // the source may refuse a key of the target: scan instead
+			c.byKey = false
+			clear(into)
+		}
+		return keys != nil && c.byKey
+	}
+	before, target, after := map[uint64]digest{}, map[uint64]digest{}, map[uint64]digest{}
+	if !lookUp(before) { // one more sample is not worth a scan
+		before = after
 	}
 	if err := v.readTarget(ctx, c, collect(target)); err != nil {
 		return err
 	}
-	if keys := c.lookups(); keys == nil || v.readSource(ctx, c, keys, collect(after)) != nil {
-		clear(after)
+	if !lookUp(after) {
 		if err := v.readSource(ctx, c, nil, collect(after)); err != nil {
 			return err
 		}

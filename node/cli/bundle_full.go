@@ -8,7 +8,9 @@ import (
 	"github.com/weirstream/weir/node/registry"
 )
 
-// bundledCommands are the commands that link a connector, or deploy a cluster.
+// bundledCommands are the commands that link a connector, operate a pipeline, or deploy a cluster.
 func bundledCommands(jobs []registry.Job, start Start) []*cobra.Command {
-	return []*cobra.Command{cleanupCommand(), kafkaCommand(), standaloneCommand(jobs, start), yarnCommand(jobs, start)}
+	return []*cobra.Command{
+		cleanupCommand(), kafkaCommand(), pipelineCommand(), verifyCommand(), standaloneCommand(jobs, start), yarnCommand(jobs, start),
+	}
 }

@@ -18,8 +18,6 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-func init() { addClusterCommands(pipelineCommand, verifyCommand) }
-
 func pipelineCommand() *cobra.Command {
 	c := &cobra.Command{Use: "pipeline", Short: "Show the tables of a pipeline, or copy one again", GroupID: groupJobs, Args: noArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
@@ -135,7 +133,7 @@ func pipelineReloadCommand() *cobra.Command {
 		ValidArgsFunction: completeJobs(liveJob),
 		Long: "Copy a table of a running pipeline again. Readers see its old rows until the new ones are there. TABLE is a name that\n" +
 			"node pipeline status shows. The job restarts from a new checkpoint, as in a rescale, and keeps its id.\n" +
-			"The command returns when the copy has begun.",
+			"The command returns when the copy has begun. The changes of the other tables wait until it ends.",
 	}
 	return clusterCommand(c, "", func(s *session, args []string) error {
 		j, err := s.job(args[0], liveJob)

@@ -26,7 +26,7 @@ func buildPipeline(params map[string]string) (*stream.Job, error) {
 	definition := params[PipelineDefinition]
 	var form struct{ Source, Sink map[string]string }
 	if json.Unmarshal([]byte(definition), &form) != nil { // in any other form, its passwords would not be masked
-		return nil, errors.New("the definition of a pipeline must be JSON whose values are strings; node run FILE.yaml converts a file")
+		return nil, errors.New("the parameter definition must have the text of a pipeline file, here as JSON: use node run FILE.yaml")
 	}
 	p, err := pipeline.Parse("the definition", definition)
 	if err != nil {

@@ -307,6 +307,10 @@ func (a *pipelines) requestReload(ctx context.Context, id flow.JobID, r cdcrepor
 	if !slices.Contains(names, r.Table) {
 		return web.NotFoundf("the last checkpoint of job %s has no table %.200s%s", id, r.Table, nearest.Hint(r.Table, names, ""))
 	}
+	if slices.Contains(at.Merged, r.Table) { // the sink would stop it
+		return web.Conflictf("%s shares its target with other tables, so its rows cannot be replaced: route it to a target of its own, "+
+			"and upgrade the job with --replace and --reload", r.Table)
+	}
 	p, err := a.fileOf(j)
 	if err != nil {
 		return err
@@ -383,7 +387,7 @@ func (a *pipelines) ignoredKeys(j metadata.Job) (warnings []string) {
 // the file's name and parallelism. It returns other submissions unchanged.
 func withPipelineFile(s web.Submission) (web.Submission, error) {
 	text := s.Params[registry.PipelineDefinition]
-	if s.Program != registry.Pipeline || s.Executable != "" || anyJobMask.MatchString(text) {
+	if s.Program != registry.Pipeline || s.Executable != "" || text == "" || anyJobMask.MatchString(text) {
 		return s, nil
 	}
 	p, err := registry.ParsePipeline("the definition", text)
