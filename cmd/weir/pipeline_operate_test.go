@@ -196,11 +196,15 @@ func TestOperatePipelineJob(t *testing.T) {
 	}
 	s.refused("weir pipeline reload bank public.note", 3, "public.notes")
 	kill()
-	s.startNode()
+	kill = s.startNode()
 	s.shell("weir rescale bank --parallelism 2")
 	stopped()
-	s.sql("UPDATE notes SET price = 1 WHERE id = 1; ALTER TABLE pgbench_branches RENAME TO branches")
+	s.sql("UPDATE notes SET price = 1 WHERE id = 1")
 	s.shell("weir pipeline reload bank public.notes")
+	kill()
+	s.startNode()
+	s.verified()
+	s.sql("ALTER TABLE pgbench_branches RENAME TO branches")
 	s.until("weir verify bank && echo verified", "verified") // the renamed table is stopped until its copy begins
 
 	s.shell("sed -i 's/UPPER(note)/LOWER(note)/' pipeline.yaml; weir run pipeline.yaml --replace bank --reload public.notes")

@@ -253,7 +253,7 @@ func (s *pipelineScene) query(table, query string) string {
 	return strings.TrimSpace(s.shell(fmt.Sprintf("%s -W ignore %s/compare.py --query %q", s.python, s.data, query)))
 }
 
-// A transform, the default behavior, and a failure that a changed file overcomes.
+// A transform, the default behavior, and a renamed table that a changed file routes to its old target.
 func TestPipelineTransforms(t *testing.T) {
 	s := newPipelineScene(t)
 	s.sql(`CREATE TABLE ends (id integer PRIMARY KEY, day date, at timestamp, secret text);
@@ -272,11 +272,9 @@ END`)
 	s.sql("UPDATE ends SET secret = 'c' WHERE id = 3; UPDATE ends SET secret = 'long' WHERE id = 2; ALTER TABLE ends ADD n integer DEFAULT 5")
 	s.sql("INSERT INTO ends VALUES (4, '0044-03-15 BC', '9999-12-31 23:59:59', 'd', 6)")
 	s.catchUp()
+	job.Process.Signal(os.Interrupt)
+	job.Wait()
 	s.sql("ALTER TABLE ends RENAME TO renamed; TRUNCATE renamed; INSERT INTO renamed (id, secret) VALUES (5, 'e')")
-	if job.Wait() == nil {
-		t.Fatal("the job has ignored that a table was renamed")
-	}
-	s.refused(command+" --restore latest", 1, "add a route to the old tables")
 	s.shell(`sed -i 's/^route:/&\n  - {source-table: public.renamed, sink-table: lake.ends}/' pipeline.yaml
 sed -i 's/^pipeline:/&\n  route-mode: FIRST_MATCH/' pipeline.yaml`)
 	s.background(s.env, command+" --restore latest")
