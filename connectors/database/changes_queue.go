@@ -89,7 +89,8 @@ func (q *changeQueue) push(e event) (full bool) {
 	if e.batch != nil {
 		q.batched, q.bytes = q.batched+e.rows(), q.bytes+e.batch.bytes
 	}
-	if full = len(q.events)+q.batched >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
+	full = len(q.events)+q.batched >= queueEvents || q.bytes >= queueBytes
+	if full && len(q.room) > 0 {
 		<-q.room // a signal from before the queue filled up
 	}
 	wakes := n == 0

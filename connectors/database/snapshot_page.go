@@ -113,7 +113,8 @@ func (p *snapshotPage) endBatch() {
 }
 
 func (p *snapshotPage) finish() {
-	if p.endBatch(); len(p.events) > 0 {
+	p.endBatch()
+	if len(p.events) > 0 {
 		p.last = rowKey(p.events[len(p.events)-1].row, p.from.of.keyAt)
 	}
 }
