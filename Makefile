@@ -24,7 +24,7 @@ PKG      ?= ./...
 FUZZTIME ?= 10s
 
 # A connector keeps the rules for its test server beside its tests, and adds its name to CONNECTOR_SUITES and CONNECTOR_BENCHES.
-include mk/servers.mk mk/jars.mk mk/connectors.mk $(wildcard connectors/*/testdata/server.mk) $(wildcard mk/pipelines-*.mk) mk/suites.mk mk/bench.mk mk/names.mk
+include mk/servers.mk mk/jars.mk mk/connectors.mk $(wildcard connectors/*/testdata/server.mk) mk/pipelines.mk mk/suites.mk mk/bench.mk mk/names.mk
 
 .DEFAULT_GOAL := help
 help:

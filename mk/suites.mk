@@ -66,9 +66,6 @@ chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into ta
 	WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test ./chaos -run '^TestPipeline$$' -count=1 -v -timeout=2h \
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
 
-test-pipelines: bin/iceberg databases ## a pipeline file from PostgreSQL into Iceberg, with pgbench and killed nodes; PyIceberg and DuckDB compare the tables. Needs the same as test-all
-	WEIR_TEST_PIPELINES=$(CURDIR)/$< WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestPipeline' -count=1 -v -timeout=30m
-
 test-tables: databases ## stacked materialized tables and random graphs of them over PostgreSQL, whose every read is checked while transactions run and FAULTS=10 nodes are killed: SEED=1
 	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|RandomGraphs|WaitForLSN|BackupsRestoreDataflows)$$' -count=1 -v -timeout=1h \
 		-transfers.kills=$(or $(FAULTS),10) -transfers.seed=$(or $(SEED),1)

@@ -1,0 +1,56 @@
+# The suites and the benchmark of pipeline files.
+
+test-pipelines: bin/iceberg databases ## a pipeline file from PostgreSQL into Iceberg, with pgbench and killed nodes; PyIceberg and DuckDB compare the tables. Needs the same as test-all
+	WEIR_TEST_PIPELINES=$(CURDIR)/$< WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestPipeline' -count=1 -v -timeout=30m
+
+test-pipeline-commands: databases ## the recipe of pipelines, and their status, reload, verification, upgrade and submission. Needs PostgreSQL, pgbench and MariaDB
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestOperatePipeline' -count=1 -v -timeout=20m
+
+bin/mysql:
+	$(CONDA) mysql-server=8.4
+bin/postgresql:
+	$(CONDA) 'postgresql>=17'
+
+SOURCE_TESTS = WEIR_TEST_PIPELINES=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 WEIR_TEST_MONGODB=$(CURDIR)/bin/mongodb \
+	WEIR_TEST_POSTGRESQL=$(CURDIR)/bin/postgresql
+ON_MYSQL     = WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld
+
+test-pipeline-sources: databases bin/mysql bin/postgresql bin/mongodb ## the sources of pipelines: types, start positions, failovers, pt-online-schema-change. Needs micromamba
+	@which pt-online-schema-change >/dev/null || $(call install,percona-toolkit)
+	$(SOURCE_TESTS) go test -count=1 -p 1 ./connectors/database ./connectors/mongodb ./connectors/pipeline -run '^TestSource(MySQL|Postgres|OfPipelines)'
+	$(SOURCE_TESTS) $(ON_MYSQL) go test -count=1 -p 1 ./connectors/database ./connectors/pipeline -run '^TestSourceMySQL'
+
+test-pipeline-histories: bin/iceberg databases bin/mysql bin/mongodb ## random DDL and transactions through a pipeline that is killed; PyIceberg compares: ONLY=postgres|mariadb|mysql|mongodb SEED=1 DURATION=2m RATE=5
+	for source in $(or $(ONLY),postgres mariadb mysql mongodb); do \
+		env $(SOURCE_TESTS) $$(test $$source = mysql && echo $(ON_MYSQL)) go test ./cmd/weir -run '^TestRandomHistory$$' -count=1 -v -timeout=0 \
+			-history.source=$$source -history.seed=$(or $(SEED),1) -history.duration=$(or $(DURATION),2m) -history.rate=$(or $(RATE),5) || exit; \
+	done
+
+test-transforms: databases ## shards of PostgreSQL pass a transform into one topic, across restores
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./connectors/pipeline -run '^TestShardsIntoKafka$$' -count=1 -timeout=10m
+
+CONNECTOR_SUITES += pipeline-sinks
+test-pipeline-sinks: databases bin/opensearch bin/chdb ## a pipeline's sinks jdbc, clickhouse and elasticsearch under random changes and kills: SEEDS=2. Needs Maven, Java 17 and Python
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 WEIR_TEST_CHDB=$(CURDIR)/bin/chdb WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch \
+		go test -count=1 -p 1 -timeout=1h ./connectors/jdbc ./connectors/clickhouse ./connectors/elasticsearch -run '^TestTables' -journal.seeds=$(or $(SEEDS),2)
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test -count=1 ./connectors/pipeline -run '^TestTablesEqual'
+
+test-pipelines-iceberg: bin/iceberg ## the Iceberg sinks of pipelines and SQL against its REST catalog, its Java library, PyIceberg and DuckDB; 1,000 tables
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg -run 'InRESTCatalog|ThousandTables'
+
+test-snapshots: databases ## parallel snapshots of PostgreSQL and MariaDB under restores, and copying a table again
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./connectors/database -run '^TestSnapshots$$' -count=1 -timeout=10m
+
+test-flat-memory: databases ## a transaction and a snapshot of ROWS=10000000 rows pass in flat memory. Needs 10 GB of disk
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./connectors/database -run '^TestFlatMemory$$' -count=1 -v -timeout=2h \
+		-flat.rows=$(or $(ROWS),10000000)
+
+bin/debezium: bench/pipelines/pom.xml bench/pipelines/Changes.java
+	$(MAVEN)
+	javac -proc:none -nowarn -cp '$@/*' -d $@ $(word 2,$^) && touch $@
+
+bin/pipeline-peers: bench/pipelines/requirements.txt
+	python3 -m venv $@ && $@/bin/pip install -q -r $< && touch $@
+
+bench-pipelines: build bin/debezium bin/pipeline-peers databases ## PostgreSQL into Iceberg, beside DuckDB, dlt and Debezium: BENCHARGS="--scenes snapshots --rows 500000". Needs Maven and Java 17
+	bin/pipeline-peers/bin/python bench/pipelines/run.py $(BENCHARGS)
