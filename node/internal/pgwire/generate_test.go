@@ -95,7 +95,8 @@ func generate(r *rand.Rand, name string, depth int) string {
 	}
 	list := rules[1]
 	if rules[0] != "" {
-		if depth--; list == "" || depth < 0 || r.IntN(4) == 0 {
+		depth--
+		if list == "" || depth < 0 || r.IntN(4) == 0 {
 			list = rules[0]
 		}
 	}

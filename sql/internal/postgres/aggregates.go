@@ -60,7 +60,8 @@ func (b *binder) summand(name string, v value) value {
 	case name == "SUMMAND" && v.kind < types.BigInt:
 		return b.convert(v, types.BigInt)
 	}
-	if v = b.convert(v, types.Decimal); name == "SQUARE" {
+	v = b.convert(v, types.Decimal)
+	if name == "SQUARE" {
 		return b.arithmetic("*", v, v)
 	}
 	return v

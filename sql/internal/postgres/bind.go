@@ -126,7 +126,8 @@ func (b *binder) all(list ...ast.Expr) []value {
 func (b *binder) own(e ast.Expr) value {
 	around := b.at
 	defer func() { b.at = around }()
-	switch b.at = e; e := e.(type) {
+	b.at = e
+	switch e := e.(type) {
 	case *ast.Binary:
 		return b.compare(e.Op, b.bind(e.L), b.bind(e.R))
 	case *ast.Between:
