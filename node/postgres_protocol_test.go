@@ -324,10 +324,12 @@ func TestPostgresClients(t *testing.T) {
 		run(client, "", filepath.Join(dir, "bin", "python"), pgClients+"clients.py", client, port)
 	}
 	run("jdbc", "", "java", "-cp", dir+":"+dir+"/*", "Jdbc", port)
-	for _, tool := range []string{"cursors", "adbc", "polars", "duckdb"} {
-		run(tool, "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", tool, port)
+	for _, database := range []string{"weir", "postgres"} {
+		for _, tool := range []string{"cursors", "adbc", "polars", "duckdb"} {
+			run(tool+" "+database, "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", tool, port, database)
+		}
+		t.Run("postgres_fdw "+database, func(t *testing.T) { testForeignTables(t, port, database) })
 	}
 	run("node-postgres", "", "env", "NODE_PATH="+filepath.Join(dir, "node_modules"), "node", pgClients+"client.cjs", port)
-	t.Run("postgres_fdw", func(t *testing.T) { testForeignTables(t, port) })
-	run("dbt", "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", "dbt", port) // last, since it adds tables
+	run("dbt", "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", "dbt", port, "postgres") // last, since it adds tables
 }

@@ -74,10 +74,10 @@ func testPgLists(t *testing.T, s *pgSession) {
 }
 
 // testForeignTables has a real PostgreSQL read the tables of tables.sql.
-func testForeignTables(t *testing.T, port string) {
+func testForeignTables(t *testing.T, port, database string) {
 	b := bank{servertest.Postgres(t), t}
 	b.exec(`CREATE EXTENSION postgres_fdw;
-		CREATE SERVER w FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '` + port + `', dbname 'weir');
+		CREATE SERVER w FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '` + port + `', dbname '` + database + `');
 		CREATE USER MAPPING FOR weir SERVER w OPTIONS (user 'weir');
 		IMPORT FOREIGN SCHEMA default_database FROM SERVER w INTO public`)
 	for query, want := range map[string]string{
@@ -137,6 +137,7 @@ func testPostgresReader(t *testing.T) {
 	ann.expect(growing+"; CREATE VIEW good AS SELECT k FROM copied; CREATE VIEW bad AS SELECT * FROM ticks", "")
 	s.await("SELECT k FROM copied WHERE k = 1; SELECT * FROM good", "1 1")
 	s.expect("SHOW TABLES", "bad copied good")
+	pgConnect(t, port, options["dash"]+" dbname=postgres").expect("SELECT count(*) FROM postgres.default_database.good", "1")
 	s.expect("SELECT has_table_privilege('copied', 'select'), has_table_privilege('copied', 'insert')", "t|f")
 	for _, query := range []string{"SELECT * FROM ticks", "SELECT * FROM bad", "COPY counted TO STDOUT", "SELECT c FROM counted WHERE k = 1"} {
 		s.expect(query, "!there is no table")

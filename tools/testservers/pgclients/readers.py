@@ -1,4 +1,4 @@
-"""Tools that read whole tables, mostly through COPY, read those of tables.sql. The arguments are a tool's name and the port."""
+"""Tools that read whole tables read those of tables.sql. The arguments are a tool, the port and the database."""
 
 import datetime as dt
 import importlib.resources
@@ -10,7 +10,7 @@ import time
 from decimal import Decimal
 from pathlib import Path
 
-URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/weir"
+URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/{sys.argv[3]}"
 ROW = {
     "name": "it's",
     "flag": True,
@@ -91,7 +91,7 @@ def check_dbt() -> None:
     import psycopg
     from dbt.cli.main import dbtRunner
 
-    os.environ |= {"WEIR_PORT": sys.argv[2], "DO_NOT_TRACK": "1"}
+    os.environ |= {"WEIR_PORT": sys.argv[2], "WEIR_DATABASE": sys.argv[3], "DO_NOT_TRACK": "1"}
     with tempfile.TemporaryDirectory() as scratch, psycopg.connect(URL, autocommit=True) as c:
         os.chdir(shutil.copytree(Path(__file__).parent / "dbt", f"{scratch}/project"))
         for least, want in ((0, 4501500), (0, 4501500), (1, 3000000)):  # new, unchanged and changed

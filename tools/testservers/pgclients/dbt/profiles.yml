@@ -7,5 +7,5 @@ weir:
       port: "{{ env_var('WEIR_PORT') | int }}"
       user: weir
       password: unused
-      dbname: weir
+      dbname: "{{ env_var('WEIR_DATABASE') }}"
       schema: default_database
