@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/ast"
 )
 
 // The states of a connection, as ReadyForQuery has them.
@@ -230,6 +231,9 @@ func (c *conn) mayRun(s *statement) error {
 		return errorf("25P02", "current transaction is aborted, commands ignored until end of transaction block")
 	case s.template == nil:
 		return nil
+	}
+	if _, waits := s.template.Statement.(*ast.WaitForLSN); waits && c.snapshot != nil {
+		return errorf("25001", "WAIT FOR LSN must come before the first query of a REPEATABLE READ transaction")
 	}
 	if err := c.engine().MayRun(s.template.Statement); err != nil {
 		return errorf("42501", "%v", err)

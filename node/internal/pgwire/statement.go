@@ -180,7 +180,7 @@ func returnsRows(st ast.Statement) bool {
 // writes reports whether a statement changes more than the session's settings.
 func writes(st ast.Statement) bool {
 	switch st.(type) {
-	case *ast.Set, *ast.Reset, *ast.Use:
+	case *ast.Set, *ast.Reset, *ast.Use, *ast.WaitForLSN:
 		return false
 	}
 	return !returnsRows(st)
