@@ -61,7 +61,7 @@ func (s *tablesServer) Open(connectors.WriterContext) (journal.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &store{tablesServer: s, db: db, batches: map[replica.Name]*database.Batch{}}, nil
+	return &store{tablesServer: s, db: db, batches: map[batchKey]*database.Batch{}}, nil
 }
 
 // store is a journal.Store.
@@ -71,7 +71,13 @@ type store struct {
 	tx      *sql.Conn // within Do
 	ready   bool      // the table of entries exists
 	binary  string    // MySQL's collation that tells all strings apart
-	batches map[replica.Name]*database.Batch
+	batches map[batchKey]*database.Batch
+}
+
+// batchKey has the target too, because another may adopt a table that exists, with its columns in another order.
+type batchKey struct {
+	target uint64
+	table  replica.Name
 }
 
 func (s *store) Close() error        { return s.db.Close() }

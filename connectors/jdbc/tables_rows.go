@@ -41,12 +41,13 @@ func (s *store) place(n int, declared string) string {
 }
 
 func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
-	b := s.batches[step.Table]
+	key := batchKey{step.Target, step.Table}
+	b := s.batches[key]
 	if b == nil {
 		b = s.db.NewBatch(s.quoted(step.Table), step.Names(nil), step.Key)
 	}
-	delete(s.batches, step.Table) // after an error it may have rows
-	var deleted [][]any           // of a table without a key
+	delete(s.batches, key) // after an error it may have rows
+	var deleted [][]any    // of a table without a key
 	for _, row := range step.Rows {
 		values := make([]any, len(row.Values))
 		for i, v := range row.Values {
@@ -63,7 +64,7 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 	if err := s.db.InTime(ctx, b.Len(), func(ctx context.Context) error { return b.WriteIn(ctx, s.tx) }); err != nil {
 		return err
 	}
-	s.batches[step.Table] = b
+	s.batches[key] = b
 	if len(deleted) == 0 {
 		return nil
 	}

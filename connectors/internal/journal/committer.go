@@ -82,6 +82,7 @@ func (p *progress) begin(c *commit) error {
 
 // committer applies the steps of completed checkpoints.
 type committer struct {
+	id      string // of the attempt
 	store   Store
 	options replica.Options
 	log     *slog.Logger
@@ -104,6 +105,7 @@ func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 }
 
 func (c *committer) commit(ctx context.Context, next *commit) error {
+	defer announceCommit(c.id, next.Written)()
 	for done := false; !done; {
 		var failed *Step
 		err := c.update(ctx, next, func(ctx context.Context, p *progress) (err error) {

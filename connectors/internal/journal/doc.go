@@ -3,7 +3,7 @@
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
 // Read in this order: store.go (what a connector provides), step.go, sink.go, planner.go (tables to targets), writer.go (steps to
-// committables), committer.go, values.go and text.go.
+// committables), committer.go, pace.go, values.go and text.go.
 //
 // Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.
 //
@@ -11,5 +11,6 @@
 //	I2  The store's progress record says which steps are applied. A step that changes a table's definition is recorded before any
 //	    other follows, so only it can be repeated.
 //	I3  A stopped target gets no step until a new copy begins. It keeps its rows until that copy is complete.
-//	I4  Memory does not grow with the rows of a checkpoint: large steps beyond a budget wait in the store.
+//	I4  Memory does not grow with the rows of a checkpoint: steps beyond a budget wait in the store.
+//	I5  The rows that wait behind a running commit are bounded: they slow the source, and in the end fail the job.
 package journal

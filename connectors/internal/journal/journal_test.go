@@ -3,16 +3,20 @@ package journal_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
 )
 
 type row = map[string]types.Value
@@ -241,4 +245,114 @@ func TestTableCreatedAgainWithFewerColumns(t *testing.T) {
 	if lacking, err := j.Sink.Uncompared(t.Context(), old, old.Targets[0]); err != nil || !slices.Equal(lacking, []string{"v"}) {
 		t.Errorf("the target lacks %q: %v", lacking, err)
 	}
+}
+
+func TestTableThatIsNoLongerSelected(t *testing.T) {
+	x := newTarget()
+	j, table := x.Start(t, replica.Evolve), jt.Table(1, "t", "id:int*")
+	j.Commit(jt.Rows(table, "+1", "+2"), replica.Batch{Kind: replica.Drop, Table: table})
+	j.Restart()
+	x.Has(t, "t", "id=1", "id=2")
+	j.Commit(jt.Event(replica.Schema, table), jt.Rows(table, "+2", "+3"), jt.Event(replica.SnapshotEnd, table))
+	x.Has(t, "t", "id=2", "id=3")
+}
+
+func TestSmallStepsBeyondTheBudget(t *testing.T) {
+	x := newTarget()
+	j, table := x.Start(t, replica.Evolve), jt.Table(1, "t", "id:int*", "s:text")
+	w, err := j.Sink.Writer(connectors.WriterContext{Clock: timeservice.Wall{}}, nil)
+	rows := jt.Rows(table, "+1|"+strings.Repeat("x", 30_000))
+	for i := 0; err == nil && i < 1200; i++ { // checkpoints that are not committed
+		if err = w.Write(&rows, 0); err == nil {
+			_, err = w.Prepare(1, false)
+		}
+	}
+	if n := x.Staged(t); err != nil || n == 0 || n > 100 {
+		t.Errorf("%d steps are staged: %v", n, err)
+	}
+}
+
+// stuck is a server whose commits wait until release is closed.
+type stuck struct {
+	*memory
+	release chan struct{}
+}
+
+func (s stuck) Open(connectors.WriterContext) (journal.Store, error) { return s, nil }
+
+func (s stuck) Do(ctx context.Context, lock string, work func(context.Context) error) error {
+	if lock != "" {
+		<-s.release
+	}
+	return s.memory.Do(ctx, lock, work)
+}
+
+func TestStuckTargetSlowsTheSource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		server := stuck{newTarget().Server.(*memory), make(chan struct{})}
+		sink := journal.Sink{Server: server, Backlog: 10_000, Patience: time.Hour}
+		ctx := connectors.WriterContext{Run: "first", Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}
+		w, err := sink.Writer(ctx, nil)
+		check(err)
+		rows := jt.Rows(jt.Table(1, "t", "id:int*", "s:text"), "+1|"+strings.Repeat("x", 4000))
+		var first [][]byte
+		checkpoint := func() (time.Duration, error) {
+			start := time.Now()
+			if err := w.Write(&rows, 0); err != nil {
+				return 0, err
+			}
+			committables, err := w.Prepare(1, false)
+			if first == nil {
+				first = committables
+			}
+			return time.Since(start), err
+		}
+		waits := func(want time.Duration) {
+			t.Helper()
+			if got, err := checkpoint(); got != want || err != nil {
+				t.Fatalf("it has waited for %v, and not %v: %v", got, want, err)
+			}
+		}
+		commit := func() {
+			c, err := sink.Committer(ctx)
+			check(err)
+			go func() {
+				if err := c.Commit(t.Context(), first); err != nil {
+					t.Error(err)
+				}
+			}()
+			synctest.Wait()
+		}
+		waits(0)
+		commit()
+		for range 3 {
+			waits(0)
+		}
+		waits(time.Hour)
+		for i := 0; err == nil && i < 400; i++ {
+			_, err = checkpoint()
+		}
+		if !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "too slow or stuck") {
+			t.Errorf("at the limit: %v", err)
+		}
+		close(server.release)
+		synctest.Wait()
+
+		states, err := w.Snapshot()
+		check(err)
+		ctx.Run, server.release = "second", make(chan struct{})
+		sink.Server = server
+		w, err = sink.Writer(ctx, states)
+		check(err)
+		commit()
+		time.AfterFunc(time.Minute, func() { close(server.release) })
+		waits(time.Minute)
+		waits(0)
+	})
 }

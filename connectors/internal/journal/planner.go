@@ -279,14 +279,18 @@ func (p *planner) leave(t *target, source *replica.Table) {
 	delete(t.Names, source.ID)
 }
 
-func (p *planner) drop(source *replica.Table) error {
-	what := source.Source + " was dropped, or is no longer selected"
+// drop drops the targets of a source only if that is gone, so that no edit of the selection loses a table.
+func (p *planner) drop(source *replica.Table, gone bool) error {
+	what := source.Source + " is no longer selected"
+	if gone {
+		what = source.Source + " was dropped"
+	}
 	for _, t := range p.targetsOf(source.ID) {
 		applies, err := p.options.Applies(replica.DropTable, what)
 		switch {
 		case err != nil:
 			return err
-		case applies && !t.Merged:
+		case applies && gone && !t.Merged:
 			p.abandonCopy(t)
 			p.step(Drop, t)
 			p.targets = slices.DeleteFunc(p.targets, func(other *target) bool { return other == t })

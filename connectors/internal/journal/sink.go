@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -23,6 +24,10 @@ type Sink struct {
 	// Budget is how many bytes of large uncommitted steps are kept in memory and in checkpoints; 16 MB for 0. The others wait in the
 	// store, as do all steps with rows if it is negative.
 	Budget int
+	// Backlog is how many bytes may wait behind a running commit before the source is slowed; 64 MB for 0. The job fails at 128 times that.
+	Backlog int64
+	// Patience is the longest that the source then waits at a time; 10 s for 0.
+	Patience time.Duration
 }
 
 // Check implements connectors.Sink. A connector checks its configuration when it makes the Server.
@@ -34,7 +39,7 @@ func (s Sink) Committer(ctx connectors.WriterContext) (connectors.Committer, err
 	if err != nil {
 		return nil, err
 	}
-	return &committer{store: store, options: s.Options, log: ctx.Log}, nil
+	return &committer{id: attemptID(ctx), store: store, options: s.Options, log: ctx.Log}, nil
 }
 
 func place(s Server, name replica.Name) (replica.Name, error) {

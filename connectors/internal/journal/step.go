@@ -122,6 +122,8 @@ func (s *Step) decode(body []byte) error {
 		row, set := Row{Values: values[i*width : (i+1)*width], Deletes: b.Op(i).Retracts()}, fed
 		if row.Deletes && len(s.Key) > 0 {
 			set = s.Key
+		} else if row.Deletes && len(fed) == 0 {
+			return Refusef("a row is deleted, and the table has no key and none of the source's present columns")
 		}
 		for _, f := range set {
 			from, to := &s.Types[s.Columns[f]], &s.Fields[f]
@@ -148,7 +150,9 @@ type commit struct {
 	// Pipeline stays the same across restores, and Writer names an attempt. N counts the commits of the pipeline from 1.
 	Pipeline, Writer string
 	N                uint64
-	Steps            []*Step
+	// Written counts the bytes of the steps of this commit and of all before it.
+	Written int64
+	Steps   []*Step
 }
 
 const commitFormat = "journal.commit/1"

@@ -24,7 +24,9 @@ const (
 	// maxHeldBytes bounds the rows of all tables that wait for their steps, and so the size of a step.
 	maxHeldBytes = 4 << 20
 	// smallStep is the size up to which a step is not worth a request of its own to stage it.
-	smallStep     = 32 << 10
+	smallStep = 32 << 10
+	// smallBudget is by how much small steps may overdraw the budget.
+	smallBudget   = 16 << 20
 	defaultBudget = 16 << 20
 )
 
@@ -36,6 +38,10 @@ type state struct {
 	N       uint64          `json:"n"`
 	Version uint64          `json:"version"`
 	Targets json.RawMessage `json:"targets"`
+	// Written counts the bytes of all steps. Run is the last submission, and Inherited is what Written was at its start.
+	Written   int64  `json:"written"`
+	Run       string `json:"run"`
+	Inherited int64  `json:"inherited"`
 }
 
 const stateFormat = "journal.targets/1"
@@ -50,6 +56,7 @@ type writer struct {
 	budget int // what is left of it
 	// pending has the bytes that the uncommitted commits take from the budget, by their N.
 	pending map[uint64]int
+	pacer   pacer
 
 	feeds     map[uint64]*feed // by the ID of the source table
 	holding   []*feed
@@ -70,13 +77,19 @@ func idOf(parts ...any) string {
 	return hex.EncodeToString(sum[:idLength/2])
 }
 
+// attemptID is the same for a writer and its committer.
+func attemptID(ctx connectors.WriterContext) string {
+	return idOf(ctx.Job, ctx.Run, ctx.UID, ctx.Attempt)
+}
+
 // Writer implements connectors.Sink.
 func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
 	ctx.DescribeWriter(connectors.WriterInfo{Destination: s.Server.String()})
 	w := &writer{
 		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
-		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: idOf(ctx.Job, ctx.Run, ctx.UID, ctx.Attempt),
+		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
 		budget: cmp.Or(s.Budget, defaultBudget), pending: map[uint64]int{}, feeds: map[uint64]*feed{},
+		pacer: pacer{backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
 	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
 		return nil, err
@@ -89,6 +102,12 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 			return nil, err
 		}
 	}
+	if s.Budget < 0 {
+		w.budget = -smallBudget
+	}
+	if w.state.Run != ctx.Run {
+		w.state.Run, w.state.Inherited = ctx.Run, w.state.Written
+	}
 	// With the clock, versions also exceed those that an earlier pipeline has left in the tables.
 	w.version = max(w.state.Version, uint64(ctx.Clock.Now())*uint64(time.Millisecond), 1)
 	if w.store, err = s.Server.Open(ctx); err != nil {
@@ -100,6 +119,9 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
 	if !w.stops.Admit(b) {
 		return nil
+	}
+	if err := w.pace(); err != nil {
+		return err
 	}
 	id := b.Table.ID
 	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows {
@@ -123,7 +145,7 @@ func (w *writer) plan(b *replica.Batch) error {
 	id := b.Table.ID
 	if b.Kind == replica.Drop {
 		delete(w.feeds, id)
-		return w.drop(b.Table)
+		return w.drop(b.Table, b.Gone)
 	}
 	// A restored source may report a change before it announces the table.
 	if w.feeds[id] == nil || b.Kind == replica.Schema || b.Kind == replica.Reload {
@@ -186,16 +208,13 @@ func (w *writer) flush() error {
 // keep puts the body of a step into the committable, or into the store (I4).
 func (w *writer) keep(s *Step, body []byte) error {
 	n := w.state.N + 1
-	switch {
-	case len(body) <= smallStep && w.budget >= 0:
-		s.body = body
-	case len(body) <= w.budget:
+	w.state.Written += int64(len(body))
+	if len(body) <= w.budget || len(body) <= min(smallStep, w.budget+smallBudget) {
 		s.body, w.budget, w.pending[n] = body, w.budget-len(body), w.pending[n]+len(body)
-	default:
-		s.Staged = fmt.Sprintf("%s/%s/%016x", stagedKey(w.state.Pipeline, n), w.id, s.Version)
-		return w.store.Do(context.Background(), "", func(ctx context.Context) error { return w.store.Save(ctx, s.Staged, body) })
+		return nil
 	}
-	return nil
+	s.Staged = fmt.Sprintf("%s/%s/%016x", stagedKey(w.state.Pipeline, n), w.id, s.Version)
+	return w.store.Do(context.Background(), "", func(ctx context.Context) error { return w.store.Save(ctx, s.Staged, body) })
 }
 
 // Flush does nothing, because rows become visible only with a checkpoint.
@@ -206,7 +225,7 @@ func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 		return nil, err
 	}
 	w.state.N++
-	encoded, err := (&commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Steps: w.steps}).encode()
+	encoded, err := (&commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Written: w.state.Written, Steps: w.steps}).encode()
 	w.steps = nil
 	return [][]byte{encoded}, err
 }

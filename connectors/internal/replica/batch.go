@@ -65,7 +65,7 @@ const (
 	Truncate
 	// Reload voids all rows, because a new snapshot follows.
 	Reload
-	// Drop is the last batch of a table.
+	// Drop is the last batch of a table, which was dropped or is no longer selected; see Batch.Gone.
 	Drop
 	// SnapshotEnd follows the last row of a snapshot of the table. After a Reload, the sink now has a row for each of the source's.
 	SnapshotEnd
@@ -73,7 +73,9 @@ const (
 
 // Batch is some rows of a table, or a change of it.
 type Batch struct {
-	Kind  Kind
+	Kind Kind
+	// Gone is set in a Drop if the source is certain that the table was dropped. Without that, no sink may delete its rows.
+	Gone  bool
 	Table *Table
 	Rows  column.Batch
 }
@@ -101,6 +103,9 @@ func (b *Batch) NextCut(row int) int {
 // Codec encodes a Batch. It is only needed where operators are not chained.
 type Codec struct{}
 
+// goneBit marks the kind of a Batch that has Gone.
+const goneBit = 0x80
+
 // Fingerprint implements flow.Codec.
 func (Codec) Fingerprint() string { return "replica.Batch/1" }
 
@@ -110,7 +115,11 @@ func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
 	if err != nil {
 		return buf, err
 	}
-	return column.Codec{}.Append(AppendText(append(buf, byte(b.Kind)), string(table)), &b.Rows)
+	kind := byte(b.Kind)
+	if b.Gone {
+		kind |= goneBit
+	}
+	return column.Codec{}.Append(AppendText(append(buf, kind), string(table)), &b.Rows)
 }
 
 // Read implements flow.Codec.
@@ -118,7 +127,7 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	if len(buf) == 0 {
 		return nil, io.ErrUnexpectedEOF
 	}
-	*b = Batch{Kind: Kind(buf[0])}
+	*b = Batch{Kind: Kind(buf[0] &^ goneBit), Gone: buf[0]&goneBit != 0}
 	table, buf, err := ReadText(buf[1:])
 	if err == nil {
 		err = json.Unmarshal([]byte(table), &b.Table)

@@ -116,9 +116,9 @@ func Rows(t *replica.Table, rows ...string) replica.Batch {
 	return replica.Batch{Table: t, Rows: b.Take()}
 }
 
-// Event returns a batch without rows.
+// Event returns a batch without rows. The table of a Drop is gone.
 func Event(kind replica.Kind, t *replica.Table) replica.Batch {
-	return replica.Batch{Kind: kind, Table: t}
+	return replica.Batch{Kind: kind, Gone: kind == replica.Drop, Table: t}
 }
 
 // Job drives a sink.
