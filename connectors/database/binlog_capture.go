@@ -30,6 +30,13 @@ func (f *binlogFollower) hold(kind EventKind, schema, previous *TableSchema) {
 	}
 }
 
+// holdGone holds the EventDrop of a table that the log shows to be dropped.
+func (f *binlogFollower) holdGone(schema *TableSchema) {
+	if schema != nil {
+		f.held = append(f.held, event{kind: EventDrop, gone: true, from: &rowOrigin{schema: schema}})
+	}
+}
+
 // digest identifies the definition of a table, which may be nil.
 func (t *mysqlTable) digest() string {
 	if t == nil {

@@ -46,6 +46,9 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.saw("insert t 2,2,b", "schema t flag,id,n,note", "update t 0,2,2,b", "schema t flag,number,n,note", "update t 0,3,2,b",
 			"schema t flag,number,note", "delete t", "schema u flag,number,note", "truncate u", "insert u 1,5,NULL",
 			"drop u", "schema v k", "read v 6", "end v")
+		m.exec("RENAME TABLE v TO _v_old")
+		m.await(database.EventDrop, 1)
+		m.saw("unselect v")
 	},
 	"values_of_old_rows": func(c *changeCase) {
 		m := c.mirror().started()

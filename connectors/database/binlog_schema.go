@@ -179,13 +179,18 @@ func (c *tableChange) doubt() string {
 func (f *binlogFollower) moved(ctx context.Context, from, to tableName, online bool) error {
 	old, replaced := f.at.Captured[f.id(from)], f.at.Captured[f.id(to)]
 	if !f.selects(to) {
-		return f.forget(ctx, from, "")
+		if old != nil {
+			f.hold(EventDrop, old.Definition, nil)
+			f.at.release(f.id(from))
+			delete(f.decoders, f.id(from))
+		}
+		return nil
 	}
 	before, doubt := old, ""
 	if online {
 		before = replaced
 	} else if replaced != nil { // reselect has found it in the catalog, ahead of the log
-		f.hold(EventDrop, replaced.Definition, nil)
+		f.holdGone(replaced.Definition)
 		f.at.release(f.id(to))
 	}
 	if old == nil || !online && old.Shadow {

@@ -67,7 +67,7 @@ func (f *binlogFollower) lose(ctx context.Context, name tableName, what string) 
 // forget is lose for a table that no longer exists.
 func (f *binlogFollower) forget(ctx context.Context, name tableName, what string) (err error) {
 	if t := f.at.Captured[f.id(name)]; t != nil && f.capture != nil {
-		f.hold(EventDrop, t.Definition, nil)
+		f.holdGone(t.Definition)
 	} else {
 		err = f.lose(ctx, name, what)
 	}

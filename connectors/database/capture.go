@@ -117,7 +117,7 @@ const (
 	// EventReload voids all rows of the table, because a new snapshot follows. It reports a change whose rows the log does
 	// not list, such as a rewritten column, another key, or a dropped partition. It precedes that change's EventSchema.
 	EventReload
-	// EventDrop says that the table was dropped, or is no longer selected. It is the table's last event.
+	// EventDrop says that the table was dropped, or is no longer selected; see Event.Gone. It is the table's last event.
 	EventDrop
 	// EventSnapshotEnd follows the last EventRead of a snapshot of the table.
 	EventSnapshotEnd
@@ -148,6 +148,8 @@ type Event struct {
 	Whole bool
 	// Replaces says that a row with the key of Values may have been emitted before. If it is false, the key is new.
 	Replaces bool
+	// Gone is set in an EventDrop if it is certain that the table was dropped. Otherwise it may still exist, outside of the selection.
+	Gone bool
 	// Time is the commit time of a change that the log reports, and otherwise 0.
 	Time flow.Time
 }
@@ -209,7 +211,7 @@ func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
 	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
 		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
-		record.Whole = e.whole
+		record.Whole, record.Gone = e.whole, e.gone
 		if e.from != nil {
 			record.Table = e.from.schema
 		}

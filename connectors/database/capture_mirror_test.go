@@ -293,6 +293,9 @@ func (m *mirror) apply(e *database.Event) {
 		m.t.Fatalf("%s has a schema that was not announced", text)
 	case e.Kind == database.EventDrop:
 		delete(m.tables, e.Table.ID)
+		if !e.Gone {
+			text = "unselect " + e.Table.Name
+		}
 	case e.Kind == database.EventTruncate, e.Kind == database.EventReload:
 		clear(t.rows)
 	case e.Kind != database.EventSnapshotEnd:

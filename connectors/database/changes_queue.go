@@ -22,6 +22,7 @@ type event struct {
 	kind     EventKind // 0 for a gap or a position
 	whole    bool      // see Event
 	replaces bool      // see Event
+	gone     bool      // see Event
 	row      []*string // the selection's columns. Only Capture has a deleted row in before instead.
 	before   []*string
 	// batch has several rows of a snapshot, and row then only the key of the last.

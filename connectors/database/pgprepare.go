@@ -39,8 +39,8 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 	f.catalog = c.fingerprint()
 	if f.selections[0].capture == nil {
 		f.reconcile(tables, now.Offset)
-	} else {
-		f.follow(tables, now.Offset)
+	} else if err := f.follow(ctx, tables, now.Offset); err != nil {
+		return err
 	}
 	if fresh {
 		f.at.consistentAtStart()

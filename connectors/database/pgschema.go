@@ -99,13 +99,17 @@ func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure erro
 }
 
 // follow is reconcile for Capture.
-func (f *pgFollower) follow(tables []*pgTable, now uint64) {
+func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) error {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(f.catalog)))
 	f.adoptAt = 0
 	switch {
 	case digest == f.at.Catalog:
 	case f.adopts || f.at.Selection == "" || f.at.snapshotDue():
-		f.adopt(tables, now)
+		gone, err := f.findGone(ctx)
+		if err != nil {
+			return err
+		}
+		f.adopt(tables, gone, now)
 		f.at.Catalog, f.at.Selection, f.at.singleTable = digest, f.selections[0].name(), singleTable{}
 	default:
 		f.adoptAt = now
@@ -116,6 +120,24 @@ func (f *pgFollower) follow(tables []*pgTable, now uint64) {
 		tables = append(tables, f.tableAt(id))
 	}
 	f.index(tables)
+	return nil
+}
+
+// findGone returns the IDs of the position's tables that were dropped while their names are selected.
+func (f *pgFollower) findGone(ctx context.Context) (map[string]bool, error) {
+	var oids []uint64
+	for _, t := range f.at.Captured {
+		if f.selections[0].matches(t.tableName) {
+			oids = append(oids, t.OID)
+		}
+	}
+	const text = "SELECT o FROM unnest($1::oid[]) o WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = o)"
+	gone := map[string]bool{}
+	err := f.each(ctx, text, []string{oidArray(oids)}, func(row []*string) bool {
+		gone[*row[0]] = true
+		return true
+	})
+	return gone, err
 }
 
 // tableAt returns a table as the position defines it.
@@ -137,7 +159,7 @@ func (f *pgFollower) tableAt(id string) *pgTable {
 
 // adopt replaces the definitions of the position with those of the catalog, and emits the differences. No two tables have
 // the same name at any point of these events.
-func (f *pgFollower) adopt(tables []*pgTable, now uint64) {
+func (f *pgFollower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 	kept, fresh := f.orderRenames(tables)
 	captured := map[string]*capturedTable{}
 	for _, t := range kept {
@@ -145,7 +167,7 @@ func (f *pgFollower) adopt(tables []*pgTable, now uint64) {
 	}
 	for _, id := range f.at.capturedIDs() {
 		if captured[id] == nil {
-			f.push(event{kind: EventDrop, from: &rowOrigin{schema: f.at.Captured[id].Definition}})
+			f.push(event{kind: EventDrop, gone: gone[id], from: &rowOrigin{schema: f.at.Captured[id].Definition}})
 			f.at.unschedule(id)
 		}
 	}

@@ -137,7 +137,7 @@ func (f *captureFollower) announce(ctx context.Context) (err error) {
 		}
 		f.schemas[name], f.held = schema, append(f.held, e)
 		if !f.selected.has(schema.Schema, schema.Name) {
-			f.drop(name)
+			f.drop(name, false)
 		}
 	}
 	f.state.Fresh = false
@@ -185,9 +185,9 @@ func (f *captureFollower) forget(name string) {
 	}
 }
 
-func (f *captureFollower) drop(name string) {
+func (f *captureFollower) drop(name string, gone bool) {
 	if f.schemas[name] != nil {
-		f.hold(database.EventDrop, name)
+		f.held = append(f.held, database.Event{Kind: database.EventDrop, Table: f.schemas[name], Gone: gone})
 		f.forget(name)
 	}
 }
@@ -205,14 +205,14 @@ func (f *captureFollower) schedule(name string) {
 // moved handles a drop or a rename. to is empty unless the collection has got a selected name.
 //
 // The new name gets a snapshot, because the server may not have found the documents of earlier updates under the old one.
-func (f *captureFollower) moved(from, to string) {
+func (f *captureFollower) moved(from, to string, gone bool) {
 	delete(f.listed, from)
 	switch old := f.schemas[from]; {
 	case to == "":
-		f.drop(from)
+		f.drop(from, gone)
 		return
 	case f.schemas[to] != nil:
-		f.drop(from)
+		f.drop(from, true) // its documents are copied again under the other name
 		f.hold(database.EventReload, to)
 	case old != nil:
 		f.hold(database.EventReload, from)
@@ -274,7 +274,7 @@ func (f *captureFollower) convertChanges(page []event) error {
 		name := e.database + "." + e.collection
 		switch {
 		case e.moved:
-			f.moved(name, e.to)
+			f.moved(name, e.to, e.gone)
 		case e.doc != nil && f.schemas[name] == nil:
 			existed := f.listed[name]
 			f.define(name, nil)

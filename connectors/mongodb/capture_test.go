@@ -41,6 +41,8 @@ func (c *captured) expect(want ...string) {
 				text += " " + *e.Values[1]
 			} else if e.Before != nil {
 				text += " " + *e.Before[0]
+			} else if e.Kind == database.EventDrop && !e.Gone {
+				text = "unselect " + e.Table.Name
 			} else if e.Previous != nil {
 				text += " was " + e.Previous.Name
 			}
@@ -113,7 +115,7 @@ func captureCollections(t *testing.T, s *testserver.Mongo, c *captured) {
 	}
 	c.expect("reload b", `read b {"_id":5}`, "end b")
 	c.Filter = func(n database.TableName) bool { return n.Name != "b" }
-	c.expect("drop b", "schema other", `read other {"_id":5}`, "end other")
+	c.expect("unselect b", "schema other", `read other {"_id":5}`, "end other")
 	if p, _ := cdcprogress.Of(c.position); len(p.Tables) != 1 || p.Tables[0].Rows != 1 || p.Tables[0].Phase != cdcprogress.CatchingUp {
 		t.Errorf("the progress is %+v", p)
 	}

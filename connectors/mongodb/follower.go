@@ -32,6 +32,7 @@ type event struct {
 
 	// For Capture. moved says that the collection was dropped or renamed, and to has its new name if that is selected.
 	moved       bool
+	gone        bool // it was dropped
 	change      bool // the stream has reported it, and not just its own progress
 	to          string
 	transaction bson.Timestamp // its cluster time; zero outside of one
@@ -248,7 +249,7 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 	case "delete":
 		e.op, e.doc = Deleted, key
 	case "drop", "rename":
-		e.moved = f.reportsMoves
+		e.moved, e.gone = f.reportsMoves, string(kind) == "drop"
 		if e.moved && f.note(to) {
 			e.to = f.database + "." + f.collection
 		} else if !e.moved && (wanted || f.note(to)) {

@@ -178,10 +178,10 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	t, err := c.rowsOf(e)
 	switch {
 	case err == nil:
-		c.emit(&replica.Batch{Kind: kind, Table: t.Table}, flow.MinTime)
+		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: t.Table}, flow.MinTime)
 		c.noteRename(e, t.mappedTable)
 	case kind == replica.Drop: // the sink may know it from an earlier attempt
-		c.emit(&replica.Batch{Kind: kind, Table: c.nameOf(e.Table)}, flow.MinTime)
+		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: c.nameOf(e.Table)}, flow.MinTime)
 	default:
 		c.refuse(c.nameOf(e.Table), err)
 	}

@@ -66,7 +66,8 @@ func TestTablesEqualTheirSource(t *testing.T) {
 	run("CREATE DATABASE copy", `CREATE TABLE a (id int PRIMARY KEY, price numeric(8,2), tags text[], at timestamptz, gone int);
 		INSERT INTO a SELECT i, i / 7.0, ARRAY['x y', NULL], now(), 1 FROM generate_series(1, 3000) i;
 		CREATE TABLE log (n int, body jsonb); ALTER TABLE log REPLICA IDENTITY FULL;
-		INSERT INTO log SELECT i % 10, '{"a": 1}' FROM generate_series(1, 100) i; CREATE TABLE empty (id uuid PRIMARY KEY)`)
+		INSERT INTO log SELECT i % 10, '{"a": 1}' FROM generate_series(1, 100) i; CREATE TABLE empty (id uuid PRIMARY KEY);
+		CREATE SCHEMA archive; CREATE TABLE archived (id int PRIMARY KEY); INSERT INTO archived VALUES (1)`)
 	target, err := sql.Open("pgx", strings.Replace(db.URL, "/postgres?", "/copy?", 1))
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +83,7 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 	const contents = `SELECT string_agg(relname || ': ' || query_to_xml(format($$SELECT count(*), md5(string_agg(r, '' ORDER BY r)) FROM
 		(SELECT (SELECT string_agg(key || value, ',' ORDER BY key) FROM jsonb_each_text(to_jsonb(t))) r FROM %I t) x$$, relname),
 		true, true, '')::text, '' ORDER BY relname)
-		FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relname <> 'weir_pipelines'`
+		FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relname NOT IN ('weir_pipelines', 'archived')`
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
 	for _, changes := range [][2][]string{
 		{nil, {
@@ -90,7 +91,8 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 		}},
 		{{"ALTER TABLE a RENAME price TO cost", "ALTER TABLE a RENAME TO b", "DELETE FROM b WHERE id > 2000",
 			"UPDATE log SET n = 1 WHERE n = 2"},
-			{"ALTER TABLE b ALTER id TYPE text", "INSERT INTO b (id) VALUES ('new')", "DROP TABLE empty"}},
+			{"ALTER TABLE b ALTER id TYPE text", "INSERT INTO b (id) VALUES ('new')", "DROP TABLE empty",
+				"ALTER TABLE archived SET SCHEMA archive"}},
 		{{"TRUNCATE log", "INSERT INTO log VALUES (1, NULL), (1, NULL)"}, {"CREATE TABLE a (k text PRIMARY KEY); INSERT INTO a VALUES ('k')"}},
 	} {
 		run(changes[0]...)
@@ -122,5 +124,9 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 			t.Fatal(err)
 		}
 		config.Restore = "latest"
+	}
+	var id int
+	if err := target.QueryRow("SELECT id FROM archived").Scan(&id); err != nil {
+		t.Error("a table that has only left the selection: ", err)
 	}
 }
