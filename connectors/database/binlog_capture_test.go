@@ -42,13 +42,13 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 			"ALTER TABLE t CHANGE id number BIGINT; UPDATE t SET number = 3 WHERE number = 2",
 			"ALTER TABLE t DROP n; DELETE FROM t WHERE number = 3",
 			"ALTER TABLE t RENAME TO u; TRUNCATE u; INSERT INTO u (number) VALUES (5)",
-			"DROP TABLE u; CREATE TABLE v (k INT PRIMARY KEY); INSERT INTO v VALUES (6)")
-		m.saw("insert t 2,2,b", "schema t flag,id,n,note", "update t 0,2,2,b", "schema t flag,number,n,note", "update t 0,3,2,b",
-			"schema t flag,number,note", "delete t", "schema u flag,number,note", "truncate u", "insert u 1,5,NULL",
-			"drop u", "schema v k", "read v 6", "end v")
+			"DROP TABLE u; CREATE TABLE v (k INT PRIMARY KEY)",
+			"INSERT INTO v VALUES (6)") // by itself, or it would race with the new table's snapshot
 		m.exec("RENAME TABLE v TO _v_old")
 		m.await(database.EventDrop, 1)
-		m.saw("unselect v")
+		m.saw("insert t 2,2,b", "schema t flag,id,n,note", "update t 0,2,2,b", "schema t flag,number,n,note", "update t 0,3,2,b",
+			"schema t flag,number,note", "delete t", "schema u flag,number,note", "truncate u", "insert u 1,5,NULL",
+			"drop u", "schema v k", "end v", "insert v 6", "unselect v")
 	},
 	"values_of_old_rows": func(c *changeCase) {
 		m := c.mirror().started()
