@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/timeservice"
 )
 
 const (
@@ -35,6 +36,7 @@ func announceCommit(attempt string, written int64) (end func()) {
 
 // pacer is a writer's state of backpressure.
 type pacer struct {
+	clock    timeservice.Clock
 	backlog  int64
 	patience time.Duration
 	waited   int64          // state.Written at the last wait
@@ -59,11 +61,11 @@ func (w *writer) pace() error {
 			"long statements there, and resume from the last checkpoint", limit>>20, Table, w.server))
 	}
 	p.waited = written
-	timer := time.NewTimer(p.patience)
-	defer timer.Stop()
+	late := make(chan struct{})
+	defer p.clock.AfterFunc(p.patience, func() { close(late) }).Stop()
 	select {
 	case <-running.ended:
-	case <-timer.C:
+	case <-late:
 		if p.warned != running {
 			w.warn(fmt.Sprintf("the source is slowed, because %d MB of rows wait behind a long commit", (written-running.written)>>20))
 		}

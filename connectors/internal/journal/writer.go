@@ -89,7 +89,7 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
 		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
 		budget: cmp.Or(s.Budget, defaultBudget), pending: map[uint64]int{}, feeds: map[uint64]*feed{},
-		pacer: pacer{backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
+		pacer: pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
 	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
 		return nil, err
