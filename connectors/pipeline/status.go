@@ -155,9 +155,9 @@ func eachItem(list []byte, visit func(item []byte) error) error {
 func (p *Pipeline) Reload(id, table string) error {
 	d, before := p.outline(), len(p.reloads)
 	for i := range table { // a name may contain dots
-		for from := range i {
+		for from := 0; table[i] == '.' && from < i; from++ {
 			name := database.TableName{Schema: table[from:i], Name: table[i+1:]}
-			if table[i] != '.' || d.tableID(name) != table || !d.capture.Filter(name) {
+			if d.tableID(name) != table || !d.capture.Filter(name) {
 				continue
 			}
 			p.reloads = append(p.reloads, database.Recopy{ID: id + strings.Repeat("+", len(p.reloads)-before), Table: name})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -78,6 +79,9 @@ func (v *verifier) run(ctx context.Context, names []string) (results []cdcreport
 	if err := v.catchUp(ctx, v.all); err != nil {
 		return nil, err
 	}
+	if len(names) == 0 {
+		results = v.unlisted()
+	}
 	for _, c := range v.all {
 		if err := v.compare(ctx, c); err != nil {
 			return nil, err
@@ -89,6 +93,10 @@ func (v *verifier) run(ctx context.Context, names []string) (results []cdcreport
 	}
 	for _, c := range v.all {
 		c.noteStatus(v.status)
+		if c.Differing == 0 && len(c.lacking) > 0 {
+			c.giveUp(fmt.Errorf("the target lacks the columns %s, or cannot give their values back; the others have no difference",
+				strings.Join(c.lacking, ", ")))
+		}
 		slices.SortFunc(c.Differences, func(a, b cdcreport.Difference) int {
 			return cmp.Or(cmp.Compare(len(a.Key), len(b.Key)), cmp.Compare(a.Key, b.Key)) // numbers in their order
 		})
@@ -97,14 +105,35 @@ func (v *verifier) run(ctx context.Context, names []string) (results []cdcreport
 	return results, nil
 }
 
+// unlisted returns a problem for each table of the job that the source has not listed, and whose targets would go unnoticed.
+func (v *verifier) unlisted() (all []cdcreport.Comparison) {
+	listed := map[string]bool{}
+	for _, c := range v.all {
+		for _, name := range c.Sources {
+			listed[name] = true
+		}
+	}
+	for _, t := range v.status.Tables {
+		if listed[t.Name] {
+			continue
+		}
+		problem := "the source has not listed it: it is new, was renamed or dropped, or cannot be read with the pipeline's rights"
+		if t.Phase == cdcreport.Stopped {
+			problem = t.Name + " is stopped: " + t.Reason
+		}
+		all = append(all, cdcreport.Comparison{Target: strings.Join(t.Targets, ", "), Sources: []string{t.Name}, Problem: problem})
+	}
+	return all
+}
+
 // comparisonsOf returns one comparison for each target that has one of names, or a source of that name.
 func (v *verifier) comparisonsOf(tables []*database.TableSchema, names []string) ([]*comparison, error) {
 	byTarget, known := map[string]*comparison{}, []string{}
 	for _, s := range tables {
 		id := v.tableID(s.TableName)
 		targets, err := v.targets(s.TableName)
-		if err != nil {
-			byTarget[id] = &comparison{Comparison: cdcreport.Comparison{Sources: []string{id}, Problem: err.Error()}}
+		if err != nil { // a target may be named id
+			byTarget[id+"\x00"] = &comparison{Comparison: cdcreport.Comparison{Sources: []string{id}, Problem: err.Error()}}
 		}
 		for _, name := range targets {
 			c := cmp.Or(byTarget[name.String()], &comparison{name: name, Comparison: cdcreport.Comparison{Target: name.String()}})
@@ -320,9 +349,15 @@ func (v *verifier) recheckOnce(ctx context.Context, c *comparison) error {
 		}
 		if keys != nil && v.readSource(ctx, c, keys, once) != nil { // the source may refuse a key of the target: scan instead
 			c.byKey = false
+		}
+		complete := keys != nil && c.byKey
+		for key, s := range c.suspects { // only a scan shows that a row is gone: the source may not find it by the text of its key
+			complete = complete && (s.source.rows == 0 || into[key].rows > 0)
+		}
+		if !complete {
 			clear(into)
 		}
-		return keys != nil && c.byKey
+		return complete
 	}
 	before, target, after := map[uint64]digest{}, map[uint64]digest{}, map[uint64]digest{}
 	if !lookUp(before) { // one more sample is not worth a scan

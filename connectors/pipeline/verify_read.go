@@ -34,6 +34,7 @@ type comparison struct {
 
 	table    *replica.Table // the columns that are compared
 	identity []int          // those that tell rows apart: the key, or all
+	lacking  []string       // the columns that the target cannot give back
 	byKey    bool           // the source can be read by the key of the target
 	suspects map[uint64]*suspect
 }
@@ -79,11 +80,11 @@ func (v *verifier) prepare(ctx context.Context, c *comparison) (err error) {
 	if err := narrow(); err != nil {
 		return err
 	}
-	lacking, err := v.target.Uncompared(ctx, c.table, c.name)
+	c.lacking, err = v.target.Uncompared(ctx, c.table, c.name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	c.Uncompared = append(c.Uncompared, lacking...)
+	c.Uncompared = append(c.Uncompared, c.lacking...)
 	if err := narrow(); err != nil {
 		return err
 	}

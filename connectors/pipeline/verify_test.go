@@ -58,6 +58,10 @@ type lake struct {
 	uncommitted           map[string][]string
 	phase                 string
 	scans                 int
+
+	unlisted  []cdcreport.Table // the job has them, and the source does not list them
+	lacking   []string          // columns of the targets
+	losesKeys bool              // no row is found by its key
 }
 
 func (l *lake) advance() {
@@ -85,6 +89,9 @@ func (l *lake) read(
 		l.scans++
 	}
 	err := emit(&database.Event{Kind: database.EventSchema, Table: s})
+	if keys != nil && l.losesKeys {
+		return err
+	}
 	for _, row := range l.source[name.Name] {
 		e := rowEvent(database.EventRead, s, row)
 		if err == nil && (keys == nil || slices.ContainsFunc(keys, func(key []string) bool { return key[0] == *e.Values[0] })) {
@@ -108,6 +115,7 @@ func (l *lake) next(context.Context) (*cdcreport.Status, error) {
 	for _, schema := range l.schemas {
 		s.Tables = append(s.Tables, cdcreport.Table{Name: "public." + schema.Name, Phase: l.phase, Reason: "a reason"})
 	}
+	s.Tables = append(s.Tables, l.unlisted...)
 	return s, nil
 }
 
@@ -115,7 +123,7 @@ func (l *lake) Uncompared(_ context.Context, _ *replica.Table, name replica.Name
 	if l.target[name.Table] == nil {
 		return nil, fs.ErrNotExist
 	}
-	return nil, nil
+	return l.lacking, nil
 }
 
 func (l *lake) ReadTarget(ctx context.Context, t *replica.Table, name replica.Name, each func(*column.Batch) error) error {
@@ -202,6 +210,22 @@ func TestVerifyNamesDifferences(t *testing.T) {
 	l.phase = cdcreport.Stopped
 	if got := l.verify(t, "", "public.b"); got != "public.b [] [] public.b is stopped: a reason" {
 		t.Errorf("a stopped table gives %s", got)
+	}
+}
+
+func TestVerifyPassesOverNothing(t *testing.T) {
+	type tables = map[string][]string
+	for want, l := range map[string]*lake{
+		"public.a [] [n] the target lacks the columns n": {target: tables{"a": {"1"}}, lacking: []string{"n"}},
+		"public.a [{id = 1 1 0}]":                        {losesKeys: true},
+		"lake.z [] [] the source has not listed it": {
+			target: tables{"a": {"1,1"}}, unlisted: []cdcreport.Table{{Name: "public.z", Targets: []string{"lake.z"}, Phase: "following"}},
+		},
+	} {
+		l.schemas, l.source = []*database.TableSchema{schemaOf(1, "a", "id integer", "n integer")}, tables{"a": {"1,1"}}
+		if got := l.verify(t, ""); !strings.HasPrefix(got, want) {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
 	}
 }
 

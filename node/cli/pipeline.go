@@ -204,6 +204,8 @@ func comparisonText(all []web.TableComparison) string {
 			fmt.Fprintf(&b, "differing keys: at least %d\n", c.Differing)
 		case c.Differing > 0:
 			fmt.Fprintf(&b, "differing keys: %d\n", c.Differing)
+		case c.Changing > 0 || len(c.Uncompared) > 0:
+			fmt.Fprintf(&b, "no difference in what was compared, %d rows\n", c.SourceRows)
 		default:
 			fmt.Fprintf(&b, "equal, %d rows\n", c.SourceRows)
 		}
