@@ -166,18 +166,21 @@ func (r *request) permitted(all map[string]string, action security.Action) map[s
 	return some
 }
 
-// hideRecords removes what j quotes of its records, unless the user may read its state or its traces.
-func (r *request) hideRecords(j *Job) {
+// maySeeRecords reports whether the user may read the state or the traces of j.
+func (r *request) maySeeRecords(j *Job) bool {
 	u, ok := security.UserOf(r.Context())
-	if !ok {
+	return !ok || slices.ContainsFunc([]security.Action{security.State, security.Trace}, func(action security.Action) bool {
+		p := security.Permission{Action: action, Kind: security.Job, Name: j.ID}
+		return r.server.cfg.Guard.Authorize(u, p, func() (string, error) { return j.Owner, nil }) == nil
+	})
+}
+
+// hideRecords removes what j quotes of its records, unless the user may see them.
+func (r *request) hideRecords(j *Job) {
+	if r.maySeeRecords(j) {
 		return
 	}
-	for _, action := range []security.Action{security.State, security.Trace} {
-		p := security.Permission{Action: action, Kind: security.Job, Name: j.ID}
-		if r.server.cfg.Guard.Authorize(u, p, func() (string, error) { return j.Owner, nil }) == nil {
-			return
-		}
-	}
+	j.StoppedTables = withoutReasons(j.StoppedTables)
 	j.Vertices = slices.Clone(j.Vertices)
 	for i := range j.Vertices {
 		v := &j.Vertices[i]

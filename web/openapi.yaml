@@ -7346,7 +7346,7 @@ components:
             - stopped
           type: string
         reason:
-          description: reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded.
+          description: reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded. A user who may read neither the job's state nor its traces gets a fixed text, because a reason may quote a row.
           type: string
         rows:
           description: rows counts the rows of its newest snapshot, of about EstimatedRows.

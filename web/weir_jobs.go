@@ -115,6 +115,9 @@ func getJobs(r *request) (reply, error) {
 	out := JobList{Jobs: []Job{}}
 	for _, j := range all {
 		withFlinkIDs(&j)
+		if j.StoppedTables != nil { // nothing else in a list quotes records
+			r.hideRecords(&j)
+		}
 		out.Jobs = append(out.Jobs, j)
 	}
 	return ok(out)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
@@ -71,7 +72,8 @@ type PipelineTable struct {
 	// SchemaChange describes its last schema change, which was read at SchemaChanged.
 	SchemaChange  string `json:"schema-change,omitempty"`
 	SchemaChanged int64  `json:"schema-changed,omitempty" schema:"time"`
-	// Reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded.
+	// Reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded. A user who may read
+	// neither the job's state nor its traces gets a fixed text, because a reason may quote a row.
 	Reason string `json:"reason,omitempty"`
 	Since  int64  `json:"since,omitempty" schema:"time"`
 }
@@ -153,8 +155,26 @@ func getPipeline(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	j, err := r.cluster().Job(r.Context(), job)
+	if err != nil {
+		return reply{}, err
+	}
+	if !r.maySeeRecords(&j) {
+		out.Tables = withoutReasons(out.Tables)
+	}
 	out.Tables = append([]PipelineTable{}, out.Tables...)
 	return ok(out)
+}
+
+// withoutReasons returns a copy of tables that does not say why they are stopped.
+func withoutReasons(tables []PipelineTable) []PipelineTable {
+	tables = slices.Clone(tables)
+	for i := range tables {
+		if tables[i].Reason != "" {
+			tables[i].Reason = "the reason may quote a row, and needs the permission state or trace"
+		}
+	}
+	return tables
 }
 
 func postReload(r *request) (reply, error) {

@@ -33,3 +33,25 @@ func TestStoppedTableIsTheAnswer(t *testing.T) {
 		t.Errorf("the answer is %+v", d.Answer)
 	}
 }
+
+// fakeWithStop is a cluster whose pipelines have the stopped tables of its first job.
+type fakeWithStop struct{ *fakeCluster }
+
+func (f fakeWithStop) Pipeline(context.Context, string) (Pipeline, error) {
+	return Pipeline{Tables: f.jobs[0].StoppedTables}, nil
+}
+
+func TestReasonOfStopNeedsRightToRecords(t *testing.T) {
+	u, f := newUsers(t, ""), newFake("a")
+	f.jobs[0].StoppedTables = []PipelineTable{{Name: "public.pay", Phase: "stopped", Reason: "a salary does not fit"}}
+	s := u.serve(t, f, func(c *Config) { c.Cluster = fakeWithStop{f} })
+	job := "/weir/v1/jobs/" + f.jobs[0].ID
+	for _, path := range []string{"/weir/v1/jobs", "/weir/v1/watch", job, job + "/diagnosis", job + "/pipeline"} {
+		for _, name := range []string{"viewer", "operator", "owner"} {
+			_, text := u.do(t, s, name, "GET", path, "")
+			if !strings.Contains(text, "public.pay") || strings.Contains(text, "salary") != (name == "owner") {
+				t.Errorf("%s gives %s: %.500s", path, name, text)
+			}
+		}
+	}
+}

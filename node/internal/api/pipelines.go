@@ -286,8 +286,8 @@ func (a *pipelines) ReloadTable(ctx context.Context, job, table, id string) erro
 			continue
 		}
 		for _, t := range s.Tables {
-			if t.Name == table && t.Phase == cdcreport.Stopped {
-				return web.Conflictf("%s has stopped again: %s", table, t.Reason)
+			if t.Name == table && t.Phase == cdcreport.Stopped { // viewers may read this error, and the reason may quote a row
+				return web.Conflictf("%s has stopped again; the pipeline's status says why", table)
 			}
 		}
 		return nil
