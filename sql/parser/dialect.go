@@ -51,8 +51,11 @@ func (p *parser) switchTo(d *dialect, t *Template) {
 
 // skim is next for those who read only tokens. It keeps to the dialect from its marker to the end of the statement.
 func (p *parser) skim() token {
-	marked := p.dialectFollows()
+	marked := p.dialectFollows() && (p.queryFollows(2) || p.ahead(2).isSymbol("(") || p.ahead(2).isWord("TABLE"))
 	t := p.next()
+	if (t.isWord("INTO", "OVERWRITE") || t.isSymbol(".")) && p.dialect == nil && p.isWord("POSTGRES") { // it is the name of a table
+		p.tokens[0].kind = quoted
+	}
 	if marked {
 		p.switchTo(&dialect{}, nil)
 	} else if p.dialect != nil && t.isSymbol(";") {

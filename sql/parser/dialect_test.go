@@ -41,6 +41,14 @@ func TestTheDialectInAScript(t *testing.T) {
 	}
 }
 
+func TestATableNamedPostgresIsNoMarker(t *testing.T) {
+	for _, head := range []string{"CREATE TABLE postgres (a INT)", "INSERT INTO postgres (SELECT 1)", "INSERT INTO d.postgres (VALUES 1)"} {
+		if script := head + " // it's a comment\n;"; !Complete(script) || OneLine(script) != head+" ;" {
+			t.Errorf("%s is read as %s", head, OneLine(script))
+		}
+	}
+}
+
 func FuzzDialect(f *testing.F) {
 	for script := range dialectRenderings {
 		f.Add(script)

@@ -14,10 +14,14 @@ func (q *Query) HasClockFilter() bool {
 
 // CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
 // returns an error if the table would keep rows that the query no longer has, and a warning for each lesser difference.
-func (q *Query) CheckMaintained() (warnings []string, err error) {
+// rerun says that the table is refreshed in full.
+func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 	function, filters := logical.ClockUse(q.node)
 	switch {
-	case function == "" || q.Bounded():
+	case function == "" || q.Bounded() && (rerun || !filters):
+	case q.Bounded():
+		return nil, fmt.Errorf("a materialized table cannot filter or join by %s, because its job would end with its input: "+
+			"write REFRESH_MODE = FULL, or put the condition into the queries that read the table", function)
 	case filters:
 		return nil, fmt.Errorf("a materialized table cannot filter or join by %s in this way, because rows would not enter or leave it as "+
 			"time passes: compare the clock with the columns of a stream in WHERE, as in ts > NOW() - INTERVAL '1' HOUR; or put the condition "+

@@ -34,6 +34,7 @@ type Lookup struct {
 	fields  []types.Field
 	columns []int
 	key     [][]ast.Expr // for each column of the key, the literals and parameters that it may equal
+	dialect bool         // the query is in PostgreSQL's, where '5' may be a number
 }
 
 // PlanLookup returns nil unless a statement is such a query. Execute runs all others, and reports their mistakes.
@@ -57,7 +58,7 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 	if l.table == nil {
 		return nil
 	}
-	l.key = make([][]ast.Expr, len(l.table.Key))
+	l.key, l.dialect = make([][]ast.Expr, len(l.table.Key)), q.Query.Postgres
 	if !l.restrict(body.Where) {
 		return nil
 	}
@@ -209,7 +210,7 @@ func (l *Lookup) keys(argument argumentFunc) ([][]types.Value, error) {
 	for k, values := range l.key {
 		var longer [][]types.Value
 		for _, x := range values {
-			v, err := keyValue(x, l.table.Types[l.table.Key[k]], argument)
+			v, err := l.keyValue(x, l.table.Types[l.table.Key[k]], argument)
 			if v == nil {
 				return nil, err
 			}
@@ -223,13 +224,13 @@ func (l *Lookup) keys(argument argumentFunc) ([][]types.Value, error) {
 }
 
 // keyValue returns a literal or a parameter as a value of a column with type own; nil if that needs the planner.
-func keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v types.Value, err error) {
+func (l *Lookup) keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v types.Value, err error) {
 	var t types.Type
 	switch x := x.(type) {
 	case *ast.Parameter:
 		t, v, err = argument(x)
 	case *ast.Literal:
-		if x.Kind == ast.String && !own.IsWhole() { // in PostgreSQL's dialect, '5' may be a number
+		if x.Kind == ast.String && (!l.dialect || !own.IsWhole()) {
 			t, v = types.Of(types.Varchar), x.Text
 		} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && (x.Kind == ast.Number || x.Kind == ast.String) {
 			t, v = types.Of(types.BigInt), n

@@ -23,8 +23,8 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 
 // checkMaintained refuses a new query of a materialized table that its job could not keep up to date, and warns of
 // lesser differences. A table that exists is resumed without this check.
-func (s *Session) checkMaintained(q *plan.Query, at ast.Node) error {
-	warnings, err := q.CheckMaintained()
+func (s *Session) checkMaintained(q *plan.Query, full bool, at ast.Node) error {
+	warnings, err := q.CheckMaintained(full)
 	if err != nil {
 		return ast.Errorf(at, "%s", err)
 	}

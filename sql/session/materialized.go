@@ -140,7 +140,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 		return err
 	}
 	m.Key, m.Full = q.Key(), m.Full || st.Mode == "" && m.Freshness >= fullThreshold && q.Bounded()
-	if err := s.checkMaintained(q, st.Table.As); err != nil {
+	if err := s.checkMaintained(q, m.Full, st.Table.As); err != nil {
 		return err
 	}
 	e, err := s.Catalog.NewMaterialized(st.Table, script, storedFields(q.Columns), m)
@@ -451,7 +451,7 @@ func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, script stri
 	m := *old.Materialized
 	q, err := s.planNewQuery(&m, def.As)
 	if err == nil {
-		err = s.checkMaintained(q, def.As)
+		err = s.checkMaintained(q, m.Full, def.As)
 	}
 	if err != nil {
 		return nil, false, err

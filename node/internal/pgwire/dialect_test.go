@@ -204,6 +204,8 @@ func TestDialectTakesParameters(t *testing.T) {
 		{"SELECT count(*) FROM t WHERE id <> ALL($1)", "0", []any{nil}},
 		{"SELECT x || $2 FROM t WHERE id = $1::int LIMIT $3", "Ann's", []any{1, "'s", 1}},
 		{"SELECT to_char(d - $1::interval, $2) FROM t WHERE n > $3 AND ts < $4", "30", []any{"1 day", "DD", 1.24, "2026-04-01 00:00:00"}},
+		{"SELECT (0.1::real = ANY (SELECT 0.1))::text", "false", nil},
+		{"SELECT ('NaN'::float8 > ALL (SELECT 1::float8))::text", "true", nil},
 		{"SELECT avg(i) FROM t", "-1.5000000000000000", nil},
 		{"SELECT count(DISTINCT now()) FROM t WHERE now() >= current_date", "1", nil},
 	} {

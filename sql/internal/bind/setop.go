@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/weirstream/weir/flow"
@@ -153,7 +154,7 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 		return p.valuesWithCalls(v, bounds, fields)
 	}
 	rows := make([][]*column.Column, len(bounds))
-	one := &column.Batch{N: 1}
+	one, clocks := &column.Batch{N: 1}, make([]string, width)
 	for r := range bounds {
 		for i, b := range bounds[r] {
 			if !logical.SameForm(b.Field.Type, to[i]) {
@@ -166,8 +167,10 @@ func (p *pass) values(v *ast.Values) (*result, error) {
 			if err != nil {
 				return nil, err
 			}
-			rows[r] = append(rows[r], value)
+			rows[r], clocks[i] = append(rows[r], value), cmp.Or(clocks[i], logical.ClockIn(b.X, nil))
 		}
 	}
-	return &result{node: logical.NewValues(fields, rows), fields: width}, nil
+	n := logical.NewValues(fields, rows)
+	logical.OpOf[logical.ValuesOp](n).Clocks = clocks
+	return &result{node: n, fields: width}, nil
 }

@@ -200,6 +200,7 @@ func (p *pass) quantified(r rel, e ast.Expr) (rel, error) {
 	answer := &ast.Case{Operand: all, Whens: []ast.When{{Cond: truth(true), Then: number(yes)}, {Cond: truth(false), Then: number(no)}}, Else: number(unknown)}
 	items := []ast.SelectItem{{X: &ast.Call{At: where, Name: ast.Name{Parts: []string{"MAX"}}, Args: []ast.Expr{answer}}}}
 	best := &ast.Subquery{At: where, Query: &ast.Query{At: where, Body: &ast.Select{At: where, Items: items, From: rows}}}
+	best.Query.Postgres = p.dialect.postgres // it has the comparison
 	p.needDomain[best.Query] = true
 	r, err := p.scalar(r, best)
 	if err != nil {

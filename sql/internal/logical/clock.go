@@ -21,6 +21,9 @@ func ClockUse(top *Node) (function string, filters bool) {
 		if op := OpOf[ClockFilterOp](n); op != nil { // it follows the clock, but not the columns that were computed from that
 			conditions, in = slices.Concat(op.Enter, op.Stay), append(in, "")
 		}
+		if op := OpOf[UnnestOp](n); op != nil { // such as generate_series up to today
+			conditions = []expr.Expr{&expr.Column{Index: op.Column}}
+		}
 		if join := n.Join(); join != nil {
 			for k, left := range join.Keys[LeftSide] {
 				right := len(n.Inputs[LeftSide].Columns) + join.Keys[RightSide][k]
@@ -28,7 +31,7 @@ func ClockUse(top *Node) (function string, filters bool) {
 			}
 		}
 		for _, x := range conditions {
-			if name := clockIn(x, in); name != "" {
+			if name := ClockIn(x, in); name != "" {
 				return name, true
 			}
 		}
@@ -44,12 +47,15 @@ func clockColumns(n *Node, in []string) []string {
 	switch {
 	case n.IsProjection():
 		for c, x := range n.Projection() {
-			out[c] = clockIn(x, in)
+			out[c] = ClockIn(x, in)
 		}
 	case n.IsFilter(), n.Join() != nil, n.Kind == KindRank, n.Kind == KindDeduplicate, n.Kind == KindDistinct, n.Kind == KindStabilize,
-		n.Kind == KindClockFilter:
+		n.Kind == KindClockFilter, n.Kind == KindSingleValue, n.Kind == KindCorrelate, n.Kind == KindExpand, n.Kind == KindOverAggregate,
+		n.Kind == KindWindowFunction, n.Kind == KindLookupJoin, n.Kind == KindTemporalJoin:
 		copy(out, in)
-	case n.Kind == KindUnion:
+	case n.Kind == KindValues:
+		copy(out, OpOf[ValuesOp](n).Clocks)
+	case n.Kind == KindUnion, n.Kind == KindSetOp:
 		for c, name := range in {
 			out[c%len(out)] = cmp.Or(out[c%len(out)], name)
 		}
@@ -65,12 +71,14 @@ func clockColumns(n *Node, in []string) []string {
 	return out
 }
 
-// clockIn returns a clock function that x calls, or from which one of its columns is computed.
-func clockIn(x expr.Expr, columns []string) (name string) {
+// ClockIn returns a clock function that x calls, or from which one of its columns is computed.
+func ClockIn(x expr.Expr, columns []string) (name string) {
 	expr.Walk(x, func(x expr.Expr) bool {
 		switch x := x.(type) {
 		case *expr.Column:
-			name = columns[x.Index]
+			if x.Index < len(columns) {
+				name = columns[x.Index]
+			}
 		case *expr.Call:
 			if expr.IsClock(x) {
 				name = x.Name

@@ -42,6 +42,8 @@ type ScanOp struct {
 type ValuesOp struct {
 	Rows  int
 	Batch *column.Batch
+	// Clocks has for each column the function of the current time from which it was computed, or "". It may be nil.
+	Clocks []string
 }
 
 // FilterOp keeps the rows that meet all conditions.

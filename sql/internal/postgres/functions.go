@@ -140,6 +140,9 @@ func (b *binder) overload(name string, all []signature, args []value) (_ value, 
 			name += " of interval"
 		}
 	}
+	if name == "date_trunc" && len(args) == 2 {
+		name = "FLOOR" // by which filters on the clock are maintained
+	}
 	x := b.open(name, storage(s.result), true, func(zone *time.Location) expr.Scalar {
 		kept := &kept{}
 		return func(values []types.Value) (types.Value, error) { return s.f(arguments{values, s.params, zone, kept}) }
