@@ -25,6 +25,10 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 	}
 	rules := g.rules.Load()
 	deny := func(format string, args ...any) error { return &Denied{u.Name, p, fmt.Sprintf(format, args...)} }
+	if p.Action == Read && p.Kind == Cluster && !rules.Roles.Reader.has(u) {
+		// Neither another role nor a policy for all accesses may open a session to a user to whom Ranger denies SQL.
+		return deny("that needs the role reader")
+	}
 	if rules.policies != nil {
 		policies := rules.policies.current.Load()
 		if policies == nil {
@@ -49,8 +53,6 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 	}
 	admin, operator := rules.Roles.Admin.has(u), rules.Roles.Operator.has(u)
 	switch {
-	case p.Action == Read && p.Kind == Cluster && !rules.Roles.Reader.has(u): // Ranger may have denied SQL to an operator or an admin
-		return deny("that needs the role reader")
 	case admin:
 		return nil
 	case p.Kind == Secret && rules.grantsSecret(u, p.Name):

@@ -276,3 +276,16 @@ func TestAReaderMayOnlyRead(t *testing.T) {
 		t.Error("reading is allowed without the role")
 	}
 }
+
+func TestAPolicyForAllAccessesMakesNoReader(t *testing.T) {
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "policies.json"), `{"policies": [{"name": "keys", "resources": {"cluster": {"values": ["*"]}},
+		"policyItems": [{"users": ["op"], "accesses": [{"type": "all"}]}]}]}`)
+	r, op := newRig(t, dir, "roles: {operator: {users: [op]}}\nranger: {file: policies.json}"), User{Name: "op"}
+	if err := r.Authorize(op, Permission{Action: Administer, Kind: Cluster}, nil); err != nil {
+		t.Fatal(err)
+	}
+	if r.Authorize(op, Permission{Action: Read, Kind: Cluster}, nil) == nil {
+		t.Error("the policy opens a reader's session")
+	}
+}
