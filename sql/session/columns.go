@@ -18,7 +18,7 @@ func (s *Session) Columns(q *ast.Query) ([]types.Field, error) {
 
 // ColumnsAndTimes is Columns that also returns ROWTIME or PROCTIME for the name of each time attribute.
 func (s *Session) ColumnsAndTimes(q *ast.Query) ([]types.Field, map[string]string, error) {
-	s.snapshots = snapshots{}
+	s.snapshots, s.pins = snapshots{}, map[string]*pin{} // the previous query may still be reading its own
 	defer s.workers.Release()
 	planned, err := s.planned(q)
 	if err != nil {

@@ -25,6 +25,7 @@ import (
 // query runs a SELECT, and shows its rows as they come.
 func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	shown := &shown{}
+	clear(s.unpinned)
 	job, planned, err := s.queryJob(q, shown, inQuery)
 	if err == nil && !job.Bounded && len(s.snapshots) > 0 && !strings.EqualFold(s.Settings[keyMode], "batch") {
 		job, planned, err = s.queryJob(q, shown, inStream)
@@ -34,6 +35,9 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	}
 	for _, p := range s.pins {
 		p.released = !job.Bounded
+	}
+	if job.Bounded {
+		s.noteUnpinned()
 	}
 	if shown.out, err = s.config.Output(s.Settings, job.Bounded); err != nil {
 		return err

@@ -130,6 +130,7 @@ type Session struct {
 
 	snapshots     snapshots              // of the current statement
 	pins          map[string]*pin        // of the current statement, by dataflow or table
+	unpinned      map[string]bool        // the names of the other tables of the last query
 	flow          *materialized.Dataflow // that the job which is being planned is a part of; nil for none
 	refreshes     bool                   // the job that is being planned may be that of a materialized table
 	reading       reading
@@ -150,7 +151,7 @@ func New(c Config) *Session {
 		c.Started = func(string, bool) {}
 	}
 	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings), snapshots: snapshots{}, pins: map[string]*pin{}}
-	s.definitions = map[string]definition{}
+	s.definitions, s.unpinned = map[string]definition{}, map[string]bool{}
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
@@ -177,6 +178,7 @@ func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, 
 	if c, err := s.connectMaterialized(path, def); c != nil || err != nil {
 		return c, err
 	}
+	s.unpinned[path[len(path)-1]] = true
 	if s.config.Connect != nil {
 		return s.config.Connect(path, def)
 	}

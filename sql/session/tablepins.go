@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/longlock"
 	"github.com/weirstream/weir/sql/catalog"
@@ -16,16 +17,16 @@ type pin struct {
 	// released is set for a query without an end, before it starts. Its lookup joins read the latest checkpoint.
 	released bool
 
-	dataflow string
-	repeat   transactionCheckpoint // nil unless the query is in a transaction that repeats its reads
+	repeat transactionCheckpoint // nil unless the query is in a transaction that repeats its reads
+	keys   []string              // for repeat
 
 	mu       longlock.Mutex // guards location, and is held while that is being chosen
 	location string
 }
 
-// transactionCheckpoint returns the checkpoint at which a transaction reads a dataflow, and calls latest if it has none
-// yet. tables are those of a pin.
-type transactionCheckpoint = func(dataflow string, tables map[string]string, latest func() (string, error)) (string, error)
+// transactionCheckpoint returns one checkpoint for all reads of a transaction that have a key in common, and calls latest
+// if it has none yet. tables are those of a pin.
+type transactionCheckpoint = func(keys []string, tables map[string]string, latest func() (string, error)) (string, error)
 
 // transactional is an Engine whose queries may share their checkpoints.
 type transactional interface {
@@ -33,20 +34,50 @@ type transactional interface {
 	TransactionCheckpoint() transactionCheckpoint
 }
 
+// transaction returns nil unless queries share their checkpoints.
+func (s *Session) transaction() transactionCheckpoint {
+	if engine, ok := s.config.Engine.(transactional); ok {
+		return engine.TransactionCheckpoint()
+	}
+	return nil
+}
+
 // pinOf returns the pin of the current statement for a table.
-func (s *Session) pinOf(name string, m *catalog.Materialized) *pin {
-	key := name
+func (s *Session) pinOf(path []string, m *catalog.Materialized) (*pin, error) {
+	name := strings.Join(path, ".")
+	key, connected := name, []catalog.Member{{Name: name}}
 	if member := m.Dataflow.Member(name); member != nil && !member.Detached {
-		key = m.Dataflow.ID
+		key, connected = m.Dataflow.ID, m.Dataflow.Members
 	}
 	if s.pins[key] == nil {
-		s.pins[key] = &pin{tables: map[string]string{}, dataflow: key}
-		if engine, ok := s.config.Engine.(transactional); ok {
-			s.pins[key].repeat = engine.TransactionCheckpoint()
+		s.pins[key] = &pin{tables: map[string]string{}, repeat: s.transaction()}
+	}
+	p := s.pins[key]
+	if p.tables[name] = m.ID; p.repeat == nil {
+		return p, nil
+	}
+	// A table may join or leave a dataflow during the transaction, so its neighbours are keys too.
+	p.keys = append(p.keys, "table "+name)
+	e, err := s.Catalog.Materialized(path)
+	if e != nil && e.Materialized.Previous != nil && e.Materialized.Previous.Apart {
+		return p, nil // its rows are not yet those of the dataflow
+	}
+	for _, member := range connected {
+		if !member.Detached {
+			p.keys = append(p.keys, "connected "+member.Name)
 		}
 	}
-	s.pins[key].tables[name] = m.ID
-	return s.pins[key]
+	return p, err
+}
+
+// noteUnpinned tells a transaction of the tables whose reads it cannot repeat.
+func (s *Session) noteUnpinned() {
+	if s.transaction() == nil || s.config.Dropped == nil {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.unpinned)) {
+		s.config.Dropped("REPEATABLE READ does not apply to " + name + ", whose rows are in another system: each query reads its current rows")
+	}
 }
 
 // pinned is a TableReader that obeys a pin.
@@ -67,7 +98,7 @@ func (p pinned) ReadTable(ctx context.Context, r TableRead) (version, stale stri
 		return p.location, stale, err
 	}
 	if p.location == "" && p.repeat != nil {
-		p.location, err = p.repeat(p.dataflow, p.tables, func() (string, error) { return p.choose(ctx) })
+		p.location, err = p.repeat(p.keys, p.tables, func() (string, error) { return p.choose(ctx) })
 	} else if p.location == "" {
 		p.location, err = p.choose(ctx)
 	}

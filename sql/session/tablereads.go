@@ -106,7 +106,9 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 	}
 	var p *pin
 	if s.reading == inQuery {
-		p = s.pinOf(name, m)
+		if p, err = s.pinOf(path, m); err != nil {
+			return nil, err
+		}
 	}
 	t, err := s.pinnedTable(name, def, m, p)
 	switch {

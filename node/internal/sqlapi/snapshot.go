@@ -1,6 +1,7 @@
 package sqlapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,7 +63,7 @@ func (e *postgresEngine) RepeatReads(ctx context.Context) (end func()) {
 }
 
 // TransactionCheckpoint is what package session asks of an engine with transactions. It is nil outside a snapshot.
-func (e *postgresEngine) TransactionCheckpoint() func(string, map[string]string, func() (string, error)) (string, error) {
+func (e *postgresEngine) TransactionCheckpoint() func([]string, map[string]string, func() (string, error)) (string, error) {
 	if s := e.snapshot.Load(); s != nil {
 		return s.checkpoint
 	}
@@ -76,28 +77,31 @@ type snapshot struct {
 	holders sync.WaitGroup
 
 	mu        longlock.Mutex    // guards locations, and is held while one is being chosen
-	locations map[string]string // by dataflow, and by table
+	locations map[string]string // by the keys of the reads
 }
 
 // holdAttempts bounds how often a checkpoint may be deleted between being chosen and being held.
 const holdAttempts = 5
 
-// checkpoint returns the checkpoint of a dataflow: the one that latest gave when the transaction first read it. tables
-// are the ids of some of its tables, by their names.
-func (s *snapshot) checkpoint(dataflow string, tables map[string]string, latest func() (string, error)) (location string, err error) {
+// checkpoint returns the checkpoint that latest gave when the transaction first read with one of these keys. tables are
+// the ids of the tables that are read, by their names.
+func (s *snapshot) checkpoint(keys []string, tables map[string]string, latest func() (string, error)) (location string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	names := slices.Sorted(maps.Keys(tables))
-	keys := append([]string{dataflow}, names...) // a table may have changed its dataflow since
-	if i := slices.IndexFunc(keys, func(key string) bool { return s.locations[key] != "" }); i >= 0 {
-		location = s.locations[keys[i]]
-	} else if location, err = s.hold(web.TableQuery{Table: names[0], ID: tables[names[0]]}, latest); err != nil {
-		return "", err
+	name := slices.Min(slices.Collect(maps.Keys(tables)))
+	for _, key := range keys {
+		old := s.locations[key]
+		if old != "" && location != "" && old != location {
+			return "", fmt.Errorf("the job of %s was replaced during the transaction: run that again", name)
+		}
+		location = cmp.Or(location, old)
+	}
+	if location == "" {
+		if location, err = s.hold(web.TableQuery{Table: name, ID: tables[name]}, latest); err != nil {
+			return "", err
+		}
 	}
 	for _, key := range keys {
-		if old := s.locations[key]; old != "" && old != location {
-			return "", fmt.Errorf("the job of %s was replaced during the transaction: run that again", key)
-		}
 		s.locations[key] = location
 	}
 	return location, nil
