@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
@@ -113,6 +114,33 @@ func testPostgresRepeatableRead(t *testing.T) {
 	s.expect("SAVEPOINT a; SELECT * FROM ticks", "!cannot be repeated")
 	s.expect("ROLLBACK TO a; SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "!25001")
 	s.expect("ROLLBACK; SHOW transaction_isolation; SELECT c > "+first+" FROM copied", "read committed t")
+
+	// A table that leaves the job has newer rows than the transaction may see.
+	first = s.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT MAX(c) FROM counted")
+	other.await("SELECT c > "+first+" FROM copied WHERE k = 1", "t")
+	other.expect("ALTER MATERIALIZED TABLE copied SUSPEND", "")
+	if got := s.run("SELECT MAX(c) FROM copied"); got != first && !strings.Contains(got, "again") {
+		t.Errorf("a suspended table has %s, and its input had %s", got, first)
+	}
+
+	config, err := pgconn.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=weir sslmode=disable", port))
+	if err != nil {
+		t.Fatal(err)
+	}
+	notices := 0
+	config.DialFunc, config.OnNotice = dialer(t), func(_ *pgconn.PgConn, n *pgconn.Notice) {
+		notices += strings.Count(n.Message, "REPEATABLE READ does not apply to few")
+	}
+	c, err := pgconn.ConnectConfig(t.Context(), config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = c.Close(t.Context()) }()
+	_, err = pgRows(t, c, `CREATE TABLE few (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '1');
+		SELECT * FROM few; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM few; SELECT 1`)
+	if err != nil || notices != 1 {
+		t.Errorf("%d notices for a table of a connector: %v", notices, err)
+	}
 }
 
 func TestPostgresReader(t *testing.T) { bubble.Test(t, testPostgresReader) }
@@ -142,6 +170,9 @@ func testPostgresReader(t *testing.T) {
 	for _, query := range []string{"SELECT * FROM ticks", "SELECT * FROM bad", "COPY counted TO STDOUT", "SELECT c FROM counted WHERE k = 1"} {
 		s.expect(query, "!there is no table")
 	}
+	s.expect("SELECT definition FROM pg_views WHERE viewname = 'bad'", "-- the role reader does not see definitions")
+	s.expect("WAIT FOR LSN '0/1' ON copied", "!exactly one replication slot")
+	s.expect("WAIT FOR LSN '0/1' ON counted", "!there is no table")
 	s.expect("SELECT * FROM copied /*+ OPTIONS('connector' = 'datagen') */", "!does not apply")
 	for _, statement := range []string{
 		"DROP MATERIALIZED TABLE copied", "CREATE TEMPORARY TABLE t (n INT) WITH ('connector' = 'datagen')", "INSERT INTO copied VALUES (1, 1)",

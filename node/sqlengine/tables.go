@@ -39,12 +39,16 @@ func (c *Cluster) MayMaterialize() error {
 // hasEnded reports whether the job of a checkpoint refreshes its table no more.
 func hasEnded(at web.TableCheckpoint) bool { return at.State == "" || at.State.Terminal() }
 
+func (c *Cluster) read(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error) {
+	if c.Read != nil {
+		return c.Read(ctx, q, rows)
+	}
+	return c.Client.ReadTable(ctx, q, rows)
+}
+
 // ReadTable implements sql.Materializer. It waits for an election, for a free place at the leader, and for a table that is filling.
 func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stale string, err error) {
-	q, read := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At}, c.Read
-	if read == nil {
-		read = c.Client.ReadTable
-	}
+	q := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At}
 	if r.Keys == nil && !r.NoRows {
 		filter, _ := json.Marshal(r.Filter) // it has only numbers and strings
 		q.Filter = string(filter)
@@ -53,7 +57,7 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
 		r.Restart()
 		var local error
-		at, err := read(ctx, q, func(rows []byte) error { local = r.Add(rows); return local })
+		at, err := c.read(ctx, q, func(rows []byte) error { local = r.Add(rows); return local })
 		switch {
 		case err != nil || at.Location == "" || at.Filling != "":
 		case r.At != "" && at.Location != r.At:
@@ -225,7 +229,7 @@ func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.Tabl
 func (c *Cluster) AwaitLSN(ctx context.Context, table, id string, lsn uint64) (visible uint64, _ error) {
 	why := errors.New("the leader has not answered")
 	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
-		at, err := c.Client.ReadTable(ctx, web.TableQuery{Table: table, ID: id, LSN: lsn}, func([]byte) error { return nil })
+		at, err := c.read(ctx, web.TableQuery{Table: table, ID: id, LSN: lsn}, func([]byte) error { return nil })
 		complete := at.Filling == "" && at.Location != "" && at.Next == nil
 		switch status := client.StatusOf(err); {
 		case ctx.Err() != nil:

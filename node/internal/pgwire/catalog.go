@@ -12,7 +12,7 @@ import (
 // querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
 func (c *conn) querySystem(p *portal) ([]row, error) {
 	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Load: c.tables}
-	db.OnlyReads = c.engine().MayRun(&ast.Insert{}) != nil
+	db.OnlyReads = c.onlyReads()
 	_, db.Schema = c.session.Catalog.Current()
 	db.ProcessID = int(binary.BigEndian.Uint32([]byte(c.key)))
 	db.Set = func(name, value string, local bool) (string, error) {
@@ -30,9 +30,14 @@ func (c *conn) querySystem(p *portal) ([]row, error) {
 	return rows, err
 }
 
+func (c *conn) onlyReads() bool { return c.engine().MayRun(&ast.Insert{}) != nil }
+
 func (c *conn) tables() (schemas []string, tables []pgcatalog.Table, err error) {
 	schemas, all, err := c.session.Tables()
 	for _, t := range all {
+		if t.Query != "" && c.onlyReads() { // its hints may have options of tables
+			t.Query = "-- the role reader does not see definitions"
+		}
 		tables = append(tables, pgcatalog.Table{
 			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Columns: columnsOf(t.Columns), Key: t.Key,
 		})

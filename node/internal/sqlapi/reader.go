@@ -30,7 +30,7 @@ var readerShows = []string{"TABLES", "VIEWS", "DATABASES", "CATALOGS", "COLUMNS"
 // readerMayRun refuses all but queries. That includes Flink's SET, whose keys can name files and savepoints.
 func readerMayRun(st ast.Statement) error {
 	switch st := st.(type) {
-	case *ast.QueryStatement, *ast.Use:
+	case *ast.QueryStatement, *ast.Use, *ast.WaitForLSN:
 		return nil
 	case *ast.Describe:
 		if st.Kind == "TABLE" {
@@ -64,9 +64,22 @@ func (a *Cluster) readerSession(ctx context.Context, own *client.Client) session
 		if q.Filter != "" {
 			a.Access.Guard.Record(e)
 		}
-		return read(ctx, q, rows)
+		at, err := read(ctx, q, rows)
+		return withoutReasons(at), err
 	}
 	return cfg
+}
+
+// withoutReasons removes why a table is stale or incomplete: a source's error may quote its options, or rows of other tables.
+func withoutReasons(at web.TableCheckpoint) web.TableCheckpoint {
+	const hidden = "an operator sees the reason in SHOW MATERIALIZED TABLES"
+	if at.Stale != "" {
+		at.Stale = hidden
+	}
+	if at.Filling != "" {
+		at.Filling = hidden
+	}
+	return at
 }
 
 // readerCatalog is the part of a catalog that a reader sees.
@@ -113,7 +126,8 @@ func isViewOrKept(text string) bool {
 	}
 	def, isTable := d.Stored.(*ast.CreateTable)
 	if !isTable {
-		return true
+		_, isView := d.Stored.(*ast.CreateView)
+		return isView
 	}
 	m, err := catalog.MaterializedOf(def)
 	return err == nil && m != nil && def.As != nil && !m.External
