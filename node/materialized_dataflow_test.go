@@ -219,6 +219,13 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 	// The leader restarts the job as its owner.
 	ann.expect("CREATE MATERIALIZED TABLE ratio AS SELECT 1 / (n - 30) AS r FROM hidden; TABLE ratio", "!ivision by zero")
 	awaitState(ann, "hidden", "RUNNING")
+
+	// It does not run what somebody else has made of an input with the owner's rights.
+	ann.expect("ALTER MATERIALIZED TABLE ratio AS SELECT 60 / (60 - n) AS r FROM hidden", "")
+	ann.await("TABLE ratio", "2")
+	bob.expect("ALTER TABLE feed SET ('source.monitor-interval' = '300 ms')", "")
+	addInput(t, feed, "3", "a,3\n")
+	awaitState(ann, "hidden", "FAILED")
 }
 
 // A multi-way join keeps its state while other tables come and go. A plan that would lose it is refused.

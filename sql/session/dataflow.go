@@ -30,6 +30,7 @@ type dataflow struct {
 	tables           map[string]*catalog.Entry // of its members, likewise
 	was              catalog.Dataflow
 	stored           map[string]*catalog.Entry // all materialized tables, as they are stored
+	thawed           []string                  // the members whose texts still have what the leader's switch has ended
 
 	// witness is a member whose entry names the current job, and status is its status at the leader. Both are zero if
 	// there is no job. lost is why there is no status, as when the checkpoint is damaged.
@@ -87,6 +88,9 @@ func (s *Session) loadDataflow(ctx context.Context, engine Materializer, e *cata
 		for _, m := range listed {
 			if other := memberOf(m.Name); other != nil {
 				stored[m.Name] = other.Thawed(first)
+				if stored[m.Name] != other {
+					d.thawed = append(d.thawed, m.Name)
+				}
 			}
 		}
 		if first != nil && first.Materialized.Dataflow.Generation == d.was.Generation {
@@ -224,6 +228,7 @@ func (s *Session) applyChange(statement context.Context, engine Materializer, d 
 	checkpoint, err := s.stop(ctx, engine, d)
 	if err == nil {
 		d.keepRows(ctx, engine)
+		d.settleDetached(checkpoint)
 	}
 	if err == nil && d.start {
 		id, err = s.startDataflow(ctx, d, job, checkpoint)
@@ -262,7 +267,15 @@ func (s *Session) lock(d *dataflow) error {
 			return err
 		}
 	}
-	return s.setLock(d, time.Now().Add(lockTime))
+	if err := s.setLock(d, time.Now().Add(lockTime)); err != nil {
+		return err
+	}
+	for _, name := range d.thawed { // beside a first member of the next generation, they would get their previous rows back
+		if err := s.put(d, d.stored[name], *d.stored[name].Materialized); err != nil {
+			return s.abandon(d, unchanged{err})
+		}
+	}
+	return nil
 }
 
 func (s *Session) setLock(d *dataflow, until time.Time) error {

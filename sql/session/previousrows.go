@@ -15,13 +15,16 @@ const switchPatience, switchPause = 30 * time.Second, 100 * time.Millisecond
 
 // lastRows returns the rows that queries get of a stored table whose job has been stopped; nil if it has no complete ones.
 func lastRows(ctx context.Context, engine Materializer, e *catalog.Entry) *catalog.Previous {
-	if p := e.Materialized.Previous; p != nil {
-		return new(*p)
-	} else if e.Materialized.External {
+	if e.Materialized.External {
 		return nil
 	}
 	status, err := awaitEnd(ctx, engine, e, cleanupTime)
-	if err != nil || status.Running || status.Location == "" || status.Filling != "" { // queries then wait for the new rows
+	switch p := e.Materialized.Previous; {
+	case err != nil: // previous rows that are lost would keep the leader from switching
+		return nil
+	case p != nil:
+		return new(*p)
+	case status.Running || status.Location == "" || status.Filling != "": // queries then wait for the new rows
 		return nil
 	}
 	return e.RowsAt(status.Location)
@@ -65,6 +68,19 @@ func (d *dataflow) keepRows(ctx context.Context, engine Materializer) {
 	}
 }
 
+// settleDetached makes the members that leave the job name the one with their checkpoint. The stopped job may have completed
+// none, and its record, which says where it has started, is not kept for ever.
+func (d *dataflow) settleDetached(checkpoint string) {
+	for _, member := range d.Members {
+		e, was := d.tables[member.Name], d.was.Member(member.Name)
+		m := *e.Materialized
+		m.Jobs = jobsHolding(m.Jobs, checkpoint)
+		if member.Detached && was != nil && !was.Detached && len(m.Jobs) > 0 {
+			d.tables[member.Name] = e.With(m)
+		}
+	}
+}
+
 // awaitSwitch waits until queries get the new rows of a table, so that the next statement does. It warns if they do not.
 func (s *Session) awaitSwitch(ctx context.Context, engine Materializer, path []string) {
 	for began := time.Now(); ; {
@@ -95,6 +111,10 @@ func isSwitching(e *catalog.Entry, all catalog.Tables) bool {
 	d := e.Materialized.Dataflow
 	return e.Materialized.Previous != nil || d != nil && slices.ContainsFunc(d.Members, func(m catalog.Member) bool {
 		other := all.ByName[m.Name]
-		return other != nil && other.Materialized.Dataflow != nil && other.Materialized.Dataflow.Frozen
+		if other == nil || other.Materialized.Dataflow == nil {
+			return false
+		}
+		own := other.Materialized.Dataflow
+		return own.Frozen || own.Locker == "" && time.Now().Before(own.Locked) // only statements have a Locker
 	})
 }

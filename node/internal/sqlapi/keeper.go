@@ -13,8 +13,10 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
 )
@@ -63,7 +65,7 @@ func (a *Cluster) keepTables(spawn func(func())) {
 	if a.Leading() == nil {
 		objects, _ = a.Objects(a.Ctx) // every SQL statement reports that failure
 	}
-	k, current := &a.keeper, map[any]bool{}
+	k, current, attached := &a.keeper, map[any]bool{}, map[any]bool{}
 	if objects == nil || k.leadsSince.Load() == 0 {
 		k.leadsSince.Store(time.Now().UnixMilli())
 	}
@@ -92,16 +94,17 @@ func (a *Cluster) keepTables(spawn func(func())) {
 	}
 	for _, e := range k.entries {
 		if e.table != nil {
-			current[e.table.Materialized.Job()] = true
+			job := e.table.Materialized.Job()
+			current[job], attached[job] = true, attached[job] || e.table.IsAttached()
 		}
 	}
 	for job := range current { // the first step may meet a statement that has written only some entries
 		_, before := k.seen.Load(job)
 		k.seen.Store(job, before)
 	}
-	for _, byJob := range []*sync.Map{&k.shared, &k.seen, &k.idle} {
+	for byJob, kept := range map[*sync.Map]map[any]bool{&k.shared: attached, &k.seen: current, &k.idle: attached} {
 		for job := range byJob.Range {
-			if !current[job] && objects != nil {
+			if !kept[job] && objects != nil {
 				byJob.Delete(job)
 			}
 		}
@@ -214,21 +217,53 @@ func (a *Cluster) restartWithout(g group, j web.Job) error {
 		}
 	}
 	cfg := a.sqlSession(ctx, own)
-	cfg.Store = checkedStore{cfg.Store, g.flow().ID, check}
-	return session.New(cfg).DetachFailed(ctx, g[0].table.Name(), j.ID, failure.Task, secret.Scrub(failure.Cause))
+	cfg.Store = checkedStore{cfg.Store, g.flow(), check}
+	if a.Access.Guard != nil {
+		cfg.Engine = repeatingEngine{cfg.Engine.(*sqlengine.Cluster), j.Config.Params["script"]}
+	}
+	cause := strings.ToValidUTF8(secret.Scrub(failure.Cause), "?") // it may quote a row, and the catalog is sent as JSON
+	return session.New(cfg).DetachFailed(ctx, g[0].table.Name(), j.ID, failure.Task, cause)
+}
+
+// repeatingEngine starts only jobs whose statements are all in a script. A restart takes the current options of its inputs,
+// such as a host that gets a password, and others than the job's owner may have changed those.
+type repeatingEngine struct {
+	*sqlengine.Cluster
+	script string // with its secrets hidden
+}
+
+// Start implements session.Engine.
+func (e repeatingEngine) Start(ctx context.Context, j session.Job) (session.Execution, error) {
+	if !repeats(j.Script, e.script) {
+		return nil, errors.Join(session.ErrNotDetachable, errors.New("one of its inputs has been altered since its owner started it"))
+	}
+	return e.Cluster.Start(ctx, j)
+}
+
+// repeats reports whether all statements of a script are in an earlier one, apart from the secrets that are written in them.
+func repeats(script, earlier string) bool {
+	before, err := parser.ParseTolerant(earlier)
+	now, bad := parser.ParseTolerant(script)
+	known := map[string]bool{}
+	for _, p := range before {
+		known[secret.Hide("", p.Text)] = true
+	}
+	return err == nil && bad == nil && !slices.ContainsFunc(now, func(p parser.Parsed) bool { return !known[secret.Hide("", p.Text)] })
 }
 
 // checkedStore is a catalog that fails if check refuses a member of a dataflow.
 type checkedStore struct {
 	catalog.Store
-	dataflow string
+	dataflow *catalog.Dataflow
 	check    func(key, text string) error
 }
 
 func (c checkedStore) Load(under string) (map[string]string, error) {
 	all, err := c.Store.Load(under)
 	for key, text := range all {
-		if e := catalog.Continuous(key, text); e != nil && e.Materialized.Dataflow != nil && e.Materialized.Dataflow.ID == c.dataflow {
+		// The name decides, as the text is what is in doubt.
+		name, isTable := strings.CutPrefix(strings.ReplaceAll(key, "\x00", "."), "table.")
+		if isTable && c.dataflow.Member(name) != nil {
 			err = cmp.Or(err, c.check(key, text))
 		}
 	}

@@ -34,10 +34,17 @@ func (g group) awaitsSwitch() bool {
 // switchRows removes the previous rows of a job's tables once all their new ones are complete, and the marks Filled once
 // the sources have caught up.
 func (a *Cluster) switchRows(g group, job string) error {
-	if d := g.flow(); d != nil && time.Now().Before(d.Locked) {
-		return nil
+	previous, streams, caughtUp := false, false, true
+	for _, e := range g {
+		d := e.table.Materialized.Dataflow
+		if d != nil && time.Now().Before(d.Locked) {
+			return nil
+		}
+		previous = previous || d != nil && d.Frozen
 	}
-	previous, streams, caughtUp := g.flow() != nil && g.flow().Frozen, false, true
+	if previous && !g.flow().Frozen { // an interrupted switch has had its effect, whatever the job has done since
+		return a.storeSwitch(g, false)
+	}
 	for _, e := range g.attached() {
 		m := e.table.Materialized
 		if m.Previous == nil && !e.isFilled() {
@@ -62,8 +69,7 @@ func (a *Cluster) switchRows(g group, job string) error {
 			return err
 		}
 	}
-	thawing := slices.ContainsFunc(g, func(e keptEntry) bool { return g.flow() != nil && e.table.Materialized.Dataflow.Frozen })
-	if !previous && !caughtUp && !thawing {
+	if !previous && !caughtUp {
 		return nil
 	}
 	return a.storeSwitch(g, caughtUp)
@@ -133,8 +139,8 @@ func (a *Cluster) storeSwitch(g group, caughtUp bool) (err error) {
 		if m.Dataflow != nil {
 			d := *m.Dataflow
 			d.Frozen, d.Members, d.Locked, d.Locker = false, slices.Clone(d.Members), time.Time{}, ""
-			for k := range d.Members {
-				d.Members[k].Filled = d.Members[k].Filled && !caughtUp
+			for k, member := range d.Members { // the source never catches up in the checkpoint of a detached member
+				d.Members[k].Filled = member.Filled && (!caughtUp || member.Detached)
 			}
 			if i == 0 && len(g) > 1 {
 				d.Locked = time.Now().Add(switchLock).UTC()

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"cmp"
+	"errors"
 	"time"
 
 	"github.com/weirstream/weir/sql/catalog"
@@ -32,7 +33,13 @@ func (l *loader) served(e *catalog.Entry, id, at string) (*version, error) {
 		at = ""
 	}
 	next, err := l.version(e, at)
-	if err != nil {
+	alone := m.Dataflow == nil || len(m.Dataflow.Members) == 1 && m.Previous != nil && m.Previous.Apart
+	if lost, ok := errors.AsType[*lostRows](err); ok && alone && at == "" && m.Previous != nil && lost.version.Location == "" {
+		// The job has ended before its first checkpoint, and has left the records. No other table had state in it.
+		next = lost.version
+		next.Filling = "job " + next.Job + " has not completed a checkpoint with its rows"
+		next.deadlines = []deadline{{why: "job " + next.Job + " is over"}}
+	} else if err != nil {
 		return nil, err
 	}
 	next.columns = m.Earlier[id]
