@@ -155,10 +155,8 @@ func TestOperatePipelineVerify(t *testing.T) {
 	s.verified("public.notes: id = 2 1/1", "public.notes: id = 4 0/1", "public.odd: code = 'it''s' 1/1",
 		"public.pgbench_accounts: aid = 0 1/0", history, "public.shards: id = 3 1/0")
 	s.refused("weir verify bank public.notes", 1, "id = 4: only in the target")
-	s.refused("weir pipeline reload bank public.shard_2", 1, "shares its target")
-	s.unlogged("DELETE FROM shard_2 WHERE id = 3")
-	for _, table := range []string{"'public.<b>odd/name'", "public.notes", "public.pgbench_accounts", "public.pgbench_history"} {
-		s.shell("weir pipeline reload bank " + table)
+	for _, table := range []string{"'<b>odd/name'", "notes", "pgbench_accounts", "pgbench_history", "shard_1"} { // and with it shard_2
+		s.shell("weir pipeline reload bank public." + table)
 	}
 	s.verified()
 }

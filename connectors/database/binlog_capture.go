@@ -60,9 +60,9 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 		f.redefine(capturedTable{tableName: name})
 	}
 	waits := slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.After == nil })
-	if schema := f.at.Captured[id].Definition; schema != nil && (!waits || slices.Contains(f.at.Read, id)) {
+	if schema := f.at.Captured[id].Definition; schema != nil && (!waits || f.group != "" || slices.Contains(f.at.Read, id)) {
 		f.ctx.Log.Info("a table is read again, because "+reason, "table", name.String())
-		f.hold(EventReload, schema, nil)
+		f.held = append(f.held, event{kind: EventReload, group: f.group, from: &rowOrigin{schema: schema}})
 	}
 	delete(f.decoders, id)
 	f.at.unschedule(id)

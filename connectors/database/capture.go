@@ -65,6 +65,16 @@ type Recopy struct {
 	// ID tells the request from all others of the job and of the jobs whose state it has.
 	ID    string
 	Table TableName
+	// Group may be nil. It returns those of the captured tables that are copied with Table, including that; see Event.Group.
+	Group func(captured []TableName) []TableName
+}
+
+// Tables returns the tables that a request copies again. group is their Event.Group.
+func (r Recopy) Tables(captured []TableName) (all []TableName, group string) {
+	if r.Group == nil || !slices.Contains(captured, r.Table) {
+		return []TableName{r.Table}, ""
+	}
+	return r.Group(captured), r.ID
 }
 
 // TableSchema describes a table at one point of a stream of events. It is never modified.
@@ -150,6 +160,8 @@ type Event struct {
 	Replaces bool
 	// Gone is set in an EventDrop if it is certain that the table was dropped. Otherwise it may still exist, outside of the selection.
 	Gone bool
+	// Group is the ID of the request in the EventReloads of a Recopy with a Group. They follow each other directly.
+	Group string
 	// Time is the commit time of a change that the log reports, and otherwise 0.
 	Time flow.Time
 }
@@ -211,7 +223,7 @@ func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
 	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
 		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
-		record.Whole, record.Gone = e.whole, e.gone
+		record.Whole, record.Gone, record.Group = e.whole, e.gone, e.group
 		if e.from != nil {
 			record.Table = e.from.schema
 		}

@@ -51,17 +51,31 @@ func (f *follower) takeRecopies(reload func(id string) error) (taken bool, _ err
 		if slices.Contains(f.at.Recopies, r.ID) {
 			continue
 		}
-		ids := f.at.capturedIDs()
-		at := slices.IndexFunc(ids, func(id string) bool {
-			t := f.at.Captured[id]
-			return t.Definition != nil && t.Definition.TableName == r.Table
-		})
-		if at < 0 {
-			f.ctx.Log.Warn("a table cannot be copied again, because it is not captured", "table", tableName(r.Table).String())
-		} else if err := reload(ids[at]); err != nil {
+		if err := f.takeRecopy(r, reload); err != nil {
 			return false, err
 		}
 		f.at.Recopies, taken = append(slices.Clip(f.at.Recopies), r.ID), true
 	}
 	return taken, nil
+}
+
+func (f *follower) takeRecopy(r Recopy, reload func(id string) error) error {
+	var captured []TableName
+	ids := map[TableName]string{}
+	for _, id := range f.at.capturedIDs() {
+		if d := f.at.Captured[id].Definition; d != nil && ids[d.TableName] == "" {
+			captured, ids[d.TableName] = append(captured, d.TableName), id
+		}
+	}
+	var names []TableName
+	names, f.group = r.Tables(captured)
+	defer func() { f.group = "" }()
+	for _, name := range names {
+		if ids[name] == "" {
+			f.ctx.Log.Warn("a table cannot be copied again, because it is not captured", "table", tableName(name).String())
+		} else if err := reload(ids[name]); err != nil {
+			return err
+		}
+	}
+	return nil
 }

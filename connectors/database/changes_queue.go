@@ -23,6 +23,7 @@ type event struct {
 	whole    bool      // see Event
 	replaces bool      // see Event
 	gone     bool      // see Event
+	group    string    // see Event
 	row      []*string // the selection's columns. Only Capture has a deleted row in before instead.
 	before   []*string
 	// batch has several rows of a snapshot, and row then only the key of the last.

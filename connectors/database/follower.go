@@ -34,6 +34,7 @@ type follower struct {
 
 	paced    time.Duration            // when, on the monotonic clock, the limits allow for the pages read so far
 	requests atomic.Pointer[[]Recopy] // nil while all are known to be taken up
+	group    string                   // the Event.Group of the request that is being taken up
 }
 
 // another returns a follower that serves only the queries of another connection.

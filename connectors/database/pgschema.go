@@ -328,7 +328,7 @@ func printsAlike(a, b uint64) bool {
 // reload voids the rows of a table, and schedules a snapshot for when the log has reached now. Until then its changes are skipped.
 func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now uint64) {
 	f.ctx.Log.Info("a table is read again, because "+reason, "table", t.String())
-	f.push(event{kind: EventReload, from: &rowOrigin{schema: emitted}})
+	f.push(event{kind: EventReload, group: f.group, from: &rowOrigin{schema: emitted}})
 	f.at.unschedule(t.id())
 	f.schedule(t, snapshot{NotBefore: now})
 	t.reloading = true

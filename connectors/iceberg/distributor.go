@@ -55,6 +55,8 @@ func (d *distributor) Open(ctx *operators.Context) (err error) {
 		err := d.take(b)
 		if errors.As(err, &refusal{}) {
 			err = d.stop(b.Table, err)
+		} else if err == nil && b.Kind != replica.Rows {
+			err = d.stopBroken()
 		}
 		if err != nil {
 			ctx.Fail(err)
@@ -84,13 +86,42 @@ func (d *distributor) Close() error {
 
 func (d *distributor) stop(source *replica.Table, reason error) error {
 	delete(d.feeds, source.ID)
-	return d.stops.Stop(source, reason)
+	if err := d.stops.Stop(source, reason); err != nil {
+		return err
+	}
+	d.abandon(source)
+	return d.stopBroken()
+}
+
+func (d *distributor) abandon(source *replica.Table) {
+	for _, t := range d.targets {
+		t.Abandon(source)
+	}
+	d.encoded = nil
+}
+
+// stopBroken stops the sources of the targets whose new copies cannot be completed.
+func (d *distributor) stopBroken() error {
+	for _, t := range d.targets {
+		if t.Broken == "" {
+			continue
+		}
+		for id, name := range t.Names {
+			if !d.stops.Stopped(id) { // stop goes on with the others
+				return d.stop(&replica.Table{ID: id, Source: name}, d.tableOf(t.Name).failure(errors.New(t.Broken)))
+			}
+		}
+	}
+	return nil
 }
 
 func (d *distributor) take(b *replica.Batch) error {
 	switch {
 	case b.Kind == replica.Drop:
 		return d.drop(b.Table)
+	case b.Kind == replica.Halt:
+		d.abandon(b.Table)
+		return nil
 	case b.Kind == replica.Schema, b.Kind == replica.Reload:
 		return d.announce(b)
 	case d.feeds[b.Table.ID] == nil: // a restored source may report a change before it announces the table
@@ -99,6 +130,9 @@ func (d *distributor) take(b *replica.Batch) error {
 		}
 	}
 	for _, f := range d.feeds[b.Table.ID] {
+		if err := f.target.Writable(f.target.Names); err != nil {
+			return d.tableOf(f.target.Name).failure(refusal{err})
+		}
 		err := d.confirm(f.target, b)
 		switch t := f.target; {
 		case err != nil:
@@ -106,15 +140,27 @@ func (d *distributor) take(b *replica.Batch) error {
 			err = d.distribute(f, &b.Rows)
 		case b.Kind == replica.Truncate:
 			err = d.truncate(f, b)
-		case b.Kind == replica.SnapshotEnd && t.Copying != nil && *t.Copying == b.Table.ID:
-			t.Copying, d.encoded = nil, nil
-			d.broadcast(&f.route, piece{Kind: endPiece})
+		case b.Kind == replica.SnapshotEnd && t.Copying != nil:
+			d.endSnapshot(f)
 		}
 		if err != nil {
 			return d.tableOf(f.target.Name).failure(err)
 		}
 	}
 	return nil
+}
+
+// endSnapshot publishes the new copy of a target, unless that awaits another source.
+func (d *distributor) endSnapshot(f *feed) {
+	t := f.target
+	complete := *t.Copying == f.source.ID
+	if len(t.Awaited) > 0 {
+		complete = t.SnapshotEnded(f.source.ID)
+	}
+	if d.encoded = nil; complete {
+		t.Copying = nil
+		d.broadcast(&f.route, piece{Kind: endPiece})
+	}
 }
 
 // confirm loads a restored target before the writers do, which cannot stop a table if it was dropped meanwhile.
@@ -226,7 +272,7 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Sources)) { // the other sources of the target
 		at := slices.IndexFunc(d.feeds[id], func(other *feed) bool { return other.target == t })
-		if at >= 0 && id != source.ID {
+		if at >= 0 && id != source.ID && !slices.Contains(t.Due, id) {
 			if d.feeds[id][at], err = newFeed(t, d.feeds[id][at].source); err != nil {
 				return nil, err
 			}
@@ -265,6 +311,13 @@ func (d *distributor) warner(t *target) func(string) {
 // join decides whether the rows that follow a batch take the place of those that its target has. It returns the pieces that say so.
 func (d *distributor) join(t *target, b *replica.Batch) (pieces []pieceKind, err error) {
 	source, warn := b.Table, d.warner(t)
+	switch begins, joins, err := t.Regroup(b, warn); {
+	case err != nil, joins:
+		return nil, err
+	case begins:
+		t.Copying = &source.ID
+		return []pieceKind{copyPiece}, nil
+	}
 	isNew, copied := t.Sources[source.ID] == nil, b.Kind == replica.Reload
 	var emptied bool
 	left, returns := t.Left[source.Source]
@@ -285,7 +338,7 @@ func (d *distributor) join(t *target, b *replica.Batch) (pieces []pieceKind, err
 	case copied:
 		t.Copying = &source.ID
 		return []pieceKind{copyPiece}, nil
-	case isNew && t.Copying != nil && t.Sources[*t.Copying] == nil:
+	case isNew && t.Copying != nil && t.Sources[*t.Copying] == nil && len(t.Awaited) == 0:
 		warn("the source of a new copy was dropped before its end; the rows of " + source.Source + " replace those of the table")
 		t.Copying = nil
 		return []pieceKind{truncatePiece, endPiece}, nil

@@ -161,6 +161,22 @@ func (f *captureFollower) hold(kind database.EventKind, name string) {
 	f.held = append(f.held, database.Event{Kind: kind, Table: f.schemas[name]})
 }
 
+func (f *captureFollower) recopy(r database.Recopy) {
+	var captured []database.TableName
+	for _, name := range slices.Sorted(maps.Keys(f.schemas)) {
+		captured = append(captured, f.schemas[name].TableName)
+	}
+	tables, group := r.Tables(captured)
+	for _, table := range tables {
+		if name := table.Schema + "." + table.Name; f.schemas[name] == nil {
+			f.log.Warn("a collection cannot be copied again, because it is not captured", "collection", name)
+		} else {
+			f.held = append(f.held, database.Event{Kind: database.EventReload, Table: f.schemas[name], Group: group})
+			f.schedule(name)
+		}
+	}
+}
+
 // define emits a new name: that of a new collection if previous is nil.
 func (f *captureFollower) define(name string, previous *database.TableSchema) {
 	id := f.state.LastID + 1
@@ -332,12 +348,7 @@ func (f *captureFollower) afterPage(quiet bool) error {
 			continue
 		}
 		f.state.Recopies, changed = append(slices.Clip(f.state.Recopies), r.ID), true
-		if name := r.Table.Schema + "." + r.Table.Name; f.schemas[name] == nil {
-			f.log.Warn("a collection cannot be copied again, because it is not captured", "collection", name)
-		} else {
-			f.hold(database.EventReload, name)
-			f.schedule(name)
-		}
+		f.recopy(r)
 	}
 	if f.state.Behind && len(f.at.Snapshot) == 0 && f.state.reached(f.state.Horizon) {
 		f.state.Behind, f.held = false, append(f.held, database.Event{Kind: database.EventConsistent})

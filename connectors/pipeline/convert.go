@@ -72,6 +72,8 @@ func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 func (c *converter) stop(t *replica.Table, reason error) {
 	if err := c.stops.Stop(t, reason); err != nil {
 		c.ctx.Fail(err)
+	} else if c.keepsTables() {
+		c.emit(&replica.Batch{Kind: replica.Halt, Table: &replica.Table{ID: t.ID, Source: t.Source}}, flow.MinTime)
 	}
 }
 
@@ -178,7 +180,7 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	t, err := c.rowsOf(e)
 	switch {
 	case err == nil:
-		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: t.Table}, flow.MinTime)
+		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table}, flow.MinTime)
 		c.noteRename(e, t.mappedTable)
 	case kind == replica.Drop: // the sink may know it from an earlier attempt
 		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: c.nameOf(e.Table)}, flow.MinTime)

@@ -159,6 +159,26 @@ func TestSelectionAndRoutes(t *testing.T) {
 	}
 }
 
+func TestReloadIncludesTablesThatShareTargets(t *testing.T) {
+	const routes = "route: [{source-table: 'public.(a|b)', sink-table: x.one}, {source-table: 'public.(b|c)', sink-table: x.two}]\n"
+	var all []database.TableName
+	for _, name := range strings.Fields("a b c d") {
+		all = append(all, database.TableName{Schema: "public", Name: name})
+	}
+	for text, want := range map[string][]database.TableName{valid: all[:3], onlySource + "sink: {type: values}\n": all[:1]} {
+		p, err := Parse("p.yaml", text+routes)
+		if err == nil {
+			err = p.Reload("id", "public.a")
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := p.reloads[0].Tables(all); !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}
+
 func TestExcludedChanges(t *testing.T) {
 	for text, want := range map[string]string{
 		valid: "[drop.table truncate.table]",

@@ -19,6 +19,12 @@ type sink interface {
 	describe(ctx context.Context, name replica.Name) (string, error)
 }
 
+// keepsTables reports whether the targets are tables, whose rows a new copy replaces.
+func (d *definition) keepsTables() bool {
+	_, keeps := d.sink.(replica.TargetReader)
+	return keeps
+}
+
 func (d *definition) readSink(k *keys) {
 	switch kind := k.required("type"); kind {
 	case "iceberg":

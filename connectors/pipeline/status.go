@@ -46,25 +46,7 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 	}
 	d := p.outline()
 	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress.Tables, stops)
-	if _, keepsTables := d.sink.(replica.TargetReader); keepsTables {
-		s.Merged = mergedTables(s.Tables)
-	}
 	return s, nil
-}
-
-func mergedTables(all []cdcreport.Table) (names []string) {
-	sources := map[string]int{}
-	for _, t := range all {
-		for _, target := range t.Targets {
-			sources[target]++
-		}
-	}
-	for _, t := range all {
-		if slices.ContainsFunc(t.Targets, func(target string) bool { return sources[target] > 1 }) {
-			names = append(names, t.Name)
-		}
-	}
-	return names
 }
 
 // tablesOf joins what the source and the other operators know. A table that has stopped at its Drop is no longer among the source's.
@@ -151,7 +133,7 @@ func eachItem(list []byte, visit func(item []byte) error) error {
 }
 
 // Reload asks the job that Job returns to copy a table again, unless the checkpoint that it restores has a request with this ID. The
-// table is named as in a route.
+// table is named as in a route. The tables that share a target with it are copied too.
 func (p *Pipeline) Reload(id, table string) error {
 	d, before := p.outline(), len(p.reloads)
 	for i := range table { // a name may contain dots
@@ -160,7 +142,11 @@ func (p *Pipeline) Reload(id, table string) error {
 			if d.tableID(name) != table || !d.capture.Filter(name) {
 				continue
 			}
-			p.reloads = append(p.reloads, database.Recopy{ID: id + strings.Repeat("+", len(p.reloads)-before), Table: name})
+			r := database.Recopy{ID: id + strings.Repeat("+", len(p.reloads)-before), Table: name}
+			if d.keepsTables() {
+				r.Group = func(captured []database.TableName) []database.TableName { return d.sharing(name, captured) }
+			}
+			p.reloads = append(p.reloads, r)
 		}
 	}
 	if len(p.reloads) == before {
@@ -168,6 +154,29 @@ func (p *Pipeline) Reload(id, table string) error {
 		return fmt.Errorf("the pipeline does not select the table %.200s; a name has the form %s", table, example)
 	}
 	return nil
+}
+
+// sharing returns a table, and those of all that share a target with it or with another of the result.
+func (d *definition) sharing(table database.TableName, all []database.TableName) []database.TableName {
+	sources, targets := map[replica.Name][]database.TableName{}, map[database.TableName][]replica.Name{}
+	for _, name := range all {
+		targets[name], _ = d.targets(name) // without a route it shares nothing
+		for _, target := range targets[name] {
+			sources[target] = append(sources[target], name)
+		}
+	}
+	group, found := []database.TableName{table}, map[database.TableName]bool{table: true}
+	for i := 0; i < len(group); i++ {
+		for _, target := range targets[group[i]] {
+			for _, name := range sources[target] {
+				if !found[name] {
+					group, found[name] = append(group, name), true
+				}
+			}
+			delete(sources, target)
+		}
+	}
+	return group
 }
 
 // Leftovers says what the pipeline keeps on its source when its job has ended, and how to remove that. It is empty for nothing.

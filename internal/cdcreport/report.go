@@ -10,8 +10,6 @@ type Status struct {
 	Tables  []Table
 	// Reloads has the IDs of the requests that the source has taken up.
 	Reloads []string
-	// Merged names the tables whose rows share a target with those of another. A sink cannot replace them alone.
-	Merged []string
 	// Position is the state of the source, and Uncommitted has a hash of each committable that the sink holds.
 	Position    []byte
 	Uncommitted []uint64

@@ -65,11 +65,11 @@ func (p *planner) named(name replica.Name) *target {
 	return nil
 }
 
-// announce binds a source table to its targets, and alters those. reloads says that a new copy begins.
-func (p *planner) announce(source *replica.Table, reloads bool) error {
-	names, err := p.reroute(source, reloads)
+// announce binds the source table of a batch to its targets, and alters those. For a Reload it begins a new copy.
+func (p *planner) announce(b *replica.Batch) error {
+	names, err := p.reroute(b.Table, b.Kind == replica.Reload)
 	for i := 0; err == nil && i < len(names); i++ {
-		if err = p.bind(source, names[i], reloads); err != nil {
+		if err = p.bind(b, names[i]); err != nil {
 			err = fmt.Errorf("%s: %w", names[i], err)
 		}
 	}
@@ -145,8 +145,8 @@ func (p *planner) rename(t *target, name replica.Name) {
 	s.From, s.Table, s.Copy, t.Name = t.Name, name, false, name
 }
 
-func (p *planner) bind(source *replica.Table, name replica.Name, reloads bool) error {
-	t := p.named(name)
+func (p *planner) bind(b *replica.Batch, name replica.Name) error {
+	source, reloads, t := b.Table, b.Kind == replica.Reload, p.named(name)
 	if t != nil && t.superseded(source) {
 		if p.options.Behavior == replica.Ignore || p.options.Behavior == replica.Exception {
 			return fmt.Errorf("it has the rows of the table that was named %s before; let schema.change.behavior rename it", source.Source)
@@ -155,16 +155,13 @@ func (p *planner) bind(source *replica.Table, name replica.Name, reloads bool) e
 		t = nil
 	}
 	if t == nil {
-		return p.create(source, name, reloads)
+		return p.create(b, name)
 	}
 	if !reloads && t.Sources[source.ID].Matches(source) && !t.Sources[source.ID].Behind(p.options.Policy) {
 		return nil
 	}
 	next := t.Clone()
-	truncates, err := next.Join(source, p.options.Policy, p.warn)
-	if err == nil && reloads {
-		_, err = next.Empty(&replica.Batch{Kind: replica.Reload, Table: source}, p.options.Policy, p.warn)
-	}
+	truncates, copies, err := p.join(next, b)
 	if err != nil {
 		return err
 	}
@@ -175,7 +172,7 @@ func (p *planner) bind(source *replica.Table, name replica.Name, reloads bool) e
 	rekeyed := !slices.Equal(t.Key, next.Key)
 	reshapes := len(edits) > 0 || rekeyed
 	switch {
-	case reloads, next.Emptied && t.copying() && reshapes:
+	case copies, next.Emptied && t.copying() && reshapes:
 		t.Layout = *next
 		p.beginCopy(t, reshapes)
 	case rekeyed, next.Emptied && slices.ContainsFunc(edits, t.replaces):
@@ -193,12 +190,25 @@ func (p *planner) bind(source *replica.Table, name replica.Name, reloads bool) e
 	return nil
 }
 
+// join reports whether the rows of a target are deleted before those that follow a batch, and whether these begin a new copy.
+func (p *planner) join(l *replica.Layout, b *replica.Batch) (truncates, copies bool, err error) {
+	begins, joins, err := l.Regroup(b, p.warn)
+	if err != nil || begins || joins {
+		return false, begins, err
+	}
+	if truncates, err = l.Join(b.Table, p.options.Policy, p.warn); err == nil && b.Kind == replica.Reload {
+		copies, err = l.Empty(b, p.options.Policy, p.warn)
+	}
+	return truncates, copies, err
+}
+
 // replaces reports whether an edit drops a field that identifies rows, or the only one, so that the table cannot be altered.
 func (t *target) replaces(e replica.Edit) bool {
 	return e.Change == replica.DropColumn && (slices.Contains(t.Key, e.Field.ID) || len(t.Fields) == 1)
 }
 
-func (p *planner) create(source *replica.Table, name replica.Name, reloads bool) error {
+func (p *planner) create(b *replica.Batch, name replica.Name) error {
+	source := b.Table
 	t := &target{ID: p.version, Name: name, Names: map[uint64]string{source.ID: source.Source}}
 	for _, c := range source.Columns {
 		f, err := rules{}.NewField(c.Field, &t.LastID)
@@ -212,11 +222,11 @@ func (p *planner) create(source *replica.Table, name replica.Name, reloads bool)
 	}
 	p.targets = append(p.targets, t)
 	p.step(Create, t)
-	if reloads {
-		t.Emptied = true
+	_, copies, err := p.join(&t.Layout, b)
+	if copies {
 		p.beginCopy(t, false)
 	}
-	return nil
+	return err
 }
 
 // alter appends a step for each edit, with the fields that it leaves.
@@ -271,11 +281,11 @@ func (p *planner) truncate(b *replica.Batch) error {
 
 // leave ends a source's part in a target. A copy that is under way stays unfinished, and the next source of the target continues it.
 func (p *planner) leave(t *target, source *replica.Table) {
-	if !t.Reshaped {
+	t.Leave(source)
+	if !t.Reshaped && len(t.Awaited) == 0 {
 		p.abandonCopy(t)
 		t.Emptied = false
 	}
-	t.Leave(source)
 	delete(t.Names, source.ID)
 }
 

@@ -124,7 +124,7 @@ func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
 		return err
 	}
 	id := b.Table.ID
-	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows {
+	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows && f.writable() == nil {
 		return w.hold(f, &b.Rows)
 	}
 	if err := w.flush(); err != nil {
@@ -132,11 +132,50 @@ func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
 	}
 	w.state.Targets = nil
 	if err := w.plan(b); err != nil {
-		delete(w.feeds, id)
-		return w.stops.Stop(b.Table, err)
+		return w.stop(b.Table, err)
 	}
 	if b.Kind == replica.Rows {
 		return w.hold(w.feeds[id], &b.Rows)
+	}
+	return w.stopBroken()
+}
+
+func (f *feed) writable() error {
+	for _, t := range f.targets {
+		if err := t.Writable(t.Names); err != nil {
+			return fmt.Errorf("%s: %w", t.Name, err)
+		}
+	}
+	return nil
+}
+
+func (w *writer) stop(source *replica.Table, reason error) error {
+	delete(w.feeds, source.ID)
+	if err := w.stops.Stop(source, reason); err != nil {
+		return err
+	}
+	w.abandon(source)
+	return w.stopBroken()
+}
+
+func (w *writer) abandon(source *replica.Table) {
+	for _, t := range w.targets {
+		t.Abandon(source)
+	}
+	w.state.Targets = nil
+}
+
+// stopBroken stops the sources of the targets whose new copies cannot be completed.
+func (w *writer) stopBroken() error {
+	for _, t := range w.targets {
+		if t.Broken == "" {
+			continue
+		}
+		for id, name := range t.Names {
+			if !w.stops.Stopped(id) { // stop goes on with the others
+				return w.stop(&replica.Table{ID: id, Source: name}, fmt.Errorf("%s: %s", t.Name, t.Broken))
+			}
+		}
 	}
 	return nil
 }
@@ -147,20 +186,32 @@ func (w *writer) plan(b *replica.Batch) error {
 		delete(w.feeds, id)
 		return w.drop(b.Table, b.Gone)
 	}
+	if b.Kind == replica.Halt {
+		w.abandon(b.Table)
+		return nil
+	}
 	// A restored source may report a change before it announces the table.
 	if w.feeds[id] == nil || b.Kind == replica.Schema || b.Kind == replica.Reload {
-		if err := w.announce(b.Table, b.Kind == replica.Reload); err != nil {
+		if err := w.announce(b); err != nil {
 			return err
 		}
 		ts := b.Table.Types()
 		w.feeds[id] = &feed{source: id, types: ts, forms: column.Forms(ts), targets: w.targetsOf(id)}
+	}
+	if b.Kind == replica.Schema || b.Kind == replica.Reload {
+		return nil
+	}
+	if err := w.feeds[id].writable(); err != nil {
+		return err
 	}
 	switch b.Kind {
 	case replica.Truncate:
 		return w.truncate(b)
 	case replica.SnapshotEnd:
 		for _, t := range w.feeds[id].targets {
-			w.swap(t)
+			if t.SnapshotEnded(id) {
+				w.swap(t)
+			}
 		}
 	}
 	return nil
@@ -259,11 +310,15 @@ func (w *writer) Committed([][]byte) {
 	for _, t := range w.targets {
 		if stop := p.Stopped[t.ID]; stop != nil && !stop.Resumed && stop.Version >= t.Copied {
 			for _, id := range slices.Sorted(maps.Keys(t.Names)) {
-				// It returns no error: where the job must fail instead, the committer has stopped no target.
-				_ = w.stops.Stop(&replica.Table{ID: id, Source: t.Names[id]}, errors.New(stop.Reason))
+				if source := (&replica.Table{ID: id, Source: t.Names[id]}); !w.stops.Stopped(id) {
+					// It returns no error: where the job must fail instead, the committer has stopped no target.
+					_ = w.stops.Stop(source, errors.New(stop.Reason))
+					w.abandon(source)
+				}
 			}
 		}
 	}
+	_ = w.stopBroken() // likewise: only a stop or a Drop breaks a copy, and those have been followed up
 }
 
 func (w *writer) Close() error { return w.store.Close() }

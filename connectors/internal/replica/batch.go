@@ -69,13 +69,18 @@ const (
 	Drop
 	// SnapshotEnd follows the last row of a snapshot of the table. After a Reload, the sink now has a row for each of the source's.
 	SnapshotEnd
+	// Halt says that an earlier operator has stopped the table, so no SnapshotEnd will follow. Its Table has only ID and Source. Only a
+	// sink that is a TargetReader gets it.
+	Halt
 )
 
 // Batch is some rows of a table, or a change of it.
 type Batch struct {
 	Kind Kind
 	// Gone is set in a Drop if the source is certain that the table was dropped. Without that, no sink may delete its rows.
-	Gone  bool
+	Gone bool
+	// Group is set in the Reloads of tables that are copied again together, because they share targets. They follow each other directly.
+	Group string
 	Table *Table
 	Rows  column.Batch
 }
@@ -119,7 +124,7 @@ func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
 	if b.Gone {
 		kind |= goneBit
 	}
-	return column.Codec{}.Append(AppendText(append(buf, kind), string(table)), &b.Rows)
+	return column.Codec{}.Append(AppendText(AppendText(append(buf, kind), string(table)), b.Group), &b.Rows)
 }
 
 // Read implements flow.Codec.
@@ -131,6 +136,9 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	table, buf, err := ReadText(buf[1:])
 	if err == nil {
 		err = json.Unmarshal([]byte(table), &b.Table)
+	}
+	if err == nil {
+		b.Group, buf, err = ReadText(buf)
 	}
 	if err != nil {
 		return nil, err

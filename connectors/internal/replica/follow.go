@@ -43,7 +43,7 @@ func (l *Layout) Follow(source *Table, rules TypeRules, p Policy, warn func(stri
 		f.Sources = map[uint64]*Mapping{}
 	}
 	f.Merged = f.Merged || f.old == nil && len(f.Sources) > 0
-	f.Emptied = f.Emptied && !f.Merged
+	f.Emptied = f.Emptied && (!f.Merged || len(f.Due) > 0) // the first source of a group shapes its copy
 	if err := f.mapColumns(); err != nil {
 		return nil, err
 	}
@@ -57,6 +57,7 @@ func (l *Layout) Follow(source *Table, rules TypeRules, p Policy, warn func(stri
 	if f.Merged && !l.Merged && len(f.Key) > 0 {
 		warn(source.Source + " shares its target with other tables; their rows replace and delete each other if their keys are equal")
 	}
+	f.forgetOutdated()
 	*l = *f.Layout
 	return f.edits, nil
 }
@@ -261,7 +262,7 @@ func (f *follower) addColumn(c Column, added bool) (int, error) {
 	}
 	if c.Initial != nil && f.Merged {
 		return 0, fmt.Errorf("column %s was added to %s with a default, and its older rows cannot be told from those of the other tables that "+
-			"are routed here; route it to a table of its own", c.Name, f.source.Source)
+			"are routed here; a requested copy reads them all", c.Name, f.source.Source)
 	}
 	if at >= 0 { // it has other values
 		f.displace(at)

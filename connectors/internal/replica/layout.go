@@ -42,6 +42,7 @@ type Layout struct {
 	Merged bool `json:"merged,omitempty"`
 	// Emptied means that no row has followed its last truncation. The sink resets it when one does.
 	Emptied bool `json:"emptied,omitempty"`
+	GroupCopy
 }
 
 // Mapping has the columns of a source table, in their order. It is never modified.
@@ -122,6 +123,7 @@ func (l *Layout) Join(source *Table, p Policy, warn func(string)) (bool, error) 
 
 // Leave records that a source no longer feeds the target, which keeps its rows.
 func (l *Layout) Leave(source *Table) {
+	l.Abandon(source)
 	if m := l.Sources[source.ID]; m != nil {
 		l.Vacated = nil
 		for _, c := range m.Columns {
@@ -152,8 +154,8 @@ func (l *Layout) empty(kind Kind, what string, p Policy, warn func(string)) (boo
 		warn(fmt.Sprintf("%s; the target keeps its rows, because %s is not applied", what, TruncateTable))
 		return false, nil
 	case l.Merged:
-		return false, fmt.Errorf("%s, and its rows cannot be told from those of the other tables that are routed here; route it to a table "+
-			"of its own", what)
+		return false, fmt.Errorf("%s, and its rows cannot be told from those of the other tables that are routed here; a requested copy "+
+			"reads them all", what)
 	case !applies:
 		warn(what + "; the target loses the rows that the source no longer has")
 	}

@@ -307,10 +307,6 @@ func (a *pipelines) requestReload(ctx context.Context, id flow.JobID, r cdcrepor
 	if !slices.Contains(names, r.Table) {
 		return web.NotFoundf("the last checkpoint of job %s has no table %.200s%s", id, r.Table, nearest.Hint(r.Table, names, ""))
 	}
-	if slices.Contains(at.Merged, r.Table) { // the sink would stop it
-		return web.Conflictf("%s shares its target with other tables, so its rows cannot be replaced: route it to a target of its own, "+
-			"and upgrade the job with --replace and --reload", r.Table)
-	}
 	p, err := a.fileOf(j)
 	if err != nil {
 		return err

@@ -170,7 +170,23 @@ func (x Target) merged(t *testing.T) {
 	b.Source = "shard.merged"
 	j.Commit(Rows(a, "+1|1"), Rows(b, "+2|4000000000|x"), Rows(a, "+3|3"))
 	j.Stops("cannot be told from those of the other tables", Event(replica.Truncate, a), Rows(b, "+4|4|y"))
-	x.Has(t, "merged", "a=1 id=1", "a=4000000000 b=x id=2", "a=3 id=3", "a=4 b=y id=4")
+	old := []string{"a=1 id=1", "a=4000000000 b=x id=2", "a=3 id=3", "a=4 b=y id=4"}
+	x.Has(t, "merged", old...)
+
+	reload := func(group string) {
+		j.Commit(replica.Batch{Kind: replica.Reload, Group: group, Table: a}, replica.Batch{Kind: replica.Reload, Group: group, Table: b})
+	}
+	reload("halted")
+	j.Stops("src.merged: ", Rows(a, "+5|5"), Event(replica.SnapshotEnd, a), Event(replica.Halt, b))
+	x.Has(t, "merged", old...)
+	a, b = Table(1, "merged", "id:int*", "a:text"), Table(2, "merged", "id:int*", "a:text", "b:text")
+	b.Source = "shard.merged"
+	reload("whole")
+	j.Commit(Rows(a, "+6|f"), Event(replica.SnapshotEnd, a))
+	j.Restart()
+	x.Has(t, "merged", old...)
+	j.Commit(Rows(b, "+7|g|z"), Event(replica.SnapshotEnd, b), Rows(a, "+8|h"))
+	x.Has(t, "merged", "a=f id=6", "a=g b=z id=7", "a=h id=8")
 }
 
 // existing starts pipelines on the tables of earlier ones.
