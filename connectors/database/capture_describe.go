@@ -104,24 +104,30 @@ func (f *pgFollower) rightsProblems(ctx context.Context, c *pgCatalog) (problems
 		secured[toNumber(row[0])], publishable[toNumber(row[0])] = isTrue(row[1]), isTrue(row[2])
 		return true
 	})
+	// No advice publishes a table with another problem than its grants: without a replica identity, it would then refuse updates.
+	fit := slices.DeleteFunc(slices.Clone(c.tables), func(t *pgTable) bool {
+		granted := *t
+		granted.readable = true
+		return f.checkTable(&granted) != nil
+	})
 	switch {
 	case f.snapshotOnly:
 	case c.hasPublication && !c.complete:
 		problems = append(problems, f.errIncomplete())
-	case !c.hasPublication && slices.ContainsFunc(oids, func(oid uint64) bool { return !publishable[oid] }):
-		problems = append(problems, errors.New("the user may not publish the tables: let their owner run "+f.createStatement(c.tables)))
+	case !c.hasPublication && slices.ContainsFunc(fit, func(t *pgTable) bool { return !publishable[t.OID] }):
+		problems = append(problems, errors.New("the user may not publish the tables: let their owner run "+f.createStatement(fit)))
 	}
 	for _, t := range c.tables {
 		if secured[t.OID] {
 			problems = append(problems, fmt.Errorf("row-level security hides rows of %s: run ALTER ROLE %s BYPASSRLS", t.tableName, f.user()))
 		}
 		switch {
-		case t.published || !c.hasPublication || f.snapshotOnly:
+		case t.published || !c.hasPublication || f.snapshotOnly || !slices.Contains(fit, t):
 		case publishable[t.OID]:
 			problems = append(problems, f.mayPublish(t))
 		default:
 			problems = append(problems, fmt.Errorf("the user may not publish %s: let its owner run ALTER PUBLICATION %s ADD TABLE %s",
-				t.tableName, enclose(`"`, f.Publication), t.quoted(`"`)))
+				t.tableName, enclose(`"`, f.Publication), t.toPublish()))
 		}
 	}
 	return problems, err

@@ -193,7 +193,9 @@ func (m *mirror) dump() (lines []string) {
 		columns := " ORDER BY attnum) FROM pg_attribute WHERE attrelid = $$" + quoted + "$$::regclass AND attnum > 0 AND NOT attisdropped"
 		lines = append(lines, table+" has "+m.column("SELECT string_agg(attname, ','" + columns)[0])
 		values := m.column(`SELECT string_agg(format('CASE WHEN %I IS NULL THEN ''NULL'' ELSE concat(%1$I) END', attname), ', '` + columns)[0]
-		for _, row := range m.column("SELECT concat_ws(',', " + values + ") FROM " + quoted) {
+		own := " WHERE tableoid NOT IN (SELECT inhrelid FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid WHERE NOT relispartition " +
+			"AND inhrelid <> $$" + quoted + "$$::regclass)"
+		for _, row := range m.column("SELECT concat_ws(',', " + values + ") FROM " + quoted + own) {
 			lines = append(lines, table+": "+row)
 		}
 	}

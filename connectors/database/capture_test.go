@@ -99,6 +99,18 @@ var captureCases = map[string]func(c *changeCase){
 			"ALTER TABLE v RENAME TO old; CREATE TABLE v (id INT PRIMARY KEY); INSERT INTO v VALUES (1); INSERT INTO old VALUES ('y')")
 		m.converges()
 	},
+	"inherited": func(c *changeCase) {
+		c.exec("CREATE TABLE child (more INT, PRIMARY KEY (id)) INHERITS (t); INSERT INTO child VALUES (1, 5, 'c', 6), (2, 5, 'c', 6)")
+		m := c.mirror().started()
+		for _, statement := range []string{
+			"UPDATE t SET n = n + 1; DELETE FROM t WHERE id = 2; ALTER TABLE t ADD a INT DEFAULT 3",
+			"CREATE TABLE later (PRIMARY KEY (id)) INHERITS (child); INSERT INTO later (id) VALUES (1); TRUNCATE ONLY t",
+			"ALTER TABLE later NO INHERIT child; INSERT INTO t VALUES (7); DROP TABLE child",
+		} {
+			c.exec(statement)
+			m.converges()
+		}
+	},
 	"altered_during_snapshot": func(c *changeCase) {
 		c.exec("INSERT INTO t SELECT i, i, '' FROM generate_series(2, 2000) i")
 		m := c.mirror()
@@ -227,6 +239,8 @@ var captureCases = map[string]func(c *changeCase){
 		problems := []string{`ALTER ROLE "guest" REPLICATION`, "typo does not exist", "IDENTITY FULL", "GRANT SELECT", "CREATE PUBLICATION"}
 		if !slices.EqualFunc(plan.Problems, problems, func(err error, words string) bool { return strings.Contains(err.Error(), words) }) {
 			c.t.Errorf("the problems are %q", plan.Problems)
+		} else if advice := plan.Problems[4].Error(); strings.Count(advice, `"public".`) != 2 {
+			c.t.Errorf("the table without a replica identity is to be published: %s", advice)
 		}
 		config.Server, config.Tables = c.config, config.Tables[:2]
 		if plan, err = database.DescribeCapture(context.Background(), config); err != nil || len(plan.Problems) > 0 {

@@ -75,6 +75,22 @@ type pgTable struct {
 
 func (t *pgTable) has(column string) bool { return t.Attributes[column].Number != 0 }
 
+// own names the table for a query, without the rows of the tables that inherit from it.
+func (t *pgTable) own() string {
+	if t.Partitioned {
+		return t.quoted(`"`)
+	}
+	return "ONLY " + t.quoted(`"`)
+}
+
+// toPublish names the table for a publication, without the tables that inherit from it.
+func (t *pgTable) toPublish() string {
+	if t.child != "" {
+		return t.own()
+	}
+	return t.quoted(`"`)
+}
+
 // id is the table's key in logPosition.Captured.
 func (t *pgTable) id() string {
 	switch {
@@ -252,6 +268,10 @@ func (f *pgFollower) readPublication(ctx context.Context, c *pgCatalog) error {
 
 // addMember takes a row of pgTreeQuery.
 func (t *pgTable) addMember(row []*string) {
+	if t.of.capture != nil && isTrue(row[4]) { // for Capture, a child by INHERITS is a table of its own
+		t.child = *row[2]
+		return
+	}
 	if oid := toNumber(row[1]); oid == t.OID {
 		t.Partitioned, t.wholeRows = isTrue(row[8]), isTrue(row[11])
 	} else if t.Partitions = append(t.Partitions, oid); !isTrue(row[8]) {

@@ -104,7 +104,7 @@ func (f *pgFollower) readOldRows(ctx context.Context, t *pgTable) error {
 
 func (f *pgFollower) readBlocks(ctx context.Context, t *pgTable, old *blockProgress, p *snapshotPage) error {
 	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s AND ctid >= '(%s,0)'",
-		t.rowHash(), t.selectList(), t.quoted(`"`), old.isOld(), p.after[0])
+		t.rowHash(), t.selectList(), t.own(), old.isOld(), p.after[0])
 	if p.upTo != nil {
 		text += fmt.Sprintf(" AND ctid < '(%s,0)'", p.upTo[0])
 	}
@@ -122,7 +122,7 @@ func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
 	for _, text := range []string{
 		"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SET LOCAL idle_in_transaction_session_timeout = 0",
-		"LOCK TABLE " + t.quoted(`"`) + " IN ACCESS SHARE MODE",
+		"LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE",
 	} {
 		if _, err := f.query(ctx, text); err != nil {
 			return f.unlessAltered(ctx, t, err)
@@ -170,7 +170,7 @@ func (f *pgFollower) remainingRows(ctx context.Context, t *pgTable) (condition s
 	if old == nil || interrupted {
 		return "TRUE", interrupted, nil
 	}
-	rows, err := f.query(ctx, fmt.Sprintf("SELECT COALESCE(sum(%s), 0) FROM %s WHERE %s", t.rowHash(), t.quoted(`"`), old.isOld()))
+	rows, err := f.query(ctx, fmt.Sprintf("SELECT COALESCE(sum(%s), 0) FROM %s WHERE %s", t.rowHash(), t.own(), old.isOld()))
 	if err != nil {
 		return "", false, err
 	}

@@ -150,7 +150,7 @@ func (f *pgFollower) publishAll(ctx context.Context, c *pgCatalog, tables []*pgT
 		if err := f.mayPublish(t); err != nil {
 			return err
 		}
-		_, err := f.query(ctx, "ALTER PUBLICATION "+enclose(`"`, f.Publication)+" ADD TABLE "+t.quoted(`"`))
+		_, err := f.query(ctx, "ALTER PUBLICATION "+enclose(`"`, f.Publication)+" ADD TABLE "+t.toPublish())
 		for _, same := range c.tables {
 			same.published = same.published || same.OID == t.OID && err == nil
 		}
@@ -171,7 +171,7 @@ func (f *pgFollower) errIncomplete() error {
 func (f *pgFollower) checkTable(t *pgTable) (err error) {
 	logged := !f.snapshotOnly
 	switch {
-	case t.child != "":
+	case t.child != "" && t.of.capture == nil:
 		return fmt.Errorf("the table %s inherits from %s, and its changes are logged separately: make it a partition, "+
 			"or detach it with NO INHERIT", t.child, t.tableName)
 	case t.unlogged != "" && logged:
@@ -209,7 +209,7 @@ func (f *pgFollower) user() string {
 func (f *pgFollower) createStatement(tables []*pgTable) string {
 	var names []string
 	for _, t := range tables {
-		names = append(names, t.quoted(`"`))
+		names = append(names, t.toPublish())
 	}
 	slices.Sort(names)
 	return "CREATE PUBLICATION " + enclose(`"`, f.Publication) + " FOR TABLE " + strings.Join(slices.Compact(names), ", ")
@@ -244,7 +244,7 @@ func (f *pgFollower) mayPublish(t *pgTable) error {
 			"empty the sink, and start the job without its state", t.tableName, f.Publication)
 	case !t.of.byPattern() && t.of.member == "" || f.Publication != f.Slot:
 		return fmt.Errorf("the publication %s does not have the changes of %s: give each job a slot and a publication of its own, "+
-			"or run ALTER PUBLICATION %s ADD TABLE %s", f.Publication, t.tableName, enclose(`"`, f.Publication), t.quoted(`"`))
+			"or run ALTER PUBLICATION %s ADD TABLE %s", f.Publication, t.tableName, enclose(`"`, f.Publication), t.toPublish())
 	}
 	return nil
 }

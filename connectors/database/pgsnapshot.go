@@ -22,7 +22,7 @@ func (t *pgTable) selectList() string {
 
 // selectFrom is a query for the selected columns of a table, up to and including the word WHERE.
 func (t *pgTable) selectFrom() string {
-	return "SELECT " + t.selectList() + " FROM " + t.quoted(`"`) + " WHERE "
+	return "SELECT " + t.selectList() + " FROM " + t.own() + " WHERE "
 }
 
 // keyLists returns the key's columns and their parameters in the order of its index. Parameters are numbered as in Key.
@@ -75,7 +75,7 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 		}
 		keys, args := t.keyRange(after, nil)
 		found, err := f.query(ctx, fmt.Sprintf("SELECT %s FROM %s WHERE %s%s OFFSET %d LIMIT 1",
-			strings.Join(columns, ", "), t.quoted(`"`), condition, keys, rows-1), args...)
+			strings.Join(columns, ", "), t.own(), condition, keys, rows-1), args...)
 		if err != nil || len(found) == 0 {
 			return nil, err
 		}
