@@ -67,6 +67,8 @@ func (b *binder) replace(e ast.Expr) (expr.Expr, error) {
 		return b.cast(e)
 	case *ast.Index:
 		return b.index(e)
+	case *ast.RowExpr:
+		return b.row(e)
 	case *ast.Call:
 		return b.call(e)
 	}
@@ -82,6 +84,7 @@ func (b *binder) call(e *ast.Call) (expr.Expr, error) {
 		"CONCAT": b.join, "TRIM": trim, "DATE_FORMAT": b.dateFormat, "DATE_FORMAT_TZ": dateFormatInZone, "DATE_ADD": b.dateAdd,
 		"TIMESTAMPDIFF": b.timestampDiff, "TIMESTAMP_DIFF": b.timestampDiff, "TIMESTAMPADD": b.timestampAdd,
 		"TO_DATE": b.toDate, "TO_TIMESTAMP": b.toTimestamp, "TO_TIMESTAMP_LTZ": b.toInstant,
+		"FROM_BASE64_BINARY": fromBase64, "OVERLAY": overlayBytes, "POSITION": positionInBytes,
 	}[name]
 	if bind == nil || e.NoParens {
 		return nil, nil
@@ -120,7 +123,22 @@ func (b *binder) coerce(name string, e *ast.Call) error {
 // usages has the functions that SQL lacks.
 var usages = map[string]string{
 	"DATE_FORMAT_TZ": "timestamp[, pattern], zone", "DATE_ADD": "date or timestamp or string, days",
-	"TIMESTAMP_DIFF": "'DAY', timestamp, timestamp",
+	"TIMESTAMP_DIFF": "'DAY', timestamp, timestamp", "FROM_BASE64_BINARY": "string",
+}
+
+// row names its fields f0, f1 and so on.
+func (b *binder) row(e *ast.RowExpr) (expr.Expr, error) {
+	b.asSQL = e
+	x, err := expr.Bind(e, b.scope)
+	if err != nil {
+		return nil, err
+	}
+	t := x.Type()
+	t.Fields = slices.Clone(t.Fields)
+	for i := range t.Fields {
+		t.Fields[i].Name, t.Fields[i].Type = fmt.Sprint("f", i), t.Fields[i].Type.Nullable()
+	}
+	return b.sql("CAST(a AS "+t.Nullable().String()+")", x)
 }
 
 func (b *binder) all(parts ...ast.Expr) (all []expr.Expr, err error) {

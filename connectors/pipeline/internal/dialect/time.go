@@ -148,7 +148,14 @@ func (b *binder) toDate(args []expr.Expr) (expr.Expr, error) {
 	if len(args) != 1 || !args[0].Type().IsTimestamp() {
 		return nil, nil
 	}
-	return b.sql("CAST(a AS DATE)", args...)
+	t, date := args[0].Type(), types.Of(types.Date)
+	if t.Kind != types.TimestampLtz {
+		return b.sql("CAST(a AS DATE)", args...)
+	}
+	return function("to_date", date, stateless(func(v []types.Value) (types.Value, error) { // in UTC, whatever the zone
+		const day = 24 * time.Hour
+		return t.Std(v[0].(int64)).Truncate(day).Unix() / int64(day/time.Second), nil
+	}), args...), nil
 }
 
 // toTimestamp parses with SimpleDateFormat, and fails where SQL's function returns NULL.
