@@ -149,9 +149,9 @@ func TestRoundedKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestRuleWithDatabaseIsRefused(t *testing.T) {
+func TestRouteWithDatabaseIsRefused(t *testing.T) {
 	for rule, refused := range map[string]bool{
-		"transform: [{source-table: app.public.t, projection: id}]":    true,
+		"transform: [{source-table: app.public.t, projection: id}]":    false,
 		"route: [{source-table: 'a.b,app.public.t', sink-table: a.b}]": true,
 		"route: [{source-table: public.a|public.b, sink-table: a.b}]":  false,
 	} {

@@ -63,21 +63,46 @@ func (d *definition) readIceberg(k *keys) {
 		d.options.Properties["flink-maintenance.rewrite.schedule.commit-count"] = commits
 	}
 	d.options.Partitioning = readPartitioning(k)
-	k.finish(
-		refusal{[]string{"hadoop.conf.*"}, "set catalog.properties.s3.*, or configure the file system on the nodes"},
-		refusal{[]string{"sink.compaction.commit.parallelism"}, "the committer compacts one table at a time; remove it"},
-		refusal{[]string{"job.id.prefix"}, "each commit has an id of its own; remove it"},
-	)
+	k.ignore("the committer compacts one table at a time", "sink.compaction.commit.parallelism")
+	k.ignore("each commit has an id of its own", "job.id.prefix")
+	k.ignore("it selects or tunes a file system of Hadoop, which Weir does not use", hadoopS3+"impl", hadoopS3+"connection.maximum",
+		hadoopS3+"connection.timeout", hadoopS3+"threads.*", hadoopS3+"fast.upload*", hadoopS3+"multipart.*", hadoopS3+"attempts.maximum")
+	k.finish(refusal{[]string{"hadoop.conf.*"}, "set catalog.properties.s3.*, or configure the file system on the nodes"})
+}
+
+const hadoopS3 = "hadoop.conf.fs.s3a."
+
+// hadoopKeys has the keys after hadoopS3 that mean the same as a property of the catalog.
+var hadoopKeys = map[string]string{
+	"s3.endpoint": "endpoint", "s3.access-key-id": "access.key", "s3.secret-access-key": "secret.key", "s3.session-token": "session.token",
+	"s3.path-style-access": "path.style.access", "client.region": "endpoint.region",
+}
+
+// addHadoopKeys completes the properties of a catalog.
+func addHadoopKeys(k *keys, properties map[string]string) {
+	for _, property := range slices.Sorted(maps.Keys(hadoopKeys)) {
+		key := hadoopS3 + hadoopKeys[property]
+		if _, given := properties[property]; given {
+			k.ignoreNow(key, "catalog.properties."+property+" takes precedence")
+		} else if value := k.text(key, ""); value != "" {
+			if property == "s3.endpoint" && !strings.Contains(value, "://") {
+				value = "https://" + value
+			}
+			properties[property] = value
+		}
+	}
 }
 
 // readCatalog passes the catalog's properties to SQL's catalog, which has them under the same names.
 func readCatalog(k *keys) iceberg.Catalog {
 	const prefix = "catalog.properties."
 	given := k.withPrefix(prefix)
+	addHadoopKeys(k, given)
 	keyOf := func(option string) string { return prefix + strings.Replace(option, "catalog-type", "type", 1) }
 	if _, ok := given["io-impl"]; ok { // the scheme of a path selects the same
 		k.choice(prefix+"io-impl", "Weir has file systems of its own", "org.apache.iceberg.io.ResolvingFileIO",
-			"org.apache.iceberg.aws.s3.S3FileIO", "org.apache.iceberg.hadoop.HadoopFileIO")
+			"org.apache.iceberg.aws.s3.S3FileIO", "org.apache.iceberg.hadoop.HadoopFileIO", "org.apache.iceberg.gcp.gcs.GCSFileIO",
+			"org.apache.iceberg.azure.adlsv2.ADLSFileIO")
 	}
 	options := []ast.Option{{Key: "type", Value: "iceberg"}}
 	for _, key := range slices.Sorted(maps.Keys(given)) {
@@ -98,7 +123,7 @@ func readCatalog(k *keys) iceberg.Catalog {
 		Configured() (iceberg.Catalog, map[string]string)
 	}).Configured()
 	for _, option := range slices.Sorted(maps.Keys(ignored)) {
-		k.failf(keyOf(option), "the key '%s' is not supported: %s; remove it", keyOf(option), ignored[option])
+		k.ignoreNow(keyOf(option), ignored[option])
 	}
 	return catalog
 }

@@ -84,6 +84,7 @@ func (s *kafkaSink) readFormats(k *keys) {
 	}
 	s.values = readJSONOptions(k, format+".")
 	if k.choice("key.format", "", "json", "csv") == "csv" {
+		k.ignore("as in Flink CDC, keys have the defaults of the format", "csv.*")
 		s.keys = formats.CSV(formats.CSVDefaults())
 	} else {
 		s.keys = formats.JSON(readJSONOptions(k, "json."))

@@ -75,11 +75,10 @@ func TestMistakes(t *testing.T) {
 		with("source", "port: {a: b}"):                                        "line 2: source: 'port' takes a single value",
 		with("source", "scan.startup.mode: earliest"):                         "line 2: source: 'scan.startup.mode' is 'earliest', and takes",
 		with("source", "debezium.column.mask.with.5.chars: a"):                "line 2: source: the key 'debezium.column",
-		with("sink", "catalog.properties.cache-enabled: false"):               "line 10: sink: the key 'catalog.properties.cache-enabled' is not",
-		with("sink", "catalog.properties.unheard-of: 1"):                      "line 10: sink: the key 'catalog.properties.unheard-of' is not",
 		with("sink", "catalog.properties.s3.sse.type: kms"):                   "line 10: sink: the option 'catalog.properties.s3.sse",
 		with("sink", "table.properties.write.format.default: orc"):            "line 10: sink: 'write.format.default' is 'orc'",
 		with("sink", "exclude.schema.changes: [drop.colum]"):                  "there is no schema change 'drop.colum'",
+		with("pipeline", "schema-change.behaviour: evolve"):                   "did you mean schema.change.behavior?",
 		with("sink", "partition.key: id"):                                     "line 10: sink: 'partition.key'",
 		with("pipeline", "execution.runtime-mode: BATCH"):                     "line 14: pipeline: 'execution.runtime-mode' is 'BATCH'",
 		with("pipeline", "user-defined-function:\n    - name: f"):             "line 14: pipeline: the key 'user-defined-function' is not",
@@ -97,6 +96,42 @@ func TestBatchModeAndJobSettings(t *testing.T) {
 	}
 	if got := p.Ignored(); len(got) != 1 || !strings.Contains(got[0], "line 17: pipeline: the key 'flink-conf' is ignored") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestKeysWithoutEffectAreReported(t *testing.T) {
+	for text, want := range map[string]string{
+		with("sink", "catalog.properties.cache-enabled: false"):         "'catalog.properties.cache-enabled' is ignored",
+		with("sink", "catalog.properties.unheard-of: 1"):                "'catalog.properties.unheard-of' is ignored",
+		with("sink", "sink.compaction.commit.parallelism: 4"):           "'sink.compaction.commit.parallelism' is ignored",
+		with("pipeline", "use.legacy.json.format: true"):                "the section has no such key",
+		with("sink", "job.id.prefix: a"):                                "'job.id.prefix' is ignored",
+		with("sink", "exclude.schema.changes: [alter.table.comment]"):   "alter.table.comment is ignored",
+		with("sink", "include.schema.changes: [truncate.table]"):        "even if they are included",
+		with("pipeline", "transform.decimal.precision.mode: UP_TO_19"):  "up to 38 digits",
+		with("source", "schema-change.enabled: false"):                  "schema.change.behavior is ignore",
+		kafkaFile("b:1", "key.format: csv\n  csv.field-delimiter: ';'"): "'csv.field-delimiter' is ignored",
+	} {
+		p, err := Parse("p.yaml", text)
+		if err != nil {
+			t.Errorf("%s: %v", want, err)
+		} else if got := p.Ignored(); len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if got := define(t, with("source", "schema-change.enabled: false")).options.Behavior; got != "ignore" {
+		t.Errorf("without schema changes, the behavior is %s", got)
+	}
+}
+
+func TestHadoopKeysOfS3(t *testing.T) {
+	text := with("sink", "hadoop.conf.fs.s3a.endpoint: store\n  hadoop.conf.fs.s3a.access.key: id\n  hadoop.conf.fs.s3a.secret.key: s3cr3t987")
+	got := define(t, text).sink.(icebergSink).config.Table.Catalog.Properties
+	if got["s3.endpoint"] != "https://store" || got["s3.access-key-id"] != "id" || got["s3.secret-access-key"] != "s3cr3t987" {
+		t.Errorf("the catalog has the properties %v", got)
+	}
+	if p, _ := Parse("p.yaml", text); strings.Contains(secret.Hide("definition", p.JSON()), "987") {
+		t.Error("the secret key is shown")
 	}
 }
 
@@ -182,9 +217,10 @@ func TestReloadIncludesTablesThatShareTargets(t *testing.T) {
 func TestExcludedChanges(t *testing.T) {
 	for text, want := range map[string]string{
 		valid: "[drop.table truncate.table]",
-		with("pipeline", "schema.change.behavior: EVOLVE"):         "[]",
-		with("sink", "exclude.schema.changes: [drop]"):             "[drop.column drop.table]",
-		with("sink", "include.schema.changes: [column, truncate]"): "[drop.table]",
+		with("pipeline", "schema.change.behavior: EVOLVE"):                                       "[]",
+		with("sink", "exclude.schema.changes: [drop]"):                                           "[drop.column drop.table]",
+		with("sink", "include.schema.changes: [all]"):                                            "[drop.table truncate.table]",
+		with("sink", "include.schema.changes: [column, truncate]\n  exclude.schema.changes: []"): "[drop.table]",
 		with("sink", "include.schema.changes: add\n  exclude.schema.changes: [create]"): "[alter.column.type create.table drop.column " +
 			"drop.table rename.column truncate.table]",
 	} {

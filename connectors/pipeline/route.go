@@ -86,25 +86,34 @@ func selectorExpression(list string) string {
 	return "(?i)" + strings.Join(alternatives, "|")
 }
 
-// readPattern reads the tables of a rule. Its Regexp is nil after a mistake.
-func (s *source) readPattern(k *keys, expression func(list string) string) tablePattern {
+// readPattern reads the tables of a route or a transform. Its Regexp is nil after a mistake.
+func (s *source) readPattern(k *keys, isRoute bool) tablePattern {
 	const key = "source-table"
 	p := tablePattern{text: k.required(key)}
-	for _, one := range splitList(p.text) {
-		if parts := splitPattern(one); len(parts) == 3 && !s.withDatabase && !strings.Contains(parts[1], "|") {
+	list := splitList(p.text)
+	for i, one := range list {
+		switch parts := splitPattern(one); {
+		case len(parts) != 3 || s.withDatabase || strings.Contains(parts[1], "|"):
+		case isRoute || strings.HasPrefix(parts[2], "*") || strings.HasPrefix(parts[2], "+"):
 			k.failf(key, `'%s': %s would match no table, whose ids have two parts; \. matches any character, and for PostgreSQL, `+
 				"table-id.include-database adds the database", key, one)
+		default: // Flink CDC does not compare a database that the ids lack
+			list[i] = one[len(strings.ReplaceAll(parts[0], ".", `\.`))+1:]
 		}
 	}
+	expression := selectorExpression(strings.Join(list, ","))
+	if isRoute {
+		expression = routeExpression(p.text)
+	}
 	var err error
-	if p.Regexp, err = javaregexp.CompileWhole(expression(p.text)); err != nil {
+	if p.Regexp, err = javaregexp.CompileWhole(expression); err != nil {
 		k.failf(key, "'%s': %v", key, err)
 	}
 	return p
 }
 
 func (d *definition) readRoute(k *keys) {
-	rule := route{source: d.readPattern(k, routeExpression), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
+	rule := route{source: d.readPattern(k, true), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
 	k.text("description", "") // it is for readers of the file
 	groups := groupReference.FindAllString(rule.sink, -1)
 	switch {

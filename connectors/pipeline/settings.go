@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/sql/connector"
 )
 
@@ -36,17 +37,24 @@ func (d *definition) readPipeline(k *keys) {
 			k.failf("local-time-zone", "'local-time-zone': %v", err)
 		}
 	}
-	k.choice("transform.decimal.precision.mode", "decimals follow the rules of SQL", "UP_TO_38")
+	if k.choice(decimalModeKey, "", "UP_TO_38", "UP_TO_19") == "UP_TO_19" {
+		k.ignoreNow(decimalModeKey, "computed decimals have up to 38 digits, so that none is lost")
+	}
 	k.choice(runtimeModeKey, "", "STREAMING", "BATCH")
 	k.ignore("each sink decides how it distributes rows", "sink.partitioning.strategy")
 	k.ignore("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid")
 	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
 	k.ignore("as in Flink CDC, the job's settings are not read from the file; give them to the command, as -D KEY=VALUE",
 		"flink-conf", "execution.*", "state.*", "restart-strategy*")
+	for key := range k.settings {
+		if _, length := closest(key, k.ignored); length == 0 && nearest.Hint(key, k.known, "") == "" {
+			k.ignore("the section has no such key, and Flink CDC passes over those too", key)
+		}
+	}
 	k.finish(refusal{[]string{"user-defined-function", "model"}, "transforms have only the built-in functions of Flink CDC and SQL"})
 }
 
-const runtimeModeKey = "execution.runtime-mode"
+const runtimeModeKey, decimalModeKey = "execution.runtime-mode", "transform.decimal.precision.mode"
 
 // checkRuntimeMode is called once the source is read. A pipeline that only takes a snapshot ends in either mode.
 func (d *definition) checkRuntimeMode(k *keys) {

@@ -55,6 +55,8 @@ func (d *definition) readSink(k *keys) {
 	}
 }
 
+const commentChange = "alter.table.comment"
+
 // changesNamed returns the kinds of changes that the list of a key names. A word such as "drop" stands for all that contain it.
 func changesNamed(k *keys, key string) (all []replica.Change) {
 	for _, word := range connector.Split(k.text(key, ""), ",") {
@@ -64,7 +66,9 @@ func changesNamed(k *keys, key string) (all []replica.Change) {
 				all = append(all, c)
 			}
 		}
-		if len(all) == before {
+		if word == commentChange {
+			k.warnf(key, "'%s': %s is ignored: no sink follows the comment of a table", key, word)
+		} else if len(all) == before {
 			k.failf(key, "'%s': there is no schema change '%s', only %v", key, word, replica.Changes)
 		}
 	}
@@ -72,17 +76,17 @@ func changesNamed(k *keys, key string) (all []replica.Change) {
 }
 
 func (d *definition) readChanges(k *keys) {
-	const excludeKey = "exclude.schema.changes"
-	included, excluded := changesNamed(k, "include.schema.changes"), changesNamed(k, excludeKey)
+	const includeKey, excludeKey = "include.schema.changes", "exclude.schema.changes"
+	included, excluded := changesNamed(k, includeKey), changesNamed(k, excludeKey)
 	if _, given := k.settings[excludeKey]; !given && d.options.Behavior == replica.Lenient {
-		for _, c := range []replica.Change{replica.TruncateTable, replica.DropTable} {
-			if !slices.Contains(included, c) {
-				excluded = append(excluded, c)
-			}
+		excluded = []replica.Change{replica.TruncateTable, replica.DropTable}
+		if slices.Contains(included, replica.TruncateTable) || slices.Contains(included, replica.DropTable) {
+			k.warnf(includeKey, "as in Flink CDC, lenient excludes %v even if they are included; to apply them, set '%s' to []",
+				excluded, excludeKey)
 		}
 	}
 	for _, c := range replica.Changes {
-		if included != nil && !slices.Contains(included, c) && c != replica.CreateTable {
+		if k.settings[includeKey].value != "" && !slices.Contains(included, c) && c != replica.CreateTable {
 			excluded = append(excluded, c)
 		}
 	}

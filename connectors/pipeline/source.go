@@ -102,7 +102,14 @@ func (relational) mark(ctx context.Context, c database.CaptureConfig) (func(spli
 	return database.Mark(ctx, c)
 }
 
-const changesAdvice = "changes are always detected; to leave the sink's tables as they are, set schema.change.behavior to ignore"
+// readSchemaChanges reads the key with which a source of Flink CDC keeps schema changes from the sink.
+func (d *definition) readSchemaChanges(k *keys) {
+	const key = "schema-change.enabled"
+	if k.choice(key, "", "true", "false") == "false" && d.options.Behavior != replica.Ignore {
+		d.options.Behavior = replica.Ignore
+		k.warnf(key, "'%s' is false, so schema.change.behavior is ignore", key)
+	}
+}
 
 // readRelational reads the keys that PostgreSQL and MySQL share, and decides about Debezium's.
 func readRelational(k *keys) relational {

@@ -45,7 +45,7 @@ func (d *definition) readMySQL(k *keys) {
 	}
 	d.readSnapshot(k)
 	d.readMetadata(k)
-	k.choice("schema-change.enabled", changesAdvice, "true")
+	d.readSchemaChanges(k)
 	k.choice("debezium.bigint.unsigned.handling.mode", "BIGINT UNSIGNED is always DECIMAL(20, 0)", "precise")
 	for key, reason := range map[string]string{
 		"scan.newly-added-table.enabled":           "tables that are selected later are always copied",

@@ -26,7 +26,7 @@ func (d *definition) readPostgres(k *keys) {
 	d.readSnapshot(k)
 	d.readMetadata(k)
 	k.choice("decoding.plugin.name", "", "pgoutput")
-	k.choice("schema-change.enabled", changesAdvice, "true")
+	d.readSchemaChanges(k)
 	k.ignore("the slot advances with each checkpoint, also while the tables are idle", "scan.lsn-commit.*")
 	k.finish(slices.Concat(snapshotRefusals, sourceRefusals)...)
 }

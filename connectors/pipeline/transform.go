@@ -25,7 +25,7 @@ type transformRule struct {
 
 func (d *definition) readTransform(k *keys) {
 	rule := transformRule{
-		source: d.readPattern(k, selectorExpression), key: connector.Split(k.text("primary-keys", ""), ","),
+		source: d.readPattern(k, false), key: connector.Split(k.text("primary-keys", ""), ","),
 		partitioning: partitionTerms(k.text("partition-keys", "")), properties: map[string]string{},
 	}
 	var err error

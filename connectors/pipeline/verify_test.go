@@ -260,7 +260,7 @@ func TestReloadFindsTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Reload("1", "public.with.dot"); err != nil || fmt.Sprint(p.reloads) != "[{1 {public with.dot}}]" {
+	if err := p.Reload("1", "public.with.dot"); err != nil || len(p.reloads) != 1 || p.reloads[0].Table.Name != "with.dot" {
 		t.Errorf("the requests are %v: %v", p.reloads, err)
 	}
 	if err := p.Reload("2", "orders"); err == nil || !strings.Contains(err.Error(), "SCHEMA.TABLE") {

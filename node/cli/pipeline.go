@@ -133,7 +133,8 @@ func pipelineReloadCommand() *cobra.Command {
 		ValidArgsFunction: completeJobs(liveJob),
 		Long: "Copy a table of a running pipeline again. Readers see its old rows until the new ones are there. TABLE is a name that\n" +
 			"node pipeline status shows. The job restarts from a new checkpoint, as in a rescale, and keeps its id.\n" +
-			"The command returns when the copy has begun. The changes of the other tables wait until it ends.",
+			"The command returns when the copy has begun. The changes of the other tables wait until it ends.\n" +
+			"Tables that share a target are copied together, and the target loses the rows of those that no longer feed it.",
 	}
 	return clusterCommand(c, "", func(s *session, args []string) error {
 		j, err := s.job(args[0], liveJob)
