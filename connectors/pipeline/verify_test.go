@@ -101,7 +101,7 @@ func (l *lake) read(
 	return err
 }
 
-// next takes a checkpoint. Every third commits the one before, and the job reads the source only then.
+// next takes a checkpoint. Every third commits the previous checkpoint, and the job reads the source only then.
 func (l *lake) next(context.Context) (*cdcreport.Status, error) {
 	l.checkpoints++
 	s := &cdcreport.Status{Uncommitted: []uint64{uint64(l.checkpoints / 3)}}

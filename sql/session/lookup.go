@@ -232,7 +232,10 @@ func (l *Lookup) keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v 
 	case *ast.Literal:
 		if x.Kind == ast.String && (!l.dialect || !own.IsWhole()) {
 			t, v = types.Of(types.Varchar), x.Text
-		} else if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && (x.Kind == ast.Number || x.Kind == ast.String) {
+			break
+		}
+		// The planner handles all other literals.
+		if n, err := strconv.ParseInt(x.Text, 10, 64); err == nil && (x.Kind == ast.Number || x.Kind == ast.String) {
 			t, v = types.Of(types.BigInt), n
 		}
 	}

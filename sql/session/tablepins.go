@@ -53,7 +53,8 @@ func (s *Session) pinOf(path []string, m *catalog.Materialized) (*pin, error) {
 		s.pins[key] = &pin{tables: map[string]string{}, repeat: s.transaction()}
 	}
 	p := s.pins[key]
-	if p.tables[name] = m.ID; p.repeat == nil {
+	p.tables[name] = m.ID
+	if p.repeat == nil {
 		return p, nil
 	}
 	// A table may join or leave a dataflow during the transaction, so its neighbours are keys too.

@@ -288,7 +288,7 @@ func parse(s string, to types.Kind, zone *time.Location) (types.Value, error) {
 		return s, nil
 	case to == types.Varbinary:
 		digits, isHex := strings.CutPrefix(s, `\x`)
-		if raw, err := hex.DecodeString(digits); isHex && err == nil {
+		if raw, err := hex.DecodeString(digits); isHex && err == nil { // other text with a backslash is refused below
 			return string(raw), nil
 		} else if !strings.Contains(s, `\`) {
 			return s, nil
@@ -298,7 +298,7 @@ func parse(s string, to types.Kind, zone *time.Location) (types.Value, error) {
 			return i%2 == 1, nil
 		}
 	case isWhole(to):
-		if n, err := strconv.ParseInt(trimmed, 10, 64); err == nil {
+		if n, err := strconv.ParseInt(trimmed, 10, 64); err == nil { // other text is refused below
 			return whole(n, true, to)
 		}
 	case isFloating(to):

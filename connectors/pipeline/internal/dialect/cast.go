@@ -45,7 +45,7 @@ func (b *binder) cast(e *ast.Cast) (expr.Expr, error) {
 // parseInteger drops a fraction, and narrows a number as Java does. It returns nil for what is no number.
 func parseInteger(to types.Type, s string) types.Value {
 	bits := map[types.Kind]int{types.TinyInt: 8, types.SmallInt: 16, types.Int: 32, types.BigInt: 64}[to.Kind]
-	if n, err := strconv.ParseInt(s, 10, bits); err == nil {
+	if n, err := strconv.ParseInt(s, 10, bits); err == nil { // other text may be a floating-point number
 		return n
 	}
 	f, ok := types.ParseFloat(s, 64)
@@ -66,11 +66,11 @@ func parseInteger(to types.Type, s string) types.Value {
 
 // parseISO returns the clock that a text shows, or for a text with an offset, that of zone at its instant.
 func parseISO(s string, zone *time.Location) (time.Time, bool) {
-	if at, err := time.Parse(time.RFC3339, s); err == nil {
+	if at, err := time.Parse(time.RFC3339, s); err == nil { // other text may have no offset
 		return clockOf(at.In(zone)), true
 	}
 	for _, layout := range []string{"2006-01-02T15:04:05", time.DateTime, "2006-01-02T15:04", time.DateOnly} {
-		if at, err := time.Parse(layout, s); err == nil {
+		if at, err := time.Parse(layout, s); err == nil { // other text may have the next layout
 			return at, true
 		}
 	}
