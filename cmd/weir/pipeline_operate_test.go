@@ -202,6 +202,9 @@ func TestOperatePipelineJob(t *testing.T) {
 	kill()
 	s.startNode()
 	s.verified()
+	s.sql("CREATE TABLE later (n integer)")
+	s.until("weir pipeline status bank || true", `"later" REPLICA IDENTITY FULL`)
+	s.sql("ALTER TABLE later REPLICA IDENTITY FULL")
 	s.sql("ALTER TABLE pgbench_branches RENAME TO branches")
 	s.until("weir verify bank && echo verified", "verified") // the renamed table is stopped until its copy begins
 

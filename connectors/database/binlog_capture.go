@@ -141,6 +141,7 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 	}
 	if err != nil && old.Definition == nil && !passing(err) { // the next DDL on it schedules it again
 		f.ctx.Log.Warn("a new table is selected, but cannot be captured yet", "table", t.String(), "reason", err)
+		f.noteUnfit(t.tableName, err)
 		return f.endSnapshot(ctx)
 	}
 	if err == nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/cdcprogress"
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
@@ -85,8 +86,11 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 	"key_added_later": func(c *changeCase) {
 		m := c.mirror().started()
 		c.exec("CREATE TABLE u (id INT); INSERT INTO u VALUES (1)")
-		m.until(func() bool { return m.log.has("cannot be captured yet") })
-		m.follows(false, "ALTER TABLE u ADD PRIMARY KEY (id)")
+		unfit := func() int { p, _ := cdcprogress.Of(m.open.Position()); return len(p.Unfit) }
+		m.until(func() bool { return m.log.has("cannot be captured yet") && unfit() == 1 })
+		if m.follows(false, "ALTER TABLE u ADD PRIMARY KEY (id)"); unfit() != 0 {
+			c.t.Error("the table is still reported as unfit")
+		}
 	},
 	"log_rotated": func(c *changeCase) { // no transaction ends at the end of the log
 		m := c.mirror().started()

@@ -43,6 +43,8 @@ type logPosition struct {
 	Snapshots []snapshot `json:"snapshots,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that were taken up.
 	Recopies []string `json:"recopies,omitempty"`
+	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
+	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
 	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
 

@@ -270,7 +270,7 @@ func (s *changeSplit[T]) Position() []byte {
 	}
 	p.Lag = s.lag
 	if s.tables != nil {
-		p.Tables, p.Recopies = s.tables.list(&at), at.Recopies
+		p.Tables, p.Recopies, p.Unfit = s.tables.list(&at), at.Recopies, at.unfitTables(s.Server.isMySQL())
 	}
 	if !s.Server.isMySQL() {
 		p.LSN = at.LSN

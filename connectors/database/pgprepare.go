@@ -19,6 +19,7 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 		return err
 	}
 	var tables []*pgTable
+	f.at.Unfit = nil
 	for _, of := range f.selections {
 		usable, err := f.usable(&c, of)
 		if err != nil {
@@ -84,6 +85,7 @@ func (f *pgFollower) keep(all []*pgTable, check func(*pgTable) error) (kept []*p
 			return nil, err
 		default:
 			f.ctx.Log.Warn("a new table matches the pattern, but cannot be captured yet", "table", t.String(), "reason", err)
+			f.noteUnfit(t.tableName, err)
 		}
 	}
 	return kept, nil

@@ -45,13 +45,19 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 		}
 	}
 	d := p.outline()
-	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress.Tables, stops)
+	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress, stops)
 	return s, nil
 }
 
 // tablesOf joins what the source and the other operators know. A table that has stopped at its Drop is no longer among the source's.
-func (d *definition) tablesOf(captured []cdcprogress.Table, stops map[uint64]replica.Stop) (all []cdcreport.Table) {
-	for _, c := range captured {
+func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]replica.Stop) (all []cdcreport.Table) {
+	for _, u := range progress.Unfit {
+		all = append(all, cdcreport.Table{
+			Name: d.tableID(database.TableName{Schema: u.Schema, Name: u.Name}), Phase: cdcreport.Stopped, Since: u.Since,
+			Reason: "it is new, and its copy begins by itself once this is fixed: " + u.Reason,
+		})
+	}
+	for _, c := range progress.Tables {
 		name := database.TableName{Schema: c.Schema, Name: c.Name}
 		t := cdcreport.Table{
 			Name: d.tableID(name), Phase: string(c.Phase), Rows: c.Rows, EstimatedRows: c.EstimatedRows, Changes: c.Changes, Changed: c.Changed,

@@ -31,6 +31,16 @@ type Progress struct {
 	Tables []Table `json:"tables,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that the source has taken up. None is taken up twice.
 	Recopies []string `json:"recopies,omitempty"`
+	// Unfit has the new tables that database.Capture selects, and cannot capture yet. They are not among Tables.
+	Unfit []Unfit `json:"unfit,omitempty"`
+}
+
+// Unfit says why a table is not captured, and since when, in milliseconds since 1970.
+type Unfit struct {
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+	Since  int64  `json:"since,omitempty"`
 }
 
 // Phase says what a source is doing with a table.
