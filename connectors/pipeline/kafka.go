@@ -174,7 +174,36 @@ func (s *kafkaSink) describe(ctx context.Context, name replica.Name) (string, er
 }
 
 // CleanUp implements connectors.Cleaner.
-func (s *kafkaSink) CleanUp() connectors.CleanUp { return connectors.CleanUpOf(s.Sink) }
+func (s *kafkaSink) CleanUp() connectors.CleanUp {
+	inner := connectors.CleanUpOf(s.Sink)
+	if inner == nil {
+		return nil
+	}
+	return func(ctx context.Context, w connectors.WriterContext, r connectors.Remains) error {
+		r.Checkpoint.States = withoutSchemas(r.Checkpoint.States)
+		return inner(ctx, w, r)
+	}
+}
+
+func (s *kafkaSink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
+	inner, err := s.Sink.Committer(ctx)
+	if recoverer, ok := inner.(connectors.Recoverer); ok && err == nil {
+		return kafkaCommitter{inner, recoverer}, nil
+	}
+	return inner, err
+}
+
+// kafkaCommitter shows Kafka's committer only the states of its own writer.
+type kafkaCommitter struct {
+	connectors.Committer
+	recoverer connectors.Recoverer
+}
+
+// Recover implements connectors.Recoverer.
+func (c kafkaCommitter) Recover(ctx context.Context, r connectors.Recovery) error {
+	r.States = withoutSchemas(r.States)
+	return c.recoverer.Recover(ctx, r)
+}
 
 func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
 	schemas, states, err := openSchemas(ctx, s.options, states)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -52,6 +53,13 @@ func openSchemas(ctx connectors.WriterContext, o replica.Options, states [][]byt
 		}
 	}
 	return s, others, nil
+}
+
+// withoutSchemas returns the states that openSchemas leaves to another writer.
+func withoutSchemas(states [][]byte) [][]byte {
+	return slices.DeleteFunc(slices.Clone(states), func(state []byte) bool {
+		return bytes.HasPrefix(state, []byte(schemasPrefix)) || bytes.HasPrefix(state, []byte(replica.StopsFormat))
+	})
 }
 
 func (s *schemas) states() [][]byte {
