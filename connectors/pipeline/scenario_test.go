@@ -68,8 +68,8 @@ func (s *scriptedSource) event(step string) database.Event {
 	e := database.Event{Table: s.tables[name], Time: 7, Replaces: verb == "reads", Kind: map[string]database.EventKind{
 		"has": database.EventSchema, "becomes": database.EventSchema, "+": database.EventInsert, "reads": database.EventRead,
 		"-": database.EventDelete, "~": database.EventUpdate, "truncate": database.EventTruncate, "reload": database.EventReload,
-		"drop": database.EventDrop,
-	}[verb]}
+		"drop": database.EventDrop, "leaves": database.EventDrop,
+	}[verb], Gone: verb == "drop"}
 	switch verb {
 	case "has":
 		e.Previous, e.Table = e.Table, s.declare(name, rest)

@@ -80,7 +80,7 @@ func (w *valuesWriter) write(b *replica.Batch) error {
 	if b.Kind == replica.Drop {
 		delete(w.tables, b.Table.ID)
 		applies, err := w.schemas.drop(b.Table)
-		if applies {
+		if applies && b.Gone {
 			w.print(b.Table, "DropTable", "")
 		}
 		return err
