@@ -57,22 +57,28 @@ func (p *progress) save(ctx context.Context, s Store, pipeline string) error {
 	return s.Save(ctx, "progress/"+pipeline, encoded)
 }
 
-// begin checks that a commit is the next one, or one that has begun before.
-func (p *progress) begin(c *commit) error {
-	var writer string
+// writerOf returns the attempt that has made a commit, or the last one for a commit that has not begun.
+func (p *progress) writerOf(n uint64) (writer string) {
 	for _, t := range p.Writers {
-		if t.From <= c.N {
+		if t.From <= n {
 			writer = t.Writer
 		}
 	}
-	switch {
+	return writer
+}
+
+var errOlderCheckpoint = connectors.Permanent(errors.New("the target has changes from after the restored checkpoint; resume from the " +
+	"pipeline's latest checkpoint, or start it without one"))
+
+// begin checks that a commit is the next one, or one that has begun before.
+func (p *progress) begin(c *commit) error {
+	switch writer := p.writerOf(c.N); {
 	case c.N > p.N+1:
 		return connectors.Permanent(fmt.Errorf("the target lacks the changes of earlier checkpoints: %s records %d commits of this "+
 			"pipeline, and the job has made %d; it is another server, or it was restored from a backup. Start the pipeline without its "+
 			"checkpoint", Table, p.N, c.N-1))
 	case c.N <= p.N && writer != c.Writer:
-		return connectors.Permanent(errors.New("the target has changes from after the restored checkpoint; resume from the pipeline's latest " +
-			"checkpoint, or start it without one"))
+		return errOlderCheckpoint
 	case writer != c.Writer:
 		p.Writers = append(p.Writers[max(0, len(p.Writers)-maxWriters):], turn{c.Writer, c.N})
 	}

@@ -12,5 +12,6 @@
 //	    other follows, so only it can be repeated.
 //	I3  A stopped target gets no step until a new copy begins. It keeps its rows until that copy is complete.
 //	I4  Memory does not grow with the rows of a checkpoint: steps beyond a budget wait in the store.
-//	I5  The rows that wait behind a running commit are bounded: they slow the source, and in the end fail the job.
+//	I5  The rows that wait after the oldest pending commit are bounded: they slow the source, and in the end fail the job. Those of
+//	    failed attempts are deleted.
 package journal

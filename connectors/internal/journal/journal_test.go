@@ -260,7 +260,7 @@ func TestTableThatIsNoLongerSelected(t *testing.T) {
 func TestSmallStepsBeyondTheBudget(t *testing.T) {
 	x := newTarget()
 	j, table := x.Start(t, replica.Evolve), jt.Table(1, "t", "id:int*", "s:text")
-	w, err := j.Sink.Writer(connectors.WriterContext{Clock: timeservice.Wall{}}, nil)
+	w, err := j.Sink.Writer(connectors.WriterContext{Clock: timeservice.Wall{}, CheckpointInterval: time.Second}, nil)
 	rows := jt.Rows(table, "+1|"+strings.Repeat("x", 30_000))
 	for i := 0; err == nil && i < 1200; i++ { // checkpoints that are not committed
 		if err = w.Write(&rows, 0); err == nil {
@@ -269,6 +269,24 @@ func TestSmallStepsBeyondTheBudget(t *testing.T) {
 	}
 	if n := x.Staged(t); err != nil || n == 0 || n > 100 {
 		t.Errorf("%d steps are staged: %v", n, err)
+	}
+}
+
+func TestCheckpointsThatNeverComplete(t *testing.T) {
+	sink, ctx := journal.Sink{Server: newTarget().Server, Backlog: 1000}, connectors.WriterContext{Clock: timeservice.Wall{}}
+	if _, err := sink.Writer(ctx, nil); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "execution.checkpointing.interval") {
+		t.Errorf("without checkpoints: %v", err)
+	}
+	ctx.CheckpointInterval = time.Second
+	w, err := sink.Writer(ctx, nil)
+	rows := jt.Rows(jt.Table(1, "t", "id:int*", "s:text"), "+1|"+strings.Repeat("x", 4000))
+	for i := 0; err == nil && i < 40; i++ {
+		if err = w.Write(&rows, 0); err == nil {
+			_, err = w.Prepare(1, false)
+		}
+	}
+	if !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "do not complete") {
+		t.Errorf("at the limit: %v", err)
 	}
 }
 
@@ -298,6 +316,7 @@ func TestStuckTargetSlowsTheSource(t *testing.T) {
 		server := stuck{newTarget().Server.(*memory), make(chan struct{})}
 		sink := journal.Sink{Server: server, Backlog: 10_000, Patience: time.Hour}
 		ctx := connectors.WriterContext{Run: "first", Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}
+		ctx.CheckpointInterval = time.Second
 		w, err := sink.Writer(ctx, nil)
 		check(err)
 		rows := jt.Rows(jt.Table(1, "t", "id:int*", "s:text"), "+1|"+strings.Repeat("x", 4000))

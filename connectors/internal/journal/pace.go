@@ -43,8 +43,8 @@ type pacer struct {
 	warned   *runningCommit // the last that has outlasted a wait
 }
 
-// pace waits for the running commit if too many rows are behind it (I5). The wait has a limit, because it also holds up checkpoints and
-// the job's end, and a commit that rewrites a table may rightly take hours.
+// pace waits for the running commit if too many rows follow it (I5). The wait has a limit, because it also holds up checkpoints and
+// the job's end, and a commit that rewrites a table may rightly take hours. No wait helps a commit whose checkpoint does not complete.
 func (w *writer) pace() error {
 	p, written := &w.pacer, w.state.Written
 	if written-p.waited < p.backlog/pausesPerBacklog {
@@ -52,11 +52,14 @@ func (w *writer) pace() error {
 	}
 	found, _ := runningCommits.Load(w.id)
 	running, ok := found.(*runningCommit)
-	if !ok || written-running.written <= p.backlog {
+	limit := maxBacklogs * p.backlog
+	switch {
+	case !ok && len(w.pending) > 0 && written-w.pending[0].written > limit:
+		return connectors.Permanent(fmt.Errorf("more than %d MB of rows wait in %s, because checkpoints or their commits do not complete; "+
+			"see why in the log, and resume from the last checkpoint", limit>>20, Table))
+	case !ok || written-running.written <= p.backlog:
 		return nil
-	}
-	// What an earlier submission has left does not count, or the job could never be resumed.
-	if limit := maxBacklogs * p.backlog; written-max(running.written, w.state.Inherited) > limit {
+	case written-max(running.written, w.state.Inherited) > limit: // without what an earlier submission has left, so that it can resume
 		return connectors.Permanent(fmt.Errorf("more than %d MB of rows wait in %s, because %v is too slow or stuck; look for locks and "+
 			"long statements there, and resume from the last checkpoint", limit>>20, Table, w.server))
 	}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -54,13 +55,25 @@ type writer struct {
 	store  Store
 	stops  *replica.Stops
 	budget int // what is left of it
-	// pending has the bytes that the uncommitted commits take from the budget, by their N.
-	pending map[uint64]int
+	spent  int // by the steps since the last commit
+	// pending has the commits of this attempt that are not applied yet, in order.
+	pending []pendingCommit
 	pacer   pacer
+	lease   func() error
+	// restored is state.N at the start of the attempt. swept says that the bodies which earlier attempts have staged beyond it are deleted.
+	restored uint64
+	swept    bool
 
 	feeds     map[uint64]*feed // by the ID of the source table
 	holding   []*feed
 	heldBytes int
+}
+
+// pendingCommit is a commit's N and Written, and the bytes that it takes from the budget.
+type pendingCommit struct {
+	n       uint64
+	written int64
+	spent   int
 }
 
 // feed collects the rows of an announced table.
@@ -84,11 +97,15 @@ func attemptID(ctx connectors.WriterContext) string {
 
 // Writer implements connectors.Sink.
 func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
+	if ctx.CheckpointInterval == 0 && !s.Options.Bounded {
+		return nil, connectors.Permanent(fmt.Errorf("the sink writes to its tables when a checkpoint completes, so without checkpoints all "+
+			"rows would pile up in %s; set execution.checkpointing.interval, or with --local --checkpoint-dir", Table))
+	}
 	ctx.DescribeWriter(connectors.WriterInfo{Destination: s.Server.String()})
 	w := &writer{
 		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
 		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
-		budget: cmp.Or(s.Budget, defaultBudget), pending: map[uint64]int{}, feeds: map[uint64]*feed{},
+		budget: cmp.Or(s.Budget, defaultBudget), lease: ctx.AwaitLease, feeds: map[uint64]*feed{},
 		pacer: pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
 	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
@@ -102,6 +119,7 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 			return nil, err
 		}
 	}
+	w.restored = w.state.N
 	if s.Budget < 0 {
 		w.budget = -smallBudget
 	}
@@ -258,14 +276,38 @@ func (w *writer) flush() error {
 
 // keep puts the body of a step into the committable, or into the store (I4).
 func (w *writer) keep(s *Step, body []byte) error {
-	n := w.state.N + 1
 	w.state.Written += int64(len(body))
 	if len(body) <= w.budget || len(body) <= min(smallStep, w.budget+smallBudget) {
-		s.body, w.budget, w.pending[n] = body, w.budget-len(body), w.pending[n]+len(body)
+		s.body, w.budget, w.spent = body, w.budget-len(body), w.spent+len(body)
 		return nil
 	}
-	s.Staged = fmt.Sprintf("%s/%s/%016x", stagedKey(w.state.Pipeline, n), w.id, s.Version)
+	if err := w.sweep(); err != nil {
+		return err
+	}
+	s.Staged = fmt.Sprintf("%s/%s/%016x", stagedKey(w.state.Pipeline, w.state.N+1), w.id, s.Version)
 	return w.store.Do(context.Background(), "", func(ctx context.Context) error { return w.store.Save(ctx, s.Staged, body) })
+}
+
+// sweep deletes the bodies that earlier attempts have staged for checkpoints that never completed (I5). It runs before this attempt
+// stages any. It waits until then, or until the attempt's first commit, so that a mistaken restore destroys nothing.
+func (w *writer) sweep() error {
+	if w.swept {
+		return nil
+	}
+	if err := w.lease(); err != nil { // the bodies may be those of a later attempt
+		return err
+	}
+	err := w.store.Do(context.Background(), "", func(ctx context.Context) error {
+		var p progress
+		if err := p.load(ctx, w.store, w.state.Pipeline); err != nil {
+			return err
+		} else if p.N > w.restored && p.writerOf(p.N) != w.id {
+			return errOlderCheckpoint
+		}
+		return w.store.Discard(ctx, stagedKey(w.state.Pipeline, w.restored+1), stagedKey(w.state.Pipeline, math.MaxUint64))
+	})
+	w.swept = err == nil
+	return err
 }
 
 // Flush does nothing, because rows become visible only with a checkpoint.
@@ -277,7 +319,7 @@ func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 	}
 	w.state.N++
 	encoded, err := (&commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Written: w.state.Written, Steps: w.steps}).encode()
-	w.steps = nil
+	w.pending, w.steps, w.spent = append(w.pending, pendingCommit{w.state.N, w.state.Written, w.spent}), nil, 0
 	return [][]byte{encoded}, err
 }
 
@@ -301,10 +343,12 @@ func (w *writer) Committed([][]byte) {
 		w.warn("cannot read which tables are stopped: " + err.Error())
 		return
 	}
-	for n, size := range w.pending {
-		if n <= p.N {
-			w.budget += size
-			delete(w.pending, n)
+	for len(w.pending) > 0 && w.pending[0].n <= p.N {
+		w.budget, w.pending = w.budget+w.pending[0].spent, w.pending[1:]
+	}
+	if p.writerOf(p.N) == w.id {
+		if err := w.sweep(); err != nil { // the next commit tries again
+			w.warn("cannot delete the rows that earlier attempts have staged: " + err.Error())
 		}
 	}
 	for _, t := range w.targets {

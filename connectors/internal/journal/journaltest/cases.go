@@ -13,6 +13,7 @@ import (
 // Verify runs the tests that all servers must pass. It must be the first to use the server.
 func (x Target) Verify(t *testing.T) {
 	t.Run("large checkpoint", x.largeCheckpoint)
+	t.Run("failed attempts", x.failedAttempts)
 	t.Run("random", x.Random)
 	t.Run("no copy is left", func(t *testing.T) {
 		if all := x.Tables(t); slices.ContainsFunc(all, func(name string) bool { return strings.Contains(name, "weir") }) {
@@ -41,7 +42,7 @@ func (x Target) largeCheckpoint(t *testing.T) {
 	j.Restart() // what it has staged is garbage
 	j.check(j.write(batches))
 	j.check(j.checkpoint())
-	if n, size := x.Staged(t), len(j.committables[0]); n != 3 || size > 10_000 || slices.Contains(x.Tables(t), "large") {
+	if n, size := x.Staged(t), len(j.committables[0]); n != 2 || size > 10_000 || slices.Contains(x.Tables(t), "large") {
 		t.Errorf("before the commit, %d steps are staged, the committable has %d bytes, and the tables are %q", n, size, x.Tables(t))
 	}
 	j.Restart()
@@ -49,6 +50,45 @@ func (x Target) largeCheckpoint(t *testing.T) {
 	if n := x.Staged(t); n != 0 {
 		t.Errorf("%d steps are still staged", n)
 	}
+}
+
+// failedAttempts stages rows for checkpoints that never complete.
+func (x Target) failedAttempts(t *testing.T) {
+	j, table := x.Start(t, replica.Evolve), Table(1, "attempts", "a:int")
+	j.Commit(Rows(table, "+1"))
+	older, olderCommittables := j.states, j.committables
+	j.Sink.Budget = -1
+	for range 3 {
+		j.Restart()
+		for range 2 {
+			j.check(j.write([]replica.Batch{Rows(table, "+2")}))
+			must(j.writer.Prepare(1, false))
+		}
+		if n := x.Staged(t); n != 2 {
+			t.Fatalf("%d steps are staged, and the attempt has 2", n)
+		}
+	}
+	j.Sink.Budget = 0
+	j.Restart()
+	j.Commit(Rows(table, "+2"))
+	if n := x.Staged(t); n != 0 {
+		t.Fatalf("%d steps are staged after a commit", n)
+	}
+
+	// A restore of an older checkpoint leaves the rows of the latest one.
+	j.Sink.Budget = -1
+	j.Restart()
+	j.check(j.write([]replica.Batch{Rows(table, "+3")}))
+	j.check(j.checkpoint())
+	latest, latestCommittables := j.states, j.committables
+	j.states, j.committables = older, olderCommittables
+	j.Restart()
+	if err := j.Try(Rows(table, "+2")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "after the restored checkpoint") {
+		t.Error(err)
+	}
+	j.states, j.committables = latest, latestCommittables
+	j.Restart()
+	x.Has(t, "attempts", "a=1", "a=2", "a=3")
 }
 
 // behaviors adds a column with a default, drops one, renames one, widens one, and then truncates, renames and drops the table.

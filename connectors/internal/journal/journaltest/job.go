@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/journal"
@@ -137,7 +138,7 @@ type Job struct {
 // Start starts a pipeline without a checkpoint.
 func (x Target) Start(t *testing.T, behavior replica.Behavior, excluded ...replica.Change) *Job {
 	j := &Job{t: t, ctx: connectors.WriterContext{Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}}
-	j.ctx.Run = fmt.Sprint(t.Name(), j.ctx.Clock.Nanos())
+	j.ctx.Run, j.ctx.CheckpointInterval = fmt.Sprint(t.Name(), j.ctx.Clock.Nanos()), time.Second
 	j.Sink = journal.Sink{Server: fusedServer{x.Server, &j.fuse}}
 	j.Sink.Options = replica.Options{Policy: replica.Policy{Behavior: behavior, Excluded: excluded}, Snapshots: true}
 	t.Cleanup(j.kill)
