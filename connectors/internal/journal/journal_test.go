@@ -253,7 +253,10 @@ func TestTableThatIsNoLongerSelected(t *testing.T) {
 	j.Commit(jt.Rows(table, "+1", "+2"), replica.Batch{Kind: replica.Drop, Table: table})
 	j.Restart()
 	x.Has(t, "t", "id=1", "id=2")
-	j.Commit(jt.Event(replica.Schema, table), jt.Rows(table, "+2", "+3"), jt.Event(replica.SnapshotEnd, table))
+	j.Commit(jt.Event(replica.Schema, table), jt.Rows(table, "+2"))
+	x.Has(t, "t", "id=1", "id=2")
+	j.Restart()
+	j.Commit(jt.Event(replica.Schema, table), jt.Rows(table, "+3"), jt.Event(replica.SnapshotEnd, table))
 	x.Has(t, "t", "id=2", "id=3")
 }
 

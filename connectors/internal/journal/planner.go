@@ -160,6 +160,9 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	if !reloads && t.Sources[source.ID].Matches(source) && !t.Sources[source.ID].Behind(p.options.Policy) {
 		return nil
 	}
+	// A table that returns to the selection has a snapshot, and its readers keep the old rows until that ends.
+	left, hasLeft := t.Left[source.Source]
+	returns := hasLeft && left == source.ID && p.options.Snapshots
 	next := t.Clone()
 	truncates, copies, err := p.join(next, b)
 	if err != nil {
@@ -172,7 +175,7 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	rekeyed := !slices.Equal(t.Key, next.Key)
 	reshapes := len(edits) > 0 || rekeyed
 	switch {
-	case copies, next.Emptied && t.copying() && reshapes:
+	case copies, returns && truncates, next.Emptied && t.copying() && reshapes:
 		t.Layout = *next
 		p.beginCopy(t, reshapes)
 	case rekeyed, next.Emptied && slices.ContainsFunc(edits, t.replaces):
