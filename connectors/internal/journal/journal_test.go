@@ -43,10 +43,13 @@ func (c contents) clone() contents { return contents{maps.Clone(c.tables), maps.
 
 func (m *memory) String() string                                       { return "memory" }
 func (m *memory) Open(connectors.WriterContext) (journal.Store, error) { return m, nil }
-func (m *memory) Place(name replica.Name) replica.Name                 { return name }
 func (m *memory) Transactional() bool                                  { return true }
 func (m *memory) Keeps(types.Type) bool                                { return true }
 func (m *memory) Close() error                                         { return nil }
+
+func (m *memory) Place(name replica.Name) replica.Name {
+	return replica.Name{Database: name.Database, Table: strings.ToLower(name.Table)}
+}
 
 func (m *memory) Beside(name replica.Name, id uint64) replica.Name {
 	return replica.Name{Database: name.Database, Table: fmt.Sprint("_weir_", id)}
@@ -214,6 +217,15 @@ func TestRoutes(t *testing.T) {
 	x.Has(t, "c", "id=2", "id=3")
 
 	j.Stops("keeps its progress", jt.Rows(jt.Table(3, journal.Table, "id:int*"), "+1"))
+}
+
+func TestNamesThatTheServerTakesForOne(t *testing.T) {
+	x := newTarget()
+	j, upper := x.Start(t, replica.Evolve), jt.Table(1, "T", "id:int*", "v:int")
+	j.Commit(jt.Rows(jt.Table(1, "t", "id:int*", "v:int"), "+1|1"), jt.Event(replica.Schema, upper), jt.Rows(upper, "+2|1"))
+	j.Restart()
+	j.Stops("lake.T and lake.t are both lake.t", jt.Rows(jt.Table(2, "t", "id:int*", "v:int"), "+1|2"))
+	x.Has(t, "t", "id=1 v=1", "id=2 v=1")
 }
 
 func TestRenameOntoAnotherTable(t *testing.T) {

@@ -15,6 +15,8 @@ type target struct {
 	// ID is the version of the step that has created it.
 	ID   uint64       `json:"id"`
 	Name replica.Name `json:"name"`
+	// Routed is Name as the routes spell it.
+	Routed replica.Name `json:"routed"`
 	replica.Layout
 	// Names has the names of the sources, by ID.
 	Names map[uint64]string `json:"names"`
@@ -73,6 +75,11 @@ func (p *planner) announce(b *replica.Batch) error {
 			err = fmt.Errorf("%s: %w", names[i], err)
 		}
 	}
+	for _, name := range b.Table.Targets {
+		if t := p.named(p.server.Place(name)); t != nil && t.Sources[b.Table.ID] != nil {
+			t.Routed = name
+		}
+	}
 	return err
 }
 
@@ -82,7 +89,12 @@ func (p *planner) reroute(source *replica.Table, reloads bool) (names []replica.
 		placed, err := place(p.server, name)
 		if err != nil {
 			return nil, err
-		} else if !slices.Contains(names, placed) {
+		}
+		if t := p.named(placed); t != nil && t.Routed != name && len(t.Sources) > 0 && t.Sources[source.ID] == nil && !t.superseded(source) {
+			return nil, fmt.Errorf("the targets %s and %s are both %s on this server, so their rows would replace each other; add a route "+
+				"to another name, or to the same one to merge them", t.Routed, name, placed)
+		}
+		if !slices.Contains(names, placed) {
 			names = append(names, placed)
 		}
 	}
