@@ -167,6 +167,11 @@ func (c *committer) advance(ctx context.Context, p *progress, next *commit) (don
 			if err := c.apply(ctx, &step); err != nil {
 				return false, s, err
 			}
+		} else if s.Action == Swap { // no later step knows the copy
+			drop := &Step{Action: Drop, Version: s.Version, Target: s.Target, Table: s.From, Copy: true}
+			if err := c.apply(ctx, drop); err != nil {
+				return false, drop, err
+			}
 		}
 		p.Version, first = s.Version, false
 		if alone {

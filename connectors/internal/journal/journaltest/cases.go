@@ -200,6 +200,12 @@ func (x Target) stopAndCopy(t *testing.T) {
 	j.Restart()
 	j.Stops("src.narrow", Rows(wider, "+3|3|3"))
 	x.Has(t, "narrow", "id=1 v=1")
+	tables := len(x.Tables(t))
+	j.Stops("5000000000 does not fit", Event(replica.Reload, wider), Rows(wider, "+3|5000000000|3"), Event(replica.SnapshotEnd, wider))
+	x.Has(t, "narrow", "id=1 v=1")
+	if all := x.Tables(t); len(all) != tables {
+		t.Errorf("a copy that has failed is left among %q", all)
+	}
 	j.Commit(Event(replica.Reload, wider), Rows(wider, "+3|3|3"), Event(replica.SnapshotEnd, wider))
 	j.Commit(Rows(wider, "+4|4|4"))
 	x.Has(t, "narrow", "id=3 v=3 w=3", "id=4 v=4 w=4")
