@@ -7,13 +7,19 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // maxWriters is how many attempts a progress record remembers. A checkpoint has the pending commits of a few at most.
 const maxWriters = 100
+
+// longCommit is the time after which a running commit is reported. Checkpoints complete meanwhile, so nothing else shows it.
+const longCommit = time.Minute
 
 // progress is a store's record of one pipeline (I2).
 type progress struct {
@@ -93,6 +99,8 @@ type committer struct {
 	options replica.Options
 	log     *slog.Logger
 	swept   bool // of the bodies that earlier attempts have staged
+	// applying is the step that the store is at, or nil.
+	applying atomic.Pointer[Step]
 }
 
 func (c *committer) Close() error { return c.store.Close() }
@@ -112,6 +120,7 @@ func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 
 func (c *committer) commit(ctx context.Context, next *commit) error {
 	defer announceCommit(c.id, next.Written)()
+	defer timeservice.Wall{}.AfterFunc(longCommit, c.reportLongCommit).Stop()
 	for done := false; !done; {
 		var failed *Step
 		err := c.update(ctx, next, func(ctx context.Context, p *progress) (err error) {
@@ -135,6 +144,15 @@ func (c *committer) commit(ctx context.Context, next *commit) error {
 	return err
 }
 
+func (c *committer) reportLongCommit() {
+	what := "update " + Table
+	if s := c.applying.Load(); s != nil {
+		what = fmt.Sprint(s.Action, " ", s.Table)
+	}
+	c.log.Warn("a commit has run for a minute, and the changes of all tables wait for it; look for locks and long statements in the target",
+		"doing", what)
+}
+
 // update saves the progress record after work has changed it.
 func (c *committer) update(ctx context.Context, next *commit, work func(context.Context, *progress) error) error {
 	return c.store.Do(ctx, next.Pipeline, func(ctx context.Context) error {
@@ -154,12 +172,12 @@ func (c *committer) update(ctx context.Context, next *commit, work func(context.
 
 // advance applies as many steps as may be repeated together. With an error it returns the step that has failed.
 func (c *committer) advance(ctx context.Context, p *progress, next *commit) (done bool, failed *Step, err error) {
-	atomic, first := c.store.Transactional(), true
+	transactional, first := c.store.Transactional(), true
 	for _, s := range next.Steps {
 		if s.Version <= p.Version {
 			continue
 		}
-		alone := s.Action != Write && (s.Action != Truncate || !atomic) || s.Staged != "" && !atomic
+		alone := s.Action != Write && (s.Action != Truncate || !transactional) || s.Staged != "" && !transactional
 		if alone && !first {
 			return false, nil, nil
 		}
@@ -238,6 +256,8 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 }
 
 func (c *committer) apply(ctx context.Context, s *Step) error {
+	c.applying.Store(&Step{Action: s.Action, Table: s.Table})
+	defer c.applying.Store(nil)
 	if s.Action == Write {
 		return c.write(ctx, s)
 	}

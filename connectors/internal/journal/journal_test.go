@@ -320,6 +320,35 @@ func (s stuck) Do(ctx context.Context, lock string, work func(context.Context) e
 	return s.memory.Do(ctx, lock, work)
 }
 
+// slow is a server that takes an hour to create a table.
+type slow struct{ *memory }
+
+func (s slow) Open(connectors.WriterContext) (journal.Store, error) { return s, nil }
+
+func (s slow) Apply(ctx context.Context, step *journal.Step) error {
+	if step.Action == journal.Create {
+		<-time.After(time.Hour)
+	}
+	return s.memory.Apply(ctx, step)
+}
+
+func TestLongCommitIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		sink := journal.Sink{Server: slow{newTarget().Server.(*memory)}}
+		ctx := connectors.WriterContext{Clock: timeservice.Wall{}, Log: slog.New(slog.NewTextHandler(&log, nil)), CheckpointInterval: time.Second}
+		w, _ := sink.Writer(ctx, nil)
+		c, _ := sink.Committer(ctx)
+		w.Write(new(jt.Rows(jt.Table(1, "t", "id:int*"), "+1")), 0)
+		committables, _ := w.Prepare(1, false)
+		err := c.Commit(t.Context(), committables)
+		synctest.Wait()
+		if err != nil || !strings.Contains(log.String(), `doing="create lake.t"`) {
+			t.Errorf("%v, and the log has %q", err, &log)
+		}
+	})
+}
+
 func TestStuckTargetSlowsTheSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := func(err error) {
