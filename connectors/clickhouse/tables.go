@@ -210,6 +210,13 @@ func (s *store) write(ctx context.Context, step *journal.Step) error {
 	} else if in.version == nil || in.deleted == nil {
 		return journal.Refusef("its engine must be ReplacingMergeTree(version, is_deleted), with two columns that the source lacks")
 	}
+	declared := map[string]string{}
+	for _, c := range t.columns {
+		declared[c.Name] = c.Type
+	}
+	if err := step.CheckRounding(declared); err != nil {
+		return err
+	}
 	data, values := slices.Clone(in.header), make([]any, len(names))
 	var deleted []journal.Row // of a table without a key
 	for n, row := range step.Rows {

@@ -86,6 +86,12 @@ func TestTables(t *testing.T) {
 		storetest.Equal(t, c.Query(t, "SELECT partition_key, comment FROM system.tables WHERE name = 'own'"), "day\tmine")
 		j.Stops("out of range", jt.Rows(table, "+70000|2024-01-01"))
 	})
+	t.Run("a narrower column does not cut", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.cuts (id Int32, at DateTime('UTC'), v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "cuts", "id:int*", "at:timestamp")
+		j.Commit(jt.Rows(table, "+1|2024-01-01 10:00:00"))
+		j.Stops("would round", jt.Rows(table, "+2|2024-01-01 10:00:00.5"))
+	})
 	t.Run("a table that cannot delete", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.plain (id Int32) ENGINE = ReplacingMergeTree ORDER BY id")
 		x.Start(t, replica.Evolve).Stops("ReplacingMergeTree(version, is_deleted)", jt.Rows(jt.Table(1, "plain", "id:int*"), "+1"))

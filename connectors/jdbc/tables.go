@@ -61,7 +61,7 @@ func (s *tablesServer) Open(connectors.WriterContext) (journal.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &store{tablesServer: s, db: db, batches: map[batchKey]*database.Batch{}}, nil
+	return &store{tablesServer: s, db: db, batches: map[batchKey]*batch{}}, nil
 }
 
 // store is a journal.Store.
@@ -71,7 +71,13 @@ type store struct {
 	tx      *sql.Conn // within Do
 	ready   bool      // the table of entries exists
 	binary  string    // MySQL's collation that tells all strings apart
-	batches map[batchKey]*database.Batch
+	batches map[batchKey]*batch
+}
+
+// batch writes to one table. declared has the types of its columns, by name.
+type batch struct {
+	*database.Batch
+	declared map[string]string
 }
 
 // batchKey has the target too, because another may adopt a table that exists, with its columns in another order.

@@ -44,10 +44,20 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 	key := batchKey{step.Target, step.Table}
 	b := s.batches[key]
 	if b == nil {
-		b = s.db.NewBatch(s.quoted(step.Table), step.Names(nil), step.Key)
+		columns, err := s.columns(ctx, step.Table)
+		if err != nil {
+			return err
+		}
+		b = &batch{s.db.NewBatch(s.quoted(step.Table), step.Names(nil), step.Key), map[string]string{}}
+		for _, c := range columns {
+			b.declared[c.Name] = c.Type
+		}
 	}
 	delete(s.batches, key) // after an error it may have rows
-	var deleted [][]any    // of a table without a key
+	if err := step.CheckRounding(b.declared); err != nil {
+		return err
+	}
+	var deleted [][]any // of a table without a key
 	for _, row := range step.Rows {
 		values := make([]any, len(row.Values))
 		for i, v := range row.Values {

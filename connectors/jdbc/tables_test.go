@@ -176,6 +176,14 @@ func (x copyTarget) reports(t *testing.T) {
 		j.Stops("src.mails", jt.Rows(table, "+3|1"))
 		x.Has(t, "mails", "id=1 mail=2", "id=2 mail=1")
 	})
+	t.Run("a narrower column does not round", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.rounds (id int PRIMARY KEY, price numeric(8,1), clock time(0))")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "rounds", "id:int*", "price:money", "clock:time")
+		j.Commit(jt.Rows(table, "+1|1.50|10:00:00"))
+		j.Stops("would round the value 1.55", jt.Rows(table, "+2|1.55|10:00:00"))
+		j.Stops("would round the value 10:00:00.5", jt.Event(replica.Reload, table), jt.Rows(table, "+2|1.50|10:00:00.5"))
+		x.Has(t, "rounds", "clock=10:00:00 id=1 price=1.5")
+	})
 	t.Run("a table with another key", func(t *testing.T) {
 		x.run(t, "CREATE TABLE lake.unkeyed (id int)")
 		x.Start(t, replica.Evolve).Stops("it exists with the key []", jt.Rows(jt.Table(1, "unkeyed", "id:int*"), "+1"))
