@@ -178,6 +178,12 @@ func (s *store) alter(ctx context.Context, step *journal.Step, x *index) error {
 	case e.Change == replica.AlterColumnType && slices.Contains(step.KeyNames(), name) &&
 		(t.IsFloating() || t.IsTemporal() && t.Precision > 6):
 		return journal.Refusef("the key column %s has the type %s, which gives the documents other IDs", name, t)
+	case journal.ChangesText(e):
+		change = func(d map[string]json.RawMessage) {
+			if v, err := journal.ParseJSON(*e.OldType, d[name]); err == nil && v != nil { // what others have written stays
+				d[name] = journal.AppendJSON(nil, t, v)
+			}
+		}
 	case e.Change == replica.AlterColumnType && mapped["type"] != mappingOf(t)["type"] && t.Kind != types.Array:
 		properties[name] = mappingOf(t)
 	case initial != nil:

@@ -202,6 +202,11 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 		return s.exec(ctx, alter+" RENAME COLUMN "+s.db.Names(e.OldName)+" TO "+name)
 	case e.Change == replica.AlterColumnType && s.storesText(e.Field.Type) && !wasText:
 		return journal.Refusef("column %s has the type %s, which the server can only store as text", e.Field.Name, e.Field.Type)
+	case journal.ChangesText(e) && s.storesText(e.Field.Type):
+		if hasRows, err := s.HasRows(ctx, step.Table); err != nil || !hasRows {
+			return err
+		}
+		return journal.Refusef("column %s has the type %s, and its older values are stored as text with fewer digits", e.Field.Name, e.Field.Type)
 	case e.Change == replica.AlterColumnType && s.db.IsMySQL():
 		return s.exec(ctx, alter+" MODIFY COLUMN "+name+" "+s.typeOf(step, at))
 	case e.Change == replica.AlterColumnType:

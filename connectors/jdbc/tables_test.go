@@ -149,6 +149,8 @@ func TestTablesInMySQL(t *testing.T) {
 	})
 	t.Run("what MySQL cannot store is not cut or replaced", func(t *testing.T) {
 		x.Start(t, replica.Evolve).Stops("too long", jt.Rows(jt.Table(1, "long", "id:text*"), "+"+strings.Repeat("x", 769)))
+		x.Start(t, replica.Evolve).Stops("fewer digits", jt.Rows(jt.Table(1, "floats", "id:int*", "f:float[]"), "+1|[0.1]"),
+			jt.Event(replica.Schema, jt.Table(1, "floats", "id:int*", "f:double[]")))
 		x.Start(t, replica.Evolve).Stops("NaN", jt.Rows(jt.Table(1, "nan", "id:int*", "f:double"), "+1|NaN"))
 	})
 }

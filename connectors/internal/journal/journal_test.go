@@ -138,6 +138,10 @@ func altered(s *journal.Step, rows []row) (all []row) {
 			r[e.Field.Name] = initial
 		case replica.RenameColumn:
 			r[e.Field.Name], r[e.OldName] = r[e.OldName], nil
+		case replica.AlterColumnType:
+			if v := r[e.Field.Name]; v != nil && e.Field.Type.Kind == types.Decimal {
+				r[e.Field.Name], _ = journal.ParseText(e.Field.Type, journal.Text(*e.OldType, v))
+			}
 		}
 		all = append(all, r)
 	}

@@ -23,11 +23,7 @@ var (
 // declared has the server's types of the table's columns, by name.
 func (s *Step) CheckRounding(declared map[string]string) error {
 	for at, f := range s.Fields {
-		t := f.Type
-		for t.Kind == types.Array {
-			t = *t.Elem
-		}
-		rounds := roundingOf(t, declared[f.Name])
+		rounds := roundingOf(elementOf(f.Type), declared[f.Name])
 		for i := 0; rounds != nil && i < len(s.Rows); i++ {
 			if v := s.Rows[i].Values[at]; anyElement(v, rounds) {
 				return Refusef("column %s has the type %s, which would round the value %.60s; widen it, or round the value by a projection",

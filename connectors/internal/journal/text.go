@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -35,6 +36,11 @@ func Text(t types.Type, v types.Value) string {
 		return types.TimeText(v.(int64), t.Precision)
 	}
 	return types.Text(t, v, time.UTC)
+}
+
+// ChangesText reports whether widening a column makes the Text of its values stand for others: the 0.1 of a FLOAT is not that of a DOUBLE.
+func ChangesText(e *replica.Edit) bool {
+	return e.Change == replica.AlterColumnType && elementOf(*e.OldType).Kind == types.Float && elementOf(e.Field.Type).Kind == types.Double
 }
 
 // ParseText reverses Text.

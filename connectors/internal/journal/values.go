@@ -18,10 +18,7 @@ func (rules) Holds(f replica.Field, t types.Type) bool  { return holds(f.Type, t
 func (rules) Widens(f replica.Field, t types.Type) bool { return holds(t, f.Type) }
 
 func (rules) NewField(c types.Field, lastID *int) (replica.Field, error) {
-	t := c.Type
-	for t.Kind == types.Array {
-		t = *t.Elem
-	}
+	t := elementOf(c.Type)
 	if !t.IsNumber() && !t.IsTemporal() && !IsText(t) && !t.IsBytes() && t.Kind != types.Boolean {
 		return replica.Field{}, fmt.Errorf("column %s has the type %s, which the sink does not support; cast it to STRING", c.Name, c.Type)
 	}
@@ -30,6 +27,14 @@ func (rules) NewField(c types.Field, lastID *int) (replica.Field, error) {
 	}
 	*lastID++
 	return replica.Field{ID: *lastID, Field: types.Field{Name: c.Name, Type: c.Type}}, nil
+}
+
+// elementOf returns the type of the innermost elements of an array, and any other type as it is.
+func elementOf(t types.Type) types.Type {
+	for t.Kind == types.Array {
+		t = *t.Elem
+	}
+	return t
 }
 
 // IsText reports whether the values of a type are stored as the strings that they are.

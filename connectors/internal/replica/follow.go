@@ -14,6 +14,8 @@ type Edit struct {
 	// Field is as the edit leaves it, and OldName is its name before a RenameColumn.
 	Field   Field
 	OldName string `json:",omitempty"`
+	// OldType is its type before an AlterColumnType.
+	OldType *types.Type `json:",omitempty"`
 	// Initial is the value of an added field in the older rows, as in Column.
 	Initial []byte `json:",omitempty"`
 }
@@ -297,7 +299,7 @@ func (f *follower) retype(c Column, id int) (int, error) {
 	case f.rules.Widens(field, c.Type):
 		c.Type.NotNull = field.Type.NotNull
 		f.Fields[at].Type = c.Type
-		f.edits = append(f.edits, Edit{Change: AlterColumnType, Field: f.Fields[at]})
+		f.edits = append(f.edits, Edit{Change: AlterColumnType, Field: f.Fields[at], OldType: &field.Type})
 		return id, nil
 	case f.Emptied:
 		f.remove(at)

@@ -22,6 +22,7 @@ func (x Target) Verify(t *testing.T) {
 	})
 	t.Run("behaviors", x.behaviors)
 	t.Run("types", x.types)
+	t.Run("widened types", x.widened)
 	t.Run("keys", x.keys)
 	t.Run("stop and copy again", x.stopAndCopy)
 	t.Run("merged", x.merged)
@@ -165,6 +166,13 @@ func (x Target) types(t *testing.T) {
 	j.Commit(Rows(table, "-"+rows[0][1:], "-"+rows[1][1:], "-"+rows[2][1:], "-"+rows[2][1:]))
 	j.ReadsBack(Rows(table, rows[:2]...))
 	j.Stops("lacks a row", Rows(table, "-"+strings.Replace(rows[0][1:], "it's", "IT'S", 1)))
+}
+
+func (x Target) widened(t *testing.T) {
+	j, wider := x.Start(t, replica.Evolve), Table(1, "widened", "id:huge*", "a:double", "b:huge", "c:huge")
+	j.Commit(Rows(Table(1, "widened", "id:int*", "a:float", "b:money", "c:int"), "+10|0.1|1.50|7", "+20|null|null|null", "+30|1|1|1"))
+	j.Commit(Event(replica.Schema, wider), Rows(wider, "-30"))
+	j.ReadsBack(Rows(wider, "+10|0.10000000149011612|1.5|7", "+20|null|null|null"))
 }
 
 // keys has keys that collations and delimiters confuse, in another order than their columns.
