@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -39,6 +40,11 @@ func Tables(c Config) (journal.Server, error) {
 	}
 	return &tablesServer{Server: s, config: c, home: home}, nil
 }
+
+var ownTable = regexp.MustCompile(`^_weir_(?:[0-9a-f]+(?:_old)?|moved)$`)
+
+// IsOwnTable reports whether a name is one that a pipeline gives to its progress and to its copies. It is for package pipeline.
+func IsOwnTable(name string) bool { return name == journal.Table || ownTable.MatchString(name) }
 
 // tablesServer is a journal.Server.
 type tablesServer struct {

@@ -61,6 +61,9 @@ func (d *definition) readJDBC(k *keys) {
 	}
 	if err == nil && d.isSource(server.String()) {
 		server = ownServer{server, d}
+		if selects := d.capture.Filter; selects != nil { // the sink's own tables would feed its writes back to it
+			d.capture.Filter = func(name database.TableName) bool { return selects(name) && !jdbc.IsOwnTable(name.Name) }
+		}
 	}
 	d.setStore(k, "url", server, err)
 	k.finish()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	"github.com/weirstream/weir/internal/testing/wait"
@@ -46,6 +47,11 @@ func TestSourceIsNoTarget(t *testing.T) {
 	_, err := d.sink.describe(t.Context(), replica.Name{Database: "public", Table: "t"})
 	if err == nil || !strings.Contains(err.Error(), "would read what it writes") {
 		t.Error(err)
+	}
+	for name, want := range map[string]bool{"t": true, "_weir_notes": true, "weir_pipelines": false, "_weir_18f3a": false} {
+		if d.capture.Filter(database.TableName{Schema: "public", Name: name}) != want {
+			t.Errorf("%s is selected: %t", name, !want)
+		}
 	}
 }
 
