@@ -34,6 +34,8 @@ test-pipeline-sinks: databases bin/opensearch bin/chdb ## a pipeline's sinks jdb
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 WEIR_TEST_CHDB=$(CURDIR)/bin/chdb WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch \
 		go test -count=1 -p 1 -timeout=1h ./connectors/jdbc ./connectors/clickhouse ./connectors/elasticsearch -run '^TestTables' -journal.seeds=$(or $(SEEDS),2)
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test -count=1 ./connectors/pipeline -run '^TestTablesEqual'
+	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch \
+		go test -count=1 -timeout=20m ./cmd/weir -run '^TestTablesAreVerified'
 
 test-pipelines-iceberg: bin/iceberg ## the Iceberg sinks of pipelines and SQL against its REST catalog, its Java library, PyIceberg and DuckDB; 1,000 tables
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg -run 'InRESTCatalog|ThousandTables'

@@ -311,6 +311,11 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 }
 
 func (s *store) Read(ctx context.Context, name replica.Name, columns []types.Field, each func([]types.Value) error) error {
+	if x, err := s.resolve(ctx, name.Table); err != nil {
+		return err
+	} else if x != nil && x.Mappings["_source"] != nil {
+		return fmt.Errorf("the mapping of %s restricts _source, so its documents cannot be read back", name)
+	}
 	values := make([]types.Value, len(columns))
 	return s.scroll(ctx, name.Table, object{}, func(hits []hit) (err error) {
 		for _, h := range hits {

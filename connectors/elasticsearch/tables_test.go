@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/connectors/elasticsearch/internal/testserver"
 	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/column"
 )
 
 type searchTarget struct {
@@ -134,10 +135,14 @@ func TestTables(t *testing.T) {
 		x.call(t, "DELETE", "/lake.lost", "")
 		j.Stops("does not exist", jt.Rows(table, "+2"))
 	})
-	t.Run("documents without _source are not copied", func(t *testing.T) {
+	t.Run("documents without _source are not copied or compared", func(t *testing.T) {
 		x.call(t, "PUT", "/lake.bare", `{"mappings":{"_source":{"enabled":false}}}`)
-		x.Start(t, replica.Evolve).Stops("restricts _source", jt.Rows(jt.Table(1, "bare", "id:int*", "v:int"), "+1|1"),
-			jt.Event(replica.Schema, jt.Table(1, "bare", "id:int*")))
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "bare", "id:int*", "v:int")
+		j.Stops("restricts _source", jt.Rows(table, "+1|1"), jt.Event(replica.Schema, jt.Table(1, "bare", "id:int*")))
+		err := j.Sink.ReadTarget(t.Context(), table, table.Targets[0], func(*column.Batch) error { return nil })
+		if err == nil || !strings.Contains(err.Error(), "restricts _source") {
+			t.Error(err)
+		}
 	})
 	t.Run("a delete without a key", func(t *testing.T) {
 		x.Start(t, replica.Evolve).Stops("set primary-keys", jt.Rows(jt.Table(1, "log", "a:int"), "+1", "-1"))

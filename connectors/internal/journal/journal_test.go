@@ -204,6 +204,20 @@ func newTarget() jt.Target {
 
 func TestInMemory(t *testing.T) { newTarget().Verify(t) }
 
+func TestTextOfFarYears(t *testing.T) {
+	for text, kind := range map[string]string{
+		"-0043-03-15": "date", "0000-02-29": "date", "12345-01-02": "date",
+		"-0043-03-15 12:00:00.000001": "timestamp", "0000-02-29 12:00:00.000001": "timestamp", "12345-01-02 03:04:05.500000": "instant",
+	} {
+		typ := jt.Table(1, "t", "c:"+kind).Columns[0].Type
+		if v, err := journal.ParseText(typ, text); err != nil {
+			t.Error(err)
+		} else if got := journal.Text(typ, v); got != text {
+			t.Errorf("%s becomes %s", text, got)
+		}
+	}
+}
+
 func TestRoutes(t *testing.T) {
 	x := newTarget()
 	j, a := x.Start(t, replica.Lenient, replica.DropTable, replica.TruncateTable), jt.Table(1, "a", "id:int*")

@@ -55,32 +55,33 @@ func place(s Server, name replica.Name) (replica.Name, error) {
 	return name, nil
 }
 
-// outside calls work with a store that belongs to no job.
-func (s Sink) outside(work func(Store) error) error {
+// outside calls work with a store that belongs to no job, and that has found a target on a host that answers.
+func (s Sink) outside(ctx context.Context, target replica.Name, work func(Store, *Stored) error) error {
+	target, err := place(s.Server, target)
+	if err != nil {
+		return err
+	}
 	store, err := s.Server.Open(connectors.WriterContext{Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}
 	defer store.Close()
-	return work(store)
+	var stored *Stored
+	err = store.Do(ctx, "", func(ctx context.Context) (err error) {
+		stored, err = store.Describe(ctx, target)
+		return err
+	})
+	if err != nil {
+		return err
+	} else if stored == nil {
+		return fmt.Errorf("%s at %v: %w", target, s.Server, fs.ErrNotExist)
+	}
+	return work(store, stored)
 }
 
 // Uncompared implements replica.TargetReader.
 func (s Sink) Uncompared(ctx context.Context, t *replica.Table, target replica.Name) (names []string, err error) {
-	if target, err = place(s.Server, target); err != nil {
-		return nil, err
-	}
-	err = s.outside(func(store Store) error {
-		var stored *Stored
-		err := store.Do(ctx, "", func(ctx context.Context) (err error) {
-			stored, err = store.Describe(ctx, target)
-			return err
-		})
-		if err != nil {
-			return err
-		} else if stored == nil {
-			return fmt.Errorf("%s at %v: %w", target, s.Server, fs.ErrNotExist)
-		}
+	err = s.outside(ctx, target, func(store Store, stored *Stored) error {
 		for _, c := range t.Columns {
 			if !store.Keeps(c.Type) || !stored.Schemaless && !slices.Contains(stored.Columns, c.Name) {
 				names = append(names, c.Name)
@@ -98,7 +99,7 @@ func (s Sink) ReadTarget(ctx context.Context, t *replica.Table, target replica.N
 		fields = append(fields, c.Field)
 	}
 	rows, size := column.Builder{Types: t.Types()}, 0
-	err := s.outside(func(store Store) error {
+	err := s.outside(ctx, target, func(store Store, _ *Stored) error {
 		return store.Read(ctx, s.Server.Place(target), fields, func(values []types.Value) error {
 			for _, v := range values {
 				if text, ok := v.(string); ok {

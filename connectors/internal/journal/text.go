@@ -58,6 +58,8 @@ func ParseText(t types.Type, text string) (types.Value, error) {
 		return string(b), err
 	case t.Kind == types.Array:
 		return ParseJSON(t, []byte(text))
+	case (t.Kind == types.Date || t.IsTimestamp()) && (negative || strings.HasPrefix(text, "0000") || strings.Index(text, "-") > len("2006")):
+		return parseFarYear(t, text)
 	case t.IsTimestamp():
 		if v, ok := t.ParseTimestamp(text, ' '); ok {
 			return v, nil
@@ -65,6 +67,24 @@ func ParseText(t types.Type, text string) (types.Value, error) {
 		return nil, fmt.Errorf("cannot parse %.60q as %s", text, t.Nullable())
 	}
 	return formats.OfText(t, text)
+}
+
+// parseFarYear reads a date or a timestamp whose year is not positive, or has more than four digits.
+func parseFarYear(t types.Type, text string) (types.Value, error) {
+	var year, month, day int
+	var clock time.Time
+	date, timeOfDay, hasTime := strings.Cut(text, " ")
+	_, err := fmt.Sscanf(date, "%d-%d-%d", &year, &month, &day)
+	if err == nil && hasTime {
+		clock, err = time.Parse(time.TimeOnly, timeOfDay)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("cannot parse %.60q as %s", text, t.Nullable())
+	case t.Kind == types.Date:
+		return types.Days(year, month, day), nil
+	}
+	return t.OfStd(time.Date(year, time.Month(month), day, clock.Hour(), clock.Minute(), clock.Second(), clock.Nanosecond(), time.UTC)), nil
 }
 
 // AppendJSON appends a value. What is no array, boolean, integer or finite floating-point number becomes the string of Text.
