@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/journal"
 	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -345,7 +346,7 @@ func (s slow) Open(connectors.WriterContext) (journal.Store, error) { return s, 
 
 func (s slow) Apply(ctx context.Context, step *journal.Step) error {
 	if step.Action == journal.Create {
-		<-time.After(time.Hour)
+		wait.Elapse(time.Hour) // a simulated latency, on the clock of synctest
 	}
 	return s.memory.Apply(ctx, step)
 }
