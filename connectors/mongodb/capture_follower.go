@@ -46,7 +46,7 @@ func tokenTime(token bson.Raw) bson.Timestamp {
 	const timestampTag = 0x82
 	text, _ := token.Lookup("_data").StringValueOK()
 	b, err := hex.DecodeString(text[:min(len(text), 18)])
-	if err != nil || len(b) < 9 || b[0] != timestampTag {
+	if err != nil || len(b) < 9 || b[0] != timestampTag { // there is no token yet, or it has an unknown format
 		return bson.Timestamp{}
 	}
 	return bson.Timestamp{T: binary.BigEndian.Uint32(b[1:]), I: binary.BigEndian.Uint32(b[5:])}
@@ -322,7 +322,8 @@ func (f *captureFollower) fill(s *step, e *event, schema *database.TableSchema) 
 		return nil
 	}
 	row, err := rowOf(e.doc)
-	s.row = database.Event{Kind: eventKinds[e.op], Table: schema, Values: row, Replaces: e.op == Updated || f.state.Behind, Time: e.time}
+	replaces := e.op == Updated || f.state.Behind || f.sharded // the delete before an insert may have been left out; see shardkey.go
+	s.row = database.Event{Kind: eventKinds[e.op], Table: schema, Values: row, Replaces: replaces, Time: e.time}
 	if e.op == Deleted && err == nil {
 		s.row.Values, s.row.Before, s.row.Replaces = nil, []*string{row[0], nil}, false
 	}

@@ -66,6 +66,18 @@ func TestSourceOfPipelines(t *testing.T) {
 	}
 	t.Run("collections", func(t *testing.T) { captureCollections(t, s, capture(t, "shop")) })
 	t.Run("transaction", func(t *testing.T) { captureTransaction(t, s, capture(t, "bank")) })
+	t.Run("post_images", func(t *testing.T) { // only the selected collections need them
+		s.Python(t, `client.images.create_collection("a", changeStreamPreAndPostImages={"enabled": True})
+for name in "a", "b", "other": client.images[name].insert_one({"_id": 1})`)
+		c := capture(t, "images")
+		c.PostImages = true
+		c.expect("schema a", "schema b", `read a {"_id":1}`, "end a", `read b {"_id":1}`, "end b")
+		s.Python(t, `for name in "other", "a", "a": client.images[name].update_one({"_id": 1}, {"$inc": {"n": 1}})`)
+		c.expect(`update a {"_id":1,"n":1}`, `update a {"_id":1,"n":2}`)
+		s.Python(t, `client.images.b.update_one({"_id": 1}, {"$inc": {"n": 1}})`)
+		st.FailsPermanently(t, st.Open(t, c.Capture, c.position).Failure(), "an update of images.b has no post-image")
+	})
+	t.Run("sharded", captureSharded)
 	t.Run("nothing_selected", func(t *testing.T) {
 		plan, err := capture(t, "absent").Describe(t.Context())
 		st.Must(t, err)
@@ -93,6 +105,21 @@ print(client.local["oplog.rs"].count_documents({"ns": "quiet.a"}))`)[0] == "0"
 		s.Python(t, `client.quiet.a.insert_one({"_id": 2})`)
 		stale.expect(`insert a {"_id":2}`)
 	})
+}
+
+// captureSharded deletes a document and inserts it again in a transaction, as a move to another shard does. The delete is left out.
+func captureSharded(t *testing.T) {
+	s := testserver.MongoSharded(t)
+	s.Python(t, `db.a.insert_one({"_id": 1})`)
+	r := st.Open(t, &mongodb.Capture{Server: at(s.Address), Database: "shop", Filter: func(database.TableName) bool { return true }}, nil)
+	for e := r.Read(1)[0]; e.Kind != database.EventConsistent; {
+		e = r.Read(1)[0]
+	}
+	s.Python(t, `with client.start_session() as s, s.start_transaction():
+	db.a.delete_one({"_id": 1}, session=s); db.a.insert_one({"_id": 1, "n": 1}, session=s)`)
+	if e := r.Read(1)[0]; e.Kind != database.EventInsert || !e.Replaces {
+		t.Errorf("the event is %+v", e)
+	}
 }
 
 // captureCollections also has the drop and the rename at which Flink CDC failed.

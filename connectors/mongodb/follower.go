@@ -65,13 +65,9 @@ func (f *follower) fetch(ctx context.Context) error {
 	}
 	for !f.snapshotOnly {
 		err := f.follow(ctx)
-		switch {
-		case hasCode(err, codeHistoryLost, codeChangeStreamFatal):
+		if hasCode(err, codeHistoryLost, codeChangeStreamFatal) {
 			err = connectors.Permanent(fmt.Errorf("the oplog no longer has the job's position, so changes are lost: enlarge the oplog, "+
 				"and start the job without its checkpoint: %w", err))
-		case f.postImages && hasCode(err, codeNoImage):
-			err = connectors.Permanent(fmt.Errorf("an update has no post-image: enable changeStreamPreAndPostImages for the collection, "+
-				"and keep the images long enough: %w", err))
 		}
 		if err != nil {
 			return f.client.failure("changes of "+f.at.Selection, err)
@@ -131,8 +127,8 @@ func (f *follower) pipeline() bson.A {
 
 func (f *follower) watch(ctx context.Context) (*mongo.ChangeStream, error) {
 	o := options.ChangeStream().SetBatchSize(int32(f.fetchSize)).SetMaxAwaitTime(awaitTime).SetFullDocument(options.UpdateLookup)
-	if f.postImages {
-		o.SetFullDocument(options.Required)
+	if f.postImages { // the server would require them also of the collections that are not selected
+		o.SetFullDocument(options.WhenAvailable)
 	}
 	if f.at.Token != nil {
 		o.SetStartAfter(bson.Raw(f.at.Token))
@@ -258,6 +254,10 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 		fallthrough
 	default:
 		wanted = false
+	}
+	if wanted && f.postImages && e.op == Updated && len(e.doc) == 0 {
+		return e, connectors.Permanent(fmt.Errorf("an update of %s.%s has no post-image: enable changeStreamPreAndPostImages for the "+
+			"collection, and keep the images long enough", e.database, e.collection))
 	}
 	if wanted && f.sharded {
 		err = f.correctForShardKey(ctx, &e, raw)

@@ -154,7 +154,6 @@ const (
 	codeDuplicateKey      = 11000
 	codeHistoryLost       = 286
 	codeChangeStreamFatal = 280
-	codeNoImage           = 47
 )
 
 // hopeless are the codes of errors that no retry can fix: BadValue, FailedToParse, Unauthorized, TypeMismatch,
