@@ -58,6 +58,7 @@ func newSQLHistory(t *testing.T, postgres bool) *sqlHistory {
 			flags = append(flags, "--gtid-mode=ON", "--enforce-gtid-consistency")
 		}
 		s.Database = servertest.MariaDB(t, flags...)
+		script += "CREATE TABLE shop.keyless_a (id INT, n INT, note TEXT)"
 	}
 	if _, err := s.DB.Exec(script); err != nil {
 		t.Fatal(err)
@@ -116,7 +117,7 @@ var (
 )
 
 func (s *sqlHistory) change(rng *rand.Rand) (string, error) {
-	writes, changes, more := mysqlWrites, mysqlChanges, []string(nil)
+	writes, changes, more := mysqlWrites, mysqlChanges, []string{"keyless"}
 	if s.postgres {
 		writes, changes, more = postgresWrites, postgresChanges, []string{"keyless", "parts"}
 	}

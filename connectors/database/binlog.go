@@ -38,6 +38,7 @@ type binlogFollower struct {
 	*follower
 	*selection // the current one; see binlog_shared.go
 	pool       *sql.DB
+	conn       *sql.Conn // if set, it serves all queries
 	config     *mysql.Config
 	flavor     string
 	serverID   uint32
@@ -112,7 +113,11 @@ func (f *binlogFollower) each(ctx context.Context, text string, args []any, row 
 }
 
 func (f *binlogFollower) eachUnwatched(ctx context.Context, text string, args []any, row func([]*string) bool) error {
-	rows, err := f.pool.QueryContext(ctx, text, args...)
+	query := f.pool.QueryContext
+	if f.conn != nil {
+		query = f.conn.QueryContext
+	}
+	rows, err := query(ctx, text, args...)
 	if err != nil {
 		return err
 	}
@@ -386,7 +391,9 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 	} else if f.gtids != nil && f.txn.addTo(f.gtids) {
 		f.at.GTIDs = new(f.gtids.String())
 	}
-	f.repeats = f.repeats && !f.txn.open
+	if f.txn.open {
+		f.repeats, f.at.Within = false, nil
+	}
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
 	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() && !f.finished() && !f.recopyDue() {
 		return err
@@ -404,6 +411,7 @@ func (f *binlogFollower) savePosition(ctx context.Context) error {
 		return err
 	}
 	for _, e := range f.held {
+		e.undivided = true
 		f.push(e)
 	}
 	f.held = nil

@@ -66,6 +66,7 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 	}
 	delete(f.decoders, id)
 	f.at.unschedule(id)
+	f.at.distrustPrepared(id)
 	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
 	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest()})
 	return nil
@@ -107,9 +108,6 @@ func (f *binlogFollower) checkWhole(t *mysqlTable) error {
 		names = append(names, c.Name)
 	}
 	columns, err := t.all.pick(names)
-	if len(t.key) == 0 {
-		err = errors.New("it has no primary key: add one, or leave the table out")
-	}
 	if err != nil || t.problem != nil {
 		return fmt.Errorf("cannot capture table %s: %w", t.tableName, cmp.Or(t.problem, err))
 	}
@@ -137,7 +135,7 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 		return f.savePosition(ctx)
 	}
 	if err = f.checkWhole(t); err == nil {
-		err = f.checkLogged(ctx, t.tableName)
+		err = f.checkAccess(ctx, t)
 	}
 	if err != nil && old.Definition == nil && !passing(err) { // the next DDL on it schedules it again
 		f.ctx.Log.Warn("a new table is selected, but cannot be captured yet", "table", t.String(), "reason", err)
@@ -240,13 +238,18 @@ func (f *binlogFollower) skip(id string) {
 
 // sendWhole emits a change of a row.
 func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) error {
+	keyed := len(d.of.keyAt) > 0
+	if !keyed && f.countRow(d.schema.ID) {
+		return nil
+	}
 	for _, row := range [][]*string{e.before, e.row} {
-		if row != nil && f.txn.revocable {
+		if row != nil && keyed && f.txn.revocable {
 			f.txn.touch(d.id, rowKey(row, d.of.keyAt))
 		}
 	}
-	e.from, e.whole = &d.rowOrigin, e.before != nil
-	e.replaces = e.kind == EventUpdate || e.kind == EventInsert && (f.at.Behind || f.repeats || f.txn.revocable || len(f.at.Prepared) > 0)
+	e.from, e.whole, e.undivided = &d.rowOrigin, e.before != nil, !keyed
+	replayed := f.at.Behind || f.repeats || f.txn.revocable || len(f.at.Prepared) > 0
+	e.replaces = e.kind == EventUpdate || e.kind == EventInsert && keyed && replayed
 	return f.send(ctx, e)
 }
 
@@ -257,8 +260,8 @@ func (f *binlogFollower) repairable(ctx context.Context, id string, keys [][]str
 	switch {
 	case err != nil:
 		return nil, err
-	case keys == nil || t == nil || f.pending(id) || f.checkWhole(t) != nil || !slices.EqualFunc(t.all, captured.Layout, sameColumn) ||
-		!slices.Equal(t.key, captured.Definition.keyNames()):
+	case keys == nil || t == nil || len(t.key) == 0 || f.pending(id) || f.checkWhole(t) != nil ||
+		!slices.EqualFunc(t.all, captured.Layout, sameColumn) || !slices.Equal(t.key, captured.Definition.keyNames()):
 		return nil, f.reload(ctx, captured.tableName, "a transaction was decided after its rows had been logged")
 	}
 	t.schema = captured.Definition
@@ -285,7 +288,7 @@ func describeMySQL(ctx context.Context, r *changeReader) (plan CapturePlan, err 
 			t, err := f.describe(ctx, name)
 			if t != nil {
 				plan.Tables = append(plan.Tables, t.definition(uint64(i+1)))
-				err = cmp.Or(f.checkWhole(t), f.checkLogged(ctx, name))
+				err = cmp.Or(f.checkWhole(t), f.checkAccess(ctx, t))
 			}
 			plan.Problems = append(plan.Problems, err)
 		}

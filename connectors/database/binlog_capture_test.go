@@ -14,6 +14,7 @@ import (
 )
 
 func TestCaptureMySQL(t *testing.T) {
+	database.LowerLimits()
 	t.Parallel()
 	cases := maps.Clone(mysqlCaptureCases)
 	addRandomHistories(cases)
@@ -79,13 +80,39 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		}
 		m.follows(false, "XA ROLLBACK 'r'; INSERT INTO t VALUES (2, 5, '')")
 	},
+	"prepared_during_a_reload": func(c *changeCase) { // the new snapshot does not see the row, which the log has before it
+		m := c.mirror().started()
+		c.exec("XA START 'p'; INSERT INTO t VALUES (2, 2, ''); XA END 'p'; XA PREPARE 'p'")
+		m.await(database.EventInsert, 1)
+		m.checkpoint()
+		m.stop()
+		m.config.Recopies = func() []database.Recopy {
+			return []database.Recopy{{ID: "1", Table: database.TableName{Schema: c.name, Name: "t"}}}
+		}
+		m.restore()
+		m.await(database.EventSnapshotEnd, 1)
+		c.exec("XA COMMIT 'p'")
+		m.converges()
+	},
+	"unique_index": func(c *changeCase) { // while the index is gone, two rows have the same key
+		c.exec("DROP TABLE t; CREATE TABLE t (a INT NOT NULL, b INT NOT NULL, n INT, UNIQUE i (b, a)); INSERT INTO t VALUES (1, 2, 0), (2, 1, 0)")
+		m := c.mirror()
+		m.await(database.EventConsistent, 1)
+		m.saw("schema t a,b,n", "read t 2,1,0", "read t 1,2,0", "end t")
+		m.follows(false, "UPDATE t SET a = 3 WHERE a = 2")
+		m.checkpoint()
+		m.stop()
+		c.exec("DROP INDEX i ON t; INSERT INTO t VALUES (1, 2, 9); DELETE FROM t WHERE n = 9; CREATE UNIQUE INDEX i ON t (b, a)")
+		m.restore()
+		m.converges()
+	},
 	"snapshot_only": func(c *changeCase) {
 		c.exec("INSERT INTO t (id) WITH RECURSIVE s (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM s WHERE i < 600) SELECT i FROM s")
 		onlySnapshots(c)
 	},
 	"key_added_later": func(c *changeCase) {
 		m := c.mirror().started()
-		c.exec("CREATE TABLE u (id INT); INSERT INTO u VALUES (1)")
+		c.exec("CREATE TABLE u (id INT) ENGINE = MyISAM; INSERT INTO u VALUES (1)")
 		unfit := func() int { p, _ := cdcprogress.Of(m.open.Position()); return len(p.Unfit) }
 		m.until(func() bool { return m.log.has("cannot be captured yet") && unfit() == 1 })
 		if m.follows(false, "ALTER TABLE u ADD PRIMARY KEY (id)"); unfit() != 0 {
@@ -100,13 +127,14 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.converges()
 	},
 	"described": func(c *changeCase) {
-		c.exec("CREATE TABLE u (a DECIMAL(8, 2) UNSIGNED NOT NULL DEFAULT 1 COMMENT 'euros'); " +
+		c.exec("CREATE TABLE u (a DECIMAL(8, 2) UNSIGNED NOT NULL DEFAULT 1 COMMENT 'euros') ENGINE = MyISAM; " +
 			"CREATE USER guest@'127.0.0.1'; GRANT SELECT ON described.* TO guest@'127.0.0.1'")
 		config := database.CaptureConfig{Server: c.config, Filter: c.selects}
 		plan, err := database.DescribeCapture(context.Background(), config)
 		st.Must(c.t, err)
 		if got := fmt.Sprint(plan.Tables[1].Columns[0], plan.Problems); got != "{1 a decimal(8,2) unsigned true 1.00 <nil> euros} "+
-			"[cannot capture table described.u: it has no primary key: add one, or leave the table out]" {
+			"[cannot capture table described.u: it has no primary key, and its engine MyISAM has no snapshots that match the log: "+
+			"add a primary key, convert it with ALTER TABLE … ENGINE = InnoDB, or leave the table out]" {
 			c.t.Error(got)
 		}
 		config.Server.URL = "mysql://guest@" + c.Address + "/described"

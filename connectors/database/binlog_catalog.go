@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,6 +32,8 @@ type binlogTableState struct {
 	Surveyed binlogPlace `json:"surveyed,omitzero"`
 	// Shadow marks the working table of an online schema change. Its DDL is tracked, and its rows are ignored.
 	Shadow bool `json:"shadow,omitempty"`
+	// UniqueKey is for Capture: a unique index stands in for the primary key.
+	UniqueKey bool `json:"uniqueKey,omitempty"`
 	// Doubt is for Capture: why the table that a working table replaces must then be read again.
 	Doubt string `json:"doubt,omitempty"`
 }
@@ -41,6 +44,7 @@ type mysqlTable struct {
 	all     layout
 	charset string
 	key     []string
+	unique  bool // see binlogTableState.UniqueKey
 	hidden  int
 	problem error
 	details []ColumnSchema // without IDs
@@ -51,7 +55,8 @@ type mysqlTable struct {
 }
 
 func (t *mysqlTable) captured() capturedTable {
-	return capturedTable{tableName: t.tableName, Member: t.of.member, binlogTableState: binlogTableState{Layout: t.all, Charset: t.charset}}
+	state := binlogTableState{Layout: t.all, Charset: t.charset, UniqueKey: t.unique}
+	return capturedTable{tableName: t.tableName, Member: t.of.member, binlogTableState: state}
 }
 
 // selectRows is each for the follower's columns of a table. where is the rest of the query after that keyword.
@@ -107,8 +112,10 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 			err = f.each(ctx, text, []any{name.Schema, name.Name}, func(row []*string) bool { add(row); return true })
 		}
 	}
-	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1), table_comment", "tables", "", func(row []*string) {
-		t.charset, t.comment = *row[1], *row[2]
+	var engine string
+	const properties = "table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1), table_comment, IFNULL(engine, '')"
+	ask(properties, "tables", "", func(row []*string) {
+		t.charset, t.comment, engine = *row[1], *row[2], *row[3]
 		if *row[0] == "SYSTEM VERSIONED" {
 			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read " +
 				"it with jdbc")
@@ -116,18 +123,16 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 	})
 	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key, is_nullable, "+
 		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment", "columns", " ORDER BY ordinal_position", t.addColumn)
-	var primary []string
+	indexes := map[string][]string{}
 	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
 		func(row []*string) {
-			if *row[0] == "PRIMARY" {
-				primary = append(primary, *row[1])
-			} else if row[1] == nil || *row[2] == "1" && f.flavor == protocol.MariaDBFlavor { // an expression, or a long unique key
-				t.hidden++
+			if row[1] == nil || *row[0] != "PRIMARY" && *row[2] == "1" && f.flavor == protocol.MariaDBFlavor {
+				t.hidden++ // an expression, or a long unique key
+			} else {
+				indexes[*row[0]] = append(indexes[*row[0]], *row[1])
 			}
 		})
-	if primary != nil { // otherwise a unique index stands in for it
-		t.key = primary
-	}
+	t.chooseKey(indexes, engine)
 	if slices.ContainsFunc(t.all, func(c mysqlColumn) bool { return c.isSpatial() && slices.Contains(t.key, c.Name) }) {
 		t.problem = errors.New("its key has a spatial column, which cannot be read in order: give it another primary key")
 	}
@@ -135,6 +140,28 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 		return nil, err
 	}
 	return t, nil
+}
+
+// chooseKey orders the key as its index does. Without a primary key, the catalog has marked the columns of a unique index that stands in
+// for one. Changes reads those in the table's order, which the positions of its snapshots depend on.
+func (t *mysqlTable) chooseKey(indexes map[string][]string, engine string) {
+	switch {
+	case indexes["PRIMARY"] != nil:
+		t.key = indexes["PRIMARY"]
+	case t.of.capture == nil:
+	case t.key != nil:
+		t.unique = true
+		marked := slices.Sorted(slices.Values(t.key))
+		for _, name := range slices.Sorted(maps.Keys(indexes)) {
+			if slices.Equal(slices.Sorted(slices.Values(indexes[name])), marked) {
+				t.key = indexes[name]
+				break
+			}
+		}
+	case engine != "InnoDB":
+		t.problem = fmt.Errorf("it has no primary key, and its engine %s has no snapshots that match the log: add a primary key, "+
+			"convert it with ALTER TABLE … ENGINE = InnoDB, or leave the table out", engine)
+	}
 }
 
 func (t *mysqlTable) addColumn(row []*string) {
@@ -190,7 +217,7 @@ func (f *binlogFollower) inspectAll(ctx context.Context) (tables []*mysqlTable, 
 	for i := 0; err == nil && i < len(names); i++ {
 		var t *mysqlTable
 		if t, err = f.inspect(ctx, names[i]); err == nil && t != nil {
-			tables, err = append(tables, t), f.checkLogged(ctx, t.tableName)
+			tables, err = append(tables, t), f.checkAccess(ctx, t)
 		}
 	}
 	switch {
@@ -202,6 +229,14 @@ func (f *binlogFollower) inspectAll(ctx context.Context) (tables []*mysqlTable, 
 	return tables, f.checkColumns(func(name string) bool {
 		return slices.ContainsFunc(tables, func(t *mysqlTable) bool { return t.all.has(name) })
 	})
+}
+
+// checkAccess fails if the server does not give the user what it takes to capture a table.
+func (f *binlogFollower) checkAccess(ctx context.Context, t *mysqlTable) error {
+	if err := f.checkLogged(ctx, t.tableName); err != nil {
+		return err
+	}
+	return f.checkLockable(ctx, t)
 }
 
 // checkLogged refuses a table whose database the server does not log, and warns about changes that it never logs.

@@ -137,6 +137,8 @@ type tableChange struct {
 	shrinks  bool        // the only loss is that of partitions
 	primary  bool        // a clause names the primary key
 	defaults bool        // a clause may set a column's default
+
+	dropsIndex bool
 }
 
 // addColumns reads the elements of a table definition.
@@ -187,6 +189,8 @@ func (c *tableChange) addClause(p *tokens, table tableName) {
 	case p.accept("DROP"):
 		if is, conditional := column(); is {
 			c.columns = append(c.columns, columnChange{from: p.next().text, conditional: conditional})
+		} else if p.peek().isAny("INDEX", "KEY", "CONSTRAINT") {
+			c.dropsIndex = true
 		}
 	case p.peek().isAny("MODIFY", "CHANGE"):
 		renames := p.next().is("CHANGE")

@@ -126,6 +126,11 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		f.at.capture(f.id(t.tableName), captured)
 		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)
 	}
+	if f.capture != nil && len(f.at.Snapshots) > 0 && !f.snapshotOnly {
+		if err := f.awaitPrepared(ctx); err != nil {
+			return err
+		}
+	}
 	f.at.consistentAtStart()
 	if err := f.moveToStart(ctx); err != nil {
 		return err
@@ -170,7 +175,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 		t.Described, t.Surveyed = binlogPlace{}, binlogPlace{}
 		f.at.capture(id, t)
 	}
-	return nil
+	return f.reloadAfterFailover(ctx)
 }
 
 // serverBehind is the error for a server that lacks transactions which the job has read. It is retried like a lost

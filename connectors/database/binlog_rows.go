@@ -47,7 +47,11 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		d = &rowDecoder{rowOrigin{tableName: name, encodings: columns.encodings(), of: f.selection}, f.id(name), e.TableID, columns}
 		f.decoders[d.id] = d
 	}
-	return f.sendRows(ctx, d, e, flow.Time(h.Timestamp)*1000)
+	at := flow.Time(h.Timestamp) * 1000
+	if len(d.of.keyAt) == 0 {
+		return f.sendWithoutKey(ctx, d, e, at)
+	}
+	return f.sendRows(ctx, d, e, at)
 }
 
 func errUnknownLayout(name tableName) error {

@@ -22,7 +22,9 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) err
 	case verb.is("TRUNCATE"):
 		p.skip("TABLE")
 		name := p.table()
-		if id := f.id(name); f.capture != nil && !f.pending(id) {
+		if id := f.id(name); f.inSnapshot(id) && !f.pending(id) {
+			return nil
+		} else if f.capture != nil && !f.pending(id) {
 			f.hold(EventTruncate, f.at.Captured[id].Definition, nil)
 			return nil
 		}
@@ -89,7 +91,7 @@ func (f *binlogFollower) drop(ctx context.Context, p *tokens) (err error) {
 		p.conditional()
 		err = f.dropDatabase(ctx, p.next().text)
 	case what.is("INDEX") && p.skipPast("ON"):
-		err = f.change(ctx, p.table(), tableChange{})
+		err = f.change(ctx, p.table(), tableChange{dropsIndex: true})
 	}
 	return err
 }
@@ -233,7 +235,9 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 		f.redefine(t)
 		return nil
 	}
-	if f.capture != nil {
+	if c.dropsIndex && old.UniqueKey {
+		return f.altered(ctx, name, old, "the index that stands in for its primary key may have been dropped")
+	} else if f.capture != nil {
 		return f.altered(ctx, name, old, c.doubt())
 	}
 	f.noteRewrites(name, c, old.Layout)

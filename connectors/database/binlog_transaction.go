@@ -7,9 +7,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/weirstream/weir/internal/backoff"
 )
 
 // binlogTransaction tracks the current transaction of the log.
@@ -18,6 +21,7 @@ type binlogTransaction struct {
 	anonymous bool // it has no GTID
 	mysql     *replication.GTIDEvent
 	mariadb   *protocol.MariadbGTID
+	counted   map[uint64]int // see countRow
 
 	// The log has the rows of a prepared XA transaction, and sometimes rows that ROLLBACK TO SAVEPOINT has undone.
 	// Their keys are recorded, so that a rollback can be repaired from the table.
@@ -100,6 +104,46 @@ func (f *binlogFollower) rememberPrepared() {
 		all := map[string]touchedRows{f.txn.xid: f.txn.touched}
 		maps.Copy(all, f.at.Prepared)
 		f.at.Prepared = all
+	}
+}
+
+// awaitPrepared waits until the XA transactions that are prepared now are decided. Their rows may precede the position in the log, so the
+// first snapshots must see them.
+func (f *binlogFollower) awaitPrepared(ctx context.Context) error {
+	var awaited []string
+	for round := 0; ; round++ {
+		var open []string
+		err := f.each(ctx, "XA RECOVER", nil, func(row []*string) bool {
+			if id := *row[len(row)-1]; round == 0 || slices.Contains(awaited, id) {
+				open = append(open, id)
+			}
+			return true
+		})
+		if err != nil && !passing(err) {
+			f.ctx.Log.Info("prepared XA transactions cannot be listed, so the snapshots would miss their rows: "+
+				"if the server has any, GRANT XA_RECOVER_ADMIN", "reason", err)
+			return nil
+		} else if err != nil || open == nil {
+			return err
+		}
+		if round%writerWarningEvery == firstWriterWarning {
+			f.ctx.Log.Warn("the snapshots wait for a prepared XA transaction: commit it or roll it back", "xid", open[0])
+		}
+		awaited = open
+		if !backoff.Sleep(ctx, 100*time.Millisecond) {
+			return ctx.Err()
+		}
+	}
+}
+
+// distrustPrepared is for a table that is read again. Its snapshot may lack the rows of prepared transactions, as if they were skipped.
+func (p *logPosition) distrustPrepared(id string) {
+	p.Prepared = maps.Clone(p.Prepared)
+	for xid, touched := range p.Prepared {
+		if touched[id] != nil {
+			p.Prepared[xid] = maps.Clone(touched)
+			p.Prepared[xid][id] = nil
+		}
 	}
 }
 

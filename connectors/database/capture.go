@@ -83,8 +83,8 @@ type TableSchema struct {
 	// ID stays the same when the table is renamed. A table that is dropped and created again has another.
 	ID      uint64
 	Columns []ColumnSchema
-	// Key has the indexes in Columns of the primary key, or of PostgreSQL's replica identity index, in the key's order.
-	// It is empty for a table of PostgreSQL without a key, which may have equal rows.
+	// Key has the indexes in Columns of the primary key, or of the unique index that stands in for it, in the key's order.
+	// It is empty for a table without a key, which may have equal rows.
 	Key     []int  `json:",omitempty"`
 	Comment string `json:",omitempty"`
 }
@@ -171,7 +171,8 @@ type Event struct {
 // ordered stream, from one subtask.
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
-// with Changes. A transaction of MySQL that a checkpoint or a lost connection divides is emitted again from its start.
+// with Changes. A transaction of MySQL that a checkpoint or a lost connection divides is emitted again from its start, except
+// for its changes of tables without a key.
 func Capture(c CaptureConfig) connectors.Source[Event] {
 	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
 	return &captureSource{c}

@@ -39,7 +39,11 @@ func TestCapture(t *testing.T) {
 
 // session opens another connection to the case's database.
 func (c *changeCase) session() *server {
-	db, err := sql.Open("pgx", c.config.URL)
+	driver, dsn := "pgx", c.config.URL
+	if c.isMySQL() {
+		driver, dsn = "mysql", "root@tcp("+c.Address+")/"+c.name+"?multiStatements=true"
+	}
+	db, err := sql.Open(driver, dsn)
 	st.Must(c.t, err)
 	db.SetMaxOpenConns(1)
 	c.t.Cleanup(func() { _ = db.Close() })
@@ -179,8 +183,10 @@ var captureCases = map[string]func(c *changeCase){
 	"published_during_a_transaction": func(c *changeCase) {
 		c.exec("CREATE SCHEMA staging; CREATE TABLE staging.u (id INT PRIMARY KEY)")
 		m, other := c.mirror().started(), c.session()
+		m.stop() // or it might publish the table before the transaction begins
 		c.exec("ALTER TABLE staging.u SET SCHEMA public")
 		other.exec("BEGIN; INSERT INTO u VALUES (1)")
+		m.restore()
 		m.until(func() bool { return c.column("SELECT 1 FROM pg_publication_tables WHERE tablename = 'u'") != nil })
 		m.until(func() bool { return m.log.has("wait for an open transaction") })
 		other.exec("INSERT INTO u VALUES (2); COMMIT")
@@ -270,7 +276,7 @@ func randomHistory(c *changeCase, seed uint64, snapshots database.SnapshotConfig
 	randomStatement := randomPostgres
 	if c.isMySQL() {
 		randomStatement = randomMySQL
-		c.exec("CREATE TABLE h (id INT PRIMARY KEY, n INT); INSERT INTO t (id) " +
+		c.exec("CREATE TABLE h (id INT, n INT); INSERT INTO t (id) " +
 			"WITH RECURSIVE s (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM s WHERE i < 700) SELECT i FROM s")
 	} else {
 		c.exec("CREATE TABLE h (id INT, n INT); ALTER TABLE h REPLICA IDENTITY FULL; INSERT INTO t SELECT generate_series(2, 700)")

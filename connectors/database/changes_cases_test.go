@@ -3,6 +3,7 @@ package database_test
 import (
 	"cmp"
 	"database/sql"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/testing/wait"
+	st "github.com/weirstream/weir/sql/storetest"
 )
 
 var changesPatience = flag.Duration("changes.patience", 2*time.Minute, "how long a test waits for a change to arrive")
@@ -190,6 +192,7 @@ var sharedCases = map[string]func(c *changeCase){
 		c.exec("ALTER TABLE t RENAME COLUMN n TO m; UPDATE t SET m = 2")
 		r.until(nil, "has no column n")
 	},
+	"released_state_in_a_snapshot": releasedState,
 	"key_in_other_order": func(c *changeCase) { // pages follow the index, and resume within equal first columns
 		c.exec("DROP TABLE t; CREATE TABLE t (id INT, n DECIMAL(30, 0), note TEXT, PRIMARY KEY (n, id))")
 		var rows []string
@@ -399,6 +402,45 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		c.exec("INSERT INTO t VALUES (0, 3, '')")
 		resumeFrom(c, `{"lsn":`+lsn+`,"copied":false,"after":["1"]}`).expect("0 3/0", "2 0/1")
 	},
+}
+
+// releasedState resumes a snapshot from the fields that a position had before Capture, and with more readers than there were then.
+func releasedState(c *changeCase) {
+	c.exec("DROP TABLE t; CREATE TABLE t (id INT, n INT, note TEXT, PRIMARY KEY (n, id)); INSERT INTO t " +
+		"WITH RECURSIVE s (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 400) SELECT i, i % 3, '' FROM s")
+	c.changes.Key = []string{"id", "n"}
+	r := newReplica(c.t, c.changes)
+	r.until(func(n int) bool { return n == 150 }, "")
+	r.checkpoint()
+	r.open.Close()
+	var released struct {
+		LSN       uint64  `json:"lsn"`
+		File      string  `json:"file,omitempty"`
+		Server    uint32  `json:"server,omitempty"`
+		GTIDs     *string `json:"gtids,omitempty"`
+		Selection string  `json:"selection"`
+		Captured  map[string]struct {
+			Schema, Name, Charset string
+			OID, Files            uint64
+			Attributes            map[string]struct{ Number, Version uint64 }
+			Layout                json.RawMessage `json:",omitempty"`
+		}
+		Snapshots []struct {
+			Table string
+			After []string
+		}
+	}
+	st.Must(c.t, json.Unmarshal(r.split.State, &released))
+	st.Equal(c.t, released.Snapshots[0].After, "49", "1") // in the declared order
+	var err error
+	r.split.State, err = json.Marshal(released)
+	st.Must(c.t, err)
+	c.exec("DELETE FROM t WHERE id = 3")
+	c.changes.Snapshot = database.SnapshotConfig{Readers: 2, ChunkRows: 30}
+	r.reconfigure(c.changes)
+	if r.until(func(int) bool { return r.last.Deleted }, ""); len(r.history) != 400 || len(r.rows) != 399 {
+		c.t.Errorf("%d rows were read, and %d are left", len(r.history), len(r.rows))
+	}
 }
 
 // resumeFrom starts a replica from state in an earlier format.

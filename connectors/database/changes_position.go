@@ -23,7 +23,7 @@ type logPosition struct {
 	Timeline pgTimeline `json:"timeline,omitzero"`
 	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
 	GTIDs *string `json:"gtids,omitempty"`
-	// Within is set if a part of the next transaction of PostgreSQL was emitted.
+	// Within is set if a part of the next transaction was emitted. In MySQL, it is set only for rows of tables without a key.
 	Within *partialTransaction `json:"within,omitempty"`
 	// Committed is the time of the last transaction.
 	Committed flow.Time `json:"committed,omitempty"`
@@ -53,7 +53,8 @@ type logPosition struct {
 	cdcprogress.State // only in checkpoints
 }
 
-// partialTransaction counts the messages of a transaction that were emitted, by the OIDs of their relations.
+// partialTransaction counts the messages of a transaction that were emitted, by the OIDs of their relations. In MySQL it counts changes
+// of rows by TableSchema.ID, and has no Commit.
 type partialTransaction struct {
 	Commit   uint64         `json:"commit"` // the LSN of its commit record
 	Messages map[uint64]int `json:"messages"`
@@ -73,6 +74,8 @@ type replay struct {
 	Seen map[string]*pgVisibility `json:"seen,omitempty"`
 	// Read has the tables of MySQL whose snapshots Capture has begun.
 	Read []string `json:"read,omitempty"`
+	// ReadAt has the place in the log of the snapshot of each such table without a key.
+	ReadAt map[string]binlogPlace `json:"readAt,omitempty"`
 }
 
 func (p *logPosition) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
@@ -192,8 +195,9 @@ func (p *logPosition) release(id string) {
 
 // unschedule forgets the snapshots of a table.
 func (p *logPosition) unschedule(id string) {
-	p.Seen = maps.Clone(p.Seen)
+	p.Seen, p.ReadAt = maps.Clone(p.Seen), maps.Clone(p.ReadAt)
 	delete(p.Seen, id)
+	delete(p.ReadAt, id)
 	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s snapshot) bool { return s.Table == id })
 }
 

@@ -28,7 +28,7 @@ type event struct {
 	before   []*string
 	// batch has several rows of a snapshot, and row then only the key of the last.
 	batch *rowBatch
-	// undivided marks a row of a snapshot that no position can describe, so that a checkpoint must wait for the next position.
+	// undivided marks an event that must not be emitted twice and that no position describes, so a checkpoint waits for the next position.
 	undivided bool
 	from      *rowOrigin
 	previous  *TableSchema

@@ -149,6 +149,7 @@ type changeSplit[T any] struct {
 	owed     bool  // a checkpoint is to be requested once the output is complete
 
 	ahead    bool      // changes were emitted after at
+	bound    bool      // one of them is undivided
 	changes  int       // how many the current transaction has had
 	deadline flow.Time // when the checkpoint that is waiting may divide the transaction; 0 if none is
 	overdue  bool
@@ -208,14 +209,14 @@ func (s *changeSplit[T]) pass(e *event) {
 	if e.kind == EventRead && !e.undivided {
 		s.copied = *e
 	} else if e.kind != 0 || e.gap != nil {
-		s.ahead = true
+		s.ahead, s.bound = true, s.bound || e.undivided
 		s.changes++
 	}
 	if e.at == nil {
 		return
 	}
 	first := s.at.Selection == "" && s.at.LSN == 0 && s.ctx.Acknowledge != nil
-	s.at, s.copied.row, s.ahead = e.at, nil, false
+	s.at, s.copied.row, s.ahead, s.bound = e.at, nil, false, false
 	if s.at.Within == nil {
 		s.changes = 0
 	}
@@ -229,14 +230,15 @@ func (s *changeSplit[T]) pass(e *event) {
 
 // yields holds checkpoints back within a transaction. It reports whether one has waited, and can be taken now.
 //
-// A transaction of PostgreSQL is divided only where the position counts its rows. One of MySQL is read again from its start.
+// A transaction of PostgreSQL is divided only where the position counts its rows. One of MySQL is read again from its start,
+// except for the rows of tables without a key, which are counted too.
 func (s *changeSplit[T]) yields() bool {
 	if s.ctx.HoldCheckpoint == nil {
 		return false
 	}
 	hold := s.ahead || s.at.Within != nil
 	if hold && (s.overdue || s.changes > mostHeldRows) {
-		hold = s.ahead && !s.Server.isMySQL()
+		hold = s.bound || s.ahead && !s.Server.isMySQL()
 	}
 	waiting := s.ctx.HoldCheckpoint(hold)
 	if !waiting {

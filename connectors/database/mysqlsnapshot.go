@@ -29,6 +29,12 @@ func (f *binlogFollower) copyRows(ctx context.Context, t *mysqlTable, check func
 	if err != nil {
 		return err
 	}
+	if len(t.of.keyAt) == 0 {
+		if err = f.copyWithoutKey(ctx, t); err != nil && !passing(err) {
+			return check(ctx, err)
+		}
+		return err
+	}
 	return f.copyTable(ctx, &tableScan{
 		from: &t.rowOrigin, read: f.pagesOf(t), check: check,
 		bound: func(ctx context.Context, after []string, rows int) ([]string, error) {

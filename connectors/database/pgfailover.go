@@ -102,6 +102,7 @@ func (f *pgFollower) askSender(ctx context.Context, command string) (values []st
 func endOfTimeline(history string, timeline uint64) uint64 {
 	for line := range strings.Lines(history) {
 		var parent, high, low uint64
+		// Other lines are empty, or comments.
 		if _, err := fmt.Sscanf(line, "%d %X/%X", &parent, &high, &low); err == nil && parent == timeline {
 			return high<<32 | low
 		}

@@ -112,6 +112,9 @@ func (r *rowReader) fromMySQL(ctx context.Context, f *binlogFollower) error {
 	if err := r.begin(t.definition(1)); err != nil {
 		return err
 	}
+	if len(t.key) == 0 {
+		return f.selectAll(ctx, t, r.passRow)
+	}
 	return r.byKey(&t.rowOrigin, func(key []string, row func([]*string) bool) error {
 		where, args := f.keyCondition(t, "=", key)
 		return f.selectRows(ctx, t, where, args, row)

@@ -27,10 +27,21 @@ func needsPipelines(t *testing.T) {
 
 func TestSourceMySQL(t *testing.T) {
 	needsPipelines(t)
+	database.LowerLimits()
 	cases := maps.Clone(mysqlSourceCases)
 	maps.Copy(cases, mysqlReportedCases)
+	maps.Copy(cases, keylessCases)
 	s := loggingServer(t, 1)
 	runCases(t, s, cases)
+	t.Run("prepared_before_the_start", func(t *testing.T) { // by itself, since it delays the start of every job
+		c := newChangeCase(t, s, "prepared")
+		other := c.session()
+		other.exec("XA START 'e'; INSERT INTO t VALUES (2, 2, ''); XA END 'e'; XA PREPARE 'e'")
+		m := c.mirror()
+		m.until(func() bool { return m.counts[database.EventRead] > 0 || m.log.has("wait for a prepared XA") })
+		other.exec("XA COMMIT 'e'")
+		m.converges()
+	})
 	t.Run("failover", func(t *testing.T) { failOverCapture(t, s) })
 }
 
@@ -231,6 +242,7 @@ func failOverCapture(t *testing.T, primary *server) {
 	primary.exec(reset)
 	second.exec("FLUSH BINARY LOGS; " + fmt.Sprintf(follow, primary.Port))
 	c := newChangeCase(t, primary, "moving")
+	c.exec("CREATE TABLE h (n INT); INSERT INTO h VALUES (1), (1)") // its snapshot ends before the failover, at a place of the first log
 	c.exec("INSERT INTO t (id) WITH RECURSIVE s (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM s WHERE i < 900) SELECT i FROM s")
 	m := c.mirror()
 	m.await(database.EventRead, 100)
@@ -241,7 +253,8 @@ func failOverCapture(t *testing.T, primary *server) {
 	second.exec(stop)
 	primary.Kill()
 	second.db.SetMaxOpenConns(1)
-	second.exec("USE moving; ALTER TABLE t DROP n; UPDATE t SET a = 2 WHERE id % 2 = 0; INSERT INTO last VALUES (1)")
+	second.exec("USE moving; ALTER TABLE t DROP n; UPDATE t SET a = 2 WHERE id % 2 = 0; INSERT INTO last VALUES (1); " +
+		"INSERT INTO h VALUES (2)")
 	c.server, m.config.Server = second, second.config
 	m.restore()
 	m.converges()
