@@ -19,6 +19,7 @@ test-pipeline-sources: databases bin/mysql bin/postgresql bin/mongodb ## the sou
 	@which pt-online-schema-change >/dev/null || $(call install,percona-toolkit)
 	$(SOURCE_TESTS) go test -count=1 -p 1 ./connectors/database ./connectors/mongodb ./connectors/pipeline -run '^TestSource(MySQL|Postgres|OfPipelines)'
 	$(SOURCE_TESTS) $(ON_MYSQL) go test -count=1 -p 1 ./connectors/database ./connectors/pipeline -run '^TestSourceMySQL'
+	$(SOURCE_TESTS) go test -count=1 ./cmd/weir -run '^TestSourceVerified'
 
 test-pipeline-histories: bin/iceberg databases bin/mysql bin/mongodb ## random DDL and transactions through a pipeline that is killed; PyIceberg compares: ONLY=postgres|mariadb|mysql|mongodb SEED=1 DURATION=2m RATE=5
 	for source in $(or $(ONLY),postgres mariadb mysql mongodb); do \

@@ -156,7 +156,7 @@ func (c *comparison) merge(columns []replica.Column, m *mappedTable) ([]replica.
 }
 
 // plainKey matches the types of a source whose values it reads back from their text in the target.
-var plainKey = regexp.MustCompile(`^((tiny|small|medium|big)?int(eger)?|text|uuid|character varying|varchar)\b`)
+var plainKey = regexp.MustCompile(`^((tiny|small|medium|big)?int(eger)?|text|string|uuid|character varying|varchar)\b`)
 
 // readsByKey reports whether the key of a target's row selects its row in the source.
 func (m *mappedTable) readsByKey() bool {
