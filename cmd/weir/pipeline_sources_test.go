@@ -91,6 +91,7 @@ func TestSourceVerifiedWithoutKey(t *testing.T) {
 	s := sourceScene(t, fmt.Sprintf("type: mysql, hostname: 127.0.0.1, port: %d, username: root, tables: shop.log, "+
 		"scan.incremental.snapshot.chunk.key-column: 'shop.log:n'", db.Port))
 	s.verified()
-	exec("DELETE FROM shop.log WHERE n = 1 LIMIT 1; UPDATE shop.log SET n = 2 WHERE n = 1 LIMIT 1; DELETE FROM shop.log WHERE n IS NULL LIMIT 1")
+	exec("DELETE FROM shop.log WHERE n = 1 LIMIT 1; UPDATE shop.log SET n = 2 WHERE n = 1 LIMIT 1")
+	exec("DELETE FROM shop.log WHERE n IS NULL LIMIT 1")
 	s.verified()
 }
