@@ -103,6 +103,7 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.checkpoint()
 		m.stop()
 		c.exec("DROP INDEX i ON t; INSERT INTO t VALUES (1, 2, 9); DELETE FROM t WHERE n = 9; CREATE UNIQUE INDEX i ON t (b, a)")
+		c.exec("UPDATE t SET n = 5 WHERE a = 3")
 		m.restore()
 		m.converges()
 	},
