@@ -151,6 +151,14 @@ func (q *trio) replace(id string, moment web.JobState) string {
 		ended <- result{code, out, errOut}
 	}()
 	wait.Until(q.t, "the moment has come", func() bool {
+		select {
+		case r := <-ended:
+			if r.code != 0 {
+				q.t.Fatalf("before the old job was %s: status %d: %s%s", moment, r.code, r.out, r.errOut)
+			}
+			ended <- r
+		default:
+		}
 		jobs, err := q.c.Jobs(q.t.Context())
 		return err == nil && slices.ContainsFunc(jobs, func(j web.Job) bool {
 			return moment == "CREATED" && j.ID != id && !j.State.Terminal() || j.ID == id && (j.State == moment || j.State.Terminal())
