@@ -157,7 +157,8 @@ func (d *distributor) endSnapshot(f *feed) {
 	if len(t.Awaited) > 0 {
 		complete = t.SnapshotEnded(f.source.ID)
 	}
-	if d.encoded = nil; complete {
+	d.encoded = nil
+	if complete {
 		t.Copying = nil
 		d.broadcast(&f.route, piece{Kind: endPiece})
 	}
