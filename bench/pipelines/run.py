@@ -241,6 +241,7 @@ def main() -> None:
     p.add_argument("--tables", type=int, default=1000, help="(default: %(default)s)")
     p.add_argument("--debezium", type=Path, default=Path("bin/debezium"), help="has its jars and Changes.class (default: %(default)s)")
     args = p.parse_args()
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores it, and Java would inherit that and never stop
     args.data.mkdir(parents=True, exist_ok=True)
     with postgres(args.data / "postgres.log") as port, tempfile.TemporaryDirectory(dir=args.data.resolve()) as work:
         bench = Bench(args, port, Path(work))
