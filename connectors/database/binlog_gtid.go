@@ -126,7 +126,7 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		f.at.capture(f.id(t.tableName), captured)
 		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)
 	}
-	if f.capture != nil && len(f.at.Snapshots) > 0 && !f.snapshotOnly {
+	if len(f.at.Snapshots) > 0 && !f.snapshotOnly {
 		if err := f.awaitPrepared(ctx); err != nil {
 			return err
 		}

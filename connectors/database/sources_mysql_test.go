@@ -39,8 +39,11 @@ func TestSourceMySQL(t *testing.T) {
 		other.exec("XA START 'e'; INSERT INTO t VALUES (2, 2, ''); XA END 'e'; XA PREPARE 'e'")
 		m := c.mirror()
 		m.until(func() bool { return m.counts[database.EventRead] > 0 || m.log.has("wait for a prepared XA") })
+		r := newReplica(t, c.changes)
+		r.until(func(n int) bool { return n > 0 || r.log.has("wait for a prepared XA") }, "")
 		other.exec("XA COMMIT 'e'")
 		m.converges()
+		r.expect("1 0/1", "2 2/0")
 	})
 	t.Run("failover", func(t *testing.T) { failOverCapture(t, s) })
 }
