@@ -81,6 +81,13 @@ func (g *tableGraph) change(random *rand.Rand, add bool) string {
 	return fmt.Sprintf("CREATE OR ALTER MATERIALIZED TABLE t%d (k BIGINT, v BIGINT)%s%s", i, eachSecond, queries[i])
 }
 
+// forget drops the last change, which was refused. No read may show it.
+func (g *tableGraph) forget() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.versions = slices.Clone(g.versions[:len(g.versions)-1])
+}
+
 // allRows selects the rows of the first n tables.
 func allRows(n int) string {
 	query := "SELECT -1 AS t, k, v FROM clock"
@@ -137,7 +144,15 @@ func TestRandomGraphs(t *testing.T) {
 	nodes, urls, addresses := startTableCluster(t)
 	run := func(script string) {
 		t.Log(script)
-		wait.For(t, script, func() error { _, err := pgQuery(t, urls[0], "SET 'parallelism.default' = '2';"+script); return err })
+		wait.For(t, script, func() error {
+			_, err := pgQuery(t, urls[0], "SET 'parallelism.default' = '2';"+script)
+			if err != nil && strings.Contains(err.Error(), "which must keep its key") { // of a table with readers
+				t.Log(err)
+				g.forget()
+				return nil
+			}
+			return err
+		})
 	}
 	for _, table := range []string{"a", "b", "tick"} {
 		run(strings.Replace(g.source(table), "branch INT, cents BIGINT, transfers BIGINT", "k BIGINT, v BIGINT", 1))

@@ -250,7 +250,7 @@ func keptMember(kept, now *Entry) (*Entry, error) {
 	})}
 	key := columnNames(kept.Table, m.Key)
 	if len(def.Columns) == 0 || key != nil && !slices.Equal(key, columnNames(now.Table, now.Materialized.Key)) {
-		return nil, errors.New("which must keep its key and the columns that are read")
+		return nil, errors.New("which must keep its key and the columns that are read: drop the reader first, and create it again afterwards")
 	}
 	return published(kept, def, now.Name())
 }
