@@ -217,6 +217,10 @@ func TestTransfers(t *testing.T) {
 	}
 }
 
+// richest compares an index with a scan of the same checkpoint.
+const richest = `SELECT a.n = b.n FROM (SELECT SUM(cents) AS n FROM (SELECT cents FROM accounts ORDER BY cents DESC LIMIT 500)) a,
+	(SELECT SUM(cents) AS n FROM (SELECT cents FROM accounts ORDER BY -cents LIMIT 500)) b`
+
 // TestTransfersUnderKills is make test-tables. Every second kill hits the leader, and every third follows a CREATE, so
 // that it meets a job which is filling a table.
 func TestTransfersUnderKills(t *testing.T) {
@@ -231,6 +235,8 @@ func TestTransfersUnderKills(t *testing.T) {
 	for _, table := range stackedTables {
 		run("CREATE MATERIALIZED TABLE IF NOT EXISTS " + table)
 	}
+	run("CREATE INDEX IF NOT EXISTS by_cents ON accounts (cents)")
+	defer keepLedger(t, urls)()
 	c, random := newClient(t, addresses...), rand.New(rand.NewPCG(*transferSeed, 1))
 	var joined []string
 	for _, url := range urls {
@@ -238,6 +244,9 @@ func TestTransfersUnderKills(t *testing.T) {
 	}
 	for kill := range *transferKills {
 		a.follow(urls, 3)
+		if got, err := pgQuery(t, urls[kill%3], richest); err == nil && got != "t|t\n" {
+			t.Errorf("the index and a scan agree: %q", got)
+		}
 		victim := nodes[random.IntN(len(nodes))]
 		if kill%2 == 0 {
 			victim = leaderAmong(t, nodes, c.Members)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/security"
 )
@@ -122,6 +123,31 @@ func (r *request) authorize() error {
 	if errors.As(err, new(*security.Denied)) {
 		e.Reason = err.Error()
 		return &Forbidden{err.Error()}
+	}
+	if err == nil && r.route.polls != nil && r.route.polls(r) {
+		e.Action = security.View
+	}
+	return err
+}
+
+// recheckTime is how often the credentials and the permission of an endless request are checked again.
+const recheckTime = time.Second
+
+// awaitRevocation returns why the user has lost the permission for a request that is not about a job; nil when ctx ends first.
+func (r *request) awaitRevocation(ctx context.Context) (err error) {
+	guard := r.server.cfg.Guard
+	for u, known := security.UserOf(r.Context()); err == nil && known; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(recheckTime):
+		}
+		if u.Method != security.ByKerberos { // a ticket cannot be presented twice
+			u, err = guard.Authenticate(r.Request)
+		}
+		if err == nil {
+			err = guard.Authorize(u, r.permission(), nil)
+		}
 	}
 	return err
 }

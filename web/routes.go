@@ -34,6 +34,9 @@ type route struct {
 	// needs returns the permission that a request needs. Without it, a GET needs View, on the job in its path or else on
 	// the cluster, and any other method needs Administer.
 	needs func(*request) security.Permission
+	// polls reports whether a request is one that clients repeat all the time. If that is permitted, it is not audited, unless
+	// the handler sets the action of its event again. It may be nil.
+	polls func(*request) bool
 
 	// Exactly one of answer, stream and upload is set. upload reads the body itself.
 	answer func(*request) (reply, error)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -78,7 +79,7 @@ func sqlPermission(*request) security.Permission {
 	return security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}
 }
 
-// streamSQL runs a script. A query runs in this process, and ends when the client goes away.
+// streamSQL runs a script. A query runs in this process, and ends when the client goes away or loses its permission.
 func streamSQL(w http.ResponseWriter, r *request) error {
 	var body sqlRequest
 	if err := r.decode(&body, true); err != nil {
@@ -109,7 +110,19 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 	if body.Check {
 		err = checker.CheckSQL(body.Script)
 	} else {
-		err = runner.RunSQL(ctx, body.Script, send)
+		permitted, end := context.WithCancel(ctx)
+		var revoked error
+		var watcher sync.WaitGroup
+		watcher.Go(func() { // end stops it
+			revoked = r.awaitRevocation(permitted)
+			if revoked != nil {
+				end()
+			}
+		})
+		err = runner.RunSQL(permitted, body.Script, send)
+		end()
+		watcher.Wait()
+		err = cmp.Or(revoked, err)
 	}
 	if err != nil {
 		send(SQLMessage{Error: secret.Scrub(err.Error())})

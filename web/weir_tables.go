@@ -16,7 +16,7 @@ func init() {
 	declare(
 		route{
 			method: get, path: "/weir/v1/tables/{table}", leader: true, stream: streamTable, needs: tablePermission,
-			out: media("application/x-ndjson"),
+			polls: pollsChanges, out: media("application/x-ndjson"),
 			doc: "The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are " +
 				"in the binary form of the state.",
 			outDoc: "Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.",
@@ -26,6 +26,8 @@ func init() {
 				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated."},
 				{name: "at", kind: "string", doc: "The location of the checkpoint to read, from a recent answer; by default the latest."},
 				{name: "lsn", kind: "integer", doc: "A position in the source's log. If the table lacks it, its job is asked for a checkpoint."},
+				{name: "after", kind: "string", doc: "Asks for a line with log, the position in the table's change log. If it has such a " +
+					"position as its value, the rows are the changes after that, and there must be no filter or key."},
 			},
 		},
 		route{
@@ -65,6 +67,9 @@ type TableQuery struct {
 	At string
 	// LSN has the job take a checkpoint if the table's is lower. The answer does not wait for that.
 	LSN uint64
+	// Log asks for a TableLog. With the position After, the rows are the changes since then.
+	Log   bool
+	After string
 }
 
 // TableSelection is the body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
@@ -79,11 +84,38 @@ type TableSelection struct {
 type TableMessage struct {
 	Checkpoint *TableCheckpoint `json:"checkpoint,omitempty"`
 	Rows       []byte           `json:"rows,omitempty"`
+	Log        *TableLog        `json:"log,omitempty"`
 	// End says that all rows were sent.
 	End bool `json:"end,omitempty"`
 	// Error ends the answer, and Status is the HTTP status that it would have had.
 	Error  string `json:"error,omitempty"`
 	Status int    `json:"status,omitempty"`
+}
+
+// TableFailure is the message that ends a read with an error.
+func TableFailure(err error) TableMessage {
+	return TableMessage{Error: secret.Scrub(err.Error()), Status: status(err)}
+}
+
+// TableLog is the position of a checkpoint in the change log of a table.
+type TableLog struct {
+	Position string `json:"position"`
+	// Gap says that the log lacks some of the changes that were asked for. None are sent then.
+	Gap bool `json:"gap,omitempty"`
+}
+
+// Apply adds a message to the result of a read. It calls rows if the message has some.
+func (m *TableMessage) Apply(at *TableCheckpoint, rows func([]byte) error) error {
+	if m.Checkpoint != nil {
+		*at = *m.Checkpoint
+	}
+	if m.Log != nil {
+		at.Log = *m.Log
+	}
+	if len(m.Rows) > 0 {
+		return rows(m.Rows)
+	}
+	return nil
 }
 
 // TableCheckpoint is the checkpoint that a materialized table is read from.
@@ -114,12 +146,17 @@ type TableCheckpoint struct {
 	// Next is set while the table, or another of its job, is being filled again. It describes the job's own last checkpoint, and
 	// Location is then that of the previous rows.
 	Next *TableCheckpoint `json:"next,omitempty"`
+	// Log comes in a later message.
+	Log TableLog `json:"-"`
 }
 
 // tablePermission is to use the table in the path. A TableReader sends only state that was written as that table.
 func tablePermission(r *request) security.Permission {
 	return security.Permission{Action: security.Use, Kind: security.Table, Name: r.PathValue("table")}
 }
+
+// pollsChanges is the route.polls of a table. A subscriber asks several times a second.
+func pollsChanges(r *request) bool { return r.URL.Query().Get("after") != "" }
 
 func streamTable(w http.ResponseWriter, r *request) error {
 	values := r.URL.Query()
@@ -128,7 +165,7 @@ func streamTable(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return Invalidf("lsn=%.64q: it must be a decimal number", values.Get("lsn"))
 	}
-	q.LSN = lsn
+	q.LSN, q.Log, q.After = lsn, values.Has("after"), values.Get("after")
 	for _, text := range values["key"] {
 		key, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil {
@@ -158,6 +195,9 @@ func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {
 			w.Header().Set("Content-Type", "application/x-ndjson")
 			w.Header().Set("Cache-Control", "no-store")
 		}
+		if len(m.Rows) > 0 {
+			r.event().Action = security.Use // see route.polls
+		}
 		begun = true
 		return out.Encode(m)
 	}
@@ -165,7 +205,7 @@ func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {
 	if err := c.ReadTable(r.Context(), q, send); err != nil && !begun {
 		return err
 	} else if err != nil {
-		last = TableMessage{Error: secret.Scrub(err.Error()), Status: status(err)}
+		last = TableFailure(err)
 	}
 	_ = send(last) // a client that has gone needs no answer
 	return nil

@@ -53,6 +53,9 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		filter, _ := json.Marshal(r.Filter) // it has only numbers and strings
 		q.Filter = string(filter)
 	}
+	if r.Log != nil {
+		q.Log, q.After = true, r.Log.After
+	}
 	var first time.Time // of the attempts without a result
 	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
 		r.Restart()
@@ -63,6 +66,9 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		case r.At != "" && at.Location != r.At:
 			return "", "", fmt.Errorf("the leader cannot read %s twice from one checkpoint: upgrade it", r.Table)
 		default:
+			if r.Log != nil {
+				r.Log.Position, r.Log.Gap = at.Log.Position, at.Log.Gap
+			}
 			return at.Location, c.staleness(ctx, r.Table, at), nil
 		}
 		if first.IsZero() {
@@ -76,7 +82,7 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		case err != nil && at.Filling == "":
 		case hasEnded(at) && !at.Replacing:
 			again, err = false, fmt.Errorf("it is not complete, and is not being filled: %s", c.cause(ctx, at))
-		case c.Client == nil && r.NoRows: // a job that follows the table waits as long as it takes
+		case c.Client == nil && r.NoRows || q.After != "": // whoever follows the table waits as long as it takes
 			first = time.Now()
 		default:
 			again, err = r.At == "", fmt.Errorf("it is not complete yet: %s", c.fillingText(ctx, at))

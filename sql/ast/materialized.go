@@ -34,9 +34,31 @@ type WaitForLSN struct {
 	Timeout string
 }
 
+// CreateIndex is CREATE INDEX.
+type CreateIndex struct {
+	At
+	IfNotExists bool
+	// Name may be empty.
+	Name    string
+	Table   Name
+	Columns []OrderItem
+}
+
+// Subscribe is SUBSCRIBE, which streams the rows and the changes of a materialized table.
+type Subscribe struct {
+	At
+	Table Name
+	// After is the position to resume from, or nil.
+	After Expr
+	// NoSnapshot is WITH (SNAPSHOT = FALSE).
+	NoSnapshot bool
+}
+
 // MaterializedTable is the Kind of DROP MATERIALIZED TABLE.
 const MaterializedTable = "MATERIALIZED TABLE"
 
 func (*CreateMaterializedTable) statement() {}
+func (*CreateIndex) statement()             {}
+func (*Subscribe) statement()               {}
 func (*WaitForLSN) statement()              {}
 func (*AlterMaterializedTable) statement()  {}

@@ -40,6 +40,8 @@ const (
 	optionPrevious        = "previous"
 	optionFailure         = "failure"
 	optionSelected        = "selected"
+	optionIndexes         = "indexes"
+	optionOptions         = "options"
 	settingPrefix         = "setting."
 )
 
@@ -78,6 +80,9 @@ type Materialized struct {
 	Previous *Previous
 	// Failure says why the leader has detached the table from its Dataflow.
 	Failure string
+	Indexes []Index
+	// Options are those of WITH, unless the table is External.
+	Options map[string]string
 
 	// Copy and From are only in the script of a dataflow. Copy marks the sink that keeps the rows of a captured table.
 	// From is Input.From, in a table that stands for the changes of another.
@@ -92,7 +97,7 @@ func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[i
 func (m *Materialized) structured() map[string]any {
 	return map[string]any{
 		optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
-		optionSelected: &m.Selected, optionPrevious: &m.Previous,
+		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options,
 	}
 }
 
@@ -186,8 +191,8 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 	} else if external.catalog != nil && !m.External {
 		return nil, ast.Errorf(t.Name, "materialized tables are not supported in the external catalog %s; use %s", path[0], DefaultCatalog)
 	}
-	if !m.External && (t.Options != nil || t.PartitionedBy != nil) {
-		return nil, ast.Errorf(t.Name, "WITH and PARTITIONED BY need an Iceberg catalog: here the rows are kept in the state of a job")
+	if !m.External && t.PartitionedBy != nil {
+		return nil, ast.Errorf(t.Name, "partitions need an Iceberg catalog: here the rows are kept in the state of a job")
 	}
 	if e, err := s.Entry(path); err != nil {
 		return nil, err
@@ -242,6 +247,13 @@ func (s *Session) defineMaterialized(path []string, def ast.CreateTable, script 
 	if err := checkTable(&def); err != nil {
 		return nil, err
 	}
+	if !m.External {
+		if err := m.setOptions(def.Options); err != nil {
+			return nil, err
+		} else if _, err := m.Serving(&def); err != nil {
+			return nil, err
+		}
+	}
 	m.Key = storedKey(m.Key, fields, def.Columns)
 	if def.PrimaryKey != nil {
 		m.Key = nil
@@ -271,7 +283,8 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	for _, name := range selected {
 		insert.Columns = append(insert.Columns, ast.Name{At: def.At, Parts: []string{name}})
 	}
-	written := (&Materialized{Freshness: e.Materialized.Freshness, Key: e.Materialized.Key}).definition(e.Path, *def)
+	m := e.Materialized
+	written := (&Materialized{Freshness: m.Freshness, Key: m.Key, Indexes: m.Indexes, Options: m.Options}).definition(e.Path, *def)
 	if e.Materialized.External {
 		if written, err = s.storageSink(e); err != nil {
 			return err
@@ -393,21 +406,23 @@ func (e *Entry) materializedText() string {
 	if e.Table.PartitionedBy != nil {
 		text += "\nPARTITIONED BY (" + quoteAll(e.Table.PartitionedBy) + ")"
 	}
+	text += e.Materialized.optionsText()
 	mode := "CONTINUOUS"
 	if e.Materialized.Full {
 		mode = "FULL"
 	}
-	n, unit := e.Materialized.Freshness/time.Second, "SECOND"
+	n, unit := e.Materialized.Freshness, "SECOND"
 	for _, larger := range []struct {
 		factor time.Duration
 		unit   string
 	}{{60, "MINUTE"}, {60, "HOUR"}, {24, "DAY"}} {
-		if n%larger.factor != 0 {
+		if n%(larger.factor*time.Second) != 0 {
 			break
 		}
 		n, unit = n/larger.factor, larger.unit
 	}
-	return fmt.Sprintf("%s\nFRESHNESS = INTERVAL '%d' %s\nREFRESH_MODE = %s\nAS %s", text, int64(n), unit, mode, e.query)
+	count := strconv.FormatFloat(float64(n.Milliseconds())/1000, 'f', -1, 64)
+	return fmt.Sprintf("%s\nFRESHNESS = INTERVAL '%s' %s\nREFRESH_MODE = %s\nAS %s", text, count, unit, mode, e.query)
 }
 
 // refuseMaterialized returns an error if e is a materialized table, to which what does not apply.

@@ -51,7 +51,7 @@ func (e *Entry) Served() (*Entry, error) {
 		return e, err
 	}
 	served := *old.Materialized
-	served.Jobs = m.Jobs
+	served.Jobs, served.Indexes = m.Jobs, m.Indexes
 	if !m.Previous.Apart {
 		served.Dataflow = m.Dataflow
 	}

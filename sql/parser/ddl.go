@@ -52,6 +52,10 @@ func (p *parser) create() ast.Statement {
 		return p.createFunction(c)
 	case p.accept("MODEL"):
 		return p.createModel(c)
+	case p.accept("INDEX"):
+		return p.createIndex(c)
+	case p.isWords("UNIQUE", "INDEX"):
+		p.fail(p.peek(), "an index cannot be UNIQUE, because nothing could reject the rows of a query: leave that word out")
 	case p.accept("MATERIALIZED"):
 		p.expect("TABLE")
 		return p.createMaterializedTable(c)
@@ -339,12 +343,17 @@ func (p *parser) drop() ast.Statement {
 	if !d.Temporary && p.accept("MATERIALIZED") {
 		p.expect("TABLE")
 		d.Kind = ast.MaterializedTable
+	} else if !d.Temporary && p.accept("INDEX") {
+		d.Kind = "INDEX"
+		p.concurrently()
 	} else if d.Kind = p.acceptOne("TABLE", "VIEW", "DATABASE", "CATALOG", "FUNCTION", "MODEL"); d.Kind == "" {
 		p.unexpected("TABLE, VIEW, DATABASE, CATALOG, MODEL or FUNCTION")
 	}
 	d.IfExists = p.accept("IF", "EXISTS")
 	if d.Kind == "CATALOG" {
 		d.Name = p.catalogName()
+	} else if d.Kind == "INDEX" {
+		d.Name = p.name("an index's")
 	} else {
 		d.Name = p.name("a " + strings.ToLower(d.Kind) + "'s")
 	}

@@ -96,23 +96,25 @@ func (p *parser) waitForLSN(start ast.Pos) ast.Statement {
 
 var freshnessUnits = map[string]time.Duration{"SECOND": time.Second, "MINUTE": time.Minute, "HOUR": time.Hour, "DAY": 24 * time.Hour}
 
-// maxFreshness is within the longest checkpoint interval.
-const maxFreshness = 365 * 24 * time.Hour
+// minFreshness and maxFreshness are within the limits of a checkpoint interval.
+const minFreshness, maxFreshness = 10 * time.Millisecond, 365 * 24 * time.Hour
 
 // freshness reads INTERVAL 'n' unit.
 func (p *parser) freshness() time.Duration {
 	p.expect("INTERVAL")
 	at := p.peek()
-	n, err := strconv.ParseInt(p.str("a number in quotes"), 10, 64)
+	n, err := strconv.ParseFloat(p.str("a number in quotes"), 64)
 	name := p.acceptOne("SECOND", "SECONDS", "MINUTE", "MINUTES", "HOUR", "HOURS", "DAY", "DAYS")
 	if name == "" {
 		p.unexpected("SECOND, MINUTE, HOUR or DAY")
 	}
 	unit := freshnessUnits[name] + freshnessUnits[name[:len(name)-1]]
-	if err != nil || n < 1 || n > int64(maxFreshness/unit) {
-		p.fail(at, "FRESHNESS takes a positive integer, and at most 365 days")
+	total := n * float64(unit)
+	inRange := total >= float64(minFreshness) && total <= float64(maxFreshness)
+	if err != nil || !inRange {
+		p.fail(at, "FRESHNESS takes a number, from 0.01 seconds to 365 days")
 	}
-	return time.Duration(n) * unit
+	return time.Duration(total).Round(time.Millisecond)
 }
 
 func (p *parser) alterMaterializedTable(start ast.Pos) ast.Statement {

@@ -32,6 +32,7 @@ var noise = map[string]string{
 	`insert: p.accept("INTO")`:                       "an optional word",
 	`insert: p.accept("TABLE")`:                      "an optional word",
 	`use: p.accept("DATABASE")`:                      "an optional word",
+	`subscribe: p.accept("TO")`:                      "an optional word",
 }
 
 // TestDroppedTokensAreNoise complements TestNothingIsIgnored in sql/session, which sees only what the tree records. It

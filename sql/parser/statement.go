@@ -66,6 +66,8 @@ func (p *parser) clientStatement(t token) ast.Statement {
 		}
 		m.At = p.at(t.start)
 		return m
+	case p.accept("SUBSCRIBE"):
+		return p.subscribe(t.start)
 	case p.accept("WAIT", "FOR"):
 		return p.waitForLSN(t.start)
 	case p.accept("STOP", "JOB"):
@@ -283,7 +285,7 @@ func (p *parser) use() ast.Statement {
 var shown = []string{"CREATE TABLE", "CREATE VIEW", "CREATE CATALOG", "CREATE DATABASE", "CREATE FUNCTION", "CURRENT CATALOG",
 	"CURRENT DATABASE", "USER FUNCTIONS", "FULL MODULES", "MATERIALIZED TABLES", "TABLES", "VIEWS", "DATABASES", "CATALOGS",
 	"FUNCTIONS", "PROCEDURES", "MODULES", "JARS", "JOBS", "COLUMNS", "PARTITIONS", "MODELS", "WARNINGS", "CREATE MODEL",
-	"CREATE MATERIALIZED TABLE"}
+	"CREATE MATERIALIZED TABLE", "INDEXES"}
 
 func (p *parser) show() ast.Statement {
 	s := &ast.Show{}

@@ -271,6 +271,10 @@ func (*outcome) TableStatus(context.Context, string, string) (session.TableStatu
 	return session.TableStatus{}, nil
 }
 
-func (*outcome) ReadTable(context.Context, session.TableRead) (string, string, error) {
+func (*outcome) ReadTable(_ context.Context, r session.TableRead) (string, string, error) {
+	if r.Log != nil && r.Log.After != "" {
+		r.Log.Gap = true
+		return "", "", nil
+	}
 	return "", "", errors.New("no job has run")
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -51,6 +52,12 @@ func (s *Session) Describe(st ast.Statement, parameterType func(*ast.Parameter, 
 	switch st := st.(type) {
 	case *ast.QueryStatement:
 		return s.Columns(st.Query)
+	case *ast.Subscribe:
+		sub, err := s.subscription(st)
+		if err != nil {
+			return nil, err
+		}
+		return sub.Fields(), nil
 	case *ast.Explain:
 		_, err = s.Describe(st.Statement, parameterType)
 	case *ast.Insert:
@@ -76,6 +83,7 @@ type TableInfo struct {
 	// Columns is nil if they cannot be determined, as for a view whose table was dropped.
 	Columns []types.Field
 	Key     []int
+	Indexes []catalog.Index
 }
 
 // Tables lists the databases of the current catalog, and their tables and views.
@@ -127,7 +135,7 @@ func (s *Session) inspect(t *TableInfo, name ast.Name) error {
 		t.Columns[i].Comment = c.Comment
 	}
 	if e.Materialized != nil {
-		t.Key = e.Materialized.Key
+		t.Key, t.Indexes = e.Materialized.Key, e.Materialized.Indexes
 	} else if key := e.Table.PrimaryKey; key != nil {
 		for _, name := range key.Columns {
 			t.Key = append(t.Key, slices.IndexFunc(t.Columns, func(f types.Field) bool { return f.Name == name }))

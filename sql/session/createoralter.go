@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -17,9 +18,7 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 	} else if !slices.Equal(st.Table.PartitionedBy, old.Table.PartitionedBy) {
 		return ast.Errorf(st, "the PARTITIONED BY of a materialized table cannot change: drop it, and create it again")
 	}
-	if st.Table.Options != nil && !old.Materialized.External {
-		return ast.Errorf(st, "WITH needs an Iceberg catalog: here the rows are kept in the state of a job")
-	} else if st.Table.Options != nil {
+	if st.Table.Options != nil && old.Materialized.External {
 		s.warn(IgnoredText("clause", "the table exists, and keeps its properties", []string{"WITH"}))
 	}
 	old = s.withErrorPolicy(old)
@@ -43,32 +42,43 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 	return err
 }
 
-// keepingState gives old the freshness and the comments of e, which has the same rows.
+// keepingState gives old the freshness, the options and the comments of e, which has the same rows.
 func (s *Session) keepingState(ctx context.Context, engine Materializer, old, e *catalog.Entry) (note string, err error) {
 	changed := func(stored *catalog.Entry) *catalog.Entry {
 		next, m := *stored, *stored.Materialized
-		next.Table, m.Freshness, m.Selected = e.Table, e.Materialized.Freshness, e.Materialized.Selected
+		next.Table, m.Freshness, m.Selected, m.Options = e.Table, e.Materialized.Freshness, e.Materialized.Selected, e.Materialized.Options
 		return next.With(m)
 	}
-	next := changed(old)
-	switch m := old.Materialized; {
-	case next.Text == old.With(*m).Text:
+	if changed(old).Text == old.With(*old.Materialized).Text {
 		return "is unchanged", nil
-	case m.Dataflow != nil:
-		_, err = s.changeMember(ctx, engine, old.Name(), func(d *dataflow) error {
-			if !d.tables[old.Name()].SameRows(e) {
-				return catalog.ErrChanged
-			}
-			d.tables[old.Name()] = changed(d.tables[old.Name()])
-			return nil
-		})
-	default:
-		err = s.changeAlone(ctx, engine, old, next)
 	}
-	return "is changed, and keeps its rows", err
+	return "is changed, and keeps its rows", s.changeStorage(ctx, engine, old, func(stored *catalog.Entry) (*catalog.Entry, error) {
+		if !stored.SameRows(e) {
+			return nil, catalog.ErrChanged
+		}
+		return changed(stored), nil
+	})
 }
 
-// changeAlone stores next in place of old, which is in no dataflow. A running job is restarted for another freshness.
+// changeStorage replaces the entry of a table by one with the same rows, and restarts its job from the last checkpoint.
+func (s *Session) changeStorage(ctx context.Context, engine Materializer, old *catalog.Entry,
+	change func(stored *catalog.Entry) (*catalog.Entry, error)) error {
+	if old.Materialized.Dataflow != nil {
+		_, err := s.changeMember(ctx, engine, old.Name(), func(d *dataflow) (err error) {
+			d.tables[old.Name()], err = change(d.tables[old.Name()])
+			return err
+		})
+		return err
+	}
+	next, err := change(old)
+	if err != nil {
+		return err
+	}
+	return s.changeAlone(ctx, engine, old, next)
+}
+
+// changeAlone stores next in place of old, which is in no dataflow. Its job is restarted if the change concerns that. One that
+// has finished runs again from its end, to build or to drop an index.
 func (s *Session) changeAlone(ctx context.Context, engine Materializer, old, next *catalog.Entry) error {
 	if err := s.Catalog.MayAlter(old.Path, old.Text); err != nil {
 		return err
@@ -76,7 +86,11 @@ func (s *Session) changeAlone(ctx context.Context, engine Materializer, old, nex
 	status, err := engine.TableStatus(ctx, old.Name(), old.Materialized.ID)
 	if err != nil {
 		return err
-	} else if !status.Running || old.Materialized.Full || next.Materialized.Freshness == old.Materialized.Freshness {
+	}
+	was, m := old.Materialized, next.Materialized
+	reindexes := len(m.Indexes) != len(was.Indexes)
+	changesJob := reindexes || m.Freshness != was.Freshness || !maps.Equal(m.Options, was.Options)
+	if restarts := status.Running && changesJob || status.Finished && reindexes; m.Full || !restarts {
 		return s.Catalog.PutMaterialized(next, old.Text, *next.Materialized)
 	}
 	if err := suspendMaterialized(ctx, engine, old); err != nil {

@@ -3,6 +3,6 @@
 //
 // Reading order: session.go, settings.go, query.go, show.go, describe.go, secrets.go. Materialized tables start in
 // materialized.go. Those that share a job are in members.go, dataflow.go, dataflowplan.go and slots.go; dependents.go drops
-// them; tablereads.go, tablepins.go and tablestatus.go read them.
+// them; indexes.go indexes them; tablereads.go, tablepins.go, subscribe.go and tablestatus.go read them.
 // A Session is not safe for concurrent use.
 package session

@@ -177,7 +177,7 @@ func (s *Session) warnOfMirrors(e *catalog.Entry, all map[string]*catalog.Entry)
 	for _, in := range e.Materialized.Inputs {
 		other := all[in.Name()]
 		if other != nil && in.Plain && in.From == "" && !other.Materialized.Full && !other.Materialized.Bounded {
-			s.warn(fmt.Sprintf("materialized table %s follows %s from another job: it reads all of it again after each change, and "+
+			s.warn(fmt.Sprintf("materialized table %s follows %s from another job: it keeps a copy of it, and "+
 				"a query may see the two at different times", e.Path[2], in.Path[2]))
 		}
 	}

@@ -92,6 +92,7 @@ type Config struct {
 	// Connect makes the connectors of tables in place of those that their options name; nil for these.
 	Connect func(path []string, def *ast.CreateTable) (plan.Connector, error)
 	// Started is told of each job when it has begun. A query's session is free for the next statement from then on, on another goroutine.
+	// A SUBSCRIBE counts as a query without an id.
 	Started func(id string, query bool)
 	// Out and Err are where the connector 'print' writes; nil is the process's own.
 	Out, Err io.Writer
@@ -254,9 +255,16 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 		return s.alterMaterialized(ctx, st, script)
 	case *ast.WaitForLSN:
 		return s.waitForLSN(ctx, st)
+	case *ast.CreateIndex:
+		return s.createIndex(ctx, st)
+	case *ast.Subscribe:
+		return s.subscribe(ctx, st)
 	case *ast.Drop:
-		if st.Kind == ast.MaterializedTable {
+		switch st.Kind {
+		case ast.MaterializedTable:
 			return s.dropMaterialized(ctx, st)
+		case "INDEX":
+			return s.dropIndex(ctx, st)
 		}
 	case *ast.Jar:
 		s.warn(s.jar(st))

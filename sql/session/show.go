@@ -94,7 +94,7 @@ func (s *Session) checkShow(st *ast.Show) error {
 		parts = 1
 	case "TABLES", "VIEWS", "MATERIALIZED TABLES", "MODELS", "FUNCTIONS", "USER FUNCTIONS", "PROCEDURES":
 		parts = 2
-	case "COLUMNS", "CREATE TABLE", "CREATE VIEW", "CREATE CATALOG", "CREATE DATABASE", "CREATE MATERIALIZED TABLE", "CREATE MODEL":
+	case "COLUMNS", "CREATE TABLE", "CREATE VIEW", "CREATE CATALOG", "CREATE DATABASE", "CREATE MATERIALIZED TABLE", "CREATE MODEL", "INDEXES":
 		parts = 3
 	}
 	if st.Name != nil && parts == 0 {
@@ -134,6 +134,8 @@ func (s *Session) show(ctx context.Context, st *ast.Show) error {
 			return ast.Errorf(st, "SHOW COLUMNS needs a table: SHOW COLUMNS FROM t")
 		}
 		return s.columns(*st.Name, st)
+	case "INDEXES":
+		return s.showIndexes(st)
 	case "JOBS":
 		jobs, err := s.config.Engine.Jobs(ctx)
 		if err != nil {

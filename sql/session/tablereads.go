@@ -95,12 +95,14 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 		return nil, err
 	case s.refreshes && m.From != "":
 		return s.flow.Changes(m.From)
-	case s.refreshes && m.ID == "" && s.flow == nil:
-		return materialized.Sink{Key: m.Key}, nil
-	case s.refreshes && m.ID == "" && m.Copy:
+	case s.refreshes && m.ID == "" && m.Copy && s.flow != nil:
 		return s.flow.Sink(name, path[2], catalog.Fields(def), materialized.Sink{Key: m.Key, KeyDeletes: true}), nil
 	case s.refreshes && m.ID == "":
-		return s.flow.Sink(name, name, catalog.Fields(def), materialized.Sink{Key: m.Key}), nil
+		sink := materialized.Sink{Key: m.Key}
+		if sink.Serving, err = m.Serving(def); err != nil || s.flow == nil {
+			return sink, err
+		}
+		return s.flow.Sink(name, name, catalog.Fields(def), sink), nil
 	case m.ID == "" || def.As == nil && !slices.Contains(s.readable, name):
 		return nil, errors.New("the connector 'materialized' is internal: write CREATE MATERIALIZED TABLE")
 	}
@@ -144,7 +146,7 @@ func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Mate
 	if s.reading != inQuery {
 		warn = nil // it would repeat at each fetch
 	}
-	return materialized.NewTable(def, m.Key, func(ctx context.Context, r materialized.Read) (string, error) {
+	t := materialized.NewTable(def, m.Key, func(ctx context.Context, r materialized.Read) (string, error) {
 		if reader == nil {
 			return "", fmt.Errorf("only a node can run a job that reads the materialized table %s", name)
 		}
@@ -152,6 +154,16 @@ func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Mate
 		if stale != "" && warn != nil {
 			warn(stale)
 		}
+		if r.Log != nil {
+			r.Log.Stale = stale
+		}
 		return version, err
-	}), nil
+	})
+	for _, x := range m.Indexes {
+		// The previous rows of a table may lack a column.
+		if by, err := x.Order(def); err == nil {
+			t.Indexes = append(t.Indexes, materialized.Index{Name: x.Name, By: by})
+		}
+	}
+	return t, nil
 }

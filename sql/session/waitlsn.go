@@ -23,18 +23,24 @@ type LSNWaiter interface {
 	AwaitLSN(ctx context.Context, table, id string, lsn uint64) (visible uint64, err error)
 }
 
-// parseLSN reads PostgreSQL's text of a pg_lsn.
-func parseLSN(x ast.Expr) (uint64, error) {
+// constantText returns the value of a string literal; "" for another expression.
+func constantText(x ast.Expr) string {
 	if cast, ok := x.(*ast.Cast); ok { // as the value of a parameter is written
 		x = cast.X
 	}
 	if l, ok := x.(*ast.Literal); ok && l.Kind == ast.String {
-		before, after, _ := strings.Cut(l.Text, "/")
-		high, badHigh := strconv.ParseUint(before, 16, 32)
-		low, badLow := strconv.ParseUint(after, 16, 32)
-		if badHigh == nil && badLow == nil {
-			return high<<32 | low, nil
-		}
+		return l.Text
+	}
+	return ""
+}
+
+// parseLSN reads PostgreSQL's text of a pg_lsn.
+func parseLSN(x ast.Expr) (uint64, error) {
+	before, after, _ := strings.Cut(constantText(x), "/")
+	high, badHigh := strconv.ParseUint(before, 16, 32)
+	low, badLow := strconv.ParseUint(after, 16, 32)
+	if badHigh == nil && badLow == nil {
+		return high<<32 | low, nil
 	}
 	return 0, ast.Errorf(x, "an LSN is a string such as '0/16B3748', as pg_current_wal_lsn() returns it")
 }

@@ -18,6 +18,9 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	if q.At != "" {
 		query.Set("at", q.At)
 	}
+	if q.Log {
+		query.Set("after", q.After)
+	}
 	if q.LSN != 0 {
 		query.Set("lsn", strconv.FormatUint(q.LSN, 10))
 	}
@@ -43,10 +46,8 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 		case m.End:
 			_ = lines.More() // reads to the end, so that the connection is used again
 			return at, nil
-		case m.Checkpoint != nil:
-			at = *m.Checkpoint
-		case len(m.Rows) > 0:
-			err = rows(m.Rows)
+		default:
+			err = m.Apply(&at, rows)
 		}
 	}
 	return at, err

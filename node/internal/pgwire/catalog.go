@@ -2,11 +2,14 @@ package pgwire
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
@@ -40,7 +43,22 @@ func (c *conn) tables() (schemas []string, tables []pgcatalog.Table, err error) 
 		}
 		tables = append(tables, pgcatalog.Table{
 			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Columns: columnsOf(t.Columns), Key: t.Key,
+			Indexes: indexesOf(t),
 		})
 	}
 	return schemas, tables, err
+}
+
+func indexesOf(t session.TableInfo) (all []pgcatalog.Index) {
+	for _, x := range t.Indexes {
+		index := pgcatalog.Index{Name: x.Name, Text: x.ColumnsText(pgcatalog.QuoteName)}
+		for _, c := range x.Columns {
+			index.Columns = append(index.Columns, slices.IndexFunc(t.Columns, func(f types.Field) bool { return f.Name == c.Name }))
+			index.Descending = append(index.Descending, c.Desc)
+		}
+		if !slices.Contains(index.Columns, -1) { // the previous rows of a table may lack a column
+			all = append(all, index)
+		}
+	}
+	return all
 }

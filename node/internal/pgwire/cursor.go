@@ -1,12 +1,14 @@
 package pgwire
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/session"
 )
 
 // declaration makes a query the cursor of a DECLARE. A cursor is a portal, as in PostgreSQL.
@@ -50,7 +52,7 @@ func (c *conn) declare(ctx context.Context, p *portal) error {
 	}
 	query.declares = nil
 	cursor := &portal{statement: &query, arguments: p.arguments, formats: d.formats, adoptsColumns: true}
-	cursor.ctx, cursor.cancel = context.WithTimeout(ctx, statementTime)
+	cursor.begin(ctx, 0)
 	defer context.AfterFunc(p.ctx, cursor.cancel)()
 	if err := c.open(cursor); err != nil {
 		cursor.close()
@@ -111,7 +113,7 @@ func (c *conn) fetchRows(ctx context.Context, p *portal, limit int) (sent int, e
 	}
 	fresh := cursor.ctx == nil // a portal of the protocol that has not run yet
 	if fresh {
-		cursor.ctx, cursor.cancel = context.WithTimeout(ctx, statementTime)
+		cursor.begin(ctx, 0)
 	}
 	defer context.AfterFunc(p.ctx, cursor.cancel)()
 	if fresh {
@@ -123,7 +125,12 @@ func (c *conn) fetchRows(ctx context.Context, p *portal, limit int) (sent int, e
 	} else if err = c.describeFetch(p, cursor); err != nil {
 		return 0, err
 	}
-	sent, err = c.eachRow(cursor, limit, emit)
+	sent, err = c.eachRow(cursor, limit, func(r row) error {
+		if cursor.subscribes() && session.IsProgress(r[0]) { // further rows may never come
+			return cmp.Or(emit(r), errPause)
+		}
+		return emit(r)
+	})
 	p.fetched += sent
 	if err != nil && p.ctx.Err() == nil && cursor.ctx.Err() != nil {
 		err = errorf("57014", "the cursor was canceled, or has been open for its limit of %v", statementTime)

@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,15 @@ func (c *conn) portal(name string) (*portal, error) {
 	return nil, errorf("34000", "portal %.80q does not exist", name)
 }
 
+// begin gives a portal its context. A timeout of 0 stands for the default, which is none for a subscription.
+func (p *portal) begin(ctx context.Context, timeout time.Duration) {
+	if timeout == 0 && p.subscribes() {
+		p.ctx, p.cancel = context.WithCancel(ctx)
+	} else {
+		p.ctx, p.cancel = context.WithTimeout(ctx, cmp.Or(timeout, statementTime))
+	}
+}
+
 // close ends the portal's job, and waits for that.
 func (p *portal) close() {
 	if p.cancel != nil {
@@ -79,7 +89,7 @@ func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
 	}
 	fresh, tag := p.ctx == nil, p.tag
 	if fresh {
-		p.ctx, p.cancel = context.WithTimeout(ctx, c.timeout)
+		p.begin(ctx, c.timeout)
 	}
 	if tag == "COMMIT" && c.status == failedTransaction {
 		tag = "ROLLBACK"
@@ -101,7 +111,7 @@ func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
 		}
 		err = c.queue(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
 	case errors.Is(p.ctx.Err(), context.DeadlineExceeded):
-		err = errorf("57014", "the statement was canceled after its timeout of %v", c.timeout)
+		err = errorf("57014", "the statement was canceled after its timeout of %v", cmp.Or(c.timeout, statementTime))
 	case p.ctx.Err() != nil:
 		err = errorf("57014", "the statement was canceled")
 	}
@@ -137,6 +147,9 @@ func (c *conn) proceed(ctx context.Context, p *portal, fresh bool, limit int) (s
 // recheckTime is how long a statement sends or awaits rows before the Gate is asked again.
 const recheckTime = time.Second
 
+// errPause makes eachRow return after a row that was emitted, as its limit does.
+var errPause = errors.New("no more rows for now")
+
 // eachRow takes the next rows of a portal, or all if limit is 0. After an error it has no more.
 func (c *conn) eachRow(p *portal, limit int, emit func(row) error) (sent int, _ error) {
 	var recheck <-chan time.Time
@@ -147,6 +160,10 @@ func (c *conn) eachRow(p *portal, limit int, emit func(row) error) (sent int, _ 
 		switch {
 		case len(p.pending) > 0:
 			sent, p.failed, p.pending = sent+1, emit(p.pending[0]), p.pending[1:]
+			if errors.Is(p.failed, errPause) {
+				p.failed = nil
+				return sent, nil
+			}
 		case p.job == nil:
 			return sent, nil
 		default:
@@ -173,6 +190,9 @@ var errChangedResult = errorf("0A000", "cached plan must not change result type"
 
 // open runs a statement, or starts its job.
 func (c *conn) open(p *portal) (err error) {
+	if p.subscribes() && c.repeats() {
+		return errorf("25001", "SUBSCRIBE follows the latest rows, so it cannot run in a REPEATABLE READ transaction")
+	}
 	if p.template != nil && p.isQuery() {
 		if err := c.beginQuery(); err != nil {
 			return err
@@ -252,7 +272,10 @@ func (c *conn) openTemplate(p *portal, out *output) error {
 		}
 	}
 	c.output = out
-	if _, isQuery := parsed[0].Statement.(*ast.QueryStatement); isQuery {
+	if p.subscribes() && p.simple && p.copy == nil {
+		c.notice("a subscription has no end, and psql shows no rows before that: use COPY (SUBSCRIBE …) TO STDOUT, or a cursor")
+	}
+	if p.isQuery() {
 		return c.startQuery(p, parsed[0], text)
 	}
 	c.wrote = c.wrote || writes(parsed[0].Statement)

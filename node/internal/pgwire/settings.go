@@ -140,9 +140,7 @@ func (c *conn) apply(name, value string) error {
 		if err != nil || d < 0 || d > statementTime {
 			return errorf("22023", "statement_timeout must be a duration of at most %v, or 0 for that limit", statementTime)
 		}
-		if c.timeout = d; d == 0 {
-			c.timeout = statementTime
-		}
+		c.timeout = d
 	case readOnly, "default_" + readOnly:
 		on, ok := pgcatalog.ParseBool(value)
 		if !ok {
@@ -233,7 +231,7 @@ func (c *conn) reportSettings() {
 
 // configure applies the settings of a startup message, and those in its options: -c name=value.
 func (c *conn) configure(parameters map[string]string) error {
-	c.settings, c.told, c.timeout = maps.Clone(defaults), map[string]string{}, statementTime
+	c.settings, c.told, c.timeout = maps.Clone(defaults), map[string]string{}, 0
 	c.newSession()
 	for _, option := range strings.Fields(parameters["options"]) {
 		if name, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(option, "-c"), "--"), "="); name != "" {

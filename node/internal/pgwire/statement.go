@@ -41,12 +41,21 @@ func (s *statement) described() []pgcatalog.Column {
 	return s.columns
 }
 
-// isQuery reports whether s is a SELECT, or has one inside a COPY or a DECLARE.
+// isQuery reports whether s is a SELECT or a SUBSCRIBE, or has one inside a COPY or a DECLARE.
 func (s *statement) isQuery() bool {
 	if s.template == nil {
 		return s.system != nil
 	}
 	_, is := s.template.Statement.(*ast.QueryStatement)
+	return is || s.subscribes()
+}
+
+// subscribes reports whether s is a SUBSCRIBE, or has one inside a COPY or a DECLARE.
+func (s *statement) subscribes() bool {
+	if s.template == nil {
+		return false
+	}
+	_, is := s.template.Statement.(*ast.Subscribe)
 	return is
 }
 
@@ -169,7 +178,7 @@ func tagOf(tokens []pgcatalog.Token) string {
 // returnsRows reports whether a statement of the session has a result. Those change nothing.
 func returnsRows(st ast.Statement) bool {
 	switch st := st.(type) {
-	case *ast.QueryStatement, *ast.Show, *ast.Describe, *ast.Explain:
+	case *ast.QueryStatement, *ast.Subscribe, *ast.Show, *ast.Describe, *ast.Explain:
 		return true
 	case *ast.Set:
 		return st.Key == ""

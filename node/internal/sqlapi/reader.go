@@ -25,12 +25,14 @@ import (
 var errOnlyReads = errors.New("the role reader may only query materialized tables and views of them: this needs the role operator")
 
 // readerShows are the kinds of SHOW that reveal only names and columns.
-var readerShows = []string{"TABLES", "VIEWS", "DATABASES", "CATALOGS", "COLUMNS", "CURRENT CATALOG", "CURRENT DATABASE", "FUNCTIONS"}
+var readerShows = []string{
+	"TABLES", "VIEWS", "DATABASES", "CATALOGS", "COLUMNS", "CURRENT CATALOG", "CURRENT DATABASE", "FUNCTIONS", "INDEXES",
+}
 
 // readerMayRun refuses all but queries. That includes Flink's SET, whose keys can name files and savepoints.
 func readerMayRun(st ast.Statement) error {
 	switch st := st.(type) {
-	case *ast.QueryStatement, *ast.Use, *ast.WaitForLSN:
+	case *ast.QueryStatement, *ast.Subscribe, *ast.Use, *ast.WaitForLSN:
 		return nil
 	case *ast.Describe:
 		if st.Kind == "TABLE" {

@@ -50,7 +50,7 @@ type Cluster struct {
 	*api.API
 	tables    *tables.Reader
 	hurried   sync.Map // the ids of the jobs that are being asked for a checkpoint
-	lingering sync.Map // each *heldCheckpoint whose read has ended
+	lingering lingeringHolds
 	keeper    keeper
 	// self is a client of this node with the rights of the cluster.
 	self func() (*client.Client, error)
@@ -135,6 +135,7 @@ func (a *Cluster) RunSQL(ctx context.Context, script string, send func(web.SQLMe
 	cfg, explaining := a.sqlSession(ctx, own), false
 	cfg.Detach = true
 	cfg.Notes = func(text string) { send(web.SQLMessage{Note: text}) }
+	cfg.Dropped = cfg.Notes
 	cfg.Started = func(id string, query bool) {
 		if !query {
 			send(web.SQLMessage{Job: id})

@@ -19,18 +19,9 @@ import (
 // headStart is how long a new job may work before a reader has it take a checkpoint. Small inputs are read by then.
 const headStart = time.Second
 
-// holdTime is how long a checkpoint is kept after a scan, for the further reads of the same query.
-const holdTime = 10 * time.Second
-
-// heldCheckpoint is one that a read keeps from being deleted.
-type heldCheckpoint struct {
-	location string
-	release  func()
-}
-
 // ReadTable implements web.TableReader.
 func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	var held *heldCheckpoint
+	linger := func() {}
 	err := a.tables.Read(ctx, q, func(m web.TableMessage) error {
 		switch at := m.Checkpoint; {
 		case at == nil:
@@ -48,21 +39,12 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 			if err != nil {
 				return err
 			}
-			held = &heldCheckpoint{at.Location, release}
+			linger = func() { a.lingering.keep(at.Location, release) }
 		}
 		return send(m)
 	})
-	if held != nil {
-		a.lingering.Store(held, true)
-		time.AfterFunc(holdTime, func() { a.release(held) })
-	}
+	linger()
 	return err
-}
-
-func (a *Cluster) release(held *heldCheckpoint) {
-	if _, lingers := a.lingering.LoadAndDelete(held); lingers {
-		held.release()
-	}
 }
 
 // hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.
@@ -82,28 +64,33 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 
 type readFunc = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
 
-// tableReader is own.ReadTable for the user of a session. The leader answers its own lookups without HTTP. If that
-// fails or is denied, HTTP reports and audits it.
+// tableReader is own.ReadTable for the user of a session. The leader answers its own reads without HTTP. On other nodes, and
+// if a read is denied or cannot begin, HTTP forwards, reports and audits it.
 func (a *Cluster) tableReader(session context.Context, own *client.Client) readFunc {
 	u, known := security.UserOf(session)
 	return func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
 		use := security.Permission{Action: security.Use, Kind: security.Table, Name: q.Table}
-		if q.Keys == nil || known && a.Access.Guard.Authorize(u, use, nil) != nil {
+		if known && a.Access.Guard.Authorize(u, use, nil) != nil {
 			return own.ReadTable(ctx, q, rows)
 		}
-		var found []byte
+		var refused error // by rows
 		err = a.ReadTable(ctx, q, func(m web.TableMessage) error {
-			if found = append(found, m.Rows...); m.Checkpoint != nil {
-				at = *m.Checkpoint
-			}
-			return nil
+			refused = m.Apply(&at, rows)
+			return refused
 		})
-		if err != nil {
+		if at.Job == "" {
 			return own.ReadTable(ctx, q, rows)
-		} else if len(found) > 0 {
-			err = rows(found)
 		}
-		return at, err
+		if known && q.Keys == nil && q.Filter != "" {
+			a.Access.Guard.Record(security.Event{
+				User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK, Permission: use,
+			})
+		}
+		if err != nil && refused == nil && ctx.Err() == nil {
+			m := web.TableFailure(err)
+			err = &client.Error{Status: m.Status, Address: a.Access.Address, Errors: []string{m.Error}}
+		}
+		return at, cmp.Or(refused, err)
 	}
 }
 
@@ -145,11 +132,7 @@ func (a *Cluster) DeleteTable(ctx context.Context, job, table string) error {
 			return err
 		}
 	}
-	for key := range a.lingering.Range {
-		if held := key.(*heldCheckpoint); strings.HasPrefix(held.location, job+"/") {
-			a.release(held)
-		}
-	}
+	a.lingering.releaseJob(job)
 	// A client that has lost the answer to its change of the catalog takes its new job for unused. The table then keeps it.
 	return a.DiscardKept(ctx, job)
 }

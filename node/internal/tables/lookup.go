@@ -2,7 +2,6 @@ package tables
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"sync"
 
@@ -23,26 +22,42 @@ type openTable struct {
 	mu       sync.Mutex // guards what follows, during a whole lookup
 	retired  bool
 	location string
-	subtasks map[int]*openSubtask
-	previous map[int]state.RunFinder // closed ones, by subtask
-	// groups are for the subtasks without a finder: those of the heap, and those whose state is small or changes much.
-	groups map[int]map[string][]byte
-	size   int
+	files    map[int]*checkpoint.StateFiles // by subtask
+	finders  map[statePart]state.RunFinder  // by subtask; nil for a state that cannot be searched
+	previous map[statePart]state.RunFinder  // closed ones
+	// groups are for the states without a finder: those of the heap, and those that are small or change much.
+	groups    map[statePart]map[string][]byte
+	size      int
+	evictions int // how often groups has been emptied for lack of room
 }
 
-type openSubtask struct {
-	files  *checkpoint.StateFiles
-	finder state.RunFinder
+// statePart is what a subtask, or a key group, has of a state.
+type statePart struct {
+	state  string
+	number int
+}
+
+func newOpenTable() *openTable {
+	return &openTable{
+		files: map[int]*checkpoint.StateFiles{}, finders: map[statePart]state.RunFinder{}, previous: map[statePart]state.RunFinder{},
+		groups: map[statePart]map[string][]byte{},
+	}
 }
 
 func (t *openTable) close() {
-	for i, s := range t.subtasks {
-		if t.previous[i] = s.finder; s.finder != nil {
-			_ = s.finder.Close() // it has only read
+	for part, finder := range t.finders {
+		t.previous[part] = finder
+		if finder != nil {
+			_ = finder.Close() // it has only read
 		}
-		_ = s.files.Close() // likewise
 	}
-	t.subtasks, t.groups, t.size = map[int]*openSubtask{}, map[int]map[string][]byte{}, 0
+	for _, f := range t.files {
+		_ = f.Close() // likewise
+	}
+	clear(t.files)
+	clear(t.finders)
+	clear(t.groups)
+	t.size = 0
 }
 
 func (t *openTable) retire() {
@@ -52,82 +67,91 @@ func (t *openTable) retire() {
 	t.close()
 }
 
-func (r *Reader) lookUp(_ context.Context, v *version, q web.TableQuery, send func(web.TableMessage) error) error {
+// withShared calls read with the files that the lookups of a table share. Others wait meanwhile.
+func (r *Reader) withShared(v *version, read func(t *openTable) error) error {
 	r.mu.Lock()
 	t := r.open[v.table]
 	if t == nil {
-		t = &openTable{previous: map[int]state.RunFinder{}}
+		t = newOpenTable()
 		r.open[v.table] = t
 	}
 	t.used = true
 	r.mu.Unlock()
-	keys := slices.Clone(q.Keys)
-	slices.SortFunc(keys, bytes.Compare)
-	rows, err := r.rowsOf(t, v, slices.CompactFunc(keys, bytes.Equal))
-	if err != nil {
-		return err
-	}
-	return send(web.TableMessage{Rows: rows})
-}
-
-func (r *Reader) rowsOf(t *openTable, v *version, keys [][]byte) (rows []byte, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.location != v.Location+v.format { // openState checks the format
 		t.close()
 		t.location = v.Location + v.format
 	}
-	if t.retired {
-		defer t.close()
+	err := read(t)
+	if t.retired || err != nil && !givesUp(err) { // a file may keep its error
+		t.close()
 	}
-	for _, key := range keys {
-		value, err := r.find(t, v, key)
-		if err != nil {
-			t.close() // a file may keep its error
-			return nil, err
-		} else if value != nil {
-			rows = matview.AppendStoredEntry(rows, key, value)
-		}
-	}
-	return rows, nil
+	return err
 }
 
-func (r *Reader) find(t *openTable, v *version, key []byte) (_ []byte, err error) {
-	group := flow.KeyGroup(flow.HashBytes(key), v.vertex.MaxParallelism)
-	index := flow.SubtaskOf(group, v.vertex.Parallelism, v.vertex.MaxParallelism)
-	s := t.subtasks[index]
-	if s == nil {
-		i := slices.IndexFunc(v.vertex.Subtasks, func(s checkpoint.SubtaskState) bool { return s.Index == index && s.File != "" })
+func (r *Reader) lookUp(v *version, keys [][]byte, send func(web.TableMessage) error) error {
+	keys = slices.Clone(keys)
+	matview.SortAsStored(keys)
+	var rows []byte
+	err := r.withShared(v, func(t *openTable) error {
+		for _, key := range slices.CompactFunc(keys, bytes.Equal) {
+			if value, err := r.find(t, v, matview.StoreState, key); err != nil {
+				return err
+			} else if value != nil {
+				rows = matview.AppendStoredEntry(rows, key, value)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return send(web.TableMessage{Rows: rows})
+}
+
+// find is matview.Stored's Find.
+func (r *Reader) find(t *openTable, v *version, name string, key []byte) (_ []byte, err error) {
+	group := statePart{name, flow.KeyGroup(flow.HashBytes(key), v.vertex.MaxParallelism)}
+	subtask := statePart{name, flow.SubtaskOf(group.number, v.vertex.Parallelism, v.vertex.MaxParallelism)}
+	files := t.files[subtask.number]
+	if files == nil {
+		i := slices.IndexFunc(v.vertex.Subtasks, func(s checkpoint.SubtaskState) bool { return s.Index == subtask.number && s.File != "" })
 		if i < 0 {
 			return nil, nil
 		}
-		s = &openSubtask{}
-		if s.files, err = r.openState(v, v.vertex.Subtasks[i]); err != nil {
+		if files, err = r.openState(v, v.vertex.Subtasks[i]); err != nil {
 			return nil, err
 		}
-		t.subtasks[index] = s
-		s.finder, err = s.files.Finder(v.uid, matview.StoreState, t.previous[index])
-		if delete(t.previous, index); err != nil {
-			return nil, err
-		}
+		t.files[subtask.number] = files
 	}
-	if s.finder != nil {
-		return s.finder.Find(matview.StoredKey(key))
+	finder, opened := t.finders[subtask]
+	if !opened {
+		finder, err = files.Finder(v.uid, name, t.previous[subtask])
+		delete(t.previous, subtask)
+		if err != nil {
+			return nil, err
+		}
+		t.finders[subtask] = finder
+	}
+	if finder != nil {
+		return finder.Find(matview.StoredKey(key))
 	}
 	if t.groups[group] == nil {
-		err = t.decode(s.files, v.uid, group)
+		err = t.decode(files, v.uid, group)
 	}
 	return t.groups[group][string(key)], err
 }
 
-func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group int) error {
+func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group statePart) error {
 	if t.size > groupBytes {
-		t.groups, t.size = map[int]map[string][]byte{}, 0
+		clear(t.groups)
+		t.size, t.evictions = 0, t.evictions+1
 	}
 	entries := map[string][]byte{}
 	t.groups[group] = entries
-	inGroup := func(g int) bool { return g == group }
-	return f.Entries(uid, matview.StoreState, inGroup, func(_ state.Section, body []byte, _ state.Hashes) error {
+	inGroup := func(g int) bool { return g == group.number }
+	return f.Entries(uid, group.state, inGroup, func(_ state.Section, body []byte, _ state.Hashes) error {
 		return matview.EachStoredEntry(body, func(key, value []byte) error {
 			entries[string(key)], t.size = value, t.size+2*len(key)+len(value)+entryBytes
 			return nil

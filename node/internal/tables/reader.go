@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -112,22 +113,60 @@ func (r *Reader) Read(ctx context.Context, q web.TableQuery, send func(web.Table
 	return err
 }
 
-func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	places, what, read := r.lookups, "lookups", r.lookUp
-	if q.Keys == nil && q.Filter != "" {
-		places, what, read = r.scans, "scans", r.scan
-	}
+// enter takes one of the places for a kind of reads.
+func enter(places chan struct{}, kind string) (release func(), _ error) {
 	select {
 	case places <- struct{}{}:
-		defer func() { <-places }()
+		return func() { <-places }, nil
 	default:
-		return web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), what)
+		return nil, web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), kind)
 	}
+}
+
+// sendRows answers a query from a complete version. filter is nil unless that applies.
+func (r *Reader) sendRows(ctx context.Context, v *version, q web.TableQuery, filter *matview.StoreFilter,
+	send func(web.TableMessage) error) error {
+	if q.Log {
+		if err := r.readChanges(ctx, v, q.After, send); err != nil {
+			return err
+		}
+	}
+	switch {
+	case q.Keys != nil:
+		return r.lookUp(v, q.Keys, send)
+	case filter == nil:
+		return nil
+	case filter.Index != nil:
+		return r.readIndex(ctx, v, *filter, send)
+	}
+	return r.scan(ctx, v, *filter, send)
+}
+
+func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+	selects := q.Keys != nil || q.Filter != ""
+	if selects && q.After != "" {
+		return web.Invalidf("the changes after a position cannot be selected by a filter or by keys")
+	}
+	places, kind := r.lookups, "lookups"
+	var filter *matview.StoreFilter
+	if q.Keys == nil && q.Filter != "" {
+		filter = new(matview.StoreFilter)
+		if err := json.Unmarshal([]byte(q.Filter), filter); err != nil {
+			return web.Invalidf("filter: %v", err)
+		} else if filter.Index == nil {
+			places, kind = r.scans, "scans"
+		}
+	}
+	release, err := enter(places, kind)
+	if err != nil {
+		return err
+	}
+	defer release()
 	v, err := r.latest(ctx, q.Table, q.ID, q.At)
 	if err != nil {
 		return err
 	}
-	if err := send(web.TableMessage{Checkpoint: v.status(time.Now())}); err != nil || v.Location == "" || q.Keys == nil && q.Filter == "" {
+	if err := send(web.TableMessage{Checkpoint: v.status(time.Now())}); err != nil || v.Location == "" || !selects && !q.Log {
 		return err
 	}
 	if v.Filling != "" { // also a client of an earlier release then waits, and never sees a part of the table
@@ -135,7 +174,7 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 	} else if v.vertex == nil {
 		return nil
 	}
-	if err = read(ctx, v, q, v.narrowed(send)); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
+	if err = r.sendRows(ctx, v, q, filter, v.narrowed(send)); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
 		return err
 	}
 	if now, unknown := r.latest(ctx, q.Table, q.ID, ""); unknown != nil || now.Location != v.Location {
@@ -152,7 +191,9 @@ func (r *Reader) openState(v *version, t checkpoint.SubtaskState) (*checkpoint.S
 		return nil, err
 	}
 	for _, s := range f.Sections() {
-		if s.Operator == v.uid && s.Name == matview.StoreState && !strings.Contains(s.Format, ","+v.format+")") {
+		_, values, _ := strings.Cut(s.Format, ",")
+		hasRows := s.Name == matview.StoreState || matview.IsPagesFormat(values)
+		if s.Operator == v.uid && hasRows && !strings.Contains(s.Format, ","+v.format+")") {
 			_ = f.Close() // it was only read
 			return nil, web.Invalidf("the catalog's definition of %s does not match the rows that job %s keeps", v.table, v.Job)
 		}

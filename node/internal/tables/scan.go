@@ -2,7 +2,6 @@ package tables
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -24,13 +23,9 @@ var errEnough = errors.New("the scan has reached its limit")
 // errScanTime is not retried: another scan would take as long.
 var errScanTime = web.Invalidf("the scan has reached the time limit of %v: select fewer rows or columns, or read them faster", scanTime)
 
-func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send func(web.TableMessage) error) error {
+func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
 	defer cancel()
-	var filter matview.StoreFilter
-	if err := json.Unmarshal([]byte(q.Filter), &filter); err != nil {
-		return web.Invalidf("filter: %v", err)
-	}
 	scan, err := matview.NewStoreScan(v.types, filter)
 	if err != nil {
 		return web.Invalidf("filter: %v", err)

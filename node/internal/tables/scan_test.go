@@ -41,7 +41,7 @@ func TestLimitOfAScansTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		scan := func(delay time.Duration) error {
 			r := NewReader(nil, slowStore{store, delay})
-			return r.scan(t.Context(), v, web.TableQuery{Filter: "{}"}, func(web.TableMessage) error { return nil })
+			return r.scan(t.Context(), v, matview.StoreFilter{}, func(web.TableMessage) error { return nil })
 		}
 		if err := scan(10*time.Minute - time.Second); err != nil {
 			t.Errorf("within the limit: %v", err)

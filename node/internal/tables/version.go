@@ -28,6 +28,7 @@ type version struct {
 	web.TableCheckpoint
 	table, id   string
 	uid, format string
+	checkpoint  flow.CheckpointID
 	types       []types.Type
 	columns     int                     // that a reader of an earlier id knows; 0 for all
 	full        bool                    // REFRESH_MODE = FULL
@@ -167,7 +168,7 @@ func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint
 		}
 		l.manifests[v.Location] = manifest
 	}
-	v.Completed = int64(manifest.Completed)
+	v.Completed, v.checkpoint = int64(manifest.Completed), manifest.ID
 	v.vertex = manifest.Operator(v.uid)
 	v.Size = sizeOf(v.vertex)
 	if v.vertex == nil && m.Dataflow == nil {

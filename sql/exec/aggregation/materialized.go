@@ -50,6 +50,8 @@ type materializedGroup struct {
 	// bytes at inlineOffset. A row of typical size fits into those, which saves an allocation and a cache miss.
 	rowOffset, inlineOffset uintptr
 	inlineSize              int
+	// A third field, at roundOffset, has the tracker's round in which the group was last touched. It is not stored.
+	roundOffset uintptr
 	// resets is set if a group needs fresh accumulators when its last row is retracted, because inexact sums may not
 	// return to zero.
 	resets bool
@@ -57,6 +59,7 @@ type materializedGroup struct {
 	live []int32 // the indexes in groups of those that have rows
 	buf  []byte
 
+	tracker *matview.Tracker
 	changes *matview.Publisher
 	before  []string // the rows of groups before the current batch, if the table has readers
 }
@@ -90,6 +93,7 @@ func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	o.emit = func(*column.Batch) {} // nobody reads the changelog
 	o.in.Record = o.processBatch
 	o.inlineSize = 8 * (len(o.form) + 1) // eight bytes for each column, and eight for the null bits
+	o.roundOffset = o.aggs.Extend(reflect.TypeFor[uint64]())
 	o.rowOffset = o.aggs.Extend(reflect.TypeFor[[]byte]())
 	if slices.Contains(o.form, types.Texts) {
 		o.inlineSize += inlineTextBytes
@@ -108,9 +112,26 @@ func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return matview.OpenPublisher(o.changes, ctx, o.table, func(_ string, v *groupState) (string, int64) {
-		return string(*o.row(v)), int64(min(len(*o.row(v)), 1))
-	})
+	rowOf := func(_ string, v *groupState) (string, int64) { return string(*o.row(v)), int64(min(len(*o.row(v)), 1)) }
+	if o.tracker, err = matview.OpenTracker(ctx, o.tableSpec.Sink, o.table, rowOf); err != nil {
+		return err
+	}
+	return matview.OpenPublisher(o.changes, ctx, o.table, rowOf)
+}
+
+// touchGroups tells the tracker of the batch's groups, unless it knows them.
+func (o *materializedGroup) touchGroups() {
+	round := o.tracker.Round()
+	if round == 0 {
+		return
+	}
+	for k, v := range o.groups {
+		if last := (*uint64)(unsafe.Add(v.accs, o.roundOffset)); *last != round {
+			*last = round
+			row := rowdata.View(*o.row(v))
+			o.tracker.Touch(o.batchKeys.Keys[k], row, int64(min(len(row), 1)))
+		}
+	}
 }
 
 // Blocked implements operators.Blocker.
@@ -156,6 +177,7 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 		return
 	}
 	o.loadGroups(b, rows)
+	o.touchGroups()
 	if o.changes.HasReaders() {
 		o.before = o.before[:0]
 		for _, v := range o.groups {
@@ -176,6 +198,7 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.changes.Flush()
 	o.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
+	o.tracker.EndBatch()
 }
 
 // liveResults clears the stored rows of the batch's groups. It sets live to the groups that still have input rows, and
@@ -227,7 +250,8 @@ func (o *materializedGroup) Watermark(w flow.Watermark) bool {
 func (o *materializedGroup) ProcessingTime(flow.Time) bool { return o.changes.Backfill() }
 
 // Snapshot implements operators.Operator.
-func (o *materializedGroup) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+func (o *materializedGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {
+	o.tracker.Seal(b)
 	o.changes.Snapshot(s)
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }

@@ -14,9 +14,13 @@
 // publish.go passes the table's changes to other tables of the same job, and fills those that are new. narrow.go serves
 // readers that know the table from before a column was added.
 //
+// tracker.go derives two more structures from the rows, which are stored in pages (pages.go). The change log has the recent
+// changes, for subscriptions and mirrors: changelog.go writes it, and changereader.go reads it from a checkpoint. An index
+// (index.go) is a B+ tree (btree.go) in each subtask, and indexscan.go merges those.
+//
 // mirror.go lets another job follow the table. The table's keys are divided into buckets by hash. The mirror receives all
 // rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent
-// twice, or skip versions.
+// twice, or skip versions. Once it has all buckets, it gets only the rows that the change log names.
 //
 // A form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as one
 // string. A parameter named rows of type []int32 selects rows of a batch by index. A packed row starts with one null

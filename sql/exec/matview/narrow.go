@@ -11,8 +11,11 @@ func FirstColumns(rows []byte, ts []types.Type, n int) (narrow []byte) {
 	var cells []string
 	var row []byte
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; {
-		cells = form.Cells(cells[:0], d.Text())
-		row = packCells(row, cells, first)
+		row = row[:0]
+		if whole := d.Text(); whole != "" { // a change may lack one of its two rows
+			cells = form.Cells(cells[:0], whole)
+			row = packCells(row, cells, first)
+		}
 		narrow = appendStoredRow(narrow, row, d.Int())
 	}
 	return narrow

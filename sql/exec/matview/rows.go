@@ -38,6 +38,8 @@ type StoreFilter struct {
 	Limit int `json:"limit,omitempty"`
 	// Buckets selects the keys of a range of buckets. The zero value selects all.
 	Buckets flow.KeyGroupRange `json:"buckets,omitzero"`
+	// Index may be nil.
+	Index *IndexScan `json:"index,omitempty"`
 }
 
 // StoreTest compares a column with Int or with Text, depending on its physical type. Op is =, <>, <, <=, > or >=.
@@ -58,7 +60,7 @@ func (t *StoreTest) holds(p types.Physical, cell string) bool {
 		order = cmp.Compare(int64(rowdata.LoadUint64(cell)), t.Int)
 	} else {
 		_, w := rowdata.Uvarint(cell) // skips the length of the string
-		order = strings.Compare(cell[w:], string(t.Text))
+		order = strings.Compare(cell[w:], rowdata.View(t.Text))
 	}
 	// order is -1, 0 or 1, which selects <, = or >. Op contains the character of each outcome that it accepts.
 	return strings.IndexByte(t.Op, "<=>"[order+1]) >= 0
@@ -100,6 +102,10 @@ func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 	if slices.ContainsFunc(f.Unused, missing) || slices.ContainsFunc(f.Tests, invalid) {
 		return nil, errors.New("it has a column that the table lacks, or a comparison that is not supported")
 	}
+	if x := f.Index; x != nil &&
+		(x.Ties < 0 || x.Ties > len(x.By) || slices.ContainsFunc(x.By, func(o rowdata.Order) bool { return missing(o.Column) })) {
+		return nil, errors.New("its index does not fit the table")
+	}
 	return s, nil
 }
 
@@ -127,7 +133,7 @@ func (s *StoreScan) Add(key, value []byte) {
 		return
 	}
 	if f.Tests != nil || f.Unused != nil {
-		s.cells = s.form.Cells(s.cells[:0], string(row))
+		s.cells = s.form.Cells(s.cells[:0], rowdata.View(row))
 		for i := range f.Tests {
 			if t := &f.Tests[i]; !t.holds(s.form[t.Column], s.cells[t.Column]) {
 				return
@@ -228,7 +234,7 @@ func NewStoredKeys(ts []types.Type, key []int) *StoredKeys {
 // Each calls visit with the packed key and the encoding of each stored row. key is valid during the call.
 func (k *StoredKeys) Each(rows []byte, visit func(key, encoded []byte)) {
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; rows = d.Buf {
-		k.cells = k.form.Cells(k.cells[:0], d.Text())
+		k.cells = k.form.Cells(k.cells[:0], rowdata.View(d.Bytes()))
 		d.Int() // skips the number of copies
 		k.buf = packCells(k.buf, k.cells, k.key)
 		visit(k.buf, rows[:len(rows)-len(d.Buf)])
@@ -257,7 +263,7 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 	b.Columns = make([]column.Column, len(r.form))
 	for b.N < column.BatchRows && (r.next.copies > 0 || len(r.d.Buf) > 0) {
 		if r.next.copies <= 0 {
-			r.next = storedRow{r.d.Text(), r.d.Int()}
+			r.next = readStoredRow(&r.d)
 			continue
 		}
 		r.form.Unpack(r.next.row, b.Columns, b.N)

@@ -46,6 +46,13 @@ func appendRowEntry(buf []byte, v *storedRow) []byte {
 	return rowdata.AppendInt(rowdata.AppendText(buf, v.row), v.copies)
 }
 
+func readStoredRow(d *rowdata.Decoder) storedRow { return storedRow{d.Text(), d.Int()} }
+
+func rowCodec(name string) opstate.Codec[storedRow] {
+	decode := func(d *rowdata.Decoder, v *storedRow) { *v = readStoredRow(d) }
+	return opstate.Codec[storedRow]{Name: name, Encode: appendRowEntry, Decode: decode}
+}
+
 // store is the sink of a materialized table.
 type store struct {
 	operators.Stateless
@@ -55,6 +62,7 @@ type store struct {
 	table   *opstate.Table[storedRow]
 	enforce func(*column.Batch) (*column.Batch, error) // applies the table's constraints
 	changes *Publisher
+	tracker *Tracker
 
 	form, keyForm rowdata.Form
 	all, key      []int // the indexes of all columns, and of the key's columns
@@ -84,14 +92,14 @@ func (o *store) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (o *store) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.in.Record = o.processBatch
-	o.table, err = opstate.OpenTable(ctx, StoreState, opstate.Codec[storedRow]{
-		Name: StoreFormat(o.spec.Types, o.spec.Upserts), Encode: appendRowEntry,
-		Decode: func(d *rowdata.Decoder, v *storedRow) { *v = storedRow{d.Text(), d.Int()} },
-	})
-	if err != nil {
+	if o.table, err = opstate.OpenTable(ctx, StoreState, rowCodec(StoreFormat(o.spec.Types, o.spec.Upserts))); err != nil {
 		return err
 	}
-	return OpenPublisher(o.changes, ctx, o.table, func(key string, v *storedRow) (string, int64) { return cmp.Or(v.row, key), v.copies })
+	rowOf := func(key string, v *storedRow) (string, int64) { return cmp.Or(v.row, key), v.copies }
+	if o.tracker, err = OpenTracker(ctx, o.spec, o.table, rowOf); err != nil {
+		return err
+	}
+	return OpenPublisher(o.changes, ctx, o.table, rowOf)
 }
 
 // Blocked implements operators.Blocker.
@@ -115,6 +123,11 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	o.batchKeys.Find(o.keyForm, b, o.key, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	if o.tracker.Round() != 0 {
+		for k, key := range o.batchKeys.Keys {
+			o.tracker.Touch(key, cmp.Or(values[k].row, key), values[k].copies)
+		}
+	}
 	if o.spec.Upserts != nil {
 		o.upsert(b, rows, values)
 	} else {
@@ -122,6 +135,7 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.table.RemoveEmpty(func(v *storedRow) bool { return v.copies == 0 })
 	o.changes.Flush()
+	o.tracker.EndBatch()
 }
 
 // upsert applies the last row of each key, in a table with a primary key. values are the entries of batchKeys.
@@ -166,7 +180,8 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 }
 
 // Snapshot implements operators.Operator.
-func (o *store) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+func (o *store) Snapshot(s *state.Snapshot, b flow.Barrier) error {
+	o.tracker.Seal(b)
 	o.changes.Snapshot(s)
 	return o.ctx.State().Snapshot(s)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/prefilter"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -65,6 +66,8 @@ type SinkSpec struct {
 	// Readers, for a materialized table, names those in its job that read it, in the order of the operator's outputs. They
 	// are planned later, so the list is complete only when the operator is created. It may be nil.
 	Readers *[]string
+	// Serving is set for a materialized table that queries can read.
+	Serving *ServingSpec
 }
 
 // MirrorSpec describes a materialized table that a job reads as a changelog. Key is nil if the table has no primary
@@ -72,4 +75,13 @@ type SinkSpec struct {
 type MirrorSpec struct {
 	Types []types.Type
 	Key   []int
+}
+
+// ServingSpec says what a materialized table stores for its readers, beside its rows.
+type ServingSpec struct {
+	// LogBytes and LogRetention, in milliseconds, bound the change log. Each subtask has an equal share of the bytes.
+	LogBytes     int64
+	LogRetention flow.Time
+	// Indexes has the columns of each index.
+	Indexes [][]rowdata.Order
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/join"
 	"github.com/weirstream/weir/sql/exec/match"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/exec/multijoin"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/over"
@@ -47,6 +48,9 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	// The first part of the value's codec, here group2, identifies the operator. The closing parenthesis stays on the
 	// last part.
 	_, name, _ := strings.Cut(format, ",")
+	if matview.IsPagesFormat(name) { // they only repeat the rows
+		return nil
+	}
 	parts := strings.Split(name, ":")
 	if multijoin.IsFormat(parts[0]) { // its keys are not packed rows
 		return multijoin.Print(described.Rows, parts, key, section, func(hash uint64, entry statetext.Object) error {

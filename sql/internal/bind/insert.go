@@ -104,7 +104,7 @@ func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *lo
 	if key != nil && n.Updating {
 		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{KeyDeletes: sink.KeyDeletes}, spec)
 	}
-	spec.Stored, spec.Upserts, spec.Readers = true, key, sink.Readers
+	spec.Stored, spec.Upserts, spec.Readers, spec.Serving = true, key, sink.Readers, sink.Serving
 	if key == nil {
 		key = logical.UpTo(len(n.Columns))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -243,10 +244,12 @@ type Sink struct {
 	FlushRows     int
 	FlushInterval time.Duration
 	// Stored says that the job keeps the rows in its keyed state, by the columns StoredBy, or by all if that is nil. Of
-	// the fields above only KeyDeletes applies then. It is for materialized tables. Readers is opspec.SinkSpec.Readers.
+	// the fields above only KeyDeletes applies then. It is for materialized tables. Readers and Serving are those of
+	// opspec.SinkSpec.
 	Stored   bool
 	StoredBy []int
 	Readers  *[]string
+	Serving  *opspec.ServingSpec
 }
 
 // Slot is a replication slot, which only one job can read at a time.

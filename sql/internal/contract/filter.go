@@ -12,10 +12,11 @@ import (
 type Filter struct {
 	anyOf [][]expr.Expr
 	env   *expr.Env
+	top   Top
 }
 
 // NewFilter returns the filter that passes a row if it meets all conditions of one list.
-func NewFilter(anyOf [][]expr.Expr, env *expr.Env) Filter { return Filter{anyOf, env} }
+func NewFilter(anyOf [][]expr.Expr, env *expr.Env) Filter { return Filter{anyOf: anyOf, env: env} }
 
 // Comparison compares a column with a constant that is not null. Op is =, <>, <, <=, > or >=.
 type Comparison struct {
@@ -94,15 +95,19 @@ func (f Filter) On(columns []int) (part Filter, ok bool) {
 // goroutines may call it at once.
 func (f Filter) MayPass(row []types.Value) bool {
 	fails := func(x expr.Expr) bool {
-		v, err := expr.Evaluate(expr.Rewrite(x, func(x expr.Expr) expr.Expr {
-			if c, ok := x.(*expr.Column); ok {
-				return &expr.Literal{Value: row[c.Index], T: c.T}
-			}
-			return nil
-		}), f.env)
+		v, err := f.evaluate(x, row)
 		return err == nil && v != true
 	}
 	return slices.ContainsFunc(f.anyOf, func(all []expr.Expr) bool { return !slices.ContainsFunc(all, fails) })
+}
+
+func (f Filter) evaluate(x expr.Expr, row []types.Value) (types.Value, error) {
+	return expr.Evaluate(expr.Rewrite(x, func(x expr.Expr) expr.Expr {
+		if c, ok := x.(*expr.Column); ok {
+			return &expr.Literal{Value: row[c.Index], T: c.T}
+		}
+		return nil
+	}), f.env)
 }
 
 // RangeTest compares a DECIMAL, DATE or timestamp column with a constant. A source that knows the least and greatest value of some rows

@@ -28,6 +28,8 @@ type demand struct {
 	limit int
 	// passing is how many rows that pass anyOf are enough. It is 0 if anyOf lacks a condition.
 	passing int
+	// top is passing for a reader that sorts the rows.
+	top contract.Top
 	// downstream summarizes the operators between the node and the sinks.
 	downstream downstream
 	// watermarks says that an operator downstream uses watermarks. Rows that a filter drops advance them too.
@@ -53,7 +55,7 @@ func (p *Plan) pushDown() {
 		c := p.of(n)
 		c.used = demands[n]
 		if p.maySkip(n) {
-			c.used.limit, c.used.passing = 0, 0
+			c.used.limit, c.used.passing, c.used.top = 0, 0, contract.Top{}
 		}
 		switch op := n.Op.(type) {
 		case *logical.ScanOp:
@@ -115,7 +117,37 @@ func demandOn(n *logical.Node, in *logical.Node, d demand) demand {
 	case countsRows(n):
 		return demand{anyOf: everyRow, columns: make([]bool, len(in.Columns)), watermarks: d.watermarks}
 	}
-	return demand{anyOf: everyRow, limit: n.Limit, passing: n.Limit, watermarks: d.watermarks || !ignoresWatermarks(n)}
+	return demand{anyOf: everyRow, limit: n.Limit, passing: n.Limit, top: topOf(n), watermarks: d.watermarks || !ignoresWatermarks(n)}
+}
+
+// topOf returns the rows that an ORDER BY with a LIMIT uses; the zero Top for any other node.
+func topOf(n *logical.Node) contract.Top {
+	switch op := n.Op.(type) {
+	case *logical.SortOp:
+		if op.Limit > 0 && op.Skip+op.Limit > 0 { // the sum may overflow
+			return contract.Top{By: op.By, Rows: op.Skip + op.Limit}
+		}
+	case *logical.RankOp:
+		if n.Kind == logical.KindRank && len(op.Partition) == 0 {
+			return contract.Top{By: op.By, Rows: max(op.End, 0)}
+		}
+	}
+	return contract.Top{}
+}
+
+// topBeforeProjection keeps the leading keys of an order that a projection only copies.
+func topBeforeProjection(top contract.Top, columns []expr.Expr) contract.Top {
+	in := contract.Top{Rows: top.Rows, Partial: top.Partial}
+	for _, o := range top.By {
+		c, copied := columns[o.Column].(*expr.Column)
+		if !copied {
+			in.Partial = true
+			break
+		}
+		o.Column = c.Index
+		in.By = append(in.By, o)
+	}
+	return in
 }
 
 // countsRows reports whether n is an aggregation that reads no column, such as COUNT(*). Other aggregations follow a
@@ -149,7 +181,7 @@ func (d demand) beforeFilter(conditions []expr.Expr) demand {
 		own = append(own, expr.Conjuncts(c)...)
 	}
 	if len(d.anyOf) == 1 && len(own)+len(d.anyOf[0]) <= maxConditions && !slices.ContainsFunc(own, unpushable) {
-		in.passing = d.passing
+		in.passing, in.top = d.passing, d.top
 	}
 	own = slices.DeleteFunc(own, unpushable)
 	for _, above := range d.anyOf {
@@ -171,6 +203,7 @@ func unpushable(condition expr.Expr) bool {
 // beforeProjection is the demand on the input of a projection. That input has width columns.
 func (d demand) beforeProjection(columns []expr.Expr, width int) demand {
 	in := demand{columns: make([]bool, width), limit: d.limit, passing: d.passing, watermarks: d.watermarks}
+	in.top = topBeforeProjection(d.top, columns)
 	for i, x := range columns {
 		if d.columns == nil || d.columns[i] {
 			in.use(x)
@@ -185,7 +218,7 @@ func (d demand) beforeProjection(columns []expr.Expr, width int) demand {
 			all[i] = expr.Over(c, columns)
 		}
 		if slices.ContainsFunc(all, unpushable) {
-			in.passing = 0
+			in.passing, in.top = 0, contract.Top{}
 		}
 		in.anyOf = append(in.anyOf, slices.DeleteFunc(all, unpushable))
 	}

@@ -51,7 +51,7 @@ func (p *Plan) planScanWatermarks(spec *opspec.ScanSpec, op *logical.ScanOp, d d
 	}
 	d.columns = nil
 	if d.watermarks {
-		d.anyOf, d.passing = everyRow, 0
+		d.anyOf, d.passing, d.top = everyRow, 0, contract.Top{}
 	}
 	return d
 }
@@ -71,7 +71,7 @@ func (p *Plan) pushIntoConnector(spec *opspec.ScanSpec, op *logical.ScanOp, d de
 		}
 	}
 	if op.From.Narrowed != nil {
-		spec.Source, notes = op.From.Narrowed(op.Read, contract.NewFilter(d.anyOf, p.planner.Env()), d.passing)
+		spec.Source, notes = op.From.Narrowed(op.Read, contract.WithTop(contract.NewFilter(d.anyOf, p.planner.Env()), d.top), d.passing)
 	}
 	return notes
 }

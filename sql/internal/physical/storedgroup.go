@@ -47,12 +47,20 @@ func (p *Plan) keepsSmallGroups(n *logical.Node, group *logical.GroupOp) bool {
 func (b *builder) addSink(n *logical.Node) {
 	group, spec := b.storedGroup(n)
 	if group == nil {
-		b.add(n)
+		b.unchainIfIndexed(n, b.add(n))
 		return
 	}
-	at := b.add(group)[0]
-	step, sink := b.graph.Nodes[at], about(n)
+	added := b.add(group)
+	b.unchainIfIndexed(n, added)
+	step, sink := b.graph.Nodes[added[0]], about(n)
 	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(aggregation.NewMaterializedGroup, spec)
 	step.Name = b.unique(b.names, nameOf(n), " ")
 	step.About.Title, step.About.Writes = step.About.Title+", "+sink.Title, sink.Writes
+}
+
+// unchainIfIndexed makes the operator of a table with indexes the head of its chain, as matview.Tracker requires.
+func (b *builder) unchainIfIndexed(sink *logical.Node, operators []int) {
+	if op := logical.OpOf[logical.SinkOp](sink); op != nil && op.Serving != nil && len(op.Serving.Indexes) > 0 {
+		b.graph.Nodes[operators[0]].NoChainBefore = true
+	}
 }

@@ -29,7 +29,8 @@ type Table struct {
 	Schema, Name, Comment, Query string
 	Columns                      []Column
 	// Key has the positions of the primary key's columns, from 0.
-	Key []int
+	Key     []int
+	Indexes []Index
 }
 
 // Column is a column of a table or of a result.
@@ -44,8 +45,9 @@ type Column struct {
 // objects are the rows of all catalogs, and what functions need to know of an OID.
 type objects struct {
 	rows           map[string][][]any
-	names, schemas map[int64]string  // of relations; a schema has only a name
-	tables         map[int64]*Table  // also by the OIDs of their keys
+	names, schemas map[int64]string // of relations; a schema has only a name
+	tables         map[int64]*Table // also by the OIDs of their indexes
+	indexes        map[int64]Index
 	byName         map[[2]string]any // OIDs, by schema and name
 }
 
@@ -85,6 +87,7 @@ func newObjects(db *Database) *objects {
 	o.add("pg_roles", "rolname", db.User)
 	o.add("pg_user", "usename", db.User)
 	o.add("pg_am", "")
+	o.add("pg_am", "oid amname", btreeOID, "btree")
 	for _, name := range slices.Sorted(maps.Keys(db.Settings)) {
 		o.add("pg_settings", "name setting", name, db.Settings[name])
 	}
@@ -143,10 +146,10 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 		o.add("pg_views", "schemaname viewname viewowner definition", t.Schema, t.Name, db.User, t.Query)
 	} else {
 		inform("tables", "table_type", "BASE TABLE")
-		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, db.User, t.Key != nil)
+		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, db.User, t.hasIndex())
 		o.add("pg_stat_user_tables", "relid schemaname relname", oid, t.Schema, t.Name)
 	}
-	o.add("pg_class", "oid relname relnamespace relkind relhasindex", oid, t.Name, schema, kind, t.Key != nil)
+	o.add("pg_class", "oid relname relnamespace relkind relhasindex", oid, t.Name, schema, kind, t.hasIndex())
 	if t.Comment != "" {
 		o.add("pg_description", "objoid description", oid, t.Comment)
 	}
@@ -160,23 +163,18 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 			numeric_scale datetime_precision`, c.Name, i+1, nullable, formatType(c.OID, -1), of.name, when(of.category == "S" && n > 0, n),
 			when(c.OID == pgtype.NumericOID, n>>16), when(c.OID == pgtype.NumericOID, n&0xffff), when(of.category == "D", int(max(c.Modifier, 0))))
 	}
+	for _, x := range t.Indexes {
+		o.addIndex(t, oid, schema, x)
+	}
 	if t.Key == nil {
 		return
 	}
 	name := t.Name + "_pkey"
-	index := o.newOID(t.Schema, name)
-	o.tables[index] = t
-	var key, zeros vector
+	index, key := o.addIndex(t, oid, schema, Index{Name: name, Text: joined(t.keyNames(), ", "), Columns: t.Key, primary: true})
 	for i, k := range t.Key {
-		key, zeros = append(key, int64(k+1)), append(zeros, int64(0))
-		o.addAttribute(index, i+1, t.Columns[k])
 		inform("key_column_usage", "constraint_schema constraint_name column_name ordinal_position", t.Schema, name, t.Columns[k].Name, i+1)
 	}
 	inform("table_constraints", "constraint_schema constraint_name constraint_type", t.Schema, name, "PRIMARY KEY")
-	o.add("pg_class", "oid relname relnamespace relkind relam", index, name, schema, "i", o.rows["pg_am"][0][0])
-	o.add("pg_indexes", "schemaname tablename indexname indexdef", t.Schema, t.Name, name, t.indexDefinition())
-	o.add("pg_index", "indexrelid indrelid indnatts indnkeyatts indkey indoption indclass indcollation",
-		index, oid, len(key), len(key), key, zeros, zeros, zeros)
 	o.add("pg_constraint", "oid conname connamespace conrelid conindid conkey", index, name, schema, oid, index, []any(key))
 }
 

@@ -56,11 +56,6 @@ func (t *Table) keyNames() (names []any) {
 	return names
 }
 
-func (t *Table) indexDefinition() string {
-	key := joined(t.keyNames(), ", ")
-	return "CREATE UNIQUE INDEX " + QuoteName(t.Name+"_pkey") + " ON " + QuoteName(t.Name) + " USING hash (" + key + ")"
-}
-
 func defineCatalogFunctions() {
 	fixed := func(names string, oid uint32, v any) { define(names, oid, 0, 4, func(*run, []any) any { return v }) }
 	// The catalogs list only the tables that the user may use.
@@ -129,10 +124,5 @@ func defineCatalogFunctions() {
 		}
 		return nil
 	})
-	ofTable("pg_get_indexdef", 1, func(t *Table, a []any) any {
-		if n := toInt(append(a, int64(0))[1]); n >= 1 && n <= int64(len(t.Key)) {
-			return t.keyNames()[n-1]
-		}
-		return t.indexDefinition()
-	})
+	define("pg_get_indexdef", text, 1, 3, indexDefinition)
 }

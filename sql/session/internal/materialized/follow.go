@@ -3,6 +3,9 @@ package materialized
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
@@ -32,21 +35,13 @@ func (s Stream) Scan() (*plan.Scan, error) {
 	return &plan.Scan{Source: source, Lookup: s.lookup, Mirrored: true, MirroredBy: s.Key}, nil
 }
 
-// follow sends the input of exec.NewMirror: all buckets, and then those that have changed. It needs no position.
+// follow sends the input of matview.NewMirror: all buckets, and then patches from the change log. After a gap in that, it
+// fetches all buckets again. The mirror compares them with its state, so the source stores no position.
 func (s Stream) follow(ctx context.Context, send func(...column.Batch) error) error {
 	f := follower{Table: s.Table, send: send, slice: firstSlice, digests: make([][sha256.Size]byte, matview.StoreBuckets)}
-	for known := ""; ; {
+	for {
 		began := time.Now()
-		_, version, err := s.Collect(ctx, Read{NoRows: true})
-		if err == nil && version != known {
-			known, err = version, f.round(ctx)
-			if err == nil {
-				err = send(endOfRound)
-			}
-		} else if err == nil {
-			err = send()
-		}
-		if err != nil {
+		if err := f.advance(ctx); err != nil {
 			return err
 		}
 		select {
@@ -61,7 +56,51 @@ type follower struct {
 	*Table
 	send    func(...column.Batch) error
 	slice   int                 // buckets of the next fetch
-	digests [][sha256.Size]byte // of the buckets as they were sent
+	digests [][sha256.Size]byte // of the buckets as they were sent; zero after a patch
+
+	version, position string // the mirror has at least the changes up to there
+}
+
+var errManyChanges = errors.New("the changes exceed a slice")
+
+// advance sends what has changed up to the latest checkpoint.
+func (f *follower) advance(ctx context.Context) error {
+	var changes []byte
+	log := &LogRead{After: f.position}
+	add := func(more []byte) error {
+		changes = append(changes, more...)
+		if len(changes) > 4*sliceBytes {
+			return errManyChanges
+		}
+		return nil
+	}
+	version, err := f.Fetch(ctx, Read{NoRows: true, Log: log, Restart: func() { changes = nil }, Add: add})
+	if errors.Is(err, errManyChanges) {
+		f.position = ""
+		return nil
+	} else if err != nil {
+		return err
+	}
+	known := version == f.version
+	f.version, f.position = version, log.Position
+	if known || log.After != "" && log.Position != "" && !log.Gap {
+		return f.patch(changes)
+	}
+	// The slices may be newer than the position. The next patches end at a checkpoint that is at least as new (I3).
+	if err := f.round(ctx); err != nil {
+		return err
+	}
+	return f.send(endOfRound)
+}
+
+func (f *follower) patch(changes []byte) error {
+	var out bucketBatches
+	patches := matview.NewStoredKeys(f.Types, f.Key).Patches(changes)
+	for _, bucket := range slices.Sorted(maps.Keys(patches)) {
+		out.add(bucket, patches[bucket])
+		f.digests[bucket] = [sha256.Size]byte{}
+	}
+	return f.send(out.all...)
 }
 
 // round fetches all buckets.
@@ -86,19 +125,28 @@ func (f *follower) round(ctx context.Context) error {
 	return nil
 }
 
-func (f *follower) changed(first int, buckets [][]byte) (batches []column.Batch) {
-	size := 0
+func (f *follower) changed(first int, buckets [][]byte) []column.Batch {
+	var out bucketBatches
 	for i, rows := range buckets {
-		digest := sha256.Sum256(rows)
-		if digest == f.digests[first+i] {
-			continue
+		if digest := sha256.Sum256(rows); digest != f.digests[first+i] {
+			out.add(first+i, rows)
+			f.digests[first+i] = digest
 		}
-		if batches == nil || size >= batchBytes || batches[len(batches)-1].N == column.BatchRows {
-			batches, size = append(batches, column.Batch{Columns: make([]column.Column, 2)}), 0
-		}
-		b := &batches[len(batches)-1]
-		b.Columns[0].Ints, b.Columns[1].Texts = append(b.Columns[0].Ints, int64(first+i)), append(b.Columns[1].Texts, string(rows))
-		b.N, size, f.digests[first+i] = b.N+1, size+len(rows), digest
 	}
-	return batches
+	return out.all
+}
+
+// bucketBatches collects the input of a mirror.
+type bucketBatches struct {
+	all  []column.Batch
+	size int // of the last one
+}
+
+func (o *bucketBatches) add(bucket int, rows []byte) {
+	if o.all == nil || o.size >= batchBytes || o.all[len(o.all)-1].N == column.BatchRows {
+		o.all, o.size = append(o.all, column.Batch{Columns: make([]column.Column, 2)}), 0
+	}
+	b := &o.all[len(o.all)-1]
+	b.Columns[0].Ints, b.Columns[1].Texts = append(b.Columns[0].Ints, int64(bucket)), append(b.Columns[1].Texts, string(rows))
+	b.N, o.size = b.N+1, o.size+len(rows)
 }

@@ -37,7 +37,7 @@ type joinKeys struct {
 
 // FilterByJoins implements contract.JoinFiltered.
 func (s *source) FilterByJoins(filters []contract.JoinFilter) (notes []string) {
-	if _, known := s.table.ReadOf(s.keys); known {
+	if _, known := s.table.ReadOf(s.keys); known || s.table.Key == nil {
 		return nil
 	}
 	for _, f := range filters {

@@ -18,6 +18,8 @@ type need struct {
 	columns []int // the position in the table of each column of the scan
 	filter  matview.StoreFilter
 	keys    contract.KeySet // those that the scan's conditions allow
+	// residual is set if filter has a top, and lacks some of these conditions.
+	residual *plan.Filter
 }
 
 // need returns what a scan needs, with notes for EXPLAIN.
@@ -51,11 +53,20 @@ func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (n need
 	n.keys = contract.KeysOf(used, key)
 	switch _, known := t.ReadOf(n.keys); {
 	case known && len(n.keys) == 1:
-		notes = append(notes, "lookup")
+		return n, append(notes, "lookup")
 	case known:
-		notes = append(notes, fmt.Sprintf("lookup=[%d keys]", len(n.keys)))
+		return n, append(notes, fmt.Sprintf("lookup=[%d keys]", len(n.keys)))
 	case exact && limit > 0:
 		n.filter.Limit, notes = limit, append(notes, fmt.Sprintf("fetch=[%d]", limit))
+	}
+	if p := t.chooseIndex(n.columns, used); p != nil {
+		n.filter.Index, notes = &p.IndexScan, append(notes, "index=["+p.name+"]")
+		if p.Top > 0 {
+			notes = append(notes, fmt.Sprintf("top=[%d]", p.Top))
+		}
+		if p.Top > 0 && !exact {
+			n.residual = &used
+		}
 	}
 	return n, notes
 }

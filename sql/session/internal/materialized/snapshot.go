@@ -22,7 +22,7 @@ func (s *Snapshot) Scan() (*plan.Scan, error) {
 		s.scans = append(s.scans, made)
 		return made
 	})
-	scan.Indexed = s.Key != nil
+	scan.Indexed = s.Key != nil || s.Indexes != nil
 	return scan, nil
 }
 

@@ -51,6 +51,9 @@ func (s *source) load(ctx context.Context) error {
 
 func (s *source) fetch(ctx context.Context, r Read) error {
 	s.fetched = true
+	if r.Filter.Index != nil && s.residual != nil {
+		return s.fetchTop(ctx, r)
+	}
 	return s.spool.fill(ctx, s.table.Fetch, r)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -16,6 +17,7 @@ type Sink struct {
 	Key []int
 	// KeyDeletes is for the copy of a captured table, which takes the source's upserts as they are.
 	KeyDeletes bool
+	Serving    *opspec.ServingSpec
 	readers    *[]string
 }
 
@@ -26,7 +28,7 @@ func (Sink) Scan() (*plan.Scan, error) {
 
 // Write implements plan.Connector.
 func (s Sink) Write(plan.Write) (*plan.Sink, error) {
-	return &plan.Sink{Stored: true, StoredBy: s.Key, KeyDeletes: s.KeyDeletes, Readers: s.readers}, nil
+	return &plan.Sink{Stored: true, StoredBy: s.Key, KeyDeletes: s.KeyDeletes, Readers: s.readers, Serving: s.Serving}, nil
 }
 
 // Read asks for rows of one checkpoint: those with the packed Keys, or else those that pass Filter.
@@ -35,9 +37,22 @@ type Read struct {
 	Filter matview.StoreFilter
 	// NoRows asks only for the version.
 	NoRows bool
+	// Log asks for the position in the change log too. It may be nil.
+	Log *LogRead
 	// Restart is called before each attempt: the rows so far do not count. Add takes stored rows, which are never empty.
 	Restart func()
 	Add     func(rows []byte) error
+}
+
+// LogRead is the part of a Read that is about the change log. The fetch sets all fields but After.
+type LogRead struct {
+	// After is a position, or "". With NoRows, Add then gets the changes after it, unless there is a Gap.
+	After string
+	Gap   bool
+	// Position is that of the checkpoint. A leader of release 0.4 leaves it empty.
+	Position string
+	// Stale is the warning of a table that is not up to date.
+	Stale string
 }
 
 // Fetch reads the latest checkpoint, and returns what tells it from others.
@@ -45,10 +60,11 @@ type Fetch func(ctx context.Context, r Read) (version string, err error)
 
 // Table is a materialized table that is read.
 type Table struct {
-	Names []string
-	Types []types.Type
-	Key   []int
-	Fetch Fetch
+	Names   []string
+	Types   []types.Type
+	Key     []int
+	Indexes []Index
+	Fetch   Fetch
 }
 
 // NewTable returns the table def, whose rows are stored by key.

@@ -1,0 +1,122 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/web"
+)
+
+// This file reads the indexes and the change log of a table. A small read counts as a lookup, and shares the open files of
+// those. One that turns out to be larger starts again as a scan, with files of its own, so that it delays no lookup.
+
+var (
+	smallRead = matview.Budget{Entries: 4096, Bytes: 1 << 20}
+	largeRead = matview.Budget{Entries: math.MaxInt, Bytes: 64 << 20}
+)
+
+// stored gives access to the state of a version through t, which the caller has for itself.
+func (r *Reader) stored(ctx context.Context, t *openTable, v *version) matview.Stored {
+	find := func(state string, key []byte) ([]byte, error) {
+		if err := context.Cause(ctx); err != nil {
+			return nil, err
+		}
+		return r.find(t, v, state, key)
+	}
+	return matview.Stored{Checkpoint: v.checkpoint, Parallelism: v.vertex.Parallelism, MaxParallelism: v.vertex.MaxParallelism, Find: find}
+}
+
+// readIndex sends the rows of a filter that has an index, or scans for them.
+func (r *Reader) readIndex(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
+	var rows []byte
+	read := func(t *openTable, budget matview.Budget) error {
+		scan, err := matview.NewStoreScan(v.types, filter)
+		if err != nil {
+			return web.Invalidf("filter: %v", err)
+		}
+		stored, evictions := r.stored(ctx, t, v), t.evictions
+		find := stored.Find
+		stored.Find = func(state string, key []byte) ([]byte, error) {
+			if t.evictions > evictions+1 { // the files cannot be searched, and their key groups would be decoded over and over
+				return nil, matview.ErrUseScan
+			}
+			return find(state, key)
+		}
+		err = scan.ReadIndex(stored, budget)
+		rows = scan.Rows
+		return err
+	}
+	err := r.withShared(v, func(t *openTable) error { return read(t, smallRead) })
+	if givesUp(err) {
+		release, busy := enter(r.scans, "scans")
+		if busy != nil {
+			return busy
+		}
+		defer release()
+		if errors.Is(err, matview.ErrOverBudget) {
+			t := newOpenTable()
+			err = read(t, largeRead)
+			t.close()
+		}
+		if givesUp(err) {
+			return r.scan(ctx, v, filter, send)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return send(web.TableMessage{Rows: rows})
+}
+
+// givesUp reports whether a read has ended because it should be done in another way.
+func givesUp(err error) bool {
+	return errors.Is(err, matview.ErrOverBudget) || errors.Is(err, matview.ErrUseScan)
+}
+
+// readChanges sends the changes after a position, or none if that is empty, and then the position of the version.
+func (r *Reader) readChanges(ctx context.Context, v *version, after string, send func(web.TableMessage) error) error {
+	from, err := matview.ParsePosition(after)
+	if err != nil && after != "" {
+		return web.Invalidf("after: %v", err)
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
+	defer cancel()
+	var last web.TableMessage
+	read := func(t *openTable, visit func(changes string) error) error {
+		log, err := matview.OpenLog(r.stored(ctx, t, v), v.Location)
+		last = web.TableMessage{Log: &web.TableLog{Position: log.End.String()}}
+		if err == nil && after != "" {
+			err = log.ReadAfter(from, visit)
+		}
+		if errors.Is(err, matview.ErrGap) {
+			last.Log.Gap, err = true, nil
+		}
+		return err
+	}
+	err = r.withShared(v, func(t *openTable) error {
+		pages := 0
+		return read(t, func(changes string) error {
+			last.Rows, pages = append(last.Rows, changes...), pages+1
+			if len(last.Rows) > smallRead.Bytes || pages > smallRead.Entries {
+				return matview.ErrOverBudget
+			}
+			return nil
+		})
+	})
+	if givesUp(err) {
+		release, busy := enter(r.scans, "scans")
+		if busy != nil {
+			return busy
+		}
+		defer release()
+		t := newOpenTable()
+		defer t.close()
+		err = read(t, func(changes string) error { return send(web.TableMessage{Rows: []byte(changes)}) })
+	}
+	if err != nil {
+		return err
+	}
+	return send(last)
+}

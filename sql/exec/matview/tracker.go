@@ -1,0 +1,180 @@
+package matview
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// touchedBytes bounds the memory of the keys that a Tracker has noted.
+const touchedBytes = 16 << 20
+
+// Tracker keeps the change log and the indexes of a table equal to its rows at each checkpoint. It notes the row of a key
+// before its first change, and later compares that with the current row. So a hot key costs one change for each checkpoint.
+//
+// With indexes, its methods trim the subtask's state, so the operator must be the head of its chain.
+type Tracker struct {
+	ctx     *operators.Context
+	log     *changeLog // nil for a table that no query reads
+	indexes []*index
+	current func(key string) storedRow
+
+	round   uint64
+	touched []touchedKey
+	seen    map[string]struct{} // the keys of touched
+	size    int64               // of touched
+}
+
+type touchedKey struct {
+	key    string
+	before storedRow
+}
+
+// OpenTracker opens the log and the indexes of a table, and builds the indexes that were not restored. rowOf returns the packed
+// row of an entry, and its copies.
+func OpenTracker[V any](ctx *operators.Context, spec opspec.SinkSpec, table *opstate.Table[V],
+	rowOf func(key string, v *V) (string, int64)) (*Tracker, error) {
+	t := &Tracker{ctx: ctx, round: 1}
+	t.current = func(key string) storedRow {
+		if v := table.Find(key); v != nil {
+			return existing(rowOf(key, v))
+		}
+		return storedRow{}
+	}
+	at := 0
+	return t, t.open(spec, func(visit func(key, row string)) (done bool) {
+		at, done = table.Read(at, column.BatchRows, func(key *string, v *V) bool {
+			visit(*key, existing(rowOf(*key, v)).row)
+			return true
+		})
+		return done
+	})
+}
+
+// existing returns the zero storedRow for one without copies.
+func existing(row string, copies int64) storedRow {
+	if copies == 0 {
+		return storedRow{}
+	}
+	return storedRow{row, copies}
+}
+
+// open is OpenTracker. Each call of nextRows visits some further rows of the table.
+func (t *Tracker) open(spec opspec.SinkSpec, nextRows func(visit func(key, row string)) (done bool)) (err error) {
+	if spec.Serving == nil {
+		return nil
+	}
+	format := StoreFormat(spec.Types, spec.Upserts)
+	if t.log, err = openChangeLog(t.ctx, spec.Serving, format); err != nil {
+		return err
+	}
+	var empty []*index
+	for _, by := range spec.Serving.Indexes {
+		if slices.ContainsFunc(t.indexes, func(x *index) bool { return slices.Equal(x.by, by) }) {
+			continue
+		}
+		x := &index{indexLayout: indexLayout{by, rowdata.FormOf(spec.Types...)}}
+		if x.tree.pages, err = openPages(t.ctx, x.state(), format); err != nil {
+			return err
+		}
+		t.indexes = append(t.indexes, x)
+		if header := x.tree.get(headerPage); header != "" {
+			cutInts(header, x.tree.fields()...)
+		} else {
+			empty = append(empty, x)
+		}
+	}
+	add := func(key, row string) {
+		for _, x := range empty {
+			x.replace(key, "", row)
+		}
+	}
+	for len(empty) > 0 && !nextRows(add) {
+		t.makeRoom()
+		select {
+		case <-t.ctx.Stopped:
+			return errors.New("the subtask was stopped while it built an index")
+		default:
+		}
+	}
+	for _, x := range empty {
+		x.flush(-1) // an index without rows needs its header too
+	}
+	return nil
+}
+
+// makeRoom bounds the memory of a pass over many rows of a table with indexes.
+func (t *Tracker) makeRoom() {
+	for _, x := range t.indexes {
+		x.flush(editBytes)
+	}
+	t.ctx.State().Trim()
+}
+
+// Round changes whenever the Tracker forgets its keys. Within one round, only the first Touch of a key has an effect. It is 0
+// while none has.
+func (t *Tracker) Round() uint64 {
+	if t.indexes == nil && (t.log == nil || t.log.gap) {
+		return 0
+	}
+	return t.round
+}
+
+// Touch notes the packed row of a key, and its copies, before they may change. It copies both strings.
+func (t *Tracker) Touch(key, row string, copies int64) {
+	if _, seen := t.seen[key]; seen {
+		return
+	}
+	if t.seen == nil {
+		t.seen = map[string]struct{}{}
+	}
+	before := existing(row, copies)
+	key, before.row = strings.Clone(key), strings.Clone(before.row)
+	t.seen[key], t.touched = struct{}{}, append(t.touched, touchedKey{key, before})
+	t.size += int64(len(key) + len(before.row) + entryOverhead)
+}
+
+// EndBatch must follow each input batch, when the operator no longer refers to entries of its table.
+func (t *Tracker) EndBatch() {
+	if t.size > 0 && t.size > t.log.limit {
+		t.log.gap = true
+	}
+	if t.size > touchedBytes || t.size > 0 && t.Round() == 0 {
+		t.drain()
+	}
+}
+
+// drain passes the changes of the touched keys on, and begins a new round.
+func (t *Tracker) drain() {
+	for i := 0; i < len(t.touched) && t.Round() != 0; i++ {
+		key, before := t.touched[i].key, t.touched[i].before
+		if after := t.current(key); after != before {
+			t.log.add(before, after)
+			for _, x := range t.indexes {
+				x.replace(key, before.row, after.row)
+			}
+		}
+		if t.indexes != nil && (i+1)%pagesPerTrim == 0 {
+			t.makeRoom()
+		}
+	}
+	for _, x := range t.indexes {
+		x.flush(0)
+	}
+	t.round, t.touched, t.seen, t.size = t.round+1, nil, nil, 0
+}
+
+// Seal must precede the snapshot of the operator's keyed state.
+func (t *Tracker) Seal(b flow.Barrier) {
+	if t.log != nil {
+		t.drain()
+		t.log.seal(b.Checkpoint)
+	}
+}
