@@ -14,7 +14,7 @@
 //   - job_unaligned.go and subtask_unaligned.go: unaligned checkpoints.
 //   - alignment.go and needs.go: readers that wait for each other.
 //   - restorecheck.go: the checks before a job starts from a checkpoint.
-//   - env.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
+//   - env.go, system.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
 //
 // The package is large because its actors form one supervision tree with one protocol of unexported messages, and most
 // features (rescaling, adoption, unaligned checkpoints) have a part in the job master, the TaskManager and the subtask.

@@ -216,9 +216,9 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	if log == nil {
 		log = slog.New(slog.NewTextHandler(io.Discard, nil))
 	}
-	quiet := actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) })
 	x.env = &actors.Env{
-		System: actor.NewActorSystem(quiet), Dispatcher: actors.Goroutines{}, Workers: actors.NewWorkers(timeservice.Wall{}), Clock: timeservice.Wall{},
+		System:     actors.NewSmallSystem(),
+		Dispatcher: actors.Goroutines{}, Workers: actors.NewWorkers(timeservice.Wall{}), Clock: timeservice.Wall{},
 		Go:  x.work.Go, // ends with the work: see the callers
 		Log: log, Store: store, Tracing: cfg.Tracing, Events: cfg.Events, Stats: actors.NewStats(), Jobs: actors.NewJobs(), Debloat: cfg.Debloat,
 		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) {

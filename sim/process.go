@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -54,7 +53,7 @@ func (c *cluster) newProcess(host, start int) (*process, error) {
 func (c *cluster) emptyProcess(address, name string) *process {
 	p := &process{World: c.world, address: address, name: name, served: map[actors.ChannelID]*receiver{}, tms: c.tms}
 	p.env = &actors.Env{
-		System: newSystem(), Dispatcher: p, Clock: p, Go: p.Go,
+		System: actors.NewSmallSystem(), Dispatcher: p, Clock: p, Go: p.Go,
 		Log: slog.New(logs{trace: c.world.trace}).With("at", p.name), Store: storeView{c.store, c, address},
 		Stats: actors.NewStats(), Jobs: actors.NewJobs(), Placement: c.placement,
 		Events: func(e actors.Event) {
@@ -86,20 +85,6 @@ func (c *cluster) emptyProcess(address, name string) *process {
 		}
 	})
 	return p
-}
-
-// newSystem makes an actor system that logs nothing, and whose registry has one shard. Listing the usual 1,024 shards
-// took half the time of a schedule.
-func newSystem() *actor.ActorSystem {
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
-	registry := system.ProcessRegistry.LocalPIDs
-	first := registry.LocalPIDs[0]
-	for _, name := range []string{"deadletter", "eventstream"} { // all that a new system has
-		process, _ := registry.GetBucket(name).Get(name)
-		first.Set(name, process)
-	}
-	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:1])
-	return system
 }
 
 // own is an entry of this process: done when it runs, put off while it is paused, dropped when it is dead.

@@ -113,9 +113,11 @@ func Keys() []Key {
 	return all
 }
 
+var underscores = strings.NewReplacer(".", "_", "-", "_")
+
 // envName is the environment variable of a key.
 func envName(key string) string {
-	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(strings.TrimPrefix(key, "weir.")))
+	return envPrefix + strings.ToUpper(underscores.Replace(strings.TrimPrefix(key, "weir.")))
 }
 
 func nodeRows() []row {

@@ -17,8 +17,6 @@ import (
 	"sync"
 	"testing"
 
-	cmap "github.com/orcaman/concurrent-map"
-
 	"github.com/weirstream/weir/internal/testing/wait"
 )
 
@@ -46,7 +44,6 @@ type suite struct {
 
 // TestMain cuts the cost of starting thousands of tiny jobs.
 func TestMain(m *testing.M) {
-	cmap.SHARD_COUNT = 1    // the actor system of each job has 1,024 of these maps, with 32 shards each by default
 	debug.SetGCPercent(400) // little of what a job allocates stays alive
 	m.Run()
 }
