@@ -84,9 +84,13 @@ func find(text string) (all []span) {
 			all = append(all, span{m[4], m[5]})
 		}
 	}
-	done := 0
+	done, isName := 0, map[string]bool{} // a long script repeats its names
 	for _, name := range namePattern.FindAllStringIndex(text, -1) {
-		if name[0] < done || !IsName(text[name[0]:name[1]]) {
+		word := text[name[0]:name[1]]
+		if _, known := isName[word]; !known {
+			isName[word] = IsName(word)
+		}
+		if name[0] < done || !isName[word] {
 			continue
 		}
 		if s := group(valuePattern.FindStringSubmatchIndex(text[name[1]:]), name[1]); s.from < s.to {

@@ -33,7 +33,7 @@ func (s *Session) MaterializedTables() (Tables, error) {
 // Readers returns the tables whose queries read e, also through views, in the order of their names.
 func (all Tables) Readers(e *Entry) (readers []*Entry) {
 	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
-		if slices.ContainsFunc(MaterializedInputs(all.objects, all.ByName[name]), func(in *Entry) bool { return in.Name() == e.Name() }) {
+		if inputKeys(all.objects, all.ByName[name])[keyOf(ofTable, e.Path...)] {
 			readers = append(readers, all.ByName[name])
 		}
 	}
@@ -55,6 +55,16 @@ func (all Tables) Downstream(e *Entry) []*Entry {
 
 // MaterializedInputs returns the materialized tables among the objects of a Store that the query of e reads.
 func MaterializedInputs(objects map[string]string, e *Entry) (inputs []*Entry) {
+	for _, key := range slices.Sorted(maps.Keys(inputKeys(objects, e))) {
+		if in := readMaterialized(key, objects[key]); in != nil {
+			inputs = append(inputs, in)
+		}
+	}
+	return inputs
+}
+
+// inputKeys returns the keys of those objects that the query of e reads, and that may be materialized tables.
+func inputKeys(objects map[string]string, e *Entry) map[string]bool {
 	paths := map[string]bool{}
 	for _, in := range e.Materialized.Inputs {
 		if in.Kind == InputMaterialized || in.Kind == InputOther {
@@ -64,12 +74,7 @@ func MaterializedInputs(objects map[string]string, e *Entry) (inputs []*Entry) {
 	if e.Materialized.Inputs == nil || e.Materialized.Full { // it is planned by the current definitions
 		addNamed(paths, objects, e.Table.As)
 	}
-	for _, key := range slices.Sorted(maps.Keys(paths)) {
-		if in := readMaterialized(key, objects[key]); in != nil {
-			inputs = append(inputs, in)
-		}
-	}
-	return inputs
+	return paths
 }
 
 // addNamed adds the keys of the objects that a stored query reads, also through views. Its names are complete.
