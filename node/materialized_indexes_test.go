@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/testing/bubble"
 )
@@ -64,6 +65,18 @@ func testIndexesEqualScans(t *testing.T) {
 		if flink, postgres := compare(s, rest), compare(dialect, rest); flink != indexed || postgres != indexed {
 			t.Errorf("%s: an index is used: %v in Flink's dialect, %v in PostgreSQL's", rest, flink, postgres)
 		}
+	}
+
+	s.expect("SELECT b AS id FROM indexed WHERE b > 50 ORDER BY id", s.run("SELECT b AS id FROM scanned WHERE b > 50 ORDER BY id"))
+	var got, want int
+	const page = " WHERE a = $1 AND b < $2 AND ts > $3 ORDER BY b DESC, id LIMIT 1"
+	for table, id := range map[string]*int{"indexed": &got, "scanned": &want} {
+		if err := dialect.QueryRow(t.Context(), "SELECT id FROM "+table+page, 1, 20, time.Unix(0, 1000)).Scan(id); err != nil {
+			t.Error(err)
+		}
+	}
+	if got != want {
+		t.Errorf("with parameters, the index gives %d and the scan %d", got, want)
 	}
 
 	pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 )
 
@@ -25,15 +26,45 @@ func RegisterFinder(sstables bool, open OpenFinder) { finders[sstables] = open }
 // Finder opens the state of a Table for lookups. It returns nil if f does not have all of that state in runs that can
 // be searched: read its Entries then.
 func (f *SnapshotFile) Finder(operator, name string, previous RunFinder) (RunFinder, error) {
-	i := slices.IndexFunc(f.tables, func(t *StoredTable) bool { return t.sectionOf(operator, name) >= 0 })
-	if i < 0 || slices.ContainsFunc(f.index, func(e entry) bool { return e.Operator == operator && e.Name == name }) {
-		return nil, nil
-	}
-	t := f.tables[i]
-	if t.Form != rowsForm || t.format1 || finders[t.sstables] == nil {
+	t := f.runsOf(operator, name)
+	if t == nil || finders[t.sstables] == nil {
 		return nil, nil
 	}
 	return finders[t.sstables](StoredRuns{Directory: t.directory, Files: f.runFiles}, previous)
+}
+
+// runsOf returns nil unless f has all of the state of a Table in runs of the current format.
+func (f *SnapshotFile) runsOf(operator, name string) *StoredTable {
+	i := slices.IndexFunc(f.tables, func(t *StoredTable) bool { return t.sectionOf(operator, name) >= 0 })
+	if i < 0 || f.tables[i].Form != rowsForm || f.tables[i].format1 ||
+		slices.ContainsFunc(f.index, func(e entry) bool { return e.Operator == operator && e.Name == name }) {
+		return nil
+	}
+	return f.tables[i]
+}
+
+// ScanRuns visits the entries of some key groups of a Table, without copying them into sections. A key is encoded as sections have
+// it, and is valid during the call. ScanRuns reports false if f does not have that state in runs: read its Entries then.
+func (f *SnapshotFile) ScanRuns(operator, name string, want func(group int) bool, visit func(key, value []byte) error) (bool, error) {
+	t := f.runsOf(operator, name)
+	if t == nil {
+		return false, nil
+	}
+	scan, err := t.open()
+	for g := t.Groups.From; g < t.Groups.To && err == nil; g++ {
+		if want(g) {
+			err = scan(firstOf(g, t.MaxGroups), firstOf(g+1, t.MaxGroups), func(key, value []byte) error {
+				if len(key) < hashBytes {
+					return errStoredEntry
+				}
+				return visit(key[hashBytes:], value)
+			})
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: state %q of operator %q: %w", f.name, name, operator, err)
+	}
+	return true, err
 }
 
 // AppendStoredKey appends the key that a RunFinder takes. encoded is the key as sections have it.

@@ -146,8 +146,20 @@ type TableCheckpoint struct {
 	// Next is set while the table, or another of its job, is being filled again. It describes the job's own last checkpoint, and
 	// Location is then that of the previous rows.
 	Next *TableCheckpoint `json:"next,omitempty"`
+	// Layout is set in an answer without rows, if the table is complete.
+	Layout *TableLayout `json:"layout,omitempty"`
 	// Log comes in a later message.
 	Log TableLog `json:"-"`
+}
+
+// TableLayout tells another node where a checkpoint has the rows of a table.
+type TableLayout struct {
+	// UID is that of the operator, and Format the name of the rows' encoding.
+	UID    string `json:"uid"`
+	Format string `json:"format"`
+	// Columns has the physical type of each column. The reader knows only the first Known of them, unless that is 0.
+	Columns []int `json:"columns"`
+	Known   int   `json:"known,omitempty"`
 }
 
 // tablePermission is to use the table in the path. A TableReader sends only state that was written as that table.

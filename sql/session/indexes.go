@@ -76,8 +76,7 @@ func indexOf(st *ast.CreateIndex, exists func(name string) bool) (x catalog.Inde
 		if !ok || len(column.Name.Parts) > 1 {
 			return x, ast.Errorf(item.X, "an index takes the names of columns: compute this value in the table's query")
 		}
-		nullsLast := item.NullsLast || item.Desc && !item.NullsFirst
-		x.Columns = append(x.Columns, catalog.IndexColumn{Name: column.Name.Last(), Desc: item.Desc, NullsLast: nullsLast})
+		x.Columns = append(x.Columns, catalog.IndexColumn{Name: column.Name.Last(), Desc: item.Desc, NullsLast: nullsLast(item)})
 		stem += "_" + column.Name.Last()
 	}
 	x.Name = st.Name

@@ -26,7 +26,8 @@ type definition struct {
 	expires time.Time
 }
 
-// Lookup is a query that selects columns of some keys of a materialized table. It runs without a plan or a job.
+// Lookup is a query that selects columns of some keys of a materialized table, or of a range of an index (lookuprange.go).
+// It runs without a plan or a job.
 type Lookup struct {
 	session *Session
 	table   *materialized.Table
@@ -34,20 +35,21 @@ type Lookup struct {
 	fields  []types.Field
 	columns []int
 	key     [][]ast.Expr // for each column of the key, the literals and parameters that it may equal
+	indexed *indexRange  // replaces key, unless it is nil
 	dialect bool         // the query is in PostgreSQL's, where '5' may be a number
 }
 
 // PlanLookup returns nil unless a statement is such a query. Execute runs all others, and reports their mistakes.
 func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 	q, ok := st.(*ast.QueryStatement)
-	if !ok || q.Query.With != nil || q.Query.OrderBy != nil || q.Query.Offset != nil {
+	if !ok || q.Query.With != nil || q.Query.Offset != nil {
 		return nil
 	}
 	if limit, ok := q.Query.Limit.(*ast.Literal); ok && strings.Trim(limit.Text, "0") == "" {
 		return nil
 	}
 	body, ok := q.Query.Body.(*ast.Select)
-	if !ok || body.Where == nil || body.GroupBy != nil || body.Having != nil || body.Qualify != nil || body.Hints != nil {
+	if !ok || body.GroupBy != nil || body.Having != nil || body.Qualify != nil || body.Hints != nil {
 		return nil
 	}
 	from, ok := body.From.(*ast.TableRef)
@@ -58,17 +60,7 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 	if l.table == nil {
 		return nil
 	}
-	l.key, l.dialect = make([][]ast.Expr, len(l.table.Key)), q.Query.Postgres
-	if !l.restrict(body.Where) {
-		return nil
-	}
-	keys := 1
-	for _, values := range l.key {
-		keys = min(keys*len(values), contract.MaxKeys+1)
-	}
-	if keys == 0 || keys > contract.MaxKeys || keys > 1 && (q.Query.Limit != nil || body.Distinct) {
-		return nil
-	}
+	l.dialect = q.Query.Postgres
 	for _, item := range body.Items {
 		star, isStar := item.X.(*ast.Star)
 		if c := l.column(item.X); c >= 0 && l.add(c, item.Alias) {
@@ -82,7 +74,27 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 			}
 		}
 	}
+	if l.planKeys(q.Query, body) {
+		return l
+	}
+	l.key, l.indexed = nil, l.planRange(q.Query, body)
+	if l.indexed == nil {
+		return nil
+	}
 	return l
+}
+
+// planKeys reports whether the query lists the keys of its rows.
+func (l *Lookup) planKeys(q *ast.Query, body *ast.Select) bool {
+	l.key = make([][]ast.Expr, len(l.table.Key))
+	if q.OrderBy != nil || !l.restrict(body.Where) {
+		return false
+	}
+	keys := 1
+	for _, values := range l.key {
+		keys = min(keys*len(values), contract.MaxKeys+1)
+	}
+	return keys == 1 || keys > 1 && keys <= contract.MaxKeys && q.Limit == nil && !body.Distinct
 }
 
 func (s *Session) definitionOf(name ast.Name) *materialized.Table {
@@ -138,19 +150,22 @@ func (l *Lookup) restrictColumn(x ast.Expr, values []ast.Expr) bool {
 	if k < 0 || l.key[k] != nil {
 		return false
 	}
-	t := l.table.Types[l.table.Key[k]]
 	for _, value := range values {
-		if cast, ok := value.(*ast.Cast); ok && types.Same(cast.To, types.Of(t.Kind)) && !t.IsTimestamp() {
-			value = cast.X // the cast changes no value that Run accepts
-		}
-		switch value.(type) {
-		case *ast.Literal, *ast.Parameter:
-			l.key[k] = append(l.key[k], value)
-		default:
-			return false
-		}
+		l.key[k] = append(l.key[k], constantFor(l.table.Types[l.table.Key[k]], value))
 	}
-	return true
+	return !slices.Contains(l.key[k], nil)
+}
+
+// constantFor returns the literal or the parameter that a column of type t is compared with; nil for another expression.
+func constantFor(t types.Type, value ast.Expr) ast.Expr {
+	if cast, ok := value.(*ast.Cast); ok && types.Same(cast.To, types.Of(t.Kind)) && !t.IsTimestamp() {
+		value = cast.X // the cast changes no value that Run accepts
+	}
+	switch value.(type) {
+	case *ast.Literal, *ast.Parameter:
+		return value
+	}
+	return nil
 }
 
 // storedAlike reports whether values of two types are equal exactly if they are stored alike.
@@ -167,6 +182,13 @@ func holds(t types.Type, n int64) bool {
 
 // Describe is Session.Describe for the lookup.
 func (l *Lookup) Describe(parameterType func(*ast.Parameter, types.Type) types.Type) []types.Field {
+	if l.indexed != nil {
+		for _, c := range l.indexed.conditions {
+			if p, ok := c.value.(*ast.Parameter); ok {
+				parameterType(p, l.table.Types[c.column])
+			}
+		}
+	}
 	for k, values := range l.key {
 		for _, x := range values {
 			if p, ok := x.(*ast.Parameter); ok {
@@ -183,18 +205,10 @@ type argumentFunc = func(*ast.Parameter) (types.Type, types.Value, error)
 // Run writes the result to out. It returns false, and writes nothing, if the query needs Execute after all.
 func (l *Lookup) Run(ctx context.Context, argument func(*ast.Parameter) (types.Type, types.Value, error), out results.Output) (
 	ran bool, err error) {
-	keys, err := l.keys(argument)
-	if keys == nil {
-		return false, err
-	}
-	read, ok := l.table.ReadOf(keys)
-	if !ok {
-		return false, nil
-	}
-	rows, _, err := l.table.Collect(ctx, read)
+	rows, ok, err := l.fetch(ctx, argument)
 	if errors.Is(err, ErrTableChanged) {
 		return false, nil
-	} else if err != nil {
+	} else if err != nil || !ok {
 		return false, err
 	}
 	if err := out.Begin(l.fields, false); err != nil {
@@ -202,6 +216,22 @@ func (l *Lookup) Run(ctx context.Context, argument func(*ast.Parameter) (types.T
 	}
 	err = l.write(matview.NewStoredRows(l.table.Types, rows), out)
 	return true, errors.Join(err, out.End(err))
+}
+
+// fetch returns the stored rows of the result. ok is false if the query needs the planner.
+func (l *Lookup) fetch(ctx context.Context, argument argumentFunc) (rows []byte, ok bool, _ error) {
+	if l.indexed != nil {
+		return l.indexed.fetch(ctx, l, argument)
+	}
+	keys, err := l.keys(argument)
+	if keys == nil {
+		return nil, false, err
+	}
+	read, ok := l.table.ReadOf(keys)
+	if ok {
+		rows, _, err = l.table.Collect(ctx, read)
+	}
+	return rows, ok, err
 }
 
 // keys returns each combination of the values of the key's columns; nil if one of them needs the planner.

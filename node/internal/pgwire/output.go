@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -105,10 +106,18 @@ func (o *output) Begin(fields []types.Field, changes bool) error {
 }
 
 func (o *output) Rows(b *column.Batch) (err error) {
-	var rows []row
-	for _, i := range b.Selected() {
-		r := make(row, len(o.fields))
+	selected, width := b.Selected(), len(o.fields)
+	rows, cells := make([]row, 0, len(selected)), make([][]byte, len(selected)*width)
+	var digits []byte // of all integers, which are most values
+	for n, i := range selected {
+		r := cells[n*width:][:width:width]
 		for k, f := range o.fields {
+			if c := &b.Columns[k]; f.Type.IsWhole() && o.formats.of(k) == pgproto3.TextFormat && !c.Null(int(i)) {
+				from := len(digits)
+				digits = strconv.AppendInt(digits, c.Ints[i], 10)
+				r[k] = slices.Clip(digits[from:])
+				continue
+			}
 			switch v := b.Columns[k].Value(f.Type, int(i)); {
 			case v == nil:
 			case o.formats.of(k) == pgproto3.TextFormat:

@@ -235,7 +235,7 @@ func (c *conn) adopt(p *portal, columns []pgcatalog.Column) error {
 	return nil
 }
 
-// lookupOf returns nil unless a statement only reads one key of a materialized table, at its latest checkpoint.
+// lookupOf returns nil unless a statement only reads some keys or an index of a materialized table, at its latest checkpoint.
 func (c *conn) lookupOf(s *statement) *session.Lookup {
 	if c.repeats() || slices.ContainsFunc(s.template.Slots, func(slot parser.Slot) bool { return slot.RowCount }) {
 		return nil

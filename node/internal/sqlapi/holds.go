@@ -9,52 +9,81 @@ import (
 // holdTime is how long a checkpoint is kept after a scan, for the further reads of the same query.
 const holdTime = 10 * time.Second
 
-// lingeringHolds keep checkpoints from being deleted after their reads have ended. Each checkpoint has one, however many
-// queries read it.
-type lingeringHolds struct {
-	mu  sync.Mutex // guards all
-	all map[string]*lingeringHold
+// readHolds keep checkpoints from being deleted while they are read, and for holdTime afterwards. The reads of a checkpoint
+// share one hold.
+type readHolds struct {
+	mu  sync.Mutex // guards all, and their fields
+	all map[string]*readHold
 }
 
-type lingeringHold struct {
+type readHold struct {
 	release func()
-	expiry  *time.Timer
+	readers int
+	until   time.Time // holdTime after the end of the last read
 }
 
-// keep calls release after holdTime, or when a later hold on the same checkpoint replaces it.
-func (l *lingeringHolds) keep(location string, release func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.all == nil {
-		l.all = map[string]*lingeringHold{}
+// use holds a checkpoint for a read, which must call done. It calls hold unless the checkpoint is held already.
+func (l *readHolds) use(location string, hold func() (release func(), _ error)) (done func(), _ error) {
+	h := l.join(location, nil)
+	if h == nil {
+		release, err := hold() // it may wait
+		if err != nil {
+			return nil, err
+		}
+		h = l.join(location, release)
 	}
-	l.drop(location)
-	h := &lingeringHold{release: release}
-	l.all[location] = h
-	h.expiry = time.AfterFunc(holdTime, func() {
+	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.all[location] == h {
-			l.drop(location)
+		h.readers, h.until = h.readers-1, time.Now().Add(holdTime)
+	}, nil
+}
+
+// join adds a reader to the hold of a checkpoint. If there is none, it makes one of release, or returns nil without that.
+func (l *readHolds) join(location string, release func()) *readHold {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	h := l.all[location]
+	switch {
+	case h == nil && release == nil:
+		return nil
+	case h == nil:
+		h = &readHold{release: release}
+		l.all[location] = h
+		l.expire(location, h, holdTime)
+	case release != nil: // another read was faster
+		release()
+	}
+	h.readers++
+	return h
+}
+
+// expire ends a hold after a delay, or later if it has been used meanwhile.
+func (l *readHolds) expire(location string, h *readHold, delay time.Duration) {
+	time.AfterFunc(delay, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		switch left := time.Until(h.until); {
+		case l.all[location] != h:
+		case h.readers > 0:
+			l.expire(location, h, holdTime)
+		case left > 0:
+			l.expire(location, h, left)
+		default:
+			h.release()
+			delete(l.all, location)
 		}
 	})
 }
 
-func (l *lingeringHolds) drop(location string) {
-	if h := l.all[location]; h != nil {
-		h.expiry.Stop()
-		h.release()
-		delete(l.all, location)
-	}
-}
-
-// releaseJob ends the holds on the checkpoints of a job.
-func (l *lingeringHolds) releaseJob(job string) {
+// releaseJob ends the holds on those checkpoints of a job that are not being read.
+func (l *readHolds) releaseJob(job string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for location := range l.all {
-		if strings.HasPrefix(location, job+"/") {
-			l.drop(location)
+	for location, h := range l.all {
+		if strings.HasPrefix(location, job+"/") && h.readers == 0 {
+			h.release()
+			delete(l.all, location)
 		}
 	}
 }

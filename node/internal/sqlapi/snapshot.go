@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/weirstream/weir/internal/longlock"
 	"github.com/weirstream/weir/node/sqlengine"
@@ -109,30 +108,17 @@ func (s *snapshot) checkpoint(keys []string, tables map[string]string, latest fu
 
 // hold keeps the latest checkpoint of a table until the snapshot ends. The leader does so for holdTime after each read.
 func (s *snapshot) hold(q web.TableQuery, latest func() (string, error)) (_ string, err error) {
-	renew := func() error {
-		_, err := s.own.ReadTable(s.ctx, q, func([]byte) error { return nil })
-		return err
-	}
 	for range holdAttempts {
 		if q.At, err = latest(); err != nil {
 			return "", err
 		}
-		if err = renew(); err == nil {
+		if _, err = s.own.ReadTable(s.ctx, q, noRows); err == nil {
 			break
 		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("cannot keep a checkpoint of %s for the transaction: %w", q.Table, err)
 	}
-	s.holders.Go(func() { // ends with s.ctx
-		for {
-			select {
-			case <-s.ctx.Done():
-				return
-			case <-time.After(holdTime / 4):
-				_ = renew() // if the checkpoint is lost, the next query says so
-			}
-		}
-	})
+	s.holders.Go(func() { renewHold(s.ctx, s.own, q) }) // ends with s.ctx
 	return q.At, nil
 }

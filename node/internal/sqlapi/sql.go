@@ -48,16 +48,16 @@ func init() {
 // Cluster is the API of a node with SQL.
 type Cluster struct {
 	*api.API
-	tables    *tables.Reader
-	hurried   sync.Map // the ids of the jobs that are being asked for a checkpoint
-	lingering lingeringHolds
-	keeper    keeper
+	tables  *tables.Reader
+	hurried sync.Map // the ids of the jobs that are being asked for a checkpoint
+	holds   readHolds
+	keeper  keeper
 	// self is a client of this node with the rights of the cluster.
 	self func() (*client.Client, error)
 }
 
 func newCluster(a *api.API) *Cluster {
-	c := &Cluster{API: a, tables: tables.NewReader(a, a.Storage.Store)}
+	c := &Cluster{API: a, tables: tables.NewReader(a, a.Storage.Store), holds: readHolds{all: map[string]*readHold{}}}
 	c.self = sync.OnceValues(func() (*client.Client, error) {
 		own, err := c.ownClient()
 		if err == nil {

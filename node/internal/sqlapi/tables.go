@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -21,8 +20,9 @@ const headStart = time.Second
 
 // ReadTable implements web.TableReader.
 func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	linger := func() {}
-	err := a.tables.Read(ctx, q, func(m web.TableMessage) error {
+	release := func() {}
+	defer func() { release() }()
+	return a.tables.Read(ctx, q, func(m web.TableMessage) error {
 		switch at := m.Checkpoint; {
 		case at == nil:
 		case at.State == "FAILED" && a.isRecovering(at.Job):
@@ -35,16 +35,16 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 		case at.LSN != 0 && at.LSN < q.LSN && at.State == "RUNNING":
 			a.hurry(at.Job, 0)
 		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != ""):
-			release, err := a.HoldCheckpoint(ctx, at.Location, "a query reads the materialized table "+q.Table)
+			done, err := a.holds.use(at.Location, func() (func(), error) {
+				return a.HoldCheckpoint(ctx, at.Location, "a query reads the materialized table "+q.Table)
+			})
 			if err != nil {
 				return err
 			}
-			linger = func() { a.lingering.keep(at.Location, release) }
+			release = done
 		}
 		return send(m)
 	})
-	linger()
-	return err
 }
 
 // hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.
@@ -60,38 +60,6 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 			_ = own.Checkpoint(a.Ctx, job) // the next reader tries again
 		}
 	})
-}
-
-type readFunc = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
-
-// tableReader is own.ReadTable for the user of a session. The leader answers its own reads without HTTP. On other nodes, and
-// if a read is denied or cannot begin, HTTP forwards, reports and audits it.
-func (a *Cluster) tableReader(session context.Context, own *client.Client) readFunc {
-	u, known := security.UserOf(session)
-	return func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
-		use := security.Permission{Action: security.Use, Kind: security.Table, Name: q.Table}
-		if known && a.Access.Guard.Authorize(u, use, nil) != nil {
-			return own.ReadTable(ctx, q, rows)
-		}
-		var refused error // by rows
-		err = a.ReadTable(ctx, q, func(m web.TableMessage) error {
-			refused = m.Apply(&at, rows)
-			return refused
-		})
-		if at.Job == "" {
-			return own.ReadTable(ctx, q, rows)
-		}
-		if known && q.Keys == nil && q.Filter != "" {
-			a.Access.Guard.Record(security.Event{
-				User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK, Permission: use,
-			})
-		}
-		if err != nil && refused == nil && ctx.Err() == nil {
-			m := web.TableFailure(err)
-			err = &client.Error{Status: m.Status, Address: a.Access.Address, Errors: []string{m.Error}}
-		}
-		return at, cmp.Or(refused, err)
-	}
 }
 
 // nodes has the *Cluster of each node in this process. Only tests have several. A node on a network of its own is left
@@ -132,7 +100,7 @@ func (a *Cluster) DeleteTable(ctx context.Context, job, table string) error {
 			return err
 		}
 	}
-	a.lingering.releaseJob(job)
+	a.holds.releaseJob(job)
 	// A client that has lost the answer to its change of the catalog takes its new job for unused. The table then keeps it.
 	return a.DiscardKept(ctx, job)
 }

@@ -1,6 +1,7 @@
-// Package tables reads materialized tables on the leader. It uses the checkpoint store, never a table's job.
+// Package tables reads materialized tables, mostly on the leader. It uses the checkpoint store, never a table's job.
 //
-// Reading order: reader.go, version.go, scan.go, lookup.go, pages.go, damage.go. Any goroutine may call a Reader. Invariants:
+// Reading order: reader.go, version.go, scan.go, lookup.go, pages.go, damage.go, follower.go.
+// Any goroutine may call a Reader. Invariants:
 //
 //	I1  All rows of a read are from one checkpoint, which was the latest at some time during that read or its query.
 //	I2  Only state that was written as the named table is read, whatever job the catalog names.

@@ -123,7 +123,18 @@ func enter(places chan struct{}, kind string) (release func(), _ error) {
 	}
 }
 
-// sendRows answers a query from a complete version. filter is nil unless that applies.
+// filterOf returns nil if a query has no filter, or has keys.
+func filterOf(q web.TableQuery) (filter *matview.StoreFilter, _ error) {
+	if q.Keys == nil && q.Filter != "" {
+		filter = new(matview.StoreFilter)
+		if err := json.Unmarshal([]byte(q.Filter), filter); err != nil {
+			return nil, web.Invalidf("filter: %v", err)
+		}
+	}
+	return filter, nil
+}
+
+// sendRows answers a query from a complete version.
 func (r *Reader) sendRows(ctx context.Context, v *version, q web.TableQuery, filter *matview.StoreFilter,
 	send func(web.TableMessage) error) error {
 	if q.Log {
@@ -147,15 +158,13 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 	if selects && q.After != "" {
 		return web.Invalidf("the changes after a position cannot be selected by a filter or by keys")
 	}
+	filter, err := filterOf(q)
+	if err != nil {
+		return err
+	}
 	places, kind := r.lookups, "lookups"
-	var filter *matview.StoreFilter
-	if q.Keys == nil && q.Filter != "" {
-		filter = new(matview.StoreFilter)
-		if err := json.Unmarshal([]byte(q.Filter), filter); err != nil {
-			return web.Invalidf("filter: %v", err)
-		} else if filter.Index == nil {
-			places, kind = r.scans, "scans"
-		}
+	if filter != nil && filter.Index == nil {
+		places, kind = r.scans, "scans"
 	}
 	release, err := enter(places, kind)
 	if err != nil {
@@ -166,7 +175,12 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 	if err != nil {
 		return err
 	}
-	if err := send(web.TableMessage{Checkpoint: v.status(time.Now())}); err != nil || v.Location == "" || !selects && !q.Log {
+	at := v.status(time.Now())
+	if !selects && !q.Log {
+		at.Layout = v.layout()
+		return send(web.TableMessage{Checkpoint: at})
+	}
+	if err := send(web.TableMessage{Checkpoint: at}); err != nil || v.Location == "" {
 		return err
 	}
 	if v.Filling != "" { // also a client of an earlier release then waits, and never sees a part of the table

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"time"
 
@@ -16,6 +17,8 @@ const (
 	scanTime = 10 * time.Minute
 	// partBytes of rows make one message.
 	partBytes = 64 << 10
+	// entriesPerCheck are read between two checks for the end of the query.
+	entriesPerCheck = 1024
 )
 
 var errEnough = errors.New("the scan has reached its limit")
@@ -42,7 +45,12 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 		defer func() { _ = f.Close() }() // it was only read
 		files = append(files, f)
 	}
+	visited := 0
 	entry := func(key, value []byte) (err error) {
+		visited++
+		if visited%entriesPerCheck == 0 && ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		if scan.Add(key, value); scan.Done() {
 			return errEnough
 		} else if len(scan.Rows) >= partBytes {
@@ -58,7 +66,14 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 	}
 	needed := func(group int) bool { return scan.Needs(group, v.vertex.MaxParallelism) }
 	for _, f := range files {
-		if err := f.Entries(v.uid, matview.StoreState, needed, section); err != nil && !errors.Is(err, errEnough) {
+		inRuns, err := f.ScanRuns(v.uid, matview.StoreState, needed, func(key, value []byte) error {
+			_, width := binary.Uvarint(key)
+			return entry(key[width:], value)
+		})
+		if !inRuns {
+			err = f.Entries(v.uid, matview.StoreState, needed, section)
+		}
+		if err != nil && !errors.Is(err, errEnough) {
 			return err
 		}
 	}

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
@@ -50,17 +48,17 @@ type StoreTest struct {
 	Text   []byte `json:"text,omitempty"`
 }
 
-// holds evaluates the test for a cell of physical type p. An empty cell is null, for which no test holds.
-func (t *StoreTest) holds(p types.Physical, cell string) bool {
-	if cell == "" {
+// holds evaluates the test for a packed row. No test holds for null.
+func (t *StoreTest) holds(form rowdata.Form, row string) bool {
+	if form.IsNull(row, t.Column) {
 		return false
 	}
 	var order int
-	if p == types.Ints {
+	if cell := row[form.Offset(row, t.Column):]; form[t.Column] == types.Ints {
 		order = cmp.Compare(int64(rowdata.LoadUint64(cell)), t.Int)
 	} else {
-		_, w := rowdata.Uvarint(cell) // skips the length of the string
-		order = strings.Compare(cell[w:], rowdata.View(t.Text))
+		size, w := rowdata.Uvarint(cell)
+		order = strings.Compare(cell[w:w+size], rowdata.View(t.Text))
 	}
 	// order is -1, 0 or 1, which selects <, = or >. Op contains the character of each outcome that it accepts.
 	return strings.IndexByte(t.Op, "<=>"[order+1]) >= 0
@@ -86,15 +84,14 @@ type StoreScan struct {
 
 	filter StoreFilter
 	form   rowdata.Form
-	all    []int // the indexes of all columns
-	passed int   // the number of rows that have passed, with their copies
-	cells  []string
+	unused []byte // the null bits of filter.Unused
+	passed int    // the number of rows that have passed, with their copies
 	buf    []byte
 }
 
 // NewStoreScan returns a scan of a table with columns of these types, or an error if the filter does not fit it.
 func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
-	s := &StoreScan{filter: f, form: rowdata.FormOf(ts...), all: rowdata.UpTo(len(ts))}
+	s := &StoreScan{filter: f, form: rowdata.FormOf(ts...), unused: make([]byte, (len(ts)+7)/8)}
 	missing := func(c int) bool { return c < 0 || c >= len(ts) }
 	invalid := func(t StoreTest) bool {
 		return missing(t.Column) || s.form[t.Column] == types.Floats || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, t.Op)
@@ -105,6 +102,9 @@ func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 	if x := f.Index; x != nil &&
 		(x.Ties < 0 || x.Ties > len(x.By) || slices.ContainsFunc(x.By, func(o rowdata.Order) bool { return missing(o.Column) })) {
 		return nil, errors.New("its index does not fit the table")
+	}
+	for _, c := range f.Unused {
+		s.unused[c>>3] |= 1 << (c & 7)
 	}
 	return s, nil
 }
@@ -132,21 +132,44 @@ func (s *StoreScan) Add(key, value []byte) {
 	if copies == 0 {
 		return
 	}
-	if f.Tests != nil || f.Unused != nil {
-		s.cells = s.form.Cells(s.cells[:0], rowdata.View(row))
-		for i := range f.Tests {
-			if t := &f.Tests[i]; !t.holds(s.form[t.Column], s.cells[t.Column]) {
-				return
-			}
+	for i := range f.Tests {
+		if t := &f.Tests[i]; !t.holds(s.form, rowdata.View(row)) {
+			return
 		}
-		for _, c := range f.Unused {
-			s.cells[c] = ""
-		}
-		s.buf = packCells(s.buf, s.cells, s.all)
-		row = s.buf
+	}
+	if f.Unused != nil {
+		row = s.prune(row)
 	}
 	s.Rows = appendStoredRow(s.Rows, row, copies)
 	s.passed += int(copies)
+}
+
+// prune returns a packed row with null in its unused columns. It is valid until the next call.
+func (s *StoreScan) prune(row []byte) []byte {
+	s.buf = slices.Grow(s.buf[:0], len(row))
+	out, at := s.buf, len(s.unused)
+	for i, bits := range s.unused {
+		out = append(out, row[i]|bits)
+	}
+	kept := at // where the bytes begin that are used, and not copied yet
+	for k, p := range s.form {
+		if s.form.IsNull(rowdata.View(row), k) {
+			continue
+		}
+		end := at + 8
+		if p == types.Texts {
+			size, width := rowdata.Uvarint(rowdata.View(row[at:]))
+			end = at + width + size
+		}
+		if s.form.IsNull(rowdata.View(s.unused), k) {
+			if kept < at {
+				out = append(out, row[kept:at]...)
+			}
+			kept = end
+		}
+		at = end
+	}
+	return append(out, row[kept:]...)
 }
 
 // rowOfEntry returns the row of an entry, and its number of copies. The value starts with a packed row and an integer,
@@ -239,37 +262,4 @@ func (k *StoredKeys) Each(rows []byte, visit func(key, encoded []byte)) {
 		k.buf = packCells(k.buf, k.cells, k.key)
 		visit(k.buf, rows[:len(rows)-len(d.Buf)])
 	}
-}
-
-// StoredRows reads stored rows as batches.
-type StoredRows struct {
-	form rowdata.Form
-	d    rowdata.Decoder
-	next storedRow // the current row, with the copies that are left
-}
-
-// NewStoredRows returns a reader of stored rows with these types.
-func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
-	return &StoredRows{form: rowdata.FormOf(ts...), d: rowdata.Decoder{Buf: rows}}
-}
-
-// Next returns a new batch with all columns. It is empty after the last row.
-func (r *StoredRows) Next() (b column.Batch, err error) {
-	defer func() {
-		if p := recover(); p != nil { // packed rows are read without checks
-			err = fmt.Errorf("%w: %v", state.ErrDamaged, p)
-		}
-	}()
-	b.Columns = make([]column.Column, len(r.form))
-	for b.N < column.BatchRows && (r.next.copies > 0 || len(r.d.Buf) > 0) {
-		if r.next.copies <= 0 {
-			r.next = readStoredRow(&r.d)
-			continue
-		}
-		r.form.Unpack(r.next.row, b.Columns, b.N)
-		b.N++
-		r.next.copies--
-	}
-	_, err = r.d.Rest()
-	return b, err
 }

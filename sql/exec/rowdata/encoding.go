@@ -24,6 +24,10 @@ type Decoder struct {
 
 // Int reads what AppendInt has written.
 func (d *Decoder) Int() int64 {
+	if b := d.Buf; len(b) > 0 && b[0] < 0x80 { // most have one byte
+		d.Buf = b[1:]
+		return int64(b[0]>>1) ^ -int64(b[0]&1)
+	}
 	v, w := binary.Varint(d.Buf)
 	if w <= 0 {
 		d.Damaged, d.Buf = true, nil

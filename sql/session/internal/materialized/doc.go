@@ -5,7 +5,8 @@
 //
 // Reading order: table.go. Each scan of a query or a batch job (snapshot.go) fetches what it needs (pushdown.go,
 // joins.go, indexes.go) into a spool (spool.go), and reads that (source.go). A streaming job fetches the table and then its
-// changes (follow.go, fetcher.go), and so does SUBSCRIBE (subscription.go). lookup.go serves lookup joins.
+// changes (follow.go, fetcher.go), and so does SUBSCRIBE (subscription.go). lookup.go serves lookup joins, and
+// ranges.go queries that run without a job.
 // dataflow.go connects the tables of one job, which read each other's changes and fetch nothing.
 // The session's goroutine plans; the goroutines of jobs fetch and read. Invariants:
 //

@@ -20,6 +20,8 @@ const (
 	pollInterval = 200 * time.Millisecond
 	// sliceBytes is about how much of a table is fetched at once. The first fetch has firstSlice buckets.
 	sliceBytes, firstSlice = 16 << 20, matview.StoreBuckets / 128
+	// patchBytes of changes are held in memory. With more, the table is fetched again.
+	patchBytes = 64 << 20
 	// batchBytes of buckets make one batch.
 	batchBytes = 64 << 10
 	// patience is how long fetches may fail before the job does.
@@ -61,21 +63,11 @@ type follower struct {
 	version, position string // the mirror has at least the changes up to there
 }
 
-var errManyChanges = errors.New("the changes exceed a slice")
-
 // advance sends what has changed up to the latest checkpoint.
 func (f *follower) advance(ctx context.Context) error {
-	var changes []byte
 	log := &LogRead{After: f.position}
-	add := func(more []byte) error {
-		changes = append(changes, more...)
-		if len(changes) > 4*sliceBytes {
-			return errManyChanges
-		}
-		return nil
-	}
-	version, err := f.Fetch(ctx, Read{NoRows: true, Log: log, Restart: func() { changes = nil }, Add: add})
-	if errors.Is(err, errManyChanges) {
+	changes, version, err := f.collectUpTo(ctx, Read{NoRows: true, Log: log}, patchBytes)
+	if errors.Is(err, errTooLarge) {
 		f.position = ""
 		return nil
 	} else if err != nil {

@@ -98,8 +98,11 @@ func (p *indexPlan) plan() {
 func (p *indexPlan) prefixes() (all [][]byte, width int) {
 	keys := contract.KeySet{nil}
 	for ; width < len(p.By); width++ {
+		if b := contract.BoundsOf(p.used, p.places[width]); len(b) > 1 && b[0].Value != b[1].Value { // one range is cheaper than its keys
+			break
+		}
 		longer := contract.KeysOf(p.used, p.places[:width+1])
-		if !longer.Complete() || len(longer) > len(keys) && len(contract.BoundsOf(p.used, p.places[width])) > 1 { // one range is cheaper
+		if !longer.Complete() {
 			break
 		}
 		keys = longer

@@ -3,6 +3,7 @@ package materialized
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
@@ -30,8 +31,21 @@ func (t *Table) packKeys(keys [][]types.Value) (packed [][]byte) {
 
 // Collect returns the stored rows of a read.
 func (t *Table) Collect(ctx context.Context, r Read) (rows []byte, version string, err error) {
+	return t.collectUpTo(ctx, r, math.MaxInt)
+}
+
+var errTooLarge = errors.New("the rows do not fit into their buffer")
+
+// collectUpTo is Collect that fails with errTooLarge beyond a number of bytes.
+func (t *Table) collectUpTo(ctx context.Context, r Read, limit int) (rows []byte, version string, err error) {
 	r.Restart = func() { rows = rows[:0] }
-	r.Add = func(more []byte) error { rows = append(rows, more...); return nil }
+	r.Add = func(more []byte) error {
+		if len(rows)+len(more) > limit {
+			return errTooLarge
+		}
+		rows = append(rows, more...)
+		return nil
+	}
 	version, err = t.Fetch(ctx, r)
 	return rows, version, err
 }

@@ -25,8 +25,9 @@ type source struct {
 	// joined.prefetch uses these, and narrows need.keys. After that each scan belongs to its own enumerator.
 	joined  *joinedScans
 	joins   []*joinKeys
-	fetched bool // the spool has all rows
-	large   bool // it has too many rows to give keys to a join
+	fetched bool  // the spool has all rows
+	pruned  []int // the columns that are null in all of those
+	large   bool  // it has too many rows to give keys to a join
 
 	once sync.Once
 	err  error // of the fetch
@@ -50,7 +51,7 @@ func (s *source) load(ctx context.Context) error {
 }
 
 func (s *source) fetch(ctx context.Context, r Read) error {
-	s.fetched = true
+	s.fetched, s.pruned = true, r.Filter.Unused
 	if r.Filter.Index != nil && s.residual != nil {
 		return s.fetchTop(ctx, r)
 	}
@@ -102,7 +103,9 @@ func (s *source) Open(split connectors.Split) (connectors.SplitReader[column.Bat
 }
 
 func (s *source) reader(blocks blockRange) *splitReader {
-	return &splitReader{source: s, left: blocks, rows: matview.NewStoredRows(s.table.Types, nil)}
+	r := &splitReader{source: s, left: blocks, rows: matview.NewStoredRows(s.table.Types, nil)}
+	r.rows.Unused = s.pruned
+	return r
 }
 
 type splitReader struct {
@@ -132,7 +135,7 @@ func (r *splitReader) next() (b column.Batch, err error) {
 		var block []byte
 		block, err = r.spool.block(r.left.From)
 		if err == nil {
-			r.rows = matview.NewStoredRows(r.table.Types, block)
+			r.rows.Continue(block)
 			all, err = r.rows.Next()
 		}
 	}
