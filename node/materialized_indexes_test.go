@@ -147,3 +147,30 @@ func testIndexStatements(t *testing.T) {
 	fetches("SELECT * FROM hourly ORDER BY c DESC LIMIT 1", "2|2")
 	s.expect("DROP INDEX ended_c_idx; SELECT SUM(c) FROM ended", "4")
 }
+
+// A range is read as a lookup, as a large read, or by a scan, depending on its size. So are the changes of a subscriber.
+func TestLargeRangesAndChanges(t *testing.T) { bubble.Test(t, testLargeRangesAndChanges) }
+
+func testLargeRangesAndChanges(t *testing.T) {
+	port := startPostgresNode(t, 2)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE wide (PRIMARY KEY (n) NOT ENFORCED)"+eachSecond+
+		"SELECT n, -n AS m, REPEAT(g, IF(n < 1000, 2000, 1)) AS g FROM feed; CREATE INDEX ON wide (m)", "")
+	changes := subscribe(t, port, "wide")
+	changes.gets("RESET")
+	var rows strings.Builder
+	for n := range 5000 {
+		fmt.Fprintf(&rows, "x,%d\n", n)
+	}
+	addInput(t, dir, "1", rows.String())
+	s.await("SELECT COUNT(*) FROM wide", "5000")
+	for _, n := range []int{10, 900, 4000} {
+		s.expect(fmt.Sprint("SELECT COUNT(g), MAX(n) FROM wide WHERE m > ", -n), fmt.Sprint(n, "|", n-1))
+		s.expect(fmt.Sprint("SELECT n FROM wide WHERE m < ", n-5000+1, " ORDER BY n LIMIT 1"), fmt.Sprint(5000-n))
+	}
+	all := subscribe(t, port, "wide AFTER '"+changes.position+"' WITH (SNAPSHOT = FALSE)").run("FETCH ALL FROM c")
+	if n := strings.Count(all, "+I|"); n != 5000 {
+		t.Errorf("the subscriber gets %d rows: %.200s", n, all)
+	}
+}

@@ -140,13 +140,13 @@ func testSubscriptionsEndWithTheirTokens(t *testing.T) {
 	login := func(user string) *pgSession {
 		return pgConnect(t, port, "sslmode=require user="+user+" password="+tokens[user])
 	}
-	login("ann").expect("CREATE MATERIALIZED TABLE one AS SELECT 77 AS n", "")
+	login("ann").expect("CREATE MATERIALIZED TABLE answer AS SELECT 77 AS n", "")
 	bob := &subscriber{pgSession: login("bob")}
-	bob.expect("CREATE INDEX ON one (n)", "!42501")
-	bob.expect("BEGIN; DECLARE c CURSOR FOR SUBSCRIBE one", "")
+	bob.expect("CREATE INDEX ON answer (n)", "!42501")
+	bob.expect("BEGIN; DECLARE c CURSOR FOR SUBSCRIBE answer", "")
 	bob.gets("RESET +I|77")
 
-	script := strings.NewReader(`{"script": "SUBSCRIBE one"}`)
+	script := strings.NewReader(`{"script": "SUBSCRIBE answer"}`)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+n.Access.Address+"/weir/v1/sql", script)
 	if err != nil {
 		t.Fatal(err)

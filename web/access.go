@@ -130,26 +130,20 @@ func (r *request) authorize() error {
 	return err
 }
 
-// recheckTime is how often the credentials and the permission of an endless request are checked again.
+// recheckTime is how long the credentials of a request without an end count as checked.
 const recheckTime = time.Second
 
-// awaitRevocation returns why the user has lost the permission for a request that is not about a job; nil when ctx ends first.
-func (r *request) awaitRevocation(ctx context.Context) (err error) {
+// recheck returns an error if the user has lost the permission for a request that is not about a job.
+func (r *request) recheck() (err error) {
 	guard := r.server.cfg.Guard
-	for u, known := security.UserOf(r.Context()); err == nil && known; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(recheckTime):
-		}
-		if u.Method != security.ByKerberos { // a ticket cannot be presented twice
-			u, err = guard.Authenticate(r.Request)
-		}
-		if err == nil {
-			err = guard.Authorize(u, r.permission(), nil)
-		}
+	u, known := security.UserOf(r.Context())
+	if known && u.Method != security.ByKerberos { // a ticket cannot be presented twice
+		u, err = guard.Authenticate(r.Request)
 	}
-	return err
+	if !known || err != nil {
+		return err
+	}
+	return guard.Authorize(u, r.permission(), nil)
 }
 
 // lookUpJob finds a job here, or asks the leader for it.

@@ -2588,6 +2588,11 @@ paths:
           name: lsn
           schema:
             type: integer
+        - description: Asks for a line with log, the position in the table's change log. If it has such a position as its value, the rows are the changes after that, and there must be no filter or key.
+          in: query
+          name: after
+          schema:
+            type: string
       responses:
         "200":
           content:

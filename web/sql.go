@@ -1,12 +1,12 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
@@ -98,10 +98,18 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 	w.WriteHeader(http.StatusOK)
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	var mu sync.Mutex // guards w
+	var mu sync.Mutex // guards w and checked
+	checked := time.Now()
 	send := func(m SQLMessage) {
 		mu.Lock()
 		defer mu.Unlock()
+		if m.Rows != nil && ctx.Err() == nil && time.Since(checked) >= recheckTime { // other statements are not left half done
+			checked = time.Now()
+			if err := r.recheck(); err != nil {
+				m = SQLMessage{Error: err.Error()}
+				defer cancel()
+			}
+		}
 		if ctx.Err() != nil || json.NewEncoder(w).Encode(m) != nil || http.NewResponseController(w).Flush() != nil {
 			cancel()
 		}
@@ -110,19 +118,7 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 	if body.Check {
 		err = checker.CheckSQL(body.Script)
 	} else {
-		permitted, end := context.WithCancel(ctx)
-		var revoked error
-		var watcher sync.WaitGroup
-		watcher.Go(func() { // end stops it
-			revoked = r.awaitRevocation(permitted)
-			if revoked != nil {
-				end()
-			}
-		})
-		err = runner.RunSQL(permitted, body.Script, send)
-		end()
-		watcher.Wait()
-		err = cmp.Or(revoked, err)
+		err = runner.RunSQL(ctx, body.Script, send)
 	}
 	if err != nil {
 		send(SQLMessage{Error: secret.Scrub(err.Error())})

@@ -196,9 +196,11 @@ func find(all []State, operator, name string) (*State, error) {
 	return nil, fmt.Errorf("there are %s: give a longer prefix", strings.Join(names, ", "))
 }
 
-// auxiliary reports whether s is timers, or what the engine keeps about the other states of an operator.
+// auxiliary reports whether s is timers, or what the engine keeps about the other states of an operator. That includes
+// the pages of a materialized table's change log and indexes.
 func (s *State) auxiliary() bool {
-	return strings.HasPrefix(s.Format, "timers") || s.kind == state.Broadcast && !strings.Contains(s.Name, "/")
+	return strings.HasPrefix(s.Format, "timers") || strings.Contains(s.Format, ",pages1,") ||
+		s.kind == state.Broadcast && !strings.Contains(s.Name, "/")
 }
 
 // Called reports whether name means the state that is stored under a name. The name that a function has declared is enough.

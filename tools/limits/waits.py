@@ -97,7 +97,7 @@ def scan_time(c: Cluster, seconds: int) -> None:
 
 
 def wait_for_scan(c: Cluster, seconds: int) -> None:
-    """Four scans take all places for that long."""
+    """Four scans take all places of the leader, which scans for weir sql, for that long."""
     started = threading.Barrier(5, timeout=PATIENCE)
 
     def hold(own: Cluster) -> None:
@@ -105,10 +105,10 @@ def wait_for_scan(c: Cluster, seconds: int) -> None:
             started.wait()
             read_slowly(response, seconds, WIDE_ROWS * WIDTH // 2)
 
-    with wide_table(c) as own, ThreadPoolExecutor(4) as pool, postgres(own) as client:
+    with wide_table(c) as own, ThreadPoolExecutor(4) as pool:
         held = pool.map(hold, [own] * 4)
         started.wait()
-        expect(client.query("SELECT SUM(c) FROM wide"), [str(WIDE_ROWS)])
+        expect(own.sql("SELECT SUM(c) AS c FROM wide").split(), ["c", str(WIDE_ROWS)])
         list(held)
 
 

@@ -63,10 +63,11 @@ func (a *Cluster) readerSession(ctx context.Context, own *client.Client) session
 			a.Access.Guard.Record(e)
 			return web.TableCheckpoint{}, &client.Error{Status: http.StatusForbidden, Errors: []string{err.Error()}}
 		}
-		if q.Filter != "" {
+		gotRows := false
+		at, err := read(ctx, q, func(part []byte) error { gotRows = true; return rows(part) })
+		if isAudited(q, gotRows) {
 			a.Access.Guard.Record(e)
 		}
-		at, err := read(ctx, q, rows)
 		return withoutReasons(at), err
 	}
 	return cfg

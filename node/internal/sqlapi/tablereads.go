@@ -19,6 +19,11 @@ type readFunc = func(ctx context.Context, q web.TableQuery, rows func([]byte) er
 
 func noRows([]byte) error { return nil }
 
+// isAudited reports whether a permitted read gets a line in the audit log, beside that of its statement.
+func isAudited(q web.TableQuery, gotRows bool) bool {
+	return q.Keys == nil && (q.Filter != "" || gotRows)
+}
+
 // tableReader is own.ReadTable for the user of a session. The leader does all its reads itself, and other nodes their scans. HTTP
 // forwards the rest, and reports and audits a read that is denied or cannot begin.
 func (a *Cluster) tableReader(session context.Context, own *client.Client) readFunc {
@@ -29,8 +34,9 @@ func (a *Cluster) tableReader(session context.Context, own *client.Client) readF
 			return own.ReadTable(ctx, q, rows)
 		}
 		var refused error // by rows
+		gotRows := false
 		send := func(m web.TableMessage) error {
-			refused = m.Apply(&at, rows)
+			refused, gotRows = m.Apply(&at, rows), gotRows || len(m.Rows) > 0
 			return refused
 		}
 		err = a.ReadTable(ctx, q, send)
@@ -40,7 +46,7 @@ func (a *Cluster) tableReader(session context.Context, own *client.Client) readF
 			if began, err = a.scanHere(ctx, own, q, send); !began {
 				return own.ReadTable(ctx, q, rows)
 			}
-		case known && q.Keys == nil && q.Filter != "":
+		case known && isAudited(q, gotRows):
 			a.Access.Guard.Record(security.Event{
 				User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK, Permission: use,
 			})

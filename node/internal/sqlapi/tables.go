@@ -34,10 +34,8 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 			a.hurry(at.Job, headStart)
 		case at.LSN != 0 && at.LSN < q.LSN && at.State == "RUNNING":
 			a.hurry(at.Job, 0)
-		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != ""):
-			done, err := a.holds.use(at.Location, func() (func(), error) {
-				return a.HoldCheckpoint(ctx, at.Location, "a query reads the materialized table "+q.Table)
-			})
+		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != "" || q.After != ""):
+			done, err := a.holdFor(ctx, q, at.Location)
 			if err != nil {
 				return err
 			}
@@ -45,6 +43,17 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 		}
 		return send(m)
 	})
+}
+
+// holdFor keeps a checkpoint from being deleted during a read.
+func (a *Cluster) holdFor(ctx context.Context, q web.TableQuery, location string) (done func(), _ error) {
+	hold := func() (func(), error) {
+		return a.HoldCheckpoint(ctx, location, "a query reads the materialized table "+q.Table)
+	}
+	if q.After != "" { // a subscriber never returns to a checkpoint
+		return hold()
+	}
+	return a.holds.use(location, hold)
 }
 
 // hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.

@@ -26,9 +26,9 @@ type openTable struct {
 	finders  map[statePart]state.RunFinder  // by subtask; nil for a state that cannot be searched
 	previous map[statePart]state.RunFinder  // closed ones
 	// groups are for the states without a finder: those of the heap, and those that are small or change much.
-	groups    map[statePart]map[string][]byte
-	size      int
-	evictions int // how often groups has been emptied for lack of room
+	groups  map[statePart]map[string][]byte
+	size    int
+	decoded int // size, with the groups that have been dropped
 }
 
 // statePart is what a subtask, or a key group, has of a state.
@@ -146,14 +146,15 @@ func (r *Reader) find(t *openTable, v *version, name string, key []byte) (_ []by
 func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group statePart) error {
 	if t.size > groupBytes {
 		clear(t.groups)
-		t.size, t.evictions = 0, t.evictions+1
+		t.size = 0
 	}
 	entries := map[string][]byte{}
 	t.groups[group] = entries
 	inGroup := func(g int) bool { return g == group.number }
 	return f.Entries(uid, group.state, inGroup, func(_ state.Section, body []byte, _ state.Hashes) error {
 		return matview.EachStoredEntry(body, func(key, value []byte) error {
-			entries[string(key)], t.size = value, t.size+2*len(key)+len(value)+entryBytes
+			size := 2*len(key) + len(value) + entryBytes
+			entries[string(key)], t.size, t.decoded = value, t.size+size, t.decoded+size
 			return nil
 		})
 	})

@@ -17,6 +17,9 @@ var (
 	largeRead = matview.Budget{Entries: math.MaxInt, Bytes: 64 << 20}
 )
 
+// smallDecode bounds the bytes of key groups that a small read decodes, in files that cannot be searched.
+const smallDecode = 8 << 20
+
 // stored gives access to the state of a version through t, which the caller has for itself.
 func (r *Reader) stored(ctx context.Context, t *openTable, v *version) matview.Stored {
 	find := func(state string, key []byte) ([]byte, error) {
@@ -31,16 +34,16 @@ func (r *Reader) stored(ctx context.Context, t *openTable, v *version) matview.S
 // readIndex sends the rows of a filter that has an index, or scans for them.
 func (r *Reader) readIndex(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
 	var rows []byte
-	read := func(t *openTable, budget matview.Budget) error {
+	read := func(t *openTable, budget matview.Budget, decodeBytes int) error {
 		scan, err := matview.NewStoreScan(v.types, filter)
 		if err != nil {
 			return web.Invalidf("filter: %v", err)
 		}
-		stored, evictions := r.stored(ctx, t, v), t.evictions
+		stored, limit := r.stored(ctx, t, v), t.decoded+decodeBytes
 		find := stored.Find
 		stored.Find = func(state string, key []byte) ([]byte, error) {
-			if t.evictions > evictions+1 { // the files cannot be searched, and their key groups would be decoded over and over
-				return nil, matview.ErrUseScan
+			if t.decoded > limit {
+				return nil, matview.ErrOverBudget
 			}
 			return find(state, key)
 		}
@@ -48,7 +51,7 @@ func (r *Reader) readIndex(ctx context.Context, v *version, filter matview.Store
 		rows = scan.Rows
 		return err
 	}
-	err := r.withShared(v, func(t *openTable) error { return read(t, smallRead) })
+	err := r.withShared(v, func(t *openTable) error { return read(t, smallRead, smallDecode) })
 	if givesUp(err) {
 		release, busy := enter(r.scans, "scans")
 		if busy != nil {
@@ -57,7 +60,7 @@ func (r *Reader) readIndex(ctx context.Context, v *version, filter matview.Store
 		defer release()
 		if errors.Is(err, matview.ErrOverBudget) {
 			t := newOpenTable()
-			err = read(t, largeRead)
+			err = read(t, largeRead, groupBytes)
 			t.close()
 		}
 		if givesUp(err) {

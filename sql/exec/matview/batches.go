@@ -112,10 +112,10 @@ func SortRows(rows []byte, ts []types.Type, by []rowdata.Order, limit int) (sort
 	return sorted
 }
 
-// ExpandedBytes returns the size of stored rows if each copy is a row of its own.
-func ExpandedBytes(rows []byte) (size int64) {
-	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; {
-		size += int64(len(d.Bytes())) * d.Int()
+// CountRows returns the number of stored rows, with their copies.
+func CountRows(rows []byte) (n int64) {
+	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; n += d.Int() {
+		d.Bytes() // skips the row
 	}
-	return size
+	return n
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/sql/plan"
 )
 
-// rangeBytes bounds the rows that a query without a job holds in memory.
-const rangeBytes = 1 << 20
+// A query without a job reads fewer than rangeRows rows, of at most rangeBytes.
+const rangeRows, rangeBytes = 2048, 1 << 20
 
 // SelectRange returns the first limit stored rows that meet some conditions, in an order. limit is 0 for all. ok is false unless
 // an index has them, the leader can check all conditions, and the rows are few.
@@ -31,11 +31,12 @@ func (t *Table) SelectRange(ctx context.Context, conditions []contract.Compariso
 	if n.filter.Index == nil || len(n.filter.Tests) != len(conditions) {
 		return nil, false, nil
 	}
-	if by == nil {
-		n.filter.Limit = limit
+	n.filter.Limit = rangeRows
+	if by == nil && limit > 0 {
+		n.filter.Limit = min(limit, rangeRows)
 	}
 	rows, _, err = t.collectUpTo(ctx, Read{Filter: n.filter}, rangeBytes)
-	if errors.Is(err, errTooLarge) {
+	if errors.Is(err, errTooLarge) || matview.CountRows(rows) >= rangeRows {
 		return nil, false, nil
 	} else if err != nil {
 		return nil, false, err
@@ -43,5 +44,5 @@ func (t *Table) SelectRange(ctx context.Context, conditions []contract.Compariso
 	if by != nil || limit > 0 {
 		rows = matview.SortRows(rows, t.Types, by, limit)
 	}
-	return rows, matview.ExpandedBytes(rows) <= rangeBytes, nil
+	return rows, true, nil
 }
