@@ -38,7 +38,7 @@ var owners = map[string][]string{
 	"go.opentelemetry.io/proto":         forTests,
 	"go.opentelemetry.io/otel":          {"metrics/export", "metrics/spancontext", "cmd/e2e-node", "tests"},
 	"google.golang.org/grpc":            {"metrics/export"},
-	"google.golang.org/genproto":        forTests,
+	"google.golang.org/genproto":        {"connectors/format/protobuf/table", "tests"},
 	"google.golang.org/protobuf":        {"metrics/export", "connectors/format/protobuf", "connectors/kinesis", "internal/hadooprpc"},
 	"github.com/prometheus":             {"metrics/report"},
 	"github.com/aws/aws-sdk-go-v2":      {"filesystem/s3", "connectors/kinesis", "connectors/iceberg/internal/metastore"},

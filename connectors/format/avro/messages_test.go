@@ -93,6 +93,11 @@ func CheckRegistry(t *testing.T, r Registry) {
 	if got, err := decode(t, Registered[order](r, ""), b); err != nil || got != want {
 		t.Errorf("%+v %v", got, err)
 	}
+	blobs := Registered[[]byte](r, "blobs-value", Schema(`"bytes"`))
+	blob := encode(t, blobs, []byte("abc"))
+	if got, err := decode(t, blobs, blob); string(blob[headerSize:]) != "abc" || string(got) != "abc" {
+		t.Errorf("bytes are written as %q, and read as %q, %v", blob, got, err)
+	}
 	type tagged struct {
 		Number int64 `avro:"number,alias=id"`
 		Count  int32 `avro:"count,default=3"`

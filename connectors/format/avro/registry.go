@@ -62,7 +62,11 @@ func (m registered[T]) Decoder() (format.Decoder[T], error) {
 			return nil, fmt.Errorf("it is a %v schema, not an Avro schema; use the format '%s', which skips Confluent's header",
 				s.Type, strings.ToLower(s.Type.String()))
 		}
-		return decoderOf[T](&m.options, s.Texts()...)
+		decode, err := decoderOf[T](&m.options, s.Texts()...)
+		if schemaregistry.IsBareBytes(s.Text) {
+			return func(data []byte, v *T) ([]byte, error) { return decode(schemaregistry.WithLength(data), v) }, err
+		}
+		return decode, err
 	})
 	return func(data []byte, v *T) (bool, error) {
 		if len(data) < headerSize || data[0] != 0 {
@@ -90,7 +94,7 @@ func (m registered[T]) Encoder() (format.Encoder[T], error) {
 	if err != nil {
 		return nil, err
 	}
-	id := -1
+	id, bare := -1, schemaregistry.IsBareBytes(schema.String())
 	return func(buf []byte, v *T) ([]byte, error) {
 		if id < 0 {
 			n, err := client.Register(m.subject, schemaregistry.Avro, schema.String())
@@ -103,6 +107,9 @@ func (m registered[T]) Encoder() (format.Encoder[T], error) {
 		out, err := encode(out, v)
 		if err != nil {
 			return buf, err
+		}
+		if bare {
+			out = schemaregistry.WithoutLength(out, len(buf)+headerSize)
 		}
 		return out, nil
 	}, nil

@@ -35,6 +35,7 @@ func TestUnknownOptions(t *testing.T) {
 		"upsert-enable=true": "did you mean 'upsert-enabled'", "wirte.upsert.enabled=true": "did you mean 'write.upsert.enabled'",
 		"upsert=true": "did you mean 'upsert-enabled'", "overwrite-enabled=true": "is not supported", "limit=5": "write LIMIT",
 		"s3.sse.type=kms": "is not supported", "gcs.oauth2.token=x": "is not supported",
+		"iceberg.engine.hive.lock-enabled=false": "on each table",
 	} {
 		key, value, _ := strings.Cut(option, "=")
 		var ignored []string

@@ -31,6 +31,8 @@ var unsupported = []struct {
 		"gcs.service.host", "adls.auth.*", "adls.sas-token.*", "adls.connection-string.*", "adls.token"},
 		"", "configure access to the storage on the nodes"},
 	{[]string{"lock-impl"}, "", "Weir does not take this lock, so other writers would not be excluded"},
+	{[]string{"iceberg.engine.hive.lock-enabled", "hadoop.iceberg.engine.hive.lock-enabled"}, "true",
+		"set the property 'engine.hive.lock-enabled' on each table, which all writers obey"},
 	{[]string{"glue.lakeformation-enabled"}, "false", "configure access to the storage on the nodes"},
 }
 

@@ -66,7 +66,11 @@ func registryDecoder(writer, reader *schemaformat.Schema, columns formats.Schema
 	}
 	wanted, row := schemaformat.Wanted(columns), new(avro.Row)
 	decode, err := avro.RowDecoder(written, avro.Schema(own), avro.Columns(wanted))
+	bare := schemaregistry.IsBareBytes(writer.Text)
 	return func(data []byte, to *formats.Rows) error {
+		if bare {
+			data = schemaregistry.WithLength(data)
+		}
 		if _, err := decode(data, row); err != nil {
 			return err
 		}
@@ -104,7 +108,16 @@ func registryEncoder(s *schemaformat.Schema, columns formats.Schema) (formats.En
 		return nil, fmt.Errorf("the columns do not fit it: %w", err)
 	}
 	encode, err := avro.Messages[avro.Row](avro.Schema(text), avro.Columns(columns.Fields)).Encoder()
-	return formats.AvroEncoder(columns.Fields, encode), err
+	if !schemaregistry.IsBareBytes(s.Text) {
+		return formats.AvroEncoder(columns.Fields, encode), err
+	}
+	return formats.AvroEncoder(columns.Fields, func(buf []byte, row *avro.Row) ([]byte, error) {
+		out, err := encode(buf, row)
+		if err != nil {
+			return buf, err
+		}
+		return schemaregistry.WithoutLength(out, len(buf)), nil
+	}), err
 }
 
 // hasFineTime reports whether t has a TIME that is not stored in milliseconds, as rows are written.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/internal/schemaformat"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
@@ -109,6 +110,34 @@ func TestSubjectNeedsOneTopic(t *testing.T) {
 		_, err = table.value.Encoder(formats.Schema{Fields: table.fields})
 		if (err == nil) != writes || err != nil && !strings.Contains(err.Error(), "'avro-confluent.subject'") {
 			t.Errorf("%s: %v", options, err)
+		}
+	}
+}
+
+// Confluent's serializers write a value of the schema "bytes" without its length, but not a string or a union.
+func TestBareBytes(t *testing.T) {
+	for _, c := range []struct {
+		schema         string
+		kind           types.Kind
+		value, message string
+	}{
+		{`"bytes"`, types.Varbinary, "hello", "hello"}, {`"bytes"`, types.Varbinary, "", ""},
+		{`{"type": "bytes"}`, types.Varbinary, strings.Repeat("x", 200), strings.Repeat("x", 200)},
+		{`"string"`, types.Varchar, "abc", "\x06abc"}, {`["null", "bytes"]`, types.Varbinary, "abc", "\x02\x06abc"},
+	} {
+		schema, columns := &schemaformat.Schema{Text: c.schema}, formats.Schema{Fields: []types.Field{{Name: "v", Type: types.Of(c.kind)}}}
+		decode, err := registryDecoder(schema, nil, columns)
+		rows := formats.NewRows(connector.TypesOf(columns.Fields))
+		if err == nil {
+			err = decode([]byte(c.message), rows)
+		}
+		encode, refused := registryEncoder(schema, columns)
+		if err != nil || refused != nil {
+			t.Fatal(c.schema, err, refused)
+		}
+		b := rows.Take()
+		if got, err := encode([]byte("head"), &b, 0); b.Columns[0].Texts[0] != c.value || string(got) != "head"+c.message {
+			t.Errorf("%s: %q is read as %q, and written as %q, %v", c.schema, c.message, b.Columns[0].Texts[0], got, err)
 		}
 	}
 }

@@ -33,23 +33,6 @@ func init() {
 	})
 }
 
-// implicitImports declare the types that Confluent's serializers use without registering them.
-var implicitImports = map[string]string{
-	"confluent/meta.proto": `package confluent; import "google/protobuf/descriptor.proto";
-		message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
-		extend google.protobuf.FileOptions { Meta file_meta = 1088; }
-		extend google.protobuf.MessageOptions { Meta message_meta = 1088; }
-		extend google.protobuf.FieldOptions { Meta field_meta = 1088; }
-		extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
-		extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }`,
-	"confluent/type/decimal.proto": `package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`,
-	"google/type/date.proto":       `package google.type; message Date { int32 year = 1; int32 month = 2; int32 day = 3; }`,
-	"google/type/latlng.proto":     `package google.type; message LatLng { double latitude = 1; double longitude = 2; }`,
-	"google/type/money.proto":      `package google.type; message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }`,
-	"google/type/timeofday.proto": `package google.type;
-		message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }`,
-}
-
 // compile returns the top-level messages of a schema. It opens no file.
 func compile(s *schemaformat.Schema) (protoreflect.MessageDescriptors, error) {
 	const own = "(schema)"
@@ -63,7 +46,9 @@ func compile(s *schemaformat.Schema) (protoreflect.MessageDescriptors, error) {
 	sources[own] = s.Text
 	resolver := protocompile.ResolverFunc(func(name string) (found protocompile.SearchResult, err error) {
 		text, ok := sources[name]
-		if !ok {
+		if known := googleType(name); !ok && known != nil {
+			return protocompile.SearchResult{Proto: known}, nil
+		} else if !ok {
 			return found, fmt.Errorf("the import %s is not among the schema's references in the registry", name)
 		}
 		// Confluent's Python and .NET clients register a descriptor in Base64, which some registries return as it is.
