@@ -51,6 +51,9 @@ bench-remote-state-flink: build bin/s3server bin/flink-plugins ## the same besid
 bench-tables: build bin/pgclients databases ## materialized tables: lookups with pgbench beside PostgreSQL, visibility and cost: BENCHARGS="--rows 100000"
 	bin/pgclients/bin/python bench/tables/run.py $(BENCHARGS)
 
+bench-serving: build bin/pgclients databases ## materialized tables over PostgreSQL: indexes, scans, stacked changes and idle tables: BENCHARGS="--rows 1000000"
+	bin/pgclients/bin/python bench/tables/serving.py $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)

@@ -67,20 +67,38 @@ def lookups(c: psycopg.Connection, args: argparse.Namespace) -> dict[str, float]
     return rates
 
 
-def on_postgres(args: argparse.Namespace) -> dict[str, float]:
+@contextlib.contextmanager
+def postgres_server(args: argparse.Namespace, *options: str) -> Iterator[psycopg.Connection]:
     programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
     user, port = "nobody" if os.geteuid() == 0 else None, free_port()  # PostgreSQL refuses root
     with tempfile.TemporaryDirectory() as data:
         if user:
             shutil.chown(data, user)
         subprocess.check_output([programs / "initdb", "-D", data, "-U", "postgres", "--auth=trust", "--no-sync"], user=user, cwd="/")
-        command = [str(programs / "postgres"), "-D", data, "-k", data, "-h", "127.0.0.1", "-p", str(port), "-F", "-B", "2GB"]
+        command = [str(programs / "postgres"), "-D", data, "-k", data, "-h", "127.0.0.1", "-p", str(port), "-F", "-B", "2GB", *options]
         with server(command, port, args.data / "postgres.log", user) as (c, _):
-            c.execute(f"CREATE UNLOGGED TABLE totals AS SELECT k::int8, 1::int8 n, now() seen FROM generate_series(1, {args.rows}) k")
-            c.execute("ALTER TABLE totals ADD PRIMARY KEY (k)")
-            c.execute("VACUUM ANALYZE totals")
-            c.execute("CREATE EXTENSION pg_prewarm; SELECT pg_prewarm('totals'), pg_prewarm('totals_pkey')")
-            return lookups(c, args)
+            yield c
+
+
+@contextlib.contextmanager
+def weir_server(args: argparse.Namespace, slots: int) -> Iterator[tuple[psycopg.Connection, int]]:
+    with tempfile.TemporaryDirectory(dir=args.data.resolve()) as data:
+        port = free_port()
+        command = [str(Path(args.weir).resolve()), "start", "--data-dir", data, "--slots", str(slots), "-D", f"weir.postgres.port={port}"]
+        command += [f"-D{name}.port=0" for name in ("rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data")]
+        command += ["-D", "taskmanager.memory.managed.size=4gb"]  # the state fits, as the rows do in PostgreSQL's buffers
+        with server(command, port, args.data / "weir.log") as (c, pid):
+            c.execute("SET 'parallelism.default' = '1'")
+            yield c, pid
+
+
+def on_postgres(args: argparse.Namespace) -> dict[str, float]:
+    with postgres_server(args) as c:
+        c.execute(f"CREATE UNLOGGED TABLE totals AS SELECT k::int8, 1::int8 n, now() seen FROM generate_series(1, {args.rows}) k")
+        c.execute("ALTER TABLE totals ADD PRIMARY KEY (k)")
+        c.execute("VACUUM ANALYZE totals")
+        c.execute("CREATE EXTENSION pg_prewarm; SELECT pg_prewarm('totals'), pg_prewarm('totals_pkey')")
+        return lookups(c, args)
 
 
 def generate(c: psycopg.Connection, name: str, rate: int, **field: object) -> None:
@@ -116,30 +134,25 @@ def visibility(c: psycopg.Connection, seconds: float) -> float:
 
 
 def on_weir(args: argparse.Namespace, report: harness.Report) -> dict[str, float]:
-    with tempfile.TemporaryDirectory(dir=args.data.resolve()) as data:
-        port = free_port()
-        command = [str(Path(args.weir).resolve()), "start", "--data-dir", data, "--slots", "2", "-D", f"weir.postgres.port={port}"]
-        command += [f"-D{name}.port=0" for name in ("rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data")]
-        command += ["-D", "taskmanager.memory.managed.size=4gb"]  # the state fits, as the rows do in PostgreSQL's buffers
-        with server(command, port, args.data / "weir.log") as (c, pid):
-            c.execute(f"SET 'state.backend.type' = '{args.backend}'; SET 'parallelism.default' = '1'")
-            c.execute("SET 'execution.runtime-mode' = 'streaming'")
-            c.execute("SET 'execution.checkpointing.interval' = '1 s'; SET 'execution.checkpointing.incremental' = 'true'")
-            c.execute("CREATE TABLE nowhere (k BIGINT, n BIGINT, seen TIMESTAMP_LTZ(3)) WITH ('connector' = 'blackhole')")
-            generate(c, "history", 10**9, kind="sequence", start=1, end=args.rows)
-            generate(c, "updates", UPDATES, min=1, max=args.rows)
-            generate(c, "heartbeat", 1000, min=0, max=0)
-            for keys in args.rows // 100, args.rows // 10:
-                report.add(f"CPU time against blackhole, {keys:,} groups", "ratio", cost(c, pid, keys), "times", most=1.3)
-            c.execute(f"""CREATE MATERIALIZED TABLE totals {FRESHNESS} AS SELECT k, COUNT(*) AS n, MAX(t) AS seen
-                FROM (SELECT * FROM history UNION ALL SELECT * FROM updates UNION ALL SELECT * FROM heartbeat) GROUP BY k""")
-            last = range(args.rows, args.rows - 100, -1)
-            until("the table is loaded", lambda: all(c.execute("SELECT n FROM totals WHERE k = %s", [k]).fetchall() for k in last))
-            time.sleep(args.seconds)  # for the checkpoints and compactions that follow the load
-            rates = lookups(c, args)
-            report.add("from an event to its visibility, 99th percentile", "Weir", visibility(c, 2 * args.seconds), "seconds", most=1.5)
-            c.execute("DROP MATERIALIZED TABLE totals")
-            return rates
+    with weir_server(args, 2) as (c, pid):
+        c.execute(f"SET 'state.backend.type' = '{args.backend}'")
+        c.execute("SET 'execution.runtime-mode' = 'streaming'")
+        c.execute("SET 'execution.checkpointing.interval' = '1 s'; SET 'execution.checkpointing.incremental' = 'true'")
+        c.execute("CREATE TABLE nowhere (k BIGINT, n BIGINT, seen TIMESTAMP_LTZ(3)) WITH ('connector' = 'blackhole')")
+        generate(c, "history", 10**9, kind="sequence", start=1, end=args.rows)
+        generate(c, "updates", UPDATES, min=1, max=args.rows)
+        generate(c, "heartbeat", 1000, min=0, max=0)
+        for keys in args.rows // 100, args.rows // 10:
+            report.add(f"CPU time against blackhole, {keys:,} groups", "ratio", cost(c, pid, keys), "times", most=1.3)
+        c.execute(f"""CREATE MATERIALIZED TABLE totals {FRESHNESS} AS SELECT k, COUNT(*) AS n, MAX(t) AS seen
+            FROM (SELECT * FROM history UNION ALL SELECT * FROM updates UNION ALL SELECT * FROM heartbeat) GROUP BY k""")
+        last = range(args.rows, args.rows - 100, -1)
+        until("the table is loaded", lambda: all(c.execute("SELECT n FROM totals WHERE k = %s", [k]).fetchall() for k in last))
+        time.sleep(args.seconds)  # for the checkpoints and compactions that follow the load
+        rates = lookups(c, args)
+        report.add("from an event to its visibility, 99th percentile", "Weir", visibility(c, 2 * args.seconds), "seconds", most=1.5)
+        c.execute("DROP MATERIALIZED TABLE totals")
+        return rates
 
 
 def main() -> None:
