@@ -55,6 +55,10 @@ func (j *job) start() {
 		return
 	}
 	j.spec, j.graph = record.spec, record.spec.Graph
+	if record.status.State.Terminal() { // the previous master died before it could tell the JobManager
+		j.endUnstarted(record.status.State, record.status.Reason)
+		return
+	}
 	var err error
 	if j.dir = j.spec.Dir; j.dir == "" {
 		if j.dir, err = checkpoint.JobDir(j.graph.Name); err != nil {
