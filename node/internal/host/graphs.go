@@ -133,17 +133,16 @@ func (h *Host) RunRestoreCheck(spec *actors.JobSpec, check *actors.RestoreCheck)
 		report, err := check.Compare(spec.Graph)
 		return &report, err
 	}
-	m, release := h.use(spec.ID)
-	defer release()
-	ctx, cancel := context.WithTimeout(h.Ctx, wiringTime)
-	defer cancel()
 	call := restoreCheckCall{spec.Code, check}
 	var answer stateComparison
 	report := &answer.Report
-	if err := h.ask(ctx, m, spec.ID, spec.Code.Program, callCompareState, call, &answer); err != nil {
+	if err := h.call(h.Ctx, spec.ID, spec.Code.Program, callCompareState, call, &answer); err != nil {
 		// Programs of earlier releases know only callCheckRestore, or neither call.
 		report = nil
-		if err := h.ask(ctx, m, spec.ID, spec.Code.Program, callCheckRestore, call, &answer.Refusal); err != nil {
+		if !errors.Is(err, context.DeadlineExceeded) {
+			err = h.call(h.Ctx, spec.ID, spec.Code.Program, callCheckRestore, call, &answer.Refusal)
+		}
+		if err != nil {
 			h.Log.Info("state types will only be compared when the job restores", "job", spec.ID, "reason", err)
 		}
 	}

@@ -58,13 +58,18 @@ func (m *masterProgram) end() {
 	}
 }
 
-// call calls the program of a job once, and waits at most wiringTime.
+// call calls the program of a job once, and waits at most wiringTime for the answer. Fetching and starting it do not count:
+// a large program in a slow store is not to blame.
 func (h *Host) call(ctx context.Context, job flow.JobID, digest, op string, in, out any) error {
 	m, release := h.use(job)
 	defer release()
+	proc, err := h.masterProcessOf(ctx, m, job, digest)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, wiringTime)
 	defer cancel()
-	return h.ask(ctx, m, job, digest, op, in, out)
+	return proc.Call(ctx, op, in, out)
 }
 
 // ask calls the program, which is started if it does not run.
@@ -115,9 +120,7 @@ func (h *Host) JobBackend(id flow.JobID, digest string, b settings.Backend) (set
 	}
 	m, release := h.use(id)
 	defer release()
-	ctx, cancel := context.WithTimeout(h.Ctx, wiringTime)
-	defer cancel()
-	proc, err := h.masterProcessOf(ctx, m, id, digest)
+	proc, err := h.masterProcessOf(h.Ctx, m, id, digest)
 	if err != nil {
 		return "", fmt.Errorf("in the program: %w", err)
 	}
