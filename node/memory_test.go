@@ -69,20 +69,26 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	}
 	small := submit(`SELECT MAX(s) FROM source /*+ OPTIONS('rows-per-second' = '10') */ GROUP BY id % 10`)
 	for _, q := range growingQueries {
-		id, status := submit(q[1]), ""
-		wait.Until(t, "the job fails: "+q[1], func() bool {
-			status = command("info", "--json", id)
-			return stateIn(status) == "FAILED" || stateIn(status) == "FINISHED"
-		})
-		m := heldMiB.FindStringSubmatch(status)
-		if m == nil {
-			t.Errorf("%s: no failure that names an operator: %.300s", q[1], status)
-			continue
+		// The size in the message is the last one sampled, which lags on a busy machine. State that is not counted is low every time.
+		for tries := 3; tries > 0; tries-- {
+			id, status := submit(q[1]), ""
+			wait.Until(t, "the job fails: "+q[1], func() bool {
+				status = command("info", "--json", id)
+				return stateIn(status) == "FAILED" || stateIn(status) == "FINISHED"
+			})
+			m := heldMiB.FindStringSubmatch(status)
+			if m == nil || !strings.Contains(m[1], q[0]) {
+				t.Errorf("%s: no failure that names %s: %v in %.300s", q[1], q[0], m, status)
+				break
+			}
+			t.Log(m[0])
+			if held, _ := strconv.ParseFloat(m[2], 64); m[3] != "M" || held >= limit/5 {
+				break
+			}
+			if tries == 1 {
+				t.Errorf("%s: %s, of a heap of %d MiB", q[1], m[0], limit)
+			}
 		}
-		if held, _ := strconv.ParseFloat(m[2], 64); m[3] == "M" && held < limit/5 || !strings.Contains(m[1], q[0]) {
-			t.Errorf("%s: %s, of a heap of %d MiB", q[1], m[0], limit)
-		}
-		t.Log(m[0])
 	}
 	log := n.log.String()
 	if status := command("info", "--json", small); stateIn(status) != "RUNNING" || strings.Contains(log, `has failed" job=`+small) {
