@@ -154,16 +154,21 @@ func (r *Report) end(cause error, took time.Duration, selfEnded int) {
 	r.Took, r.SelfEnded = took, selfEnded
 }
 
+// sourceRecords counts what the job's source has emitted since the last restart.
+func sourceRecords(j web.Job) (n int64) {
+	if len(j.Vertices) > 0 {
+		for _, s := range j.Vertices[0].Subtasks {
+			n += s.RecordsOut
+		}
+	}
+	return n
+}
+
 // standing is the job in a line.
 func (r *Report) standing() string {
 	defer r.lock()()
 	j := r.last
-	var made int64
-	if len(j.Vertices) > 0 {
-		for _, s := range j.Vertices[0].Subtasks {
-			made += s.RecordsOut
-		}
-	}
+	made := sourceRecords(j)
 	reason, _, _ := strings.Cut(j.Reason, "\n")
 	text := fmt.Sprintf("%s %s, attempt %d, parallelism %d, %d restarts, %d records since the last", j.ID, j.State, j.Attempt, j.Parallelism, j.Restarts, made)
 	if reason != "" {

@@ -310,7 +310,8 @@ type ending struct {
 
 // follow waits for the end of the round's job.
 func (r *Run) follow(ctx context.Context, round int) ending {
-	seen, calmSince := time.Now(), time.Time{}
+	seen, progressed := time.Now(), time.Time{}
+	most := int64(-1) // records in one attempt since the last fault; a job that keeps restarting soon stops raising it
 	for try := uint64(0); ctx.Err() == nil; try++ {
 		id, swapping := r.job.state()
 		var j web.Job
@@ -350,11 +351,11 @@ func (r *Run) follow(ctx context.Context, round int) ending {
 			r.problem("round %d: nobody has known job %s for %v: %v", round, id, lostLimit, err)
 			return ending{}
 		}
-		if r.calm() && calmSince.IsZero() {
-			calmSince = now
+		if n := sourceRecords(j); r.calm() && n > most {
+			most, progressed = n, now
 		}
-		if limit := r.options.calmLimit(); !calmSince.IsZero() && now.Sub(calmSince) > limit {
-			r.problem("round %d: job %s has not ended %v after the last fault: it is %s %s: %v", round, id, limit, j.State, j.Reason, err)
+		if limit := r.options.calmLimit(); !progressed.IsZero() && now.Sub(progressed) > limit {
+			r.problem("round %d: job %s has made no progress in %v without faults: it is %s %s: %v", round, id, limit, j.State, j.Reason, err)
 			return ending{}
 		}
 		pause(ctx, watchPoll)

@@ -73,7 +73,7 @@ func (o *Options) maxClaimed() int { return max(1, o.Nodes-2) }
 // maxParallelism is what fits when one node is away.
 func (o *Options) maxParallelism() int { return min(6, (o.Nodes-1)*o.Slots) }
 
-// calmLimit is how long a job may take when nothing fails any more.
+// calmLimit is how long a job may make no progress after the last fault. The time that it needs in all depends on the machine.
 func (o *Options) calmLimit() time.Duration { return 2*o.Round + 90*time.Second }
 
 // startLimit is how long a cluster may take to be ready at the beginning, when nothing fails yet.
