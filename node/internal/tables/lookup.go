@@ -31,7 +31,7 @@ type openTable struct {
 	decoded int // size, with the groups that have been dropped
 }
 
-// statePart is what a subtask, or a key group, has of a state.
+// statePart identifies one partition of a named state: that of a subtask or of a key group.
 type statePart struct {
 	state  string
 	number int
