@@ -252,8 +252,7 @@ func (c *cluster) ended(s actors.Status) error {
 		return fmt.Errorf("the job is %v: %s", s.State, s.Reason)
 	}
 	err := c.operator.resume()
-	// A job that was ended while it finished has only the checkpoint of its final commits, from which no other job can resume.
-	if errors.Is(err, errRefused) && (c.damage.explains(err.Error()) || errors.Is(err, checkpoint.ErrNoState)) {
+	if errors.Is(err, errRefused) && c.damage.explains(err.Error()) {
 		return reported("refused")
 	}
 	return err
