@@ -21,6 +21,8 @@ type operator struct {
 	// recorded is the newest checkpoint that the newest job has recorded, and stoppedWith its last savepoint.
 	recorded    flow.CheckpointID
 	stoppedWith string
+	// endRecorded reports that the newest job has recorded its own end. Otherwise a restored backup has cut it off.
+	endRecorded bool
 	// ended are the directories of the earlier jobs, unless they were removed.
 	ended []string
 }
@@ -80,6 +82,7 @@ func (o *operator) saved(s actors.Status, savepoints []checkpoint.Stats) {
 		return
 	}
 	insist(func() error { return checkpoint.MarkEnded(c.store, spec.Dir, spec.Submitted, s.State.String()) })
+	o.endRecorded = o.endRecorded || spec.Dir == o.dir
 	if i := slices.IndexFunc(savepoints, func(sp checkpoint.Stats) bool { return sp.Kind == flow.Stop }); i >= 0 && spec.Dir == o.dir {
 		o.stoppedWith = savepoints[i].Savepoint
 	}
@@ -157,6 +160,7 @@ func (o *operator) resume() error {
 		c.damage.noteFallback(found.Fallback())
 	}
 	o.jobs++
+	o.endRecorded = false
 	o.ended, o.dir, o.recorded, o.stoppedWith = append(o.ended, o.dir), fmt.Sprint("job-", o.jobs), 0, ""
 	spec.Dir, spec.Run, spec.Submitted = o.dir, fmt.Sprint("run-", o.jobs), c.world.Now()
 	c.world.trace.note("resume", "as %s from %q", o.dir, o.origin)

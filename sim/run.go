@@ -252,7 +252,9 @@ func (c *cluster) ended(s actors.Status) error {
 		return fmt.Errorf("the job is %v: %s", s.State, s.Reason)
 	}
 	err := c.operator.resume()
-	if errors.Is(err, errRefused) && c.damage.explains(err.Error()) {
+	// A backup that is restored during a job's final commits leaves a checkpoint without state. After a stop that would be a bug.
+	cutOff := errors.Is(err, checkpoint.ErrNoState) && !c.operator.endRecorded
+	if errors.Is(err, errRefused) && (cutOff || c.damage.explains(err.Error())) {
 		return reported("refused")
 	}
 	return err
