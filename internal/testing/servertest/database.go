@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"syscall"
 	"testing"
@@ -65,7 +66,9 @@ func (d *Database) start(initialize, server []string, driver, dsn string) {
 	initialize, d.Args = append(d.as[:len(d.as):len(d.as)], initialize...), append(d.as, server...)
 	cmd := exec.CommandContext(d.T.Context(), initialize[0], initialize[1:]...)
 	cmd.Dir, cmd.Env = d.Dir, append(os.Environ(), "TMPDIR="+d.Dir)
+	runtime.LockOSThread() // --pdeathsig kills the command when this thread ends, which a launcher that took it over would cause
 	out, err := cmd.CombinedOutput()
+	runtime.UnlockOSThread()
 	if err == nil {
 		d.DB, err = sql.Open(driver, dsn)
 	}
