@@ -60,8 +60,8 @@
 //	    After the parallelism was reduced, each of several states is copied into its own part.
 //	I5  A temporary part is needed as long as a restorable checkpoint has it as open or as a committable. Let the
 //	    restored state be (subtask s, attempt a, number n). Parts (s, a, <n) are either committables, which only a
-//	    commit removes, or open. An open part is copied, and discarded by the commit of the second checkpoint after
-//	    that, when no state refers to it any more; if the job fails earlier, the next attempt carries the discard in
+//	    commit removes, or open. An open part is copied, and discarded by a commit once an earlier completed
+//	    checkpoint no longer refers to it either; if the job fails earlier, the next attempt carries the discard in
 //	    its state. Parts (s, a, ≥n), and all parts of s from attempts between a and the current one, were created
 //	    after the checkpoint. No restorable state knows them, so they are removed as soon as the state is read. The
 //	    same applies to subtasks that the checkpoint does not have, and to all earlier attempts if no checkpoint was

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 )
@@ -25,7 +26,7 @@ func (w *writer[T]) restore(states [][]byte) error {
 	}
 	for _, s := range decoded {
 		for _, p := range s.old {
-			w.old = append(w.old, oldPart{part: p})
+			w.old = append(w.old, oldPart{part: p, superseded: true})
 		}
 		for _, p := range s.open {
 			alike := p.part.ext == w.next.ext && s.header == string(w.encoder.header) && p.name == w.options.nameOf(p.folder)
@@ -84,6 +85,20 @@ func (w *writer[T]) takeOver(s partState, alike bool) error {
 		return w.roll(p)
 	}
 	return w.giveEncoder(p)
+}
+
+// Committed implements connectors.CommitHearer. A committed part of this attempt shows that one of its checkpoints has completed.
+// Counting calls of Prepare would not, because their checkpoints may have been aborted.
+func (w *writer[T]) Committed(committables [][]byte) {
+	own := func(b []byte) bool {
+		k, err := decodeCommittable(b)
+		return err == nil && k.part.owner == w.next.owner && k.part.attempt == w.next.attempt // the committer reports a bad one
+	}
+	if len(w.old) > 0 && slices.ContainsFunc(committables, own) {
+		for i := range w.old {
+			w.old[i].superseded = true
+		}
+	}
 }
 
 // clean removes the parts that dead attempts of this run and step left behind, as far as it is certain that no checkpoint

@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -88,6 +89,8 @@ func names(t testing.TB, dir string) (visible, temporary []string) {
 }
 
 // With -v, every combination of crashes; it takes some seconds.
+var allCrashes = flag.Bool("sinks.all", false, "TestSinksExactlyOnce combines each first crash with every second one")
+
 func TestSinksExactlyOnce(t *testing.T) {
 	records := make([]order2, 8)
 	for i := range records {
@@ -124,7 +127,7 @@ func TestSinksExactlyOnce(t *testing.T) {
 			}
 			var dir string
 			connectortest.VerifySink(t, connectortest.SinkCase[order2]{
-				Records: records, All: testing.Verbose() && !testing.Short(),
+				Records: records, All: *allCrashes,
 				New: func(t testing.TB) (connectors.Sink[order2], func() []order2) {
 					dir = t.TempDir()
 					sink, source := c.make(dir, c.options...)
@@ -302,6 +305,38 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// After a restore two checkpoints are aborted. The third completes and is then damaged, so the job restores the same one again.
+func TestFallbackAfterAbortedCheckpoints(t *testing.T) {
+	dir := t.TempDir()
+	sink := JSONSink[int](dir)
+	restored := crashed(t, sink)
+	checkpoint := func(w connectors.Writer[int], attempt flow.Attempt, aborted int) {
+		var all [][]byte
+		for range aborted + 1 {
+			committables, _ := prepare(t, w, false)
+			all = append(all, committables...)
+		}
+		must(t, commit(sink, writerContext(attempt), all))
+		w.(connectors.CommitHearer).Committed(all)
+	}
+	w := newWriter(t, sink, writerContext(2), restored...)
+	checkpoint(w, 2, 2)
+	must(t, w.Close())
+
+	w = newWriter(t, JSONSink[int](dir, RollOnCheckpoint()), writerContext(3), restored...)
+	write(t, w, 2)
+	for _, want := range []int{1, 0} { // the restored part outlasts one completed checkpoint
+		checkpoint(w, 3, 0)
+		if _, temporary := names(t, dir); len(temporary) != want {
+			t.Errorf("temporary parts %q, want %d", temporary, want)
+		}
+	}
+	r, err := connectortest.ReadAll(JSON[int](dir))
+	if err != nil || fmt.Sprint(r.Values()) != "[1 2]" {
+		t.Errorf("%v, %v, want 1 and 2", r.Values(), err)
 	}
 }
 

@@ -65,7 +65,7 @@ type openPart[T any] struct {
 // oldPart is a part of an earlier attempt whose bytes were taken over.
 type oldPart struct {
 	part
-	prepares int // since the restore
+	superseded bool // a completed checkpoint does not need it
 }
 
 func (w *writer[T]) Write(v *T, t flow.Time) (err error) {
@@ -178,18 +178,14 @@ func (w *writer[T]) Prepare(id flow.CheckpointID, last bool) ([][]byte, error) {
 		out = append(out, c.encode())
 	}
 	w.rolled = nil
-	// An old part is discarded by the second checkpoint that does without it: should that one be lost, the first still
-	// stands. After the last one none is needed.
+	// If this checkpoint is damaged, the job goes back to the previous completed one, which must not need a part that this one discards.
 	w.old = slices.DeleteFunc(w.old, func(o oldPart) bool {
-		if o.prepares == 0 && !last {
+		if !o.superseded && !last {
 			return false
 		}
 		out = append(out, committable{action: discard, part: o.part}.encode())
 		return true
 	})
-	for i := range w.old {
-		w.old[i].prepares++
-	}
 	return out, nil
 }
 
