@@ -3,6 +3,7 @@ package database
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -82,31 +83,45 @@ func (m *message) tuple(places []int, slab *rowSlab) []*string {
 	if m.text == "" {
 		m.text = string(m.b)
 	}
+	var onStack [32]tupleValue
+	values := m.tupleValues(onStack[:0])
 	row, texts := slab.row(len(places))
-	for i := range row {
-		row[i] = omitted
-	}
-	var onStack [32]string
-	values, kinds := onStack[:0], make([]byte, 0, len(onStack))
-	for n := m.number(2); n > 0 && !m.short; n-- {
-		kind, value := byte(m.number(1)), ""
-		if kind == 't' {
-			size := len(m.take(m.number(4)))
-			end := len(m.text) - len(m.b)
-			value = m.text[end-size : end]
-		}
-		values, kinds = append(values, value), append(kinds, kind)
-	}
 	for i, at := range places {
 		switch {
-		case at < 0 || at >= len(kinds) || kinds[at] == 'u':
-		case kinds[at] == 't':
-			texts[i], row[i] = values[at], &texts[i]
-		default:
-			row[i] = nil
+		case at < 0 || at >= len(values) || values[at].kind == 'u':
+			row[i] = omitted
+		case values[at].kind == 't':
+			texts[i], row[i] = m.text[values[at].start:values[at].end], &texts[i]
 		}
 	}
 	return row
+}
+
+// tupleValue locates a value in message.text. Its kind is 't' for text, 'n' for NULL and 'u' for an unchanged one.
+type tupleValue struct {
+	kind       byte
+	start, end uint32
+}
+
+// tupleValues reads a row, and appends its values.
+func (m *message) tupleValues(values []tupleValue) []tupleValue {
+	const header = 5 // the kind and the length of a text
+	n := m.number(2)
+	rest := m.b // writing to m for each value would cost a write barrier
+	for ; n > 0 && len(rest) > 0; n-- {
+		if rest[0] != 't' {
+			values, rest = append(values, tupleValue{kind: rest[0]}), rest[1:]
+			continue
+		}
+		if len(rest) < header || uint64(binary.BigEndian.Uint32(rest[1:])) > uint64(len(rest)-header) {
+			rest = nil
+			break
+		}
+		start, size := uint32(len(m.text)-len(rest)+header), binary.BigEndian.Uint32(rest[1:])
+		values, rest = append(values, tupleValue{'t', start, start + size}), rest[header+size:]
+	}
+	m.b, m.short = rest, m.short || n > 0
+	return values
 }
 
 // decode handles one message of the replication stream.
