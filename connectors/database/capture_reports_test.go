@@ -73,6 +73,26 @@ var reportedCases = map[string]func(c *changeCase){
 			c.t.Errorf("the table was read again: %s", m.log.text)
 		}
 	},
+	// Logical decoding has no message for ALTER TYPE, although the stored values then print differently.
+	"altered_types": func(c *changeCase) {
+		c.exec(`CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TYPE size AS ENUM ('s'); CREATE DOMAIN sizes AS size[];
+			CREATE TYPE pair AS (a INT, b sizes); ALTER TABLE t ADD m mood DEFAULT 'sad', ADD p pair DEFAULT '(1,{s})'`)
+		m := c.mirror().started()
+		c.exec("ALTER TYPE mood ADD VALUE 'fine' BEFORE 'ok'; ALTER TYPE pair RENAME ATTRIBUTE a TO x; ALTER TABLE t ADD z INT")
+		c.exec("INSERT INTO t (id, m) VALUES (2, 'fine')")
+		if m.converges(); m.counts[database.EventReload] != 0 {
+			c.t.Errorf("the table was read again: %s", m.log.text)
+		}
+		c.exec("ALTER TYPE mood RENAME VALUE 'fine' TO 'good'")
+		m.converges()
+		for _, change := range []string{"size RENAME VALUE 's' TO 'small'", "pair ADD ATTRIBUTE c INT", "pair DROP ATTRIBUTE x"} {
+			m.checkpoint()
+			m.stop()
+			c.exec("ALTER TYPE " + change)
+			m.restore()
+			m.converges()
+		}
+	},
 	// Debezium fails on a table whose only unique index has an expression.
 	"index_on_an_expression": func(c *changeCase) {
 		c.exec("ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL; CREATE UNIQUE INDEX ON t (id, COALESCE(note, ''))")

@@ -304,6 +304,12 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		c.exec("ALTER TABLE t ALTER n TYPE INT USING n * 100")
 		r.expect("1 100/1")
 	},
+	"label_renamed": func(c *changeCase) {
+		c.exec("CREATE TYPE letter AS ENUM ('a'); ALTER TABLE t ALTER note TYPE letter USING 'a'")
+		r := c.follow()
+		c.exec("ALTER TYPE letter RENAME VALUE 'a' TO 'alpha'")
+		r.expect("1 1/5")
+	},
 	"partition_attached": func(c *changeCase) { // rows move out of the default partition, as pg_partman moves them
 		c.exec("DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT) PARTITION BY RANGE (id); " +
 			"CREATE TABLE rest PARTITION OF t DEFAULT; INSERT INTO t VALUES (1, 0, 'a'), (10, 0, 'b')")

@@ -18,7 +18,7 @@
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go and
 // mysqlsnapshot.go; Capture adds capture_recopy.go, capture_progress.go and pggather.go.
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
-// pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go and pgrelation.go.
+// pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
 // binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
 // binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture

@@ -24,6 +24,8 @@ type pgTableState struct {
 	// Attributes has an entry for each captured column. It is zero for one that this table lacks.
 	Attributes  map[string]pgAttribute `json:"attributes,omitempty"`
 	Partitioned bool                   `json:"partitioned,omitempty"`
+	// Types has the enums and composite types of the captured columns, by OID.
+	Types map[uint64]pgTypeVersion `json:"types,omitempty"`
 
 	// Only Capture has these: the result of pgSignatureQuery, and the number of columns including the dropped ones.
 	Signature string `json:"signature,omitempty"`
@@ -62,7 +64,8 @@ type pgTable struct {
 	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
 	emptied bool
 
-	order []int // see keyOrder
+	order    []int // see keyOrder
+	typeUses []pgTypeUse
 
 	// For Capture.
 	missing   map[string]*string // see pgMissingQuery
@@ -218,6 +221,7 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 			t.Attributes[*row[1]] = pgAttribute{Number: toNumber(row[2]), Version: toNumber(row[3])}
 		}
 	})
+	describe(pgTypesQuery, (*pgTable).addType)
 	describe(pgKeyQuery, func(t *pgTable, row []*string) { t.key = append(t.key, *row[1]) })
 	if f.selections[0].capture != nil {
 		describe(pgSignatureQuery, func(t *pgTable, row []*string) { t.Signature, t.Numbers = *row[1], toNumber(row[2]) })

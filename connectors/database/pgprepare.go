@@ -308,9 +308,10 @@ func (f *pgFollower) compare(old *capturedTable, t *pgTable, now uint64) {
 			f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 		}
 	}
+	altered := t.columnOfAlteredType(old)
 	for _, name := range t.of.columns {
 		was, known := old.Attributes[name]
-		if is := t.Attributes[name]; known && (is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
+		if is := t.Attributes[name]; known && (name == altered || is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
 			f.scheduleAgain(t.of, snapshot{Table: t.id(), NotBefore: now}, name)
 			break
 		}

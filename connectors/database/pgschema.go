@@ -264,10 +264,12 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 		}
 		return ids
 	}
-	rewritten, shrunk := t.rewrittenSince(old), t.whyShrunk(old)
+	rewritten, shrunk, altered := t.rewrittenSince(old), t.whyShrunk(old), t.columnOfAlteredType(old)
 	switch {
 	case !slices.Equal(keyIDs(t.schema), keyIDs(old.Definition)):
 		return "its key has changed"
+	case altered != "":
+		return "ALTER TYPE has changed the values of the column " + altered
 	case shrunk != "" && !t.of.capture.IgnoresTruncate:
 		return shrunk
 	case len(t.key) == 0 && slices.ContainsFunc(t.Partitions, func(oid uint64) bool { return !slices.Contains(old.Partitions, oid) }):
