@@ -152,7 +152,8 @@ func (t *indexedTable) write(b column.Batch) error {
 	return t.writeDeleted()
 }
 
-// upsert updates the index, and notes the position deletes of the rows that are replaced.
+// upsert updates the index, and notes the position deletes of the rows that are replaced. Of several changes of a key
+// in the batch, only the last is written.
 func (t *indexedTable) upsert(b *column.Batch) (err error) {
 	o, rows := t.operator, b.Selected()
 	o.buffer.fill(t.prefix, t.key, b, rows)
@@ -160,12 +161,18 @@ func (t *indexedTable) upsert(b *column.Batch) (err error) {
 	var next location // of the first new row of p
 	var gone []int
 	locations := o.lookUp(len(rows))
-	for i, at := range locations {
-		row := rows[i]
+	for i, at := range locations { // the rows of one key share their location
 		if f := t.files[at.File]; f != nil { // otherwise the row is gone, or in a file that the committer scans
 			t.deleted.add(f, at.Row)
 		}
 		t.ambiguous = t.ambiguous || *at == severalRows
+		*at = location{Row: int64(i)} // marks the key's last change for the loop below
+	}
+	for i, at := range locations {
+		if at.Row != int64(i) {
+			continue
+		}
+		row := rows[i]
 		if b.Op(int(row)).Retracts() {
 			all := t.touch(nil, nil)
 			all.newKeys, *at, gone = append(all.newKeys, row), location{}, append(gone, i)
@@ -181,7 +188,7 @@ func (t *indexedTable) upsert(b *column.Batch) (err error) {
 		}
 		*at, p.newRows = location{next.File, next.Row + int64(len(p.newRows))}, append(p.newRows, row)
 	}
-	for _, i := range slices.DeleteFunc(gone, func(i int) bool { return *locations[i] != location{} }) {
+	for _, i := range gone {
 		o.index.Delete(o.buffer.hashes[i], &o.buffer.keys[i])
 	}
 	return nil

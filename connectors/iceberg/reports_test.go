@@ -65,6 +65,23 @@ func TestReportRowMovesToOtherPartition(t *testing.T) {
 	c.has("[1 b]", "[2 a]")
 }
 
+func TestOnlyTheLastChangeOfAKeyInABatchIsWritten(t *testing.T) {
+	c := newReportCase(t, 2)
+	c.commit(1, 2, "old")
+	b := column.Builder{Types: c.source.Types()}
+	for _, change := range []string{"1a", "3a", "1", "2a", "4a", "3b", "1b", "2", "4"} { // an id alone is a delete
+		b.Row(map[bool]operators.Op{true: operators.Delete, false: operators.Insert}[len(change) == 1], int64(change[0]-'0'), change[1:])
+	}
+	c.send(replica.Rows, c.source, b.Take())
+	c.commitAll()
+	c.has("[1 b]", "[3 b]")
+	if rows, deletes := c.total("records"), c.total("position-deletes"); rows != "4" || deletes != "2" {
+		t.Errorf("the files have %s rows and %s deletes, want 4 and 2", rows, deletes)
+	}
+	c.commit(1, 4, "c")
+	c.has("[1 c]", "[2 c]", "[3 c]", "[4 c]")
+}
+
 // apache/iceberg 10431: two versions of a key both stay if the checkpoint between them is aborted.
 func TestReportAbortedCheckpoint(t *testing.T) {
 	c := newReportCase(t, 2)
