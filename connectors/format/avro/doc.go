@@ -21,7 +21,7 @@
 // The framing of container files is in this package, because readers must split a file and resume inside it.
 //
 // Read in this order: schema.go, tree.go, wire.go, values.go, logical.go, row.go, cell.go, cellread.go, cellwrite.go,
-// messages.go, registry.go, container.go, write.go, codec.go, evolution.go, native.go, state.go.
+// messages.go, registry.go, container.go, write.go, codec.go, evolution.go, native.go, state.go, plain.go, schemacache.go.
 //
 // Connectors run the readers and writers on their own goroutines. The only network calls go to the registry, once for each schema.
 package avro

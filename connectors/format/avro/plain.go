@@ -15,6 +15,25 @@ func withoutLogicalTypes(schema string) string {
 	return logicalTypeKey.ReplaceAllString(schema, `"ignoredType":`)
 }
 
+type plainDecoder struct {
+	tree   *node
+	decode decodeDatum[object]
+}
+
+var plainDecoders = schemaCache[plainDecoder]{compile: func(schema string) (d plainDecoder, err error) {
+	schema = withoutLogicalTypes(schema)
+	if d.tree, err = parseTree(schema); err != nil {
+		return d, err
+	}
+	d.decode, err = decoderOf[object](new(optionsOf(nil)), schema)
+	return d, err
+}}
+
+var plainEncoders = schemaCache[encodeDatum[object]]{compile: func(schema string) (encodeDatum[object], error) {
+	encode, _, err := encoderOf[object](new(optionsOf([]Option{Schema(withoutLogicalTypes(schema))})))
+	return encode, err
+}}
+
 // OpenPlain is like Open, but ignores logical types: a timestamp is an int64, and a decimal a []byte. It also returns the
 // metadata in the file's header. It is for table formats, which define the meaning of values themselves.
 func OpenPlain(at io.ReaderAt, size int64) (*Container[map[string]any], map[string][]byte, error) {
@@ -25,13 +44,11 @@ func OpenPlain(at io.ReaderAt, size int64) (*Container[map[string]any], map[stri
 		return nil, nil, err
 	}
 	c.start, c.pos = header.n, header.n
-	schema, o := withoutLogicalTypes(string(meta["avro.schema"])), optionsOf(nil)
-	if c.writer, err = parseTree(schema); err != nil {
+	decoder, err := plainDecoders.get(string(meta["avro.schema"]))
+	if err != nil {
 		return nil, nil, err
 	}
-	if c.decode, err = decoderOf[object](&o, schema); err != nil {
-		return nil, nil, err
-	}
+	c.writer, c.decode = decoder.tree, decoder.decode
 	if c.codec, err = codecOf(string(meta["avro.codec"])); err != nil {
 		return nil, nil, err
 	}
@@ -40,7 +57,11 @@ func OpenPlain(at io.ReaderAt, size int64) (*Container[map[string]any], map[stri
 
 // NewPlainWriter returns a writer of the values that OpenPlain reads. Its header has the schema verbatim, and the given metadata.
 func NewPlainWriter(codec, schema string, metadata map[string]string) (*ContainerWriter[map[string]any], error) {
-	w, err := NewContainerWriter[object](codec, Schema(withoutLogicalTypes(schema)))
+	encode, err := plainEncoders.get(schema)
+	if err != nil {
+		return nil, err
+	}
+	w, err := newContainerWriter(codec, schema, encode)
 	if err != nil {
 		return nil, err
 	}

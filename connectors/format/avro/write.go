@@ -28,6 +28,10 @@ func NewContainerWriter[T any](codec string, opts ...Option) (*ContainerWriter[T
 	if err != nil {
 		return nil, err
 	}
+	return newContainerWriter(codec, schema.String(), encode)
+}
+
+func newContainerWriter[T any](codec, schema string, encode encodeDatum[T]) (_ *ContainerWriter[T], err error) {
 	w := &ContainerWriter[T]{encode: encode}
 	if w.codec, err = codecOf(codec); err != nil {
 		return nil, err
@@ -35,12 +39,14 @@ func NewContainerWriter[T any](codec string, opts ...Option) (*ContainerWriter[T
 	name := "null"
 	if w.codec != nil {
 		name = w.codec.Name()
-		if _, err := w.codec.Compress(nil); err != nil {
+	}
+	if stream, ok := w.codec.(streamCodec); ok { // the library's codecs all compress, and trying one is expensive
+		if _, err := stream.Compress(nil); err != nil {
 			return nil, fmt.Errorf("the Avro codec %s can only be read; use deflate, snappy, zstandard or xz", name)
 		}
 	}
 	h := append([]byte(magic), 4) // two pairs
-	for _, s := range []string{"avro.codec", name, "avro.schema", schema.String()} {
+	for _, s := range []string{"avro.codec", name, "avro.schema", schema} {
 		h = append(binary.AppendVarint(h, int64(len(s))), s...)
 	}
 	h = append(h, 0)
