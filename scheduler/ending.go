@@ -26,7 +26,8 @@ func (j *Job) onStopRequested(ev StopRequested) {
 	case j.state == Committing || j.state == Draining && j.asked:
 		refuse(fmt.Sprintf("the job is %v: it is about to end", j.state))
 	case ev.Drain || j.state == Draining:
-		j.ending, j.drain = ev, true
+		// Only a requested drain may end the sources. If a job at the end of its input restarts, it must read to the end again.
+		j.ending, j.drain = ev, ev.Drain
 		for _, s := range j.slots {
 			j.endInput(s)
 		}

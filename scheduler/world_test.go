@@ -86,6 +86,7 @@ type simJob struct {
 	unsettled flow.Attempt
 	// of a staged job: the seals that are being written, and those in the store
 	sealing, sealed []flow.VertexID
+	drainAsked      bool
 }
 
 func newWorld(t *rapid.T, r *rand.Rand) *world {
@@ -166,6 +167,7 @@ func (w *world) order(sj *simJob) {
 	case 2:
 		w.handle(sj, CancelRequested{})
 	case 9:
+		sj.drainAsked = true
 		w.handle(sj, StopRequested{Drain: true, Savepoint: "sp", Requester: "r"})
 	case 3, 4, 5, 6, 7, 8:
 		w.handle(sj, MasterFailed{Cause: "enumerator"})
@@ -227,6 +229,9 @@ func (w *world) handle(sj *simJob, ev Event) {
 		case Rewound:
 			sj.retained = slices.DeleteFunc(sj.retained, func(c flow.CheckpointID) bool { return c > fx.Checkpoint })
 		case EndInput:
+			if !sj.drainAsked {
+				w.Fatalf("%v, although nobody has asked for a drain", fx)
+			}
 			w.send(letter{job: sj, to: fx.Place, fx: fx})
 		case TriggerCheckpoint:
 			if fx.Kind == flow.Periodic && (sj.pending || sj.plan.Stages != nil) {
