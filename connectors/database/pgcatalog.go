@@ -302,6 +302,10 @@ func (t *pgTable) addMember(row []*string) {
 
 // stableCatalog reads the catalog until two readings agree, so that concurrent DDL is seen whole or not at all.
 func (f *pgFollower) stableCatalog(ctx context.Context) (pgCatalog, error) {
+	// The planner overestimates the recursive queries, and would spend seconds compiling them at each poll. PostgreSQL 10 has no JIT.
+	if _, err := f.query(ctx, "SELECT set_config('jit', 'off', false) WHERE current_setting('jit', true) = 'on'"); err != nil {
+		return pgCatalog{}, err
+	}
 	c, err := f.readCatalog(ctx)
 	for err == nil {
 		if f.selections[0].capture != nil {
