@@ -45,6 +45,7 @@ type endpoint struct {
 	interval           time.Duration // between the starts of two requests
 	success, transient statusSet
 	retry              retryPolicy
+	obeysRetryHints    bool // X-Should-Retry overrides transient, as in OpenAI's clients
 }
 
 type retryPolicy struct {
@@ -135,18 +136,22 @@ func (c *client) attempt(ctx context.Context, r request) (got response, again bo
 		return got, !connectors.IsPermanent(err), err
 	}
 	err = refusal(got, header, r.url)
+	c.holdBack(got.header)
+	transient := c.transient[got.status]
+	if hint := got.header.Get("X-Should-Retry"); c.obeysRetryHints && (hint == "true" || hint == "false") {
+		transient = hint == "true"
+	}
 	switch got.status {
 	case http.StatusUnauthorized:
 		c.tokens.expire(header)
 		again = c.token != nil
 	case http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType,
 		http.StatusUnprocessableEntity:
-		if !c.transient[got.status] { // a restart would send the same request
+		if !transient { // a restart would send the same request
 			err = connectors.Permanent(err)
 		}
 	}
-	c.holdBack(got.header.Get("Retry-After"))
-	return got, again || c.transient[got.status], err
+	return got, again || transient, err
 }
 
 // exchange makes one request, and reads its whole response within the timeout.
@@ -212,9 +217,13 @@ func (c *client) awaitTurn(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// holdBack delays all further requests as a Retry-After header says.
-func (c *client) holdBack(retryAfter string) {
-	wait, err := time.ParseDuration(retryAfter + "s")
+// holdBack delays all further requests as the header Retry-After-Ms or Retry-After says.
+func (c *client) holdBack(h http.Header) {
+	retryAfter := h.Get("Retry-After")
+	wait, err := time.ParseDuration(h.Get("Retry-After-Ms") + "ms")
+	if err != nil {
+		wait, err = time.ParseDuration(retryAfter + "s")
+	}
 	if err != nil {
 		at, _ := http.ParseTime(retryAfter) // the zero time is in the past
 		wait = time.Until(at)

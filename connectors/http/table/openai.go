@@ -76,6 +76,7 @@ func newModel(declared *plan.Model, o *connector.Options) error {
 	m := model{endpoint: readConnection(o), url: readURL(o, "endpoint"), parameters: map[string]any{"model": o.String("model")}}
 	m.method, m.header = http.MethodPost, readHeader(o, "http.header.", "application/json", true)
 	m.timeout, m.rowTimeout, m.concurrency = readTimeout(o, "http.request.timeout"), defaultRowTimeout, defaultPredictions
+	m.obeysRetryHints = true
 	m.success, m.transient = statuses("2XX"), statuses("408,409,429,5XX,!501")
 	if key := strings.TrimSpace(o.String("api-key")); key != "" {
 		m.header.Set("Authorization", "Bearer "+key)
@@ -119,8 +120,8 @@ func (m *model) readChat(o *connector.Options) {
 			m.parameters[name] = o.Float(p.Key)
 		}
 	}
-	if o.Has("stop") {
-		m.parameters["stop"] = strings.Split(o.String("stop"), ",")
+	if stop := strings.TrimRight(o.String("stop"), ","); stop != "" { // Java's split drops empty strings at the end
+		m.parameters["stop"] = strings.Split(stop, ",")
 	}
 	if o.Has("response-format") {
 		m.parameters["response_format"] = map[string]string{"type": o.String("response-format")}
@@ -215,7 +216,7 @@ func (p *predictor) predict(ctx context.Context, input string) ([]types.Value, e
 
 func (m *model) outputsOf(body []byte) (outputs []types.Value, err error) {
 	var answer struct {
-		Choices []struct{ Message *struct{ Content *string } }
+		Choices []struct{ Message *struct{ Content string } }
 		Data    []struct{ Embedding []*float32 }
 	}
 	if err := json.Unmarshal(body, &answer); err != nil {
@@ -223,10 +224,8 @@ func (m *model) outputsOf(body []byte) (outputs []types.Value, err error) {
 	}
 	if m.chat {
 		for _, choice := range answer.Choices {
-			if choice.Message != nil && choice.Message.Content != nil {
-				outputs = append(outputs, *choice.Message.Content)
-			} else if choice.Message != nil { // the model has refused
-				outputs = append(outputs, nil)
+			if choice.Message != nil {
+				outputs = append(outputs, choice.Message.Content) // it is empty if the model has refused
 			}
 		}
 		if outputs == nil {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/testing/servertest"
 	"github.com/weirstream/weir/local"
@@ -37,8 +38,8 @@ const yes = `200 {"choices":[{"message":{"content":"yes"}}]}`
 
 func TestChat(t *testing.T) {
 	s := replying(t, "429", `200 {"choices":[{"message":{"content":"x"}},{"message":{"content":null}}]}`)
-	model := chat(s.URL, "system-prompt", "Be brief.", "temperature", "0", "n", "2", "stop", "a,b", "response-format", "json_object")
-	st.Equal(t, st.Select(t, model, "s; o", predicted(`'"q"', CAST(NULL AS STRING)`, ", MAP['async', 'true']")), `"q"|NULL`, `"q"|x`)
+	model := chat(s.URL, "system-prompt", "Be brief.", "temperature", "0", "n", "2", "stop", "a,b,", "response-format", "json_object")
+	st.Equal(t, st.Select(t, model, "s; o", predicted(`'"q"', CAST(NULL AS STRING)`, ", MAP['async', 'true']")), `"q"|`, `"q"|x`)
 	st.Equal(t, s.requests()[1:], `POST /v1/chat/completions {"messages":[{"content":"Be brief.","role":"system"},`+
 		`{"content":"\"q\"","role":"user"}],"model":"small","n":2,"response_format":{"type":"json_object"},"stop":["a","b"],"temperature":0}`)
 }
@@ -107,4 +108,17 @@ func TestRealModel(t *testing.T) {
 	st.Fails(t, predictionFailure(t, chat(url, "api-key", "wrong")), "status 401")
 	_, err := st.TrySelect(t, model, "o", predicted("REPEAT('word ', 2000)", ""))
 	st.Fails(t, err, "context size")
+}
+
+func TestRetryHints(t *testing.T) {
+	s := serve(t, func(w http.ResponseWriter, _ *http.Request, n int) {
+		w.Header().Set("X-Should-Retry", fmt.Sprint(n == 1))
+		w.Header().Set("Retry-After-Ms", "1000")
+		w.WriteHeader(map[bool]int{true: http.StatusBadRequest, false: http.StatusServiceUnavailable}[n == 1])
+	})
+	start := time.Now()
+	st.Equal(t, st.Select(t, chat(s.URL, "retry-fallback-strategy", "IGNORE"), "s; o", predicted("'a'", "")))
+	if took := time.Since(start); len(s.requests()) != 2 || took < time.Second {
+		t.Errorf("%d requests in %v, want 2 with a pause of a second", len(s.requests()), took)
+	}
 }
