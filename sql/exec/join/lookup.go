@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -123,6 +124,7 @@ func (o *lookupJoin) report(err error) {
 	}
 	for _, why := range o.skips.Skipped() {
 		if n := o.ctx.Counters.Rejected.Add(1); n&(n-1) == 0 { // n is a power of two
+			o.ctx.Counters.FirstReject.CompareAndSwap(nil, &connectors.Reject{Reason: why.Error()})
 			o.ctx.Log.Warn("responses are skipped", "operator", o.ctx.Name, "count", n, "last", why)
 		}
 	}
