@@ -64,6 +64,7 @@ func createWithLimit(t *testing.T, c kafka.Cluster, topic, limit string) {
 
 // The long linger gives batches time to grow, as load does.
 func TestBatchesFitTheirTopic(t *testing.T) {
+	t.Parallel()
 	each(t, 1, func(t *testing.T, s server) {
 		const tenMB = "max.request.size=10485760"
 		for i, c := range []struct {

@@ -22,7 +22,10 @@ import (
 
 // Numbers go through two topics while subtasks and the job fail at random moments, and the broker is killed once. In the end each must
 // be there once.
-func TestKills(t *testing.T) { each(t, 2, testKills) }
+func TestKills(t *testing.T) {
+	t.Parallel()
+	each(t, 2, testKills)
+}
 
 func testKills(t *testing.T, s server) {
 	const n, rate, kills = 12_000, 3000, 8

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // readCommitted reads a topic to its end as a consumer of committed messages does: it stops before the oldest open transaction.
@@ -37,15 +38,13 @@ func committed(t testing.TB, c kafka.Cluster, topic string) (values []string) {
 	}
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	for { // the markers of ended transactions come a little later
+	wait.Until(t, "the markers of ended transactions are written", func() bool {
 		ending, err := admin.ListTransactions(t.Context(), nil, []string{"PrepareCommit", "PrepareAbort"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.ContainsFunc(ending.Sorted(), func(l kadm.ListedTransaction) bool { return strings.HasPrefix(l.State, "Prepare") }) {
-			break
-		}
-	}
+		return !slices.ContainsFunc(ending.Sorted(), func(l kadm.ListedTransaction) bool { return strings.HasPrefix(l.State, "Prepare") })
+	})
 	ends, err := admin.ListEndOffsets(t.Context(), topic)
 	if err != nil {
 		t.Fatal(err)
@@ -76,6 +75,7 @@ func TestExactlyOnce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("creates a topic for each of many crashes")
 	}
+	t.Parallel()
 	each(t, 1, testExactlyOnce)
 }
 

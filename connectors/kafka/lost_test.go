@@ -87,7 +87,10 @@ func (a *attempt) commit(c [][]byte) {
 }
 
 // Ids are used again, and a savepoint may bring back what was committed long ago.
-func TestCommitAgainMuchLater(t *testing.T) { each(t, 1, testCommitAgainMuchLater) }
+func TestCommitAgainMuchLater(t *testing.T) {
+	t.Parallel()
+	each(t, 1, testCommitAgainMuchLater)
+}
 
 func testCommitAgainMuchLater(t *testing.T, s server) {
 	a := newAttempt(t, kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}, "run", 1)
@@ -107,7 +110,10 @@ func testCommitAgainMuchLater(t *testing.T, s server) {
 }
 
 // A checkpoint commits what an aborted one has prepared, so it waits until that is whole too.
-func TestAbortedCheckpoint(t *testing.T) { each(t, 1, testAbortedCheckpoint) }
+func TestAbortedCheckpoint(t *testing.T) {
+	t.Parallel()
+	each(t, 1, testAbortedCheckpoint)
+}
 
 func testAbortedCheckpoint(t *testing.T, s server) {
 	a := newAttempt(t, kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}, "run", 1)
@@ -185,6 +191,7 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 
 // Readers wait for open transactions, so those of lost attempts end with the next one.
 func TestCleanUp(t *testing.T) {
+	t.Parallel()
 	each(t, 1, func(t *testing.T, s server) {
 		testCleanUp(t, s)
 		t.Run("same savepoint", func(t *testing.T) { testSameSavepoint(t, s.cluster()) })

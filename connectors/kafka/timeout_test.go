@@ -13,7 +13,10 @@ import (
 )
 
 // A job whose transactions cannot last until their checkpoints are complete fails before it has written anything.
-func TestTransactionTimeout(t *testing.T) { each(t, 1, testTransactionTimeout) }
+func TestTransactionTimeout(t *testing.T) {
+	t.Parallel()
+	each(t, 1, testTransactionTimeout)
+}
 
 func testTransactionTimeout(t *testing.T, s server) {
 	for _, c := range []struct {
