@@ -70,13 +70,14 @@ check: ## before a commit: gofmt, vet, house rules, short tests, simulator
 	go test -short ./...
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 
-lint: compat lint-bench ## house rules, golangci-lint, the API against the last release, and the Python in bench and tools
+lint: compat lint-bench bin/ownnode.work ## house rules, golangci-lint, the API against the last release, and the Python in bench and tools
 	go test ./internal/lint
 	cd tools && go test ./discarded && go run ./discarded
 	cd tools/testservers && go vet ./...
 	go tool -modfile=tools/go.mod golangci-lint run ./...
 	lint=$$(go tool -n -modfile=tools/go.mod golangci-lint) && cd kubernetes && $$lint run --config ../.golangci.yml ./... && \
-		cd ../tools && $$lint run --config ../.golangci.yml ./discarded
+		cd ../tools && $$lint run --config ../.golangci.yml ./discarded && \
+		cd .. && GOWORK=$(CURDIR)/bin/ownnode.work $$lint run ./examples/ownnode
 
 # mypy takes one folder at a time, because several have a run.py.
 BENCH_PYTHON = $(sort $(dir $(shell git -C bench ls-files '*.py')))

@@ -79,8 +79,13 @@ test-graph: build ## PageRank on a cluster of processes, with a rescale and kill
 # The SQL connector of another module reads its rows, skips the garbled ones, and has its secret masked.
 own-connector = $(1) sql --local --output csv -f examples/ownnode/thermometers.sql > bin/own.out && grep -x 990,495,19771610 bin/own.out && grep -F "'site-code' = '******'" bin/own.out
 
-test-ownnode: ## a program and a SQL connector in a module of their own, as a user would write them
-	cd examples/ownnode && go vet . && $(BUILD) -o ../../bin/ownnode . && ../../bin/ownnode try temperatures --kill-after 5s --param readings=1000000 --param output=$$(mktemp -d)
+# In a workspace the example shares Weir's compiled packages. `go list` checks its go.mod without one, and `make lint` vets it.
+bin/ownnode.work:
+	mkdir -p bin && GOWORK=$(CURDIR)/$@ go work init $(CURDIR) $(CURDIR)/examples/ownnode
+
+test-ownnode: bin/ownnode.work ## a program and a SQL connector in a module of their own, as a user would write them
+	cd examples/ownnode && go list -deps . >/dev/null && GOWORK=$(CURDIR)/$< $(BUILD) -o ../../bin/ownnode .
+	bin/ownnode try temperatures --kill-after 5s --param readings=1000000 --param output=$$(mktemp -d)
 	$(call own-connector,bin/ownnode)
 
 test-lean: ## binaries built with -tags weir_lean: SQL has only the connectors that are imported. Prints the size of the word count
@@ -140,6 +145,9 @@ test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar 
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 20m -v -run '^TestTakeOver' ./jars
 
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
+
+test-file-crashes: ## the file sinks under every pair of crashes, of which test-all takes one in four
+	go test -count=1 ./connectors/files -run '^TestSinksExactlyOnce$$' -sinks.all
 
 test-formats: ## pyarrow and fastavro read Parquet and Avro files of Weir. Needs Python
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
