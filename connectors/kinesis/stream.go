@@ -18,15 +18,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials"
-	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
-	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	api "github.com/aws/aws-sdk-go-v2/service/kinesis"
-	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/awslogin"
 	"github.com/weirstream/weir/internal/confine"
 )
 
@@ -152,50 +148,18 @@ func (s *Stream) connect() (*client, error) {
 
 func (c *client) close() { c.transport.CloseIdleConnections() }
 
-func (c Credentials) load(region string) (conf aws.Config, err error) {
-	conf.Region = region
-	if c.AccessKey == "" || region == "" {
-		machine := imds.ClientDisabled
-		if c.MachineRole {
-			machine = imds.ClientEnabled
-		}
-		with := []func(*config.LoadOptions) error{
-			config.WithRegion(region), config.WithEC2IMDSClientEnableState(machine), config.WithSharedConfigProfile(c.Profile),
-		}
-		if c.ProfileFile != "" {
-			with = append(with, config.WithSharedCredentialsFiles([]string{c.ProfileFile}))
-		}
-		if conf, err = config.LoadDefaultConfig(context.Background(), with...); err != nil {
-			return conf, err
-		}
+func (c Credentials) load(region string) (aws.Config, error) {
+	conf, err := awslogin.Login{
+		AccessKey: c.AccessKey, SecretKey: c.SecretKey, SessionToken: c.SessionToken,
+		Profile: c.Profile, ProfileFile: c.ProfileFile, MachineRole: c.MachineRole,
+		Role: awslogin.Role{
+			ARN: c.Role, SessionName: c.SessionName, ExternalID: c.ExternalID, WebIdentityFile: c.WebIdentityFile, Endpoint: c.STSEndpoint,
+		},
+	}.Config(region)
+	if err == nil && conf.Region == "" {
+		err = errors.New("no region: set it, set AWS_REGION, or name the stream by its ARN")
 	}
-	if conf.Region == "" {
-		return conf, errors.New("no region: set it, set AWS_REGION, or name the stream by its ARN")
-	}
-	if c.AccessKey != "" {
-		conf.Credentials = credentials.NewStaticCredentialsProvider(c.AccessKey, c.SecretKey, c.SessionToken)
-	}
-	if c.Role != "" {
-		conf.Credentials = aws.NewCredentialsCache(c.assumeRole(conf))
-	}
-	return conf, nil
-}
-
-func (c Credentials) assumeRole(conf aws.Config) aws.CredentialsProvider {
-	service := sts.NewFromConfig(conf, func(o *sts.Options) {
-		if c.STSEndpoint != "" {
-			o.BaseEndpoint = &c.STSEndpoint
-		}
-	})
-	if c.WebIdentityFile != "" {
-		return stscreds.NewWebIdentityRoleProvider(service, c.Role, stscreds.IdentityTokenFile(c.WebIdentityFile),
-			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName })
-	}
-	return stscreds.NewAssumeRoleProvider(service, c.Role, func(o *stscreds.AssumeRoleOptions) {
-		if o.RoleSessionName = c.SessionName; c.ExternalID != "" {
-			o.ExternalID = &c.ExternalID
-		}
-	})
+	return conf, err
 }
 
 // code is the name of the service's error; "" for another error.

@@ -63,6 +63,9 @@ func New(o Options) (*Bucket, error) {
 		return nil, err
 	}
 	from, err := providerOf(o)
+	if err == nil {
+		from, err = withRole(o, from)
+	}
 	if err != nil {
 		return nil, err
 	}

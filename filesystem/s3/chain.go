@@ -1,14 +1,13 @@
 package s3
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+
+	"github.com/weirstream/weir/internal/awslogin"
 )
 
 // usesChain reports whether something says that there are credentials of another kind than a key: the role of a pod or of this machine,
@@ -33,17 +32,22 @@ func usesChain(o Options) bool {
 // chainOf finds credentials where AWS's own tools look for them, when a request first needs them. The address that tells a machine its
 // role is asked only if MachineRole says so.
 func chainOf(o Options) (aws.CredentialsProvider, error) {
-	machine := imds.ClientDisabled
-	if o.MachineRole {
-		machine = imds.ClientEnabled
-	}
-	with := []func(*config.LoadOptions) error{config.WithRegion(o.Region), config.WithEC2IMDSClientEnableState(machine)}
-	if o.Profile != "" {
-		with = append(with, config.WithSharedConfigProfile(o.Profile))
-	}
-	c, err := config.LoadDefaultConfig(context.Background(), with...)
+	c, err := awslogin.Login{Profile: o.Profile, MachineRole: o.MachineRole}.Config(o.Region)
 	if err != nil {
 		return nil, &credentialsError{fmt.Sprintf("s3: credentials: %v", err)}
 	}
 	return c.Credentials, nil
+}
+
+// withRole returns the credentials of o's role, which is assumed with those of from. Without a role it returns from.
+func withRole(o Options, from aws.CredentialsProvider) (aws.CredentialsProvider, error) {
+	if o.Role == "" {
+		return from, nil
+	}
+	c, err := awslogin.Login{}.Config(o.Region) // for the endpoint of STS
+	if err != nil {
+		return nil, &credentialsError{fmt.Sprintf("s3: the role %s: %v", o.Role, err)}
+	}
+	c.Credentials = from
+	return awslogin.Role{ARN: o.Role, SessionName: o.RoleSession, ExternalID: o.RoleExternalID, Duration: o.RoleDuration}.Assume(c), nil
 }

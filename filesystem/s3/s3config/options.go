@@ -36,6 +36,10 @@ type Options struct {
 	Profile string
 	// MachineRole asks the machine's metadata service for its role, where nothing else has credentials. (s3.credentials.machine-role)
 	MachineRole bool
+	// Role is the ARN of a role that is assumed with those credentials. RoleSession names its sessions, and RoleDuration is their
+	// length; 0: 1 h. (s3.assumed.role.arn, s3.assumed.role.session.name, s3.assumed.role.external.id)
+	Role, RoleSession, RoleExternalID string
+	RoleDuration                      time.Duration
 	// CAFile holds certificates, in PEM, to trust besides the system's. Certificates are always verified. (s3.tls.ca-file)
 	CAFile string
 	// PartSize in bytes: larger blobs are uploaded in parts of this size, at most 10,000 of them; 0: 8 MiB. (s3.part-size)
