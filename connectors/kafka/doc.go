@@ -28,7 +28,7 @@
 //
 // # Reading the source
 //
-// Start with cluster.go (connecting), properties.go, tls.go, oauth.go and tuning.go (the properties of Kafka's Java
+// Start with cluster.go (connecting), properties.go, tls.go, oauth.go, msk.go and tuning.go (the properties of Kafka's Java
 // clients), and message.go, decode.go and encode.go (messages and records).
 //
 // For sources, read source.go (configuration), position.go and enumerator.go (partitions and their offsets), fetcher.go

@@ -19,6 +19,7 @@ import (
 //   - sasl.jaas.config, with username and password, or with clientId, clientSecret, scope and extension_* together with
 //     sasl.oauthbearer.token.endpoint.url;
 //   - for Kerberos, sasl.kerberos.service.name, and keyTab and principal in sasl.jaas.config;
+//   - for Amazon MSK, the options of IAMLoginModule in sasl.jaas.config, such as awsRoleArn;
 //   - ssl.truststore.* and ssl.keystore.*, as files in PEM, JKS or PKCS #12 format, or as inline PEM;
 //   - default.api.timeout.ms and delivery.timeout.ms, the longer of which becomes GiveUp;
 //   - the tuning properties client.rack, fetch.*, max.partition.fetch.bytes, metadata.max.age.ms,
@@ -56,6 +57,11 @@ func ClusterOf(properties map[string]string) (Cluster, error) {
 		if c.SASL, err = saslOf(properties); err != nil {
 			return c, err
 		}
+		for _, name := range ignoredIAMOptions {
+			if strings.Contains(properties["sasl.jaas.config"], name) {
+				c.tuning.ignored = append(c.tuning.ignored, name)
+			}
+		}
 	}
 	return c, nil
 }
@@ -70,6 +76,9 @@ func saslOf(properties map[string]string) (s *SASL, err error) {
 		if name, ok := strings.CutPrefix(m[1], "extension_"); ok {
 			extensions[name] = jaas[m[1]]
 		}
+	}
+	if usesIAM(properties) {
+		return iamOf(jaas)
 	}
 	s = &SASL{Mechanism: cmp.Or(properties["sasl.mechanism"], "GSSAPI"), User: jaas["username"], Password: jaas["password"]} // GSSAPI is Kafka's default
 	if s.Mechanism == "OAUTHBEARER" {

@@ -15,7 +15,8 @@ import (
 
 // SASL configures authentication. Without TLS, PLAIN and OAUTHBEARER send their secret in clear text.
 type SASL struct {
-	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
+	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI or AWS_MSK_IAM. The last takes AWS's default credentials,
+	// and with them assumes the role whose ARN is in User, if any. ClusterOf has its further options.
 	Mechanism string
 	User      string
 	Password  string
@@ -28,6 +29,8 @@ type SASL struct {
 	Keytab string
 	// Service is the first part of the brokers' principals. The default is kafka.
 	Service string
+
+	aws awsKeys
 }
 
 // String describes s without its secret.
@@ -37,6 +40,9 @@ func (s SASL) String() string { return fmt.Sprintf("%s as %s", s.Mechanism, s.Us
 func (s SASL) GoString() string { return s.String() }
 
 func (s *SASL) mechanism() (sasl.Mechanism, error) {
+	if s.Mechanism == mskIAM {
+		return s.iamMechanism()
+	}
 	if s.Mechanism == "GSSAPI" {
 		return gssapi{krblogin.Login{Keytab: s.Keytab, Principal: s.User}, s.Service}, nil
 	}
@@ -61,5 +67,5 @@ func (s *SASL) mechanism() (sasl.Mechanism, error) {
 		return scram.Auth{User: s.User, Pass: s.Password}.AsSha512Mechanism(), nil
 	}
 	return nil, fmt.Errorf("kafka: unknown SASL mechanism %q; use one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "+
-		"OAUTHBEARER and GSSAPI", s.Mechanism)
+		"OAUTHBEARER, GSSAPI and AWS_MSK_IAM", s.Mechanism)
 }
