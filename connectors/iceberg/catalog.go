@@ -48,6 +48,7 @@ type Catalog struct {
 	// Properties are those of Iceberg's clients. For REST: token, credential, scope, oauth2-server-uri, prefix and header.*. For S3:
 	// s3.endpoint, s3.access-key-id, s3.secret-access-key, s3.session-token, s3.path-style-access and client.region. Without an
 	// endpoint or a key, the node's settings apply. For JDBC: jdbc.user and jdbc.password. For Glue: glue.*, as in SQL.
+	// For AWS: rest.sigv4-enabled, rest.signing-name, rest.signing-region and client.assume-role.*, also as in SQL.
 	Properties map[string]string
 	// TLS is optional, and applies to REST, Hive and Glue.
 	TLS *tls.Config
@@ -78,8 +79,8 @@ type backend interface {
 	setSchema(ctx context.Context, t *table, update *schemaUpdate) error
 	// addSpec adds a partition spec, without making it the default.
 	addSpec(ctx context.Context, t *table, spec partitionSpec) error
-	// removeSnapshots removes snapshots from the metadata, unless a branch or a tag has moved since t was loaded.
-	removeSnapshots(ctx context.Context, t *table, ids []int64) error
+	// removeSnapshots removes snapshots, branches and tags from the metadata, unless a branch or a tag has moved since t was loaded.
+	removeSnapshots(ctx context.Context, t *table, ids []int64, refs []string) error
 	rename(ctx context.Context, database, name, toDatabase, toName string) error
 	setProperties(ctx context.Context, t *table, set map[string]string, remove []string) error
 	drop(ctx context.Context, database, name string) error
@@ -107,6 +108,7 @@ func (c Catalog) Check() error {
 	if j, ok := store.(*metastore.JDBC); ok {
 		err = j.Server.Check()
 	}
+	err = cmp.Or(err, c.checkAWS())
 	switch isREST := store == nil && c.URI != ""; {
 	case err != nil:
 		return fmt.Errorf("iceberg: %w", err)

@@ -10,7 +10,7 @@
 // Reading order:
 //
 //   - The table format: schema.go, evolution.go, convert.go, values.go, partition.go, metadata.go, manifest.go.
-//   - Catalogs: catalog.go, rest.go, hadoop.go, metastore.go, edit.go, columns.go, storage.go.
+//   - Catalogs: catalog.go, rest.go, aws.go, hadoop.go, metastore.go, edit.go, columns.go, storage.go.
 //   - Reading: source.go, plan.go, prune.go, eventtime.go, reader.go, datafile.go, deletes.go, positions.go.
 //     Package internal/keyindex holds the keys of equality deletes.
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go, overwrite.go, staging.go, vectors.go.

@@ -165,12 +165,15 @@ func (e metadataEditor) addSpec(ctx context.Context, t *table, spec partitionSpe
 	})
 }
 
-func (e metadataEditor) removeSnapshots(ctx context.Context, t *table, ids []int64) error {
+func (e metadataEditor) removeSnapshots(ctx context.Context, t *table, ids []int64, refs []string) error {
 	gone := map[int64]bool{}
 	for _, id := range ids {
 		gone[id] = true
 	}
 	return e.update(ctx, t, max(nowMillis(), t.LastUpdated), func(m map[string]json.RawMessage) {
+		kept := maps.Clone(t.Refs)
+		maps.DeleteFunc(kept, func(name string, _ ref) bool { return slices.Contains(refs, name) })
+		m["refs"] = mustJSON(kept)
 		for _, member := range []string{"snapshots", "statistics", "partition-statistics"} {
 			var all []json.RawMessage
 			if json.Unmarshal(m[member], &all) != nil || len(all) == 0 {

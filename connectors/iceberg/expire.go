@@ -14,10 +14,16 @@ import (
 // manifests of all that stay, so the cost for each commit is then constant.
 const expireShare = 10
 
-// expired returns the snapshots that the retention policy no longer keeps. Branches and tags themselves never expire.
-func (m *metadata) expired(now int64, s maintenanceSettings) (ids []int64) {
+// expired returns the snapshots, and the branches and tags, that the retention policy no longer keeps. The branch main stays, and
+// so does own, which the sink writes to.
+func (m *metadata) expired(now int64, s maintenanceSettings, own string) (ids []int64, refs []string) {
 	keep, onBranch := map[int64]bool{}, map[int64]bool{}
-	for _, r := range m.Refs {
+	for _, name := range slices.Sorted(maps.Keys(m.Refs)) {
+		r := m.Refs[name]
+		if head := m.byID[r.Snapshot]; name != mainBranch && name != own && head != nil && now-head.Time > *cmp.Or(r.MaxAge, &s.maxRefAge) {
+			refs = append(refs, name)
+			continue
+		}
 		if keep[r.Snapshot] = true; r.Type != "branch" {
 			continue
 		}
@@ -32,7 +38,7 @@ func (m *metadata) expired(now int64, s maintenanceSettings) (ids []int64) {
 			ids = append(ids, snapshot.ID)
 		}
 	}
-	return ids
+	return ids, refs
 }
 
 // expire removes old snapshots from the table, and then deletes their files (I6).
@@ -40,11 +46,11 @@ func (c *committer) expire(ctx context.Context, t *table, s maintenanceSettings,
 	if !s.expire.enabled {
 		return nil
 	}
-	ids := t.expired(nowMillis(), s)
-	if len(ids) == 0 || !last && len(ids)*expireShare < len(t.Snapshots)-len(ids) {
+	ids, refs := t.expired(nowMillis(), s, c.Branch)
+	if len(refs) == 0 && (len(ids) == 0 || !last && len(ids)*expireShare < len(t.Snapshots)-len(ids)) {
 		return nil
 	}
-	if err := c.catalog.removeSnapshots(ctx, t, ids); err != nil {
+	if err := c.catalog.removeSnapshots(ctx, t, ids, refs); err != nil {
 		return err
 	}
 	after, err := c.loadOwn(ctx, t.UUID)
@@ -58,6 +64,7 @@ func (c *committer) expire(ctx context.Context, t *table, s maintenanceSettings,
 	if err != nil {
 		return err
 	}
+	unused = append(unused, t.statisticsOnlyOf(gone, after.metadata)...)
 	// A file that was imported from elsewhere may be in use there.
 	own := []string{after.Location, after.metadataPath(""), after.Properties["write.data.path"], c.Properties["write.data.path"]}
 	for _, location := range unused {
@@ -65,8 +72,20 @@ func (c *committer) expire(ctx context.Context, t *table, s maintenanceSettings,
 			after.files.discard(location)
 		}
 	}
-	c.ctx.Log.Info("expired snapshots", "table", c.Table.String(), "snapshots", len(gone), "files", len(unused))
+	c.ctx.Log.Info("expired snapshots", "table", c.Table.String(), "snapshots", len(gone), "refs", refs, "files", len(unused))
 	return nil
+}
+
+// statisticsOnlyOf returns the statistics files of some removed snapshots, unless the later metadata still lists them.
+func (m *metadata) statisticsOnlyOf(removed []snapshot, later *metadata) (paths []string) {
+	kept := slices.Concat(later.Statistics, later.PartitionStatistics)
+	for _, f := range slices.Concat(m.Statistics, m.PartitionStatistics) {
+		if slices.ContainsFunc(removed, func(s snapshot) bool { return s.ID == f.Snapshot }) &&
+			!slices.ContainsFunc(kept, func(k statisticsFile) bool { return canonical(k.Path) == canonical(f.Path) }) {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
 }
 
 // onlyIn returns the files that some removed snapshots refer to, and no snapshot of t does.

@@ -26,8 +26,8 @@ func (i intercepted) commit(ctx context.Context, t *table, branch string, s *sna
 	return i.around(s.Summary["operation"], func() error { return i.backend.commit(ctx, t, branch, s, change) })
 }
 
-func (i intercepted) removeSnapshots(ctx context.Context, t *table, ids []int64) error {
-	return i.around("expire", func() error { return i.backend.removeSnapshots(ctx, t, ids) })
+func (i intercepted) removeSnapshots(ctx context.Context, t *table, ids []int64, refs []string) error {
+	return i.around("expire", func() error { return i.backend.removeSnapshots(ctx, t, ids, refs) })
 }
 
 // InOtherProcess runs f without the locks of the rewrite whose attempt to commit calls it.

@@ -22,6 +22,7 @@ type maintenanceSettings struct {
 	fileSize        int64 // of rewritten files, in bytes
 	minFiles        int   // that are worth combining
 	maxAge          int64 // of a snapshot, in milliseconds
+	maxRefAge       int64 // of the head of a branch or tag, in milliseconds
 	minSnapshots    int64
 }
 
@@ -53,6 +54,7 @@ func maintenanceSettingsOf(s *settings, fileSize int64) (m maintenanceSettings, 
 	if seconds := s.number(expire+"max-snapshot-age-seconds", math.MaxInt64, 0); seconds != math.MaxInt64 {
 		m.maxAge = min(seconds, math.MaxInt64/1000) * 1000
 	}
+	m.maxRefAge = s.number("history.expire.max-ref-age-ms", math.MaxInt64, 1)
 	m.minSnapshots = s.number(expire+"retain-last", s.number("history.expire.min-snapshots-to-keep", 1, 1), 1)
 	if !s.flag("gc.enabled", true) {
 		return m, permanentf("snapshots cannot be expired: 'gc.enabled' is 'false', so other tables may use the files; unset '%s'",

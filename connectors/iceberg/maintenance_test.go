@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/iceberg"
@@ -191,6 +193,45 @@ func TestExpirySpares(t *testing.T) {
 	must(t, table.SetProperties(t.Context(), map[string]string{"gc.enabled": "false"}))
 	_, err := maintainer(table, compacting(expiring...)).Writer(connectors.WriterContext{}, nil)
 	wantError(t, err, "'gc.enabled' is 'false'")
+}
+
+func TestExpiryOfTagsAndStatistics(t *testing.T) {
+	table := newTable(t)
+	plain := startOn(t, table)
+	plain.write(item{1, "a"})
+	plain.write(item{2, "b"})
+	point(t, table, "daily", "tag", 0)
+	point(t, table, "audit", "tag", 1)
+	var dir string
+	alter(t, table, func(m object) {
+		m["refs"].(object)["daily"].(object)["max-ref-age-ms"] = time.Hour.Milliseconds()
+		dir = strings.TrimPrefix(m["location"].(string), "file:") + "/metadata/"
+		var own, shared []object
+		for i, s := range m["snapshots"].([]any) {
+			s.(object)["timestamp-ms"] = 1000 + i
+			own = append(own, object{"snapshot-id": s.(object)["snapshot-id"], "statistics-path": fmt.Sprint(dir, i, ".stats")})
+			shared = append(shared, object{"snapshot-id": s.(object)["snapshot-id"], "statistics-path": dir + "both.stats"})
+		}
+		m["statistics"], m["partition-statistics"] = own, shared
+	})
+	for _, name := range []string{"0", "1", "both"} {
+		must(t, os.WriteFile(dir+name+".stats", nil, 0o600))
+	}
+	expire := func(wantRefs int, wantFiles ...string) {
+		t.Helper()
+		start(t, iceberg.Sink[item](iceberg.SinkConfig{Table: table, Properties: compacting(expiring...)})).write(item{3, "c"})
+		files, _ := fs.Glob(os.DirFS(dir), "*.stats")
+		same(t, files, wantFiles...)
+		alter(t, table, func(m object) {
+			if refs := m["refs"].(object); len(refs) != wantRefs || refs["main"] == nil {
+				t.Errorf("the branches and tags are %v", refs)
+			}
+		})
+	}
+	expire(2, "1.stats", "both.stats")
+	same(t, read(t, iceberg.SourceConfig{Table: table, At: iceberg.Tag("audit")}), "1|a", "2|b")
+	must(t, table.SetProperties(t.Context(), map[string]string{"history.expire.max-ref-age-ms": "1"}))
+	expire(1)
 }
 
 func TestExpirySparesFilesElsewhere(t *testing.T) {

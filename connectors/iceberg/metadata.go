@@ -39,11 +39,19 @@ type metadata struct {
 	Refs          map[string]ref    `json:"refs"`
 	NextRow       int64             `json:"next-row-id"`
 	SortOrders    []sortOrder       `json:"sort-orders"`
+	// Other engines add these.
+	Statistics          []statisticsFile `json:"statistics"`
+	PartitionStatistics []statisticsFile `json:"partition-statistics"`
 	// Early writers of version 1 have only these.
 	OnlySchema *schema          `json:"schema"`
 	OnlySpec   []partitionField `json:"partition-spec"`
 
 	byID map[int64]*snapshot
+}
+
+type statisticsFile struct {
+	Snapshot int64  `json:"snapshot-id"`
+	Path     string `json:"statistics-path"`
 }
 
 type sortOrder struct {

@@ -293,6 +293,14 @@ func testMaintenance(t *testing.T, l lake) {
 	startOn(t, table).commit(saved)
 	wantError(t, startOn(t, table).Commit(t.Context(), released(t, saved)), "committed, compacted and expired")
 	same(t, l.do(t, "kept", "read"), "1|a", "2|b", "4|d")
+
+	l.do(t, "kept", "tag", "old")
+	l.do(t, "kept", "set", "history.expire.max-ref-age-ms", "1")
+	start(t, iceberg.Sink[item](iceberg.SinkConfig{Table: table, Properties: compacting(expiring...)})).write(item{5, "e"})
+	if left := l.do(t, "kept", "snapshots"); len(left) != 1 {
+		t.Errorf("the tag has not expired: the snapshots are %q", left)
+	}
+	same(t, l.do(t, "kept", "read"), "1|a", "2|b", "4|d", "5|e")
 }
 
 func testRefusals(t *testing.T, l lake) {

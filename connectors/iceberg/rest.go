@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/awslogin"
 )
 
 const (
@@ -35,12 +36,17 @@ type rest struct {
 	base       string            // of requests; "" until the server's configuration is known
 	properties map[string]string // merged with the server's
 	token      *oauth2.Token
+	signer     *awslogin.Signer // nil until a request is signed
 }
 
 func newREST(c Catalog) *rest {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS.Clone(), IdleConnTimeout: requestTimeout}
 	c.URI = strings.TrimSuffix(c.URI, "/")
-	return &rest{Catalog: c, properties: c.Properties, client: &http.Client{Transport: transport, Timeout: requestTimeout}}
+	client := &http.Client{Transport: transport, Timeout: requestTimeout}
+	if c.signs() { // a signature holds for one URL, and a redirect would pass on the session token
+		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
+	return &rest{Catalog: c, properties: c.Properties, client: client}
 }
 
 func (r *rest) close() { r.client.CloseIdleConnections() }
@@ -112,6 +118,11 @@ func (r *rest) send(ctx context.Context, method, address string, in, out any) er
 			request.Header.Set(name, value)
 		}
 	}
+	if r.signs() {
+		if err := r.sign(request, body); err != nil {
+			return err
+		}
+	}
 	response, err := r.client.Do(request)
 	if err != nil {
 		return err
@@ -134,9 +145,13 @@ func (r *rest) send(ctx context.Context, method, address string, in, out any) er
 }
 
 func failureOf(response *http.Response, data []byte) error {
-	var body struct{ Error struct{ Message string } }
-	_ = json.Unmarshal(data, &body) // a proxy may answer in another form
-	e := &statusError{response.StatusCode, fmt.Sprintf("the catalog answers %s: %.500s", response.Status, body.Error.Message)}
+	var body struct {
+		Error   struct{ Message string }
+		Message string // of AWS
+	}
+	_ = json.Unmarshal(data, &body)                // a proxy may answer in another form
+	ofAWS, _, _ := strings.Cut(body.Message, "\n") // a refused signature is followed by the request, with its token
+	e := &statusError{response.StatusCode, fmt.Sprintf("the catalog answers %s: %.500s", response.Status, cmp.Or(body.Error.Message, ofAWS))}
 	switch {
 	case e.status == http.StatusUnauthorized:
 		return permanentf("%w; check 'token' or 'credential'", e)
@@ -270,7 +285,7 @@ func (r *rest) load(ctx context.Context, database, name string) (*table, error) 
 			vended, longest = c.Config, len(c.Prefix)
 		}
 	}
-	return &table{metadata: m, database: database, name: name, files: storageOf(merged(r.properties, out.Config, vended))}, nil
+	return &table{metadata: m, database: database, name: name, files: storageOf(r.Properties, r.properties, out.Config, vended)}, nil
 }
 
 func (r *rest) update(ctx context.Context, t *table, requirements []record, updates ...any) error {
@@ -348,12 +363,15 @@ func (r *rest) addSpec(ctx context.Context, t *table, spec partitionSpec) error 
 	return r.update(ctx, t, []record{}, record{"action": "add-spec", "spec": spec})
 }
 
-func (r *rest) removeSnapshots(ctx context.Context, t *table, ids []int64) error {
+func (r *rest) removeSnapshots(ctx context.Context, t *table, ids []int64, refs []string) error {
 	unchanged := []record{}
 	for _, name := range slices.Sorted(maps.Keys(t.Refs)) {
 		unchanged = append(unchanged, record{"type": "assert-ref-snapshot-id", "ref": name, "snapshot-id": t.Refs[name].Snapshot})
 	}
 	var updates []any
+	for _, name := range refs {
+		updates = append(updates, record{"action": "remove-snapshot-ref", "ref-name": name})
+	}
 	for _, id := range ids { // older servers take one id in each update
 		updates = append(updates, record{"action": "remove-snapshots", "snapshot-ids": []int64{id}})
 	}

@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -61,12 +60,19 @@ func (s storage) explain(err error) error {
 	return fmt.Errorf("%w (%s)", err, s.unusedNote())
 }
 
-func storageOf(p map[string]string) storage {
+// storageOf reads the properties of a catalog, and those that its server adds. Only the first can name a role, and a key from the
+// server is used without it.
+func storageOf(own map[string]string, served ...map[string]string) storage {
+	p := merged(own, merged(served...))
 	o := s3config.Options{
 		Endpoint: p["s3.endpoint"], AccessKey: p["s3.access-key-id"], SecretKey: p["s3.secret-access-key"], SessionToken: p["s3.session-token"],
 	}
+	if login := loginOf(own, "s3."); login.AccessKey == o.AccessKey {
+		r := login.Role
+		o.MachineRole, o.Role, o.RoleSession, o.RoleExternalID, o.RoleDuration = login.MachineRole, r.ARN, r.SessionName, r.ExternalID, r.Duration
+	}
 	if o != (s3config.Options{}) {
-		o.Region, o.PathStyle = cmp.Or(p["s3.region"], p["client.region"]), strings.EqualFold(p["s3.path-style-access"], "true")
+		o.Region, o.PathStyle = regionOf(p, "s3.region"), strings.EqualFold(p["s3.path-style-access"], "true")
 	}
 	return storage{o, unusedAccess(p)}
 }

@@ -41,7 +41,7 @@ var owners = map[string][]string{
 	"google.golang.org/genproto":        {"connectors/format/protobuf/table", "tests"},
 	"google.golang.org/protobuf":        {"metrics/export", "connectors/format/protobuf", "connectors/kinesis", "internal/hadooprpc"},
 	"github.com/prometheus":             {"metrics/report"},
-	"github.com/aws/aws-sdk-go-v2":      {"filesystem/s3", "connectors/kinesis", "connectors/iceberg/internal/metastore"},
+	"github.com/aws/aws-sdk-go-v2":      {"filesystem/s3", "connectors/kinesis", "internal/awslogin"},
 	"github.com/aws/smithy-go":          {"filesystem/s3", "connectors/kinesis"},
 	"github.com/colinmarc/hdfs":         {"filesystem/hdfs"},
 	"github.com/jcmturner/gokrb5":       {"internal/krblogin", "internal/hadooprpc", "security/kerberos", "connectors/kafka"},

@@ -25,7 +25,22 @@ var clientProperties = []option{
 	{Key: "s3.path-style-access", Type: connector.Bool, Description: "Puts the bucket in the request path instead of the host name."},
 	{Key: "client.region", Description: "The region of that endpoint or key."},
 	{Key: "s3.region", Description: "The same."},
+	{Key: "client.machine-role", Type: connector.Bool, Description: "Asks the machine's metadata service for AWS credentials."},
+	{Key: roleKey, Description: "An [AWS role](operate/clouds.md#aws-logins) to assume for S3, Glue and signed requests."},
+	{Key: "client.assume-role.region", Description: "The region of those services, in place of `client.region`."},
+	{Key: "client.assume-role.external-id", Description: "The external ID that the role demands."},
+	{Key: "client.assume-role.session-name", Description: "The name of its sessions. The default is `weir`."},
+	{Key: "client.assume-role.timeout-sec", Type: connector.Int, Description: "Their length. The default is 3600."},
+	{Key: "rest.auth.type", Choices: []string{"none", "oauth2", "sigv4"}, Description: "The first two follow from `token` and `credential`."},
+	{Key: "rest.sigv4-enabled", Type: connector.Bool, Description: "Signs the requests to a REST catalog for AWS, like the type `sigv4`."},
+	{Key: "rest.signing-name", Description: "The service in the signature: `s3tables`, `glue`, or by default `execute-api`."},
+	{Key: "rest.signing-region", Description: "Its region. The default is `client.region`, or that of AWS's configuration."},
+	{Key: "rest.access-key-id", Description: "The key that signs. The default is that of AWS's variables and files."},
+	{Key: "rest.secret-access-key", Secret: true, Description: "Its secret."},
+	{Key: "rest.session-token", Secret: true, Description: "The token of a temporary key."},
 }
+
+const roleKey = "client.assume-role.arn"
 
 // catalogOptions are shared by the catalog and the connector.
 var catalogOptions = slices.Concat([]option{
@@ -35,7 +50,7 @@ var catalogOptions = slices.Concat([]option{
 	{Key: "warehouse", Description: "Path or URL of the tables, or the warehouse to ask a REST catalog for."},
 	{Key: "base-namespace", Description: "The namespace that has the databases. Dots separate its levels."},
 	{Key: "header.*", Description: "An HTTP header for the REST catalog."},
-	{Key: "rest.auth.type", Choices: []string{"none", "oauth2"}, Description: "It follows from `token` and `credential`."},
+	{Key: "client.factory", Choices: []string{"org.apache.iceberg.aws.AssumeRoleAwsClientFactory"}, Description: "Optional beside a role."},
 	{Key: "retry.timeout", Type: connector.Duration, Default: "1 min", Description: "How long a job retries before it fails and restarts."},
 	{Key: "property-version", Choices: []string{"1"}, Description: "The version of these options."},
 }, clientProperties, kindOptions, connector.TLSOptions,
@@ -48,8 +63,15 @@ func catalogOf(name string, o *connector.Options) iceberg.Catalog {
 		Name: name, RetryTimeout: o.Duration("retry.timeout"),
 	}
 	readKind(o, &c)
-	o.String("rest.auth.type") // the declaration has checked it
+	if o.String("client.factory") != "" {
+		o.Require(roleKey)
+	}
 	copyProperties(o, &c, clientProperties)
+	if !strings.EqualFold(o.Peek("rest.sigv4-enabled"), "true") && !strings.EqualFold(o.Peek("rest.auth.type"), "sigv4") {
+		for _, name := range []string{"signing-name", "signing-region", "access-key-id", "secret-access-key", "session-token"} {
+			o.Ignore("rest."+name, "it needs 'rest.sigv4-enabled'")
+		}
+	}
 	for name, value := range o.WithPrefix("header.") {
 		c.Properties["header."+name] = value
 	}

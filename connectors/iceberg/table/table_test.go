@@ -36,6 +36,8 @@ func TestUnknownOptions(t *testing.T) {
 		"upsert=true": "did you mean 'upsert-enabled'", "overwrite-enabled=true": "is not supported", "limit=5": "write LIMIT",
 		"s3.sse.type=kms": "is not supported", "gcs.oauth2.token=x": "is not supported",
 		"iceberg.engine.hive.lock-enabled=false": "on each table",
+		"rest.signing-name=glue":                 "", "client.assume-role.tags.team=x": "is not supported",
+		"client.factory=org.apache.iceberg.aws.AssumeRoleAwsClientFactory": "client.assume-role.arn",
 	} {
 		key, value, _ := strings.Cut(option, "=")
 		var ignored []string

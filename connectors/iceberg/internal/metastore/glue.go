@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -13,30 +12,26 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
-	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/credentials"
-	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
-
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/tlsconfig"
+	"github.com/weirstream/weir/internal/awslogin"
 	"github.com/weirstream/weir/timeservice"
 )
 
 // Glue is the Data Catalog of AWS Glue. It uses the SDK's credentials and signer, but not its very large Glue client.
 type Glue struct {
-	// Properties are glue.* and client.region.
+	// Properties are glue.id, glue.endpoint and glue.skip-archive.
 	Properties map[string]string
+	Login      awslogin.Login
+	Region     string
 	Warehouse  string
 	TLS        *tls.Config
 
-	aws      aws.Config
+	signer   *awslogin.Signer
 	endpoint string
 	client   *http.Client
 }
@@ -53,45 +48,29 @@ func (g *Glue) Close() {
 	}
 }
 
-var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
-
-func (g *Glue) open(ctx context.Context) (err error) {
+func (g *Glue) open() (err error) {
 	if g.client != nil {
 		return nil
 	}
-	p := g.Properties
-	region, key := cmp.Or(p["glue.region"], p["client.region"]), p["glue.access-key-id"]
-	if g.aws.Region = region; region == "" || key == "" {
-		machine := imds.ClientDisabled
-		if strings.EqualFold(p["glue.machine-role"], "true") {
-			machine = imds.ClientEnabled
-		}
-		if g.aws, err = config.LoadDefaultConfig(ctx, config.WithRegion(region), config.WithEC2IMDSClientEnableState(machine)); err != nil {
-			return fmt.Errorf("Glue: %w", err)
-		}
-	}
-	if !regionName.MatchString(g.aws.Region) {
+	g.signer, err = g.Login.Signer("glue", g.Region)
+	if errors.Is(err, awslogin.ErrNoRegion) {
 		return connectors.Permanent(errors.New("Glue needs a region such as eu-west-1: set 'client.region' or AWS_REGION"))
+	} else if err != nil {
+		return fmt.Errorf("Glue: %w", err)
 	}
-	if key != "" {
-		g.aws.Credentials = credentials.NewStaticCredentialsProvider(key, p["glue.secret-access-key"], p["glue.session-token"])
-	}
-	if g.endpoint = "https://glue." + g.aws.Region + ".amazonaws.com"; strings.HasPrefix(g.aws.Region, "cn-") {
+	g.endpoint = "https://glue." + g.signer.Region + ".amazonaws.com"
+	if strings.HasPrefix(g.signer.Region, "cn-") {
 		g.endpoint += ".cn"
 	}
-	g.endpoint = cmp.Or(p["glue.endpoint"], os.Getenv("AWS_ENDPOINT_URL_GLUE"), os.Getenv("AWS_ENDPOINT_URL"), g.endpoint)
+	g.endpoint = cmp.Or(g.Properties["glue.endpoint"], os.Getenv("AWS_ENDPOINT_URL_GLUE"), os.Getenv("AWS_ENDPOINT_URL"), g.endpoint)
 	g.client = tlsconfig.HTTPClient(g.TLS.Clone())
 	g.client.Timeout, g.client.CheckRedirect = requestTimeout, func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return nil
 }
 
 func (g *Glue) call(ctx context.Context, action string, in object, out any) error {
-	if err := g.open(ctx); err != nil {
+	if err := g.open(); err != nil {
 		return err
-	}
-	key, err := g.aws.Credentials.Retrieve(ctx)
-	if err != nil {
-		return fmt.Errorf("no credentials for Glue; set 'glue.access-key-id', AWS's variables or 'glue.machine-role': %w", err)
 	}
 	if id := g.Properties["glue.id"]; id != "" {
 		in["CatalogId"] = id
@@ -102,9 +81,8 @@ func (g *Glue) call(ctx context.Context, action string, in object, out any) erro
 		return connectors.Permanent(err)
 	}
 	request.Header = http.Header{"Content-Type": {"application/x-amz-json-1.1"}, "X-Amz-Target": {"AWSGlue." + action}}
-	hash, now := fmt.Sprintf("%x", sha256.Sum256(body)), timeservice.Wall{}.Now().Std()
-	if err := v4.NewSigner().SignHTTP(ctx, key, request, hash, "glue", g.aws.Region, now); err != nil {
-		return err
+	if err := g.signer.Sign(request, body, timeservice.Wall{}.Now().Std()); err != nil {
+		return fmt.Errorf("no credentials for Glue; set 'glue.access-key-id', AWS's variables or 'glue.machine-role': %w", err)
 	}
 	response, err := g.client.Do(request)
 	if err != nil {
