@@ -43,7 +43,8 @@ func (c Catalog) store() (metastore.Store, error) {
 			return nil, errors.New("'glue.endpoint' is not sent the node's own credentials: set 'glue.access-key-id' and " +
 				"'glue.secret-access-key', or give the nodes the endpoint in AWS_ENDPOINT_URL_GLUE")
 		}
-		return &metastore.Glue{Properties: p, Login: loginOf(p, "glue."), Region: regionOf(p, "glue.region"), Warehouse: warehouse, TLS: c.TLS}, nil
+		login, region := loginOf(p, "glue."), regionOf(p, "glue.region")
+		return &metastore.Glue{Properties: p, Login: login, Region: region, Warehouse: warehouse, TLS: c.TLS}, nil
 	case JDBC:
 		if c.Name == "" {
 			return nil, errors.New("a JDBC catalog needs the name that its tables are registered under: set 'catalog-name'")

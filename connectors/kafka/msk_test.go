@@ -73,7 +73,7 @@ func TestMSKIdentities(t *testing.T) {
 	}{
 		"node":         {"", time.Hour, "node node", ""},
 		"role":         {withRole + "awsRoleSessionName=orders awsRoleExternalId=partner", time.Hour, "role1 role1", "node|orders|partner|3600"},
-		"own key":      {withRole + "awsRoleAccessKeyId=own awsRoleSecretAccessKey=s awsStsRegion=us-west-2", time.Hour, "role1", "own|weir||3600"},
+		"own key":      {withRole + "awsRoleAccessKeyId=own awsRoleSecretAccessKey=s", time.Hour, "role1", "own|weir||3600"},
 		"expiring":     {withRole, 4 * time.Minute, "role1 role2", "node|weir||3600 node|weir||3600"},
 		"web identity": {"awsStsRegion=us-west-2", 4 * time.Minute, "role1 role2", "jwt|weir|| jwt|weir||"},
 	} {
@@ -101,7 +101,8 @@ func TestMSKReadsRotatedProfile(t *testing.T) {
 	properties["sasl.client.callback.handler.class"] = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
 	login := mskLogin(t, properties)
 	for _, key := range []string{"first", "second"} {
-		os.WriteFile(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), fmt.Appendf(nil, "[etl]\naws_access_key_id=%s\naws_secret_access_key=s", key), 0o600)
+		profile := fmt.Appendf(nil, "[etl]\naws_access_key_id=%s\naws_secret_access_key=s", key)
+		os.WriteFile(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), profile, 0o600)
 		wantKeys(t, login, key)
 	}
 }
@@ -110,7 +111,8 @@ func TestMSKReadsRotatedProfile(t *testing.T) {
 func TestMSKMistakes(t *testing.T) {
 	awstest.NewFakeSTS(t, time.Hour)
 	for options, want := range map[string]string{
-		"awsRoleARN=x": "has no option awsRoleARN", "awsRoleExternalId=x": "needs awsRoleArn", withRole + "awsRoleAccessKeyId=x": "belong together",
+		"awsRoleARN=x": "has no option awsRoleARN", "awsRoleExternalId=x": "needs awsRoleArn",
+		withRole + "awsRoleAccessKeyId=x":                 "belong together",
 		"awsRoleArn=arn:aws:iam::123456789012:role/other": "AccessDenied", "awsProfileName=absent": "absent",
 	} {
 		c, err := ClusterOf(mskProperties(options))
