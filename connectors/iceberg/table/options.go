@@ -26,7 +26,7 @@ var clientProperties = []option{
 	{Key: "client.region", Description: "The region of that endpoint or key."},
 	{Key: "s3.region", Description: "The same."},
 	{Key: "client.machine-role", Type: connector.Bool, Description: "Asks the machine's metadata service for AWS credentials."},
-	{Key: roleKey, Description: "An [AWS role](operate/clouds.md#aws-logins) to assume for S3, Glue and signed requests."},
+	{Key: roleKey, Description: "An [AWS role](../operate/clouds.md#aws-logins) to assume for S3, Glue and signed requests."},
 	{Key: "client.assume-role.region", Description: "The region of those services, in place of `client.region`."},
 	{Key: "client.assume-role.external-id", Description: "The external ID that the role demands."},
 	{Key: "client.assume-role.session-name", Description: "The name of its sessions. The default is `weir`."},
