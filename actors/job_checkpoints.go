@@ -302,6 +302,6 @@ func (j *job) report(s checkpoint.Stats) {
 	}
 	j.tell(ended)
 	if !s.Completed && s.Failures > 0 {
-		j.post(scheduler.CheckpointFailed{ID: s.ID, Kind: s.Kind, Cause: s.Reason})
+		j.post(scheduler.CheckpointFailed{ID: s.ID, Kind: s.Kind, Cause: s.Reason, InARow: s.Failures})
 	}
 }

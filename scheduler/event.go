@@ -144,11 +144,13 @@ type CheckpointCompleted struct {
 type CheckpointDeleted struct{ ID flow.CheckpointID }
 
 // CheckpointFailed says that a checkpoint was declined, has expired or could not be written. Checkpoints that were given
-// up because a region failed are not reported.
+// up because a region failed may be reported too, and do not raise InARow.
 type CheckpointFailed struct {
 	ID    flow.CheckpointID
 	Kind  flow.BarrierKind
 	Cause string
+	// InARow is the coordinator's count of failures. Both must give up a stop at the same failure, so the job keeps no count of its own.
+	InARow int
 }
 
 // CheckpointsSettled answers RegionFailed: no checkpoint begun before that failure can complete any more, and those that

@@ -32,9 +32,8 @@ type Job struct {
 	// rewindLater says that an enumerator has failed. The new ones wait for the delay of the restart, since they may fail again at once.
 	rewindLater bool
 	// asked says that the Final or Stop checkpoint was asked for; askAt is when it may be asked for (again).
-	asked             bool
-	askAt             flow.Time
-	failedCheckpoints int // in a row
+	asked bool
+	askAt flow.Time
 	// repeated counts the failures of each site (SlotFailed.Site) since a checkpoint last had new input.
 	repeated map[string]int
 	// ending is how the job was told to stop, as long as it is on its way there; drain is set while sources are to end.

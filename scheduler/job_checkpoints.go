@@ -27,7 +27,7 @@ func (j *Job) onCheckpointCompleted(ev CheckpointCompleted) {
 	if !j.state.live() {
 		return
 	}
-	j.retained, j.failedCheckpoints = slices.Clone(ev.Retained), 0
+	j.retained = slices.Clone(ev.Retained)
 	if !ev.Stalled {
 		j.repeated = nil
 	}
@@ -52,13 +52,11 @@ func (j *Job) onCheckpointFailed(ev CheckpointFailed) {
 		j.asked, j.askAt = false, j.now.Add(CheckpointRetry)
 	}
 	j.move()
-	j.failedCheckpoints++
-	if j.failedCheckpoints <= j.cfg.TolerableCheckpointFailures {
+	if ev.InARow <= j.cfg.TolerableCheckpointFailures {
 		return
 	}
 	cause := fmt.Sprintf("%v (%v) failed: %s; %d failed in a row, and execution.checkpointing.tolerable-failed-checkpoints is %d",
-		ev.ID, ev.Kind, ev.Cause, j.failedCheckpoints, j.cfg.TolerableCheckpointFailures)
-	j.failedCheckpoints = 0
+		ev.ID, ev.Kind, ev.Cause, ev.InARow, j.cfg.TolerableCheckpointFailures)
 	if j.state == Stopping {
 		// The sources have ended at the barrier: going on takes a restart, and whoever asked may ask again.
 		j.become(Restarting)

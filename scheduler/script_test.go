@@ -232,8 +232,8 @@ func (s *script) event(t *testing.T, d *datadriven.TestData, id flow.JobID, f []
 	case "completed": // completed <kind> <retained>...
 		ids := checkpoints(f[2:])
 		s.handle(id, CheckpointCompleted{ID: ids[len(ids)-1], Kind: kindOf(f[1]), Retained: ids})
-	case "uncompleted": // uncompleted <kind> <id> <cause>
-		s.handle(id, CheckpointFailed{flow.CheckpointID(number1(f[2])), kindOf(f[1]), rest(3)})
+	case "uncompleted": // uncompleted <kind> <id> <cause>; the coordinator has counted one failure
+		s.handle(id, CheckpointFailed{flow.CheckpointID(number1(f[2])), kindOf(f[1]), rest(3), 1})
 	case "settled":
 		s.handle(id, CheckpointsSettled{j.attempt})
 	case "master":

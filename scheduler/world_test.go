@@ -87,6 +87,7 @@ type simJob struct {
 	// of a staged job: the seals that are being written, and those in the store
 	sealing, sealed []flow.VertexID
 	drainAsked      bool
+	failedInARow    int
 }
 
 func newWorld(t *rapid.T, r *rand.Rand) *world {
@@ -508,11 +509,12 @@ func (w *world) coordinate(sj *simJob, fault bool) {
 		sj.pending, sj.writing, sj.kind = true, false, flow.Periodic
 	case sj.pending && !sj.writing && fault:
 		sj.pending = false
-		w.handle(sj, CheckpointFailed{sj.next, sj.kind, "timed out"})
+		sj.failedInARow = sj.failedInARow%(sj.cfg.TolerableCheckpointFailures+1) + 1
+		w.handle(sj, CheckpointFailed{sj.next, sj.kind, "timed out", sj.failedInARow})
 	case sj.pending && !sj.writing:
 		sj.writing = w.acked(sj)
 	case sj.pending:
-		sj.pending, sj.writing = false, false
+		sj.pending, sj.writing, sj.failedInARow = false, false, 0
 		sj.retained = append(sj.retained, sj.next)
 		if sj.retained = slices.Clone(sj.retained[max(0, len(sj.retained)-2):]); sj.kind != flow.Periodic {
 			sj.last = sj.kind
