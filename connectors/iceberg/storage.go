@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -73,6 +74,9 @@ func storageOf(own map[string]string, served ...map[string]string) storage {
 	}
 	if o != (s3config.Options{}) {
 		o.Region, o.PathStyle = regionOf(p, "s3.region"), strings.EqualFold(p["s3.path-style-access"], "true")
+	}
+	if o.Role != "" || o.MachineRole {
+		o.Region = cmp.Or(o.Region, own["rest.signing-region"], own["glue.region"])
 	}
 	return storage{o, unusedAccess(p)}
 }

@@ -3,6 +3,7 @@ package awslogin
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -120,8 +121,8 @@ func (r Role) Assume(conf aws.Config) aws.CredentialsProvider {
 	}), renewEarly)
 }
 
-// Provider is the provider of Config, but reads nothing until it is used. Credentials without an expiry are read again for each call,
-// since somebody may rotate the keys in a file.
+// Provider is the provider of Config, but reads nothing until it is used. Keys from a profile's file are read again for each call,
+// since somebody may rotate them.
 func (l Login) Provider(region string) aws.CredentialsProvider {
 	return aws.NewCredentialsCache(aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		conf, err := l.Config(region)
@@ -131,7 +132,7 @@ func (l Login) Provider(region string) aws.CredentialsProvider {
 		ctx, cancel := context.WithTimeout(ctx, stsTimeout)
 		defer cancel()
 		key, err := conf.Credentials.Retrieve(ctx)
-		key.CanExpire = true
+		key.CanExpire = key.CanExpire || strings.HasPrefix(key.Source, "SharedConfigCredentials")
 		return key, err
 	}))
 }

@@ -114,6 +114,7 @@ func TestFlinkFilesThatAreRefused(t *testing.T) {
 		"security.ssl.internal.cert.fingerprint: 00:11":    "cannot honour",
 		"security.keytab: /etc/flink.kt":                   "cannot honour",
 		"security.basic.auth.enabled: true":                "cannot honour",
+		"fs.s3a.assumed.role.policy: read-only":            "restrict the role",
 		"fs.s3a.server-side-encryption-algorithm: SSE-KMS": "cannot honour",
 	} {
 		src := Sources{Config: flinkFile(t, flinkConf, "blob.server.port: 6124\n"+line+"\n")}

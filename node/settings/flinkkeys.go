@@ -140,8 +140,10 @@ func unenforced(key, value string) string {
 		return "certificates cannot be pinned; use weir.secret.file, or a dedicated CA in weir.tls.ca.file, and remove the key"
 	case strings.HasPrefix(key, "s3.") && (strings.Contains(key, "encryption") || hasPrefix(key, "s3.sse.", "s3.kms")):
 		return "requests do not ask for encryption; set the bucket's default encryption, and remove the key"
-	case hasPrefix(key, "s3.assumed.role.arn", "s3.iam-role"):
-		return "give the role in a profile of AWS's configuration (s3.credentials.profile), and remove the key"
+	case hasPrefix(key, "s3.iam-role"):
+		return "give the role in s3.assumed.role.arn, and remove the key"
+	case hasPrefix(key, "s3.assumed.role.policy"):
+		return "a session has all rights of its role; restrict the role itself, and remove the key"
 	case strings.HasPrefix(key, "security.") && (!isFlinkKey(key) || strings.HasSuffix(key, ".factory.classes")),
 		hasPrefix(key, "rest.auth", "web.auth"):
 		return "Java security modules cannot be loaded; see weir.secret.file and docs/operate/security.md, and remove the key"
