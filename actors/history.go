@@ -125,6 +125,14 @@ func (s *historySearch) consider(h *history, id flow.CheckpointID) error {
 		h.own = append(h.own, m)
 	case s.continues(h, m):
 		h.own, h.unrecorded = append(h.own, m), true
+	case ahead && s.record.spec.Submitted != 0:
+		// A checkpoint that was being written at a failure completes after the next attempt is recorded. A backup from between the two
+		// makes it look abandoned, and only its mark tells otherwise.
+		marked, err := checkpoint.LastCompletion(s.env.Store, s.dir)
+		if marked == (checkpoint.Completion{Submitted: s.record.spec.Submitted, ID: id}) {
+			h.own, h.unrecorded = append(h.own, m), true
+		}
+		return err
 	case !s.record.inherited && m.Term == s.term:
 		// This leader has given it up, and the master died before it was deleted. The next leader must not restore it.
 		if err := s.env.removeUnused(s.dir, id, s.term, h.ids()); !errors.Is(err, checkpoint.ErrInUse) {
