@@ -146,9 +146,6 @@ test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar 
 
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
 
-test-file-crashes: ## the file sinks under every pair of crashes, of which test-all takes one in four
-	go test -count=1 ./connectors/files -run '^TestSinksExactlyOnce$$' -sinks.all
-
 test-formats: ## pyarrow and fastavro read Parquet and Avro files of Weir. Needs Python
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./connectors/files ./sql/table -run ReadByOthers

@@ -2,7 +2,6 @@ package files
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -89,8 +88,6 @@ func names(t testing.TB, dir string) (visible, temporary []string) {
 }
 
 // With -v, every combination of crashes; it takes some seconds.
-var allCrashes = flag.Bool("sinks.all", false, "TestSinksExactlyOnce combines each first crash with every second one")
-
 func TestSinksExactlyOnce(t *testing.T) {
 	records := make([]order2, 8)
 	for i := range records {
@@ -127,7 +124,7 @@ func TestSinksExactlyOnce(t *testing.T) {
 			}
 			var dir string
 			connectortest.VerifySink(t, connectortest.SinkCase[order2]{
-				Records: records, All: *allCrashes,
+				Records: records, All: testing.Verbose() && !testing.Short(),
 				New: func(t testing.TB) (connectors.Sink[order2], func() []order2) {
 					dir = t.TempDir()
 					sink, source := c.make(dir, c.options...)
