@@ -212,7 +212,7 @@ func (c *Coordinator) failWith(reason string, clean func()) {
 	for _, r := range p.requests {
 		switch {
 		case r.kind < flow.Stop || c.state == Suspended && r.kind == flow.Final:
-			c.refuse(r, reason)
+			c.requests = append(c.requests, c.keepLast([]request{r}, reason)...)
 		default:
 			r.notBefore = c.now.Add(LastRetry)
 			c.requests = append(c.requests, r)

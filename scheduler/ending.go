@@ -43,8 +43,11 @@ func (j *Job) refuseStop(why string) {
 	if j.ending.Requester != "" {
 		j.do(StopRefused{j.ending.Requester, why})
 	}
-	j.ending, j.drain = StopRequested{}, false
+	j.dropStop()
 }
+
+// dropStop forgets the request to stop, which has been answered.
+func (j *Job) dropStop() { j.ending, j.drain, j.forwarded = StopRequested{}, false, false }
 
 // endInput tells a running slot to end its sources, if the job is to be drained and something of the slot's region is not.
 func (j *Job) endInput(s *slot) {

@@ -39,6 +39,8 @@ type Job struct {
 	// ending is how the job was told to stop, as long as it is on its way there; drain is set while sources are to end.
 	ending StopRequested
 	drain  bool
+	// forwarded says that the coordinator has the request in ending, and so answers it.
+	forwarded bool
 	// leaving are the TaskManagers that want to go; moveBy is when their regions move at the latest, 0 for no hurry.
 	leaving   map[TaskManagerID]bool
 	moveBy    flow.Time

@@ -32,6 +32,9 @@ func (j *Job) onCheckpointCompleted(ev CheckpointCompleted) {
 		j.repeated = nil
 	}
 	if ev.Kind != flow.Periodic && j.state != Committing {
+		if !j.forwarded { // it came after this checkpoint had begun
+			j.refuseStop(fmt.Sprintf("the job is %v: it is about to end", Committing))
+		}
 		j.become(Committing)
 		j.finalKind, j.asked = ev.Kind, false
 		for _, s := range j.slots {
@@ -45,14 +48,16 @@ func (j *Job) onCheckpointFailed(ev CheckpointFailed) {
 	if !j.state.live() || j.state == Committing {
 		return
 	}
+	tolerated := ev.InARow <= j.cfg.TolerableCheckpointFailures
 	if ev.Kind != flow.Periodic {
-		if !j.asked {
-			return // given up since
+		// It was given up since. But if the coordinator has refused the stop for it, the job must not stop after all.
+		if !j.asked && (tolerated || !j.forwarded) {
+			return
 		}
 		j.asked, j.askAt = false, j.now.Add(CheckpointRetry)
 	}
 	j.move()
-	if ev.InARow <= j.cfg.TolerableCheckpointFailures {
+	if tolerated {
 		return
 	}
 	cause := fmt.Sprintf("%v (%v) failed: %s; %d failed in a row, and execution.checkpointing.tolerable-failed-checkpoints is %d",
@@ -63,7 +68,7 @@ func (j *Job) onCheckpointFailed(ev CheckpointFailed) {
 		cause = "not stopped: " + cause
 	}
 	if ev.Kind != flow.Periodic {
-		j.ending, j.drain = StopRequested{}, false
+		j.dropStop()
 	}
 	j.failAll(cause)
 }
