@@ -29,6 +29,11 @@ func usesIAM(properties map[string]string) bool {
 	return mechanism == mskIAM || mechanism == "OAUTHBEARER" && properties[tokenEndpoint] == "" && isIAMHandler(handlers)
 }
 
+// isUsedIAMHandler reports whether a property names AWS's callback handler, and the login is one that it stands for.
+func isUsedIAMHandler(properties map[string]string, name string) bool {
+	return isIAMHandler(properties[name]) && usesIAM(properties)
+}
+
 func isIAMHandler(class string) bool { return strings.Contains(class, "software.amazon.msk.auth.iam.") } // it may be shaded
 
 func iamOf(jaas map[string]string) (*SASL, error) {

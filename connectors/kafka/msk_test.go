@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -121,6 +122,21 @@ func TestMSKMistakes(t *testing.T) {
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", options, err, want)
+		}
+	}
+}
+
+func TestIAMHandlerWithAnotherMechanismIsReported(t *testing.T) {
+	const handler = "sasl.client.callback.handler.class"
+	properties := mskProperties(`username="ann" password="secret"`)
+	properties["sasl.mechanism"] = "SCRAM-SHA-512"
+	c, err := ClusterOf(properties)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, ignored := range [][]string{IgnoredProperties(properties), c.tuning.ignored} {
+		if !slices.Equal(ignored, []string{handler}) {
+			t.Errorf("ignored: %q, want only %s", ignored, handler)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func tuningOf(properties map[string]string) (t tuning, err error) {
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		set := tunings[name]
 		if set == nil {
-			if !slices.Contains(elsewhere, name) && !isIAMHandler(properties[name]) {
+			if !slices.Contains(elsewhere, name) && !isUsedIAMHandler(properties, name) {
 				t.ignored = append(t.ignored, name)
 			}
 			continue
@@ -130,7 +130,7 @@ func IgnoredProperties(properties map[string]string) []string {
 		case name == "enable.idempotence":
 			return strings.EqualFold(properties[name], "true")
 		}
-		return tunings[name] != nil || slices.Contains(elsewhere, name) || isIAMHandler(properties[name])
+		return tunings[name] != nil || slices.Contains(elsewhere, name) || isUsedIAMHandler(properties, name)
 	})
 }
 

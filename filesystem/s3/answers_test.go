@@ -153,6 +153,7 @@ func TestOptions(t *testing.T) {
 		"endpoint":   {func(o *Options) { o.Endpoint = "minio:9000" }, "such as https://minio:9000"},
 		"user":       {func(o *Options) { o.Endpoint = "http://u:hidden@minio" }, "without user"},
 		"half a key": {func(o *Options) { o.SecretKey = "" }, "must be set together"},
+		"no role":    {func(o *Options) { o.RoleExternalID = "hidden" }, "set s3.assumed.role.arn"},
 		"part size":  {func(o *Options) { o.PartSize = 1000 }, "s3.part-size is 1000 bytes: 5242880 to"},
 		"read ahead": {func(o *Options) { o.ReadAhead = 1 << 30 }, "s3.read-ahead"},
 		"times":      {func(o *Options) { o.RequestTimeout, o.RetryTimeout = time.Minute, time.Second }, "s3.retry-timeout"},

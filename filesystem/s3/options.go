@@ -82,6 +82,9 @@ func withDefaults(o Options) (Options, error) {
 	if (o.AccessKey == "") != (o.SecretKey == "") {
 		return o, errors.New("s3: s3.access-key and s3.secret-key must be set together")
 	}
+	if o.Role == "" && (o.RoleSession != "" || o.RoleExternalID != "") {
+		return o, errors.New("s3: s3.assumed.role.session.name and s3.assumed.role.external.id need a role: set s3.assumed.role.arn")
+	}
 	for _, n := range []struct {
 		key                  string
 		value                *int
