@@ -71,6 +71,7 @@ type job struct {
 	succeeded bool                             // another master has the job
 
 	fellBack  bool // it has gone back past a damaged checkpoint, and completed none since
+	draining  bool // what the coordinator was last told
 	deletions deletions
 	journal   journalState
 }
@@ -202,6 +203,7 @@ func (j *job) handle(ev any) {
 		for _, fx := range j.machine.Handle(now, ev) {
 			j.do(fx)
 		}
+		j.followDrain()
 		j.publish(func(s *Status) { s.Attempt = max(s.Attempt, j.machine.Attempt()) })
 		j.recordAttempts()
 		j.watchRescale(ev)
@@ -221,7 +223,8 @@ func (j *job) handle(ev any) {
 		if j.coord.State() == checkpoint.Created {
 			request, _ := ev.(checkpoint.Trigger)
 			awaited := request.Requester != "" && request.Kind == flow.Periodic // a savepoint or a rescale needs its answer
-			if _, first := ev.(checkpoint.Start); !first && !awaited {
+			_, first := ev.(checkpoint.Start)
+			if _, drain := ev.(checkpoint.Drain); !first && !awaited && !drain {
 				return // nothing was ever triggered: it is of the master before
 			}
 		}

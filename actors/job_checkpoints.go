@@ -28,6 +28,15 @@ func (j *job) startCoordinator() {
 	j.post(s)
 }
 
+// followDrain tells the coordinator when a drain begins or is given up. It hears of that before any further acknowledgement, and
+// after the restart that gives a drain up has suspended it.
+func (j *job) followDrain() {
+	if on := j.machine.EndsInput(); on != j.draining && j.machine.State() < scheduler.Cancelling {
+		j.draining = on
+		j.post(checkpoint.Drain{On: on})
+	}
+}
+
 // cleanUp deletes what killed processes have left of checkpoints, before the first one is taken: nobody writes there now.
 func (j *job) cleanUp() {
 	gone, err := checkpoint.CleanUp(j.env.Store, j.dir, j.storeTerm, j.stored()...)

@@ -497,6 +497,10 @@ func (j *job) stopRequested(m StopJob) {
 	if j.stopBatch(m) {
 		return
 	}
+	if err := checkpoint.CheckSavepointTarget(m.Savepoint, j.spec.Run); err != nil { // the coordinator would refuse it too late
+		j.env.Jobs.answer(j.id, Answer{Request: m.Request, Err: err.Error()})
+		return
+	}
 	if j.abandonEarly("the job is being stopped"); j.rescaling != nil {
 		j.rescaling.stops = append(j.rescaling.stops, m)
 		return

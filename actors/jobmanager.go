@@ -187,7 +187,7 @@ func (m *jobManager) Receive(c actor.Context) {
 			delete(m.jobs, msg.Job)
 			m.pool.OfAnyBuild(msg.Job, false)
 			c.Stop(pid)
-			m.env.Jobs.failRescales(msg.Job, "the job has ended")
+			m.env.Jobs.failRequests(msg.Job, "the job has ended")
 			m.replies(c, m.pool.Keep(msg.Job, nil)) // slots that were reserved too late
 			if freed := m.env.Jobs.retire(m.term, msg.Job); freed != "" {
 				m.env.Stats.Forget(freed)
@@ -215,6 +215,7 @@ func (m *jobManager) ask(c actor.Context, id flow.JobID, request string, msg any
 		m.env.Jobs.answer(id, Answer{Request: request, Err: "the job does not run, or is being recovered: ask again later"})
 		return
 	}
+	m.env.Jobs.expect(id, request)
 	m.toJob(c, id, msg)
 }
 
@@ -244,7 +245,7 @@ func (m *jobManager) recover(c actor.Context, jobs []flow.JobID) {
 	}
 	m.recovering = append(m.recovering, jobs...)
 	for _, id := range jobs {
-		m.env.Jobs.failRescales(id, "the job's master has failed and is being recovered: ask again when the job runs")
+		m.env.Jobs.failRequests(id, "the job's master has failed and is being recovered: check its state, and ask again when it runs")
 	}
 	for _, tm := range m.env.Members() {
 		m.awaited[tm] = true

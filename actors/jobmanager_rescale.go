@@ -32,9 +32,6 @@ type (
 
 func (m *jobManager) rescale(c actor.Context, msg RescaleJob) {
 	msg.room, msg.mixed = m.pool.Room(msg.Job), m.pool.Mixed()
-	if m.jobs[msg.Job] != nil {
-		m.env.Jobs.expect(msg.Job, msg.Request)
-	}
 	m.ask(c, msg.Job, msg.Request, msg)
 }
 
@@ -102,21 +99,4 @@ func (j *Jobs) SlotsOf(id flow.JobID) (JobSlots, bool) {
 	defer j.mu.Unlock()
 	s, ok := j.slots[id]
 	return s, ok
-}
-
-// expect notes a request to rescale, so that it is answered even if the job's master ends first.
-func (j *Jobs) expect(id flow.JobID, request string) {
-	j.update(id, func(r *jobRecord) {
-		kept := r.rescales[max(0, len(r.rescales)-maxAnswers/2):]
-		r.rescales = append(kept[:len(kept):len(kept)], request)
-	})
-}
-
-// failRescales answers the requests that a master has left. Those that it has answered keep their answer.
-func (j *Jobs) failRescales(id flow.JobID, why string) {
-	var open []string
-	j.update(id, func(r *jobRecord) { open, r.rescales = r.rescales, nil })
-	for _, request := range open {
-		j.answer(id, Answer{Request: request, Err: why})
-	}
 }

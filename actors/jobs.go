@@ -175,7 +175,7 @@ type jobRecord struct {
 	completing  int                 // manifests that are being written, perhaps for a master that has died
 	proposed    flow.CheckpointID   // found in the store and sent to the journal, which may have it even if that failed
 	eager       map[string]bool     // sources with connectors.Eager, by UID; never changed in place
-	rescales    []string            // the newest requests to rescale
+	requests    []string            // the newest ones that were passed to its master
 	answers     []Answer            // the newest requests
 	checkpoints Checkpoints
 	backlogs    map[string]backlog // of bounded sources, by UID; never changed in place
@@ -286,6 +286,23 @@ func (j *Jobs) answer(id flow.JobID, a Answer) {
 		}
 		r.answers = append(slices.Clip(r.answers), a)
 	})
+}
+
+// expect notes a request, so that it is answered even if the job's master ends first.
+func (j *Jobs) expect(id flow.JobID, request string) {
+	j.update(id, func(r *jobRecord) {
+		kept := r.requests[max(0, len(r.requests)-maxAnswers/2):]
+		r.requests = append(slices.Clip(kept), request)
+	})
+}
+
+// failRequests answers the requests that a master has left. Those that it has answered keep their answer.
+func (j *Jobs) failRequests(id flow.JobID, why string) {
+	var open []string
+	j.update(id, func(r *jobRecord) { open, r.requests = r.requests, nil })
+	for _, request := range open {
+		j.answer(id, Answer{Request: request, Err: why})
+	}
 }
 
 // counts reports whether a checkpoint that has its manifest is one to restore from.

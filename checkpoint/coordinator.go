@@ -58,6 +58,7 @@ type Coordinator struct {
 	requests   []request
 	failures   int  // in a row
 	damaged    bool // files were missing when the last manifest was to be written: the next checkpoint builds on none
+	draining   bool // see Drain
 
 	restore   flow.CheckpointID   // last one completed on the way to here
 	retained  []Completed         // ascending
@@ -126,6 +127,8 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 		c.onPromote(e)
 	case Abort:
 		c.abort(e.Reason)
+	case Drain:
+		c.onDrain(e)
 	case Suspend:
 		c.suspend(e.Reason)
 	case Resume:
@@ -171,7 +174,7 @@ func (c *Coordinator) Restore() (id flow.CheckpointID, settled bool) {
 
 // Ready reports whether a Trigger would start a checkpoint at once, and MinPause has passed.
 func (c *Coordinator) Ready(now flow.Time) bool {
-	return c.state == Running && c.Quiet() && len(c.requests) == 0 && now >= c.pauseUntil
+	return c.state == Running && !c.draining && c.Quiet() && len(c.requests) == 0 && now >= c.pauseUntil
 }
 
 // Deleting reports whether it waits for a checkpoint to be deleted, and so asks again after a failure.
@@ -263,7 +266,9 @@ func (c *Coordinator) advance() {
 	}
 	c.expireExports()
 	ready := c.state == Running && c.doubts() < MaxDoubts
-	if ready && c.pending == nil {
+	// Another checkpoint between two tries of the last one would reset the count of failures, and the tries would never end.
+	retryAt := c.lastRetryAt()
+	if ready && c.pending == nil && c.now >= retryAt {
 		c.startNext()
 	}
 	wake := flow.MaxTime
@@ -274,8 +279,10 @@ func (c *Coordinator) advance() {
 		wake = c.pending.started.Add(c.cfg.Timeout)
 	case c.pending != nil && c.pending.phase == exporting:
 		wake = c.pending.by
+	case c.pending == nil && ready && c.now < retryAt:
+		wake = retryAt
 	case c.pending == nil && ready:
-		wake = max(c.nextAt, c.pauseUntil)
+		wake = c.periodicAt()
 		for _, r := range c.requests {
 			wake = min(wake, r.notBefore)
 		}
@@ -297,9 +304,27 @@ func (c *Coordinator) advance() {
 	}
 }
 
+// lastRetryAt is when a Stop or Final checkpoint that has failed is tried again; flow.MinTime if none waits for that.
+func (c *Coordinator) lastRetryAt() flow.Time {
+	for _, r := range c.requests {
+		if r.kind >= flow.Stop && r.notBefore != flow.MaxTime {
+			return r.notBefore
+		}
+	}
+	return flow.MinTime
+}
+
+// periodicAt is when the next periodic checkpoint is due.
+func (c *Coordinator) periodicAt() flow.Time {
+	if c.draining {
+		return flow.MaxTime
+	}
+	return max(c.nextAt, c.pauseUntil)
+}
+
 // startNext starts the strongest request that may start, else a periodic checkpoint if its time has come.
 func (c *Coordinator) startNext() {
-	kind, due := flow.Periodic, c.now >= max(c.nextAt, c.pauseUntil)
+	kind, due := flow.Periodic, c.now >= c.periodicAt()
 	for _, r := range c.requests {
 		if r.notBefore <= c.now && !r.savepoint() {
 			kind, due = max(kind, r.kind), true

@@ -193,6 +193,8 @@ func (s *script) event(t *testing.T, d *datadriven.TestData) (Event, error) {
 		return SavepointFailed{ID: id(), Err: errors.New(reason)}, nil
 	case "abort":
 		return Abort{Reason: reason}, nil
+	case "drain":
+		return Drain{On: !d.HasArg("off")}, nil
 	case "suspend":
 		return Suspend{Reason: reason}, nil
 	case "resume":

@@ -85,4 +85,5 @@
 //	    as high as its own has been superseded: it fails, and deletes nothing more.
 //	I7  Decode accepts only what Encode wrote, byte for byte.
 //	I8  Sinks are notified of a checkpoint only if a restart of this job would restore it or a later one.
+//	I9  No periodic checkpoint completes with state from a drain, or between two tries of the job's last checkpoint.
 package checkpoint

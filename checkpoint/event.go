@@ -135,6 +135,10 @@ type SavepointFailed struct {
 // Abort gives up the pending checkpoint without blame; the job runs on.
 type Abort struct{ Reason string }
 
+// Drain says whether the job's sources are being ended on request. Windows and timers then fire early, so no state from then on
+// may be resumed: the pending checkpoint is given up without blame, and only a Final one is taken. It may come in any state.
+type Drain struct{ On bool }
+
 // Suspend says that a region failed or that the job is being redeployed: the pending checkpoint is given up without
 // blame, and none is started before Resume. A requested Stop is kept for then; other requests fail.
 type Suspend struct{ Reason string }
@@ -183,6 +187,7 @@ func (ManifestFailed) event()   {}
 func (SavepointWritten) event() {}
 func (SavepointFailed) event()  {}
 func (Abort) event()            {}
+func (Drain) event()            {}
 func (Suspend) event()          {}
 func (Resume) event()           {}
 func (FallBack) event()         {}

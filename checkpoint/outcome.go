@@ -38,6 +38,8 @@ func (c *Coordinator) onTrigger(e Trigger) {
 		c.answer(r, c.restore, "")
 	case c.state == Stopping:
 		c.refuse(r, "the job is stopping")
+	case c.draining && !last:
+		c.refuse(r, whyDraining)
 	case c.pending != nil && last && c.pending.kind >= flow.Stop:
 		c.pending.requests = append(c.pending.requests, r)
 		c.pending.target = cmp.Or(c.pending.target, r.target)
@@ -48,6 +50,24 @@ func (c *Coordinator) onTrigger(e Trigger) {
 	default:
 		c.requests = append(c.requests, r)
 	}
+}
+
+const whyDraining = "the job is being drained"
+
+func (c *Coordinator) onDrain(e Drain) {
+	c.draining = e.On
+	if !e.On {
+		return
+	}
+	if c.pending != nil && c.pending.kind == flow.Periodic {
+		c.abort(whyDraining)
+	}
+	c.requests = slices.DeleteFunc(c.requests, func(r request) bool {
+		if r.kind == flow.Periodic {
+			c.refuse(r, whyDraining)
+		}
+		return r.kind == flow.Periodic
+	})
 }
 
 func (c *Coordinator) refuse(r request, why string) {

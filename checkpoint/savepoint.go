@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,13 +27,21 @@ type export struct {
 	gone     bool // given up; what comes is discarded
 }
 
+// CheckSavepointTarget returns an error unless all savepoints of a run have a valid name in target.
+func CheckSavepointTarget(target, run string) error {
+	if err := checkPlace(SavepointDir(target, run, math.MaxInt64)); err != nil {
+		return fmt.Errorf("no savepoint can be written to %q: %w", target, err)
+	}
+	return nil
+}
+
 // mayExport says why a savepoint cannot be had; "" for it can, or none was asked for.
 func (c *Coordinator) mayExport(r request) string {
 	if r.target == "" {
 		return ""
 	}
-	if err := checkPlace(SavepointDir(r.target, c.job.Run, c.nextID)); err != nil {
-		return fmt.Sprintf("no savepoint can be written to %q: %v", r.target, err)
+	if err := CheckSavepointTarget(r.target, c.job.Run); err != nil {
+		return err.Error()
 	}
 	if r.savepoint() {
 		n := len(c.exports)

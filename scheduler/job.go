@@ -147,6 +147,9 @@ func NewJob(id flow.JobID, p *Plan, cfg Config) (*Job, error) {
 // State is where the job stands.
 func (j *Job) State() State { return j.state }
 
+// EndsInput reports whether the job is ending its sources, because it was told to drain.
+func (j *Job) EndsInput() bool { return j.drain }
+
 // Attempt is the highest attempt given out: what a successor must pass in Recovered.AttemptFloor.
 func (j *Job) Attempt() flow.Attempt { return j.attempt }
 

@@ -1,12 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/web"
 )
 
@@ -37,8 +39,11 @@ func (c *commands) Stop(ctx context.Context, id string, s web.Stop) (string, err
 	if err != nil {
 		return "", err
 	}
-	if _, err := c.meta.Records.WaitEnded(ctx, j.ID); err != nil {
+	if j, err = c.meta.Records.WaitEnded(ctx, j.ID); err != nil {
 		return "", err
+	} else if j.State != scheduler.Stopped.String() && j.State != scheduler.Finished.String() {
+		return "", web.Conflictf("job %s has its last checkpoint, but is %s, and its sinks may not have committed that: resume it from %s "+
+			"to commit it: %s", j.ID, j.State, answer.Savepoint, cmp.Or(j.Reason, "it was cancelled"))
 	}
 	return answer.Savepoint, nil
 }
