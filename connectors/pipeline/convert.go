@@ -35,6 +35,8 @@ type converter struct {
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
+	// deleting has the table whose held rows free a key, for each key space. Another table may take that key next.
+	deleting map[keySpace]*tableRows
 }
 
 // tableRows collects the rows of one table.
@@ -42,6 +44,7 @@ type tableRows struct {
 	*mappedTable
 	evaluator *evaluator    // nil without a transform
 	rows      *formats.Rows // nil while it holds none
+	spaces    []keySpace    // nil if no other table can have its keys
 }
 
 func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -50,6 +53,7 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
+	c.deleting = map[keySpace]*tableRows{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		if kind, changes := changeKind(e.Kind); changes {
@@ -103,6 +107,7 @@ func (c *converter) Flush() {
 		t.rows = nil
 	}
 	c.holding, c.heldBytes = c.holding[:0], 0
+	clear(c.deleting)
 }
 
 // EmitDeferred implements operators.Deferrer.
@@ -202,6 +207,9 @@ func (c *converter) rowsOf(e *database.Event) (*tableRows, error) {
 		return nil, err
 	}
 	t := &tableRows{mappedTable: table}
+	if len(c.routes) > 0 && len(t.Key) > 0 {
+		t.spaces = t.keySpaces()
+	}
 	if table.transform != nil {
 		t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: c.now})
 	}

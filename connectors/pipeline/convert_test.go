@@ -223,3 +223,39 @@ func consume(t *testing.T, broker *kfake.Cluster, topic string, n int) (lines st
 	}
 	return lines
 }
+
+// The tables never have a key at the same time. Whatever their order in the batch, a delete must precede the insert that follows it.
+func TestRowsMoveBetweenMergedTables(t *testing.T) {
+	d := define(t, onlySource+"sink: {type: values}\nroute:\n  - {source-table: 'public.\\.*', sink-table: public.all}\n")
+	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
+	tables := map[byte]*database.TableSchema{}
+	for _, name := range []byte("ab") {
+		tables[name] = &database.TableSchema{
+			TableName: database.TableName{Schema: "public", Name: string(name)}, ID: uint64(name), Key: []int{0},
+			Columns: []database.ColumnSchema{{ID: 1, Name: "id", Type: "integer", NotNull: true}},
+		}
+		operatortest.Push(h, 0, database.Event{Kind: database.EventSchema, Table: tables[name]}, flow.MinTime)
+	}
+	for change := range strings.FieldsSeq("a+1 b+2 a+3 b+4 a-1 b+1 b-2 a+2 b>4 a+4") { // > gives the row the key 9
+		e, key := database.Event{Table: tables[change[0]]}, []*string{new(change[2:])}
+		switch change[1] {
+		case '+':
+			e.Kind, e.Values = database.EventInsert, key
+		case '-':
+			e.Kind, e.Before = database.EventDelete, key
+		default:
+			e.Kind, e.Before, e.Values = database.EventUpdate, key, []*string{new("9")}
+		}
+		operatortest.Push(h, 0, e, flow.MinTime)
+	}
+	h.Snapshot()
+	target := map[int64]bool{}
+	for _, b := range operatortest.Take[replica.Batch](h, 0) {
+		for i := range b.Rows.N {
+			target[b.Rows.Columns[0].Ints[i]] = !b.Rows.Op(i).Retracts()
+		}
+	}
+	if got := fmt.Sprint(target); got != "map[1:true 2:true 3:true 4:true 9:true]" {
+		t.Errorf("the target has %s", got)
+	}
+}

@@ -107,6 +107,20 @@ func (d *definition) checkOlderRows(m *mappedTable, previous *database.TableSche
 	return nil
 }
 
+// keySpace identifies the keys of a target that the rows of a table can have. Merged tables may share one.
+type keySpace struct {
+	target    replica.Name
+	constants string
+}
+
+// keySpaces has an entry for each target.
+func (m *mappedTable) keySpaces() (all []keySpace) {
+	for _, target := range m.Targets {
+		all = append(all, keySpace{target, m.keyConstants()})
+	}
+	return all
+}
+
 // keyConstants returns the constants in the table's key, such as its name.
 func (m *mappedTable) keyConstants() (all string) {
 	for i := 0; m.transform != nil && i < len(m.Key); i++ {

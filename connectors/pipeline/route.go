@@ -211,14 +211,10 @@ func (d *definition) unmatchedRules(ids []string) (warnings []string) {
 
 // sharedKeys returns a warning for each target in which the rows of several tables may replace each other.
 func sharedKeys(tables []*mappedTable) (warnings []string) {
-	type keySpace struct {
-		target    replica.Name
-		constants string
-	}
 	first, warned := map[keySpace]string{}, map[replica.Name]bool{}
 	for _, t := range tables {
-		for _, target := range t.Targets {
-			space := keySpace{target, t.keyConstants()}
+		for _, space := range t.keySpaces() {
+			target := space.target
 			if other := first[space]; other == "" {
 				first[space] = t.Source
 			} else if len(t.Key) > 0 && !warned[target] {

@@ -12,6 +12,7 @@ import (
 )
 
 func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
+	c.flushDeletesBefore(t)
 	if e.Batch != nil {
 		c.addBatch(t, e)
 		return nil
@@ -21,6 +22,7 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	}
 	switch {
 	case e.Kind == database.EventDelete:
+		c.noteDelete(t)
 		err = c.addRow(t, operators.Delete, e.Before, e)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
@@ -40,6 +42,24 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	return nil
 }
 
+// noteDelete records that t is about to hold a row that frees a key.
+func (c *converter) noteDelete(t *tableRows) {
+	for _, space := range t.spaces {
+		c.deleting[space] = t
+	}
+}
+
+// flushDeletesBefore emits the rows of a table that is merged with t, if they free a key. Otherwise a row that moves to t could be
+// inserted first, and then deleted.
+func (c *converter) flushDeletesBefore(t *tableRows) {
+	for _, space := range t.spaces {
+		if other := c.deleting[space]; other != nil && other != t {
+			c.flush(other)
+			delete(c.deleting, space)
+		}
+	}
+}
+
 // upserts reports whether a new row counts as an update, because a filter may have to delete an earlier version of it.
 func (t *mappedTable) upserts(e *database.Event) bool {
 	return e.Replaces && t.transform != nil && t.transform.filter != nil
@@ -57,6 +77,9 @@ func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
 			return t.errKey(at)
 		}
 		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
+	}
+	if moved {
+		c.noteDelete(t)
 	}
 	if e.Before != nil && (moved || c.sink.wantsOldRows() || t.transform != nil && t.transform.filter != nil) {
 		if err := c.addRow(t, operators.UpdateBefore, e.Before, e); err != nil {
