@@ -9,7 +9,7 @@ test-pipeline-commands: databases ## the recipe of pipelines, and their status, 
 bin/mysql:
 	$(CONDA) mysql-server=8.4
 bin/postgresql:
-	$(CONDA) 'postgresql>=17'
+	$(CONDA) 'postgresql>=18'
 
 SOURCE_TESTS = WEIR_TEST_PIPELINES=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 WEIR_TEST_MONGODB=$(CURDIR)/bin/mongodb \
 	WEIR_TEST_POSTGRESQL=$(CURDIR)/bin/postgresql

@@ -72,6 +72,19 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.follows(true, "CREATE TABLE _t_new (id INT NOT NULL, m BIGINT, note TEXT, a INT, b INT, PRIMARY KEY (id)); "+
 			"ALTER TABLE _t_new CHANGE a z INT; INSERT INTO _t_new SELECT * FROM t; RENAME TABLE t TO _t_old, _t_new TO t; DROP TABLE _t_old")
 	},
+	"online_unique_key": func(c *changeCase) { // the copy drops duplicates, and the log has no deletes for them
+		const swap = "; INSERT IGNORE INTO _t_gho SELECT * FROM t; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del"
+		c.exec("ALTER TABLE t ADD m INT; INSERT INTO t VALUES (2, 7, '', 1), (3, 7, '', 2), (4, 8, '', 1)")
+		c.mirror().started().follows(true, "CREATE TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD UNIQUE (n)"+swap,
+			"CREATE TABLE _t_gho LIKE t; CREATE UNIQUE INDEX by_m ON _t_gho (m)"+swap)
+	},
+	"labels_change_values": func(c *changeCase) {
+		c.exec("ALTER TABLE t ADD e ENUM('new', 'paid') DEFAULT 'new', ADD s SET('a', 'b') DEFAULT 'a,b', ADD v VARCHAR(9) DEFAULT 'Paid'")
+		m := c.mirror().started()
+		m.follows(false, "ALTER TABLE t MODIFY e ENUM('paid', 'lost', 'new'), MODIFY s SET('a', 'c', 'b')")
+		m.follows(true, "ALTER TABLE t MODIFY e ENUM('PAID', 'LOST', 'NEW')", "ALTER TABLE t MODIFY s SET('b', 'a', 'c')",
+			"ALTER TABLE t MODIFY v ENUM('paid')")
+	},
 	"rolled_back": func(c *changeCase) {
 		m := c.mirror().started()
 		c.exec("XA START 'r'; INSERT INTO t VALUES (2, 2, ''); UPDATE t SET id = 3 WHERE id = 1; XA END 'r'; XA PREPARE 'r'")

@@ -42,7 +42,9 @@ func (c *mysqlColumn) keepsValuesOf(old *mysqlColumn) bool {
 	switch {
 	case c.Type == "char", c.Type == "binary": // these trim or pad
 		return old.Type == c.Type && (c.Type == "char" || c.Size == old.Size)
-	case c.isText() || c.Labels != nil:
+	case c.Labels != nil:
+		return c.keepsLabelsOf(old)
+	case c.isText():
 		return old.isText() || old.Labels != nil
 	case c.isBytes():
 		return old.isBytes()
@@ -52,6 +54,19 @@ func (c *mysqlColumn) keepsValuesOf(old *mysqlColumn) bool {
 		return old.Type == c.Type && c.Scale == old.Scale
 	}
 	return old.Type == c.Type && c.Scale >= old.Scale
+}
+
+// keepsLabelsOf is keepsValuesOf for an ENUM or a SET. The server matches values with labels by their collation, so it may change
+// their case, and it prints the members of a SET in the order of its labels.
+func (c *mysqlColumn) keepsLabelsOf(old *mysqlColumn) bool {
+	if c.Type != old.Type {
+		return false
+	}
+	places := make([]int, len(old.Labels))
+	for i, label := range old.Labels {
+		places[i] = slices.Index(c.Labels, label)
+	}
+	return !slices.Contains(places, -1) && (c.Type == "enum" || slices.IsSorted(places))
 }
 
 func (l layout) index(name string) int {

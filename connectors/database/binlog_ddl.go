@@ -136,6 +136,7 @@ type tableChange struct {
 	losses   []tableName // tables whose rows change without being logged
 	shrinks  bool        // the only loss is that of partitions
 	primary  bool        // a clause names the primary key
+	unique   bool        // a clause may add a unique key
 	defaults bool        // a clause may set a column's default
 
 	dropsIndex bool
@@ -159,6 +160,7 @@ func (p *tokens) alterTable(table tableName) (c tableChange) {
 	}
 	p.skip("NOWAIT")
 	c.primary = slices.ContainsFunc(p.rest, func(t token) bool { return t.is("PRIMARY") || t.quote == '`' && t.text == "PRIMARY" })
+	c.unique = slices.ContainsFunc(p.rest, func(t token) bool { return t.isAny("UNIQUE", "PRIMARY") })
 	for _, clause := range p.list() {
 		c.addClause(clause, table)
 	}

@@ -113,10 +113,11 @@ func (f *binlogFollower) shadows(name tableName) bool {
 
 func (f *binlogFollower) create(ctx context.Context, p *tokens) error {
 	replaces := p.accept("OR", "REPLACE")
-	p.skip("UNIQUE", "FULLTEXT", "SPATIAL")
+	unique := p.accept("UNIQUE")
+	p.skip("FULLTEXT", "SPATIAL")
 	switch what := p.next(); {
 	case what.is("INDEX") && p.skipPast("ON"): // it may add a hidden column
-		return f.change(ctx, p.table(), tableChange{})
+		return f.change(ctx, p.table(), tableChange{unique: unique})
 	case what.isAny("DATABASE", "SCHEMA") && replaces:
 		return f.dropDatabase(ctx, p.next().text)
 	case !what.is("TABLE"):
@@ -180,9 +181,8 @@ func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
 	}
 	p.conditional()
 	name := p.table()
-	unique := slices.ContainsFunc(p.rest, func(t token) bool { return t.isAny("UNIQUE", "PRIMARY") })
 	c := p.alterTable(name)
-	if ignores && unique { // the server deletes the rows that violate the new key
+	if ignores && c.unique { // the server deletes the rows that violate the new key
 		c.losses = append(c.losses, name)
 	}
 	if id := f.id(name); c.shrinks && f.capture != nil && f.capture.IgnoresTruncate && f.at.Captured[id] != nil {
@@ -232,6 +232,9 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 	if t.Shadow {
 		t = *f.at.Captured[f.id(name)]
 		t.Doubt = cmp.Or(old.Doubt, c.doubt())
+		if c.unique { // the tools copy with INSERT IGNORE
+			t.Doubt = cmp.Or(t.Doubt, "an online schema change has added a unique key, and may have dropped duplicates")
+		}
 		f.redefine(t)
 		return nil
 	}

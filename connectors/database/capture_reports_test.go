@@ -45,6 +45,21 @@ var reportedCases = map[string]func(c *changeCase){
 		c.exec("DROP TABLE t2")
 		m.converges()
 	},
+	"partition_attached_again": func(c *changeCase) { // the log lacks what happens to it meanwhile
+		c.exec(partitioned + "; INSERT INTO t VALUES (2, 2, '')")
+		c.mirror().started().follows(true, "BEGIN; ALTER TABLE t DETACH PARTITION t1; UPDATE t1 SET n = 9; DELETE FROM t1 WHERE id = 1; "+
+			"ALTER TABLE t ATTACH PARTITION t1 FOR VALUES FROM (0) TO (10); COMMIT")
+	},
+	"key_added_again": func(c *changeCase) { // without it, rows take each other's keys
+		c.exec("ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (2, 2, ''), (3, 3, '')")
+		m := c.mirror().started()
+		m.follows(false, "REINDEX TABLE t")
+		m.stop()
+		c.exec("BEGIN; ALTER TABLE t DROP CONSTRAINT t_pkey; UPDATE t SET id = id + 1; ALTER TABLE t ADD PRIMARY KEY (id); COMMIT")
+		m.restore()
+		m.await(database.EventReload, 1)
+		m.converges()
+	},
 	// PeerDB: rows that precede ADD COLUMN lack its default. They keep the first one, whatever it is by the time the job looks.
 	"default_of_old_rows": func(c *changeCase) {
 		m := c.mirror().started()

@@ -322,6 +322,12 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		c.exec("UPDATE t SET n = 7 WHERE id = 11")
 		r.expect("1 1/1", "10 5/1", "11 7/1")
 	},
+	"partition_attached_again": func(c *changeCase) {
+		c.exec(partitioned)
+		r := c.follow()
+		c.exec("BEGIN; ALTER TABLE t DETACH PARTITION t1; DELETE FROM t1; ALTER TABLE t ATTACH PARTITION t1 DEFAULT; COMMIT")
+		r.until(nil, "dropped or detached")
+	},
 	"partition_truncated": func(c *changeCase) {
 		c.exec(partitioned)
 		r := c.follow()

@@ -19,6 +19,8 @@ const catalogEvery = 3
 type pgTableState struct {
 	OID        uint64   `json:"oid,omitempty"`
 	Partitions []uint64 `json:"partitions,omitempty"`
+	// Attachments has the transaction that has attached each of Partitions. The positions of earlier releases lack it.
+	Attachments []uint64 `json:"attachments,omitempty"`
 	// Files is the sum of the file numbers of the table and its partitions. It changes when one of them is rewritten.
 	Files uint64 `json:"files,omitempty"`
 	// Attributes has an entry for each captured column. It is zero for one that this table lacks.
@@ -27,11 +29,25 @@ type pgTableState struct {
 	// Types has the enums and composite types of the captured columns, by OID.
 	Types map[uint64]pgTypeVersion `json:"types,omitempty"`
 
-	// Only Capture has these: the result of pgSignatureQuery, and the number of columns including the dropped ones.
-	Signature string `json:"signature,omitempty"`
-	Numbers   uint64 `json:"numbers,omitempty"`
+	// Only Capture has these: the result of pgSignatureQuery, the number of columns including the dropped ones, and the OID of the
+	// primary key's constraint.
+	Signature  string `json:"signature,omitempty"`
+	Numbers    uint64 `json:"numbers,omitempty"`
+	PrimaryKey uint64 `json:"primaryKey,omitempty"`
 	// PartitionFiles is for Capture too. It has the file number of each of Partitions.
 	PartitionFiles []uint64 `json:"partitionFiles,omitempty"`
+}
+
+// partitionsNotIn returns the partitions that another state of the table lacks. One that was detached and attached again in between
+// counts, because its changes meanwhile were not published.
+func (s *pgTableState) partitionsNotIn(other *pgTableState) (oids []uint64) {
+	for i, oid := range s.Partitions {
+		at, found := slices.BinarySearch(other.Partitions, oid)
+		if !found || s.Attachments != nil && other.Attachments != nil && s.Attachments[i] != other.Attachments[at] {
+			oids = append(oids, oid)
+		}
+	}
+	return oids
 }
 
 type pgAttribute struct {
@@ -41,6 +57,8 @@ type pgAttribute struct {
 	Type      uint64 `json:"type,omitempty"`
 	Modifier  uint64 `json:"modifier,omitempty"` // as the log has it: 32 bits without a sign
 	Generated bool   `json:"generated,omitempty"`
+	// Virtual says that it is generated when it is read. A new expression then changes its values without a rewrite.
+	Virtual bool `json:"virtual,omitempty"`
 }
 
 // pgTable is a selected table, as the catalog describes it.
@@ -138,7 +156,8 @@ const (
 			root <> id AND relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = id
 				AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END),
 			relkind = 'r' AND relfilenode <> id AND (reltuples < 0 OR relpages = 0 AND current_setting('server_version_num')::int < 140000),
-			relreplident = 'f', CASE relkind WHEN 'r' THEN GREATEST(reltuples, 0) ELSE 0 END::bigint
+			relreplident = 'f', CASE relkind WHEN 'r' THEN GREATEST(reltuples, 0) ELSE 0 END::bigint,
+			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0')
 		FROM tree JOIN pg_class c ON c.oid = id ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
 		unnest((indkey::int2[])[0:indnkeyatts - 1]) WITH ORDINALITY k (number, place), pg_attribute
@@ -214,9 +233,12 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 		}
 	}
 	describe(pgTreeQuery, (*pgTable).addMember)
-	describe(fmt.Sprintf(pgColumnsQuery, f.isGenerated()), func(t *pgTable, row []*string) {
+	describe(fmt.Sprintf(pgColumnsQuery, f.generatedKind()), func(t *pgTable, row []*string) {
 		if t.of.capture != nil {
-			t.Attributes[*row[1]] = pgAttribute{toNumber(row[2]), toNumber(row[3]), toNumber(row[4]), toNumber(row[5]), isTrue(row[6])}
+			t.Attributes[*row[1]] = pgAttribute{
+				Number: toNumber(row[2]), Version: toNumber(row[3]), Type: toNumber(row[4]), Modifier: toNumber(row[5]),
+				Generated: *row[6] != "", Virtual: *row[6] == "v",
+			}
 		} else if _, captured := t.Attributes[*row[1]]; captured {
 			t.Attributes[*row[1]] = pgAttribute{Number: toNumber(row[2]), Version: toNumber(row[3])}
 		}
@@ -224,7 +246,9 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 	describe(pgTypesQuery, (*pgTable).addType)
 	describe(pgKeyQuery, func(t *pgTable, row []*string) { t.key = append(t.key, *row[1]) })
 	if f.selections[0].capture != nil {
-		describe(pgSignatureQuery, func(t *pgTable, row []*string) { t.Signature, t.Numbers = *row[1], toNumber(row[2]) })
+		describe(pgSignatureQuery, func(t *pgTable, row []*string) {
+			t.Signature, t.Numbers, t.PrimaryKey = *row[1], toNumber(row[2]), toNumber(row[3])
+		})
 	}
 	if err != nil {
 		return c, err
@@ -232,12 +256,12 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 	return c, f.readPublication(ctx, &c)
 }
 
-// isGenerated is the condition for a generated column in pg_attribute. Only Capture needs it, and with it PostgreSQL 12.
-func (f *pgFollower) isGenerated() string {
+// generatedKind is the expression for how a column of pg_attribute is generated. Only Capture needs it, and with it PostgreSQL 12.
+func (f *pgFollower) generatedKind() string {
 	if f.selections[0].capture == nil {
-		return "false"
+		return "''"
 	}
-	return "attgenerated <> ''"
+	return "attgenerated"
 }
 
 // readPublication finds out how the tables of c are published. The log names either a partitioned table
@@ -278,8 +302,11 @@ func (t *pgTable) addMember(row []*string) {
 	}
 	if oid := toNumber(row[1]); oid == t.OID {
 		t.Partitioned, t.wholeRows = isTrue(row[8]), isTrue(row[11])
-	} else if t.Partitions = append(t.Partitions, oid); !isTrue(row[8]) {
-		t.leaves = append(t.leaves, oid)
+	} else {
+		t.Partitions, t.Attachments = append(t.Partitions, oid), append(t.Attachments, toNumber(row[13]))
+		if !isTrue(row[8]) {
+			t.leaves = append(t.leaves, oid)
+		}
 	}
 	if t.of.capture != nil && toNumber(row[1]) != t.OID {
 		t.PartitionFiles = append(t.PartitionFiles, toNumber(row[3]))

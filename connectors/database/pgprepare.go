@@ -303,10 +303,8 @@ func (f *pgFollower) reconcile(tables []*pgTable, now uint64) {
 
 // compare handles the changes to a table's partitions and columns since the position last saw it.
 func (f *pgFollower) compare(old *capturedTable, t *pgTable, now uint64) {
-	for _, oid := range t.Partitions {
-		if _, known := slices.BinarySearch(old.Partitions, oid); !known { // it may have been attached with rows
-			f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
-		}
+	for _, oid := range t.partitionsNotIn(&old.pgTableState) { // it may have been attached with rows
+		f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 	}
 	altered := t.columnOfAlteredType(old)
 	for _, name := range t.of.columns {
@@ -325,10 +323,7 @@ func (f *pgFollower) compare(old *capturedTable, t *pgTable, now uint64) {
 			"truncated rows stay downstream; let the publication publish truncate, and turn publish_via_partition_root off",
 			"table", t.String(), "publication", f.Publication)
 	}
-	for _, oid := range old.Partitions {
-		if _, present := slices.BinarySearch(t.Partitions, oid); !present {
-			f.push(f.gap(t.of, t.tableName, "a partition of the table was dropped or detached"))
-			return
-		}
+	if old.partitionsNotIn(&t.pgTableState) != nil {
+		f.push(f.gap(t.of, t.tableName, "a partition of the table was dropped or detached"))
 	}
 }

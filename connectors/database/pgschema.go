@@ -33,7 +33,8 @@ const (
 	pgSignatureQuery = `SELECT c.oid, md5(concat_ws(' ', nspname, relname, relreplident,
 			(SELECT string_agg(xmin::text, ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0),
 			(SELECT string_agg(indkey::text, ',' ORDER BY indisprimary) FROM pg_index
-				WHERE indrelid = c.oid AND (indisprimary OR indisreplident)))), relnatts
+				WHERE indrelid = c.oid AND (indisprimary OR indisreplident)))), relnatts,
+			COALESCE((SELECT k.oid FROM pg_constraint k WHERE conrelid = c.oid AND contype = 'p'), 0)
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ANY ($1::oid[])`
 	// pgSchemaQuery returns the fields of ColumnSchema, and the table's comment. It may wait for a table's lock.
 	pgSchemaQuery = `SELECT attrelid, attnum, attname, (WITH RECURSIVE base (type, modifier, depth) AS (SELECT atttypid, atttypmod, 0
@@ -232,8 +233,8 @@ func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *captured
 	} else if t.whyShrunk(old) != "" {
 		f.push(event{kind: EventTruncate, from: &rowOrigin{schema: old.Definition}})
 	}
-	for _, oid := range t.Partitions {
-		if reason == "" && !slices.Contains(old.Partitions, oid) { // it may have been attached with rows
+	for _, oid := range t.partitionsNotIn(&old.pgTableState) {
+		if reason == "" { // it may have been attached with rows
 			f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 		}
 	}
@@ -268,11 +269,13 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 	switch {
 	case !slices.Equal(keyIDs(t.schema), keyIDs(old.Definition)):
 		return "its key has changed"
+	case old.PrimaryKey != 0 && old.PrimaryKey != t.PrimaryKey: // two rows may have had one key meanwhile
+		return "its primary key was dropped"
 	case altered != "":
 		return "ALTER TYPE has changed the values of the column " + altered
 	case shrunk != "" && !t.of.capture.IgnoresTruncate:
 		return shrunk
-	case len(t.key) == 0 && slices.ContainsFunc(t.Partitions, func(oid uint64) bool { return !slices.Contains(old.Partitions, oid) }):
+	case len(t.key) == 0 && t.partitionsNotIn(&old.pgTableState) != nil:
 		return "it has a new partition, and no key"
 	}
 	byNumber, added := map[uint64]pgAttribute{}, uint64(0)
@@ -285,7 +288,7 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 		switch {
 		case cmp.Or(old.Attributes[c.Name].Number, former[c.Name], is.Number) != is.Number:
 			return "the name " + c.Name + " has passed to another column"
-		case is.Version != was.Version && (rewritten || !existed && is.Generated), existed && !printsAlike(was.Type, is.Type):
+		case is.Version != was.Version && (rewritten || is.Virtual || !existed && is.Generated), existed && !printsAlike(was.Type, is.Type):
 			return "the values of the column " + c.Name + " were computed or converted"
 		case !existed:
 			added++
@@ -300,7 +303,7 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 // whyShrunk says why a table may have lost rows that the log does not list. It is empty if it has not.
 func (t *pgTable) whyShrunk(old *capturedTable) string {
 	switch {
-	case slices.ContainsFunc(old.Partitions, func(oid uint64) bool { return !slices.Contains(t.Partitions, oid) }):
+	case old.partitionsNotIn(&t.pgTableState) != nil:
 		return "a partition was dropped or detached"
 	case t.hidesTruncate && t.rewrittenSince(old):
 		return "it may have been truncated, which its publication does not report"

@@ -64,6 +64,17 @@ func recentPostgres(t *testing.T, program string, args ...string) *server {
 	return s
 }
 
+// Since PostgreSQL 18 a generated column is virtual by default, and a new expression does not rewrite its table.
+func TestSourcePostgresVirtualColumn(t *testing.T) {
+	needsPipelines(t)
+	c := &changeCase{server: recentPostgres(t, "initdb", "-A", "trust", "-E", "UTF8", "--locale=C"), t: t}
+	c.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT, g INT GENERATED ALWAYS AS (n * 2) VIRTUAL); INSERT INTO t VALUES (1, 1)")
+	c.exec("CREATE PUBLICATION virtual FOR ALL TABLES") // the server refuses the change in a table that a publication lists
+	m := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: "virtual", Filter: c.selects}).started()
+	m.follows(false, "INSERT INTO t VALUES (2, 2)")
+	m.follows(true, "ALTER TABLE t ALTER g SET EXPRESSION AS (n * 3)")
+}
+
 // Three jobs follow a primary. One continues on the promoted standby, one has read further than that, and one has no slot there.
 func TestSourcePostgresFailover(t *testing.T) {
 	needsPipelines(t)
