@@ -51,6 +51,34 @@ func testChangedTablesKeepTheirRows(t *testing.T) {
 	s.expect("DROP MATERIALIZED TABLE bag CASCADE", "")
 }
 
+// Readers in other jobs know a table from before it got a column. They get its previous rows too, and those that copy them are warned.
+func TestEarlierReadersGetPreviousRows(t *testing.T) {
+	bubble.Test(t, testEarlierReadersGetPreviousRows)
+}
+
+func testEarlierReadersGetPreviousRows(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 3), "")
+	dir, probes := createFeed(s), t.TempDir()
+	addInput(t, dir, "1", "a,1\nb,2\n")
+	s.expect("SET 'parallelism.default' = '1'; CREATE TABLE probes WITH ('path' = '"+probes+"') LIKE feed (OVERWRITING OPTIONS)", "")
+	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
+	s.await("SELECT COUNT(*) FROM sums", "2")
+	s.expect("CREATE MATERIALIZED TABLE found"+eachSecond+"SELECT p.g, s.n FROM (SELECT *, PROCTIME() AS pt FROM probes) p "+
+		"JOIN sums FOR SYSTEM_TIME AS OF p.pt AS s ON s.g = p.g", "")
+	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(n) AS n, MAX(n) AS m FROM feed GROUP BY g", "")
+	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(n) AS n, MAX(1 / (n - 1)) AS m FROM feed GROUP BY g", "")
+	awaitState(s, "sums", "FAILED")
+	addInput(t, probes, "1", "b,0\n")
+	s.await("TABLE found", "b|2")
+
+	s.expect("SET 'execution.runtime-mode' = 'batch'; CREATE TABLE nowhere (g STRING) WITH ('connector' = 'blackhole')", "")
+	s.notices = ""
+	s.expect("INSERT INTO nowhere SELECT g FROM sums", "")
+	if !strings.Contains(s.notices, "sums, which is not up to date") {
+		t.Errorf("notices: %s", s.notices)
+	}
+}
+
 // A new cluster gets the tables of a dataflow from a backup, also one that has failed, and they go on.
 func TestBackupsRestoreDataflows(t *testing.T) {
 	skipUnlessTables(t)

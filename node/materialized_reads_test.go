@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
@@ -96,7 +97,9 @@ func TestMaterializedLookupsInIncrementalCheckpoints(t *testing.T) {
 }
 
 // Other jobs follow a table through updates, deletes, their own restart, and a new query of that table.
-func TestMaterializedTableAsSource(t *testing.T) {
+func TestMaterializedTableAsSource(t *testing.T) { bubble.Test(t, testMaterializedTableAsSource) }
+
+func testMaterializedTableAsSource(t *testing.T) {
 	port, dir := startPostgresNode(t, 8), t.TempDir()
 	s, other := pgConnect(t, port, ""), pgConnect(t, port, "")
 	input := nodetest.Put(t, filepath.Join(dir, "in.csv"), "a,1\nb,2\nb,2\nc,5\n")

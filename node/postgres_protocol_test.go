@@ -87,11 +87,12 @@ func (s *pgSession) expect(script, want string) {
 
 func (s *pgSession) await(script, want string) {
 	s.t.Helper()
-	last := ""
+	last, notices := "", ""
 	wait.Until(s.t, script+" gives "+want, func() bool {
-		if got := s.run(script); got != last {
-			last = got
-			s.t.Log(got)
+		before := len(s.notices)
+		if got := s.run(script); got != last || s.notices[before:] != notices {
+			last, notices = got, s.notices[before:]
+			s.t.Log(got, strings.TrimSpace(notices))
 		}
 		return last == want
 	})

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
@@ -43,6 +44,9 @@ func init() {
 		},
 	)
 }
+
+// ScanTime bounds one scan of a materialized table.
+const ScanTime = 10 * time.Minute
 
 // TableReader reads materialized tables from the checkpoints of their jobs. Leader only. A Cluster may have it.
 type TableReader interface {
@@ -211,7 +215,11 @@ func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {
 			r.event().Action = security.Use // see route.polls
 		}
 		begun = true
-		return out.Encode(m)
+		if err := out.Encode(m); err != nil || m.Checkpoint == nil || q.Filter == "" {
+			return err
+		}
+		// A scan may find no row for longer than a node that forwards it waits for the headers.
+		return http.NewResponseController(w).Flush()
 	}
 	last := TableMessage{End: true}
 	if err := c.ReadTable(r.Context(), q, send); err != nil && !begun {

@@ -3,6 +3,7 @@ package registry
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/cluster/metadata"
@@ -12,20 +13,26 @@ import (
 // SQL is the name of the built-in job that runs the INSERT statements of a script.
 const SQL = "sql"
 
+// Planner makes the job of a script. names are other UIDs for some of its operators.
+type Planner func(name, script string, names map[string]string) (*stream.Job, error)
+
+// WithPlanner returns jobs with a built-in SQL job that uses plan. A job of that name in jobs still takes precedence.
+func WithPlanner(jobs []Job, plan Planner) []Job { return append(slices.Clip(jobs), sqlJob(plan)) }
+
 // sqlJob makes the job that every node has.
-func sqlJob() Job {
+func sqlJob(plan Planner) Job {
 	return Job{
 		Name: SQL, Doc: "the INSERT statements of a script",
 		Params: []Param{{Name: "script", Doc: "tables and statements"}, {Name: "name", Default: SQL, Doc: "the job's name"},
 			{Name: Steps, Doc: "UIDs of operators that take over the state of others, as JSON: --upgrade writes them"}},
-		Build: buildSQL,
+		Build: plan.build,
 	}
 }
 
 // Steps is the parameter of the SQL job that holds plan.Changes.Names.
 const Steps = "steps"
 
-func buildSQL(p map[string]string) (*stream.Job, error) {
+func (plan Planner) build(p map[string]string) (*stream.Job, error) {
 	var names map[string]string
 	if text := p[Steps]; text != "" {
 		if err := json.Unmarshal([]byte(text), &names); err != nil {
@@ -33,7 +40,7 @@ func buildSQL(p map[string]string) (*stream.Job, error) {
 		}
 	}
 	// The graph's name is in savepoints, which a version of another name must be able to take.
-	return replay(SQL, p["script"], names)
+	return plan(SQL, p["script"], names)
 }
 
 // IsPlanned reports whether a name is that of a built-in job whose parameters hold its whole plan, and its display name.
@@ -55,7 +62,7 @@ func ShownName(j metadata.Job) string {
 func Named(jobs []Job, name string) (Job, error) {
 	job, err := Find(jobs, name)
 	if err != nil && name == SQL {
-		return sqlJob(), nil
+		return sqlJob(replay), nil
 	}
 	if err != nil && name == Jar {
 		return jarJob(), nil

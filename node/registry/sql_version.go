@@ -12,14 +12,14 @@ func OlderSQL(params map[string]string, m *checkpoint.Manifest) (chosen map[stri
 	if !ok {
 		return nil, nil
 	}
-	best, err := buildSQL(params)
+	best, err := Planner(replay).build(params)
 	if err != nil {
 		return nil, err
 	}
 	for ; ok; script, ok = olderScript(script) {
 		before := maps.Clone(params)
 		before["script"] = script
-		older, err := buildSQL(before)
+		older, err := Planner(replay).build(before)
 		if err != nil {
 			return nil, err
 		}

@@ -24,6 +24,8 @@ const (
 	// tablePatience is how long a read is tried again after its first failure, which is several elections, and how long a
 	// query waits for a table that is filling.
 	tablePatience = 30 * time.Second
+	// waitingEvery is how often a reader is told why it waits.
+	waitingEvery = 5 * time.Second
 	// The pause between two attempts doubles from the first to the last.
 	firstTablePause, lastTablePause = 10 * time.Millisecond, 250 * time.Millisecond
 )
@@ -57,6 +59,7 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		q.Log, q.After = true, r.Log.After
 	}
 	var first time.Time // of the attempts without a result
+	told := time.Now()
 	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
 		r.Restart()
 		var local error
@@ -83,12 +86,16 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 		case hasEnded(at) && !at.Replacing:
 			again, err = false, fmt.Errorf("it is not complete, and is not being filled: %s", c.cause(ctx, at))
 		case c.Client == nil && r.NoRows || q.After != "": // whoever follows the table waits as long as it takes
-			first = time.Now()
+			first, err = time.Now(), errors.New(cmp.Or(at.Filling, "job "+at.Job+" has not completed a checkpoint"))
 		default:
 			again, err = r.At == "", fmt.Errorf("it is not complete yet: %s", c.fillingText(ctx, at))
 		}
 		if !again || time.Since(first) > tablePatience {
 			return "", "", fmt.Errorf("cannot read the materialized table %s: %w", r.Table, err)
+		}
+		if r.Waiting != nil && time.Since(told) >= waitingEvery {
+			r.Waiting(err.Error())
+			told = time.Now()
 		}
 		select {
 		case <-time.After(pause):

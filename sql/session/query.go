@@ -222,6 +222,9 @@ func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Ins
 	if err != nil {
 		return err
 	}
+	if job.Bounded {
+		s.warnOfStaleInputs(ctx, job)
+	}
 	x, err := s.config.Engine.Start(ctx, job)
 	if err != nil {
 		return err
@@ -399,7 +402,12 @@ func (s *Session) replay(j *plan.Job, script string, inserts []*ast.Insert) (str
 // Replay plans the job of a Script. names are other UIDs for some of its steps: see plan.Changes. A script that names
 // no version of the planner was stored when there was only one.
 func Replay(name, script string, names map[string]string) (*stream.Job, error) {
-	return replayScript(name, script, Config{Names: names, AllowSecret: writtenIn(script)}, TablesRead(script))
+	return ReplayWith(nil, name, script, names)
+}
+
+// ReplayWith is Replay for the node that runs the job, which reads materialized tables through tables.
+func ReplayWith(tables TableReader, name, script string, names map[string]string) (*stream.Job, error) {
+	return replayScript(name, script, Config{Names: names, AllowSecret: writtenIn(script), tables: tables}, TablesRead(script))
 }
 
 // replayScript completes cfg. readable are the materialized tables that the job may read.

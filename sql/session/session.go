@@ -112,6 +112,8 @@ type Config struct {
 	Jars func(JarEnv) Jars
 	// Settings to begin with.
 	Settings Settings
+
+	tables TableReader // see ReplayWith
 }
 
 // Session runs statements.

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,23 +35,40 @@ type TableRead struct {
 // ErrTableChanged is wrapped by the error of a TableRead whose ID is not that of the table any more.
 var ErrTableChanged = errors.New("it was dropped, or its columns have changed")
 
-var jobReader TableReader
-
-// RegisterTableReader sets how the jobs of Replay read materialized tables. It must be called from an init function.
-func RegisterTableReader(r TableReader) { jobReader = r }
-
 // TablesRead lists the materialized tables that the script of a job may read. A node authorizes them when it accepts
 // the job, and Replay refuses all others.
 func TablesRead(script string) (names []string) {
+	for _, t := range materializedIn(script) {
+		names = append(names, t.Table)
+	}
+	return names
+}
+
+// materializedIn returns the names and IDs of the materialized tables that the script of a job declares.
+func materializedIn(script string) (tables []TableRead) {
 	all, _ := parser.ParseTolerant(script) // Replay reports it
 	for _, p := range all {
 		def, _ := p.Statement.(*ast.CreateTable)
 		// A table that is not listed is refused by Replay.
 		if m, _ := catalog.MaterializedOf(def); m != nil && m.ID != "" {
-			names = append(names, strings.Join(def.Name.Parts, "."))
+			tables = append(tables, TableRead{Table: strings.Join(def.Name.Parts, "."), ID: m.ID})
 		}
 	}
-	return names
+	return tables
+}
+
+// warnOfStaleInputs gives a bounded INSERT the warnings that a query of its materialized tables gets.
+func (s *Session) warnOfStaleInputs(ctx context.Context, job Job) {
+	engine, ok := s.config.Engine.(Materializer)
+	if !ok || s.config.Dropped == nil {
+		return
+	}
+	for _, t := range materializedIn(job.Script) {
+		status, err := engine.TableStatus(ctx, t.Table, t.ID)
+		if why := cmp.Or(status.Stale, status.Filling); err == nil && why != "" { // the job reports a table that cannot be read
+			s.config.Dropped(fmt.Sprintf("the INSERT reads materialized table %s, which is not up to date: %s", t.Table, why))
+		}
+	}
 }
 
 // reading is how a statement sees materialized tables.
@@ -133,7 +151,7 @@ func (s *Session) tableOf(name string, def *ast.CreateTable, m *catalog.Material
 
 // pinnedTable is tableOf with a pin, unless that is nil.
 func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Materialized, p *pin) (_ *materialized.Table, err error) {
-	reader := jobReader
+	reader := s.config.tables
 	if !slices.Contains(s.readable, name) {
 		if reader, err = s.materializer(); err != nil {
 			return nil, err

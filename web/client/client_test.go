@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -327,5 +328,23 @@ func TestALongTableQueryIsSentInTheBody(t *testing.T) {
 	}
 	if h := n.heard(); !strings.HasPrefix(h[0], "GET ") || !strings.HasPrefix(h[1], `POST /weir/v1/tables/t {"keys":["AAAA`) {
 		t.Errorf("%.80q", h)
+	}
+}
+
+func TestATableReadGivesUpOnASilentNode(t *testing.T) {
+	frozen := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, `{"checkpoint":{"job":"j"}}`+"\n")
+		w.(http.Flusher).Flush()
+		<-r.Context().Done()
+	}))
+	defer frozen.Close()
+	c, err := client.New(client.Config{Addresses: []string{frozen.URL}, Timeout: 50 * time.Millisecond})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	_, err = c.ReadTable(t.Context(), web.TableQuery{Table: "t", Log: true}, nil)
+	if err == nil || !strings.Contains(err.Error(), "has sent nothing for 50ms") || client.StatusOf(err) != 0 {
+		t.Errorf("got %v, want an error without a status, which readers retry", err)
 	}
 }

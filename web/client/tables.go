@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/weirstream/weir/web"
 )
 
 // ReadTable reads a materialized table from the last completed checkpoint of its job, and returns that checkpoint. It
-// calls rows for each part of them. After an error they are incomplete.
+// calls rows for each part of them. After an error they are incomplete. It gives up on a node that sends nothing for
+// Config.Timeout, or in a scan for web.ScanTime more.
 func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
 	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
 	if q.At != "" {
@@ -31,6 +33,14 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	if len(query.Encode()) > web.MaxQuery { // releases up to 0.4 have only GET
 		r.Method, r.Query, r.Body = "POST", nil, web.TableSelection{ID: q.ID, Filter: q.Filter, Keys: q.Keys, At: q.At}
 	}
+	silence := c.timeout
+	if q.Filter != "" {
+		silence += web.ScanTime
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	watchdog := time.AfterFunc(silence, func() { cancel(fmt.Errorf("the node has sent nothing for %v", silence)) })
+	defer watchdog.Stop()
 	a, err := c.open(ctx, r, 0)
 	if err != nil {
 		return at, err
@@ -47,7 +57,9 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 			_ = lines.More() // reads to the end, so that the connection is used again
 			return at, nil
 		default:
+			watchdog.Stop() // rows may wait for a slow consumer
 			err = m.Apply(&at, rows)
+			watchdog.Reset(silence)
 		}
 	}
 	return at, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint/inspect"
 	"github.com/weirstream/weir/jars"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/web"
 )
 
@@ -26,6 +27,8 @@ type SQL struct {
 	// PlanTables calls plan while p has an engine for its table environments, and returns the jobs of their INSERTs.
 	// store takes the files of these jobs.
 	PlanTables func(ctx context.Context, a *Access, p *jars.Program, store FileStore, plan func() error) ([]web.Submission, error)
+	// Planner plans the SQL jobs that run on a node. It is nil in a binary without SQL.
+	Planner func(*API) registry.Planner
 	// RunsWorkers reports whether a script creates functions that run code of the user.
 	RunsWorkers func(script string) bool
 	// TablesRead lists the materialized tables that a script reads.
@@ -75,6 +78,14 @@ func TableJobs(objects map[string]string) map[string]string {
 func (a *API) Cluster() web.Cluster {
 	a.extend.Do(func() { a.extended = sql.Extend(a) })
 	return a.extended
+}
+
+// Runnable returns the jobs of the binary as this node runs them: its SQL job reads materialized tables through the node.
+func (a *API) Runnable(jobs []registry.Job) []registry.Job {
+	if sql.Planner == nil {
+		return jobs
+	}
+	return registry.WithPlanner(jobs, sql.Planner(a))
 }
 
 // OpenGateway starts the SQL gateway and PostgreSQL's protocol, if the settings ask for them, and the schedule of

@@ -164,7 +164,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	}
 	s.Admission.Mark()
 	env := &actors.Env{
-		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return host.Graph(jobs, c) },
+		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return host.Graph(s.API.Runnable(jobs), c) },
 		Build: proc.Build(), Dir: workingDir(), Admit: s.Admission.Admit, Overtaking: cores.AddSpare,
 	}
 	s.Monitor = observe.NewMonitor(s.Scope, env, s.workers)

@@ -5,11 +5,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
 	"github.com/weirstream/weir/node/internal/tables"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/ast"
@@ -36,13 +36,13 @@ func init() {
 			a.Supervise(a.Ctx, c.keeperService())
 		},
 		PlanTables:  planTables,
+		Planner:     func(a *api.API) registry.Planner { return a.Cluster().(*Cluster).planJob },
 		RunsWorkers: session.RunsWorkers,
 		TablesRead:  session.TablesRead,
 		Tables:      catalog.MaterializedJobs,
 		Files:       worker.Digests,
 		DecodeState: statedump.Decode,
 	})
-	session.RegisterTableReader(&sqlengine.Cluster{Read: readForJob})
 }
 
 // Cluster is the API of a node with SQL.
@@ -65,13 +65,7 @@ func newCluster(a *api.API) *Cluster {
 		}
 		return own, err
 	})
-	if _, reachable := a.Network.(network.System); reachable {
-		nodes.Store(c, true)
-	}
-	a.Go(func() {
-		defer nodes.Delete(c)
-		c.tables.Run(a.Ctx)
-	})
+	a.Go(func() { c.tables.Run(a.Ctx) })
 	return c
 }
 

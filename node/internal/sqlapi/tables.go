@@ -1,18 +1,15 @@
 package sqlapi
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // headStart is how long a new job may work before a reader has it take a checkpoint. Small inputs are read by then.
@@ -71,27 +68,18 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 	})
 }
 
-// nodes has the *Cluster of each node in this process. Only tests have several. A node on a network of its own is left
-// out, because the jobs of other nodes cannot call it.
-var nodes sync.Map
+// planJob is the registry.Planner of this node.
+func (a *Cluster) planJob(name, script string, names map[string]string) (*stream.Job, error) {
+	return session.ReplayWith(&sqlengine.Cluster{Read: a.readForJob}, name, script, names)
+}
 
-// readForJob reads a table for a job, whose right to do so was checked when it was submitted. A job is planned without
-// its node, and finds its cluster by the table's random id.
-func readForJob(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
-	var failure error
-	for node := range nodes.Range {
-		a := node.(*Cluster)
-		own, err := a.self()
-		if err == nil {
-			at, err = a.tableReader(a.Ctx, own)(ctx, q, rows)
-		}
-		if at.Job != "" {
-			return at, err
-		} else if failure == nil || client.StatusOf(failure) == http.StatusConflict {
-			failure = err
-		}
+// readForJob reads a table for a job, whose right to do so was checked when it was submitted.
+func (a *Cluster) readForJob(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error) {
+	own, err := a.self()
+	if err != nil {
+		return web.TableCheckpoint{}, err
 	}
-	return at, cmp.Or(failure, errors.New("no node runs in this process"))
+	return a.tableReader(a.Ctx, own)(ctx, q, rows)
 }
 
 // DeleteTable implements web.TableReader. It deletes no checkpoints of other jobs, which only an administrator may.

@@ -84,7 +84,7 @@ func (r *Reader) readChanges(ctx context.Context, v *version, after string, send
 	if err != nil && after != "" {
 		return web.Invalidf("after: %v", err)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, web.ScanTime, errScanTime)
 	defer cancel()
 	var last web.TableMessage
 	read := func(t *openTable, visit func(changes string) error) error {

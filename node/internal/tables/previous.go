@@ -25,7 +25,9 @@ func (l *loader) served(e *catalog.Entry, id, at string) (*version, error) {
 	if err != nil {
 		return nil, err
 	}
-	wantsOld := m.Previous != nil && old.Materialized.ID == id && cmp.Or(at, m.Previous.Location) == m.Previous.Location
+	oldID := old.Materialized.ID
+	narrower := m.Earlier[id] > 0 && (oldID == m.ID || m.Earlier[oldID] > m.Earlier[id]) // the reader knows fewer columns than they have
+	wantsOld := m.Previous != nil && (oldID == id || narrower) && cmp.Or(at, m.Previous.Location) == m.Previous.Location
 	if !wantsOld && !m.Serves(id) {
 		return nil, errNoTable(e.Name(), id)
 	}
@@ -53,7 +55,10 @@ func (l *loader) served(e *catalog.Entry, id, at string) (*version, error) {
 		return &v, nil
 	}
 	v.describe(old, m.Previous.Scope)
-	v.Location, v.Filling, v.columns = m.Previous.Location, "", 0
+	v.Location, v.Filling = m.Previous.Location, ""
+	if !narrower {
+		v.columns = 0
+	}
 	if _, err := l.open(&v, old.Materialized); err != nil {
 		return nil, err
 	} else if v.vertex == nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sql/exec/matview"
@@ -13,8 +12,6 @@ import (
 )
 
 const (
-	// scanTime bounds one scan.
-	scanTime = 10 * time.Minute
 	// partBytes of rows make one message.
 	partBytes = 64 << 10
 	// entriesPerCheck are read between two checks for the end of the query.
@@ -24,10 +21,10 @@ const (
 var errEnough = errors.New("the scan has reached its limit")
 
 // errScanTime is not retried: another scan would take as long.
-var errScanTime = web.Invalidf("the scan has reached the time limit of %v: select fewer rows or columns, or read them faster", scanTime)
+var errScanTime = web.Invalidf("the scan has reached the time limit of %v: select fewer rows or columns, or read them faster", web.ScanTime)
 
 func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, web.ScanTime, errScanTime)
 	defer cancel()
 	scan, err := matview.NewStoreScan(v.types, filter)
 	if err != nil {

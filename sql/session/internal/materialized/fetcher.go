@@ -3,11 +3,13 @@ package materialized
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -20,7 +22,18 @@ var endOfRound column.Batch
 type fetcher struct {
 	run     func(ctx context.Context, send func(...column.Batch) error) error
 	bounded bool
+	stalled *stall                    // of an unbounded one
 	ctx     *connectors.ReaderContext // of a reader
+}
+
+// stall holds the reason for which a follower cannot read its table. The follower sets it, and the subtask puts it into checkpoints.
+type stall struct{ why atomic.Value }
+
+func (s *stall) set(why string) { s.why.Store(secret.Scrub(why)) }
+
+func (s *stall) get() string {
+	why, _ := s.why.Load().(string)
+	return why
 }
 
 func (fetcher) Check() error    { return nil }
@@ -39,20 +52,20 @@ func (f fetcher) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.
 }
 
 // position is the state of the split. Until an unbounded fetcher has emitted the whole table once, it says that the
-// tables downstream are still filling.
+// tables downstream are still filling. While it is stalled, it says that they are stale.
 func (f fetcher) position(begun bool) any {
-	if f.bounded || begun {
+	if f.bounded || begun && f.stalled.get() == "" {
 		return begun
 	}
-	return cdcprogress.State{Progress: &cdcprogress.Progress{Filling: true}}
+	return cdcprogress.State{Progress: &cdcprogress.Progress{Filling: !begun, Stalled: f.stalled.get()}}
 }
 
 func (f fetcher) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
 	r := &fetchReader{Pages: kit.NewPages[column.Batch](f.ctx, split.ID, patience), source: f}
-	if _, filling := cdcprogress.Of(split.State); !filling {
-		if err := kit.DecodeState(split, &r.begun); err != nil {
-			return nil, err
-		}
+	if progress, ok := cdcprogress.Of(split.State); ok {
+		r.begun = !progress.Filling
+	} else if err := kit.DecodeState(split, &r.begun); err != nil {
+		return nil, err
 	}
 	if r.begun && f.bounded {
 		return nil, connectors.Permanent(errHalfRead)

@@ -33,19 +33,30 @@ type Stream struct{ *Table }
 
 // Scan implements plan.Connector.
 func (s Stream) Scan() (*plan.Scan, error) {
-	source := func([]plan.Column) (connectors.Source[column.Batch], error) { return fetcher{run: s.follow}, nil }
+	source := func([]plan.Column) (connectors.Source[column.Batch], error) { return s.source(), nil }
 	return &plan.Scan{Source: source, Lookup: s.lookup, Mirrored: true, MirroredBy: s.Key}, nil
+}
+
+func (s Stream) source() fetcher {
+	stalled := new(stall)
+	run := func(ctx context.Context, send func(...column.Batch) error) error { return s.follow(ctx, send, stalled) }
+	return fetcher{run: run, stalled: stalled}
 }
 
 // follow sends the input of matview.NewMirror: all buckets, and then patches from the change log. After a gap in that, it
 // fetches all buckets again. The mirror compares them with its state, so the source stores no position.
-func (s Stream) follow(ctx context.Context, send func(...column.Batch) error) error {
-	f := follower{Table: s.Table, send: send, slice: firstSlice, digests: make([][sha256.Size]byte, matview.StoreBuckets)}
+func (s Stream) follow(ctx context.Context, send func(...column.Batch) error, stalled *stall) error {
+	f := follower{Table: s.Table, send: send, waiting: stalled.set, slice: firstSlice}
+	f.digests = make([][sha256.Size]byte, matview.StoreBuckets)
 	for {
 		began := time.Now()
 		if err := f.advance(ctx); err != nil {
+			if ctx.Err() == nil {
+				stalled.set(err.Error())
+			}
 			return err
 		}
+		stalled.set("")
 		select {
 		case <-time.After(max(pollInterval, min(time.Since(began), time.Minute))): // the leader has other readers too
 		case <-ctx.Done():
@@ -57,6 +68,7 @@ func (s Stream) follow(ctx context.Context, send func(...column.Batch) error) er
 type follower struct {
 	*Table
 	send    func(...column.Batch) error
+	waiting func(why string)
 	slice   int                 // buckets of the next fetch
 	digests [][sha256.Size]byte // of the buckets as they were sent; zero after a patch
 
@@ -66,7 +78,7 @@ type follower struct {
 // advance sends what has changed up to the latest checkpoint.
 func (f *follower) advance(ctx context.Context) error {
 	log := &LogRead{After: f.position}
-	changes, version, err := f.collectUpTo(ctx, Read{NoRows: true, Log: log}, patchBytes)
+	changes, version, err := f.collectUpTo(ctx, Read{NoRows: true, Log: log, Waiting: f.waiting}, patchBytes)
 	if errors.Is(err, errTooLarge) {
 		f.position = ""
 		return nil
@@ -100,7 +112,8 @@ func (f *follower) round(ctx context.Context) error {
 	keys := matview.NewStoredKeys(f.Types, f.Key)
 	for from := 0; from < matview.StoreBuckets; {
 		to := min(from+f.slice, matview.StoreBuckets)
-		rows, _, err := f.Collect(ctx, Read{Filter: matview.StoreFilter{Buckets: flow.KeyGroupRange{From: from, To: to}}})
+		filter := matview.StoreFilter{Buckets: flow.KeyGroupRange{From: from, To: to}}
+		rows, _, err := f.Collect(ctx, Read{Filter: filter, Waiting: f.waiting})
 		if err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ func (s *Subscription) advance(ctx context.Context) (changed bool, err error) {
 	var rows spool
 	defer rows.close()
 	log, each := &LogRead{After: s.Position}, matview.EachChange
-	if err := rows.fill(ctx, s.Fetch, Read{NoRows: true, Log: log}); err != nil {
+	if err := rows.fill(ctx, s.Fetch, Read{NoRows: true, Log: log, Waiting: s.waiting}); err != nil {
 		return false, err
 	}
 	if log.Gap {
@@ -105,7 +105,7 @@ func (s *Subscription) advance(ctx context.Context) (changed bool, err error) {
 	resets := log.Gap || s.Position == "" && !s.NoSnapshot
 	if resets {
 		log, each = &LogRead{}, matview.EachRow
-		if err := rows.fill(ctx, s.Fetch, Read{Log: log}); err != nil {
+		if err := rows.fill(ctx, s.Fetch, Read{Log: log, Waiting: s.waiting}); err != nil {
 			return false, err
 		}
 		s.addMark(opReset)
@@ -126,6 +126,18 @@ func (s *Subscription) advance(ctx context.Context) (changed bool, err error) {
 		}
 	}
 	return resets || blocks > 0, err
+}
+
+// waiting keeps the subscriber informed while a fetch waits. Its copy has not changed since the last progress.
+func (s *Subscription) waiting(why string) {
+	if !s.stale {
+		s.Warn(fmt.Sprintf("the subscription waits for materialized table %s: %s", s.Name, why))
+	}
+	s.stale = true
+	if s.Position != "" {
+		s.addMark(OpProgress)
+		s.out.Flush()
+	}
 }
 
 func (s *Subscription) addChange(op operators.Op, row string) {

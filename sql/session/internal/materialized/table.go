@@ -42,6 +42,8 @@ type Read struct {
 	// Restart is called before each attempt: the rows so far do not count. Add takes stored rows, which are never empty.
 	Restart func()
 	Add     func(rows []byte) error
+	// Waiting is called every few seconds while the fetch waits for the table or the leader, with the reason. It may be nil.
+	Waiting func(why string)
 }
 
 // LogRead is the part of a Read that is about the change log. The fetch sets all fields but After.
