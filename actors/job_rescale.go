@@ -400,6 +400,7 @@ func (j *job) handOver() {
 		text += "; state is loaded during the pause, because " + r.skipped
 	}
 	j.event(JobRescaled, text, "")
+	j.handle(checkpoint.Close{How: checkpoint.Moved}) // answers those who wait for a savepoint
 	j.life.end()
 	j.closeSources()
 	j.succeeded = true

@@ -28,6 +28,9 @@ type ledger struct {
 // MoveToDisk implements MoveRecorder.
 func (l *ledger) MoveToDisk(flow.Term, flow.JobID) error { l.moves++; return nil }
 
+// Rescale implements Journal.
+func (l *ledger) Rescale(flow.Term, flow.JobID, Code) error { return nil }
+
 // Complete implements Journal.
 func (l *ledger) Complete(_ flow.Term, _ flow.JobID, m *checkpoint.Manifest, _ string) error {
 	err := l.complete(m.ID)

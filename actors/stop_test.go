@@ -66,3 +66,26 @@ func TestAStopWithAnInvalidSavepointLeavesTheJobRunning(t *testing.T) {
 	}
 	w.finish()
 }
+
+func TestASavepointIsAnsweredWhenARescaleReplacesTheMaster(t *testing.T) {
+	w := newWorks(t)
+	defer w.close()
+	rescaled := false
+	w.faults = func(op checkpoint.Op) checkpoint.Fault {
+		if rescaled || !strings.HasPrefix(op.Name, "sp/") {
+			return checkpoint.Fault{}
+		}
+		rescaled = true
+		return checkpoint.Fault{Wait: func() { // the rescale meets a restart, and so takes no checkpoint
+			w.env.System.Root.Send(Ref{here, w.alive(w.node.name + "/" + taskManagerPrefix + "0/slot/job.0/")[0]}.pid(), Inject{Reason: "x"})
+			w.advance(10*time.Millisecond, nil)
+			w.node.Ask(RescaleJob{Job: testJob, Parallelism: 2, All: true, Request: "rescale"})
+			w.away()
+		}}
+	}
+	w.begin()
+	w.node.Ask(SavepointJob{Job: testJob, Target: "sp", Request: "r"})
+	if answer := w.answerTo(); !strings.Contains(answer.Err, "new master") {
+		t.Errorf("the answer is %+v", answer)
+	}
+}

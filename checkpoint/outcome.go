@@ -275,6 +275,9 @@ func (c *Coordinator) onClose(e Close) {
 		return
 	}
 	reason := "the job has ended"
+	if e.How == Moved {
+		reason = "the job has ended, or has got a new master"
+	}
 	c.close(e.How, reason) // first: it decides whether files may be deleted
 	if p := c.pending; p != nil && p.phase != writing {
 		c.counters.Aborted++

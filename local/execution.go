@@ -286,7 +286,7 @@ func (x *Execution) Graph() *jobgraph.JobGraph { return x.graph }
 // Notes returns warnings from the job's start, such as damaged checkpoints that were skipped.
 func (x *Execution) Notes() []string { return x.notes }
 
-// Stop asks the job to stop with a checkpoint.
+// Stop asks the job to stop with a checkpoint. If that keeps failing, the job fails.
 func (x *Execution) Stop() { x.node.Ask(actors.StopJob{Job: x.id}) }
 
 // Cancel asks the job to stop immediately, without a checkpoint.

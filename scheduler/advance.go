@@ -156,7 +156,7 @@ func (j *Job) askLast() {
 	if j.census.regions[regionRunning]+j.census.regions[regionClosed] < len(j.regions) {
 		return
 	}
-	j.asked, j.forwarded = true, j.ending != StopRequested{}
+	j.asked, j.forwarded = true, j.state == Stopping || j.ending != StopRequested{}
 	kind := flow.Final
 	if j.state == Stopping {
 		kind = flow.Stop

@@ -63,7 +63,10 @@ func (j *Job) onCheckpointFailed(ev CheckpointFailed) {
 	cause := fmt.Sprintf("%v (%v) failed: %s; %d failed in a row, and execution.checkpointing.tolerable-failed-checkpoints is %d",
 		ev.ID, ev.Kind, ev.Cause, ev.InARow, j.cfg.TolerableCheckpointFailures)
 	if ev.Kind != flow.Periodic { // after a periodic one, a stop is asked for once the job runs again
-		if j.state == Stopping {
+		if j.state == Stopping && j.ending.Requester == "" { // nobody would hear that it goes on, or ask again
+			j.giveUp("not stopped: " + cause)
+			return
+		} else if j.state == Stopping {
 			// The sources have ended at the barrier: going on takes a restart, and whoever asked may ask again.
 			j.become(Restarting)
 			cause = "not stopped: " + cause
