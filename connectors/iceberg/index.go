@@ -83,7 +83,11 @@ func (t *indexedTable) catchUp(ctx context.Context) error {
 		t.ctx.Log.Warn("the table was rolled back; the job does not write the lost rows again", "table", t.Table.String())
 	}
 	if g.foreign || t.files == nil {
+		unknown := t.files == nil
 		if err := t.reindex(ctx, g); err != nil {
+			if unknown { // the next try must list them again, or it would delete no older row
+				t.files = nil
+			}
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -443,6 +444,33 @@ func TestTablesWithOtherWriters(t *testing.T) {
 	j.row(source, operators.Insert, int64(1), "after")
 	j.commitAll()
 	j.want("t", "id, v", "[1 after]", "[2 own]", "[3 own]")
+}
+
+// A restored writer cannot read the manifests, while the table has no commit that it lacks.
+func TestTablesFailWithoutTheirManifests(t *testing.T) {
+	j, source := newTablesJob(t, replica.Lenient), sourceTable(1, "t", "1 id long", "2 v string")
+	j.start(1, false)
+	j.announce(source)
+	j.row(source, operators.Insert, int64(1), "old")
+	j.commitAll()
+	j.commitAll()
+	j.row(source, operators.Insert, int64(2), "other")
+	j.barrier(false)
+	update := func() {
+		j.announce(source)
+		j.row(source, operators.UpdateAfter, int64(1), "new")
+	}
+	list := strings.TrimPrefix(j.load("t").head(mainBranch).ManifestList, "file:")
+	check(t, os.Rename(list, list+".away"))
+	j.start(1, false)
+	if j.writers[0].Fails(update) == nil {
+		t.Error("the writer goes on without the table's files")
+	}
+	check(t, os.Rename(list+".away", list))
+	j.start(1, false)
+	update()
+	j.commitAll()
+	j.want("t", "id, v", "[1 new]", "[2 other]")
 }
 
 func TestSchemaChangeBehaviors(t *testing.T) {
