@@ -154,6 +154,16 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	for _, c := range t.columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}
+	stored.Check = func(ctx context.Context, create *journal.Step) (string, error) {
+		if t.version == "" { // the first write refuses it
+			return "", nil
+		}
+		highest, err := s.highest(ctx, t)
+		if err == nil && highest >= create.Version {
+			err = journal.Refusef("it has a row with the version %d, which the sink's versions cannot replace; a new copy replaces its rows", highest)
+		}
+		return "", err
+	}
 	return stored, nil
 }
 
@@ -264,9 +274,13 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 		wanted[hash]++
 		hashes = append(hashes, literal(hash))
 	}
+	from := t.current()
+	if step.DeletesFirst() { // a row's identity is the version of its insert
+		from += fmt.Sprintf(" AND %s < %d", rowColumn, step.Version)
+	}
 	text := fmt.Sprintf("SELECT hex(SHA256(formatRowNoNewline('RowBinary', %s))) AS _weir_hash, toString(%s) AS _weir_id%s "+
 		"AND _weir_hash IN (%s) LIMIT %d BY _weir_hash",
-		identifiers(step.Names(fed)), rowColumn, t.current(), strings.Join(hashes, ","), len(rows))
+		identifiers(step.Names(fed)), rowColumn, from, strings.Join(hashes, ","), len(rows))
 	found, err := query[struct {
 		Hash string `json:"_weir_hash"`
 		Row  string `json:"_weir_id"`

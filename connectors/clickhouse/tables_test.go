@@ -86,6 +86,14 @@ func TestTables(t *testing.T) {
 		storetest.Equal(t, c.Query(t, "SELECT partition_key, comment FROM system.tables WHERE name = 'own'"), "day\tmine")
 		j.Stops("out of range", jt.Rows(table, "+70000|2024-01-01"))
 	})
+	t.Run("a table with higher versions", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.ahead (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
+		c.Query(t, "INSERT INTO lake.ahead VALUES (1, 1, 4611686018427387904, 0)")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "ahead", "id:int*", "n:int")
+		j.Stops("the version 4611686018427387904", jt.Rows(table, "+1|2"))
+		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|2"), jt.Event(replica.SnapshotEnd, table))
+		storetest.Equal(t, c.Query(t, "SELECT id, n FROM lake.ahead FINAL"), "1\t2")
+	})
 	t.Run("a narrower column does not cut", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.cuts (id Int32, at DateTime('UTC'), v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "cuts", "id:int*", "at:timestamp")

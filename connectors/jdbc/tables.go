@@ -256,7 +256,30 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	for _, c := range columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}
+	stored.Check = func(ctx context.Context, _ *journal.Step) (string, error) {
+		return s.warnOfFoldedKey(ctx, name, columns)
+	}
 	return stored, nil
+}
+
+// warnOfFoldedKey returns a warning if the key of a table takes different strings for equal. That does no harm if the source does too.
+func (s *store) warnOfFoldedKey(ctx context.Context, name replica.Name, columns []database.ColumnInfo) (string, error) {
+	const collationOf = `SELECT IFNULL(collation_name, '') FROM information_schema.columns
+		WHERE table_schema = IFNULL(NULLIF(?, ''), DATABASE()) AND table_name = ? AND column_name = ?`
+	for _, c := range columns {
+		folds, rule := c.KeyPosition > 0 && strings.HasSuffix(c.Type, "citext"), c.Type
+		if c.KeyPosition > 0 && s.db.IsMySQL() {
+			if err := s.queryValue(ctx, &rule, collationOf, name.Database, name.Table, c.Name); err != nil {
+				return "", err
+			}
+			folds = rule != "" && !strings.HasSuffix(rule, "_nopad_bin") && !strings.HasSuffix(rule, "_0900_bin")
+		}
+		if folds {
+			return fmt.Sprintf("the key column %s is compared by %s: rows whose keys differ only in case, accents or trailing spaces may "+
+				"replace each other. If the source has such keys, let the sink create the table", c.Name, rule), nil
+		}
+	}
+	return "", nil
 }
 
 func (s *store) HasRows(ctx context.Context, name replica.Name) (bool, error) {

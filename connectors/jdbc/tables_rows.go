@@ -71,6 +71,12 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 			b.Add(values, row.Deletes)
 		}
 	}
+	if len(deleted) > 0 && step.DeletesFirst() {
+		if err := s.deleteEqual(ctx, step, deleted); err != nil {
+			return err
+		}
+		deleted = nil
+	}
 	if err := s.db.InTime(ctx, b.Len(), func(ctx context.Context) error { return b.WriteIn(ctx, s.tx) }); err != nil {
 		return err
 	}
@@ -84,7 +90,7 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 // Limits of one statement that deletes rows by their values.
 const maxDeleteArguments, maxDeleteRows = 60_000, 1000
 
-// deleteEqual deletes one equal row for each of rows. The order does not matter, since the step's inserts come first.
+// deleteEqual deletes one equal row for each of rows.
 func (s *store) deleteEqual(ctx context.Context, step *journal.Step, rows [][]any) error {
 	fed := step.Fed()
 	var declared []string

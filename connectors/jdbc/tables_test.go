@@ -142,6 +142,15 @@ func TestTablesInMySQL(t *testing.T) {
 	x := newCopyTarget(t, d, "jdbc:mysql://%s/mysql?user=root", "`")
 	x.Verify(t)
 	x.reports(t)
+	t.Run("a key that ignores case", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.folds (id varchar(9) PRIMARY KEY)")
+		x.run(t, "CREATE TABLE lake.exact (id varchar(9) COLLATE utf8mb4_nopad_bin, n int, PRIMARY KEY (id, n))")
+		j := x.Start(t, replica.Evolve)
+		j.Commit(jt.Rows(jt.Table(1, "folds", "id:text*"), "+a"), jt.Rows(jt.Table(2, "exact", "id:text*", "n:int*"), "+a|1"))
+		if log := j.Log.String(); strings.Count(log, "is compared by") != 1 || !strings.Contains(log, "latin1_swedish_ci") {
+			t.Error(log)
+		}
+	})
 	t.Run("the first and the last day", func(t *testing.T) {
 		j := x.Start(t, replica.Evolve)
 		j.Commit(jt.Rows(jt.Table(1, "days", "id:bytes*", "at:timestamp"), "+YQ==|0001-01-01 00:00:00", "+Yg==|9999-12-31 23:59:59.999999"))

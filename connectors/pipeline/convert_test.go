@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/types"
 )
 
 var onlySource = valid[:strings.Index(valid, "sink:")]
@@ -257,5 +259,34 @@ func TestRowsMoveBetweenMergedTables(t *testing.T) {
 	}
 	if got := fmt.Sprint(target); got != "map[1:true 2:true 3:true 4:true 9:true]" {
 		t.Errorf("the target has %s", got)
+	}
+}
+
+func TestMessagesCatchUpOnIgnoredChanges(t *testing.T) {
+	table := &replica.Table{ID: 1, Source: "public.t"}
+	var states [][]byte
+	shown := func(behavior replica.Behavior, added ...string) (names []string) {
+		table = &replica.Table{ID: 1, Source: table.Source, Columns: slices.Clone(table.Columns)}
+		for _, name := range added {
+			field := types.Field{Name: name, Type: types.Of(types.Int)}
+			table.Columns = append(table.Columns, replica.Column{ID: len(table.Columns) + 1, Field: field})
+		}
+		s, _, err := openSchemas(connectors.WriterContext{Log: slog.New(slog.DiscardHandler)},
+			replica.Options{Policy: replica.Policy{Behavior: behavior}}, states)
+		if err != nil {
+			t.Fatal(err)
+		}
+		announced, _, err := s.announce(table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		states = s.states()
+		for _, c := range announced.Columns {
+			names = append(names, c.Name)
+		}
+		return names
+	}
+	if got := fmt.Sprint(shown(replica.Ignore, "a"), shown(replica.Ignore, "b"), shown(replica.Evolve)); got != "[a] [a] [a b]" {
+		t.Errorf("the columns of the three runs are %s", got)
 	}
 }

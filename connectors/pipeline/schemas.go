@@ -85,7 +85,7 @@ func (s *schemas) announce(t *replica.Table) (_ *shownTable, edits []replica.Edi
 			layout.Fields = append(layout.Fields, replica.Field{ID: i + 1, Field: c.Field})
 		}
 	}
-	if !layout.Sources[t.ID].Matches(t) {
+	if m := layout.Sources[t.ID]; !m.Matches(t) || m.Behind(s.policy) {
 		layout.Emptied, layout.Retired = true, nil // there are no older rows to keep apart
 		if edits, err = layout.Follow(t, anyType{}, s.policy, func(text string) { s.log.Warn(text) }); err != nil {
 			return nil, nil, err

@@ -318,6 +318,13 @@ func (c *committer) adopt(ctx context.Context, s *Step, stored *Stored) error {
 	if !stored.Schemaless && !slices.Equal(slices.Sorted(slices.Values(key)), slices.Sorted(slices.Values(stored.Key))) {
 		return Refusef("it exists with the key %q, and the source has %q", stored.Key, key)
 	}
+	if stored.Check != nil {
+		if warning, err := stored.Check(ctx, s); err != nil {
+			return err
+		} else if warning != "" {
+			c.log.Warn(warning, "table", s.Table.String())
+		}
+	}
 	switch hasRows, err := c.store.HasRows(ctx, s.Table); {
 	case err != nil:
 		return err

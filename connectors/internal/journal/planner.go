@@ -201,7 +201,7 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 		p.alter(t, edits)
 		t.Layout = *next
 	}
-	t.Names[source.ID] = source.Source
+	t.Names[source.ID] = cmp.Or(t.Names[source.ID], source.Source) // reroute follows a rename, unless that is ignored
 	return nil
 }
 

@@ -15,6 +15,7 @@ var (
 	withFraction   = regexp.MustCompile(`^(?:(?:numeric|decimal|double|float)\(\d+, ?|(?:timestamp|time|datetime|datetime64)\()(\d+)`)
 	noFraction     = regexp.MustCompile(`^(?:(?:tiny|small|medium|big)?int(?:eger)?\b|(?:timestamp|time|datetime)(?:$|\)|\('| /))`)
 	singleFloat    = regexp.MustCompile(`^(?:real|float|float32)\b`)
+	doubleFloat    = regexp.MustCompile(`^(?:double|float64)\b`)
 	onlyDay        = regexp.MustCompile(`^date(?:32)?\b`)
 	decimalOrClock = regexp.MustCompile(`^[-+\d :]*\.(\d*[1-9])?0*$`)
 )
@@ -47,10 +48,34 @@ func anyElement(v types.Value, test func(types.Value) bool) bool {
 
 // roundingOf returns the test of whether a server's type rounds a value of t, or nil if it rounds none.
 func roundingOf(t types.Type, declared string) func(types.Value) bool {
+	declared = wrappers.ReplaceAllString(strings.ToLower(declared), "")
+	fraction, bits := fractionRoundingOf(t, declared), 0
+	if singleFloat.MatchString(declared) {
+		bits = 32
+	} else if doubleFloat.MatchString(declared) {
+		bits = 64
+	}
+	if bits == 0 || !t.IsWhole() && t.Kind != types.Decimal {
+		return fraction
+	}
+	return func(v types.Value) bool { return !printsAsFloat(Text(t, v), bits) || fraction != nil && fraction(v) }
+}
+
+// printsAsFloat reports whether a number is equal to the shortest text of the nearest float, as 0.10 is.
+func printsAsFloat(number string, bits int) bool {
+	x, err := strconv.ParseFloat(number, bits)
+	if strings.Contains(number, ".") {
+		number = strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
+	}
+	return err == nil && strconv.FormatFloat(x, 'f', -1, bits) == number
+}
+
+// fractionRoundingOf is roundingOf for the digits after the point.
+func fractionRoundingOf(t types.Type, declared string) func(types.Value) bool {
 	if t.IsWhole() || t.IsBytes() || t.Kind == types.Boolean || t.Kind == types.Date {
 		return nil
 	}
-	declared, digits := wrappers.ReplaceAllString(strings.ToLower(declared), ""), 0
+	digits := 0
 	switch m := withFraction.FindStringSubmatch(declared); {
 	case m != nil:
 		digits, _ = strconv.Atoi(m[1]) // the pattern has only digits

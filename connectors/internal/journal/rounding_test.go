@@ -31,6 +31,11 @@ func TestCheckRounding(t *testing.T) {
 		{"numeric", "huge", "0.0000000001", ""},
 		{"interval", "text", "03:04:05.5", ""},
 		{"float", "float", "0.1", ""},
+		{"real", "money", "-0.10", "12345678.90"},
+		{"Nullable(Float32)", "int", "0", "16777217"},
+		{"double precision", "bigint", "9007199254740992", "9007199254740993"},
+		{"Float64", "huge", "100.0000000001", "123456789012.0000000001"},
+		{"double(8,1)", "money", "100.00", "1.55"},
 	} {
 		field := jt.Table(1, "t", "c:"+c.source).Columns[0].Field
 		check := func(text string) error {

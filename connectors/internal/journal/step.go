@@ -3,6 +3,7 @@ package journal
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/column"
@@ -142,7 +143,35 @@ func (s *Step) decode(body []byte) error {
 		}
 		s.Rows[i] = row
 	}
+	if s.DeletesFirst() {
+		s.dropUndone(&b)
+	}
 	return nil
+}
+
+// DeletesFirst reports whether the deletes of a Write must not find its own inserts. A table without a key may lack a deleted row,
+// and get an equal one afterwards. Such a step has no deletes of its own earlier inserts.
+func (s *Step) DeletesFirst() bool { return len(s.Key) == 0 && !s.Complete }
+
+// dropUndone removes each delete that follows an equal insert, together with that. b has the source's form of Rows.
+func (s *Step) dropUndone(b *column.Batch) {
+	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Deletes }) {
+		return
+	}
+	var columns []int
+	for _, f := range s.Fed() {
+		columns = append(columns, s.Columns[f])
+	}
+	inserts := map[string][]int{}
+	for i, row := range s.Rows {
+		key := string(b.AppendKey(nil, s.Types, columns, i))
+		if equal := inserts[key]; !row.Deletes {
+			inserts[key] = append(equal, i)
+		} else if last := len(equal) - 1; last >= 0 {
+			s.Rows[i], s.Rows[equal[last]], inserts[key] = Row{}, Row{}, equal[:last]
+		}
+	}
+	s.Rows = slices.DeleteFunc(s.Rows, func(r Row) bool { return r.Values == nil })
 }
 
 // commit is the steps of one checkpoint.

@@ -28,6 +28,10 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("merged", x.merged)
 	t.Run("existing table", x.existing)
 	t.Run("older checkpoint", x.olderCheckpoint)
+	t.Run("ignored rename", x.ignoredRename)
+	if !x.NeedsKeys {
+		t.Run("no snapshot and no key", x.withoutSnapshot)
+	}
 }
 
 func (x Target) largeCheckpoint(t *testing.T) {
@@ -266,4 +270,28 @@ func (x Target) olderCheckpoint(t *testing.T) {
 		t.Error(err)
 	}
 	x.Has(t, "older", "a=1", "a=2")
+}
+
+func (x Target) ignoredRename(t *testing.T) {
+	j := x.Start(t, replica.Ignore)
+	j.Commit(Rows(Table(1, "first_name", "id:int*"), "+1"))
+	j.Commit(Rows(Table(1, "second_name", "id:int*"), "+2"), Event(replica.Schema, Table(1, "second_name", "id:int*")))
+	wider := Table(1, "second_name", "id:int*", "a:int")
+	j.Commit(Event(replica.Schema, wider))
+	j.Restart()
+	j.Commit(Rows(wider, "+3|3"))
+	x.Has(t, "first_name", "id=1", "id=2", "id=3")
+}
+
+// withoutSnapshot deletes rows that are older than the pipeline, and inserts equal ones in the same step.
+func (x Target) withoutSnapshot(t *testing.T) {
+	j, table := x.Start(t, replica.Evolve), Table(1, "refreshed", "a:int")
+	j.Sink.Options.Snapshots = false
+	j.Restart()
+	j.Commit(Rows(table, "-1", "+1", "+2", "-2", "-3", "+4"))
+	x.Has(t, "refreshed", "a=1", "a=4")
+	j.Commit(Rows(table, "-1", "-1", "+1", "+1", "+4", "-4", "-4"))
+	x.Has(t, "refreshed", "a=1", "a=1")
+	j.Commit(Rows(table, "+5", "-5"))
+	x.Has(t, "refreshed", "a=1", "a=1")
 }

@@ -125,6 +125,7 @@ func Event(kind replica.Kind, t *replica.Table) replica.Batch {
 // Job drives a sink.
 type Job struct {
 	Sink journal.Sink
+	Log  strings.Builder
 	t    *testing.T
 	ctx  connectors.WriterContext
 	// fuse counts down the requests that change the server. The job is killed after the one that makes it 0.
@@ -137,7 +138,8 @@ type Job struct {
 
 // Start starts a pipeline without a checkpoint.
 func (x Target) Start(t *testing.T, behavior replica.Behavior, excluded ...replica.Change) *Job {
-	j := &Job{t: t, ctx: connectors.WriterContext{Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}}
+	j := &Job{t: t, ctx: connectors.WriterContext{Clock: timeservice.Wall{}}}
+	j.ctx.Log = slog.New(slog.NewTextHandler(&j.Log, nil))
 	j.ctx.Run, j.ctx.CheckpointInterval = fmt.Sprint(t.Name(), j.ctx.Clock.Nanos()), time.Second
 	j.Sink = journal.Sink{Server: fusedServer{x.Server, &j.fuse}}
 	j.Sink.Options = replica.Options{Policy: replica.Policy{Behavior: behavior, Excluded: excluded}, Snapshots: true}
