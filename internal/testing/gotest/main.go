@@ -75,7 +75,7 @@ func run(args []string, record, after string, slowest int) error {
 	command := []string{"test", "-json", "-debug-actiongraph=" + graph, "-toolexec='" + self + "' " + toolFlag}
 	r := newReport(os.Stdout, len(dirs), time.Now)
 	failure := goTest(slices.Concat(command, flags, prefixed(dirs)), r)
-	r.summary(slowest, timesIn(graph))
+	r.summary(slowest, timesIn(graph, slowest))
 	if failure != nil || record == "" {
 		return failure
 	}
