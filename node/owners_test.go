@@ -43,6 +43,8 @@ func testTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
 
 	n.command(0, "", "backup", backup)
 	n.command(0, "the backup of", "sql", "-e", "ALTER MATERIALIZED TABLE totals REFRESH")
+	n.command(1, "cannot write the backup", "backup", filepath.Join(backup, "below a file"))
+	n.command(1, "kept "+first, "checkpoints", "remove", first)
 	n.command(0, "take a new backup", "checkpoints")
 	n.command(0, first+"/chk-1: ok", "checkpoints", "verify", first)
 	n.command(0, "", "backup", backup)
@@ -56,6 +58,37 @@ func testTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
 	n.command(1, "manifest.json: damaged: the file is missing", "checkpoints", "verify", "totals")
 	n.command(1, "ALTER MATERIALIZED TABLE totals REFRESH", "sql", "-e", "SELECT * FROM totals")
 	n.command(0, "5050", "sql", "-e", "ALTER MATERIALIZED TABLE totals REFRESH; SELECT * FROM totals")
+}
+
+func TestVerifyReadsWhatIsUsed(t *testing.T) { bubble.Test(t, testVerifyReadsWhatIsUsed) }
+
+func testVerifyReadsWhatIsUsed(t *testing.T) {
+	n := startNode(t, []Job{nodetest.Numbers(nil)}, "taskmanager.numberOfTaskSlots=2", "execution.checkpointing.num-retained=3").leads(2)
+	remove := func(place string) {
+		if err := os.RemoveAll(filepath.Join(n.p.Set.CheckpointDir, place)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// The newest checkpoint of a job that has ended.
+	id := n.submit("numbers", 1, map[string]string{"output": t.TempDir(), "count": endless})
+	n.await("it has a checkpoint", func() bool { _, err := n.Checkpoint(n.ctx, id); return err == nil })
+	n.command(0, "", "stop", id)
+	n.command(0, ": ok", "checkpoints", "verify", id)
+	record, _ := n.p.Metadata.Find(id)
+	remove(record.Checkpoints[len(record.Checkpoints)-1].Path)
+	n.command(1, "manifest.json: damaged: the file is missing", "checkpoints", "verify", id)
+	n.command(0, "", "checkpoints", "remove", id)
+
+	// The previous rows of a table whose new query has failed.
+	dir := t.TempDir()
+	addInput(t, dir, "1", "1\n")
+	n.command(0, "", "sql", "-e", `CREATE TABLE feed (n INT) WITH ('connector' = 'filesystem', 'path' = '`+dir+`', 'format' = 'csv',
+		'source.monitor-interval' = '200 ms'); CREATE MATERIALIZED TABLE bag`+eachSecond+"TABLE feed; TABLE bag")
+	previous := n.keptJobs()[0]
+	n.command(0, "keeps its previous rows", "sql", "-e", "ALTER MATERIALIZED TABLE bag AS SELECT n / (n - 1) AS n FROM feed")
+	n.command(0, previous+"/chk-", "checkpoints", "verify", "bag")
+	remove(previous)
+	n.command(1, "manifest.json: damaged: the file is missing", "checkpoints", "verify", "bag")
 }
 
 // A job that waits for a slot keeps the checkpoint that it starts from, although the job that wrote it runs on.

@@ -40,7 +40,7 @@ func testABackupOwnsItsPrograms(t *testing.T) {
 	library := n.p.Host.Library
 	n.succeeds(n.PutPiece(n.ctx, digest, 0, []byte("x")), library.Add(programs.Executable{Digest: digest, Size: 1}))
 	end := n.record(metadata.Job{ID: "job", Program: digest})
-	_, err := n.Backup(n.ctx)
+	_, err := n.Backup(n.ctx, false)
 	n.succeeds(err)
 	end()
 	n.p.Sweeper.FreeProgram(digest)
@@ -48,7 +48,7 @@ func testABackupOwnsItsPrograms(t *testing.T) {
 	if err := n.DeleteExecutable(n.ctx, digest); !errors.As(err, new(*web.Conflict)) || !strings.Contains(err.Error(), "take a new backup") {
 		t.Fatalf("deleting the program of a backup: %v", err)
 	}
-	_, err = n.Backup(n.ctx)
+	_, err = n.Backup(n.ctx, false)
 	n.succeeds(err)
 	n.sweepTwice()
 	if _, err := library.Get(digest); !errors.Is(err, programs.ErrNotFound) {
@@ -110,7 +110,7 @@ func testCheckpointsAfterABackupAreMarked(t *testing.T) {
 	if last := marked(); last.ID != 0 {
 		t.Errorf("%v is marked without a backup", last.ID)
 	}
-	_, err := n.Backup(n.ctx)
+	_, err := n.Backup(n.ctx, false)
 	n.succeeds(err)
 	n.await("a checkpoint is marked", func() bool { return marked().ID != 0 })
 	first := marked()

@@ -1546,7 +1546,30 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Inject a fault into an actor.
   /weir/v1/backup:
+    delete:
+      parameters:
+        - description: The field taken of the backup that has been saved. It is required.
+          in: query
+          name: before
+          schema:
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Empty'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Lets the cluster delete the checkpoints and programs that only earlier backups need.
     post:
+      parameters:
+        - description: Earlier backups keep their checkpoints, until they are released. Use it if the new one may fail to be saved.
+          in: query
+          name: keep
+          schema:
+            type: boolean
       responses:
         "200":
           content:

@@ -16,6 +16,8 @@ func (f *fakeCluster) LeaveCluster(context.Context) error {
 	return f.fails
 }
 
-func (f *fakeCluster) Backup(context.Context) ([]byte, error) {
+func (f *fakeCluster) ReleaseBackups(context.Context, int64) error { return f.fails }
+
+func (f *fakeCluster) Backup(context.Context, bool) ([]byte, error) {
 	return []byte(`{"weir-backup":1,"cluster":"c","term":2,"taken":3,"metadata":"AQ==","sha256":"00"}`), f.fails
 }

@@ -33,7 +33,7 @@ func backupCommand() *cobra.Command {
 	}
 	c.Flags().BoolVar(&offline, "offline", false, "read the --data-dir of a stopped jobmanager instead of asking the cluster")
 	clusterCommand(c, groupCluster, func(s *session, args []string) error {
-		text, err := s.Backup(s.ctx)
+		text, err := s.TentativeBackup(s.ctx)
 		if err != nil {
 			return err
 		}
@@ -41,7 +41,13 @@ func backupCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the cluster's answer: %w", err)
 		}
-		return saveBackup(c, b, args[0])
+		if err := saveBackup(c, b, args[0]); err != nil {
+			return err
+		}
+		if err := s.ReleaseBackups(s.ctx, int64(b.Taken)); err != nil {
+			fmt.Fprintf(c.ErrOrStderr(), "warning: the checkpoints of earlier backups stay until the next one: %v\n", err)
+		}
+		return nil
 	})
 	online := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {

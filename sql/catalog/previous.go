@@ -23,6 +23,15 @@ func (p *Previous) Job() string {
 	return job
 }
 
+// PreviousRows returns Previous.Location of a materialized table among the objects of a Store; "" if it has none.
+func PreviousRows(objects map[string]string, table string) string {
+	e := FindMaterialized(objects, table, func(m *Materialized) bool { return m.Previous != nil })
+	if e == nil {
+		return ""
+	}
+	return e.Materialized.Previous.Location
+}
+
 // RowsAt returns the Previous for the rows that the materialized table e has in a checkpoint.
 func (e *Entry) RowsAt(location string) *Previous {
 	p := &Previous{Location: location, Text: e.replayText()}

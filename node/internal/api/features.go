@@ -35,6 +35,8 @@ type SQL struct {
 	TablesRead func(script string) []string
 	// Tables lists the materialized tables of a catalog by name, each with the jobs whose checkpoints have its rows, the newest last.
 	Tables func(objects map[string]string) map[string][]string
+	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
+	PreviousRows func(objects map[string]string, table string) string
 	// Files are the digests of the uploaded files that the functions of a script need.
 	Files func(script string) []string
 	// DecodeState reads the state of SQL operators. If it is nil, that state is shown unread.

@@ -117,7 +117,14 @@ func (a *stored) removed(what, place string, err error) error {
 }
 
 // Backup implements web.Backups.
-func (a *stored) Backup(ctx context.Context) ([]byte, error) { return a.owners.Backup(ctx) }
+func (a *stored) Backup(ctx context.Context, keepEarlier bool) ([]byte, error) {
+	return a.owners.Backup(ctx, keepEarlier)
+}
+
+// ReleaseBackups implements web.Backups.
+func (a *stored) ReleaseBackups(_ context.Context, before int64) error {
+	return a.owners.ReleaseBackups(flow.Time(before))
+}
 
 // RemoveSavepoint implements web.SavepointRemover.
 func (a *stored) RemoveSavepoint(ctx context.Context, path string) error {

@@ -36,8 +36,9 @@ const (
 	maxBackupNote = 16 << 20
 )
 
-// Backup takes a backup of the metadata, and keeps what that needs of the store until the next one.
-func (o *Owners) Backup(ctx context.Context) ([]byte, error) {
+// Backup takes a backup of the metadata, and keeps what that needs of the store until the next one. With keepEarlier, the earlier
+// backups keep theirs too, until ReleaseBackups.
+func (o *Owners) Backup(ctx context.Context, keepEarlier bool) ([]byte, error) {
 	release, _ := o.hold(&Use{"", "a backup is being taken: try again"}) // deletions that have begun are of what it does not need
 	defer release()
 	o.backedUp.Store(true)
@@ -47,7 +48,7 @@ func (o *Owners) Backup(ctx context.Context) ([]byte, error) {
 	}
 	noted := make(chan error, 1)
 	go func() { // ends when the store has answered
-		noted <- o.noteBackup(text)
+		noted <- o.noteBackup(text, keepEarlier)
 		release()
 		o.RemoveDiscarded(o.Ctx) // what only the previous backup has needed
 	}()
@@ -62,7 +63,7 @@ func (o *Owners) Backup(ctx context.Context) ([]byte, error) {
 	return text, nil
 }
 
-func (o *Owners) noteBackup(text []byte) error {
+func (o *Owners) noteBackup(text []byte, keepEarlier bool) error {
 	b, err := backup.Decode(text)
 	if err != nil {
 		return err
@@ -81,31 +82,41 @@ func (o *Owners) noteBackup(text []byte) error {
 		places = append(places, u.Place)
 	}
 	slices.Sort(places)
-	return errors.Join(unresolved, o.replaceNote(b.Taken, slices.Compact(places)))
+	name, err := o.addNote(b.Taken, slices.Compact(places))
+	if err == nil && !keepEarlier {
+		err = o.deleteNotes(b.Taken, name)
+	}
+	return errors.Join(unresolved, err)
 }
 
-// replaceNote stores the list of a backup, and deletes those of the cluster's earlier backups.
-func (o *Owners) replaceNote(taken flow.Time, places []string) error {
-	store, dir := o.storage.Store, path.Join(backupsDir, o.ClusterID())
-	older, err := store.List(dir)
-	if err != nil {
-		return err
-	}
+// ReleaseBackups frees what only the cluster's backups from before a time need.
+func (o *Owners) ReleaseBackups(before flow.Time) error {
+	err := o.deleteNotes(before-1, "")
+	o.Errands.Go(func() { o.RemoveDiscarded(o.Ctx) })
+	return err
+}
+
+// addNote stores the list of a backup, unless that is empty.
+func (o *Owners) addNote(taken flow.Time, places []string) (name string, _ error) {
 	data, err := json.Marshal(places)
-	if err != nil {
-		return err
+	if err != nil || len(places) == 0 {
+		return "", err
 	}
-	name := path.Join(dir, fmt.Sprintf("%d-%s", int64(taken), noteSum(data)))
-	if len(places) > 0 {
-		if err := store.CreateIfAbsent(name, data); err != nil && !errors.Is(err, checkpoint.ErrExists) {
-			return err
-		}
+	name = path.Join(backupsDir, o.ClusterID(), fmt.Sprintf("%d-%s", int64(taken), noteSum(data)))
+	if err := o.storage.Store.CreateIfAbsent(name, data); !errors.Is(err, checkpoint.ErrExists) {
+		return name, err
 	}
-	for _, f := range older {
+	return name, nil
+}
+
+// deleteNotes deletes the lists of the cluster's backups up to a time, except one.
+func (o *Owners) deleteNotes(upTo flow.Time, except string) error {
+	notes, err := o.storage.Store.List(path.Join(backupsDir, o.ClusterID()))
+	for _, f := range notes {
 		// The note of a later backup may have overtaken this one. One from the future is of a clock that was wrong.
 		at, _, _ := parseNoteName(f.Name)
-		if overtaken := at > taken && at <= o.Clock.Now(); f.Name != name && !overtaken {
-			err = errors.Join(err, store.Delete(f.Name))
+		if later := at > upTo && at <= max(o.Clock.Now(), upTo+1); f.Name != except && !later {
+			err = errors.Join(err, o.storage.Store.Delete(f.Name))
 		}
 	}
 	return err
@@ -239,7 +250,7 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	if err != nil {
 		return err
 	}
-	keeps := keepsCheckpoints(j)
+	keeps := KeepsCheckpoints(j)
 	if keeps && len(ids) > 0 {
 		return checkpoint.MarkEnded(store, dir, j.Submitted, j.State)
 	}
@@ -261,8 +272,8 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	return o.removeLater(dir)
 }
 
-// keepsCheckpoints reports whether the checkpoints of a job outlive its end.
-func keepsCheckpoints(j metadata.Job) bool {
+// KeepsCheckpoints reports whether the checkpoints of a job outlive its end.
+func KeepsCheckpoints(j metadata.Job) bool {
 	deletes := j.State == scheduler.Cancelled.String() || j.State == scheduler.Finished.String()
 	return !deletes || OptionsOf(j).Checkpointing.OnCancel != checkpoint.DeleteOnCancel
 }

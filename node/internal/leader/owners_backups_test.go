@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/timeservice"
@@ -17,6 +18,11 @@ import (
 func ownersOf(cluster string, store checkpoint.Store) *Owners {
 	scope := proc.NewScope("node", cluster, new(settings.Settings), slog.New(slog.DiscardHandler), timeservice.Wall{})
 	return &Owners{Scope: scope, storage: &proc.Storage{Store: store}}
+}
+
+func (o *Owners) replaceNote(taken flow.Time, places []string) error {
+	name, err := o.addNote(taken, places)
+	return errors.Join(err, o.deleteNotes(taken, name))
 }
 
 func TestASlowBackupKeepsTheNoteOfALaterOne(t *testing.T) {

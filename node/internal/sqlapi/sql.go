@@ -35,13 +35,14 @@ func init() {
 			a.Supervise(a.Ctx, c.scheduleService())
 			a.Supervise(a.Ctx, c.keeperService())
 		},
-		PlanTables:  planTables,
-		Planner:     func(a *api.API) registry.Planner { return a.Cluster().(*Cluster).planJob },
-		RunsWorkers: session.RunsWorkers,
-		TablesRead:  session.TablesRead,
-		Tables:      catalog.MaterializedJobs,
-		Files:       worker.Digests,
-		DecodeState: statedump.Decode,
+		PlanTables:   planTables,
+		Planner:      func(a *api.API) registry.Planner { return a.Cluster().(*Cluster).planJob },
+		RunsWorkers:  session.RunsWorkers,
+		TablesRead:   session.TablesRead,
+		Tables:       catalog.MaterializedJobs,
+		PreviousRows: catalog.PreviousRows,
+		Files:        worker.Digests,
+		DecodeState:  statedump.Decode,
 	})
 }
 
