@@ -11,12 +11,14 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/clickhouse/internal/rowbinary"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // The columns that a pipeline adds to its tables. rowColumn is the key of a table that has none: the version that has inserted the row.
@@ -155,16 +157,26 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 		stored.Columns = append(stored.Columns, c.Name)
 	}
 	stored.Check = func(ctx context.Context, create *journal.Step) (string, error) {
-		if t.version == "" { // the first write refuses it
-			return "", nil
-		}
-		highest, err := s.highest(ctx, t)
-		if err == nil && highest >= create.Version {
-			err = journal.Refusef("it has a row with the version %d, which the sink's versions cannot replace; a new copy replaces its rows", highest)
-		}
-		return "", err
+		return s.checkVersions(ctx, t, create.Version)
 	}
 	return stored, nil
+}
+
+// checkVersions looks for rows that the versions from first on cannot replace. Those of another pipeline are never ahead of the clock.
+func (s *store) checkVersions(ctx context.Context, t *table, first uint64) (warning string, _ error) {
+	if !slices.ContainsFunc(t.columns, func(c column) bool { return c.Name == t.version && strings.HasSuffix(c.Type, "Int64") }) {
+		return "", nil // the first write refuses it
+	}
+	highest, err := s.highest(ctx, t)
+	switch now := uint64(timeservice.Wall{}.Now()) * uint64(time.Millisecond); {
+	case connectors.IsPermanent(err):
+		return "", asRefusal(err)
+	case err != nil || highest < first:
+		return "", err
+	case highest > now:
+		return "", journal.Refusef("it has a row with the version %d, which the sink cannot replace; a new copy replaces its rows", highest)
+	}
+	return "the table has rows that a writer with higher versions has written: changes of their keys have no effect", nil
 }
 
 // current is the end of a query of the rows that a table has now.
@@ -199,10 +211,18 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) (err error) {
 	} else {
 		err = s.define(ctx, step)
 	}
-	if e := new(serverError); errors.As(err, &e) && connectors.IsPermanent(err) && e.code != 0 && !slices.Contains(deniedCodes, e.code) {
-		return journal.Refusef("%w", err)
+	if errors.As(err, new(*serverError)) && connectors.IsPermanent(err) {
+		return asRefusal(err)
 	}
 	return err
+}
+
+// asRefusal makes a permanent error one of a single table, unless it concerns the connection or the user's rights.
+func asRefusal(err error) error {
+	if e, ok := errors.AsType[*serverError](err); ok && (e.code == 0 || slices.Contains(deniedCodes, e.code)) {
+		return err
+	}
+	return journal.Refusef("%w", err)
 }
 
 func (s *store) write(ctx context.Context, step *journal.Step) error {

@@ -94,6 +94,11 @@ func TestTables(t *testing.T) {
 		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|2"), jt.Event(replica.SnapshotEnd, table))
 		storetest.Equal(t, c.Query(t, "SELECT id, n FROM lake.ahead FINAL"), "1\t2")
 	})
+	t.Run("a table with times as versions", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.timed (id Int32, v DateTime, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
+		c.Query(t, "INSERT INTO lake.timed VALUES (1, '2024-01-01 00:00:00', 0)")
+		x.Start(t, replica.Evolve).Stops("make it UInt64", jt.Rows(jt.Table(1, "timed", "id:int*"), "+1"))
+	})
 	t.Run("a narrower column does not cut", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.cuts (id Int32, at DateTime('UTC'), v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "cuts", "id:int*", "at:timestamp")

@@ -50,6 +50,10 @@ var reportedCases = map[string]func(c *changeCase){
 		c.mirror().started().follows(true, "BEGIN; ALTER TABLE t DETACH PARTITION t1; UPDATE t1 SET n = 9; DELETE FROM t1 WHERE id = 1; "+
 			"ALTER TABLE t ATTACH PARTITION t1 FOR VALUES FROM (0) TO (10); COMMIT")
 	},
+	"key_widened": func(c *changeCase) {
+		c.exec("DROP TABLE t; CREATE TABLE t (id VARCHAR(5) PRIMARY KEY); INSERT INTO t VALUES ('a')")
+		c.mirror().started().follows(false, "ALTER TABLE t ALTER id TYPE VARCHAR(9); INSERT INTO t VALUES ('123456789')")
+	},
 	"key_added_again": func(c *changeCase) { // without it, rows take each other's keys
 		c.exec("ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (2, 2, ''), (3, 3, '')")
 		m := c.mirror().started()

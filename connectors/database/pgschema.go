@@ -269,7 +269,7 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 	switch {
 	case !slices.Equal(keyIDs(t.schema), keyIDs(old.Definition)):
 		return "its key has changed"
-	case old.PrimaryKey != 0 && old.PrimaryKey != t.PrimaryKey: // two rows may have had one key meanwhile
+	case old.PrimaryKey != 0 && old.PrimaryKey != t.PrimaryKey && !t.keyRetypedSince(old): // two rows may have had one key meanwhile
 		return "its primary key was dropped"
 	case altered != "":
 		return "ALTER TYPE has changed the values of the column " + altered
@@ -298,6 +298,18 @@ func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string
 		return "columns were added and dropped again"
 	}
 	return ""
+}
+
+// keyRetypedSince reports whether a column of the key has another type. The server then replaces the key's constraint.
+func (t *pgTable) keyRetypedSince(old *capturedTable) bool {
+	for _, was := range old.Attributes {
+		for _, name := range t.key {
+			if is := t.Attributes[name]; is.Number == was.Number && (is.Type != was.Type || is.Modifier != was.Modifier) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // whyShrunk says why a table may have lost rows that the log does not list. It is empty if it has not.

@@ -545,6 +545,11 @@ func TestTablesMergeSources(t *testing.T) {
 	j.commitAll()
 	j.want("t", "id, a, b", "[1 again <nil>]", "[1099511627776 <nil> b]")
 	j.wantWarning("if their keys are equal")
+	j.row(two, operators.Insert, "first in the checkpoint", int64(2))
+	j.row(one, operators.Delete, int64(1), nil)
+	j.row(two, operators.Insert, "moved", int64(1))
+	j.commitAll()
+	j.want("t", "id, a, b", "[1 <nil> moved]", "[1099511627776 <nil> b]", "[2 <nil> first in the checkpoint]")
 }
 
 func (j *tablesJob) reloadGroup(group string, tables ...*replica.Table) {

@@ -27,6 +27,7 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
 	case t.upserts(e):
+		c.noteDelete(t)
 		err = c.addRow(t, operators.UpdateAfter, e.Values, e)
 	default:
 		err = c.addRow(t, operators.Insert, e.Values, e)
@@ -78,10 +79,11 @@ func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
 		}
 		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
 	}
-	if moved {
+	filtered := t.transform != nil && t.transform.filter != nil // the filter may turn it into a delete
+	if moved || filtered {
 		c.noteDelete(t)
 	}
-	if e.Before != nil && (moved || c.sink.wantsOldRows() || t.transform != nil && t.transform.filter != nil) {
+	if e.Before != nil && (moved || filtered || c.sink.wantsOldRows()) {
 		if err := c.addRow(t, operators.UpdateBefore, e.Before, e); err != nil {
 			return err
 		}

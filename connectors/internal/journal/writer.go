@@ -67,6 +67,7 @@ type writer struct {
 	feeds     map[uint64]*feed // by the ID of the source table
 	holding   []*feed
 	heldBytes int
+	freed     freedKeys // by the held rows
 }
 
 // pendingCommit is a commit's N and Written, and the bytes that it takes from the budget.
@@ -236,6 +237,12 @@ func (w *writer) plan(b *replica.Batch) error {
 }
 
 func (w *writer) hold(f *feed, rows *column.Batch) error {
+	if w.freed.takenBy(f, rows) {
+		if err := w.flush(); err != nil {
+			return err
+		}
+	}
+	w.freed.note(f, rows)
 	selected := rows.Selected()
 	if f.rows.N == 0 && len(selected) > 0 {
 		w.holding = append(w.holding, f)
@@ -270,7 +277,7 @@ func (w *writer) flush() error {
 		}
 		f.rows = column.Batch{}
 	}
-	w.holding, w.heldBytes = nil, 0
+	w.holding, w.heldBytes, w.freed = nil, 0, freedKeys{}
 	return nil
 }
 

@@ -26,6 +26,7 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("keys", x.keys)
 	t.Run("stop and copy again", x.stopAndCopy)
 	t.Run("merged", x.merged)
+	t.Run("rows move between merged tables", x.movedRows)
 	t.Run("existing table", x.existing)
 	t.Run("older checkpoint", x.olderCheckpoint)
 	t.Run("ignored rename", x.ignoredRename)
@@ -294,4 +295,12 @@ func (x Target) withoutSnapshot(t *testing.T) {
 	x.Has(t, "refreshed", "a=1", "a=1")
 	j.Commit(Rows(table, "+5", "-5"))
 	x.Has(t, "refreshed", "a=1", "a=1")
+}
+
+func (x Target) movedRows(t *testing.T) {
+	j, a, b := x.Start(t, replica.Evolve), Table(1, "movers", "id:int*"), Table(2, "movers", "id:bigint*")
+	b.Source = "shard.movers"
+	j.Commit(Rows(a, "+1"), Rows(b, "+2"))
+	j.Commit(Rows(b, "+3"), Rows(a, "-1"), Rows(b, "+1", "-2"), Rows(a, "+4"), Rows(a, "+2"))
+	x.Has(t, "movers", "id=1", "id=2", "id=3", "id=4")
 }
