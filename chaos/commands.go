@@ -35,18 +35,28 @@ func removeAll(ctx context.Context, s *strike) error {
 	})
 }
 
-// cleanUp runs weir cleanup on the directory of the running job.
+// cleanUp runs weir cleanup on the directory of the running job. Either its age or a node must tell that it runs.
 func cleanUp(ctx context.Context, s *strike) error {
 	id := s.run.job.current()
 	if id == "" {
 		return passed("no job runs now")
 	}
-	out, _ := s.run.command(ctx, "cleanup", filepath.Join(s.run.options.Dir, "checkpoints", id), "--min-age", "1h") // it should refuse
-	s.said("%s: %s", id, lastLine(out))
-	if crash := crashIn(out); crash != "" {
-		return errors.New(crash)
+	guard := []string{"--min-age", "1h"}
+	if nodes := s.run.cluster.regular(); s.rng.IntN(2) == 0 {
+		guard = []string{"--min-age", "0", "--node", s.run.cluster.net.HTTP(s.rng.IntN(len(nodes)))}
 	}
-	return nil
+	outcome, err := s.run.cleanUp(ctx, id, guard...)
+	s.said("%s: %s", id, outcome)
+	return err
+}
+
+// cleanUp runs weir cleanup for a job, and returns its last line. A refusal is right too: the job's output decides.
+func (r *Run) cleanUp(ctx context.Context, id string, flags ...string) (string, error) {
+	out, _ := r.command(ctx, append([]string{"cleanup", filepath.Join(r.options.Dir, "checkpoints", id)}, flags...)...) // see above
+	if crash := crashIn(out); crash != "" {
+		return "", errors.New(crash)
+	}
+	return lastLine(out), nil
 }
 
 func (r *Run) command(ctx context.Context, args ...string) (string, error) {
@@ -56,10 +66,11 @@ func (r *Run) command(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// cancelAndResume cancels the job, and starts a new one from its newest checkpoint.
+// cancelAndResume cancels the job, cleans up after it, and starts a new one from its newest checkpoint.
 func cancelAndResume(ctx context.Context, s *strike) error {
 	p := s.parallelism()
-	return s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
+	var failure error // withJob takes errors for a job that could not be reached
+	err := s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
 		if c, err := cl.Checkpoints(ctx, id); err != nil || c.Completed == nil {
 			return passed("the job has no checkpoint yet")
 		}
@@ -67,10 +78,12 @@ func cancelAndResume(ctx context.Context, s *strike) error {
 		s.run.job.swap(true)
 		defer s.run.job.swap(false)
 		if s.run.cancel(id) == "CANCELLED" {
+			_, failure = s.run.cleanUp(ctx, id, "--min-age", "0")
 			s.resume(id, p)
 		}
 		return nil
 	})
+	return errors.Join(err, failure)
 }
 
 // cancel repeats its request until the job has ended, and returns its last state. The round notices a job that never ends.

@@ -117,7 +117,7 @@ func cloneNode(ctx context.Context, s *strike) error {
 	return err
 }
 
-// blockLog starts a node again with a standard error that nobody reads, and that is full.
+// blockLog starts a node again with a standard error that nobody reads, and that is full. Half of the time it is then closed.
 func blockLog(ctx context.Context, s *strike) error {
 	nodes, err := s.claim(ctx, anyone, 1, true)
 	if err != nil {
@@ -132,11 +132,15 @@ func blockLog(ctx context.Context, s *strike) error {
 	}
 	defer func() { _, _ = unread.Close(), os.Remove(pipe) }() // it holds only padding
 	d := s.upTo(2*time.Second, maxBad)
-	s.said("%s for %v", n.Name, d)
+	closes := s.rng.IntN(2) == 0
+	s.said("%s for %v, closed: %v", n.Name, d, closes)
 	c.end(n, syscall.SIGKILL, 0)
 	if _, err = c.startAs(n, variant{stderr: pipe}); err == nil {
 		if late := c.ready(ctx, readyLimit, n); late != nil && ctx.Err() == nil {
 			s.run.late("with a blocked log: %v", late)
+		}
+		if closes {
+			err = unread.Close()
 		}
 		pause(ctx, d)
 	}
