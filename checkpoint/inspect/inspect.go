@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path"
 	"slices"
 	"strings"
 
@@ -65,6 +66,16 @@ func OpenIn(store checkpoint.Store, at, path string) (*Checkpoint, error) {
 	}
 	m, err = checkpoint.Load(store, at, ids[0])
 	return &Checkpoint{Manifest: m, Newest: true, store: store, at: checkpoint.Directory(at, ids[0])}, err
+}
+
+// CheckNewest returns an error if the job has marked a later checkpoint as completed than the Newest that was found.
+func (c *Checkpoint) CheckNewest() error {
+	dir, _ := path.Split(c.at)
+	marked, err := checkpoint.LastCompletion(c.store, strings.TrimSuffix(dir, "/"))
+	if err == nil && marked.ID > c.ID {
+		return fmt.Errorf("%v has completed, but its manifest is missing, and %v is the newest that can be read", marked.ID, c.ID)
+	}
+	return err
 }
 
 // Files calls visit with the snapshot of each subtask of v that has one.

@@ -144,6 +144,9 @@ func restore(out io.Writer, b *backup.Backup, d *cluster.DataDir, replace bool) 
 	text := fmt.Sprintf("%s is the only jobmanager of the new cluster %s, with the metadata of %s\n", d.Path(), r.Cluster, moment(b.Taken))
 	for _, j := range unended(s) {
 		text += fmt.Sprintf("job %s (%s) will resume, unless the store shows that it has ended since\n", j.ID, registry.ShownName(j))
+		if len(j.Checkpoints) == 0 {
+			text += "warning: it had no checkpoint yet, so if it has ended and its checkpoints were removed, it repeats all its output\n"
+		}
 	}
 	if len(unended(s)) > 0 {
 		text += storeMustBeComplete + "\n"

@@ -59,6 +59,9 @@ func cleanupCommand() *cobra.Command {
 			if !last.Newest {
 				return usageError{fmt.Errorf("%s is a single checkpoint or savepoint, and a newer one may need what would be aborted: give the directory with all checkpoints of the job", args[0])}
 			}
+			if err := last.CheckNewest(); err != nil {
+				return fmt.Errorf("%w; its output would be aborted: put the manifest back, or delete the job's folder completed", err)
+			}
 			if err := silentFor(c, minAge, last.ID.String(), last.Completed.Std()); err != nil && !dry {
 				return err
 			}

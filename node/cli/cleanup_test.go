@@ -7,11 +7,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/checkpoint/inspect"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
@@ -92,6 +94,16 @@ func TestCleanup(t *testing.T) {
 		t.Errorf("verify with a flag for clusters: status %d: %s%s", code, out, errOut)
 	}
 	t.Setenv(nodeEnv, "")
+	store, err := checkpoint.NewDir(filepath.Dir(dir))
+	if err == nil {
+		err = checkpoint.MarkCompleted(store, "dead", checkpoint.Completion{Submitted: 1, ID: last.ID + 1})
+	}
+	if code, _, errOut := node(t, nil, "cleanup", dir, "--min-age", "0"); err != nil || code != 1 || !strings.Contains(errOut, "is missing") {
+		t.Errorf("without the newest manifest: status %d, %v: %s", code, err, errOut)
+	}
+	if err := os.RemoveAll(filepath.Join(dir, "completed")); err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		args []string
 		code int

@@ -39,7 +39,10 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(silence, func() { cancel(fmt.Errorf("the node has sent nothing for %v", silence)) })
+	watchdog := time.AfterFunc(silence, func() {
+		c.last.Add(1) // the next call begins with another node
+		cancel(fmt.Errorf("the node has sent nothing for %v", silence))
+	})
 	defer watchdog.Stop()
 	a, err := c.open(ctx, r, 0)
 	if err != nil {

@@ -39,7 +39,8 @@ func (c *commands) Stop(ctx context.Context, id string, s web.Stop) (string, err
 	if err != nil {
 		return "", err
 	}
-	if j, err = c.meta.Records.WaitEnded(ctx, j.ID); err != nil {
+	j, err = c.meta.Records.WaitEnded(ctx, j.ID)
+	if err != nil {
 		return "", err
 	} else if j.State != scheduler.Stopped.String() && j.State != scheduler.Finished.String() {
 		return "", web.Conflictf("job %s has its last checkpoint, but is %s, and its sinks may not have committed that: resume it from %s "+

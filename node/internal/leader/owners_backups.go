@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/web"
 )
 
 // A backup is a file somewhere else, so the store has a list of what it needs. A cluster that is restored from it finds that list
@@ -82,24 +83,34 @@ func (o *Owners) noteBackup(text []byte, keepEarlier bool) error {
 		places = append(places, u.Place)
 	}
 	slices.Sort(places)
-	name, err := o.addNote(b.Taken, slices.Compact(places))
+	var name string
+	if len(places) > 0 || keepEarlier { // ReleaseBackups looks for it
+		name, err = o.addNote(b.Taken, slices.Compact(places))
+	}
 	if err == nil && !keepEarlier {
 		err = o.deleteNotes(b.Taken, name)
 	}
 	return errors.Join(unresolved, err)
 }
 
-// ReleaseBackups frees what only the cluster's backups from before a time need.
+// ReleaseBackups frees what only the cluster's backups from before a time need, provided that a later one has its list.
 func (o *Owners) ReleaseBackups(before flow.Time) error {
-	err := o.deleteNotes(before-1, "")
+	notes, err := o.storage.Store.List(path.Join(backupsDir, o.ClusterID()))
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(notes, func(f checkpoint.Info) bool { at, _, _ := parseNoteName(f.Name); return at >= before }) {
+		return web.Conflictf("the store has no list of what the new backup needs, so that is not protected from deletion")
+	}
+	err = o.deleteNotes(before-1, "")
 	o.Errands.Go(func() { o.RemoveDiscarded(o.Ctx) })
 	return err
 }
 
-// addNote stores the list of a backup, unless that is empty.
+// addNote stores the list of a backup.
 func (o *Owners) addNote(taken flow.Time, places []string) (name string, _ error) {
 	data, err := json.Marshal(places)
-	if err != nil || len(places) == 0 {
+	if err != nil {
 		return "", err
 	}
 	name = path.Join(backupsDir, o.ClusterID(), fmt.Sprintf("%d-%s", int64(taken), noteSum(data)))

@@ -37,6 +37,18 @@ func TestASlowBackupKeepsTheNoteOfALaterOne(t *testing.T) {
 	}
 }
 
+func TestABackupWithoutItsNoteReleasesNothing(t *testing.T) {
+	o := ownersOf("own", checkpoint.NewMemory(nil))
+	if err := o.replaceNote(o.Clock.Now()-1, []string{"first"}); err != nil {
+		t.Fatal(err)
+	}
+	refused := o.ReleaseBackups(o.Clock.Now())
+	uses, err := o.backupUses()
+	if _, kept := uses.Within("first"); refused == nil || err != nil || !kept {
+		t.Errorf("%v: %v, %v", uses, refused, err)
+	}
+}
+
 func TestANoteFromBeforeEncryptionDoesNotBlockDeletionsForGood(t *testing.T) {
 	store := checkpoint.NewMemory(func(op checkpoint.Op) (f checkpoint.Fault) {
 		if op.Kind == checkpoint.OpOpen {
