@@ -103,7 +103,7 @@ race: ## the engine's short tests, or those of PKG=, under the race detector; ne
 servers: bin/s3server bin/kafka bin/iceberg databases
 
 # The long tests mostly wait for servers and timeouts, so twice as many packages run as there are cores.
-# With AFTER=bin/short-tests, it leaves out what the last `make test` has run completely.
+# With AFTER=bin/short-tests, it leaves out what the last `make test` has run completely. `make test-large` runs those at full size.
 LONGEST = ./connectors/kafka ./node ./chaos ./connectors/iceberg ./connectors/database ./connectors/files ./node/sqlsuite
 test-all: servers ## all Go tests, with real servers; needs Maven, Java 17, Python and root on Debian
 	@WEIR_S3_SERVER=$(CURDIR)/bin/s3server WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_ICEBERG=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 \

@@ -13,6 +13,9 @@ else
 	go test ./... -count=1 -run 'Scripts|Golden'
 endif
 
+test-large: ## after make test: those of its tests that do more without -short, such as every combination of crashes
+	@$(GOTEST) -after bin/short-tests -larger -slowest 10 -- -count=1 -timeout 30m $(PARALLEL) $(PKG)
+
 test-sql: ## every query of sql/suite in every configuration, or those of some files: ONLY=joins
 	go test ./node/sqlsuite -count=1 -timeout 60m -suite.all -run 'TestSuite$(if $(ONLY),/$(ONLY))'
 

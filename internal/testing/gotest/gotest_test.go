@@ -74,10 +74,13 @@ func TestRemaining(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	dirs, pattern, err := remaining([]string{"a", "b", "c", "d"}, "out/done")
-	const want = "^(FuzzNeverRun|TestBelowMain|TestKit|TestServer|TestShort|TestSkipped)$"
-	if err != nil || !slices.Equal(dirs, []string{"a", "c", "d"}) || pattern != want {
-		t.Errorf("got %v, %s, %v", dirs, pattern, err)
+	dirs, pattern, err := remaining([]string{"a", "b", "c", "d"}, "out/done", notRun)
+	if err != nil || !slices.Equal(dirs, []string{"a", "d"}) || pattern != "^(FuzzNeverRun|TestServer|TestSkipped)$" {
+		t.Errorf("not run: %v, %s, %v", dirs, pattern, err)
+	}
+	dirs, pattern, err = remaining([]string{"a", "b", "c", "d"}, "out/done", larger)
+	if err != nil || !slices.Equal(dirs, []string{"a", "c"}) || pattern != "^(TestBelowMain|TestKit|TestShort)$" {
+		t.Errorf("larger: %v, %s, %v", dirs, pattern, err)
 	}
 }
 

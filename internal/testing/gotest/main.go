@@ -1,10 +1,11 @@
 // Command gotest runs go test for the Makefile. It shows progress, prints the output of failed tests only, and ends
 // with what was skipped and where the time went. It imports only the standard library, so it starts at once.
 //
-//	gotest [-record FILE | -after FILE] [-slowest N] -- [flags of go test] PACKAGE...
+//	gotest [-record FILE | -after FILE [-larger]] [-slowest N] -- [flags of go test] PACKAGE...
 //
 // With -record, a run with -short notes which tests it has run completely. A later run with -after leaves those out,
-// so that CI runs each test once. Packages are named by paths that begin with "./", and come last.
+// so that CI runs each test once. With -larger it runs only those of them that do more without -short. Packages are named by
+// paths that begin with "./", and come last.
 //
 // Reading order: main.go, report.go (events and the summary), actions.go (the go command's times), rest.go (which
 // tests remain after a short run), tool.go (how tests are compiled).
@@ -33,16 +34,21 @@ func main() {
 		os.Exit(1)
 	}
 	record := flag.String("record", "", "write the tests that have passed without skipping anything to this file")
-	after := flag.String("after", "", "leave out the tests in this file, unless -short or a server changes what they do")
+	after := flag.String("after", "", "leave out the tests in this file, unless a server changes what they do")
+	onlyLarger := flag.Bool("larger", false, "with -after: run only the tests that it would leave out, and that -short makes smaller")
 	slowest := flag.Int("slowest", 3, "how many of the slowest packages and tests to name")
 	flag.Parse()
-	if err := run(flag.Args(), *record, *after, *slowest); err != nil {
+	selects := notRun
+	if *onlyLarger {
+		selects = larger
+	}
+	if err := run(flag.Args(), *record, *after, selects, *slowest); err != nil {
 		fmt.Fprintln(os.Stderr, "gotest:", err)
 		os.Exit(1)
 	}
 }
 
-func run(args []string, record, after string, slowest int) error {
+func run(args []string, record, after string, selects selection, slowest int) error {
 	first := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "./") })
 	if first < 0 {
 		return errors.New("name at least one package, such as ./operators")
@@ -54,7 +60,7 @@ func run(args []string, record, after string, slowest int) error {
 	}
 	if after != "" {
 		var pattern string
-		if dirs, pattern, err = remaining(dirs, after); err != nil {
+		if dirs, pattern, err = remaining(dirs, after, selects); err != nil {
 			return err
 		}
 		flags = append(flags, "-run", pattern)

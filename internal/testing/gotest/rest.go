@@ -26,10 +26,26 @@ func writeRecord(file string, tests []testID) error {
 
 var testName = regexp.MustCompile(`^(Test|Example|Fuzz)`)
 
-// remaining returns the packages, and the pattern for -run, of the tests that a full run must add to the short run in
-// the file record. Those are the tests that it has not completed, and those that do more in a full run. The pattern
-// serves all packages, so a test also runs again if one of its name remains elsewhere.
-func remaining(dirs []string, record string) (left []string, pattern string, err error) {
+// variation says what changes the work of a test between the short run and a full one.
+type variation uint8
+
+const (
+	bySize   variation = 1 << iota // it reaches testing.Short
+	byServer                       // it reads a variable that names a server
+)
+
+// selection picks tests by whether the short run has completed them, and by what varies them.
+type selection func(done bool, v variation) bool
+
+// notRun selects what the short run has skipped, wholly or in part, or has run without a server.
+func notRun(done bool, v variation) bool { return !done || v&byServer != 0 }
+
+// larger selects the other tests that do more in a full run.
+func larger(done bool, v variation) bool { return done && v == bySize }
+
+// remaining returns the packages, and the pattern for -run, of some tests that a full run adds to the short run in the file
+// record. The pattern serves all packages, so a test also runs if one of its name is selected elsewhere.
+func remaining(dirs []string, record string, selects selection) (left []string, pattern string, err error) {
 	content, err := os.ReadFile(record)
 	if err != nil {
 		return nil, "", err
@@ -49,7 +65,7 @@ func remaining(dirs []string, record string) (left []string, pattern string, err
 			if !testName.MatchString(name) || name == "TestMain" {
 				continue
 			}
-			if !done[testID{dir, name}.String()] || p.varies[name] || p.varies["TestMain"] {
+			if selects(done[testID{dir, name}.String()], p.varies[name]|p.varies["TestMain"]) {
 				names[name], left = true, append(left[:before], dir)
 			}
 		}
@@ -61,7 +77,7 @@ func remaining(dirs []string, record string) (left []string, pattern string, err
 // are known by name alone, so a method counts for all methods of its name. That can only make more tests run again.
 type declarations struct {
 	uses   map[string][]string // the identifiers in each declaration
-	varies map[string]bool     // it reaches testing.Short, or reads a variable that names a server
+	varies map[string]variation
 }
 
 // sources caches the packages that support tests, by folder.
@@ -76,7 +92,7 @@ func (s sources) load(dir string, tests bool) (*declarations, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &declarations{uses: map[string][]string{}, varies: map[string]bool{}}
+	p := &declarations{uses: map[string][]string{}, varies: map[string]variation{}}
 	for _, file := range files {
 		wanted := supportsTests(dir)
 		if strings.HasSuffix(file, "_test.go") {
@@ -92,8 +108,10 @@ func (s sources) load(dir string, tests bool) (*declarations, error) {
 	for changed := true; changed; {
 		changed = false
 		for name, used := range p.uses {
-			if !p.varies[name] && slices.ContainsFunc(used, func(u string) bool { return p.varies[u] }) {
-				p.varies[name], changed = true, true
+			for _, u := range used {
+				if p.varies[u]&^p.varies[name] != 0 {
+					p.varies[name], changed = p.varies[name]|p.varies[u], true
+				}
 			}
 		}
 	}
@@ -149,15 +167,16 @@ func (p *declarations) declare(name string, body ast.Node, imported map[string]*
 			p.uses[name] = append(p.uses[name], n.Name)
 		case *ast.SelectorExpr:
 			if isSelector(n, "testing", "Short") {
-				p.varies[name] = true
+				p.varies[name] |= bySize
 			}
 			for _, support := range imported { // also for methods, whose package the syntax does not show
-				p.varies[name] = p.varies[name] || support.varies[n.Sel.Name]
+				p.varies[name] |= support.varies[n.Sel.Name]
 			}
 		case *ast.CallExpr:
 			if isSelector(n.Fun, "os", "Getenv") {
-				variable, literal := n.Args[0].(*ast.BasicLit)
-				p.varies[name] = p.varies[name] || literal && strings.HasPrefix(variable.Value, `"WEIR_`)
+				if variable, literal := n.Args[0].(*ast.BasicLit); literal && strings.HasPrefix(variable.Value, `"WEIR_`) {
+					p.varies[name] |= byServer
+				}
 			}
 		}
 		return true
