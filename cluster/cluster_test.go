@@ -67,6 +67,27 @@ func TestDataDir(t *testing.T) {
 	}
 }
 
+// The node would otherwise take its own cluster for another one, and wait for ever.
+func TestATruncatedClusterIDIsRefused(t *testing.T) {
+	path := t.TempDir()
+	open := func(clusterID string) error {
+		if err := os.WriteFile(filepath.Join(path, clusterFile), []byte(clusterID), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		d, err := OpenDataDir(path, "0.1")
+		if err != nil {
+			return err
+		}
+		return errors.Join(d.ReplaceClusterID("fedcba987654"), d.Close())
+	}
+	if err := errors.Join(open("0123456789ab\n"), open("fedcba987654\n")); err != nil { // the first is as release 0.4 has left it
+		t.Fatal(err)
+	}
+	if err := open("fedcba"); err == nil || !strings.Contains(err.Error(), "CLUSTER_ID does not match CLUSTER_ID.sum") {
+		t.Error(err)
+	}
+}
+
 func TestDataDirsThatCannotBeOpened(t *testing.T) {
 	for _, c := range []struct{ file, holds, want string }{
 		{versionFile, "weir 99 7.0\n", "release 7.0"},

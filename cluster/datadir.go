@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,6 +28,9 @@ const (
 	clusterFile = "CLUSTER_ID" // made when the node has found its cluster
 	hadLogFile  = "HAD_LOG"    // empty; made when the node has got a place in a Raft cluster
 	keyFile     = "gossip.keys"
+
+	// clusterSumFile has a checksum of the cluster's id, which damage can turn into another valid one. Earlier releases lack it.
+	clusterSumFile = "CLUSTER_ID.sum"
 )
 
 // RaftDir is the directory of a jobmanager's log, in its data directory.
@@ -87,8 +91,23 @@ func OpenDataDir(path, release string) (d *DataDir, err error) {
 	if _, err := os.Stat(filepath.Join(path, hadLogFile)); !errors.Is(err, fs.ErrNotExist) {
 		d.hadLog = true
 	}
-	d.clusterID, err = d.readID(clusterFile)
-	return d, err
+	if d.clusterID, err = d.readID(clusterFile); err != nil || d.clusterID == "" {
+		return d, err
+	}
+	return d, d.checkClusterID()
+}
+
+func clusterSum(id string) []byte { return fmt.Appendf(nil, "%08x\n", crc32.ChecksumIEEE([]byte(id))) }
+
+func (d *DataDir) checkClusterID() error {
+	sum, err := d.read(clusterSumFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return d.write(clusterSumFile, clusterSum(d.clusterID))
+	} else if err == nil && !bytes.Equal(sum, clusterSum(d.clusterID)) {
+		return fmt.Errorf("file %s does not match %s, so one of them is damaged: delete both, and start the node again", clusterFile,
+			clusterSumFile)
+	}
+	return err
 }
 
 func (d *DataDir) checkVersion(release string) error {
@@ -212,7 +231,14 @@ func (d *DataDir) ReplaceClusterID(id string) error {
 }
 
 func (d *DataDir) writeClusterID(id string) error {
-	if err := d.write(clusterFile, []byte(id+"\n")); err != nil {
+	err := os.RemoveAll(filepath.Join(d.path, clusterSumFile)) // a crash between the two writes must not look like damage
+	if err == nil {
+		err = d.write(clusterFile, []byte(id+"\n"))
+	}
+	if err == nil {
+		err = d.write(clusterSumFile, clusterSum(id))
+	}
+	if err != nil {
 		return fmt.Errorf("data directory %s: %w", d.path, err)
 	}
 	d.clusterID = id
