@@ -75,6 +75,8 @@ type workerSlot struct {
 	runs        flow.Attempt // as the process has last reported
 	held        bool         // the process has said that it has it
 	releasing   bool
+	// former is the master that it followed until another one released it, whose request may have been delayed.
+	former Ref
 }
 
 // Pauses between starts of a process that does not come up.
@@ -280,6 +282,9 @@ func (w *programWorker) release(m releaseSlot) {
 		w.env.send(m.Master, slotStopped{SlotStopped: scheduler.SlotStopped{Slot: m.Slot, Place: m.Place}})
 		return
 	}
+	if s.start.Master != m.Master {
+		s.former = s.start.Master
+	}
 	s.start.Master, s.releasing = m.Master, true
 	if w.at == (Ref{}) {
 		w.stopped(s, slotStopped{SlotStopped: scheduler.SlotStopped{Slot: m.Slot, Place: m.Place}})
@@ -292,6 +297,11 @@ func (w *programWorker) release(m releaseSlot) {
 func (w *programWorker) stopped(s *workerSlot, m slotStopped) {
 	delete(w.slots, m.Slot)
 	w.env.System.Root.Send(w.parent, workerStopped{w.job, s.start.Master, m})
+	if s.former != (Ref{}) && s.former != s.start.Master {
+		// The process may have died before it reported the slot's incarnation, so the news covers all that there were.
+		gone := scheduler.SlotStopped{Slot: m.Slot, Place: m.Place, Incarnation: (w.env.incarnations.Load()+1)<<processBits - 1}
+		w.env.send(s.former, slotStopped{SlotStopped: gone})
+	}
 	if len(w.slots) == 0 && w.preparing == nil {
 		w.env.System.Root.Send(w.parent, workerIdle{w.job})
 	}
