@@ -259,13 +259,14 @@ def waiting_lookups(c: Cluster, count: int) -> None:
 
 
 def iceberg_upserts(c: Cluster, count: int) -> None:
+    """The limit is that of writers without an index, which 'commit.record-in-properties' selects."""
     catalog = options({"catalog-type": "hadoop"}, type="iceberg", warehouse=c.dir / "lake")
     table = f"CREATE CATALOG lake WITH ({catalog});"
     job = c.submit(f"""
         SET 'parallelism.default' = '1'; SET 'execution.checkpointing.interval' = '1 h'; {numbers(c, count)} {table}
         CREATE DATABASE lake.d;
         CREATE TABLE lake.d.t (n INT, PRIMARY KEY (n) NOT ENFORCED) WITH ('write.upsert.enabled' = 'true');
-        INSERT INTO lake.d.t SELECT n FROM src;""")
+        INSERT INTO lake.d.t /*+ OPTIONS('commit.record-in-properties' = 'false') */ SELECT n FROM src;""")
     try:
         c.finish(job)
         snapshots = max(len(json.loads(path.read_text()).get("snapshots", [])) for path in c.dir.rglob("*.metadata.json"))
