@@ -26,6 +26,7 @@
 //  8. probe.go, source_insight.go: time and dropped records per operator, and the progress of sources.
 //  9. subtask_batch.go: operators that collect an input to its end. subtask_feedback.go: iterations.
 //     subtask_rounds.go: operators that use a feedback edge while their input arrives.
+//     subtask_proxy.go: heads that stand for operators in another process.
 //
 // The operators can then be read independently:
 //

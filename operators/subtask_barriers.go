@@ -15,11 +15,12 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 	case Hold:
 		t.host.Hold(lane)
 	case Aligned:
-		t.snapshot(b)
-		t.host.Release()
+		if t.trySnapshot(b) {
+			t.release()
+		}
 	case Superseded:
 		t.host.Decline(old, fmt.Sprintf("%v overtook it during alignment", b))
-		t.host.Release()
+		t.release()
 		t.barrier(lane, b)
 	case Ignored:
 	}
@@ -94,7 +95,10 @@ func (t *TaskRunner) sourceHolds() bool {
 // Abort says that checkpoint id will not be completed.
 func (t *TaskRunner) Abort(id flow.CheckpointID) {
 	if t.gate.Abort(id) {
-		t.host.Release()
+		t.release()
+	}
+	if t.proxy.head != nil {
+		t.proxy.head.CheckpointAborted(id)
 	}
 }
 

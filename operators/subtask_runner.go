@@ -128,6 +128,7 @@ type TaskRunner struct {
 	standby *standby
 	loop    *feedbackLoop // nil unless the head is an Iterator
 	rounds  *roundsLoop   // nil unless it is a streamingIterator
+	proxy   proxied
 
 	laneEdges     []int
 	unaligned     overtaker
@@ -171,6 +172,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	}
 	t.gate = NewGate(len(spec.Lanes), from)
 	t.openRounds(from)
+	t.openProxy(from)
 	if spec.Standby {
 		t.standby = &standby{}
 		spec.Context.standby = t.standby
@@ -258,6 +260,7 @@ type work uint8
 // The kinds of work, the most urgent first.
 const (
 	workNone      work = iota
+	workPrepare        // a Proxy prepares a barrier
 	workWatermark      // the head of the chain fires what event time has completed
 	workAlarm          // the chain fires what processing time has completed
 	workFrame          // the rest of a frame is to be consumed
@@ -269,6 +272,8 @@ const (
 // next is what has to be done before anything new is taken.
 func (t *TaskRunner) next() work {
 	switch {
+	case t.proxy.preparing:
+		return workPrepare
 	case t.advancing:
 		return workWatermark
 	case t.alarmed:
@@ -315,6 +320,12 @@ func (t *TaskRunner) Resume() {
 // step does one piece of work. false: there is none, or the outputs are full.
 func (t *TaskRunner) step() bool {
 	switch t.next() {
+	case workPrepare:
+		done := t.trySnapshot(t.proxy.barrier)
+		if done {
+			t.release()
+		}
+		return done
 	case workWatermark:
 		return t.advance()
 	case workAlarm:
@@ -331,8 +342,7 @@ func (t *TaskRunner) step() bool {
 		return t.finish()
 	case workBarrier:
 		t.triggered = false
-		t.snapshot(t.trigger)
-		return true
+		return t.trySnapshot(t.trigger)
 	}
 	return false
 }
@@ -345,6 +355,7 @@ func (t *TaskRunner) consume() bool {
 		if !t.begun && !t.carriesRounds(f.Lane) {
 			t.begun = true
 			t.gate.Active(f.Lane)
+			t.proxyWatermark(f.Lane, flow.Watermark{Time: flow.MinTime})
 			if t.rounds != nil {
 				t.rounds.inputs.Active(f.Lane)
 			}
@@ -435,6 +446,7 @@ func (t *TaskRunner) laneWatermark(lane int, w flow.Watermark) {
 	if t.rounds != nil && !t.carriesRounds(lane) {
 		t.rounds.inputs.Set(lane, w.Time, w.Idle)
 	}
+	t.proxyWatermark(lane, w)
 	if merged, changed := t.gate.Advance(lane, w); changed {
 		t.inputWatermark(merged)
 	}
