@@ -2,7 +2,6 @@ package jars
 
 import (
 	"context"
-	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -110,14 +109,17 @@ func (c *chain) ready() {
 	c.phase = running
 	ctx := c.ctx
 	ctx.Coordinator.Send([]byte{eventHello})
-	c.request.begin(opOpen).int32(c.index).text(ctx.Name).int32(ctx.MaxParallelism).int32(ctx.Subtask).int32(ctx.Parallelism).
-		int32(max(0, int(ctx.Attempt)-1)).bool(c.plan.Batch).bool(ctx.AllowNonRestoredState).bool(ctx.RestoredCheckpoint == 0)
-	for _, v := range c.plan.Vertices {
-		c.request.int32(ctx.Coordinator.ParallelismOf(v.UID))
-	}
+	c.request.begin(opOpen).message(openRequest{
+		Vertex: c.index, Place: placeOf(ctx), Batch: c.plan.Batch, DropUnclaimed: ctx.AllowNonRestoredState,
+		Fresh: ctx.RestoredCheckpoint == 0, Parallelism: c.plan.parallelisms(ctx.Coordinator.ParallelismOf),
+	})
 	c.state.addRestored(&c.request)
 	c.wantsFull = c.call(&c.request).bool()
 	c.listen()
+}
+
+func placeOf(ctx *operators.Context) place {
+	return place{ctx.Name, ctx.MaxParallelism, ctx.Subtask, ctx.Parallelism, max(0, int(ctx.Attempt)-1)}
 }
 
 // listen waits for the next replyWake.
@@ -267,9 +269,9 @@ func (c *chain) CoordinatorEvent(event []byte) {
 // BeforeBarrier implements operators.Coordinated. It takes the JVM's snapshot, for which sinks emit their committables.
 func (c *chain) BeforeBarrier(b flow.Barrier) {
 	c.ready()
-	reply := c.call(c.request.begin(opSnapshot).int64(c.state.flinkID(b.Checkpoint)).bool(b.Kind != flow.Periodic))
-	c.saved = reply.bytes()
-	c.position = slices.Clone(reply.rest)
+	reply := c.call(c.request.begin(opSnapshot).message(snapshotRequest{c.state.flinkID(b.Checkpoint), b.Kind != flow.Periodic}))
+	taken := readMessage[snapshotReply](reply)
+	c.saved, c.position = taken.OperatorState, *new(frame).int64(taken.Position)
 	if c.must(reply.err); b.Kind != flow.Periodic {
 		c.phase, c.last = resting, b.Checkpoint
 	}

@@ -42,10 +42,6 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 	c := &coordinator{plan: p, ctx: ctx, queued: make(chan struct{}, 1), closed: make(chan struct{})}
 	c.results = newResults(p, ctx, c.closed)
 	restoredID := p.firstID(ctx.Restored)
-	open := new(frame).begin(opStart).bool(ctx.Restored == 0)
-	for _, v := range p.Vertices {
-		open.int32(ctx.ParallelismOf(v.UID))
-	}
 	var states []byte
 	for _, uid := range slices.Sorted(maps.Keys(ctx.States)) {
 		if state := (body{rest: ctx.States[uid]}); operatorID.MatchString(uid) { // the others are sources of SQL
@@ -53,7 +49,7 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 			states = append(states, state.rest...)
 		}
 	}
-	open.bytes(states)
+	start := startRequest{Fresh: ctx.Restored == 0, Parallelism: p.parallelisms(ctx.ParallelismOf), States: states, Checkpoint: restoredID}
 	c.offset = restoredID - int64(ctx.Restored)
 	for _, subtask := range c.subtasks {
 		ctx.Send(subtask, *new(frame).int8(eventHello).int64(c.offset))
@@ -62,7 +58,7 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 		c.session = newSession(context.Background())
 		go func() { // ends after Close
 			defer c.session.Stop()
-			if err := c.run(open.int64(restoredID)); err != nil {
+			if err := c.run(new(frame).begin(opStart).message(start)); err != nil {
 				ctx.Fail(&operators.Failed{Err: err})
 			}
 		}()
@@ -101,11 +97,11 @@ func (c *coordinator) dispatch(b *body) error {
 			c.save(b.int64(), b.bytes)
 			continue
 		}
-		index, subtask, event := b.int16(), b.int16(), b.bytes()
-		if b.err != nil || index >= len(c.plan.Vertices) || subtask >= c.ctx.ParallelismOf(c.plan.Vertices[index].UID) {
+		e, vertices := readMessage[envelope](b), c.plan.Vertices
+		if b.err != nil || uint(e.Vertex) >= uint(len(vertices)) || uint(e.Subtask) >= uint(c.ctx.ParallelismOf(vertices[e.Vertex].UID)) {
 			return errDamaged
 		}
-		c.ctx.Send(operators.Address{UID: c.plan.Vertices[index].UID, Subtask: subtask}, event)
+		c.ctx.Send(operators.Address{UID: vertices[e.Vertex].UID, Subtask: e.Subtask}, e.Event)
 	}
 	return b.err
 }
@@ -142,7 +138,7 @@ func (c *coordinator) Deliver(from operators.Address, event []byte) {
 	switch b := (&body{rest: event}); b.int8() {
 	case eventOperator:
 		index := slices.IndexFunc(c.plan.Vertices, func(v vertex) bool { return v.UID == from.UID })
-		c.enqueue(new(frame).int8(coordinateEvent).int16(index).int16(from.Subtask).bytes(b.rest))
+		c.enqueue(new(frame).int8(coordinateEvent).message(envelope{index, from.Subtask, b.rest}))
 	case eventAccumulators:
 		c.accumulated(from, b)
 	case eventCollect:
@@ -159,7 +155,7 @@ func (c *coordinator) Snapshot(id flow.CheckpointID) {
 }
 
 func (c *coordinator) CheckpointEnded(id flow.CheckpointID, completed bool) {
-	c.enqueue(new(frame).int8(coordinateEnded).int64(int64(id) + c.offset).bool(completed))
+	c.enqueue(new(frame).int8(coordinateEnded).message(checkpointEnd{int64(id) + c.offset, completed}))
 }
 
 func (c *coordinator) Close() {

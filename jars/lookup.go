@@ -25,8 +25,7 @@ func (l *Lookup) Open(ctx *operators.Context) *LookupSession {
 	if ctx.Supervise != nil {
 		ctx.Supervise("jvm", s.session)
 	}
-	s.request.begin(opLookup).int32(l.query).int32(l.number).text(ctx.Name).int32(ctx.MaxParallelism).int32(ctx.Subtask).
-		int32(ctx.Parallelism).int32(max(0, int(ctx.Attempt)-1))
+	s.request.begin(opLookup).message(lookupRequest{l.query, l.number, placeOf(ctx)})
 	return s
 }
 

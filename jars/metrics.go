@@ -6,25 +6,17 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// The kinds in replyMetrics. Counters and meters come as their change.
-const (
-	metricCounter = iota
-	metricGauge
-	metricLate
-	metricMeter
-)
-
 func applyMetrics(b *body, to *operators.Counters) {
 	for b.more() {
-		switch kind, name, value := b.int8(), string(b.bytes()), b.int64(); kind {
+		switch m := readMessage[metricReport](b); m.Kind {
 		case metricCounter:
-			to.User.Counter(name).Add(value)
+			to.User.Counter(m.Name).Add(m.Value)
 		case metricGauge:
-			to.User.Gauge(name).Set(math.Float64frombits(uint64(value)))
+			to.User.Gauge(m.Name).Set(math.Float64frombits(uint64(m.Value)))
 		case metricMeter:
-			to.User.Meter(name).Mark(value)
+			to.User.Meter(m.Name).Mark(m.Value)
 		case metricLate:
-			to.LateDropped.Add(value)
+			to.LateDropped.Add(m.Value)
 		}
 	}
 }

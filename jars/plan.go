@@ -268,6 +268,13 @@ func (p *plan) node(index int) *jobgraph.Node {
 	return n
 }
 
+func (p *plan) parallelisms(of func(uid string) int) (all []int) {
+	for _, v := range p.Vertices {
+		all = append(all, of(v.UID))
+	}
+	return all
+}
+
 // firstID is Flink's ID of the checkpoint that an attempt starts from, unless its state has another.
 func (p *plan) firstID(restored flow.CheckpointID) int64 {
 	return cmp.Or(int64(restored), p.FlinkCheckpoint)

@@ -159,12 +159,9 @@ func (p Program) prepare() (*launch, *frame, error) {
 	if l.release, err = chooseRelease(config[releaseKey], archive); err != nil {
 		return nil, nil, err
 	}
-	request := new(frame).begin(opMain).text(p.Class).text(p.Dir).bool(p.Detached).int32(len(p.Arguments))
-	for _, argument := range p.Arguments {
-		request.text(argument)
-	}
+	request := mainRequest{MainClass: p.Class, Dir: p.Dir, Detached: p.Detached, Arguments: p.Arguments}
 	for key, value := range config {
-		request.text(key).text(value)
+		request.Settings = append(request.Settings, setting{key, value})
 	}
 	for _, path := range p.Libraries {
 		if _, err := ReadArchive(path); err != nil {
@@ -177,7 +174,7 @@ func (p Program) prepare() (*launch, *frame, error) {
 		l.libraries = append(l.libraries, library)
 	}
 	l.jar, err = newFile(p.Jar)
-	return l, request, err
+	return l, new(frame).begin(opMain).message(request), err
 }
 
 // exitedNormally reports whether the program has called System.exit(0).

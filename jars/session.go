@@ -135,11 +135,12 @@ type outage struct{ error }
 func (outage) Timeout() bool { return true }
 
 func failureOf(b *body) error {
-	permanent, passing, err := b.bool(), b.bool(), errors.New(string(b.bytes()))
+	f := readMessage[failure](b)
+	err := errors.New(f.Message)
 	switch {
-	case permanent:
+	case f.Permanent:
 		return connectors.Permanent(err)
-	case passing:
+	case f.Outage:
 		return outage{err}
 	}
 	return err

@@ -9,13 +9,6 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// The outcomes of opPoll.
-const (
-	pollMore = iota
-	pollIdle
-	pollEnded
-)
-
 // source is a chain whose head is a source. It implements operators.SourceHead, but has none of Weir's splits: Flink's
 // come as events from the coordinator, and are operator state.
 type source struct {

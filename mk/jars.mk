@@ -17,6 +17,9 @@ $(SDKS:=/sdk): bin/jars/%/sdk: bin/jars/%/lib jars/java/%/sdk.sha256
 	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/java/$*/sdk.sha256 > $@/sums
 	cd $< && sha256sum --quiet -c ../sdk/sums && cp $$(cut -c67- ../sdk/sums) ../sdk
 
+jars/java/src/weir/jars/Protocol.java: jars/protocol.go
+	go test ./jars -count=1 -run '^TestProtocolOfTheJVM' -rewrite
+
 # The sources of one SDK's runner. One has $ in its name.
 SOURCES = $(RUNNER) $(patsubst %,'%',$(sort $(wildcard jars/java/$*/src/*.java)))
 
@@ -29,6 +32,22 @@ $(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) $(wildcard
 # Rebuilds the committed runner.jar of each SDK, after a change to their sources. Needs Maven and Java 17.
 jars-runner: $(SDKS:=/runner.jar)
 	for sdk in $(notdir $(SDKS)); do cp bin/jars/$$sdk/runner.jar jars/java/$$sdk; done
+
+bin/jars/junit:
+	mvn -q -B dependency:copy -Dartifact=org.junit.platform:junit-platform-console-standalone:1.11.4 -DoutputDirectory=$@
+
+# The unit tests of the committed runner.jar.
+UNIT = $(wildcard jars/java/unit/weir/jars/*.java)
+UNIT_PATH = jars/java/$*/runner.jar:$(@D)/sdk/*:bin/jars/junit/*
+
+$(SDKS:=/unit.passed): bin/jars/%/unit.passed: jars/java/%/runner.jar bin/jars/%/sdk bin/jars/junit $(UNIT)
+	rm -rf $(@D)/unit
+	@$(JAVAC) -nowarn -cp '$(UNIT_PATH)' -d $(@D)/unit $(UNIT)
+	java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '$(@D)/unit:$(UNIT_PATH)' org.junit.platform.console.ConsoleLauncher execute \
+		--scan-classpath $(@D)/unit --fail-if-no-tests --disable-banner --details summary
+	touch $@
+
+jars-unit: $(SDKS:=/unit.passed)
 
 bin/jars/connectors: tools/testservers/flink-connectors/pom.xml
 	$(MAVEN) -Dmdep.stripVersion

@@ -138,7 +138,7 @@ test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the
 	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'pytest>=8'
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
-test-jars: build jars-lint bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
+test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 60m -v ./jars
 
 test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 17

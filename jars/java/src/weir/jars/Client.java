@@ -21,8 +21,6 @@ import org.apache.flink.util.ExceptionUtils;
 
 /** Calls the main method of a jar. Each call that the program makes to Weir answers the pending request, and waits for ANSWER. */
 final class Client implements Session {
-    static final int SUBMIT = 0, AWAIT = 1, STATE = 2, CANCEL = 3, SAVEPOINT = 4, SQL = 5, COORDINATOR = 6;
-
     /** The only one of a client's JVM. */
     static volatile Client current;
 
@@ -48,16 +46,12 @@ final class Client implements Session {
 
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
-        Method main = mainMethod(Wire.readText(in));
-        dir = new File(Wire.readText(in));
-        settings.set(DeploymentOptions.ATTACHED, !in.readBoolean());
-        String[] args = new String[in.readInt()];
-        for (int i = 0; i < args.length; i++) {
-            args[i] = Wire.readText(in);
-        }
-        while (in.available() > 0) {
-            settings.setString(Wire.readText(in), Wire.readText(in));
-        }
+        var request = Protocol.MainRequest.read(in);
+        Method main = mainMethod(request.mainClass());
+        dir = new File(request.dir());
+        settings.set(DeploymentOptions.ATTACHED, !request.detached());
+        String[] args = request.arguments().toArray(String[]::new);
+        request.settings().forEach(setting -> settings.setString(setting.key(), setting.value()));
         JobSettings.addDefaults(settings);
         current = this;
         Main.initializeFileSystems(settings);
@@ -153,7 +147,7 @@ final class Client implements Session {
         } catch (Refusal e) {
             throw refuse(e);
         }
-        DataInputDeserializer started = new DataInputDeserializer(call(SUBMIT, 0, out -> out.write(job)));
+        DataInputDeserializer started = new DataInputDeserializer(call(Protocol.CALL_SUBMIT, 0, out -> out.write(job)));
         int number = started.readInt();
         String given = Wire.readText(started);
         return new RunningJob(this, number, given.isEmpty() ? id : JobID.fromHexString(given), planner.collectors).asJobClient();

@@ -25,8 +25,6 @@ import org.apache.flink.util.function.FunctionUtils;
  * The reply to each request has the events and snapshots that they have made since the last one.
  */
 final class Coordinators implements Session {
-    private static final int EVENT = 0, SNAPSHOT = 1, ENDED = 2;
-
     private final Wire wire;
     private final Bundle bundle;
     private final Map<Planner.Place, Hosted> all = new LinkedHashMap<>();
@@ -55,14 +53,14 @@ final class Coordinators implements Session {
 
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
-        if (op == Wire.START) {
-            start(in);
+        if (op == Protocol.OP_START) {
+            start(Protocol.StartRequest.read(in));
         }
         while (in.available() > 0) {
             switch (in.readByte()) {
-                case EVENT -> deliver(in.readUnsignedShort(), in.readUnsignedShort(), new DataInputDeserializer(Wire.readBytes(in)));
-                case SNAPSHOT -> snapshot(in.readLong());
-                case ENDED -> ended(in.readLong(), in.readBoolean());
+                case Protocol.COORDINATE_EVENT -> deliver(Protocol.Envelope.read(in));
+                case Protocol.COORDINATE_SNAPSHOT -> snapshot(in.readLong());
+                case Protocol.COORDINATE_ENDED -> ended(Protocol.CheckpointEnd.read(in));
                 default -> throw new IOException("unknown element");
             }
         }
@@ -75,33 +73,28 @@ final class Coordinators implements Session {
         }
     }
 
-    private void start(DataInputDeserializer in) throws Exception {
+    private void start(Protocol.StartRequest request) throws Exception {
         Graph graph = bundle.graph();
         Main.initializeFileSystems(graph.settings());
-        FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
+        FlinkSavepoint savepoint = bundle.savepoint(graph, request.fresh());
         vertices = graph.chains().size();
-        int[] parallelism = new int[vertices];
-        for (int vertex = 0; vertex < vertices; vertex++) {
-            parallelism[vertex] = in.readInt();
-        }
         Map<String, byte[]> states = new HashMap<>();
-        for (DataInputDeserializer saved = new DataInputDeserializer(Wire.readBytes(in)); saved.available() > 0;) {
+        for (DataInputDeserializer saved = new DataInputDeserializer(request.states()); saved.available() > 0;) {
             states.put(Wire.readText(saved), Wire.readBytes(saved));
         }
-        long checkpoint = in.readLong();
         for (int vertex = 0; vertex < vertices; vertex++) {
             for (int index = 0; index < graph.chains().get(vertex).size(); index++) {
                 Graph.Step step = graph.chains().get(vertex).get(index);
                 if (step.coordinator() == null) {
                     continue;
                 }
-                Hosted hosted = create(graph, new Planner.Place(vertex, index), step, parallelism[vertex]);
+                Hosted hosted = create(graph, new Planner.Place(vertex, index), step, request.parallelism().get(vertex));
                 byte[] state = savepoint == null ? states.get(hosted.id.toHexString()) : savepoint.coordinatorState(step.savedAs());
                 if (state != null) {
-                    hosted.coordinator.resetToCheckpoint(checkpoint, state);
+                    hosted.coordinator.resetToCheckpoint(request.checkpoint(), state);
                 }
                 hosted.coordinator.start();
-                for (int subtask = 0; subtask < parallelism[vertex]; subtask++) {
+                for (int subtask = 0; subtask < request.parallelism().get(vertex); subtask++) {
                     hosted.coordinator.executionAttemptReady(subtask, 0, gateway(hosted, subtask));
                 }
             }
@@ -131,10 +124,8 @@ final class Coordinators implements Session {
     /** Confirms the event at once, because Weir delivers it before the next barrier, or restarts the job. */
     private synchronized CompletableFuture<Acknowledge> send(Hosted from, int subtask, DataOutputSerializer event) throws IOException {
         DataOutputSerializer to = from.saved == null ? out : held;
-        to.writeByte(EVENT);
-        to.writeShort(from.place.vertex());
-        to.writeShort(subtask);
-        Wire.writeBytes(to, event);
+        to.writeByte(Protocol.COORDINATE_EVENT);
+        new Protocol.Envelope(from.place.vertex(), subtask, event.getCopyOfBuffer()).write(to);
         wire.wake();
         return CompletableFuture.completedFuture(Acknowledge.get());
     }
@@ -145,9 +136,10 @@ final class Coordinators implements Session {
         return null;
     }
 
-    private void deliver(int vertex, int subtask, DataInputDeserializer event) throws Exception {
-        all.get(new Planner.Place(vertex, event.readUnsignedShort())).coordinator
-            .handleEventFromOperator(subtask, 0, InstantiationUtil.deserializeObject(Wire.readBytes(event), bundle.loader));
+    private void deliver(Protocol.Envelope from) throws Exception {
+        DataInputDeserializer event = new DataInputDeserializer(from.event());
+        all.get(new Planner.Place(from.vertex(), event.readUnsignedShort())).coordinator
+            .handleEventFromOperator(from.subtask(), 0, InstantiationUtil.deserializeObject(Wire.readBytes(event), bundle.loader));
     }
 
     private void snapshot(long checkpoint) throws Exception {
@@ -168,7 +160,7 @@ final class Coordinators implements Session {
         if (all.values().stream().anyMatch(hosted -> hosted.saved == null)) {
             return;
         }
-        out.writeByte(SNAPSHOT);
+        out.writeByte(Protocol.COORDINATE_SNAPSHOT);
         out.writeLong(checkpoint);
         for (int vertex = 0; vertex < vertices; vertex++) {
             DataOutputSerializer part = Wire.buffer();
@@ -191,14 +183,15 @@ final class Coordinators implements Session {
         held.clear();
     }
 
-    private void ended(long checkpoint, boolean completed) throws IOException {
+    private void ended(Protocol.CheckpointEnd end) throws IOException {
+        long checkpoint = end.checkpoint();
         synchronized (this) {
             if (checkpoint == saving) {
                 beginSaving(0);
             }
         }
         for (Hosted hosted : all.values()) {
-            if (completed) {
+            if (end.completed()) {
                 hosted.coordinator.notifyCheckpointComplete(checkpoint);
             } else {
                 hosted.coordinator.notifyCheckpointAborted(checkpoint);

@@ -62,7 +62,7 @@ final class Exits {
                 }
                 int start = out.length();
                 try {
-                    out.writeByte(Wire.RECORD);
+                    out.writeByte(Protocol.ELEMENT_RECORD);
                     out.writeInt(link.exit() << Short.SIZE | group);
                     write(out, record, serializer);
                 } catch (IOException | RuntimeException | Error e) { // a function may catch it, and emit more
@@ -108,7 +108,7 @@ final class Exits {
 
     void flush() throws IOException {
         if (out.length() > 0) {
-            wire.send(Wire.OUTPUT, out);
+            wire.send(Protocol.REPLY_OUTPUT, out);
         }
     }
 
@@ -122,7 +122,7 @@ final class Exits {
         }
         long time = Math.max(sentTime, idle ? ofAll : ofActive);
         if (time > sentTime || idle != sentIdle) {
-            out.writeByte(Wire.WATERMARK);
+            out.writeByte(Protocol.ELEMENT_WATERMARK);
             out.writeLong(sentTime = time);
             out.writeBoolean(sentIdle = idle);
         }

@@ -58,7 +58,7 @@ final class LegacySource extends SourceDriver {
             thread.start();
         }
         checkFailure();
-        return ended ? ENDED : IDLE;
+        return ended ? Protocol.POLL_ENDED : Protocol.POLL_IDLE;
     }
 
     /** A record that has failed in the chain fails the job before the next snapshot, whatever the function does with the exception. */

@@ -56,9 +56,9 @@ public final class Main {
             for (Wire.Request request = wire.read(); request != null; request = wire.read()) {
                 if (session == null) {
                     session = switch (request.op()) {
-                        case Wire.MAIN -> new Client(wire, loader, jar);
-                        case Wire.START -> new Coordinators(wire, bundle);
-                        case Wire.LOOKUP -> new SqlLookup(wire, bundle);
+                        case Protocol.OP_MAIN -> new Client(wire, loader, jar);
+                        case Protocol.OP_START -> new Coordinators(wire, bundle);
+                        case Protocol.OP_LOOKUP -> new SqlLookup(wire, bundle);
                         default -> new Subtask(wire, bundle);
                     };
                 }

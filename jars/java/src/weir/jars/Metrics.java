@@ -28,7 +28,6 @@ final class Metrics {
     /** The time between two reports, in milliseconds. */
     static final long PERIOD = 2000;
 
-    private static final int COUNTER = 0, GAUGE = 1, LATE = 2, METER = 3;
     /** Weir measures the first ones itself. Kafka's clients have hundreds, which would crowd out the user's. */
     private static final Pattern SKIPPED = Pattern.compile("num(Records|Bytes)(In|Out)(PerSecond)?|.*Kafka(Consumer|Producer)\\..*");
 
@@ -75,19 +74,20 @@ final class Metrics {
                 // As on Flink, a gauge that fails has no value, and the job continues.
             }
         }
-        wire.send(Wire.METRICS, out);
+        wire.send(Protocol.REPLY_METRICS, out);
     }
 
     private void write(DataOutputSerializer out, String name, Metric metric) throws IOException {
         if (metric instanceof Counter counter) {
             long count = counter.getCount();
-            write(out, name.equals("numLateRecordsDropped") ? LATE : COUNTER, name, count - reported.getOrDefault(name, 0L));
+            int kind = name.equals("numLateRecordsDropped") ? Protocol.METRIC_LATE : Protocol.METRIC_COUNTER;
+            write(out, kind, name, count - reported.getOrDefault(name, 0L));
             reported.put(name, count);
         } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number value) {
             gauge(out, name, value.doubleValue());
         } else if (metric instanceof Meter meter) {
             long count = meter.getCount();
-            write(out, METER, name, count - reported.getOrDefault(name, 0L));
+            write(out, Protocol.METRIC_METER, name, count - reported.getOrDefault(name, 0L));
             reported.put(name, count);
         } else if (metric instanceof Histogram histogram) {
             HistogramStatistics statistics = histogram.getStatistics();
@@ -100,13 +100,11 @@ final class Metrics {
 
     private static void gauge(DataOutputSerializer out, String name, double value) throws IOException {
         if (Double.isFinite(value)) {
-            write(out, GAUGE, name, Double.doubleToLongBits(value));
+            write(out, Protocol.METRIC_GAUGE, name, Double.doubleToLongBits(value));
         }
     }
 
     private static void write(DataOutputSerializer out, int kind, String name, long value) throws IOException {
-        out.writeByte(kind);
-        Wire.writeText(out, name);
-        out.writeLong(value);
+        new Protocol.MetricReport(kind, name, value).write(out);
     }
 }

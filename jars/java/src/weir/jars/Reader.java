@@ -37,16 +37,16 @@ final class Reader extends SourceDriver implements Release.SourceOutput {
             && (turns % CLOCK_RECORDS != 0 || System.nanoTime() - begun < POLL_NANOS));
         if (status != DataInputStatus.NOTHING_AVAILABLE) {
             ended = status != DataInputStatus.MORE_AVAILABLE;
-            return ended ? ENDED : MORE;
+            return ended ? Protocol.POLL_ENDED : Protocol.POLL_MORE;
         }
         CompletableFuture<?> available = source.getAvailableFuture();
         if (available.isDone()) {
-            return MORE;
+            return Protocol.POLL_MORE;
         } else if (available != awaited) { // a silent source would collect a callback for each poll
             awaited = available;
             available.whenComplete((result, failure) -> wire.wake());
         }
-        return IDLE;
+        return Protocol.POLL_IDLE;
     }
 
     /** One more poll takes the reader out of its group for watermark alignment. */

@@ -56,7 +56,7 @@ final class RunningJob {
     }
 
     private JobStatus status() throws IOException {
-        return switch (new String(client.call(Client.STATE, number, NOTHING), StandardCharsets.UTF_8)) {
+        return switch (new String(client.call(Protocol.CALL_STATE, number, NOTHING), StandardCharsets.UTF_8)) {
             case "CREATED", "WAITING_FOR_SLOTS", "DEPLOYING" -> JobStatus.CREATED;
             case "FINISHED", "STOPPED" -> JobStatus.FINISHED;
             case "CANCELLING" -> JobStatus.CANCELLING;
@@ -69,12 +69,12 @@ final class RunningJob {
     }
 
     private Void cancel() throws IOException {
-        client.call(Client.CANCEL, number, NOTHING);
+        client.call(Protocol.CALL_CANCEL, number, NOTHING);
         return null;
     }
 
     private String savepoint(String dir, boolean stop, boolean drain) throws IOException {
-        return new String(client.call(Client.SAVEPOINT, number, out -> {
+        return new String(client.call(Protocol.CALL_SAVEPOINT, number, out -> {
             Wire.writeText(out, dir == null ? "" : dir);
             out.writeBoolean(stop);
             out.writeBoolean(drain);
@@ -86,7 +86,7 @@ final class RunningJob {
         try {
             boolean ended = false;
             while (!ended) {
-                ended = client.call(Client.AWAIT, number, NOTHING).length > 0;
+                ended = client.call(Protocol.CALL_AWAIT, number, NOTHING).length > 0;
             }
         } catch (IOException e) {
             failure = e.getMessage();
@@ -100,11 +100,11 @@ final class RunningJob {
     }
 
     private DataInputDeserializer ask(Wire.Writer request) throws IOException {
-        return new DataInputDeserializer(client.call(Client.COORDINATOR, number, request));
+        return new DataInputDeserializer(client.call(Protocol.CALL_COORDINATOR, number, request));
     }
 
     private Map<String, Object> accumulators(boolean complete) throws IOException, ClassNotFoundException {
-        DataInputDeserializer in = ask(out -> out.writeByte(Wire.ACCUMULATORS));
+        DataInputDeserializer in = ask(out -> out.writeByte(Protocol.EVENT_ACCUMULATORS));
         if (!in.readBoolean() && complete) {
             throw new IOException("the job was restarted after its last checkpoint");
         }
@@ -125,7 +125,7 @@ final class RunningJob {
             throw client.refuse(Refusal.unsupported("a request from the program to an operator's coordinator"));
         }
         DataInputDeserializer in = status() != JobStatus.RUNNING ? new DataInputDeserializer() : ask(out -> {
-            out.writeByte(Wire.COLLECT);
+            out.writeByte(Protocol.EVENT_COLLECT);
             out.writeShort(sink.vertex());
             out.writeShort(sink.step());
             out.writeLong(request.getOffset());

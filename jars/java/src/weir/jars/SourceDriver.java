@@ -6,9 +6,6 @@ import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 
 /** Runs the source at the head of a chain. It is the target of the source's records, which it counts and passes on. */
 abstract class SourceDriver implements Target {
-    // The outcomes of a poll.
-    static final int MORE = 0, IDLE = 1, ENDED = 2;
-
     long read;
     /** Whether a request is waiting for the checkpoint lock. */
     volatile boolean lockWanted;

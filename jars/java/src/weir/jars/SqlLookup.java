@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.TaskInfo;
-import org.apache.flink.api.common.TaskInfoImpl;
 import org.apache.flink.core.io.InputSplit;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
@@ -58,7 +57,7 @@ final class SqlLookup implements Session {
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
         if (spec == null) {
-            open(in);
+            open(Protocol.LookupRequest.read(in));
         }
         DataOutputSerializer out = Wire.buffer();
         List<CompletableFuture<Collection<RowData>>> pending = new ArrayList<>();
@@ -76,14 +75,14 @@ final class SqlLookup implements Session {
         wire.done(out);
     }
 
-    private void open(DataInputDeserializer in) throws Exception {
+    private void open(Protocol.LookupRequest request) throws Exception {
         Graph graph = bundle.graph();
         Main.initializeFileSystems(graph.settings());
-        File file = new File(bundle.dir, file(in.readInt(), in.readInt()));
+        File file = new File(bundle.dir, file(request.query(), request.number()));
         spec = InstantiationUtil.deserializeObject(Files.readAllBytes(file.toPath()), bundle.loader);
         types = spec.row.getChildren();
         timeout = graph.settings().get(ExecutionConfigOptions.TABLE_EXEC_ASYNC_LOOKUP_TIMEOUT);
-        TaskInfo info = new TaskInfoImpl(Wire.readText(in), in.readInt(), in.readInt(), in.readInt(), in.readInt());
+        TaskInfo info = Task.info(request.place());
         task = Task.create(graph, info, bundle, null, new Metrics(), () -> {}, new InputSplit[0]);
         spec.function.open(new FunctionContext(new StreamingRuntimeContext(task.getEnvironment(), new HashMap<>(),
             UnregisteredMetricsGroup.createOperatorMetricGroup(), new OperatorID(), null, null,

@@ -64,7 +64,7 @@ final class SqlSession {
     }
 
     private static JsonNode exchange(Map<String, Object> message) throws IOException {
-        return JSON.readTree(Client.current.call(Client.SQL, 0, out -> out.write(JSON.writeValueAsBytes(message))));
+        return JSON.readTree(Client.current.call(Protocol.CALL_SQL, 0, out -> out.write(JSON.writeValueAsBytes(message))));
     }
 
     static Stream<JsonNode> elements(JsonNode array) {

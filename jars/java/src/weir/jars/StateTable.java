@@ -68,14 +68,14 @@ final class StateTable {
 
     void flush() throws IOException {
         if (changes.length() > 0) {
-            wire.send(Wire.CHANGES, changes);
+            wire.send(Protocol.REPLY_CHANGES, changes);
         }
     }
 
     /** Returns the values of the first keys, at least one. An entry that does not exist is null. */
     List<byte[]> get(List<byte[]> keys) throws IOException {
         List<byte[]> values = new ArrayList<>();
-        for (DataInputDeserializer in = ask(Wire.GET, keys.subList(0, Math.min(BATCH, keys.size()))); in.available() > 0;) {
+        for (DataInputDeserializer in = ask(Protocol.REPLY_GET, keys.subList(0, Math.min(BATCH, keys.size()))); in.available() > 0;) {
             values.add(in.readBoolean() ? Wire.readBytes(in) : null);
         }
         return values;
@@ -94,7 +94,7 @@ final class StateTable {
     }
 
     Scan scan(int group, String state) throws IOException {
-        DataInputDeserializer in = ask(Wire.SCAN, List.of(prefix(group, state, ENTRY)));
+        DataInputDeserializer in = ask(Protocol.REPLY_SCAN, List.of(prefix(group, state, ENTRY)));
         Scan scan = new Scan(in.readInt(), new ArrayList<>());
         while (in.available() > 0) {
             scan.keys.add(Wire.readBytes(in));

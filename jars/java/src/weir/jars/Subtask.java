@@ -11,7 +11,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import org.apache.flink.api.common.TaskInfo;
-import org.apache.flink.api.common.TaskInfoImpl;
 import org.apache.flink.api.common.accumulators.Accumulator;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.core.memory.DataInputDeserializer;
@@ -81,7 +80,7 @@ final class Subtask implements Session {
 
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
-        if (op == Wire.CLOSE) {
+        if (op == Protocol.OP_CLOSE) {
             metrics.report(wire);
             closeOperators();
             sendAccumulators(true);
@@ -97,15 +96,15 @@ final class Subtask implements Session {
                 lock.notifyAll();
             }
             switch (op) {
-                case Wire.OPEN -> open(in);
-                case Wire.INPUT -> input(in);
-                case Wire.EVENT -> event(in);
-                case Wire.POLL -> poll(in.readInt());
-                case Wire.FINISH -> finish();
-                case Wire.SNAPSHOT -> snapshot(in.readLong(), in.readBoolean());
-                case Wire.COMPLETED -> completed(in.readLong());
-                case Wire.END_INPUT -> endInput(in.readByte());
-                case Wire.FULL -> backpressure.setOutputsFull(in.readBoolean());
+                case Protocol.OP_OPEN -> open(Protocol.OpenRequest.read(in), in);
+                case Protocol.OP_INPUT -> input(in);
+                case Protocol.OP_EVENT -> event(in);
+                case Protocol.OP_POLL -> poll(in.readInt());
+                case Protocol.OP_FINISH -> finish();
+                case Protocol.OP_SNAPSHOT -> snapshot(Protocol.SnapshotRequest.read(in));
+                case Protocol.OP_COMPLETED -> completed(in.readLong());
+                case Protocol.OP_END_INPUT -> endInput(in.readByte());
+                case Protocol.OP_FULL -> backpressure.setOutputsFull(in.readBoolean());
                 default -> throw new IOException("unknown request " + op);
             }
             task.checkFailure();
@@ -117,7 +116,7 @@ final class Subtask implements Session {
     private void flush() throws IOException {
         exits.flush();
         while (!events.isEmpty()) {
-            wire.send(Wire.TO_COORDINATOR, events.remove());
+            wire.send(Protocol.REPLY_EVENT, events.remove());
         }
         if (metricsDue) {
             metricsDue = false;
@@ -127,30 +126,25 @@ final class Subtask implements Session {
             blocked = !blocked;
             DataOutputSerializer out = Wire.buffer();
             out.writeBoolean(blocked);
-            wire.send(Wire.BLOCKED, out);
+            wire.send(Protocol.REPLY_BLOCKED, out);
         }
     }
 
-    private void open(DataInputDeserializer in) throws Exception {
+    private void open(Protocol.OpenRequest request, DataInputDeserializer in) throws Exception {
         Graph graph = bundle.graph();
         Main.initializeFileSystems(graph.settings());
-        List<Graph.Step> steps = graph.chains().get(in.readInt());
-        TaskInfo info = new TaskInfoImpl(Wire.readText(in), in.readInt(), in.readInt(), in.readInt(), in.readInt());
+        List<Graph.Step> steps = graph.chains().get(request.vertex());
+        TaskInfo info = Task.info(request.place());
         Thread.currentThread().setName(info.getTaskNameWithSubtasks());
-        finalCheckpoints = !in.readBoolean() && !JobSettings.hasNodeInterval(graph.settings());
-        boolean dropUnclaimed = in.readBoolean();
-        FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
-        int[] parallelism = new int[graph.chains().size()];
-        for (int i = 0; i < parallelism.length; i++) {
-            parallelism[i] = in.readInt();
-        }
+        finalCheckpoints = !request.batch() && !JobSettings.hasNodeInterval(graph.settings());
+        FlinkSavepoint savepoint = bundle.savepoint(graph, request.fresh());
         OperatorStates states = new OperatorStates(info, in);
         task = Task.create(graph, info, bundle, states, metrics, wire::wake, steps.get(0).splits());
         backpressure = new Backpressure(task.getEnvironment().getMetricGroup().getIOMetricGroup());
         wire.beforeWake = backpressure::awaitTurn;
         pause();
-        createChain(steps, graph.config().isObjectReuseEnabled(), parallelism);
-        if (!dropUnclaimed) {
+        createChain(steps, graph.config().isObjectReuseEnabled(), request.parallelism());
+        if (!request.dropUnclaimed()) {
             states.checkClaimed(chain.stream().map(o -> o.config.getOperatorID().toHexString()).collect(Collectors.toSet()));
         }
         List<Operator> keyed = chain.stream().filter(o -> o.config.getStateKeySerializer(loader) != null).toList();
@@ -209,7 +203,7 @@ final class Subtask implements Session {
         }
     }
 
-    private void createChain(List<Graph.Step> steps, boolean reuseObjects, int[] parallelism) {
+    private void createChain(List<Graph.Step> steps, boolean reuseObjects, List<Integer> parallelism) {
         Operator[] operators = new Operator[steps.size()];
         for (int i = steps.size() - 1; i >= 0; i--) {
             StreamConfig config = new StreamConfig(steps.get(i).config());
@@ -218,7 +212,7 @@ final class Subtask implements Session {
                 TypeSerializer<Object> serializer = link.tag() == null ? config.getTypeSerializerOut(loader)
                     : config.getTypeSerializerSideOut(link.tag(), loader);
                 if (link.step() < 0) {
-                    output.add(link.tag(), exits.exit(link, serializer, parallelism[link.vertex()]), null);
+                    output.add(link.tag(), exits.exit(link, serializer, parallelism.get(link.vertex())), null);
                 } else {
                     output.add(link.tag(), operators[link.step()].input(0), reuseObjects ? null : serializer);
                 }
@@ -246,12 +240,12 @@ final class Subtask implements Session {
     }
 
     private void event(DataInputDeserializer in) throws IOException, ClassNotFoundException {
-        if (in.readByte() == Wire.OPERATOR) {
+        if (in.readByte() == Protocol.EVENT_OPERATOR) {
             chain.get(in.readUnsignedShort()).events.handleOperatorEvent(InstantiationUtil.deserializeObject(Wire.readBytes(in), loader));
             return;
         }
         DataOutputSerializer answer = Wire.buffer();
-        answer.writeByte(Wire.COLLECT);
+        answer.writeByte(Protocol.EVENT_COLLECT);
         answer.writeLong(in.readLong());
         int step = in.readUnsignedShort();
         if (step < chain.size() && chain.get(step).operator instanceof CollectSink sink) {
@@ -262,10 +256,10 @@ final class Subtask implements Session {
 
     private void poll(int most) throws Exception {
         runMail();
-        int outcome = progress == Progress.RUNNING ? source.poll(most) : SourceDriver.ENDED;
-        if (outcome == SourceDriver.ENDED && progress == Progress.RUNNING) {
+        int outcome = progress == Progress.RUNNING ? source.poll(most) : Protocol.POLL_ENDED;
+        if (outcome == Protocol.POLL_ENDED && progress == Progress.RUNNING) {
             progress = Progress.ENDED;
-        } else if (outcome == SourceDriver.MORE) {
+        } else if (outcome == Protocol.POLL_MORE) {
             backpressure.awaitTurn();
         }
         reply.writeByte(outcome);
@@ -310,7 +304,7 @@ final class Subtask implements Session {
     private void input(DataInputDeserializer in) throws Exception {
         runMail();
         while (in.available() > 0) {
-            if (in.readByte() == Wire.RECORD) {
+            if (in.readByte() == Protocol.ELEMENT_RECORD) {
                 int input = in.readByte();
                 StreamRecord<Object> record = Exits.read(in, serializers.get(input));
                 if (finished || chain.get(0).hasEnded(input)) { // as on Flink, what an operator emits after its end goes no further
@@ -357,7 +351,9 @@ final class Subtask implements Session {
         }
     }
 
-    private void snapshot(long checkpoint, boolean last) throws Exception {
+    private void snapshot(Protocol.SnapshotRequest request) throws Exception {
+        long checkpoint = request.checkpoint();
+        boolean last = request.last();
         if (source != null) {
             source.checkFailure();
         }
@@ -380,8 +376,8 @@ final class Subtask implements Session {
             }
         }
         int ending = concluding ? OperatorStates.CONCLUDED : progress == Progress.RUNNING ? OperatorStates.RUNNING : OperatorStates.ENDED;
-        Wire.writeBytes(reply, OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), ending, states));
-        reply.writeLong(position.getValue());
+        byte[] saved = OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), ending, states).getCopyOfBuffer();
+        new Protocol.SnapshotReply(saved, position.getValue()).write(reply);
         sendAccumulators(false);
         if (last) {
             exits.seal();
@@ -410,10 +406,10 @@ final class Subtask implements Session {
         Map<String, Accumulator<?, ?>> all = task.getEnvironment().getAccumulatorRegistry().getUserMap();
         if (last || !all.isEmpty()) {
             DataOutputSerializer event = Wire.buffer();
-            event.writeByte(Wire.ACCUMULATORS);
+            event.writeByte(Protocol.EVENT_ACCUMULATORS);
             event.writeBoolean(last);
             event.write(InstantiationUtil.serializeObject(new HashMap<>(all)));
-            wire.send(Wire.TO_COORDINATOR, event);
+            wire.send(Protocol.REPLY_EVENT, event);
         }
     }
 

@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.common.JobInfoImpl;
 import org.apache.flink.api.common.TaskInfo;
+import org.apache.flink.api.common.TaskInfoImpl;
 import org.apache.flink.api.common.operators.MailboxExecutor;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.io.InputSplit;
@@ -111,6 +112,10 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         e.put("getInputSplitProvider", (InputSplitProvider) loader -> own.hasNext() ? own.next() : null);
         e.put("failExternally", (Answers.Answer) args -> mailbox.fail((Throwable) args[0]));
         return new Task(Answers.of(Environment.class, e), mailbox);
+    }
+
+    static TaskInfo info(Protocol.Place place) {
+        return new TaskInfoImpl(place.task(), place.maxParallelism(), place.subtask(), place.parallelism(), place.attempt());
     }
 
     static ExecutionAttemptID attemptID(int subtask, int attempt) {

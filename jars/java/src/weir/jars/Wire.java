@@ -9,6 +9,8 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -20,24 +22,14 @@ import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.util.ExceptionUtils;
 import org.apache.flink.util.IOUtils;
 import org.apache.flink.util.InstantiationUtil;
+import org.apache.flink.util.function.SupplierWithException;
+import org.apache.flink.util.function.ThrowingConsumer;
 
-/** The frames of one session. wire.go describes the protocol. */
+/** The frames of one session. protocol.go describes the protocol. */
 final class Wire {
-    // Requests.
-    static final int MAIN = 1, ANSWER = 2, START = 3, COORDINATE = 4, OPEN = 5, INPUT = 6, EVENT = 7, POLL = 8, FINISH = 9, SNAPSHOT = 10,
-        COMPLETED = 11, CLOSE = 12, LOOKUP = 13, FULL = 14, END_INPUT = 15;
-    // Replies.
-    static final int DONE = 1, FAILED = 2, OUTPUT = 3, CHANGES = 4, GET = 5, SCAN = 6, TO_COORDINATOR = 7, METRICS = 8, BLOCKED = 9,
-        WAKE = 10;
-    // The first byte of an event.
-    static final int OPERATOR = 1, ACCUMULATORS = 2, COLLECT = 3;
-    // The elements of INPUT and OUTPUT.
-    static final int RECORD = 0, WATERMARK = 1;
-
     /** The size in bytes from which OUTPUT and CHANGES are sent before the request is done. */
     static final int FRAME_BYTES = 64 << 10;
 
-    private static final int HEADER_BYTES = 5;
     private static final long BATCH_MILLIS = 5;
 
     record Request(int op, DataInputDeserializer body) {}
@@ -62,7 +54,7 @@ final class Wire {
 
     /** Returns null when Weir has ended the session. */
     Request read() throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        ByteBuffer header = ByteBuffer.allocate(Protocol.HEADER_BYTES);
         if (!fill(header)) {
             return null;
         }
@@ -79,7 +71,7 @@ final class Wire {
 
     DataInputDeserializer answer() throws IOException {
         Request answer = read();
-        if (answer == null || answer.op != ANSWER) {
+        if (answer == null || answer.op != Protocol.OP_ANSWER) {
             throw new EOFException("Weir has ended the session");
         }
         return answer.body;
@@ -90,7 +82,7 @@ final class Wire {
         if (!woken.getAndSet(true)) {
             beforeWake.run();
             waker.submit(() -> {
-                write(WAKE, buffer());
+                write(Protocol.REPLY_WAKE, buffer());
                 return null;
             });
         }
@@ -139,8 +131,9 @@ final class Wire {
 
     private synchronized void write(int op, DataOutputSerializer body) throws IOException {
         Thread.interrupted(); // a function may have left the flag set, which would close the connection
-        serving &= op != DONE && op != FAILED;
-        ByteBuffer[] frame = {ByteBuffer.allocate(HEADER_BYTES).putInt(body.length()).put((byte) op).flip(), body.wrapAsByteBuffer()};
+        serving &= op != Protocol.REPLY_DONE && op != Protocol.REPLY_FAILED;
+        ByteBuffer header = ByteBuffer.allocate(Protocol.HEADER_BYTES).putInt(body.length()).put((byte) op).flip();
+        ByteBuffer[] frame = {header, body.wrapAsByteBuffer()};
         while (frame[0].hasRemaining() || frame[1].hasRemaining()) {
             channel.write(frame);
         }
@@ -148,7 +141,7 @@ final class Wire {
     }
 
     void done(DataOutputSerializer body) throws IOException {
-        send(DONE, body);
+        send(Protocol.REPLY_DONE, body);
     }
 
     void fail(Throwable failure, boolean outlastsOutages) {
@@ -157,10 +150,10 @@ final class Wire {
         String advice = unlinked ? "the jar lacks a library, or has one that does not fit Flink " + Release.NAME + ": " : "";
         DataOutputSerializer body = buffer();
         try {
-            body.writeBoolean(refusal.isPresent() || unlinked);
-            body.writeBoolean(outlastsOutages && ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent());
-            writeText(body, refusal.map(Refusal::getMessage).orElseGet(() -> advice + ExceptionUtils.stringifyException(failure).strip()));
-            write(FAILED, body);
+            boolean outage = outlastsOutages && ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent();
+            String message = refusal.map(Refusal::getMessage).orElseGet(() -> advice + ExceptionUtils.stringifyException(failure).strip());
+            new Protocol.Failure(refusal.isPresent() || unlinked, outage, message).write(body);
+            write(Protocol.REPLY_FAILED, body);
         } catch (IOException ignored) {
             // Weir has ended the session.
         }
@@ -183,7 +176,7 @@ final class Wire {
 
     static DataOutputSerializer operatorEvent(int step, Object event) throws IOException {
         DataOutputSerializer out = buffer();
-        out.writeByte(OPERATOR);
+        out.writeByte(Protocol.EVENT_OPERATOR);
         out.writeShort(step);
         writeBytes(out, InstantiationUtil.serializeObject(event));
         return out;
@@ -211,6 +204,21 @@ final class Wire {
     static void writeBytes(DataOutputSerializer out, DataOutputSerializer bytes) throws IOException {
         out.writeInt(bytes.length());
         out.write(bytes.getSharedBuffer(), 0, bytes.length());
+    }
+
+    static <T> List<T> readList(DataInput in, SupplierWithException<T, IOException> element) throws IOException {
+        List<T> list = new ArrayList<>();
+        for (int n = in.readInt(); n > 0; n--) {
+            list.add(element.get());
+        }
+        return list;
+    }
+
+    static <T> void writeList(DataOutputSerializer out, List<T> list, ThrowingConsumer<T, IOException> writer) throws IOException {
+        out.writeInt(list.size());
+        for (T element : list) {
+            writer.accept(element);
+        }
     }
 
     static void writeText(DataOutputSerializer out, String text) throws IOException {
