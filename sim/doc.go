@@ -7,13 +7,14 @@
 // FINISHED, its committed output equals that of a sequential loop with each record exactly once, and no slot is left
 // allocated.
 //
-// A quarter of the seeds also damage stored files, and have an operator who stops, cancels, resumes, removes, backs up and restores.
+// A quarter of the seeds also damage stored files, and have an operator who stops, cancels, resumes, removes, cleans up,
+// backs up and restores.
 //
 // Run it with go test, or with "make sim SEED=n" for one run and its trace.
 //
 // Reading order: world.go (the run queue, clock and dispatcher), pipeline.go (the job and the sequential loop),
 // program.go (jobs that run in their own processes), faults.go, store.go, disasters.go, damage.go, operator.go,
-// rescales.go (rescales and drains, with a fault aimed at
+// cleanup.go, rescales.go (rescales and drains, with a fault aimed at
 // each stage), unaligned.go, run.go (a run from seed to verdict), trace.go. fleet.go uses
 // the same cluster to measure the cost of the control plane, with up to a thousand nodes, one of which is killed.
 //

@@ -11,10 +11,11 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// operator gives the commands of a person at any moment: savepoint, stop, cancel, remove, backup and restore. It resumes a job
-// that has ended as a new job, with a run and a directory of its own. The output of all of them together must be exact.
+// operator gives the commands of a person at any moment: savepoint, stop, cancel, remove, cleanup, backup and restore. It resumes
+// a job that has ended as a new job, with a run and a directory of its own. The output of all of them together must be exact.
 type operator struct {
 	cluster *cluster
+	sinks   []*transactionalSink
 	jobs    int // that it has resumed
 	// dir is the directory of the newest job, and origin what that started from; "" for nothing.
 	dir, origin string
@@ -31,6 +32,9 @@ type operator struct {
 func (o *operator) command() string {
 	c := o.cluster
 	leader, request := c.raft.leader.node, fmt.Sprint("command-", c.world.steps)
+	if n := len(o.ended); n > 0 && c.world.steps%3 == 0 && o.ended[n-1] != c.raft.record.Spec.Dir {
+		return o.cleanUp(o.ended[n-1])
+	}
 	if c.damage.rand.IntN(2) == 0 && o.remove() {
 		return "remove"
 	}
@@ -144,7 +148,11 @@ func (o *operator) resume() error {
 		return err
 	}
 	spec := c.raft.record.Spec
-	found, err := o.find(o.choose())
+	dir := o.choose()
+	if c.world.steps%2 == 0 {
+		c.faults.kinds[o.cleanUp(o.dir)]++
+	}
+	found, err := o.find(dir)
 	spec.Restore, spec.Assigned, o.origin, c.raft.committed = found, nil, "", 0
 	if err == nil && found != nil {
 		o.origin, c.raft.committed = found.At, found.Manifest.ID

@@ -63,7 +63,7 @@ func scale(v *number) number {
 // pipeline is the job and its two sinks.
 type pipeline struct {
 	shape
-	counts, sums *memory.Collector[string]
+	counts, sums *transactionalSink
 	forgets      bool // whether nothing is left of its checkpoints when it has finished
 	program      bool // whether the nodes run it in processes of its own
 	debloat      operators.Debloat
@@ -135,7 +135,7 @@ func (p *pipeline) check(partial, duplicates bool) error {
 			sumLines = append(sumLines, sumLine(at.key, at.start, sum))
 		}
 	}
-	judge := func(what string, sink *memory.Collector[string], want []string) error {
+	judge := func(what string, sink *transactionalSink, want []string) error {
 		got := sink.Sorted(strings.Compare)
 		if duplicates { // all wanted lines differ
 			got = slices.Compact(got)

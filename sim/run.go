@@ -11,7 +11,6 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -56,7 +55,8 @@ func (r Result) String() string {
 // Run makes the run of a seed. The trace goes to out unless that is nil. An error says what was wrong with the run.
 func Run(seed uint64, out io.Writer) (Result, error) {
 	w := newWorld(seed, out)
-	p := &pipeline{shape: newShape(w), counts: memory.Collect[string](), sums: memory.Collect[string](), forgets: seed%2 == 1, program: programOf(seed)}
+	p := &pipeline{shape: newShape(w), counts: newTransactionalSink(), sums: newTransactionalSink()}
+	p.forgets, p.program = seed%2 == 1, programOf(seed)
 	if p.program {
 		p.forgets = seed%8 == 1
 	}
@@ -169,6 +169,7 @@ func newClusterFor(w *World, p *pipeline, job *stream.Job) (*cluster, error) {
 	}
 	if damageOf(p.seed) {
 		c.allowDamage(p.seed)
+		c.operator.sinks = []*transactionalSink{p.counts, p.sums}
 	}
 	if c.program = p.program; c.program {
 		c.raft.record.Spec.Code.Program = "program"

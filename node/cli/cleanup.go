@@ -18,8 +18,6 @@ import (
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/filesystem"
-	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
 
@@ -134,7 +132,7 @@ func silentFor(c *cobra.Command, minAge time.Duration, sign string, at time.Time
 
 // leftoversOf asks the servers of a job's sinks what is open. Sinks are known by their states.
 func leftoversOf(ctx context.Context, last *inspect.Checkpoint, brokers *brokerFlags) (all []connectors.Leftover, err error) {
-	sinks, err := sinkStates(last)
+	sinks, err := last.SinkStates()
 	if err != nil {
 		return nil, err
 	}
@@ -162,29 +160,6 @@ func leftoversOf(ctx context.Context, last *inspect.Checkpoint, brokers *brokerF
 		return nil, fmt.Errorf("%w; use --brokers and --command-config to specify how to reach the job's brokers", err)
 	}
 	return append(open, all...), nil
-}
-
-// sinkStates has an element for each operator, which is empty unless the operator is a sink.
-func sinkStates(c *inspect.Checkpoint) (all []connectors.Recovery, err error) {
-	for i := range c.Vertices {
-		v := &c.Vertices[i]
-		sinks := make([]connectors.Recovery, len(v.UIDs))
-		err := c.Files(v, func(_ int, f *state.SnapshotFile) error {
-			for k, uid := range v.UIDs {
-				one, err := operators.SinkState(&state.Restore{Files: []*state.SnapshotFile{f}}, uid)
-				if err != nil {
-					return err
-				}
-				sinks[k].States, sinks[k].Committables = append(sinks[k].States, one.States...), append(sinks[k].Committables, one.Committables...)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, sinks...)
-	}
-	return all, nil
 }
 
 // endLeftovers prints a line for each. One that fails does not keep the others open.
