@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/suspicion"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -54,8 +55,8 @@ type historySearch struct {
 	term flow.Term
 	// handedOver says that the previous master may still be deleting checkpoints.
 	handedOver bool
-	// lastRead says that previous searches have found damage, so that this one believes it.
-	lastRead bool
+	// badReads are the findings of previous searches, which this one may confirm.
+	badReads suspicion.Findings
 }
 
 // recorded is the newest checkpoint in the record; 0 for none.
@@ -88,8 +89,8 @@ func (s *historySearch) run() (h history, _ error) {
 			return h, err
 		}
 	}
-	if len(h.damage) > 0 && !s.lastRead {
-		return h, suspectManifest{errors.New(strings.Join(h.damage, "; "))}
+	if finding := strings.Join(h.damage, "; "); finding != "" && !s.badReads.Add(finding) {
+		return h, suspectManifest{errors.New(finding)}
 	}
 	if s.record.inherited && s.record.spec.Submitted != 0 {
 		h.ended, err = checkpoint.EndedAs(s.env.Store, s.dir, s.record.spec.Submitted)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/suspicion"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -35,8 +36,8 @@ type startup struct {
 	// nextID is above the checkpoints that the store has, and that adopted slots have heard of.
 	nextID flow.CheckpointID
 	ended  bool
-	// badReads counts the searches in a row that have found a damaged manifest.
-	badReads int
+	// badReads are the findings of the searches in a row that have met a damaged manifest.
+	badReads suspicion.Findings
 }
 
 // start looks for the job's checkpoints, on a helper goroutine so that a store that hangs delays only this job.
@@ -69,7 +70,7 @@ func (j *job) start() {
 	j.storeTerm = max(j.term, record.status.Attempt.Term())
 	search := historySearch{env: j.env, dir: j.dir, record: record, term: j.storeTerm}
 	search.handedOver = j.recovered != nil && j.recovered.handedOver
-	search.lastRead = j.startup.badReads+1 >= checkpoint.DamageReads
+	search.badReads = slices.Clone(j.startup.badReads)
 	var found history
 	var sealed []flow.VertexID
 	j.startup.searching = true
@@ -112,7 +113,7 @@ func (j *job) searched(record jobRecord, found history, err error) {
 	case j.startup.ended:
 		return
 	case errors.As(err, new(suspectManifest)):
-		j.startup.badReads++
+		j.startup.badReads = append(j.startup.badReads, err.Error())
 		j.env.Log.Warn("a manifest seems damaged, and is read again", "job", j.id, "error", err)
 		j.env.later(j.self, j.life, checkpoint.RereadPause, j.start)
 		return
@@ -127,7 +128,7 @@ func (j *job) searched(record jobRecord, found history, err error) {
 			err = fmt.Errorf("waiting for the checkpoint store: %w", err)
 		}
 		if len(found.damage) == 0 {
-			j.startup.badReads = 0
+			j.startup.badReads = nil
 		}
 		j.wait(err.Error())
 		j.env.later(j.self, j.life, storeAgain, j.start)

@@ -8,19 +8,22 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/suspicion"
 )
 
 const (
 	// DamageReads is how often something is read before it counts as damaged. A network, a cache or a replica may give one bad answer.
-	DamageReads = 3
+	DamageReads = suspicion.Repeats
 	// RereadPause is the wait between two of those reads.
 	RereadPause = 500 * time.Millisecond
 )
 
-// Reread calls read until its error is not damage, at most DamageReads times. It calls sleep in between, unless that is nil.
+// Reread calls read until its error is not damage, or until DamageReads reads have found the same damage. It calls sleep
+// in between, unless that is nil.
 func Reread(sleep func(time.Duration), read func() error) error {
+	var findings suspicion.Findings
 	err := read()
-	for n := 1; n < DamageReads && IsDamage(err); n++ {
+	for IsDamage(err) && !findings.Add(err.Error()) {
 		if sleep != nil {
 			sleep(RereadPause)
 		}

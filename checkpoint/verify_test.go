@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/suspicion"
 )
 
 // badAnswers are the ways in which one opening of a file goes wrong.
@@ -51,6 +53,29 @@ func TestABadReadIsNotDamage(t *testing.T) {
 					t.Errorf("%s, %s %s: %+v, %v, after %v", ref, how, file, found, err, slept)
 				}
 			}
+		}
+	}
+}
+
+func TestBadReadsOfDifferentFilesAreNotDamage(t *testing.T) {
+	for _, c := range []struct {
+		bad     string // the file that each read finds missing
+		reads   int
+		damaged bool
+	}{
+		{"abcdeab", 8, false},
+		{"ababab", 5, true},
+		{"abcdefghijklmnop", suspicion.MaxReads, true},
+	} {
+		reads := 0
+		err := Reread(nil, func() error {
+			if reads++; reads > len(c.bad) {
+				return nil
+			}
+			return fmt.Errorf("%c.state: %w", c.bad[reads-1], ErrNotFound)
+		})
+		if reads != c.reads || IsDamage(err) != c.damaged {
+			t.Errorf("%+v: %v after %d reads", c, err, reads)
 		}
 	}
 }

@@ -9,8 +9,6 @@ const (
 	// CheckpointRetry is the pause before a final or stop checkpoint is asked for again, and before the store is that could not be
 	// read, in milliseconds.
 	CheckpointRetry flow.Time = 1000
-	// DamageReads is how many restores in a row must find a checkpoint damaged before it counts as that, CheckpointRetry apart.
-	DamageReads = 3
 	// DefaultSlotTimeout is slot.request.timeout in milliseconds: long enough for a machine to be started.
 	DefaultSlotTimeout flow.Time = 5 * 60 * 1000
 	// WaitForever as SlotTimeout lets a job wait for slots for as long as it takes.

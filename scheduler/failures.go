@@ -84,8 +84,7 @@ func (j *Job) onRestoreFailed(ev RestoreFailed) {
 	}
 	j.set(s, slotStopping)
 	f := failure{slot: s.ID, at: s.share.place.TaskManager}
-	s.region.badReads++
-	if s.region.badReads < DamageReads {
+	if confirmed := s.region.badReads.Add(ev.Cause); !confirmed {
 		f.cause = fmt.Sprintf("%v seems damaged, and is read again: %s", ev.Checkpoint, ev.Cause)
 		j.restartRegions([]*region{s.region}, f, CheckpointRetry)
 		return
@@ -99,7 +98,7 @@ func (j *Job) onRestoreFailed(ev RestoreFailed) {
 		return
 	}
 	for _, r := range j.regions {
-		r.badReads = 0
+		r.badReads = nil
 	}
 	j.rewind = true
 	f.cause += fmt.Sprintf("going back to %v: output that %v had committed may be there twice", j.newest(), ev.Checkpoint)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/suspicion"
 )
 
 // Job is the state machine of one job. It is not safe for concurrent use.
@@ -95,7 +96,7 @@ type region struct {
 	last       bool // Deployment.Last
 	notBefore  flow.Time
 	failures   int
-	badReads   int // restores in a row that have found the checkpoint damaged
+	badReads   suspicion.Findings // of the restores in a row that have found the checkpoint damaged
 	drained    map[flow.SubtaskID]bool
 	closed     map[flow.SubtaskID]bool
 	count      [slotStates]int // of its slots

@@ -130,7 +130,7 @@ func (j *Job) tryStart(r *region) {
 		return
 	}
 	j.setRegion(r, regionRunning)
-	j.hasRun, r.badReads = true, 0
+	j.hasRun, r.badReads = true, nil
 	for _, s := range r.slots {
 		j.set(s, slotRunning)
 		j.do(Start{s.ID, s.share.place, r.attempt})

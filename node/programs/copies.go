@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/suspicion"
 )
 
 // Copies are the executables that this node has a copy of: those that run here.
@@ -84,8 +85,9 @@ func (c *Copies) Clear() {
 
 // fetch reads again what seems damaged, because the store may have given one bad answer.
 func (c *Copies) fetch(digest, path string) error {
+	var findings suspicion.Findings
 	err := c.fetchOnce(digest, path)
-	for n := 1; n < checkpoint.DamageReads && (errors.Is(err, ErrDamaged) || checkpoint.IsDamage(err)); n++ {
+	for (errors.Is(err, ErrDamaged) || checkpoint.IsDamage(err)) && !findings.Add(err.Error()) {
 		err = c.fetchOnce(digest, path)
 	}
 	return err
