@@ -2,6 +2,7 @@ package jars
 
 import (
 	"context"
+	"errors"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -20,6 +21,17 @@ const (
 	closed
 )
 
+// barrierPhase is the progress of the JVM's snapshot for the next barrier.
+type barrierPhase uint8
+
+const (
+	noBarrier barrierPhase = iota
+	preparing
+	prepared
+)
+
+var _ operators.Proxy = (*chain)(nil)
+
 // chain is the operator that stands for a chain of Flink's operators in a JVM (I1).
 type chain struct {
 	plan    *plan
@@ -30,7 +42,10 @@ type chain struct {
 	// woken is called when the JVM has work to do.
 	woken func()
 
+	calls
 	ctx        *operators.Context
+	task       operators.ProxyRuntime
+	launch     *launch
 	session    *session
 	connected  chan struct{} // closed when connectErr is set
 	connectErr error
@@ -38,29 +53,29 @@ type chain struct {
 	request    frame
 	answer     frame
 	blocked    bool
-	// wantsFull says that the chain measures idleness, and full is what it was last told about its outputs.
-	wantsFull, full bool
-	onPartial       func(op byte, b *body) // partial, made once
-	emitted         record
-	state           chainState
-	last            flow.CheckpointID // of the barrier after which the job ends; 0 before
-	// saved is the operator state between BeforeBarrier and Snapshot, and position the checksum of the head's.
+	opened     openReply
+	full       bool                   // what the JVM was last told about the outputs
+	onPartial  func(op byte, b *body) // partial, made once
+	afterInput func(*body)            // reportFull, made once
+	barrier    barrierPhase
+	emitted    record
+	state      chainState
+	last       flow.CheckpointID // of the barrier after which the job ends; 0 before
+	// saved is the operator state between PrepareBarrier and Snapshot, and position the checksum of the head's.
 	saved, position []byte
 }
 
 func newChain(p *plan, index int) *chain {
 	c := &chain{plan: p, index: index, vertex: &p.Vertices[index]}
-	var inputs, outputs int
+	inputs, outputs := p.inputsOf(index), 0
 	for _, e := range p.Edges {
-		if e.To == index {
-			inputs = max(inputs, e.Input+1)
-		}
 		if e.From == index {
 			outputs++
 		}
 	}
 	c.inputs, c.outputs = make([]operators.Input[record], inputs), make([]operators.Output[record], outputs)
-	c.onPartial, c.woken = c.partial, func() { c.input(c.request.begin(opInput)) }
+	c.onPartial, c.afterInput = c.partial, c.reportFull
+	c.woken = func() { c.call(c.request.begin(opInput), c.afterInput) }
 	return c
 }
 
@@ -77,6 +92,7 @@ func (c *chain) Ports() (in []operators.InputPort, out []operators.OutputPort) {
 // Open reads the state, and leaves the JVM to Task.Go, which a standby defers (I5).
 func (c *chain) Open(ctx *operators.Context) error {
 	c.ctx, c.connected = ctx, make(chan struct{})
+	c.task, _ = ctx.Task.(operators.ProxyRuntime) // the check of a savepoint has another, and makes no call
 	for i := range c.inputs {
 		many := func(values []record, times []flow.Time) { c.take(i, values, times) }
 		c.inputs[i].Many, c.inputs[i].Record = many, func(v *record, t flow.Time) { many([]record{*v}, []flow.Time{t}) }
@@ -91,9 +107,9 @@ func (c *chain) Open(ctx *operators.Context) error {
 	if ctx.Supervise != nil {
 		ctx.Supervise("jvm", c.session)
 	}
-	l := c.plan.launch(ctx.Job, ctx.Fetch, ctx.Log)
+	c.launch = c.plan.launch(ctx.Job, ctx.Fetch, ctx.Log)
 	ctx.Task.Go(func(<-chan struct{}) {
-		c.connectErr = c.session.connect(l)
+		c.connectErr = c.session.connect(c.launch)
 		close(c.connected)
 	}, c.ready)
 	return nil
@@ -114,7 +130,7 @@ func (c *chain) ready() {
 		Fresh: ctx.RestoredCheckpoint == 0, Parallelism: c.plan.parallelisms(ctx.Coordinator.ParallelismOf),
 	})
 	c.state.addRestored(&c.request)
-	c.wantsFull = c.call(&c.request).bool()
+	c.call(&c.request, func(reply *body) { c.opened = readMessage[openReply](reply) })
 	c.listen()
 }
 
@@ -124,13 +140,13 @@ func placeOf(ctx *operators.Context) place {
 
 // listen waits for the next replyWake.
 func (c *chain) listen() {
-	c.ctx.Task.Go(func(stop <-chan struct{}) {
+	c.task.Go(func(stop <-chan struct{}) {
 		select {
 		case <-c.session.wake:
 		case <-stop:
 		}
 	}, func() {
-		if c.phase == running {
+		if c.phase == running && c.last == 0 {
 			c.woken()
 			c.listen()
 		}
@@ -143,20 +159,12 @@ func (c *chain) must(err error) {
 	}
 }
 
-func (c *chain) call(request *frame) *body {
-	b, err := c.session.call(*request, c.onPartial)
-	c.must(err)
-	return b
-}
-
-// input sends an opInput. Weir gives a subtask with full outputs no records, which the chain must not take for idleness.
-func (c *chain) input(request *frame) *body {
-	b := c.call(request)
-	if full := c.wantsFull && (c.blocked || c.ctx.Task.Full()); full != c.full {
+// reportFull follows an opInput. Weir gives a subtask with full outputs no records, which the chain must not take for idleness.
+func (c *chain) reportFull(*body) {
+	if full := c.opened.WantsFull && (c.blocked || c.task.Full()); full != c.full {
 		c.full = full
-		c.call(c.request.begin(opFull).bool(full))
+		c.call(c.request.begin(opFull).bool(full), nil)
 	}
-	return b
 }
 
 func (c *chain) partial(op byte, b *body) {
@@ -165,6 +173,11 @@ func (c *chain) partial(op byte, b *body) {
 		c.emit(b)
 	case replyEvent:
 		c.ctx.Coordinator.Send(b.rest)
+		if b.int8() == eventRequest {
+			c.expectResponse(readMessage[ticketed](b).Ticket)
+		}
+	case replyPaused:
+		c.task.PauseInputs(uint64(b.int64()))
 	case replyMetrics:
 		applyMetrics(b, c.ctx.Counters)
 	case replyBlocked:
@@ -195,7 +208,7 @@ func (c *chain) emit(b *body) {
 // emitWatermark never passes on MaxTime. To Weir that is the end of the input, which the subtask announces itself.
 func (c *chain) emitWatermark(t flow.Time, idle bool) {
 	if c.phase == running || c.phase < resting && t < flow.MaxTime {
-		c.ctx.Task.EmitWatermark(flow.Watermark{Time: min(t, flow.MaxTime-1), Idle: idle})
+		c.task.EmitWatermark(flow.Watermark{Time: min(t, flow.MaxTime-1), Idle: idle})
 	}
 }
 
@@ -205,7 +218,7 @@ func (c *chain) take(input int, values []record, times []flow.Time) {
 	for i := range values {
 		c.request.int8(elementRecord).int8(input).int64(int64(times[i])).bytes(values[i].Data)
 		if len(c.request) >= frameBytes || i == len(values)-1 {
-			c.input(&c.request)
+			c.call(&c.request, c.afterInput)
 			c.request.begin(opInput)
 		}
 	}
@@ -219,15 +232,25 @@ func (c *chain) HoldsWatermarks() {}
 
 // HearWatermark implements operators.WatermarkHearer. MaxTime waits for Finish, because records may follow it.
 func (c *chain) HearWatermark(w flow.Watermark) {
-	if w.Time < flow.MaxTime {
-		c.advance(w)
+	if w.Time < flow.MaxTime && !c.opened.SeparateInputs {
+		c.advance(w, c.afterInput)
 	}
 }
 
-// advance reports whether the operators have seen w. In the BATCH mode the records that were held back come first.
-func (c *chain) advance(w flow.Watermark) bool {
+// HearInputWatermark implements operators.Proxy. MaxTime comes with the end of the input.
+func (c *chain) HearInputWatermark(input int, w flow.Watermark) {
+	if w.Time == flow.MaxTime || !c.opened.SeparateInputs {
+		return
+	}
+	if w.Time == flow.MaxTime-1 { // see emitWatermark
+		w.Time = flow.MaxTime
+	}
+	c.call(c.request.begin(opInput).int8(elementInputWatermark).int8(input).int64(int64(w.Time)).bool(w.Idle), c.afterInput)
+}
+
+func (c *chain) advance(w flow.Watermark, then func(*body)) {
 	c.ready()
-	return !c.input(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle)).more()
+	c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle), then)
 }
 
 // Watermark is not called.
@@ -239,48 +262,86 @@ func (c *chain) ProcessingTime(flow.Time) bool { return true }
 // EndInput implements operators.InputEnder.
 func (c *chain) EndInput(input int) {
 	c.ready()
-	c.call(c.request.begin(opEndInput).int8(input))
+	c.call(c.request.begin(opEndInput).int8(input), nil)
 }
 
+// Finish gives the last watermark, which in the BATCH mode follows the records that were held back, and then opFinish.
 func (c *chain) Finish() bool {
-	if c.ready(); c.phase == running || c.phase == releasing {
-		if c.phase = releasing; !c.advance(flow.Watermark{Time: flow.MaxTime}) {
-			return false
+	c.ready()
+	enter := func(next phase) func(*body) {
+		return func(repeat *body) {
+			if !repeat.more() {
+				c.phase = next
+			}
+			c.reportFull(repeat)
 		}
-		c.phase = ending
 	}
-	if c.call(c.request.begin(opFinish)).more() {
-		return false
+	if c.phase <= releasing && !c.busy() {
+		c.phase = releasing
+		c.advance(flow.Watermark{Time: flow.MaxTime}, enter(ending))
 	}
-	c.phase = resting
-	return true
+	if c.phase == ending && !c.busy() {
+		c.call(c.request.begin(opFinish), enter(resting))
+	}
+	return c.phase >= resting
 }
 
 // CoordinatorEvent implements operators.Coordinated. After the last barrier, the coordinator's state has what it sends.
 func (c *chain) CoordinatorEvent(event []byte) {
-	if b := (body{rest: event}); b.int8() == eventHello {
+	b := body{rest: event}
+	switch kind := b.int8(); {
+	case kind == eventHello:
 		c.state.offset = b.int64()
-	} else if c.last == 0 {
+	case kind == eventResponse:
+		c.respond(b.rest)
+	case c.last == 0:
 		c.request = append(*c.request.begin(opEvent), event...)
-		c.call(&c.request)
+		c.call(&c.request, nil)
 	}
 }
 
-// BeforeBarrier implements operators.Coordinated. It takes the JVM's snapshot, for which sinks emit their committables.
-func (c *chain) BeforeBarrier(b flow.Barrier) {
+// PrepareBarrier implements operators.Proxy. It takes the JVM's snapshot, for which sinks emit their committables.
+func (c *chain) PrepareBarrier(b flow.Barrier) bool {
+	if c.barrier != noBarrier {
+		return c.barrier == prepared
+	}
 	c.ready()
-	reply := c.call(c.request.begin(opSnapshot).message(snapshotRequest{c.state.flinkID(b.Checkpoint), b.Kind != flow.Periodic}))
-	taken := readMessage[snapshotReply](reply)
-	c.saved, c.position = taken.OperatorState, *new(frame).int64(taken.Position)
-	if c.must(reply.err); b.Kind != flow.Periodic {
-		c.phase, c.last = resting, b.Checkpoint
+	c.barrier = preparing
+	last := b.Kind != flow.Periodic
+	if last {
+		c.last = b.Checkpoint
+	}
+	c.call(c.request.begin(opSnapshot).message(snapshotRequest{c.state.flinkID(b.Checkpoint), last}), func(reply *body) {
+		taken := readMessage[snapshotReply](reply)
+		c.saved, c.position, c.barrier = taken.OperatorState, *new(frame).int64(taken.Position), prepared
+		if last {
+			c.phase = resting
+		}
+	})
+	return c.barrier == prepared
+}
+
+// BeforeBarrier implements operators.Coordinated. Only an unaligned barrier has not been prepared.
+func (c *chain) BeforeBarrier(b flow.Barrier) {
+	if !c.PrepareBarrier(b) {
+		c.must(errors.New("an operator of the jar waits for its coordinator, which needs aligned checkpoints: set " + unalignedKey + " to false"))
+	}
+}
+
+// CheckpointAborted implements operators.Proxy.
+func (c *chain) CheckpointAborted(id flow.CheckpointID) {
+	if c.phase != connecting && c.phase != closed && id > c.state.completed {
+		c.call(c.request.begin(opAborted).int64(c.state.flinkID(id)), nil)
 	}
 }
 
 // Snapshot adds the operator state and the tables.
 func (c *chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 	saved := c.saved
-	c.saved = nil
+	c.saved, c.barrier = nil, noBarrier
+	if len(c.queue) > 0 {
+		c.task.Go(func(<-chan struct{}) {}, c.callQueued) // in a turn after this snapshot
+	}
 	return c.state.snapshot(s, b.Checkpoint, saved)
 }
 
@@ -292,18 +353,22 @@ func (c *chain) CheckpointCompleted(id flow.CheckpointID) {
 	}
 	c.ready()
 	c.state.completed = id
-	c.call(c.request.begin(opCompleted).int64(c.state.flinkID(id)))
+	c.call(c.request.begin(opCompleted).int64(c.state.flinkID(id)), nil)
 	if c.last != 0 && id >= c.last {
 		c.phase = closed
-		c.call(c.request.begin(opClose))
+		c.call(c.request.begin(opClose), nil)
 	}
 }
 
 // Blocked implements operators.Blocker.
-func (c *chain) Blocked() bool { return c.phase == connecting || c.blocked && c.phase == running }
+func (c *chain) Blocked() bool {
+	return c.barrier != prepared && (c.phase == connecting || c.busy() || c.blocked && c.phase == running)
+}
 
 // Committed implements operators.Committing. Sinks commit restored transactions when they are opened.
-func (c *chain) Committed() bool { return c.phase != connecting && c.ctx.Coordinator.Flushed() }
+func (c *chain) Committed() bool {
+	return c.phase != connecting && !c.busy() && c.ctx.Coordinator.Flushed()
+}
 
 // Retry implements operators.Committing. Flink's committers retry by themselves.
 func (c *chain) Retry(flow.Time) {}
@@ -311,6 +376,9 @@ func (c *chain) Retry(flow.Time) {}
 func (c *chain) Close() error {
 	if c.session != nil {
 		c.session.Stop()
+	}
+	if c.responses != nil {
+		c.responses.Stop()
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package jars
 
 import (
+	"bytes"
 	"context"
 	"maps"
 	"regexp"
@@ -28,10 +29,12 @@ type coordinator struct {
 	ctx  operators.CoordinatorContext
 	// offset keeps Flink's IDs of checkpoints growing after a restore under a lower number.
 	// Sinks name transactions by them.
-	offset  int64
-	session *session // nil if no operator has a coordinator
-	queued  chan struct{}
-	closed  chan struct{}
+	offset   int64
+	start    startRequest
+	stateful bool     // an operator has a coordinator or a master hook
+	session  *session // unless stateful, nil until a subtask makes a request
+	queued   chan struct{}
+	closed   chan struct{}
 
 	// mu guards input, which has the elements of the next opCoordinate.
 	mu    sync.Mutex
@@ -49,21 +52,31 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 			states = append(states, state.rest...)
 		}
 	}
-	start := startRequest{Fresh: ctx.Restored == 0, Parallelism: p.parallelisms(ctx.ParallelismOf), States: states, Checkpoint: restoredID}
+	c.start = startRequest{Fresh: ctx.Restored == 0, Parallelism: p.parallelisms(ctx.ParallelismOf), States: states, Checkpoint: restoredID}
 	c.offset = restoredID - int64(ctx.Restored)
 	for _, subtask := range c.subtasks {
 		ctx.Send(subtask, *new(frame).int8(eventHello).int64(c.offset))
 	}
-	if slices.ContainsFunc(p.Vertices, func(v vertex) bool { return v.Coordinated }) {
-		c.session = newSession(context.Background())
-		go func() { // ends after Close
-			defer c.session.Stop()
-			if err := c.run(new(frame).begin(opStart).message(start)); err != nil {
-				ctx.Fail(&operators.Failed{Err: err})
-			}
-		}()
+	c.stateful = slices.ContainsFunc(p.Vertices, func(v vertex) bool { return v.Coordinated })
+	if c.stateful {
+		c.connect()
 	}
 	return c
+}
+
+// connect starts the session, unless there is one.
+func (c *coordinator) connect() {
+	if c.session != nil {
+		return
+	}
+	request := new(frame).begin(opStart).message(c.start)
+	c.session, c.start = newSession(context.Background()), startRequest{}
+	go func() { // ends after Close
+		defer c.session.Stop()
+		if err := c.run(request); err != nil {
+			c.ctx.Fail(&operators.Failed{Err: err})
+		}
+	}()
 }
 
 func (c *coordinator) run(request *frame) error {
@@ -101,7 +114,11 @@ func (c *coordinator) dispatch(b *body) error {
 		if b.err != nil || uint(e.Vertex) >= uint(len(vertices)) || uint(e.Subtask) >= uint(c.ctx.ParallelismOf(vertices[e.Vertex].UID)) {
 			return errDamaged
 		}
-		c.ctx.Send(operators.Address{UID: vertices[e.Vertex].UID, Subtask: e.Subtask}, e.Event)
+		send := c.ctx.Send
+		if bytes.HasPrefix(e.Event, []byte{eventResponse}) { // the subtask may be waiting for it ahead of a barrier
+			send = c.ctx.SendNow
+		}
+		send(operators.Address{UID: vertices[e.Vertex].UID, Subtask: e.Subtask}, e.Event)
 	}
 	return b.err
 }
@@ -136,9 +153,10 @@ func (c *coordinator) enqueue(element *frame) {
 
 func (c *coordinator) Deliver(from operators.Address, event []byte) {
 	switch b := (&body{rest: event}); b.int8() {
-	case eventOperator:
+	case eventOperator, eventRequest:
+		c.connect()
 		index := slices.IndexFunc(c.plan.Vertices, func(v vertex) bool { return v.UID == from.UID })
-		c.enqueue(new(frame).int8(coordinateEvent).message(envelope{index, from.Subtask, b.rest}))
+		c.enqueue(new(frame).int8(coordinateEvent).message(envelope{index, from.Subtask, event}))
 	case eventAccumulators:
 		c.accumulated(from, b)
 	case eventCollect:
@@ -147,7 +165,7 @@ func (c *coordinator) Deliver(from operators.Address, event []byte) {
 }
 
 func (c *coordinator) Snapshot(id flow.CheckpointID) {
-	if flinkID := int64(id) + c.offset; c.session == nil {
+	if flinkID := int64(id) + c.offset; !c.stateful {
 		c.save(flinkID, func() []byte { return nil })
 	} else {
 		c.enqueue(new(frame).int8(coordinateSnapshot).int64(flinkID))

@@ -9,13 +9,13 @@
 // tablebridge.
 //
 // Reading order: program.go (main() in a client JVM), settings.go, plan.go (the job's graph), chain.go (the operator),
-// state.go, operatorstate.go, source.go, coordinator.go and results.go (on the master), protocol.go, wire.go and
+// calls.go, state.go, operatorstate.go, source.go, coordinator.go and results.go (on the master), protocol.go, wire.go and
 // session.go, jvm.go (processes), sdk.go, hadoop.go.
 //
 // Invariants:
 //
-//	I1  A request's output is emitted before the call returns, and only a SourceFunction runs between requests. So no
-//	    record from before a snapshot is in the JVM when its barrier passes.
+//	I1  A request's output is emitted before the next request is sent, and only a SourceFunction runs between
+//	    requests. An input with unselected records is paused. So no record is in the JVM when a barrier passes.
 //	I2  The JVM computes key groups, as Flink does. Weir's hashes of records and of state only encode them.
 //	I3  Keyed state crosses the connection for a record only if it does not fit into the JVM's heap.
 //	I4  A JVM serves one job, and ends with the process that started it.

@@ -61,7 +61,7 @@ type vertex struct {
 	Sink           bool   `json:"sink,omitempty"`
 	Source         bool   `json:"source,omitempty"`
 	Bounded        bool   `json:"bounded,omitempty"`
-	// Coordinated says that an operator has an OperatorCoordinator.
+	// Coordinated says that an operator has an OperatorCoordinator or a master hook.
 	Coordinated bool `json:"coordinated,omitempty"`
 	// Keyed are the IDs of the operators with keyed state, in the order of their tables.
 	Keyed []string `json:"keyed,omitempty"`
@@ -100,8 +100,8 @@ type edge struct {
 	Port  int `json:"port,omitempty"`
 }
 
-// maxInputs is that of Flink's TwoInputStreamOperator.
-const maxInputs = 2
+// maxInputs is that of Flink's MultipleInputStreamOperator.
+const maxInputs = 64
 
 // record is what Flink's serializer has made of a value. Group is its key group on an edge with keys (I2), and its
 // channel after partitionCustom.
@@ -260,12 +260,23 @@ func (p *plan) node(index int) *jobgraph.Node {
 		n.Source = &jobgraph.Source{Bounded: v.Bounded, Enumerator: func() (connectors.Enumerator, error) { return nil, errCoordinated }}
 	}
 	if p.Batch {
-		n.Collects = []int{0, 1}
+		for input := range max(2, p.inputsOf(index)) {
+			n.Collects = append(n.Collects, input)
+		}
 	}
 	if v.Sink {
 		n.Kind = "sink"
 	}
 	return n
+}
+
+func (p *plan) inputsOf(vertex int) (inputs int) {
+	for _, e := range p.Edges {
+		if e.To == vertex {
+			inputs = max(inputs, e.Input+1)
+		}
+	}
+	return inputs
 }
 
 func (p *plan) parallelisms(of func(uid string) int) (all []int) {

@@ -16,7 +16,7 @@ const (
 	opAnswer                // to a call: success, bytes → as opMain. Or to replyGet or replyScan, within their request
 	opStart                 // of coordinators: startRequest → elements
 	opCoordinate            // elements → elements
-	opOpen                  // openRequest, restored operator state → whether it wants opFull
+	opOpen                  // openRequest, restored operator state → openReply
 	opInput                 // elements → a byte if the watermark has to wait; also runs the timers that are due
 	opEvent                 // from the coordinator
 	opPoll                  // most records → outcome, records so far
@@ -26,7 +26,10 @@ const (
 	opClose                 // the job's last checkpoint is complete
 	opLookup                // first: lookupRequest. Then keys → for each, a count and rows
 	opFull                  // whether the subtask's outputs are full
-	opEndInput              // an input that has ended before the other
+	opEndInput              // an input that has ended before the others
+	opAborted               // checkpoint
+	opListen                // the ticket of a subtask's first eventRequest; it begins the session that takes the subtask's responses
+	opRespond               // ticketed
 )
 
 const (
@@ -39,6 +42,7 @@ const (
 	replyEvent   // to the coordinator
 	replyMetrics // a metricReport for each
 	replyBlocked // whether the chain takes no input until an event comes
+	replyPaused  // 64 bits, for the inputs that have elements which the operator has not selected yet
 	replyWake    // a timer is due, a source has records, or a coordinator has elements
 )
 
@@ -66,12 +70,15 @@ const (
 	eventOperator            // step, Flink's OperatorEvent
 	eventAccumulators        // final, their values
 	eventCollect             // ticket, and a request of executeAndCollect or its response
+	eventRequest             // ticketed, from a subtask that may wait for the response
+	eventResponse            // ticketed
 )
 
 // The elements of opInput and replyOutput.
 const (
-	elementRecord    = iota // the input, or the output and the key group; time, bytes
-	elementWatermark        // time, idle
+	elementRecord         = iota // the input, or the output and the key group; time, bytes
+	elementWatermark             // time, idle
+	elementInputWatermark        // input, time, idle
 )
 
 // The outcomes of opPoll.
@@ -119,6 +126,17 @@ type openRequest struct {
 	Batch, DropUnclaimed bool
 	Fresh                bool
 	Parallelism          []int // by vertex
+}
+
+type openReply struct {
+	WantsFull      bool // the chain measures idleness, and needs opFull
+	SeparateInputs bool // it takes elementInputWatermark in place of the merged watermark
+}
+
+// ticketed is a request to the job's master, or its response. Only Requests.java reads the content.
+type ticketed struct {
+	Ticket  int64
+	Content []byte
 }
 
 type lookupRequest struct {

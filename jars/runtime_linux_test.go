@@ -150,7 +150,6 @@ func TestProgramSeesInputsEndAndCauses(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		s.sameLines(s.run("--local", "-Drestart-strategy=none", "-c", "Sides", s.jar, s.TempDir()+"/ended"),
 			"one input 7\nended [1, 2]\ncause Sides$Refused: no: 7\ncause java.lang.ArithmeticException: / by zero\n")
-		s.fails("overrides processWatermark1", "--local", "-c", "Sides", s.jar)
 	})
 }
 

@@ -98,26 +98,42 @@ func (s *session) call(request frame, partial func(op byte, b *body)) (*body, er
 		return nil, err
 	}
 	for {
-		select {
-		case <-s.ctx.Done():
-			return nil, errStopped
-		case <-s.ended:
-			return nil, s.err
-		case r := <-s.replies:
-			b := &body{rest: r.body}
-			switch {
-			case r.op == replyDone:
-				return b, nil
-			case r.op == replyFailed:
-				return nil, failureOf(b)
-			case partial == nil:
-				return nil, errDamaged
-			}
-			if partial(r.op, b); b.err != nil {
-				return nil, b.err
-			}
+		r, err := s.next(nil)
+		if err != nil {
+			return nil, err
+		}
+		if done, err := r.dispatch(partial); done != nil || err != nil {
+			return done, err
 		}
 	}
+}
+
+// next waits for a reply. stop may be nil.
+func (s *session) next(stop <-chan struct{}) (reply, error) {
+	select {
+	case r := <-s.replies:
+		return r, nil
+	case <-s.ended:
+		return reply{}, s.err
+	case <-s.ctx.Done():
+	case <-stop:
+	}
+	return reply{}, errStopped
+}
+
+// dispatch returns the body of replyDone, and nil for a reply that it has given to partial.
+func (r reply) dispatch(partial func(op byte, b *body)) (*body, error) {
+	b := &body{rest: r.body}
+	switch {
+	case r.op == replyDone:
+		return b, nil
+	case r.op == replyFailed:
+		return nil, failureOf(b)
+	case partial == nil:
+		return nil, errDamaged
+	}
+	partial(r.op, b)
+	return nil, b.err
 }
 
 func (s *session) send(request frame) error {

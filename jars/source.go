@@ -15,23 +15,37 @@ type source struct {
 	*chain
 	read  int64
 	needs operators.ReaderNeeds
+	// polled says that Poll has not returned outcome yet, and stale that the source was woken since it was asked.
+	polled, stale bool
+	outcome       int
+	onPolled      func(*body) // made once
 }
 
 func newSource(p *plan, index int) *source {
 	s := &source{chain: newChain(p, index)}
-	s.woken = func() { s.ctx.Wake() }
+	s.woken = func() { s.stale = true; s.ctx.Wake() }
+	s.onPolled = func(reply *body) { s.polled, s.outcome, s.read = true, reply.int8(), reply.int64() }
 	return s
 }
 
 func (s *source) Poll(most int) (next flow.Time, ended bool) {
 	s.ready()
-	reply := s.call(s.request.begin(opPoll).int32(most))
-	outcome := reply.int8()
-	s.read = reply.int64()
-	if s.must(reply.err); outcome == pollMore {
+	if !s.polled && !s.busy() {
+		s.stale = false
+		s.call(s.request.begin(opPoll).int32(most), s.onPolled)
+	}
+	again := !s.polled || s.outcome == pollMore || s.outcome == pollIdle && s.stale
+	s.polled = false
+	if again {
 		return flow.MinTime, false
 	}
-	return flow.MaxTime, outcome == pollEnded
+	return flow.MaxTime, s.outcome == pollEnded
+}
+
+// CoordinatorEvent implements operators.Coordinated. The event may bring splits.
+func (s *source) CoordinatorEvent(event []byte) {
+	s.stale = true
+	s.chain.CoordinatorEvent(event)
 }
 
 // Positions has one split with a checksum of the source's state, by which the master sees whether the job advances.

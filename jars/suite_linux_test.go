@@ -204,7 +204,7 @@ func TestStateExceedsTheHeap(t *testing.T) {
 func TestRefusalNamesEverything(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		own := map[string]string{"flink1": "iterate", "flink2": `enableAsyncState, in "Keyed Reduce"`}[s.sdk]
-		s.fails(`WithMasterCheckpointHook, in "Source: Custom Source"`+"\n  "+own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "all")
+		s.fails(`ExternallyInducedSource, in "Source: Custom Source"`+"\n  "+own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "all")
 	})
 }
 

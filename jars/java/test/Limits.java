@@ -18,7 +18,7 @@ import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.metrics.Counter;
 import org.apache.flink.runtime.checkpoint.MasterTriggerRestoreHook;
-import org.apache.flink.streaming.api.checkpoint.WithMasterCheckpointHook;
+import org.apache.flink.streaming.api.checkpoint.ExternallyInducedSource;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
@@ -88,7 +88,10 @@ public class Limits {
         }
     }
 
-    static class Hooked extends Habits.Locked implements WithMasterCheckpointHook<Long> {
+    static class Hooked extends Habits.Locked implements ExternallyInducedSource<Long, Long> {
+        @Override
+        public void setCheckpointTrigger(CheckpointTrigger trigger) {}
+
         @Override
         public MasterTriggerRestoreHook<Long> createMasterTriggerRestoreHook() {
             return null;

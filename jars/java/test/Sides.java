@@ -7,12 +7,11 @@ import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
 import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
-import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 
 /**
  * Runs an operator whose second input waits until the end of the first has created the file of the argument. Then it prints the causes of
- * another job's failure. Without an argument, the operator asks for the watermarks of one input.
+ * another job's failure.
  */
 public class Sides {
     static class Ends extends AbstractStreamOperator<Long> implements TwoInputStreamOperator<Long, Long, Long>, BoundedMultiInput {
@@ -41,17 +40,12 @@ public class Sides {
         }
     }
 
-    static class Watches extends Ends {
-        Watches() {
+    /** Can have one input or two, and gets one. */
+    static class Either extends Ends implements OneInputStreamOperator<Long, Long> {
+        Either() {
             super(null);
         }
 
-        @Override
-        public void processWatermark1(Watermark watermark) {}
-    }
-
-    /** Can have one input or two, and gets one. */
-    static class Either extends Watches implements OneInputStreamOperator<Long, Long> {
         @Override
         public void processElement(StreamRecord<Long> record) {
             System.out.println("one input " + record.getValue());
@@ -80,13 +74,13 @@ public class Sides {
 
     public static void main(String[] args) throws Exception {
         var env = StreamExecutionEnvironment.getExecutionEnvironment();
-        File file = new File(String.join("", args));
+        File file = new File(args[0]);
         env.fromSequence(1, 3).connect(env.fromSequence(1, 3).map(n -> {
             while (!file.exists()) {
                 Thread.sleep(20);
             }
             return n;
-        })).transform("sides", Types.LONG, args.length == 0 ? new Watches() : new Ends(file));
+        })).transform("sides", Types.LONG, new Ends(file));
         env.fromSequence(7, 7).transform("either", Types.LONG, new Either());
         env.execute();
         env.fromSequence(0, 0).map(Sides::divide);

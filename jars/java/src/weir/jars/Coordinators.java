@@ -1,23 +1,31 @@
 package weir.jars;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.flink.api.common.JobID;
+import org.apache.flink.api.common.functions.AggregateFunction;
+import org.apache.flink.configuration.StateRecoveryOptions;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.metrics.groups.UnregisteredMetricsGroup;
+import org.apache.flink.runtime.checkpoint.MasterState;
 import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.messages.Acknowledge;
 import org.apache.flink.runtime.metrics.groups.InternalOperatorCoordinatorMetricGroup;
+import org.apache.flink.runtime.operators.coordination.CoordinationRequestHandler;
 import org.apache.flink.runtime.operators.coordination.CoordinatorStore;
 import org.apache.flink.runtime.operators.coordination.CoordinatorStoreImpl;
 import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
 import org.apache.flink.util.ExceptionUtils;
+import org.apache.flink.util.FlinkException;
 import org.apache.flink.util.IOUtils;
 import org.apache.flink.util.InstantiationUtil;
+import org.apache.flink.util.concurrent.FutureUtils;
 import org.apache.flink.util.function.FunctionUtils;
 
 /**
@@ -25,9 +33,12 @@ import org.apache.flink.util.function.FunctionUtils;
  * The reply to each request has the events and snapshots that they have made since the last one.
  */
 final class Coordinators implements Session {
+    /** Those of the GlobalAggregateManager. As on Flink, they are in no checkpoint, and outlast a restart in the same JVM. */
+    private static final Map<String, Object> AGGREGATES = new ConcurrentHashMap<>();
+
     private final Wire wire;
     private final Bundle bundle;
-    private final Map<Planner.Place, Hosted> all = new LinkedHashMap<>();
+    private final List<Hosted> all = new ArrayList<>();
     private final CoordinatorStore store = new CoordinatorStoreImpl();
     private int vertices;
 
@@ -90,7 +101,7 @@ final class Coordinators implements Session {
                 }
                 Hosted hosted = create(graph, new Planner.Place(vertex, index), step, request.parallelism().get(vertex));
                 byte[] state = savepoint == null ? states.get(hosted.id.toHexString()) : savepoint.coordinatorState(step.savedAs());
-                if (state != null) {
+                if (state != null && !MasterHook.isState(state)) {
                     hosted.coordinator.resetToCheckpoint(request.checkpoint(), state);
                 }
                 hosted.coordinator.start();
@@ -99,6 +110,12 @@ final class Coordinators implements Session {
                 }
             }
         }
+        List<MasterState> ofHooks = new ArrayList<>(savepoint == null ? List.of() : savepoint.hooks);
+        for (byte[] state : states.values()) {
+            ofHooks.addAll(MasterHook.states(state));
+        }
+        var hooks = all.stream().map(hosted -> hosted.coordinator).filter(MasterHook.class::isInstance).map(MasterHook.class::cast);
+        MasterHook.restore(hooks.toList(), ofHooks, request, graph.settings().get(StateRecoveryOptions.SAVEPOINT_IGNORE_UNCLAIMED_STATE));
     }
 
     private Hosted create(Graph graph, Planner.Place place, Graph.Step step, int parallelism) throws Exception {
@@ -111,7 +128,7 @@ final class Coordinators implements Session {
             "metricGroup", new InternalOperatorCoordinatorMetricGroup(new UnregisteredMetricsGroup()),
             "getUserCodeClassloader", bundle.loader, "getCoordinatorStore", store,
             "failJob", (Answers.Answer) args -> fail((Throwable) args[0]))));
-        all.put(place, hosted);
+        all.add(hosted);
         return hosted;
     }
 
@@ -138,13 +155,59 @@ final class Coordinators implements Session {
 
     private void deliver(Protocol.Envelope from) throws Exception {
         DataInputDeserializer event = new DataInputDeserializer(from.event());
-        all.get(new Planner.Place(from.vertex(), event.readUnsignedShort())).coordinator
-            .handleEventFromOperator(from.subtask(), 0, InstantiationUtil.deserializeObject(Wire.readBytes(event), bundle.loader));
+        if (event.readByte() == Protocol.EVENT_OPERATOR) {
+            find(new Planner.Place(from.vertex(), event.readUnsignedShort()))
+                .handleEventFromOperator(from.subtask(), 0, InstantiationUtil.deserializeObject(Wire.readBytes(event), bundle.loader));
+            return;
+        }
+        var request = Protocol.Ticketed.read(event);
+        CompletableFuture<?> response;
+        try {
+            response = serve(from.subtask(), InstantiationUtil.deserializeObject(request.content(), bundle.loader));
+        } catch (Exception e) {
+            response = CompletableFuture.failedFuture(e);
+        }
+        response.whenComplete((value, thrown) -> respond(from, request.ticket(), value, thrown));
+    }
+
+    /** operator is a Place or an OperatorID. */
+    private OperatorCoordinator find(Object operator) throws FlinkException {
+        return all.stream().filter(hosted -> operator.equals(hosted.place) || operator.equals(hosted.id)).findFirst()
+            .orElseThrow(() -> new FlinkException("operator " + operator + " has no coordinator")).coordinator;
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    private CompletableFuture<?> serve(int subtask, Object request) throws Exception {
+        if (request instanceof Requests.Event sent) {
+            find(sent.to()).handleEventFromOperator(subtask, 0, sent.event().deserializeValue(bundle.loader));
+            return FutureUtils.completedVoidFuture();
+        } else if (request instanceof Requests.Update update) {
+            AggregateFunction function = update.function();
+            return CompletableFuture.completedFuture(function.getResult(AGGREGATES.compute(update.name(),
+                (name, old) -> function.add(update.value(), old == null ? function.createAccumulator() : old))));
+        }
+        Requests.Question question = (Requests.Question) request;
+        if (find(question.to()) instanceof CoordinationRequestHandler handler) {
+            return handler.handleCoordinationRequest(question.request().deserializeValue(bundle.loader));
+        }
+        throw new FlinkException("the coordinator of operator " + question.to() + " is not a CoordinationRequestHandler");
+    }
+
+    /** Unlike an event, a response never waits for a checkpoint. */
+    private synchronized void respond(Protocol.Envelope to, long ticket, Object value, Throwable thrown) {
+        try {
+            byte[] response = Requests.response(ticket, value, thrown).getCopyOfBuffer();
+            out.writeByte(Protocol.COORDINATE_EVENT);
+            new Protocol.Envelope(to.vertex(), to.subtask(), response).write(out);
+            wire.wake();
+        } catch (IOException | RuntimeException e) {
+            fail(e);
+        }
     }
 
     private void snapshot(long checkpoint) throws Exception {
         beginSaving(checkpoint);
-        for (Hosted hosted : all.values()) {
+        for (Hosted hosted : all) {
             CompletableFuture<byte[]> result = new CompletableFuture<>();
             result.thenAccept(FunctionUtils.uncheckedConsumer(state -> saved(checkpoint, hosted, state))).exceptionally(this::fail);
             hosted.coordinator.checkpointCoordinator(checkpoint, result);
@@ -157,14 +220,14 @@ final class Coordinators implements Session {
             return;
         }
         by.saved = state == null ? new byte[0] : state;
-        if (all.values().stream().anyMatch(hosted -> hosted.saved == null)) {
+        if (all.stream().anyMatch(hosted -> hosted.saved == null)) {
             return;
         }
         out.writeByte(Protocol.COORDINATE_SNAPSHOT);
         out.writeLong(checkpoint);
         for (int vertex = 0; vertex < vertices; vertex++) {
             DataOutputSerializer part = Wire.buffer();
-            for (Hosted hosted : all.values()) {
+            for (Hosted hosted : all) {
                 if (hosted.place.vertex() == vertex) {
                     Wire.writeText(part, hosted.id.toHexString());
                     Wire.writeBytes(part, hosted.saved);
@@ -178,7 +241,7 @@ final class Coordinators implements Session {
 
     private synchronized void beginSaving(long checkpoint) throws IOException {
         saving = checkpoint;
-        all.values().forEach(hosted -> hosted.saved = null);
+        all.forEach(hosted -> hosted.saved = null);
         out.write(held.getCopyOfBuffer());
         held.clear();
     }
@@ -190,7 +253,7 @@ final class Coordinators implements Session {
                 beginSaving(0);
             }
         }
-        for (Hosted hosted : all.values()) {
+        for (Hosted hosted : all) {
             if (end.completed()) {
                 hosted.coordinator.notifyCheckpointComplete(checkpoint);
             } else {
@@ -201,6 +264,6 @@ final class Coordinators implements Session {
 
     @Override
     public void close() throws Exception {
-        IOUtils.closeAll(all.values().stream().map(hosted -> hosted.coordinator).toList());
+        IOUtils.closeAll(all.stream().map(hosted -> hosted.coordinator).toList());
     }
 }

@@ -24,15 +24,14 @@ final class FlinkSavepoint {
     final String path;
     final long checkpoint;
     private final Map<String, OperatorState> operators = new TreeMap<>();
-    /** The names of the master hooks that have state. */
-    private final List<String> hooks;
+    final List<MasterState> hooks;
 
     FlinkSavepoint(String given, ClassLoader loader) throws IOException {
         Path file = metadata(given).makeQualified(metadata(given).getFileSystem());
         path = file.getParent().toString();
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(file.getFileSystem().open(file)))) {
             CheckpointMetadata metadata = Checkpoints.loadCheckpointMetadata(in, loader, path);
-            hooks = metadata.getMasterStates().stream().map(MasterState::name).toList();
+            hooks = List.copyOf(metadata.getMasterStates());
             checkpoint = metadata.getCheckpointId();
             metadata.getOperatorStates().forEach(state -> operators.put(state.getOperatorID().toHexString(), state));
         } catch (FileNotFoundException | EOFException e) {
@@ -65,10 +64,6 @@ final class FlinkSavepoint {
 
     /** Refuses state that cannot be read, and unless it may be dropped, state that none of the claimed operators has. */
     void check(Collection<String> claimed, boolean dropUnclaimed) {
-        if (!hooks.isEmpty() && !dropUnclaimed) {
-            throw new Refusal(path + " has state of the master hooks " + hooks + ", which Weir does not run: drop it with "
-                + "--allow-non-restored-state");
-        }
         operators.forEach((id, operator) -> {
             if (claimed.contains(id)) {
                 operator.getStates().forEach(state -> checkFormat(id, state));
@@ -84,8 +79,6 @@ final class FlinkSavepoint {
         if (state.getInputChannelState().hasState() || state.getResultSubpartitionState().hasState()
             || !state.getManagedKeyedState().stream().allMatch(KeyGroupsSavepointStateHandle.class::isInstance)) {
             throw new Refusal(path + " is a checkpoint or a native savepoint: take a savepoint with flink stop --type canonical");
-        } else if (state.getRawKeyedState().hasState() || state.getRawOperatorState().hasState()) {
-            throw Refusal.unsupported("raw state, in operator " + id + " of " + path);
         }
     }
 }

@@ -57,6 +57,7 @@ public final class Main {
                 if (session == null) {
                     session = switch (request.op()) {
                         case Protocol.OP_MAIN -> new Client(wire, loader, jar);
+                        case Protocol.OP_LISTEN -> new Requests.Listener(wire);
                         case Protocol.OP_START -> new Coordinators(wire, bundle);
                         case Protocol.OP_LOOKUP -> new SqlLookup(wire, bundle);
                         default -> new Subtask(wire, bundle);

@@ -1,5 +1,6 @@
 package weir.jars;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RunnableFuture;
@@ -21,6 +22,7 @@ import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.BoundedOneInput;
 import org.apache.flink.streaming.api.operators.Input;
+import org.apache.flink.streaming.api.operators.MultipleInputStreamOperator;
 import org.apache.flink.streaming.api.operators.OperatorSnapshotFutures;
 import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperator;
@@ -56,7 +58,9 @@ final class Operator implements OperatorEventDispatcher {
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
     private StateTable table;
-    private final boolean[] ended = new boolean[2];
+    private final boolean[] ended;
+    /** Is null unless the operator is a MultipleInputStreamOperator. */
+    private final List<Input> several;
     private final OperatorEventGateway gateway;
     /** Is null unless the operator takes events from a coordinator. */
     OperatorEventHandler events;
@@ -78,7 +82,9 @@ final class Operator implements OperatorEventDispatcher {
         operator = created.f0;
         timers = created.f1;
         boolean one = operator instanceof Input, two = operator instanceof TwoInputStreamOperator;
-        inputs = one && two ? config.getInputs(loader).length : two ? 2 : one ? 1 : 0;
+        inputs = one && two || operator instanceof MultipleInputStreamOperator ? config.getInputs(loader).length : two ? 2 : one ? 1 : 0;
+        ended = new boolean[inputs];
+        several = operator instanceof MultipleInputStreamOperator many ? many.getInputs() : null;
     }
 
     void open(StateTable keyed) throws Exception {
@@ -101,6 +107,9 @@ final class Operator implements OperatorEventDispatcher {
     }
 
     Target input(int index) {
+        if (several != null) {
+            return new OneInput(several.get(index), RecordProcessorUtils.getRecordProcessor(several.get(index)));
+        }
         if (inputs == 1 || !(operator instanceof TwoInputStreamOperator two)) {
             return new OneInput((Input) operator, RecordProcessorUtils.getRecordProcessor((Input) operator));
         }
@@ -196,12 +205,12 @@ final class Operator implements OperatorEventDispatcher {
         }
         OperatorSnapshotFutures state = operator.snapshotState(checkpoint, System.currentTimeMillis(),
             CheckpointOptions.forCheckpointWithDefaultLocation(), new MemCheckpointStreamFactory(Integer.MAX_VALUE));
-        if (result(state.getKeyedStateRawFuture()) != null || result(state.getOperatorStateRawFuture()) != null) {
-            throw Refusal.unsupported("raw state, in \"" + config.getOperatorName() + "\"");
-        }
         OperatorStateHandle handle = result(state.getOperatorStateManagedFuture());
         if (handle != null || table != null) {
             OperatorStates.write(out, config.getOperatorID(), config.getOperatorName(), handle);
+        }
+        for (var raw : RawStates.entries(result(state.getOperatorStateRawFuture()), result(state.getKeyedStateRawFuture()))) {
+            OperatorStates.write(out, config.getOperatorID(), config.getOperatorName(), raw);
         }
     }
 

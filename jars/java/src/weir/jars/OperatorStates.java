@@ -48,6 +48,7 @@ final class OperatorStates {
 
     private final TaskInfo info;
     private final long checkpoint;
+    private final RawStates raw;
     private boolean concluded;
     /** Is null if the chain's head has left no state. */
     private Ends ofHead;
@@ -63,6 +64,7 @@ final class OperatorStates {
     /** Reads the checkpoint's ID, which is 0 for none, and what earlier subtasks have written. */
     OperatorStates(TaskInfo info, DataInputDeserializer in) throws IOException {
         this.info = info;
+        raw = new RawStates(info);
         checkpoint = in.readLong();
         for (int n = in.readInt(); n > 0; n--) {
             boolean head = in.readBoolean();
@@ -86,6 +88,7 @@ final class OperatorStates {
         List<List<OperatorStateHandle>> all = new ArrayList<>(Collections.nCopies(saved.getParallelism(), List.of()));
         saved.getSubtaskStates().forEach((subtask, state) -> all.set(subtask, List.copyOf(state.getManagedOperatorState())));
         handles.put(id.toHexString(), all);
+        saved.getSubtaskStates().forEach((subtask, state) -> raw.add(id.toHexString(), subtask, saved.getParallelism(), state));
         if (head) {
             ofHead = new Ends(saved.getParallelism());
             ofHead.subtasks.set(0, saved.getParallelism(), saved.isFullyFinished());
@@ -97,7 +100,8 @@ final class OperatorStates {
      * job, or Flink has dropped its state at its end. Other operators always get the checkpoint's ID, by which sinks name transactions.
      */
     void startFreshUnlessSaved(OperatorID source) {
-        if (handles.getOrDefault(source.toHexString(), List.of()).stream().allMatch(List::isEmpty)) {
+        String id = source.toHexString();
+        if (!raw.hasPartitions(id) && handles.getOrDefault(id, List.of()).stream().allMatch(List::isEmpty)) {
             fresh = source;
         }
     }
@@ -172,8 +176,10 @@ final class OperatorStates {
             states.put(name, new OperatorStateHandle.StateMetaInfo(offsets, mode));
         }
         ByteStreamStateHandle bytes = new ByteStreamStateHandle(UUID.randomUUID().toString(), Wire.readBytes(in));
-        handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(parallelism, List.of())))
-            .set(subtask, List.of(new OperatorStreamStateHandle(states, bytes)));
+        OperatorStateHandle handle = new OperatorStreamStateHandle(states, bytes);
+        if (!raw.take(id, subtask, parallelism, handle)) {
+            handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(parallelism, List.of()))).set(subtask, List.of(handle));
+        }
     }
 
     /** Refuses state that belongs to none of these operators. */
@@ -191,6 +197,7 @@ final class OperatorStates {
             return PrioritizedOperatorSubtaskState.emptyNotRestored();
         }
         OperatorSubtaskState.Builder state = OperatorSubtaskState.builder();
+        raw.restore(id.toHexString(), state);
         List<List<OperatorStateHandle>> all = handles.remove(id.toHexString());
         if (all != null) {
             all = RoundRobinOperatorStateRepartitioner.INSTANCE.repartitionState(all, all.size(), info.getNumberOfParallelSubtasks());

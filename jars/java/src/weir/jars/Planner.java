@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.zip.ZipOutputStream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.connector.source.Boundedness;
+import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.io.InputSplit;
 import org.apache.flink.runtime.checkpoint.OperatorState;
@@ -88,6 +90,7 @@ final class Planner {
         support.check(graph, loader);
         support.refuseIfAny();
         Map<String, String> settings = JobSettings.of(graph, configuration);
+        allowSelection(settings);
         settings.forEach(job.putObject("settings")::put);
         boolean keyed = graph.getStreamNodes().stream().anyMatch(node -> node.getStateKeySerializer() != null);
         if (JobSettings.asksForRocksDb(settings, keyed && graph.getJobType() != JobType.BATCH)) {
@@ -101,6 +104,7 @@ final class Planner {
         }
         matchSavepoint();
         graph.getStreamNodes().forEach(this::separateWatermarks);
+        graph.getStreamNodes().forEach(Planner::unchainSources);
         graph.getStreamNodes().forEach(this::chainGlobalCommitter);
         graph.getCheckpointConfig().enableUnalignedCheckpoints(false); // or operators might defer timers past the end of their input
         JobGraph chained = graph.getJobGraph(loader, id);
@@ -149,7 +153,26 @@ final class Planner {
                 savedAs.put(node, id);
             }
         });
+        if (!restore.allowNonRestoredState() && graph.getStreamNodes().stream().allMatch(node -> MasterHook.of(node) == null)) {
+            MasterHook.checkClaimed(savepoint.hooks, Set.of()); // otherwise only the master knows the identifiers
+        }
         savepoint.check(savedAs.values(), restore.allowNonRestoredState());
+    }
+
+    /** An input that is not selected holds up barriers. So Flink refuses such a job with checkpoints, and Weir adds none. */
+    private void allowSelection(Map<String, String> settings) {
+        if (graph.getJobType() != JobType.BATCH && graph.getStreamNodes().stream().anyMatch(node -> Support.selects(node, loader))) {
+            graph.getCheckpointConfig().disableCheckpointing();
+            settings.put(CheckpointingOptions.CHECKPOINTING_INTERVAL.key(), "0");
+            settings.putIfAbsent(JobSettings.RESTART, "none");
+        }
+    }
+
+    /** A subtask of Weir is a source or has inputs, but not both. */
+    private static void unchainSources(StreamNode node) {
+        if (node.getOperatorFactory().getChainingStrategy() == ChainingStrategy.HEAD_WITH_SOURCES) {
+            node.getOperatorFactory().setChainingStrategy(ChainingStrategy.HEAD);
+        }
     }
 
     /** A subtask of Weir has one watermark for all its outputs. So a branch that makes its own begins a new chain. */
@@ -228,7 +251,8 @@ final class Planner {
             if (saved == null) {
                 continue;
             }
-            boolean keyed = saved.getStates().stream().anyMatch(state -> state.getManagedKeyedState().hasState());
+            boolean keyed = saved.getStates().stream()
+                .anyMatch(s -> s.getManagedKeyedState().hasState() || s.getRawKeyedState().hasState());
             if (keyed && config.getStateKeySerializer(loader) == null) {
                 throw new Refusal("\"" + config.getOperatorName() + "\" has no key, but keyed state in the savepoint: give it another uid");
             } else if (keyed && vertex.getMaxParallelism() <= 0) {
@@ -261,6 +285,8 @@ final class Planner {
             } else if (node.getOperatorFactory() instanceof CoordinatedOperatorFactory<?> factory) {
                 Object provider = factory.getCoordinatorProvider(node.getOperatorName(), config.getOperatorID());
                 coordinator = InstantiationUtil.serializeObject(provider);
+            } else if (MasterHook.of(node) != null) {
+                coordinator = InstantiationUtil.serializeObject(new MasterHook.Factory(config.getOperatorID(), MasterHook.of(node)));
             }
             steps.add(new Graph.Step(config.getConfiguration(), links, savedAs.get(node.getId()), coordinator, inputSplits(node)));
         }

@@ -15,7 +15,6 @@ import org.apache.flink.runtime.memory.MemoryManager;
 import org.apache.flink.runtime.operators.sort.ExternalSorter;
 import org.apache.flink.runtime.operators.sort.PushSorter;
 import org.apache.flink.streaming.api.graph.StreamConfig;
-import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.co.BatchCoBroadcastWithNonKeyedOperator;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.util.IOUtils;
@@ -51,7 +50,8 @@ final class SortedInputs implements AutoCloseable {
         this.inputs = inputs;
         this.serializers = serializers;
         keys = config.getStateKeySerializer(bundle.loader);
-        selectors = new KeySelector[] {config.getStatePartitioner(0, bundle.loader), config.getStatePartitioner(1, bundle.loader)};
+        selectors = new KeySelector[inputs.size()];
+        Arrays.setAll(selectors, input -> config.getStatePartitioner(input, bundle.loader));
         TupleTypeInfo<Tuple4<String, Long, Long, byte[]>> entry =
             new TupleTypeInfo<>(Types.STRING, Types.LONG, Types.LONG, Types.PRIMITIVE_ARRAY(Types.BYTE));
         ExecutionConfig plain = new ExecutionConfig();
@@ -93,8 +93,10 @@ final class SortedInputs implements AutoCloseable {
     /** Passes some records to the operator, and reports whether they were the last. */
     boolean release() throws Exception {
         if (sorted == null) {
-            if (head.operator instanceof BoundedMultiInput broadcast && !holds(1)) {
-                broadcast.endInput(2);
+            for (int input = 0; input < inputs.size(); input++) {
+                if (!holds(input)) {
+                    head.endInput(input);
+                }
             }
             sorter.finishReading();
             sorted = sorter.getIterator();

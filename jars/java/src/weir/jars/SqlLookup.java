@@ -83,7 +83,7 @@ final class SqlLookup implements Session {
         types = spec.row.getChildren();
         timeout = graph.settings().get(ExecutionConfigOptions.TABLE_EXEC_ASYNC_LOOKUP_TIMEOUT);
         TaskInfo info = Task.info(request.place());
-        task = Task.create(graph, info, bundle, null, new Metrics(), () -> {}, new InputSplit[0]);
+        task = Task.create(graph, info, bundle, null, new Metrics(), () -> {}, new InputSplit[0], null);
         spec.function.open(new FunctionContext(new StreamingRuntimeContext(task.getEnvironment(), new HashMap<>(),
             UnregisteredMetricsGroup.createOperatorMetricGroup(), new OperatorID(), null, null,
             ExternalResourceInfoProvider.NO_EXTERNAL_RESOURCES)));

@@ -19,6 +19,7 @@ import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
 import org.apache.flink.streaming.api.functions.source.ContinuousFileReaderOperator;
 import org.apache.flink.streaming.api.graph.StreamConfig;
+import org.apache.flink.streaming.api.operators.InputSelectable;
 import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.operators.TimestampsAndWatermarksOperator;
@@ -27,6 +28,7 @@ import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.IOUtils;
 import org.apache.flink.util.InstantiationUtil;
+import org.apache.flink.util.function.ThrowingRunnable;
 
 /** Runs one chain of operators for one subtask of Weir. Each request sends all output so far, which orders it with barriers. */
 final class Subtask implements Session {
@@ -52,6 +54,12 @@ final class Subtask implements Session {
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Target> inputs = new ArrayList<>();
     private final List<TypeSerializer<?>> serializers = new ArrayList<>();
+    /** By input. Unless separate is set, all have the same one. */
+    private final List<InputClock> clocks = new ArrayList<>();
+    private boolean separate;
+    /** Is null unless the head selects its inputs. */
+    private Selection selection;
+    private final Requests requests;
     private Task task;
     private Backpressure backpressure;
     /** Is null unless the head is a source. */
@@ -68,14 +76,15 @@ final class Subtask implements Session {
     private long lastCheckpoint = Long.MAX_VALUE;
     private volatile boolean metricsDue;
     private boolean blocked;
-    private long watermark = Long.MIN_VALUE;
-    private boolean idle;
+    /** The inputs that Weir was last told to pause. */
+    private long paused;
 
     Subtask(Wire wire, Bundle bundle) {
         this.wire = wire;
         this.bundle = bundle;
         loader = bundle.loader;
         exits = new Exits(wire);
+        requests = new Requests(loader, this::request, failure -> task.getEnvironment().failExternally(failure));
     }
 
     @Override
@@ -103,9 +112,13 @@ final class Subtask implements Session {
                 case Protocol.OP_FINISH -> finish();
                 case Protocol.OP_SNAPSHOT -> snapshot(Protocol.SnapshotRequest.read(in));
                 case Protocol.OP_COMPLETED -> completed(in.readLong());
+                case Protocol.OP_ABORTED -> aborted(in.readLong());
                 case Protocol.OP_END_INPUT -> endInput(in.readByte());
                 case Protocol.OP_FULL -> backpressure.setOutputsFull(in.readBoolean());
                 default -> throw new IOException("unknown request " + op);
+            }
+            if (selects()) {
+                selection.deliver();
             }
             task.checkFailure();
             flush();
@@ -113,10 +126,28 @@ final class Subtask implements Session {
         }
     }
 
+    /** Sends a request to the master at once, because its thread may wait for the response with the checkpoint lock. */
+    private void request(DataOutputSerializer event) throws IOException {
+        events.add(event);
+        if (Thread.holdsLock(lock)) {
+            exits.flush();
+            wire.sendAll(Protocol.REPLY_EVENT, events);
+        } else {
+            requests.threads.submit(() -> { // a connector may interrupt its own thread, which would close the connection
+                wire.sendAll(Protocol.REPLY_EVENT, events);
+                return null;
+            });
+        }
+    }
+
     private void flush() throws IOException {
         exits.flush();
-        while (!events.isEmpty()) {
-            wire.send(Protocol.REPLY_EVENT, events.remove());
+        wire.sendAll(Protocol.REPLY_EVENT, events);
+        if (selection != null && paused != selection.waiting()) {
+            paused = selection.waiting();
+            DataOutputSerializer out = Wire.buffer();
+            out.writeLong(paused);
+            wire.send(Protocol.REPLY_PAUSED, out);
         }
         if (metricsDue) {
             metricsDue = false;
@@ -139,7 +170,7 @@ final class Subtask implements Session {
         finalCheckpoints = !request.batch() && !JobSettings.hasNodeInterval(graph.settings());
         FlinkSavepoint savepoint = bundle.savepoint(graph, request.fresh());
         OperatorStates states = new OperatorStates(info, in);
-        task = Task.create(graph, info, bundle, states, metrics, wire::wake, steps.get(0).splits());
+        task = Task.create(graph, info, bundle, states, metrics, wire::wake, steps.get(0).splits(), requests);
         backpressure = new Backpressure(task.getEnvironment().getMetricGroup().getIOMetricGroup());
         wire.beforeWake = backpressure::awaitTurn;
         pause();
@@ -171,7 +202,8 @@ final class Subtask implements Session {
             metricsDue = true;
             wire.wake();
         });
-        reply.writeBoolean(source == null && chain.stream().anyMatch(o -> o.operator instanceof TimestampsAndWatermarksOperator));
+        boolean measuresIdleness = source == null && chain.stream().anyMatch(o -> o.operator instanceof TimestampsAndWatermarksOperator);
+        new Protocol.OpenReply(measuresIdleness, separate).write(reply);
     }
 
     /** The operators may come from different chains, of which only some had ended. One without state follows the head. */
@@ -200,7 +232,14 @@ final class Subtask implements Session {
         } else if (head.sorted || SortedInputs.awaitsBroadcast(head.operator.getClass())) {
             held = new SortedInputs(task, head, bundle, inputs, serializers);
             opened.add(held);
+        } else if (inputs.size() > 1) {
+            separate = InputClock.separates(head.operator.getClass());
+            if (head.operator instanceof InputSelectable selectable) {
+                selection = new Selection(selectable, head.config.getOperatorName(), inputs.size());
+            }
         }
+        InputClock merged = new InputClock(inputs);
+        inputs.forEach(input -> clocks.add(separate ? new InputClock(List.of(input)) : merged));
     }
 
     private void createChain(List<Graph.Step> steps, boolean reuseObjects, List<Integer> parallelism) {
@@ -287,11 +326,25 @@ final class Subtask implements Session {
         exits.end();
     }
 
-    /** One of two inputs has ended. Records that are held back come first, so then it waits for finish(). */
+    /** One of several inputs has ended. Records that are held back come first, so then it waits for finish(). */
     private void endInput(int input) throws Exception {
-        if (held == null && progress == Progress.RUNNING) {
-            chain.get(0).endInput(input);
+        ThrowingRunnable<Exception> end = () -> {
+            if (separate) {
+                clocks.get(input).advance(Long.MAX_VALUE, false);
+            }
+            if (held == null && progress == Progress.RUNNING) {
+                chain.get(0).endInput(input);
+            }
+        };
+        if (selects()) {
+            selection.end(input, end);
+        } else {
+            end.run();
         }
+    }
+
+    private boolean selects() {
+        return selection != null && progress == Progress.RUNNING;
     }
 
     private void runMail() throws Exception {
@@ -304,50 +357,63 @@ final class Subtask implements Session {
     private void input(DataInputDeserializer in) throws Exception {
         runMail();
         while (in.available() > 0) {
-            if (in.readByte() == Protocol.ELEMENT_RECORD) {
-                int input = in.readByte();
-                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
-                if (finished || chain.get(0).hasEnded(input)) { // as on Flink, what an operator emits after its end goes no further
-                    continue;
+            switch (in.readByte()) {
+                case Protocol.ELEMENT_RECORD -> {
+                    int input = in.readByte();
+                    take(input, Exits.read(in, serializers.get(input)));
                 }
-                progress = Progress.RUNNING;
-                setIdle(false);
-                if (held == null) {
-                    inputs.get(input).record(record);
-                } else {
-                    held.add(input, record);
-                }
-                task.runMail();
-            } else {
-                advance(in.readLong(), in.readBoolean());
+                case Protocol.ELEMENT_WATERMARK -> advance(in.readLong(), in.readBoolean());
+                case Protocol.ELEMENT_INPUT_WATERMARK -> advanceInput(in.readByte(), in.readLong(), in.readBoolean());
+                default -> throw new IOException("unknown element");
             }
         }
     }
 
-    /** Weir has merged the watermarks of all inputs, so each input gets the same. A source gets only the last one. */
-    private void advance(long time, boolean nowIdle) throws Exception {
+    private void take(int input, StreamRecord<Object> record) throws Exception {
+        if (finished || chain.get(0).hasEnded(input)) { // as on Flink, what an operator emits after its end goes no further
+            return;
+        }
+        progress = Progress.RUNNING;
+        if (selection == null) {
+            process(input, record);
+        } else {
+            selection.add(input, () -> process(input, record));
+        }
+    }
+
+    private void process(int input, StreamRecord<Object> record) throws Exception {
+        clocks.get(input).setIdle(false);
+        if (held == null) {
+            inputs.get(input).record(record);
+        } else {
+            held.add(input, record);
+        }
+        task.runMail();
+    }
+
+    private void advanceInput(int input, long time, boolean idle) throws Exception {
+        if (selects()) {
+            selection.add(input, () -> clocks.get(input).advance(time, idle));
+        } else {
+            clocks.get(input).advance(time, idle);
+        }
+    }
+
+    /** Takes the merged watermark of all inputs. A source, and a head with separate inputs, get only the last one. */
+    private void advance(long time, boolean idle) throws Exception {
         if (held != null && (time < Long.MAX_VALUE || !held.release())) {
             reply.writeBoolean(true);
+            clocks.get(0).setIdle(idle);
         } else if (source != null) {
             source.drain();
             source.status(WatermarkStatus.ACTIVE);
             source.watermark(new Watermark(time));
-        } else if (time > watermark) {
-            watermark = time;
-            setIdle(false);
-            for (Target input : inputs) {
-                input.watermark(new Watermark(time));
+        } else if (separate) {
+            for (int input = 0; input < inputs.size(); input++) {
+                endInput(input);
             }
-        }
-        setIdle(nowIdle);
-    }
-
-    private void setIdle(boolean nowIdle) throws Exception {
-        if (idle != nowIdle) {
-            idle = nowIdle;
-            for (Target input : inputs) {
-                input.status(idle ? WatermarkStatus.IDLE : WatermarkStatus.ACTIVE);
-            }
+        } else {
+            clocks.get(0).advance(time, idle);
         }
     }
 
@@ -396,6 +462,12 @@ final class Subtask implements Session {
         }
     }
 
+    private void aborted(long checkpoint) throws Exception {
+        for (int i = chain.size() - 1; i >= 0; i--) {
+            chain.get(i).operator.notifyCheckpointAborted(checkpoint);
+        }
+    }
+
     private void conclude() throws Exception {
         for (Operator operator : chain) {
             operator.commitRest();
@@ -425,6 +497,6 @@ final class Subtask implements Session {
 
     @Override
     public void close() throws Exception {
-        IOUtils.closeAll(this::closeOperators, task == null ? null : task::release, source == null ? null : source::awaitEnd);
+        IOUtils.closeAll(requests, this::closeOperators, task == null ? null : task::release, source == null ? null : source::awaitEnd);
     }
 }

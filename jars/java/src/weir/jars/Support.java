@@ -2,7 +2,10 @@ package weir.jars;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.commons.lang3.reflect.FieldUtils;
@@ -11,20 +14,21 @@ import org.apache.flink.api.common.io.FinalizeOnMaster;
 import org.apache.flink.api.common.io.InitializeOnMaster;
 import org.apache.flink.api.common.io.OutputFormat;
 import org.apache.flink.runtime.jobgraph.JobType;
-import org.apache.flink.streaming.api.checkpoint.WithMasterCheckpointHook;
+import org.apache.flink.streaming.api.checkpoint.ExternallyInducedSource;
 import org.apache.flink.streaming.api.graph.StreamEdge;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
+import org.apache.flink.streaming.api.operators.CoordinatedOperatorFactory;
 import org.apache.flink.streaming.api.operators.InputSelectable;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
-import org.apache.flink.streaming.api.operators.UdfStreamOperatorFactory;
 import org.apache.flink.streaming.runtime.operators.sink.CommitterOperatorFactory;
-import org.apache.flink.streaming.runtime.tasks.MultipleInputStreamTask;
-import org.apache.flink.streaming.runtime.tasks.TwoInputStreamTask;
 
 /** Collects what a job uses that Weir cannot run, so that one refusal names all of it. */
 final class Support {
     private final Set<String> missing = new TreeSet<>();
+    private final List<StreamNode> selecting = new ArrayList<>();
+    /** The input of a selecting operator that each node feeds. */
+    private final Map<Integer, String> feeds = new HashMap<>();
 
     void add(String what) {
         missing.add(what);
@@ -44,8 +48,12 @@ final class Support {
         for (StreamNode node : graph.getStreamNodes()) {
             if (node.getOperatorFactory() != null) { // the ends of an iteration have none
                 check(node, graph.getJobType() == JobType.BATCH, loader);
+                if (selects(node, loader)) {
+                    selecting.add(node);
+                }
             }
         }
+        selecting.forEach(node -> checkSelection(graph, node));
     }
 
     private void check(StreamNode node, boolean batch, ClassLoader loader) throws IOException {
@@ -55,18 +63,12 @@ final class Support {
             add("an OutputFormat with work on the JobManager, such as writeAsText to a distributed file system" + in);
         } else if (operator.startsWith("org.apache.flink.table.")) {
             add("an operator of Flink's planner" + in);
-        } else if (factory instanceof UdfStreamOperatorFactory<?> udf && udf.getUserFunction() instanceof WithMasterCheckpointHook) {
-            add("a WithMasterCheckpointHook" + in);
+        } else if (MasterHook.of(node) instanceof ExternallyInducedSource) {
+            add("an ExternallyInducedSource" + in);
+        } else if (MasterHook.of(node) != null && factory instanceof CoordinatedOperatorFactory) {
+            add("a WithMasterCheckpointHook in an operator with a coordinator" + in);
         } else if (operator.contains(".Queryable")) {
             add("queryable state" + in);
-        } else if (node.getJobVertexClass() == MultipleInputStreamTask.class) {
-            add("a MultipleInputStreamOperator" + in);
-        } else if (InputSelectable.class.isAssignableFrom(factory.getStreamOperatorClass(loader))
-            && !SortedInputs.awaitsBroadcast(factory.getStreamOperatorClass(loader))) {
-            add("an InputSelectable operator" + in);
-        } else if (!batch && node.getJobVertexClass() == TwoInputStreamTask.class
-            && watchesOneInput(factory.getStreamOperatorClass(loader))) {
-            add("an operator that overrides processWatermark1 or processWatermark2" + in);
         } else if (node.getOutEdges().stream().anyMatch(edge -> edge.getIntermediateDatasetIdToProduce() != null)) {
             add("cache()" + in);
         } else if (!node.getManagedMemoryOperatorScopeUseCaseWeights().isEmpty() && (!batch || node.getInputRequirements().isEmpty())) {
@@ -74,10 +76,30 @@ final class Support {
         }
     }
 
-    /** Weir merges the watermarks of both inputs, which makes no difference only to Flink's own methods. */
-    private static boolean watchesOneInput(Class<?> operator) {
-        return Arrays.stream(operator.getMethods()).anyMatch(method -> method.getName().matches("processWatermark[12]")
-            && method.getDeclaringClass().getClassLoader() != StreamNode.class.getClassLoader());
+    static boolean selects(StreamNode node, ClassLoader loader) {
+        Class<?> operator = node.getOperatorFactory().getStreamOperatorClass(loader);
+        return InputSelectable.class.isAssignableFrom(operator) && !SortedInputs.awaitsBroadcast(operator);
+    }
+
+    /** In the BATCH mode, Flink stores an input that is not selected. Weir pauses its sources, which must not stall another one. */
+    private void checkSelection(StreamGraph graph, StreamNode node) {
+        String in = ", in \"" + node.getOperatorName() + "\"";
+        if (graph.getJobType() == JobType.BATCH) {
+            for (StreamEdge edge : node.getInEdges()) {
+                if (!claim(graph, edge.getSourceId(), node.getId() + "/" + edge.getTypeNumber())) {
+                    add("a source that feeds several inputs of InputSelectable operators in the BATCH mode" + in);
+                }
+            }
+        } else if (graph.getCheckpointConfig().getCheckpointInterval() != JobSettings.NODE_INTERVAL) {
+            add("an InputSelectable operator with checkpoints, which Flink refuses too" + in);
+        }
+    }
+
+    /** Reports whether a node and those upstream of it feed no other selectable input. Those of a selecting node are its own. */
+    private boolean claim(StreamGraph graph, int node, String input) {
+        String earlier = feeds.putIfAbsent(node, input);
+        return earlier != null ? earlier.equals(input) : selecting.contains(graph.getStreamNode(node))
+            || graph.getStreamNode(node).getInEdges().stream().allMatch(edge -> claim(graph, edge.getSourceId(), input));
     }
 
     private static boolean needsMaster(OutputFormat<?> format) throws IOException {

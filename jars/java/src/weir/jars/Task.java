@@ -25,7 +25,6 @@ import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.jobgraph.tasks.InputSplitProvider;
 import org.apache.flink.runtime.scheduler.strategy.ExecutionVertexID;
 import org.apache.flink.runtime.state.TaskStateManager;
-import org.apache.flink.runtime.taskexecutor.GlobalAggregateManager;
 import org.apache.flink.runtime.taskmanager.TaskManagerRuntimeInfo;
 import org.apache.flink.streaming.api.operators.StreamOperator;
 import org.apache.flink.streaming.runtime.tasks.StreamTask;
@@ -71,9 +70,9 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         }
     }
 
-    /** The calling thread becomes that of the mailbox. splits are those of an InputFormat, for all subtasks. */
+    /** The calling thread becomes that of the mailbox. splits are those of an InputFormat, for all subtasks. A lookup has no requests. */
     static Task create(Graph graph, TaskInfo info, Bundle bundle, OperatorStates states, Metrics metrics, Runnable wake,
-        InputSplit[] splits) throws Exception {
+        InputSplit[] splits, Requests requests) throws Exception {
         Mailbox mailbox = new Mailbox(wake);
         JobID job = new JobID(graph.id());
         ExecutionAttemptID attempt = attemptID(info.getIndexOfThisSubtask(), info.getAttemptNumber());
@@ -104,9 +103,8 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         e.put("getIOManager", (Answers.Answer) args -> bundle.spilling());
         e.put("getAllWriters", new ResultPartitionWriter[0]);
         e.put("getAllInputGates", new IndexedInputGate[0]);
-        e.put("getGlobalAggregateManager", Answers.of(GlobalAggregateManager.class,
-            Map.of("updateGlobalAggregate", Answers.unsupported("the GlobalAggregateManager"))));
-        e.put("getOperatorCoordinatorEventGateway", Answers.unsupported("requests from an operator to a coordinator"));
+        e.put("getGlobalAggregateManager", requests);
+        e.put("getOperatorCoordinatorEventGateway", requests);
         Iterator<InputSplit> own = IntStream.range(0, splits.length)
             .filter(i -> i % info.getNumberOfParallelSubtasks() == info.getIndexOfThisSubtask()).mapToObj(i -> splits[i]).iterator();
         e.put("getInputSplitProvider", (InputSplitProvider) loader -> own.hasNext() ? own.next() : null);

@@ -12,11 +12,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.util.ExceptionUtils;
@@ -118,15 +120,27 @@ final class Wire {
 
     /** Sends body and clears it. The thread of a SourceFunction may have to wait for a request. */
     synchronized void send(int op, DataOutputSerializer body) throws IOException {
+        awaitRequest(() -> true);
+        write(op, body);
+    }
+
+    /** Sends and removes all bodies, in their order even if several threads call it. */
+    synchronized void sendAll(int op, Queue<DataOutputSerializer> bodies) throws IOException {
+        awaitRequest(() -> !bodies.isEmpty());
+        while (serving && !bodies.isEmpty()) {
+            write(op, bodies.remove());
+        }
+    }
+
+    private void awaitRequest(BooleanSupplier needed) throws IOException {
         try {
-            while (!serving) {
+            while (!serving && needed.getAsBoolean()) {
                 wake();
                 wait();
             }
         } catch (InterruptedException e) {
             throw new InterruptedIOException();
         }
-        write(op, body);
     }
 
     private synchronized void write(int op, DataOutputSerializer body) throws IOException {
