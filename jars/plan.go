@@ -22,7 +22,8 @@ import (
 const JobName = "flink-jar"
 
 // planVersion covers the plan, and the serialized Graph of Graph.java. A cluster stores both with a job.
-const planVersion = 2
+// Version 3 has added the encryption of the Graph, and master hooks.
+const planVersion, oldestPlanVersion = 3, 2
 
 // plan lets a node schedule a job without Java. Planner.java writes the vertices and edges.
 type plan struct {
@@ -33,7 +34,7 @@ type plan struct {
 	// FlinkSavepoint is the initial state of the job until it has a checkpoint, and FlinkCheckpoint is its ID.
 	FlinkSavepoint  string `json:"flinkSavepoint,omitempty"`
 	FlinkCheckpoint int64  `json:"flinkCheckpoint,omitempty"`
-	// Graph is a zip file with the serialized operators and the cached files.
+	// Graph is a zip file with the serialized operators and the cached files. It is encrypted, because they have passwords.
 	Graph File `json:"graph"`
 	// Java has the settings of the workers' JVMs.
 	Java map[string]string `json:"java,omitempty"`
@@ -129,7 +130,7 @@ func parsePlan(text string) (*plan, error) {
 	if err := p.decode(text); err != nil {
 		return nil, fmt.Errorf("cannot parse the plan of a jar: %w; submit the jar with the command run FILE.jar", err)
 	}
-	if p.Version != planVersion {
+	if p.Version < oldestPlanVersion || p.Version > planVersion {
 		return nil, fmt.Errorf("the plan of the jar has version %d, and this release runs version %d: submit the jar with the "+
 			"executable of the nodes", p.Version, planVersion)
 	}
@@ -183,6 +184,7 @@ func Identity(planText string) string {
 	for i := range p.Vertices {      // the plans of earlier releases lack them
 		p.Vertices[i].Operators, p.Vertices[i].Coordinators = nil, nil
 	}
+	p.Version = oldestPlanVersion
 	identity, _ := json.Marshal(p) // it was parsed from JSON
 	return string(identity)
 }

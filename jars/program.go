@@ -267,9 +267,8 @@ func (c *client) jobOf(text []byte) (job Job, err error) {
 		return job, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	p := &planned.Plan
-	if planned.Bundle != nil {
-		p.Graph = fileOf("graph.zip", planned.Bundle)
-	} else if p.Graph, err = newFile(planned.Graph); err != nil {
+	graph := File{Path: planned.Graph, Content: planned.Bundle}
+	if p.Graph, err = graph.encrypted(); err != nil {
 		return job, err
 	}
 	for _, path := range planned.Libraries {
