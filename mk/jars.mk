@@ -2,7 +2,7 @@
 
 SDKS   = bin/jars/flink1 bin/jars/flink2
 JAVAC  = javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 -proc:none
-RUNNER = $(sort $(shell find jars/java/src -name '*.java'))
+RUNNER = $(sort $(shell find jars/java/src -type f))
 
 # Flink's examples cannot be a dependency, because Maven does not find their parent POM.
 FLINK_EXAMPLES = org.apache.flink:flink-examples-streaming:2.3.0
@@ -25,7 +25,8 @@ SOURCES = $(RUNNER) $(patsubst %,'%',$(sort $(wildcard jars/java/$*/src/*.java))
 
 $(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) $(wildcard jars/java/flink?/src/*.java)
 	rm -rf $(@D)/runner
-	@$(JAVAC) -Xlint:all,-path,-classfile,-try,-deprecation -Werror -g:source,lines -cp '$</*' -d $(@D)/runner $(SOURCES)
+	@$(JAVAC) -Xlint:all,-path,-classfile,-try,-deprecation -Werror -g:source,lines -cp '$</*' -d $(@D)/runner $(filter-out %.txt,$(SOURCES))
+	@cp $(filter %.txt,$(RUNNER)) $(@D)/runner/weir/jars
 	@cat $(SOURCES) | sha256sum | cut -c1-64 > $(@D)/runner/sources.sha256
 	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file $@ -C $(@D)/runner .
 

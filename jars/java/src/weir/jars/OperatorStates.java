@@ -47,7 +47,7 @@ final class OperatorStates {
     }
 
     private final TaskInfo info;
-    private final long checkpoint;
+    final long checkpoint;
     private final RawStates raw;
     private boolean concluded;
     /** Is null if the chain's head has left no state. */

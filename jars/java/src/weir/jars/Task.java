@@ -3,6 +3,7 @@ package weir.jars;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.flink.api.common.JobID;
@@ -23,6 +24,7 @@ import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.runtime.jobgraph.JobVertexID;
 import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.jobgraph.tasks.InputSplitProvider;
+import org.apache.flink.runtime.memory.SharedResources;
 import org.apache.flink.runtime.scheduler.strategy.ExecutionVertexID;
 import org.apache.flink.runtime.state.TaskStateManager;
 import org.apache.flink.runtime.taskmanager.TaskManagerRuntimeInfo;
@@ -42,6 +44,7 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
     private static final long MAIL_NANOS = 20_000_000;
     /** The key behind isCheckpointingEnabled() in Flink 1. Without it, FlinkKafkaProducer silently gives up its guarantees. */
     private static final String CHECKPOINTING = "checkpointing";
+    private static final SharedResources SHARED = new SharedResources();
 
     private final Mailbox mailbox;
     private final MailboxExecutor mail = getMailboxExecutorFactory().createExecutor(TaskMailbox.MIN_PRIORITY);
@@ -98,9 +101,13 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         e.put("getAccumulatorRegistry", new AccumulatorRegistry(job, attempt));
         e.put("getDistributedCacheEntries", bundle.cachedFiles(graph));
         e.put("getExternalResourceInfoProvider", ExternalResourceInfoProvider.NO_EXTERNAL_RESOURCES);
-        e.put("getTaskStateManager", Answers.of(TaskStateManager.class,
-            Map.of("prioritizedOperatorState", (Answers.Answer) args -> states.restored((OperatorID) args[0]))));
+        e.put("getTaskStateManager", Contracts.service(TaskStateManager.class, Map.of(
+            "getRestoreCheckpointId", (Answers.Answer) args -> Optional.ofNullable(states).map(s -> s.checkpoint).filter(id -> id != 0),
+            "prioritizedOperatorState", (Answers.Answer) args -> states.restored((OperatorID) args[0]))));
         e.put("getIOManager", (Answers.Answer) args -> bundle.spilling());
+        e.put("getSharedResources", SHARED);
+        addProperty(e, "setMainMailboxExecutor", "getMainMailboxExecutor");
+        addProperty(e, "setAsyncOperationsThreadPool", "getAsyncOperationsThreadPool");
         e.put("getAllWriters", new ResultPartitionWriter[0]);
         e.put("getAllInputGates", new IndexedInputGate[0]);
         e.put("getGlobalAggregateManager", requests);
@@ -109,7 +116,14 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
             .filter(i -> i % info.getNumberOfParallelSubtasks() == info.getIndexOfThisSubtask()).mapToObj(i -> splits[i]).iterator();
         e.put("getInputSplitProvider", (InputSplitProvider) loader -> own.hasNext() ? own.next() : null);
         e.put("failExternally", (Answers.Answer) args -> mailbox.fail((Throwable) args[0]));
-        return new Task(Answers.of(Environment.class, e), mailbox);
+        return new Task(Contracts.service(Environment.class, e), mailbox);
+    }
+
+    /** StreamTask calls the setter. */
+    private static void addProperty(Map<String, Object> answers, String setter, String getter) {
+        AtomicReference<Object> value = new AtomicReference<>();
+        answers.put(setter, (Answers.Answer) args -> value.getAndSet(args[0]));
+        answers.put(getter, (Answers.Answer) args -> value.get());
     }
 
     static TaskInfo info(Protocol.Place place) {
