@@ -1,7 +1,9 @@
 package jars_test
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -24,6 +26,38 @@ func TestRequestsHooksAndRawState(t *testing.T) {
 		}
 		s.run("-c", "Masters", s.jar, takenOver, from)
 		s.sameLines(s.contents(takenOver+"/out"), want)
-		s.fails(`state of the master hook "hook"`, "-s", from, "-c", "Limits", s.jar, "state")
+		s.checks(true, []string{"-c", "Masters", s.jar, own, from}, from+" fits", "differs: a master hook")
+		s.checks(false, []string{"-s", from, "-c", "Limits", s.jar, "state"}, `state of the master hook "hook"`)
 	})
+}
+
+// checks runs "check", and looks for texts in its output and its error.
+func (s suite) checks(accepted bool, args []string, want ...string) {
+	s.Helper()
+	out, err := s.command(append([]string{s.node, "check", cheapJVM}, args...)...)
+	for _, text := range want {
+		if accepted != (err == nil) || !strings.Contains(fmt.Sprint(out, err), text) {
+			s.Errorf("%v: got %s%v, want %q", args, out, err, text)
+		}
+	}
+}
+
+func TestCheckRunsNoJob(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		dir := s.TempDir()
+		s.checks(true, []string{"-Dtaskmanager.numberOfTaskSlots=2", "-c", "Limits", s.jar, "file", dir + "/sum"},
+			"SDK: Flink 1.20", "differs: the program enables no checkpoints", "ignored: the settings taskmanager.numberOfTaskSlots",
+			"refused if used: an ExternallyInducedSource, in Limits$Hooked", `job "file" would be accepted`)
+		table := "CREATE TABLE t (n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '" + dir + "/t')"
+		s.checks(true, []string{"-c", "Script", s.jar, table, "INSERT INTO t VALUES (1)"}, "would be accepted")
+		s.checks(false, []string{"-c", "Limits", s.jar, "all"}, "iterate", "queryable state")
+
+		const from = "testdata/savepoint-0.4"
+		s.checks(true, []string{"-s", from, "-p", "2", "-c", "Moved", s.jar, dir}, from+" fits")
+		s.checks(false, []string{"-s", from, "-c", "Limits", s.jar, "state"}, "which the job does not have")
+		s.checks(true, []string{"-s", from, "-n", "-c", "Limits", s.jar, "state"}, "would be dropped")
+		if written, _ := os.ReadDir(dir); len(written) > 0 {
+			s.Errorf("a job has written %v", written)
+		}
+	}, "flink1")
 }

@@ -39,6 +39,8 @@ type Program struct {
 	AllowNonRestored bool
 	// Detached makes execute() return before the job ends.
 	Detached bool
+	// Check prints to Stdout how each job would differ from its run on Flink.
+	Check bool
 	// SQL connects table environments to Weir's SQL engine. If it is nil, they are refused.
 	SQL *Dialog
 	// Dir gets the files of the jobs. The caller removes it.
@@ -106,6 +108,9 @@ func (p Program) Run(ctx context.Context, submit func(Job) (Running, error)) err
 			return nil
 		}
 		answer, err := c.serve(ctx, reply)
+		if ctx.Err() != nil { // the program must not continue
+			return cmp.Or(err, ctx.Err())
+		}
 		if err != nil {
 			c.failure, answer = err, []byte(err.Error())
 		}
@@ -159,7 +164,7 @@ func (p Program) prepare() (*launch, *frame, error) {
 	if l.release, err = chooseRelease(config[releaseKey], archive); err != nil {
 		return nil, nil, err
 	}
-	request := mainRequest{MainClass: p.Class, Dir: p.Dir, Detached: p.Detached, Arguments: p.Arguments}
+	request := mainRequest{MainClass: p.Class, Dir: p.Dir, Detached: p.Detached, Check: p.Check, Arguments: p.Arguments}
 	for key, value := range config {
 		request.Settings = append(request.Settings, setting{key, value})
 	}

@@ -99,10 +99,10 @@ const (
 // The structs below are messages. Their fields follow each other. An int has 4 bytes, and a slice follows its length.
 
 type mainRequest struct {
-	MainClass, Dir string
-	Detached       bool
-	Arguments      []string
-	Settings       []setting
+	MainClass, Dir  string
+	Detached, Check bool
+	Arguments       []string
+	Settings        []setting
 }
 
 type setting struct{ Key, Value string }

@@ -110,9 +110,9 @@ func TestProtocolOfTheJVMIsGenerated(t *testing.T) {
 
 // WireTest.java has the same bytes.
 func TestMessageEncoding(t *testing.T) {
-	m := mainRequest{"é", "", true, []string{"a"}, []setting{{"k", "v"}}}
+	m := mainRequest{"é", "", true, false, []string{"a"}, []setting{{"k", "v"}}}
 	encoded := *new(frame).message(m)
-	if got := fmt.Sprintf("%x", encoded); got != "00000002c3a9000000000100000001000000016100000001000000016b0000000176" {
+	if got := fmt.Sprintf("%x", encoded); got != "00000002c3a900000000010000000001000000016100000001000000016b0000000176" {
 		t.Errorf("the message became %s", got)
 	}
 	for size := range len(encoded) + 1 {

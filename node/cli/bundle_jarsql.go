@@ -8,10 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/jars"
+	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/node/sqlengine/pyhost"
+	sql "github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/stream"
 )
 
-func init() { withJarSQL = serveJarSQL }
+func init() { withJarSQL, withCheckedSQL = serveJarSQL, checkJarSQL }
 
 func serveJarSQL(c *cobra.Command, f *jarFlags, program *jars.Program, run func() error) error {
 	return pyhost.ServeJar(context.Background(), program, func() (pyhost.Config, error) {
@@ -19,4 +22,34 @@ func serveJarSQL(c *cobra.Command, f *jarFlags, program *jars.Program, run func(
 		cfg, err := flags.config(context.Background(), c)
 		return pyhost.Config{Session: cfg, Local: f.local}, err
 	}, run)
+}
+
+func checkJarSQL(c *cobra.Command, program *jars.Program, found func(checkedJob), run func() error) error {
+	return pyhost.ServeJar(c.Context(), program, func() (pyhost.Config, error) {
+		flags := sqlFlags{local: true}
+		cfg, err := flags.config(c.Context(), c)
+		cfg.Engine = checkingEngine{cfg.Engine, found}
+		return pyhost.Config{Session: cfg}, err
+	}, run)
+}
+
+// checkingEngine starts no job.
+type checkingEngine struct {
+	sql.Engine
+	found func(checkedJob)
+}
+
+func (e checkingEngine) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
+	s, err := sqlengine.SubmissionOf(j)
+	if err != nil {
+		return nil, err
+	}
+	graphs := []*stream.Job{j.Graph}
+	if j.Older != nil {
+		graphs = append(graphs, j.Older)
+	}
+	job := jars.Job{Name: j.Name, Parallelism: s.Parallelism, Settings: s.Settings}
+	job.Savepoint, job.AllowNonRestored = s.FromSavepoint, s.AllowNonRestored
+	e.found(checkedJob{job, append(graphs, j.Oldest...)})
+	return nil, errOnlyChecked
 }

@@ -70,10 +70,23 @@ func directoryHere(path string) (string, bool) {
 }
 
 // verifyHere reads an absolute path or a URL without a cluster.
-func verifyHere(c *cobra.Command, f *settingFlags, path string) (v web.Verification, _ error) {
+func verifyHere(c *cobra.Command, f *settingFlags, path string) (v web.Verification, err error) {
+	err = readPlace(c, f, path, func(store checkpoint.Store, dir string) error {
+		found, err := checkpoint.Verifier{Store: store}.Find(dir)
+		if err != nil {
+			return fmt.Errorf("%w: give the directory of a savepoint, a checkpoint or a job", err)
+		}
+		v, err = verify.Run(c.Context(), store, found, verifyProgress(c.ErrOrStderr()))
+		return err
+	})
+	return v, err
+}
+
+// readPlace calls read with a store in which dir is the given absolute path or URL.
+func readPlace(c *cobra.Command, f *settingFlags, path string, read func(store checkpoint.Store, dir string) error) error {
 	set, err := f.read(c)
 	if err != nil {
-		return v, err
+		return err
 	}
 	places := checkpoint.NewPlaces(checkpoint.NewMemory(nil), "memory:", func(bucket string) (checkpoint.Store, error) {
 		return checkpoint.OpenURL(bucket, set.FileSystems())
@@ -81,14 +94,9 @@ func verifyHere(c *cobra.Command, f *settingFlags, path string) (v web.Verificat
 	defer places.Close() // it was only read
 	dir, err := places.Place(path)
 	if err != nil {
-		return v, usageError{err}
+		return usageError{err}
 	}
-	store := encryption.New(set.Encryption, set.Vault).Wrap(places)
-	found, err := checkpoint.Verifier{Store: store}.Find(dir)
-	if err != nil {
-		return v, fmt.Errorf("%w: give the directory of a savepoint, a checkpoint or a job", err)
-	}
-	return verify.Run(c.Context(), store, found, verifyProgress(c.ErrOrStderr()))
+	return read(encryption.New(set.Encryption, set.Vault).Wrap(places), dir)
 }
 
 func verifyProgress(out io.Writer) func(done, total int64) {

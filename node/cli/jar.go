@@ -85,21 +85,31 @@ type jarFlags struct {
 	followed  []*followedJob
 }
 
-func runJarCommand() *cobra.Command {
-	f := jarFlags{runFlags: runFlags{backend: backends[0], stateMemory: defaultStateMemory, taskManagers: 1}}
-	c := &cobra.Command{
-		Use: runJarName + " [flags] FILE.jar [ARGUMENTS]", Short: "Run a Flink job jar; the same as run FILE.jar", Hidden: true,
-		Args: cobra.MinimumNArgs(1), RunE: f.runJar,
-	}
+func newJarFlags() *jarFlags {
+	return &jarFlags{runFlags: runFlags{backend: backends[0], stateMemory: defaultStateMemory, taskManagers: 1}}
+}
+
+// addProgramFlags adds those that run and check share.
+func (f *jarFlags) addProgramFlags(c *cobra.Command) {
 	fl := c.Flags()
 	fl.SetInterspersed(false)
 	fl.StringVarP(&f.class, "class", "c", "", "the class with the main method, if the jar's manifest names none or another")
 	fl.StringArrayVarP(&f.libraries, "classpath", "C", nil, "a further jar, or a directory of jars, to upload with the job; may be repeated")
 	fl.IntVarP(&f.parallelism, "parallelism", "p", 1, "the default parallelism")
 	fl.StringArrayVarP(&f.define, "define", "D", nil, "a setting of Flink, as KEY=VALUE; may be repeated")
+	fl.BoolVarP(&f.allowNonRestored, "allow-non-restored-state", "n", false, "drop state that the job no longer uses")
+}
+
+func runJarCommand() *cobra.Command {
+	f := newJarFlags()
+	c := &cobra.Command{
+		Use: runJarName + " [flags] FILE.jar [ARGUMENTS]", Short: "Run a Flink job jar; the same as run FILE.jar", Hidden: true,
+		Args: cobra.MinimumNArgs(1), RunE: f.runJar,
+	}
+	f.addProgramFlags(c)
+	fl := c.Flags()
 	fl.BoolVarP(&f.detached, "detached", "d", false, "on a cluster: submit each job, print its id, and do not wait for its end")
 	fl.StringVarP(&f.fromSavepoint, "from-savepoint", "s", "", "savepoint of Flink to resume from; on a cluster, also one of Weir")
-	fl.BoolVarP(&f.allowNonRestored, "allow-non-restored-state", "n", false, "drop state that the job no longer uses")
 	fl.BoolVar(&f.local, "local", false, "run on this machine, without a cluster")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
 	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade; it stops with a savepoint, from which the jar resumes")
@@ -115,21 +125,8 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 	if err := errors.Join(checkPlace(c.Flags(), f.local), f.check(), f.checkCluster(nil)); err != nil {
 		return err
 	}
-	given, _, err := f.submission(nil, "", false)
+	program, err := f.program(c, args)
 	if err != nil {
-		return err
-	}
-	program := jars.Program{
-		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: given.Settings, Detached: f.detached, ConfDir: jars.ConfDir(),
-		Savepoint: f.fromSavepoint, AllowNonRestored: f.allowNonRestored, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(),
-	}
-	if c.Flags().Changed("parallelism") {
-		program.Parallelism = f.parallelism
-	}
-	if program.Libraries, err = libraryPaths(f.libraries); err != nil {
-		return err
-	}
-	if program.Dir, err = os.MkdirTemp("", "weir-plan-"); err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(program.Dir) }() // it is in the temporary directory
@@ -142,6 +139,26 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 		}
 		return f.connect.with(c, func(s *session) error { return f.runOnCluster(s, program) })
 	})
+}
+
+// program returns that of a command line. The caller removes its Dir.
+func (f *jarFlags) program(c *cobra.Command, args []string) (jars.Program, error) {
+	given, _, err := f.submission(nil, "", false)
+	if err != nil {
+		return jars.Program{}, err
+	}
+	program := jars.Program{
+		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: given.Settings, Detached: f.detached, ConfDir: jars.ConfDir(),
+		Savepoint: f.fromSavepoint, AllowNonRestored: f.allowNonRestored, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(),
+	}
+	if c.Flags().Changed("parallelism") {
+		program.Parallelism = f.parallelism
+	}
+	if program.Libraries, err = libraryPaths(f.libraries); err != nil {
+		return jars.Program{}, err
+	}
+	program.Dir, err = os.MkdirTemp("", "weir-plan-")
+	return program, err
 }
 
 // withJarSQL calls run. In a binary with SQL, the program has an engine for its table environments meanwhile.

@@ -30,6 +30,8 @@ final class Client implements Session {
     final ClassLoader loader;
     final String jar;
     final Configuration settings = new Configuration();
+    /** Whether the program is only checked. It is set before that starts. */
+    boolean checks;
     private final Wire wire;
     /** Only the session's thread uses the wire, because an interrupt would close it. */
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
@@ -49,6 +51,7 @@ final class Client implements Session {
         var request = Protocol.MainRequest.read(in);
         Method main = mainMethod(request.mainClass());
         dir = new File(request.dir());
+        checks = request.check();
         settings.set(DeploymentOptions.ATTACHED, !request.detached());
         String[] args = request.arguments().toArray(String[]::new);
         request.settings().forEach(setting -> settings.setString(setting.key(), setting.value()));

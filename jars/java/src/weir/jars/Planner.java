@@ -87,6 +87,7 @@ final class Planner {
 
     /** Writes the Bundle, and returns the job as JSON. */
     byte[] plan(JobID id, File bundle) throws Exception {
+        Differences.print(graph, loader);
         support.check(graph, loader);
         support.refuseIfAny();
         Map<String, String> settings = JobSettings.of(graph, configuration);

@@ -56,11 +56,11 @@ class WireTest {
     /** protocol_test.go has the same bytes. */
     @Test
     void messagesHaveTheBytesOfGo() throws IOException {
-        var message = new Protocol.MainRequest("\u00e9", "", true, List.of("a"), List.of(new Protocol.Setting("k", "v")));
+        var message = new Protocol.MainRequest("\u00e9", "", true, false, List.of("a"), List.of(new Protocol.Setting("k", "v")));
         DataOutputSerializer out = Wire.buffer();
         message.write(out);
         byte[] bytes = out.getCopyOfBuffer();
-        assertEquals("00000002c3a9000000000100000001000000016100000001000000016b0000000176", HexFormat.of().formatHex(bytes));
+        assertEquals("00000002c3a900000000010000000001000000016100000001000000016b0000000176", HexFormat.of().formatHex(bytes));
         assertEquals(message, Protocol.MainRequest.read(new DataInputDeserializer(bytes)));
     }
 
