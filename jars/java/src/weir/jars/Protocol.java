@@ -20,17 +20,21 @@ final class Protocol {
     static final int COORDINATE_ENDED = 2;
     static final int COORDINATE_EVENT = 0;
     static final int COORDINATE_SNAPSHOT = 1;
+    static final int ELEMENT_INPUT_WATERMARK = 2;
     static final int ELEMENT_RECORD = 0;
     static final int ELEMENT_WATERMARK = 1;
     static final int EVENT_ACCUMULATORS = 2;
     static final int EVENT_COLLECT = 3;
     static final int EVENT_HELLO = 0;
     static final int EVENT_OPERATOR = 1;
+    static final int EVENT_REQUEST = 4;
+    static final int EVENT_RESPONSE = 5;
     static final int HEADER_BYTES = 5;
     static final int METRIC_COUNTER = 0;
     static final int METRIC_GAUGE = 1;
     static final int METRIC_LATE = 2;
     static final int METRIC_METER = 3;
+    static final int OP_ABORTED = 16;
     static final int OP_ANSWER = 2;
     static final int OP_CLOSE = 12;
     static final int OP_COMPLETED = 11;
@@ -40,10 +44,12 @@ final class Protocol {
     static final int OP_FINISH = 9;
     static final int OP_FULL = 14;
     static final int OP_INPUT = 6;
+    static final int OP_LISTEN = 17;
     static final int OP_LOOKUP = 13;
     static final int OP_MAIN = 1;
     static final int OP_OPEN = 5;
     static final int OP_POLL = 8;
+    static final int OP_RESPOND = 18;
     static final int OP_SNAPSHOT = 10;
     static final int OP_START = 3;
     static final int POLL_ENDED = 2;
@@ -57,8 +63,9 @@ final class Protocol {
     static final int REPLY_GET = 5;
     static final int REPLY_METRICS = 8;
     static final int REPLY_OUTPUT = 3;
+    static final int REPLY_PAUSED = 10;
     static final int REPLY_SCAN = 6;
-    static final int REPLY_WAKE = 10;
+    static final int REPLY_WAKE = 11;
 
     record CheckpointEnd(long checkpoint, boolean completed) {
         static CheckpointEnd read(DataInputDeserializer in) throws IOException {
@@ -118,11 +125,12 @@ final class Protocol {
         }
     }
 
-    record MainRequest(String mainClass, String dir, boolean detached, List<String> arguments, List<Setting> settings) {
+    record MainRequest(String mainClass, String dir, boolean detached, boolean check, List<String> arguments, List<Setting> settings) {
         static MainRequest read(DataInputDeserializer in) throws IOException {
             return new MainRequest(
                 Wire.readText(in),
                 Wire.readText(in),
+                in.readBoolean(),
                 in.readBoolean(),
                 Wire.readList(in, () -> Wire.readText(in)),
                 Wire.readList(in, () -> Setting.read(in)));
@@ -132,6 +140,7 @@ final class Protocol {
             Wire.writeText(out, mainClass);
             Wire.writeText(out, dir);
             out.writeBoolean(detached);
+            out.writeBoolean(check);
             Wire.writeList(out, arguments, e -> Wire.writeText(out, e));
             Wire.writeList(out, settings, e -> e.write(out));
         }
@@ -149,6 +158,19 @@ final class Protocol {
             out.writeInt(kind);
             Wire.writeText(out, name);
             out.writeLong(value);
+        }
+    }
+
+    record OpenReply(boolean wantsFull, boolean separateInputs) {
+        static OpenReply read(DataInputDeserializer in) throws IOException {
+            return new OpenReply(
+                in.readBoolean(),
+                in.readBoolean());
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            out.writeBoolean(wantsFull);
+            out.writeBoolean(separateInputs);
         }
     }
 
@@ -245,6 +267,19 @@ final class Protocol {
             Wire.writeList(out, parallelism, e -> out.writeInt(e));
             Wire.writeBytes(out, states);
             out.writeLong(checkpoint);
+        }
+    }
+
+    record Ticketed(long ticket, byte[] content) {
+        static Ticketed read(DataInputDeserializer in) throws IOException {
+            return new Ticketed(
+                in.readLong(),
+                Wire.readBytes(in));
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            out.writeLong(ticket);
+            Wire.writeBytes(out, content);
         }
     }
 }
