@@ -160,11 +160,23 @@ func (p *tokens) alterTable(table tableName) (c tableChange) {
 	}
 	p.skip("NOWAIT")
 	c.primary = slices.ContainsFunc(p.rest, func(t token) bool { return t.is("PRIMARY") || t.quote == '`' && t.text == "PRIMARY" })
-	c.unique = slices.ContainsFunc(p.rest, func(t token) bool { return t.isAny("UNIQUE", "PRIMARY") })
 	for _, clause := range p.list() {
+		c.unique = c.unique || clause.addsUniqueKey()
 		c.addClause(clause, table)
 	}
 	return c
+}
+
+// addsUniqueKey reports whether a clause of an ALTER TABLE adds a primary or a unique key, by itself or with a column.
+func (p *tokens) addsUniqueKey() bool {
+	ahead := *p
+	if !ahead.next().isAny("ADD", "MODIFY", "CHANGE") {
+		return false
+	}
+	return slices.ContainsFunc(cmp.Or(ahead.group(), &ahead).list(), func(element *tokens) bool {
+		column := element.startsColumn() // there, KEY is short for PRIMARY KEY
+		return slices.ContainsFunc(element.rest, func(t token) bool { return t.isAny("UNIQUE", "PRIMARY") || column && t.is("KEY") })
+	})
 }
 
 func (c *tableChange) addClause(p *tokens, table tableName) {

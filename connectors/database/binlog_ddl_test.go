@@ -41,6 +41,19 @@ func TestAlterTableClauses(t *testing.T) {
 	}
 }
 
+func TestClausesThatAddAUniqueKey(t *testing.T) {
+	for clauses, want := range map[string]bool{
+		"ADD UNIQUE (a)": true, "ADD CONSTRAINT c UNIQUE KEY (a)": true, "DROP PRIMARY KEY, ADD PRIMARY KEY (b)": true,
+		"MODIFY a INT UNIQUE": true, "CHANGE a z INT KEY": true, "ADD (c INT, UNIQUE (c))": true,
+		"DROP PRIMARY KEY": false, "DROP PRIMARY KEY, ADD KEY (a)": false, "ADD (c INT, KEY (c))": false,
+		"ADD `unique` INT COMMENT 'PRIMARY'": false, "ADD FOREIGN KEY (a) REFERENCES u (a)": false,
+	} {
+		if c := (&tokens{rest: tokenize(clauses)}).alterTable(tableName{"d", "t"}); c.unique != want {
+			t.Errorf("%s: got %v", clauses, c.unique)
+		}
+	}
+}
+
 func FuzzAlterTable(f *testing.F) {
 	f.Add("ADD (c ENUM('x\\'', 'y') CHARSET latin1, KEY (c)), CHANGE `a` z /*!1 INT */ AFTER b, RENAME TO d.u # x")
 	f.Fuzz(func(t *testing.T, clauses string) {
