@@ -11,14 +11,12 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/clickhouse/internal/rowbinary"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // The columns that a pipeline adds to its tables. rowColumn is the key of a table that has none: the version that has inserted the row.
@@ -156,27 +154,24 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	for _, c := range t.columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}
-	stored.Check = func(ctx context.Context, create *journal.Step) (string, error) {
-		return s.checkVersions(ctx, t, create.Version)
-	}
+	stored.Check = func(ctx context.Context, create *journal.Step) error { return s.checkVersions(ctx, t, create.Version) }
 	return stored, nil
 }
 
-// checkVersions looks for rows that the versions from first on cannot replace. Those of another pipeline are never ahead of the clock.
-func (s *store) checkVersions(ctx context.Context, t *table, first uint64) (warning string, _ error) {
+// checkVersions refuses a table with rows that the versions from first on cannot replace.
+func (s *store) checkVersions(ctx context.Context, t *table, first uint64) error {
 	if !slices.ContainsFunc(t.columns, func(c column) bool { return c.Name == t.version && strings.HasSuffix(c.Type, "Int64") }) {
-		return "", nil // the first write refuses it
+		return nil // the first write refuses it
 	}
-	highest, err := s.highest(ctx, t)
-	switch now := uint64(timeservice.Wall{}.Now()) * uint64(time.Millisecond); {
+	switch highest, err := s.highest(ctx, t); {
 	case connectors.IsPermanent(err):
-		return "", asRefusal(err)
+		return asRefusal(err)
 	case err != nil || highest < first:
-		return "", err
-	case highest > now:
-		return "", journal.Refusef("it has a row with the version %d, which the sink cannot replace; a new copy replaces its rows", highest)
+		return err
+	default:
+		return journal.Refusef("another writer has given a row the version %d, which the sink cannot replace; stop that writer, and a new "+
+			"copy replaces its rows", highest)
 	}
-	return "the table has rows that a writer with higher versions has written: changes of their keys have no effect", nil
 }
 
 // current is the end of a query of the rows that a table has now.
@@ -281,11 +276,11 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 	if err != nil || done != "" {
 		return err
 	}
-	wanted, fed := map[string]int{}, step.Fed()
+	wanted, compared := map[string]int{}, step.Compared()
 	var hashes []string
 	for _, row := range rows {
 		var encoded []byte
-		for _, at := range fed {
+		for _, at := range compared {
 			if encoded, err = in.types[at].Append(encoded, rowbinary.OfSQL(&step.Fields[at].Type, row.Values[at])); err != nil {
 				return journal.Refusef("column %s: %w", step.Fields[at].Name, err)
 			}
@@ -300,7 +295,7 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 	}
 	text := fmt.Sprintf("SELECT hex(SHA256(formatRowNoNewline('RowBinary', %s))) AS _weir_hash, toString(%s) AS _weir_id%s "+
 		"AND _weir_hash IN (%s) LIMIT %d BY _weir_hash",
-		identifiers(step.Names(fed)), rowColumn, from, strings.Join(hashes, ","), len(rows))
+		identifiers(step.Names(compared)), rowColumn, from, strings.Join(hashes, ","), len(rows))
 	found, err := query[struct {
 		Hash string `json:"_weir_hash"`
 		Row  string `json:"_weir_id"`

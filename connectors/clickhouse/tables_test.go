@@ -94,6 +94,12 @@ func TestTables(t *testing.T) {
 		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|2"), jt.Event(replica.SnapshotEnd, table))
 		storetest.Equal(t, c.Query(t, "SELECT id, n FROM lake.ahead FINAL"), "1\t2")
 	})
+	t.Run("a table of a pipeline that has started later", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "later", "id:int*", "n:int")
+		j.Commit(jt.Rows(jt.Table(2, "earlier", "id:int*"), "+1"))
+		x.Start(t, replica.Evolve).Commit(jt.Rows(table, "+1|1"))
+		j.Stops("another writer", jt.Rows(table, "+1|2"))
+	})
 	t.Run("a table with times as versions", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.timed (id Int32, v DateTime, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		c.Query(t, "INSERT INTO lake.timed VALUES (1, '2024-01-01 00:00:00', 0)")

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -130,12 +131,12 @@ func (d *distributor) take(b *replica.Batch) error {
 		}
 	}
 	for _, f := range d.feeds[b.Table.ID] {
-		if err := f.target.Writable(f.target.Names); err != nil {
+		if err := cmp.Or(f.target.Writable(f.target.Names), f.target.CheckDeletes(b.Table, &b.Rows)); err != nil {
 			return d.tableOf(f.target.Name).failure(refusal{err})
 		}
 		err := d.confirm(f.target, b)
 		switch t := f.target; {
-		case err != nil:
+		case err != nil, slices.Contains(b.Spared, t.Name):
 		case b.Kind == replica.Rows:
 			err = d.distribute(f, &b.Rows)
 		case b.Kind == replica.Truncate:
@@ -479,7 +480,7 @@ func (d *distributor) distribute(f *feed, in *column.Batch) error {
 	return nil
 }
 
-// feed converts the rows of one source table for one target. They get all the fields that any source of the target has.
+// feed converts the rows of one source table for one target. They get all the fields that are in use there.
 type feed struct {
 	route
 	target     *target
@@ -492,7 +493,7 @@ func newFeed(t *target, source *replica.Table) (*feed, error) {
 	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table}
 	var columns []types.Field
 	for _, field := range t.Stored {
-		if !t.isFed(field.ID) {
+		if !t.InUse(field.ID) {
 			continue
 		}
 		at := t.Sources[source.ID].ColumnOf(field.ID)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -28,7 +29,7 @@ func (c *commit) deleteEqual(ctx context.Context, w *writer) error {
 		ts[i], columns[i] = ts[i].Nullable(), i
 	}
 	digest := func(b *column.Batch, row int32) [sha256.Size]byte {
-		buffer = b.AppendKey(buffer[:0], ts, columns, int(row))
+		buffer = replica.AppendRow(buffer[:0], b, ts, columns, int(row))
 		return sha256.Sum256(buffer)
 	}
 	wanted, missing := map[[sha256.Size]byte]int{}, 0

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"math"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -26,6 +27,57 @@ func TestTablesMergeSources(t *testing.T) {
 	j.row(two, operators.Insert, "moved", int64(1))
 	j.commitAll()
 	j.want("t", "id, a, b", "[1 <nil> moved]", "[1099511627776 <nil> b]", "[2 <nil> first in the checkpoint]")
+}
+
+func TestDeleteSparesOneTarget(t *testing.T) {
+	j, source := newTablesJob(t, replica.Evolve), sourceTable(1, "t", "1 id int")
+	source.Targets = append(source.Targets, replica.Name{Database: "db", Table: "u"})
+	j.start(1, false)
+	j.row(source, operators.Insert, int64(1))
+	b := column.Builder{Types: source.Types()}
+	b.Row(operators.Delete, int64(1))
+	j.pass(replica.Batch{Table: source, Rows: b.Take(), Spared: source.Targets[:1]})
+	j.commitAll()
+	j.want("t", "id", "[1]")
+	j.want("u", "id")
+}
+
+func TestDeletesWithoutKeyFindTheirOwnRows(t *testing.T) {
+	j := newTablesJob(t, replica.Evolve)
+	j.start(1, false)
+	one, two := sourceTable(1, "t", "1 v double"), sourceTable(2, "t", "1 v double", "2 w int")
+	j.announce(one)
+	j.row(two, operators.Insert, 1.0, int64(7))
+	for _, v := range []float64{1, 0, math.Copysign(0, -1)} {
+		j.row(one, operators.Insert, v)
+	}
+	j.send(replica.Drop, two, column.Batch{})
+	j.commitAll()
+	j.start(1, false)
+	j.row(one, operators.Delete, 1.0)
+	j.row(one, operators.Delete, math.Copysign(0, -1))
+	j.commitAll()
+	j.want("t", "v, w", "[0 <nil>]", "[1 7]")
+}
+
+func TestMergedTablesWithoutKeyLoseAColumn(t *testing.T) {
+	// deleteAfter changes the columns of the first n of two sources, and then deletes the row of the first.
+	deleteAfter := func(n uint64, columns ...string) *tablesJob {
+		j := newTablesJob(t, replica.Evolve)
+		j.start(1, false)
+		for id := range uint64(2) {
+			j.row(sourceTable(id+1, "t", "1 v int", "2 w int"), operators.Insert, int64(id), int64(7))
+		}
+		for id := range n {
+			j.announce(sourceTable(id+1, "t", columns...))
+		}
+		j.row(sourceTable(1, "t", columns...), operators.Delete, []types.Value{int64(0), int64(7)}[:len(columns)]...)
+		j.commitAll()
+		return j
+	}
+	deleteAfter(1, "1 v int").wantStop("the column w was dropped or renamed")
+	deleteAfter(2, "1 v int", "2 x int").wantStop("the column x was dropped or renamed")
+	deleteAfter(2, "1 v int").want("t", "v, w", "[1 7]")
 }
 
 func (j *tablesJob) reloadGroup(group string, tables ...*replica.Table) {

@@ -29,15 +29,6 @@ type target struct {
 	confirmed bool // this attempt has loaded the table
 }
 
-func (t *target) isFed(id int) bool {
-	for _, m := range t.Sources {
-		if m.ColumnOf(id) >= 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // schemaChange is a change of a table's top-level fields. It leaves all others as they are, so other engines may add their own.
 type schemaChange struct {
 	Add   []field `json:"add,omitempty"`

@@ -84,6 +84,7 @@ type store struct {
 type batch struct {
 	*database.Batch
 	declared map[string]string
+	folded   string // see foldedKey
 }
 
 // batchKey has the target too, because another may adopt a table that exists, with its columns in another order.
@@ -256,30 +257,7 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	for _, c := range columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}
-	stored.Check = func(ctx context.Context, _ *journal.Step) (string, error) {
-		return s.warnOfFoldedKey(ctx, name, columns)
-	}
 	return stored, nil
-}
-
-// warnOfFoldedKey returns a warning if the key of a table takes different strings for equal. That does no harm if the source does too.
-func (s *store) warnOfFoldedKey(ctx context.Context, name replica.Name, columns []database.ColumnInfo) (string, error) {
-	const collationOf = `SELECT IFNULL(collation_name, '') FROM information_schema.columns
-		WHERE table_schema = IFNULL(NULLIF(?, ''), DATABASE()) AND table_name = ? AND column_name = ?`
-	for _, c := range columns {
-		folds, rule := c.KeyPosition > 0 && strings.HasSuffix(c.Type, "citext"), c.Type
-		if c.KeyPosition > 0 && s.db.IsMySQL() {
-			if err := s.queryValue(ctx, &rule, collationOf, name.Database, name.Table, c.Name); err != nil {
-				return "", err
-			}
-			folds = rule != "" && !strings.HasSuffix(rule, "_nopad_bin") && !strings.HasSuffix(rule, "_0900_bin")
-		}
-		if folds {
-			return fmt.Sprintf("the key column %s is compared by %s: rows whose keys differ only in case, accents or trailing spaces may "+
-				"replace each other. If the source has such keys, let the sink create the table", c.Name, rule), nil
-		}
-	}
-	return "", nil
 }
 
 func (s *store) HasRows(ctx context.Context, name replica.Name) (bool, error) {
@@ -304,13 +282,6 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) (err error) {
 func (s *store) Keeps(types.Type) bool { return true }
 
 func (s *store) Read(ctx context.Context, name replica.Name, columns []types.Field, each func([]types.Value) error) error {
-	read := slices.Clone(columns)
-	for i, c := range columns {
-		if s.storesText(c.Type) || c.Type.Kind == types.TimestampLtz && s.db.IsMySQL() {
-			read[i].Type = types.Type{Kind: types.Varchar, Length: types.MaxLength}
-		}
-	}
-	list := selected(s.db, read)
 	conn, err := s.db.Conn(ctx)
 	if err != nil {
 		return err
@@ -324,7 +295,20 @@ func (s *store) Read(ctx context.Context, name replica.Name, columns []types.Fie
 		return err
 	}
 	// An argument selects MySQL's binary protocol. In the other one a FLOAT has only six digits.
-	rows, err := conn.QueryContext(ctx, "SELECT "+list+" FROM "+s.quoted(name)+" WHERE 1 = "+s.db.Place(1), 1)
+	return s.readWhere(ctx, conn, name, columns, "1 = "+s.db.Place(1), []any{1}, each)
+}
+
+// readWhere is Read for the rows that meet a condition. The session must be in UTC.
+func (s *store) readWhere(
+	ctx context.Context, conn *sql.Conn, name replica.Name, columns []types.Field, where string, args []any, each func([]types.Value) error,
+) error {
+	read := slices.Clone(columns)
+	for i, c := range columns {
+		if s.storesText(c.Type) || c.Type.Kind == types.TimestampLtz && s.db.IsMySQL() {
+			read[i].Type = types.Type{Kind: types.Varchar, Length: types.MaxLength}
+		}
+	}
+	rows, err := conn.QueryContext(ctx, "SELECT "+selected(s.db, read)+" FROM "+s.quoted(name)+" WHERE "+where, args...)
 	if err != nil {
 		return err
 	}

@@ -48,9 +48,12 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 		if err != nil {
 			return err
 		}
-		b = &batch{s.db.NewBatch(s.quoted(step.Table), step.Names(nil), step.Key), map[string]string{}}
+		b = &batch{Batch: s.db.NewBatch(s.quoted(step.Table), step.Names(nil), step.Key), declared: map[string]string{}}
 		for _, c := range columns {
 			b.declared[c.Name] = c.Type
+		}
+		if b.folded, err = s.foldedKey(ctx, step, b.declared); err != nil {
+			return err
 		}
 	}
 	delete(s.batches, key) // after an error it may have rows
@@ -77,7 +80,9 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 		}
 		deleted = nil
 	}
-	if err := s.db.InTime(ctx, b.Len(), func(ctx context.Context) error { return b.WriteIn(ctx, s.tx) }); err != nil {
+	if err := s.guardFolded(ctx, step, b, func() error {
+		return s.db.InTime(ctx, b.Len(), func(ctx context.Context) error { return b.WriteIn(ctx, s.tx) })
+	}); err != nil {
 		return err
 	}
 	s.batches[key] = b
@@ -92,7 +97,7 @@ const maxDeleteArguments, maxDeleteRows = 60_000, 1000
 
 // deleteEqual deletes one equal row for each of rows.
 func (s *store) deleteEqual(ctx context.Context, step *journal.Step, rows [][]any) error {
-	fed := step.Fed()
+	compared := step.Compared()
 	var declared []string
 	statement, most := s.mysqlDelete, 1
 	if !s.db.IsMySQL() {
@@ -100,19 +105,19 @@ func (s *store) deleteEqual(ctx context.Context, step *journal.Step, rows [][]an
 		if err != nil {
 			return err
 		}
-		for _, name := range step.Names(fed) {
+		for _, name := range step.Names(compared) {
 			if indexOf(columns, name) < 0 {
 				return journal.Refusef("it has no column %s", name)
 			}
 			declared = append(declared, columns[indexOf(columns, name)].Type)
 		}
 		statement = func(step *journal.Step, n int) string { return s.postgresDelete(step, declared, n) }
-		most = min(maxDeleteRows, maxDeleteArguments/len(fed))
+		most = min(maxDeleteRows, maxDeleteArguments/len(compared))
 	}
 	for part := range slices.Chunk(rows, most) {
 		var args []any
 		for _, row := range part {
-			for _, at := range fed {
+			for _, at := range compared {
 				args = append(args, row[at])
 			}
 		}
@@ -141,7 +146,7 @@ func (s *store) postgresDelete(step *journal.Step, declared []string, n int) str
 		}
 		rows = append(rows, "(ROW("+strings.Join(places, ", ")+")::text)")
 	}
-	for _, name := range step.Names(step.Fed()) {
+	for _, name := range step.Names(step.Compared()) {
 		columns = append(columns, "t."+s.db.Names(name))
 	}
 	return fmt.Sprintf(`DELETE FROM %s WHERE (tableoid, ctid) IN (SELECT part, place FROM (
@@ -153,7 +158,7 @@ func (s *store) postgresDelete(step *journal.Step, declared []string, n int) str
 // mysqlDelete deletes one row.
 func (s *store) mysqlDelete(step *journal.Step, _ int) string {
 	var conditions []string
-	for _, at := range step.Fed() {
+	for _, at := range step.Compared() {
 		switch name, t := s.db.Names(step.Fields[at].Name), step.Fields[at].Type; {
 		case s.storesText(t), journal.IsText(t): // a collation takes different strings for equal
 			conditions = append(conditions, "CAST(CONVERT("+name+" USING utf8mb4) AS BINARY) <=> CAST(? AS BINARY)")

@@ -107,6 +107,11 @@ func TestTablesInPostgres(t *testing.T) {
 		j.Stops("zero byte", jt.Rows(good, "+a"), jt.Rows(bad, "+1|a\x00"), jt.Event(replica.Schema, good), jt.Rows(good, "+b"))
 		x.Has(t, "beside", "s=a", "s=b")
 	})
+	t.Run("a key that ignores case", func(t *testing.T) {
+		x.run(t, "CREATE EXTENSION citext; CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false)")
+		x.foldedKey(t, "folds", "citext", "citext")
+		x.foldedKey(t, "collated", "text COLLATE nocase", "nocase")
+	})
 	t.Run("long names are not cut", func(t *testing.T) {
 		x.Start(t, replica.Evolve).Stops("63 bytes", jt.Rows(jt.Table(1, strings.Repeat("n", 64), "id:int*"), "+1"))
 	})
@@ -142,15 +147,7 @@ func TestTablesInMySQL(t *testing.T) {
 	x := newCopyTarget(t, d, "jdbc:mysql://%s/mysql?user=root", "`")
 	x.Verify(t)
 	x.reports(t)
-	t.Run("a key that ignores case", func(t *testing.T) {
-		x.run(t, "CREATE TABLE lake.folds (id varchar(9) PRIMARY KEY)")
-		x.run(t, "CREATE TABLE lake.exact (id varchar(9) COLLATE utf8mb4_nopad_bin, n int, PRIMARY KEY (id, n))")
-		j := x.Start(t, replica.Evolve)
-		j.Commit(jt.Rows(jt.Table(1, "folds", "id:text*"), "+a"), jt.Rows(jt.Table(2, "exact", "id:text*", "n:int*"), "+a|1"))
-		if log := j.Log.String(); strings.Count(log, "is compared by") != 1 || !strings.Contains(log, "latin1_swedish_ci") {
-			t.Error(log)
-		}
-	})
+	t.Run("a key that ignores case", func(t *testing.T) { x.foldedKey(t, "folds", "varchar(9)", "latin1_swedish_ci") })
 	t.Run("the first and the last day", func(t *testing.T) {
 		j := x.Start(t, replica.Evolve)
 		j.Commit(jt.Rows(jt.Table(1, "days", "id:bytes*", "at:timestamp"), "+YQ==|0001-01-01 00:00:00", "+Yg==|9999-12-31 23:59:59.999999"))
@@ -162,6 +159,19 @@ func TestTablesInMySQL(t *testing.T) {
 			jt.Event(replica.Schema, jt.Table(1, "floats", "id:int*", "f:double[]")))
 		x.Start(t, replica.Evolve).Stops("NaN", jt.Rows(jt.Table(1, "nan", "id:int*", "f:double"), "+1|NaN"))
 	})
+}
+
+// foldedKey writes to a table whose key ignores case. That works until the source has two keys that differ only in it.
+func (x copyTarget) foldedKey(t *testing.T, name, declared, rule string) {
+	x.run(t, fmt.Sprintf("CREATE TABLE lake.%s (id %s, n int, v int, PRIMARY KEY (id, n))", name, declared))
+	j, table := x.Start(t, replica.Evolve), jt.Table(1, name, "id:text*", "n:int*", "v:int")
+	j.Commit(jt.Rows(table, "+a|1|1", "+A|2|2", "+b|1|3"))
+	j.Commit(jt.Rows(table, "-b|1|null", "+B|1|4", "+a|1|5", "+c|1|6", "-c|1|null", "+C|1|7"))
+	j.Commit(jt.Rows(table, "-A|1|null")) // it must not find a
+	for _, rows := range [][]string{{"+A|1|8"}, {"+d|1|8", "+D|1|9"}} {
+		x.Start(t, replica.Evolve).Stops("the key column id is compared by "+rule, jt.Rows(table, rows...))
+		x.Has(t, name, "id=a n=1 v=5", "id=A n=2 v=2", "id=B n=1 v=4", "id=C n=1 v=7")
+	}
 }
 
 func (x copyTarget) reports(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 const maxHeldBytes = 4 << 20
 
 // converter is the operator that turns the source's events into typed batches, one table in each. It emits what it holds before
-// each barrier, so its only state is the tables that it has stopped.
+// each barrier, so its only state is the tables that it has stopped, and the owners of merged keys.
 type converter struct {
 	operators.Stateless
 	*definition
@@ -35,8 +35,9 @@ type converter struct {
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
-	// deleting has the table whose held rows free a key, for each key space. Another table may take that key next.
-	deleting map[keySpace]*tableRows
+	// latest has the table that may hold rows, for each key space.
+	latest map[keySpace]*tableRows
+	owners *owners // nil if the sink keeps no tables, or gets no deletes
 }
 
 // tableRows collects the rows of one table.
@@ -45,6 +46,7 @@ type tableRows struct {
 	evaluator *evaluator    // nil without a transform
 	rows      *formats.Rows // nil while it holds none
 	spaces    []keySpace    // nil if no other table can have its keys
+	members   []*member     // one for each of spaces, if there are owners
 }
 
 func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -53,9 +55,10 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
-	c.deleting = map[keySpace]*tableRows{}
+	c.latest = map[keySpace]*tableRows{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
+		c.noteReplay(e)
 		if kind, changes := changeKind(e.Kind); changes {
 			c.change(kind, e)
 		} else if e.Kind == database.EventConsistent {
@@ -65,19 +68,39 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 		}
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
+	if err == nil && c.keepsTables() && !c.options.Bounded {
+		c.owners, err = openOwners(ctx)
+	}
 	return err
+}
+
+// noteReplay follows whether the source is replaying its log over a snapshot.
+func (c *converter) noteReplay(e *database.Event) {
+	if c.owners != nil && (e.Kind == database.EventRead || e.Kind == database.EventConsistent) {
+		c.owners.Replaying = e.Kind == database.EventRead
+	}
 }
 
 func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	c.stops.Snapshot(c.ctx, s)
-	return nil
+	if c.owners == nil {
+		return nil
+	}
+	return c.owners.snapshot(s)
 }
 
 func (c *converter) stop(t *replica.Table, reason error) {
+	c.forgetKeys(t.ID)
 	if err := c.stops.Stop(t, reason); err != nil {
 		c.ctx.Fail(err)
 	} else if c.keepsTables() {
 		c.emit(&replica.Batch{Kind: replica.Halt, Table: &replica.Table{ID: t.ID, Source: t.Source}}, flow.MinTime)
+	}
+}
+
+func (c *converter) forgetKeys(table uint64) {
+	if c.owners != nil {
+		c.owners.leave(table)
 	}
 }
 
@@ -107,11 +130,17 @@ func (c *converter) Flush() {
 		t.rows = nil
 	}
 	c.holding, c.heldBytes = c.holding[:0], 0
-	clear(c.deleting)
+	clear(c.latest)
 }
 
 // EmitDeferred implements operators.Deferrer.
-func (c *converter) EmitDeferred() { c.Flush() }
+func (c *converter) EmitDeferred() {
+	c.Flush()
+	if c.owners != nil {
+		c.owners.refuseIncomplete(c.refuse)
+		c.owners.sweep()
+	}
+}
 
 func (c *converter) Finish() bool {
 	c.Flush()
@@ -135,7 +164,11 @@ func (c *converter) emitRows(t *tableRows, rows column.Batch) {
 		rows = column.Batch{}
 		rows.Gather(column.Forms(t.Types()), &result, result.Rows)
 	}
-	if rows.N > 0 {
+	switch {
+	case rows.N == 0:
+	case t.members != nil:
+		c.owners.pass(t, &rows, c.emit)
+	default:
 		c.emit(&replica.Batch{Table: t.Table, Rows: rows}, flow.MinTime)
 	}
 }
@@ -192,8 +225,13 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	default:
 		c.refuse(c.nameOf(e.Table), err)
 	}
-	if kind == replica.Drop {
+	switch {
+	case kind == replica.Drop:
 		delete(c.tables, e.Table.ID)
+		c.forgetKeys(e.Table.ID)
+	case (kind == replica.Reload || kind == replica.Truncate) && err == nil && t.members != nil:
+		c.forgetKeys(t.ID)
+		t.members = c.owners.join(t, &c.router)
 	}
 }
 
@@ -209,6 +247,9 @@ func (c *converter) rowsOf(e *database.Event) (*tableRows, error) {
 	t := &tableRows{mappedTable: table}
 	if len(c.routes) > 0 && len(t.Key) > 0 {
 		t.spaces = t.keySpaces()
+	}
+	if c.owners != nil {
+		t.members = c.owners.join(t, &c.router)
 	}
 	if table.transform != nil {
 		t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: c.now})

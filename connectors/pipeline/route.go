@@ -209,6 +209,24 @@ func (d *definition) unmatchedRules(ids []string) (warnings []string) {
 	return warnings
 }
 
+// merges reports whether the routes name a target for several tables, which need not exist yet.
+func (r *router) merges(target replica.Name) bool {
+	rules := 0
+	for _, rule := range r.routes {
+		if rule.sink != target.String() {
+			continue
+		}
+		rules++
+		if rules > 1 || strings.ContainsAny(rule.source.text, `\,|[*+?{`) {
+			return true
+		}
+	}
+	return false
+}
+
+const overlapAdvice = "if the tables' keys overlap, add __schema_name__ and __table_name__ to the projection and the primary-keys " +
+	"of a transform"
+
 // sharedKeys returns a warning for each target in which the rows of several tables may replace each other.
 func sharedKeys(tables []*mappedTable) (warnings []string) {
 	first, warned := map[keySpace]string{}, map[replica.Name]bool{}
@@ -219,9 +237,8 @@ func sharedKeys(tables []*mappedTable) (warnings []string) {
 				first[space] = t.Source
 			} else if len(t.Key) > 0 && !warned[target] {
 				warned[target] = true
-				warnings = append(warnings, fmt.Sprintf("%s and %s are merged into %s, where rows with equal keys replace each other; if their "+
-					"keys overlap, add __schema_name__ and __table_name__ to the projection and the primary-keys of a transform",
-					other, t.Source, target))
+				warnings = append(warnings, fmt.Sprintf("%s and %s are merged into %s, where rows with equal keys replace each other; %s",
+					other, t.Source, target, overlapAdvice))
 			}
 		}
 	}

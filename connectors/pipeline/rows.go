@@ -12,7 +12,7 @@ import (
 )
 
 func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
-	c.flushDeletesBefore(t)
+	c.flushMergedWith(t)
 	if e.Batch != nil {
 		c.addBatch(t, e)
 		return nil
@@ -22,12 +22,10 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	}
 	switch {
 	case e.Kind == database.EventDelete:
-		c.noteDelete(t)
 		err = c.addRow(t, operators.Delete, e.Before, e)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
 	case t.upserts(e):
-		c.noteDelete(t)
 		err = c.addRow(t, operators.UpdateAfter, e.Values, e)
 	default:
 		err = c.addRow(t, operators.Insert, e.Values, e)
@@ -43,20 +41,14 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 	return nil
 }
 
-// noteDelete records that t is about to hold a row that frees a key.
-func (c *converter) noteDelete(t *tableRows) {
+// flushMergedWith emits the held rows of the tables that may have keys of t, so that the changes of each key stay in order.
+func (c *converter) flushMergedWith(t *tableRows) {
 	for _, space := range t.spaces {
-		c.deleting[space] = t
-	}
-}
-
-// flushDeletesBefore emits the rows of a table that is merged with t, if they free a key. Otherwise a row that moves to t could be
-// inserted first, and then deleted.
-func (c *converter) flushDeletesBefore(t *tableRows) {
-	for _, space := range t.spaces {
-		if other := c.deleting[space]; other != nil && other != t {
-			c.flush(other)
-			delete(c.deleting, space)
+		if other := c.latest[space]; other != t {
+			c.latest[space] = t
+			if other != nil {
+				c.flush(other)
+			}
 		}
 	}
 }
@@ -80,9 +72,6 @@ func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
 		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
 	}
 	filtered := t.transform != nil && t.transform.filter != nil // the filter may turn it into a delete
-	if moved || filtered {
-		c.noteDelete(t)
-	}
 	if e.Before != nil && (moved || filtered || c.sink.wantsOldRows()) {
 		if err := c.addRow(t, operators.UpdateBefore, e.Before, e); err != nil {
 			return err

@@ -35,7 +35,7 @@ var exempt = map[string]string{
 	"operators.Stateless": "it has no state",
 	"operators.Chain":     "it is not an operator",
 
-	"connectors/pipeline.converter":    "its state has one entry for each stopped table",
+	"connectors/pipeline.converter":    "its state has one entry for each table, and for each row of merged tables",
 	"connectors/iceberg.distributor":   "its state is the schema of each target table",
 	"connectors/iceberg.router":        "its state is the UUID of its table",
 	"connectors/iceberg.indexedWriter": "its state has one entry for each row of its tables, and it needs a catalog to run",

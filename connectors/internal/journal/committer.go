@@ -319,10 +319,8 @@ func (c *committer) adopt(ctx context.Context, s *Step, stored *Stored) error {
 		return Refusef("it exists with the key %q, and the source has %q", stored.Key, key)
 	}
 	if stored.Check != nil {
-		if warning, err := stored.Check(ctx, s); err != nil {
+		if err := stored.Check(ctx, s); err != nil {
 			return err
-		} else if warning != "" {
-			c.log.Warn(warning, "table", s.Table.String())
 		}
 	}
 	switch hasRows, err := c.store.HasRows(ctx, s.Table); {

@@ -3,7 +3,7 @@
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
 // Read in this order: store.go (what a connector provides), step.go, sink.go, planner.go (tables to targets), writer.go (steps to
-// committables), freedkeys.go, committer.go, pace.go, values.go, rounding.go and text.go.
+// committables), heldkeys.go, committer.go, pace.go, values.go, rounding.go and text.go.
 //
 // Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.
 //

@@ -153,7 +153,7 @@ func (m *memory) write(s *journal.Step, t table) error {
 	t.rows = slices.Clone(t.rows)
 	identity := t.key
 	if identity == nil {
-		identity = s.Names(s.Fed())
+		identity = s.Names(s.Compared())
 	}
 	for _, change := range s.Rows {
 		r := row{}

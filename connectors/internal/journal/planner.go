@@ -331,8 +331,11 @@ func (p *planner) drop(source *replica.Table, gone bool) error {
 func (p *planner) write(t *target, source uint64, ts []types.Type, n int) *Step {
 	s := p.step(Write, t)
 	s.Types, s.Complete = ts, p.options.Snapshots || t.Copied > 0
-	for _, f := range t.Fields {
+	for i, f := range t.Fields {
 		s.Columns = append(s.Columns, t.Sources[source].ColumnOf(f.ID))
+		if len(t.Key) == 0 && s.Columns[i] < 0 && t.InUse(f.ID) {
+			s.Nulls = append(s.Nulls, i)
+		}
 	}
 	p.version += uint64(n)
 	return s

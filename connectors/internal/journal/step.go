@@ -48,6 +48,8 @@ type Step struct {
 	// Columns has for each field its index in Types, which are those of the source; -1 if it gets NULL.
 	Columns []int        `json:",omitempty"`
 	Types   []types.Type `json:",omitempty"`
+	// Nulls has the indexes of the fields that only other sources have, in a table without a key.
+	Nulls []int `json:",omitempty"`
 	// Complete says that the table has all rows of its source, so a delete must find its row.
 	Complete bool `json:",omitempty"`
 	// Staged is the key of the entry that has the step's body, if the committable does not.
@@ -91,8 +93,11 @@ func (s *Step) Names(indexes []int) (names []string) {
 // KeyNames returns the names of the key's fields.
 func (s *Step) KeyNames() []string { return s.Names(append([]int{}, s.Key...)) }
 
-// Fed returns the indexes of the fields to which a Write gives values. In a table without a key they identify the row of a delete.
-func (s *Step) Fed() (indexes []int) {
+// Compared returns the indexes of the fields that identify the row of a delete in a table without a key.
+func (s *Step) Compared() []int { return append(s.fed(), s.Nulls...) }
+
+// fed returns the indexes of the fields to which a Write gives values.
+func (s *Step) fed() (indexes []int) {
 	for i, at := range s.Columns {
 		if at >= 0 {
 			indexes = append(indexes, i)
@@ -116,7 +121,7 @@ func (s *Step) decode(body []byte) error {
 	if _, err := (column.Codec{}).Read(body, &b); err != nil {
 		return fmt.Errorf("the rows in the checkpoint are damaged: %v", err) // not wrapped: an EOF would count as the server's
 	}
-	width, fed := len(s.Fields), s.Fed()
+	width, fed := len(s.Fields), s.fed()
 	values := make([]types.Value, b.N*width)
 	s.Rows = make([]Row, b.N)
 	for i := range s.Rows {
@@ -159,12 +164,12 @@ func (s *Step) dropUndone(b *column.Batch) {
 		return
 	}
 	var columns []int
-	for _, f := range s.Fed() {
+	for _, f := range s.fed() {
 		columns = append(columns, s.Columns[f])
 	}
 	inserts := map[string][]int{}
 	for i, row := range s.Rows {
-		key := string(b.AppendKey(nil, s.Types, columns, i))
+		key := string(replica.AppendRow(nil, b, s.Types, columns, i))
 		if equal := inserts[key]; !row.Deletes {
 			inserts[key] = append(equal, i)
 		} else if last := len(equal) - 1; last >= 0 {

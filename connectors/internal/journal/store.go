@@ -59,8 +59,8 @@ type Stored struct {
 	Columns, Key []string
 	// Schemaless says that each row has its own columns, and any key. Columns and Key are then empty.
 	Schemaless bool
-	// Check, unless it is nil, is called before the sink takes the table over for a Create. It may refuse that, or warn.
-	Check func(ctx context.Context, create *Step) (warning string, _ error)
+	// Check, unless it is nil, is called before the sink takes the table over for a Create. It may refuse that.
+	Check func(ctx context.Context, create *Step) error
 }
 
 // Refusal is an error of one table that no retry can cure.

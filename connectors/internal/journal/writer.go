@@ -67,7 +67,7 @@ type writer struct {
 	feeds     map[uint64]*feed // by the ID of the source table
 	holding   []*feed
 	heldBytes int
-	freed     freedKeys // by the held rows
+	heldKeys  heldKeys
 }
 
 // pendingCommit is a commit's N and Written, and the bytes that it takes from the budget.
@@ -84,6 +84,7 @@ type feed struct {
 	forms   []types.Physical
 	targets []*target
 	rows    column.Batch
+	spared  []replica.Name // of those rows; see replica.Batch
 }
 
 func idOf(parts ...any) string {
@@ -107,7 +108,8 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
 		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
 		budget: cmp.Or(s.Budget, defaultBudget), lease: ctx.AwaitLease, feeds: map[uint64]*feed{},
-		pacer: pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
+		heldKeys: heldKeys{by: map[uint64]*feed{}},
+		pacer:    pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
 	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
 		return nil, err
@@ -143,8 +145,8 @@ func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
 		return err
 	}
 	id := b.Table.ID
-	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows && f.writable() == nil {
-		return w.hold(f, &b.Rows)
+	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows && f.writable(b) == nil {
+		return w.hold(f, b)
 	}
 	if err := w.flush(); err != nil {
 		return err
@@ -154,14 +156,14 @@ func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
 		return w.stop(b.Table, err)
 	}
 	if b.Kind == replica.Rows {
-		return w.hold(w.feeds[id], &b.Rows)
+		return w.hold(w.feeds[id], b)
 	}
 	return w.stopBroken()
 }
 
-func (f *feed) writable() error {
+func (f *feed) writable(b *replica.Batch) error {
 	for _, t := range f.targets {
-		if err := t.Writable(t.Names); err != nil {
+		if err := cmp.Or(t.Writable(t.Names), t.CheckDeletes(b.Table, &b.Rows)); err != nil {
 			return fmt.Errorf("%s: %w", t.Name, err)
 		}
 	}
@@ -220,7 +222,7 @@ func (w *writer) plan(b *replica.Batch) error {
 	if b.Kind == replica.Schema || b.Kind == replica.Reload {
 		return nil
 	}
-	if err := w.feeds[id].writable(); err != nil {
+	if err := w.feeds[id].writable(b); err != nil {
 		return err
 	}
 	switch b.Kind {
@@ -236,13 +238,14 @@ func (w *writer) plan(b *replica.Batch) error {
 	return nil
 }
 
-func (w *writer) hold(f *feed, rows *column.Batch) error {
-	if w.freed.takenBy(f, rows) {
+func (w *writer) hold(f *feed, b *replica.Batch) error {
+	rows := &b.Rows
+	for f.rows.N > 0 && !slices.Equal(f.spared, b.Spared) || !w.heldKeys.claim(f, rows) { // at most once
 		if err := w.flush(); err != nil {
 			return err
 		}
 	}
-	w.freed.note(f, rows)
+	f.spared = b.Spared
 	selected := rows.Selected()
 	if f.rows.N == 0 && len(selected) > 0 {
 		w.holding = append(w.holding, f)
@@ -267,6 +270,9 @@ func (w *writer) flush() error {
 		body, err := column.Codec{}.Append(nil, &f.rows)
 		for i := 0; err == nil && i < len(f.targets); i++ {
 			t := f.targets[i]
+			if slices.Contains(f.spared, t.Routed) {
+				continue
+			}
 			if t.Emptied {
 				t.Emptied, w.state.Targets = false, nil
 			}
@@ -277,7 +283,8 @@ func (w *writer) flush() error {
 		}
 		f.rows = column.Batch{}
 	}
-	w.holding, w.heldBytes, w.freed = nil, 0, freedKeys{}
+	w.holding, w.heldBytes = nil, 0
+	clear(w.heldKeys.by)
 	return nil
 }
 

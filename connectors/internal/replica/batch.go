@@ -83,6 +83,8 @@ type Batch struct {
 	Group string
 	Table *Table
 	Rows  column.Batch
+	// Spared are the targets that must not apply the rows. These are then deletes of keys whose rows there come from other tables.
+	Spared []Name
 }
 
 // RowCount implements operators.Bundle.
@@ -111,12 +113,18 @@ type Codec struct{}
 // goneBit marks the kind of a Batch that has Gone.
 const goneBit = 0x80
 
+// header is the part of a Batch that is encoded as JSON.
+type header struct {
+	*Table
+	Spared []Name `json:",omitempty"`
+}
+
 // Fingerprint implements flow.Codec.
 func (Codec) Fingerprint() string { return "replica.Batch/1" }
 
 // Append implements flow.Codec.
 func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
-	table, err := json.Marshal(b.Table)
+	table, err := json.Marshal(header{b.Table, b.Spared})
 	if err != nil {
 		return buf, err
 	}
@@ -135,7 +143,9 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	*b = Batch{Kind: Kind(buf[0] &^ goneBit), Gone: buf[0]&goneBit != 0}
 	table, buf, err := ReadText(buf[1:])
 	if err == nil {
-		err = json.Unmarshal([]byte(table), &b.Table)
+		var h header
+		err = json.Unmarshal([]byte(table), &h)
+		b.Table, b.Spared = h.Table, h.Spared
 	}
 	if err == nil {
 		b.Group, buf, err = ReadText(buf)

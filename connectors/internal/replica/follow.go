@@ -108,6 +108,9 @@ func (f *follower) mapColumns() error {
 		var err error
 		if !isOld || m.Field == renamedAway {
 			m.Field, err = f.addColumn(c, !isOld && f.old != nil)
+			if isOld && m.Field != 0 {
+				f.outdate(m.Field)
+			}
 		}
 		if err == nil && m.Field != 0 && (was.Type != m.Type || was.Field != m.Field) {
 			m.Field, err = f.retype(c, m.Field)
@@ -213,6 +216,7 @@ func (f *follower) dropColumn(was MappedColumn) error {
 
 // retire keeps a later column from taking over a field by its name, unless other sources may need to.
 func (f *follower) retire(id int) {
+	f.outdate(id)
 	if !f.Merged {
 		f.Retired = append(f.Retired, id)
 	}

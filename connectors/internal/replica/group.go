@@ -45,6 +45,7 @@ func (l *Layout) Regroup(b *Batch, warn func(string)) (begins, joins bool, _ err
 	others := without(slices.Sorted(maps.Keys(l.Sources)), id)
 	l.GroupCopy = GroupCopy{Group: b.Group, Awaited: append(slices.Clone(others), id), Due: others}
 	l.Left, l.Merged, l.Emptied = nil, len(others) > 0, true
+	l.Orphaned, l.Outdated = nil, nil
 	return true, false, nil
 }
 

@@ -38,6 +38,10 @@ type Layout struct {
 	Retired []int `json:"retired,omitempty"`
 	// Vacated are the fields of the source that has left last. Those that its successor lacks are dropped with its rows.
 	Vacated []int `json:"vacated,omitempty"`
+	// Orphaned are the fields of the sources that have left, until another source drops them. Outdated has, by source, the fields whose
+	// columns were dropped or renamed after it had written rows to a merged target without a key.
+	Orphaned []int            `json:"orphaned,omitempty"`
+	Outdated map[uint64][]int `json:"outdated,omitempty"`
 	// Merged means that it has the rows of several sources.
 	Merged bool `json:"merged,omitempty"`
 	// Emptied means that no row has followed its last truncation. The sink resets it when one does.
@@ -91,6 +95,7 @@ func (m *Mapping) ColumnOf(field int) int {
 func (l *Layout) Clone() *Layout {
 	c := *l
 	c.Fields, c.Retired, c.Sources, c.Left = slices.Clone(l.Fields), slices.Clone(l.Retired), maps.Clone(l.Sources), maps.Clone(l.Left)
+	c.Orphaned, c.Outdated = slices.Clone(l.Orphaned), maps.Clone(l.Outdated)
 	return &c
 }
 
@@ -128,9 +133,13 @@ func (l *Layout) Leave(source *Table) {
 		l.Vacated = nil
 		for _, c := range m.Columns {
 			l.Vacated = append(l.Vacated, c.Field)
+			if !slices.Contains(l.Orphaned, c.Field) {
+				l.Orphaned = append(l.Orphaned, c.Field)
+			}
 		}
 	}
 	delete(l.Sources, source.ID)
+	delete(l.Outdated, source.ID)
 	if l.Left == nil {
 		l.Left = map[string]uint64{}
 	}

@@ -27,11 +27,13 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("stop and copy again", x.stopAndCopy)
 	t.Run("merged", x.merged)
 	t.Run("rows move between merged tables", x.movedRows)
+	t.Run("a delete spares one of two targets", x.sparedTarget)
 	t.Run("existing table", x.existing)
 	t.Run("older checkpoint", x.olderCheckpoint)
 	t.Run("ignored rename", x.ignoredRename)
 	if !x.NeedsKeys {
 		t.Run("no snapshot and no key", x.withoutSnapshot)
+		t.Run("merged without a key", x.mergedWithoutKey)
 	}
 }
 
@@ -303,4 +305,27 @@ func (x Target) movedRows(t *testing.T) {
 	j.Commit(Rows(a, "+1"), Rows(b, "+2"))
 	j.Commit(Rows(b, "+3"), Rows(a, "-1"), Rows(b, "+1", "-2"), Rows(a, "+4"), Rows(a, "+2"))
 	x.Has(t, "movers", "id=1", "id=2", "id=3", "id=4")
+}
+
+// sparedTarget moves a row from a to b, with the insert first. a also has a target of its own.
+func (x Target) sparedTarget(t *testing.T) {
+	j, a, b := x.Start(t, replica.Evolve), Table(1, "spared", "id:int*", "v:int"), Table(2, "spared", "id:bigint*", "v:int")
+	a.Targets, b.Source = append(a.Targets, Table(1, "unshared").Targets...), "shard.spared"
+	j.Commit(Rows(a, "+1|0"), Rows(b, "+2|0"))
+	deleted := Rows(a, "-1|null")
+	deleted.Spared = b.Targets
+	j.Commit(Rows(b, "+2|1"), Rows(a, "+1|2"), Rows(b, "+1|3"), Rows(a, "+3|4"), deleted, Rows(a, "+4|5"))
+	x.Has(t, "spared", "id=1 v=3", "id=2 v=1", "id=3 v=4", "id=4 v=5")
+	x.Has(t, "unshared", "id=3 v=4", "id=4 v=5")
+}
+
+// mergedWithoutKey deletes rows that equal those of another source in all the columns that their own has.
+func (x Target) mergedWithoutKey(t *testing.T) {
+	j, a, b := x.Start(t, replica.Evolve), Table(1, "pooled", "v:int"), Table(2, "pooled", "v:int", "w:int")
+	b.Source = "shard.pooled"
+	j.Commit(Rows(b, "+1|1", "+2|2"), Rows(a, "+1", "+2", "+3"))
+	j.Commit(Rows(a, "-1"), Event(replica.Drop, b))
+	j.Restart()
+	j.Commit(Rows(a, "-2"))
+	x.Has(t, "pooled", "v=1 w=1", "v=2 w=2", "v=3")
 }
