@@ -28,7 +28,8 @@ type dealer struct {
 	out       exchangeOutput
 	emit      operators.Next[piece]
 	buffer    keyBuffer
-	unflushed int // bytes
+	unflushed int  // bytes
+	owns      bool // its batches are never reused, so a piece may keep one
 }
 
 // route describes the rows of a table's pieces.
@@ -69,9 +70,9 @@ func (d *dealer) send(r *route, p *piece) {
 	}
 }
 
-// deal sends each row to the writer of its key. Rows without a key go to the one that pick selects. The batch is borrowed.
+// deal sends each row to the writer of its key. Rows without a key go to the one that pick selects.
 func (d *dealer) deal(r *route, b *column.Batch, pick uint64) {
-	if d.out.exchange == nil && d.out.writers == 1 { // the writer borrows it in turn
+	if d.out.writers == 1 && (d.owns || d.out.exchange == nil) { // a chained writer borrows it in turn
 		d.send(r, &piece{Rows: *b})
 		return
 	}

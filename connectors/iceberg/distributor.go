@@ -48,6 +48,7 @@ func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 func (d *distributor) Open(ctx *operators.Context) (err error) {
 	d.open()
+	d.owns = true // see replica.Batch
 	d.ctx, d.catalog, d.targets, d.feeds = ctx, d.sink.catalog.connect(), map[string]*target{}, map[uint64][]*feed{}
 	d.in.Record = func(b *replica.Batch, _ flow.Time) {
 		if !d.stops.Admit(b) {

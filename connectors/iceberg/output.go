@@ -294,14 +294,22 @@ func (s *statistics) addTexts(f *parquet.IDField, c *column.Column, n int) error
 			return permanentf("column %s: %.60q is not valid UTF-8; use a binary column for it", f.Name, v)
 		case bounds == nil:
 			s.bounds.Texts = []string{v, v}
-		case v < bounds[0]:
+		case less(v, bounds[0]):
 			bounds[0] = v
-		case v > bounds[1]:
+		case less(bounds[1], v):
 			bounds[1] = v
 		}
 		last = i
 	}
 	return nil
+}
+
+// less is a < b. It spares a call if the first bytes decide.
+func less(a, b string) bool {
+	if a != "" && b != "" && a[0] != b[0] {
+		return a[0] < b[0]
+	}
+	return a < b
 }
 
 func (s *statistics) report(to *dataFile, f parquet.IDField, length int) {

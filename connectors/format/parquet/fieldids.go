@@ -75,6 +75,7 @@ type IDWriter struct {
 	fields    []*idNode
 	ids       []int             // by leaf column
 	values    [][]parquet.Value // by leaf column
+	spare     []parquet.Value   // serves the first leaf of each field in turn, so that it stays in the cache
 	groupSize int64
 	flushed   int64
 }
@@ -94,7 +95,7 @@ func NewIDWriter(to io.Writer, fields []IDField, codec string, groupSize int64) 
 		return nil, err
 	}
 	if codec == "zstd" {
-		options = append(options, parquet.Compression(newFastZstd()))
+		options = append(options, parquet.Compression(newFastZstd()), parquet.PageBufferSize(zstdPage))
 	}
 	w := &IDWriter{groupSize: groupSize}
 	root, schema, err := w.compile(IDField{Type: types.Of(types.Row), Children: fields})
@@ -326,6 +327,7 @@ func (w *IDWriter) Write(vectors []Vector, rows int) error {
 	const step = 1024 // rows; pages and row groups end between steps
 	for from := 0; from < rows; from += step {
 		for i, n := range w.fields {
+			w.values[n.first] = w.spare
 			if err := w.gather(n, &vectors[i], from, min(from+step, rows)); err != nil {
 				return fmt.Errorf("%w column %s: %w", ErrValue, n.Name, err)
 			}
@@ -335,6 +337,7 @@ func (w *IDWriter) Write(vectors []Vector, rows int) error {
 				}
 				w.values[c] = w.values[c][:0]
 			}
+			w.spare, w.values[n.first] = w.values[n.first], nil
 		}
 		if w.writer.Size()-w.flushed >= w.groupSize {
 			if err := w.writer.Flush(); err != nil {

@@ -74,7 +74,7 @@ const (
 	Halt
 )
 
-// Batch is some rows of a table, or a change of it.
+// Batch is some rows of a table, or a change of it. The memory of its rows is never modified or reused, so a sink may keep it.
 type Batch struct {
 	Kind Kind
 	// Gone is set in a Drop if the source is certain that the table was dropped. Without that, no sink may delete its rows.
