@@ -147,6 +147,7 @@ func TestOperatePipelineVerify(t *testing.T) {
 	s.shows(s.shell("weir run pipeline.yaml --detached"), "'heartbeat.interval' is ignored")
 	s.verified()
 	s.background(s.env, "pgbench -n -c 2 -R 100 -T 3600")
+	s.sql("INSERT INTO shard_2 VALUES (1, 'moved'); DELETE FROM shard_1")
 	s.verified()
 	s.unlogged(`UPDATE notes SET note = 'other' WHERE id IN (2, 13); UPDATE notes SET note = upper(note) WHERE id = 3;
 		DELETE FROM notes WHERE id = 4; INSERT INTO shard_2 VALUES (3, 'c'); UPDATE "<b>odd/name" SET tags = '{a}' WHERE ratio = 0.1::real;
