@@ -86,6 +86,9 @@ func (f *binlogFollower) selectRows(ctx context.Context, t *mysqlTable, where st
 				return false
 			}
 		}
+		if len(t.key) == 0 && f.capture != nil {
+			t.columns.unsignZeros(values)
+		}
 		return row(values)
 	})
 	return cmp.Or(failure, err)

@@ -101,6 +101,15 @@ func (f *binlogFollower) copyWithoutKey(ctx context.Context, t *mysqlTable) erro
 	}})
 }
 
+// unsignZeros replaces -0 by 0. MariaDB logs a sign that its queries drop, so a delete would not equal its row in the snapshot.
+func (l layout) unsignZeros(row []*string) {
+	for i, v := range row {
+		if v != nil && *v == "-0" && (l[i].Type == "float" || l[i].Type == "double") {
+			*v = "0"
+		}
+	}
+}
+
 // selectAll is selectRows for a whole table. The parameter makes it a prepared statement, whose FLOAT values are not rounded.
 func (f *binlogFollower) selectAll(ctx context.Context, t *mysqlTable, row func([]*string) bool) error {
 	return f.selectRows(ctx, t, "1 = ?", []any{1}, row)

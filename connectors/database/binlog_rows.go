@@ -164,6 +164,9 @@ func (f *binlogFollower) decodeRow(
 			}
 		}
 	}
+	if len(d.of.keyAt) == 0 {
+		d.columns.unsignZeros(row)
+	}
 	if !hasKey(row, d.of.keyAt) {
 		return nil, fmt.Errorf("a logged row of %s has NULL in the key %q: it was written before the table had that key", d.tableName, d.of.Key)
 	}

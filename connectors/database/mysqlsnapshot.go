@@ -65,7 +65,7 @@ func (f *binlogFollower) pagesOf(t *mysqlTable) pageReader {
 
 // chunkEnd is tableScan.bound.
 func (f *binlogFollower) chunkEnd(ctx context.Context, t *mysqlTable, after []string, rows int) (key []string, _ error) {
-	keys := &mysqlTable{rowOrigin: rowOrigin{tableName: t.tableName}}
+	keys := &mysqlTable{rowOrigin: rowOrigin{tableName: t.tableName}, key: t.key}
 	for _, at := range t.of.keyAt {
 		keys.columns, keys.encodings = append(keys.columns, t.columns[at]), append(keys.encodings, t.encodings[at])
 	}
