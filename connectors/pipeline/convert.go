@@ -35,9 +35,8 @@ type converter struct {
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
-	// latest has the table that may hold rows, for each key space.
-	latest map[keySpace]*tableRows
-	owners *owners // nil if the sink keeps no tables, or gets no deletes
+	orders    map[keySpace]*keyOrder
+	owners    *owners // nil if the sink keeps no tables, or gets no deletes
 }
 
 // tableRows collects the rows of one table.
@@ -46,7 +45,8 @@ type tableRows struct {
 	evaluator *evaluator    // nil without a transform
 	rows      *formats.Rows // nil while it holds none
 	spaces    []keySpace    // nil if no other table can have its keys
-	members   []*member     // one for each of spaces, if there are owners
+	orders    []*keyOrder   // one for each of spaces
+	members   []*member     // likewise, if there are owners
 }
 
 func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -55,7 +55,7 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
-	c.latest = map[keySpace]*tableRows{}
+	c.orders = map[keySpace]*keyOrder{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		c.noteReplay(e)
@@ -128,9 +128,11 @@ func (c *converter) Flush() {
 	for _, t := range c.holding {
 		c.flush(t)
 		t.rows = nil
+		for _, o := range t.orders {
+			clear(o.holders)
+		}
 	}
 	c.holding, c.heldBytes = c.holding[:0], 0
-	clear(c.latest)
 }
 
 // EmitDeferred implements operators.Deferrer.
@@ -247,6 +249,7 @@ func (c *converter) rowsOf(e *database.Event) (*tableRows, error) {
 	t := &tableRows{mappedTable: table}
 	if len(c.routes) > 0 && len(t.Key) > 0 {
 		t.spaces = t.keySpaces()
+		t.orders = c.ordersOf(t)
 	}
 	if c.owners != nil {
 		t.members = c.owners.join(t, &c.router)

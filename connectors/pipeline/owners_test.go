@@ -89,7 +89,7 @@ func TestKeysOfMergedTables(t *testing.T) {
 		{"the insert comes first", "a+1 a+2 b+1 a-1", "1:b 2:a", "", 2},
 		{"in several checkpoints", "a+1 | c+1 | a-1", "1:c", "", 1},
 		{"there and back", "a+1 b+1 a-1 a+1 b-1", "1:a", "", 1},
-		{"the old row is updated just before", "b+2 a+1 b+1 a-1", "1:b 2:b", "", 2},
+		{"the old row is updated just before", "a+3 b+2 a+1 b+1 a-1", "1:b 2:b 3:a", "", 3},
 		{"without a snapshot", "b+1 a-1", "1:b", "", 1},
 		{"both are deleted", "a+1 b+1 b-1 a-1", "", "", 0},
 		{"the log is replayed", "b=1 a+1 a-1 | b+1 !", "1:b", "", 1},
@@ -112,7 +112,7 @@ func TestMergedTablesEqualModel(t *testing.T) {
 		r, script := rand.New(rand.NewPCG(seed, 0)), ""
 		rows := map[string]bool{} // such as a1
 		for range 24 {
-			table, key, sign := string("abc"[r.IntN(3)]), fmt.Sprint(r.IntN(3)), string("+-"[r.IntN(2)])
+			table, key, sign := string("abc"[r.Uint64N(2+seed%2)]), fmt.Sprint(r.IntN(3)), string("+-"[r.IntN(2)])
 			script, rows[table+key] = script+" "+table+sign+key, sign == "+"
 		}
 		maps.DeleteFunc(rows, func(_ string, exists bool) bool { return !exists })
@@ -133,7 +133,7 @@ func TestMergedTablesEqualModel(t *testing.T) {
 			}
 		}
 	}
-	if compared < 80 {
+	if compared < 60 {
 		t.Errorf("only %d rows were compared", compared)
 	}
 }

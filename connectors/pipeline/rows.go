@@ -12,7 +12,7 @@ import (
 )
 
 func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
-	c.flushMergedWith(t)
+	c.flushBefore(t, e)
 	if e.Batch != nil {
 		c.addBatch(t, e)
 		return nil
@@ -39,18 +39,6 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 		c.flush(t)
 	}
 	return nil
-}
-
-// flushMergedWith emits the held rows of the tables that may have keys of t, so that the changes of each key stay in order.
-func (c *converter) flushMergedWith(t *tableRows) {
-	for _, space := range t.spaces {
-		if other := c.latest[space]; other != t {
-			c.latest[space] = t
-			if other != nil {
-				c.flush(other)
-			}
-		}
-	}
 }
 
 // upserts reports whether a new row counts as an update, because a filter may have to delete an earlier version of it.

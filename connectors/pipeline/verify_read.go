@@ -259,7 +259,7 @@ func (v *verifier) readSource(ctx context.Context, c *comparison, keys [][]strin
 	for _, in := range c.inputs {
 		var refused error
 		convert := &converter{
-			definition: v.definition, tables: map[uint64]*tableRows{}, latest: map[keySpace]*tableRows{},
+			definition: v.definition, tables: map[uint64]*tableRows{}, orders: map[keySpace]*keyOrder{},
 			now:    func() time.Time { return time.Unix(0, 0) }, // what depends on it is not compared
 			refuse: func(_ *replica.Table, reason error) { refused = reason },
 			emit:   func(b *replica.Batch, _ flow.Time) { hash(c.arrange(b)) },
