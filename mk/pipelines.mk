@@ -6,6 +6,14 @@ test-pipelines: bin/iceberg databases ## a pipeline file from PostgreSQL into Ic
 test-pipeline-commands: databases ## the recipe of pipelines, and their status, reload, verification, upgrade and submission. Needs PostgreSQL, pgbench and MariaDB
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestOperatePipeline' -count=1 -v -timeout=20m
 
+test-pipeline-operator: databases kubernetes-binaries ## the Kubernetes operator starts, suspends and resumes a pipeline file. Needs Linux and micromamba
+	cd kubernetes && WEIR_TEST_KUBERNETES=$(CURDIR)/bin WEIR_TEST_DATABASES=1 go test -count=1 -v ./e2e -run '^TestPipeline$$'
+
+test-pipeline-ui: databases ## a pipeline file is submitted and operated in chromium. Needs Node.js
+	@which chromium >/dev/null || $(call install,chromium)
+	$(BUILD) -o bin/e2e-node ./cmd/e2e-node
+	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec pipeline.test.js
+
 bin/mysql:
 	$(CONDA) mysql-server=8.4
 bin/postgresql:

@@ -69,11 +69,16 @@ func (d *Database) start(initialize, server []string, driver, dsn string) {
 	runtime.LockOSThread() // --pdeathsig kills the command when this thread ends, which a launcher that took it over would cause
 	out, err := cmd.CombinedOutput()
 	runtime.UnlockOSThread()
-	if err == nil {
+	if err == nil && driver != "" {
 		d.DB, err = sql.Open(driver, dsn)
 	}
 	if err != nil {
 		d.T.Fatalf("%q: %v\n%s", initialize, err, out)
+	}
+	if driver == "" {
+		d.Ready = func() bool { return exec.CommandContext(d.T.Context(), "pg_isready", "-d", dsn).Run() == nil }
+		d.Start()
+		return
 	}
 	d.T.Cleanup(func() { _ = d.DB.Close() })
 	d.Ready = func() bool {
@@ -86,6 +91,17 @@ func (d *Database) start(initialize, server []string, driver, dsn string) {
 // Postgres starts PostgreSQL with logical decoding. Its superuser is weir, and DB is connected to the database postgres.
 func Postgres(t testing.TB) *Database {
 	t.Helper()
+	return postgres(t, "pgx")
+}
+
+// PostgresWithoutDriver is Postgres for a test that uses psql. DB is nil.
+func PostgresWithoutDriver(t testing.TB) *Database {
+	t.Helper()
+	return postgres(t, "")
+}
+
+func postgres(t testing.TB, driver string) *Database {
+	t.Helper()
 	d := newDatabase(t, "postgres")
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if len(found) == 0 {
@@ -96,7 +112,7 @@ func Postgres(t testing.TB) *Database {
 	d.start([]string{bin + "/initdb", "-D", data, "-A", "trust", "-U", "weir", "--no-sync", "-E", "UTF8", "--locale=C"}, []string{
 		bin + "/postgres", "-D", data, "-p", strconv.Itoa(d.Port), "-h", "127.0.0.1", "-k", d.Dir, "-c", "wal_level=logical", "-c", "fsync=off",
 		"-c", "max_replication_slots=100", "-c", "max_wal_senders=30",
-	}, "pgx", d.URL)
+	}, driver, d.URL)
 	return d
 }
 
