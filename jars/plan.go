@@ -43,6 +43,8 @@ type plan struct {
 	// Vertices are in topological order.
 	Vertices []vertex `json:"vertices"`
 	Edges    []edge   `json:"edges"`
+	// OnFlink has the operators that differ on Flink, by ID.
+	OnFlink map[string]flinkOperator `json:"onFlink,omitempty"`
 	// Libraries are those of the Program, and the jars of ADD JAR.
 	Libraries []File `json:"libraries,omitempty"`
 	// Queries are the parts of the job that Weir's SQL operators run.
@@ -184,7 +186,7 @@ func Identity(planText string) string {
 	for i := range p.Vertices {      // the plans of earlier releases lack them
 		p.Vertices[i].Operators, p.Vertices[i].Coordinators = nil, nil
 	}
-	p.Version = oldestPlanVersion
+	p.Version, p.OnFlink = oldestPlanVersion, nil
 	identity, _ := json.Marshal(p) // it was parsed from JSON
 	return string(identity)
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/jobconfig"
-	"github.com/weirstream/weir/internal/subprocess"
 )
 
 // Program is a job jar, and how its main method is called.
@@ -159,8 +158,9 @@ func (p Program) prepare() (*launch, *frame, error) {
 	if p.AllowNonRestored {
 		config[jobconfig.AllowNonRestored] = "true"
 	}
-	l := &launch{settings: javaSettings(config), stdout: p.Stdout, stderr: p.Stderr, progress: p.Stderr, log: slog.New(slog.DiscardHandler)}
-	l.settings[subprocess.TaskJavaOptions] = config[clientOptionsKey]
+	l := &launch{
+		settings: clientSettings(config), stdout: p.Stdout, stderr: p.Stderr, progress: p.Stderr, log: slog.New(slog.DiscardHandler),
+	}
 	if l.release, err = chooseRelease(config[releaseKey], archive); err != nil {
 		return nil, nil, err
 	}

@@ -25,6 +25,7 @@ const (
 	opCompleted             // checkpoint
 	opClose                 // the job's last checkpoint is complete
 	opLookup                // first: lookupRequest. Then keys → for each, a count and rows
+	opExport                // a part of a savepoint → replyOutput with a filePart, for each piece of Flink's files
 	opFull                  // whether the subtask's outputs are full
 	opEndInput              // an input that has ended before the others
 	opAborted               // checkpoint
@@ -79,6 +80,13 @@ const (
 	elementRecord         = iota // the input, or the output and the key group; time, bytes
 	elementWatermark             // time, idle
 	elementInputWatermark        // input, time, idle
+)
+
+// The first byte of opExport.
+const (
+	exportTable    = iota // exportedTable, which the JVM reads with replyGet and replyScan
+	exportEntry           // subtask, an entry of operator state
+	exportMetadata        // exportedJob → the names of the states whose kind is a guess
 )
 
 // The outcomes of opPoll.
@@ -163,6 +171,30 @@ type envelope struct {
 type checkpointEnd struct {
 	Checkpoint int64
 	Completed  bool
+}
+
+// exportedTable is the keyed state of an operator in one subtask. Groups is the maximum parallelism.
+type exportedTable struct {
+	Operator                     string
+	Subtask, Parallelism, Groups int
+}
+
+type exportedJob struct {
+	Checkpoint int64
+	Operators  []exportedOperator
+}
+
+type exportedOperator struct {
+	OnWeir, OnFlink     string // its IDs
+	Parallelism, Groups int
+	Finished            bool
+	Coordinator         [][]byte // its state, if it has one
+}
+
+type filePart struct {
+	Name  string
+	Bytes []byte
+	Last  bool
 }
 
 type metricReport struct {

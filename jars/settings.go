@@ -69,3 +69,11 @@ func javaSettings(config map[string]string) map[string]string {
 	maps.DeleteFunc(java, func(key, _ string) bool { return !slices.Contains(subprocess.JavaSettings(), key) })
 	return java
 }
+
+// clientSettings returns those of a JVM on the client. config may be nil.
+func clientSettings(config map[string]string) map[string]string {
+	java := map[string]string{}
+	maps.Copy(java, javaSettings(config))
+	java[subprocess.TaskJavaOptions] = config[clientOptionsKey]
+	return java
+}

@@ -15,13 +15,19 @@ import (
 // tablePrefix and Flink's ID of an operator name the table of its keyed state and timers. StateTable.java describes the entries.
 const tablePrefix = "flink.keyed."
 
+// tableServer gives a JVM access to some key groups of tables.
+type tableServer struct {
+	key    codec.Key[string]
+	groups flow.KeyGroupRange
+	tables []*state.Table[string, string]
+}
+
 // chainState is what Weir stores for a chain (I3).
 type chainState struct {
+	tableServer
 	ctx    *operators.Context
 	vertex *vertex
-	key    codec.Key[string]
 	stores []*keyed.Store // one for each table
-	tables []*state.Table[string, string]
 	// restored is the operator state of each earlier subtask, and restoredID is Flink's ID of its checkpoint; 0 for none.
 	restored   []restoredPart
 	restoredID int64
@@ -52,6 +58,7 @@ func groupOf(key string) int {
 
 func (s *chainState) open(ctx *operators.Context, p *plan, v *vertex) (err error) {
 	s.ctx, s.vertex, s.completed, s.restoredID = ctx, v, ctx.RestoredCheckpoint, p.firstID(ctx.RestoredCheckpoint)
+	s.groups = ctx.Groups
 	if s.key, err = entryKey(ctx.MaxParallelism); err != nil {
 		return err
 	}
@@ -97,12 +104,17 @@ func ownersOf(r *state.Restore, name string) (uids []string) {
 
 func (s *chainState) flinkID(id flow.CheckpointID) int64 { return int64(id) + s.offset }
 
-// serve takes replyChanges, or writes the answer to replyGet or replyScan.
 func (s *chainState) serve(op byte, b *body, answer *frame) {
+	s.answer(op, b, answer)
+	s.ctx.State().Trim()
+}
+
+// answer takes replyChanges, or writes the answer to replyGet or replyScan.
+func (s *tableServer) answer(op byte, b *body, answer *frame) {
 	index := b.int16()
 	for b.more() && len(*answer) < frameBytes {
 		key := string(b.bytes())
-		if b.err != nil || index >= len(s.tables) || !s.ctx.Groups.Contains(groupOf(key)) {
+		if b.err != nil || index >= len(s.tables) || !s.groups.Contains(groupOf(key)) {
 			b.err = errDamaged
 			return
 		}
@@ -121,7 +133,6 @@ func (s *chainState) serve(op byte, b *body, answer *frame) {
 			table.Delete(hash, &key)
 		}
 	}
-	s.ctx.State().Trim()
 }
 
 func scan(table *state.Table[string, string], prefix string, answer *frame) {

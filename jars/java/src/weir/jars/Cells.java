@@ -59,9 +59,13 @@ abstract class Cells implements InternalKvState {
         packsValues = mutable && owner.likeRocksDb;
         packsNamespaces = owner.likeRocksDb && !KeyTypes.isPlain(namespaces);
         keepsKeys = !owner.likeRocksDb && !(KeyTypes.equalsMatchesBytes(getKeySerializer()) && KeyTypes.equalsMatchesBytes(namespaces));
-        section = new Section(owner.table, declared.getName(), 2, owner.getKeySerializer(), namespaces, values);
+        section = new Section(owner.table, declared.getName(), Header.Kind.valueOf(declared.getType().name()),
+            this instanceof Expiry.Paged, owner.getKeySerializer(), namespaces, values);
         expiry = new Expiry(this, section, owner.getKeyGroupRange());
-        section.open(owner, owner::hasRoom, (key, value) -> add(backend.cacheKey(key[0]), cacheNamespace(key[1]), parse(value)), key -> {
+        section.open(owner, owner::hasRoom, (key, value) -> {
+            Slot slot = slot(key[0], key[1]);
+            add(slot.key, slot.namespace, parse(slot.key, value));
+        }, key -> {
             if (keepsKeys) {
                 Object[] parts = section.decodeKey(key);
                 add(parts[0], parts[1], DROPPED);
@@ -81,7 +85,7 @@ abstract class Cells implements InternalKvState {
     }
 
     /** Returns what the cache has for a value of the table. */
-    Object parse(byte[] stored) throws IOException {
+    Object parse(Object key, byte[] stored) throws IOException {
         return packsValues ? new Packed(stored, 0) : Packed.deserialize(values, stored, 0);
     }
 
@@ -115,17 +119,24 @@ abstract class Cells implements InternalKvState {
     private Object fetch(Object key, Object space) {
         try {
             byte[] stored = section.get(backend.groupOf(key), key, space);
-            return stored == null ? null : parse(stored);
+            return stored == null ? null : parse(key, stored);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Returns the value of an entry that was just read from the table: the cached one, if there is one. It may be null. */
-    final Object current(Object key, Object space, byte[] stored) throws IOException {
-        Cell cell = cells.get(backend.cacheKey(key), cacheNamespace(space));
-        Object cached = cell == null || cell.value == DROPPED ? parse(stored) : cell.value;
-        return cached == null ? null : unpack(cached);
+    /** Is cached() for an entry that was just read from the table. It adds nothing to the cache. */
+    final Object current(Slot slot, byte[] stored) throws IOException {
+        Cell cell = cells.get(slot.key, slot.namespace);
+        return cell == null || cell.value == DROPPED ? parse(slot.key, stored) : cell.value;
+    }
+
+    final PageTree.Store pages(Object key) {
+        return section.pages(backend.groupOf(key));
+    }
+
+    final Slot slot(Object key, Object space) {
+        return new Slot(backend.cacheKey(key), cacheNamespace(space));
     }
 
     final Slot slot() {
@@ -172,16 +183,22 @@ abstract class Cells implements InternalKvState {
         }
     }
 
-    final void write(Object key, Object space, Object value) {
-        store(backend.cacheKey(key), cacheNamespace(space), value == null ? null : pack(value));
-    }
-
     final void store(Slot slot, Object cached) {
         store(slot.key, slot.namespace, cached);
     }
 
+    /** Changes one entry of a tree, which is the value of the slot or becomes that. A value of null removes the entry. */
+    final void store(Slot slot, PageTree tree, byte[] key, byte[] value) {
+        if (tree.put(key, value)) {
+            store(slot, tree.size() == 0 ? null : tree);
+        }
+    }
+
     private void store(Object key, Object space, Object value) {
         Cell cell = find(key, space);
+        if (cell != null && cell.value != value && cell.value instanceof PageTree replaced) {
+            replaced.clear();
+        }
         if (value == null && (cell == null || !cell.stored)) {
             forget(cell);
             return;

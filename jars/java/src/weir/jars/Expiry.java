@@ -2,8 +2,10 @@ package weir.jars;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -29,6 +31,39 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
     /** How many keys Weir scans for the cost of one entry. */
     private static final int SCANNED_PER_ENTRY = 8;
 
+    /** A state whose values may be trees. The cleanup gets those in parts, each as if it were a whole list or map. */
+    interface Paged {
+        /** Returns how many entries of a tree make a part. */
+        int partSize();
+
+        Object unpackPart(List<PageTree.Item> part);
+
+        /** Replaces a part by what the cleanup has left of it, which is null for nothing. */
+        void retain(Cells.Slot slot, List<PageTree.Item> part, Object rest);
+    }
+
+    /** part is null for a whole value. */
+    private record Visit(Cells.Slot slot, List<PageTree.Item> part, Object value) implements StateEntry {
+        @Override
+        public Object getKey() {
+            return slot.key();
+        }
+
+        @Override
+        public Object getNamespace() {
+            return slot.namespace();
+        }
+
+        @Override
+        public Object getState() {
+            return value;
+        }
+    }
+
+    /** A tree that was visited up to a key. */
+    private record Unfinished(Cells.Slot slot, byte[] key) {}
+
+    private final Deque<Unfinished> unfinished = new ArrayDeque<>();
     private final Cells cells;
     private final Section section;
     private final KeyGroupRange groups;
@@ -87,15 +122,17 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
     @Override
     public Collection nextEntries() {
         List<StateEntry> entries = new ArrayList<>();
+        if (!unfinished.isEmpty()) {
+            Unfinished next = unfinished.pop();
+            visit(next.slot, cells.cached(next.slot), next.key, entries);
+            return entries;
+        }
         credit -= REQUEST_COST;
         try {
             if (done < keys.size()) {
                 done += section.read(keys.subList(done, keys.size()), (key, stored) -> {
-                    Object value = cells.current(key[0], key[1], stored);
-                    credit -= value instanceof Map map ? map.size() : value instanceof List list ? list.size() : 0;
-                    if (value != null) {
-                        entries.add(new StateEntry.SimpleStateEntry(key[0], key[1], value));
-                    }
+                    Cells.Slot slot = cells.slot(key[0], key[1]);
+                    visit(slot, cells.current(slot, stored), null, entries);
                 });
             } else {
                 StateTable.Scan scan = section.scan(groups.getKeyGroupId(nextGroup));
@@ -110,6 +147,24 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
         return entries;
     }
 
+    /** Adds a cached value, if there is one. Of a tree it adds the part after a key, or the first for null. */
+    private void visit(Cells.Slot slot, Object cached, byte[] after, List<StateEntry> to) {
+        Visit visit;
+        if (cached instanceof PageTree tree && cells instanceof Paged paged) {
+            List<PageTree.Item> part = tree.after(after, paged.partSize());
+            if (part.size() == paged.partSize()) {
+                unfinished.push(new Unfinished(slot, part.get(part.size() - 1).key()));
+            }
+            visit = part.isEmpty() ? null : new Visit(slot, part, paged.unpackPart(part));
+        } else {
+            visit = cached == null ? null : new Visit(slot, null, cells.unpack(cached));
+        }
+        if (visit != null) {
+            credit -= visit.value instanceof Map map ? map.size() : visit.value instanceof List list ? list.size() : 0;
+            to.add(visit);
+        }
+    }
+
     @Override
     public void remove(StateEntry entry) {
         update(entry, null);
@@ -118,8 +173,11 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
     /** Flink offers a copy of a map even if nothing in it has expired. */
     @Override
     public void update(StateEntry entry, Object value) {
-        if (!(value instanceof Map rest && rest.size() == ((Map) entry.getState()).size())) {
-            cells.write(entry.getKey(), entry.getNamespace(), value);
+        Visit visit = (Visit) entry;
+        if (visit.part != null) {
+            ((Paged) cells).retain(visit.slot, visit.part, value);
+        } else if (!(value instanceof Map rest && rest.size() == ((Map) visit.value).size())) {
+            cells.store(visit.slot, value == null ? null : cells.pack(value));
         }
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.flink.core.fs.Path;
 import org.apache.flink.runtime.checkpoint.Checkpoints;
@@ -15,11 +16,11 @@ import org.apache.flink.runtime.checkpoint.MasterState;
 import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.checkpoint.OperatorSubtaskState;
 import org.apache.flink.runtime.checkpoint.metadata.CheckpointMetadata;
-import org.apache.flink.runtime.state.KeyGroupsSavepointStateHandle;
 
-/** A canonical savepoint of Flink, which is only read. The client checks it, and each subtask and coordinator takes its part. */
+/** A savepoint or checkpoint of Flink, which is only read. The client checks it, and each subtask and coordinator takes its part. */
 final class FlinkSavepoint {
-    private static final String METADATA = "_metadata";
+    static final String METADATA = "_metadata";
+    private static final String ADVICE = "resume the job on Flink, and take a savepoint with flink stop --type canonical";
 
     final String path;
     final long checkpoint;
@@ -76,9 +77,11 @@ final class FlinkSavepoint {
     }
 
     private void checkFormat(String id, OperatorSubtaskState state) {
-        if (state.getInputChannelState().hasState() || state.getResultSubpartitionState().hasState()
-            || !state.getManagedKeyedState().stream().allMatch(KeyGroupsSavepointStateHandle.class::isInstance)) {
-            throw new Refusal(path + " is a checkpoint or a native savepoint: take a savepoint with flink stop --type canonical");
+        state.getManagedKeyedState().stream().map(KeyedImport::unreadable).filter(Objects::nonNull).findFirst().ifPresent(what -> {
+            throw new Refusal(path + " has " + what + ", in operator " + id + ", which Weir cannot read: " + ADVICE);
+        });
+        if (state.getInputChannelState().hasState() || state.getResultSubpartitionState().hasState()) {
+            throw new Refusal(path + " is an unaligned checkpoint with in-flight records, at operator " + id + ": " + ADVICE);
         }
     }
 }

@@ -49,6 +49,13 @@ final class KeyedBackend implements Release.Backend {
         }
     }
 
+    /** A queue of timers. */
+    interface Queue extends KeyGroupedInternalPriorityQueue {
+        void writeChanges() throws IOException;
+
+        default void dropCache() {}
+    }
+
     final StateTable table;
     /** Whether states behave like those of RocksDB, and not like those of the heap backend. */
     final boolean likeRocksDb;
@@ -59,7 +66,7 @@ final class KeyedBackend implements Release.Backend {
     /** The states as operators see them, which may have a TTL. */
     private final Map<String, InternalKvState> declared = new HashMap<>();
     private final Map<String, Cells> states = new HashMap<>();
-    private final Map<String, Timers> timers = new HashMap<>();
+    private final Map<String, Queue> timers = new HashMap<>();
     private final List<KeySelectionListener> listeners = new ArrayList<>();
     private Object key;
     private Object cacheKey;
@@ -84,6 +91,7 @@ final class KeyedBackend implements Release.Backend {
     private void makeRoom() {
         if (!hasRoom()) {
             states.values().forEach(FunctionUtils.uncheckedConsumer(Cells::dropCache));
+            timers.values().forEach(Queue::dropCache);
             shortages = Heap.shortages();
         }
     }
@@ -121,7 +129,7 @@ final class KeyedBackend implements Release.Backend {
         for (Cells state : states.values()) {
             state.writeChanges();
         }
-        for (Timers queue : timers.values()) {
+        for (Queue queue : timers.values()) {
             queue.writeChanges();
         }
         table.flush();
@@ -161,7 +169,7 @@ final class KeyedBackend implements Release.Backend {
     public KeyGroupedInternalPriorityQueue create(String name, TypeSerializer serializer) {
         try {
             if (!timers.containsKey(name)) {
-                timers.put(name, new Timers(this, name, serializer));
+                timers.put(name, likeRocksDb ? new PackedTimers(this, name, serializer) : new Timers(this, name, serializer));
             }
             return timers.get(name);
         } catch (IOException e) {
@@ -195,7 +203,7 @@ final class KeyedBackend implements Release.Backend {
         try {
             if (states.containsKey(state)) {
                 return states.get(state).slots();
-            } else if (table.headers(getKeyGroupRange(), state).stream().anyMatch(Objects::nonNull)) {
+            } else if (table.ofGroups(getKeyGroupRange(), state, StateTable.HEADER).stream().anyMatch(Objects::nonNull)) {
                 throw Refusal.unsupported("the keys of state \"" + state + "\" before it is declared");
             }
             return Stream.empty();
@@ -241,7 +249,7 @@ final class KeyedBackend implements Release.Backend {
 
     @Override
     public SavepointResources savepoint() {
-        throw Refusal.unsupported("a savepoint in Flink's format");
+        throw Refusal.unsupported("the method savepoint() of a state backend");
     }
 
     @Override

@@ -1,180 +1,149 @@
 package weir.jars;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
+import org.apache.commons.io.input.TeeInputStream;
 import org.apache.flink.api.common.TaskInfo;
-import org.apache.flink.api.common.typeutils.TypeSerializer;
-import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
-import org.apache.flink.api.common.typeutils.base.ListSerializer;
-import org.apache.flink.api.java.tuple.Tuple2;
 import org.apache.flink.core.fs.FSDataInputStream;
-import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataInputViewStreamWrapper;
-import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.checkpoint.OperatorSubtaskState;
 import org.apache.flink.runtime.state.CompositeKeySerializationUtils;
+import org.apache.flink.runtime.state.IncrementalRemoteKeyedStateHandle;
 import org.apache.flink.runtime.state.KeyGroupRange;
 import org.apache.flink.runtime.state.KeyGroupRangeAssignment;
+import org.apache.flink.runtime.state.KeyGroupsSavepointStateHandle;
 import org.apache.flink.runtime.state.KeyGroupsStateHandle;
 import org.apache.flink.runtime.state.KeyedBackendSerializationProxy;
 import org.apache.flink.runtime.state.KeyedStateHandle;
 import org.apache.flink.runtime.state.SnappyStreamCompressionDecorator;
 import org.apache.flink.runtime.state.StreamCompressionDecorator;
 import org.apache.flink.runtime.state.UncompressedStreamCompressionDecorator;
+import org.apache.flink.runtime.state.changelog.ChangelogStateBackendHandle;
 import org.apache.flink.runtime.state.metainfo.StateMetaInfoSnapshot;
 
 /**
- * Copies keyed state and timers from a file of Flink's canonical format into a StateTable, with the snapshots of their old serializers.
+ * Copies keyed state and timers from a savepoint or checkpoint of Flink into a StateTable, with the snapshots of their old serializers.
+ * This class reads the two formats that have one file for a subtask, and RocksDbImport the third.
  *
- * <p>A key group in the file is the number of a state, and then pairs of key and value. The top bit of a key says that the number of the
- * next state follows the pair. A key is the key group, the key, the namespace and, in a map, the entry's key.
+ * <p>In the canonical format, a key group is the number of a state, and then pairs of key and value as RocksDB has them. The top bit of
+ * a key says that the number of the next state follows the pair.
+ *
+ * <p>In the heap backend's format, a key group is its own number and, for each state, the state's number, a count, and so many entries.
  */
-@SuppressWarnings({"unchecked", "rawtypes"})
 final class KeyedImport {
-    private static final int END_OF_GROUP = 0xFFFF;
+    static final int END_OF_GROUP = 0xFFFF;
 
-    private final StateTable table;
-    private final int groupBytes;
-    private final TypeSerializerSnapshot keySnapshot;
-    private final TypeSerializer keys;
-    private final DataOutputSerializer key = Wire.buffer();
-    private final DataOutputSerializer value = Wire.buffer();
-    /** The key of the map that value has so many entries of. The entries of one map are adjacent in the file. */
-    private byte[] mapKey;
-    private int mapSize;
+    private KeyedImport() {}
 
-    private KeyedImport(StateTable table, int groups, TypeSerializerSnapshot keySnapshot) {
-        this.table = table;
-        this.keySnapshot = keySnapshot;
-        groupBytes = CompositeKeySerializationUtils.computeRequiredBytesInKeyGroupPrefix(groups);
-        keys = keySnapshot.restoreSerializer();
+    /** Returns null if a handle can be read, and otherwise what it is. */
+    static String unreadable(KeyedStateHandle handle) {
+        return handle instanceof KeyGroupsStateHandle || handle instanceof IncrementalRemoteKeyedStateHandle ? null
+            : handle instanceof ChangelogStateBackendHandle ? "the changelog of state.changelog.enabled"
+            : "keyed state in a " + handle.getClass().getName();
     }
 
     /** Copies the key groups of one subtask. */
     static void copy(OperatorState operator, TaskInfo info, StateTable table, ClassLoader loader) throws IOException {
-        KeyGroupRange range = KeyGroupRangeAssignment.computeKeyGroupRangeForOperatorIndex(info.getMaxNumberOfParallelSubtasks(),
+        KeyGroupRange own = KeyGroupRangeAssignment.computeKeyGroupRangeForOperatorIndex(info.getMaxNumberOfParallelSubtasks(),
             info.getNumberOfParallelSubtasks(), info.getIndexOfThisSubtask());
         for (OperatorSubtaskState subtask : operator.getStates()) {
-            for (KeyedStateHandle whole : subtask.getManagedKeyedState()) {
-                if (whole.getIntersection(range) instanceof KeyGroupsStateHandle part) {
-                    copy(part, operator.getMaxParallelism(), table, loader);
+            for (KeyedStateHandle handle : subtask.getManagedKeyedState()) {
+                KeyGroupRange range = handle.getKeyGroupRange().getIntersection(own);
+                try {
+                    if (range.getNumberOfKeyGroups() > 0) {
+                        copy(handle, range, operator.getMaxParallelism(), table, loader);
+                    }
+                } catch (FileNotFoundException e) {
+                    throw new Refusal("a file of Flink's savepoint or checkpoint is missing: " + e.getMessage()
+                        + "; all nodes need its files, and those of a checkpoint must stay where Flink has written them");
                 }
             }
         }
     }
 
-    private static void copy(KeyGroupsStateHandle handle, int groups, StateTable table, ClassLoader loader) throws IOException {
-        try (FSDataInputStream file = handle.openInputStream()) {
+    private static void copy(KeyedStateHandle handle, KeyGroupRange range, int groups, StateTable table, ClassLoader loader)
+        throws IOException {
+        int groupBytes = CompositeKeySerializationUtils.computeRequiredBytesInKeyGroupPrefix(groups);
+        try (FSDataInputStream file = handle instanceof IncrementalRemoteKeyedStateHandle database
+            ? database.getMetaDataStateHandle().openInputStream() : ((KeyGroupsStateHandle) handle).openInputStream()) {
             KeyedBackendSerializationProxy<?> header = new KeyedBackendSerializationProxy<>(loader);
             header.read(new DataInputViewStreamWrapper(file));
-            KeyedImport to = new KeyedImport(table, groups, header.getKeySerializerSnapshot());
-            List<StoredState> states = header.getStateMetaInfoSnapshots().stream().map(meta -> to.new StoredState(meta)).toList();
-            StreamCompressionDecorator compression = header.isUsingKeyGroupCompression() ? SnappyStreamCompressionDecorator.INSTANCE
-                : UncompressedStreamCompressionDecorator.INSTANCE;
-            for (Tuple2<Integer, Long> at : handle.getGroupRangeOffsets()) {
-                if (at.f1 != 0) {
-                    file.seek(at.f1);
-                    try (InputStream in = compression.decorateWithCompression(new BufferedInputStream(file))) {
-                        to.copyGroup(at.f0, states, new DataInputStream(in));
-                    }
+            List<ImportedState> states = new ArrayList<>();
+            for (StateMetaInfoSnapshot meta : header.getStateMetaInfoSnapshots()) {
+                states.add(new ImportedState(meta, header.getKeySerializerSnapshot(), groupBytes, table, range));
+            }
+            if (handle instanceof KeyGroupsStateHandle single) {
+                copyFile(file, single, range, header.isUsingKeyGroupCompression() ? SnappyStreamCompressionDecorator.INSTANCE
+                    : UncompressedStreamCompressionDecorator.INSTANCE, states);
+            } else {
+                RocksDbImport.copy((IncrementalRemoteKeyedStateHandle) handle, range, groupBytes, states);
+            }
+        }
+    }
+
+    private static void copyFile(FSDataInputStream file, KeyGroupsStateHandle handle, KeyGroupRange range,
+        StreamCompressionDecorator compression, List<ImportedState> states) throws IOException {
+        boolean heap = isOfHeap(file, handle);
+        for (int group : range) {
+            if (handle.getOffsetForKeyGroup(group) == 0) {
+                continue;
+            }
+            file.seek(handle.getOffsetForKeyGroup(group) + (heap ? Integer.BYTES : 0));
+            try (InputStream in = compression.decorateWithCompression(new BufferedInputStream(file))) {
+                if (heap) {
+                    copyHeapGroup(group, states, in);
+                } else {
+                    copyCanonicalGroup(group, states, new DataInputStream(in));
                 }
             }
         }
     }
 
-    private void copyGroup(int group, List<StoredState> states, DataInputStream in) throws IOException {
+    /** Older releases of Flink wrote the full checkpoints of RocksDB in the canonical format, but with the heap backend's handle. */
+    private static boolean isOfHeap(FSDataInputStream file, KeyGroupsStateHandle handle) throws IOException {
+        int last = handle.getKeyGroupRange().getEndKeyGroup();
+        if (handle instanceof KeyGroupsSavepointStateHandle || handle.getOffsetForKeyGroup(last) == 0) {
+            return false;
+        }
+        file.seek(handle.getOffsetForKeyGroup(last));
+        return new DataInputStream(file).readInt() == last;
+    }
+
+    private static void copyCanonicalGroup(int group, List<ImportedState> states, DataInputStream in) throws IOException {
         for (int number = in.readUnsignedShort(); number != END_OF_GROUP; number = in.readUnsignedShort()) {
-            StoredState state = states.get(number);
-            table.putHeader(group, state.name, state.snapshots);
-            byte[] storedKey;
+            byte[] key;
             do {
-                storedKey = Wire.readBytes(in);
-                state.copy(group, storedKey, Wire.readBytes(in));
-            } while (storedKey[0] >= 0);
-            endMap();
+                key = Wire.readBytes(in);
+                states.get(number).addPair(group, key, Wire.readBytes(in));
+            } while (key[0] >= 0);
+            states.get(number).endMap();
         }
     }
 
-    private void endMap() throws IOException {
-        if (mapKey != null) {
-            ByteBuffer.wrap(value.getSharedBuffer()).putInt(0, mapSize);
-            table.put(mapKey, value);
-            mapKey = null;
-        }
-    }
-
-    private final class StoredState {
-        final String name;
-        final List<TypeSerializerSnapshot<?>> snapshots;
-        private final String kind;
-        /** Is null for timers. */
-        private final TypeSerializer namespaces;
-        /** Is null unless it is a list. */
-        private final TypeSerializer elements;
-
-        StoredState(StateMetaInfoSnapshot meta) {
-            name = meta.getName();
-            kind = meta.getOption(StateMetaInfoSnapshot.CommonOptionsKeys.KEYED_STATE_TYPE);
-            var namespace = meta.getTypeSerializerSnapshot(StateMetaInfoSnapshot.CommonSerializerKeys.NAMESPACE_SERIALIZER);
-            var values = meta.getTypeSerializerSnapshot(StateMetaInfoSnapshot.CommonSerializerKeys.VALUE_SERIALIZER);
-            snapshots = namespace == null ? List.of(values) : List.of(keySnapshot, namespace, values);
-            namespaces = namespace == null ? null : namespace.restoreSerializer();
-            elements = "LIST".equals(kind) ? ((ListSerializer) values.restoreSerializer()).getElementSerializer() : null;
-        }
-
-        void copy(int group, byte[] storedKey, byte[] storedValue) throws IOException {
-            StateTable.prefix(key, group, name, StateTable.ENTRY);
-            DataInputDeserializer in = new DataInputDeserializer(storedKey, groupBytes, storedKey.length - groupBytes);
-            if (namespaces == null) {
-                key.write(storedKey, groupBytes, in.available());
-            } else {
-                boolean withLengths = CompositeKeySerializationUtils.isAmbiguousKeyPossible(keys, namespaces);
-                keys.serialize(CompositeKeySerializationUtils.readKey(keys, in, withLengths), key);
-                namespaces.serialize(CompositeKeySerializationUtils.readNamespace(namespaces, in, withLengths), key);
+    private static void copyHeapGroup(int group, List<ImportedState> states, InputStream stream) throws IOException {
+        ByteArrayOutputStream consumed = new ByteArrayOutputStream();
+        DataInputViewStreamWrapper in = new DataInputViewStreamWrapper(new TeeInputStream(stream, consumed) {
+            @Override
+            public long skip(long bytes) throws IOException {
+                return readNBytes((int) bytes).length;
             }
-            if ("MAP".equals(kind)) {
-                addToMap(key.getCopyOfBuffer(), Arrays.copyOfRange(storedKey, in.getPosition(), storedKey.length), storedValue);
-                return;
+        });
+        for (int i = 0; i < states.size(); i++) {
+            ImportedState state = states.get(in.readUnsignedShort());
+            for (int n = in.readInt(); n > 0; n--) {
+                state.addObjects(group, serializer -> {
+                    consumed.reset();
+                    serializer.deserialize(in);
+                    return consumed.toByteArray();
+                });
             }
-            value.clear();
-            if (elements == null) {
-                value.write(storedValue);
-            } else {
-                copyList(storedValue);
-            }
-            table.put(key.getCopyOfBuffer(), value);
-        }
-
-        private void addToMap(byte[] of, byte[] entryKey, byte[] entryValue) throws IOException {
-            if (!Arrays.equals(of, mapKey)) {
-                endMap();
-                mapKey = of;
-                mapSize = 0;
-                value.clear();
-                value.writeInt(0);
-            }
-            mapSize++;
-            value.write(entryKey);
-            value.write(entryValue, 0, entryValue[0] == 0 ? entryValue.length : 1); // Flink writes more after the flag of a null
-        }
-
-        /** Removes the byte between two elements. They are not serialized again, which the serializer of an old type may be unable to. */
-        private void copyList(byte[] stored) throws IOException {
-            value.writeInt(0);
-            int size = 0;
-            for (DataInputDeserializer in = new DataInputDeserializer(stored); in.available() > 0; in.skipBytes(1)) {
-                int from = in.getPosition();
-                elements.deserialize(in);
-                value.write(stored, from, in.getPosition() - from);
-                size++;
-            }
-            ByteBuffer.wrap(value.getSharedBuffer()).putInt(0, size);
         }
     }
 }

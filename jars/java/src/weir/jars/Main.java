@@ -15,13 +15,15 @@ import org.apache.flink.util.FileUtils;
  * thread of its own. The JVM ends with its standard input, so it never outlives Weir's process.
  */
 public final class Main {
+    /** The JVM's private directory, which is removed when it ends. */
+    static File dir;
     private static boolean hasFileSystems;
 
     private Main() {}
 
     /** The arguments are a private directory that has the socket, the job's jars in one line each and, for a worker, its Bundle. */
     public static void main(String[] args) throws Exception {
-        File dir = new File(args[0]);
+        dir = new File(args[0]);
         InputStream requests = System.in;
         System.setIn(InputStream.nullInputStream());
         ClassLoader loader = JobClasses.loader(args[1].lines().toList(), dir);
@@ -58,6 +60,7 @@ public final class Main {
                     session = switch (request.op()) {
                         case Protocol.OP_MAIN -> new Client(wire, loader, jar);
                         case Protocol.OP_LISTEN -> new Requests.Listener(wire);
+                        case Protocol.OP_EXPORT -> new Export(wire, loader);
                         case Protocol.OP_START -> new Coordinators(wire, bundle);
                         case Protocol.OP_LOOKUP -> new SqlLookup(wire, bundle);
                         default -> new Subtask(wire, bundle);

@@ -165,6 +165,14 @@ final class OperatorStates {
         if (!in.readBoolean()) {
             return;
         }
+        OperatorStateHandle handle = readHandle(in);
+        if (!raw.take(id, subtask, parallelism, handle)) {
+            handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(parallelism, List.of()))).set(subtask, List.of(handle));
+        }
+    }
+
+    /** Reads the rest of an entry that has a handle. */
+    static OperatorStateHandle readHandle(DataInputDeserializer in) throws IOException {
         Map<String, OperatorStateHandle.StateMetaInfo> states = new HashMap<>();
         for (int n = in.readInt(); n > 0; n--) {
             String name = Wire.readText(in);
@@ -175,11 +183,7 @@ final class OperatorStates {
             }
             states.put(name, new OperatorStateHandle.StateMetaInfo(offsets, mode));
         }
-        ByteStreamStateHandle bytes = new ByteStreamStateHandle(UUID.randomUUID().toString(), Wire.readBytes(in));
-        OperatorStateHandle handle = new OperatorStreamStateHandle(states, bytes);
-        if (!raw.take(id, subtask, parallelism, handle)) {
-            handles.computeIfAbsent(id, k -> new ArrayList<>(Collections.nCopies(parallelism, List.of()))).set(subtask, List.of(handle));
-        }
+        return new OperatorStreamStateHandle(states, new ByteStreamStateHandle(UUID.randomUUID().toString(), Wire.readBytes(in)));
     }
 
     /** Refuses state that belongs to none of these operators. */

@@ -10,6 +10,8 @@ import org.apache.flink.core.memory.DataOutputSerializer;
 /** A key or a value as RocksDB has it: serialized, and equal to those with the same bytes. group is the key group of a key. */
 @SuppressWarnings({"unchecked", "rawtypes"})
 record Packed(byte[] bytes, int group) implements Section.Serialized {
+    static final byte[] NOTHING = {};
+
     /** Overwrites scratch. */
     static byte[] serialize(TypeSerializer serializer, Object value, DataOutputSerializer scratch) {
         scratch.clear();

@@ -5,41 +5,29 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.common.typeutils.base.BooleanSerializer;
 import org.apache.flink.api.common.typeutils.base.MapSerializer;
 import org.apache.flink.core.memory.DataInputDeserializer;
-import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.state.internal.InternalMapState;
 
-/** A MapState with the behaviour of RocksDB: entries are serialized, sorted by their keys' bytes, and may change in an iteration. */
+/**
+ * A MapState with the behaviour of RocksDB: entries are serialized, sorted by their keys' bytes, and may change in an iteration. Each map
+ * is a PageTree. One that is stored in the format of MapSerializer stays so until it changes.
+ */
 @SuppressWarnings({"unchecked", "rawtypes"})
-final class PackedMap extends Cells implements InternalMapState {
+final class PackedMap extends Cells implements InternalMapState, Expiry.Paged {
     /** How many entries an iterator reads ahead, as RocksDB's does. It sees later changes only beyond them. */
     private static final int READ_AHEAD = 128;
     /** The first byte of a value says whether it is null. */
-    private static final byte[] NULL = {1};
-
-    /** It is written in the format of MapSerializer. */
-    private record Content(TreeMap<byte[], byte[]> entries) implements Section.Serialized {
-        Content() {
-            this(new TreeMap<>(Arrays::compareUnsigned));
-        }
-
-        @Override
-        public void writeTo(DataOutputSerializer out) throws IOException {
-            out.writeInt(entries.size());
-            for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
-                out.write(entry.getKey());
-                out.write(entry.getValue());
-            }
-        }
-    }
+    static final byte[] NULL = {1};
 
     private TypeSerializer keyType() {
         return ((MapSerializer) getValueSerializer()).getKeySerializer();
@@ -67,51 +55,61 @@ final class PackedMap extends Cells implements InternalMapState {
         return value == null || value[0] != 0 ? null : Packed.deserialize(valueType(), value, 1);
     }
 
-    /** Only the cleanup of a TTL gets a whole map. It does not look at the keys, so they remain bytes. */
     @Override
-    Object unpack(Object cached) {
+    public int partSize() {
+        return PageTree.BATCH;
+    }
+
+    /** The cleanup does not look at the keys, so they remain arrays, which are compared by identity. */
+    @Override
+    public Object unpackPart(List<PageTree.Item> part) {
         Map<byte[], Object> map = new HashMap<>();
-        ((Content) cached).entries.forEach((key, value) -> map.put(key, unpackValue(value)));
+        part.forEach(item -> map.put(item.key(), unpackValue(item.value())));
         return map;
     }
 
     @Override
-    Object pack(Object unpacked) {
-        Content content = new Content();
-        ((Map<byte[], Object>) unpacked).forEach((key, value) -> content.entries.put(key, packValue(value)));
-        return content;
+    public void retain(Slot slot, List<PageTree.Item> part, Object rest) {
+        for (PageTree.Item item : part) {
+            if (rest == null || !((Map) rest).containsKey(item.key())) {
+                remove(slot, item.key());
+            }
+        }
     }
 
     @Override
-    Object parse(byte[] stored) throws IOException {
-        Content content = new Content();
-        DataInputDeserializer in = new DataInputDeserializer(stored);
+    Object parse(Object key, byte[] stored) throws IOException {
+        return PageTree.isRoot(stored) ? new PageTree(pages(key), stored) : new PageTree(pages(key), split(getValueSerializer(), stored));
+    }
+
+    /** Returns the entries of what a MapSerializer has written. */
+    static SortedMap<byte[], byte[]> split(TypeSerializer serializer, byte[] map) throws IOException {
+        SortedMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+        DataInputDeserializer in = new DataInputDeserializer(map);
         for (int n = in.readInt(); n > 0; n--) {
             int key = in.getPosition();
-            keyType().deserialize(in);
+            ((MapSerializer) serializer).getKeySerializer().deserialize(in);
             int value = in.getPosition();
             if (!in.readBoolean()) {
-                valueType().deserialize(in);
+                ((MapSerializer) serializer).getValueSerializer().deserialize(in);
             }
-            content.entries.put(Arrays.copyOfRange(stored, key, value), Arrays.copyOfRange(stored, value, in.getPosition()));
+            entries.put(Arrays.copyOfRange(map, key, value), Arrays.copyOfRange(map, value, in.getPosition()));
         }
-        return content;
+        return entries;
     }
 
     /** Returns null if there is no such entry. */
     private byte[] lookUp(Object key) {
-        return cached(slot()) instanceof Content content ? content.entries.get(packKey(key)) : null;
+        return cached(slot()) instanceof PageTree tree ? tree.get(packKey(key)) : null;
     }
 
     private void put(Slot slot, byte[] key, byte[] value) {
-        Content content = cached(slot) instanceof Content existing ? existing : new Content();
-        content.entries.put(key, value);
-        store(slot, content);
+        store(slot, cached(slot) instanceof PageTree tree ? tree : new PageTree(pages(slot.key())), key, value);
     }
 
     private void remove(Slot slot, byte[] key) {
-        if (cached(slot) instanceof Content content && content.entries.remove(key) != null) {
-            store(slot, content.entries.isEmpty() ? null : content);
+        if (cached(slot) instanceof PageTree tree) {
+            store(slot, tree, key, null);
         }
     }
 
@@ -127,7 +125,7 @@ final class PackedMap extends Cells implements InternalMapState {
 
     @Override
     public boolean isEmpty() {
-        return !(cached(slot()) instanceof Content content) || content.entries.isEmpty();
+        return !(cached(slot()) instanceof PageTree tree) || tree.size() == 0;
     }
 
     @Override
@@ -185,12 +183,12 @@ final class PackedMap extends Cells implements InternalMapState {
         @Override
         public boolean hasNext() {
             if (ahead.isEmpty() && !complete) {
-                Content content = cached(slot) instanceof Content existing ? existing : new Content();
-                var rest = (last == null ? content.entries : content.entries.tailMap(last.packedKey, false)).entrySet().iterator();
-                while (rest.hasNext() && ahead.size() < READ_AHEAD) {
-                    ahead.add(new Entry(slot, rest.next()));
+                List<PageTree.Item> next = cached(slot) instanceof PageTree tree
+                    ? tree.after(last == null ? null : last.packedKey, READ_AHEAD + 1) : List.of();
+                complete = next.size() <= READ_AHEAD;
+                for (PageTree.Item item : complete ? next : next.subList(0, READ_AHEAD)) {
+                    ahead.add(new Entry(slot, item));
                 }
-                complete = !rest.hasNext();
             }
             return !ahead.isEmpty();
         }
@@ -224,10 +222,10 @@ final class PackedMap extends Cells implements InternalMapState {
         Object key;
         Object value;
 
-        Entry(Slot slot, Map.Entry<byte[], byte[]> stored) {
+        Entry(Slot slot, PageTree.Item stored) {
             this.slot = slot;
-            packedKey = stored.getKey();
-            packedValue = stored.getValue();
+            packedKey = stored.key();
+            packedValue = stored.value();
         }
 
         @Override

@@ -104,10 +104,12 @@ final class Planner {
             }
         }
         matchSavepoint();
+        FlinkChains onFlink = new FlinkChains(graph);
         graph.getStreamNodes().forEach(this::separateWatermarks);
         graph.getStreamNodes().forEach(Planner::unchainSources);
         graph.getStreamNodes().forEach(this::chainGlobalCommitter);
         graph.getCheckpointConfig().enableUnalignedCheckpoints(false); // or operators might defer timers past the end of their input
+        onFlink.addChanges(plan, loader);
         JobGraph chained = graph.getJobGraph(loader, id);
         vertices = chained.getVerticesSortedTopologicallyFromSources().stream().filter(queries::runsInJava).toList();
         for (JobVertex vertex : vertices) {

@@ -29,27 +29,31 @@ final class Protocol {
     static final int EVENT_OPERATOR = 1;
     static final int EVENT_REQUEST = 4;
     static final int EVENT_RESPONSE = 5;
+    static final int EXPORT_ENTRY = 1;
+    static final int EXPORT_METADATA = 2;
+    static final int EXPORT_TABLE = 0;
     static final int HEADER_BYTES = 5;
     static final int METRIC_COUNTER = 0;
     static final int METRIC_GAUGE = 1;
     static final int METRIC_LATE = 2;
     static final int METRIC_METER = 3;
-    static final int OP_ABORTED = 16;
+    static final int OP_ABORTED = 17;
     static final int OP_ANSWER = 2;
     static final int OP_CLOSE = 12;
     static final int OP_COMPLETED = 11;
     static final int OP_COORDINATE = 4;
-    static final int OP_END_INPUT = 15;
+    static final int OP_END_INPUT = 16;
     static final int OP_EVENT = 7;
+    static final int OP_EXPORT = 14;
     static final int OP_FINISH = 9;
-    static final int OP_FULL = 14;
+    static final int OP_FULL = 15;
     static final int OP_INPUT = 6;
-    static final int OP_LISTEN = 17;
+    static final int OP_LISTEN = 18;
     static final int OP_LOOKUP = 13;
     static final int OP_MAIN = 1;
     static final int OP_OPEN = 5;
     static final int OP_POLL = 8;
-    static final int OP_RESPOND = 18;
+    static final int OP_RESPOND = 19;
     static final int OP_SNAPSHOT = 10;
     static final int OP_START = 3;
     static final int POLL_ENDED = 2;
@@ -95,6 +99,57 @@ final class Protocol {
         }
     }
 
+    record ExportedJob(long checkpoint, List<ExportedOperator> operators) {
+        static ExportedJob read(DataInputDeserializer in) throws IOException {
+            return new ExportedJob(
+                in.readLong(),
+                Wire.readList(in, () -> ExportedOperator.read(in)));
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            out.writeLong(checkpoint);
+            Wire.writeList(out, operators, e -> e.write(out));
+        }
+    }
+
+    record ExportedOperator(String onWeir, String onFlink, int parallelism, int groups, boolean finished, List<byte[]> coordinator) {
+        static ExportedOperator read(DataInputDeserializer in) throws IOException {
+            return new ExportedOperator(
+                Wire.readText(in),
+                Wire.readText(in),
+                in.readInt(),
+                in.readInt(),
+                in.readBoolean(),
+                Wire.readList(in, () -> Wire.readBytes(in)));
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            Wire.writeText(out, onWeir);
+            Wire.writeText(out, onFlink);
+            out.writeInt(parallelism);
+            out.writeInt(groups);
+            out.writeBoolean(finished);
+            Wire.writeList(out, coordinator, e -> Wire.writeBytes(out, e));
+        }
+    }
+
+    record ExportedTable(String operator, int subtask, int parallelism, int groups) {
+        static ExportedTable read(DataInputDeserializer in) throws IOException {
+            return new ExportedTable(
+                Wire.readText(in),
+                in.readInt(),
+                in.readInt(),
+                in.readInt());
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            Wire.writeText(out, operator);
+            out.writeInt(subtask);
+            out.writeInt(parallelism);
+            out.writeInt(groups);
+        }
+    }
+
     record Failure(boolean permanent, boolean outage, String message) {
         static Failure read(DataInputDeserializer in) throws IOException {
             return new Failure(
@@ -107,6 +162,21 @@ final class Protocol {
             out.writeBoolean(permanent);
             out.writeBoolean(outage);
             Wire.writeText(out, message);
+        }
+    }
+
+    record FilePart(String name, byte[] bytes, boolean last) {
+        static FilePart read(DataInputDeserializer in) throws IOException {
+            return new FilePart(
+                Wire.readText(in),
+                Wire.readBytes(in),
+                in.readBoolean());
+        }
+
+        void write(DataOutputSerializer out) throws IOException {
+            Wire.writeText(out, name);
+            Wire.writeBytes(out, bytes);
+            out.writeBoolean(last);
         }
     }
 

@@ -7,7 +7,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
-import org.apache.flink.api.common.typeutils.TypeSerializerSchemaCompatibility;
 import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
@@ -27,41 +26,49 @@ final class Section {
         void accept(Object[] key, byte[] value) throws IOException;
     }
 
-    private final StateTable table;
-    private final String name;
+    final StateTable table;
+    final String name;
+    final Header.Kind kind;
+    final boolean paged;
+    final int prefixBytes;
+    final TypeSerializer[] serializers;
     private final int keyParts;
-    private final int prefixBytes;
-    private final TypeSerializer[] serializers;
     private final DataOutputSerializer scratch = Wire.buffer();
     private byte[] writtenHeader;
 
-    Section(StateTable table, String name, int keyParts, TypeSerializer... serializers) throws IOException {
+    Section(StateTable table, String name, Header.Kind kind, boolean paged, TypeSerializer... serializers) throws IOException {
         this.table = table;
         this.name = name;
-        this.keyParts = keyParts;
+        this.kind = kind;
+        this.paged = paged;
         this.serializers = serializers;
+        keyParts = kind == Header.Kind.TIMERS ? 1 : 2;
         prefixBytes = StateTable.prefix(0, name, StateTable.ENTRY).length;
     }
 
-    /**
-     * Rewrites the stored entries if the serializers have changed, and passes them to a consumer while it wants more. Of the others,
-     * rest gets the keys.
-     */
-    void open(KeyedBackend backend, BooleanSupplier wanted, EntryConsumer to, ThrowingConsumer<byte[], IOException> rest)
-        throws IOException {
-        Iterator<byte[]> headers = table.headers(backend.getKeyGroupRange(), name).iterator();
+    /** Brings the stored entries into the form of this section. Returns the key groups that may have any. */
+    List<Integer> migrate(KeyedBackend backend) throws IOException {
+        Iterator<byte[]> headers = table.ofGroups(backend.getKeyGroupRange(), name, StateTable.HEADER).iterator();
+        List<Integer> restored = new ArrayList<>();
         byte[] previous = null;
-        TypeSerializer[] readers = serializers;
+        Migration migration = null;
         for (int group : backend.getKeyGroupRange()) {
             byte[] header = headers.next();
-            if (header == null) {
-                continue;
+            if (header != null) {
+                migration = Arrays.equals(header, previous) ? migration : new Migration(header, this, backend.loader());
+                previous = header;
+                migration.apply(group);
+                restored.add(group);
             }
-            readers = Arrays.equals(header, previous) ? readers : readers(header, backend.loader());
-            previous = header;
-            if (readers != serializers) {
-                migrate(group, readers);
-            }
+        }
+        writeHeaders(backend.getKeyGroupRange());
+        return restored;
+    }
+
+    /** Migrates the stored entries, and passes them to a consumer while it wants more. Of the others, rest gets the keys. */
+    void open(KeyedBackend backend, BooleanSupplier wanted, EntryConsumer to, ThrowingConsumer<byte[], IOException> rest)
+        throws IOException {
+        for (int group : migrate(backend)) {
             List<byte[]> keys = scan(group).keys();
             int done = 0;
             while (done < keys.size() && wanted.getAsBoolean()) {
@@ -71,75 +78,36 @@ final class Section {
                 rest.accept(key);
             }
         }
-        writeHeaders(backend.getKeyGroupRange());
     }
 
     /** Is called after entries were written, because the serializer of a POJO adds the subclasses that it has seen to its snapshot. */
     void writeHeaders(KeyGroupRange groups) throws IOException {
-        scratch.clear();
+        List<TypeSerializerSnapshot<?>> snapshots = new ArrayList<>();
         for (TypeSerializer serializer : serializers) {
-            TypeSerializerSnapshot.writeVersionedSnapshot(scratch, serializer.snapshotConfiguration());
+            snapshots.add(serializer.snapshotConfiguration());
         }
-        byte[] header = scratch.getCopyOfBuffer();
-        if (!Arrays.equals(header, writtenHeader)) {
-            writtenHeader = header;
+        DataOutputSerializer header = new Header(kind, paged, snapshots).serialize();
+        if (!Arrays.equals(header.getCopyOfBuffer(), writtenHeader)) {
+            writtenHeader = header.getCopyOfBuffer();
             for (int group : groups) {
-                table.put(StateTable.prefix(group, name, StateTable.HEADER), scratch);
+                table.put(StateTable.prefix(group, name, StateTable.HEADER), header);
             }
         }
     }
 
-    /** Returns the serializers that read entries with this header: the array of the current ones if nothing has changed. */
-    private TypeSerializer[] readers(byte[] header, ClassLoader loader) throws IOException {
-        DataInputDeserializer in = new DataInputDeserializer(header);
-        TypeSerializer[] readers = serializers.clone();
-        boolean same = true;
-        for (int i = 0; i < serializers.length; i++) {
-            int at = in.getPosition();
-            TypeSerializerSnapshot old = TypeSerializerSnapshot.readVersionedSnapshot(in, loader);
-            TypeSerializerSchemaCompatibility fit = serializers[i].snapshotConfiguration().resolveSchemaCompatibility(old);
-            if (i >= keyParts && fit.isIncompatible() && Release.migratesTtl(old, serializers[i].snapshotConfiguration())) {
-                DataInputDeserializer again = new DataInputDeserializer(header, at, header.length - at); // that check has modified old
-                readers[i] = TypeSerializerSnapshot.readVersionedSnapshot(again, loader).restoreSerializer();
-            } else if (fit.isCompatibleWithReconfiguredSerializer()) {
-                readers[i] = fit.getReconfiguredSerializer();
-            } else if (fit.isCompatibleAfterMigration() && i >= keyParts) {
-                readers[i] = old.restoreSerializer();
-            } else if (!fit.isCompatibleAsIs()) {
-                throw new Refusal("cannot restore state \"" + name + "\": the type of its " + (i < keyParts ? "keys" : "values")
-                    + " has changed incompatibly");
-            }
-            same &= fit.isCompatibleAsIs();
-        }
-        return same ? serializers : readers;
+    PageTree.Store pages(int group) {
+        return table.pages(group, name);
     }
 
-    /** An entry whose key changes is written last, because its new key may be the old one of another. */
-    private void migrate(int group, TypeSerializer[] readers) throws IOException {
-        List<byte[]> keys = scan(group).keys();
-        List<Object[]> moved = new ArrayList<>();
-        for (int done = 0; done < keys.size();) {
-            for (byte[] value : table.get(keys.subList(done, keys.size()))) {
-                byte[] key = keys.get(done++);
-                Object[] parts = decode(readers, key, value);
-                if (readers.length > keyParts) {
-                    parts[keyParts] = Expiry.convert(parts[keyParts], readers[keyParts], serializers[keyParts]);
-                }
-                if (Arrays.equals(key, key(group, parts))) {
-                    put(group, parts);
-                } else {
-                    table.put(key, null);
-                    moved.add(parts);
-                }
-            }
-        }
-        for (Object[] parts : moved) {
-            put(group, parts);
-        }
+    /** Stores the tree with all timers of a key group. */
+    void putTimers(int group, PageTree timers) throws IOException {
+        scratch.clear();
+        timers.writeTo(scratch);
+        table.put(StateTable.prefix(group, name, StateTable.ENTRY), timers.size() == 0 ? null : scratch);
     }
 
     StateTable.Scan scan(int group) throws IOException {
-        return table.scan(group, name);
+        return table.scan(StateTable.prefix(group, name, StateTable.ENTRY));
     }
 
     /** Reads the entries of the first keys, as far as they exist, and returns the number of those keys. */
@@ -154,14 +122,10 @@ final class Section {
     }
 
     Object[] decodeKey(byte[] key) throws IOException {
-        return decode(serializers, key, null);
-    }
-
-    private Object[] decode(TypeSerializer[] readers, byte[] key, byte[] value) throws IOException {
         DataInputDeserializer in = new DataInputDeserializer(key, prefixBytes, key.length - prefixBytes);
-        Object[] parts = new Object[value == null ? keyParts : readers.length];
+        Object[] parts = new Object[keyParts];
         for (int i = 0; i < parts.length; i++) {
-            parts[i] = readers[i].deserialize(i < keyParts ? in : new DataInputDeserializer(value));
+            parts[i] = serializers[i].deserialize(in);
         }
         return parts;
     }
@@ -192,7 +156,7 @@ final class Section {
         }
     }
 
-    private byte[] key(int group, Object... parts) throws IOException {
+    byte[] key(int group, Object... parts) throws IOException {
         StateTable.prefix(scratch, group, name, StateTable.ENTRY);
         for (int i = 0; i < keyParts; i++) {
             write(i, parts[i]);

@@ -1,25 +1,56 @@
 package weir.jars;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.state.KeyGroupRange;
+import org.apache.flink.util.function.BiConsumerWithException;
 
 /**
  * The table in which Weir stores the keyed states and timers of one operator. The key of an entry is its key group, the name of its
- * state, and either HEADER, or ENTRY and the serialized key and namespace. A header has the snapshots of the state's serializers. Each
- * key group has its own, because the key groups of a subtask may have been written by different versions of a job.
+ * state, and one of: HEADER; ENTRY and the serialized key and namespace, or timer; PAGE and the ID of a page of a PageTree. Each key group
+ * has its own Header, because the key groups of a subtask may have been written by different versions of a job.
  */
 final class StateTable {
-    static final int HEADER = 0, ENTRY = 1;
+    static final int HEADER = 0, ENTRY = 1, PAGE = 2;
     /** The most keys in one read. */
     static final int BATCH = 256;
 
     /** visited counts the entries of all states in the key group. */
     record Scan(int visited, List<byte[]> keys) {}
+
+    private record Pages(StateTable table, int group, String state) implements PageTree.Store {
+        private byte[] key(byte[] id) throws IOException {
+            DataOutputSerializer key = prefix(Wire.buffer(), group, state, PAGE);
+            key.write(id);
+            return key.getCopyOfBuffer();
+        }
+
+        @Override
+        public byte[] get(byte[] id) {
+            try {
+                byte[] page = table.get(List.of(key(id))).get(0);
+                if (page == null) {
+                    throw new Refusal("state \"" + state + "\" lacks a page in key group " + group + ": restore from another checkpoint");
+                }
+                return page;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public void put(byte[] id, DataOutputSerializer page) {
+            try {
+                table.put(key(id), page);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
     private final Wire wire;
     private final int index;
@@ -43,12 +74,8 @@ final class StateTable {
         return prefix(Wire.buffer(), group, state, kind).getCopyOfBuffer();
     }
 
-    void putHeader(int group, String state, List<TypeSerializerSnapshot<?>> snapshots) throws IOException {
-        DataOutputSerializer header = Wire.buffer();
-        for (TypeSerializerSnapshot<?> snapshot : snapshots) {
-            TypeSerializerSnapshot.writeVersionedSnapshot(header, snapshot);
-        }
-        put(prefix(group, state, HEADER), header);
+    PageTree.Store pages(int group, String state) {
+        return new Pages(this, group, state);
     }
 
     /** value is null to delete the entry. */
@@ -81,20 +108,28 @@ final class StateTable {
         return values;
     }
 
-    /** Returns the header of a state for each key group, or null where it was never declared. */
-    List<byte[]> headers(KeyGroupRange groups, String state) throws IOException {
-        List<byte[]> keys = new ArrayList<>(), headers = new ArrayList<>();
-        for (int group : groups) {
-            keys.add(prefix(group, state, HEADER));
+    /** Passes each key with its value, or with null, to a visitor. */
+    void forEach(List<byte[]> keys, BiConsumerWithException<byte[], byte[], IOException> visitor) throws IOException {
+        for (int done = 0; done < keys.size();) {
+            for (byte[] value : get(keys.subList(done, keys.size()))) {
+                visitor.accept(keys.get(done++), value);
+            }
         }
-        while (headers.size() < keys.size()) {
-            headers.addAll(get(keys.subList(headers.size(), keys.size())));
-        }
-        return headers;
     }
 
-    Scan scan(int group, String state) throws IOException {
-        DataInputDeserializer in = ask(Protocol.REPLY_SCAN, List.of(prefix(group, state, ENTRY)));
+    /** Returns for each key group the value, or null, whose key is only a prefix: a header, or the root of a tree of timers. */
+    List<byte[]> ofGroups(KeyGroupRange groups, String state, int kind) throws IOException {
+        List<byte[]> keys = new ArrayList<>(), values = new ArrayList<>();
+        for (int group : groups) {
+            keys.add(prefix(group, state, kind));
+        }
+        forEach(keys, (key, value) -> values.add(value));
+        return values;
+    }
+
+    /** The prefix has at least the key group. */
+    Scan scan(byte[] prefix) throws IOException {
+        DataInputDeserializer in = ask(Protocol.REPLY_SCAN, List.of(prefix));
         Scan scan = new Scan(in.readInt(), new ArrayList<>());
         while (in.available() > 0) {
             scan.keys.add(Wire.readBytes(in));

@@ -19,7 +19,7 @@ import org.apache.flink.runtime.state.internal.InternalMapState;
 import org.apache.flink.runtime.state.internal.InternalReducingState;
 import org.apache.flink.runtime.state.internal.InternalValueState;
 
-/** Flink's five kinds of keyed state, of which RocksDB has its own list and map. A list or a map is one value. */
+/** Flink's five kinds of keyed state, of which RocksDB has its own list and map. Here a list or a map is one value. */
 @SuppressWarnings({"unchecked", "rawtypes"})
 final class States {
     private States() {}

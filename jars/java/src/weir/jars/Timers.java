@@ -11,53 +11,45 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.runtime.state.InternalPriorityQueue;
-import org.apache.flink.runtime.state.KeyGroupedInternalPriorityQueue;
 import org.apache.flink.runtime.state.Keyed;
 import org.apache.flink.runtime.state.PriorityComparator;
 import org.apache.flink.runtime.state.heap.HeapPriorityQueue;
-import org.apache.flink.streaming.api.operators.TimerSerializer;
 import org.apache.flink.util.CloseableIterator;
 
-/** A queue of timers, and how it differs from the last snapshot. A timer that fires before the next snapshot is never serialized. */
+/**
+ * A queue of timers with the behaviour of the heap backend, and how it differs from the last snapshot. A timer that fires before the next
+ * snapshot is never serialized.
+ */
 @SuppressWarnings({"unchecked", "rawtypes"})
-final class Timers implements KeyGroupedInternalPriorityQueue {
+final class Timers implements KeyedBackend.Queue {
     private static final int INITIAL_CAPACITY = 128;
 
     private final KeyedBackend backend;
     private final Section section;
     private final InternalPriorityQueue queue = new HeapPriorityQueue(PriorityComparator.forPriorityComparableObjects(), INITIAL_CAPACITY);
-    /** Is null unless the queue copies its timers and compares their bytes, because RocksDB would differ from equals(). */
-    private final TypeSerializer packer;
-    // Each timer of the queue is in one of these maps, under its identity.
+    // Each timer of the queue is in one of these maps, as its own key.
     private final Map<Object, Object> stored = new HashMap<>();
     private Map<Object, Object> added = new HashMap<>();
-    /** The identities of those that the table still has. */
+    /** Those that the table still has. */
     private List<Object> removed = new ArrayList<>();
 
     Timers(KeyedBackend backend, String name, TypeSerializer serializer) throws IOException {
         this.backend = backend;
-        boolean plain = serializer instanceof TimerSerializer timers && KeyTypes.isPlain(timers.getKeySerializer())
-            && KeyTypes.isPlain(timers.getNamespaceSerializer());
-        packer = backend.likeRocksDb && !plain ? serializer : null;
-        section = new Section(backend.table, name, 1, serializer);
+        section = new Section(backend.table, name, Header.Kind.TIMERS, false, serializer);
         section.open(backend, () -> true, (key, none) -> {
-            if (stored.putIfAbsent(identity(key[0]), key[0]) == null) {
+            if (stored.putIfAbsent(key[0], key[0]) == null) {
                 queue.add(key[0]);
             }
         }, none -> {});
     }
 
-    private Object identity(Object timer) {
-        return packer == null ? timer : new Packed(Packed.serialize(packer, timer, backend.scratch), groupOf(timer));
-    }
-
-    /** Takes a timer or its identity. */
     private int groupOf(Object timer) {
-        return timer instanceof Packed packed ? packed.group() : backend.groupOf(((Keyed) timer).getKey());
+        return backend.groupOf(((Keyed) timer).getKey());
     }
 
     /** Deletes first, because a timer may have been removed and added again. */
-    void writeChanges() throws IOException {
+    @Override
+    public void writeChanges() throws IOException {
         for (Object timer : removed) {
             section.delete(groupOf(timer), timer);
         }
@@ -71,17 +63,16 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
 
     /** Returns the equal timer of the queue, or null. */
     private Object forget(Object timer) {
-        Object identity = identity(timer), own = added.remove(identity);
-        if (own == null && (own = stored.remove(identity)) != null) {
-            removed.add(packer == null ? own : identity);
+        Object own = added.remove(timer);
+        if (own == null && (own = stored.remove(timer)) != null) {
+            removed.add(own);
         }
         return own;
     }
 
     @Override
     public boolean add(Object timer) {
-        Object identity = identity(timer), own = packer == null ? timer : packer.copy(timer);
-        return !stored.containsKey(identity) && added.putIfAbsent(identity, own) == null && queue.add(own);
+        return !stored.containsKey(timer) && added.putIfAbsent(timer, timer) == null && queue.add(timer);
     }
 
     @Override
