@@ -88,7 +88,7 @@ func command(jobs []registry.Job, start Start) *cobra.Command {
 	root.AddGroup(&cobra.Group{ID: groupJobs, Title: "Job commands:"}, &cobra.Group{ID: groupCluster, Title: "Cluster commands:"})
 	root.AddCommand(secretCommand(), tokenCommand())
 	root.AddCommand(pythonCommands()...)
-	root.AddCommand(runJarCommand(), checkJarCommand())
+	root.AddCommand(runJarCommand(), checkJarCommand(), convertSavepointCommand())
 	for _, build := range clusterCommands {
 		root.AddCommand(build())
 	}

@@ -41,7 +41,7 @@ func checkJarCommand() *cobra.Command {
 			if len(args) == 0 {
 				return usageError{errors.New("specify the jar; see node check --help")}
 			}
-			job, err := f.firstJob(c, args)
+			job, err := f.firstJob(c, args, func(p *jars.Program) { p.Check = true })
 			if err != nil {
 				return err
 			}
@@ -55,7 +55,7 @@ func checkJarCommand() *cobra.Command {
 }
 
 // firstJob ends the program within execute(), because what follows may assume that the job has run.
-func (f *jarFlags) firstJob(c *cobra.Command, args []string) (*checkedJob, error) {
+func (f *jarFlags) firstJob(c *cobra.Command, args []string, adjust func(*jars.Program)) (*checkedJob, error) {
 	if err := f.check(); err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (f *jarFlags) firstJob(c *cobra.Command, args []string) (*checkedJob, error
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(program.Dir) }() // it is in the temporary directory
-	program.Check = true
+	adjust(&program)
 	if ownsProcess {
 		clientmode.Enter() // or the checks of sinks would create their directories
 	}

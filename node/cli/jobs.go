@@ -201,6 +201,7 @@ type done struct {
 	Done      string `json:"done"` // cancelled, stopped, savepoint, rescaled, removed, reloading
 	Savepoint string `json:"savepoint,omitempty"`
 	Leftovers string `json:"leftovers,omitempty"` // of a pipeline, on its source
+	ForFlink  string `json:"flinkSavepoint,omitempty"`
 }
 
 func cancelCommand() *cobra.Command {
@@ -231,6 +232,7 @@ func cancelCommand() *cobra.Command {
 
 func stopCommand() *cobra.Command {
 	var stop web.Stop
+	var conversion conversionFlags
 	c := &cobra.Command{
 		Use: "stop JOB", Short: "Stop a job with a savepoint", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
 		Long: "Stop a job with a savepoint and wait until it has stopped. It prints the command that resumes the job.\n" +
@@ -239,6 +241,7 @@ func stopCommand() *cobra.Command {
 	c.Flags().BoolVar(&stop.Drain, "drain", false, "end the input first, so that all windows fire; for jobs that will not be resumed")
 	c.Flags().StringVar(&stop.Directory, "savepoint-dir", "", "target directory: a name in the checkpoint store, an absolute path "+
 		"shared by all nodes, or s3://bucket/prefix")
+	conversion.addType(c)
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
 		j, err := s.job(args[0], liveJob)
 		if err != nil {
@@ -248,13 +251,16 @@ func stopCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		at, err := s.Stop(s.ctx, j.ID, stop)
+		at, forFlink, err := conversion.take(s, j.ID, stop.Directory, func() (string, error) { return s.Stop(s.ctx, j.ID, stop) })
 		if err != nil {
 			return err
 		}
 		left := s.leftovers(whole)
-		return s.print(done{j.ID, "stopped", at, left}, func() string {
+		return s.print(done{j.ID, "stopped", at, left, forFlink}, func() string {
 			text := fmt.Sprintf("job %s has stopped; savepoint %s\nresume with: %s\n", j.ID, at, s.resumeLine(whole, at))
+			if forFlink != "" {
+				text += "savepoint for Flink: " + forFlink + "\n"
+			}
 			return strings.TrimSpace(text+left) + "\n"
 		})
 	})
@@ -262,6 +268,7 @@ func stopCommand() *cobra.Command {
 
 func savepointCommand() *cobra.Command {
 	var dispose string
+	var conversion conversionFlags
 	c := &cobra.Command{
 		Use: "savepoint JOB [DIR]", Short: "Take a savepoint of a running job", ValidArgsFunction: completeJobs(liveJob),
 		Args: func(c *cobra.Command, args []string) error {
@@ -275,6 +282,8 @@ func savepointCommand() *cobra.Command {
 			"defaults to the nodes' execution.checkpointing.savepoint-dir.",
 	}
 	c.Flags().StringVarP(&dispose, "dispose", "d", "", "delete the savepoint at this path instead of taking one")
+	conversion.addType(c)
+	c.MarkFlagsMutuallyExclusive("dispose", "type")
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
 		if dispose != "" {
 			if err := s.RemoveSavepoint(s.ctx, dispose); err != nil {
@@ -290,11 +299,16 @@ func savepointCommand() *cobra.Command {
 		if len(args) > 1 {
 			dir = args[1]
 		}
-		at, err := s.Savepoint(s.ctx, j.ID, dir)
+		at, forFlink, err := conversion.take(s, j.ID, dir, func() (string, error) { return s.Savepoint(s.ctx, j.ID, dir) })
 		if err != nil {
 			return err
 		}
-		return s.print(done{Job: j.ID, Done: "savepoint", Savepoint: at}, func() string { return at + "\n" })
+		if forFlink != "" {
+			s.say("savepoint for Weir: %s", at)
+		}
+		return s.print(done{Job: j.ID, Done: "savepoint", Savepoint: at, ForFlink: forFlink}, func() string {
+			return cmp.Or(forFlink, at) + "\n"
+		})
 	})
 }
 
