@@ -26,8 +26,9 @@ type queuedCall struct {
 // busy reports whether a call would be queued. Nothing may run between the JVM's snapshot and its barrier.
 func (c *chain) busy() bool { return c.waiting || len(c.queue) > 0 || c.barrier == prepared }
 
-// call gives the body of replyDone to then, which may be nil. It does not keep request.
+// call gives the body of replyDone to then, which may be nil. It does not keep request, which follows all input so far.
 func (c *chain) call(request *frame, then func(*body)) {
+	c.sendInput()
 	if c.busy() {
 		c.queue = append(c.queue, queuedCall{slices.Clone(*request), then})
 		return

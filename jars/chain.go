@@ -51,6 +51,7 @@ type chain struct {
 	connectErr error
 	phase      phase
 	request    frame
+	input      gathered
 	answer     frame
 	blocked    bool
 	opened     openReply
@@ -163,7 +164,7 @@ func (c *chain) must(err error) {
 func (c *chain) reportFull(*body) {
 	if full := c.opened.WantsFull && (c.blocked || c.task.Full()); full != c.full {
 		c.full = full
-		c.call(c.request.begin(opFull).bool(full), nil)
+		c.call(new(frame).begin(opFull).bool(full), nil)
 	}
 }
 
@@ -214,14 +215,12 @@ func (c *chain) emitWatermark(t flow.Time, idle bool) {
 
 func (c *chain) take(input int, values []record, times []flow.Time) {
 	c.ready()
-	c.request.begin(opInput)
 	for i := range values {
-		c.request.int8(elementRecord).int8(input).int64(int64(times[i])).bytes(values[i].Data)
-		if len(c.request) >= frameBytes || i == len(values)-1 {
-			c.call(&c.request, c.afterInput)
-			c.request.begin(opInput)
+		if len(*c.input.add(elementRecord).int8(input).int64(int64(times[i])).bytes(values[i].Data)) >= frameBytes {
+			c.sendInput()
 		}
 	}
+	c.sendIfEnough()
 }
 
 // OwnsWatermarks implements operators.WatermarkOwner: an operator of the chain may assign or delay them.
@@ -233,7 +232,9 @@ func (c *chain) HoldsWatermarks() {}
 // HearWatermark implements operators.WatermarkHearer. MaxTime waits for Finish, because records may follow it.
 func (c *chain) HearWatermark(w flow.Watermark) {
 	if w.Time < flow.MaxTime && !c.opened.SeparateInputs {
-		c.advance(w, c.afterInput)
+		c.ready()
+		c.input.add(elementWatermark).int64(int64(w.Time)).bool(w.Idle)
+		c.sendIfEnough()
 	}
 }
 
@@ -245,12 +246,8 @@ func (c *chain) HearInputWatermark(input int, w flow.Watermark) {
 	if w.Time == flow.MaxTime-1 { // see emitWatermark
 		w.Time = flow.MaxTime
 	}
-	c.call(c.request.begin(opInput).int8(elementInputWatermark).int8(input).int64(int64(w.Time)).bool(w.Idle), c.afterInput)
-}
-
-func (c *chain) advance(w flow.Watermark, then func(*body)) {
-	c.ready()
-	c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle), then)
+	c.input.add(elementInputWatermark).int8(input).int64(int64(w.Time)).bool(w.Idle)
+	c.sendIfEnough()
 }
 
 // Watermark is not called.
@@ -268,6 +265,7 @@ func (c *chain) EndInput(input int) {
 // Finish gives the last watermark, which in the BATCH mode follows the records that were held back, and then opFinish.
 func (c *chain) Finish() bool {
 	c.ready()
+	c.sendInput()
 	enter := func(next phase) func(*body) {
 		return func(repeat *body) {
 			if !repeat.more() {
@@ -278,7 +276,7 @@ func (c *chain) Finish() bool {
 	}
 	if c.phase <= releasing && !c.busy() {
 		c.phase = releasing
-		c.advance(flow.Watermark{Time: flow.MaxTime}, enter(ending))
+		c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(flow.MaxTime)).bool(false), enter(ending))
 	}
 	if c.phase == ending && !c.busy() {
 		c.call(c.request.begin(opFinish), enter(resting))

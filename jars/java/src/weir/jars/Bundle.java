@@ -33,6 +33,7 @@ final class Bundle {
     volatile boolean outlastsOutages = true;
     private FlinkSavepoint savepoint;
     private IOManager spilling;
+    private Graph shared;
 
     /** Unpacks a bundle into dir. */
     Bundle(File zip, File dir, ClassLoader loader) throws IOException {
@@ -54,6 +55,15 @@ final class Bundle {
         Graph graph = InstantiationUtil.deserializeObject(Files.readAllBytes(new File(dir, GRAPH).toPath()), loader);
         outlastsOutages = !JobSettings.hasNodeInterval(graph.settings());
         return graph;
+    }
+
+    /** Is graph() for a subtask. The other chains are shared, because reading all for each subtask would take quadratic time. */
+    synchronized Graph graph(int vertex) throws IOException, ClassNotFoundException {
+        shared = shared == null ? graph() : shared;
+        List<List<Graph.Step>> chains = new ArrayList<>(shared.chains());
+        chains.set(vertex, InstantiationUtil.clone(new ArrayList<>(chains.get(vertex)), loader));
+        return new Graph(shared.name(), shared.id(), InstantiationUtil.clone(shared.config(), loader), shared.settings().clone(), chains,
+            shared.files(), shared.savepoint());
     }
 
     /** Returns null unless the job starts from a savepoint of Flink. fresh says that it has no checkpoint of Weir yet. */

@@ -162,7 +162,7 @@ final class Subtask implements Session {
     }
 
     private void open(Protocol.OpenRequest request, DataInputDeserializer in) throws Exception {
-        Graph graph = bundle.graph();
+        Graph graph = bundle.graph(request.vertex());
         Main.initializeFileSystems(graph.settings());
         List<Graph.Step> steps = graph.chains().get(request.vertex());
         TaskInfo info = Task.info(request.place());
