@@ -46,6 +46,9 @@ func (j *job) conclude(e scheduler.JobStatus) {
 	})
 	meanwhile, abrupt := map[scheduler.State]scheduler.State{scheduler.Cancelled: scheduler.Cancelling, scheduler.Failed: scheduler.Failing}[e.State]
 	cleans := len(j.graph.Cleaners()) > 0
+	if abrupt { // uploads outlive their subtasks, and must not complete a checkpoint after another job has resumed from the previous one
+		j.post(suspend{"the job has ended"})
+	}
 	if _, settled := j.coord.Restore(); !abrupt || !cleans && settled {
 		end()
 		return
@@ -53,7 +56,6 @@ func (j *job) conclude(e scheduler.JobStatus) {
 	if j.env.Jobs.Status(j.id).State != meanwhile {
 		j.status(meanwhile, e.Reason)
 	}
-	j.post(suspend{"the job has ended"})
 	j.env.later(j.self, j.life, cleanUpLimit, func() {
 		if cleans {
 			j.env.Log.Warn("the job ends before its sinks are cleaned up: transactions and uploads may stay open", "job", j.id, "waited", cleanUpLimit)

@@ -27,10 +27,11 @@ var (
 // recorded without an answer and then missing from a stale listing (12704, 29224), or recorded for a master that had died (22350); a
 // rescale that aborted the last checkpoint (21705); a slot whose end was reported only to the previous master (29155); a new
 // term that a worker's actor missed because it was killed (40593); a master that died just after its job had ended (6122); a backup
-// from between a failure and the completion of a checkpoint (706984); a delayed release for a slot whose worker process had died (1601361).
+// from between a failure and the completion of a checkpoint (706984); a delayed release for a slot whose worker process had died (1601361);
+// a checkpoint that completed after its job was cancelled (2001146).
 var found = []uint64{
 	91, 138, 314, 5039, 5380, 10167, 5076, 5239, 5311, 1011, 1085, 1473, 429, 2000, 3120, 12704, 22350, 29224, 21705, 29155,
-	40593, 6122, 706984, 1601361,
+	40593, 6122, 706984, 1601361, 2001146,
 }
 
 // TestSeeds runs whole clusters under many seeds: every one has to finish its job with the output of a plain loop.
