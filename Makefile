@@ -60,8 +60,11 @@ CORES    = $$(getconf _NPROCESSORS_ONLN)
 PARALLEL = -p $$(($(CORES) + 1))
 ONLY_RUN = $(if $(RUN),-run '$(RUN)')
 
+# Short tests have small heaps, which Go would collect hundreds of times a second. The long tests keep a node's own setting.
+RARE_GC = GOGC=400
+
 test: ## the short tests, or some: PKG=./operators RUN=TestReduce
-	@$(GOTEST) -record bin/short-tests -- -short $(PARALLEL) $(ONLY_RUN) $(if $(filter ./...,$(PKG)),$(SHORT),$(PKG))
+	@$(RARE_GC) $(GOTEST) -record bin/short-tests -- -short $(PARALLEL) $(ONLY_RUN) $(if $(filter ./...,$(PKG)),$(SHORT),$(PKG))
 
 check: ## before a commit: gofmt, vet, house rules, short tests, simulator
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w on:"; echo "$$bad"; exit 1; }
@@ -98,7 +101,7 @@ CONCURRENT = ./connectors/kafka ./connectors/files ./local ./node ./actors/... .
              ./metrics/... ./connectors/kit ./node/logging ./node/crashguard ./node/internal/leader ./node/internal/tables
 
 race: ## the engine's short tests, or those of PKG=, under the race detector; needs a C compiler
-	@CGO_ENABLED=1 $(GOTEST) -- -race -short -timeout 30m $(PARALLEL) $(ONLY_RUN) $(if $(filter command line,$(origin PKG)),$(PKG),$(CONCURRENT))
+	@CGO_ENABLED=1 $(RARE_GC) $(GOTEST) -- -race -short -timeout 30m $(PARALLEL) $(ONLY_RUN) $(if $(filter command line,$(origin PKG)),$(PKG),$(CONCURRENT))
 
 servers: bin/s3server bin/kafka bin/iceberg databases
 

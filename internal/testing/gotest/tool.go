@@ -12,8 +12,9 @@ import (
 // toolFlag is the first argument when the go command calls this program in place of one of its tools (-toolexec).
 const toolFlag = "-tool"
 
-// toolEnv lets the compiler collect garbage less often, which saves an eighth of its time on large packages.
-var toolEnv = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
+// toolEnv lets the compiler collect garbage less often, which saves an eighth of its time on large packages. The limit
+// leaves room above the live heap of the largest, which is about 1 GiB.
+var toolEnv = []string{"GOGC=400", "GOMEMLIMIT=3GiB"}
 
 // execTool replaces this process by the compiler, assembler or linker.
 func execTool(args []string) error {
