@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -52,6 +53,9 @@ type stateTaker interface {
 func readSaved(from *inspect.Checkpoint, p *plan, to stateTaker) (*savedJob, error) {
 	if from.Job != JobName {
 		return nil, fmt.Errorf("it is of the job %q, and Flink resumes only the DataStream job of a jar", from.Job)
+	}
+	if from.InFlight() > 0 {
+		return nil, errors.New("it is an unaligned checkpoint, whose in-flight records would be lost: resume the job, and take a savepoint")
 	}
 	j := &savedJob{plan: p, flinkID: int64(from.ID), stopped: from.Kind != flow.Periodic, operators: map[string]*savedOperator{}}
 	for _, v := range p.Vertices {

@@ -48,6 +48,17 @@ func TestExportDropsNoOperator(t *testing.T) {
 	}
 }
 
+func TestExportRefusesInFlightRecords(t *testing.T) {
+	from, err := inspect.Open("testdata/savepoint-0.4")
+	if err != nil {
+		t.Fatal(err)
+	}
+	from.Vertices[1].Subtasks[0].InFlight = 1
+	if _, err := readSaved(from, &plan{}, new(takenStates)); !strings.Contains(fmt.Sprint(err), "in-flight records") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // The job is a source, an operator and a sink with state.
 func TestWhichVerticesAreFinishedOnFlink(t *testing.T) {
 	for _, c := range []struct {
