@@ -2,11 +2,13 @@ package weir.jars;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.util.InstantiationUtil;
 
 /**
  * Says how the entries of one state in one key group are stored. The snapshots are those of the key, the namespace and the value, or
@@ -48,6 +50,34 @@ record Header(Kind kind, boolean paged, List<TypeSerializerSnapshot<?>> snapshot
     /** Returns the serializers that have written the entries. */
     TypeSerializer<?>[] serializers() {
         return snapshots.stream().map(TypeSerializerSnapshot::restoreSerializer).toArray(TypeSerializer<?>[]::new);
+    }
+
+    /** Reports whether the serializers of each header read the entries of the other, without being reconfigured. */
+    boolean sharesEncoding(Header other, ClassLoader loader) throws IOException {
+        for (int i = 0; i < snapshots.size(); i++) {
+            TypeSerializerSnapshot<?> a = snapshots.get(i), b = other.snapshots.get(i);
+            if (!(readsAsIs(a, b) && readsAsIs(b, a)) && !Arrays.equals(withoutSubclasses(a, loader), withoutSubclasses(b, loader))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    private static boolean readsAsIs(TypeSerializerSnapshot reader, TypeSerializerSnapshot writer) {
+        return reader.restoreSerializer().snapshotConfiguration().resolveSchemaCompatibility(writer).isCompatibleAsIs();
+    }
+
+    /** The snapshot of a POJO lists the subclasses that its serializer has seen, which differ between subtasks. A clone has seen none. */
+    private static byte[] withoutSubclasses(TypeSerializerSnapshot<?> snapshot, ClassLoader loader) throws IOException {
+        try {
+            TypeSerializer<?> clone = InstantiationUtil.clone(snapshot.restoreSerializer(), loader);
+            DataOutputSerializer out = Wire.buffer();
+            TypeSerializerSnapshot.writeVersionedSnapshot(out, clone.snapshotConfiguration());
+            return out.getCopyOfBuffer();
+        } catch (ClassNotFoundException e) {
+            throw new IOException(e);
+        }
     }
 
     boolean isTree(byte[] value) {

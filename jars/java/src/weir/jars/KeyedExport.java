@@ -122,20 +122,17 @@ final class KeyedExport {
                     : serializers[2] instanceof MapSerializer ? Header.Kind.MAP : Header.Kind.VALUE;
             }
             Form form = new Form(header, kind, serializers);
-            known.values().stream().findFirst().ifPresent(first -> checkAlike(name, first, form));
+            if (!known.isEmpty()) {
+                checkAlike(name, known.values().iterator().next(), form);
+            }
             known.put(ByteBuffer.wrap(stored), form);
         }
         return known.get(ByteBuffer.wrap(stored));
     }
 
     /** Flink reads all key groups of a subtask with the same serializers. */
-    private static void checkAlike(String name, Form a, Form b) {
-        boolean alike = a.kind == b.kind;
-        for (int i = 0; alike && i < a.serializers.length; i++) {
-            var fit = a.serializers[i].snapshotConfiguration().resolveSchemaCompatibility(b.header.snapshots().get(i));
-            alike = fit.isCompatibleAsIs() || fit.isCompatibleWithReconfiguredSerializer();
-        }
-        if (!alike) {
+    private void checkAlike(String name, Form a, Form b) throws IOException {
+        if (a.kind != b.kind || !a.header.sharesEncoding(b.header, loader)) {
             throw new Refusal("state \"" + name + "\" has several types, because only some subtasks have used it since an upgrade: "
                 + "declare it in open(), resume the job, and take another savepoint");
         }

@@ -3,11 +3,13 @@ package weir.jars;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.commons.io.IOUtils;
 import org.apache.commons.io.input.TeeInputStream;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.core.fs.FSDataInputStream;
@@ -107,13 +109,40 @@ final class KeyedImport {
     }
 
     /** Older releases of Flink wrote the full checkpoints of RocksDB in the canonical format, but with the heap backend's handle. */
-    private static boolean isOfHeap(FSDataInputStream file, KeyGroupsStateHandle handle) throws IOException {
+    static boolean isOfHeap(FSDataInputStream file, KeyGroupsStateHandle handle) throws IOException {
         int last = handle.getKeyGroupRange().getEndKeyGroup();
         if (handle instanceof KeyGroupsSavepointStateHandle || handle.getOffsetForKeyGroup(last) == 0) {
             return false;
         }
         file.seek(handle.getOffsetForKeyGroup(last));
-        return new DataInputStream(file).readInt() == last;
+        if (last > 0) {
+            return new DataInputStream(file).readInt() == last;
+        }
+        DataInputStream in = new DataInputStream(new BufferedInputStream(file));
+        in.mark(Integer.BYTES);
+        boolean zeros = in.readInt() == 0; // the number of the group, or else state 0 and half the length of a key
+        in.reset();
+        return zeros && !isCanonicalGroup(in);
+    }
+
+    /** Reports whether the rest of a stream has the structure of exactly one key group, without compression. */
+    private static boolean isCanonicalGroup(DataInputStream in) throws IOException {
+        try {
+            while (in.readUnsignedShort() != END_OF_GROUP) {
+                for (int first = 0; first >= 0;) {
+                    int keyBytes = in.readInt();
+                    if (keyBytes < 1) {
+                        return false;
+                    }
+                    first = in.readByte();
+                    IOUtils.skipFully(in, keyBytes - 1); // it reads, whereas a seek past the end may fail in any way
+                    IOUtils.skipFully(in, Integer.toUnsignedLong(in.readInt()));
+                }
+            }
+            return in.read() < 0;
+        } catch (EOFException e) {
+            return false;
+        }
     }
 
     private static void copyCanonicalGroup(int group, List<ImportedState> states, DataInputStream in) throws IOException {
