@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -83,7 +84,7 @@ func verify(dir string, log *store, snaps raft.SnapshotStore) error {
 	if err != nil {
 		return err
 	}
-	usable, err := usableSnapshot(dir, snaps)
+	usable, err := usableSnapshot(dir, name, snaps)
 	if err != nil {
 		return err
 	}
@@ -116,8 +117,9 @@ func newestSnapshot(dir string) (newest uint64, path string, err error) {
 	return newest, path, err
 }
 
-// usableSnapshot returns the index of the snapshot that Raft will start from, or 0.
-func usableSnapshot(dir string, snaps raft.SnapshotStore) (uint64, error) {
+// usableSnapshot returns the index of the snapshot that Raft will start from, or 0. If none can be opened, the error
+// names the folder newest, because the ID in a meta.json may be the damaged part.
+func usableSnapshot(dir, newest string, snaps raft.SnapshotStore) (uint64, error) {
 	all, err := snaps.List()
 	if err != nil {
 		return 0, err
@@ -133,7 +135,7 @@ func usableSnapshot(dir string, snaps raft.SnapshotStore) (uint64, error) {
 		return s.Index, errors.Join(err, r.Close())
 	}
 	if len(all) > 0 {
-		return 0, fmt.Errorf("raft snapshot %s is %w", filepath.Join(dir, SnapshotsDir, all[0].ID), errDamaged)
+		return 0, fmt.Errorf("raft snapshot %s is %w", cmp.Or(newest, filepath.Join(dir, SnapshotsDir)), errDamaged)
 	}
 	return 0, nil
 }

@@ -133,6 +133,7 @@ func TestAServerRefusesADamagedDirectory(t *testing.T) {
 		"the term":           {edit(LogFile, "CurrentTerm", "CurrentTerl"), "its term is 0"},
 		"a snapshot":         {edit(snapshot+"/state.bin", "one", "two"), snapshot + " is damaged"},
 		"its description":    {edit(snapshot+"/meta.json", "{", "["), snapshot + " is damaged"},
+		"its name":           {edit(snapshot+"/meta.json", `{"Version":1,"ID":"`, `{"Version":1,"ID":"x`), snapshot + " is damaged"},
 		"its index":          {edit(snapshot+"/meta.json", `"Index":`, `"Index":1`), "meta.json is damaged"},
 		"a deleted snapshot": {func(c *Config) error { return os.RemoveAll(filepath.Join(c.Dir, snapshot)) }, "entry 1 is missing"},
 		"the node's id":      {func(c *Config) error { c.NodeID = "b"; return nil }, `belongs to node "a"`},
