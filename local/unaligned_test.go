@@ -87,6 +87,7 @@ func (r *restarts) start(parallelism int, cost time.Duration) {
 func (r *restarts) cancel() (last checkpoint.Stats) {
 	r.t.Helper()
 	r.x.Cancel()
+	r.sleep(time.Millisecond) // at full speed, the job could finish before the request has reached it
 	r.cost.Store(0)
 	result, err := r.x.Wait()
 	r.x.Close()
