@@ -82,7 +82,8 @@ func (f *conversionFlags) take(s *session, job, dir string, savepoint func() (st
 
 // inRoot resolves a location against the checkpoint store.
 func inRoot(root, at string) string {
-	if at = strings.TrimPrefix(at, "file://"); !filesystem.IsURL(at) && !filepath.IsAbs(at) {
+	at = strings.TrimPrefix(at, "file://")
+	if !filesystem.IsURL(at) && !filepath.IsAbs(at) {
 		at = strings.TrimSuffix(strings.TrimPrefix(root, "file://"), "/") + "/" + at
 	}
 	return strings.TrimSuffix(at, "/")
@@ -135,7 +136,8 @@ func (f *conversionFlags) convert(exporter *jars.Exporter, from *inspect.Checkpo
 }
 
 func (f *conversionFlags) openTarget(dir string) (checkpoint.Store, error) {
-	if dir = strings.TrimPrefix(dir, "file://"); !filesystem.IsURL(dir) {
+	dir = strings.TrimPrefix(dir, "file://")
+	if !filesystem.IsURL(dir) {
 		return checkpoint.NewDir(dir)
 	}
 	set, err := f.store.read(f.command)
