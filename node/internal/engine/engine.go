@@ -169,7 +169,7 @@ func (e *Engine) Start() (err error) {
 			e.Log.Warn("actors have not stopped in time", "error", err)
 			return
 		}
-		e.finishErrands() // nobody begins more
+		e.finishErrands()
 	})
 	e.Root.Supervise(e.Ctx, e.Cold.copiesSweeper(e.Log))
 	return nil
@@ -181,13 +181,8 @@ const errandGrace = 2 * time.Second
 
 // finishErrands waits until nothing that actors have begun writes to the store any more.
 func (e *Engine) finishErrands() {
-	done := make(chan struct{})
-	go func() { // ends with the last errand, or the process
-		e.Errands.Wait()
-		close(done)
-	}()
 	select {
-	case <-done:
+	case <-e.Errands.Idle():
 	case <-time.After(errandGrace):
 		e.Log.Warn("abandoning unfinished uploads")
 	}

@@ -29,7 +29,7 @@ type Scope struct {
 	Started flow.Time
 	Ctx     context.Context // ends when Close begins
 	// Errands are the goroutines of actors, such as uploads. They get a short grace period after the actors have stopped.
-	Errands sync.WaitGroup
+	Errands Errands
 
 	clusterID atomic.Value // string
 	current   atomic.Pointer[settings.Settings]
