@@ -1,15 +1,13 @@
-package engine
+package proc
 
 import (
 	"testing"
 	"testing/synctest"
-
-	"github.com/weirstream/weir/node/internal/proc"
 )
 
 func TestErrandsMayStartDuringTheWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var errands proc.Errands
+		var errands Errands
 		<-errands.Idle()
 		first, second := make(chan struct{}), make(chan struct{})
 		errands.Go(func() { <-first })
