@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// flinkOperator is what an operator is on Flink, where the planner has changed its chain. FlinkChains.java writes it.
+// flinkOperator identifies an operator on Flink, where the planner has changed its chain. FlinkChains.java writes it.
 type flinkOperator struct {
 	ID string `json:"id"`
 	// Head is the ID on Weir of the operator that begins its chain on Flink.

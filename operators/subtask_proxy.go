@@ -27,7 +27,7 @@ type ProxyRuntime interface {
 	ShipOutput()
 }
 
-// proxied is what a TaskRunner keeps for a Proxy. It is zero for other heads.
+// proxied is a TaskRunner's state for a Proxy. It is zero for other heads.
 type proxied struct {
 	head      Proxy
 	mergers   []*timeservice.Merger // by input; nil unless there are several
