@@ -32,10 +32,11 @@ func testIndexesEqualScans(t *testing.T) {
 	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE sums"+eachSecond+
 		"SELECT CAST(g AS INT) AS id, SUM(n) AS n, COUNT(*) AS c FROM feed GROUP BY CAST(g AS INT)", "")
 	s.expect(`CREATE MATERIALIZED TABLE scanned AS SELECT id, NULLIF(n % 4, 3) AS a, NULLIF(n, 5) AS b, REPEAT('é', NULLIF(id % 5, 4)) AS s,
-		CAST(n * 0.25 AS DECIMAL(30, 2)) AS d, n / 2e0 AS f, n > 3 AS ok, TIMESTAMPADD(DAY, n, TIMESTAMP '2026-01-01 00:00:00') AS ts
+		CAST(n * 0.25 AS DECIMAL(30, 2)) AS d, n / 2e0 AS f, n > 3 AS ok, TIMESTAMPADD(DAY, n, TIMESTAMP '2026-01-01 00:00:00') AS ts,
+		CAST(CASE n WHEN 0 THEN '-0' WHEN 2 THEN 'NaN' WHEN 3 THEN 'Infinity' ELSE CAST(n * 0.1 AS STRING) END AS FLOAT) AS r
 		FROM sums WHERE n % 7 <> 1; CREATE MATERIALIZED TABLE indexed AS TABLE scanned`, "")
 	feed()
-	for _, columns := range []string{"b DESC", "a, b DESC NULLS FIRST", "s NULLS LAST, ts, id", "d", "f DESC, s", "ok, a", "ts", "id"} {
+	for _, columns := range []string{"b DESC", "a, b DESC NULLS FIRST", "s NULLS LAST, ts, id", "d", "f DESC, s", "ok, a", "ts", "id", "r"} {
 		s.expect("CREATE INDEX ON indexed ("+columns+")", "")
 	}
 	feed()
@@ -58,6 +59,14 @@ func testIndexesEqualScans(t *testing.T) {
 		"ORDER BY s, id LIMIT 20 OFFSET 70":              true,  // orientechnologies/orientdb 10807
 		"ORDER BY id DESC LIMIT 10":                      true,
 		"WHERE id % 50 = 0 ORDER BY ts DESC, id LIMIT 3": true,
+		"WHERE b IS NULL ORDER BY id":                    true,
+		"WHERE a IS NULL AND b > 3 ORDER BY id":          true,
+		"WHERE s IS NULL ORDER BY ts, id LIMIT 5":        true,
+		"WHERE f > 2.5 ORDER BY id":                      true,
+		"WHERE f BETWEEN -3 AND 0 ORDER BY id":           true,
+		"WHERE r >= 0.7 ORDER BY id":                     true,
+		"WHERE r = 0 ORDER BY id":                        true,
+		"ORDER BY r DESC, id LIMIT 30":                   true,
 		"WHERE d > 2.5 ORDER BY id":                      true,
 		"WHERE s IN ('', 'éé') ORDER BY id":              true,
 		"WHERE ts >= '2026-01-20' ORDER BY id":           true,
@@ -67,6 +76,16 @@ func testIndexesEqualScans(t *testing.T) {
 		}
 	}
 
+	for _, join := range []string{
+		"x JOIN sums y ON x.b = y.n WHERE y.id IN (1, 2, 3, 4)", "x JOIN sums y ON x.a = y.c WHERE y.id = 7 AND x.id % 2 = 0",
+		"x RIGHT JOIN (VALUES (1, 9), (2, 6), (0, 1000)) y (id, n) ON x.a = y.id AND x.b = y.n", "x JOIN sums y ON x.b = y.n WHERE y.id = -1",
+		"x JOIN scanned y ON x.d = y.d WHERE y.b > 50",
+	} {
+		join += " ORDER BY x.id, y.id"
+		if flink, postgres := compare(s, join), compare(dialect, join); !flink || !postgres {
+			t.Errorf("%s: an index is used: %v in Flink's dialect, %v in PostgreSQL's", join, flink, postgres)
+		}
+	}
 	s.expect("SELECT b AS id FROM indexed WHERE b > 50 ORDER BY id", s.run("SELECT b AS id FROM scanned WHERE b > 50 ORDER BY id"))
 	var got, want int
 	const page = " WHERE a = $1 AND b < $2 AND ts > $3 ORDER BY b DESC, id LIMIT 1"
@@ -82,7 +101,8 @@ func testIndexesEqualScans(t *testing.T) {
 	pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
 	condition := func() string {
 		op, number := pick(" = ", " = ", " < ", " <= ", " > ", " >= ", " <> "), pick("-1", "0", "1", "2", "9", "1.5", "0.125", "5000000000")
-		return pick(pick("a", "b", "d", "f", "id")+op+number, pick("a", "b", "d", "f")+op+number, "s"+op+pick("''", "'é'", "'éé'", "'z'"),
+		return pick(pick("a", "b", "d", "f", "id")+op+number, pick("a", "b", "f", "r")+op+number, "s"+op+pick("''", "'é'", "'éé'", "'z'"),
+			pick("a", "s")+" IS NULL",
 			"ts"+op+"TIMESTAMP '2026-01-03 00:00:00'", pick("ok", "ok = FALSE", "a IN (0, 2, 0)", "b IS NULL", "(a = 1 OR b = 2)", "id % 9 = 0"))
 	}
 	used := 0
@@ -169,6 +189,8 @@ func testLargeRangesAndChanges(t *testing.T) {
 		s.expect(fmt.Sprint("SELECT COUNT(g), MAX(n) FROM wide WHERE m > ", -n), fmt.Sprint(n, "|", n-1))
 		s.expect(fmt.Sprint("SELECT n FROM wide WHERE m < ", n-5000+1, " ORDER BY n LIMIT 1"), fmt.Sprint(5000-n))
 	}
+	s.expect("SELECT COUNT(g), MAX(n) FROM (SELECT * FROM wide ORDER BY m DESC LIMIT 900)", "900|899")
+	s.expect("SELECT COUNT(g), MAX(n) FROM wide WHERE n BETWEEN 0 AND 1999", "2000|1999")
 	all := subscribe(t, port, "wide AFTER '"+changes.position+"' WITH (SNAPSHOT = FALSE)").run("FETCH ALL FROM c")
 	if n := strings.Count(all, "+I|"); n != 5000 {
 		t.Errorf("the subscriber gets %d rows: %.200s", n, all)

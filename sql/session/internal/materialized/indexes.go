@@ -47,24 +47,35 @@ type indexPlan struct {
 // chooseIndex returns nil if no index helps a scan of some columns.
 func (t *Table) chooseIndex(columns []int, used plan.Filter) (best *indexPlan) {
 	for _, x := range t.Indexes {
-		p := &indexPlan{IndexScan: matview.IndexScan{By: x.By}, name: x.Name, table: t, used: used}
-		for _, o := range x.By {
-			p.places = append(p.places, slices.Index(columns, o.Column))
-		}
-		p.plan()
-		size := 0
-		for _, r := range p.Ranges {
-			size += len(r.From) + len(r.To)
-		}
-		if p.points > 0 && size <= maxKeyBytes && (best == nil || p.points > best.points) {
+		p := t.newIndexPlan(x, columns, used)
+		p.plan(p.constants())
+		if p.points > 0 && p.fits() && (best == nil || p.points > best.points) {
 			best = p
 		}
 	}
 	return best
 }
 
-func (p *indexPlan) plan() {
-	prefixes, width := p.prefixes()
+func (t *Table) newIndexPlan(x Index, columns []int, used plan.Filter) *indexPlan {
+	p := &indexPlan{IndexScan: matview.IndexScan{By: x.By}, name: x.Name, table: t, used: used}
+	for _, o := range x.By {
+		p.places = append(p.places, slices.Index(columns, o.Column))
+	}
+	return p
+}
+
+// fits reports whether the ranges fit into a request.
+func (p *indexPlan) fits() bool {
+	size := 0
+	for _, r := range p.Ranges {
+		size += len(r.From) + len(r.To)
+	}
+	return size <= maxKeyBytes
+}
+
+// plan finds the ranges of the rows that have one of some keys in the first width columns. In these keys, nil is null.
+func (p *indexPlan) plan(keys contract.KeySet, width int) {
+	prefixes := p.prefixes(keys)
 	p.points = width * prefixPoints
 	var bounds []contract.Comparison
 	if width < len(p.By) {
@@ -94,19 +105,32 @@ func (p *indexPlan) plan() {
 	}
 }
 
-// prefixes returns the sort keys that rows may have in the first width columns of the index, in order.
-func (p *indexPlan) prefixes() (all [][]byte, width int) {
-	keys := contract.KeySet{nil}
+// constants returns the values that rows may have in the first width columns of the index.
+func (p *indexPlan) constants() (keys contract.KeySet, width int) {
+	keys = contract.KeySet{nil}
+	isOpen := func(key []types.Value) bool {
+		for k, v := range key {
+			if v == nil && !contract.IsNull(p.used, p.places[k]) {
+				return true
+			}
+		}
+		return false
+	}
 	for ; width < len(p.By); width++ {
 		if b := contract.BoundsOf(p.used, p.places[width]); len(b) > 1 && b[0].Value != b[1].Value { // one range is cheaper than its keys
 			break
 		}
 		longer := contract.KeysOf(p.used, p.places[:width+1])
-		if !longer.Complete() {
+		if slices.ContainsFunc(longer, isOpen) {
 			break
 		}
 		keys = longer
 	}
+	return keys, width
+}
+
+// prefixes returns the sort keys of some values, in order.
+func (p *indexPlan) prefixes(keys contract.KeySet) (all [][]byte) {
 	for _, key := range keys {
 		var prefix []byte
 		for k, v := range key {
@@ -115,11 +139,14 @@ func (p *indexPlan) prefixes() (all [][]byte, width int) {
 		all = append(all, prefix)
 	}
 	slices.SortFunc(all, bytes.Compare)
-	return slices.CompactFunc(all, bytes.Equal), width
+	return slices.CompactFunc(all, bytes.Equal)
 }
 
 // appendValue returns a new sort key, with a value for column k of the index after a prefix.
 func (p *indexPlan) appendValue(prefix []byte, k int, v types.Value) []byte {
+	if v == nil {
+		return append(slices.Clone(prefix), p.By[k].NullByte())
+	}
 	row := column.Builder{Types: []types.Type{p.table.Types[p.By[k].Column]}}
 	row.Row(operators.Insert, v)
 	encoder := rowdata.NewSortKeyEncoder([]rowdata.Order{{Desc: p.By[k].Desc}}, row.Types)
@@ -186,7 +213,7 @@ func (p *indexPlan) planTop(width int) *rowdata.Order {
 	return &by[0]
 }
 
-// fetchTop fetches the first rows of an index when the leader cannot check all conditions. It asks for ever more, until enough
+// fetchTop fetches the first rows of an index when the read cannot check all conditions. It asks for ever more, until enough
 // of them pass.
 func (s *source) fetchTop(ctx context.Context, r Read) error {
 	const growth = 8
@@ -203,7 +230,7 @@ func (s *source) fetchTop(ctx context.Context, r Read) error {
 		fetched, passed := 0, 0
 		err := s.eachBatch(func(b *column.Batch) bool {
 			for i := 0; i < b.N && passed < wanted; i++ {
-				if contract.Passes(*s.residual, b.Values(ts, i)) {
+				if contract.Passes(s.used, b.Values(ts, i)) {
 					passed++
 				}
 			}

@@ -17,7 +17,7 @@ import (
 //
 // two orders are looked up first. Their customers are then the only keys of customers that the join can use. The choice
 // is made at run time, from the rows that were fetched, so it needs no statistics. With more than contract.MaxKeys keys, the
-// table is scanned.
+// table is scanned. The first columns of an index serve as a key too, unless the scan's own conditions use an index.
 
 // joinedScans are the scans of a query that are connected by join filters.
 type joinedScans struct {
@@ -37,13 +37,61 @@ type joinKeys struct {
 
 // FilterByJoins implements contract.JoinFiltered.
 func (s *source) FilterByJoins(filters []contract.JoinFilter) (notes []string) {
-	if _, known := s.table.ReadOf(s.keys); known || s.table.Key == nil {
+	if _, known := s.table.ReadOf(s.keys); known {
 		return nil
 	}
+	if s.table.Key != nil && s.joinBy(filters) {
+		return []string{"lookup=[keys of the join]"}
+	}
+	if s.filter.Index == nil && s.joinByIndex(filters) {
+		return []string{"index=[" + s.index.name + "]", "lookup=[keys of the join]"}
+	}
+	return nil
+}
+
+// joinByIndex is joinBy for the longest prefix of an index that the joins complete.
+func (s *source) joinByIndex(filters []contract.JoinFilter) bool {
+	keys := s.keys
+	for width := len(s.columns); width > 0; width-- {
+		for _, x := range s.table.Indexes {
+			if len(x.By) < width {
+				continue
+			}
+			s.index = s.table.newIndexPlan(x, s.columns, contract.WithTop(s.used, contract.Top{}))
+			s.keys, s.by = contract.KeysOf(s.used, s.index.places[:width]), nil
+			for _, o := range x.By[:width] {
+				s.by = append(s.by, o.Column)
+			}
+			if s.joinBy(filters) {
+				return true
+			}
+		}
+	}
+	s.index, s.keys, s.by = nil, keys, s.table.Key
+	return false
+}
+
+// readOfKeys is Table.ReadOf for the keys of s.
+func (s *source) readOfKeys() (r Read, ok bool) {
+	switch {
+	case s.index == nil:
+		return s.table.ReadOf(s.keys)
+	case !s.keys.Complete():
+		return r, false
+	}
+	p := *s.index
+	p.plan(s.keys, len(s.by))
+	r = Read{Filter: s.filter, NoRows: len(s.keys) == 0}
+	r.Filter.Index = &p.IndexScan
+	return r, p.fits()
+}
+
+// joinBy takes the filters on the columns s.by, if they complete the keys.
+func (s *source) joinBy(filters []contract.JoinFilter) bool {
 	for _, f := range filters {
 		j := &joinKeys{JoinFilter: f}
 		for i, c := range f.Columns {
-			k := slices.Index(s.table.Key, s.columns[c])
+			k := slices.Index(s.by, s.columns[c])
 			if !contract.ComparesAsKey(f.OtherTypes[i], s.table.Types[s.columns[c]]) {
 				k = -1
 			}
@@ -56,19 +104,19 @@ func (s *source) FilterByJoins(filters []contract.JoinFilter) (notes []string) {
 	}
 	if !s.mayLookUp() {
 		s.joins = nil
-		return nil
+		return false
 	}
 	for _, j := range s.joins {
 		if j.from != nil {
 			s.joined.merge(j.from.joined)
 		}
 	}
-	return []string{"lookup=[keys of the join]"}
+	return true
 }
 
 // mayLookUp reports whether the keys of s may be complete once the other sides of its joins are fetched.
 func (s *source) mayLookUp() bool {
-	awaited := make([]types.Value, len(s.table.Key))
+	awaited := make([]types.Value, len(s.by))
 	for _, j := range s.joins {
 		for _, k := range j.keyColumns {
 			if k >= 0 && !j.known {
@@ -117,7 +165,7 @@ func (g *joinedScans) fetchNext(ctx context.Context) (bool, error) {
 		if err := s.takeJoinKeys(); err != nil {
 			return false, err
 		}
-		if r, known := s.table.ReadOf(s.keys); known {
+		if r, known := s.readOfKeys(); known {
 			return true, s.fetch(ctx, r)
 		}
 		for _, j := range s.joins {
@@ -133,6 +181,9 @@ func (g *joinedScans) fetchNext(ctx context.Context) (bool, error) {
 	slices.SortStableFunc(awaited, func(a, b *source) int { return len(a.filter.Tests) - len(b.filter.Tests) })
 	if i := slices.IndexFunc(awaited, func(s *source) bool { return !s.large }); i >= 0 {
 		return true, awaited[i].fetchIfSmall(ctx)
+	}
+	if i := slices.IndexFunc(awaited, func(s *source) bool { return s.index != nil }); i >= 0 { // its many rows may have few keys
+		return true, awaited[i].fetch(ctx, Read{Filter: awaited[i].filter})
 	}
 	return false, nil
 }
@@ -161,7 +212,7 @@ func (s *source) takeJoinKeys() error {
 			continue
 		}
 		seen := map[string]bool{}
-		add := func(b *column.Batch) bool { return j.addKeys(s.table, b, seen) }
+		add := func(b *column.Batch) bool { return j.addKeys(s, b, seen) }
 		if j.from == nil {
 			add(j.Values)
 		} else if err := j.from.eachBatch(add); err != nil {
@@ -175,9 +226,9 @@ func (s *source) takeJoinKeys() error {
 	return nil
 }
 
-// addKeys adds the keys of table t that the rows of b match, unless they are in seen. It returns false when there are too
+// addKeys adds the keys of s that the rows of b match, unless they are in seen. It returns false when there are too
 // many.
-func (j *joinKeys) addKeys(t *Table, b *column.Batch, seen map[string]bool) bool {
+func (j *joinKeys) addKeys(s *source, b *column.Batch, seen map[string]bool) bool {
 	var form rowdata.Form
 	var columns []int
 	for i, k := range j.keyColumns {
@@ -192,22 +243,22 @@ func (j *joinKeys) addKeys(t *Table, b *column.Batch, seen map[string]bool) bool
 			continue
 		}
 		seen[string(packed)] = true
-		if key := j.keyOf(t, b, int(row)); key != nil {
+		if key := j.keyOf(s, b, int(row)); key != nil {
 			j.keys = append(j.keys, key)
 		}
 	}
 	return len(j.keys) <= contract.MaxKeys
 }
 
-// keyOf returns the key of table t that a row of the other side matches; nil if it matches none.
-func (j *joinKeys) keyOf(t *Table, b *column.Batch, row int) []types.Value {
-	key := make([]types.Value, len(t.Key))
+// keyOf returns the key of s that a row of the other side matches; nil if it matches none.
+func (j *joinKeys) keyOf(s *source, b *column.Batch, row int) []types.Value {
+	key := make([]types.Value, len(s.by))
 	for i, k := range j.keyColumns {
 		if k < 0 {
 			continue
 		}
 		from := j.OtherTypes[i]
-		key[k] = contract.KeyValue(b.Columns[j.OtherColumns[i]].Value(from, row), from, t.Types[t.Key[k]])
+		key[k] = contract.KeyValue(b.Columns[j.OtherColumns[i]].Value(from, row), from, s.table.Types[s.by[k]])
 		if key[k] == nil {
 			return nil
 		}

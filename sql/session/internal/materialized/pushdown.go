@@ -18,13 +18,14 @@ type need struct {
 	columns []int // the position in the table of each column of the scan
 	filter  matview.StoreFilter
 	keys    contract.KeySet // those that the scan's conditions allow
-	// residual is set if filter has a top, and lacks some of these conditions.
-	residual *plan.Filter
+	used    plan.Filter     // those conditions
+	// residual is set if filter has a top, and lacks some of them.
+	residual bool
 }
 
 // need returns what a scan needs, with notes for EXPLAIN.
 func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (n need, notes []string) {
-	n.columns = t.positions(columns)
+	n.columns, n.used = t.positions(columns), used
 	comparisons, exact := used.StoredComparisons()
 	var by []string
 	for _, c := range comparisons {
@@ -64,9 +65,7 @@ func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (n need
 		if p.Top > 0 {
 			notes = append(notes, fmt.Sprintf("top=[%d]", p.Top))
 		}
-		if p.Top > 0 && !exact {
-			n.residual = &used
-		}
+		n.residual = p.Top > 0 && !exact
 	}
 	return n, notes
 }

@@ -15,10 +15,10 @@ import (
 const rangeRows, rangeBytes = 2048, 1 << 20
 
 // SelectRange returns the first limit stored rows that meet some conditions, in an order. limit is 0 for all. ok is false unless
-// an index has them, the leader can check all conditions, and the rows are few.
+// an index has them, the read can check all conditions, and the rows are few.
 func (t *Table) SelectRange(ctx context.Context, conditions []contract.Comparison, by []rowdata.Order, limit int) (
 	rows []byte, ok bool, err error) {
-	var columns []plan.Column
+	columns := make([]plan.Column, 0, len(t.Names))
 	for i, name := range t.Names {
 		columns = append(columns, plan.Column{Name: name, Type: t.Types[i]})
 	}

@@ -12,16 +12,22 @@ import (
 // Snapshot is a materialized table as one query sees it. It is a plan.Connector.
 type Snapshot struct {
 	*Table
-	scans []*source
+	scans   []*source
+	looksUp bool // a lookup join reads it too
 }
 
 // Scan implements plan.Connector. Nothing is fetched before a job reads.
 func (s *Snapshot) Scan() (*plan.Scan, error) {
 	scan := s.scan(func(need need) connectors.Source[column.Batch] {
 		made := newSource(s.Table, need)
+		made.shares = func() bool { return len(s.scans) > 1 || s.looksUp }
 		s.scans = append(s.scans, made)
 		return made
 	})
+	scan.Lookup = func(columns []plan.Column, keys []int) (plan.Lookup, error) {
+		s.looksUp = true
+		return s.lookup(columns, keys)
+	}
 	scan.Indexed = s.Key != nil || s.Indexes != nil
 	return scan, nil
 }

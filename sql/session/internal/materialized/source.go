@@ -21,20 +21,24 @@ type source struct {
 	table *Table
 	need
 	spool spool
+	// shares reports whether the query has further reads of the table, from the same checkpoint. It is nil in a job.
+	shares func() bool
 
 	// joined.prefetch uses these, and narrows need.keys. After that each scan belongs to its own enumerator.
 	joined  *joinedScans
 	joins   []*joinKeys
-	fetched bool  // the spool has all rows
-	pruned  []int // the columns that are null in all of those
-	large   bool  // it has too many rows to give keys to a join
+	by      []int      // the columns of the table that need.keys has: its key, or the first ones of index
+	index   *indexPlan // nil unless the joins read one
+	fetched bool       // the spool has all rows
+	pruned  []int      // the columns that are null in all of those
+	large   bool       // it has too many rows to give keys to a join
 
 	once sync.Once
 	err  error // of the fetch
 }
 
 func newSource(t *Table, n need) *source {
-	s := &source{table: t, need: n}
+	s := &source{table: t, need: n, by: t.Key}
 	s.joined = &joinedScans{scans: []*source{s}}
 	return s
 }
@@ -52,7 +56,8 @@ func (s *source) load(ctx context.Context) error {
 
 func (s *source) fetch(ctx context.Context, r Read) error {
 	s.fetched, s.pruned = true, r.Filter.Unused
-	if r.Filter.Index != nil && s.residual != nil {
+	r.Again = s.shares != nil && (s.residual || s.joins != nil || s.shares())
+	if r.Filter.Index != nil && s.residual {
 		return s.fetchTop(ctx, r)
 	}
 	return s.spool.fill(ctx, s.table.Fetch, r)

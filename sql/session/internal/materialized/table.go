@@ -37,6 +37,8 @@ type Read struct {
 	Filter matview.StoreFilter
 	// NoRows asks only for the version.
 	NoRows bool
+	// Again says that the query may read the same checkpoint again, so that must be kept for some time.
+	Again bool
 	// Log asks for the position in the change log too. It may be nil.
 	Log *LogRead
 	// Restart is called before each attempt: the rows so far do not count. Add takes stored rows, which are never empty.
