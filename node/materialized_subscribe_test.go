@@ -151,7 +151,7 @@ func testSubscriptionsEndWithTheirTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request.Header = http.Header{"Authorization": {"Bearer " + tokens["ann"]}, "Content-Type": {"application/json"}}
+	request.Header = http.Header{"Authorization": {"Bearer " + tokens["bob"]}, "Content-Type": {"application/json"}}
 	transport := &http.Transport{DialContext: dialer(t), TLSClientConfig: n.Access.Credentials.TLS.Client(), DisableKeepAlives: true}
 	answer, err := transport.RoundTrip(request)
 	if err != nil {

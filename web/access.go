@@ -105,7 +105,7 @@ func (r *request) authorize() error {
 	}
 	u, _ := security.UserOf(r.Context())
 	p, e := r.permission(), r.event()
-	e.Permission = p
+	e.Permission, r.needed = p, p
 	ref := p.Name
 	job := sync.OnceValues(func() (Job, error) { return r.lookUpJob(ref) })
 	if p.Kind == security.Job && u.Method != security.ByCluster && r.server.cfg.Guard.DependsOnNames() {
@@ -143,7 +143,7 @@ func (r *request) recheck() (err error) {
 	if !known || err != nil {
 		return err
 	}
-	return guard.Authorize(u, r.permission(), nil)
+	return guard.Authorize(u, r.needed, nil)
 }
 
 // lookUpJob finds a job here, or asks the leader for it.

@@ -55,6 +55,16 @@ func Unavailablef(format string, args ...any) error {
 	return &Unavailable{fmt.Sprintf(format, args...)}
 }
 
+// WithStatus makes the error that another node has answered.
+func WithStatus(status int, text string) error { return &answered{status, text} }
+
+type answered struct {
+	status int
+	text   string
+}
+
+func (e *answered) Error() string { return e.text }
+
 // status is that of an answer with err.
 func status(err error) int {
 	var (
@@ -65,8 +75,11 @@ func status(err error) int {
 		unavailable *Unavailable
 		notLeader   *NotLeader
 		tooLarge    *http.MaxBytesError
+		relayed     *answered
 	)
 	switch {
+	case errors.As(err, &relayed):
+		return relayed.status
 	case errors.As(err, &notFound):
 		return http.StatusNotFound
 	case errors.As(err, &invalid):

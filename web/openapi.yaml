@@ -2582,7 +2582,7 @@ paths:
           description: 'Lines of JSON, each with one of: plan, columns (name, type), rows (op, values as text), job, note, error.'
         default:
           $ref: '#/components/responses/Error'
-      summary: Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job.
+      summary: Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job. The role reader may only query and subscribe to materialized tables.
   /weir/v1/tables/{table}:
     get:
       parameters:
@@ -2606,6 +2606,11 @@ paths:
           name: at
           schema:
             type: string
+        - description: Keeps the checkpoint for ten seconds, as at does.
+          in: query
+          name: hold
+          schema:
+            type: boolean
         - description: A position in the source's log. If the table lacks it, its job is asked for a checkpoint.
           in: query
           name: lsn
@@ -8341,6 +8346,8 @@ components:
           type: string
         filter:
           type: string
+        hold:
+          type: boolean
         id:
           type: string
         keys:

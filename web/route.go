@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/security"
 )
 
 // reply is an answer that is no error. body is sent as JSON, unless text is set.
@@ -40,6 +41,8 @@ type request struct {
 	body   []byte
 	// gone is where a leader was that could not be reached: it is not asked again, as long as there may be another soon.
 	gone string
+	// needed is the permission that authorize has checked. That of a route may change with the user's roles.
+	needed security.Permission
 }
 
 func (r *request) cluster() Cluster { return r.server.cfg.Cluster }

@@ -16,8 +16,9 @@ func init() {
 	declare(
 		route{
 			method: post, path: "/weir/v1/sql", stream: streamSQL, needs: sqlPermission, in: sqlRequest{},
-			out:    media("application/x-ndjson"),
-			doc:    "Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job.",
+			out: media("application/x-ndjson"),
+			doc: "Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job. " +
+				"The role reader may only query and subscribe to materialized tables.",
 			outDoc: "Lines of JSON, each with one of: plan, columns (name, type), rows (op, values as text), job, note, error.",
 		},
 	)
@@ -31,6 +32,14 @@ type SQLRunner interface {
 }
 
 var optionalSQLRunner = declareOptional[SQLRunner]("")
+
+// SQLReader is a Cluster that runs SQL for the role reader.
+type SQLReader interface {
+	// ReadSQL is RunSQL for a user who may only read materialized tables.
+	ReadSQL(ctx context.Context, script string, send func(SQLMessage)) error
+}
+
+var optionalSQLReader = declareOptional[SQLReader]("")
 
 // SQLChecker is a Cluster that finds syntax errors for the editor of the web UI.
 type SQLChecker interface {
@@ -74,9 +83,25 @@ type sqlRequest struct {
 	Check bool `json:"check,omitempty"`
 }
 
-// sqlPermission is to submit the program that runs all SQL.
-func sqlPermission(*request) security.Permission {
-	return security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}
+// Queries run in the node's process, so they need the same right as a SQL job, unless they only read materialized tables.
+var (
+	submitSQL  = security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}
+	readTables = security.Permission{Action: security.Read, Kind: security.Cluster}
+)
+
+// SessionPermission returns what a new SQL session of a user needs. If its action is Read, the session must be that of a reader.
+func SessionPermission(guard *security.Guard, u security.User) security.Permission {
+	if guard.Authorize(u, submitSQL, nil) != nil && guard.Authorize(u, readTables, nil) == nil {
+		return readTables
+	}
+	return submitSQL
+}
+
+func sqlPermission(r *request) security.Permission {
+	if u, known := security.UserOf(r.Context()); known {
+		return SessionPermission(r.server.cfg.Guard, u)
+	}
+	return submitSQL
 }
 
 // streamSQL runs a script. A query runs in this process, and ends when the client goes away or loses its permission.
@@ -90,7 +115,8 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 	}
 	runner, ok := optionalSQLRunner.lookup(r.server)
 	checker, checks := optionalSQLChecker.lookup(r.server)
-	if !ok || body.Check && !checks {
+	reader, reads := optionalSQLReader.lookup(r.server)
+	if !ok || body.Check && !checks || r.needed == readTables && !reads {
 		return Conflictf("this node runs no queries: run them with node sql")
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
@@ -115,9 +141,12 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 		}
 	}
 	var err error
-	if body.Check {
+	switch {
+	case body.Check:
 		err = checker.CheckSQL(body.Script)
-	} else {
+	case r.needed == readTables:
+		err = reader.ReadSQL(ctx, body.Script, send)
+	default:
 		err = runner.RunSQL(ctx, body.Script, send)
 	}
 	if err != nil {

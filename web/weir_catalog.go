@@ -51,30 +51,46 @@ type ObjectList struct {
 	Objects map[string]string `json:"objects"`
 }
 
-func getCatalog(r *request) (reply, error) {
+// objects returns those under a key on which the user may do an action.
+func (r *request) objects(under string, action security.Action) (map[string]string, error) {
 	c, err := optionalCatalog.require(r)
 	if err != nil {
-		return reply{}, err
+		return nil, err
 	}
-	all, err := c.ObjectsUnder(r.Context(), strings.TrimPrefix(r.URL.Query().Get(underParam.name), withheldPrefix))
+	all, err := c.ObjectsUnder(r.Context(), strings.TrimPrefix(under, withheldPrefix))
 	if err != nil {
-		return reply{}, err
-	}
-	action := security.View
-	if r.connectsToTables() {
-		action = security.Use
+		return nil, err
 	}
 	permitted := r.permitted(all, action)
 	if action == security.Use {
 		if err := r.markWithheld(c, permitted, all); err != nil {
-			return reply{}, err
+			return nil, err
 		}
 	}
-	all = permitted
+	return permitted, nil
+}
+
+func withoutSecrets(objects map[string]string) map[string]string {
 	shown := map[string]string{}
-	for key, text := range all {
+	for key, text := range objects {
 		shown[key] = secret.Hide("", text)
 	}
+	return shown
+}
+
+// useSecrets is what the audit log says of a user who gets the passwords of tables.
+var useSecrets = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}
+
+func getCatalog(r *request) (reply, error) {
+	action := security.View
+	if r.connectsToTables() {
+		action = security.Use
+	}
+	all, err := r.objects(r.URL.Query().Get(underParam.name), action)
+	if err != nil {
+		return reply{}, err
+	}
+	shown := withoutSecrets(all)
 	if maps.Equal(shown, all) {
 		return ok(ObjectList{shown})
 	}
@@ -89,7 +105,7 @@ func getCatalog(r *request) (reply, error) {
 		r.server.noise.Warn("passwords of tables went to what seems an old SQL client: upgrade it, and set weir.http.strict-secrets to true",
 			"from", r.RemoteAddr)
 	}
-	r.event().Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}
+	r.event().Permission = useSecrets
 	return ok(ObjectList{all})
 }
 

@@ -16,8 +16,8 @@ import (
 func init() {
 	declare(
 		route{
-			method: get, path: "/weir/v1/tables/{table}", leader: true, stream: streamTable, needs: tablePermission,
-			polls: pollsChanges, out: media("application/x-ndjson"),
+			method: get, path: "/weir/v1/tables/{table}", stream: streamTable, needs: tablePermission,
+			polls: pollsTable, out: media("application/x-ndjson"),
 			doc: "The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are " +
 				"in the binary form of the state.",
 			outDoc: "Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.",
@@ -26,13 +26,14 @@ func init() {
 				{name: "filter", kind: "string", doc: "The rows and columns of a scan, as JSON; {} for all. Without it or a key, no rows are sent."},
 				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated."},
 				{name: "at", kind: "string", doc: "The location of the checkpoint to read, from a recent answer; by default the latest."},
+				{name: "hold", kind: "boolean", doc: "Keeps the checkpoint for ten seconds, as at does."},
 				{name: "lsn", kind: "integer", doc: "A position in the source's log. If the table lacks it, its job is asked for a checkpoint."},
 				{name: "after", kind: "string", doc: "Asks for a line with log, the position in the table's change log. If it has such a " +
 					"position as its value, the rows are the changes after that, and there must be no filter or key."},
 			},
 		},
 		route{
-			method: post, path: "/weir/v1/tables/{table}", leader: true, stream: streamTableByBody, needs: tablePermission,
+			method: post, path: "/weir/v1/tables/{table}", stream: streamTableByBody, needs: tablePermission,
 			in: TableSelection{}, out: media("application/x-ndjson"),
 			doc:    "The same as GET, for a filter or keys that do not fit into a URL.",
 			outDoc: "Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.",
@@ -48,12 +49,12 @@ func init() {
 // ScanTime bounds one scan of a materialized table.
 const ScanTime = 10 * time.Minute
 
-// TableReader reads materialized tables from the checkpoints of their jobs. Leader only. A Cluster may have it.
+// TableReader reads materialized tables from the checkpoints of their jobs. A Cluster may have it.
 type TableReader interface {
 	// ReadTable calls sendRows with a checkpoint, then with its rows, and waits for a slow client. A call that begins
 	// after another has returned never gets an older checkpoint, unless it asks for one.
 	ReadTable(ctx context.Context, q TableQuery, sendRows func(TableMessage) error) error
-	// DeleteTable succeeds if the job has no checkpoints.
+	// DeleteTable succeeds if the job has no checkpoints. Leader only.
 	DeleteTable(ctx context.Context, job, table string) error
 }
 
@@ -65,10 +66,14 @@ type TableQuery struct {
 	Table, ID string
 	// Filter is the JSON of a scan's filter. Without it and without Keys, only the checkpoint is sent.
 	Filter string
+	// Decoded may have the value of that JSON, for a reader in the same process.
+	Decoded any
 	// Keys are packed keys. Filter does not apply to them.
 	Keys [][]byte
 	// At is the TableCheckpoint.Location to read; "" for the latest.
 	At string
+	// Hold keeps the checkpoint for further reads, as At does.
+	Hold bool
 	// LSN has the job take a checkpoint if the table's is lower. The answer does not wait for that.
 	LSN uint64
 	// Log asks for a TableLog. With the position After, the rows are the changes since then.
@@ -82,6 +87,7 @@ type TableSelection struct {
 	Filter string   `json:"filter,omitempty"`
 	Keys   [][]byte `json:"keys,omitempty"`
 	At     string   `json:"at,omitempty"`
+	Hold   bool     `json:"hold,omitempty"`
 }
 
 // TableMessage is one line of the answer to GET /weir/v1/tables/{table}.
@@ -171,8 +177,11 @@ func tablePermission(r *request) security.Permission {
 	return security.Permission{Action: security.Use, Kind: security.Table, Name: r.PathValue("table")}
 }
 
-// pollsChanges is the route.polls of a table. A subscriber asks several times a second.
-func pollsChanges(r *request) bool { return r.URL.Query().Get("after") != "" }
+// pollsTable is the route.polls of a table. A subscriber asks several times a second, and another node before each of its reads.
+func pollsTable(r *request) bool {
+	q := r.URL.Query()
+	return q.Get("after") != "" || r.forwarded() && q.Get("filter") == "" && !q.Has("key")
+}
 
 func streamTable(w http.ResponseWriter, r *request) error {
 	values := r.URL.Query()
@@ -181,7 +190,7 @@ func streamTable(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return Invalidf("lsn=%.64q: it must be a decimal number", values.Get("lsn"))
 	}
-	q.LSN, q.Log, q.After = lsn, values.Has("after"), values.Get("after")
+	q.LSN, q.Log, q.After, q.Hold = lsn, values.Has("after"), values.Get("after"), values.Get("hold") == "true"
 	for _, text := range values["key"] {
 		key, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil {
@@ -197,11 +206,14 @@ func streamTableByBody(w http.ResponseWriter, r *request) error {
 	if err := r.decode(&s, true); err != nil {
 		return err
 	}
-	return r.sendTable(w, TableQuery{Table: r.PathValue("table"), ID: s.ID, Filter: s.Filter, Keys: s.Keys, At: s.At})
+	return r.sendTable(w, TableQuery{Table: r.PathValue("table"), ID: s.ID, Filter: s.Filter, Keys: s.Keys, At: s.At, Hold: s.Hold})
 }
 
 func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {
 	c, err := optionalTableReader.require(r)
+	if err == nil && r.forwarded() { // the sender takes this node for the leader (I2)
+		err = r.server.leading(r)
+	}
 	if err != nil {
 		return err
 	}

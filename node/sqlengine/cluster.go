@@ -27,6 +27,8 @@ type Cluster struct {
 	Compare func(ctx context.Context, against string, next sql.Job) (string, error)
 	// Read replaces Client.ReadTable, unless it is nil.
 	Read func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
+	// Job replaces Client.Job where a read asks why its table is stale, unless it is nil.
+	Job func(ctx context.Context, id string) (web.Job, error)
 
 	plan func(web.Submission) error // see PlanOnly
 }

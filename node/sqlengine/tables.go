@@ -48,12 +48,12 @@ func (c *Cluster) read(ctx context.Context, q web.TableQuery, rows func([]byte) 
 	return c.Client.ReadTable(ctx, q, rows)
 }
 
-// ReadTable implements sql.Materializer. It waits for an election, for a free place at the leader, and for a table that is filling.
+// ReadTable implements sql.Materializer. It waits for an election, for a free place, and for a table that is filling.
 func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stale string, err error) {
-	q := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At}
+	q := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At, Hold: r.Again}
 	if r.Keys == nil && !r.NoRows {
 		filter, _ := json.Marshal(r.Filter) // it has only numbers and strings
-		q.Filter = string(filter)
+		q.Filter, q.Decoded = string(filter), new(r.Filter)
 	}
 	if r.Log != nil {
 		q.Log, q.After = true, r.Log.After
@@ -127,7 +127,11 @@ func (c *Cluster) reasonOf(ctx context.Context, job string) string {
 	if c.Client == nil || job == "" {
 		return ""
 	}
-	j, _ := c.Client.Job(ctx, job) // it has no reason for a user who may not see it
+	find := c.Job
+	if find == nil {
+		find = c.Client.Job
+	}
+	j, _ := find(ctx, job) // it has no reason for a user who may not see it
 	if j.Reason == "" {
 		return ""
 	}
@@ -199,7 +203,7 @@ func (c *Cluster) SuspendTable(ctx context.Context, t sql.TableJob) error {
 // TableStatus implements sql.Materializer.
 func (c *Cluster) TableStatus(ctx context.Context, table, id string) (sql.TableStatus, error) {
 	for began := time.Now(); ; {
-		at, err := c.Client.ReadTable(ctx, web.TableQuery{Table: table, ID: id}, func([]byte) error { return nil })
+		at, err := c.read(ctx, web.TableQuery{Table: table, ID: id}, func([]byte) error { return nil })
 		if err == nil {
 			return c.statusOf(ctx, at), nil
 		} else if client.StatusOf(err) != http.StatusServiceUnavailable || time.Since(began) > tablePatience {

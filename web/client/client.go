@@ -39,6 +39,8 @@ type Config struct {
 	Warn func(text string)
 	// Network carries the requests; nil is that of the operating system.
 	Network network.Network
+	// Transport, if not nil, replaces the client's own connections.
+	Transport http.RoundTripper
 }
 
 // Signer adds credentials to requests.
@@ -105,11 +107,14 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.addresses = append(c.addresses, u)
 	}
-	c.http = &http.Client{
-		Transport: &http.Transport{
+	if cfg.Transport == nil {
+		cfg.Transport = &http.Transport{
 			DialContext: network.ForHTTP(cfg.Network, dialTimeout), TLSClientConfig: cfg.TLS, TLSHandshakeTimeout: dialTimeout,
 			IdleConnTimeout: 30 * time.Second, MaxIdleConnsPerHost: 4,
-		},
+		}
+	}
+	c.http = &http.Client{
+		Transport:     cfg.Transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c, nil

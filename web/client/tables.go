@@ -16,9 +16,18 @@ import (
 // calls rows for each part of them. After an error they are incomplete. It gives up on a node that sends nothing for
 // Config.Timeout, or in a scan for web.ScanTime more.
 func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
+	err = c.StreamTable(ctx, q, func(m web.TableMessage) error { return m.Apply(&at, rows) })
+	return at, err
+}
+
+// StreamTable is ReadTable that passes each message on, except for the last one with the end or the error.
+func (c *Client) StreamTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
 	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
 	if q.At != "" {
 		query.Set("at", q.At)
+	}
+	if q.Hold {
+		query.Set("hold", "true")
 	}
 	if q.Log {
 		query.Set("after", q.After)
@@ -31,7 +40,7 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	}
 	r := Request{Method: "GET", Path: "/weir/v1/tables/" + url.PathEscape(q.Table), Query: query, Repeatable: true}
 	if len(query.Encode()) > web.MaxQuery { // releases up to 0.4 have only GET
-		r.Method, r.Query, r.Body = "POST", nil, web.TableSelection{ID: q.ID, Filter: q.Filter, Keys: q.Keys, At: q.At}
+		r.Method, r.Query, r.Body = "POST", nil, web.TableSelection{ID: q.ID, Filter: q.Filter, Keys: q.Keys, At: q.At, Hold: q.Hold}
 	}
 	silence := c.timeout
 	if q.Filter != "" {
@@ -46,26 +55,26 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 	defer watchdog.Stop()
 	a, err := c.open(ctx, r, 0)
 	if err != nil {
-		return at, err
+		return err
 	}
 	defer a.close()
 	for lines := json.NewDecoder(a.body); err == nil; {
 		var m web.TableMessage
 		switch err = lines.Decode(&m); {
 		case err != nil:
-			return at, fmt.Errorf("the rows from %s broke off: %w", a.address, err)
+			return fmt.Errorf("the rows from %s broke off: %w", a.address, err)
 		case m.Error != "":
-			return at, &Error{Status: m.Status, Address: a.address, Errors: []string{m.Error}}
+			return &Error{Status: m.Status, Address: a.address, Errors: []string{m.Error}}
 		case m.End:
 			_ = lines.More() // reads to the end, so that the connection is used again
-			return at, nil
+			return nil
 		default:
-			watchdog.Stop() // rows may wait for a slow consumer
-			err = m.Apply(&at, rows)
+			watchdog.Stop() // send may wait for a slow consumer
+			err = send(m)
 			watchdog.Reset(silence)
 		}
 	}
-	return at, err
+	return err
 }
 
 // DeleteTable deletes the checkpoints of a materialized table's job, which must have ended.

@@ -26,6 +26,7 @@ type Access struct {
 	Credentials *proc.Credentials
 	Guard       *security.Guard // nil without weir.access.file, and then no request has a user
 	Address     string          // of the HTTP server, as others reach it
+	HTTP        *web.Server     // set before the node joins its cluster
 
 	meta *leader.Metadata
 }

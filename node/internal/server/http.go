@@ -35,6 +35,7 @@ func (s *Server) openHTTP() (err error) {
 		return err
 	}
 	s.http, err = web.New(cfg)
+	s.API.Access.HTTP = s.http
 	return err
 }
 

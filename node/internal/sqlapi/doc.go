@@ -2,5 +2,6 @@
 // materialized tables, and PostgreSQL's protocol.
 // It registers itself with package api, so a binary that does not import it has no SQL engine.
 //
-// Sessions run in the node's process, as clients of its own HTTP API.
+// Sessions run in the node's process. They read through tablereads.go. Statements that change the catalog or control jobs are
+// clients of the node's HTTP API, which authorizes and audits them.
 package sqlapi

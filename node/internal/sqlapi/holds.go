@@ -4,10 +4,12 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirstream/weir/node/internal/tables"
 )
 
-// holdTime is how long a checkpoint is kept after a scan, for the further reads of the same query.
-const holdTime = 10 * time.Second
+// holdTime is how long a checkpoint is kept after a read, for the further reads of the same query.
+const holdTime = tables.HoldTime
 
 // readHolds keep checkpoints from being deleted while they are read, and for holdTime afterwards. The reads of a checkpoint
 // share one hold.

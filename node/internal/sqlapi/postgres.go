@@ -14,11 +14,11 @@ import (
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
 
 // postgresGate gives PostgreSQL's clients the TLS, the users and the audit log of HTTP. A password is a bearer token.
-// Sessions are clients of the node's own API, which checks each of their requests for their user.
 type postgresGate struct {
 	*Cluster
 	own    *client.Client
@@ -93,14 +93,8 @@ func (g *postgresGate) Login(ctx context.Context, c pgwire.Credentials) (session
 		_, done, err := g.admit(ctx, c, "PostgreSQL statement", &u, &needs)
 		return done, err
 	}
-	return g.session(security.WithUser(ctx, u), needs == readTables), again, nil
+	return g.session(security.WithUser(ctx, u), needs.Action == security.Read), again, nil
 }
-
-// Queries run in the node's process, so they need the same right as a SQL job, unless they only read materialized tables.
-var (
-	submitSQL  = security.Permission{Action: security.Submit, Kind: security.Program, Name: "sql"}
-	readTables = security.Permission{Action: security.Read, Kind: security.Cluster}
-)
 
 func (g *postgresGate) session(ctx context.Context, reader bool) session.Config {
 	configure := g.sqlSession
@@ -108,7 +102,7 @@ func (g *postgresGate) session(ctx context.Context, reader bool) session.Config 
 		configure = g.readerSession
 	}
 	cfg := configure(ctx, g.own)
-	cfg.Engine = &postgresEngine{Cluster: cfg.Engine.(*sqlengine.Cluster), own: g.own, reader: reader}
+	cfg.Engine = &postgresEngine{Cluster: cfg.Engine.(*sqlengine.Cluster), read: g.ReadTable, reader: reader}
 	return cfg
 }
 
@@ -132,10 +126,7 @@ func (g *postgresGate) admit(ctx context.Context, c pgwire.Credentials, request 
 		err = errors.New("the user's groups have changed: connect again")
 	default:
 		if was == nil {
-			*needs = submitSQL
-			if guard.Authorize(u, submitSQL, nil) != nil && guard.Authorize(u, readTables, nil) == nil {
-				*needs = readTables
-			}
+			*needs = web.SessionPermission(guard, u)
 		}
 		e.Permission, e.Status = *needs, http.StatusForbidden
 		err = guard.Authorize(u, e.Permission, nil)

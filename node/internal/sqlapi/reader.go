@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -19,8 +18,8 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-// This file confines the session of a user with the role reader. The API gives that user nothing, so the session reads
-// the catalog and the rows with the rights of the cluster, and checks each table here. All else keeps the user's rights.
+// This file confines the session of a user with the role reader. That user may not view the catalog, so the session reads
+// it with the rights of the cluster, and checks each table here. All else keeps the user's rights.
 
 var errOnlyReads = errors.New("the role reader may only query materialized tables and views of them: this needs the role operator")
 
@@ -50,24 +49,13 @@ func readerMayRun(st ast.Statement) error {
 func (a *Cluster) readerSession(ctx context.Context, own *client.Client) session.Config {
 	u, _ := security.UserOf(ctx)
 	cfg := a.sqlSession(ctx, own)
-	cfg.Store, cfg.Jars = readerCatalog{sqlengine.Catalog(ctx, own), a.Access.Guard, u}, nil
+	cfg.Store, cfg.Jars = readerCatalog{sessionCatalog{ctx: a.Ctx, node: a}, a.Access.Guard, u}, nil
 	cfg.Connect = func([]string, *ast.CreateTable) (plan.Connector, error) { return nil, errOnlyReads }
 	cfg.AllowSecret = func(string) error { return errOnlyReads }
 	cfg.AllowFunction = func() error { return errOnlyReads }
-	read := a.tableReader(security.WithUser(ctx, security.ClusterUser()), own)
+	read := a.tableReader(ctx, security.Read)
 	cfg.Engine.(*sqlengine.Cluster).Read = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error) {
-		e := security.Event{User: u.Name, Method: u.Method, From: a.Access.Address, Request: "PostgreSQL scan", Status: http.StatusOK}
-		e.Permission = security.Permission{Action: security.Read, Kind: security.Table, Name: q.Table}
-		if err := a.Access.Guard.Authorize(u, e.Permission, nil); err != nil {
-			e.Status, e.Reason = http.StatusForbidden, err.Error()
-			a.Access.Guard.Record(e)
-			return web.TableCheckpoint{}, &client.Error{Status: http.StatusForbidden, Errors: []string{err.Error()}}
-		}
-		gotRows := false
-		at, err := read(ctx, q, func(part []byte) error { gotRows = true; return rows(part) })
-		if isAudited(q, gotRows) {
-			a.Access.Guard.Record(e)
-		}
+		at, err := read(ctx, q, rows)
 		return withoutReasons(at), err
 	}
 	return cfg
@@ -81,6 +69,9 @@ func withoutReasons(at web.TableCheckpoint) web.TableCheckpoint {
 	}
 	if at.Filling != "" {
 		at.Filling = hidden
+	}
+	if at.Next != nil {
+		at.Next = new(withoutReasons(*at.Next))
 	}
 	return at
 }

@@ -11,18 +11,18 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/longlock"
+	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // postgresEngine is the engine of one connection to PostgreSQL's port: pgwire.Engine.
 type postgresEngine struct {
 	*sqlengine.Cluster
-	own      *client.Client // with the rights of the cluster
-	reader   bool           // the user may only query
+	read     tables.ReadFunc // with the rights of the cluster
+	reader   bool            // the user may only query
 	snapshot atomic.Pointer[snapshot]
 }
 
@@ -52,7 +52,7 @@ func (e *postgresEngine) Start(ctx context.Context, j session.Job) (session.Exec
 // RepeatReads implements pgwire.Engine.
 func (e *postgresEngine) RepeatReads(ctx context.Context) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	s := &snapshot{ctx: ctx, own: e.own, locations: map[string]string{}}
+	s := &snapshot{ctx: ctx, read: e.read, locations: map[string]string{}}
 	e.snapshot.Store(s)
 	return func() {
 		e.snapshot.Store(nil)
@@ -72,7 +72,7 @@ func (e *postgresEngine) TransactionCheckpoint() func([]string, map[string]strin
 // snapshot is the checkpoints that one transaction reads.
 type snapshot struct {
 	ctx     context.Context // ends with the transaction, or at its limit
-	own     *client.Client
+	read    tables.ReadFunc
 	holders sync.WaitGroup
 
 	mu        longlock.Mutex    // guards locations, and is held while one is being chosen
@@ -112,13 +112,13 @@ func (s *snapshot) hold(q web.TableQuery, latest func() (string, error)) (_ stri
 		if q.At, err = latest(); err != nil {
 			return "", err
 		}
-		if _, err = s.own.ReadTable(s.ctx, q, noRows); err == nil {
+		if _, err = s.read.Checkpoint(s.ctx, q); err == nil {
 			break
 		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("cannot keep a checkpoint of %s for the transaction: %w", q.Table, err)
 	}
-	s.holders.Go(func() { renewHold(s.ctx, s.own, q) }) // ends with s.ctx
+	s.holders.Go(func() { s.read.Renew(s.ctx, q) }) // ends with s.ctx
 	return q.At, nil
 }

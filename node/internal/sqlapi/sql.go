@@ -2,9 +2,11 @@ package sqlapi
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
@@ -73,6 +75,7 @@ func newCluster(a *api.API) *Cluster {
 var _ interface {
 	web.SQLChecker
 	web.SQLRunner
+	web.SQLReader
 	web.Preparer
 	web.TableReader
 } = (*Cluster)(nil)
@@ -97,8 +100,9 @@ func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Co
 		own = own.With(security.UserHeader, u.Encode())
 	}
 	cfg := cli.SQLSession(ctx, own)
-	cfg.Engine.(*sqlengine.Cluster).EncryptTemporaryFiles = a.Storage.Keys != nil
-	cfg.Engine.(*sqlengine.Cluster).Read = a.tableReader(ctx, own)
+	cfg.Store = sessionCatalog{cfg.Store, ctx, a}
+	engine := cfg.Engine.(*sqlengine.Cluster)
+	engine.EncryptTemporaryFiles, engine.Read, engine.Job = a.Storage.Keys != nil, a.tableReader(ctx, security.Use), a.jobReader(ctx)
 	cfg.AllowFunction = func() error { return a.Access.AuthorizeFunction(ctx, "SQL session") }
 	cfg.Jars = tablebridge.InOwnJVM(func() error { return a.Access.AuthorizeJar(ctx) }, nil)
 	if known {
@@ -115,6 +119,15 @@ func (a *Cluster) CheckSQL(script string) error {
 
 // RunSQL implements web.SQLRunner.
 func (a *Cluster) RunSQL(ctx context.Context, script string, send func(web.SQLMessage)) error {
+	return a.runScript(ctx, script, false, send)
+}
+
+// ReadSQL implements web.SQLReader.
+func (a *Cluster) ReadSQL(ctx context.Context, script string, send func(web.SQLMessage)) error {
+	return a.runScript(ctx, script, true, send)
+}
+
+func (a *Cluster) runScript(ctx context.Context, script string, reader bool, send func(web.SQLMessage)) error {
 	if !a.Set.Submit { // a query reads all files that the node can read, as a program does
 		return web.Conflictf("this node runs no queries, as web.submit.enable is false: run them with node sql")
 	}
@@ -128,6 +141,13 @@ func (a *Cluster) RunSQL(ctx context.Context, script string, send func(web.SQLMe
 	}
 	defer own.Close()
 	cfg, explaining := a.sqlSession(ctx, own), false
+	if reader {
+		if slices.ContainsFunc(statements, func(p parser.Parsed) bool { return readerMayRun(p.Statement) != nil }) {
+			return errOnlyReads
+		}
+		cfg = a.readerSession(ctx, own)
+		cfg.Settings[jobconfig.RuntimeMode] = "batch" // all its queries are bounded, and it may not SET
+	}
 	cfg.Detach = true
 	cfg.Notes = func(text string) { send(web.SQLMessage{Note: text}) }
 	cfg.Dropped = cfg.Notes
@@ -141,7 +161,7 @@ func (a *Cluster) RunSQL(ctx context.Context, script string, send func(web.SQLMe
 	}
 	s := session.New(cfg)
 	for _, p := range statements {
-		if q, ok := p.Statement.(*ast.QueryStatement); ok {
+		if q, ok := p.Statement.(*ast.QueryStatement); ok && !reader { // a plan shows the definitions of views
 			explaining = true
 			_ = s.Execute(ctx, parser.Parsed{Statement: &ast.Explain{At: q.At, Statement: q}}, script) // the query reports its mistakes itself
 			explaining = false

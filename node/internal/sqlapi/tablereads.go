@@ -3,99 +3,136 @@ package sqlapi
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
-	"sync"
-	"time"
 
 	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
 
-// This file decides who reads a materialized table for a session or a job of this node.
+// This file has all that a query of this node needs from the cluster: rows, definitions, and why a job has stopped. Each is a call
+// on the leader, and one request to the leader elsewhere.
+
+// ReadTable implements web.TableReader. All reads of sessions, jobs and HTTP come here. The caller checks the user's rights.
+func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+	return a.Access.HTTP.OnLeader(ctx, func(url string) error {
+		if url == "" {
+			return a.readAsLeader(ctx, q, send)
+		}
+		remote := func(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			defer context.AfterFunc(a.Ctx, cancel)() // a request that reads share ends with none of them
+			return a.askLeader(a.Ctx, url, func(c *client.Client) error { return c.StreamTable(ctx, q, send) })
+		}
+		return a.tables.Follow(ctx, tables.Leader{URL: url, Read: remote}, a.ReadTable, q, send)
+	})
+}
+
+// askLeader calls the leader at url for the user of a session. Its error has the status of the leader's answer, or else 503.
+func (a *Cluster) askLeader(session context.Context, url string, call func(*client.Client) error) error {
+	c, err := client.New(client.Config{Addresses: []string{url}, Transport: a.Access.HTTP.PeerTransport()})
+	if err != nil {
+		return err
+	}
+	if u, known := security.UserOf(session); known {
+		c = c.With(security.UserHeader, u.Encode())
+	}
+	err = call(c)
+	if refused, ok := errors.AsType[*client.Error](err); ok {
+		return web.WithStatus(refused.Status, refused.Error())
+	} else if err != nil {
+		return fmt.Errorf("%w: %w", web.Unavailablef("the leader (%s) does not answer", url), err)
+	}
+	return nil
+}
+
+// asAnswered returns an error as a client of HTTP would get it. Sessions decide by its status, wherever they run.
+func (a *Cluster) asAnswered(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	m := web.TableFailure(err)
+	return &client.Error{Status: m.Status, Address: a.Access.Address, Errors: []string{m.Error}}
+}
 
 type readFunc = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
 
-func noRows([]byte) error { return nil }
-
-// isAudited reports whether a permitted read gets a line in the audit log, beside that of its statement.
-func isAudited(q web.TableQuery, gotRows bool) bool {
-	return q.Keys == nil && (q.Filter != "" || gotRows)
-}
-
-// tableReader is own.ReadTable for the user of a session. The leader does all its reads itself, and other nodes their scans. HTTP
-// forwards the rest, and reports and audits a read that is denied or cannot begin.
-func (a *Cluster) tableReader(session context.Context, own *client.Client) readFunc {
+// tableReader reads for the user of a session, who needs an action on each table. Refusals, scans and changes are audited. A
+// lookup has only the line of its statement.
+func (a *Cluster) tableReader(session context.Context, needs security.Action) readFunc {
 	u, known := security.UserOf(session)
 	return func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
-		use := security.Permission{Action: security.Use, Kind: security.Table, Name: q.Table}
-		if known && a.Access.Guard.Authorize(u, use, nil) != nil {
-			return own.ReadTable(ctx, q, rows)
+		e := security.Event{User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK}
+		e.Permission = security.Permission{Action: needs, Kind: security.Table, Name: q.Table}
+		if known {
+			if err := a.Access.Guard.Authorize(u, e.Permission, nil); err != nil {
+				e.Status, e.Reason = http.StatusForbidden, err.Error()
+				a.Access.Guard.Record(e)
+				return at, a.asAnswered(ctx, &web.Forbidden{Text: e.Reason})
+			}
 		}
 		var refused error // by rows
 		gotRows := false
-		send := func(m web.TableMessage) error {
+		err = a.ReadTable(ctx, q, func(m web.TableMessage) error {
 			refused, gotRows = m.Apply(&at, rows), gotRows || len(m.Rows) > 0
 			return refused
+		})
+		if known && q.Keys == nil && (gotRows || q.Filter != "" && err == nil) {
+			a.Access.Guard.Record(e)
 		}
-		err = a.ReadTable(ctx, q, send)
-		switch {
-		case at.Job == "":
-			var began bool
-			if began, err = a.scanHere(ctx, own, q, send); !began {
-				return own.ReadTable(ctx, q, rows)
+		return at, cmp.Or(refused, a.asAnswered(ctx, err))
+	}
+}
+
+// jobReader returns the jobs that the user of a session may view.
+func (a *Cluster) jobReader(session context.Context) func(ctx context.Context, id string) (web.Job, error) {
+	u, known := security.UserOf(session)
+	return func(ctx context.Context, id string) (j web.Job, err error) {
+		err = a.Access.HTTP.OnLeader(ctx, func(url string) (err error) {
+			if url == "" {
+				j, err = a.Job(ctx, id)
+				return err
 			}
-		case known && isAudited(q, gotRows):
-			a.Access.Guard.Record(security.Event{
-				User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK, Permission: use,
+			return a.askLeader(a.Ctx, url, func(c *client.Client) (err error) {
+				j, err = c.Job(ctx, id)
+				return err
 			})
+		})
+		if err == nil && known {
+			view := security.Permission{Action: security.View, Kind: security.Job, Name: j.ID}
+			err = a.Access.Guard.Authorize(u, view, func() (string, error) { return j.Owner, nil })
 		}
-		if err != nil && ctx.Err() == nil {
-			m := web.TableFailure(err)
-			err = &client.Error{Status: m.Status, Address: a.Access.Address, Errors: []string{m.Error}}
+		if err != nil {
+			return web.Job{}, err
 		}
-		return at, cmp.Or(refused, err)
+		return j, nil
 	}
 }
 
-// scanHere scans a table on a node that does not lead. Unless it began to send rows, the leader must answer the query.
-func (a *Cluster) scanHere(ctx context.Context, own *client.Client, q web.TableQuery, send func(web.TableMessage) error) (
-	began bool, _ error) {
-	if !tables.IsScan(q) {
-		return false, nil
-	}
-	ask := web.TableQuery{Table: q.Table, ID: q.ID, At: q.At}
-	at, err := own.ReadTable(ctx, ask, noRows)
-	if err == nil && at.Layout != nil && ask.At == "" { // the leader holds a checkpoint that is asked for by name
-		ask.At = at.Location
-		_, err = own.ReadTable(ctx, ask, noRows)
-	}
-	if err != nil || at.Layout == nil {
-		return false, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var holder sync.WaitGroup
-	holder.Go(func() { renewHold(ctx, own, ask) }) // cancel ends it
-	defer holder.Wait()
-	defer cancel()
-	err = a.tables.ScanAt(ctx, q, at, func(m web.TableMessage) error {
-		if !began {
-			m.Checkpoint, began = &at, true
+// sessionCatalog is the catalog as the user of ctx sees it. Changes go to the embedded Store.
+type sessionCatalog struct {
+	catalog.Store
+	ctx  context.Context
+	node *Cluster
+}
+
+// Load implements catalog.Store.
+func (s sessionCatalog) Load(under string) (objects map[string]string, err error) {
+	access := s.node.Access
+	err = access.HTTP.OnLeader(s.ctx, func(url string) (err error) {
+		if url == "" {
+			objects, err = access.HTTP.ReadCatalog(s.ctx, under, access.Address)
+			return err
 		}
-		return send(m)
+		return s.node.askLeader(s.ctx, url, func(c *client.Client) (err error) {
+			objects, err = c.Catalog(s.ctx, under)
+			return err
+		})
 	})
-	return began, err
-}
-
-// renewHold keeps the checkpoint of a query from being deleted, until ctx ends.
-func renewHold(ctx context.Context, own *client.Client, q web.TableQuery) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(holdTime / 4):
-			_, _ = own.ReadTable(ctx, q, noRows) // if the checkpoint is lost, the next read says so
-		}
-	}
+	return objects, s.node.asAnswered(s.ctx, err)
 }

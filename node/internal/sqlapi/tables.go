@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/web"
@@ -15,8 +16,8 @@ import (
 // headStart is how long a new job may work before a reader has it take a checkpoint. Small inputs are read by then.
 const headStart = time.Second
 
-// ReadTable implements web.TableReader.
-func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+// readAsLeader is ReadTable on the leader, which also holds checkpoints and asks jobs for new ones.
+func (a *Cluster) readAsLeader(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
 	release := func() {}
 	defer func() { release() }()
 	return a.tables.Read(ctx, q, func(m web.TableMessage) error {
@@ -31,8 +32,8 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 			a.hurry(at.Job, headStart)
 		case at.LSN != 0 && at.LSN < q.LSN && at.State == "RUNNING":
 			a.hurry(at.Job, 0)
-		case at.Location != "" && (q.Keys == nil && q.Filter != "" || q.At != "" || q.After != ""):
-			done, err := a.holdFor(ctx, q, at.Location)
+		case at.Location != "" && (q.Hold || q.At != ""):
+			done, err := a.holds.use(at.Location, func() (func(), error) { return a.tables.Hold(ctx, q.Table, at.Location) })
 			if err != nil {
 				return err
 			}
@@ -40,17 +41,6 @@ func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web
 		}
 		return send(m)
 	})
-}
-
-// holdFor keeps a checkpoint from being deleted during a read.
-func (a *Cluster) holdFor(ctx context.Context, q web.TableQuery, location string) (done func(), _ error) {
-	hold := func() (func(), error) {
-		return a.HoldCheckpoint(ctx, location, "a query reads the materialized table "+q.Table)
-	}
-	if q.After != "" { // a subscriber never returns to a checkpoint
-		return hold()
-	}
-	return a.holds.use(location, hold)
 }
 
 // hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.
@@ -68,18 +58,9 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 	})
 }
 
-// planJob is the registry.Planner of this node.
+// planJob is the registry.Planner of this node. The right of a job to read its tables was checked when it was submitted.
 func (a *Cluster) planJob(name, script string, names map[string]string) (*stream.Job, error) {
-	return session.ReplayWith(&sqlengine.Cluster{Read: a.readForJob}, name, script, names)
-}
-
-// readForJob reads a table for a job, whose right to do so was checked when it was submitted.
-func (a *Cluster) readForJob(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error) {
-	own, err := a.self()
-	if err != nil {
-		return web.TableCheckpoint{}, err
-	}
-	return a.tableReader(a.Ctx, own)(ctx, q, rows)
+	return session.ReplayWith(&sqlengine.Cluster{Read: a.tableReader(a.Ctx, security.Use)}, name, script, names)
 }
 
 // DeleteTable implements web.TableReader. It deletes no checkpoints of other jobs, which only an administrator may.

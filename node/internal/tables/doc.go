@@ -1,6 +1,6 @@
-// Package tables reads materialized tables, mostly on the leader. It uses the checkpoint store, never a table's job.
+// Package tables reads materialized tables on any node. It uses the checkpoint store, never a table's job.
 //
-// Reading order: reader.go, version.go, scan.go, lookup.go, pages.go, damage.go, follower.go.
+// Reading order: reader.go, version.go, places.go, scan.go, lookup.go, pages.go, damage.go, follower.go, questions.go.
 // Any goroutine may call a Reader. Invariants:
 //
 //	I1  All rows of a read are from one checkpoint, which was the latest at some time during that read or its query.

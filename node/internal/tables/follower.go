@@ -3,14 +3,49 @@ package tables
 import (
 	"context"
 	"errors"
+	"sync"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/web"
 )
 
-// This file lets any node scan a table. The leader chooses the checkpoint, and says where that has the rows. A lookup stays
-// with the leader, because it costs less than asking for the checkpoint.
+// This file serves reads on a node that does not lead. The leader only chooses the checkpoint, and says where that has the rows.
+
+const (
+	// HoldTime is how long the leader keeps a checkpoint for the further reads of a query.
+	HoldTime = 10 * time.Second
+	// renewTime is the pause between two renewals of such a hold.
+	renewTime = HoldTime / 4
+)
+
+// ReadFunc is web.TableReader's ReadTable.
+type ReadFunc func(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error
+
+// Leader is another node, which leads.
+type Leader struct {
+	URL  string
+	Read ReadFunc
+}
+
+// Checkpoint returns the answer to a query without rows.
+func (read ReadFunc) Checkpoint(ctx context.Context, q web.TableQuery) (at web.TableCheckpoint, err error) {
+	err = read(ctx, q, func(m web.TableMessage) error { return m.Apply(&at, func([]byte) error { return nil }) })
+	return at, err
+}
+
+// Renew keeps the checkpoint q.At, which is held, from being deleted until ctx ends.
+func (read ReadFunc) Renew(ctx context.Context, q web.TableQuery) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(renewTime):
+			_, _ = read.Checkpoint(ctx, q) // if the checkpoint is lost, the next read says so
+		}
+	}
+}
 
 // layout returns nil unless the version has the complete table.
 func (v *version) layout() *web.TableLayout {
@@ -24,40 +59,94 @@ func (v *version) layout() *web.TableLayout {
 	return l
 }
 
-// storedAs has a type for each physical one. A scan needs to know no more of a column.
+// storedAs has a type for each physical one. A read needs to know no more of a column.
 var storedAs = map[types.Physical]types.Kind{types.Ints: types.BigInt, types.Floats: types.Double, types.Texts: types.Varchar}
 
-// IsScan reports whether a query reads the whole table.
-func IsScan(q web.TableQuery) bool {
-	filter, err := filterOf(q)
-	return err == nil && filter != nil && filter.Index == nil && q.After == ""
+// versionAt is the inverse of layout.
+func (r *Reader) versionAt(table string, at web.TableCheckpoint) (*version, error) {
+	r.mu.Lock()
+	v, l := r.followed[table], at.Layout
+	r.mu.Unlock()
+	if v != nil && v.Location == at.Location && v.uid == l.UID && v.format == l.Format && v.columns == l.Known {
+		return v, nil
+	}
+	manifest, err := checkpoint.LoadAt(r.store, at.Location)
+	if err != nil {
+		return nil, err
+	}
+	v = &version{TableCheckpoint: at, table: table, uid: l.UID, format: l.Format, columns: l.Known}
+	for _, physical := range l.Columns {
+		v.types = append(v.types, types.Of(storedAs[types.Physical(physical)]))
+	}
+	v.vertex, v.checkpoint = manifest.Operator(v.uid), manifest.ID
+	if v.vertex == nil {
+		return nil, errNotKept(v.Job, table)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.followed[table] = v
+	return v, nil
 }
 
-// ScanAt answers a query for which IsScan holds, from a checkpoint with a Layout. The caller must keep that from being deleted.
-func (r *Reader) ScanAt(ctx context.Context, q web.TableQuery, at web.TableCheckpoint, send func(web.TableMessage) error) error {
+// Follow is Read on a node that does not lead. The leader sends the rows only if it gives no layout, as that of release 0.4 does,
+// or if this node cannot read the checkpoint. anyLeader renews holds, which must outlast an election.
+func (r *Reader) Follow(ctx context.Context, leader Leader, anyLeader ReadFunc, q web.TableQuery, send func(web.TableMessage) error) error {
 	filter, err := filterOf(q)
 	if err != nil {
 		return err
 	}
-	release, err := enter(r.scans, "scans")
+	at, err := r.questions.ask(ctx, leader, question{table: q.Table, id: q.ID, at: q.At, lsn: q.LSN, hold: q.Hold})
+	switch {
+	case err != nil:
+		return err
+	case q.Keys == nil && filter == nil && !q.Log:
+		return send(web.TableMessage{Checkpoint: &at})
+	case at.Layout == nil:
+		return leader.Read(ctx, q, send)
+	}
+	v, err := r.versionAt(q.Table, at)
+	if err != nil {
+		return leader.Read(ctx, q, send)
+	}
+	own := reading{r, func() (func(), error) {
+		return anyLeader.hold(ctx, web.TableQuery{Table: q.Table, ID: q.ID, At: v.Location})
+	}}
+	release, err := own.enterFor(v, filter)
 	if err != nil {
 		return err
 	}
 	defer release()
-	v := &version{TableCheckpoint: at, table: q.Table, uid: at.Layout.UID, format: at.Layout.Format, columns: at.Layout.Known}
-	for _, physical := range at.Layout.Columns {
-		v.types = append(v.types, types.Of(storedAs[types.Physical(physical)]))
-	}
-	manifest, err := checkpoint.LoadAt(r.store, at.Location)
-	if err == nil {
-		v.vertex, v.checkpoint = manifest.Operator(v.uid), manifest.ID
-		if v.vertex == nil {
-			return errNotKept(v.Job, v.table)
+	began := false
+	err = own.sendRows(ctx, v, q, filter, v.narrowed(func(m web.TableMessage) error {
+		if !began {
+			began, at.Layout = true, nil
+			if err := send(web.TableMessage{Checkpoint: &at}); err != nil {
+				return err
+			}
 		}
-		err = r.sendRows(ctx, v, q, filter, v.narrowed(send))
+		return send(m)
+	}))
+	if err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) || errors.As(err, new(*web.Unavailable)) {
+		return err
+	} else if !began {
+		return leader.Read(ctx, q, send)
 	}
 	if lost, ok := errors.AsType[*lostRows](v.lost(err)); ok {
 		return r.doubt(lost)
 	}
 	return err
+}
+
+// hold keeps the checkpoint q.At from being deleted, until release is called and for HoldTime at most after that.
+func (read ReadFunc) hold(ctx context.Context, q web.TableQuery) (release func(), _ error) {
+	if _, err := read.Checkpoint(ctx, q); err != nil {
+		return nil, web.Unavailablef("cannot keep its checkpoint: %v", err) // the next attempt takes a newer one
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var holder sync.WaitGroup
+	holder.Go(func() { read.Renew(ctx, q) }) // release ends it
+	return func() {
+		cancel()
+		holder.Wait()
+	}, nil
 }

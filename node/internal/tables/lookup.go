@@ -21,7 +21,7 @@ type openTable struct {
 
 	mu       sync.Mutex // guards what follows, during a whole lookup
 	retired  bool
-	location string
+	of       [3]string                      // the location, the UID and the format
 	files    map[int]*checkpoint.StateFiles // by subtask
 	finders  map[statePart]state.RunFinder  // by subtask; nil for a state that cannot be searched
 	previous map[statePart]state.RunFinder  // closed ones
@@ -29,6 +29,19 @@ type openTable struct {
 	groups  map[statePart]map[string][]byte
 	size    int
 	decoded int // size, with the groups that have been dropped
+
+	nodes  matview.NodeCache
+	recent [recentEntries]recentEntry // by the hashes of their keys
+	key    []byte                     // scratch memory
+}
+
+// recentEntries of a table, each of up to recentBytes, are kept for the next lookups in the same checkpoint.
+const recentEntries, recentBytes = 256, 1 << 10
+
+// recentEntry is unused if its state is empty.
+type recentEntry struct {
+	state      string
+	key, value []byte
 }
 
 // statePart identifies one partition of a named state: that of a subtask or of a key group.
@@ -57,7 +70,10 @@ func (t *openTable) close() {
 	clear(t.files)
 	clear(t.finders)
 	clear(t.groups)
-	t.size = 0
+	for i := range t.recent {
+		t.recent[i].state = ""
+	}
+	t.size, t.nodes = 0, matview.NodeCache{}
 }
 
 func (t *openTable) retire() {
@@ -79,9 +95,9 @@ func (r *Reader) withShared(v *version, read func(t *openTable) error) error {
 	r.mu.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.location != v.Location+v.format { // openState checks the format
+	if of := [...]string{v.Location, v.uid, v.format}; t.of != of { // openState checks the format
 		t.close()
-		t.location = v.Location + v.format
+		t.of = of
 	}
 	err := read(t)
 	if t.retired || err != nil && !givesUp(err) { // a file may keep its error
@@ -90,29 +106,47 @@ func (r *Reader) withShared(v *version, read func(t *openTable) error) error {
 	return err
 }
 
+// lookUp sends the rows of some keys. Other lookups get their turn after each part.
 func (r *Reader) lookUp(v *version, keys [][]byte, send func(web.TableMessage) error) error {
 	keys = slices.Clone(keys)
 	matview.SortAsStored(keys)
-	var rows []byte
-	err := r.withShared(v, func(t *openTable) error {
-		for _, key := range slices.CompactFunc(keys, bytes.Equal) {
-			if value, err := r.find(t, v, matview.StoreState, key); err != nil {
-				return err
-			} else if value != nil {
-				rows = matview.AppendStoredEntry(rows, key, value)
+	keys = slices.CompactFunc(keys, bytes.Equal)
+	for rows := []byte(nil); ; rows = rows[:0] {
+		err := r.withShared(v, func(t *openTable) error {
+			for ; len(keys) > 0 && len(rows) < smallRead.Bytes; keys = keys[1:] {
+				if value, err := r.find(t, v, matview.StoreState, keys[0]); err != nil {
+					return err
+				} else if value != nil {
+					rows = matview.AppendStoredEntry(rows, keys[0], value)
+				}
 			}
+			return nil
+		})
+		if err == nil {
+			err = send(web.TableMessage{Rows: rows})
 		}
-		return nil
-	})
-	if err != nil {
-		return err
+		if err != nil || len(keys) == 0 {
+			return err
+		}
 	}
-	return send(web.TableMessage{Rows: rows})
 }
 
 // find is matview.Stored's Find.
-func (r *Reader) find(t *openTable, v *version, name string, key []byte) (_ []byte, err error) {
-	group := statePart{name, flow.KeyGroup(flow.HashBytes(key), v.vertex.MaxParallelism)}
+func (r *Reader) find(t *openTable, v *version, name string, key []byte) ([]byte, error) {
+	hash := flow.HashBytes(key)
+	e := &t.recent[hash%recentEntries]
+	if e.state == name && bytes.Equal(e.key, key) {
+		return e.value, nil
+	}
+	value, err := r.findStored(t, v, name, key, hash)
+	if err == nil && value != nil && len(key)+len(value) <= recentBytes {
+		*e = recentEntry{name, append(e.key[:0], key...), append(e.value[:0], value...)}
+	}
+	return value, err
+}
+
+func (r *Reader) findStored(t *openTable, v *version, name string, key []byte, hash uint64) (_ []byte, err error) {
+	group := statePart{name, flow.KeyGroup(hash, v.vertex.MaxParallelism)}
 	subtask := statePart{name, flow.SubtaskOf(group.number, v.vertex.Parallelism, v.vertex.MaxParallelism)}
 	files := t.files[subtask.number]
 	if files == nil {
@@ -135,7 +169,8 @@ func (r *Reader) find(t *openTable, v *version, name string, key []byte) (_ []by
 		t.finders[subtask] = finder
 	}
 	if finder != nil {
-		return finder.Find(matview.StoredKey(key))
+		t.key = matview.AppendStoredKey(t.key[:0], hash, key)
+		return finder.Find(t.key)
 	}
 	if t.groups[group] == nil {
 		err = t.decode(files, v.uid, group)

@@ -23,54 +23,72 @@ const smallDecode = 8 << 20
 // stored gives access to the state of a version through t, which the caller has for itself.
 func (r *Reader) stored(ctx context.Context, t *openTable, v *version) matview.Stored {
 	find := func(state string, key []byte) ([]byte, error) {
-		if err := context.Cause(ctx); err != nil {
-			return nil, err
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
 		}
 		return r.find(t, v, state, key)
 	}
-	return matview.Stored{Checkpoint: v.checkpoint, Parallelism: v.vertex.Parallelism, MaxParallelism: v.vertex.MaxParallelism, Find: find}
+	return matview.Stored{
+		Checkpoint: v.checkpoint, Parallelism: v.vertex.Parallelism, MaxParallelism: v.vertex.MaxParallelism, Find: find, Nodes: &t.nodes,
+	}
+}
+
+// storedWithin is stored that gives up when it has decoded some bytes of key groups.
+func (r *Reader) storedWithin(ctx context.Context, t *openTable, v *version, decodeBytes int) matview.Stored {
+	stored, limit := r.stored(ctx, t, v), t.decoded+decodeBytes
+	find := stored.Find
+	stored.Find = func(state string, key []byte) ([]byte, error) {
+		if t.decoded > limit {
+			return nil, matview.ErrOverBudget
+		}
+		return find(state, key)
+	}
+	return stored
 }
 
 // readIndex sends the rows of a filter that has an index, or scans for them.
-func (r *Reader) readIndex(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
-	var rows []byte
-	read := func(t *openTable, budget matview.Budget, decodeBytes int) error {
-		scan, err := matview.NewStoreScan(v.types, filter)
-		if err != nil {
-			return web.Invalidf("filter: %v", err)
-		}
-		stored, limit := r.stored(ctx, t, v), t.decoded+decodeBytes
-		find := stored.Find
-		stored.Find = func(state string, key []byte) ([]byte, error) {
-			if t.decoded > limit {
-				return nil, matview.ErrOverBudget
-			}
-			return find(state, key)
-		}
-		err = scan.ReadIndex(stored, budget)
-		rows = scan.Rows
+func (r reading) readIndex(ctx context.Context, v *version, filter matview.StoreFilter, send func(web.TableMessage) error) error {
+	scan, err := matview.NewStoreScan(v.types, filter)
+	if err != nil {
+		return web.Invalidf("filter: %v", err)
+	}
+	err = r.withShared(v, func(t *openTable) error { return scan.ReadIndex(r.storedWithin(ctx, t, v, smallDecode), smallRead) })
+	if err == nil {
+		return send(web.TableMessage{Rows: scan.Rows})
+	} else if !givesUp(err) {
 		return err
 	}
-	err := r.withShared(v, func(t *openTable) error { return read(t, smallRead, smallDecode) })
+	release, busy := r.enterScan(v)
+	if busy != nil {
+		return busy
+	}
+	defer release()
+	if errors.Is(err, matview.ErrOverBudget) {
+		err = r.readLargeRange(ctx, v, scan, send)
+	}
 	if givesUp(err) {
-		release, busy := enter(r.scans, "scans")
-		if busy != nil {
-			return busy
-		}
-		defer release()
-		if errors.Is(err, matview.ErrOverBudget) {
-			t := newOpenTable()
-			err = read(t, largeRead, groupBytes)
-			t.close()
-		}
-		if givesUp(err) {
-			return r.scan(ctx, v, filter, send)
+		return r.scan(ctx, v, filter, send)
+	}
+	return err
+}
+
+// readLargeRange sends the rows of an index in parts. It lists their keys first, so it gives up before it has sent any.
+func (r *Reader) readLargeRange(ctx context.Context, v *version, scan *matview.StoreScan, send func(web.TableMessage) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, web.ScanTime, errScanTime)
+	defer cancel()
+	t := newOpenTable()
+	defer t.close()
+	keys, err := scan.IndexKeys(r.storedWithin(ctx, t, v, groupBytes), largeRead)
+	stored := r.stored(ctx, t, v)
+	for i := 0; i < len(keys) && err == nil; i++ {
+		if err = scan.AddIndexed(stored, keys[i]); err == nil && len(scan.Rows) >= partBytes {
+			err, scan.Rows = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0]
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return send(web.TableMessage{Rows: rows})
+	return send(web.TableMessage{Rows: scan.Rows})
 }
 
 // givesUp reports whether a read has ended because it should be done in another way.
@@ -79,7 +97,7 @@ func givesUp(err error) bool {
 }
 
 // readChanges sends the changes after a position, or none if that is empty, and then the position of the version.
-func (r *Reader) readChanges(ctx context.Context, v *version, after string, send func(web.TableMessage) error) error {
+func (r reading) readChanges(ctx context.Context, v *version, after string, send func(web.TableMessage) error) error {
 	from, err := matview.ParsePosition(after)
 	if err != nil && after != "" {
 		return web.Invalidf("after: %v", err)
@@ -109,7 +127,7 @@ func (r *Reader) readChanges(ctx context.Context, v *version, after string, send
 		})
 	})
 	if givesUp(err) {
-		release, busy := enter(r.scans, "scans")
+		release, busy := r.enterScan(v)
 		if busy != nil {
 			return busy
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -15,15 +16,13 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// maxScans and maxLookups run at once. Further ones are told to ask again, so they hold no stream.
-const maxScans, maxLookups = 4, 256
-
 // Records are the replicated metadata.
 type Records interface {
 	// ConfirmRecords fails unless this node leads. It returns a number that changes with the records.
 	ConfirmRecords(ctx context.Context) (index uint64, err error)
 	Objects(ctx context.Context) (map[string]string, error)
 	LatestCheckpoint(job string) (place string, state web.JobState, err error)
+	HoldCheckpoint(ctx context.Context, place, why string) (release func(), _ error)
 }
 
 // Reader reads the materialized tables of a cluster.
@@ -31,11 +30,14 @@ type Reader struct {
 	records        Records
 	store          checkpoint.Store
 	scans, lookups chan struct{} // a token for each read
+	cores          chan struct{} // one for each scan that has its turn
+	questions      questions
 
 	mu       sync.Mutex // guards what follows
 	index    uint64     // of the records that versions are from
 	versions map[string]*version
 	previous map[string]*version // the last one with previous rows, by table
+	followed map[string]*version // the last one that another leader has named, by table
 	open     map[string]*openTable
 	bad      map[string]badReads // by table
 }
@@ -45,7 +47,8 @@ func NewReader(records Records, store checkpoint.Store) *Reader {
 	return &Reader{
 		records: records, store: store, scans: make(chan struct{}, maxScans), lookups: make(chan struct{}, maxLookups),
 		versions: map[string]*version{}, open: map[string]*openTable{}, bad: map[string]badReads{},
-		previous: map[string]*version{},
+		previous: map[string]*version{}, followed: map[string]*version{}, questions: questions{next: map[question]*answer{}},
+		cores: make(chan struct{}, max(runtime.GOMAXPROCS(0)-1, 1)),
 	}
 }
 
@@ -104,7 +107,7 @@ func errNotKept(job, table string) error {
 	return web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
 }
 
-// Read implements web.TableReader's ReadTable.
+// Read is web.TableReader's ReadTable on the leader.
 func (r *Reader) Read(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
 	err := r.read(ctx, q, send)
 	if lost, ok := errors.AsType[*lostRows](err); ok {
@@ -113,19 +116,13 @@ func (r *Reader) Read(ctx context.Context, q web.TableQuery, send func(web.Table
 	return err
 }
 
-// enter takes one of the places for a kind of reads.
-func enter(places chan struct{}, kind string) (release func(), _ error) {
-	select {
-	case places <- struct{}{}:
-		return func() { <-places }, nil
-	default:
-		return nil, web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), kind)
-	}
-}
-
-// filterOf returns nil if a query has no filter, or has keys.
+// filterOf checks a query. It returns nil if that has no filter, or has keys.
 func filterOf(q web.TableQuery) (filter *matview.StoreFilter, _ error) {
-	if q.Keys == nil && q.Filter != "" {
+	if (q.Keys != nil || q.Filter != "") && q.After != "" {
+		return nil, web.Invalidf("the changes after a position cannot be selected by a filter or by keys")
+	}
+	filter, _ = q.Decoded.(*matview.StoreFilter)
+	if filter == nil && q.Keys == nil && q.Filter != "" {
 		filter = new(matview.StoreFilter)
 		if err := json.Unmarshal([]byte(q.Filter), filter); err != nil {
 			return nil, web.Invalidf("filter: %v", err)
@@ -135,7 +132,7 @@ func filterOf(q web.TableQuery) (filter *matview.StoreFilter, _ error) {
 }
 
 // sendRows answers a query from a complete version.
-func (r *Reader) sendRows(ctx context.Context, v *version, q web.TableQuery, filter *matview.StoreFilter,
+func (r reading) sendRows(ctx context.Context, v *version, q web.TableQuery, filter *matview.StoreFilter,
 	send func(web.TableMessage) error) error {
 	if q.Log {
 		if err := r.readChanges(ctx, v, q.After, send); err != nil {
@@ -154,32 +151,25 @@ func (r *Reader) sendRows(ctx context.Context, v *version, q web.TableQuery, fil
 }
 
 func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	selects := q.Keys != nil || q.Filter != ""
-	if selects && q.After != "" {
-		return web.Invalidf("the changes after a position cannot be selected by a filter or by keys")
-	}
 	filter, err := filterOf(q)
 	if err != nil {
 		return err
 	}
-	places, kind := r.lookups, "lookups"
-	if filter != nil && filter.Index == nil {
-		places, kind = r.scans, "scans"
-	}
-	release, err := enter(places, kind)
-	if err != nil {
-		return err
-	}
-	defer release()
 	v, err := r.latest(ctx, q.Table, q.ID, q.At)
 	if err != nil {
 		return err
 	}
 	at := v.status(time.Now())
-	if !selects && !q.Log {
+	if q.Keys == nil && filter == nil && !q.Log {
 		at.Layout = v.layout()
 		return send(web.TableMessage{Checkpoint: at})
 	}
+	own := reading{r, func() (func(), error) { return r.Hold(ctx, q.Table, v.Location) }}
+	release, err := own.enterFor(v, filter)
+	if err != nil {
+		return err
+	}
+	defer release()
 	if err := send(web.TableMessage{Checkpoint: at}); err != nil || v.Location == "" {
 		return err
 	}
@@ -188,7 +178,7 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 	} else if v.vertex == nil {
 		return nil
 	}
-	if err = r.sendRows(ctx, v, q, filter, v.narrowed(send)); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
+	if err = own.sendRows(ctx, v, q, filter, v.narrowed(send)); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
 		return err
 	}
 	if now, unknown := r.latest(ctx, q.Table, q.ID, ""); unknown != nil || now.Location != v.Location {
@@ -196,6 +186,11 @@ func (r *Reader) read(ctx context.Context, q web.TableQuery, send func(web.Table
 			"or its FRESHNESS", err)
 	}
 	return v.lost(err)
+}
+
+// Hold keeps a checkpoint of a table from being deleted, until release is called. Leader only.
+func (r *Reader) Hold(ctx context.Context, table, location string) (release func(), _ error) {
+	return r.records.HoldCheckpoint(ctx, location, "a query reads the materialized table "+table)
 }
 
 // openState opens the files of a subtask, and checks the format of their rows.
@@ -227,6 +222,7 @@ func (r *Reader) Run(ctx context.Context) {
 		}
 		var idle []*openTable
 		r.mu.Lock()
+		clear(r.followed)
 		for name, t := range r.open {
 			if !t.used || ctx.Err() != nil {
 				idle = append(idle, t)

@@ -14,8 +14,8 @@ import (
 const (
 	// partBytes of rows make one message.
 	partBytes = 64 << 10
-	// entriesPerCheck are read between two checks for the end of the query.
-	entriesPerCheck = 1024
+	// entriesPerTurn are read before a scan yields to others, and checks for the end of its query.
+	entriesPerTurn = 4096
 )
 
 var errEnough = errors.New("the scan has reached its limit")
@@ -42,18 +42,31 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 		defer func() { _ = f.Close() }() // it was only read
 		files = append(files, f)
 	}
-	visited := 0
-	entry := func(key, value []byte) (err error) {
-		visited++
-		if visited%entriesPerCheck == 0 && ctx.Err() != nil {
-			return context.Cause(ctx)
+	var core turn
+	if v.Size > smallTable {
+		core.cores = r.cores
+	}
+	defer core.end()
+	left := 0 // entries of this turn
+	flush := func() (err error) {
+		core.end() // the client may be slow
+		err, scan.Rows, left = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0], 0
+		return err
+	}
+	entry := func(key, value []byte) error {
+		if left == 0 {
+			if err := core.next(ctx); err != nil {
+				return err
+			}
+			left = entriesPerTurn
 		}
+		left--
 		if scan.Add(key, value); scan.Done() {
 			return errEnough
 		} else if len(scan.Rows) >= partBytes {
-			err, scan.Rows = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0]
+			return flush()
 		}
-		return err
+		return nil
 	}
 	section := func(_ state.Section, body []byte, _ state.Hashes) error { // only older formats have hashes
 		if err := context.Cause(ctx); err != nil {
@@ -74,5 +87,5 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 			return err
 		}
 	}
-	return send(web.TableMessage{Rows: scan.Rows})
+	return flush()
 }

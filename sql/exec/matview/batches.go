@@ -16,20 +16,24 @@ type StoredRows struct {
 	// Unused are those of the StoreFilter that the rows have passed, and so take no bytes. They stay empty in the batches.
 	Unused []int
 
-	form rowdata.Form
-	d    rowdata.Decoder
-	next storedRow // the current row, with the copies that are left
-	rows []string  // of the current batch
-	at   []int     // where each has its next column
+	form   rowdata.Form
+	buf    []byte
+	end    int         // of what has been read of buf
+	row    rowCursor   // the current row
+	copies int64       // of it that are left
+	rows   []rowCursor // of the current batch
 }
+
+// rowCursor has the offsets of a packed row and of its next column. Without pointers, it costs the garbage collector nothing.
+type rowCursor struct{ start, at int }
 
 // NewStoredRows returns a reader of stored rows with these types. The strings of its batches share the memory of rows.
 func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
-	return &StoredRows{form: rowdata.FormOf(ts...), d: rowdata.Decoder{Buf: rows}}
+	return &StoredRows{form: rowdata.FormOf(ts...), buf: rows}
 }
 
 // Continue gives further rows to a reader that has ended.
-func (r *StoredRows) Continue(rows []byte) { r.d.Buf = rows }
+func (r *StoredRows) Continue(rows []byte) { r.buf, r.end = rows, 0 }
 
 // Next returns a new batch with all columns. It is empty after the last row.
 func (r *StoredRows) Next() (b column.Batch, err error) {
@@ -38,14 +42,21 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 			err = fmt.Errorf("%w: %v", state.ErrDamaged, p)
 		}
 	}()
-	r.rows, r.at = r.rows[:0], r.at[:0]
-	for len(r.rows) < column.BatchRows && (r.next.copies > 0 || len(r.d.Buf) > 0) {
-		if r.next.copies <= 0 {
-			r.next = storedRow{rowdata.View(r.d.Bytes()), r.d.Int()}
-			continue
+	r.rows = r.rows[:0]
+	for len(r.rows) < column.BatchRows && (r.copies > 0 || r.end < len(r.buf)) {
+		if r.copies == 0 {
+			_, copies, rest := cutStoredRow(r.buf[r.end:])
+			if copies <= 0 {
+				return b, state.ErrDamaged
+			}
+			start := r.end + 1
+			for r.buf[start-1] >= 0x80 { // the rest of the size
+				start++
+			}
+			r.row, r.copies, r.end = rowCursor{start, start + (len(r.form)+7)/8}, copies, len(r.buf)-len(rest)
 		}
-		r.rows, r.at = append(r.rows, r.next.row), append(r.at, (len(r.form)+7)/8)
-		r.next.copies--
+		r.rows = append(r.rows, r.row)
+		r.copies--
 	}
 	b.N, b.Columns = len(r.rows), make([]column.Column, len(r.form))
 	for k := range r.form {
@@ -53,8 +64,7 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 			r.decode(k, &b.Columns[k])
 		}
 	}
-	_, err = r.d.Rest()
-	return b, err
+	return b, nil
 }
 
 // decode reads the next column, k, of all rows.
@@ -68,37 +78,41 @@ func (r *StoredRows) decode(k int, c *column.Column) {
 	default:
 		c.Texts = make([]string, len(r.rows))
 	}
-	for i, row := range r.rows {
-		switch cell := row[r.at[i]:]; {
-		case r.form.IsNull(row, k):
+	buf, rows, nullByte, nullBit := rowdata.View(r.buf), r.rows, k>>3, byte(1)<<(k&7)
+	for i, row := range rows {
+		switch cell := buf[row.at:]; {
+		case buf[row.start+nullByte]&nullBit != 0:
 			c.SetNull(i)
 		case physical == types.Ints:
 			c.Ints[i] = int64(rowdata.LoadUint64(cell))
-			r.at[i] += 8
+			rows[i].at += 8
 		case physical == types.Floats:
 			c.Floats[i] = math.Float64frombits(rowdata.LoadUint64(cell))
-			r.at[i] += 8
+			rows[i].at += 8
 		default:
 			size, width := rowdata.Uvarint(cell)
 			c.Texts[i] = cell[width : width+size]
-			r.at[i] += width + size
+			rows[i].at += width + size
 		}
 	}
 }
 
 // SortRows returns the first limit of stored rows in an order, or all if limit is 0. Equal rows keep their order.
-func SortRows(rows []byte, ts []types.Type, by []rowdata.Order, limit int) (sorted []byte) {
+func SortRows(rows []byte, ts []types.Type, by []rowdata.Order, limit int) []byte {
 	type keyed struct {
 		key []byte
 		storedRow
 	}
-	var all []keyed
+	all, sorted := make([]keyed, 0, CountRows(rows)), make([]byte, 0, len(rows))
+	var keys []byte
 	var cells []string
 	layout := indexLayout{by, rowdata.FormOf(ts...)}
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; {
 		next := storedRow{rowdata.View(d.Bytes()), d.Int()}
 		cells = layout.form.Cells(cells[:0], next.row)
-		all = append(all, keyed{layout.appendEntry(nil, cells, ""), next})
+		from := len(keys)
+		keys = layout.appendEntry(keys, cells, "")
+		all = append(all, keyed{keys[from:], next})
 	}
 	slices.SortStableFunc(all, func(a, b keyed) int { return slices.Compare(a.key, b.key) })
 	left := int64(limit)

@@ -163,7 +163,7 @@ func (t *btree) write(id int64, items []item) (pointers []item) {
 
 // treeCursor reads a range of a stored tree in order.
 type treeCursor struct {
-	page     func(id int64) (string, error)
+	node     func(id int64) ([]item, error)
 	from, to string // to is excluded, and "" stands for the end
 	reverse  bool
 	stack    [][]item // for each level, the items in the range that have not been visited
@@ -178,34 +178,33 @@ func (c *treeCursor) advance() error {
 			c.stack = c.stack[:top]
 			continue
 		}
-		next := c.stack[top][0]
-		c.stack[top] = c.stack[top][1:]
+		left := c.stack[top]
+		next, rest := left[0], left[1:]
+		if c.reverse {
+			next, rest = left[len(left)-1], left[:len(left)-1]
+		}
+		c.stack[top] = rest
 		if next.child == 0 {
 			c.entry = next.key
 			return nil
 		}
-		page, err := c.page(next.child)
+		items, err := c.node(next.child)
 		if err != nil {
 			return err
 		}
-		c.stack = append(c.stack, c.clip(decodeNode(page)))
+		c.stack = append(c.stack, c.clip(items))
 	}
 	return nil
 }
 
-// clip returns the items of a node that may have entries in the range, in the cursor's direction.
+// clip returns the items of a node that may have entries in the range.
 func (c *treeCursor) clip(items []item) []item {
-	if !isLeaf(items) {
-		items[0].key = ""
+	unbounded := 1 // the first key of an inner node says nothing
+	if isLeaf(items) {
+		unbounded = 0
 	}
-	first := sort.Search(len(items), func(i int) bool { return items[i].key >= c.from })
-	if !isLeaf(items) {
-		first = max(first-1, 0)
-	}
-	items = items[first:]
-	items = items[:sort.Search(len(items), func(i int) bool { return c.to != "" && items[i].key >= c.to })]
-	if c.reverse {
-		slices.Reverse(items)
-	}
-	return items
+	keys := items[unbounded:]
+	first := sort.Search(len(keys), func(i int) bool { return keys[i].key >= c.from })
+	end := sort.Search(len(keys), func(i int) bool { return c.to != "" && keys[i].key >= c.to })
+	return items[first:max(first, end+unbounded)]
 }

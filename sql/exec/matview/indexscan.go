@@ -42,59 +42,79 @@ type Budget struct{ Entries, Bytes int }
 // A lookup costs as much as scanning rowsPerLookup rows. Up to fewLookups, either way is quick.
 const rowsPerLookup, fewLookups = 32, 1024
 
-// indexRead is one call of ReadIndex.
+// indexRead is one pass over the ranges of an index.
 type indexRead struct {
 	*IndexScan
 	layout  indexLayout
 	stored  Stored
-	scan    *StoreScan
+	state   string
 	budget  Budget
 	roots   []int64 // by subtask
 	entries int     // in the whole index
 }
 
-// ReadIndex collects the rows by the Index of the filter. After an error, the StoreScan must be discarded.
-func (s *StoreScan) ReadIndex(stored Stored, budget Budget) error {
-	r := indexRead{IndexScan: s.filter.Index, layout: indexLayout{s.filter.Index.By, s.form}, stored: stored, scan: s, budget: budget}
+func (s *StoreScan) openIndex(stored Stored, budget Budget) (*indexRead, error) {
+	r := &indexRead{IndexScan: s.filter.Index, layout: indexLayout{s.filter.Index.By, s.form}, stored: stored, budget: budget}
+	r.state = r.layout.state()
 	for i := range stored.Parallelism {
-		page, err := stored.page(r.layout.state(), i, headerPage)
+		page, err := stored.page(r.state, i, headerPage)
 		if page == "" {
-			return cmp.Or(err, ErrUseScan)
+			return nil, cmp.Or(err, ErrUseScan)
 		}
 		var h treeHeader
 		cutInts(page, h.fields()...)
 		r.roots, r.entries = append(r.roots, h.root), r.entries+int(h.entries)
 	}
-	if r.Top == 0 && s.filter.Limit == 0 {
-		return r.readAll()
-	}
-	if err := r.readFirst(); !errors.Is(err, errEnough) {
-		return err
-	}
-	return nil
+	return r, nil
 }
 
-// readAll lists the keys before it looks any up, so a range that is too large wastes little.
-func (r *indexRead) readAll() error {
-	var keys [][]byte
+// needsAll reports whether all entries of the index's ranges are read, whatever their rows are.
+func (s *StoreScan) needsAll() bool { return s.filter.Index.Top == 0 && s.filter.Limit == 0 }
+
+// ReadIndex collects the rows by the Index of the filter. After an error they are incomplete.
+func (s *StoreScan) ReadIndex(stored Stored, budget Budget) error {
+	add := func(key []byte) error {
+		if err := s.AddIndexed(stored, key); err != nil || len(s.Rows) <= budget.Bytes {
+			return err
+		}
+		return ErrOverBudget
+	}
+	if !s.needsAll() {
+		return s.eachIndexed(stored, budget, add)
+	}
+	keys, err := s.IndexKeys(stored, budget) // so a range that is too large wastes no lookup
+	for i := 0; i < len(keys) && err == nil; i++ {
+		err = add(keys[i])
+	}
+	return err
+}
+
+// IndexKeys lists the keys that ReadIndex needs. It leaves s without rows.
+func (s *StoreScan) IndexKeys(stored Stored, budget Budget) (keys [][]byte, _ error) {
+	const keySize = 24 // of the slice
 	size := 0
-	err := r.each(func(entry string) error {
-		keys, size = append(keys, r.keyOf(entry)), size+len(entry)
-		if size > r.budget.Bytes {
+	s.passed = 0
+	err := s.eachIndexed(stored, budget, func(key []byte) error {
+		if !s.needsAll() { // only the rows tell when there are enough
+			s.Rows = s.Rows[:0]
+			if err := s.AddIndexed(stored, key); err != nil || len(s.Rows) == 0 {
+				return err
+			}
+		}
+		keys, size = append(keys, slices.Clone(key)), size+len(key)+keySize
+		if size > budget.Bytes {
 			return ErrOverBudget
 		}
 		return nil
 	})
+	s.Rows, s.passed = s.Rows[:0], 0
 	if err != nil {
-		return err
+		return nil, err
 	}
-	SortAsStored(keys)
-	for _, key := range keys {
-		if err := r.add(key); err != nil {
-			return err
-		}
+	if s.filter.Limit == 0 { // with a limit, the copies of a later row could displace an earlier one
+		SortAsStored(keys)
 	}
-	return nil
+	return keys, nil
 }
 
 // SortAsStored puts packed keys into the order of a checkpoint's files. Equal keys become neighbours.
@@ -107,32 +127,35 @@ func SortAsStored(keys [][]byte) {
 	})
 }
 
-// readFirst adds rows in the order of the index, and returns errEnough when no more are needed.
-func (r *indexRead) readFirst() error {
+// eachIndexed visits keys in the order of the index, until visit has added enough rows to s. A key is valid during the call.
+func (s *StoreScan) eachIndexed(stored Stored, budget Budget, visit func(key []byte) error) error {
+	r, err := s.openIndex(stored, budget)
+	if err != nil {
+		return err
+	}
+	var key []byte
 	var last string // the first r.Ties columns of the previous entry
-	return r.each(func(entry string) error {
+	err = r.each(func(entry string) error {
 		prefix := entry[:r.layout.prefixBytes(entry, r.Ties)]
-		if r.scan.Done() || r.Top > 0 && r.scan.passed >= r.Top && (r.Ties == 0 || prefix != last) {
+		if s.Done() || r.Top > 0 && s.passed >= r.Top && (r.Ties == 0 || prefix != last) {
 			return errEnough
 		}
-		last = prefix
-		return r.add(r.keyOf(entry))
+		last, key = prefix, append(key[:0], entry[r.layout.prefixBytes(entry, len(r.By)):]...)
+		return visit(key)
 	})
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
 }
 
-func (r *indexRead) keyOf(entry string) []byte {
-	return []byte(entry[r.layout.prefixBytes(entry, len(r.By)):])
-}
-
-func (r *indexRead) add(key []byte) error {
-	value, err := r.stored.Find(StoreState, key)
+// AddIndexed is Add for a key from an index.
+func (s *StoreScan) AddIndexed(stored Stored, key []byte) error {
+	value, err := stored.Find(StoreState, key)
 	if value == nil {
 		return cmp.Or(err, errors.New("this is a bug: an index has a row that its table lacks; drop the index, and create it again"))
 	}
-	r.scan.Add(key, value)
-	if len(r.scan.Rows) > r.budget.Bytes {
-		return ErrOverBudget
-	}
+	s.Add(key, value)
 	return nil
 }
 
@@ -166,10 +189,10 @@ func (r *indexRead) each(visit func(entry string) error) error {
 
 // cursors returns one for each subtask, at its first entry in a range.
 func (r *indexRead) cursors(span IndexRange) ([]treeCursor, error) {
-	all, name := make([]treeCursor, len(r.roots)), r.layout.state()
+	all := make([]treeCursor, len(r.roots))
 	for i, root := range r.roots {
 		all[i] = treeCursor{from: string(span.From), to: string(span.To), reverse: r.Reverse, stack: [][]item{{{child: root}}}}
-		all[i].page = func(id int64) (string, error) { return r.stored.page(name, i, id) }
+		all[i].node = func(id int64) ([]item, error) { return r.stored.node(nodeID{r.state, i, id}) }
 		if err := all[i].advance(); err != nil {
 			return nil, err
 		}

@@ -84,6 +84,41 @@ type Stored struct {
 	Parallelism, MaxParallelism int
 	// Find returns the value of a key in a state, or nil. It is valid until the next call.
 	Find func(state string, key []byte) ([]byte, error)
+	// Nodes belongs to the checkpoint.
+	Nodes *NodeCache
+}
+
+// nodeCacheBytes bounds the pages in a NodeCache. Their items take about as much again.
+const nodeCacheBytes = 2 << 20
+
+// NodeCache has decoded nodes of indexes. The zero value is empty. It is not safe for concurrent use.
+type NodeCache struct {
+	nodes map[nodeID][]item
+	size  int
+}
+
+type nodeID struct {
+	state   string
+	subtask int
+	page    int64
+}
+
+// node returns the items of a node, which must not be modified.
+func (s Stored) node(id nodeID) ([]item, error) {
+	c := s.Nodes
+	if items, ok := c.nodes[id]; ok {
+		return items, nil
+	}
+	page, err := s.page(id.state, id.subtask, id.page)
+	if err != nil {
+		return nil, err
+	}
+	if c.nodes == nil || c.size > nodeCacheBytes {
+		*c = NodeCache{nodes: map[nodeID][]item{}}
+	}
+	items := decodeNode(page)
+	c.nodes[id], c.size = items, c.size+len(page)
+	return items, nil
 }
 
 // page returns a copy of a page of a subtask. Only the header may be missing, and is then empty.

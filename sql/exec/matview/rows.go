@@ -84,14 +84,13 @@ type StoreScan struct {
 
 	filter StoreFilter
 	form   rowdata.Form
-	unused []byte // the null bits of filter.Unused
-	passed int    // the number of rows that have passed, with their copies
-	buf    []byte
+	pruner pruner
+	passed int // the number of rows that have passed, with their copies
 }
 
 // NewStoreScan returns a scan of a table with columns of these types, or an error if the filter does not fit it.
 func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
-	s := &StoreScan{filter: f, form: rowdata.FormOf(ts...), unused: make([]byte, (len(ts)+7)/8)}
+	s := &StoreScan{filter: f, form: rowdata.FormOf(ts...)}
 	missing := func(c int) bool { return c < 0 || c >= len(ts) }
 	invalid := func(t StoreTest) bool {
 		return missing(t.Column) || s.form[t.Column] == types.Floats || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, t.Op)
@@ -103,8 +102,8 @@ func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 		(x.Ties < 0 || x.Ties > len(x.By) || slices.ContainsFunc(x.By, func(o rowdata.Order) bool { return missing(o.Column) })) {
 		return nil, errors.New("its index does not fit the table")
 	}
-	for _, c := range f.Unused {
-		s.unused[c>>3] |= 1 << (c & 7)
+	if f.Unused != nil {
+		s.pruner = newPruner(s.form, f.Unused)
 	}
 	return s, nil
 }
@@ -138,38 +137,11 @@ func (s *StoreScan) Add(key, value []byte) {
 		}
 	}
 	if f.Unused != nil {
-		row = s.prune(row)
+		s.Rows = s.pruner.append(s.Rows, row, copies)
+	} else {
+		s.Rows = appendStoredRow(s.Rows, row, copies)
 	}
-	s.Rows = appendStoredRow(s.Rows, row, copies)
 	s.passed += int(copies)
-}
-
-// prune returns a packed row with null in its unused columns. It is valid until the next call.
-func (s *StoreScan) prune(row []byte) []byte {
-	s.buf = slices.Grow(s.buf[:0], len(row))
-	out, at := s.buf, len(s.unused)
-	for i, bits := range s.unused {
-		out = append(out, row[i]|bits)
-	}
-	kept := at // where the bytes begin that are used, and not copied yet
-	for k, p := range s.form {
-		if s.form.IsNull(rowdata.View(row), k) {
-			continue
-		}
-		end := at + 8
-		if p == types.Texts {
-			size, width := rowdata.Uvarint(rowdata.View(row[at:]))
-			end = at + width + size
-		}
-		if s.form.IsNull(rowdata.View(s.unused), k) {
-			if kept < at {
-				out = append(out, row[kept:at]...)
-			}
-			kept = end
-		}
-		at = end
-	}
-	return append(out, row[kept:]...)
 }
 
 // rowOfEntry returns the row of an entry, and its number of copies. The value starts with a packed row and an integer,
@@ -180,8 +152,7 @@ func (s *StoreScan) prune(row []byte) []byte {
 //   - A GROUP BY that stores its own results writes minus the size of the accumulators that follow. The group has one
 //     row, or none if the row is empty because a filter has dropped it.
 func rowOfEntry(key, value []byte) (row []byte, copies int64) {
-	d := rowdata.Decoder{Buf: value}
-	row, copies = d.Bytes(), d.Int()
+	row, copies, _ = cutStoredRow(value)
 	switch {
 	case copies < 0:
 		copies = int64(min(len(row), 1))
@@ -190,6 +161,24 @@ func rowOfEntry(key, value []byte) (row []byte, copies int64) {
 	}
 	return row, copies
 }
+
+// cutStoredRow reads what appendStoredRow has written. It returns no copies and no rest if that is damaged.
+func cutStoredRow(buf []byte) (row []byte, copies int64, rest []byte) {
+	if len(buf) > 0 && buf[0]&0x81 == 0 { // most sizes take one byte
+		if end := 1 + int(buf[0]>>1); end < len(buf) && buf[end] == oneCopy {
+			return buf[1:end], 1, buf[end+1:]
+		}
+	}
+	d := rowdata.Decoder{Buf: buf}
+	row, copies = d.Bytes(), d.Int()
+	if d.Damaged {
+		return nil, 0, nil
+	}
+	return row, copies, d.Buf
+}
+
+// oneCopy is 1 as rowdata.AppendInt writes it.
+const oneCopy = 2
 
 func appendStoredRow(buf, row []byte, copies int64) []byte {
 	return rowdata.AppendInt(append(rowdata.AppendInt(buf, int64(len(row))), row...), copies)
@@ -204,10 +193,10 @@ func AppendStoredEntry(rows, key, value []byte) []byte {
 	return appendStoredRow(rows, row, copies)
 }
 
-// StoredKey converts a packed key to the form by which a state.RunFinder looks up one entry in the files of a
+// AppendStoredKey appends a packed key, which has that hash, in the form by which a state.RunFinder looks up one entry in the files of a
 // checkpoint.
-func StoredKey(key []byte) []byte {
-	return state.AppendStoredKey(nil, flow.HashBytes(key), append(binary.AppendUvarint(nil, uint64(len(key))), key...))
+func AppendStoredKey(buf []byte, hash uint64, key []byte) []byte {
+	return append(binary.AppendUvarint(state.AppendStoredKey(buf, hash, nil), uint64(len(key))), key...)
 }
 
 // EachStoredEntry visits the entries in a section of StoreState. A section is the number of entries in four bytes, and

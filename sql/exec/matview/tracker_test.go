@@ -98,7 +98,8 @@ func (r *tableRig) checkpoint() (Stored, *LogReader) {
 			}))
 		}
 	}
-	stored := Stored{r.id, len(r.subtasks), 8, func(name string, key []byte) ([]byte, error) { return entries[name][string(key)], nil }}
+	find := func(name string, key []byte) ([]byte, error) { return entries[name][string(key)], nil }
+	stored := Stored{r.id, len(r.subtasks), 8, find, new(NodeCache)}
 	log, err := OpenLog(stored, "")
 	r.check(err)
 	return stored, log
