@@ -28,7 +28,7 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension}
+var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension, idleExtension}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
 var extensionWire = []wireKind{
@@ -37,6 +37,7 @@ var extensionWire = []wireKind{
 	wireOf[adoptSlot](), wireOf[slotAdopted](), wireOf[readerAdopted](),
 	wireOf[eventSegment](),
 	wireOf[suspectRuns](),
+	wireOf[watchWork](),
 }
 
 const (

@@ -56,14 +56,15 @@ type JobHeap struct {
 	Restorer  string
 }
 
-// Measure asks every subtask for a new estimate. It does not wait for them.
+// Measure asks every subtask that may have changed for a new estimate. It does not wait for them.
 func (h *Heap) Measure() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for s, a := range h.subtasks {
-		if !a.asked.Swap(true) {
+		if !s.work.measured.Load() && !a.asked.Swap(true) {
 			a.send(func() {
 				a.asked.Store(false)
+				s.work.measured.Store(s.runner.Source() == nil && !s.work.worked)
 				s.runner.MeasureHeap()
 			})
 		}

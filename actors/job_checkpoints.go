@@ -129,6 +129,7 @@ func (j *job) dated(m *checkpoint.Manifest) *checkpoint.Manifest {
 
 // sendTrigger saves the enumerators' part and then sends the barriers off.
 func (j *job) sendTrigger(e checkpoint.SendTrigger) {
+	j.watchWork()
 	if len(j.sources) > 0 && j.coordination == nil {
 		j.post(j.saveSources(e.ID))
 	}

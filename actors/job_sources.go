@@ -291,6 +291,10 @@ func (j *job) requestSplits(m requestSplits) {
 		j.moveToDisk(m.UID)
 		return
 	}
+	if m.Request == workRequest && j.coord != nil && j.coord.State() == checkpoint.Running {
+		j.post(checkpoint.Worked{})
+		return
+	}
 	if m.Request == alignRequest {
 		j.align(m)
 		return

@@ -40,6 +40,7 @@ type slot struct {
 	ready    map[flow.SubtaskID]bool
 	running  bool
 	failed   bool
+	watched  bool // see watchWork
 	life     *lifetime
 }
 
@@ -77,6 +78,11 @@ func (s *slot) Receive(c actor.Context) {
 	case overtake:
 		if s.is(m.Attempt) && (s.running || m.Barrier.Checkpoint == 0) {
 			s.progress.sawBarrier(m.Barrier)
+			s.forward(c, m)
+		}
+	case watchWork:
+		if s.is(m.Attempt) && !s.watched {
+			s.watched = true
 			s.forward(c, m)
 		}
 	case adoptSlot:

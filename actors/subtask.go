@@ -89,6 +89,7 @@ type subtask struct {
 	dirty     bool // something was done since the last flush
 	flushedAt int64
 	pacing    pacing
+	work      workWatch
 	// detailedAt is when details were published last; detailing: they will be without being asked.
 	detailedAt int64
 	detailing  bool
@@ -116,7 +117,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 		stats: env.Stats.subtask(in.job, id, graph.Vertices[id.Vertex]),
 	}
 	s = s.orStandby()
-	s.lease = in.lease
+	s.lease, s.work.timerAt = in.lease, flow.MaxTime
 	meter := newMeter(env.Clock)
 	meter.label = pprof.WithLabels(context.Background(), pprof.Labels(JobLabel, string(in.job), VertexLabel, strconv.Itoa(int(id.Vertex))))
 	s.mailbox = newMailbox(len(graph.Lanes(id)), s, s.interrupt, meter)
@@ -157,11 +158,16 @@ func (s *subtask) Receive(c actor.Context) {
 	}
 	switch m := c.Message().(type) {
 	case *flow.Frame:
+		if _, barrier := m.Element.(flow.Barrier); !barrier {
+			s.noteWork()
+		}
 		s.pacing.received(m)
 		s.runner.Frame(m)
 	case resume:
+		s.noteWork()
 		s.runner.Resume()
 	case iterate:
+		s.noteWork()
 		s.runner.Iterate()
 	case poll:
 		s.poll()
@@ -223,6 +229,8 @@ func (s *subtask) control(msg any) (handled bool) {
 		if !s.graph.Staged || s.runner.Phase() >= operators.Drained {
 			s.runner.Trigger(m.Barrier)
 		}
+	case watchWork:
+		s.watchWork()
 	case overtake:
 		s.overtake(m)
 	case checkpointCompleted:
@@ -356,9 +364,13 @@ func bytesOf(links []Metered) (n int64) {
 }
 
 func (s *subtask) poll() {
-	next := s.runner.Poll(pollRecords)
-	s.pollAt, s.pacing.polling = next, next == flow.MinTime
 	src := s.runner.Source()
+	read, watermark := src.Read(), s.runner.Watermark()
+	next := s.runner.Poll(pollRecords)
+	if src.Read() != read || s.runner.Watermark() != watermark {
+		s.noteWork()
+	}
+	s.pollAt, s.pacing.polling = next, next == flow.MinTime
 	s.reportNeeds()
 	if (src.Wants() || s.more) && !s.asked && s.runner.Phase() == operators.Running {
 		s.request++
@@ -366,7 +378,7 @@ func (s *subtask) poll() {
 		s.ask(s.request)
 	}
 	if next != flow.MinTime && next != flow.MaxTime {
-		s.WakeAt(next)
+		s.setAlarm(next)
 	}
 }
 
@@ -387,7 +399,11 @@ func (s *subtask) onAlarm(at flow.Time) {
 	if s.pollAt <= now {
 		s.pollAt = flow.MinTime
 	} else if s.pollAt != flow.MaxTime {
-		s.WakeAt(s.pollAt) // this alarm stood in for it, and came late: the subtask was busy
+		s.setAlarm(s.pollAt) // this alarm stood in for it, and came late: the subtask was busy
+	}
+	if s.work.timerAt <= now {
+		s.work.timerAt = flow.MaxTime
+		s.noteWork()
 	}
 	s.runner.ProcessingTime(now)
 }
@@ -414,6 +430,12 @@ func (s *subtask) WakeAt(t flow.Time) {
 		b.wakeAt = min(b.wakeAt, t)
 		return
 	}
+	s.work.timerAt = min(s.work.timerAt, t)
+	s.setAlarm(t)
+}
+
+// setAlarm asks for an alarm at t, unless an earlier one is under way.
+func (s *subtask) setAlarm(t flow.Time) {
 	if t >= s.alarmAt {
 		return
 	}
@@ -436,7 +458,10 @@ func (s *subtask) Go(work func(stop <-chan struct{}), done func()) {
 		b.work = append(b.work, func() { s.Go(work, done) })
 		return
 	}
-	s.env.async(s.self, s.life, func() { work(s.life.over) }, done)
+	s.env.async(s.self, s.life, func() { work(s.life.over) }, func() {
+		s.noteWork()
+		done()
+	})
 }
 
 // Full implements operators.Runtime.

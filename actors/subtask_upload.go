@@ -28,7 +28,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
 	}
 	unaligned, inFlight := b.Checkpoint == s.outbox.unaligned, s.runner.InFlightBytes()
-	s.outbox.urgent = false
+	s.outbox.urgent, s.work.worked = false, false
 	var err error
 	master, completed, reported := s.job, s.completed, false
 	report := func() {
@@ -36,7 +36,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		s.env.send(master, acknowledgement(ack, unaligned, inFlight))
 		reported = true
 	}
-	s.Go(func(<-chan struct{}) {
+	s.env.async(s.self, s.life, func() {
 		local := s.copies.Begin(b.Checkpoint, completed)
 		ack.Info, err = s.upload(b, ack, snap, local)
 		if err := local.End(err == nil, ack.Info.Sum); err != nil {

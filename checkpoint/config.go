@@ -69,6 +69,9 @@ type Config struct {
 	// Interval from the start of one checkpoint to the start of the next; 0 takes only those that are asked for.
 	// execution.checkpointing.interval
 	Interval flow.Time
+	// IdleInterval replaces a shorter Interval while the job has not Worked since its last checkpoint.
+	// execution.checkpointing.interval-during-idle
+	IdleInterval flow.Time `json:",omitempty"`
 	// MinPause from the end of a checkpoint, complete or not, to the start of the next periodic one.
 	// execution.checkpointing.min-pause
 	MinPause flow.Time
@@ -106,6 +109,9 @@ func (c Config) Validate() error {
 	}
 	if c.Interval != 0 && (c.Interval < MinInterval || c.Interval > MaxPeriod) {
 		bad("interval", "%d ms is not within %d ms to a year; 0 turns periodic checkpoints off", c.Interval, MinInterval)
+	}
+	if c.IdleInterval < 0 || c.IdleInterval > MaxPeriod {
+		bad("interval-during-idle", "%d ms is not within 0 to a year", c.IdleInterval)
 	}
 	if c.MinPause < 0 || c.MinPause > MaxPeriod {
 		bad("min-pause", "%d ms is not within 0 to a year", c.MinPause)

@@ -59,6 +59,8 @@ type Coordinator struct {
 	failures   int  // in a row
 	damaged    bool // files were missing when the last manifest was to be written: the next checkpoint builds on none
 	draining   bool // see Drain
+	// idleSince is the checkpoint that began last, unless the job has worked or restarted since; else 0.
+	idleSince flow.CheckpointID
 
 	restore   flow.CheckpointID   // last one completed on the way to here
 	retained  []Completed         // ascending
@@ -102,6 +104,8 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 		c.onStart(e)
 	case Tick:
 		c.tickAt = flow.MaxTime
+	case Worked:
+		c.idleSince = 0
 	case Trigger:
 		c.onTrigger(e)
 	case Ack:
@@ -319,7 +323,7 @@ func (c *Coordinator) periodicAt() flow.Time {
 	if c.draining {
 		return flow.MaxTime
 	}
-	return max(c.nextAt, c.pauseUntil)
+	return max(c.nextAt.Add(c.idleDelay()), c.pauseUntil)
 }
 
 // startNext starts the strongest request that may start, else a periodic checkpoint if its time has come.
@@ -375,6 +379,7 @@ func (c *Coordinator) begin(kind flow.BarrierKind, served []request) {
 	if target := c.pending.target; Outside(target) {
 		c.pending.elsewhere = SavepointDir(target, c.job.Run, c.nextID)
 	}
+	c.idleSince = c.nextID
 	c.nextID++
 	c.pending.since = c.base()
 	c.do(SendTrigger{ID: c.pending.id, Kind: kind, Elsewhere: c.pending.elsewhere, Since: c.pending.since})
@@ -444,7 +449,7 @@ func (c *Coordinator) onResume(e Resume) {
 	if _, settled := c.Restore(); !settled {
 		panic("checkpoint: Resume while a manifest is in doubt: wait for Settled")
 	}
-	c.state, c.plan = Running, &e.Plan
+	c.state, c.plan, c.idleSince = Running, &e.Plan, 0
 	c.planNext()
 	c.endIf(e.Ended)
 }

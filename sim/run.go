@@ -159,6 +159,9 @@ func newClusterFor(w *World, p *pipeline, job *stream.Job) (*cluster, error) {
 	cfg.Interval, cfg.Timeout = 20+flow.Time(w.rand.IntN(200)), 3000
 	cfg.Retained, cfg.Tolerable = 1+w.rand.IntN(3), checkpoint.MaxTolerable
 	cfg.Unaligned, cfg.AlignedTimeout = p.unaligned.enabled, p.unaligned.timeout
+	if p.seed%5 == 3 {
+		cfg.IdleInterval = 1000
+	}
 	restart := scheduler.DefaultRestartConfig()
 	restart.InitialBackoff, restart.MaxBackoff = 50, 2000
 	c.raft.record = actors.JobRecord{Spec: actors.JobSpec{

@@ -257,6 +257,8 @@ type CheckpointSettings struct {
 	Backend        string `json:"backend"` // of keyed state
 	// AlignedTimeout is how long a checkpoint stays aligned if Unaligned is set.
 	AlignedTimeout int64 `json:"aligned-timeout,omitempty"`
+	// IdleInterval replaces a shorter Interval while the job has no work.
+	IdleInterval int64 `json:"idle-interval,omitempty"`
 }
 
 // CheckpointCounts counts a job's checkpoints over all its attempts.

@@ -3270,6 +3270,10 @@ components:
         delete-on-cancel:
           description: False where the last checkpoint stays for a later submission.
           type: boolean
+        idle-interval:
+          description: Replaces a shorter Interval while the job has no work.
+          format: int64
+          type: integer
         interval:
           description: '0: only when asked for'
           format: int64

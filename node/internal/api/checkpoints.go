@@ -70,7 +70,7 @@ func (a *jobs) checkpointSettings(o leader.JobOptions) web.CheckpointSettings {
 		Interval: int64(c.Interval), Timeout: int64(c.Timeout), MinPause: int64(c.MinPause), Tolerable: c.Tolerable, Retained: c.Retained,
 		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.Set.CheckpointDir,
 		Backend:   fmt.Sprint(cmp.Or(o.Backend, a.Set.StateBackend)),
-		Unaligned: c.Unaligned, AlignedTimeout: int64(c.AlignedTimeout),
+		Unaligned: c.Unaligned, AlignedTimeout: int64(c.AlignedTimeout), IdleInterval: int64(c.IdleInterval),
 	}
 }
 
