@@ -2,12 +2,15 @@ package node
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // A new query that fails leaves its table and the readers with their rows and columns, and the other tables go on.
@@ -111,4 +114,46 @@ func TestBackupsRestoreDataflows(t *testing.T) {
 	addInput(t, feed, "3", "d,3\n")
 	s.await("TABLE total", "9")
 	s.expect("ALTER MATERIALIZED TABLE ratio RESUME; TABLE ratio", "-2")
+}
+
+// A new select list or HAVING is computed from the stored groups, so it needs no input that is gone.
+func TestChangedQueriesKeepTheirGroups(t *testing.T) {
+	bubble.Test(t, testChangedQueriesKeepTheirGroups)
+}
+
+func testChangedQueriesKeepTheirGroups(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 2), "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\na,2\nb,8\n"+numberedRows(10_000))
+	s.expect("SET 'parallelism.default' = '2'; CREATE MATERIALIZED TABLE sums"+eachSecond+
+		"SELECT g, SUM(n) AS n FROM feed GROUP BY g HAVING COUNT(*) > 1; CREATE INDEX ON sums (n)", "")
+	s.await("TABLE sums", "a|3")
+	wait.Elapse(time.Second) // virtual time passes only when the file has been read to its end
+	s.expect("ALTER MATERIALIZED TABLE sums REFRESH", "")
+	if err := os.Remove(filepath.Join(dir, "1")); err != nil {
+		t.Fatal(err)
+	}
+	const alter, top = "ALTER MATERIALIZED TABLE sums AS SELECT g, ", "; SELECT * FROM sums WHERE n > 2 ORDER BY n"
+	s.expect(alter+"SUM(n) AS n, SUM(n) / COUNT(*) AS mean FROM feed GROUP BY g"+top, "a|3|1 b|8|8")
+	s.expect("CREATE MATERIALIZED TABLE total AS SELECT SUM(n) AS n FROM sums; TABLE total", "10011")
+
+	// A revision that fails loses nothing.
+	s.expect(alter+"SUM(n) AS n, 1 / (COUNT(*) - 2) AS r FROM feed GROUP BY g"+top, "a|3|1 b|8|8")
+	awaitState(s, "sums", "FAILED")
+	s.expect(alter+"UPPER(g) || CAST(COUNT(*) AS STRING) AS label, 2 * SUM(n) AS n FROM feed GROUP BY g"+top, "a|A2|6 b|B1|16")
+	s.expect("TABLE total", "20022")
+	addInput(t, dir, "2", "b,4\n")
+	s.expect("ALTER MATERIALIZED TABLE sums SUSPEND; ALTER MATERIALIZED TABLE sums RESUME", "")
+	s.await("SELECT t.n, label FROM total t, sums WHERE g = 'b'", "20030|B2")
+
+	const again = "CREATE OR ALTER MATERIALIZED TABLE sums START_MODE = FROM_BEGINNING AS SELECT g, "
+	s.expect(again+"SUM(n) AS n, COUNT(*) AS c FROM feed GROUP BY g"+top, "b|4|1")
+	s.expect(alter+"SUM(n + 1) AS n, COUNT(*) AS c FROM feed GROUP BY g"+top, "b|5|1")
+	s.expect(alter+"SUM(n + 2) AS n, COUNT(*) AS c FROM feed GROUP BY g"+top, "b|6|1")
+	s.expect(alter+"SUM(n + 2) AS n, COUNT(*) AS c FROM feed WHERE n < 4 GROUP BY g"+top, "")
+	const pairs = "CREATE OR ALTER MATERIALIZED TABLE pairs AS " +
+		"SELECT x.g, SUM(%s.n) AS n FROM feed x JOIN (SELECT g, -n AS n FROM feed) y ON x.n > y.n AND x.g = y.g GROUP BY x.g"
+	s.expect("DROP MATERIALIZED TABLE sums CASCADE;"+fmt.Sprintf(pairs, "x"), "")
+	s.await("TABLE pairs", "b|4")
+	s.expect(fmt.Sprintf(pairs, "y")+"; TABLE pairs", "b|-4")
 }

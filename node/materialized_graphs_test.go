@@ -17,6 +17,7 @@ import (
 // graphShapes are queries over two tables with the columns k and v. They have these columns too.
 var graphShapes = []string{
 	"SELECT k, SUM(v) AS v FROM %[1]s GROUP BY k",
+	"SELECT k, COUNT(*) + 1 AS v FROM %[1]s GROUP BY k",
 	"SELECT MOD(k, 3) AS k, MAX(v) AS v FROM %[1]s GROUP BY MOD(k, 3)",
 	"SELECT k, COUNT(DISTINCT v) AS v FROM %[1]s GROUP BY k HAVING COUNT(*) > 1",
 	"SELECT k, v FROM %[1]s WHERE MOD(v, 2) = 0",
@@ -28,7 +29,7 @@ var graphShapes = []string{
 }
 
 // tableGraph is a set of materialized tables t0, t1 and so on, over the tables a and b of a PostgreSQL. That numbers its
-// transactions in the table tick, and keeps the rows after each of them.
+// transactions in the table tick, and keeps the rows after each of them. Each also adds 1 to a row of the table large.
 type tableGraph struct {
 	bank
 	mu       sync.Mutex // guards versions
@@ -39,13 +40,14 @@ func openGraph(t *testing.T) *tableGraph {
 	g := &tableGraph{bank: bank{servertest.Postgres(t), t}, versions: [][]string{nil}}
 	g.exec(`CREATE TABLE a (id int PRIMARY KEY, k bigint, v bigint); CREATE TABLE b (LIKE a INCLUDING ALL);
 		CREATE TABLE tick (LIKE a INCLUDING ALL); INSERT INTO tick VALUES (0, 0, 0);
+		CREATE TABLE large (LIKE a INCLUDING ALL); INSERT INTO large SELECT i, 0, 0 FROM generate_series(1, 3000) i;
 		CREATE TABLE history (tick bigint, name text, k bigint, v bigint); CREATE INDEX ON history (tick)`)
 	return g
 }
 
 // transact commits random changes of both tables.
 func (g *tableGraph) transact(ctx context.Context, random *rand.Rand) error {
-	script := "BEGIN; UPDATE tick SET v = v + 1;"
+	script := fmt.Sprintf("BEGIN; UPDATE tick SET v = v + 1; UPDATE large SET v = v + 1 WHERE id = %d;", 1+random.IntN(3000))
 	for range 1 + random.IntN(6) {
 		table, id, k, v := "ab"[random.IntN(2)], random.IntN(30), random.IntN(8), random.IntN(10)
 		script += fmt.Sprintf([]string{
@@ -75,8 +77,12 @@ func (g *tableGraph) change(random *rand.Rand, add bool) string {
 	for k := range i {
 		inputs = append(inputs, fmt.Sprint("t", k), fmt.Sprint("t", k))
 	}
+	previous := queries[i]
 	shape := graphShapes[random.IntN(len(graphShapes))]
 	queries[i] = strings.NewReplacer("%[1]s", inputs[random.IntN(len(inputs))], "%[2]s", inputs[random.IntN(len(inputs))]).Replace(shape)
+	if strings.Contains(previous, "GROUP BY") && random.IntN(3) > 0 { // a change that may keep the state
+		queries[i] = strings.Replace(previous, " AS v", " - 1 AS v", 1)
+	}
 	g.versions = append(g.versions, queries)
 	return fmt.Sprintf("CREATE OR ALTER MATERIALIZED TABLE t%d (k BIGINT, v BIGINT)%s%s", i, eachSecond, queries[i])
 }
@@ -136,7 +142,8 @@ func (r *graphReader) read(url string, n int) bool {
 	return true
 }
 
-// TestRandomGraphs is part of make test-tables. Each round adds or changes a table, adds one that fails, and kills a node.
+// TestRandomGraphs is part of make test-tables. Each round adds or changes a table, adds one that fails, and kills a node
+// during the backfill of a third.
 func TestRandomGraphs(t *testing.T) {
 	skipUnlessTables(t)
 	const first = 4 // tables, which a reader checks all the time
@@ -154,7 +161,7 @@ func TestRandomGraphs(t *testing.T) {
 			return err
 		})
 	}
-	for _, table := range []string{"a", "b", "tick"} {
+	for _, table := range []string{"a", "b", "tick", "large"} {
 		run(strings.Replace(g.source(table), "branch INT, cents BIGINT, transfers BIGINT", "k BIGINT, v BIGINT", 1))
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -169,6 +176,7 @@ func TestRandomGraphs(t *testing.T) {
 		}
 	})
 	run("CREATE OR ALTER MATERIALIZED TABLE clock" + eachSecond + "SELECT k, v FROM tick")
+	run("CREATE OR ALTER MATERIALIZED TABLE copies AS SELECT MOD(id, 1000) AS k, v FROM large") // it has no key
 	tables := 0
 	for ; tables < first; tables++ {
 		run(g.change(random, true))
@@ -197,6 +205,9 @@ func TestRandomGraphs(t *testing.T) {
 		readOwnWrites()
 		run(fmt.Sprintf("CREATE OR ALTER MATERIALIZED TABLE bad%d AS SELECT 1 / GREATEST(%d - v, 0) AS v FROM clock", round, r.tick+60))
 		readOwnWrites()
+		input := []string{"large", "copies"}[round/2%2]
+		run("CREATE OR ALTER MATERIALIZED TABLE slow AS SELECT COUNT(*) AS n, SUM(delayed(v, 4)) AS v FROM " + input)
+		readOwnWrites()
 		victim := nodes[random.IntN(len(nodes))]
 		if round%2 == 0 {
 			victim = leaderAmong(t, nodes, c.Members)
@@ -204,6 +215,14 @@ func TestRandomGraphs(t *testing.T) {
 		victim.kill()
 		victim.again(t)
 		readOwnWrites()
+		wait.For(t, "the backfill is complete", func() error {
+			got, err := pgQuery(t, urls[0], "SELECT s.n, s.v - c.v FROM slow s, clock c")
+			if err == nil && got != "3000|0\n" {
+				t.Errorf("the first read after a backfill is %q", got)
+			}
+			return err
+		})
+		run("DROP MATERIALIZED TABLE IF EXISTS slow")
 	}
 	var port int
 	_, _ = fmt.Sscanf(urls[0], "postgres://weir@127.0.0.1:%d", &port) // weirURL has made it

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -18,6 +19,8 @@ type Dataflow struct {
 	Head string   `json:"head"`
 	// Frozen says that queries read the members from the checkpoint of an earlier job, until all with Previous rows are complete.
 	Frozen bool `json:"frozen,omitempty"`
+	// Released says that the last freeze has ended before that. The members that were being filled have kept their Previous rows.
+	Released bool `json:"released,omitempty"`
 	// Locked is set in the entry of the first member while a statement changes the dataflow. It is when the lock expires.
 	// Locker is random, so that no two statements write the same lock.
 	Locked time.Time `json:"locked,omitzero"`
@@ -30,6 +33,8 @@ type Member struct {
 	Name string `json:"name"`
 	// Scope precedes the UIDs of the table's operators. A new one makes them start empty.
 	Scope string `json:"scope,omitempty"`
+	// Revision counts the new queries that have kept the state of that Scope.
+	Revision int `json:"revision,omitempty"`
 	// Filled says that the table was complete in the checkpoint that the job started from, when a source got a further table.
 	// The leader clears it when that source has caught up.
 	Filled bool `json:"filled,omitempty"`
@@ -37,6 +42,16 @@ type Member struct {
 	// of its inputs is suspended. The table then keeps the rows of an earlier job.
 	Suspended bool `json:"suspended,omitempty"`
 	Detached  bool `json:"detached,omitempty"`
+	// Partial says that the table was filling when it was detached.
+	Partial bool `json:"partial,omitempty"`
+}
+
+// RowsScope precedes the UID of the operator with the table's rows. It tells the rows of two revisions apart.
+func (m Member) RowsScope() string {
+	if m.Revision == 0 {
+		return m.Scope
+	}
+	return m.Scope + "r" + strconv.Itoa(m.Revision) + "-"
 }
 
 // Member finds a table. It returns nil if there is none, or d is nil.
@@ -61,9 +76,12 @@ func (e *Entry) With(m Materialized) *Entry {
 }
 
 // SameQuery reports whether two materialized tables have the same query, over the same definitions.
-func (e *Entry) SameQuery(other *Entry) bool {
+func (e *Entry) SameQuery(other *Entry) bool { return e.query == other.query && e.SameInputs(other) }
+
+// SameInputs reports whether two materialized tables read the same objects, with the same definitions.
+func (e *Entry) SameInputs(other *Entry) bool {
 	same := func(a, b Input) bool { return a.Name() == b.Name() && a.SameDefinition(b) }
-	return e.query == other.query && slices.EqualFunc(e.Materialized.Inputs, other.Materialized.Inputs, same)
+	return slices.EqualFunc(e.Materialized.Inputs, other.Materialized.Inputs, same)
 }
 
 // IsDropped reports whether a table of the Store surely does not exist. One that the user may not see is not dropped.

@@ -37,6 +37,7 @@ const (
 	optionDataflow        = "dataflow"
 	optionEarlier         = "earlier"
 	optionStateful        = "stateful"
+	optionBasis           = "basis"
 	optionPrevious        = "previous"
 	optionFailure         = "failure"
 	optionSelected        = "selected"
@@ -72,6 +73,8 @@ type Materialized struct {
 	Dataflow *Dataflow
 	// Stateful has the UIDs of the table's operators with state, in the last job of its Dataflow that refreshed it.
 	Stateful []string
+	// Basis is aggregation.Revisable.Basis in that job; "" if no other query can use its state.
+	Basis string
 	// Earlier has the IDs from before columns were appended, each with its number of columns. Their readers go on.
 	Earlier map[string]int
 	// Selected names the columns of the query, if the statement has listed columns. Otherwise they are the table's.
@@ -117,7 +120,7 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 	}
 	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
 	m.ID, m.From = optionOf(def.Options, optionID), optionOf(def.Options, optionFrom)
-	m.Failure = optionOf(def.Options, optionFailure)
+	m.Failure, m.Basis = optionOf(def.Options, optionFailure), optionOf(def.Options, optionBasis)
 	if m.From != "" {
 		return m, nil
 	}
@@ -164,8 +167,10 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: string(text)})
 		}
 	}
-	if m.Failure != "" {
-		def.Options = append(def.Options, ast.Option{Key: optionFailure, Value: m.Failure})
+	for key, value := range map[string]string{optionFailure: m.Failure, optionBasis: m.Basis} {
+		if value != "" {
+			def.Options = append(def.Options, ast.Option{Key: key, Value: value})
+		}
 	}
 	if m.Full {
 		def.Options = append(def.Options, ast.Option{Key: optionRefreshed, Value: m.Refreshed.UTC().Format(time.RFC3339Nano)})

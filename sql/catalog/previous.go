@@ -8,7 +8,7 @@ import (
 // Previous names the rows that queries of a materialized table get while its job is filling it again. The leader removes it
 // from the entry when the new rows are complete.
 type Previous struct {
-	// Location is the checkpoint with the rows, and Scope the table's scope in it.
+	// Location is the checkpoint with the rows, and Scope the table's Member.RowsScope in it.
 	Location string `json:"location"`
 	Scope    string `json:"scope,omitempty"`
 	// Text defines the columns, the key and the ID that the table had.
@@ -36,7 +36,7 @@ func PreviousRows(objects map[string]string, table string) string {
 func (e *Entry) RowsAt(location string) *Previous {
 	p := &Previous{Location: location, Text: e.replayText()}
 	if m := e.Materialized.Dataflow.Member(e.Name()); m != nil {
-		p.Scope = m.Scope
+		p.Scope = m.RowsScope()
 	}
 	return p
 }
@@ -78,13 +78,26 @@ func (e *Entry) Thawed(first *Entry) *Entry {
 		return e
 	}
 	m.Dataflow = new(*m.Dataflow)
-	m.Dataflow.Frozen = false
-	if e.IsAttached() {
-		m.Previous = nil
-	}
+	m.Dataflow.Frozen, m.Dataflow.Released = false, first.Materialized.Dataflow.Released
+	m.Previous = e.PreviousAfterSwitch(m.Dataflow.Released)
 	thawed := *e // with the text that is stored
 	thawed.Materialized = &m
 	return &thawed
+}
+
+// PreviousAfterSwitch returns the Previous that the materialized table e keeps when queries switch to the current job. released is
+// Dataflow.Released.
+func (e *Entry) PreviousAfterSwitch(released bool) *Previous {
+	p := e.Materialized.Previous
+	switch {
+	case p == nil || !e.IsAttached():
+		return p
+	case !released || !p.Apart && p.Scope == e.Materialized.Dataflow.Member(e.Name()).RowsScope():
+		return nil
+	}
+	p = new(*p)
+	p.Apart = true
+	return p
 }
 
 // IsAttached reports whether the job in the entry of a materialized table is the current one of its dataflow, if it has one.

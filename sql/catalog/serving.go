@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
@@ -21,6 +22,7 @@ import (
 const (
 	optionLogSize, defaultLogSize           = "changelog.max-size", "16 MB"
 	optionLogRetention, defaultLogRetention = "changelog.retention", "10 min"
+	OptionSlowQuery, defaultSlowQuery       = "slow-query.timeout", "5 min"
 )
 
 // Index is an index of a materialized table. Its name is unique in the table's database.
@@ -98,16 +100,26 @@ func (m *Materialized) Serving(def *ast.CreateTable) (*opspec.ServingSpec, error
 func (m *Materialized) setOptions(options []ast.Option) error {
 	m.Options = maps.Clone(m.Options)
 	for _, o := range options {
-		if o.Key != optionLogSize && o.Key != optionLogRetention {
-			return ast.Errorf(o, "the options of a materialized table are '%s' and '%s'; others need an Iceberg catalog", optionLogSize,
-				optionLogRetention)
+		if o.Key != optionLogSize && o.Key != optionLogRetention && o.Key != OptionSlowQuery {
+			return ast.Errorf(o, "the options of a materialized table are '%s', '%s' and '%s'; others need an Iceberg catalog", optionLogSize,
+				optionLogRetention, OptionSlowQuery)
 		}
 		if m.Options == nil {
 			m.Options = map[string]string{}
 		}
 		m.Options[o.Key] = o.Value
 	}
-	return nil
+	_, err := m.SlowQueryTimeout()
+	return err
+}
+
+// SlowQueryTimeout is how long the table may hold the others of its job back; 0 for ever.
+func (m *Materialized) SlowQueryTimeout() (time.Duration, error) {
+	limit, err := types.ParseDuration(cmp.Or(m.Options[OptionSlowQuery], defaultSlowQuery))
+	if err != nil || limit < 0 {
+		return 0, fmt.Errorf("'%s' takes a duration, such as '1 h', or '0' for no limit", OptionSlowQuery)
+	}
+	return limit, nil
 }
 
 // optionsText is the WITH clause of the table, on a line of its own; "" if it has none.

@@ -34,7 +34,7 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 	if e.SameRows(old) {
 		note, err = s.keepingState(ctx, engine, old, e)
 	} else {
-		note, err = s.replaceQuery(ctx, engine, old, e, shares)
+		note, err = s.replaceQuery(ctx, engine, old, e, shares, st.StartMode != "FROM_BEGINNING")
 	}
 	if err == nil {
 		s.config.Notes("materialized table " + old.Path[2] + " " + note)

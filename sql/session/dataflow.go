@@ -40,8 +40,8 @@ type dataflow struct {
 
 	subject string // the table that the statement names
 	// start says that a job runs afterwards, and scratch that it has no state. captures says that it reads a further table
-	// through a slot.
-	start, scratch, captures bool
+	// through a slot, and revises that the subject has a new query on its old state.
+	start, scratch, captures, revises bool
 }
 
 func randomName() string { return strings.ToLower(rand.Text()[:10]) }
@@ -175,7 +175,7 @@ func (d *dataflow) refuseRefill(names []string) error {
 // refill makes a member start without state.
 func (d *dataflow) refill(name string) {
 	m := d.Member(name)
-	m.Scope, m.Filled = newScope(), false
+	m.Scope, m.Revision, m.Filled, m.Partial = newScope(), 0, false, false
 }
 
 // remove takes tables out of the dataflow.
@@ -228,7 +228,7 @@ func (s *Session) applyChange(statement context.Context, engine Materializer, d 
 	checkpoint, err := s.stop(ctx, engine, d)
 	if err == nil {
 		d.keepRows(ctx, engine)
-		d.settleDetached(checkpoint)
+		err = d.settleDetached(ctx, engine, checkpoint)
 	}
 	if err == nil && d.start {
 		id, err = s.startDataflow(ctx, d, job, checkpoint)

@@ -22,12 +22,13 @@ import (
 // The script of a dataflow is a sequence of parts. Each is the script of an ordinary job, after a statement that sets its
 // scope. The first parts copy captured tables, one for each replication slot, and begin with keyCapture. They end with
 // keyCopy for each copy, whose value is its quoted name, a space and the table's name. Then comes a part for each member,
-// which begins with keyPart. A lone member without a scope has the script of an ordinary job.
+// which begins with keyPart, and keyRevision if it has one. A lone member without a scope has the script of an ordinary job.
 const (
 	dataflowKeys = "weir.dataflow."
 	keyCapture   = dataflowKeys + "capture"
 	keyCopy      = dataflowKeys + "copy"
 	keyPart      = dataflowKeys + "part"
+	keyRevision  = dataflowKeys + "revision"
 )
 
 func setStatement(key, value string) string {
@@ -52,12 +53,14 @@ func addParts(flow *materialized.Dataflow, script string, open func() *Session) 
 	for _, p := range statements {
 		switch set, _ := p.Statement.(*ast.Set); {
 		case set != nil && (set.Key == keyPart || set.Key == keyCapture):
-			s, flow.Scope = open(), set.Value
+			s, flow.Scope, flow.Revision = open(), set.Value, 0
 			s.flow, flow.Captures = flow, set.Key == keyCapture
 		case s == nil:
 			return errors.New("the script of a dataflow must begin with a part")
 		case set != nil && set.Key == keyCopy:
 			err = hideCopy(flow, set.Value)
+		case set != nil && set.Key == keyRevision:
+			flow.Revision, err = parseRevision(set.Value)
 		default:
 			if err = s.Execute(context.Background(), p, script); err != nil {
 				err = s.withOutage(err)
@@ -161,22 +164,26 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 	common := *head.Materialized
 	for _, m := range members {
 		e := d.tables[m.Name]
-		flow.Scope, planner.warnings, planner.ignored, planner.config.Unused = m.Scope, nil, nil, func(string) {}
+		flow.Scope, flow.Revision = m.Scope, m.Revision
+		planner.warnings, planner.ignored, planner.config.Unused = nil, nil, func(string) {}
 		if m.Name == d.subject {
 			planner.config.Unused = s.warn
 		}
 		earlier := len(flow.Job.Graph().Nodes)
 		job, err = planner.resumedJob(e, "", d.tables)
 		if err == nil {
-			err = d.keepState(m, flow.Job.Graph().Nodes[earlier:])
+			err = d.keepState(m, flow.Job.Graph().Nodes[earlier:], flow.Basis(m.Name))
 		}
 		if err != nil && m.Name != d.subject {
 			return Job{}, fmt.Errorf("materialized table %s, which the same job refreshes, cannot be planned: %w", e.Path[2], err)
 		} else if err != nil {
 			return Job{}, err
 		}
-		if script != "" || m.Scope != "" || len(members) > 1 {
+		if script != "" || m.RowsScope() != "" || len(members) > 1 {
 			script += setStatement(keyPart, m.Scope)
+		}
+		if m.Revision > 0 {
+			script += setStatement(keyRevision, strconv.Itoa(m.Revision))
 		}
 		script, common.Freshness = script+job.Script, min(common.Freshness, e.Materialized.Freshness)
 	}
@@ -186,17 +193,25 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 
 // keepState notes which operators of a member have state, and refuses a plan that lacks one of the previous job. The
 // restore cannot refuse that, because it must drop the state of other members.
-func (d *dataflow) keepState(member catalog.Member, operators []*jobgraph.Node) error {
+func (d *dataflow) keepState(member catalog.Member, operators []*jobgraph.Node, basis string) error {
 	e := d.tables[member.Name]
 	m := *e.Materialized
-	m.Stateful = nil
+	revised := d.revises && member.Name == d.subject
+	if revised && basis != m.Basis {
+		return errOtherState
+	}
+	m.Stateful, m.Basis = nil, basis
+	var inherited []string
 	for _, n := range operators {
 		if n.Format != "" {
-			m.Stateful = append(m.Stateful, n.UID)
+			m.Stateful, inherited = append(m.Stateful, n.UID), append(inherited, n.Inner...)
 		}
 	}
 	for _, uid := range e.Materialized.Stateful {
-		if strings.HasPrefix(uid, member.Scope) && !slices.Contains(m.Stateful, uid) {
+		lost := strings.HasPrefix(uid, member.Scope) && !slices.Contains(m.Stateful, uid) && !slices.Contains(inherited, uid)
+		if lost && revised {
+			return errOtherState
+		} else if lost {
 			return fmt.Errorf("the plan of materialized table %s has changed, and would lose the state of %s: restore the options of "+
 				"its inputs, or compute it again with ALTER MATERIALIZED TABLE … AS", e.Path[2], strings.TrimPrefix(uid, member.Scope))
 		}

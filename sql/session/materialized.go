@@ -55,6 +55,7 @@ var refreshSettings = Settings{
 	jobconfig.CheckpointPrefix + "unaligned.enabled":                 "false", // a checkpoint would have half of an update
 	jobconfig.CheckpointPrefix + "on-damage":                         "fail",  // the previous checkpoint is back in time
 	jobconfig.CheckpointPrefix + "externalized-checkpoint-retention": "RETAIN_ON_CANCELLATION",
+	jobconfig.CheckpointPrefix + "interval-during-idle":              "10 s", // only a checkpoint shows that a source is stalled
 }
 
 // refreshDefaults hold unless the session has other values. A read starts again if its checkpoint is deleted.
@@ -443,7 +444,7 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 	if err != nil {
 		return "", err
 	}
-	return s.replaceQuery(ctx, engine, old, e, shares)
+	return s.replaceQuery(ctx, engine, old, e, shares, true)
 }
 
 // redefined returns old with the query, columns, key and comment of def, as analyzed does.
@@ -464,8 +465,9 @@ func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, script stri
 	return s.analyzed(e)
 }
 
-// replaceQuery computes a table again by the definition e, and waits some time for its new rows.
-func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool) (note string, err error) {
+// replaceQuery computes a table again by the definition e, and waits some time for its new rows. resumes allows it to keep its state.
+func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares, resumes bool) (
+	note string, err error) {
 	defer func() {
 		if err == nil {
 			s.awaitSwitch(ctx, engine, e.Path)
@@ -477,6 +479,11 @@ func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e 
 	}
 	if err != nil {
 		return "", err
+	}
+	if shares && resumes && mayRevise(old, e) {
+		if note, err = s.reviseMember(ctx, engine, old, e); !errors.Is(err, errOtherState) {
+			return note, err
+		}
 	}
 	defer s.releaseSlots(ctx, s.inputsOf(old))
 	if old.Materialized.Dataflow != nil {

@@ -28,7 +28,7 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 	if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
 		return nil, false, err
 	}
-	m.Dataflow, m.Stateful, m.Bounded = nil, nil, job.Bounded && !m.Full && !m.External
+	m.Dataflow, m.Stateful, m.Basis, m.Bounded = nil, nil, "", job.Bounded && !m.Full && !m.External
 	shares = !m.Full && !m.External && !job.Bounded && !RunsWorkers(job.Script) &&
 		!slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Temporary })
 	var private []plan.Slot

@@ -47,7 +47,7 @@ func (d *dataflow) keepRows(ctx context.Context, engine Materializer) {
 			continue
 		}
 		p := old.Materialized.Previous
-		if was == nil || was.Scope != m.Scope {
+		if was == nil || was.RowsScope() != m.RowsScope() {
 			p = lastRows(ctx, engine, old)
 			if p != nil {
 				p.Apart = p.Apart || was == nil || was.Detached
@@ -70,15 +70,25 @@ func (d *dataflow) keepRows(ctx context.Context, engine Materializer) {
 
 // settleDetached makes the members that leave the job name the one with their checkpoint. The stopped job may have completed
 // none, and its record, which says where it has started, is not kept for ever.
-func (d *dataflow) settleDetached(checkpoint string) {
+// It also notes which of them are incomplete: that depends on their inputs, which may change from now on.
+func (d *dataflow) settleDetached(ctx context.Context, engine Materializer, checkpoint string) error {
 	for _, member := range d.Members {
 		e, was := d.tables[member.Name], d.was.Member(member.Name)
+		if !member.Detached || was == nil || was.Detached {
+			continue
+		}
+		status, err := engine.TableStatus(ctx, member.Name, d.stored[member.Name].Materialized.ID)
+		if err != nil {
+			return err
+		}
+		d.Member(member.Name).Partial = status.Filling != ""
 		m := *e.Materialized
 		m.Jobs = jobsHolding(m.Jobs, checkpoint)
-		if member.Detached && was != nil && !was.Detached && len(m.Jobs) > 0 {
+		if len(m.Jobs) > 0 {
 			d.tables[member.Name] = e.With(m)
 		}
 	}
+	return nil
 }
 
 // awaitSwitch waits until queries get the new rows of a table, so that the next statement does. It warns if they do not.

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/session/internal/materialized"
 )
 
-// ErrNotDetachable is wrapped by the error of DetachFailed if trying again would not help.
+// ErrNotDetachable is wrapped by the errors of DetachFailed and DetachSlow if trying again would not help.
 var ErrNotDetachable = errors.New("the job cannot go on without the table")
 
 // DetachFailed restarts a failed job of several materialized tables without the one whose query has failed, and without its
@@ -29,24 +29,47 @@ func (s *Session) DetachFailed(ctx context.Context, table, job, task, cause stri
 		} else if i < 0 {
 			return nil
 		}
-		failed := d.downstream(members[i].Name)
-		if !slices.ContainsFunc(members, func(m catalog.Member) bool { return !slices.Contains(failed, m.Name) }) {
-			return fmt.Errorf("%w: all others read it", ErrNotDetachable)
-		} else if err := d.refuseRefill(failed); err != nil {
-			return fmt.Errorf("%w: %w", ErrNotDetachable, err)
-		}
-		d.Member(failed[0]).Suspended = true
-		for _, name := range failed {
-			m := *d.tables[name].Materialized
-			m.Failure = "it reads " + d.tables[failed[0]].Path[2] + ", whose query has failed: " + cause
-			if name == failed[0] {
-				m.Failure = "its query has failed: " + cause
-			}
-			if !d.Member(name).Detached {
-				d.tables[name] = d.tables[name].With(m)
-			}
-		}
-		return nil
+		return d.detach(members[i].Name, "query has failed: "+cause)
 	})
 	return err
 }
+
+// DetachSlow restarts a running job without a table that holds the others back, and without its readers.
+func (s *Session) DetachSlow(ctx context.Context, table, job, cause string) error {
+	engine, err := s.materializer()
+	if err != nil {
+		return err
+	}
+	_, err = s.changeMember(ctx, engine, table, func(d *dataflow) error {
+		if !d.status.Running || d.status.Job != job {
+			return fmt.Errorf("%w: it has been replaced", ErrNotDetachable)
+		}
+		return d.detach(table, "query is too slow: "+cause)
+	})
+	return err
+}
+
+// detach suspends a member, and gives it and its readers a failure. why completes "its".
+func (d *dataflow) detach(table, why string) error {
+	failed := d.downstream(table)
+	if !slices.ContainsFunc(d.attached(), func(m catalog.Member) bool { return !slices.Contains(failed, m.Name) }) {
+		return fmt.Errorf("%w: all others read it", ErrNotDetachable)
+	} else if err := d.refuseRefill(failed); err != nil {
+		return fmt.Errorf("%w: %w", ErrNotDetachable, err)
+	}
+	d.Member(table).Suspended = true
+	for _, name := range failed {
+		m := *d.tables[name].Materialized
+		m.Failure = "it reads " + d.tables[table].Path[2] + ", whose " + why
+		if name == table {
+			m.Failure = "its " + why
+		}
+		if !d.Member(name).Detached {
+			d.tables[name] = d.tables[name].With(m)
+		}
+	}
+	return nil
+}
+
+// TaskLabel ends the names of the vertices that compute a table in a shared job.
+func TaskLabel(table string) string { return materialized.Label(table) }

@@ -21,8 +21,8 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// The leader does two things for continuous tables that no client may be there to do. It restarts a failed job without the
-// table whose query has failed, and it switches queries to the new rows of a table that was filled again.
+// The leader does two things for continuous tables that no client may be there to do. It restarts a job without the table
+// whose query has failed or is too slow, and it switches queries to the new rows of a table that was filled again.
 
 // detachPatience is how long after the failure of a job the leader tries to restart it.
 const detachPatience = 2 * time.Minute
@@ -34,6 +34,9 @@ type keeper struct {
 	shared  sync.Map             // the ids of the jobs of several tables; the value says that the leader may still restart one
 	seen    sync.Map             // the ids of the jobs in the catalog; the value says that two steps have found one
 	idle    sync.Map             // by the id of a job, how often in a row its sources were found without a backlog
+	frozen  sync.Map             // by the id of a job, when its tables were first found to wait for a switch
+	looked  sync.Map             // by the id of a job, when detachSlow was last called
+	slow    sync.Map             // by the id of a job, its slowTables
 
 	leadsSince atomic.Int64 // the last time at which this node was found not to lead, in milliseconds since 1970
 }
@@ -68,6 +71,7 @@ func (a *Cluster) keepTables(spawn func(func())) {
 	k, current, attached := &a.keeper, map[any]bool{}, map[any]bool{}
 	if objects == nil || k.leadsSince.Load() == 0 {
 		k.leadsSince.Store(time.Now().UnixMilli())
+		k.slow.Clear()
 	}
 	for _, g := range k.groups(objects) {
 		tables := g.attached()
@@ -79,6 +83,9 @@ func (a *Cluster) keepTables(spawn func(func())) {
 		work := a.switchRows
 		if mayRestart == true && a.hasFailed(job) {
 			work = a.detachFailed
+		} else if mayRestart == true && age(&k.looked, job) >= slowLookEvery {
+			k.looked.Delete(job)
+			work = a.detachSlow
 		} else if !g.awaitsSwitch() {
 			continue
 		}
@@ -102,13 +109,21 @@ func (a *Cluster) keepTables(spawn func(func())) {
 		_, before := k.seen.Load(job)
 		k.seen.Store(job, before)
 	}
-	for byJob, kept := range map[*sync.Map]map[any]bool{&k.shared: attached, &k.seen: current, &k.idle: attached} {
+	for byJob, kept := range map[*sync.Map]map[any]bool{
+		&k.shared: attached, &k.seen: current, &k.idle: attached, &k.frozen: attached, &k.looked: attached, &k.slow: attached,
+	} {
 		for job := range byJob.Range {
 			if !kept[job] && objects != nil {
 				byJob.Delete(job)
 			}
 		}
 	}
+}
+
+// age returns the time since the entry of a job, which it adds if there is none.
+func age(times *sync.Map, job string) time.Duration {
+	since, _ := times.LoadOrStore(job, time.Now())
+	return time.Since(since.(time.Time))
 }
 
 // groups returns those that have a job. It parses only what has changed, and omits a dataflow whose entries disagree.
@@ -187,10 +202,6 @@ func (a *Cluster) detachFailed(g group, job string) error {
 }
 
 func (a *Cluster) restartWithout(g group, j web.Job) error {
-	own, err := a.self()
-	if err != nil {
-		return err
-	}
 	i := slices.IndexFunc(j.Failures, func(f web.Failure) bool { return f.Task != "" && strings.Contains(j.Reason, f.Cause) })
 	// An earlier leader may have seen the failure. The job is then restarted as it is, and this one sees the next.
 	var failure web.Failure
@@ -199,11 +210,25 @@ func (a *Cluster) restartWithout(g group, j web.Job) error {
 	} else if int64(j.Started) >= a.keeper.leadsSince.Load() || time.Since(j.Ended.Std()) > detachPatience {
 		return errors.Join(session.ErrNotDetachable, errors.New("this leader has not seen one of its subtasks fail"))
 	}
+	ctx, s, err := a.ownersSession(g, j)
+	if err != nil {
+		return err
+	}
+	cause := strings.ToValidUTF8(secret.Scrub(failure.Cause), "?") // it may quote a row, and the catalog is sent as JSON
+	return s.DetachFailed(ctx, g[0].table.Name(), j.ID, failure.Task, cause)
+}
+
+// ownersSession returns a session that can restart the job of a group, with the rights of its owner.
+func (a *Cluster) ownersSession(g group, j web.Job) (context.Context, *session.Session, error) {
+	own, err := a.self()
+	if err != nil {
+		return nil, nil, err
+	}
 	ctx, check := a.Ctx, func(string, string) error { return nil }
 	if a.Access.Guard != nil {
 		token, others, err := a.Access.Credentials.HTTPTokens()
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 		u, _ := authorOf(append(others, token), g[0].key, g[0].text) // check refuses a text that is not signed
 		ctx, check = security.WithUser(ctx, u), func(key, text string) error {
@@ -213,7 +238,7 @@ func (a *Cluster) restartWithout(g group, j web.Job) error {
 			return nil
 		}
 		if err := check(g[0].key, g[0].text); err != nil {
-			return err
+			return nil, nil, err
 		}
 	}
 	cfg := a.sqlSession(ctx, own)
@@ -221,8 +246,7 @@ func (a *Cluster) restartWithout(g group, j web.Job) error {
 	if a.Access.Guard != nil {
 		cfg.Engine = repeatingEngine{cfg.Engine.(*sqlengine.Cluster), j.Config.Params["script"]}
 	}
-	cause := strings.ToValidUTF8(secret.Scrub(failure.Cause), "?") // it may quote a row, and the catalog is sent as JSON
-	return session.New(cfg).DetachFailed(ctx, g[0].table.Name(), j.ID, failure.Task, cause)
+	return ctx, session.New(cfg), nil
 }
 
 // repeatingEngine starts only jobs whose statements are all in a script. A restart takes the current options of its inputs,

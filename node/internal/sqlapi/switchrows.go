@@ -13,6 +13,8 @@ import (
 const (
 	// switchLock is how long the leader may take to rewrite the entries of a dataflow.
 	switchLock = 20 * time.Second
+	// freezeTime is how long the other tables of a job wait for one that is filled again. They then advance without it.
+	freezeTime = time.Minute
 	// idleLooks is how often in a row the sources of a job must be without a backlog. The first measurements may be empty.
 	idleLooks = 2
 )
@@ -34,7 +36,7 @@ func (g group) awaitsSwitch() bool {
 // switchRows removes the previous rows of a job's tables once all their new ones are complete, and the marks Filled once
 // the sources have caught up.
 func (a *Cluster) switchRows(g group, job string) error {
-	previous, streams, caughtUp := false, false, true
+	previous, filling, streams, caughtUp := false, false, false, true
 	for _, e := range g {
 		d := e.table.Materialized.Dataflow
 		if d != nil && time.Now().Before(d.Locked) {
@@ -43,8 +45,9 @@ func (a *Cluster) switchRows(g group, job string) error {
 		previous = previous || d != nil && d.Frozen
 	}
 	if previous && !g.flow().Frozen { // an interrupted switch has had its effect, whatever the job has done since
-		return a.storeSwitch(g, false)
+		return a.storeSwitch(g, false, g.flow().Released)
 	}
+	overdue := previous && age(&a.keeper.frozen, job) > freezeTime
 	for _, e := range g.attached() {
 		m := e.table.Materialized
 		if m.Previous == nil && !e.isFilled() {
@@ -55,24 +58,29 @@ func (a *Cluster) switchRows(g group, job string) error {
 			return err
 		} else if m.Previous != nil && at.Filling != "" {
 			a.hurry(job, 0)
-			return nil
+			if !overdue || e.table.PreviousAfterSwitch(true) == nil { // it would lose its rows
+				return nil
+			}
+			filling = true
 		}
 		previous = previous || m.Previous != nil
 		caughtUp = caughtUp && at.Filling == "" && at.Stale == "" && strings.HasPrefix(at.Location, job+"/")
 		member := m.Dataflow.Member(e.table.Name())
-		refilled := m.Previous != nil && (member == nil || m.Previous.Apart || m.Previous.Scope != member.Scope)
+		refilled := m.Previous != nil && (member == nil || m.Previous.Apart || !strings.HasPrefix(m.Previous.Scope, member.Scope))
 		streams = streams || refilled && at.State != "FINISHED" &&
 			slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Streams && !in.Generated })
 	}
-	if streams {
-		if done, err := a.hasReadBacklog(job); !done {
+	if streams && !filling {
+		done, err := a.hasReadBacklog(job)
+		if !done && !overdue {
 			return err
 		}
+		filling = !done
 	}
 	if !previous && !caughtUp {
 		return nil
 	}
-	return a.storeSwitch(g, caughtUp)
+	return a.storeSwitch(g, caughtUp, filling)
 }
 
 // ownCheckpoint describes a table by the last checkpoint of its job, whatever queries get.
@@ -129,16 +137,15 @@ func hasBacklog(j web.Job) bool {
 }
 
 // storeSwitch rewrites the entries of a group. The first write switches all tables, and takes the lock of a dataflow.
-func (a *Cluster) storeSwitch(g group, caughtUp bool) (err error) {
+// released is catalog.Dataflow.Released.
+func (a *Cluster) storeSwitch(g group, caughtUp, released bool) (err error) {
 	var first keptEntry
 	for i, e := range g {
 		m := *e.table.Materialized
-		if e.table.IsAttached() {
-			m.Previous = nil
-		}
+		m.Previous = e.table.PreviousAfterSwitch(released)
 		if m.Dataflow != nil {
 			d := *m.Dataflow
-			d.Frozen, d.Members, d.Locked, d.Locker = false, slices.Clone(d.Members), time.Time{}, ""
+			d.Frozen, d.Released, d.Members, d.Locked, d.Locker = false, released, slices.Clone(d.Members), time.Time{}, ""
 			for k, member := range d.Members { // the source never catches up in the checkpoint of a detached member
 				d.Members[k].Filled = member.Filled && (!caughtUp || member.Detached)
 			}

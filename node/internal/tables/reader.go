@@ -27,11 +27,13 @@ type Records interface {
 
 // Reader reads the materialized tables of a cluster.
 type Reader struct {
-	records        Records
-	store          checkpoint.Store
-	scans, lookups chan struct{} // a token for each read
-	cores          chan struct{} // one for each scan that has its turn
-	questions      questions
+	records         Records
+	store           checkpoint.Store
+	scans, lookups  chan struct{} // a token for each read
+	cores           chan struct{} // one for each scan that has its turn
+	questions       questions
+	filled          filledTables
+	latestManifests sync.Map // by their locations, since the records have changed; the tables of a job share one
 
 	mu       sync.Mutex // guards what follows
 	index    uint64     // of the records that versions are from
@@ -61,6 +63,7 @@ func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, er
 	r.mu.Lock()
 	if index > r.index {
 		r.index, r.versions = index, map[string]*version{}
+		r.latestManifests.Clear()
 	}
 	versions := r.versions
 	v := versions[table]

@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -74,8 +75,8 @@ func (v *version) narrowed(send func(web.TableMessage) error) func(web.TableMess
 type loader struct {
 	*Reader
 	objects   map[string]string
-	manifests map[string]*checkpoint.Manifest // by their locations
-	beneath   map[string]*version             // by table and location; nil for one that cannot be loaded, or is being loaded
+	manifests *sync.Map           // by their locations
+	beneath   map[string]*version // by table and location; nil for one that cannot be loaded, or is being loaded
 }
 
 func (r *Reader) load(ctx context.Context, table, id, at string) (*version, error) {
@@ -90,7 +91,10 @@ func (r *Reader) load(ctx context.Context, table, id, at string) (*version, erro
 	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
 	}
-	l := loader{r, objects, map[string]*checkpoint.Manifest{}, map[string]*version{}}
+	l := loader{r, objects, &r.latestManifests, map[string]*version{}}
+	if at != "" { // it may have been deleted
+		l.manifests = new(sync.Map)
+	}
 	v, err := l.served(l.thawed(e), id, at)
 	if at != "" && errors.As(err, new(*lostRows)) {
 		return nil, web.Invalidf("the checkpoint of the query was deleted before all its tables were read: run it again, or raise " +
@@ -107,7 +111,7 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 	m := e.Materialized
 	member := cmp.Or(m.Dataflow.Member(e.Name()), &catalog.Member{})
 	v := &version{table: e.Name(), full: m.Full, slots: map[string]uint64{}}
-	v.describe(e, member.Scope)
+	v.describe(e, member.RowsScope())
 	v.Job = m.Job()
 	v.Location, v.State, err = l.records.LatestCheckpoint(v.Job)
 	if errors.As(err, new(*web.NotFound)) && !m.External {
@@ -125,6 +129,9 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 	l.noteJob(v, e, manifest)
 	if !m.External {
 		v.noteSources(e, member, manifest)
+	}
+	if err := l.noteBackfills(v, e, member, manifest); err != nil {
+		return nil, err
 	}
 	l.noteInputs(v, e, member)
 	if len(v.slots) == 1 {
@@ -161,12 +168,13 @@ func sizeOf(v *checkpoint.VertexState) (size int64) {
 
 // open finds the vertex of a table in its checkpoint.
 func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint.Manifest, err error) {
-	manifest = l.manifests[v.Location]
+	known, _ := l.manifests.Load(v.Location)
+	manifest, _ = known.(*checkpoint.Manifest)
 	if manifest == nil {
 		if manifest, err = checkpoint.LoadAt(l.store, v.Location); err != nil {
 			return nil, v.lost(err)
 		}
-		l.manifests[v.Location] = manifest
+		l.manifests.Store(v.Location, manifest)
 	}
 	v.Completed, v.checkpoint = int64(manifest.Completed), manifest.ID
 	v.vertex = manifest.Operator(v.uid)
@@ -320,7 +328,11 @@ func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member
 		beneath := "it reads " + in.Path[2] + ", where "
 		switch {
 		case under == nil:
-			v.deadlines = append(v.deadlines, deadline{why: "it reads " + in.Path[2] + ", which cannot be read"})
+			why := "it reads " + in.Path[2] + ", which cannot be read"
+			v.deadlines = append(v.deadlines, deadline{why: why})
+			if connected { // it may be in the middle of a backfill
+				v.Filling = cmp.Or(v.Filling, why)
+			}
 			continue
 		case under.Filling != "" && connected && v.vertex != nil:
 			v.Filling = cmp.Or(v.Filling, beneath+under.Filling)

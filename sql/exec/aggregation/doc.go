@@ -20,7 +20,7 @@
 //   - windowed.go keeps new windows in a write buffer, so that one that ends before the next checkpoint needs no keyed state.
 //   - deferred.go emits each changed group once before a barrier, for results that are read only from checkpoints.
 //   - global.go gives a materialized table the row that an aggregation without keys has for an empty input.
-//   - materialized.go stores the row of a materialized table in the entry of its group.
+//   - materialized.go stores the row of a materialized table in the entry of its group. revise.go keeps those groups for a new query.
 //   - remote.go calls aggregates that run in a worker without delaying barriers. running.go makes one such call for a batch.
 //
 // setop.go is DISTINCT, INTERSECT and EXCEPT: its state is how often each input has a row. singlevalue.go fails if a scalar

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"reflect"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -31,6 +32,9 @@ type MaterializedGroupSpec struct {
 	Sink opspec.SinkSpec
 	// Description names the keys and aggregates of the GROUP BY, so that stored state can be printed.
 	Description exec.Description
+	// Basis is that of Revisable. Meanings identify the aggregates among those of a query with the same Basis.
+	Basis    string
+	Meanings []string
 }
 
 // materializedGroup fuses a GROUP BY with the store of a materialized table. One entry of matview.StoreState holds a
@@ -62,6 +66,7 @@ type materializedGroup struct {
 	tracker *matview.Tracker
 	changes *matview.Publisher
 	before  []string // the rows of groups before the current batch, if the table has readers
+	earlier []string // see Revisable.Inherit
 }
 
 // NewMaterializedGroup returns a GROUP BY that stores its results as a materialized table. Its outputs are those of a
@@ -111,6 +116,11 @@ func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	o.table, err = opstate.OpenTable(ctx, matview.StoreState, codec)
 	if err != nil {
 		return err
+	}
+	for _, uid := range o.earlier {
+		if err := o.inherit(uid); err != nil {
+			return err
+		}
 	}
 	rowOf := func(_ string, v *groupState) (string, int64) { return string(*o.row(v)), int64(min(len(*o.row(v)), 1)) }
 	if o.tracker, err = matview.OpenTracker(ctx, o.tableSpec.Sink, o.table, rowOf); err != nil {
@@ -192,9 +202,9 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 	} else {
 		o.accumulate(b, rows, o.batchKeys.KeyOfRow)
 	}
-	o.apply(o.liveResults(b))
+	o.apply(o.liveResults(b, o.spec.Keys))
 	for k, before := range o.before {
-		o.changes.Replace(before, string(*o.row(o.groups[k])))
+		o.changes.Replace(o.batchKeys.Keys[k], before, string(*o.row(o.groups[k])))
 	}
 	o.changes.Flush()
 	o.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
@@ -202,8 +212,8 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 }
 
 // liveResults clears the stored rows of the batch's groups. It sets live to the groups that still have input rows, and
-// returns their results.
-func (o *materializedGroup) liveResults(b *column.Batch) *column.Batch {
+// returns their results. keys are the columns of b with their keys.
+func (o *materializedGroup) liveResults(b *column.Batch, keys []int) *column.Batch {
 	o.live = o.live[:0]
 	o.resultGroups = o.resultGroups[:0]
 	o.rows = o.rows[:0]
@@ -216,7 +226,7 @@ func (o *materializedGroup) liveResults(b *column.Batch) *column.Batch {
 		}
 	}
 	out := &o.batchOut
-	for k, at := range o.spec.Keys {
+	for k, at := range keys {
 		rowdata.Gather(&out.Columns[k], &b.Columns[at], o.key[k], o.rows)
 	}
 	o.aggs.Results(o.resultGroups, out.Columns[len(o.key):])
@@ -243,7 +253,7 @@ func (o *materializedGroup) storeRows(b *column.Batch) {
 // Watermark implements operators.Operator.
 func (o *materializedGroup) Watermark(w flow.Watermark) bool {
 	o.run.SetWatermark(w.Time) // for CURRENT_WATERMARK in Calcs
-	return true
+	return o.changes.Watermark(w)
 }
 
 // ProcessingTime implements operators.Operator.
@@ -253,5 +263,6 @@ func (o *materializedGroup) ProcessingTime(flow.Time) bool { return o.changes.Ba
 func (o *materializedGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 	o.tracker.Seal(b)
 	o.changes.Snapshot(s)
+	s.AddBytes(o.ctx.Section(meaningsState, state.Task, meaningsFormat), []byte(strings.Join(o.tableSpec.Meanings, " ")))
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }

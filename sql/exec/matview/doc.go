@@ -11,8 +11,8 @@
 // Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
 // them. batches.go turns the result into batches.
 //
-// publish.go passes the table's changes to other tables of the same job, and fills those that are new. narrow.go serves
-// readers that know the table from before a column was added.
+// publish.go passes the table's changes to other tables of the same job, and backfill.go fills those that are new. narrow.go
+// serves readers that know the table from before a column was added.
 //
 // tracker.go derives two more structures from the rows, which are stored in pages (pages.go). The change log has the recent
 // changes, for subscriptions and mirrors: changelog.go writes it, and changereader.go reads it from a checkpoint. An index

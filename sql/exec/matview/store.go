@@ -29,6 +29,9 @@ func StoreUID(table string) string {
 	return fmt.Sprintf("MaterializedTable-%x", sum[:16])
 }
 
+// CopyUID is StoreUID for the copy of a captured table. No materialized table has it, so no query can read the copy.
+func CopyUID(table string) string { return StoreUID(table) + "-copy" }
+
 // StoreFormat returns the name of the encoding of a table with these column types and this primary key. A restore or a
 // reader compares it with the end of the stored name, and so detects a table of another shape.
 func StoreFormat(ts []types.Type, key []int) string {
@@ -102,6 +105,9 @@ func (o *store) Open(ctx *operators.Context) (err error) {
 	return OpenPublisher(o.changes, ctx, o.table, rowOf)
 }
 
+// Watermark implements operators.Operator.
+func (o *store) Watermark(w flow.Watermark) bool { return o.changes.Watermark(w) }
+
 // Blocked implements operators.Blocker.
 func (o *store) Blocked() bool { return o.changes.Blocked() }
 
@@ -152,7 +158,7 @@ func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
 			*values[k] = storedRow{row: string(o.buf), copies: 1}
 		}
 		if o.changes.HasReaders() {
-			o.changes.Replace(before, values[k].row)
+			o.changes.Replace(o.batchKeys.Keys[k], before, values[k].row)
 		}
 	}
 }
@@ -169,12 +175,14 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))
 			return
 		}
-		switch {
-		case !o.changes.HasReaders():
-		case b.Op(int(rows[i])).Retracts():
-			o.changes.Replace(strings.Clone(o.batchKeys.Keys[k]), "")
-		default:
-			o.changes.Replace("", strings.Clone(o.batchKeys.Keys[k]))
+		if !o.changes.HasReaders() {
+			continue
+		}
+		row := strings.Clone(o.batchKeys.Keys[k])
+		if now := (storedRow{row, values[k].copies}); b.Op(int(rows[i])).Retracts() {
+			o.changes.publish(row, row, "", now)
+		} else {
+			o.changes.publish(row, "", row, now)
 		}
 	}
 }

@@ -50,6 +50,7 @@ func (b *builder) addSink(n *logical.Node) {
 		b.unchainIfIndexed(n, b.add(n))
 		return
 	}
+	spec.Basis, spec.Meanings = basisOf(group)
 	added := b.add(group)
 	b.unchainIfIndexed(n, added)
 	step, sink := b.graph.Nodes[added[0]], about(n)

@@ -22,14 +22,19 @@ import (
 // Append encodes the accumulators of a group, one after the other.
 func (a *Aggregator) Append(buf []byte, p unsafe.Pointer) []byte {
 	for i := range a.Specs {
-		if a.isOrdered(i) {
-			buf = (*a.ordered(p, i)).Append(buf)
-			continue
-		}
-		var err error
-		if buf, err = a.Specs[i].Func.Append(buf, unsafe.Add(p, a.Offsets[i])); err != nil {
-			panic(err) // cannot happen: package aggregate guarantees that every accumulator can be encoded
-		}
+		buf = a.AppendOne(buf, p, i)
+	}
+	return buf
+}
+
+// AppendOne encodes the accumulator of aggregate i.
+func (a *Aggregator) AppendOne(buf []byte, p unsafe.Pointer, i int) []byte {
+	if a.isOrdered(i) {
+		return (*a.ordered(p, i)).Append(buf)
+	}
+	buf, err := a.Specs[i].Func.Append(buf, unsafe.Add(p, a.Offsets[i]))
+	if err != nil {
+		panic(err) // cannot happen: package aggregate guarantees that every accumulator can be encoded
 	}
 	return buf
 }
@@ -38,18 +43,23 @@ func (a *Aggregator) Append(buf []byte, p unsafe.Pointer) []byte {
 func (a *Aggregator) Read(d *rowdata.Decoder) unsafe.Pointer {
 	p := a.NewGroup()
 	for i := range a.Specs {
-		var err error
-		if a.isOrdered(i) {
-			d.Buf, err = (*a.ordered(p, i)).Read(d.Buf)
-		} else {
-			d.Buf, err = a.Specs[i].Func.Read(d.Buf, unsafe.Add(p, a.Offsets[i]))
-		}
-		if err != nil {
-			d.Damaged = true
-			return p
-		}
+		a.ReadOne(d, p, i)
 	}
 	return p
+}
+
+// ReadOne decodes what AppendOne has written, unless d is damaged.
+func (a *Aggregator) ReadOne(d *rowdata.Decoder, p unsafe.Pointer, i int) {
+	var err error
+	switch {
+	case d.Damaged:
+		return
+	case a.isOrdered(i):
+		d.Buf, err = (*a.ordered(p, i)).Read(d.Buf)
+	default:
+		d.Buf, err = a.Specs[i].Func.Read(d.Buf, unsafe.Add(p, a.Offsets[i]))
+	}
+	d.Damaged = err != nil
 }
 
 // lengthBytes is the size of the length that precedes each accumulator in AppendParts.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/exec/aggregation"
 	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
@@ -21,6 +23,8 @@ type Dataflow struct {
 	// Scope precedes the UIDs of the current part. Captures says that it copies the tables of a replication slot.
 	Scope    string
 	Captures bool
+	// Revision is catalog.Member.Revision of the current part.
+	Revision int
 	stored   map[string]*stored
 	table    string // the full name of the table that the current part writes
 	planned  int    // the number of operators in earlier parts
@@ -28,11 +32,11 @@ type Dataflow struct {
 
 // stored is a table that a part writes.
 type stored struct {
-	uid     string
-	node    *jobgraph.Node // set by EndPart
-	columns []types.Field
-	key     []int
-	readers []string // their scopes
+	name, scope string
+	node        *jobgraph.Node // set by EndPart
+	columns     []types.Field
+	key         []int
+	readers     []string // their scopes
 }
 
 // NewDataflow returns a dataflow without parts.
@@ -43,7 +47,7 @@ func NewDataflow(name string) *Dataflow {
 // Sink returns the connector by which the current part writes the table with a full name. Later parts read it by alias.
 func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Sink {
 	if d.stored[alias] == nil { // the planner asks repeatedly
-		d.stored[alias] = &stored{uid: d.Scope + matview.StoreUID(name), columns: columns, key: sink.Key}
+		d.stored[alias] = &stored{name: name, scope: d.Scope, columns: columns, key: sink.Key}
 	}
 	d.table = name
 	sink.readers = &d.stored[alias].readers
@@ -55,34 +59,61 @@ func (d *Dataflow) EndPart() {
 	nodes := d.Job.Graph().Nodes
 	for _, n := range nodes[d.planned:] {
 		if !d.Captures {
-			n.Name += nameSuffix(d.table)
+			n.Name += Label(d.table)
+		}
+	}
+	for _, t := range d.stored {
+		if t.node != nil {
+			continue
+		}
+		uid := t.scope + matview.StoreUID(t.name)
+		if i := slices.IndexFunc(nodes[d.planned:], func(n *jobgraph.Node) bool { return n.UID == uid }); i >= 0 {
+			t.node = nodes[d.planned+i]
+			t.revise(d.Revision)
 		}
 	}
 	d.planned = len(nodes)
-	for _, t := range d.stored {
-		for _, n := range d.Job.Graph().Nodes {
-			if t.node == nil && n.UID == t.uid {
-				t.node = n
-			}
+}
+
+// revise gives the operator of a table the UID of a revision, and the state of the earlier ones.
+func (t *stored) revise(revision int) {
+	n, create := t.node, t.node.New
+	for r := 1; r <= revision; r++ {
+		n.Inner = append(n.Inner, n.UID)
+		n.UID = catalog.Member{Scope: t.scope, Revision: r}.RowsScope() + matview.StoreUID(t.name)
+	}
+	n.New = func() operators.Operator {
+		op := create()
+		if r, ok := op.(aggregation.Revisable); ok {
+			r.Inherit(n.Inner)
 		}
+		return op
 	}
 }
 
-// nameSuffix ends the names of a table's operators. No chain has operators of two tables, so a failure names its table.
-func nameSuffix(table string) string {
+// Basis is that of aggregation.Revisable for a table that has been planned; "" if its operator is another.
+func (d *Dataflow) Basis(table string) string {
+	if r, ok := d.stored[table].node.New().(aggregation.Revisable); ok {
+		return r.Basis()
+	}
+	return ""
+}
+
+// Label ends the names of a table's operators. No chain has operators of two tables, so a failure names its table.
+func Label(table string) string {
 	return " [" + strings.TrimPrefix(table, "default_catalog.default_database.") + "]"
 }
 
 // IsTaskOf reports whether a subtask with a title such as "Calc [totals] (1/2)" computes the table with a full name.
 func IsTaskOf(title, table string) bool {
-	return strings.HasSuffix(title[:max(strings.LastIndex(title, " ("), 0)], nameSuffix(table))
+	return strings.HasSuffix(title[:max(strings.LastIndex(title, " ("), 0)], Label(table))
 }
 
 // HideCopy marks the table with an alias as the copy of a captured one. Its UID is then that of no materialized table, so
 // no query can read it, and lineage shows the table under its own name.
 func (d *Dataflow) HideCopy(alias, source, captured string) {
-	n := d.stored[alias].node
-	n.UID, n.About = n.UID+"-copy", jobgraph.About{Title: "copy of " + captured}
+	t := d.stored[alias]
+	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.name), jobgraph.About{Title: "copy of " + captured}
 	for _, n := range d.Job.Graph().Nodes {
 		if n.About.Reads == source {
 			n.About.Reads = captured
@@ -141,7 +172,7 @@ func (c changes) feed(to *jobgraph.Node) {
 		c.readers = append(c.readers, c.reader)
 	}
 	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
-	to.NoChainBefore = true     // see nameSuffix
+	to.NoChainBefore = true     // see Label
 	var ts []types.Type
 	for _, f := range c.columns {
 		ts = append(ts, f.Type)

@@ -1,0 +1,114 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/sql"
+)
+
+func init() {
+	type args struct{ Value, Milliseconds int64 }
+	err := sql.Function("delayed", func(in args) int64 {
+		wait.Elapse(time.Duration(in.Milliseconds) * time.Millisecond) // it stands for an expensive expression
+		return in.Value
+	})
+	if err != nil {
+		panic(err)
+	}
+}
+
+// numberedRows are n rows of feed with different keys, each with the value 1.
+func numberedRows(n int) string {
+	var rows strings.Builder
+	for i := range n {
+		fmt.Fprintf(&rows, "k%d,1\n", i)
+	}
+	return rows.String()
+}
+
+// jobOfTable returns the id of the job that refreshes a table.
+func jobOfTable(s *pgSession, table string) string {
+	return strings.Split(s.run("SHOW MATERIALIZED TABLES LIKE '"+table+"'"), "|")[5]
+}
+
+// Tables advance while another is filled from them. That one shows its progress, and keeps it across restarts.
+func TestTablesAdvanceDuringBackfills(t *testing.T) { bubble.Test(t, testTablesAdvanceDuringBackfills) }
+
+func testTablesAdvanceDuringBackfills(t *testing.T) {
+	port := portblock.For(t)
+	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2", fmt.Sprint("weir.postgres.port=", port)).leads(2)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", numberedRows(1000))
+	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
+	s.await("SELECT SUM(n) FROM sums", "1000")
+	s.expect("CREATE MATERIALIZED TABLE slow AS SELECT SUM(delayed(n, 30)) AS n FROM sums", "")
+	addInput(t, dir, "2", numberedRows(50))
+	s.await("SELECT SUM(n) FROM sums", "1050")
+	s.expect("SHOW MATERIALIZED TABLES LIKE 'slow'", "~% of the rows of sums")
+
+	s.expect("CREATE MATERIALIZED TABLE above AS TABLE slow", "")
+	addInput(t, dir, "3", numberedRows(50))
+	s.await("SELECT SUM(n) FROM sums", "1100")
+	s.expect("SHOW MATERIALIZED TABLES LIKE 'above'", "~it reads slow, where it has read")
+	s.expect("ALTER MATERIALIZED TABLE above SUSPEND; TABLE above", "!it is not complete, and is not being filled")
+	n.command(0, "", "rescale", jobOfTable(s, "sums"), "--parallelism", "2")
+	awaitState(s, "slow", "RUNNING")
+	s.expect("ALTER MATERIALIZED TABLE above RESUME; TABLE above", "1100")
+
+	// The others wait only some time for a new query.
+	s.expect("ALTER MATERIALIZED TABLE slow AS SELECT SUM(delayed(-n, 90)) AS n FROM sums", "")
+	addInput(t, dir, "4", numberedRows(1))
+	const all = "SELECT (SELECT SUM(n) FROM sums), s.n, a.n FROM slow s, above a"
+	s.expect(all, "1100|1100|1100")
+	s.await("SELECT n FROM sums WHERE g = 'k0'", "4")
+	s.expect(all, "1101|1100|1100")
+	awaitNotice(s, "TABLE above", "being filled again")
+	awaitState(s, "above", "RUNNING")
+	s.expect(all, "1101|-1101|-1101")
+}
+
+// A query that cannot keep up is taken out of its job.
+func TestSlowQueriesAreDetached(t *testing.T) { bubble.Test(t, testSlowQueriesAreDetached) }
+
+func testSlowQueriesAreDetached(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 1), "")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,1\n")
+	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE bag"+eachSecond+"TABLE feed", "")
+	const slow = "CREATE MATERIALIZED TABLE slow WITH ('slow-query.timeout' = '%s') AS SELECT SUM(delayed(n, 100)) AS n FROM bag"
+	s.expect(fmt.Sprintf(slow, "soon"), "!takes a duration")
+	s.expect(fmt.Sprintf(slow, "15 s")+"; CREATE MATERIALIZED TABLE counted AS SELECT COUNT(*) AS n FROM bag", "")
+	s.await("TABLE slow", "1")
+	addInput(t, dir, "2", numberedRows(20_000))
+	awaitState(s, "slow", "FAILED")
+	awaitNotice(s, "TABLE slow", "its query is too slow")
+	s.await("TABLE counted", "20001")
+}
+
+// A job without changes takes few checkpoints, and yet keeps its freshness for rows and for timers.
+func TestIdleTablesTakeFewCheckpoints(t *testing.T) { bubble.Test(t, testIdleTablesTakeFewCheckpoints) }
+
+func testIdleTablesTakeFewCheckpoints(t *testing.T) {
+	port := portblock.For(t)
+	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE due FRESHNESS = INTERVAL '0.1' SECOND AS "+
+		"SELECT g FROM feed WHERE n > UNIX_TIMESTAMP(); TABLE due", "")
+	wait.Elapse(12 * time.Second) // nothing happens
+	if c, err := n.Checkpoints(t.Context(), jobOfTable(s, "due")); err != nil || c.Counts.Completed < 2 || c.Counts.Completed > 6 {
+		t.Errorf("checkpoints: %+v, %v", c.Counts, err)
+	}
+	addInput(t, dir, "1", fmt.Sprintf("a,%d\n", time.Now().Unix()+6))
+	wait.Elapse(4 * time.Second) // the source finds the file
+	s.expect("TABLE due", "a")
+	wait.Elapse(3 * time.Second) // the row expires
+	s.expect("TABLE due", "")
+}
