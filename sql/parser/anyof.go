@@ -23,7 +23,7 @@ func (p *parser) anyOf(x ast.Expr, op string) ast.Expr {
 	var known bool
 	in.List, known = elementsOf(array)
 	if !known {
-		return p.operation(x.Pos(), "ANY", x, array) // only its types are needed
+		return negated(p.operation(x.Pos(), "ANY", x, array), all)
 	}
 	if len(in.List) == 0 {
 		empty := p.operation(x.Pos(), "IN NOTHING", x)
@@ -62,6 +62,29 @@ func elementsOf(array ast.Expr) (list []ast.Expr, known bool) {
 		}
 	}
 	return list, known
+}
+
+// arrayCast turns a cast of an array that is written out into an array of casts. It returns other operations as they are.
+func arrayCast(c *ast.Operation) *ast.Operation {
+	if c.Name != "CAST" || c.To.Kind != types.Array {
+		return c
+	}
+	var items []ast.Expr
+	if l, ok := c.Args[0].(*ast.Literal); ok && l.Kind == ast.String {
+		items = textElements(l)
+	} else if a, ok := c.Args[0].(*ast.ArrayExpr); ok {
+		items = a.Items
+	} else {
+		return c
+	}
+	if len(items) == 0 {
+		return &ast.Operation{At: c.At, Name: "EMPTY ARRAY", To: c.To}
+	}
+	array := operationOf(c, "ARRAY")
+	for _, x := range items {
+		array.Args = append(array.Args, &ast.Operation{At: spanOf(x), Name: "CAST", Args: []ast.Expr{x}, To: *c.To.Elem})
+	}
+	return array
 }
 
 // castElement leaves a literal that the cast would not change, because lookups of keys take only literals.

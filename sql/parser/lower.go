@@ -187,8 +187,8 @@ func (l *lowering) firstOfEach(s *ast.Select, on []ast.Expr, order []ast.OrderIt
 func (l *lowering) window(o *ast.Over) {
 	l.all(o.PartitionBy)
 	l.order(o.OrderBy)
-	if f := o.Frame; f != nil && !f.Rows && (f.Start.Offset != nil || f.End.Offset != nil) {
-		refuseInDialect(f, "RANGE with an offset")
+	if f := o.Frame; f != nil {
+		f.Start.Offset, f.End.Offset = l.expr(f.Start.Offset), l.expr(f.End.Offset)
 	}
 }
 
@@ -207,6 +207,9 @@ func (l *lowering) table(t ast.TableExpr) ast.TableExpr {
 		}
 		if t.Alias.Columns == nil {
 			t.Alias.Columns = []string{t.Alias.Name}
+		}
+		if t.Ordinality && len(t.Alias.Columns) == 1 {
+			t.Alias.Columns = append(t.Alias.Columns, "ordinality")
 		}
 	case *ast.TableFunc:
 		if t.Call.Name.Last() == "generate_series" {
@@ -243,6 +246,10 @@ func columnName(x ast.Expr) (name string, firm bool) {
 		return x.Name.Last(), true
 	case *ast.Call:
 		return functionName(x), true
+	case *ast.ArrayExpr:
+		return "array", true
+	case *ast.Index:
+		return columnName(x.X)
 	case *ast.AtTimeZone:
 		return "timezone", true
 	case *ast.Exists:
@@ -263,10 +270,11 @@ func columnName(x ast.Expr) (name string, firm bool) {
 		if name, firm := columnName(x.Args[0]); firm {
 			return name, true
 		}
-		if x.To.Kind == types.Varchar && x.To.Interval != "" {
+		to := cmp.Or(x.To.Elem, &x.To)
+		if to.Kind == types.Varchar && to.Interval != "" {
 			return "varchar", false
 		}
-		return typeNames[x.To.Kind], false
+		return typeNames[to.Kind], false
 	}
 	return "?column?", false
 }
@@ -365,9 +373,11 @@ func (l *lowering) expr(x ast.Expr) ast.Expr {
 		text := &ast.Literal{At: x.At, Kind: ast.String, Text: x.Text + " " + x.Unit}
 		return &ast.Operation{At: x.At, Name: "CAST", Args: []ast.Expr{text}, To: types.Of(types.IntervalSeconds)}
 	case *ast.Operation:
+		x = arrayCast(x)
 		if x.Name != "FLINK" {
 			l.all(x.Args)
 		}
+		return x
 	case *ast.Call:
 		return l.call(x)
 	case *ast.Subquery:
@@ -437,8 +447,10 @@ func (l *lowering) operator(x ast.Expr) ast.Expr {
 		}
 		c.Args = append(c.Args, cmp.Or[ast.Expr](x.Else, &ast.Literal{At: x.At}))
 		return l.expr(c)
-	case *ast.ArrayExpr, *ast.Index:
-		refuseInDialect(x, "an array outside of = ANY")
+	case *ast.ArrayExpr:
+		return l.expr(operationOf(x, "ARRAY", x.Items...))
+	case *ast.Index:
+		return l.expr(operationOf(x, "subscript", x.X, x.Index))
 	case *ast.RowExpr:
 		refuseInDialect(x, "a row as a value")
 	default:

@@ -11,7 +11,8 @@ import (
 // maxRepeats bounds the nesting of the calls that repeat their arguments, each of which multiplies the work of planning.
 const maxRepeats = 6
 
-var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif")
+var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
+	"percentile_cont percentile_disc mode")
 
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {
@@ -49,6 +50,10 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 	switch {
 	case c.Star || c.Distinct || c.Filter != nil || c.OrderBy != nil:
 		refuseInDialect(c, "the aggregate "+name)
+	case name == "unnest" && len(c.Args) == 1:
+		return operationOf(c, "ELEMENTS", operationOf(c, "UNNESTED", c.Args...))
+	case name == "generate_series":
+		return operationOf(c, "ELEMENTS", operationOf(c, "SERIES", c.Args...))
 	case name == "grouping":
 		return castTo(types.Int, c)
 	case name == "position" && len(c.Args) == 2:
@@ -101,32 +106,67 @@ func aggregateOf(c *ast.Call, name string) ast.Expr {
 			upper += "_SAMP"
 		}
 		return operationOf(c, upper, part("SUM", "WIDE SUMMAND"), part("COUNT", "VALUE"), part("SUM", "SQUARE"), part(upper, "FLOAT"))
+	case "percentile_cont", "percentile_disc", "mode":
+		return orderedSetOf(c, name)
+	case "array_agg":
+		return inOrderOf(c, part("ARRAY_AGG", "ELEMENT"))
 	case "string_agg":
 		if len(c.Args) != 2 {
 			refuseInDialect(c, "this call of string_agg")
 		}
 		list := callOf(c, "LISTAGG", operationOf(c, "TEXT", c.Args[0]), operationOf(c, "SEPARATOR", c.Args[1]))
-		list.Distinct, list.Filter, list.Over, list.OrderBy = c.Distinct, c.Filter, c.Over, c.OrderBy
-		if c.Distinct && c.OrderBy == nil { // PostgreSQL sorts to find equal values
-			list.OrderBy = []ast.OrderItem{{X: list.Args[0]}}
-		}
-		return list
+		list.Distinct, list.Filter, list.Over = c.Distinct, c.Filter, c.Over
+		return inOrderOf(c, list)
 	}
 	return nil
 }
 
+// inOrderOf gives an aggregate that lists its values the order of c.
+func inOrderOf(c, list *ast.Call) *ast.Call {
+	list.OrderBy = c.OrderBy
+	if c.Distinct && c.OrderBy == nil { // PostgreSQL sorts to find equal values
+		list.OrderBy = []ast.OrderItem{{X: list.Args[0], NullsLast: true}}
+	}
+	return list
+}
+
+// orderedSetOf lowers an aggregate with WITHIN GROUP to a function of the sorted values.
+func orderedSetOf(c *ast.Call, name string) ast.Expr {
+	if len(c.OrderBy) != 1 || len(c.Args) > 1 || (len(c.Args) == 0) != (name == "mode") || c.Star || c.Distinct || c.Over != nil {
+		refuseInDialect(c, "this call of "+name)
+	}
+	value := operationOf(c, "ELEMENT", c.OrderBy[0].X)
+	if name == "percentile_cont" {
+		value.Name = "FLOAT"
+	}
+	sorted := callOf(c, "ARRAY_AGG", value)
+	sorted.IgnoreNulls, sorted.Filter, sorted.OrderBy = true, c.Filter, []ast.OrderItem{{X: value, Desc: c.OrderBy[0].Desc}}
+	return operationOf(c, strings.ToUpper(name), append([]ast.Expr{sorted}, c.Args...)...)
+}
+
 func windowFunctionOf(c *ast.Call, name string) ast.Expr {
+	one := &ast.Literal{At: c.At, Kind: ast.Number, Text: "1"}
 	switch name {
 	case "row_number", "rank", "dense_rank", "percent_rank", "cume_dist":
 		return c
 	case "ntile":
 		return castTo(types.Int, c)
+	case "first_value", "last_value":
+		if len(c.Args) == 1 { // Flink's skip nulls, but not an array of a null
+			c.Args[0] = operationOf(c, "ARRAY", c.Args[0])
+			return operationOf(c, "subscript", c, one)
+		}
 	case "lag", "lead":
-		if len(c.Args) == 1 || len(c.Args) == 2 {
-			c.Args[0] = operationOf(c, "VALUE", c.Args[0])
+		if len(c.Args) == 0 || len(c.Args) > 3 {
+			break
+		}
+		c.Args[0] = operationOf(c, "VALUE", c.Args[0])
+		if len(c.Args) < 3 {
 			return c
 		}
-		name += " with a default"
+		exists, otherwise := *c, c.Args[2]
+		exists.Args, c.Args = []ast.Expr{one, c.Args[1]}, c.Args[:2]
+		return operationOf(c, "CASE", &ast.Is{At: c.At, X: &exists, What: "NULL"}, otherwise, c)
 	}
 	refuseInDialect(c, "the window function "+name)
 	return nil

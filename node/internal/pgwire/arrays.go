@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strings"
 	"time"
@@ -69,4 +70,44 @@ func arrayConstant(element types.Type, values []types.Value, zone *time.Location
 		}
 	}
 	return "ARRAY[" + strings.Join(texts, ", ") + "]", nil
+}
+
+func (o *output) arrayText(element types.Type, values []types.Value) string {
+	texts, oid := make([]any, len(values)), oidOf(element)
+	for i, v := range values {
+		if v != nil {
+			texts[i] = o.text(oid, element, v)
+		}
+	}
+	return pgcatalog.ArrayText(texts)
+}
+
+// arrayBinary writes the number of dimensions, whether there are nulls, the type of the elements, the length and the first index of each
+// dimension, and the elements with their sizes.
+func (o *output) arrayBinary(element types.Type, values []types.Value) (b []byte, _ error) {
+	put := func(words ...int) {
+		for _, w := range words {
+			b = binary.BigEndian.AppendUint32(b, uint32(w))
+		}
+	}
+	oid := oidOf(element)
+	if len(values) == 0 {
+		put(0, 0, int(oid))
+		return b, nil
+	}
+	put(1, 0, int(oid), len(values), 1)
+	for _, v := range values {
+		if v == nil {
+			binary.BigEndian.PutUint32(b[4:], 1)
+			put(-1)
+			continue
+		}
+		encoded, err := o.binary(oid, element, v)
+		if err != nil {
+			return nil, err
+		}
+		put(len(encoded))
+		b = append(b, encoded...)
+	}
+	return b, nil
 }

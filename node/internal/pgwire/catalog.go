@@ -42,8 +42,8 @@ func (c *conn) tables() (schemas []string, tables []pgcatalog.Table, err error) 
 			t.Query = "-- the role reader does not see definitions"
 		}
 		tables = append(tables, pgcatalog.Table{
-			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Columns: columnsOf(t.Columns), Key: t.Key,
-			Indexes: indexesOf(t),
+			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Key: t.Key,
+			Columns: columnsOf(t.Columns, c.hasDialect()), Indexes: indexesOf(t),
 		})
 	}
 	return schemas, tables, err

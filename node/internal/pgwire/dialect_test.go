@@ -214,6 +214,11 @@ func TestDialectTakesParameters(t *testing.T) {
 			t.Errorf("%s: got %s, %v; want %s", x.query, got.String, err, x.want)
 		}
 	}
+	var some, none []pgtype.Text // in the binary format
+	if err := c.QueryRow(t.Context(), "SELECT ARRAY[$1, NULL], '{}'::text[]", "a").Scan(&some, &none); err != nil ||
+		fmt.Sprint(some, none) != "[{a true} { false}] []" {
+		t.Errorf("the arrays are %v and %v, %v", some, none, err)
+	}
 	var span pgtype.Interval
 	if err := c.QueryRow(t.Context(), "SELECT interval '1 year -2 days 3s'").Scan(&span); err != nil ||
 		span != (pgtype.Interval{Months: 12, Days: -2, Microseconds: 3e6, Valid: true}) {
@@ -221,13 +226,33 @@ func TestDialectTakesParameters(t *testing.T) {
 	}
 }
 
+// A view is planned without the columns that nothing reads. That must not change its rows.
+func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
+	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
+	for view, want := range map[string]string{
+		"SELECT 1 AS one, generate_series(1, id) FROM t": "15",
+		"SELECT 1 AS one, i + 1 AS k FROM t GROUP BY k":  "4",
+		"SELECT 1 AS one, count(*) FROM t":               "1",
+	} {
+		if _, err := c.Exec(t.Context(), "DROP VIEW IF EXISTS w; CREATE VIEW w AS "+view); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := answer(t, c, "SELECT sum(one) FROM w", true); got != "sum:20 | "+want+";" {
+			t.Errorf("%s: got %s, %v; want %s", view, got, err, want)
+		}
+	}
+}
+
 func TestDialectRefusesByName(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for query, want := range map[string]string{
 		"SELECT date_format(ts, 'yyyy') FROM t":       "function date_format(timestamp, unknown)",
-		"SELECT array_agg(i) FROM t":                  "array_agg",
+		"SELECT json_agg(i) FROM t": "json_agg",
+"SELECT ARRAY[ARRAY[i]] FROM t": "an array of ARRAY",
+"SELECT i FROM t ORDER BY ARRAY[i]": "ORDER BY an array",
+"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])": "beside another",
 		"SELECT ln(n) FROM t":                         "ln of a numeric",
-		"SELECT first_value(i) OVER () FROM t":        "first_value",
+		"SELECT nth_value(i, 2) OVER () FROM t": "nth_value",
 		"SELECT x::jsonb FROM t":                      "jsonb",
 		`SELECT x ~ '\yA' FROM t`:                     `\y in a regular expression`,
 		"SELECT ts AT TIME ZONE '+02' FROM t":         `time zone "+02"`,

@@ -58,9 +58,16 @@ var grammar = map[string][2]string{
 	"C": {"", "{I};{N};{T};{B};{M}"},
 	"G": {"", "count(*);count({C});count(DISTINCT {C});sum({X});sum(f);avg({X});avg(r);min({C});max({Y});stddev({X});var_pop({X});" +
 		"bool_or({B});bool_and({B});sum({X}) FILTER (WHERE {B});round(avg({X}), 2);string_agg({T}, {T} ORDER BY id DESC);" +
-		"sum(DISTINCT {I});coalesce(sum({N}), 0) / count(*);string_agg(DISTINCT x, ',')"},
+		"sum(DISTINCT {I});coalesce(sum({N}), 0) / count(*);string_agg(DISTINCT x, ',');array_agg({E} ORDER BY i {DIR}, id);" +
+		"array_agg(DISTINCT {E});coalesce(array_agg(i ORDER BY id) FILTER (WHERE {B}), '{}');mode() WITHIN GROUP (ORDER BY {C} {DIR});" +
+		"percentile_cont({SHARE}) WITHIN GROUP (ORDER BY {Y} {DIR});percentile_disc({SHARE}) WITHIN GROUP (ORDER BY {C} {DIR})"},
 	"W": {"", "row_number();rank();dense_rank();ntile(2);percent_rank();cume_dist();lag({C});lead({C}, 2);sum({X});" +
-		"avg({X});count(*);max({I})"},
+		"avg({X});count(*);max({I});first_value({C});last_value({C});lag({I}, 1, {X});lead({T}, 2, {T});array_agg({E})"},
+	"E": {"", "{I};{T};{B};{M};n;f"},
+	"L": {"'{1,NULL,7}'::int[];ARRAY[]::bigint[];NULL::int[]", "ARRAY[{I}, {I}];ARRAY[{X}]::int[];coalesce({L}, {L})"},
+	"U": {"", "ARRAY[{T}, {T}];string_to_array({T}, {T})"},
+	"R": {"", "{L};{U};ARRAY[{M}, {M}];ARRAY[{B}];({L})[{K}];({U})[{K}];(ARRAY[{Y}, {Y}])[{K}];cardinality({L});array_length({U}, {K});" +
+		"array_to_string({L}, {T});array_to_string({U}, {T});{I} = ANY({L});{T} <> ALL({U})"},
 
 	"OP":    {"=;<>;<;>=;IS DISTINCT FROM", ""},
 	"FIELD": {"year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
@@ -70,6 +77,9 @@ var grammar = map[string][2]string{
 	"RE":    {`'^a';'n+$';'\d{2}';'[xy],';'(a|é).';''`, ""},
 	"PICTURE": {`YYYY-MM-DD;HH24:MI:SS.US;Mon DD, YY;FMMonth FMDD;Day DY;IYYY-IW-ID;"Q"Q WW DDD D;HH12:MI am MS;yyyymmdd;MONTH;` +
 		`YYYY-MM-DD"T"HH24`, ""},
+	"SHARE": {"0;0.25;0.5;0.9;1", ""},
+	"FRAME": {"1 PRECEDING;CURRENT ROW;BETWEEN 7 PRECEDING AND 1 FOLLOWING;BETWEEN 1 FOLLOWING AND UNBOUNDED FOLLOWING;" +
+		"BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING;BETWEEN 2 FOLLOWING AND 1 FOLLOWING", ""},
 	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
 	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
 		"SELECT id FROM t WHERE {B} ORDER BY 1;" +
@@ -77,6 +87,11 @@ var grammar = map[string][2]string{
 		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +
 		"SELECT DISTINCT {C} FROM t ORDER BY 1;SELECT DISTINCT ON (k) {C} AS k, id FROM t ORDER BY k, id DESC;" +
 		"SELECT {W} OVER (PARTITION BY {B} ORDER BY {C} {DIR}, id) FROM t ORDER BY id;SELECT sum({X}) OVER (ORDER BY i) FROM t ORDER BY id;" +
+		"SELECT {W} OVER (ORDER BY {C} {DIR}, id ROWS {FRAME}) FROM t ORDER BY id;" +
+		"SELECT sum(id) OVER (ORDER BY {Y} {DIR} RANGE {FRAME}) FROM t ORDER BY id;" +
+		"SELECT sum(id) OVER (ORDER BY {M} {DIR} RANGE BETWEEN '1 hour' PRECEDING AND '9000 hours' FOLLOWING) FROM t ORDER BY id;" +
+		"SELECT {R} FROM t ORDER BY id;SELECT {R}, {R} FROM t ORDER BY id;SELECT id, unnest({L}) + 1 FROM t ORDER BY 1, 2;" +
+		"SELECT unnest({U}) AS k, count(*) FROM t GROUP BY k ORDER BY k;" +
 		"SELECT {Y} FROM t UNION SELECT {Y} FROM t ORDER BY 1;SELECT {T} FROM t EXCEPT SELECT {T} FROM t ORDER BY 1;" +
 		"SELECT k, k::text, k / 3 FROM (SELECT id, {X} AS k FROM t) u ORDER BY id;" +
 		"SELECT t.id, u.j FROM t LEFT JOIN (SELECT id AS j, {Y} AS k FROM t) u ON k = {Y} ORDER BY 1, 2;" +

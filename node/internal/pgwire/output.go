@@ -49,10 +49,15 @@ func oidOf(t types.Type) uint32 {
 // Limits of PostgreSQL's types: the length of a varchar, and the digits of a second.
 const maxVarchar, maxPrecision = 10 << 20, 6
 
-func columnsOf(fields []types.Field) (columns []pgcatalog.Column) {
+// columnsOf describes columns to a client. In PostgreSQL's dialect, an array of scalars is an array, and not JSON.
+func columnsOf(fields []types.Field, dialect bool) (columns []pgcatalog.Column) {
 	for _, f := range fields {
 		c := pgcatalog.Column{Name: f.Name, Comment: f.Comment, OID: oidOf(f.Type), Modifier: -1, NotNull: f.Type.NotNull}
 		switch c.OID {
+		case pgtype.JSONOID:
+			if dialect && f.Type.Kind == types.Array && oidOf(*f.Type.Elem) != pgtype.JSONOID {
+				c.OID = pgcatalog.ArrayOf(oidOf(*f.Type.Elem))
+			}
 		case pgtype.VarcharOID:
 			c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
 		case pgtype.NumericOID:
@@ -101,7 +106,7 @@ func (o *output) Begin(fields []types.Field, changes bool) error {
 	if changes {
 		return errChanges
 	}
-	o.fields, o.columns = fields, columnsOf(fields)
+	o.fields, o.columns = fields, columnsOf(fields, o.dialect)
 	return nil
 }
 
@@ -167,6 +172,9 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 	case pgtype.JSONOID:
 		return string(results.AppendJSON(nil, t, v))
 	}
+	if t.Kind == types.Array {
+		return o.arrayText(*t.Elem, v.([]types.Value))
+	}
 	return types.Text(t, v, o.zone)
 }
 
@@ -186,6 +194,9 @@ func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error)
 			return nil, err
 		}
 		return o.codecs.Encode(oid, pgtype.BinaryFormatCode, decoded, nil)
+	}
+	if t.Kind == types.Array && oid != pgtype.JSONOID {
+		return o.arrayBinary(*t.Elem, v.([]types.Value))
 	}
 	n, _ := v.(int64)
 	switch oid {

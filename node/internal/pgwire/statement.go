@@ -254,7 +254,7 @@ func (c *conn) infer(s *statement) (err error) {
 	} else if fields, err = c.session.Describe(s.template.Statement, typeOf); err != nil {
 		return ast.Locate(s.template.Text, err)
 	}
-	s.columns = columnsOf(fields)
+	s.columns = columnsOf(fields, c.hasDialect())
 	for _, slot := range s.template.Slots {
 		typeOf(slot.Parameter, alike[ast.Parameter{Number: slot.Number, Text: slot.Text}])
 		t := typeOf(slot.Parameter, types.Of(types.Varchar))

@@ -81,7 +81,7 @@ const (
 )
 
 // Span is a frame of OVER that may reach past the row. It needs all rows of the partition, so OverSpec.Time must be
-// AtTheEnd.
+// AtTheEnd or OnEveryChange.
 type Span struct{ From, To Edge }
 
 // Edge is one bound of a Span. Offset counts rows, or units of the sort column: it is negative for PRECEDING, and

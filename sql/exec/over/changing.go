@@ -76,10 +76,22 @@ func (c *resultChanges) retract(r *overRow) {
 	}
 }
 
+// update gives a row a result, and records the change if that is new.
+func (c *resultChanges) update(r *overRow, result string) {
+	if r.result != result {
+		c.retract(r)
+		r.result = result
+		c.added = append(c.added, *r)
+	}
+}
+
 // replay recomputes results, starting at the first dirty position and stopping once they can no longer differ. A dirty
 // position is that of an inserted row, or of the successor of a removed one. replay returns the dirty positions that it
 // has not reached.
 func (o *overAggregate) replay(h *history, dirty []int) []int {
+	if o.spec.Span != nil {
+		return o.replaySpan(h, dirty)
+	}
 	if o.spec.Top != nil && dirty[0] > 0 && h.rows.At(dirty[0]-1).result == "" { // all remaining rows are beyond the limit
 		return nil
 	}
@@ -103,12 +115,7 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 				beyondLimit = true
 				return
 			}
-			r := h.rows.At(at)
-			if r.result != result {
-				o.changes.retract(r)
-				r.result = result
-				o.changes.added = append(o.changes.added, *r)
-			}
+			o.changes.update(h.rows.At(at), result)
 			at++
 		})
 		if beyondLimit {

@@ -45,6 +45,16 @@ func overShapes() map[string]opspec.OverSpec {
 		"top ranks":     {Preceding: -1, Rows: true, Aggregates: []opspec.Aggregate{rank}, Top: &opspec.OverTop{Last: 70}},
 		"top dense":     {Preceding: -1, Rows: true, Aggregates: []opspec.Aggregate{dense}, Top: &opspec.OverTop{Last: 2}},
 	}
+	for name, span := range map[string]opspec.Span{
+		"around": {From: opspec.Edge{Offset: -2}, To: opspec.Edge{Offset: 1}},
+		"ahead":  {From: opspec.Edge{Offset: 2}, To: opspec.Edge{Offset: 5}},
+		"onward": {To: opspec.Edge{Unbounded: true}},
+		"here":   {},
+	} {
+		sum := []opspec.Aggregate{aggregateOf("SUM", true)}
+		shapes["rows "+name] = opspec.OverSpec{Preceding: -1, Span: &span, Rows: true, Aggregates: sum}
+		shapes["range "+name] = opspec.OverSpec{Preceding: -1, Span: &span, Aggregates: sum}
+	}
 	for name, spec := range shapes {
 		spec.Types, spec.By, spec.Time = overTypes, []rowdata.Order{{Column: 0}}, opspec.OnEveryChange
 		shapes[name] = spec

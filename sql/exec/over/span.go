@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file computes frames with two free bounds, such as BETWEEN 2 PRECEDING AND 3 FOLLOWING. They need all rows of a
-// partition, sorted, and so the end of the input. spec.Span has the bounds From and To. Each is unbounded, or an offset
+// This file computes frames with two free bounds, such as BETWEEN 2 PRECEDING AND 3 FOLLOWING. They need the rows on
+// both sides of the current one, sorted. spec.Span has the bounds From and To. Each is unbounded, or an offset
 // from the current row that is negative for PRECEDING. It counts rows if spec.Rows is set, and otherwise, for RANGE,
 // units of the first ORDER BY column.
 

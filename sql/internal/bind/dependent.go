@@ -399,6 +399,9 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 	spec := &logical.UnnestOp{Types: l.node.Types(), Column: from, Of: of, Outer: outer, Ordinality: t.Ordinality}
 	if t.Ordinality {
 		added, names = append(added, types.Type{Kind: types.Int, NotNull: true}), append(names, "ORDINALITY")
+		if p.dialect.postgres {
+			added[len(added)-1].Kind = types.BigInt
+		}
 	}
 	spec.Added = added
 	n := &logical.Node{Kind: logical.KindCorrelate, Text: fmt.Sprintf(logical.UnnestText, b.Text),

@@ -76,6 +76,9 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	if len(calls) == 0 && len(s.GroupBy) == 0 && s.Having == nil {
 		return r, nil
 	}
+	if r, err = p.expandSets(s, r, s.GroupBy); err != nil {
+		return r, err
+	}
 	if r, err = p.oldWindow(s, r); err != nil {
 		return r, err
 	}

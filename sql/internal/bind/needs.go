@@ -79,7 +79,7 @@ func (n *needs) of(q *ast.Query, whole bool) {
 // some is a view's query without the columns that nobody names, and a name for it.
 func (n *needs) some(q *ast.Query, name string) (*ast.Query, string) {
 	s, ok := q.Body.(*ast.Select)
-	if !ok || n.all || s.Distinct || s.Qualify != nil || len(q.OrderBy) > 0 {
+	if !ok || n.all || s.Distinct || s.Qualify != nil || len(q.OrderBy) > 0 || q.Postgres && setReturning(s.Items, &scope{}) != nil {
 		return q, name
 	}
 	less := *s

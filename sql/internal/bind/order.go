@@ -26,8 +26,8 @@ func orderBy(item ast.OrderItem, column int) logical.Order {
 // wrong rows. breaksTies says that item is not the first of its ORDER BY.
 func (p *pass) sortColumn(n *logical.Node, item ast.OrderItem, column int, breaksTies bool) (*logical.Node, logical.Order, error) {
 	f := n.Columns[column]
-	o, err := ordering(item, logical.Plain(column, f).X)
-	if err != nil && breaksTies {
+	o, err := p.ordering(item, logical.Plain(column, f).X)
+	if err != nil && breaksTies && !p.dialect.postgres {
 		p.IgnoreClause("ORDER BY "+f.Type.Nullable().String(), "the type has no order, so it breaks ties arbitrarily")
 		return n, orderBy(item, column), nil
 	}
@@ -75,7 +75,7 @@ func (p *pass) orderKey(c *ast.Call, sc *scope) (logical.Bound, error) {
 		if err != nil {
 			return b, err
 		}
-		if by[i], err = ordering(item, b.X); err != nil {
+		if by[i], err = p.ordering(item, b.X); err != nil {
 			return b, err
 		}
 	}
@@ -83,7 +83,10 @@ func (p *pass) orderKey(c *ast.Call, sc *scope) (logical.Bound, error) {
 }
 
 // ordering refuses the types that have no order. x is the value of item.
-func ordering(item ast.OrderItem, x expr.Expr) (expr.Ordering, error) {
+func (p *pass) ordering(item ast.OrderItem, x expr.Expr) (expr.Ordering, error) {
+	if k := x.Type().Kind; p.dialect.postgres && (k == types.Array || k == types.Row) { // null elements would sort first
+		return expr.Ordering{}, at(item.X, "ORDER BY an array or a row is not supported in PostgreSQL's dialect: order by its elements")
+	}
 	if !expr.Sortable(x.Type()) {
 		return expr.Ordering{}, at(item.X, "%v cannot be ordered: ORDER BY one of its elements, or CAST it to STRING", x.Type().Nullable())
 	}

@@ -39,7 +39,8 @@ type frame struct {
 	rows      bool
 	preceding int64 // -1 for all
 	span      *logical.Span
-	reverse   bool // LEAD: rows are gone through from the end
+	reverse   bool      // LEAD: rows are gone through from the end
+	tie       *ast.Call // orders the rows that tie; see breakTies
 }
 
 // overs plans the calls with OVER: one step for each window. refs are columns that the query around compares.
@@ -55,7 +56,7 @@ func (p *pass) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	var windows []string
 	byWindow, frames := map[string][]*ast.Call{}, map[string]*frame{}
 	for _, c := range calls {
-		f, err := p.frame(s, c)
+		f, err := p.frame(s, c, r.scope)
 		if err != nil {
 			return r, err
 		}
@@ -71,7 +72,9 @@ func (p *pass) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	// LEAD turns the order of equal rows round, so it comes last: all functions see them in one order then.
 	leads := slices.DeleteFunc(slices.Clone(windows), func(d string) bool { return !frames[d].reverse })
 	for _, d := range append(slices.DeleteFunc(windows, func(d string) bool { return frames[d].reverse }), leads...) {
-		var err error
+		if r, err = p.breakTies(r, frames[d], frames); err != nil {
+			return r, err
+		}
 		if r, err = p.over(r, frames[d], byWindow[d]); err != nil {
 			return r, err
 		}
@@ -108,7 +111,7 @@ func resolved(s *ast.Select, o ast.Over) (ast.Over, error) {
 }
 
 // frame resolves the window of a call.
-func (p *pass) frame(s *ast.Select, c *ast.Call) (*frame, error) {
+func (p *pass) frame(s *ast.Select, c *ast.Call, sc *scope) (*frame, error) {
 	o, err := resolved(s, *c.Over)
 	if err != nil {
 		return nil, err
@@ -122,7 +125,7 @@ func (p *pass) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 			_, negative := withoutMinus(c.Args[1])
 			f.reverse = f.reverse != negative
 		}
-		if f.reverse && !p.Settings.Batch {
+		if f.reverse && !p.looksAhead() {
 			return nil, at(c, "%s needs rows that have not arrived yet: look back with LAG, or SET "+
 				"'execution.runtime-mode' = 'batch'", name)
 		}
@@ -132,12 +135,15 @@ func (p *pass) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 		return f, nil
 	}
 	f.rows = o.Frame.Rows
-	if p.Settings.Batch && o.Frame.Start.Unbounded && o.Frame.End.Unbounded && len(f.by) == 0 { // all rows of the partition
+	if p.looksAhead() && o.Frame.Start.Unbounded && o.Frame.End.Unbounded && len(f.by) == 0 { // all rows of the partition
 		f.rows = false
 		return f, nil
 	}
+	if p.dialect.postgres {
+		return f, p.postgresFrame(f, o.Frame, sc)
+	}
 	if p.Settings.Batch {
-		return f, p.span(f, o.Frame)
+		return f, f.setSpan(o.Frame, func(e ast.Expr) (int64, error) { return p.offset(f, e) })
 	}
 	if !o.Frame.End.CurrentRow && !(o.Frame.End == ast.Bound{}) {
 		return nil, at(o.Frame, "on a stream, an OVER frame must end with CURRENT ROW, because later rows have not arrived yet; SET "+
@@ -246,10 +252,13 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 			return r, err
 		}
 	}
+	if !p.Settings.Batch {
+		by = f.streamOrder(by, r.scope)
+	}
 	in := r.node
 	spec := &logical.OverOp{}
 	spec.Types, spec.Partition, spec.By = in.Types(), partition, by
-	spec.Rows, spec.Preceding, spec.Span, spec.Reverse = f.rows, f.preceding, f.span, f.reverse
+	spec.Rows, spec.Preceding, spec.Span, spec.Reverse = f.rows, f.preceding, f.span, f.reverse && p.Settings.Batch
 	n := &logical.Node{
 		Kind: logical.KindOverAggregate, Inputs: []*logical.Node{in}, Columns: slices.Clone(in.Columns), Windows: in.Windows, Calls: specs,
 		Op: spec, MayBlock: p.Mode.Blocking,
@@ -259,7 +268,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	switch {
 	case p.Settings.Batch:
 		spec.Time = logical.AtTheEnd
-	case in.Updating:
+	case in.Updating, f.reverse, f.span != nil, len(by) == 0 && p.dialect.postgres:
 		spec.Time, n.Updating = logical.OnEveryChange, true
 	case time == logical.Rowtime:
 		spec.Time = logical.ByWatermark
@@ -280,7 +289,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	first := len(in.Columns)
 	r.scope = r.scope.clone()
 	for i, c := range calls {
-		if spec.Time == logical.OnEveryChange && f.preceding < 0 {
+		if spec.Time == logical.OnEveryChange && f.preceding < 0 && (f.span == nil || f.span.From.Unbounded) {
 			specs[i].NeverRetracts()
 		}
 		n.State.Parameters += cmp.Or(specs[i].Spec.Name, specs[i].Text) + "\n"
@@ -289,6 +298,9 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	}
 	spec.Numbers = len(calls) == 1 && strings.EqualFold(calls[0].Name.Last(), "ROW_NUMBER") && len(by) > 0
 	n.State.Parameters += fmt.Sprintf(logical.OverParameters, n.Text, f.rows, f.preceding)
+	if f.span != nil && !p.Settings.Batch {
+		n.State.Parameters += fmt.Sprint(*f.span)
+	}
 	n.KeyBy(partition)
 	n.Distributions = [][]int{partition}
 	return rel{n, r.scope}, nil

@@ -30,7 +30,7 @@ func (p *pass) shares(s *ast.Select, calls []*ast.Call, sc *scope) (made []share
 			need(c)
 			continue
 		}
-		if !p.Settings.Batch {
+		if !p.looksAhead() {
 			return nil, nil, at(c, "%s needs all rows of the partition: SET 'execution.runtime-mode' = 'batch'", name)
 		}
 		m := maker{c.At}
@@ -114,8 +114,8 @@ func (m maker) ntile(c *ast.Call, i, n ast.Expr) (ast.Expr, error) {
 		m.op(larger, "+", m.op(m.op(before, "-", inLarger), "/", size)))), nil
 }
 
-// span is a frame in batch mode, where all rows of the partition are there.
-func (p *pass) span(f *frame, by *ast.Frame) error {
+// setSpan sets the bounds of a frame for which all rows of the partition are there.
+func (f *frame) setSpan(by *ast.Frame, offset func(ast.Expr) (int64, error)) error {
 	s := logical.Span{}
 	for _, e := range []struct {
 		of *ast.Bound
@@ -125,7 +125,7 @@ func (p *pass) span(f *frame, by *ast.Frame) error {
 		case e.of.Unbounded:
 			e.to.Unbounded = true
 		case e.of.Offset != nil:
-			n, err := p.offset(f, e.of.Offset)
+			n, err := offset(e.of.Offset)
 			if err != nil {
 				return err
 			}

@@ -234,6 +234,9 @@ func (p *pass) ordered(q *ast.Query, r *result, by []logical.Order, skip, limit 
 		return in, nil
 	case rowtime >= 0:
 		return p.Sort(logical.KindTemporalSort, in, by, &logical.StreamSortOp{Types: in.Types(), By: by, Rowtime: rowtime, Limit: -1}), nil
+	case p.dialect.postgres && !p.dialect.repeatsNames: // the query of a table
+		p.IgnoreClause("ORDER BY", "the rows of a table have no order: write it in the queries that read the table")
+		return in, nil
 	}
 	return nil, at(q.OrderBy[0].X, "ORDER BY a column other than the event time needs all rows, and a stream has no end: add LIMIT n, "+
 		"order by the rowtime column, or SET 'execution.runtime-mode' = 'batch'")

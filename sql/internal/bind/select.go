@@ -101,6 +101,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 		return nil, nil, err
 	}
 	if len(lifted) > 0 && !outer.general() && r.scope.grouped && !slices.ContainsFunc(s.GroupBy, hasKeys) && s.Having == nil {
+		if sets := setReturning(items, r.scope); sets != nil {
+			return nil, nil, at(sets[0], "a set-returning function is not supported in a correlated aggregation: move it to FROM")
+		}
 		p.singleGroup(out, s, items[0].X, r.scope)
 	}
 	p.noteUnusedHints()
@@ -113,6 +116,10 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 func (p *pass) projected(
 	s *ast.Select, r rel, items []ast.SelectItem, order []ast.OrderItem, lifted, refs []ast.Expr,
 ) (*result, []logical.Order, error) {
+	r, err := p.expandSets(s, r, items)
+	if err != nil {
+		return nil, nil, err
+	}
 	exprs := make([]ast.Expr, 0, len(items)+len(refs)+len(order))
 	for _, i := range items {
 		exprs = append(exprs, i.X)
@@ -130,7 +137,6 @@ func (p *pass) projected(
 		}
 		by[k] = orderBy(o, place)
 	}
-	var err error
 	if r, err = p.queries(r, exprs); err != nil {
 		return nil, nil, err
 	}

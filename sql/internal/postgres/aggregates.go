@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math/big"
 	"strings"
-	"time"
 
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
@@ -34,6 +33,10 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 			v = b.cast(v, text)
 		}
 		return v, true
+	case "PERCENTILE_CONT", "PERCENTILE_DISC":
+		return b.percentile(name, args[0], args[1]), true
+	case "MODE":
+		return b.mode(args[0]), true
 	case "SUM":
 		return b.total(args[0], args[1]), true
 	case "AVG":
@@ -52,7 +55,7 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 func (b *binder) summand(name string, v value) value {
 	switch {
 	case !isNumber(v.kind):
-		b.noFunction("sum, avg or a variance", []value{v})
+		b.noFunction("sum, avg, percentile_cont or a variance", []value{v})
 	case name == "FLOAT" || isFloating(v.kind) && name != "SUMMAND":
 		return b.convert(v, types.Double)
 	case isFloating(v.kind):
@@ -78,7 +81,7 @@ func (b *binder) total(sum, count value) value {
 		}
 		return a[0], nil
 	}
-	sum.x = b.open("sum", sum.x.Type(), false, func(*time.Location) expr.Scalar { return check }, sum.x, count.x)
+	sum.x = b.lenient("sum", sum.x.Type(), check, sum.x, count.x)
 	return sum
 }
 

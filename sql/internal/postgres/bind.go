@@ -255,6 +255,11 @@ func (b *binder) call(name string, t types.Type, f expr.Scalar, args ...expr.Exp
 	return b.open(name, t, true, func(*time.Location) expr.Scalar { return f }, args...)
 }
 
+// lenient is call for a function that sees nulls.
+func (b *binder) lenient(name string, t types.Type, f expr.Scalar, args ...expr.Expr) expr.Expr {
+	return b.open(name, t, false, func(*time.Location) expr.Scalar { return f }, args...)
+}
+
 // open is call for a function that needs the session's zone, sees nulls or keeps something between rows.
 func (b *binder) open(name string, t types.Type, strict bool, open func(*time.Location) expr.Scalar, args ...expr.Expr) expr.Expr {
 	t.NotNull = false
@@ -285,6 +290,12 @@ func (b *binder) operation(o *ast.Operation) value {
 		return b.of(must(expr.Bind(o.Args[0], &expr.Scope{Env: b.Scope.Env})))
 	case "CAST":
 		return b.cast(b.bind(o.Args[0]), o.To)
+	case "EMPTY ARRAY":
+		return b.of(&expr.Literal{Value: []types.Value{}, T: b.arrayType(o.To).Required()})
+	case "RANGE KEY":
+		return b.rangeKey(b.bind(o.Args[0]))
+	case "FRAME OFFSET":
+		return b.frameOffset(b.bind(o.Args[0]), b.all(o.Args[1:]...))
 	case "NUMERIC":
 		return b.convert(b.bind(o.Args[0]), types.Decimal)
 	case "VALUE", "SHOWN":
@@ -300,13 +311,16 @@ func (b *binder) operation(o *ast.Operation) value {
 	case "SERIES":
 		return b.series(b.all(o.Args...))
 	case "ANY":
-		return b.anyOfParameter(o)
+		return b.anyOf(o)
 	case "IN NOTHING":
 		b.known(b.bind(o.Args[0]))
 		return b.of(&expr.Literal{Value: false, T: types.Of(types.Boolean).Required()})
 	}
 	args := b.all(o.Args...)
 	if v, ok := b.aggregate(o.Name, args); ok {
+		return v
+	}
+	if v, ok := b.array(o.Name, args); ok {
 		return v
 	}
 	switch o.Name {

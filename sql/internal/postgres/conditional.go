@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"slices"
-	"time"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
@@ -20,6 +19,9 @@ func (b *binder) unify(name string, values []value) (result value, alternatives 
 	}
 	if result.kind == unknownKind {
 		result.kind = types.Varchar
+	}
+	if result.kind == types.Array {
+		return result, b.unifyArrays(name, values)
 	}
 	scales, varchar := map[int]bool{}, false
 	for i, v := range slices.Backward(values) {
@@ -125,7 +127,7 @@ func (b *binder) choice(name string, args []value) value {
 	if spelled {
 		name = "numeric " + name
 	}
-	result.x = b.open(name, t, false, func(*time.Location) expr.Scalar { return best }, alternatives...)
+	result.x = b.lenient(name, t, best, alternatives...)
 	return result
 }
 

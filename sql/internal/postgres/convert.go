@@ -66,6 +66,8 @@ func Common(x, y types.Type, compared bool) (t types.Type, ok bool) {
 	t, ok = types.Common(x, y)
 	switch {
 	case !ok || x.Kind == types.Null || y.Kind == types.Null:
+	case t.Kind == types.Array: // Flink's conversions of the elements are not PostgreSQL's
+		ok = types.Same(x, y) || t.Elem.IsWhole() || t.Elem.IsText()
 	case x.IsText() && !types.Same(x, y):
 		if x.Interval == literalMark {
 			x = y
@@ -121,6 +123,8 @@ func (b *binder) convert(v value, to types.Kind) value {
 	switch {
 	case v.kind == to:
 		return v
+	case to == types.Array:
+		b.fail("this value needs a cast to the type of the array, as in '{}'::integer[]")
 	case v.parameter != nil:
 		t := storage(to)
 		if to == types.Decimal {
@@ -184,7 +188,7 @@ func (b *binder) constant(v value, to types.Kind) value {
 // cast is an explicit cast.
 func (b *binder) cast(v value, to types.Type) value {
 	if to.Kind == types.Array {
-		b.fail("an array outside of = ANY is not supported in PostgreSQL's dialect")
+		return b.castArray(v, to)
 	}
 	if to.Kind == types.Decimal && to.Precision > 0 {
 		return b.of(b.call("numeric cast", to, func(a []types.Value) (types.Value, error) {

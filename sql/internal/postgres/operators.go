@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"time"
@@ -228,17 +229,18 @@ func (b *binder) in(e *ast.In) value {
 	return b.of(b.flink(&ast.In{X: hole(0), List: holes(len(values))[1:], Not: e.Not}, operands...))
 }
 
-// anyOfParameter finds the type of the array in x = ANY($1). The parser has made an IN of it by the time that the query runs.
-func (b *binder) anyOfParameter(o *ast.Operation) value {
-	x, array := b.known(b.bind(o.Args[0])), o.Args[1]
-	t := types.Type{Kind: types.Array, Elem: new(types.Of(x.kind))}
+// anyOf is x = ANY (array). Of a parameter it only finds the type: the parser has made an IN of it by the time that the query runs.
+func (b *binder) anyOf(o *ast.Operation) value {
+	x, array := b.bind(o.Args[0]), o.Args[1]
+	t := types.Type{Kind: types.Array, Elem: new(types.Of(cmp.Or(x.kind, types.Varchar)))}
 	if c, ok := array.(*ast.Operation); ok && c.Name == "CAST" && c.To.Kind == types.Array {
 		array, t.Elem = c.Args[0], new(types.Of(c.To.Elem.Kind))
 	}
 	p, ok := array.(*ast.Parameter)
 	if !ok {
-		b.fail("ANY and ALL take ARRAY[…], '{…}', a parameter or a subquery: other arrays are not supported")
+		return b.contains(x, b.bind(o.Args[1]))
 	}
+	b.known(x)
 	b.ParameterType(p, t)
 	return b.of(&expr.Literal{T: types.Of(types.Boolean)})
 }

@@ -159,8 +159,12 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 		if c.NotNull {
 			nullable = "NO"
 		}
+		dataType := formatType(c.OID, -1)
+		if element := ElementOf(c.OID); element != 0 {
+			dataType, of.name = "ARRAY", "_"+typeOf(element).name
+		}
 		inform("columns", `column_name ordinal_position is_nullable data_type udt_name character_maximum_length numeric_precision
-			numeric_scale datetime_precision`, c.Name, i+1, nullable, formatType(c.OID, -1), of.name, when(of.category == "S" && n > 0, n),
+			numeric_scale datetime_precision`, c.Name, i+1, nullable, dataType, of.name, when(of.category == "S" && n > 0, n),
 			when(c.OID == pgtype.NumericOID, n>>16), when(c.OID == pgtype.NumericOID, n&0xffff), when(of.category == "D", int(max(c.Modifier, 0))))
 	}
 	for _, x := range t.Indexes {
@@ -179,8 +183,8 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 }
 
 func (o *objects) addAttribute(relation int64, number int, c Column) {
-	o.add("pg_attribute", "attrelid attname attnum atttypid attlen atttypmod attnotnull",
-		relation, c.Name, number, int(c.OID), int(TypeSize(c.OID)), int(c.Modifier), c.NotNull)
+	o.add("pg_attribute", "attrelid attname attnum atttypid attlen atttypmod attnotnull attndims",
+		relation, c.Name, number, int(c.OID), int(TypeSize(c.OID)), int(c.Modifier), c.NotNull, int(min(ElementOf(c.OID), 1)))
 	if c.Comment != "" {
 		o.add("pg_description", "objoid objsubid description", relation, number, c.Comment)
 	}

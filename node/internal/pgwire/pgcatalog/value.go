@@ -102,6 +102,9 @@ func toText(v any) string {
 	return fmt.Sprint(v)
 }
 
+// ArrayText is the text of an array, given those of its elements, with nil for null.
+func ArrayText(texts []any) string { return toText(texts) }
+
 // joined concatenates the values that are not null.
 func joined(values []any, separator string) string {
 	var texts []string

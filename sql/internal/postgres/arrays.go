@@ -1,0 +1,188 @@
+package postgres
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Arrays have one dimension and start at 1. Their elements are stored as columns are: see settle.
+
+func arrayOf(element types.Type) types.Type {
+	return types.Type{Kind: types.Array, Elem: new(element.Nullable())}
+}
+
+// array binds the constructs and functions of arrays.
+func (b *binder) array(name string, args []value) (_ value, ok bool) {
+	takes := func(kinds ...types.Kind) bool {
+		return slices.EqualFunc(args, kinds, func(a value, k types.Kind) bool { return widens(a.kind, k) })
+	}
+	switch {
+	case name == "ARRAY":
+		return b.construct(args), true
+	case name == "ELEMENT":
+		return b.element(args[0]), true
+	case name == "UNNESTED":
+		b.elementType(args[0])
+		return args[0], true
+	case name == "ELEMENTS":
+		b.fail("a set-returning function is allowed only in FROM, GROUP BY and the select list")
+	case name == "subscript" && takes(types.Array, types.BigInt):
+		return b.of(b.call(name, b.elementType(args[0]), func(a []types.Value) (types.Value, error) {
+			if list, i := a[0].([]types.Value), a[1].(int64); i >= 1 && i <= int64(len(list)) {
+				return list[i-1], nil
+			}
+			return nil, nil
+		}, args[0].x, b.convert(args[1], types.Int).x)), true
+	case name == "cardinality" && takes(types.Array):
+		b.elementType(args[0])
+		return b.of(b.flinkCall("CARDINALITY", args[0].x)), true
+	case (name == "array_length" || name == "array_upper") && takes(types.Array, types.Int):
+		b.elementType(args[0])
+		return b.of(b.call(name, types.Of(types.Int), func(a []types.Value) (types.Value, error) {
+			if n := len(a[0].([]types.Value)); n > 0 && a[1].(int64) == 1 {
+				return int64(n), nil
+			}
+			return nil, nil
+		}, args[0].x, b.convert(args[1], types.Int).x)), true
+	case name == "array_to_string" && takes(types.Array, types.Varchar):
+		return b.joined(args[0], b.known(args[1])), true
+	case name == "string_to_array" && takes(types.Varchar, types.Varchar):
+		return b.of(b.lenient(name, arrayOf(text), split, b.known(args[0]).x, b.known(args[1]).x)), true
+	}
+	return value{}, false
+}
+
+// element checks that arrays may hold a value.
+func (b *binder) element(v value) value {
+	if kindNames[v.kind] == "" {
+		b.fail("an array of %s is not supported in PostgreSQL's dialect", nameOf(v.kind))
+	}
+	return b.known(v)
+}
+
+// elementType refuses all but the arrays of the dialect.
+func (b *binder) elementType(array value) types.Type {
+	if array.kind != types.Array {
+		b.fail("an array is needed here, not %s", nameOf(array.kind))
+	}
+	t := array.x.Type().Elem.Nullable()
+	b.element(b.of(&expr.Literal{T: t}))
+	return t
+}
+
+func (b *binder) construct(items []value) value {
+	if len(items) == 0 {
+		b.fail("cannot determine the type of an empty array: cast it, as in ARRAY[]::integer[]")
+	}
+	one, all := b.unify("ARRAY", items)
+	for i, x := range all {
+		one.x = x
+		all[i] = b.settle(b.element(one))
+	}
+	t, _ := types.Common(typesOf(all)...) // they have one kind
+	for i, x := range all {
+		all[i] = b.flinkCast(x, t.Nullable())
+	}
+	return b.of(b.lenient("array", arrayOf(t), func(a []types.Value) (types.Value, error) { return slices.Clone(a), nil }, all...))
+}
+
+// arrayType is the engine's type for that of a cast.
+func (b *binder) arrayType(to types.Type) types.Type {
+	return arrayOf(b.settle(b.cast(value{x: &expr.Literal{}}, *to.Elem)).Type())
+}
+
+// castArray casts an array that is not written out.
+func (b *binder) castArray(v value, to types.Type) value {
+	t := b.arrayType(to)
+	switch l, constant := v.x.(*expr.Literal); {
+	case constant && l.Value == nil:
+		return b.of(&expr.Literal{T: t})
+	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem):
+		b.fail("this cast to an array is not supported in PostgreSQL's dialect: cast the elements")
+	}
+	return v
+}
+
+// unifyArrays is unify for arrays, among which NULL and '{}' need no cast.
+func (b *binder) unifyArrays(name string, values []value) (alternatives []expr.Expr) {
+	t := values[slices.IndexFunc(values, func(v value) bool { return v.kind == types.Array })].x.Type().Nullable()
+	for _, v := range values {
+		switch l, constant := v.x.(*expr.Literal); {
+		case constant && l.Value == nil:
+			v.x = &expr.Literal{T: t}
+		case constant && l.Value == "{}":
+			v.x = &expr.Literal{Value: []types.Value{}, T: t}
+		}
+		if v.x == nil || v.x.Type().Kind != types.Array {
+			v = b.convert(v, types.Array)
+		}
+		if _, ok := Common(t, v.x.Type(), false); !ok {
+			b.fail("%s types %v and %v cannot be matched: cast the elements", name, t, v.x.Type().Nullable())
+		}
+		alternatives = append(alternatives, v.x)
+	}
+	return alternatives
+}
+
+// contains is x = ANY (array).
+func (b *binder) contains(x, array value) value {
+	t := b.elementType(array)
+	if x.kind == unknownKind {
+		x = b.convert(x, b.of(&expr.Literal{T: t}).kind)
+	}
+	storedAlike := isWhole(x.kind) && t.IsWhole() || x.kind == types.Varchar && t.IsText() || x.kind == t.Kind && types.Same(x.x.Type(), t)
+	if !storedAlike || t.IsFloating() {
+		b.fail("comparing %s with an array of %v is not supported: write IN (SELECT unnest(…))", nameOf(x.kind), t)
+	}
+	return b.of(b.lenient("any", types.Of(types.Boolean), func(a []types.Value) (types.Value, error) {
+		list, _ := a[1].([]types.Value)
+		switch {
+		case a[0] != nil && slices.Contains(list, a[0]):
+			return true, nil
+		case a[1] == nil, a[0] == nil && len(list) > 0, slices.Contains(list, nil):
+			return nil, nil
+		}
+		return false, nil
+	}, x.x, array.x))
+}
+
+// joined is array_to_string.
+func (b *binder) joined(array, separator value) value {
+	t := b.elementType(array)
+	if !t.IsText() && !t.IsWhole() && t.Kind != types.Date {
+		b.fail("array_to_string is supported for strings, integers and dates, not for %s: cast the elements to text", nameOf(t.Kind))
+	}
+	return b.of(b.call("array_to_string of "+nameOf(t.Kind), text, func(a []types.Value) (types.Value, error) {
+		var parts []string
+		for _, v := range a[0].([]types.Value) {
+			if v != nil {
+				parts = append(parts, format(v, t.Kind, nil))
+			}
+		}
+		if len(parts)*len(a[1].(string)) > maxText {
+			return nil, errLongText
+		}
+		return strings.Join(parts, a[1].(string)), nil
+	}, array.x, separator.x))
+}
+
+// split is string_to_array. A null separator gives the characters, and an empty one the whole string.
+func split(a []types.Value) (types.Value, error) {
+	switch {
+	case a[0] == nil:
+		return nil, nil
+	case a[0] == "":
+		return []types.Value{}, nil
+	case a[1] == "":
+		return []types.Value{a[0]}, nil
+	}
+	var list []types.Value
+	separator, _ := a[1].(string)
+	for part := range strings.SplitSeq(a[0].(string), separator) {
+		list = append(list, part)
+	}
+	return list, nil
+}
