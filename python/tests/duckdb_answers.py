@@ -30,7 +30,7 @@ def rows_of(path):
 @functools.cache
 def database(setup):
     db = duckdb.connect(config={"threads": 1})
-    db.execute("SET integer_division = true; SET default_null_order = 'nulls_first_on_asc_last_on_desc'")  # as in Flink
+    db.execute("SET integer_division = true")  # as in Flink
     for statement in setup:
         if table := TABLE.fullmatch(statement):
             rows = rows_of(pathlib.Path(table[3]))
@@ -52,8 +52,11 @@ def text(value):
 
 
 def answers(case):
+    query = case.query.removeprefix("POSTGRES")
+    nulls = "nulls_first_on_asc_last_on_desc" if query == case.query else "nulls_last_on_asc_first_on_desc"
     try:
-        yield [[text(value) for value in row] for row in database(case.setup).execute(case.query).fetchall()]
+        database(case.setup).execute(f"SET default_null_order = '{nulls}'")
+        yield [[text(value) for value in row] for row in database(case.setup).execute(query).fetchall()]
     except duckdb.Error as error:
         print(error)
 

@@ -15,6 +15,7 @@ type dialect struct {
 	// template is the parser's, which must not rewrite such a query. It gets the slots.
 	template   *Template
 	distinctOn map[*ast.Select][]ast.Expr
+	withTies   []*ast.Query
 }
 
 func (p *parser) dialectFollows() bool { return p.isWord("POSTGRES") && p.ahead(1).isSymbol("(") }
@@ -132,7 +133,7 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 	case t.kind == symbol && bind == bindCompare && least <= bind && p.ahead(1).isWord("ANY", "SOME", "ALL") && !p.queryFollows(3):
 		p.next()
 		return p.anyOf(x, op), true
-	case t.isWord("AT") && least >= bindSign:
+	case t.isWord("AT") && (least >= bindSign || !p.ahead(1).isWord("TIME", "LOCAL")):
 		return nil, true
 	case t.isWord("ISNULL", "NOTNULL"):
 		if least > bindIs {
@@ -261,6 +262,15 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 	c := p.operation(start, "CAST", x)
 	c.To = to
 	return c
+}
+
+// beginsClause are the words besides notCalled that may follow a column or a table, and so are no alias without AS.
+var beginsClause = set(`LEFT RIGHT QUALIFY MATCH_RECOGNIZE TABLESAMPLE PIVOT UNPIVOT ARRAY CHAR CHARACTER PRECISION VARYING WITHIN WITHOUT
+FILTER ESCAPE YEAR MONTH DAY HOUR MINUTE SECOND`)
+
+// aliasFollows reports whether a name without AS is next. In the dialect it may be one that only Flink reserves, as in count(*) count.
+func (p *parser) aliasFollows() bool {
+	return isIdent(p.peek()) || p.dialect != nil && !beginsClause[p.peek().upper] && p.unreserve()
 }
 
 // distinctOn reads the ON (…) of SELECT DISTINCT ON.

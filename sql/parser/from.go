@@ -223,7 +223,7 @@ func (p *parser) tableAlias() ast.Alias {
 	a := ast.Alias{}
 	if p.accept("AS") {
 		a.Name = p.ident("a table's")
-	} else if t := p.peek(); isIdent(t) {
+	} else if p.aliasFollows() {
 		a.Name = p.next().text
 	} else {
 		return a

@@ -35,6 +35,23 @@ func (l *lowering) query(q *ast.Query, shown bool) {
 	} else {
 		l.body(q.Body)
 	}
+	if slices.Contains(l.withTies, q) {
+		limitByRank(q)
+	}
+}
+
+// limitByRank is FETCH FIRST … WITH TIES.
+func limitByRank(q *ast.Query) {
+	s, ok := q.Body.(*ast.Select)
+	if !ok || s.Distinct || s.Qualify != nil || q.OrderBy == nil || q.Offset != nil {
+		refuseInDialect(q.Limit, "WITH TIES without ORDER BY, or with DISTINCT, OFFSET or a set operation,")
+	}
+	rank := callOf(s, "RANK")
+	rank.Over = &ast.Over{At: s.At, OrderBy: slices.Clone(q.OrderBy)}
+	for i, o := range q.OrderBy {
+		rank.Over.OrderBy[i].X = position(s, o.X)
+	}
+	s.Qualify, q.Limit = &ast.Binary{At: s.At, Op: "<=", L: rank, R: q.Limit}, nil
 }
 
 func (l *lowering) body(b ast.Body) {

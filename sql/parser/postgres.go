@@ -36,7 +36,7 @@ func (p *parser) quoteName(t token) {
 // unreserve makes the current token a name if only Flink reserves it, such as value: clients do not quote those.
 func (p *parser) unreserve() bool {
 	t := p.peek()
-	if p.template == nil && p.dialect == nil || t.kind != word || notCalled[t.upper] {
+	if p.template == nil && p.dialect == nil || t.kind != word || notCalled[t.upper] && (p.dialect == nil || t.upper != "AT") {
 		return false
 	}
 	p.tokens[0].kind = quoted

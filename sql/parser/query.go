@@ -52,7 +52,11 @@ func (p *parser) queryFrom(start ast.Pos, with []ast.CTE, first ast.Body) *ast.Q
 				q.Limit = p.rowCount()
 			}
 			p.acceptOne("ROW", "ROWS")
-			p.expect("ONLY")
+			if p.dialect != nil && p.accept("WITH", "TIES") {
+				p.dialect.withTies = append(p.dialect.withTies, q)
+			} else {
+				p.expect("ONLY")
+			}
 		default:
 			q.At = p.at(start)
 			return q
@@ -245,7 +249,7 @@ func (p *parser) columnAlias() string {
 		}
 		return p.ident("a column's")
 	}
-	if isIdent(p.peek()) {
+	if p.aliasFollows() {
 		return p.next().text
 	}
 	return ""

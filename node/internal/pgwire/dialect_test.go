@@ -246,18 +246,22 @@ func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
 func TestDialectRefusesByName(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for query, want := range map[string]string{
-		"SELECT date_format(ts, 'yyyy') FROM t":       "function date_format(timestamp, unknown)",
-		"SELECT json_agg(i) FROM t": "json_agg",
-"SELECT ARRAY[ARRAY[i]] FROM t": "an array of ARRAY",
-"SELECT i FROM t ORDER BY ARRAY[i]": "ORDER BY an array",
-"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])": "beside another",
-		"SELECT ln(n) FROM t":                         "ln of a numeric",
-		"SELECT nth_value(i, 2) OVER () FROM t": "nth_value",
-		"SELECT x::jsonb FROM t":                      "jsonb",
-		`SELECT x ~ '\yA' FROM t`:                     `\y in a regular expression`,
-		"SELECT ts AT TIME ZONE '+02' FROM t":         `time zone "+02"`,
-		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:  "collation en_US",
-		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one": "does not fit",
+		"SELECT date_format(ts, 'yyyy') FROM t":          "function date_format(timestamp, unknown)",
+		"SELECT json_agg(i) FROM t":                      "json_agg",
+		"SELECT ARRAY[ARRAY[i]] FROM t":                  "an array of ARRAY",
+		"SELECT i FROM t ORDER BY ARRAY[i]":              "ORDER BY an array",
+		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":      "beside another",
+		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t": "alternatives",
+		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t": "empty string",
+		"SELECT ln(n) FROM t":                            "ln of a numeric",
+		"SELECT nth_value(i, 2) OVER () FROM t":          "nth_value",
+		"SELECT x::jsonb FROM t":                         "jsonb",
+		`SELECT x ~ '\yA' FROM t`:                        `\y in a regular expression`,
+		"SELECT ts AT TIME ZONE '+02' FROM t":            `time zone "+02"`,
+		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:     "collation en_US",
+		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":    "does not fit",
+
+		"SELECT 1 FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() u ON t.i = u.i": "only the last of several matches",
 	} {
 		if _, err := answer(t, c, query, true); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", query, err, want)

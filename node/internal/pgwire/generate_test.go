@@ -40,14 +40,15 @@ var grammar = map[string][2]string{
 		"substr({T}, {K});left({T}, {K});right({T}, {K});trim({T});trim(leading {T} from {T});" +
 		"rtrim({T}, {T});lpad({T}, {K}, {T});rpad({T}, {K});replace({T}, {T}, {T});split_part({T}, {T}, {K});reverse({T});md5({T});" +
 		"repeat({T}, {K});({A})::text;({A})::varchar(3);coalesce({T}, {T});nullif({T}, {T});least({T}, {T});to_char({M}, '{PICTURE}');" +
-		"CASE WHEN {B} THEN {T} ELSE {T} END"},
+		`CASE WHEN {B} THEN {T} ELSE {T} END;regexp_replace({T}, {RE}, {T});regexp_replace({T}, {RE}, '<\1\&\\\x>', 'gi');` +
+		"substring({T} from {RE})"},
 	"B": {"o;true;false;NULL::bool", "({Y} {OP} {Y});({T} {OP} {T});({M} {OP} {M});({V} {OP} {V});({B} AND {B});({B} OR {B});(NOT {B});" +
 		"({A} IS NULL);({B} IS NOT TRUE);({Y} BETWEEN {Y} AND {Y});({Y} IN ({Y}, {Y}, {Y}));({T} NOT IN ({T}, {T}));({T} LIKE {LIKE});" +
 		"({T} NOT ILIKE {LIKE});({T} ~ {RE});({T} !~* {RE});({I} = ANY('{1,7,NULL}'));({T} <> ALL(ARRAY['Ann', 'a']));" +
 		"({M} {OP} '2026-03-29');({Y} {OP} '7');starts_with({T}, {T});({M} BETWEEN {M} AND {M})"},
 	"D": {"d;date '2026-03-01';'2000-01-01'::date", "({D} + {K});({D} - {K});({M})::date;to_date('2026-12-20', 'YYYY-MM-DD');date({M})"},
 	"S": {"ts;timestamp '2026-10-25 02:30:00.5'", "({S} + {V});({D} - {V});date_trunc('{UNIT}', {S});({M})::timestamp;({M})::timestamp(0);" +
-		"({Z} AT TIME ZONE {ZONE});date_bin('15 minutes', {S}, {S});coalesce({D}, {S})"},
+		"({Z} AT TIME ZONE {ZONE});date_bin('15 minutes', {S}, {S});coalesce({D}, {S});make_timestamp(2026, 3, 29, {K}, 30, {Y})"},
 	"Z": {"tz;timestamptz '2026-03-29 02:30';'2026-06-01T10:00:00+05:30'::timestamptz", "({Z} - {V});({V} + {Z});date_trunc('{UNIT}', {Z});" +
 		"date_trunc('{UNIT}', {D});({M})::timestamptz;({S} AT TIME ZONE {ZONE});to_timestamp({Y});greatest({M}, {Z});" +
 		"to_timestamp('2026-01-02 03:04:05.000006', 'YYYY-MM-DD HH24:MI:SS.US');date_trunc('day', {Z}, {ZONE})"},
@@ -62,19 +63,19 @@ var grammar = map[string][2]string{
 		"array_agg(DISTINCT {E});coalesce(array_agg(i ORDER BY id) FILTER (WHERE {B}), '{}');mode() WITHIN GROUP (ORDER BY {C} {DIR});" +
 		"percentile_cont({SHARE}) WITHIN GROUP (ORDER BY {Y} {DIR});percentile_disc({SHARE}) WITHIN GROUP (ORDER BY {C} {DIR})"},
 	"W": {"", "row_number();rank();dense_rank();ntile(2);percent_rank();cume_dist();lag({C});lead({C}, 2);sum({X});" +
-		"avg({X});count(*);max({I});first_value({C});last_value({C});lag({I}, 1, {X});lead({T}, 2, {T});array_agg({E})"},
+		"avg({X});count(*);max({I});first_value({C});last_value({C});lag({I}, 1, {X});lead({T}, 2, {T});array_agg({E});lag(i, -1);lag(i, 1 + 1)"},
 	"E": {"", "{I};{T};{B};{M};n;f"},
 	"L": {"'{1,NULL,7}'::int[];ARRAY[]::bigint[];NULL::int[]", "ARRAY[{I}, {I}];ARRAY[{X}]::int[];coalesce({L}, {L})"},
-	"U": {"", "ARRAY[{T}, {T}];string_to_array({T}, {T})"},
+	"U": {"", "ARRAY[{T}, {T}];string_to_array({T}, {T});regexp_match({T}, {RE})"},
 	"R": {"", "{L};{U};ARRAY[{M}, {M}];ARRAY[{B}];({L})[{K}];({U})[{K}];(ARRAY[{Y}, {Y}])[{K}];cardinality({L});array_length({U}, {K});" +
 		"array_to_string({L}, {T});array_to_string({U}, {T});{I} = ANY({L});{T} <> ALL({U})"},
 
 	"OP":    {"=;<>;<;>=;IS DISTINCT FROM", ""},
-	"FIELD": {"year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
-	"UNIT":  {"year;quarter;month;week;day;hour;minute;second;milliseconds", ""},
+	"FIELD": {"century;decade;year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
+	"UNIT":  {"century;decade;year;quarter;month;week;day;hour;minute;second;milliseconds", ""},
 	"ZONE":  {"'UTC';'Europe/Berlin';'Asia/Kolkata';'America/New_York'", ""},
 	"LIKE":  {`'A%';'%n';'_n_';'a\%b';'%';'a!%%' ESCAPE '!';'%É%'`, ""},
-	"RE":    {`'^a';'n+$';'\d{2}';'[xy],';'(a|é).';''`, ""},
+	"RE":    {`'^a';'n+$';'\d{2}';'[xy],';'(a|é).';'';'A|An';'(.*)(n?),?(.)'`, ""},
 	"PICTURE": {`YYYY-MM-DD;HH24:MI:SS.US;Mon DD, YY;FMMonth FMDD;Day DY;IYYY-IW-ID;"Q"Q WW DDD D;HH12:MI am MS;yyyymmdd;MONTH;` +
 		`YYYY-MM-DD"T"HH24`, ""},
 	"SHARE": {"0;0.25;0.5;0.9;1", ""},
@@ -92,6 +93,7 @@ var grammar = map[string][2]string{
 		"SELECT sum(id) OVER (ORDER BY {M} {DIR} RANGE BETWEEN '1 hour' PRECEDING AND '9000 hours' FOLLOWING) FROM t ORDER BY id;" +
 		"SELECT {R} FROM t ORDER BY id;SELECT {R}, {R} FROM t ORDER BY id;SELECT id, unnest({L}) + 1 FROM t ORDER BY 1, 2;" +
 		"SELECT unnest({U}) AS k, count(*) FROM t GROUP BY k ORDER BY k;" +
+		"SELECT {C} AS k FROM t ORDER BY k {DIR} FETCH FIRST 2 ROWS WITH TIES;" +
 		"SELECT {Y} FROM t UNION SELECT {Y} FROM t ORDER BY 1;SELECT {T} FROM t EXCEPT SELECT {T} FROM t ORDER BY 1;" +
 		"SELECT k, k::text, k / 3 FROM (SELECT id, {X} AS k FROM t) u ORDER BY id;" +
 		"SELECT t.id, u.j FROM t LEFT JOIN (SELECT id AS j, {Y} AS k FROM t) u ON k = {Y} ORDER BY 1, 2;" +

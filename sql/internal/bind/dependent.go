@@ -167,10 +167,6 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	if filtersChanges(r.node) {
 		p.IgnoreClause("the WHERE of "+t.Name.Last(), "if it drops an update, the previous version stays valid: filter in the join's ON")
 	}
-	if clock {
-		p.IgnoreClause("the lookup in "+t.Name.Last(), "it can only be scanned, so a row finds no match that has not been read yet: "+
-			"use a regular JOIN, or FOR SYSTEM_TIME AS OF an event time")
-	}
 	spec := &logical.TemporalJoinOp{}
 	spec.Outer, spec.ProcessingTime = outer, clock
 	rowtime := slices.IndexFunc(r.node.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime })
@@ -181,7 +177,11 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	if err != nil {
 		return rel{}, err
 	}
-	if !logical.UniqueBy(r.node, right) && !clock {
+	if clock {
+		if err := p.checkScannedLookup(t, l.node.Updating, logical.UniqueBy(r.node, right)); err != nil {
+			return rel{}, err
+		}
+	} else if !logical.UniqueBy(r.node, right) {
 		if len(r.node.UniqueKeys) == 0 {
 			return rel{}, at(t, "%s has no primary key, and a versioned table needs one: declare PRIMARY KEY (…) NOT ENFORCED, or join a view that keeps "+
 				"the last row of each key by ROW_NUMBER", t.Name.Last())
@@ -219,6 +219,24 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	}
 	p.retype(both, n)
 	return rel{p.Where(n, after...), &scope{leaves: both.leaves}}, nil
+}
+
+// checkScannedLookup warns of how a join in processing time with a table that has no lookups differs from a lookup join. PostgreSQL's
+// dialect refuses it. retracts says that the left side changes, and unique that the join compares a key of the table.
+func (p *pass) checkScannedLookup(t *ast.TableRef, retracts, unique bool) error {
+	why := "it can only be scanned, so a row finds no match that has not been read yet"
+	if !unique {
+		why += ", and only the last of several matches"
+	}
+	if retracts {
+		why += ", and an update or a delete may retract another match than its row had"
+	}
+	why += ": use a regular JOIN, or FOR SYSTEM_TIME AS OF an event time"
+	if p.dialect.postgres {
+		return at(t, "a join with %s as of the processing time is not supported in PostgreSQL's dialect: %s", t.Name.Last(), why)
+	}
+	p.IgnoreClause("the lookup in "+t.Name.Last(), why)
+	return nil
 }
 
 // filtersChanges reports whether the last operators of n include a filter of a changelog.

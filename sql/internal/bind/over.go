@@ -122,7 +122,7 @@ func (p *pass) frame(s *ast.Select, c *ast.Call, sc *scope) (*frame, error) {
 		f.rows = true
 		f.reverse = name == "LEAD"
 		if len(c.Args) > 1 {
-			_, negative := withoutMinus(c.Args[1])
+			_, negative := withoutMinus(p.folded(c.Args[1]))
 			f.reverse = f.reverse != negative
 		}
 		if f.reverse && !p.looksAhead() {
@@ -338,7 +338,7 @@ func (p *pass) numbering(r rel, c *ast.Call, by []logical.Order) (*logical.Node,
 	}
 	back := 1
 	if len(c.Args) > 1 {
-		offset, _ := withoutMinus(c.Args[1])
+		offset, _ := withoutMinus(p.folded(c.Args[1]))
 		l, ok := offset.(*ast.Literal)
 		var err error
 		if ok {

@@ -53,7 +53,11 @@ func (p *pass) shares(s *ast.Select, calls []*ast.Call, sc *scope) (made []share
 			x = m.either(m.op(n, "=", m.number(1)), m.cast(m.number(0), types.Double),
 				m.op(m.cast(m.op(place("RANK"), "-", m.number(1)), types.Double), "/", m.op(n, "-", m.number(1))))
 		default:
-			if x, err = m.ntile(c, place("ROW_NUMBER"), count(&all)); err != nil {
+			var i, n ast.Expr = place("ROW_NUMBER"), count(&all)
+			if !p.Settings.Batch { // the two are updated in turn, and a number above the count would divide by zero
+				n = m.either(m.op(i, ">", n), i, n)
+			}
+			if x, err = m.ntile(c, i, n); err != nil {
 				return nil, nil, err
 			}
 		}

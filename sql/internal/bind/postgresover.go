@@ -35,6 +35,23 @@ func (p *pass) postgresFrame(f *frame, written *ast.Frame, sc *scope) error {
 	return err
 }
 
+// folded returns a constant integer of PostgreSQL's dialect as n or -n, and any other expression as it is.
+func (p *pass) folded(e ast.Expr) ast.Expr {
+	if !p.dialect.postgres {
+		return e
+	}
+	b, _ := p.bind(e, &scope{}) // the caller refuses what is not constant
+	l, ok := b.X.(*expr.Literal)
+	if !ok || !l.T.IsWhole() || l.Value == nil {
+		return e
+	}
+	n := int(l.Value.(int64))
+	if n < 0 {
+		return &ast.Unary{Op: "-", X: maker{}.number(-n)}
+	}
+	return maker{}.number(n)
+}
+
 // breakTies numbers the rows that tie in the order of f, if another of the frames counts rows in that order. Each frame has its own
 // operator, to which updated rows come in another sequence. Without the number, lag and lead would disagree about a row's neighbors.
 func (p *pass) breakTies(r rel, f *frame, all map[string]*frame) (rel, error) {

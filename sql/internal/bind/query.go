@@ -99,7 +99,7 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 		return p.attempt(&whole, outer, top)
 	}
 	if order != nil && !top && !limited {
-		p.IgnoreClause("ORDER BY", "the rows of a subquery or a view have no order: write it in the outermost query or in the aggregate")
+		p.ignoreOrder(q, "the rows of a subquery or a view have no order: write it in the outermost query or in the aggregate")
 		order = nil
 	}
 	var r *result
@@ -133,6 +133,13 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 	}
 	r.node, err = p.ordered(q, r, by, skip, limit)
 	return r, err
+}
+
+// ignoreOrder warns that the ORDER BY of q has no effect, unless it chooses the rows of DISTINCT ON or WITH TIES.
+func (p *pass) ignoreOrder(q *ast.Query, why string) {
+	if s, ok := q.Body.(*ast.Select); !ok || !q.Postgres || s.Qualify == nil {
+		p.IgnoreClause("ORDER BY", why)
+	}
 }
 
 // onlyOrders reports whether a query in parentheses has an ORDER BY, to which a LIMIT after the parentheses can apply.
@@ -235,7 +242,7 @@ func (p *pass) ordered(q *ast.Query, r *result, by []logical.Order, skip, limit 
 	case rowtime >= 0:
 		return p.Sort(logical.KindTemporalSort, in, by, &logical.StreamSortOp{Types: in.Types(), By: by, Rowtime: rowtime, Limit: -1}), nil
 	case p.dialect.postgres && !p.dialect.repeatsNames: // the query of a table
-		p.IgnoreClause("ORDER BY", "the rows of a table have no order: write it in the queries that read the table")
+		p.ignoreOrder(q, "the rows of a table have no order: write it in the queries that read the table")
 		return in, nil
 	}
 	return nil, at(q.OrderBy[0].X, "ORDER BY a column other than the event time needs all rows, and a stream has no end: add LIMIT n, "+

@@ -35,7 +35,7 @@ func (p *pass) expandSets(s *ast.Select, r rel, exprs any) (_ rel, err error) {
 			continue
 		}
 		if expanded || s.Qualify != nil {
-			return r, at(call, "a set-returning function cannot stand beside another one, or with DISTINCT ON: move it to FROM")
+			return r, at(call, "a set-returning function cannot stand beside another one, or with DISTINCT ON or WITH TIES: move it to FROM")
 		}
 		if r, err = p.queries(r, call.Args); err != nil {
 			return r, err

@@ -51,6 +51,8 @@ func storage(k types.Kind) types.Type {
 	switch k {
 	case types.Decimal, intervalKind:
 		return text
+	case types.Array: // the only one that signatures have
+		return arrayOf(text)
 	case types.Time:
 		return types.Type{Kind: k, Precision: types.MaxTimePrecision}
 	}

@@ -3,6 +3,6 @@
 // It is an allow-list. What no function here knows is refused by name. Where Flink's operator has the same result once the operands have
 // one type, as comparisons do, that operator is used, so that the planner still recognizes keys and filters.
 //
-// Read bind.go first, then convert.go, which has the types and casts. operators.go, conditional.go and aggregates.go resolve the constructs
-// with a syntax of their own, and functions.go those with signatures. The other files implement one kind of value each.
+// Read bind.go first, then convert.go, which has the types and casts. operators.go, conditional.go, aggregates.go and frames.go resolve
+// the constructs with a syntax of their own, and functions.go those with signatures. The other files implement one kind of value each.
 package postgres

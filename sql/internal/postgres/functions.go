@@ -64,13 +64,14 @@ var functions, timeOperators = overloads{}, overloads{}
 func init() {
 	defineTexts()
 	definePatterns()
+	defineRegexps()
 	defineTimes()
 	defineTimeOperators()
 }
 
 var signatureKinds = map[string]types.Kind{
 	"bool": types.Boolean, "int": types.Int, "float": types.Double, "numeric": types.Decimal, "text": types.Varchar, "date": types.Date,
-	"timestamp": types.Timestamp, "timestamptz": types.TimestampLtz, "interval": intervalKind,
+	"timestamp": types.Timestamp, "timestamptz": types.TimestampLtz, "interval": intervalKind, "text[]": types.Array,
 }
 
 // define adds overloads such as "lpad text int text: text". Several are separated by commas.
@@ -99,7 +100,7 @@ func (b *binder) function(name string, args []value) value {
 		return v
 	}
 	if name == "substring" && len(args) > 1 && !isWhole(args[1].kind) && args[1].parameter == nil { // a string there is a pattern
-		b.noFunction(name, args)
+		name = "substring_regex"
 	}
 	if (name == "extract" || name == "date_part" || name == "date_trunc" || name == "to_char") && len(args) == 2 {
 		if moment := args[map[bool]int{false: 1}[name == "to_char"]]; moment.kind == unknownKind {

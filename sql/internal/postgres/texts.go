@@ -142,8 +142,8 @@ func definePatterns() {
 					return err == nil && re.MatchString(s) == (not == ""), err
 				})
 			functions.define(not+"~"+folds+" text text: bool", func(a arguments) (types.Value, error) {
-				if localeClass.MatchString(a.text(1)) && strings.ContainsFunc(a.text(0), func(r rune) bool { return r > '~' || r == '\v' }) {
-					return nil, errors.New(`\w, \s and [:classes:] are supported only for ASCII strings: list the characters`)
+				if err := checkClasses(a.text(0), a.text(1)); err != nil {
+					return nil, err
 				}
 				re, err := keep(a, a.text(1), func(pattern string) (*regexp.Regexp, error) { return posix(pattern, folds != "") })
 				return err == nil && re.MatchString(a.text(0)) == (not == ""), err
@@ -186,6 +186,13 @@ var (
 	// otherSyntax matches what Go and PostgreSQL may read differently, once escaped backslashes are removed.
 	otherSyntax = regexp.MustCompile(`\\[^dDwWsSnrt[:punct:] ]|\(\?[^:]|\[[.=]|\[:(\^|[<>])`)
 )
+
+func checkClasses(s, pattern string) error {
+	if localeClass.MatchString(pattern) && strings.ContainsFunc(s, func(r rune) bool { return r > '~' || r == '\v' }) {
+		return errors.New(`\w, \s and [:classes:] are supported only for ASCII strings: list the characters`)
+	}
+	return nil
+}
 
 // posix compiles the regular expressions that mean the same in Go.
 func posix(pattern string, folds bool) (*regexp.Regexp, error) {

@@ -17,7 +17,10 @@ import (
 // epoch2000 is PostgreSQL's epoch, in microseconds since 1970.
 const epoch2000 = 10957 * day
 
-var errTimeRange = errors.New("date or timestamp out of range: the years 1 to 9999 are supported")
+var (
+	errFieldRange = errors.New("date/time field value out of range")
+	errTimeRange  = errors.New("date or timestamp out of range: the years 1 to 9999 are supported")
+)
 
 // wallOf returns what a clock in zone shows at a date or timestamp, as a time in UTC.
 func wallOf(v types.Value, k types.Kind, zone *time.Location) time.Time {
@@ -90,7 +93,7 @@ func parseMoment(s string, k types.Kind, zone *time.Location) (types.Value, erro
 // assemble takes the fields from the year to the microseconds.
 func assemble(f [7]int, k types.Kind, zone *time.Location) (types.Value, error) {
 	if f[1] < 1 || f[1] > 12 || f[2] < 1 || f[2] > types.DaysIn(f[0], f[1]) || f[3] > 23 || f[4] > 59 || f[5] > 59 {
-		return nil, errors.New("date/time field value out of range")
+		return nil, errFieldRange
 	}
 	return momentOf(time.Date(f[0], time.Month(f[1]), f[2], f[3], f[4], f[5], f[6]*1000, time.UTC), k, zone)
 }
@@ -142,10 +145,32 @@ func defineTimes() {
 	functions.define("make_date int int int: date", func(a arguments) (types.Value, error) {
 		return assemble([7]int{int(a.int(0)), int(a.int(1)), int(a.int(2))}, types.Date, a.zone)
 	})
+	const fields = " int int int int int float"
+	functions.define("make_timestamp"+fields+": timestamp", func(a arguments) (types.Value, error) { return ofFields(a, types.Timestamp) })
+	functions.define("make_timestamptz"+fields+": timestamptz,make_timestamptz"+fields+" text: timestamptz",
+		func(a arguments) (types.Value, error) { return ofFields(a, types.TimestampLtz) })
 	functions.define("date_bin interval timestamp timestamp: timestamp,date_bin interval timestamptz timestamptz: timestamptz", bin)
 	functions.define("to_char timestamptz text: text,to_char timestamp text: text", toChar)
 	functions.define("to_date text text: date", func(a arguments) (types.Value, error) { return fromChar(a, types.Date) })
 	functions.define("to_timestamp text text: timestamptz", func(a arguments) (types.Value, error) { return fromChar(a, types.TimestampLtz) })
+}
+
+// ofFields is make_timestamp or make_timestamptz.
+func ofFields(a arguments, k types.Kind) (_ types.Value, err error) {
+	if len(a.values) > 6 {
+		if a.zone, err = keep(a, a.text(6), namedZone); err != nil {
+			return nil, err
+		}
+	}
+	var f [7]int
+	for i := range 5 {
+		f[i] = int(a.int(i))
+	}
+	if s := a.float(5); f[3] < 0 || f[4] < 0 || s < 0 || s > 60 || math.IsNaN(s) {
+		return nil, errFieldRange
+	}
+	f[6] = int(math.RoundToEven(a.float(5) * 1e6))
+	return assemble(f, k, a.zone)
 }
 
 // partAsFloat rounds as date_part does, which adds the fraction of a second in floating point.
@@ -195,6 +220,10 @@ func truncate(a arguments) (types.Value, error) {
 		month, date = month-(month-1)%3, 1
 	case "year":
 		month, date = 1, 1
+	case "decade":
+		year, month, date = year-year%10, 1, 1
+	case "century":
+		year, month, date = year-(year-1)%100, 1, 1
 	default:
 		return nil, unsupportedUnit(a.text(0), a.kinds[1])
 	}
@@ -256,6 +285,10 @@ func dateField(t time.Time, unit string) (_ int64, ok bool) {
 	isoYear, week := t.ISOWeek()
 	n := 0
 	switch unit {
+	case "century":
+		n = (t.Year() + 99) / 100
+	case "decade":
+		n = t.Year() / 10
 	case "year":
 		n = t.Year()
 	case "quarter":
