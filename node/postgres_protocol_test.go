@@ -321,11 +321,11 @@ func TestPostgresClients(t *testing.T) {
 	} {
 		run("psql "+command, want, "psql", "-X", "-h", "127.0.0.1", "-p", port, "-U", "weir", "-c", command)
 	}
-	for _, client := range []string{"psycopg", "psycopg2", "asyncpg", "sqlalchemy"} {
-		run(client, "", filepath.Join(dir, "bin", "python"), pgClients+"clients.py", client, port)
-	}
-	run("jdbc", "", "java", "-cp", dir+":"+dir+"/*", "Jdbc", port)
 	for _, database := range []string{"weir", "postgres"} {
+		for _, client := range []string{"psycopg", "psycopg2", "asyncpg", "sqlalchemy"} {
+			run(client+" "+database, "", filepath.Join(dir, "bin", "python"), pgClients+"clients.py", client, port, database)
+		}
+		run("jdbc "+database, "", "java", "-cp", dir+":"+dir+"/*", "Jdbc", port, database)
 		for _, tool := range []string{"cursors", "adbc", "polars", "duckdb"} {
 			run(tool+" "+database, "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", tool, port, database)
 		}

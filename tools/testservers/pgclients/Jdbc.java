@@ -23,10 +23,11 @@ public class Jdbc {
 
     public static void main(String[] args) throws SQLException {
         TimeZone.setDefault(TimeZone.getTimeZone("GMT+05:30")); // the driver sends it with the opposite sign
-        try (Connection c = DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + args[0] + "/weir?user=weir")) {
+        try (Connection c = DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + args[0] + "/" + args[1] + "?user=weir")) {
             same(c.isValid(60), true);
             same(c.getTransactionIsolation(), Connection.TRANSACTION_READ_COMMITTED);
-            same(text(c.createStatement().executeQuery("SELECT instant::text AS t FROM \"Kinds\""), "t"), "2026-03-05 15:30:00.123");
+            same(text(c.createStatement().executeQuery("SELECT instant::text AS t FROM \"Kinds\""), "t"),
+                "2026-03-05 15:30:00.123" + (args[1].equals("postgres") ? "+05:30" : ""));
             values(c);
             metadata(c);
             cursor(c);
@@ -56,7 +57,7 @@ public class Jdbc {
 
     static void metadata(Connection c) throws SQLException {
         DatabaseMetaData m = c.getMetaData();
-        same(text(m.getCatalogs(), "TABLE_CAT"), "weir");
+        same(text(m.getCatalogs(), "TABLE_CAT"), c.getCatalog());
         same(text(m.getSchemas(), "TABLE_SCHEM"), "default_database pg_catalog");
         same(text(m.getTables(null, c.getSchema(), "%totals", new String[] {"TABLE", "VIEW"}), "TABLE_NAME", "TABLE_TYPE", "REMARKS"),
             "totals TABLE by remainder large_totals VIEW null");

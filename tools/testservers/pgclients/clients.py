@@ -1,4 +1,4 @@
-"""Python's PostgreSQL clients read the tables of tables.sql. The arguments are a client's name and the port."""
+"""Python's PostgreSQL clients read the tables of tables.sql. The arguments are a client, the port and the database."""
 
 import asyncio
 import datetime as dt
@@ -10,7 +10,7 @@ import psycopg
 import psycopg2
 import sqlalchemy as sa
 
-URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/weir"
+URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/{sys.argv[3]}"
 ROW = {
     "name": "it's",
     "flag": True,
@@ -65,7 +65,10 @@ def check_psycopg2() -> None:
 def check_asyncpg() -> None:
     async def run() -> None:
         async with asyncpg.create_pool(URL, min_size=1, max_size=1) as pool:
-            same(tuple(await pool.fetchrow(by_all_columns("${}"), *VALUES)), (*VALUES, "[1,2]", None))
+            array = [1, 2] if sys.argv[3] == "postgres" else "[1,2]"  # asyncpg does not decode JSON
+            same(tuple(await pool.fetchrow(by_all_columns("${}"), *VALUES)), (*VALUES, array, None))
+            if sys.argv[3] == "postgres":
+                same(await pool.fetchval("SELECT count(*) FROM numbers WHERE n = ANY($1)", [1, 2, -3]), 2)
             async with pool.acquire() as c, c.transaction():
                 same(sum([r["n"] async for r in c.cursor("SELECT n FROM numbers", prefetch=700)]), 4501500)
 

@@ -24,6 +24,8 @@ ROW = {
     "instant": dt.datetime(2026, 3, 5, 10, 0, 0, 123000, dt.timezone.utc),
     "nothing": None,
 }
+if sys.argv[3] == "postgres":  # elsewhere an array is JSON
+    ROW["list"] = [1, 2]
 KINDS = f'SELECT {", ".join(ROW)} FROM "Kinds"'
 TOTALS = [(0, 1501500), (1, 1499500), (2, 1500500)]
 

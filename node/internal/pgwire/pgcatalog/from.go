@@ -27,6 +27,7 @@ type scope struct {
 	*run
 	outer  *scope
 	with   map[string]relation
+	used   bool // a name of with
 	fields []field
 	row    []any // the fields, and then the results of the three lists below
 
@@ -63,6 +64,7 @@ func (s *scope) table(path []string) relation {
 			for user := s; user != in; user = user.outer {
 				user.references++ // it may refer to an outer row
 			}
+			in.used = true
 			return r
 		}
 	}

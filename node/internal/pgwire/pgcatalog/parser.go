@@ -8,6 +8,7 @@ const maxTokens = 20_000
 // query is one or more selects, joined by UNION.
 type query struct {
 	with          []source
+	recursive     bool
 	selects       []*selection
 	order         []ordering
 	limit, offset *node
@@ -150,6 +151,7 @@ func (p *parser) subquery() *query {
 func (p *parser) query() *query {
 	q := &query{}
 	if p.accept("with") {
+		q.recursive = p.accept("recursive")
 		q.with = separated(p, ",", func() source {
 			s := source{alias: p.name(), columns: p.columnNames()}
 			p.expect("as")

@@ -18,7 +18,11 @@ type computed struct {
 func (s *scope) query(q *query) relation {
 	s = &scope{run: s.run, outer: s, with: map[string]relation{}}
 	for _, named := range q.with {
-		s.with[named.alias] = s.query(named.query).renamed(named.columns)
+		if q.recursive && len(named.query.selects) > 1 {
+			s.with[named.alias] = s.recursion(named)
+		} else {
+			s.with[named.alias] = s.query(named.query).renamed(named.columns)
+		}
 	}
 	var r relation
 	switch {
@@ -37,6 +41,37 @@ func (s *scope) query(q *query) relation {
 		}
 		if n := limit.eval(); n != nil {
 			rows = rows[:min(max(toInt(n), 0), int64(len(rows)))]
+		}
+		return rows
+	}}
+}
+
+// recursion compiles a UNION in WITH RECURSIVE. Its last part is repeated on the newest rows until it gives no more.
+func (s *scope) recursion(named source) relation {
+	q, last := named.query, len(named.query.selects)-1
+	if q.with != nil || q.order != nil || q.limit != nil || q.offset != nil {
+		fail("0A000", "WITH, ORDER BY, LIMIT and OFFSET are not supported in a UNION of WITH RECURSIVE")
+	}
+	var newest [][]any
+	first := s.union(q.selects[:last]).renamed(named.columns)
+	self := &scope{run: s.run, outer: s, with: map[string]relation{named.alias: {first.columns, func() [][]any { return newest }}}}
+	step := self.selection(q.selects[last], nil)
+	if len(step.columns) != len(first.columns) {
+		fail("42601", "each query of a UNION must have the same number of columns")
+	}
+	return relation{first.columns, func() (rows [][]any) {
+		add := func(more [][]any) {
+			old := len(rows)
+			rows = append(rows, more...)
+			if q.selects[last].dedupe {
+				rows = s.distinct(rows)
+			}
+			newest = rows[old:]
+		}
+		add(first.rows())
+		add(step.rows())
+		for self.used && len(newest) > 0 {
+			add(step.rows())
 		}
 		return rows
 	}}
