@@ -52,7 +52,7 @@ type peers struct {
 func newPeers(cfg Config) *peers {
 	return &peers{token: cfg.Token, known: cfg.PeersKnown, clock: cfg.Clock, transport: &http.Transport{
 		DialContext: network.ForHTTP(cfg.Network, dialTime), TLSClientConfig: cfg.PeerTLS, TLSHandshakeTimeout: dialTime,
-		ResponseHeaderTimeout: requestTime + 5*time.Second, IdleConnTimeout: idleTime, MaxIdleConnsPerHost: 4, MaxIdleConns: 256,
+		ResponseHeaderTimeout: requestTime + 5*time.Second, IdleConnTimeout: idleTime, MaxIdleConnsPerHost: 16, MaxIdleConns: 256,
 		MaxResponseHeaderBytes: maxHeader, DisableCompression: true,
 	}}
 }

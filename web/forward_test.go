@@ -168,6 +168,11 @@ func TestStreamsAreLimited(t *testing.T) {
 	if code, body, _ := s.do(t, "GET", "/weir/v1/jobs/auction-1/events", ""); code != 503 || !strings.Contains(body, "streams are open") {
 		t.Errorf("got %d %s", code, body)
 	}
+	for query, want := range map[string]int{"": 200, "?filter=%7B%7D": 503} { // the reads of other nodes need the first
+		if code, body, _ := s.do(t, "GET", "/weir/v1/tables/t"+query, ""); code != want {
+			t.Errorf("a table with %q: got %d %s", query, code, body)
+		}
+	}
 	<-s.streams
 	if code, body, _ := s.do(t, "GET", "/weir/v1/jobs/auction-1/events", ""); code != 200 || !strings.HasSuffix(body, "event: end\ndata: {}\n\n") {
 		t.Errorf("got %d %s", code, body)

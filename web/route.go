@@ -87,7 +87,7 @@ func (s *Server) serve(t *route, w http.ResponseWriter, hr *http.Request) {
 		s.fail(w, hr, err)
 		return
 	}
-	if t.stream != nil {
+	if t.stream != nil && (t.brief == nil || !t.brief(r)) {
 		done, err := s.stream(w, r)
 		if err != nil {
 			s.fail(w, hr, err)

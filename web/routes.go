@@ -37,6 +37,8 @@ type route struct {
 	// polls reports whether a request is one that clients repeat all the time. If that is permitted, it is not audited, unless
 	// the handler sets the action of its event again. It may be nil.
 	polls func(*request) bool
+	// brief reports whether a stream has only a line or two, and so does not count against maxStreams. It may be nil.
+	brief func(*request) bool
 
 	// Exactly one of answer, stream and upload is set. upload reads the body itself.
 	answer func(*request) (reply, error)

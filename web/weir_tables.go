@@ -17,7 +17,7 @@ func init() {
 	declare(
 		route{
 			method: get, path: "/weir/v1/tables/{table}", stream: streamTable, needs: tablePermission,
-			polls: pollsTable, out: media("application/x-ndjson"),
+			polls: pollsTable, brief: asksForCheckpoint, out: media("application/x-ndjson"),
 			doc: "The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are " +
 				"in the binary form of the state.",
 			outDoc: "Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.",
@@ -179,8 +179,13 @@ func tablePermission(r *request) security.Permission {
 
 // pollsTable is the route.polls of a table. A subscriber asks several times a second, and another node before each of its reads.
 func pollsTable(r *request) bool {
+	return r.URL.Query().Get("after") != "" || r.forwarded() && asksForCheckpoint(r)
+}
+
+// asksForCheckpoint reports whether a request for a table gets no rows.
+func asksForCheckpoint(r *request) bool {
 	q := r.URL.Query()
-	return q.Get("after") != "" || r.forwarded() && q.Get("filter") == "" && !q.Has("key")
+	return q.Get("filter") == "" && q.Get("after") == "" && !q.Has("key")
 }
 
 func streamTable(w http.ResponseWriter, r *request) error {
