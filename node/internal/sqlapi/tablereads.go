@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/security"
@@ -89,20 +90,32 @@ func (a *Cluster) tableReader(session context.Context, needs security.Action) re
 	}
 }
 
-// jobReader returns the jobs that the user of a session may view.
+// leadersJob returns a job as the leader knows it.
+func (a *Cluster) leadersJob(ctx context.Context, id string) (j web.Job, err error) {
+	err = a.Access.HTTP.OnLeader(ctx, func(url string) (err error) {
+		if url == "" {
+			j, err = a.Job(ctx, id)
+			return err
+		}
+		return a.askLeader(a.Ctx, url, func(c *client.Client) (err error) {
+			j, err = c.Job(ctx, id)
+			return err
+		})
+	})
+	return j, err
+}
+
+// jobReader returns the jobs that the user of a session may view. It remembers the last one that had ended: each read of a
+// suspended table asks for that, which costs as much as many lookups.
 func (a *Cluster) jobReader(session context.Context) func(ctx context.Context, id string) (web.Job, error) {
 	u, known := security.UserOf(session)
+	var ended atomic.Pointer[web.Job]
 	return func(ctx context.Context, id string) (j web.Job, err error) {
-		err = a.Access.HTTP.OnLeader(ctx, func(url string) (err error) {
-			if url == "" {
-				j, err = a.Job(ctx, id)
-				return err
-			}
-			return a.askLeader(a.Ctx, url, func(c *client.Client) (err error) {
-				j, err = c.Job(ctx, id)
-				return err
-			})
-		})
+		if last := ended.Load(); last != nil && last.ID == id {
+			j = *last
+		} else if j, err = a.leadersJob(ctx, id); err == nil && j.State.Terminal() {
+			ended.Store(new(j))
+		}
 		if err == nil && known {
 			view := security.Permission{Action: security.View, Kind: security.Job, Name: j.ID}
 			err = a.Access.Guard.Authorize(u, view, func() (string, error) { return j.Owner, nil })

@@ -15,13 +15,16 @@ import (
 type StoredRows struct {
 	// Unused are those of the StoreFilter that the rows have passed, and so take no bytes. They stay empty in the batches.
 	Unused []int
+	// Reuse makes each batch valid only until the next one. Its strings stay valid.
+	Reuse bool
 
-	form   rowdata.Form
-	buf    []byte
-	end    int         // of what has been read of buf
-	row    rowCursor   // the current row
-	copies int64       // of it that are left
-	rows   []rowCursor // of the current batch
+	columns []column.Column // of the current batch
+	form    rowdata.Form
+	buf     []byte
+	end     int         // of what has been read of buf
+	row     rowCursor   // the current row
+	copies  int64       // of it that are left
+	rows    []rowCursor // of the current batch
 }
 
 // rowCursor has the offsets of a packed row and of its next column. Without pointers, it costs the garbage collector nothing.
@@ -35,7 +38,7 @@ func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
 // Continue gives further rows to a reader that has ended.
 func (r *StoredRows) Continue(rows []byte) { r.buf, r.end = rows, 0 }
 
-// Next returns a new batch with all columns. It is empty after the last row.
+// Next returns a batch with all columns. It is empty after the last row.
 func (r *StoredRows) Next() (b column.Batch, err error) {
 	defer func() {
 		if p := recover(); p != nil { // packed rows are read without checks
@@ -58,7 +61,10 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 		r.rows = append(r.rows, r.row)
 		r.copies--
 	}
-	b.N, b.Columns = len(r.rows), make([]column.Column, len(r.form))
+	if r.columns == nil || !r.Reuse {
+		r.columns = make([]column.Column, len(r.form))
+	}
+	b.N, b.Columns = len(r.rows), r.columns
 	for k := range r.form {
 		if !slices.Contains(r.Unused, k) {
 			r.decode(k, &b.Columns[k])
@@ -70,13 +76,14 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 // decode reads the next column, k, of all rows.
 func (r *StoredRows) decode(k int, c *column.Column) {
 	physical := r.form[k]
+	c.Nulls = nil
 	switch physical {
 	case types.Ints:
-		c.Ints = make([]int64, len(r.rows))
+		c.Ints = append(c.Ints[:0], make([]int64, len(r.rows))...)
 	case types.Floats:
-		c.Floats = make([]float64, len(r.rows))
+		c.Floats = append(c.Floats[:0], make([]float64, len(r.rows))...)
 	default:
-		c.Texts = make([]string, len(r.rows))
+		c.Texts = append(c.Texts[:0], make([]string, len(r.rows))...)
 	}
 	buf, rows, nullByte, nullBit := rowdata.View(r.buf), r.rows, k>>3, byte(1)<<(k&7)
 	for i, row := range rows {

@@ -104,6 +104,7 @@ func (s *source) Reader(connectors.ReaderContext) (connectors.Reader[column.Batc
 
 func (s *source) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
 	r := s.reader(blockRange{})
+	r.rows.Reuse = true
 	return r, kit.DecodeState(split, &r.left)
 }
 
@@ -133,7 +134,7 @@ func (r *splitReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 	return connectors.More, 0, nil
 }
 
-// next returns a new batch with the columns of the scan. It is empty after the last row.
+// next returns a batch with the columns of the scan. It is empty after the last row.
 func (r *splitReader) next() (b column.Batch, err error) {
 	all, err := r.rows.Next()
 	for ; err == nil && all.N == 0 && r.left.From < r.left.To; r.left.From++ {
