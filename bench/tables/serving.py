@@ -6,10 +6,11 @@ import statistics
 import sys
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import psycopg
-from run import postgres_server, until, weir_server
+from run import URL, postgres_server, until, weir_server
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harness"))
 import harness
@@ -17,6 +18,8 @@ import harness
 FRESHNESS = "FRESHNESS = INTERVAL '0.1' SECOND"
 SMALL = 10_000  # rows
 IDLE_TABLES = 100
+SCAN = "SELECT status, COUNT(*), SUM(cents) FROM orders GROUP BY status"
+SCANNERS = 4
 CHANGE_PAUSE = 0.13  # seconds; it is no multiple of the freshness, so commits meet checkpoints in all phases
 
 
@@ -76,6 +79,25 @@ def cpu_of(c: psycopg.Connection, pid: int, query: Callable[[], str], seconds: f
     return (harness.cpu_seconds(pid) - before) / count
 
 
+def lookup_beside_scans(c: psycopg.Connection, args: argparse.Namespace) -> float:
+    """Returns the 99th percentile of a lookup's time, while other clients scan the table."""
+    end, times = time.monotonic() + 2 * args.seconds, []
+
+    def scan(url: str) -> None:
+        with psycopg.connect(url, autocommit=True) as own:
+            while time.monotonic() < end:
+                own.execute(SCAN)
+
+    with ThreadPoolExecutor(SCANNERS) as pool:
+        scans = pool.map(scan, [URL.format(c.info.port)] * SCANNERS)
+        while (began := time.monotonic()) < end:
+            c.execute("SELECT * FROM orders WHERE id = %s", [random.randint(1, args.rows)])
+            times.append(time.monotonic() - began)
+            time.sleep(0.005)
+        list(scans)  # raises their errors
+    return statistics.quantiles(times, n=100, method="inclusive")[-1]
+
+
 def queries(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, args: argparse.Namespace, report: harness.Report) -> None:
     def index_range() -> str:
         first = random.randrange(args.rows - 100)
@@ -85,7 +107,7 @@ def queries(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, ar
         ("100 keys", lambda: f"SELECT * FROM orders WHERE id IN {tuple(random.sample(range(1, args.rows), 100))}", 2),
         ("an index range of 100 rows", index_range, 2),
         ("the last ten rows", lambda: "SELECT * FROM orders ORDER BY serial DESC LIMIT 10", 2),
-        ("a scan with an aggregate", lambda: "SELECT status, COUNT(*), SUM(cents) FROM orders GROUP BY status", 1),
+        ("a scan with an aggregate", lambda: SCAN, 1),
     ]
     for name, query, goal in cases:
         sample = query()
@@ -95,6 +117,8 @@ def queries(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, ar
         report.add(f"CPU time of {name}", "Weir", ours, "seconds")
         report.add(f"CPU time of {name}", "PostgreSQL", theirs, "seconds")
         report.add(f"CPU time of {name}", "ratio", ours / theirs, "times", most=goal)
+    for name, c in ("Weir", weir), ("PostgreSQL", postgres):
+        report.add(f"a lookup beside {SCANNERS} scans, 99th percentile", name, lookup_beside_scans(c, args), "seconds")
 
 
 def idle(weir: psycopg.Connection, pid: int, seconds: float) -> float:
