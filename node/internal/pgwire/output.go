@@ -111,19 +111,26 @@ func (o *output) Begin(fields []types.Field, changes bool) error {
 }
 
 func (o *output) Rows(b *column.Batch) (err error) {
+	const maxShared = 64 // bytes; a growing buffer would copy longer strings several times
 	selected, width := b.Selected(), len(o.fields)
 	rows, cells := make([]row, 0, len(selected)), make([][]byte, len(selected)*width)
-	var digits []byte // of all integers, which are most values
+	plain := make([]byte, 0, 8*len(cells)) // the text of all integers and short strings, which are most values
 	for n, i := range selected {
 		r := cells[n*width:][:width:width]
-		for k, f := range o.fields {
-			if c := &b.Columns[k]; f.Type.IsWhole() && o.formats.of(k) == pgproto3.TextFormat && !c.Null(int(i)) {
-				from := len(digits)
-				digits = strconv.AppendInt(digits, c.Ints[i], 10)
-				r[k] = slices.Clip(digits[from:])
+		for k := range o.fields {
+			f, c, from := &o.fields[k], &b.Columns[k], len(plain)
+			if o.formats.of(k) == pgproto3.TextFormat && !c.Null(int(i)) {
+				if f.Type.Kind == types.Varchar && len(c.Texts[i]) <= maxShared {
+					plain = append(plain, c.Texts[i]...)
+				} else if f.Type.IsWhole() {
+					plain = strconv.AppendInt(plain, c.Ints[i], 10)
+				}
+			}
+			if len(plain) > from {
+				r[k] = slices.Clip(plain[from:])
 				continue
 			}
-			switch v := b.Columns[k].Value(f.Type, int(i)); {
+			switch v := c.Value(f.Type, int(i)); {
 			case v == nil:
 			case o.formats.of(k) == pgproto3.TextFormat:
 				r[k] = []byte(o.text(o.columns[k].OID, f.Type, v))
