@@ -141,7 +141,7 @@ func testIndexStatements(t *testing.T) {
 	}
 	const largest = "SELECT g FROM sums ORDER BY n DESC LIMIT 1"
 	fetches(largest, "b")
-	s.expect("SHOW INDEXES", "bag_n_idx|bag|n top|sums|n DESC")
+	s.expect("SHOW INDEXES", "bag_n_idx|bag|n|READY top|sums|n DESC|READY")
 	s.expect("SELECT indexdef FROM pg_indexes WHERE indexname = 'top'", "CREATE INDEX top ON sums USING btree (n DESC)")
 	s.expect("CREATE INDEX top ON bag (g)", "!index top already exists")
 	s.expect("CREATE INDEX ON bag (m)", "!needs the column m, and the table has g, n, list")
@@ -156,6 +156,7 @@ func testIndexStatements(t *testing.T) {
 	addInput(t, dir, "2", "d,-9\n")
 	s.await(largest, "d")
 	s.expect("ALTER MATERIALIZED TABLE bag SUSPEND; CREATE INDEX top ON sums (n DESC); "+largest, "d")
+	s.expect("SHOW INDEXES FROM sums", "top|sums|n DESC|INCOMPLETE")
 	s.expect("ALTER MATERIALIZED TABLE bag RESUME; ALTER MATERIALIZED TABLE bag REFRESH", "")
 	fetches(largest, "d")
 
@@ -195,4 +196,19 @@ func testLargeRangesAndChanges(t *testing.T) {
 	if n := strings.Count(all, "+I|"); n != 5000 {
 		t.Errorf("the subscriber gets %d rows: %.200s", n, all)
 	}
+}
+
+// The table is too large for one step of a build, and has no input that would cause a checkpoint.
+func TestIndexOfALargeIdleTable(t *testing.T) { bubble.Test(t, testIndexOfALargeIdleTable) }
+
+func testIndexOfALargeIdleTable(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 1), "")
+	var rows strings.Builder
+	for n := range 70000 {
+		fmt.Fprintf(&rows, "%d,%d\n", n, -n)
+	}
+	addInput(t, createFeed(s), "1", rows.String())
+	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
+	s.await("SELECT COUNT(*) FROM sums", "70000")
+	s.expect("CREATE INDEX ON sums (n); SHOW INDEXES; SELECT g FROM sums ORDER BY n LIMIT 2", "sums_n_idx|sums|n|READY 69999 69998")
 }

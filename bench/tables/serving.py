@@ -43,6 +43,7 @@ def load(postgres: psycopg.Connection, weir: psycopg.Connection, rows: int) -> N
         print(f"{rows:,} rows: CREATE {statement}", file=sys.stderr)
         weir.execute(f"CREATE {statement}")
         until("the tables are complete", lambda: all(table[1] == "RUNNING" for table in weir.execute("SHOW MATERIALIZED TABLES")))
+    until("the index is built", lambda: all(index[3] == "READY" for index in weir.execute("SHOW INDEXES")))
 
 
 def changes(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, rows: int, count: int) -> tuple[float, float]:

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
@@ -51,7 +52,7 @@ func (s *Session) createIndex(ctx context.Context, st *ast.CreateIndex) error {
 		return stored.With(m), nil
 	})
 	if err == nil {
-		s.config.Notes(madeNote(true, "index "+index.Name) + s.awaitIndex(ctx, engine, st.Table))
+		s.config.Notes(madeNote(true, "index "+index.Name) + s.awaitIndex(ctx, engine, st.Table, index.Name))
 	}
 	return err
 }
@@ -89,8 +90,22 @@ func indexOf(st *ast.CreateIndex, exists func(name string) bool) (x catalog.Inde
 	return x, nil
 }
 
+// indexPause is the time between two checkpoints that look for a new index.
+const indexPause = time.Second
+
+// hasIndex reports whether queries can use an index now. They cannot if its table cannot be read, which they report themselves.
+func (s *Session) hasIndex(ctx context.Context, engine Materializer, e *catalog.Entry, name string) bool {
+	status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
+	if err != nil || status.Filling != "" || e.Materialized.Previous != nil { // a read would wait, or get other rows
+		return false
+	}
+	defer s.readAs(inStream)() // without warnings
+	t, err := s.tableOf(e.Name(), e.Table, e.Materialized)
+	return err == nil && t.HasIndex(ctx, name)
+}
+
 // awaitIndex waits some time for the first checkpoint with a new index. It returns the rest of the statement's note.
-func (s *Session) awaitIndex(ctx context.Context, engine Materializer, table ast.Name) string {
+func (s *Session) awaitIndex(ctx context.Context, engine Materializer, table ast.Name, index string) string {
 	var status TableStatus
 	e, job, err := s.findMaterialized(table)
 	if err == nil {
@@ -108,8 +123,18 @@ func (s *Session) awaitIndex(ctx context.Context, engine Materializer, table ast
 		if status, err = awaitEnd(ctx, engine, e, switchPatience); err == nil && status.Finished {
 			return ""
 		}
-	case engine.CheckpointTable(ctx, job) == nil:
-		return ""
+	default:
+		for began := time.Now(); engine.CheckpointTable(ctx, job) == nil; {
+			if s.hasIndex(ctx, engine, e, index) {
+				return ""
+			} else if time.Since(began) > switchPatience || status.Filling != "" {
+				break
+			}
+			select {
+			case <-time.After(indexPause):
+			case <-ctx.Done(): // the next checkpoint is refused
+			}
+		}
 	}
 	return fmt.Sprintf("; queries scan the table until job %s has built it", job.Job)
 }
@@ -146,7 +171,7 @@ func (s *Session) dropIndex(ctx context.Context, d *ast.Drop) error {
 }
 
 // showIndexes lists those of a table, or of the current database.
-func (s *Session) showIndexes(st *ast.Show) error {
+func (s *Session) showIndexes(ctx context.Context, st *ast.Show) error {
 	c, d := s.Catalog.Current()
 	under := []string{c, d}
 	if st.Name != nil {
@@ -160,14 +185,19 @@ func (s *Session) showIndexes(st *ast.Show) error {
 	if err != nil {
 		return err
 	}
+	engine, _ := s.config.Engine.(Materializer)
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
 		e := all.ByName[name]
 		for _, x := range e.Materialized.Indexes {
 			if slices.Equal(e.Path[:len(under)], under) {
-				rows = append(rows, []string{x.Name, e.Path[2], x.ColumnsText(func(name string) string { return name })})
+				state := "INCOMPLETE"
+				if engine != nil && s.hasIndex(ctx, engine, e, x.Name) {
+					state = "READY"
+				}
+				rows = append(rows, []string{x.Name, e.Path[2], x.ColumnsText(func(name string) string { return name }), state})
 			}
 		}
 	}
-	return s.rows([]string{"index name", "table name", "columns"}, rows)
+	return s.rows([]string{"index name", "table name", "columns", "state"}, rows)
 }

@@ -135,7 +135,7 @@ func (s *Session) show(ctx context.Context, st *ast.Show) error {
 		}
 		return s.columns(*st.Name, st)
 	case "INDEXES":
-		return s.showIndexes(st)
+		return s.showIndexes(ctx, st)
 	case "JOBS":
 		jobs, err := s.config.Engine.Jobs(ctx)
 		if err != nil {

@@ -257,7 +257,13 @@ func (o *materializedGroup) Watermark(w flow.Watermark) bool {
 }
 
 // ProcessingTime implements operators.Operator.
-func (o *materializedGroup) ProcessingTime(flow.Time) bool { return o.changes.Backfill() }
+func (o *materializedGroup) ProcessingTime(flow.Time) bool {
+	done := o.changes.Backfill()
+	if done {
+		o.tracker.Build()
+	}
+	return done
+}
 
 // Snapshot implements operators.Operator.
 func (o *materializedGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {

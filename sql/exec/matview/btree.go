@@ -81,7 +81,6 @@ func (t *btree) apply(edits []edit) {
 		t.root = level[0].child
 		level = decodeNode(t.get(t.root))
 	}
-	t.put(headerPage, appendInts(nil, t.fields()...))
 }
 
 // editNode applies sorted edits to a subtree, and returns pointers to the nodes that replace its root. id is 0 for an empty one.

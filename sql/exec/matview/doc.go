@@ -9,14 +9,14 @@
 //	-D (a)     (a): 1 copy
 //
 // Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
-// them. batches.go turns the result into batches.
+// them. prune.go drops unused columns, and batches.go turns the result into batches.
 //
 // publish.go passes the table's changes to other tables of the same job, and backfill.go fills those that are new. narrow.go
 // serves readers that know the table from before a column was added.
 //
 // tracker.go derives two more structures from the rows, which are stored in pages (pages.go). The change log has the recent
 // changes, for subscriptions and mirrors: changelog.go writes it, and changereader.go reads it from a checkpoint. An index
-// (index.go) is a B+ tree (btree.go) in each subtask, and indexscan.go merges those.
+// (index.go) is a B+ tree (btree.go) in each subtask, and indexscan.go merges those. indexbuild.go builds a new one.
 //
 // mirror.go lets another job follow the table. The table's keys are divided into buckets by hash. The mirror receives all
 // rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent

@@ -78,6 +78,9 @@ func (l indexLayout) prefixBytes(entry string, n int) (size int) {
 	return size
 }
 
+// keyOf returns the packed key in an entry.
+func (l indexLayout) keyOf(entry string) string { return entry[l.prefixBytes(entry, len(l.by)):] }
+
 // editBytes of edits are collected for one index before they are applied.
 const editBytes = 16 << 20
 
@@ -89,12 +92,16 @@ type index struct {
 	size  int // of edits
 	cells []string
 	buf   []byte
+	// building says that the tree may lack the entries of keys that have not been touched.
+	building bool
 }
 
 // replace notes that the packed row of a key has changed. "" stands for no row. Call flush before that key changes again.
 func (x *index) replace(key, before, after string) {
 	if old, next := x.entryOf(key, before), x.entryOf(key, after); old != next {
 		x.add(edit{old, true})
+		x.add(edit{next, false})
+	} else if x.building {
 		x.add(edit{next, false})
 	}
 }
@@ -120,5 +127,8 @@ func (x *index) flush(limit int) {
 	if x.size > limit {
 		x.tree.apply(x.edits)
 		x.edits, x.size = nil, 0
+		if !x.building {
+			x.tree.put(headerPage, appendInts(nil, x.tree.fields()...))
+		}
 	}
 }

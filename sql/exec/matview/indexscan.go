@@ -140,7 +140,7 @@ func (s *StoreScan) eachIndexed(stored Stored, budget Budget, visit func(key []b
 		if s.Done() || r.Top > 0 && s.passed >= r.Top && (r.Ties == 0 || prefix != last) {
 			return errEnough
 		}
-		last, key = prefix, append(key[:0], entry[r.layout.prefixBytes(entry, len(r.By)):]...)
+		last, key = prefix, append(key[:0], r.layout.keyOf(entry)...)
 		return visit(key)
 	})
 	if errors.Is(err, errEnough) {

@@ -83,14 +83,18 @@ func (p *Publisher) Ports() (ports []operators.OutputPort) {
 
 // OpenPublisher prepares p for the table of its operator. rowOf returns the packed row of an entry, and its copies.
 func OpenPublisher[V any](p *Publisher, ctx *operators.Context, t *opstate.Table[V], rowOf func(key string, v *V) (string, int64)) error {
-	p.read = func(group int, visit func(key string, row storedRow)) {
+	p.read = groupsOf(t, rowOf)
+	return p.open(ctx)
+}
+
+func groupsOf[V any](t *opstate.Table[V], rowOf func(key string, v *V) (string, int64)) groupReader {
+	return func(group int, visit func(key string, row storedRow)) {
 		t.Rows.ReadGroup(group, func(k, v unsafe.Pointer) {
 			if row, copies := rowOf(*(*string)(k), (*V)(v)); copies > 0 {
 				visit(*(*string)(k), storedRow{row, copies})
 			}
 		})
 	}
-	return p.open(ctx)
 }
 
 func (p *Publisher) open(ctx *operators.Context) error {

@@ -112,7 +112,13 @@ func (o *store) Watermark(w flow.Watermark) bool { return o.changes.Watermark(w)
 func (o *store) Blocked() bool { return o.changes.Blocked() }
 
 // ProcessingTime implements operators.Operator.
-func (o *store) ProcessingTime(flow.Time) bool { return o.changes.Backfill() }
+func (o *store) ProcessingTime(flow.Time) bool {
+	done := o.changes.Backfill()
+	if done {
+		o.tracker.Build()
+	}
+	return done
+}
 
 var errUnknownRow = errors.New("the query retracts a row that the materialized table does not have: a column is not deterministic, " +
 	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")

@@ -1,13 +1,11 @@
 package matview
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -26,10 +24,15 @@ type Tracker struct {
 	indexes []*index
 	current func(key string) storedRow
 
+	readGroup groupReader
+	builds    []*indexBuild // of the indexes that are incomplete
+	changed   keyFilter     // the keys that were touched during those
+	nextStep  flow.Time
+
 	round   uint64
 	touched []touchedKey
-	seen    map[string]struct{} // the keys of touched
-	size    int64               // of touched
+	seen    map[string]int // the place of each key in touched
+	size    int64          // of touched
 }
 
 type touchedKey struct {
@@ -37,25 +40,26 @@ type touchedKey struct {
 	before storedRow
 }
 
-// OpenTracker opens the log and the indexes of a table, and builds the indexes that were not restored. rowOf returns the packed
+// OpenTracker opens the log and the indexes of a table, and starts to build those that were not restored. rowOf returns the packed
 // row of an entry, and its copies.
 func OpenTracker[V any](ctx *operators.Context, spec opspec.SinkSpec, table *opstate.Table[V],
 	rowOf func(key string, v *V) (string, int64)) (*Tracker, error) {
-	t := &Tracker{ctx: ctx, round: 1}
+	t := &Tracker{ctx: ctx, round: 1, readGroup: groupsOf(table, rowOf)}
 	t.current = func(key string) storedRow {
 		if v := table.Find(key); v != nil {
 			return existing(rowOf(key, v))
 		}
 		return storedRow{}
 	}
-	at := 0
-	return t, t.open(spec, func(visit func(key, row string)) (done bool) {
-		at, done = table.Read(at, column.BatchRows, func(key *string, v *V) bool {
-			visit(*key, existing(rowOf(*key, v)).row)
-			return true
-		})
-		return done
-	})
+	return t, t.open(spec)
+}
+
+// settled returns the row of a key as the log and the indexes know it.
+func (t *Tracker) settled(key string) storedRow {
+	if i, seen := t.seen[key]; seen {
+		return t.touched[i].before
+	}
+	return t.current(key)
 }
 
 // existing returns the zero storedRow for one without copies.
@@ -66,8 +70,7 @@ func existing(row string, copies int64) storedRow {
 	return storedRow{row, copies}
 }
 
-// open is OpenTracker. Each call of nextRows visits some further rows of the table.
-func (t *Tracker) open(spec opspec.SinkSpec, nextRows func(visit func(key, row string)) (done bool)) (err error) {
+func (t *Tracker) open(spec opspec.SinkSpec) (err error) {
 	if spec.Serving == nil {
 		return nil
 	}
@@ -75,7 +78,6 @@ func (t *Tracker) open(spec opspec.SinkSpec, nextRows func(visit func(key, row s
 	if t.log, err = openChangeLog(t.ctx, spec.Serving, format); err != nil {
 		return err
 	}
-	var empty []*index
 	for _, by := range spec.Serving.Indexes {
 		if slices.ContainsFunc(t.indexes, func(x *index) bool { return slices.Equal(x.by, by) }) {
 			continue
@@ -88,24 +90,14 @@ func (t *Tracker) open(spec opspec.SinkSpec, nextRows func(visit func(key, row s
 		if header := x.tree.get(headerPage); header != "" {
 			cutInts(header, x.tree.fields()...)
 		} else {
-			empty = append(empty, x)
+			x.building, t.builds = true, append(t.builds, &indexBuild{index: x, groups: t.ctx.Groups})
 		}
 	}
-	add := func(key, row string) {
-		for _, x := range empty {
-			x.replace(key, "", row)
+	for len(t.builds) > 0 {
+		if !t.step() { // a small table has its indexes in the first checkpoint
+			t.ctx.Task.WakeAt(t.ctx.Clock.Now())
+			break
 		}
-	}
-	for len(empty) > 0 && !nextRows(add) {
-		t.makeRoom()
-		select {
-		case <-t.ctx.Stopped:
-			return errors.New("the subtask was stopped while it built an index")
-		default:
-		}
-	}
-	for _, x := range empty {
-		x.flush(-1) // an index without rows needs its header too
 	}
 	return nil
 }
@@ -133,11 +125,14 @@ func (t *Tracker) Touch(key, row string, copies int64) {
 		return
 	}
 	if t.seen == nil {
-		t.seen = map[string]struct{}{}
+		t.seen = map[string]int{}
+	}
+	if len(t.builds) > 0 {
+		t.changed.add(key)
 	}
 	before := existing(row, copies)
 	key, before.row = strings.Clone(key), strings.Clone(before.row)
-	t.seen[key], t.touched = struct{}{}, append(t.touched, touchedKey{key, before})
+	t.seen[key], t.touched = len(t.touched), append(t.touched, touchedKey{key, before})
 	t.size += int64(len(key) + len(before.row) + entryOverhead)
 }
 
@@ -155,9 +150,12 @@ func (t *Tracker) EndBatch() {
 func (t *Tracker) drain() {
 	for i := 0; i < len(t.touched) && t.Round() != 0; i++ {
 		key, before := t.touched[i].key, t.touched[i].before
-		if after := t.current(key); after != before {
+		after := t.current(key)
+		if after != before {
 			t.log.add(before, after)
-			for _, x := range t.indexes {
+		}
+		for _, x := range t.indexes {
+			if after != before || x.building {
 				x.replace(key, before.row, after.row)
 			}
 		}
@@ -173,6 +171,9 @@ func (t *Tracker) drain() {
 
 // Seal must precede the snapshot of the operator's keyed state.
 func (t *Tracker) Seal(b flow.Barrier) {
+	for b.Kind == flow.Final && len(t.builds) > 0 {
+		t.step()
+	}
 	if t.log != nil {
 		t.drain()
 		t.log.seal(b.Checkpoint)

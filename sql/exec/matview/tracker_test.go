@@ -289,3 +289,62 @@ func FuzzParsePosition(f *testing.F) {
 		}
 	})
 }
+
+// The table takes changes and checkpoints while an index is built. Some rows get their former names back before a checkpoint.
+func TestIndexIsBuiltBesideChanges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs a large table")
+	}
+	const rows = 2 * stepEntries
+	for _, setup := range []operatortest.Setup{{}, {Disk: true, Memory: 1 << 20}} {
+		random, r := rand.New(rand.NewPCG(1, 2)), newTableRig(t, setup, opspec.ServingSpec{})
+		for from := int64(0); from < rows; from += 1024 {
+			some := map[int64]string{}
+			for id := from; id < from+1024; id++ {
+				some[id] = fmt.Sprint(id % 977)
+			}
+			r.write(some)
+		}
+		r.checkpoint()
+		r.serving.Indexes = [][]rowdata.Order{byName}
+		r.restore(1)
+		layout, header, steps := indexLayout{byName, rowdata.FormOf(idAndName...)}, "", 0
+		var stored Stored
+		for ; header == "" && steps < 20; steps++ {
+			changes, undo := map[int64]string{}, map[int64]string{}
+			for range 500 {
+				id := random.Int64N(rows + 2000)
+				changes[id] = []string{"", "a", "5"}[random.IntN(3)]
+				if id%2 == 0 {
+					undo[id] = r.model[id]
+				}
+			}
+			r.write(changes)
+			r.subtasks[0].Clock(flow.Time(steps + 1))
+			r.write(undo)
+			stored, _ = r.checkpoint()
+			header, _ = stored.page(layout.state(), 0, headerPage)
+			if steps == 0 && setup.Disk {
+				r.restore(1)
+			}
+		}
+		if header == "" || steps < 2 {
+			t.Fatalf("after %d steps, the header is %q", steps, header)
+		}
+		var h treeHeader
+		cutInts(header, h.fields()...)
+		cursors, err := (&indexRead{IndexScan: &IndexScan{}, state: layout.state(), stored: stored, roots: []int64{h.root}}).cursors(IndexRange{})
+		r.check(err)
+		entries, x := 0, index{indexLayout: layout}
+		for c := &cursors[0]; c.entry != ""; r.check(c.advance()) {
+			key := layout.keyOf(c.entry)
+			if row, copies := rowOfEntry(nil, r.entries[StoreState][key]); copies != 1 || x.entryOf(key, string(row)) != c.entry {
+				t.Fatalf("the index has %q for the row %q", c.entry, row)
+			}
+			entries++
+		}
+		if pages := len(r.entries[layout.state()]); entries != len(r.model) || int64(entries) != h.entries || int64(pages) > h.last+1 {
+			t.Errorf("the table has %d rows, and the index %d entries in %d pages: %+v", len(r.model), entries, pages, h)
+		}
+	}
+}

@@ -27,6 +27,17 @@ type Index struct {
 	By   []rowdata.Order
 }
 
+// HasIndex reports whether the latest checkpoint has all of an index. It asks for no range, which gives a row only if the table
+// must be scanned instead.
+func (t *Table) HasIndex(ctx context.Context, name string) bool {
+	i := slices.IndexFunc(t.Indexes, func(x Index) bool { return x.Name == name })
+	if i < 0 {
+		return false
+	}
+	rows, _, err := t.Collect(ctx, Read{Filter: matview.StoreFilter{Index: &matview.IndexScan{By: t.Indexes[i].By}, Limit: 1}})
+	return err == nil && len(rows) == 0
+}
+
 // maxTop is the largest LIMIT that an index is used for.
 const maxTop = 1 << 16
 
