@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -12,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -25,7 +27,7 @@ import (
 var (
 	historySource   = flag.String("history.source", "", "the source of TestRandomHistory: postgres, mariadb, mysql or mongodb")
 	historySeed     = flag.Uint64("history.seed", 1, "its seed")
-	historyDuration = flag.Duration("history.duration", 2*time.Minute, "how long it makes changes, apart from faults and comparisons")
+	historyDuration = flag.Duration("history.duration", 2*time.Minute, "after how long it begins its last comparison")
 	historyRate     = flag.Int("history.rate", 5, "how many transactions and DDL statements it issues in a second")
 	historyPatience = flag.Duration("history.patience", 5*time.Minute, "how long the tables may take to become equal")
 )
@@ -54,7 +56,8 @@ func targetOf(table string) string { return table[:len(table)-len("_a")] }
 
 const historyFile = `source: {%s}
 sink: {type: iceberg, catalog.properties.type: hadoop, catalog.properties.warehouse: %s/lake, sink.compaction.enabled: true,
-  table.properties.write.metadata.delete-after-commit.enabled: true}
+  table.properties.write.metadata.delete-after-commit.enabled: true, table.properties.flink-maintenance.expire-snapshots.enabled: true,
+  table.properties.flink-maintenance.expire-snapshots.max-snapshot-age-seconds: 120}
 route: [{source-table: '\.*.(\.*)_[ab]', sink-table: lake.$1}]
 pipeline: {schema.change.behavior: try_evolve}
 `
@@ -86,9 +89,10 @@ func TestRandomHistory(t *testing.T) {
 	}
 	h.prepare()
 	h.start()
-	rounds := max(1, int(historyDuration.Seconds())**historyRate/historyRound)
-	for round := 1; round <= rounds; round++ {
-		for range historyRound {
+	running, stop := context.WithTimeout(t.Context(), *historyDuration)
+	defer stop()
+	for round := 1; running.Err() == nil; round++ {
+		for steps := 0; steps < historyRound && running.Err() == nil; steps++ {
 			h.step()
 			wait.Elapse(time.Second / time.Duration(*historyRate)) // the rate leaves CPU time for other work
 		}
@@ -165,12 +169,21 @@ func (h *history) checkJob() {
 	}
 }
 
+var ddlWord = regexp.MustCompile(`(?i)(^|; )(alter|create|drop|truncate|rename|vacuum|optimize|flush|\$out) `)
+
+func kindOfChange(text string) string {
+	if ddlWord.MatchString(text) {
+		return "DDL"
+	}
+	return "transactions"
+}
+
 func (h *history) step() {
 	h.checkJob()
 	for range 10 {
 		text, err := h.db.change(h.rng)
 		if err == nil {
-			h.note("changes", text)
+			h.note(kindOfChange(text), text)
 			break
 		}
 		h.note("refused", fmt.Sprint(text, ": ", err))
