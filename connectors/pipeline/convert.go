@@ -36,7 +36,8 @@ type converter struct {
 	holding   []*tableRows
 	heldBytes int
 	orders    map[keySpace]*keyOrder
-	owners    *owners // nil if the sink keeps no tables, or gets no deletes
+	owners    *owners               // nil if the sink replaces no rows by key, or gets no deletes
+	compacted map[replica.Name]bool // the topics that were looked up in this attempt
 }
 
 // tableRows collects the rows of one table.
@@ -55,7 +56,7 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
-	c.orders = map[keySpace]*keyOrder{}
+	c.orders, c.compacted = map[keySpace]*keyOrder{}, map[replica.Name]bool{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		c.noteReplay(e)
@@ -68,10 +69,28 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 		}
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
-	if err == nil && c.keepsTables() && !c.options.Bounded {
-		c.owners, err = openOwners(ctx)
+	if _, prints := c.sink.(valuesSink); err == nil && !prints && !c.options.Bounded {
+		c.owners, err = openOwners(ctx, c.tracksKeys)
 	}
 	return err
+}
+
+// tracksKeys is owners.tracks. A compacted topic counts as a table. Any other is a log, which must get every change.
+func (c *converter) tracksKeys(m *member, shared bool) bool {
+	topics, isKafka := c.sink.(*kafkaSink)
+	if !isKafka {
+		return shared || c.merges(m.Source, m.Target)
+	}
+	compacted, known := c.compacted[m.Target]
+	if known || !shared {
+		return compacted
+	}
+	compacted, err := topics.compacts(m.Target, c.ctx.Log)
+	if err != nil {
+		c.ctx.Fail(err)
+	}
+	c.compacted[m.Target] = compacted
+	return compacted
 }
 
 // noteReplay follows whether the source is replaying its log over a snapshot.
@@ -140,6 +159,7 @@ func (c *converter) EmitDeferred() {
 	c.Flush()
 	if c.owners != nil {
 		c.owners.refuseIncomplete(c.refuse)
+		c.owners.warnOfUnrecorded()
 		c.owners.sweep()
 	}
 }
@@ -233,7 +253,7 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 		c.forgetKeys(e.Table.ID)
 	case (kind == replica.Reload || kind == replica.Truncate) && err == nil && t.members != nil:
 		c.forgetKeys(t.ID)
-		t.members = c.owners.join(t, &c.router)
+		t.members = c.owners.join(t, false)
 	}
 }
 
@@ -252,7 +272,7 @@ func (c *converter) rowsOf(e *database.Event) (*tableRows, error) {
 		t.orders = c.ordersOf(t)
 	}
 	if c.owners != nil {
-		t.members = c.owners.join(t, &c.router)
+		t.members = c.owners.join(t, !c.options.Snapshots || e.Previous == e.Table) // the latter: a restored table
 	}
 	if table.transform != nil {
 		t.evaluator = table.transform.compile(t.Key, &expr.Env{Zone: c.zone, Now: c.now})

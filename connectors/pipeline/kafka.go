@@ -3,11 +3,16 @@ package pipeline
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/weirstream/weir/connectors"
 	_ "github.com/weirstream/weir/connectors/format/table" // for checkProperties
@@ -171,6 +176,30 @@ func (s *kafkaSink) describe(ctx context.Context, name replica.Name) (string, er
 		return "the topic " + topic + ", which the brokers must create", err
 	}
 	return "the topic " + topic, err
+}
+
+// compacts reports whether the topic of a target that several tables share keeps only the last message of each key. It warns if not.
+func (s *kafkaSink) compacts(target replica.Name, log *slog.Logger) (bool, error) {
+	name, err := s.topicOf(target)
+	if err != nil {
+		return false, err
+	}
+	var state string
+	switch topic, err := s.cluster.Topic(context.Background(), name); {
+	case errors.As(err, new(*kerr.Error)) && !kerr.IsRetriable(err): // a producer need not have the right
+		state = fmt.Sprintf("cannot be described (%v)", err)
+	case err != nil:
+		return false, err
+	case topic == nil:
+		state = "does not exist yet"
+	case strings.Contains(topic.Configs["cleanup.policy"], "compact"):
+		return true, nil
+	default:
+		state = "is not compacted"
+	}
+	log.Warn(fmt.Sprintf("several tables are merged into %s, and its topic %s, so it gets all their deletes; whoever keeps only the last "+
+		"message of each key loses a row that one table inserts before another deletes it", target, state), "topic", name)
+	return false, nil
 }
 
 // CleanUp implements connectors.Cleaner.

@@ -1,10 +1,13 @@
 package pipeline
 
 import (
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -14,6 +17,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/formats"
+	st "github.com/weirstream/weir/sql/storetest"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -30,7 +34,11 @@ func (k *keptMessages) Write(m *kafka.Message, _ flow.Time) error {
 
 // messagesOf runs the steps of a scenario. It returns the messages, the last batch, and the stopped tables.
 func messagesOf(t *testing.T, keys string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
-	d, kept := define(t, kafkaFile("127.0.0.1:1", keys)), &keptMessages{}
+	return messagesOfFile(t, kafkaFile("127.0.0.1:1", keys), steps...)
+}
+
+func messagesOfFile(t *testing.T, file string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
+	d, kept := define(t, file), &keptMessages{}
 	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler)}
 	w := &messageWriter{sink: d.sink.(*kafkaSink), log: ctx.Log, tables: map[uint64]*messageTable{}}
 	w.Writer = kept
@@ -108,5 +116,26 @@ func TestKafkaStopsOneTable(t *testing.T) {
 	}
 	if !strings.Contains(stops, "public.a was truncated, which no message") || !strings.Contains(stops, "is no name of a topic") {
 		t.Errorf("got %s", stops)
+	}
+}
+
+// Key 1 moves by an insert and a delete, key 2 by an insert and an update of the key, and key 3 is updated while both tables have it.
+func TestCompactedTopicKeepsMovedRows(t *testing.T) {
+	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "log"))
+	st.Must(t, err)
+	defer broker.Close()
+	cluster := kafka.Cluster{Brokers: broker.ListenAddrs()}
+	st.Must(t, cluster.CreateTopic(t.Context(), kafka.Topic{Name: "last", Configs: map[string]string{"cleanup.policy": "compact"}}))
+	const routes = `route: [{source-table: 'public.\.*', sink-table: log}, {source-table: 'public.\.*', sink-table: last}]`
+	messages, _, _ := messagesOfFile(t, kafkaFile(cluster.Brokers[0], "\n"+routes), "a has *id integer", "b has *id integer",
+		"a + 1", "b + 1", "b + 2", "b + 3", "a - 1", "a ~ 2 -> 9", "a ~ 3 -> 3", "a - 9")
+	got := map[string]string{}
+	for _, m := range messages {
+		var v struct{ Before, After struct{ ID int } }
+		st.Must(t, json.Unmarshal(m.Value, &v))
+		got[m.Topic] += fmt.Sprintf("%d>%d ", v.Before.ID, v.After.ID)
+	}
+	if got["log"] != "0>1 0>1 0>2 0>3 1>0 2>0 0>9 3>3 9>0 " || got["last"] != "0>1 0>1 0>2 0>3 0>9 3>3 9>0 " {
+		t.Errorf("got %q", got)
 	}
 }

@@ -35,6 +35,7 @@ type messageTable struct {
 	*shownTable
 	row, key formats.Encoder
 	targets  []messageTarget
+	old      change // of the update whose new row comes next, which is in another batch if the old one spares a target
 }
 
 // messageTarget has what all messages for one target have in common.
@@ -50,6 +51,7 @@ type change struct {
 	op            operators.Op
 	keys          [][]byte // by target
 	before, after []byte
+	spared        []replica.Name // see replica.Batch
 }
 
 func quoted(v any) []byte {
@@ -151,7 +153,7 @@ func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
 	}
 	switch b.Kind {
 	case replica.Rows:
-		return w.tables[id].changesOf(&b.Rows)
+		return w.tables[id].changesOf(&b.Rows, b.Spared)
 	case replica.Truncate:
 		applies, err := w.sink.options.Applies(replica.TruncateTable, source+" was truncated")
 		if applies && w.sink.options.Behavior != replica.TryEvolve {
@@ -190,28 +192,28 @@ func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) 
 	return c, err
 }
 
-func (t *messageTable) changesOf(rows *column.Batch) (all []change, err error) {
+func (t *messageTable) changesOf(rows *column.Batch, spared []replica.Name) (all []change, err error) {
 	b, err := t.arrange(rows)
 	if err != nil {
 		return nil, err
 	}
-	var old change
 	for _, i := range b.Selected() {
 		c, err := t.encode(&b, i)
-		switch {
+		c.spared = spared
+		switch old := &t.old; {
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", t.Source, err)
 		case c.op == operators.UpdateBefore:
-			old = c
+			*old = c
 			continue
 		case c.op == operators.Delete:
 			c.before, c.after = c.after, nil
 		case old.keys != nil && !bytes.Equal(old.keys[0], c.keys[0]): // each key has messages of its own
-			all, c.op = append(all, change{op: operators.Delete, keys: old.keys, before: old.after}), operators.Insert
+			all, c.op = append(all, change{op: operators.Delete, keys: old.keys, before: old.after, spared: old.spared}), operators.Insert
 		default:
 			c.before = old.after
 		}
-		all, old = append(all, c), change{}
+		all, t.old = append(all, c), change{}
 	}
 	return all, nil
 }
@@ -243,6 +245,9 @@ func (s *kafkaSink) envelope(op operators.Op, before, after []byte) []byte {
 func (w *messageWriter) send(t *messageTable, c change) error {
 	value := w.sink.envelope(c.op, c.before, c.after)
 	for i, to := range t.targets {
+		if slices.Contains(c.spared, t.Targets[i]) {
+			continue
+		}
 		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers, Key: c.keys[i]}
 		m.Value = slices.Concat([]byte(to.valueStart), value, []byte(to.valueEnd))
 		if w.sink.hashesKeys {

@@ -34,7 +34,9 @@ type owners struct {
 	// Sweeps is the number of passes through keys that are due.
 	Sweeps int `json:"sweeps"`
 
-	ctx     *operators.Context
+	ctx *operators.Context
+	// tracks reports whether the keys of a member are to be recorded from now on. shared says that its space has another.
+	tracks  func(m *member, shared bool) bool
 	keys    *state.Table[string, ownership]
 	sweepAt int
 	buffer  []byte
@@ -52,8 +54,13 @@ type member struct {
 	Key []int `json:"key"`
 	// Tracked is false as long as it has the space to itself. Its keys are then not recorded.
 	Tracked bool `json:"tracked,omitempty"`
+	// Partial says that the target may have rows of it whose keys are not recorded.
+	Partial bool `json:"partial,omitempty"`
 	// Missing counts its keys for which the target has no row.
 	Missing int `json:"missing,omitempty"`
+
+	// deleted says that the target has applied one of its deletes since the last barrier. warned limits warnOfUnrecorded to once.
+	deleted, warned bool
 }
 
 // ownership has the numbers of the members that have a key.
@@ -62,8 +69,8 @@ type ownership struct {
 	Replaced []uint32 // the others; never modified, because a snapshot may share it
 }
 
-func openOwners(ctx *operators.Context) (*owners, error) {
-	o := &owners{ctx: ctx, Members: map[uint32]*member{}}
+func openOwners(ctx *operators.Context, tracks func(*member, bool) bool) (*owners, error) {
+	o := &owners{ctx: ctx, tracks: tracks, Members: map[uint32]*member{}}
 	key, err := codec.KeyFor[string]()
 	if err != nil {
 		return nil, err
@@ -80,29 +87,33 @@ func (o *owners) snapshot(s *state.Snapshot) error {
 	return err
 }
 
-// join returns the members of a table in its spaces, and removes its others.
-func (o *owners) join(t *tableRows, r *router) (all []*member) {
+// join returns the members of a table in its spaces, and removes its others. partial is that of a new member.
+func (o *owners) join(t *tableRows, partial bool) (all []*member) {
 	key := slices.SortedFunc(slices.Values(t.Key), func(a, b int) int { return cmp.Compare(t.Columns[a].Name, t.Columns[b].Name) })
 	for i, at := range key {
 		key[i] = t.Columns[at].ID
 	}
 	for _, space := range t.spaces {
 		m := &member{Table: t.ID, Target: space.target, Space: flow.HashString(space.target.String() + "\x00" + space.constants), Key: key}
-		shared := space.constants == "" && r.merges(space.target)
+		var others []*member
 		for _, other := range o.Members {
 			switch {
 			case other.Space != m.Space:
 			case other.Table != t.ID:
-				other.Tracked, shared = true, true
+				others = append(others, other)
 			case slices.Equal(slices.Sorted(slices.Values(other.Key)), slices.Sorted(slices.Values(key))):
 				m = other
 			}
 		}
 		if m.Number == 0 {
 			o.Last++
-			m.Number, o.Members[o.Last] = o.Last, m
+			m.Number, m.Partial, o.Members[o.Last] = o.Last, partial, m
 		}
-		m.Source, m.Tracked, all = t.Source, m.Tracked || shared, append(all, m)
+		m.Source, all = t.Source, append(all, m)
+		m.Tracked = m.Tracked || (others != nil || space.constants == "") && o.tracks(m, others != nil)
+		for _, other := range others {
+			other.Tracked = other.Tracked || m.Tracked
+		}
 	}
 	o.leave(t.ID, all...)
 	return all
@@ -126,6 +137,7 @@ func (o *owners) pass(t *tableRows, rows *column.Batch, emit operators.Next[repl
 	selected := rows.Selected()
 	for _, m := range t.members {
 		if !m.Tracked {
+			m.Partial = true
 			continue
 		}
 		keys, from := o.encodeKeys(m, t.Table, rows), 0
@@ -150,10 +162,8 @@ func (o *owners) pass(t *tableRows, rows *column.Batch, emit operators.Next[repl
 		for n < len(selected) && slices.Equal(spared[selected[n]], b.Spared) {
 			n++
 		}
-		if len(b.Spared) < len(t.Targets) {
-			b.Rows.Gather(column.Forms(t.Types()), rows, selected[:n])
-			emit(&b, flow.MinTime)
-		}
+		b.Rows.Gather(column.Forms(t.Types()), rows, selected[:n])
+		emit(&b, flow.MinTime) // also if all targets are spared: Kafka needs the old row of an update
 		selected = selected[n:]
 	}
 }
@@ -188,6 +198,7 @@ func (o *owners) record(m *member, key *string, deletes bool) (applies bool) {
 		return false
 	case len(e.Replaced) == 0:
 		o.keys.Delete(hash, key)
+		m.deleted = true
 	default:
 		e.Writer = 0
 		o.countMissing(e, 1)
@@ -211,6 +222,24 @@ func (o *owners) refuseIncomplete(refuse func(*replica.Table, error)) {
 		if m := o.Members[number]; m != nil && m.Missing > 0 && !o.Replaying { // refuse may remove members
 			refuse(&replica.Table{ID: m.Table, Source: m.Source}, fmt.Errorf("%s lacks %d of the rows of %s: another table that is routed "+
 				"there has replaced them with rows of equal keys, and then deleted those; %s", m.Target, m.Missing, m.Source, overlapAdvice))
+		}
+	}
+}
+
+// warnOfUnrecorded names the tables whose rows the deletes of others may have removed, which refuseIncomplete cannot know.
+func (o *owners) warnOfUnrecorded() {
+	numbers, deleters := slices.Sorted(maps.Keys(o.Members)), map[uint64][]*member{}
+	for _, number := range numbers {
+		if m := o.Members[number]; m.deleted {
+			m.deleted, deleters[m.Space] = false, append(deleters[m.Space], m)
+		}
+	}
+	for _, number := range numbers {
+		m := o.Members[number]
+		if at := slices.IndexFunc(deleters[m.Space], func(other *member) bool { return other != m }); at >= 0 && m.Partial && !m.warned {
+			m.warned = true
+			o.ctx.Log.Warn(fmt.Sprintf("%s may lack rows of %s: %s has deleted keys there, and the job has no record of the older keys of "+
+				"%[2]s; unless the tables never share a key, run: weir pipeline reload JOB %[2]s", m.Target, m.Source, deleters[m.Space][at].Source))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -22,13 +23,14 @@ const mergingRoutes = `route: [{source-table: 'public.\.*', sink-table: x.all}, 
 type merged struct {
 	targets map[string]map[string]string // the rows of each by key
 	stops   string
+	log     string
 	keys    int // in state
 }
 
 // merge passes changes such as a+1 and a-1 through a converter. A row's value is the name of its table. a=1 is a row of a snapshot,
 // a* a Reload, a/ a Drop, ! an EventConsistent, and | a checkpoint and a restore. The keys of the tables have different types.
-func merge(t *testing.T, script string) merged {
-	d := define(t, valid+mergingRoutes)
+func merge(t *testing.T, d *definition, script string) merged {
+	var log strings.Builder
 	tables := map[byte]*database.TableSchema{
 		'a': schemaOf(1, "a", "id integer", "v text"), 'b': schemaOf(2, "b", "id bigint", "v text"),
 		'c': schemaOf(3, "c", "id numeric(20,0)", "v text"),
@@ -41,6 +43,7 @@ func merge(t *testing.T, script string) merged {
 	for i, attempt := range strings.Split(script, "|") {
 		c := &converter{definition: d}
 		h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return c }, Restore: saved, Disk: i%2 == 1})
+		c.ctx.Log = slog.New(slog.NewTextHandler(&log, nil))
 		h.TakeAll(0) // the checkpoint's own rows
 		for change := range strings.FieldsSeq(attempt) {
 			e := database.Event{Kind: database.EventConsistent}
@@ -60,6 +63,7 @@ func merge(t *testing.T, script string) merged {
 		}
 		h.Close()
 	}
+	result.log = log.String()
 	return result
 }
 
@@ -97,10 +101,23 @@ func TestKeysOfMergedTables(t *testing.T) {
 		{"a new copy lacks the key", "a+1 b+1 a* b-1", "", "", 0},
 		{"a table is dropped", "a+1 a+2 b+1 a/ b-1", "2:a", "", 0},
 	} {
-		got := merge(t, c.script)
+		got := merge(t, define(t, valid+mergingRoutes), c.script)
 		if fmt.Sprint(got.targets["all"]) != "map["+c.rows+"]" || got.keys != c.keys || !strings.Contains(got.stops, c.stop) ||
-			c.stop == "" && got.stops != "" {
+			c.stop == "" && got.stops != "" || strings.Contains(got.log, "may lack") {
 			t.Errorf("%s: got %+v", c.name, got)
+		}
+	}
+}
+
+func TestRowsFromBeforeTheSecondTable(t *testing.T) {
+	d := define(t, valid+`route: [{source-table: '(public).\.*', sink-table: $1.all}]`)
+	if got := merge(t, d, "a=1 ! | b+1 b-1"); !strings.Contains(got.stops, "public.all lacks 1 of the rows of public.a") {
+		t.Errorf("got %+v", got)
+	}
+	d.options.Snapshots = false
+	for script, warns := range map[string]bool{"a+2 b+1 | b-1": true, "a+2 b+1 a-1": false, "a* b+1 b-1": false} {
+		if got := merge(t, d, script); strings.Contains(got.log, "public.all may lack rows of public.a: public.b has deleted") != warns {
+			t.Errorf("%s: got %+v", script, got)
 		}
 	}
 }
@@ -116,7 +133,7 @@ func TestMergedTablesEqualModel(t *testing.T) {
 			script, rows[table+key] = script+" "+table+sign+key, sign == "+"
 		}
 		maps.DeleteFunc(rows, func(_ string, exists bool) bool { return !exists })
-		got := merge(t, script)
+		got := merge(t, define(t, valid+mergingRoutes), script)
 		for _, key := range []string{"0", "1", "2"} {
 			from, own := got.targets["all"][key], got.targets["own"][key]
 			if from != "" && !rows[from+key] || (own != "") != rows["a"+key] {

@@ -209,19 +209,45 @@ func (d *definition) unmatchedRules(ids []string) (warnings []string) {
 	return warnings
 }
 
-// merges reports whether the routes name a target for several tables, which need not exist yet.
-func (r *router) merges(target replica.Name) bool {
-	rules := 0
+// merges reports whether the routes may lead another table, which need not exist yet, to a target of the table with an id.
+func (r *router) merges(id string, target replica.Name) bool {
 	for _, rule := range r.routes {
-		if rule.sink != target.String() {
+		fixed := rule.symbol == "" && !groupReference.MatchString(rule.sink)
+		if matches, _ := rule.source.Match(id); !matches || fixed && rule.sink != target.String() { // tableOf has reported the error
 			continue
 		}
-		rules++
-		if rules > 1 || strings.ContainsAny(rule.source.text, `\,|[*+?{`) {
+		var lost []string
+		for _, other := range r.routes {
+			if other.sink == rule.sink || other.sink == target.String() {
+				lost = append(lost, other.lostParts()...)
+			}
+		}
+		if len(slices.Compact(lost)) > 1 || strings.ContainsAny(strings.Join(lost, ""), `\|[(*+?{`) {
 			return true
 		}
 	}
 	return false
+}
+
+var plainGroup = regexp.MustCompile(`\([^()?][^()]*\)`)
+
+// lostParts returns the patterns of a route without the parts that the target's name repeats.
+func (r route) lostParts() (all []string) {
+	groups := 0
+	for _, pattern := range splitList(r.source.text) {
+		if parts := splitPattern(pattern); r.symbol != "" && strings.Contains(r.sink, r.symbol) && len(parts) > 1 {
+			all = append(all, strings.ReplaceAll(strings.Join(parts[:len(parts)-1], " "), ".", `\.`))
+			continue
+		}
+		all = append(all, plainGroup.ReplaceAllStringFunc(pattern, func(group string) string {
+			groups++
+			if strings.Contains(r.sink, fmt.Sprint("$", groups)) {
+				return ""
+			}
+			return group
+		}))
+	}
+	return all
 }
 
 const overlapAdvice = "if the tables' keys overlap, add __schema_name__ and __table_name__ to the projection and the primary-keys " +

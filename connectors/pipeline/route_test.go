@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/javaregexp"
 )
 
@@ -77,4 +78,26 @@ func FuzzPatterns(f *testing.F) {
 			selector.Match("a." + table)
 		}
 	})
+}
+
+func TestRoutesThatMayMerge(t *testing.T) {
+	const symbol = ", sink-table: x.<>, replace-symbol: <>}"
+	for routes, want := range map[string]bool{
+		`{source-table: public.a, sink-table: x.a}`:                                          false,
+		`{source-table: 'public.a, public.b', sink-table: x.a}`:                              true,
+		`{source-table: public.\.*, sink-table: x.a}`:                                        true,
+		`{source-table: public.\.*, sink-table: x.b}`:                                        false,
+		`{source-table: public.\.*` + symbol:                                                 false,
+		`{source-table: 'public.a, public.b'` + symbol:                                       false,
+		`{source-table: \.*.a` + symbol:                                                      true,
+		`{source-table: public.\.*` + symbol + `, {source-table: other.\.*` + symbol:         true,
+		`{source-table: public.\.*` + symbol + `, {source-table: public.b, sink-table: x.a}`: true,
+		`{source-table: public.(\.*), sink-table: x.$1}`:                                     false,
+		`{source-table: public.(a|b)\d*, sink-table: x.$1}`:                                  true,
+		`{source-table: (\.*).(\.*), sink-table: x.$2}`:                                      true,
+	} {
+		if got := define(t, valid+"route: ["+routes+"]").merges("public.a", replica.Name{Database: "x", Table: "a"}); got != want {
+			t.Errorf("%s: got %v", routes, got)
+		}
+	}
 }
