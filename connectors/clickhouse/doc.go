@@ -9,5 +9,6 @@
 // Who runs it: subtasks encode the records. The goroutine of a kit.Writer sends them, or with ExactlyOnce that of the committer.
 //
 //	I1  An INSERT has the same deduplication token and the same bytes whenever it is repeated.
-//	I2  A writer's versions are higher than those in the table, in the restored checkpoint, and on the clock when it starts.
+//	I2  A writer's versions are higher than those in the table and in the restored checkpoint when it starts, and than the clock
+//	    when their block begins. So it replaces the rows of a writer that has started later.
 package clickhouse

@@ -118,6 +118,16 @@ func TestCurrentEngine(t *testing.T) {
 			},
 		})
 	})
+	t.Run("the last of two writers wins", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE two (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
+		sink := clickhouse.Sink(upserts(c.URL, "two"))
+		first := storetest.NewWriter(t, sink)
+		storetest.Must(t, first.Put(item{1, 1, false}))
+		storetest.Must(t, storetest.NewWriter(t, sink).Put(item{1, 2, false}, item{1, 3, false}))
+		storetest.Equal(t, c.Query(t, "SELECT n FROM two FINAL"), "3")
+		storetest.Must(t, first.Put(item{1, 4, false}))
+		storetest.Equal(t, c.Query(t, "SELECT n FROM two FINAL"), "4")
+	})
 	t.Run("equal batches are no retry", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE twice (id Int32, n Int32) ENGINE = MergeTree ORDER BY id SETTINGS non_replicated_deduplication_window = 100")
 		w := storetest.NewWriter(t, clickhouse.Sink(items(c.URL, "twice")))

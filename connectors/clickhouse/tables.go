@@ -51,7 +51,8 @@ func (s tablesServer) Open(ctx connectors.WriterContext) (journal.Store, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &store{client: c, entries: quoted(replica.Name{Database: s.home, Table: journal.Table})}, nil
+	entries := quoted(replica.Name{Database: s.home, Table: journal.Table})
+	return &store{client: c, entries: entries, checked: map[replica.Name][]string{}}, nil
 }
 
 // store is a journal.Store. A step can be repeated because its rows have the same versions each time.
@@ -59,7 +60,8 @@ type store struct {
 	*client
 	server  serverInfo // zero before the first Do
 	entries string
-	ready   bool // that table exists
+	ready   bool                      // that table exists
+	checked map[replica.Name][]string // the hashes of the parts that checkVersions has read
 }
 
 func (s *store) Close() error        { return nil }
@@ -158,20 +160,39 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	return stored, nil
 }
 
-// checkVersions refuses a table with rows that the versions from first on cannot replace.
-func (s *store) checkVersions(ctx context.Context, t *table, first uint64) error {
+// maxCheckedParts bounds the parts that a store remembers of a table, most of which are merged by then.
+const maxCheckedParts = 500
+
+// checkVersions refuses a table with rows that the versions below end cannot replace. Parts never change, so it reads only the new ones.
+func (s *store) checkVersions(ctx context.Context, t *table, end uint64) error {
 	if !slices.ContainsFunc(t.columns, func(c column) bool { return c.Name == t.version && strings.HasSuffix(c.Type, "Int64") }) {
 		return nil // the first write refuses it
 	}
-	switch highest, err := s.highest(ctx, t); {
-	case connectors.IsPermanent(err):
-		return asRefusal(err)
-	case err != nil || highest < first:
-		return err
-	default:
-		return journal.Refusef("another writer has given a row the version %d, which the sink cannot replace; stop that writer, and a new "+
-			"copy replaces its rows", highest)
+	checked := s.checked[t.name]
+	if len(checked) == 0 || len(checked) > maxCheckedParts {
+		checked = []string{"0"} // the list cannot be empty
 	}
+	// The UUID tells the parts from those of a table that has had the name before.
+	text := fmt.Sprintf("WITH (SELECT toString(uuid) FROM system.tables WHERE database = %s AND name = %s) AS _weir_table, "+
+		"cityHash64(_weir_table, _part) AS _weir_hash SELECT toString(_weir_hash) AS _weir_part, "+
+		"toString(greatest(0, max(%s))) AS _weir_highest FROM %s WHERE _weir_hash NOT IN (%s) GROUP BY _weir_part",
+		literal(t.name.Database), literal(t.name.Table), identifier(t.version), quoted(t.name), strings.Join(checked, ","))
+	parts, err := query[struct {
+		Part    string `json:"_weir_part"`
+		Highest uint64 `json:"_weir_highest,string"`
+	}](ctx, s.client, request{text: text, long: true})
+	if connectors.IsPermanent(err) {
+		return asRefusal(err)
+	}
+	for _, p := range parts {
+		if p.Highest >= end {
+			return journal.Refusef("another writer has given a row the version %d, which the sink cannot replace; stop that writer, and a new "+
+				"copy replaces its rows", p.Highest)
+		}
+		checked = append(checked, p.Part)
+	}
+	s.checked[t.name] = checked
+	return err
 }
 
 // current is the end of a query of the rows that a table has now.
@@ -241,6 +262,11 @@ func (s *store) write(ctx context.Context, step *journal.Step) error {
 	}
 	if err := step.CheckRounding(declared); err != nil {
 		return err
+	}
+	if !step.Copy { // nobody else knows a copy
+		if err := s.checkVersions(ctx, t, step.End); err != nil {
+			return err
+		}
 	}
 	data, values := slices.Clone(in.header), make([]any, len(names))
 	var deleted []journal.Row // of a table without a key

@@ -100,6 +100,17 @@ func TestTables(t *testing.T) {
 		x.Start(t, replica.Evolve).Commit(jt.Rows(table, "+1|1"))
 		j.Stops("another writer", jt.Rows(table, "+1|2"))
 	})
+	t.Run("a second writer that comes later", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "second", "id:int*", "n:int")
+		j.Commit(jt.Rows(table, "+1|1"))
+		j.Commit(jt.Rows(table, "+1|2"))
+		other := x.Start(t, replica.Evolve) // the parts of its copy have the names of those that j has checked
+		other.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|3"), jt.Event(replica.SnapshotEnd, table))
+		j.Stops("another writer", jt.Rows(table, "+1|4"))
+		other.Commit(jt.Rows(table, "+1|5"))
+		c.Query(t, "INSERT INTO lake.second VALUES (1, 6, 4611686018427387904, 0)")
+		other.Stops("the version 4611686018427387904", jt.Rows(table, "+1|7"))
+	})
 	t.Run("a table with times as versions", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.timed (id Int32, v DateTime, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		c.Query(t, "INSERT INTO lake.timed VALUES (1, '2024-01-01 00:00:00', 0)")

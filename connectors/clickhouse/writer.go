@@ -9,12 +9,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // encoder turns the records of one subtask into rows.
@@ -25,6 +27,8 @@ type encoder[T any] struct {
 	writer  string // it begins the tokens
 	blocks  int
 	row     []any
+	clock   timeservice.Clock
+	timed   atomic.Bool // version has caught up with the clock since the last block, which another goroutine may make
 }
 
 func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[T], error) {
@@ -38,7 +42,7 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 	name := replica.Name{Database: c.Database, Table: s.Table}
 	ctx.DescribeWriter(connectors.WriterInfo{Destination: fmt.Sprintf("table %v at %v", name, s.Server)})
 	e := &encoder[T]{
-		sink: s, version: uint64(ctx.Clock.Now()) * uint64(time.Millisecond),
+		sink: s, clock: ctx.Clock,
 		writer: fmt.Sprintf("weir/%v/%s/%s/%d/%d", ctx.Job, ctx.Run, ctx.UID, ctx.Subtask, ctx.Attempt),
 	}
 	if ctx.Restored != nil { // after a rescale, the keys of any subtask may come here
@@ -133,6 +137,10 @@ func (e *encoder[T]) encode(buf []byte, v *T) ([]byte, error) {
 		return nil, fmt.Errorf("clickhouse: a row of table %s is deleted, which needs the engine ReplacingMergeTree(version, is_deleted) with "+
 			"two columns that the job does not write", e.Table)
 	}
+	if !e.timed.Load() {
+		e.timed.Store(true)
+		e.version = max(e.version, uint64(e.clock.Now())*uint64(time.Millisecond))
+	}
 	e.version++
 	e.row = e.Values(e.row[:0], v)
 	buf, err := e.insert.appendRow(buf, e.row, deletes, e.version)
@@ -145,6 +153,7 @@ func (e *encoder[T]) encode(buf []byte, v *T) ([]byte, error) {
 // block gives rows a token that no other rows have.
 func (e *encoder[T]) block(data []byte) block {
 	e.blocks++
+	e.timed.Store(false)
 	return e.insert.block(fmt.Sprintf("%s/%d", e.writer, e.blocks), data)
 }
 

@@ -81,7 +81,8 @@ func (s *store) guardFolded(ctx context.Context, step *journal.Step, b *batch, w
 
 func (b *batch) errFolded(key string) error {
 	return journal.Refusef("%s, so %s equals another that differs in case, accents or trailing spaces; give the column a binary "+
-		"collation without padding, or drop the table so that the sink creates it", b.folded, key)
+		"collation without padding, or drop the table so that the sink creates it. If the source has only changed the key's spelling "+
+		"during its snapshot, a new copy is enough", b.folded, key)
 }
 
 // storedKeys returns the keyText of the rows that the server finds by the keys of a step.

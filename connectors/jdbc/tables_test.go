@@ -167,7 +167,8 @@ func (x copyTarget) foldedKey(t *testing.T, name, declared, rule string) {
 	j, table := x.Start(t, replica.Evolve), jt.Table(1, name, "id:text*", "n:int*", "v:int")
 	j.Commit(jt.Rows(table, "+a|1|1", "+A|2|2", "+b|1|3"))
 	j.Commit(jt.Rows(table, "-b|1|null", "+B|1|4", "+a|1|5", "+c|1|6", "-c|1|null", "+C|1|7"))
-	j.Commit(jt.Rows(table, "-A|1|null")) // it must not find a
+	j.Commit(jt.Rows(table, "+b|1|3", "-b|1|null", "+B|1|4")) // the log is replayed over a snapshot that has B
+	j.Commit(jt.Rows(table, "-A|1|null"))                     // it must not find a
 	for _, rows := range [][]string{{"+A|1|8"}, {"+d|1|8", "+D|1|9"}} {
 		x.Start(t, replica.Evolve).Stops("the key column id is compared by "+rule, jt.Rows(table, rows...))
 		x.Has(t, name, "id=a n=1 v=5", "id=A n=2 v=2", "id=B n=1 v=4", "id=C n=1 v=7")

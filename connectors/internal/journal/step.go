@@ -3,6 +3,7 @@ package journal
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -55,7 +56,9 @@ type Step struct {
 	// Staged is the key of the entry that has the step's body, if the committable does not.
 	Staged string `json:",omitempty"`
 
-	Rows []Row `json:"-"`
+	// End is above every version that the pipeline has written so far. A repeated step may find the rows of later steps of its commit.
+	End  uint64 `json:"-"`
+	Rows []Row  `json:"-"`
 	body []byte
 }
 
@@ -187,6 +190,7 @@ type commit struct {
 	// Written counts the bytes of the steps of this commit and of all before it.
 	Written int64
 	Steps   []*Step
+	End     uint64 // the version that follows those of the steps
 }
 
 const commitFormat = "journal.commit/1"
@@ -205,7 +209,7 @@ func decodeCommit(encoded []byte) (*commit, error) {
 	if err != nil || format != commitFormat {
 		return nil, fmt.Errorf("a committable has the format %.40q, and not %s", format, commitFormat)
 	}
-	c := &commit{}
+	c := &commit{End: math.MaxUint64}
 	header, rest, err := replica.ReadText(rest)
 	if err == nil {
 		err = json.Unmarshal([]byte(header), c)
@@ -213,7 +217,7 @@ func decodeCommit(encoded []byte) (*commit, error) {
 	for i := 0; err == nil && i < len(c.Steps); i++ {
 		var body string
 		body, rest, err = replica.ReadText(rest)
-		c.Steps[i].body = []byte(body)
+		c.Steps[i].body, c.Steps[i].End = []byte(body), c.End
 	}
 	return c, err
 }

@@ -332,7 +332,8 @@ func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 		return nil, err
 	}
 	w.state.N++
-	encoded, err := (&commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Written: w.state.Written, Steps: w.steps}).encode()
+	next := commit{Pipeline: w.state.Pipeline, Writer: w.id, N: w.state.N, Written: w.state.Written, Steps: w.steps, End: w.version}
+	encoded, err := next.encode()
 	w.pending, w.steps, w.spent = append(w.pending, pendingCommit{w.state.N, w.state.Written, w.spent}), nil, 0
 	return [][]byte{encoded}, err
 }
