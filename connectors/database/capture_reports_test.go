@@ -119,6 +119,25 @@ var reportedCases = map[string]func(c *changeCase){
 		c.exec("INSERT INTO t VALUES (1, NULL, NULL); UPDATE t SET n = 5; DELETE FROM t WHERE note = 'a'")
 		m.converges()
 	},
+	// PeerDB took the new columns of all tables from the catalog when the log had shown those of one (PeerDB-io/peerdb#2723).
+	"two_tables_altered_at_once": func(c *changeCase) {
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY)")
+		m := c.mirror().started()
+		m.stop()
+		for _, s := range []string{"INSERT INTO u VALUES (1)", "ALTER TABLE t ADD a INT", "ALTER TABLE u ADD b INT", "UPDATE t SET a = 1"} {
+			c.exec(s)
+		}
+		m.restore()
+		m.await(database.EventUpdate, 1)
+		m.checkpoint()
+		m.restore()
+		m.follows(false, "INSERT INTO u VALUES (2, 2)")
+	},
+	// Debezium's snapshot rounded large amounts of money (debezium/dbz#2100), and failed at a generated column (debezium/dbz#2020).
+	"money_and_generated_column": func(c *changeCase) {
+		c.exec("ALTER TABLE t ADD twice INT GENERATED ALWAYS AS (2 * n) STORED, ADD m MONEY; UPDATE t SET m = '-92233720368547758.08'")
+		c.mirror().started().follows(false, "INSERT INTO t (id, n, m) VALUES (2, 2, '92233720368547758.07')", "UPDATE t SET n = 7")
+	},
 	// Flink CDC confirms changes that were read after the checkpoint, and loses them in a restore. The slot must also advance
 	// while only other tables are written, or the server's disk fills up.
 	"slot_follows_checkpoints": func(c *changeCase) {

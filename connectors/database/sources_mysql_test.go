@@ -282,6 +282,34 @@ var mysqlReportedCases = map[string]func(c *changeCase){
 			"ALTER TABLE t ADD gone TINYINT DEFAULT '0' COLLATE 'utf8mb4_general_ci'; UPDATE t SET gone = -1",
 			"ALTER TABLE t ADD z INT ZEROFILL; UPDATE t SET z = 4000000000")
 	},
+	// Flink CDC replaced NULL by the column's default (apache/flink-cdc#1615), and failed at ADD with parentheses (#923).
+	"null_beside_a_default": func(c *changeCase) {
+		c.mirror().started().follows(false, "ALTER TABLE t ADD(\n paid TINYINT DEFAULT 3 NOT NULL COMMENT '否, (是)'\n)",
+			"ALTER TABLE t ADD age INT DEFAULT '100'; INSERT INTO t (id, age) VALUES (2, NULL)")
+	},
+	// Debezium's parser stopped at each of these (debezium/dbz#360, #1272, #690, and DBZ-9634).
+	"keywords_and_character_sets": func(c *changeCase) {
+		m := c.mirror().started()
+		m.follows(false, "ALTER TABLE t CHANGE n sum INT(11) DEFAULT NULL; UPDATE t SET sum = 5")
+		for i, statement := range []string{
+			"ALTER TABLE t MODIFY note VARCHAR(512) UNICODE", "ALTER DATABASE " + c.name + " /*!40100 DEFAULT CHARACTER SET utf8mb4 */",
+			"ALTER TABLE t CONVERT TO CHARSET latin1", "RENAME TABLES t TO u, u TO t",
+		} {
+			c.exec(fmt.Sprintf("%s; INSERT INTO t VALUES (%d, 0, 'Größe')", statement, 2+i))
+			m.converges()
+		}
+	},
+	// Flink CDC compared the keys of its chunks otherwise than a collation that ignores case, and lost changes (FLINK-39749).
+	"keys_that_ignore_case": func(c *changeCase) {
+		c.exec("CREATE TABLE u (id VARCHAR(9) COLLATE utf8mb4_general_ci PRIMARY KEY, n INT); INSERT INTO u WITH RECURSIVE s (i) AS " +
+			"(SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < 900) SELECT CONCAT(SUBSTR('0aBcZ', 1 + i % 5, 1), i), i FROM s")
+		m := c.mirror()
+		m.await(database.EventRead, 300)
+		m.checkpoint()
+		c.exec("UPDATE u SET id = UPPER(id) WHERE n % 7 = 0; UPDATE u SET n = -n WHERE n % 3 = 0; DELETE FROM u WHERE n % 11 = 0")
+		m.restore()
+		m.converges()
+	},
 	// Flink CDC never finished a snapshot whose keys exceed the largest signed integer.
 	"unsigned_keys": func(c *changeCase) {
 		c.exec("CREATE TABLE u (id BIGINT UNSIGNED PRIMARY KEY); INSERT INTO u WITH RECURSIVE s (i) AS " +
