@@ -211,6 +211,10 @@ func (o *output) finish() (err error) {
 		if f.Content == equalityDeletes {
 			f.EqualityIDs = append(f.EqualityIDs, int64(field.ID))
 		}
+		if field.Type.IsText() || field.Type.IsBytes() {
+			low, high := f.parquet.TextBounds(i)
+			f.stats[i].bounds.Texts = []string{low, high}
+		}
 		if field.Children == nil && o.layout.metrics[i].counts {
 			f.stats[i].report(&f.dataFile, field, o.layout.metrics[i].length)
 		}
@@ -243,7 +247,7 @@ type statistics struct {
 	bounds column.Column
 }
 
-func extend[T int64 | float64](s *statistics, bounds []T, c *column.Column, values []T) []T {
+func extend[T cmp.Ordered](s *statistics, bounds []T, c *column.Column, values []T) []T {
 	if c.Nulls == nil && len(values) > 0 {
 		low, high := values[0], values[0]
 		for _, v := range values {
@@ -276,40 +280,30 @@ func (s *statistics) add(f *parquet.IDField, c *column.Column, n int) error {
 		s.bounds.Ints = extend(s, s.bounds.Ints, c, c.Ints[:n])
 	case form == types.Floats:
 		s.bounds.Floats = extend(s, s.bounds.Floats, c, c.Floats[:n])
+	case f.Type.Kind == types.Decimal:
+		s.bounds.Texts = extend(s, s.bounds.Texts, c, c.Texts[:n])
 	default:
 		return s.addTexts(f, c, n)
 	}
 	return nil
 }
 
+// addTexts leaves the bounds to the Parquet writer, which needs them for its pages.
 func (s *statistics) addTexts(f *parquet.IDField, c *column.Column, n int) error {
-	isText, last := f.Type.IsText(), -1
+	isText := f.Type.IsText()
 	for i, v := range c.Texts[:n] {
-		switch bounds := s.bounds.Texts; {
-		case c.Null(i):
+		if c.Null(i) {
 			s.nulls++
-			continue
-		case last >= 0 && v == c.Texts[last]:
-		case isText && !utf8.ValidString(v): // other engines refuse the whole file
-			return permanentf("column %s: %.60q is not valid UTF-8; use a binary column for it", f.Name, v)
-		case bounds == nil:
-			s.bounds.Texts = []string{v, v}
-		case less(v, bounds[0]):
-			bounds[0] = v
-		case less(bounds[1], v):
-			bounds[1] = v
+		} else if isText && !utf8.ValidString(v) {
+			return errNotUTF8(f.Name, v)
 		}
-		last = i
 	}
 	return nil
 }
 
-// less is a < b. It spares a call if the first bytes decide.
-func less(a, b string) bool {
-	if a != "" && b != "" && a[0] != b[0] {
-		return a[0] < b[0]
-	}
-	return a < b
+// errNotUTF8 is the error for a string at which other engines would refuse the whole file.
+func errNotUTF8(name, value string) error {
+	return permanentf("column %s: %.60q is not valid UTF-8; use a binary column for it", name, value)
 }
 
 func (s *statistics) report(to *dataFile, f parquet.IDField, length int) {

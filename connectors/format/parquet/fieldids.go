@@ -6,10 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
-	"slices"
 	"time"
-	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
@@ -71,13 +68,11 @@ func (v *Vector) null(i int) bool { return i>>6 < len(v.Nulls) && v.Nulls[i>>6]>
 
 // IDWriter writes one Parquet file whose fields have ids, column by column.
 type IDWriter struct {
-	writer    *parquet.GenericWriter[any]
+	file      *groupWriter
 	fields    []*idNode
-	ids       []int             // by leaf column
-	values    [][]parquet.Value // by leaf column
-	spare     []parquet.Value   // serves the first leaf of each field in turn, so that it stays in the cache
+	ids       []int  // by leaf column
+	present   Vector // buffers for addLevels
 	groupSize int64
-	flushed   int64
 }
 
 // idNode spreads the values of a field over the leaf columns from first to end.
@@ -90,20 +85,19 @@ type idNode struct {
 
 // NewIDWriter starts a file. codec is as for NewWriter. A row group ends at about groupSize bytes.
 func NewIDWriter(to io.Writer, fields []IDField, codec string, groupSize int64) (*IDWriter, error) {
-	options, err := writerOptions(codec)
+	compression, err := codecNamed(codec)
 	if err != nil {
 		return nil, err
 	}
 	if codec == "zstd" {
-		options = append(options, parquet.Compression(newFastZstd()), parquet.PageBufferSize(zstdPage))
+		compression = newFastZstd()
 	}
 	w := &IDWriter{groupSize: groupSize}
 	root, schema, err := w.compile(IDField{Type: types.Of(types.Row), Children: fields})
 	if err != nil {
 		return nil, err
 	}
-	w.fields, w.values = root.children, make([][]parquet.Value, len(w.ids))
-	w.writer = parquet.NewGenericWriter[any](to, append(options, parquet.NewSchema("table", schema))...)
+	w.fields, w.file = root.children, newGroupWriter(to, schema, compression)
 	return w, nil
 }
 
@@ -182,9 +176,8 @@ func (n *idNode) ofFloat(v float64) parquet.Value {
 	return parquet.DoubleValue(v)
 }
 
-// ofText does not copy v: the library only reads it.
 func (n *idNode) ofText(v string) (parquet.Value, error) {
-	b := unsafe.Slice(unsafe.StringData(v), len(v))
+	b := bytesOf(v)
 	if n.Type.Kind != types.Binary {
 		return parquet.ByteArrayValue(b), nil
 	}
@@ -214,7 +207,7 @@ func (n *idNode) ofValue(v types.Value) (parquet.Value, error) {
 
 func (w *IDWriter) absent(n *idNode, at levels) {
 	for c := n.first; c < n.end; c++ {
-		w.values[c] = append(w.values[c], parquet.NullValue().Level(at.repetition, at.definition, c))
+		w.file.columns[c].add(parquet.NullValue(), at)
 	}
 }
 
@@ -230,7 +223,7 @@ func (w *IDWriter) shred(n *idNode, v types.Value, at levels) (err error) {
 	}
 	if n.children == nil {
 		value, err := n.ofValue(v)
-		w.values[n.first] = append(w.values[n.first], value.Level(at.repetition, at.definition, n.first))
+		w.file.columns[n.first].add(value, at)
 		return err
 	}
 	elements, _ := v.([]types.Value)
@@ -263,9 +256,9 @@ func (w *IDWriter) gather(n *idNode, v *Vector, from, end int) (err error) {
 	if n.Type.NotNull {
 		defined = 0
 	}
-	plain := hasCells && !packed && n.Type.Kind != types.Binary && n.Type.Kind != types.Float && n.Type.Kind != types.Time
-	if plain && (v.Nulls == nil || !n.Type.NotNull && max(len(v.Ints), len(v.Floats), len(v.Texts)) >= end) {
-		w.gatherPlain(n, v, from, end, defined)
+	plain := !packed && n.Type.Kind != types.Binary && n.Type.Kind != types.Float && n.Type.Kind != types.Time
+	if plain && (v.Nulls == nil || !n.Type.NotNull) {
+		w.gatherPlain(n, v, from, end)
 		return nil
 	}
 	for i := from; i < end && err == nil; i++ {
@@ -284,86 +277,76 @@ func (w *IDWriter) gather(n *idNode, v *Vector, from, end int) (err error) {
 		default:
 			value, err = n.ofText(v.Texts[i])
 		}
-		w.values[n.first] = append(w.values[n.first], value.Level(0, defined, n.first))
+		w.file.columns[n.first].add(value, levels{definition: defined})
 	}
 	return err
 }
 
 // gatherPlain is gather for a top-level leaf whose values need neither a check nor a conversion.
-func (w *IDWriter) gatherPlain(n *idNode, v *Vector, from, end, defined int) {
-	w.values[n.first] = slices.Grow(w.values[n.first], end-from)[:end-from]
-	out := cellsOf(w.values[n.first])
-	restOf := func(example parquet.Value) uint64 { return cellOf(example.Level(0, defined, n.first)).rest }
-	switch n.Type.Physical() {
+func (w *IDWriter) gatherPlain(n *idNode, v *Vector, from, end int) {
+	switch c := w.file.columns[n.first]; n.Type.Physical() {
 	case types.Ints:
-		rest := restOf(n.ofInt(0))
-		for i, x := range v.Ints[from:end] {
-			out[i] = cell{bits: uint64(x), rest: rest}
-		}
+		c.addInts(addLevels(c, v, v.Ints, from, end, &w.present.Ints))
 	case types.Floats:
-		rest := restOf(n.ofFloat(0))
-		for i, x := range v.Floats[from:end] {
-			out[i] = cell{bits: math.Float64bits(x), rest: rest}
-		}
+		c.addDoubles(addLevels(c, v, v.Floats, from, end, &w.present.Floats))
 	default:
-		rest := restOf(parquet.ByteArrayValue(nil))
-		for i, x := range v.Texts[from:end] {
-			out[i] = cell{unsafe.StringData(x), uint64(len(x)), rest}
-		}
-	}
-	null := cellOf(parquet.NullValue().Level(0, 0, n.first))
-	for i := 0; v.Nulls != nil && i < len(out); i++ {
-		if v.null(from + i) {
-			out[i] = null
-		}
+		c.addTexts(addLevels(c, v, v.Texts, from, end, &w.present.Texts))
 	}
 }
+
+// stepRows is the most rows between two places where a page or a row group can end.
+const stepRows = 1024
 
 // ErrValue is wrapped by the error for a value that its field cannot hold.
 var ErrValue = errors.New("a value does not fit")
 
 // Write adds rows. It takes one vector for each field. After an error the file cannot be completed.
 func (w *IDWriter) Write(vectors []Vector, rows int) error {
-	const step = 1024 // rows; pages and row groups end between steps
-	for from := 0; from < rows; from += step {
+	for from := 0; from < rows; from += stepRows {
+		end := min(from+stepRows, rows)
+		w.file.rows += int64(end - from)
 		for i, n := range w.fields {
-			w.values[n.first] = w.spare
-			if err := w.gather(n, &vectors[i], from, min(from+step, rows)); err != nil {
+			if err := w.gather(n, &vectors[i], from, end); err != nil {
 				return fmt.Errorf("%w column %s: %w", ErrValue, n.Name, err)
 			}
-			for c := n.first; c < n.end; c++ {
-				if _, err := w.writer.ColumnWriters()[c].WriteRowValues(w.values[c]); err != nil {
+			for _, c := range w.file.columns[n.first:n.end] {
+				if c.openBytes() < pageBytes {
+					continue
+				}
+				if err := c.endPage(&w.file.encoder, w.file.rows); err != nil {
 					return err
 				}
-				w.values[c] = w.values[c][:0]
 			}
-			w.spare, w.values[n.first] = w.values[n.first], nil
 		}
-		if w.writer.Size()-w.flushed >= w.groupSize {
-			if err := w.writer.Flush(); err != nil {
+		if w.file.openBytes() >= w.groupSize {
+			if err := w.file.endGroup(); err != nil {
 				return err
 			}
-			w.flushed = w.writer.Size()
 		}
 	}
 	return nil
 }
 
 // Size estimates the bytes of the file so far.
-func (w *IDWriter) Size() int64 { return w.writer.Size() }
+func (w *IDWriter) Size() int64 { return w.file.offset + w.file.openBytes() }
 
 // Close completes the file. It returns the offset of each row group, and the compressed size of each leaf column by field id.
 func (w *IDWriter) Close() (offsets []int64, sizes map[int]int64, err error) {
-	if err := w.writer.Close(); err != nil {
+	if err := w.file.close(); err != nil {
 		return nil, nil, err
 	}
 	sizes = map[int]int64{}
-	for _, g := range w.writer.File().Metadata().RowGroups {
-		first := &g.Columns[0].MetaData
-		offsets = append(offsets, cmp.Or(first.DictionaryPageOffset, first.DataPageOffset))
+	for _, g := range w.file.footer.RowGroups {
+		offsets = append(offsets, g.FileOffset)
 		for c := range g.Columns {
 			sizes[w.ids[c]] += g.Columns[c].MetaData.TotalCompressedSize
 		}
 	}
 	return offsets, sizes, nil
+}
+
+// TextBounds returns the least and the greatest value of top-level field i, which has strings or bytes. It is for a closed file.
+func (w *IDWriter) TextBounds(i int) (low, high string) {
+	r := w.file.columns[w.fields[i].first].fileBounds
+	return string(r.low.ByteArray()), string(r.high.ByteArray())
 }

@@ -51,13 +51,21 @@ func NewWriter[T any](codec string) (w *Writer[T], err error) {
 	return w, nil
 }
 
-func writerOptions(codec string) ([]parquet.WriterOption, error) {
+func codecNamed(codec string) (compress.Codec, error) {
 	c, ok := map[string]compress.Codec{
 		"": &parquet.Snappy, "snappy": &parquet.Snappy, "zstd": &parquet.Zstd, "gzip": &parquet.Gzip, "none": &parquet.Uncompressed, "uncompressed": &parquet.Uncompressed,
 		"lz4": &parquet.Lz4Raw, "lz4_raw": &parquet.Lz4Raw,
 	}[codec]
 	if !ok {
 		return nil, fmt.Errorf("unknown Parquet compression %q; use snappy, zstd, gzip, lz4 or none", codec)
+	}
+	return c, nil
+}
+
+func writerOptions(codec string) ([]parquet.WriterOption, error) {
+	c, err := codecNamed(codec)
+	if err != nil {
+		return nil, err
 	}
 	// Pages of version 1 are those that all readers know.
 	return []parquet.WriterOption{parquet.Compression(c), parquet.CreatedBy("weir", "1", ""), parquet.DataPageVersion(1)}, nil

@@ -14,10 +14,6 @@ type fastZstd struct{ compress.Codec }
 
 func newFastZstd() compress.Codec { return fastZstd{&parquet.Zstd} }
 
-// zstdPage is the size in bytes at which a page ends. Most pages then fit one block of the encoder, which needs no history, and the
-// pages of all columns fit the processor's cache.
-const zstdPage = 64 << 10
-
 // zstdWindow covers a page.
 const zstdWindow = 512 << 10
 
