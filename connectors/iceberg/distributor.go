@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -528,8 +529,27 @@ func (f *feed) convert(in *column.Batch) (column.Batch, error) {
 		}
 	}
 	out, err := f.conversion.apply(&b)
+	if err == nil {
+		err = f.checkTexts(in)
+	}
 	if err != nil {
 		return out, fmt.Errorf("%s: %w", f.source.Source, err)
 	}
 	return out, nil
+}
+
+// checkTexts finds a string that is not valid UTF-8 before a writer does, which could only fail the whole job.
+func (f *feed) checkTexts(in *column.Batch) error {
+	for _, at := range f.columns {
+		if at < 0 || !f.source.Columns[at].Type.IsText() {
+			continue
+		}
+		c, identifies := &in.Columns[at], len(f.source.Key) == 0 || slices.Contains(f.source.Key, at)
+		for _, row := range in.Selected() {
+			if !c.Null(int(row)) && !utf8.ValidString(c.Texts[row]) && (identifies || !in.Op(int(row)).Retracts()) {
+				return errNotUTF8(f.source.Columns[at].Name, c.Texts[row])
+			}
+		}
+	}
+	return nil
 }

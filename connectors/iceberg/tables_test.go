@@ -687,6 +687,9 @@ func TestTablesStop(t *testing.T) {
 		"directory; add a route":               func(j *tablesJob) { j.announce(sourceTable(4, "odd/name", "1 id int")) },
 		"has another key than the rows":        func(j *tablesJob) { j.announce(sourceTable(3, "t", "1 n int")) },
 		"so its snapshot would add them again": func(j *tablesJob) { j.announce(sourceTable(3, "full", "1 n int")) },
+		"is not valid UTF-8": func(j *tablesJob) { // half of a surrogate pair
+			j.row(sourceTable(4, "texts", "1 id int", "2 s string"), operators.Insert, int64(1), "\xed\xa0\x80")
+		},
 		"cannot be told from those of the other tables": func(j *tablesJob) {
 			j.announce(sourceTable(3, "t", "1 id int"))
 			j.send(replica.Truncate, keyed, column.Batch{})
