@@ -28,5 +28,14 @@ def with_dlt(url: str, table: str, target: Path) -> None:
     pipeline.run(rows, table_format="iceberg")
 
 
+def with_sling(url: str, table: str, target: Path) -> None:
+    """Writes one Parquet file with zstd, by sling's own writer: its other one downloads DuckDB. It asks GitHub for a newer release."""
+    program = Path(importlib.import_module("sling_linux_amd64").__path__[0], "bin", "sling-linux-amd64")
+    program.chmod(0o755)
+    settings = {"SLING_DISABLE_TELEMETRY": "true", "SLING_DUCKDB_COMPUTE": "false", "SLING_HOME_DIR": f"{target}-work"}
+    flags = ["--src-conn", url, "--src-stream", f"public.{table}", "--tgt-object", f"file://{target}/rows.parquet"]
+    os.execve(program, ["sling", "run", *flags, "--tgt-options", "{compression: zstd}"], os.environ | settings)
+
+
 if __name__ == "__main__":
-    {"DuckDB": with_duckdb, "dlt": with_dlt}[sys.argv[1]](sys.argv[2], sys.argv[3], Path(sys.argv[4]))
+    {"DuckDB": with_duckdb, "dlt": with_dlt, "sling": with_sling}[sys.argv[1]](sys.argv[2], sys.argv[3], Path(sys.argv[4]))

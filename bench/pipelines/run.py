@@ -22,11 +22,13 @@ import psycopg
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harness"))
 import harness
+import relay
 
 HERE = Path(__file__).resolve().parent
 PATIENCE = 600  # seconds
 INTERVAL = 1  # seconds between checkpoints
 TRANSACTION = 100  # rows
+LINK = 10_000_000  # bytes a second of each connection to a distant server
 
 COLUMNS = """id BIGINT PRIMARY KEY, customer INT, product INT, quantity SMALLINT, price NUMERIC(12, 2), weight DOUBLE PRECISION,
     paid BOOLEAN, status TEXT, country VARCHAR(2), email TEXT, note TEXT, due DATE, placed TIMESTAMP, changed TIMESTAMPTZ"""
@@ -63,6 +65,12 @@ def rows_of(table: Path) -> int:
         return 0
     snapshots = json.loads(max(versions, key=lambda p: int(p.name[1:].partition(".")[0])).read_text()).get("snapshots")
     return int(snapshots[-1]["summary"]["total-records"]) if snapshots else 0
+
+
+def fill(c: psycopg.Connection, rows: int) -> None:
+    for table, n in ("one", 1), ("orders", rows):
+        c.execute(f"CREATE TABLE {table} ({COLUMNS}); INSERT INTO {table} {ROWS.format(1, n)}")
+        c.execute(f"VACUUM ANALYZE {table}")
 
 
 class Bench:
@@ -106,9 +114,9 @@ class Bench:
     def copy(self, c: psycopg.Connection, tool: str, table: str, readers: int = 1) -> tuple[float, float]:
         """Returns the CPU time and the wall-clock time of one copy, after checking its rows."""
         target = Path(tempfile.mkdtemp(prefix="copy_", dir=self.work))
-        command = [sys.executable, str(HERE / "peers.py"), tool, self.url("snapshots"), table, str(target)]
+        command = [sys.executable, str(HERE / "peers.py"), tool, self.url(c.info.dbname), table, str(target)]
         if tool == "Weir":
-            command = self.weir(target.name, f"snapshots.public.{table}", "snapshot", parallelism=readers)
+            command = self.weir(target.name, f"{c.info.dbname}.public.{table}", "snapshot", parallelism=readers)
         before, start = os.times(), time.monotonic()
         with (self.args.data / f"{tool}.log").open("w") as log:
             subprocess.run(command, stdout=log, stderr=log, check=True)
@@ -122,19 +130,26 @@ class Bench:
     def snapshots(self) -> None:
         """The cost of copying a table of one row is subtracted."""
         with self.create("snapshots") as c:
-            for table, rows in ("one", 1), ("orders", self.args.rows):
-                c.execute(f"CREATE TABLE {table} ({COLUMNS}); INSERT INTO {table} {ROWS.format(1, rows)}")
-                c.execute(f"VACUUM ANALYZE {table}")
-            cpu, wall = {}, {}
-            for run in ("Weir", 1), ("Weir", 2), ("DuckDB", 1), ("dlt", 1):
+            fill(c, self.args.rows)
+            cpu, wall, peers = {}, {}, self.args.peers.split(",")
+            for run in ("Weir", 1), ("Weir", 2), ("DuckDB", 1), *((peer, 1) for peer in peers):
                 start = self.copy(c, run[0], "one", run[1])
                 rounds = [self.copy(c, run[0], "orders", run[1]) for _ in range(self.args.rounds)]
                 cpu[run], wall[run] = (statistics.median(r[i] for r in rounds) - start[i] for i in (0, 1))
-        for tool in "Weir", "DuckDB", "dlt":
+        for tool in "Weir", "DuckDB", *peers:
             self.report.add("snapshot, rows a CPU-second", tool, self.args.rows / cpu[tool, 1], "count")
         self.report.add("snapshot, CPU time of Weir / DuckDB", "ratio", cpu["Weir", 1] / cpu["DuckDB", 1], "times", most=1.5)
-        self.report.add("snapshot, CPU time of dlt / Weir", "ratio", cpu["dlt", 1] / cpu["Weir", 1], "times", least=1)
+        for peer in peers:
+            self.report.add(f"snapshot, CPU time of {peer} / Weir", "ratio", cpu[peer, 1] / cpu["Weir", 1], "times", least=1)
         self.report.add("snapshot, speed of two readers / one", "ratio", wall["Weir", 1] / wall["Weir", 2], "times", least=1.7)
+
+    def distant(self) -> None:
+        """The connections are the limit, and not the cores that the server shares with Weir."""
+        with self.create("distant") as c, relay.throttled(self.port, LINK) as port:
+            fill(c, self.args.rows // 4)
+            remote = Bench(self.args, port, self.work)
+            one, two = (remote.copy(c, "Weir", "orders", n)[1] - remote.copy(c, "Weir", "one", n)[1] for n in (1, 2))
+        self.report.add(f"snapshot, two readers / one at {LINK // 10**6} MB/s each", "ratio", one / two, "times", least=1.7)
 
     def write(self, c: psycopg.Connection, first: int, changes: int) -> str:
         """Makes half of the changes as inserts, 40 % as updates and the rest as deletes. Returns the end of the log."""
@@ -234,7 +249,8 @@ def postgres(log: Path) -> Iterator[int]:
 
 def main() -> None:
     p = harness.parser(__doc__, "out/pipelines")
-    p.add_argument("--scenes", default="snapshots,changes,latency,tables", help="(default: %(default)s)")
+    p.add_argument("--scenes", default="snapshots,distant,changes,latency,tables", help="(default: %(default)s)")
+    p.add_argument("--peers", default="dlt", help="also sling, after pip install sling-linux-amd64==1.4.11 (default: %(default)s)")
     p.add_argument("--rows", type=int, default=2_000_000, help="of the snapshot (default: %(default)s)")
     p.add_argument("--rounds", type=int, default=3, help="of each snapshot (default: %(default)s)")
     p.add_argument("--changes", type=int, default=500_000, help=f"a multiple of {TRANSACTION} (default: %(default)s)")
@@ -245,7 +261,7 @@ def main() -> None:
     args.data.mkdir(parents=True, exist_ok=True)
     with postgres(args.data / "postgres.log") as port, tempfile.TemporaryDirectory(dir=args.data.resolve()) as work:
         bench = Bench(args, port, Path(work))
-        scenes = {"snapshots": bench.snapshots, "changes": bench.changes, "latency": bench.latency, "tables": bench.tables}
+        scenes = {scene.__name__: scene for scene in (bench.snapshots, bench.distant, bench.changes, bench.latency, bench.tables)}
         for scene in args.scenes.split(","):
             scenes[scene]()
     bench.report.publish(args.record)
