@@ -83,7 +83,7 @@ func (a *Cluster) keepTables(spawn func(func())) {
 		work := a.switchRows
 		if mayRestart == true && a.hasFailed(job) {
 			work = a.detachFailed
-		} else if mayRestart == true && age(&k.looked, job) >= slowLookEvery {
+		} else if mayRestart == true && k.lookIsDue(job) {
 			k.looked.Delete(job)
 			work = a.detachSlow
 		} else if !g.awaitsSwitch() {

@@ -15,14 +15,21 @@ import (
 // This file takes a table out of its job if its query holds the other tables back for too long.
 
 const (
-	// slowLookEvery is the time between two looks at the subtasks of a job.
-	slowLookEvery = 10 * time.Second
-	// A subtask is busy or backpressured if it spends the share mostly of its time so, and has time left below rarely.
+	// slowLookEvery is the time between two looks at the subtasks of a job, and calmLookEvery that while no table is slow.
+	slowLookEvery, calmLookEvery = 10 * time.Second, 30 * time.Second
+	// A subtask is busy or backpressured if it spends the share mostly of its time so, and idle if it works less than rarely.
 	mostly, rarely = 0.75, 0.25
 )
 
 // slowTables has the tables that have held a job back at each look since some time.
 type slowTables map[string]time.Time
+
+// lookIsDue reports whether detachSlow should be called for a job.
+func (k *keeper) lookIsDue(job string) bool {
+	_, suspected := k.slow.Load(job)
+	since := age(&k.looked, job)
+	return since >= calmLookEvery || suspected && since >= slowLookEvery
+}
 
 // detachSlow looks at a job, and restarts it without a table that has held it back beyond its limit.
 func (a *Cluster) detachSlow(g group, job string) error {
@@ -33,7 +40,11 @@ func (a *Cluster) detachSlow(g group, job string) error {
 	}
 	before, _ := known.(slowTables)
 	slow := slowTables{}
-	a.keeper.slow.Store(job, slow)
+	defer func() {
+		if len(slow) > 0 {
+			a.keeper.slow.Store(job, slow)
+		}
+	}()
 	for _, e := range g.attached() {
 		name := e.table.Name()
 		limit, _ := e.table.Materialized.SlowQueryTimeout() // the statement has checked it
@@ -73,7 +84,7 @@ func busyShare(j web.Job, table string) (share float64) {
 	return share
 }
 
-// holdsBack reports whether a complete table that does not depend on the one with a name has time left, and yet falls behind:
+// holdsBack reports whether a complete table that does not depend on the one with a name is idle, and yet falls behind:
 // a source is backpressured, or checkpoints are overdue.
 func (a *Cluster) holdsBack(tables group, name string, j web.Job) bool {
 	backpressured := slices.ContainsFunc(j.Vertices, func(v web.Vertex) bool {
