@@ -20,6 +20,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -78,7 +79,7 @@ func run(args []string, record, after string, selects selection, slowest int) er
 	if err != nil {
 		return err
 	}
-	command := []string{"test", "-json", "-debug-actiongraph=" + graph, "-toolexec='" + self + "' " + toolFlag}
+	command := []string{"test", "-json", "-debug-actiongraph=" + graph, "-toolexec=" + toolCommand(self, len(dirs), runtime.GOMAXPROCS(0))}
 	r := newReport(os.Stdout, len(dirs), time.Now)
 	failure := goTest(slices.Concat(command, flags, prefixed(dirs)), r)
 	r.summary(slowest, timesIn(graph, slowest))

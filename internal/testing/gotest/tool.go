@@ -16,8 +16,29 @@ const toolFlag = "-tool"
 // leaves room above the live heap of the largest, which is about 1 GiB.
 var toolEnv = []string{"GOGC=400", "GOMEMLIMIT=3GiB"}
 
+// serialFlag follows toolFlag if each tool is to use one thread.
+const serialFlag = "-serial"
+
+// packagesPerCore is the number from which separate packages keep all cores busy to the end. Threads within the compiler
+// and the linker then gain nothing, and cost a tenth more CPU.
+const packagesPerCore = 32
+
+// toolCommand returns the value of -toolexec.
+func toolCommand(self string, packages, cores int) string {
+	command := "'" + self + "' " + toolFlag
+	if packages >= packagesPerCore*cores {
+		command += " " + serialFlag
+	}
+	return command
+}
+
 // execTool replaces this process by the compiler, assembler or linker.
 func execTool(args []string) error {
+	env := toolEnv
+	if args[0] == serialFlag {
+		args = slices.DeleteFunc(args[1:], func(arg string) bool { return strings.HasPrefix(arg, "-c=") })
+		env = append(env, "GOMAXPROCS=1")
+	}
 	if filepath.Base(args[0]) == "compile" {
 		plain, err := withoutInlining(args[1:])
 		if err != nil {
@@ -27,7 +48,7 @@ func execTool(args []string) error {
 			args = slices.Insert(args, 1, "-l")
 		}
 	}
-	return syscall.Exec(args[0], args, slices.Concat(toolEnv, os.Environ()))
+	return syscall.Exec(args[0], args, slices.Concat(env, os.Environ()))
 }
 
 // withoutInlining reports whether the compiler's arguments are the tests of a package that has no benchmarks. A test
