@@ -87,7 +87,25 @@ func versions() *kversion.Versions {
 	v := kversion.Stable()
 	v.SetMaxKeyVersion(kmsg.DescribeTopicPartitions.Int16(), -1)
 	v.SetMaxKeyVersion(kmsg.CreateTopics.Int16(), 4)
-	return v
+	return withoutOptionalFeatures(v)
+}
+
+// withoutOptionalFeatures leaves out the ranges of features that begin at level 0, which older Java clients reject.
+// Apache Kafka does the same for those clients. The levels in force stay.
+func withoutOptionalFeatures(v *kversion.Versions) *kversion.Versions {
+	var r kmsg.ApiVersionsResponse
+	v.EachMaxKeyVersion(func(key, version int16) {
+		r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: version})
+	})
+	v.EachSupportedFeature(func(name string, low, high int16) {
+		if low > 0 {
+			r.SupportedFeatures = append(r.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: low, MaxVersion: high})
+		}
+	})
+	v.EachFinalizedFeature(func(name string, level int16) {
+		r.FinalizedFeatures = append(r.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{Name: name, MaxVersionLevel: level})
+	})
+	return kversion.FromApiVersionsResponse(&r)
 }
 
 // Address is where clients reach it.
