@@ -42,6 +42,9 @@ func (l *eventLink) Send(event []byte) {
 // Flushed reports whether the other end has all events.
 func (l *eventLink) Flushed() bool { return len(l.unconfirmed) == 0 }
 
+// backlogged reports whether more than one segment is unconfirmed.
+func (l *eventLink) backlogged() bool { return len(l.unconfirmed) > maxSegment }
+
 func (l *eventLink) sendNext() {
 	if l.transmit != nil && l.inFlight == 0 && !l.Flushed() {
 		l.inFlight = min(len(l.unconfirmed), maxSegment)

@@ -28,7 +28,7 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension, idleExtension}
+var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension, idleExtension, hostExtension}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
 var extensionWire = []wireKind{
@@ -38,6 +38,7 @@ var extensionWire = []wireKind{
 	wireOf[eventSegment](),
 	wireOf[suspectRuns](),
 	wireOf[watchWork](),
+	wireOf[hostSegment](),
 }
 
 const (

@@ -145,7 +145,9 @@ func (j *job) receive(msg any) {
 		j.coordination.acknowledged(m.Ack)
 		j.post(m.Ack)
 	case eventSegment:
-		j.coordination.receive(m)
+		j.coordination.fromSubtask(m)
+	case hostSegment:
+		j.coordination.fromHostSlot(m)
 	case acknowledgeUnaligned:
 		j.post(m.UnalignedAck)
 	case decline:

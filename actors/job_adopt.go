@@ -16,7 +16,7 @@ import (
 //  3. Each slot switches to the new master and number. That makes it ignore a deposed master, and the files that it
 //     writes from now on are those of the new term. Channels and sinks keep the number that they were deployed with.
 //  4. Readers report their splits. The master restores the enumerators from the last checkpoint, and marks those splits
-//     as assigned.
+//     as assigned. The enumerators of a jar need none of this, because they run in a slot: see coordinatorhost.go.
 //
 // If any step fails, the job restarts from its last checkpoint. slot_adopt.go has the other side.
 
@@ -34,9 +34,6 @@ func (j *job) beginAdoption(record jobRecord) error {
 	if record.status.State == scheduler.Cancelling || j.lastKind() != flow.Periodic {
 		return errors.New("it was ending")
 	}
-	if j.graph.Coordination != nil {
-		return errors.New("its coordinator ran on the previous leader")
-	}
 	plan, point, checkpointed := j.slotPlan(), j.restorePoint(), j.checkpointedAttempts()
 	if err := plan.CheckAdoption(j.recovered.held, record.status.Attempt, checkpointed); err != nil {
 		return err
@@ -48,7 +45,7 @@ func (j *job) beginAdoption(record jobRecord) error {
 		j.restored = point.ID
 	}
 	for _, v := range j.graph.Vertices {
-		if v.Source == nil {
+		if v.Source == nil || j.graph.Coordination.Covers(v.Steps[0].UID) {
 			continue
 		}
 		if err := j.openSource(v, point.Manifest); err != nil {
@@ -133,6 +130,10 @@ func (j *job) advanceAdoption() {
 	if a == nil || len(a.slots) < len(a.requests) {
 		return
 	}
+	if j.graph.Coordination != nil && !j.slotSupports(hostSlot, a.requests[hostSlot].Place, hostExtension) {
+		j.restartInstead("its coordinator ran on the previous leader")
+		return
+	}
 	for len(a.unadopted) > 0 {
 		adopted, err := a.unadopted[0].adopt(a.readers)
 		if err != nil {
@@ -190,6 +191,9 @@ func (j *job) finishAdoption(a *adoption) {
 	j.startup.nextID = max(j.startup.nextID, barrier+1)
 	if barrier > j.restored { // subtasks may be aligning a checkpoint of the previous master
 		j.toSlots(func(as flow.Attempt) any { return checkpointAborted{as, barrier} })
+	}
+	if j.graph.Coordination != nil {
+		j.coordinate(a.requests[hostSlot].As).deployed(hostSlot, j.slots[hostSlot])
 	}
 	j.noteInFlight(j.restorePoint())
 	j.env.Log.Info("a running job is adopted", "job", j.id, "slots", len(a.requests))

@@ -82,7 +82,7 @@ func (j *job) doCheckpoint(fx checkpoint.Effect) {
 	case checkpoint.NotifyComplete:
 		j.completed(e)
 	case checkpoint.NotifyAborted:
-		j.coordination.checkpointEnded(e.ID, false)
+		j.coordination.toHost(hostMessage{Kind: hostAborted, Checkpoint: e.ID})
 		j.toSlots(func(a flow.Attempt) any { return checkpointAborted{a, e.ID} })
 	case checkpoint.Delete:
 		j.deleteCheckpoint(e.ID)
@@ -137,7 +137,7 @@ func (j *job) sendTrigger(e checkpoint.SendTrigger) {
 		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: j.checkpointedSubtasks()}
 	})
 	if j.coordination != nil {
-		j.coordination.coordinator.Snapshot(e.ID)
+		j.coordination.toHost(hostMessage{Kind: hostSnapshot, Checkpoint: e.ID})
 		return
 	}
 	b := flow.Barrier{Checkpoint: e.ID, Kind: e.Kind, Elsewhere: e.Elsewhere, Since: e.Since}
@@ -277,7 +277,7 @@ func (j *job) completed(e checkpoint.NotifyComplete) {
 			done.Retained = append(done.Retained, c.ID)
 		}
 	}
-	j.coordination.checkpointEnded(e.ID, true)
+	j.coordination.toHost(hostMessage{Kind: hostCompleted, Checkpoint: e.ID})
 	for _, s := range m.Sources {
 		if j.graph.Coordination.Covers(s.UID) {
 			continue

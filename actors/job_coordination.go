@@ -11,38 +11,22 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// coordination hosts the operators.Coordinator of one attempt, and orders its events with barriers:
-//
-//  1. The coordinator saves its state. Its later events are held, except those of SendNow.
-//  2. When the subtasks have confirmed all earlier events, the sources are triggered.
-//  3. A subtask gets the held events when it has acknowledged the checkpoint, or when that has ended.
+// coordination is the master's side of an attempt's coordinatorHost. It relays between the host and the subtasks, tells the
+// host of checkpoints, and keeps the results for the job's clients, which ask for them after the slots have ended.
 type coordination struct {
-	job         *job
-	coordinator operators.Coordinator
-	attempt     flow.Attempt
-	life        *lifetime
-	links       map[flow.SubtaskID]*gatedLink
-	saved       flow.CheckpointID // the newest
-	triggered   bool              // its barrier was sent
-}
-
-type gatedLink struct {
-	eventLink
-	shut bool
-	held [][]byte
-}
-
-func (l *gatedLink) open() {
-	for _, event := range l.held {
-		l.Send(event)
-	}
-	l.shut, l.held = false, nil
+	job     *job
+	attempt flow.Attempt
+	life    *lifetime
+	results operators.Results
+	// The host is behind link, or it is local if hostSlot runs an earlier release. Until that is known, messages are queued.
+	link   *hostLink
+	local  *coordinatorHost
+	queued []hostMessage
 }
 
 // startCoordination does nothing for a job that has no coordinator.
 func (j *job) startCoordination(e scheduler.RegionRestored) {
-	graph := j.graph
-	if j.stopCoordination(); graph.Coordination == nil {
+	if j.stopCoordination(); j.graph.Coordination == nil {
 		return
 	}
 	states, err := coordinatorStates(j.manifests[e.Checkpoint].Manifest)
@@ -50,21 +34,18 @@ func (j *job) startCoordination(e scheduler.RegionRestored) {
 		j.post(scheduler.MasterFailed{Cause: err.Error(), Permanent: true})
 		return
 	}
-	c := &coordination{job: j, attempt: e.Attempt, life: newLifetime(), links: map[flow.SubtaskID]*gatedLink{}}
-	for _, id := range e.Subtasks {
-		c.links[id] = &gatedLink{eventLink: eventLink{later: func(f func()) { j.env.later(j.self, c.life, askAgain, f) }}}
-	}
-	inTurn := func(f func()) { j.env.System.Root.Send(j.self, async{c.life.unless(f)}) }
-	c.coordinator = graph.Coordination.Start(operators.CoordinatorContext{
-		Job: j.id, Log: j.env.Log.With("job", j.id), Fetch: j.env.Fetch, Restored: e.Checkpoint, States: states,
-		ParallelismOf: func(uid string) int { return graph.VertexOf(uid).Parallelism },
-		Send:          func(to operators.Address, event []byte) { inTurn(func() { c.send(to, event) }) },
-		SendNow:       func(to operators.Address, event []byte) { inTurn(func() { c.linkTo(to).Send(event) }) },
-		Saved:         func(id flow.CheckpointID, states map[string][]byte) { inTurn(func() { c.save(id, states) }) },
-		Fail:          func(err error) { inTurn(func() { j.post(masterFailed(&Failure{Cause: err})) }) },
+	j.coordinate(e.Attempt).toHost(hostMessage{Kind: hostStart, Checkpoint: e.Checkpoint, States: states})
+}
+
+// coordinate sets up the coordination of an attempt, which is new or adopted.
+func (j *job) coordinate(attempt flow.Attempt) *coordination {
+	c, graph := &coordination{job: j, attempt: attempt, life: newLifetime()}, j.graph
+	c.results = graph.Coordination.Results(coordinatorContext(j.env, j.id, graph).ParallelismOf, func(to operators.Address, event []byte) {
+		c.inTurn(func() { c.toHost(hostMessage{Kind: hostResult, Subtask: subtaskAt(graph, to), Event: event}) })
 	})
 	j.coordination = c
-	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.coordinator = c.coordinator })
+	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.results = c.results })
+	return c
 }
 
 func coordinatorStates(m *checkpoint.Manifest) (map[string][]byte, error) {
@@ -83,106 +64,126 @@ func coordinatorStates(m *checkpoint.Manifest) (map[string][]byte, error) {
 }
 
 func (j *job) stopCoordination() {
-	if c := j.coordination; c != nil {
-		j.coordination = nil
-		c.life.end()
-		c.coordinator.Close()
+	c := j.coordination
+	if c == nil {
+		return
+	}
+	j.coordination = nil
+	c.life.end()
+	c.results.Close()
+	if c.local != nil {
+		c.local.close()
 	}
 }
 
-func (c *coordination) linkTo(to operators.Address) *gatedLink {
-	return c.links[flow.SubtaskID{Vertex: c.job.graph.VertexOf(to.UID).ID, Index: to.Subtask}]
+func (c *coordination) inTurn(f func()) {
+	c.job.env.System.Root.Send(c.job.self, async{c.life.unless(f)})
 }
 
-func (c *coordination) send(to operators.Address, event []byte) {
-	if l := c.linkTo(to); l.shut {
-		l.held = append(l.held, event)
+func (c *coordination) later(f func()) { c.job.env.later(c.job.self, c.life, askAgain, f) }
+
+// deployed connects to the host when its slot has been sent its deployment. c may be nil.
+func (c *coordination) deployed(slot scheduler.SlotID, place scheduler.Place) {
+	if c == nil || slot != hostSlot || c.link != nil || c.local != nil {
+		return
+	}
+	j := c.job
+	if j.slotSupports(slot, place, hostExtension) {
+		c.link = &hostLink{eventLink{later: c.later, transmit: func(m eventSegment) {
+			m.Attempt = c.attempt
+			j.env.send(j.slotAt(j.slots[slot], slot), hostSegment{m})
+		}}}
 	} else {
-		l.Send(event)
+		c.local = &coordinatorHost{
+			graph: j.graph, base: coordinatorContext(j.env, j.id, j.graph), inTurn: c.inTurn, later: c.later,
+			toMaster: func(m hostMessage) { c.inTurn(func() { c.fromHost(m) }) },
+		}
+	}
+	for _, m := range c.queued {
+		c.toHost(m)
+	}
+	c.queued = nil
+}
+
+// toHost sends a message to the host. c may be nil.
+func (c *coordination) toHost(m hostMessage) {
+	switch {
+	case c == nil:
+	case c.link != nil:
+		c.link.send(m)
+	case c.local != nil:
+		c.local.fromMaster(m)
+	default:
+		c.queued = append(c.queued, m)
 	}
 }
 
-// receive takes a subtask's segment. c may be nil.
-func (c *coordination) receive(m eventSegment) {
-	if c == nil || m.Attempt != c.attempt || c.links[m.Subtask] == nil {
-		return
+// fromSubtask relays a subtask's segment. c may be nil.
+func (c *coordination) fromSubtask(m eventSegment) {
+	if c != nil && m.Attempt == c.attempt {
+		c.toHost(hostMessage{Kind: hostRelay, Segment: m})
 	}
-	j, id, l := c.job, m.Subtask, c.links[m.Subtask]
-	l.transmit = func(out eventSegment) {
-		out.Attempt, out.Subtask = c.attempt, id
-		j.env.send(j.slotActorOf(id), out)
-	}
-	for _, event := range l.receive(m) {
-		c.coordinator.Deliver(operators.Address{UID: j.graph.Vertices[id.Vertex].Steps[0].UID, Subtask: id.Index}, event)
-	}
-	c.triggerIfFlushed()
 }
 
-func (c *coordination) save(id flow.CheckpointID, states map[string][]byte) {
-	if b, _, pending := c.job.coord.Pending(); !pending || b.Checkpoint != id {
+// fromHostSlot takes a segment of the link. c may be nil.
+func (c *coordination) fromHostSlot(m hostSegment) {
+	if c != nil && c.link != nil && m.Segment.Attempt == c.attempt {
+		c.link.deliver(m, c.fromHost)
+	}
+}
+
+func (c *coordination) fromHost(m hostMessage) {
+	j := c.job
+	if j.coordination != c { // an earlier message of the same segment has ended the attempt
 		return
 	}
-	c.openAll()
-	for _, l := range c.links {
-		l.shut = true
+	switch m.Kind {
+	case hostRelay:
+		m.Segment.Attempt = c.attempt
+		j.env.send(j.slotActorOf(m.Segment.Subtask), m.Segment)
+	case hostResult:
+		c.results.Deliver(addressOf(j.graph, m.Subtask), m.Event)
+	case hostSaved:
+		c.saved(m.Checkpoint, m.States)
+	case hostFailed:
+		j.post(scheduler.MasterFailed{Cause: m.Cause, Site: m.Site, Permanent: m.Permanent})
 	}
-	saved := c.job.saveSources(id)
-	for _, uid := range c.job.graph.Coordination.UIDs {
+}
+
+// saved adds the coordinator's states to a checkpoint, and triggers the sources.
+func (c *coordination) saved(id flow.CheckpointID, states map[string][]byte) {
+	j := c.job
+	b, _, pending := j.coord.Pending()
+	if !pending || b.Checkpoint != id {
+		return
+	}
+	saved := j.saveSources(id)
+	for _, uid := range j.graph.Coordination.UIDs {
 		part, err := encodeSourcePart(scheduler.SourcePart{Enumerator: states[uid]})
 		saved.Sources, saved.Err = append(saved.Sources, checkpoint.EnumeratorState{UID: uid, State: part}), errors.Join(saved.Err, err)
 	}
-	c.saved, c.triggered = id, false
-	c.job.post(saved)
-	c.triggerIfFlushed()
-}
-
-func (c *coordination) triggerIfFlushed() {
-	if c.triggered {
-		return
-	}
-	for _, l := range c.links {
-		if !l.Flushed() {
-			return
-		}
-	}
-	if b, _, pending := c.job.coord.Pending(); pending && b.Checkpoint == c.saved {
-		c.triggered = true
-		c.job.trigger(b)
-	}
-}
-
-func (c *coordination) openAll() {
-	for _, id := range c.job.graph.Subtasks() {
-		c.links[id].open()
+	j.post(saved)
+	b, _, pending = j.coord.Pending()
+	if pending && b.Checkpoint == id {
+		j.trigger(b)
 	}
 }
 
 // acknowledged takes a subtask's acknowledgement of a checkpoint. c may be nil.
 func (c *coordination) acknowledged(a checkpoint.Ack) {
-	if c != nil && a.Attempt == c.attempt && a.ID == c.saved && c.links[a.Subtask] != nil {
-		c.links[a.Subtask].open()
+	if c != nil && a.Attempt == c.attempt {
+		c.toHost(hostMessage{Kind: hostAcknowledged, Checkpoint: a.ID, Subtask: a.Subtask})
 	}
-}
-
-// checkpointEnded takes the outcome of a checkpoint. c may be nil.
-func (c *coordination) checkpointEnded(id flow.CheckpointID, completed bool) {
-	if c == nil {
-		return
-	}
-	if id == c.saved {
-		c.openAll()
-	}
-	c.coordinator.CheckpointEnded(id, completed)
 }
 
 // ErrNoCoordinator is the error of AskCoordinator for a job that has none, or has not run under this leader.
 var ErrNoCoordinator = errors.New("the job has no coordinator on this leader")
 
-// AskCoordinator passes a client's request to the coordinator of a job's newest attempt, which may have ended.
+// AskCoordinator passes a client's request to the operators.Results of a job's newest attempt, which may have ended.
 func (j *Jobs) AskCoordinator(ctx context.Context, id flow.JobID, request []byte) ([]byte, error) {
 	r, ok := j.get(id)
-	if !ok || r.coordinator == nil {
+	if !ok || r.results == nil {
 		return nil, ErrNoCoordinator
 	}
-	return r.coordinator.Request(ctx, request)
+	return r.results.Request(ctx, request)
 }

@@ -118,6 +118,7 @@ func (j *job) deploy(e scheduler.Deploy) {
 	}
 	j.sendSuspects(e)
 	j.env.send(j.slotAt(e.Place, e.Slot), d)
+	j.coordination.deployed(e.Slot, e.Place)
 }
 
 func (j *job) deployment(e scheduler.Deploy) (deploy, error) {

@@ -159,8 +159,8 @@ func (j *Jobs) setTaskManagers(tms []TaskManagerStatus) {
 }
 
 type jobRecord struct {
-	// coordinator is that of the newest attempt; nil for none.
-	coordinator operators.Coordinator
+	// results are those of the newest attempt; nil for a job without a coordinator.
+	results operators.Results
 
 	spec        JobSpec
 	status      Status

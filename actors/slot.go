@@ -38,6 +38,7 @@ type slot struct {
 	graph    *jobgraph.JobGraph
 	subtasks map[flow.SubtaskID]*actor.PID
 	ready    map[flow.SubtaskID]bool
+	hosted   *hostedCoordinator // nil for none
 	running  bool
 	failed   bool
 	watched  bool // see watchWork
@@ -56,6 +57,9 @@ func (s *slot) Receive(c actor.Context) {
 	case *actor.Stopping, *actor.Restarting:
 		s.life.end()
 		s.failed = true // what its subtasks have to say does not count any more
+		if s.hosted != nil {
+			s.hosted.close()
+		}
 	case async:
 		m.done()
 	case suspectRuns:
@@ -114,6 +118,10 @@ func (s *slot) Receive(c actor.Context) {
 	case eventSegment:
 		if s.is(m.Attempt) && s.subtasks[m.Subtask] != nil {
 			c.Send(s.subtasks[m.Subtask], m)
+		}
+	case hostSegment:
+		if s.is(m.Segment.Attempt) && !s.failed {
+			s.toCoordinator(c.Self(), m)
 		}
 	case restartSlot:
 		other := m.Master != s.master

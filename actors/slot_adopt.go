@@ -115,6 +115,7 @@ func (s *slot) adopt(c actor.Context, m adoptSlot) {
 		}
 		s.master, s.progress.as, s.progress.base = m.Master, m.As, m.Checkpoint
 		s.runs.Store(int64(m.As))
+		s.adoptCoordinator(c.Self(), m)
 		s.env.note(c.Self().Id, fmt.Sprintf("a new master has adopted it as attempt %v", m.As))
 	}
 	s.forward(c, m) // before the answer, so that all subtasks have it before the new master's first barrier
@@ -133,6 +134,8 @@ func (s *slot) refusal(m adoptSlot) string {
 		return "was being stopped"
 	case s.deployed.Run != m.Run || layoutOf(s.graph) != m.Layout:
 		return "was being rescaled"
+	case s.graph.Coordination != nil && s.id == hostSlot && !s.runsCoordinator():
+		return "has no running coordinator"
 	case !m.Wrote && s.progress.base != m.Checkpoint, max(s.progress.base, s.progress.completed) > m.Checkpoint:
 		// After a fall-back, readers have forgotten splits that the older checkpoint would deal out again.
 		return fmt.Sprintf("does not continue from %v", m.Checkpoint)

@@ -6,12 +6,12 @@ import (
 )
 
 // This file has a chain's calls to its JVM. A call normally returns with its reply. But an operator may wait for the
-// job's master in any of them, and the master's response is a message to the subtask. So while a response is due, a call
+// job's coordinator in any of them, and the response is a message to the subtask. So while a response is due, a call
 // returns early, the chain is blocked, and later calls are queued (I1).
 
 // calls is a chain's state for that.
 type calls struct {
-	due     int  // responses of the master
+	due     int  // responses of the coordinator
 	waiting bool // a call has returned before its replyDone
 	queue   []queuedCall
 	// responses reaches the JVM while the thread of the chain's own session waits. It is nil before the first request.

@@ -39,18 +39,22 @@ func checkCounts(t suite, lines []string, windows int) {
 }
 
 // startNodes starts a cluster, to which later commands go.
-func startNodes(t suite, count, slots int) (nodes []*servertest.Server, c *client.Client) {
+func startNodes(t suite, count, slots int) ([]*servertest.Server, *client.Client) {
+	return startEach(t, slices.Repeat([][]string{{"--slots", fmt.Sprint(slots), "--bootstrap-expect", fmt.Sprint(count)}}, count)...)
+}
+
+// startEach is startNodes with the flags of each node.
+func startEach(t suite, flags ...[]string) (nodes []*servertest.Server, c *client.Client) {
 	t.Setenv("WEIR_EXECUTION_CHECKPOINTING_DIR", t.TempDir())
 	var seeds, addresses []string
 	var ports []int
-	for range count {
+	for range flags {
 		s, _, port := servertest.New(t, "WEIR_TEST_JARS", "test-jars")
 		nodes, addresses, ports = append(nodes, s), append(addresses, s.Address), append(ports, port)
 		seeds = append(seeds, servertest.Address(port+1))
 	}
 	for i, s := range nodes {
-		s.Args = []string{t.node, "start", "--data-dir", filepath.Join(s.Dir, "data"), "--slots", fmt.Sprint(slots),
-			"--bootstrap-expect", fmt.Sprint(count), "--join", strings.Join(seeds, ",")}
+		s.Args = append([]string{t.node, "start", "--data-dir", filepath.Join(s.Dir, "data"), "--join", strings.Join(seeds, ",")}, flags[i]...)
 		for offset, key := range []string{"rest.port", "weir.gossip.port", "weir.control.port", "taskmanager.data.port", "weir.raft.port"} {
 			s.Args = append(s.Args, "-D", fmt.Sprintf("%s=%d", key, ports[i]+offset))
 		}

@@ -21,10 +21,9 @@ const lastInputTime = 2 * time.Second
 var operatorID = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
 // coordinator implements operators.Coordinator. It runs Flink's OperatorCoordinators, and with them the enumerators of
-// sources, in the job's JVM on the master: see Coordinators.java. The state under a UID is Flink's ID of the
+// sources, in the JVM of the job's first slot: see Coordinators.java. The state under a UID is Flink's ID of the
 // checkpoint, followed by the ID and the state of each coordinator that is stored there.
 type coordinator struct {
-	*results
 	plan *plan
 	ctx  operators.CoordinatorContext
 	// offset keeps Flink's IDs of checkpoints growing after a restore under a lower number.
@@ -43,7 +42,6 @@ type coordinator struct {
 
 func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coordinator {
 	c := &coordinator{plan: p, ctx: ctx, queued: make(chan struct{}, 1), closed: make(chan struct{})}
-	c.results = newResults(p, ctx, c.closed)
 	restoredID := p.firstID(ctx.Restored)
 	var states []byte
 	for _, uid := range slices.Sorted(maps.Keys(ctx.States)) {
@@ -54,7 +52,7 @@ func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coor
 	}
 	c.start = startRequest{Fresh: ctx.Restored == 0, Parallelism: p.parallelisms(ctx.ParallelismOf), States: states, Checkpoint: restoredID}
 	c.offset = restoredID - int64(ctx.Restored)
-	for _, subtask := range c.subtasks {
+	for _, subtask := range p.subtasks(ctx.ParallelismOf) {
 		ctx.Send(subtask, *new(frame).int8(eventHello).int64(c.offset))
 	}
 	c.stateful = slices.ContainsFunc(p.Vertices, func(v vertex) bool { return v.Coordinated })
@@ -157,10 +155,6 @@ func (c *coordinator) Deliver(from operators.Address, event []byte) {
 		c.connect()
 		index := slices.IndexFunc(c.plan.Vertices, func(v vertex) bool { return v.UID == from.UID })
 		c.enqueue(new(frame).int8(coordinateEvent).message(envelope{index, from.Subtask, event}))
-	case eventAccumulators:
-		c.accumulated(from, b)
-	case eventCollect:
-		c.collected(b)
 	}
 }
 

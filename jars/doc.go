@@ -9,7 +9,7 @@
 // tablebridge.
 //
 // Reading order: program.go (main() in a client JVM), settings.go, plan.go (the job's graph), chain.go (the operator),
-// calls.go, gather.go, state.go, operatorstate.go, source.go, coordinator.go and results.go (on the master),
+// calls.go, gather.go, state.go, operatorstate.go, source.go, coordinator.go, results.go (on the master),
 // protocol.go, wire.go and session.go, jvm.go (processes), sdk.go, hadoop.go.
 // export.go and saved.go convert a savepoint for Flink.
 //

@@ -213,7 +213,7 @@ func Build(planText string) (*stream.Job, error) {
 // javaPart returns the job without its queries.
 func (p *plan) javaPart() *stream.Job {
 	job := stream.NewJob(JobName)
-	coordination := &jobgraph.Coordination{Start: p.startCoordinator}
+	coordination := &jobgraph.Coordination{Start: p.startCoordinator, Results: p.newResults, IsResult: isResult}
 	job.Graph().Coordination = coordination
 	for i, v := range p.Vertices {
 		job.Graph().AddNode(p.node(i))

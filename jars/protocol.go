@@ -141,7 +141,7 @@ type openReply struct {
 	SeparateInputs bool // it takes elementInputWatermark in place of the merged watermark
 }
 
-// ticketed is a request to the job's master, or its response. Only Requests.java reads the content.
+// ticketed is a request to the job's coordinator, or its response. Only Requests.java reads the content.
 type ticketed struct {
 	Ticket  int64
 	Content []byte

@@ -3,6 +3,7 @@ package jars
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -17,7 +18,7 @@ type results struct {
 	plan     *plan
 	subtasks []operators.Address
 	send     func(to operators.Address, event []byte)
-	closed   <-chan struct{}
+	closed   chan struct{}
 
 	// mu guards the fields below.
 	mu           sync.Mutex
@@ -27,15 +28,39 @@ type results struct {
 	waiting      map[int64]chan []byte // by ticket
 }
 
-func newResults(p *plan, ctx operators.CoordinatorContext, closed <-chan struct{}) *results {
-	r := &results{plan: p, send: ctx.SendNow, closed: closed, accumulators: map[operators.Address][]byte{}, waiting: map[int64]chan []byte{}}
+func (p *plan) newResults(parallelismOf func(uid string) int, send func(to operators.Address, event []byte)) operators.Results {
+	return &results{
+		plan: p, subtasks: p.subtasks(parallelismOf), send: send, closed: make(chan struct{}),
+		accumulators: map[operators.Address][]byte{}, waiting: map[int64]chan []byte{},
+		ticket: rand.Int64(), // a sink may still answer the requests of the previous master
+	}
+}
+
+func (p *plan) subtasks(parallelismOf func(uid string) int) (all []operators.Address) {
 	for _, v := range p.Vertices {
-		for i := range ctx.ParallelismOf(v.UID) {
-			r.subtasks = append(r.subtasks, operators.Address{UID: v.UID, Subtask: i})
+		for i := range parallelismOf(v.UID) {
+			all = append(all, operators.Address{UID: v.UID, Subtask: i})
 		}
 	}
-	return r
+	return all
 }
+
+func isResult(event []byte) bool {
+	return len(event) > 0 && (event[0] == eventAccumulators || event[0] == eventCollect)
+}
+
+// Deliver implements operators.Results.
+func (r *results) Deliver(from operators.Address, event []byte) {
+	b := &body{rest: event}
+	if b.int8() == eventAccumulators {
+		r.accumulated(from, b)
+	} else {
+		r.collected(b)
+	}
+}
+
+// Close implements operators.Results.
+func (r *results) Close() { close(r.closed) }
 
 func (r *results) accumulated(from operators.Address, event *body) {
 	r.mu.Lock()
@@ -56,7 +81,7 @@ func (r *results) collected(event *body) {
 	}
 }
 
-// Request implements operators.Coordinator. A request begins with the kind of the events that answer it.
+// Request implements operators.Results. A request begins with the kind of the events that answer it.
 func (r *results) Request(ctx context.Context, request []byte) ([]byte, error) {
 	switch b := (&body{rest: request}); b.int8() {
 	case eventAccumulators:

@@ -8,16 +8,24 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Coordinator is the part of a job that runs on its master and exchanges events with its subtasks. It takes the place
+// Coordinator is the part of a job that runs once, in its first slot, and exchanges events with its subtasks. It takes the place
 // of the sources' enumerators, and lives for one attempt. Events arrive once and in order.
 //
-// The master calls all methods but Request in its own turn, so they must not block.
+// An actor calls the methods in its own turn, so they must not block.
 type Coordinator interface {
 	Deliver(from Address, event []byte)
 	// Snapshot asks for a call of CoordinatorContext.Saved.
 	Snapshot(id flow.CheckpointID)
 	// CheckpointEnded reports that a checkpoint has become a restore point, or never will.
 	CheckpointEnded(id flow.CheckpointID, completed bool)
+	Close()
+}
+
+// Results answers the clients of a job that has a Coordinator. It runs on the master, and lives for one attempt. A new
+// master begins with empty Results, so subtasks must repeat what they report.
+type Results interface {
+	// Deliver must not block.
+	Deliver(from Address, event []byte)
 	// Request answers a client of the job. Any goroutine may call it, also after Close.
 	Request(ctx context.Context, request []byte) ([]byte, error)
 	Close()
@@ -29,7 +37,7 @@ type Address struct {
 	Subtask int
 }
 
-// CoordinatorContext is a Coordinator's interface to the master. Any goroutine may call its functions, which do not block.
+// CoordinatorContext is a Coordinator's interface to the job. Any goroutine may call its functions, which do not block.
 type CoordinatorContext struct {
 	Job   flow.JobID
 	Log   *slog.Logger

@@ -29,7 +29,7 @@ import org.apache.flink.util.concurrent.FutureUtils;
 import org.apache.flink.util.function.FunctionUtils;
 
 /**
- * Runs the OperatorCoordinators of one attempt for the job's master. They never see a subtask fail, because they restart with the job.
+ * Runs the OperatorCoordinators of one attempt. They never see a subtask fail, because they restart with the job.
  * The reply to each request has the events and snapshots that they have made since the last one.
  */
 final class Coordinators implements Session {

@@ -28,7 +28,7 @@ import org.apache.flink.util.InstantiationUtil;
 import org.apache.flink.util.SerializedThrowable;
 import org.apache.flink.util.SerializedValue;
 
-/** A subtask's requests to the job's master. Any thread may make one, and wait for its response: see calls.go. */
+/** A subtask's requests to the job's coordinator. Any thread may make one, and wait for its response: see calls.go. */
 final class Requests implements TaskOperatorEventGateway, GlobalAggregateManager, AutoCloseable {
     record Event(OperatorID to, SerializedValue<OperatorEvent> event) implements Serializable {}
 
@@ -97,7 +97,7 @@ final class Requests implements TaskOperatorEventGateway, GlobalAggregateManager
     }
 
     private static IOException stopped() {
-        return new IOException("the subtask has stopped before the job's master has responded");
+        return new IOException("the subtask has stopped before the job's coordinator has responded");
     }
 
     private static DataOutputSerializer event(int kind, long ticket, Object content) throws IOException {
@@ -107,7 +107,7 @@ final class Requests implements TaskOperatorEventGateway, GlobalAggregateManager
         return event;
     }
 
-    /** Returns the event with which the master responds. failure may be null. */
+    /** Returns the event with which the coordinator responds. failure may be null. */
     static DataOutputSerializer response(long ticket, Object value, Throwable failure) throws IOException {
         SerializedThrowable thrown = failure == null ? null : new SerializedThrowable(ExceptionUtils.stripCompletionException(failure));
         return event(Protocol.EVENT_RESPONSE, ticket, new Response(value, thrown));

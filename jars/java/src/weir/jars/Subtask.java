@@ -126,7 +126,7 @@ final class Subtask implements Session {
         }
     }
 
-    /** Sends a request to the master at once, because its thread may wait for the response with the checkpoint lock. */
+    /** Sends a request to the coordinator at once, because its thread may wait for the response with the checkpoint lock. */
     private void request(DataOutputSerializer event) throws IOException {
         events.add(event);
         if (Thread.holdsLock(lock)) {
