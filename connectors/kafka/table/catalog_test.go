@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -389,4 +390,11 @@ func TestRealCatalog(t *testing.T) {
 	}
 	st.Has(t, confluent("read", append(topics, "avro_as", "json_as", "json_sum")...), "avro_py n=8 name=weir", "json_py n=8 name=weir",
 		"proto_py n=8 name=weir", "avro_as d=12345678901234567890.10 dt=2026-02-03", "ts=2026-02-03T04:05:06.789", "json_sum k=all n=2")
+
+	confluent("write", "bytes_py")
+	w.run("INSERT INTO bytes_py SELECT * FROM bytes_py UNION ALL SELECT x'414243'")
+	st.Equal(t, slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(confluent("read", "bytes_py"), "bytes_py value=", ""))),
+		"b'ABC'", "b'python'", "b'python'")
+	confluent("evolve", "proto_items")
+	w.expect("title; n; kind; tags; due", "proto_items", "name|2|B|{x=1}|FRIDAY", "title|3|C|{x=1}|FRIDAY")
 }

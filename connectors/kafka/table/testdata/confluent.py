@@ -1,4 +1,7 @@
-"""Writes or reads topics with Confluent's serializers: BROKER REGISTRY write|read TOPIC... A topic's name starts with its format."""
+"""Writes or reads topics with Confluent's serializers: BROKER REGISTRY write|evolve|read TOPIC...
+
+A topic's name starts with its format.
+"""
 
 import json
 import sys
@@ -10,6 +13,7 @@ from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSe
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import SerializationContext
 from google.protobuf import descriptor_pb2, json_format, message_factory
+from google.type import dayofweek_pb2
 
 AVRO = {"type": "record", "name": "Event", "fields": [{"name": "name", "type": "string"}, {"name": "n", "type": "int"}]}
 JSON = {"title": "Event", "type": "object", "properties": {"name": {"type": "string"}, "n": {"type": "integer"}}, "required": ["n"]}
@@ -23,12 +27,44 @@ registry = SchemaRegistryClient({"url": url})
 
 def write(topic: str) -> None:
     where, event = SerializationContext(topic, "value"), {"name": "python", "n": 7}
-    if topic.startswith("avro"):
+    if topic.startswith("bytes"):
+        value = AvroSerializer(registry, '"bytes"')(b"python", where)
+    elif topic.startswith("avro"):
         value = AvroSerializer(registry, json.dumps(AVRO))(event, where)
     elif topic.startswith("json"):
         value = JSONSerializer(Schema(json.dumps(JSON), "JSON"), registry)(event, where)
     else:
         value = ProtobufSerializer(Event, registry)(Event(**event), where)
+    send(topic, value)
+
+
+def evolve(topic: str) -> None:
+    """Writes two versions of a message with a map and a built-in import. The second renames, widens, and adds to an enum."""
+    days = descriptor_pb2.FileDescriptorProto.FromString(dayofweek_pb2.DESCRIPTOR.serialized_pb)
+    pair = [{"name": "key", "number": 1, "type": "TYPE_STRING"}, {"name": "value", "number": 2, "type": "TYPE_INT32"}]
+    entry = {"name": "TagsEntry", "field": pair, "options": {"map_entry": True}}
+    for name, width, kinds in ("name", "TYPE_INT32", "AB"), ("title", "TYPE_INT64", "ABC"):
+        fields = [
+            {"name": name, "number": 1, "type": "TYPE_STRING"},
+            {"name": "n", "number": 2, "type": width},
+            {"name": "kind", "number": 3, "type": "TYPE_ENUM", "type_name": ".shop.Kind"},
+            {"name": "tags", "number": 4, "type": "TYPE_MESSAGE", "type_name": ".shop.Item.TagsEntry", "label": "LABEL_REPEATED"},
+            {"name": "due", "number": 5, "type": "TYPE_ENUM", "type_name": ".google.type.DayOfWeek"},
+        ]
+        file = descriptor_pb2.FileDescriptorProto(
+            name="item.proto",
+            package="shop",
+            syntax="proto3",
+            dependency=[days.name],
+            enum_type=[{"name": "Kind", "value": [{"name": kind, "number": i} for i, kind in enumerate(kinds)]}],
+            message_type=[{"name": "Item", "field": fields, "nested_type": [entry]}],
+        )
+        item = message_factory.GetMessages([days, file])["shop.Item"]
+        message = item(**{name: name}, n=len(kinds), kind=kinds[-1], tags={"x": 1}, due="FRIDAY")
+        send(topic, ProtobufSerializer(item, registry)(message, SerializationContext(topic, "value")))
+
+
+def send(topic: str, value: bytes) -> None:
     producer = Producer({"bootstrap.servers": broker})
     producer.produce(topic, value)
     producer.flush()
@@ -41,7 +77,9 @@ def read(topic: str) -> None:
     while not (message := consumer.poll(60)).error():
         if message.value() is None:
             continue
-        if topic.startswith("avro"):
+        if topic.startswith("bytes"):
+            event = {"value": AvroDeserializer(registry)(message.value(), where)}
+        elif topic.startswith("avro"):
             event = AvroDeserializer(registry)(message.value(), where)
         elif topic.startswith("json"):  # validates the message
             event = JSONDeserializer(None, schema_registry_client=registry)(message.value(), where)
@@ -52,4 +90,4 @@ def read(topic: str) -> None:
 
 
 for name in topics:
-    {"write": write, "read": read}[action](name)
+    {"write": write, "evolve": evolve, "read": read}[action](name)
