@@ -26,7 +26,8 @@ type coordination struct {
 
 // startCoordination does nothing for a job that has no coordinator.
 func (j *job) startCoordination(e scheduler.RegionRestored) {
-	if j.stopCoordination(); j.graph.Coordination == nil {
+	j.stopCoordination()
+	if j.graph.Coordination == nil {
 		return
 	}
 	states, err := coordinatorStates(j.manifests[e.Checkpoint].Manifest)

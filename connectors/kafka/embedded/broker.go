@@ -99,7 +99,8 @@ func withoutOptionalFeatures(v *kversion.Versions) *kversion.Versions {
 	})
 	v.EachSupportedFeature(func(name string, low, high int16) {
 		if low > 0 {
-			r.SupportedFeatures = append(r.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: low, MaxVersion: high})
+			feature := kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: low, MaxVersion: high}
+			r.SupportedFeatures = append(r.SupportedFeatures, feature)
 		}
 	})
 	v.EachFinalizedFeature(func(name string, level int16) {
