@@ -134,7 +134,9 @@ func (r *Reader) Follow(ctx context.Context, leader Leader, anyLeader ReadFunc, 
 	if lost, ok := errors.AsType[*lostRows](v.lost(err)); ok {
 		return r.doubt(lost)
 	}
-	return err
+	// The cause is not wrapped: a failed connection to the store would pass for one to the leader, and the read would be
+	// repeated without dropping the rows that were sent.
+	return web.Unavailablef("the read of %s was interrupted: %v", q.Table, err)
 }
 
 // hold keeps the checkpoint q.At from being deleted, until release is called and for HoldTime at most after that.
