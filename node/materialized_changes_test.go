@@ -156,4 +156,13 @@ func testChangedQueriesKeepTheirGroups(t *testing.T) {
 	s.expect("DROP MATERIALIZED TABLE sums CASCADE;"+fmt.Sprintf(pairs, "x"), "")
 	s.await("TABLE pairs", "b|4")
 	s.expect(fmt.Sprintf(pairs, "y")+"; TABLE pairs", "b|-4")
+
+	// These plans differ only in the offset of LAG.
+	addInput(t, dir, "3", "b,5\nb,7\nb,10\n")
+	const steps = "CREATE OR ALTER MATERIALIZED TABLE steps AS SELECT g, SUM(%s) AS n FROM (SELECT g, n - LAG(n, 1) OVER w AS d1, " +
+		"n - LAG(n, 2) OVER w AS d2 FROM feed WINDOW w AS (PARTITION BY g ORDER BY n)) GROUP BY g"
+	s.expect("DROP MATERIALIZED TABLE pairs;"+fmt.Sprintf(steps, "d1"), "")
+	s.await("TABLE steps", "b|6")
+	s.expect(fmt.Sprintf(steps, "d2"), "")
+	s.await("TABLE steps", "b|8")
 }

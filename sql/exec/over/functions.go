@@ -163,5 +163,6 @@ func (a *lag) Read(buf []byte) ([]byte, error) {
 	for range d.Count() {
 		a.values = append(a.values, d.Text())
 	}
+	a.values = a.values[max(len(a.values)-1-a.offset, 0):] // the query that wrote them may have had a larger offset
 	return d.Rest()
 }

@@ -27,6 +27,12 @@ func basisOf(group *logical.Node) (basis string, aggregates []string) {
 	}
 	for _, n := range logical.InputsFirst(in) {
 		basis = digest(basis, n.Kind, n.Text, n.Digest, n.Mapping, n.PartitionKeys, n.Types(), logical.Origins(n, logical.UpTo(len(n.Columns))))
+		for _, c := range n.Calls {
+			basis = digest(basis, c.Text, c.Spec.Args, c.Spec.Filter, c.Lag, c.LagRequired)
+		}
+		if over := logical.OpOf[logical.OverOp](n); over != nil {
+			basis = digest(basis, over.By)
+		}
 		for _, x := range n.Expressions {
 			basis = digest(basis, x.String(), expr.Columns(x))
 		}
