@@ -60,13 +60,14 @@ func newLeaderKeepsAJarRunning(s suite) {
 
 // writeFiles adds files of one line each to a folder until it is stopped, and returns the lines.
 func writeFiles(s suite, dir string, stop <-chan struct{}) (lines []string) {
-	for tick := time.Tick(50 * time.Millisecond); ; {
+	for {
+		wait.Elapse(50 * time.Millisecond)
 		select {
 		case <-stop:
 			return lines
 		case <-s.Context().Done():
 			return lines
-		case <-tick:
+		default:
 		}
 		line, hidden := fmt.Sprint(len(lines)), filepath.Join(dir, ".next")
 		if os.WriteFile(hidden, []byte(line+"\n"), 0o600) == nil && os.Rename(hidden, filepath.Join(dir, line)) == nil {
