@@ -37,4 +37,7 @@ func lockDataDir(path string) (*os.File, error) {
 	return f, nil
 }
 
-func unlockDataDir(f *os.File) error { return f.Close() }
+// unlockDataDir does not rely on closing the file: a child process that is being started shares the lock until its exec.
+func unlockDataDir(f *os.File) error {
+	return errors.Join(syscall.Flock(int(f.Fd()), syscall.LOCK_UN), f.Close())
+}
