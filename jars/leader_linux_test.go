@@ -61,7 +61,7 @@ func newLeaderKeepsAJarRunning(s suite) {
 // writeFiles adds files of one line each to a folder until it is stopped, and returns the lines.
 func writeFiles(s suite, dir string, stop <-chan struct{}) (lines []string) {
 	for {
-		wait.Elapse(50 * time.Millisecond)
+		wait.Elapse(50 * time.Millisecond) // the rate of the input
 		select {
 		case <-stop:
 			return lines

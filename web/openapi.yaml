@@ -3271,7 +3271,7 @@ components:
           description: False where the last checkpoint stays for a later submission.
           type: boolean
         idle-interval:
-          description: Replaces a shorter Interval while the job has no work.
+          description: idle-interval replaces a shorter Interval while the job has no work.
           format: int64
           type: integer
         interval:
