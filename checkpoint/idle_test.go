@@ -15,7 +15,7 @@ func TestIdleJobsPostponeCheckpoints(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan := checkpoint.Plan{Fingerprint: "f", Vertices: []checkpoint.PlanVertex{{Name: "v", MaxParallelism: 1, Attempts: []flow.Attempt{1}}}}
-	// at handles an event, and checks whether a checkpoint is under way then. It returns the id of that.
+	// at handles an event, checks whether a checkpoint is then pending, and returns its ID.
 	at := func(now flow.Time, ev checkpoint.Event, want bool) flow.CheckpointID {
 		t.Helper()
 		c.Handle(now, ev)

@@ -78,7 +78,7 @@ func withoutSecrets(objects map[string]string) map[string]string {
 	return shown
 }
 
-// useSecrets is what the audit log says of a user who gets the passwords of tables.
+// useSecrets is the text in the audit log for a read of the passwords of tables.
 var useSecrets = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}
 
 func getCatalog(r *request) (reply, error) {
