@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,6 +35,7 @@ func (n *withoutLoopback) Dial(ctx context.Context, address string) (net.Conn, e
 // startWithoutLoopback starts a node on that network.
 func startWithoutLoopback(t *testing.T, define ...string) *testNode {
 	n := &testNode{t: t, ctx: t.Context(), dir: t.TempDir(), log: &logLines{}}
+	define = append(define, "taskmanager.numberOfTaskSlots=1")
 	set, err := settings.Read(settings.Sources{Define: append(append(freePorts(), "weir.node.data-dir="+n.dir), define...)})
 	if err != nil {
 		t.Fatal(err)
@@ -51,6 +53,7 @@ func startWithoutLoopback(t *testing.T, define ...string) *testNode {
 }
 
 // A second node serves all kinds of reads, to an operator and to a reader. The leader audits each request that it sends rows for.
+// Neither node connects to itself, also for DDL.
 func TestEveryNodeServesReads(t *testing.T) { bubble.Test(t, testEveryNodeServesReads) }
 
 func testEveryNodeServesReads(t *testing.T) {
@@ -69,7 +72,7 @@ func testEveryNodeServesReads(t *testing.T) {
 	login := func(node int, user string) *pgSession {
 		return pgConnect(t, ports[node], "sslmode=require user="+user+" password="+tokens[user])
 	}
-	lead := startNode(t, nil, secret, store, users, fmt.Sprint("weir.postgres.port=", ports[0])).leads(1)
+	lead := startWithoutLoopback(t, secret, store, users, fmt.Sprint("weir.postgres.port=", ports[0])).leads(1)
 	owner := login(0, "ann")
 	dir := createFeed(owner)
 	addInput(t, dir, "first", "a,1\nb,5\n")
@@ -89,9 +92,10 @@ func testEveryNodeServesReads(t *testing.T) {
 		changes.gets(fmt.Sprintf("-U|b|%d +U|b|%d", n-1, n))
 	}
 	frozen.expect(lookup+"; COMMIT", "5")
-	owner.expect("ALTER MATERIALIZED TABLE sums SUSPEND", "")
+	ann.expect("CREATE MATERIALIZED TABLE total AS SELECT SUM(n) AS n FROM sums", "")
+	owner.expect("TABLE total; ALTER MATERIALIZED TABLE sums SUSPEND", "20")
 	ann.expect("SHOW MATERIALIZED TABLES", "~SUSPENDED")
-	ann.expect("SHOW JOBS", "!calls itself") // that is no read
+	ann.expect("SHOW JOBS", "~CANCELED")
 
 	for _, n := range []*testNode{lead, other} {
 		for _, c := range [][3]string{
@@ -115,7 +119,10 @@ func testEveryNodeServesReads(t *testing.T) {
 	if audit, err := os.ReadFile(filepath.Join(lead.dir, "audit.log")); err != nil || strings.Contains(string(audit), "GET /weir/v1/tables/") {
 		t.Errorf("the leader has sent rows: %v\n%s", err, audit)
 	}
-	if audit, err := os.ReadFile(filepath.Join(other.dir, "audit.log")); !strings.Contains(string(audit), "SQL scan") {
-		t.Errorf("the scans are not audited: %v\n%s", err, audit)
+	audit, err := os.ReadFile(filepath.Join(other.dir, "audit.log"))
+	for _, request := range []string{"SQL scan", "POST /weir/v1/catalog", `POST /weir/v1/jobs"`, "/cancel"} {
+		if !regexp.MustCompile(`"ann".*` + request).Match(audit) {
+			t.Errorf("%s is not audited: %v\n%s", request, err, audit)
+		}
 	}
 }

@@ -2,6 +2,6 @@
 // materialized tables, and PostgreSQL's protocol.
 // It registers itself with package api, so a binary that does not import it has no SQL engine.
 //
-// Sessions run in the node's process. They read through tablereads.go. Statements that change the catalog or control jobs are
-// clients of the node's HTTP API, which authorizes and audits them.
+// Sessions run in the node's process. They read through tablereads.go. Statements that change the catalog or control jobs call
+// the handlers of the node's API in process (web.Server.InProcess), which authorize and audit them.
 package sqlapi

@@ -10,8 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/session"
 )
 
-// openGateway has the node answer the SQL gateway protocol. Sessions are clients of the node's own API.
-// The gateway asks for the same credentials as HTTP.
+// openGateway has the node answer the SQL gateway protocol. It asks for the same credentials as HTTP.
 func (a *Cluster) openGateway() error {
 	token, tokens, err := a.Access.Credentials.HTTPTokens()
 	if err != nil {
@@ -20,11 +19,10 @@ func (a *Cluster) openGateway() error {
 	if token != "" {
 		tokens = append(tokens, token)
 	}
-	own, err := a.ownClient()
+	own, err := a.self()
 	if err != nil {
 		return err
 	}
-	a.Closing(own.Close)
 	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(a.Set.SQLPort))
 	l, err := a.Network.Listen(at)
 	if err != nil {

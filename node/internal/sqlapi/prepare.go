@@ -40,11 +40,10 @@ func (a *Cluster) Prepare(ctx context.Context, p web.Preparation) (out web.Prepa
 			return out, &web.Forbidden{Text: "preparing a job needs the right to upload programs"}
 		}
 	}
-	own, err := a.ownClient()
+	own, err := a.self()
 	if err != nil {
 		return out, err
 	}
-	defer own.Close()
 	dir, err := os.MkdirTemp("", "weir-prepare-")
 	if err != nil {
 		return out, err

@@ -55,18 +55,14 @@ type Cluster struct {
 	hurried sync.Map // the ids of the jobs that are being asked for a checkpoint
 	holds   readHolds
 	keeper  keeper
-	// self is a client of this node with the rights of the cluster.
+	// self calls this node's API in process, with the rights of the cluster.
 	self func() (*client.Client, error)
 }
 
 func newCluster(a *api.API) *Cluster {
 	c := &Cluster{API: a, tables: tables.NewReader(a, a.Storage.Store), holds: readHolds{all: map[string]*readHold{}}}
 	c.self = sync.OnceValues(func() (*client.Client, error) {
-		own, err := c.ownClient()
-		if err == nil {
-			context.AfterFunc(a.Ctx, own.Close)
-		}
-		return own, err
+		return client.New(client.Config{Addresses: []string{a.Access.Address}, Transport: a.Access.HTTP.InProcess()})
 	})
 	a.Go(func() { c.tables.Run(a.Ctx) })
 	return c
@@ -79,19 +75,6 @@ var _ interface {
 	web.Preparer
 	web.TableReader
 } = (*Cluster)(nil)
-
-// ownClient is a client of this node's API.
-func (a *Cluster) ownClient() (*client.Client, error) {
-	token, _, err := a.Access.Credentials.HTTPTokens()
-	if err != nil {
-		return nil, err
-	}
-	cfg := client.Config{Addresses: []string{a.Access.Address}, Token: token, Network: a.Network}
-	if a.Access.Credentials.HTTPS() {
-		cfg.TLS = a.Access.Credentials.TLS.Client()
-	}
-	return client.New(cfg)
-}
 
 // sqlSession configures a session that runs in this process, with the rights of the user of ctx.
 func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Config {
@@ -135,11 +118,10 @@ func (a *Cluster) runScript(ctx context.Context, script string, reader bool, sen
 	if err != nil {
 		return err
 	}
-	own, err := a.ownClient()
+	own, err := a.self()
 	if err != nil {
 		return err
 	}
-	defer own.Close()
 	cfg, explaining := a.sqlSession(ctx, own), false
 	if reader {
 		if slices.ContainsFunc(statements, func(p parser.Parsed) bool { return readerMayRun(p.Statement) != nil }) {
