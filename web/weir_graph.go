@@ -141,6 +141,10 @@ const maxUnlike = 5
 
 // sameEverywhere refuses a job of which another TaskManager makes another graph, and says who and how.
 func (r *request) sameEverywhere(s Submission) error {
+	members, _ := r.cluster().Members(r.Context()) // without them the graph is made anyway
+	if len(members) == 1 && members[0].Self {
+		return nil
+	}
 	own, err := r.graph(s)
 	if err != nil {
 		return err

@@ -41,7 +41,6 @@ func hasWord(plain string) bool {
 const blank = `(?:\s|--.*\n|/\*(?s:.*?)\*/)*`
 
 var (
-	namePattern = regexp.MustCompile(`[\w.-]+`)
 	// valuePattern is what follows a name. The value is the group that has matched.
 	valuePattern = regexp.MustCompile(`^(?:` + strings.Join([]string{
 		`['"]` + blank + `=` + blank + `(?:'((?:[^']|'')*)|"([^"]*)|([^\s,;)]+))`, // an option of SQL, also with wrong quotes
@@ -69,6 +68,21 @@ func group(match []int, offset int) span {
 	return span{}
 }
 
+// nextName finds the next run of ASCII letters, digits, underscores, dots and hyphens. Without one it is empty, at the end of text.
+func nextName(text string, from int) span {
+	inName := func(c byte) bool {
+		return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_' || c == '.' || c == '-'
+	}
+	for from < len(text) && !inName(text[from]) {
+		from++
+	}
+	to := from
+	for to < len(text) && inName(text[to]) {
+		to++
+	}
+	return span{from, to}
+}
+
 // find returns where the secrets of a text are, in order and without overlaps.
 func find(text string) (all []span) {
 	if strings.Contains(text, "@") {
@@ -79,22 +93,30 @@ func find(text string) (all []span) {
 	if !hasWord(separators.Replace(strings.ToLower(text))) && !mentionsDeclared(text) {
 		return all
 	}
-	for _, m := range setPattern.FindAllStringSubmatchIndex(text, -1) {
-		if IsName(text[m[2]:m[3]]) {
-			all = append(all, span{m[4], m[5]})
-		}
-	}
 	done, isName := 0, map[string]bool{} // a long script repeats its names
-	for _, name := range namePattern.FindAllStringIndex(text, -1) {
-		word := text[name[0]:name[1]]
+	unquoted := false                    // setPattern is slow, and needs such a name
+	for name := nextName(text, 0); name.to < len(text); name = nextName(text, name.to) {
+		quoted := text[name.to] == '\'' || text[name.to] == '"'
+		if !quoted && !strings.HasPrefix(strings.TrimLeft(text[name.to:], " \t\n\f\r"), "=") {
+			continue // no value follows
+		}
+		word := text[name.from:name.to]
 		if _, known := isName[word]; !known {
 			isName[word] = IsName(word)
 		}
-		if name[0] < done || !isName[word] {
+		unquoted = unquoted || isName[word] && !quoted
+		if name.from < done || !isName[word] {
 			continue
 		}
-		if s := group(valuePattern.FindStringSubmatchIndex(text[name[1]:]), name[1]); s.from < s.to {
+		if s := group(valuePattern.FindStringSubmatchIndex(text[name.to:]), name.to); s.from < s.to {
 			all, done = append(all, s), s.to
+		}
+	}
+	if unquoted {
+		for _, m := range setPattern.FindAllStringSubmatchIndex(text, -1) {
+			if IsName(text[m[2]:m[3]]) {
+				all = append(all, span{m[4], m[5]})
+			}
 		}
 	}
 	slices.SortFunc(all, func(a, b span) int { return cmp.Compare(a.from, b.from) })

@@ -65,6 +65,20 @@ func (d *Dataflow) Member(name string) *Member {
 	return nil
 }
 
+// LockedUntil returns until when a statement may be changing d, by the objects of a Store. It is zero if none is, or d is nil.
+func (d *Dataflow) LockedUntil(objects map[string]string) (until time.Time) {
+	for key, text := range objects {
+		if d == nil || !strings.Contains(text, `"locked":`) { // it spares parsing the others
+			continue
+		}
+		e := readMaterialized(key, text)
+		if e != nil && d.Member(e.Name()) != nil && e.Materialized.Dataflow != nil && e.Materialized.Dataflow.Locked.After(until) {
+			until = e.Materialized.Dataflow.Locked
+		}
+	}
+	return until
+}
+
 // Name is catalog.database.table.
 func (e *Entry) Name() string { return strings.Join(e.Path, ".") }
 

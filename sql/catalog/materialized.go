@@ -314,7 +314,7 @@ func (e *Entry) replayText() string {
 // FindMaterialized finds a table among the objects of a Store, by catalog.database.table and a test; nil for none.
 func FindMaterialized(objects map[string]string, name string, is func(*Materialized) bool) *Entry {
 	for key, text := range objects {
-		if strings.ReplaceAll(key, "\x00", ".") == ofTable+"."+name {
+		if len(key) == len(ofTable)+1+len(name) && strings.ReplaceAll(key, "\x00", ".") == ofTable+"."+name {
 			if e := readMaterialized(key, text); e != nil && is(e.Materialized) {
 				return e
 			}
@@ -381,8 +381,23 @@ func (e *Entry) SameRefresh(other *Entry) bool {
 
 // PutMaterialized stores e with m as its description. old is the text that it replaces, and empty for a new table.
 func (s *Session) PutMaterialized(e *Entry, old string, m Materialized) error {
-	key := keyOf(ofTable, e.Path...)
-	text := e.With(m).Text
+	return s.putText(keyOf(ofTable, e.Path...), old, e.With(m).Text)
+}
+
+// RewriteMaterialized is PutMaterialized, and returns the entry with the text that a further change must name.
+func (s *Session) RewriteMaterialized(e *Entry, old string, m Materialized) (*Entry, error) {
+	key, written := keyOf(ofTable, e.Path...), e.With(m)
+	if err := s.putText(key, old, written.Text); err != nil {
+		return nil, err
+	}
+	// The leader may have signed the text. If it cannot be read, the next write of this entry reports that.
+	if now, _ := s.stored(key); strings.HasSuffix(now, written.Text) {
+		written.Text = now
+	}
+	return written, nil
+}
+
+func (s *Session) putText(key, old, text string) error {
 	err := s.unguarded().Put(key, old, text)
 	if err != nil { // the answer may have been lost
 		if now, _ := s.stored(key); strings.HasSuffix(now, text) { // a cluster may add a comment

@@ -298,16 +298,11 @@ func (s *Session) put(d *dataflow, e *catalog.Entry, m catalog.Materialized) err
 	if stored := d.stored[e.Name()]; stored != nil {
 		old = stored.Text
 	}
-	if err := s.Catalog.PutMaterialized(e, old, m); err != nil {
-		return err
+	written, err := s.Catalog.RewriteMaterialized(e, old, m)
+	if err == nil {
+		d.stored[e.Name()] = written
 	}
-	written := e.With(m)
-	// The leader may have signed the text. If it cannot be read, the next write of this entry reports that.
-	if now, _ := s.Catalog.Materialized(e.Path); now != nil && strings.HasSuffix(now.Text, written.Text) {
-		written.Text = now.Text
-	}
-	d.stored[e.Name()] = written
-	return nil
+	return err
 }
 
 // abandon releases the lock after an error, and says what the error has left behind.

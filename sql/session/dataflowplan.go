@@ -216,7 +216,9 @@ func (d *dataflow) keepState(member catalog.Member, operators []*jobgraph.Node, 
 				"its inputs, or compute it again with ALTER MATERIALIZED TABLE … AS", e.Path[2], strings.TrimPrefix(uid, member.Scope))
 		}
 	}
-	d.tables[member.Name] = e.With(m)
+	if m.Basis != e.Materialized.Basis || !slices.Equal(m.Stateful, e.Materialized.Stateful) {
+		d.tables[member.Name] = e.With(m)
+	}
 	return nil
 }
 

@@ -35,8 +35,10 @@ func lastRows(ctx context.Context, engine Materializer, e *catalog.Entry) *catal
 func (d *dataflow) keepRows(ctx context.Context, engine Materializer) {
 	set := func(name string, p *catalog.Previous) {
 		m := *d.tables[name].Materialized
-		m.Previous = p
-		d.tables[name] = d.tables[name].With(m)
+		if m.Previous != p {
+			m.Previous = p
+			d.tables[name] = d.tables[name].With(m)
+		}
 	}
 	var others []string
 	wasFrozen := d.Frozen

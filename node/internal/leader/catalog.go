@@ -44,6 +44,11 @@ func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
+	if c.Text == c.Old && m.ConfirmLeading(ctx) == nil { // clients check their rights so, which needs no entry in the log
+		if now, err := m.ObjectsUnder(c.Key); err != nil || now[c.Key] == c.Text {
+			return err
+		}
+	}
 	change, err := m.sealedChange(c.Key, c.Old, c.Text)
 	if err != nil {
 		return err

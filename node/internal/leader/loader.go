@@ -91,6 +91,9 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		if err != nil {
 			return j, none, err
 		}
+		if err := s.MayRestore(found.Manifest); err != nil {
+			return j, none, err
+		}
 		older := *s
 		if older.Params, err = olderParams(code, found.Manifest); err != nil {
 			return j, none, err
@@ -99,9 +102,6 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 			return l.newJob(&older, id, run)
 		}
 		if err := l.assign(&spec, found); err != nil {
-			return j, none, err
-		}
-		if err := s.MayRestore(spec.Restore.Manifest); err != nil {
 			return j, none, err
 		}
 		if err := l.checkRestore(&spec); err != nil {

@@ -201,7 +201,7 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 	case v.State == "FINISHED" || v.State == "" && final:
 	case v.State == "" || v.State.Terminal():
 		if e.IsAttached() {
-			v.locked = l.lockedUntil(m.Dataflow)
+			v.locked = m.Dataflow.LockedUntil(l.objects)
 		}
 		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}
 	case manifest != nil:
@@ -209,20 +209,6 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 		why := fmt.Sprintf("job %s has completed no checkpoint since %s", v.Job, completed.Format(time.RFC3339))
 		v.deadlines = []deadline{{completed.Add(2*m.Freshness + refreshGrace), why, v.Job}}
 	}
-}
-
-// lockedUntil returns until when a statement may be replacing the job of a dataflow; the zero time if none is.
-func (l *loader) lockedUntil(d *catalog.Dataflow) (until time.Time) {
-	if d == nil {
-		return until
-	}
-	for _, m := range d.Members {
-		e := catalog.FindMaterialized(l.objects, m.Name, func(m *catalog.Materialized) bool { return m.Dataflow != nil })
-		if e != nil && e.Materialized.Dataflow.Locked.After(until) {
-			until = e.Materialized.Dataflow.Locked
-		}
-	}
-	return until
 }
 
 // noteSources says whether the table is complete in a checkpoint, which may be nil, and whether a source is stalled (I3).

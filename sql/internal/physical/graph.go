@@ -44,7 +44,8 @@ type builder struct {
 func (p *Plan) AddTo(g *jobgraph.Graph, o GraphOptions) {
 	b := &builder{
 		naming: newNaming(p), GraphOptions: o, graph: g, runs: p.runningNodes(),
-		ports: map[*logical.Node][]int{}, names: map[string]int{}, uids: map[string]int{}, sources: map[*scanGroup]int{},
+		ports: map[*logical.Node][]int{}, sources: map[*scanGroup]int{},
+		names: make(map[string]int, len(g.Nodes)), uids: make(map[string]int, len(g.Nodes)),
 	}
 	for _, n := range g.Nodes {
 		b.names[n.Name], b.uids[n.UID] = 1, 1
