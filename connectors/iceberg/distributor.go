@@ -492,7 +492,7 @@ type feed struct {
 }
 
 func newFeed(t *target, source *replica.Table) (*feed, error) {
-	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table}
+	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table, ValidText: true}
 	var columns []types.Field
 	for _, field := range t.Stored {
 		if !t.InUse(field.ID) {

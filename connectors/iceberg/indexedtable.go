@@ -115,7 +115,7 @@ func (t *indexedTable) bindPieces(loaded *table) error {
 	if err := t.bindFields(loaded, fields); err != nil {
 		return permanentf("%w", err)
 	}
-	t.keyFields = nil
+	t.keyFields, t.data.validText = nil, t.binding.ValidText
 	for _, at := range t.binding.Key {
 		t.keyFields, t.key = append(t.keyFields, fields[at]), append(t.key, accessorOf(fields, fields[at].ID))
 	}

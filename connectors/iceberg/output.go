@@ -21,6 +21,8 @@ type layout struct {
 	fields  []parquet.IDField
 	forms   []types.Physical
 	metrics []metricsMode
+	// validText says that the strings need no check of their UTF-8.
+	validText bool
 }
 
 func newLayout(content int, fields []field, metrics func(column string) metricsMode) *layout {
@@ -178,7 +180,7 @@ func (o *output) write(b *column.Batch) error {
 	vectors := make([]parquet.Vector, len(b.Columns))
 	for i := range b.Columns {
 		vectors[i] = parquet.Vector(b.Columns[i])
-		if err := f.stats[i].add(&o.layout.fields[i], &b.Columns[i], b.N); err != nil {
+		if err := f.stats[i].add(&o.layout.fields[i], &b.Columns[i], b.N, o.layout.validText); err != nil {
 			return err
 		}
 	}
@@ -273,7 +275,7 @@ func extend[T cmp.Ordered](s *statistics, bounds []T, c *column.Column, values [
 	return bounds
 }
 
-func (s *statistics) add(f *parquet.IDField, c *column.Column, n int) error {
+func (s *statistics) add(f *parquet.IDField, c *column.Column, n int, validText bool) error {
 	switch form := f.Type.Physical(); {
 	case f.Children != nil:
 	case form == types.Ints:
@@ -283,18 +285,20 @@ func (s *statistics) add(f *parquet.IDField, c *column.Column, n int) error {
 	case f.Type.Kind == types.Decimal:
 		s.bounds.Texts = extend(s, s.bounds.Texts, c, c.Texts[:n])
 	default:
-		return s.addTexts(f, c, n)
+		return s.addTexts(f, c, n, f.Type.IsText() && !validText)
 	}
 	return nil
 }
 
 // addTexts leaves the bounds to the Parquet writer, which needs them for its pages.
-func (s *statistics) addTexts(f *parquet.IDField, c *column.Column, n int) error {
-	isText := f.Type.IsText()
+func (s *statistics) addTexts(f *parquet.IDField, c *column.Column, n int, validate bool) error {
+	if !validate && c.Nulls == nil {
+		return nil
+	}
 	for i, v := range c.Texts[:n] {
 		if c.Null(i) {
 			s.nulls++
-		} else if isText && !utf8.ValidString(v) {
+		} else if validate && !utf8.ValidString(v) {
 			return errNotUTF8(f.Name, v)
 		}
 	}

@@ -43,6 +43,8 @@ type pieceLayout struct {
 	// Appends means that no row is deleted. Partial keeps the rows of other writers out of the index.
 	Appends bool `json:"appends,omitempty"`
 	Partial bool `json:"partial,omitempty"`
+	// ValidText says that the sender checks the UTF-8 of the rows.
+	ValidText bool `json:"validText,omitempty"`
 }
 
 // pieceKind says what a piece has.

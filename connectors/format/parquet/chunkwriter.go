@@ -21,7 +21,7 @@ import (
 // three times. Pages have version 1 and the encoding PLAIN, which all readers know.
 
 const (
-	// pageBytes is the size at which a page ends. The pages of all columns then fit the processor's cache.
+	// pageBytes is the size before which a page ends. It is then one block of zstd, and the pages of all columns fit the processor's cache.
 	pageBytes = 64 << 10
 	// indexBoundBytes is the length to which the page index cuts strings.
 	indexBoundBytes = 16
@@ -207,6 +207,12 @@ func bytesOf(text string) []byte { return unsafe.Slice(unsafe.StringData(text), 
 
 // openBytes estimates the size of the open page.
 func (c *chunkWriter) openBytes() int { return len(c.plain) + c.values }
+
+// hasRoom estimates whether the open page, which has rows, can take another step. rows counts those of the row group so far.
+func (c *chunkWriter) hasRoom(rows int64) bool {
+	size, own := int64(c.openBytes()), rows-c.firstRow
+	return size+size*min(own, stepRows)/own <= pageBytes
+}
 
 // pageEncoder has the buffers that the columns of a file share.
 type pageEncoder struct {

@@ -310,7 +310,7 @@ func (w *IDWriter) Write(vectors []Vector, rows int) error {
 				return fmt.Errorf("%w column %s: %w", ErrValue, n.Name, err)
 			}
 			for _, c := range w.file.columns[n.first:n.end] {
-				if c.openBytes() < pageBytes {
+				if c.hasRoom(w.file.rows) {
 					continue
 				}
 				if err := c.endPage(&w.file.encoder, w.file.rows); err != nil {
