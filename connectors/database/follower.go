@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -32,7 +33,7 @@ type follower struct {
 	at    logPosition  // may be ahead of saved within a transaction
 	saved *logPosition // the last position passed to the subtask; a new session starts from it
 
-	paced    time.Duration            // when, on the monotonic clock, the limits allow for the pages read so far
+	pacer    chunked.Pacer
 	requests atomic.Pointer[[]Recopy] // nil while all are known to be taken up
 	group    string                   // the Event.Group of the request that is being taken up
 }

@@ -15,7 +15,7 @@ import (
 // If the table is only appended to, most of its rows are read before that transaction, in ranges of blocks. These are the old rows: those
 // written before a chosen transaction ID. The position has a checksum of their places and writers. The transaction computes that again
 // on the server. If it is the same, the rows emitted are those that the transaction sees, and it only reads the newer ones. Otherwise the
-// table is voided, and the transaction reads all of it.
+// table is voided, and the transaction reads all of it. Further readers import its snapshot, as those of pg_dump do.
 
 // pgVisibility is the set of transactions that a query has seen: all before Next, except the Running ones.
 type pgVisibility struct {
@@ -57,13 +57,51 @@ func (p *logPosition) copiedBlocks(next []string, sum uint64) {
 // leastBlocks is the size of 1 MiB, up to which one transaction reads a whole table.
 const leastBlocks = 128
 
-// pgBlocksQuery returns the number of a table's blocks, the rows in each, a cut, and whether to read it by blocks. Before version 14, the
-// server would scan the whole table for each range.
+// pgBlocks describes the file of a table.
+type pgBlocks struct {
+	count, rowsEach uint64
+	cut             uint32 // see blockProgress
+	// divisible says that ranges of blocks are worth reading. Before version 14, the server would scan the whole table for each.
+	divisible bool
+	// appendOnly says that the server's statistics have no update and no delete.
+	appendOnly bool
+}
+
 const pgBlocksQuery = `SELECT pg_relation_size(oid) / current_setting('block_size')::int,
 		CASE WHEN relpages > 0 AND reltuples > 0 THEN ceil(reltuples / relpages) ELSE 64 END::int, txid_snapshot_xmin(txid_current_snapshot()),
-		current_setting('server_version_num')::int >= 140000 AND relkind = 'r' AND current_setting('track_counts')::bool
+		current_setting('server_version_num')::int >= 140000 AND relkind = 'r', current_setting('track_counts')::bool
 			AND NOT pg_is_in_recovery() AND pg_stat_get_tuples_updated(oid) + pg_stat_get_tuples_deleted(oid) = 0
 	FROM pg_class WHERE oid = $1`
+
+// blocksOf returns nil if the table is gone.
+func (f *pgFollower) blocksOf(ctx context.Context, t *pgTable) (*pgBlocks, error) {
+	rows, err := f.query(ctx, pgBlocksQuery, fmt.Sprint(t.OID))
+	if err != nil || len(rows) == 0 || rows[0][0] == nil {
+		return nil, err
+	}
+	row := rows[0]
+	return &pgBlocks{
+		count: toNumber(row[0]), rowsEach: toNumber(row[1]), cut: uint32(toNumber(row[2])),
+		divisible: isTrue(row[3]) && toNumber(row[0]) > leastBlocks, appendOnly: isTrue(row[4]),
+	}, nil
+}
+
+// bound is tableScan.bound.
+func (b *pgBlocks) bound(_ context.Context, after []string, rows int) ([]string, error) {
+	if end := toNumber(&after[0]) + max(1, uint64(rows)/b.rowsEach); end < b.count {
+		return []string{fmt.Sprint(end)}, nil
+	}
+	return nil, nil
+}
+
+// blockRange continues a condition with the blocks of a page.
+func blockRange(p *snapshotPage) string {
+	text := fmt.Sprintf(" AND ctid >= '(%s,0)'", p.after[0])
+	if p.upTo != nil {
+		text += fmt.Sprintf(" AND ctid < '(%s,0)'", p.upTo[0])
+	}
+	return text
+}
 
 // snapshotWithoutKey reads the first pending snapshot, which is of t.
 func (f *pgFollower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
@@ -77,14 +115,13 @@ func (f *pgFollower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
 
 // readOldRows reads a table by blocks, if it has begun to or that is likely to last.
 func (f *pgFollower) readOldRows(ctx context.Context, t *pgTable) error {
-	rows, err := f.query(ctx, pgBlocksQuery, fmt.Sprint(t.OID))
-	if err != nil || len(rows) == 0 || rows[0][0] == nil { // the transaction finds out that the table is gone
+	blocks, err := f.blocksOf(ctx, t)
+	if blocks == nil { // the transaction finds out that the table is gone
 		return err
 	}
-	blocks, density := toNumber(rows[0][0]), toNumber(rows[0][1])
-	if f.at.Snapshots[0].Blocks == nil && isTrue(rows[0][3]) && blocks > leastBlocks {
+	if f.at.Snapshots[0].Blocks == nil && blocks.divisible && blocks.appendOnly {
 		f.at.copiedUpTo([]string{"0"})
-		f.at.Snapshots[0].Blocks = &blockProgress{Cut: uint32(toNumber(rows[0][2]))}
+		f.at.Snapshots[0].Blocks = &blockProgress{Cut: blocks.cut}
 	}
 	old := f.at.Snapshots[0].Blocks
 	if old == nil || old.Done {
@@ -93,21 +130,12 @@ func (f *pgFollower) readOldRows(ctx context.Context, t *pgTable) error {
 	s := f.scanOf(t, func(reader *pgFollower) pageReader {
 		return func(ctx context.Context, p *snapshotPage) error { return reader.readBlocks(ctx, t, old, p) }
 	})
-	s.byBlocks, s.bound = true, func(_ context.Context, after []string, rows int) ([]string, error) {
-		if end := toNumber(&after[0]) + max(1, uint64(rows)/density); end < blocks {
-			return []string{fmt.Sprint(end)}, nil
-		}
-		return nil, nil
-	}
+	s.byBlocks, s.bound = true, blocks.bound
 	return f.scanTable(ctx, s)
 }
 
 func (f *pgFollower) readBlocks(ctx context.Context, t *pgTable, old *blockProgress, p *snapshotPage) error {
-	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s AND ctid >= '(%s,0)'",
-		t.rowHash(), t.selectList(), t.own(), old.isOld(), p.after[0])
-	if p.upTo != nil {
-		text += fmt.Sprintf(" AND ctid < '(%s,0)'", p.upTo[0])
-	}
+	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s%s", t.rowHash(), t.selectList(), t.own(), old.isOld(), blockRange(p))
 	p.whole = true
 	return f.eachBytes(ctx, text, nil, func(values [][]byte) bool {
 		hash, _ := strconv.ParseInt(string(values[0]), 10, 64) // the server has printed this number
@@ -117,24 +145,27 @@ func (f *pgFollower) readBlocks(ctx context.Context, t *pgTable, old *blockProgr
 	})
 }
 
+const (
+	pgBeginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+	pgNoIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = 0"
+)
+
+func (t *pgTable) lockStatement() string { return "LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE" }
+
 // readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over.
 func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
-	for _, text := range []string{
-		"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SET LOCAL idle_in_transaction_session_timeout = 0",
-		"LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE",
-	} {
-		if _, err := f.query(ctx, text); err != nil {
-			return f.unlessAltered(ctx, t, err)
-		}
+	if err := f.execute(ctx, pgBeginSnapshot, pgNoIdleTimeout, t.lockStatement()); err != nil {
+		return f.unlessAltered(ctx, t, err)
 	}
 	rows, err := f.query(ctx, "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())")
 	if err := f.unlessAltered(ctx, t, err); err != nil {
 		return err
 	}
 	condition, voids, err := f.remainingRows(ctx, t)
+	var scan *tableScan
 	if err == nil {
-		_, err = f.query(ctx, "DECLARE weir NO SCROLL CURSOR FOR "+t.selectFrom()+condition)
+		scan, err = f.scanInTransaction(ctx, t, t.selectFrom()+condition)
 	}
 	if err != nil {
 		return f.unlessAltered(ctx, t, err)
@@ -152,16 +183,45 @@ func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	if err := f.save(ctx); err != nil {
 		return err
 	}
-	err = f.copyTable(ctx, &tableScan{from: &t.rowOrigin, read: func(ctx context.Context, p *snapshotPage) error {
-		return f.eachBytes(ctx, fmt.Sprintf("FETCH %d FROM weir", p.limit), nil, func(values [][]byte) bool {
-			p.addBytes(values) // a cursor cannot return the rest of a page again
-			return true
-		})
-	}})
-	if err == nil {
-		_, err = f.query(ctx, "COMMIT")
+	if err := f.copyTable(ctx, scan); err != nil {
+		return err
 	}
-	return err
+	return f.execute(ctx, "COMMIT")
+}
+
+// scanInTransaction returns the scan of a query in the open transaction: by blocks if several readers can share it, or else with a cursor.
+func (f *pgFollower) scanInTransaction(ctx context.Context, t *pgTable, query string) (*tableScan, error) {
+	blocks, err := f.blocksOf(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	if f.snapshots.Readers <= 1 || blocks == nil || !blocks.divisible {
+		return &tableScan{from: &t.rowOrigin, read: func(ctx context.Context, p *snapshotPage) error {
+			return f.readAll(ctx, fmt.Sprintf("FETCH %d FROM weir", p.limit), p)
+		}}, f.execute(ctx, "DECLARE weir NO SCROLL CURSOR FOR "+query)
+	}
+	exported, err := f.query(ctx, "SELECT quote_literal(pg_export_snapshot())")
+	if err != nil {
+		return nil, err
+	}
+	pages := func(reader *pgFollower) pageReader {
+		return func(ctx context.Context, p *snapshotPage) error {
+			p.whole = true
+			return reader.readAll(ctx, query+blockRange(p), p)
+		}
+	}
+	// Without NOWAIT, a reader would queue forever behind DDL that waits for this transaction.
+	s := f.scanOf(t, pages, pgBeginSnapshot, "SET TRANSACTION SNAPSHOT "+*exported[0][0], pgNoIdleTimeout, t.lockStatement()+" NOWAIT")
+	s.byBlocks, s.oneTransaction, s.bound = true, true, blocks.bound
+	return s, nil
+}
+
+// readAll adds all rows of a query to a page, even if that overflows, because no key could ask for the rest.
+func (f *pgFollower) readAll(ctx context.Context, text string, p *snapshotPage) error {
+	return f.eachBytes(ctx, text, nil, func(values [][]byte) bool {
+		p.addBytes(values)
+		return true
+	})
 }
 
 // remainingRows returns the condition for the rows that the open transaction must read, and whether those emitted so far are void.

@@ -103,8 +103,8 @@ func (t *pgTable) keyRange(after, upTo []string) (text string, args []string) {
 	return text + " ORDER BY " + columns, args
 }
 
-// scanOf returns a scan without its bound. pages returns the reader for a connection.
-func (f *pgFollower) scanOf(t *pgTable, pages func(*pgFollower) pageReader) *tableScan {
+// scanOf returns a scan without its bound. pages returns the reader for a connection. Further connections first execute setup.
+func (f *pgFollower) scanOf(t *pgTable, pages func(*pgFollower) pageReader, setup ...string) *tableScan {
 	return &tableScan{
 		from: &t.rowOrigin, read: pages(f),
 		check: func(ctx context.Context, failure error) error { return f.unlessAltered(ctx, t, failure) },
@@ -113,9 +113,23 @@ func (f *pgFollower) scanOf(t *pgTable, pages func(*pgFollower) pageReader) *tab
 			if reader.db, err = reader.connect(ctx, false); err != nil {
 				return nil, nil, err
 			}
-			return pages(reader), func() { _ = reader.db.Close(ctx) }, nil // it has only read
+			disconnect := func() { _ = reader.db.Close(ctx) } // it has only read
+			if err := reader.execute(ctx, setup...); err != nil {
+				disconnect()
+				return nil, nil, err
+			}
+			return pages(reader), disconnect, nil
 		},
 	}
+}
+
+func (f *pgFollower) execute(ctx context.Context, statements ...string) error {
+	for _, text := range statements {
+		if _, err := f.query(ctx, text); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // eachBytes is each for values that are valid only during the call.

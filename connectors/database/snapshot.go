@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
-	"time"
 
+	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/connectors/kit"
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // A snapshot is read in pages, so that no query stays open while the job is backpressured: an open query would block ALTER TABLE,
@@ -45,8 +42,12 @@ type tableScan struct {
 	check func(ctx context.Context, failure error) error
 	// byBlocks says that bounds are numbers of PostgreSQL's blocks. Each chunk is then one page, which no checkpoint divides.
 	byBlocks bool
+	// oneTransaction says that the blocks are read from the first, and that the position does not record them.
+	oneTransaction bool
 
-	rows int // of the next page
+	// These describe the next page.
+	after []string
+	rows  int
 }
 
 func (s *tableScan) checked(ctx context.Context, failure error) error {
@@ -73,7 +74,10 @@ func (f *follower) endSnapshot(ctx context.Context) error {
 
 // scanTable emits the rows that follow the position of the first pending snapshot.
 func (f *follower) scanTable(ctx context.Context, s *tableScan) error {
-	s.rows = min(snapshotFirstRows, f.snapshots.mostRows())
+	s.after, s.rows = f.at.Snapshots[0].After, min(snapshotFirstRows, f.snapshots.mostRows())
+	if s.oneTransaction {
+		s.after = []string{"0"}
+	}
 	rows := f.newRowMaker(s)
 	for pages := 0; ; pages++ {
 		if pages == lonePages && f.snapshots.Readers > 1 && s.connect != nil {
@@ -81,7 +85,7 @@ func (f *follower) scanTable(ctx context.Context, s *tableScan) error {
 				return err
 			}
 		}
-		p := &snapshotPage{rowMaker: rows, after: f.at.Snapshots[0].After, limit: s.rows}
+		p := &snapshotPage{rowMaker: rows, after: s.after, limit: s.rows}
 		var err error
 		if s.byBlocks {
 			p.upTo, err = s.bound(ctx, p.after, p.limit)
@@ -114,8 +118,10 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	if p.continues() {
 		next = p.last
 	}
-	done = next == nil
+	s.after, done = next, next == nil
 	switch {
+	case s.oneTransaction:
+		f.at.copiedUpTo([]string{}) // the empty key shows that the copy has begun
 	case s.byBlocks:
 		f.at.copiedBlocks(next, p.sum)
 	case done: // the end of the snapshot follows, and the subtask knows the last key
@@ -132,40 +138,28 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	return done, ctx.Err()
 }
 
-// chunk is a range of keys that one reader reads.
+// chunk is a range of keys that one reader reads. It is one page, unless rows were inserted or are large.
 type chunk struct {
 	after, upTo []string
 	rows        int
-	pages       chan *snapshotPage // one, unless rows were inserted or are large
 }
 
-// read passes on the pages of a chunk, and closes the channel.
-func (c *chunk) read(ctx context.Context, read pageReader, rows *rowMaker) {
-	defer close(c.pages)
-	for after, limit := c.after, c.rows; ; {
-		p := &snapshotPage{rowMaker: rows, after: after, upTo: c.upTo, limit: limit}
-		p.fill(ctx, read)
-		select {
-		case c.pages <- p:
-		case <-ctx.Done():
-			return
+func chunkReader(read pageReader, rows *rowMaker) chunked.Reader[chunk, *snapshotPage] {
+	return func(ctx context.Context, c chunk, send func(*snapshotPage) error) error {
+		for {
+			p := &snapshotPage{rowMaker: rows, after: c.after, upTo: c.upTo, limit: c.rows}
+			p.fill(ctx, read)
+			if err := send(p); err != nil || p.failure != nil || !p.continues() {
+				return err
+			}
+			c.after, c.rows = p.last, p.rows
 		}
-		if p.failure != nil || !p.continues() {
-			return
-		}
-		after, limit = p.last, p.rows
 	}
 }
 
 // scanInParallel is scanTable with further connections. It reports false if the server has refused the first of them.
 func (f *follower) scanInParallel(ctx context.Context, s *tableScan) (done bool, _ error) {
-	ctx, stop := context.WithCancel(ctx)
-	// readers has the goroutines, which end with ctx.
-	var readers sync.WaitGroup
-	defer readers.Wait()
-	defer stop()
-	work, window := make(chan *chunk, 2*f.snapshots.Readers), 0
-	defer close(work)
+	var readers []chunked.Reader[chunk, *snapshotPage]
 	for n := range f.snapshots.Readers {
 		read, disconnect, err := s.connect(ctx)
 		if err != nil {
@@ -173,38 +167,26 @@ func (f *follower) scanInParallel(ctx context.Context, s *tableScan) (done bool,
 				"table", s.from.String(), "readers", max(1, n), "reason", err)
 			break
 		}
-		rows := f.newRowMaker(s)
-		window += 2 // one chunk that is being read, and one that waits
-		readers.Go(func() {
-			defer disconnect()
-			for c := range work {
-				c.read(ctx, read, rows)
-			}
-		})
+		defer disconnect()
+		readers = append(readers, chunkReader(read, f.newRowMaker(s)))
 	}
-	if window == 0 {
+	if readers == nil {
 		return false, nil
 	}
-	var open []*chunk
-	for after, more := f.at.Snapshots[0].After, true; ; open = open[1:] {
-		for more && len(open) < window {
-			upTo, err := s.bound(ctx, after, s.rows)
-			if err != nil {
-				return false, s.checked(ctx, err)
-			}
-			c := &chunk{after: after, upTo: upTo, rows: s.rows, pages: make(chan *snapshotPage, 1)}
-			work <- c
-			open, after, more = append(open, c), upTo, upTo != nil
+	after := s.after
+	next := func() (chunk, bool, error) {
+		upTo, err := s.bound(ctx, after, s.rows)
+		if err != nil {
+			return chunk{}, false, s.checked(ctx, err)
 		}
-		for p := range open[0].pages {
-			if done, err := f.emitPage(ctx, s, p); done || err != nil {
-				return done, err
-			}
-		}
-		if ctx.Err() != nil {
-			return false, ctx.Err()
-		}
+		c := chunk{after, upTo, s.rows}
+		after = upTo
+		return c, upTo != nil, nil
 	}
+	return true, chunked.Read(ctx, readers, next, func(p *snapshotPage) error {
+		_, err := f.emitPage(ctx, s, p)
+		return err
+	})
 }
 
 // fill reads the page, and records the error.
@@ -225,13 +207,8 @@ func (p *snapshotPage) continues() bool {
 
 // pace waits until the limits on the load allow for a page that was read.
 func (f *follower) pace(ctx context.Context, p *snapshotPage) {
-	cost := f.snapshots.cost(p.rows, p.bytes)
-	if cost == 0 {
-		return
-	}
-	now := time.Duration(timeservice.Wall{}.Nanos())
-	f.paced = max(f.paced+cost, now)
-	backoff.Sleep(ctx, f.paced-now)
+	limits := chunked.Limits{RowsPerSecond: f.snapshots.RowsPerSecond, BytesPerSecond: f.snapshots.BytesPerSecond}
+	f.pacer.Wait(ctx, limits.Cost(p.rows, p.bytes))
 }
 
 func (c *SnapshotConfig) numbers() [4]int {
@@ -243,17 +220,6 @@ func (c *SnapshotConfig) check() error {
 		return errors.New("database: the numbers of SnapshotConfig cannot be negative")
 	}
 	return nil
-}
-
-// cost is the time that the limits allot to so many rows and bytes.
-func (c *SnapshotConfig) cost(rows, bytes int) time.Duration {
-	share := func(n, perSecond int) time.Duration {
-		if perSecond == 0 {
-			return 0
-		}
-		return time.Duration(n) * time.Second / time.Duration(perSecond)
-	}
-	return max(share(rows, c.RowsPerSecond), share(bytes, c.BytesPerSecond))
 }
 
 // mostRows and mostBytes bound a page. It has at most a second's worth of a limit, so that the load is even.

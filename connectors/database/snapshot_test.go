@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -240,7 +241,44 @@ func halfOfLog(c *changeCase) *mirror {
 	return m
 }
 
+// inOneTransaction returns a job that has begun to read h again, slowly, with 3 readers.
+func inOneTransaction(c *changeCase) *mirror {
+	m := halfOfLog(c)
+	c.exec("DELETE FROM h WHERE n = 1")
+	m.config.Snapshot = chunked(3, 300)
+	m.config.Snapshot.RowsPerSecond = 1000
+	m.restore()
+	m.await(database.EventReload, 1)
+	return m
+}
+
 var pgSnapshotCases = map[string]func(c *changeCase){
+	"readers_share_a_transaction": func(c *changeCase) {
+		m := inOneTransaction(c)
+		c.exec("UPDATE h SET n = -n WHERE n % 7 = 0") // before the further readers begin
+		m.await(database.EventRead, 1200)
+		c.exec("DO $$ BEGIN ASSERT (SELECT count(*) FROM pg_locks WHERE relation = 'h'::regclass AND mode = 'AccessShareLock') = 4; END $$")
+		c.exec("DELETE FROM h WHERE n % 5 = 0; INSERT INTO h VALUES (1, 'new')")
+		m.converges()
+		m.counted(m.counts[database.EventRead], 1)
+	},
+	"shared_transaction_interrupted": func(c *changeCase) {
+		m := inOneTransaction(c)
+		m.await(database.EventRead, 1200)
+		m.checkpoint()
+		c.exec("DELETE FROM h WHERE n % 5 = 0")
+		m.config.Snapshot.RowsPerSecond = 0
+		m.restore()
+		m.converges()
+	},
+	"ddl_waits_for_shared_transaction": func(c *changeCase) { // the deadlock that pg_dump's manual describes for parallel dumps
+		m := inOneTransaction(c)
+		var altering sync.WaitGroup
+		altering.Go(func() { c.exec("ALTER TABLE h ADD a INT DEFAULT 4") })
+		m.await(database.EventSnapshotEnd, 1)
+		altering.Wait()
+		m.converges()
+	},
 	"appended_without_key": func(c *changeCase) { // the small rows go into blocks that were read, one in a subtransaction
 		m, other := halfOfLog(c), c.session()
 		c.exec("VACUUM h")

@@ -40,6 +40,8 @@ type Capture struct {
 	SkipSnapshot, SnapshotOnly, PostImages bool
 	Since                                  time.Time
 	FetchSize                              int
+	// Snapshot sets the readers and the limits, which count the bytes of BSON. A chunk has at most FetchSize documents. Batches is not called.
+	Snapshot database.SnapshotConfig
 	// Recopies is as in database.CaptureConfig.
 	Recopies func() []database.Recopy
 }
@@ -73,6 +75,9 @@ func (c *Capture) recopies() []database.Recopy {
 func (c *Capture) Check() error {
 	if c.Filter == nil {
 		return errors.New("mongodb: Capture needs a Filter")
+	}
+	if s := c.Snapshot; min(s.Readers, s.ChunkRows, s.RowsPerSecond, s.BytesPerSecond) < 0 {
+		return errors.New("mongodb: the numbers of Snapshot cannot be negative")
 	}
 	return c.changes().Check()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/internal/cdcprogress"
 )
@@ -73,6 +74,7 @@ type captureFollower struct {
 	page    []step           // not yet sent
 	held    []database.Event // for the next step with a state
 	schemas map[string]*database.TableSchema
+	pacer   chunked.Pacer
 
 	// listed has the selected collections that existed at listedAt, and are not in the state. A changed filter may have added them, or the
 	// stream may be about to tell where they come from. It is nil before the listing.
@@ -85,14 +87,14 @@ type captureFollower struct {
 var errSnapshotDue = errors.New("a snapshot is due")
 
 func (f *captureFollower) run(ctx context.Context) error {
-	f.deliver = func(page []event, pending int64) error { return f.convert(ctx, page, pending) }
+	f.deliver = func(page []event, _ int64) error { return f.convert(page) }
 	if err := f.announce(ctx); err != nil {
 		return f.client.failure("list the collections", err)
 	}
 	for {
 		for len(f.at.Snapshot) > 0 {
 			name := f.at.Snapshot[0]
-			if err := f.snapshot(ctx); err != nil {
+			if err := f.copyFirst(ctx); err != nil {
 				return f.client.failure("snapshot of "+name, err)
 			}
 		}
@@ -241,12 +243,8 @@ func (f *captureFollower) moved(from, to string, gone bool) {
 }
 
 // convert is follower.deliver.
-func (f *captureFollower) convert(ctx context.Context, page []event, pending int64) (err error) {
-	if len(f.at.Snapshot) > 0 {
-		err = f.convertSnapshot(ctx, page, pending)
-	} else {
-		err = f.convertChanges(page)
-	}
+func (f *captureFollower) convert(page []event) error {
+	err := f.convertChanges(page)
 	if err != nil && !errors.Is(err, errSnapshotDue) { // the page is read again, or the job fails
 		f.page = nil
 		return err
@@ -255,29 +253,6 @@ func (f *captureFollower) convert(ctx context.Context, page []event, pending int
 		return failure
 	}
 	return err
-}
-
-func (f *captureFollower) convertSnapshot(ctx context.Context, page []event, left int64) error {
-	name := f.at.Snapshot[0]
-	if page[0].doc == nil {
-		now, err := f.client.clusterTime(ctx)
-		if err != nil {
-			return err
-		}
-		f.hold(database.EventSnapshotEnd, name)
-		f.at.Snapshot, f.at.Range, f.state.Horizon = f.at.Snapshot[1:], idRange{}, now
-		f.save()
-		return nil
-	}
-	for _, e := range page {
-		row, err := rowOf(e.doc)
-		if err != nil {
-			return connectors.Permanent(err)
-		}
-		f.page = append(f.page, step{row: database.Event{Kind: database.EventRead, Table: f.schemas[name], Values: row}, doc: e.doc})
-	}
-	f.page[len(f.page)-1].estimate = left
-	return nil
 }
 
 var eventKinds = [...]database.EventKind{Inserted: database.EventInsert, Updated: database.EventUpdate, Deleted: database.EventDelete}

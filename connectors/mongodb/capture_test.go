@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -77,6 +78,7 @@ for name in "a", "b", "other": client.images[name].insert_one({"_id": 1})`)
 		s.Python(t, `client.images.b.update_one({"_id": 1}, {"$inc": {"n": 1}})`)
 		st.FailsPermanently(t, st.Open(t, c.Capture, c.position).Failure(), "an update of images.b has no post-image")
 	})
+	t.Run("readers", func(t *testing.T) { captureWithReaders(t, s, capture(t, "many")) })
 	t.Run("sharded", captureSharded)
 	t.Run("nothing_selected", func(t *testing.T) {
 		plan, err := capture(t, "absent").Describe(t.Context())
@@ -105,6 +107,43 @@ print(client.local["oplog.rs"].count_documents({"ns": "quiet.a"}))`)[0] == "0"
 		s.Python(t, `client.quiet.a.insert_one({"_id": 2})`)
 		stale.expect(`insert a {"_id":2}`)
 	})
+}
+
+// captureWithReaders reads keys of all types once and in order, although the readers and the chunks change with each restore.
+func captureWithReaders(t *testing.T, s *testserver.Mongo, c *captured) {
+	want := s.Python(t, `import bson
+ids = [bson.MinKey(), bson.MaxKey(), None, True] + [k for i in range(100) for k in (i, i + .5, f"é{i}", {"a": i}, bson.ObjectId())]
+client.many.a.insert_many({"_id": k, "n": n} for n, k in enumerate(ids))
+for d in client.many.a.find().sort("_id"): print(d["n"])`)
+	read := func(position []byte, documents int) (got []string, _ []byte) {
+		r := st.Open(t, c.Capture, position)
+		defer r.Stop()
+		for len(got) < documents {
+			e := r.Read(1)[0]
+			if e.Kind == database.EventSnapshotEnd {
+				break
+			} else if e.Kind == database.EventRead {
+				_, n, _ := strings.Cut(*e.Values[1], `"n":`)
+				got = append(got, strings.TrimSuffix(n, "}"))
+			}
+		}
+		return got, r.Position()
+	}
+	var all []string
+	for round := range 8 { // the last one begins after MaxKey
+		c.Snapshot = database.SnapshotConfig{Readers: 1 + (round+2)%4, ChunkRows: 1 + 5*round}
+		got, position := read(c.position, len(want)/7)
+		all, c.position = append(all, got...), position
+	}
+	st.Equal(t, all, want...)
+	for _, c.Snapshot = range []database.SnapshotConfig{{Readers: 3, ChunkRows: 50, RowsPerSecond: 500}, {ChunkRows: 50, BytesPerSecond: 12e3}} {
+		start := timeservice.Wall{}.Nanos()
+		got, _ := read(nil, len(want)+1)
+		st.Equal(t, got, want...)
+		if took := time.Duration(timeservice.Wall{}.Nanos() - start); took < 800*time.Millisecond { // a slow machine only adds to it
+			t.Errorf("%+v: a second's worth of documents took %v", c.Snapshot, took)
+		}
+	}
 }
 
 // captureSharded deletes a document and inserts it again in a transaction, as a move to another shard does. The delete is left out.

@@ -2,6 +2,7 @@ package mongodb
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -29,6 +30,25 @@ func boundOf(doc bson.Raw) []byte {
 	id := doc.Lookup("_id")
 	value := bsoncore.Value{Type: bsoncore.Type(id.Type), Data: id.Value}
 	return bsoncore.BuildDocument(nil, bsoncore.AppendValueElement(nil, "_id", value))
+}
+
+// boundAfter returns the bound that is so many documents above another, or nil if there is none.
+func boundAfter(ctx context.Context, c *mongo.Collection, from []byte, documents int64) ([]byte, error) {
+	if slices.Equal(from, maxBound) {
+		return nil, nil
+	}
+	o := options.FindOne().SetHint(byID).SetSort(byID).SetProjection(byID).SetSkip(documents)
+	if from != nil {
+		o.SetMin(bson.Raw(from))
+	}
+	switch doc, err := c.FindOne(ctx, bson.D{}, o).Raw(); {
+	case errors.Is(err, mongo.ErrNoDocuments), err == nil && slices.Equal(boundOf(doc), from): // shards can share an _id
+		return nil, nil
+	case err != nil:
+		return nil, err
+	default:
+		return boundOf(doc), nil
+	}
 }
 
 func (r *idRange) pass(doc bson.Raw) { r.From, r.After = boundOf(doc), true }

@@ -173,20 +173,13 @@ func (s *source[T]) bounds(ctx context.Context, c *mongo.Collection, count int64
 	if how == Sample || how == Auto && count > maxWalked {
 		return sampleBounds(ctx, c, (count+each-1)/each)
 	}
-	for len(bounds) < 2*maxSplits { // the count is an estimate
-		o := options.FindOne().SetHint(byID).SetSort(byID).SetProjection(byID).SetSkip(each)
-		if len(bounds) > 0 {
-			o.SetMin(bson.Raw(bounds[len(bounds)-1]))
-		}
-		doc, err := c.FindOne(ctx, bson.D{}, o).Raw()
-		if errors.Is(err, mongo.ErrNoDocuments) {
+	for last := []byte(nil); len(bounds) < 2*maxSplits; bounds = append(bounds, last) { // the count is an estimate
+		last, err = boundAfter(ctx, c, last, each)
+		if last == nil {
 			break
-		} else if err != nil {
-			return nil, err
 		}
-		bounds = append(bounds, boundOf(doc))
 	}
-	return bounds, nil
+	return bounds, err
 }
 
 // averageSize measures the first documents, which needs no privilege beyond reading.

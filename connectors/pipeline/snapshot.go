@@ -39,10 +39,6 @@ func (d *definition) readSnapshot(k *keys) {
 	k.ignore("snapshots are always read in chunks, and the changes meanwhile are applied by key after them",
 		"scan.incremental.snapshot.enabled", "scan.incremental.snapshot.backfill.skip")
 	k.ignore("the connections of readers are closed after each table", "scan.incremental.close-idle-reader.enabled")
-	if k.text("type", "") == "mongodb" {
-		k.ignore("it applies to PostgreSQL and MySQL", readersKey, poolKey, chunkRowsKey, rowsPerSecondKey, bytesPerSecondKey)
-		return
-	}
 	d.readSnapshotLoad(k)
 }
 
