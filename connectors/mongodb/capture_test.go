@@ -136,7 +136,9 @@ for d in client.many.a.find().sort("_id"): print(d["n"])`)
 		all, c.position = append(all, got...), position
 	}
 	st.Equal(t, all, want...)
-	for _, c.Snapshot = range []database.SnapshotConfig{{Readers: 3, ChunkRows: 50, RowsPerSecond: 500}, {ChunkRows: 50, BytesPerSecond: 12e3}} {
+	for _, c.Snapshot = range []database.SnapshotConfig{
+		{Readers: 3, ChunkRows: 50, RowsPerSecond: 500}, {ChunkRows: 50, BytesPerSecond: 12e3},
+	} {
 		start := timeservice.Wall{}.Nanos()
 		got, _ := read(nil, len(want)+1)
 		st.Equal(t, got, want...)
