@@ -154,6 +154,7 @@ func createManifest(s Store, at string, m *Manifest) error {
 	name := join(at, manifestName)
 	err = s.CreateIfAbsent(name, data)
 	if err == nil {
+		summarize(m, data)
 		return nil
 	}
 	there, readErr := ReadAll(s, name, MaxManifest)
@@ -206,11 +207,15 @@ func removeOwn(s Store, dir string, id flow.CheckpointID, term flow.Term) (share
 		switch file := strings.TrimPrefix(f.Name, at+"/"); {
 		case file == manifestName:
 			complete = true
-			m, err := reload(s, at, nil)
-			if err == nil && m.Term > term || err != nil && !IsDamage(err) {
+			var m *summary
+			err := Reread(nil, func() (err error) {
+				m, err = loadSummary(s, at)
+				return err
+			})
+			if err == nil && m.term > term || err != nil && !IsDamage(err) {
 				return false, complete, err // of a later term, all of it; or it cannot be told
 			}
-			shared = err != nil || m.shares()
+			shared = err != nil || m.shares
 			if err := s.Delete(f.Name); err != nil {
 				return false, complete, err
 			}
@@ -346,20 +351,29 @@ func hasManifest(s Store, dir string, id flow.CheckpointID) bool {
 func Load(s Store, dir string, id flow.CheckpointID) (*Manifest, error) {
 	m, err := LoadAt(s, Directory(dir, id))
 	if err == nil && m.ID != id {
-		return nil, fmt.Errorf("%s: %w: it is the manifest of %v: give the directory its old name", FileName(dir, id, manifestName), ErrDamaged, m.ID)
+		return nil, errRenamed(dir, id, m.ID)
 	}
 	return m, err
 }
 
+func errRenamed(dir string, id, found flow.CheckpointID) error {
+	return fmt.Errorf("%s: %w: it is the manifest of %v: give the directory its old name", FileName(dir, id, manifestName), ErrDamaged, found)
+}
+
 // LoadAt reads the manifest in directory at, which may have any name: of a savepoint, or of a checkpoint that was moved.
 func LoadAt(s Store, at string) (*Manifest, error) {
-	name := join(at, manifestName)
-	data, err := ReadAll(s, name, MaxManifest)
+	name, data, err := readManifest(s, at)
 	if err != nil {
 		return nil, err
 	}
-	if bytes.HasPrefix(data, []byte(EncryptedMagic)) {
-		return nil, keyNotSet(name)
-	}
 	return Decode(name, data)
+}
+
+func readManifest(s Store, at string) (name string, data []byte, err error) {
+	name = join(at, manifestName)
+	data, err = ReadAll(s, name, MaxManifest)
+	if err == nil && bytes.HasPrefix(data, []byte(EncryptedMagic)) {
+		err = keyNotSet(name)
+	}
+	return name, data, err
 }

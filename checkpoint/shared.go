@@ -200,14 +200,16 @@ again:
 		}
 		named := map[string]bool{}
 		for _, id := range complete {
-			m, err := Load(s, dir, id)
+			m, err := loadSummary(s, Directory(dir, id))
 			if errors.Is(err, ErrNotFound) {
 				continue again // a newer one may be there, which names the same files
 			}
 			if err != nil {
 				return nil, err
+			} else if m.id != id {
+				return nil, errRenamed(dir, id, m.id)
 			}
-			for _, f := range m.allFiles() {
+			for _, f := range m.files {
 				named[f.File] = true
 			}
 		}
