@@ -133,11 +133,15 @@ func (s *RawTable) freezeShards(groups, from, to int) *frozenRows {
 		return f
 	}
 	for i := from; i < to; i++ {
-		t := &s.shards[i]
-		f.shards[i].frozenPool = t.rows.freezeRows()
-		if t.arena != nil {
-			f.shards[i].chunks = t.arena.chunks
-		}
+		f.shards[i] = s.shards[i].freeze()
+	}
+	return f
+}
+
+func (t *shard) freeze() frozenShard {
+	f := frozenShard{frozenPool: t.rows.freezeRows()}
+	if t.arena != nil {
+		f.chunks = t.arena.chunks
 	}
 	return f
 }

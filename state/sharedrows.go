@@ -29,15 +29,17 @@ func (t *shard) clean(r uint32) {
 	t.saving.remove(r)
 }
 
-// beginSaving hands the dirty rows to a checkpoint, and returns how many they are.
+// beginSaving hands the dirty rows to a checkpoint, and returns how many they are. A shard that nothing has touched costs no time.
 func (t *shard) beginSaving() (changed int) {
+	if len(t.dirty) == 0 && len(t.saving) == 0 {
+		return 0
+	}
 	saving := make(bitset, len(t.rows.live))
 	for i, live := range t.rows.live {
 		changed += bits.OnesCount64(t.dirty.word(i) & live)
 		saving[i] = (t.dirty.word(i) | t.saving.word(i)) & live
 	}
-	t.saving = saving
-	clear(t.dirty)
+	t.saving, t.dirty = saving, t.dirty[:0]
 	return changed
 }
 
@@ -137,7 +139,7 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 	if c.mirrored {
 		c.dropDisk()
 		for i := range c.keys.shards {
-			copy(c.keys.shards[i].saving, c.keys.shards[i].rows.live)
+			c.keys.shards[i].saving = slices.Clone(c.keys.shards[i].rows.live)
 		}
 	}
 	return false
@@ -149,10 +151,7 @@ type rowEncoder func(buf []byte, shard int, r uint32) (value []byte, ok bool, er
 // share adds the table to snap, for which shares was true. encoder makes what reads the frozen rows; whatever it freezes is held until they are read.
 func (c *coldRows) share(snap *Snapshot, spec TableSpec, encoder func(keys *frozenRows) rowEncoder) {
 	snap.addTable(c.account, spec)
-	frozen := c.keys.Freeze(spec.MaxGroups)
-	for i := range frozen.rows.shards {
-		copy(frozen.rows.shards[i].live, c.keys.shards[i].saving)
-	}
+	frozen := c.keys.freezeSaving(spec.MaxGroups)
 	encode, prefix := encoder(frozen.rows), c.prefix
 	snap.Add(func(w *SnapshotWriter) (err error) {
 		defer func() {
@@ -172,6 +171,19 @@ func (c *coldRows) share(snap *Snapshot, spec TableSpec, encoder func(keys *froz
 		}
 		return nil
 	})
+}
+
+// freezeSaving is Freeze for the rows that a checkpoint is saving.
+func (s *RawTable) freezeSaving(groups int) *Frozen {
+	s.held.Add(1)
+	f := s.freezeShards(groups, 0, 0)
+	for i := range s.shards {
+		if t := &s.shards[i]; len(t.saving) > 0 {
+			f.shards[i] = t.freeze()
+			copy(f.shards[i].live, t.saving)
+		}
+	}
+	return &Frozen{rows: f, held: s.held}
 }
 
 // uploadRows hands frozen rows to the disk in the order of their hashes, so that its runs do not overlap.
