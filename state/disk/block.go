@@ -85,10 +85,22 @@ func (r *blockReader) header(at int) (shared, own, value, next int) {
 	return lengths[0], lengths[1], lengths[2], at
 }
 
+// shortKey, in bytes, is enough for a hash and two numbers.
+const shortKey = 32
+
 // next goes to the following entry, if there is one.
 func (r *blockReader) next() bool {
 	if r.at == len(r.entries) {
 		return false
+	}
+	if e := r.entries[r.at:]; len(e) >= 3+shortKey && e[0]|e[2] < 0x80 && e[1] <= shortKey && int(e[0])+shortKey <= cap(r.key) {
+		// A copy of a fixed size needs no call.
+		shared, value := int(e[0]), 3+int(e[1])
+		end, key := value+int(e[2]), r.key[shared:shared+shortKey]
+		*(*[16]byte)(key), *(*[16]byte)(key[16:]) = [16]byte(e[3:]), [16]byte(e[19:])
+		r.key = r.key[:shared+int(e[1])]
+		r.value, r.at = e[value:end:end], r.at+end
+		return true
 	}
 	shared, own, value, at := r.header(r.at)
 	r.key, r.at = append(r.key[:shared], r.entries[at:at+own]...), at+own+value

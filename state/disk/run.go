@@ -198,7 +198,14 @@ func (c *cursor) seek(r *run, key []byte) error {
 	return c.settle(c.block.seek(key))
 }
 
-func (c *cursor) next() error { return c.settle(c.block.next()) }
+// pageEnd is at least the abbreviation of each key in the current page.
+func (c *cursor) pageEnd() uint64 {
+	r := c.run
+	if c.page+2 == len(r.pages) {
+		return r.most
+	}
+	return abbreviate(r.separators[r.pages[c.page+1].separator:r.pages[c.page+2].separator])
+}
 
 // settle goes on to the next page unless the block stands on an entry.
 func (c *cursor) settle(valid bool) error {
@@ -220,6 +227,11 @@ func (c *cursor) settle(valid bool) error {
 func (c *cursor) load() error {
 	r, pages := c.run, c.run.pages
 	start := pages[c.page].offset
+	if piece, ok := r.segment.reader.(*packing.Piece); ok {
+		if at := (packing.Range{Offset: r.offset + int64(start), Size: int64(pages[c.page+1].offset - start)}); piece.Has(at) {
+			return c.enter(piece.Bytes(at))
+		}
+	}
 	if c.page >= c.to {
 		ahead := uint32(min(4*len(c.buf), maxReadAhead))
 		c.from, c.to = c.page, c.page+1
@@ -232,9 +244,13 @@ func (c *cursor) load() error {
 			return err
 		}
 	}
-	page := c.buf[start-pages[c.from].offset:][:pages[c.page+1].offset-start]
+	return c.enter(c.buf[start-pages[c.from].offset:][:pages[c.page+1].offset-start])
+}
+
+// enter checks the bytes of c.page, and goes before its first entry.
+func (c *cursor) enter(page []byte) error {
 	if block, ok := unsealed(page); !ok || !c.block.open(block) {
-		return r.segment.damaged("page", r.offset+int64(start))
+		return c.run.segment.damaged("page", c.run.offset+int64(c.run.pages[c.page].offset))
 	}
 	return nil
 }
