@@ -121,7 +121,8 @@ func parseDouble(s string) (float64, bool) {
 func rescaled(from, to types.Type, x Kernel) Kernel {
 	out, scale := &result{}, from.AsDecimal().Scale
 	packed, form := from.Physical() == types.Texts, to.Physical()
-	roomy := packed && form == types.Texts && scale == to.Scale // for any number of 64 bits, as it is
+	roomy := packed && form == types.Texts && scale == to.Scale   // for any number of 64 bits, as it is
+	widens := !packed && form == types.Texts && scale == to.Scale // likewise
 	var packer types.DecimalPacker
 	return func(b *column.Batch, rows []int32) *column.Column {
 		in := x(b, rows)
@@ -130,6 +131,12 @@ func rescaled(from, to types.Type, x Kernel) Kernel {
 		}
 		out.room(form, b.N)
 		out.Nulls = in.Nulls
+		if widens {
+			for _, r := range rows {
+				out.Texts[r] = packer.Pack(types.Of128(in.Ints[r]))
+			}
+			return &out.Column
+		}
 		for _, r := range rows {
 			var v types.Int128
 			if packed {
