@@ -13,6 +13,16 @@ type RunFinder interface {
 	Close() error
 }
 
+// BatchFinder is a RunFinder that is faster if it knows the next keys, because their cache misses then overlap.
+type BatchFinder interface {
+	RunFinder
+	// Expect announces one of the next keys of Find, in their order. It is a hint: Find may skip keys, or get others.
+	Expect(key []byte) error
+}
+
+// MaxExpected is how many keys a BatchFinder remembers.
+const MaxExpected = 256
+
 // OpenFinder opens a stored table. previous is nil, or the closed finder of an earlier checkpoint of the same subtask:
 // what it knows of their common files need not be read again.
 type OpenFinder func(table StoredRuns, previous RunFinder) (RunFinder, error)
@@ -43,8 +53,8 @@ func (f *SnapshotFile) runsOf(operator, name string) *StoredTable {
 	return f.tables[i]
 }
 
-// ScanRuns visits the entries of some key groups of a Table, without copying them into sections. A key is encoded as sections have
-// it, and is valid during the call. ScanRuns reports false if f does not have that state in runs: read its Entries then.
+// ScanRuns visits the entries of some key groups of a Table whose keys are strings, without copying them into sections.
+// A key is valid during the call. ScanRuns reports false if f does not have that state in runs: read its Entries then.
 func (f *SnapshotFile) ScanRuns(operator, name string, want func(group int) bool, visit func(key, value []byte) error) (bool, error) {
 	t := f.runsOf(operator, name)
 	if t == nil {
@@ -54,10 +64,12 @@ func (f *SnapshotFile) ScanRuns(operator, name string, want func(group int) bool
 	for g := t.Groups.From; g < t.Groups.To && err == nil; g++ {
 		if want(g) {
 			err = scan(firstOf(g, t.MaxGroups), firstOf(g+1, t.MaxGroups), func(key, value []byte) error {
-				if len(key) < hashBytes {
-					return errStoredEntry
+				for end := hashBytes; end < len(key); end++ {
+					if key[end] < 0x80 { // the last byte of the string's length
+						return visit(key[end+1:], value)
+					}
 				}
-				return visit(key[hashBytes:], value)
+				return errStoredEntry
 			})
 		}
 	}

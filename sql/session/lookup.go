@@ -68,6 +68,7 @@ func (s *Session) PlanLookup(st ast.Statement) *Lookup {
 		} else if !isStar || star.Table != nil {
 			return nil
 		}
+		l.columns, l.fields = slices.Grow(l.columns, len(l.table.Names)), slices.Grow(l.fields, len(l.table.Names))
 		for c := range l.table.Names {
 			if !l.add(c, "") {
 				return nil
@@ -277,12 +278,12 @@ func (l *Lookup) keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v 
 
 // write writes the selected columns of rows.
 func (l *Lookup) write(rows *matview.StoredRows, out results.Output) error {
-	for {
+	for rows.More() {
 		all, err := rows.Next()
-		if err != nil || all.N == 0 {
+		if err != nil {
 			return err
 		}
-		b := column.Batch{N: all.N}
+		b := column.Batch{N: all.N, Columns: make([]column.Column, 0, len(l.columns))}
 		for _, c := range l.columns {
 			b.Columns = append(b.Columns, all.Columns[c])
 		}
@@ -290,4 +291,5 @@ func (l *Lookup) write(rows *matview.StoredRows, out results.Output) error {
 			return err
 		}
 	}
+	return nil
 }

@@ -12,7 +12,7 @@
 //
 // Read store.go, engine.go, area.go, tree.go, run.go, block.go, filter.go, lookups.go, merger.go, compaction.go,
 // segment.go, view.go, readahead.go, temp.go and deletion.go; for checkpoints stored.go, upload.go, adopt.go,
-// transfer.go and format1.go. The folder internal has what both backends share.
+// finder.go, transfer.go and format1.go. The folder internal has what both backends share.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.
 //	I2  A run, and a partition's list of runs, never change: they are replaced.

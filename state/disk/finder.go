@@ -1,93 +1,122 @@
 package disk
 
 import (
-	"bytes"
-	"sort"
-
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk/internal/packing"
 )
 
 func init() { state.RegisterFinder(false, openFinder) }
 
-// finder implements state.RunFinder. It keeps the indexes and filters that it has needed, so a lookup reads one page.
+// finder implements state.BatchFinder. It keeps the indexes and filters that it has needed, so a lookup reads one page.
 type finder struct {
-	files  []*segment
-	spans  []storedSpan
-	runs   [][]*run // by span, as its extents; nil for one that was not needed yet
-	cursor cursor
+	stored state.StoredRuns
+	files  []*foundFile
+	tree   tree
+	// unread has the directory's list of runs for each partition of tree, and nil once the partition has these runs.
+	unread  [][]byte
+	lookups lookups
+	cursor  cursor
 }
 
-// runPlace identifies a run across checkpoints.
-type runPlace struct {
-	file   string
-	offset int64
+// foundFile is a file with the runs that were needed of it, by their offsets. It passes from each checkpoint's finder to the next.
+type foundFile struct {
+	*segment
+	runs map[int64]*run
 }
 
 func openFinder(s state.StoredRuns, previous state.RunFinder) (state.RunFinder, error) {
-	spans, err := parseDirectory(s)
+	f := &finder{stored: s}
+	err := eachSpan(s, func(from, runs []byte) error {
+		if len(f.unread) > 0 {
+			f.tree.starts = append(f.tree.starts, abbreviate(from))
+		}
+		f.tree.partitions, f.unread = append(f.tree.partitions, &partition{span: span{from: from}}), append(f.unread, runs)
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
-	known := map[runPlace]*run{}
+	known := map[string]*foundFile{}
 	if old, ok := previous.(*finder); ok {
-		for _, runs := range old.runs {
-			for _, r := range runs {
-				if r != nil {
-					known[runPlace{r.segment.name, r.offset}] = r
-				}
-			}
+		for _, file := range old.files {
+			known[file.name] = file
 		}
 	}
-	f := &finder{spans: spans}
-	for _, file := range s.Files {
-		f.files = append(f.files, inStore(file))
-	}
-	for _, span := range spans {
-		runs := make([]*run, len(span.runs))
-		for i, e := range span.runs {
-			if runs[i] = known[runPlace{f.files[e.File].name, e.Data.Offset}]; runs[i] != nil {
-				runs[i].segment = f.files[e.File]
-			}
+	for _, stored := range s.Files {
+		file := known[stored.Name]
+		if file == nil {
+			file = &foundFile{inStore(stored), map[int64]*run{}}
 		}
-		f.runs = append(f.runs, runs)
+		file.reader, f.files = stored.Reader, append(f.files, file)
 	}
 	return f, nil
 }
 
-func (f *finder) Find(key []byte) (_ []byte, err error) {
-	if len(f.spans) == 0 {
+// Expect implements state.BatchFinder.
+func (f *finder) Expect(key []byte) error {
+	if len(f.unread) == 0 {
+		return nil
+	}
+	if f.lookups.next > 0 || len(f.lookups.all) >= state.MaxExpected {
+		f.lookups.reset()
+	}
+	err := f.load(f.tree.search(key))
+	if err == nil {
+		f.lookups.add(&f.tree, key)
+	}
+	return err
+}
+
+// Find implements state.RunFinder.
+func (f *finder) Find(key []byte) ([]byte, error) {
+	if len(f.unread) == 0 {
 		return nil, nil
 	}
-	span := sort.Search(len(f.spans)-1, func(i int) bool { return bytes.Compare(f.spans[i+1].from, key) > 0 })
-	signature, short := signatureOf(flow.HashBytes(key)), abbreviate(key)
-	for i, r := range f.runs[span] { // the newest first
-		if r == nil {
-			if r, err = f.readIndex(f.spans[span].runs[i]); err != nil {
-				return nil, err
-			}
-			f.runs[span][i] = r
-		}
-		if short < r.least || short > r.most || !r.filter.block(&signature).has(&signature) {
-			continue
-		}
-		switch v, err := f.cursor.get(r, r.pageOf(key), key); {
+	if err := f.load(f.tree.search(key)); err != nil {
+		return nil, err
+	}
+	for l := f.lookups.take(&f.tree, key); l.run < len(l.partition.runs); l.aim() {
+		switch v, err := f.cursor.get(l.partition.runs[l.run], l.page, key); {
 		case err != nil || v != nil && v.Deleted():
 			return nil, err
 		case v != nil:
 			return v.Value(), nil
 		}
+		l.run++
 	}
 	return nil, nil
 }
 
-func (f *finder) readIndex(e packing.Extent) (*run, error) {
-	index := make([]byte, e.Index.Size)
-	if err := f.files[e.File].read(index, e.Index.Offset); err != nil {
-		return nil, err
+// load gives a partition its runs.
+func (f *finder) load(partition int) error {
+	if f.unread[partition] == nil {
+		return nil
 	}
-	return parseIndex(f.files[e.File], e, index, true)
+	extents, err := parseExtents(f.stored, f.unread[partition])
+	if err != nil {
+		return err
+	}
+	runs := make([]*run, len(extents))
+	for i, e := range extents {
+		if runs[i], err = f.files[e.File].run(e); err != nil {
+			return err
+		}
+	}
+	f.tree.partitions[partition].runs, f.unread[partition] = runs, nil
+	return nil
 }
 
+func (f *foundFile) run(e packing.Extent) (_ *run, err error) {
+	if r := f.runs[e.Data.Offset]; r != nil {
+		return r, nil
+	}
+	index := make([]byte, e.Index.Size)
+	if err := f.read(index, e.Index.Offset); err != nil {
+		return nil, err
+	}
+	f.runs[e.Data.Offset], err = parseIndex(f.segment, e, index, true)
+	return f.runs[e.Data.Offset], err
+}
+
+// Close implements state.RunFinder.
 func (f *finder) Close() error { return nil }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
+	"math/bits"
 	"sort"
 
 	"github.com/weirstream/weir/internal/fields"
@@ -24,36 +25,83 @@ type storedSpan struct {
 	runs []packing.Extent
 }
 
-func appendSpan(b []byte, s storedSpan) []byte {
-	b = fields.AppendInts(fields.AppendBytes(b, s.from), len(s.runs))
-	for _, e := range s.runs {
-		b = fields.AppendInts(b, int64(e.File), e.Data.Offset, e.Data.Size, e.Index.Offset, e.Index.Size)
-	}
-	return b
+// appendSpan begins a span in a directory. An extent follows for each of its runs.
+func appendSpan(b, from []byte, runs int) []byte {
+	return fields.AppendInts(fields.AppendBytes(b, from), runs)
 }
 
-func parseDirectory(s state.StoredRuns) (spans []storedSpan, err error) {
-	in := fields.NewReader(s.Directory)
-	for in.More() {
-		span := storedSpan{from: in.Bytes()}
-		in.Require(len(spans) == 0 || bytes.Compare(spans[len(spans)-1].from, span.from) < 0)
-		for range in.Count() {
-			e := packing.Extent{File: int(in.Int(int64(len(s.Files) - 1)))}
-			size := s.Files[e.File].Size
-			e.Data = packing.Range{Offset: in.Int(size), Size: in.Int(math.MaxUint32)}
-			if e.Index.Offset = e.Data.End(); !s.Format1 {
-				e.Index.Offset = in.Int(size)
-			}
-			e.Index.Size = in.Int(math.MaxUint32)
-			in.Require(max(e.Data.End(), e.Index.End()) <= size)
-			span.runs = append(span.runs, e)
+func appendExtent(b []byte, e *packing.Extent) []byte {
+	return fields.AppendInts(b, int64(e.File), e.Data.Offset, e.Data.Size, e.Index.Offset, e.Index.Size)
+}
+
+func parseDirectory(s state.StoredRuns) (spans []storedSpan, _ error) {
+	err := eachSpan(s, func(from, list []byte) error {
+		runs, err := parseExtents(s, list)
+		spans = append(spans, storedSpan{from, runs})
+		return err
+	})
+	return spans, err
+}
+
+// eachSpan visits the spans of a directory. It leaves their runs to parseExtents, which takes most of the time.
+func eachSpan(s state.StoredRuns, visit func(from, runs []byte) error) error {
+	perRun := 5 // numbers
+	if s.Format1 {
+		perRun--
+	}
+	var previous []byte
+	for rest := s.Directory; len(rest) > 0; {
+		size, width := binary.Uvarint(rest)
+		if width <= 0 || size > uint64(len(rest)-width) {
+			return errDirectory(s)
 		}
-		spans = append(spans, span)
+		from, list := rest[width:][:size:size], rest[width:][size:]
+		runs, end := binary.Uvarint(list)
+		if end <= 0 || runs > uint64(len(list)) || previous != nil && bytes.Compare(previous, from) >= 0 {
+			return errDirectory(s)
+		}
+		left := perRun * int(runs)
+		for ; left >= 8 && end+8 <= len(list); end += 8 { // only the last byte of a number is below 0x80
+			left -= bits.OnesCount64(^binary.LittleEndian.Uint64(list[end:]) & 0x8080808080808080)
+		}
+		for ; left > 0 && end < len(list); end++ {
+			left -= int(^list[end] >> 7)
+		}
+		if left > 0 {
+			return errDirectory(s)
+		}
+		if err := visit(from, list[:end]); err != nil {
+			return err
+		}
+		previous, rest = from, list[end:]
+	}
+	return nil
+}
+
+func parseExtents(s state.StoredRuns, list []byte) ([]packing.Extent, error) {
+	in := fields.NewReader(list)
+	runs := make([]packing.Extent, in.Count())
+	for i := range runs {
+		e := packing.Extent{File: int(in.Int(int64(len(s.Files) - 1)))}
+		size := s.Files[e.File].Size
+		e.Data = packing.Range{Offset: in.Int(size), Size: in.Int(math.MaxUint32)}
+		e.Index.Offset = e.Data.End()
+		if !s.Format1 {
+			e.Index.Offset = in.Int(size)
+		}
+		e.Index.Size = in.Int(math.MaxUint32)
+		in.Require(max(e.Data.End(), e.Index.End()) <= size)
+		runs[i] = e
 	}
 	if !in.Done() {
-		return nil, fmt.Errorf("%s: %w: a directory of runs does not parse, or names bytes that its files do not have", s.Files[0].Name, state.ErrDamaged)
+		return nil, errDirectory(s)
 	}
-	return spans, nil
+	return runs, nil
+}
+
+func errDirectory(s state.StoredRuns) error {
+	return fmt.Errorf("%s: %w: a directory of runs does not parse, or names bytes that its files do not have", s.Files[0].Name,
+		state.ErrDamaged)
 }
 
 // overlapping is the numbers of the spans that may have some of keys: from ≤ i < to.

@@ -23,7 +23,7 @@ func FuzzStoredRuns(f *testing.F) {
 	index := r.appendIndex(nil)
 	size := int64(len(pages))
 	at := packing.Extent{Data: packing.Range{Size: size}, Index: packing.Range{Offset: size, Size: int64(len(index))}}
-	f.Add(appendSpan(nil, storedSpan{runs: []packing.Extent{at}}), index[:len(index)-crc32.Size], []byte("key 2"), false)
+	f.Add(appendExtent(appendSpan(nil, nil, 1), &at), index[:len(index)-crc32.Size], []byte("key 2"), false)
 	f.Add(fields.AppendInts(nil, 0, 1, 0, 0, len(pages), len(index)), index[:len(index)-crc32.Size], []byte("key 2"), true)
 	f.Fuzz(func(t *testing.T, directory, index, from []byte, format1 bool) {
 		file := binary.LittleEndian.AppendUint32(append(bytes.Clone(pages), index...), crc32.Checksum(index, castagnoli))

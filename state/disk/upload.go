@@ -158,6 +158,7 @@ func (u *upload) Seal() (refs []*packing.Ref, err error) {
 		if err := u.flushBuffers(t); err != nil {
 			return nil, err
 		}
+		refs = slices.Grow(refs, t.runs())
 		for _, s := range t.spans {
 			for _, r := range s.runs {
 				refs = append(refs, r.stored)
@@ -172,33 +173,28 @@ func (u *upload) Pack(w *packing.Writer) (directories [][]byte, err error) {
 	u.reading.use(1)
 	defer u.reading.use(-1)
 	var buf []byte
-	var added []*run
-	places := map[*run]*packing.Extent{}
-	for _, t := range u.tables {
-		for _, s := range t.spans {
-			for _, r := range s.runs {
-				var isNew bool
-				if places[r], isNew = w.Place(r.stored); !isNew {
-					continue
-				}
-				if buf, err = u.readPages(r, buf); err != nil {
-					return nil, err
-				}
-				if err := w.Append(&places[r].Data, buf); err != nil {
-					return nil, err
-				}
-				added = append(added, r)
+	drafts := make([]draft, len(u.tables))
+	for i, t := range u.tables {
+		drafts[i] = t.draft(w)
+	}
+	for _, d := range drafts {
+		for _, r := range d.added {
+			if buf, err = u.readPages(r.run, buf); err != nil {
+				return nil, err
+			}
+			if err := w.Append(&r.place.Data, buf); err != nil {
+				return nil, err
 			}
 		}
 	}
-	for _, r := range added {
-		buf = r.appendIndex(buf[:0])
-		if err := w.Append(&places[r].Index, buf); err != nil {
-			return nil, err
+	for _, d := range drafts {
+		for _, r := range d.added {
+			buf = r.appendIndex(buf[:0])
+			if err := w.Append(&r.place.Index, buf); err != nil {
+				return nil, err
+			}
 		}
-	}
-	for _, t := range u.tables {
-		directories = append(directories, t.directory(places))
+		directories = append(directories, d.complete())
 	}
 	u.full, u.tables, u.byNumber = w.Full(), nil, nil
 	return directories, nil
@@ -220,15 +216,51 @@ func (u *upload) readPages(r *run, buf []byte) ([]byte, error) {
 	return buf, nil
 }
 
-func (t *frozenTree) directory(places map[*run]*packing.Extent) (b []byte) {
+// draft is a directory without the extents of the runs that are still to be written.
+type draft struct {
+	directory []byte
+	added     []addedRun
+}
+
+type addedRun struct {
+	*run
+	place *packing.Extent
+	at    int // where place belongs in the draft
+}
+
+// extentBytes is the usual size of an extent in a directory, rounded up.
+const extentBytes = 16
+
+// draft places all runs. A large table has tens of thousands, so it allocates nothing for those that stay where they are.
+func (t *frozenTree) draft(w *packing.Writer) (d draft) {
+	b := make([]byte, 0, extentBytes*(t.runs()+len(t.spans)))
 	for _, s := range t.spans {
-		stored := storedSpan{from: s.from}
+		b = appendSpan(b, s.from, len(s.runs))
 		for _, r := range s.runs {
-			stored.runs = append(stored.runs, *places[r])
+			if e, isNew := w.Place(r.stored); isNew {
+				d.added = append(d.added, addedRun{r, e, len(b)})
+			} else {
+				b = appendExtent(b, e)
+			}
 		}
-		b = appendSpan(b, stored)
 	}
-	return b
+	d.directory = b
+	return d
+}
+
+func (t *frozenTree) runs() (n int) {
+	for _, s := range t.spans {
+		n += len(s.runs)
+	}
+	return n
+}
+
+func (d draft) complete() []byte {
+	b, from := make([]byte, 0, len(d.directory)+extentBytes*len(d.added)), 0
+	for _, r := range d.added {
+		b, from = appendExtent(append(b, d.directory[from:r.at]...), r.place), r.at
+	}
+	return append(b, d.directory[from:]...)
 }
 
 // Release implements packing.Tables.

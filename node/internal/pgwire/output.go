@@ -51,6 +51,7 @@ const maxVarchar, maxPrecision = 10 << 20, 6
 
 // columnsOf describes columns to a client. In PostgreSQL's dialect, an array of scalars is an array, and not JSON.
 func columnsOf(fields []types.Field, dialect bool) (columns []pgcatalog.Column) {
+	columns = slices.Grow(columns, len(fields))
 	for _, f := range fields {
 		c := pgcatalog.Column{Name: f.Name, Comment: f.Comment, OID: oidOf(f.Type), Modifier: -1, NotNull: f.Type.NotNull}
 		switch c.OID {
@@ -76,7 +77,7 @@ func description(columns []pgcatalog.Column, f formats) pgproto3.BackendMessage 
 	if columns == nil {
 		return &pgproto3.NoData{}
 	}
-	m := &pgproto3.RowDescription{}
+	m := &pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, 0, len(columns))}
 	for i, c := range columns {
 		m.Fields = append(m.Fields, pgproto3.FieldDescription{
 			Name: []byte(cString(c.Name)), DataTypeOID: c.OID, DataTypeSize: pgcatalog.TypeSize(c.OID), TypeModifier: c.Modifier, Format: f.of(i),

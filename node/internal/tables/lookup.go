@@ -30,6 +30,7 @@ type openTable struct {
 	size    int
 	decoded int // size, with the groups that have been dropped
 
+	last   searchedPart // sorted keys stay with one subtask for long
 	nodes  matview.NodeCache
 	recent [recentEntries]recentEntry // by the hashes of their keys
 	key    []byte                     // scratch memory
@@ -44,11 +45,25 @@ type recentEntry struct {
 	key, value []byte
 }
 
+func (e *recentEntry) is(state string, key []byte) bool {
+	return e.state == state && bytes.Equal(e.key, key)
+}
+
 // statePart identifies one partition of a named state: that of a subtask or of a key group.
 type statePart struct {
 	state  string
 	number int
 }
+
+// searchedPart is one state of one subtask. files is nil if the subtask has none, and finder if they cannot be searched.
+type searchedPart struct {
+	statePart
+	files  *checkpoint.StateFiles
+	finder state.RunFinder
+}
+
+// fewKeys are not worth announcing to a finder.
+const fewKeys = 2
 
 func newOpenTable() *openTable {
 	return &openTable{
@@ -73,7 +88,7 @@ func (t *openTable) close() {
 	for i := range t.recent {
 		t.recent[i].state = ""
 	}
-	t.size, t.nodes = 0, matview.NodeCache{}
+	t.size, t.nodes, t.last = 0, matview.NodeCache{}, searchedPart{}
 }
 
 func (t *openTable) retire() {
@@ -113,7 +128,12 @@ func (r *Reader) lookUp(v *version, keys [][]byte, send func(web.TableMessage) e
 	keys = slices.CompactFunc(keys, bytes.Equal)
 	for rows := []byte(nil); ; rows = rows[:0] {
 		err := r.withShared(v, func(t *openTable) error {
-			for ; len(keys) > 0 && len(rows) < smallRead.Bytes; keys = keys[1:] {
+			for n := 0; len(keys) > 0 && len(rows) < smallRead.Bytes; n, keys = n+1, keys[1:] {
+				if n%state.MaxExpected == 0 {
+					if err := r.expect(t, v, keys); err != nil {
+						return err
+					}
+				}
 				if value, err := r.find(t, v, matview.StoreState, keys[0]); err != nil {
 					return err
 				} else if value != nil {
@@ -135,7 +155,7 @@ func (r *Reader) lookUp(v *version, keys [][]byte, send func(web.TableMessage) e
 func (r *Reader) find(t *openTable, v *version, name string, key []byte) ([]byte, error) {
 	hash := flow.HashBytes(key)
 	e := &t.recent[hash%recentEntries]
-	if e.state == name && bytes.Equal(e.key, key) {
+	if e.is(name, key) {
 		return e.value, nil
 	}
 	value, err := r.findStored(t, v, name, key, hash)
@@ -145,14 +165,58 @@ func (r *Reader) find(t *openTable, v *version, name string, key []byte) ([]byte
 	return value, err
 }
 
-func (r *Reader) findStored(t *openTable, v *version, name string, key []byte, hash uint64) (_ []byte, err error) {
+// expect is matview.Stored's Expect.
+func (r *Reader) expect(t *openTable, v *version, keys [][]byte) error {
+	if len(keys) <= fewKeys {
+		return nil
+	}
+	for _, key := range keys[:min(len(keys), state.MaxExpected)] {
+		hash := flow.HashBytes(key)
+		if t.recent[hash%recentEntries].is(matview.StoreState, key) {
+			continue
+		}
+		s, err := r.searched(t, v, matview.StoreState, hash)
+		if err != nil {
+			return err
+		}
+		if finder, ok := s.finder.(state.BatchFinder); ok {
+			t.key = matview.AppendStoredKey(t.key[:0], hash, key)
+			if err := finder.Expect(t.key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Reader) findStored(t *openTable, v *version, name string, key []byte, hash uint64) ([]byte, error) {
+	s, err := r.searched(t, v, name, hash)
+	if err != nil || s.files == nil {
+		return nil, err
+	}
+	if s.finder != nil {
+		t.key = matview.AppendStoredKey(t.key[:0], hash, key)
+		return s.finder.Find(t.key)
+	}
 	group := statePart{name, flow.KeyGroup(hash, v.vertex.MaxParallelism)}
-	subtask := statePart{name, flow.SubtaskOf(group.number, v.vertex.Parallelism, v.vertex.MaxParallelism)}
+	if t.groups[group] == nil {
+		err = t.decode(s.files, v.uid, group)
+	}
+	return t.groups[group][string(key)], err
+}
+
+// searched opens the part of a state that has a hash. The result is valid until the next call.
+func (r *Reader) searched(t *openTable, v *version, name string, hash uint64) (_ *searchedPart, err error) {
+	groups := v.vertex.MaxParallelism
+	subtask := statePart{name, flow.SubtaskOf(flow.KeyGroup(hash, groups), v.vertex.Parallelism, groups)}
+	if t.last.statePart == subtask {
+		return &t.last, nil
+	}
 	files := t.files[subtask.number]
 	if files == nil {
 		i := slices.IndexFunc(v.vertex.Subtasks, func(s checkpoint.SubtaskState) bool { return s.Index == subtask.number && s.File != "" })
 		if i < 0 {
-			return nil, nil
+			return &searchedPart{}, nil
 		}
 		if files, err = r.openState(v, v.vertex.Subtasks[i]); err != nil {
 			return nil, err
@@ -168,14 +232,8 @@ func (r *Reader) findStored(t *openTable, v *version, name string, key []byte, h
 		}
 		t.finders[subtask] = finder
 	}
-	if finder != nil {
-		t.key = matview.AppendStoredKey(t.key[:0], hash, key)
-		return finder.Find(t.key)
-	}
-	if t.groups[group] == nil {
-		err = t.decode(files, v.uid, group)
-	}
-	return t.groups[group][string(key)], err
+	t.last = searchedPart{subtask, files, finder}
+	return &t.last, nil
 }
 
 func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group statePart) error {

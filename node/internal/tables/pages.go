@@ -30,6 +30,7 @@ func (r *Reader) stored(ctx context.Context, t *openTable, v *version) matview.S
 	}
 	return matview.Stored{
 		Checkpoint: v.checkpoint, Parallelism: v.vertex.Parallelism, MaxParallelism: v.vertex.MaxParallelism, Find: find, Nodes: &t.nodes,
+		Expect: func(keys [][]byte) error { return r.expect(t, v, keys) },
 	}
 }
 
@@ -79,12 +80,14 @@ func (r *Reader) readLargeRange(ctx context.Context, v *version, scan *matview.S
 	t := newOpenTable()
 	defer t.close()
 	keys, err := scan.IndexKeys(r.storedWithin(ctx, t, v, groupBytes), largeRead)
-	stored := r.stored(ctx, t, v)
-	for i := 0; i < len(keys) && err == nil; i++ {
-		if err = scan.AddIndexed(stored, keys[i]); err == nil && len(scan.Rows) >= partBytes {
-			err, scan.Rows = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0]
-		}
+	if err != nil {
+		return err
 	}
+	err = scan.AddKeys(r.stored(ctx, t, v), keys, partBytes, func() error {
+		rows := scan.Rows
+		scan.Rows = rows[:0]
+		return send(web.TableMessage{Rows: rows})
+	})
 	if err != nil {
 		return err
 	}

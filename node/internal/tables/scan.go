@@ -2,7 +2,6 @@ package tables
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -29,6 +28,9 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 	scan, err := matview.NewStoreScan(v.types, filter)
 	if err != nil {
 		return web.Invalidf("filter: %v", err)
+	}
+	if filter.Blocks && v.columns == 0 { // narrowed takes only rows
+		scan.UseBlocks()
 	}
 	var files []*checkpoint.StateFiles
 	for _, t := range v.vertex.Subtasks { // all are opened first: in a directory, an open file outlives its checkpoint
@@ -76,10 +78,7 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 	}
 	needed := func(group int) bool { return scan.Needs(group, v.vertex.MaxParallelism) }
 	for _, f := range files {
-		inRuns, err := f.ScanRuns(v.uid, matview.StoreState, needed, func(key, value []byte) error {
-			_, width := binary.Uvarint(key)
-			return entry(key[width:], value)
-		})
+		inRuns, err := f.ScanRuns(v.uid, matview.StoreState, needed, entry)
 		if !inRuns {
 			err = f.Entries(v.uid, matview.StoreState, needed, section)
 		}
@@ -87,5 +86,6 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 			return err
 		}
 	}
+	scan.Finish()
 	return flush()
 }

@@ -2,6 +2,9 @@ package tables
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
@@ -25,9 +29,12 @@ func (s slowStore) Open(name string) (checkpoint.File, error) {
 	return s.Store.Open(name)
 }
 
-func TestLimitOfAScansTime(t *testing.T) {
+// storedVersion returns a table that has a key group for each section.
+func storedVersion(t *testing.T, sections ...[]byte) (checkpoint.Store, *version) {
 	var snapshot state.Snapshot
-	snapshot.AddBytes(state.Section{Operator: "table", Name: matview.StoreState, Kind: state.Keyed, Format: "(,rows)"}, make([]byte, 4))
+	for g, body := range sections {
+		snapshot.AddBytes(state.Section{Operator: "table", Name: matview.StoreState, Kind: state.Keyed, Format: "(,rows)", KeyGroup: g}, body)
+	}
 	var file bytes.Buffer
 	if _, _, err := snapshot.WriteFile(&file); err != nil {
 		t.Fatal(err)
@@ -37,7 +44,12 @@ func TestLimitOfAScansTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := &version{uid: "table", format: "rows", TableCheckpoint: web.TableCheckpoint{Location: "job"}}
-	v.vertex = &checkpoint.VertexState{MaxParallelism: 1, Subtasks: []checkpoint.SubtaskState{{File: "state"}}}
+	v.vertex = &checkpoint.VertexState{MaxParallelism: len(sections), Subtasks: []checkpoint.SubtaskState{{File: "state"}}}
+	return store, v
+}
+
+func TestLimitOfAScansTime(t *testing.T) {
+	store, v := storedVersion(t, make([]byte, 4))
 	synctest.Test(t, func(t *testing.T) {
 		scan := func(delay time.Duration) error {
 			r := NewReader(nil, slowStore{store, delay})
@@ -50,4 +62,50 @@ func TestLimitOfAScansTime(t *testing.T) {
 			t.Errorf("past the limit: %v", err)
 		}
 	})
+}
+
+// remoteStore has files that cannot be read once gone is set.
+type remoteStore struct {
+	checkpoint.Store
+	gone bool
+}
+
+type remoteFile struct {
+	checkpoint.File
+	store *remoteStore
+}
+
+func (s *remoteStore) Open(name string) (checkpoint.File, error) {
+	f, err := s.Store.Open(name)
+	return remoteFile{f, s}, err
+}
+
+func (f remoteFile) ReadAt(into []byte, offset int64) (int, error) {
+	if f.store.gone {
+		return 0, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
+	}
+	return f.File.ReadAt(into, offset)
+}
+
+// web.Server.OnLeader repeats a call that ends in a failed dial, and the client would keep the rows of both calls.
+func TestAFollowerThatLosesTheStoreRepeatsNoRows(t *testing.T) {
+	oneRow := rowdata.AppendInt(rowdata.AppendText([]byte{1, 0, 0, 0, 1, 'k'}, strings.Repeat("x", partBytes)), 1)
+	files, v := storedVersion(t, oneRow, oneRow)
+	store, rows := &remoteStore{Store: files}, int64(0)
+	r := NewReader(nil, store)
+	r.followed["t"] = v
+	leader := Leader{Read: func(_ context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+		if q.Filter != "" {
+			t.Error("the leader was asked for the rows too")
+		}
+		return send(web.TableMessage{Checkpoint: &web.TableCheckpoint{Location: "job", Layout: v.layout()}})
+	}}
+	err := r.Follow(t.Context(), leader, leader.Read, web.TableQuery{Table: "t", Filter: "{}"}, func(m web.TableMessage) error {
+		rows += matview.CountRows(m.Rows)
+		store.gone = rows > 0
+		return nil
+	})
+	if rows != 1 || !errors.As(err, new(*web.Unavailable)) || errors.As(err, new(*net.OpError)) {
+		t.Errorf("got %d rows and %#v, want one row and an error that makes the client start again", rows, err)
+	}
 }

@@ -25,6 +25,7 @@ type StoredRows struct {
 	row     rowCursor   // the current row
 	copies  int64       // of it that are left
 	rows    []rowCursor // of the current batch
+	numbers []int64     // scratch memory
 }
 
 // rowCursor has the offsets of a packed row and of its next column. Without pointers, it costs the garbage collector nothing.
@@ -38,6 +39,9 @@ func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
 // Continue gives further rows to a reader that has ended.
 func (r *StoredRows) Continue(rows []byte) { r.buf, r.end = rows, 0 }
 
+// More reports whether rows are left.
+func (r *StoredRows) More() bool { return r.copies > 0 || r.end < len(r.buf) }
+
 // Next returns a batch with all columns. It is empty after the last row.
 func (r *StoredRows) Next() (b column.Batch, err error) {
 	defer func() {
@@ -45,8 +49,14 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 			err = fmt.Errorf("%w: %v", state.ErrDamaged, p)
 		}
 	}()
-	r.rows = r.rows[:0]
-	for len(r.rows) < column.BatchRows && (r.copies > 0 || r.end < len(r.buf)) {
+	if r.columns == nil || !r.Reuse {
+		r.columns = make([]column.Column, len(r.form))
+	}
+	if r.copies == 0 && r.end < len(r.buf) && r.buf[r.end] == blockMark {
+		return column.Batch{N: r.readBlock(), Columns: r.columns}, nil
+	}
+	r.rows = slices.Grow(r.rows[:0], min((len(r.buf)-r.end)/(8*len(r.form)+1), column.BatchRows))
+	for len(r.rows) < column.BatchRows && (r.copies > 0 || r.end < len(r.buf) && r.buf[r.end] != blockMark) {
 		if r.copies == 0 {
 			_, copies, rest := cutStoredRow(r.buf[r.end:])
 			if copies <= 0 {
@@ -60,9 +70,6 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 		}
 		r.rows = append(r.rows, r.row)
 		r.copies--
-	}
-	if r.columns == nil || !r.Reuse {
-		r.columns = make([]column.Column, len(r.form))
 	}
 	b.N, b.Columns = len(r.rows), r.columns
 	for k := range r.form {
@@ -111,8 +118,7 @@ func SortRows(rows []byte, ts []types.Type, by []rowdata.Order, limit int) []byt
 		storedRow
 	}
 	all, sorted := make([]keyed, 0, CountRows(rows)), make([]byte, 0, len(rows))
-	var keys []byte
-	var cells []string
+	keys, cells := make([]byte, 0, usualKey*len(by)*cap(all)), make([]string, 0, len(ts))
 	layout := indexLayout{by, rowdata.FormOf(ts...)}
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; {
 		next := storedRow{rowdata.View(d.Bytes()), d.Int()}

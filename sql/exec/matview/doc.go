@@ -9,7 +9,7 @@
 //	-D (a)     (a): 1 copy
 //
 // Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
-// them. prune.go drops unused columns, and batches.go turns the result into batches.
+// them. prune.go drops unused columns, columns.go packs the rows of a scan, and batches.go turns the result into batches.
 //
 // publish.go passes the table's changes to other tables of the same job, and backfill.go fills those that are new. narrow.go
 // serves readers that know the table from before a column was added.

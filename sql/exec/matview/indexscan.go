@@ -3,10 +3,12 @@ package matview
 import (
 	"cmp"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
 )
 
 // IndexScan says where an index has the rows that a query needs. It is only a hint: a scan of the table finds them too.
@@ -73,20 +75,60 @@ func (s *StoreScan) needsAll() bool { return s.filter.Index.Top == 0 && s.filter
 
 // ReadIndex collects the rows by the Index of the filter. After an error they are incomplete.
 func (s *StoreScan) ReadIndex(stored Stored, budget Budget) error {
-	add := func(key []byte) error {
-		if err := s.AddIndexed(stored, key); err != nil || len(s.Rows) <= budget.Bytes {
-			return err
-		}
-		return ErrOverBudget
-	}
+	full := func() error { return ErrOverBudget }
 	if !s.needsAll() {
-		return s.eachIndexed(stored, budget, add)
+		return s.readUntilEnough(stored, budget, full)
 	}
 	keys, err := s.IndexKeys(stored, budget) // so a range that is too large wastes no lookup
-	for i := 0; i < len(keys) && err == nil; i++ {
-		err = add(keys[i])
+	if err != nil {
+		return err
 	}
-	return err
+	return s.AddKeys(stored, keys, budget.Bytes, full)
+}
+
+// readUntilEnough looks the keys of the index up in batches. A batch ends with the first key whose row may be the last one that
+// is needed, unless rows have several copies.
+func (s *StoreScan) readUntilEnough(stored Stored, budget Budget, full func() error) error {
+	enough := min(cmp.Or(s.filter.Index.Top, math.MaxInt), cmp.Or(s.filter.Limit, math.MaxInt))
+	keys := make([][]byte, 0, min(enough, state.MaxExpected/2))
+	memory := make([]byte, 0, usualKey*cap(keys))
+	flush := func() error {
+		batch := keys
+		keys, memory = keys[:0], memory[:0]
+		return s.AddKeys(stored, batch, budget.Bytes, full)
+	}
+	err := s.eachIndexed(stored, budget, func(key []byte) error {
+		memory = append(memory, key...)
+		keys = append(keys, memory[len(memory)-len(key):])
+		if len(keys) == cap(keys) || s.passed+len(keys) >= enough || len(memory) > budget.Bytes {
+			return flush()
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+// usualKey is the size of a packed integer, in bytes.
+const usualKey = 9
+
+// AddKeys is Add for keys from an index. It calls full whenever Rows has more than limit bytes.
+func (s *StoreScan) AddKeys(stored Stored, keys [][]byte, limit int, full func() error) error {
+	for some := range slices.Chunk(keys, state.MaxExpected) {
+		s.Rows = slices.Grow(s.Rows, min(len(some)*len(s.form)*usualKey, limit))
+		err := stored.Expect(some)
+		for i := 0; i < len(some) && err == nil; i++ {
+			if err = s.addIndexed(stored, some[i]); err == nil && len(s.Rows) > limit {
+				err = full()
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // IndexKeys lists the keys that ReadIndex needs. It leaves s without rows.
@@ -97,7 +139,7 @@ func (s *StoreScan) IndexKeys(stored Stored, budget Budget) (keys [][]byte, _ er
 	err := s.eachIndexed(stored, budget, func(key []byte) error {
 		if !s.needsAll() { // only the rows tell when there are enough
 			s.Rows = s.Rows[:0]
-			if err := s.AddIndexed(stored, key); err != nil || len(s.Rows) == 0 {
+			if err := s.addIndexed(stored, key); err != nil || len(s.Rows) == 0 {
 				return err
 			}
 		}
@@ -149,8 +191,8 @@ func (s *StoreScan) eachIndexed(stored Stored, budget Budget, visit func(key []b
 	return err
 }
 
-// AddIndexed is Add for a key from an index.
-func (s *StoreScan) AddIndexed(stored Stored, key []byte) error {
+// addIndexed is Add for a key from an index.
+func (s *StoreScan) addIndexed(stored Stored, key []byte) error {
 	value, err := stored.Find(StoreState, key)
 	if value == nil {
 		return cmp.Or(err, errors.New("this is a bug: an index has a row that its table lacks; drop the index, and create it again"))

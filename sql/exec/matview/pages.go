@@ -84,6 +84,8 @@ type Stored struct {
 	Parallelism, MaxParallelism int
 	// Find returns the value of a key in a state, or nil. It is valid until the next call.
 	Find func(state string, key []byte) ([]byte, error)
+	// Expect announces the keys of the rows that Find gets next, up to state.MaxExpected of them.
+	Expect func(keys [][]byte) error
 	// Nodes belongs to the checkpoint.
 	Nodes *NodeCache
 }

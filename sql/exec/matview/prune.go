@@ -26,10 +26,7 @@ func newPruner(form rowdata.Form, unused []int) pruner {
 	for _, c := range unused {
 		p.unused[c>>3] |= 1 << (c & 7)
 	}
-	for len(form) > 0 && slices.Contains(unused, len(form)-1) {
-		form = form[:len(form)-1]
-	}
-	for c, physical := range form {
+	for c, physical := range usedPrefix(form, unused) {
 		cell := cellSpan{used: !slices.Contains(unused, c)}
 		if physical != types.Texts {
 			cell.size = 8
@@ -42,6 +39,14 @@ func newPruner(form rowdata.Form, unused []int) pruner {
 		p.columns = append(p.columns, cell)
 	}
 	return p
+}
+
+// usedPrefix returns the columns up to the last one that is used.
+func usedPrefix(form rowdata.Form, unused []int) rowdata.Form {
+	for len(form) > 0 && slices.Contains(unused, len(form)-1) {
+		form = form[:len(form)-1]
+	}
+	return form
 }
 
 // append is appendStoredRow for the pruned row.

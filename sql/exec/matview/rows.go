@@ -38,6 +38,8 @@ type StoreFilter struct {
 	Buckets flow.KeyGroupRange `json:"buckets,omitzero"`
 	// Index may be nil.
 	Index *IndexScan `json:"index,omitempty"`
+	// Blocks says that the reader takes column blocks too, as StoredRows does. Another process does not learn of it.
+	Blocks bool `json:"-"`
 }
 
 // StoreTest compares a column with Int or with Text, depending on its physical type. Op is =, <>, <, <=, > or >=.
@@ -85,7 +87,8 @@ type StoreScan struct {
 	filter StoreFilter
 	form   rowdata.Form
 	pruner pruner
-	passed int // the number of rows that have passed, with their copies
+	block  *blockWriter // nil unless UseBlocks was called
+	passed int          // the number of rows that have passed, with their copies
 }
 
 // NewStoreScan returns a scan of a table with columns of these types, or an error if the filter does not fit it.
@@ -106,6 +109,16 @@ func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 		s.pruner = newPruner(s.form, f.Unused)
 	}
 	return s, nil
+}
+
+// UseBlocks makes the scan collect column blocks. Rows then lacks the last rows until Finish is called.
+func (s *StoreScan) UseBlocks() { s.block = newBlockWriter(s.form, s.filter.Unused) }
+
+// Finish completes Rows.
+func (s *StoreScan) Finish() {
+	if s.block != nil {
+		s.Rows = s.block.flush(s.Rows)
+	}
 }
 
 // Done reports whether the limit is reached.
@@ -136,9 +149,14 @@ func (s *StoreScan) Add(key, value []byte) {
 			return
 		}
 	}
-	if f.Unused != nil {
+	switch {
+	case s.block != nil && copies == 1:
+		if s.block.add(row) {
+			s.Finish()
+		}
+	case f.Unused != nil:
 		s.Rows = s.pruner.append(s.Rows, row, copies)
-	} else {
+	default:
 		s.Rows = appendStoredRow(s.Rows, row, copies)
 	}
 	s.passed += int(copies)

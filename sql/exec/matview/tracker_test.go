@@ -99,7 +99,7 @@ func (r *tableRig) checkpoint() (Stored, *LogReader) {
 		}
 	}
 	find := func(name string, key []byte) ([]byte, error) { return entries[name][string(key)], nil }
-	stored := Stored{r.id, len(r.subtasks), 8, find, new(NodeCache)}
+	stored := Stored{r.id, len(r.subtasks), 8, find, func([][]byte) error { return nil }, new(NodeCache)}
 	log, err := OpenLog(stored, "")
 	r.check(err)
 	return stored, log

@@ -60,6 +60,7 @@ func (s *source) fetch(ctx context.Context, r Read) error {
 	if r.Filter.Index != nil && s.residual {
 		return s.fetchTop(ctx, r)
 	}
+	r.Filter.Blocks = true
 	return s.spool.fill(ctx, s.table.Fetch, r)
 }
 

@@ -2,7 +2,6 @@ package packing
 
 import (
 	"path"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -68,19 +67,22 @@ type Writer struct {
 	plan  rewrite
 	own   *sharedFile // gets its name when it has been written
 	added map[*Ref]*location
+	older Extent // the last result of Place
 }
 
 // Full reports whether the checkpoint builds on no older file.
 func (w *Writer) Full() bool { return len(w.plan.keep) == 0 }
 
-// Place returns where the checkpoint has a run (I2). If isNew, the caller must append the run and fill in e.
+// Place returns where the checkpoint has a run (I2). If isNew, the caller must append the run and fill in e. An e in an
+// older file is valid until the next call.
 func (w *Writer) Place(r *Ref) (e *Extent, isNew bool) {
 	if at := w.added[r]; at != nil {
 		return &at.Extent, false
 	}
 	if at := r.at.Load(); at != nil {
-		if i := slices.Index(w.plan.keep, at.in.SharedFile); i >= 0 && !w.plan.drains(at) {
-			return &Extent{1 + i, at.Data, at.Index}, false
+		if use := w.plan.files[at.in]; use != nil && use.number > 0 && !w.plan.drains(at) {
+			w.older = Extent{use.number, at.Data, at.Index}
+			return &w.older, false
 		}
 	}
 	w.added[r] = &location{in: w.own}
