@@ -205,6 +205,13 @@ func newTarget() jt.Target {
 
 func TestInMemory(t *testing.T) { newTarget().Verify(t) }
 
+func TestNarrowRowsFillSeveralSteps(t *testing.T) {
+	x, narrow := newTarget(), jt.Table(1, "narrow", "id:int*")
+	batch := jt.Rows(narrow, slices.Repeat([]string{"-1"}, 1000)...)
+	x.Start(t, replica.Evolve).Commit(append(slices.Repeat([]replica.Batch{batch}, 70), jt.Rows(narrow, "+2"))...)
+	x.Has(t, "narrow", "id=2")
+}
+
 func TestTextOfFarYears(t *testing.T) {
 	for text, kind := range map[string]string{
 		"-0043-03-15": "date", "0000-02-29": "date", "12345-01-02": "date",

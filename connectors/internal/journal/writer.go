@@ -31,6 +31,9 @@ const (
 	defaultBudget = 16 << 20
 )
 
+// maxHeldRows ends a step of narrow rows. With one more batch, it stays within the 65,536 rows that column.Codec reads.
+const maxHeldRows = 32 << 10
+
 // state is what a writer keeps in checkpoints, as JSON.
 type state struct {
 	Format   string `json:"format"`
@@ -258,7 +261,7 @@ func (w *writer) hold(f *feed, b *replica.Batch) error {
 			w.heldBytes += len(c.Texts[selected[i]])
 		}
 	}
-	if w.heldBytes < maxHeldBytes {
+	if w.heldBytes < maxHeldBytes && f.rows.N < maxHeldRows {
 		return nil
 	}
 	return w.flush()
