@@ -45,6 +45,7 @@ func TestTables(t *testing.T) {
 	c := testserver.Current(t)
 	x := newTarget(t, c)
 	x.Verify(t)
+	t.Run("many rows", x.ManyRows)
 	t.Run("NULL stays NULL, also beside a default", func(t *testing.T) {
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "nulls", "id:int*", "at:instant", "price:money=1.5")
 		j.Commit(jt.Rows(jt.Table(1, "nulls", "id:int*", "at:instant"), "+1|null"),

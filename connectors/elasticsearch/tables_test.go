@@ -83,6 +83,7 @@ func newSearchTarget(t *testing.T) (x searchTarget) {
 func TestTables(t *testing.T) {
 	x := newSearchTarget(t)
 	x.Verify(t)
+	t.Run("many rows", x.ManyRows)
 	finds := func(t *testing.T, index, query string, n int) {
 		t.Helper()
 		x.call(t, "POST", "/"+index+"/_refresh", "")

@@ -2,7 +2,7 @@
 // SQL values to rows; package database does the reading, writing and retrying.
 //
 // Read config.go and url.go, then value.go and array.go (the type mapping, which change data capture shares), source.go with
-// where.go, sink.go, lookup.go and catalog.go. tables.go, tables_ddl.go, tables_rows.go and tables_folded.go are the sink of a pipeline.
+// where.go, sink.go, lookup.go and catalog.go. tables.go and the files tables_*.go are the sink of a pipeline.
 //
 // Subtasks call the readers, writers and lookups. A reader has a goroutine that waits for the database and ends with
 // Close. Writers and lookups block their subtask.

@@ -91,6 +91,7 @@ func TestTablesInPostgres(t *testing.T) {
 	x := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=weir", `"`)
 	x.run(t, "ALTER DATABASE postgres SET TimeZone = 'Asia/Kolkata'")
 	x.Verify(t)
+	t.Run("many rows", x.ManyRows)
 	x.reports(t)
 	t.Run("infinity after a finite value, NaN, and years BC", func(t *testing.T) {
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "special", "id:int*", "at:instant", "d:date", "f:double", "ats:timestamp[]")
@@ -146,6 +147,7 @@ func TestTablesInMySQL(t *testing.T) {
 	d := servertest.MariaDB(t, "--sql-mode=", "--default-time-zone=+05:30", "--character-set-server=latin1")
 	x := newCopyTarget(t, d, "jdbc:mysql://%s/mysql?user=root", "`")
 	x.Verify(t)
+	t.Run("many rows", x.ManyRows)
 	x.reports(t)
 	t.Run("a key that ignores case", func(t *testing.T) { x.foldedKey(t, "folds", "varchar(9)", "latin1_swedish_ci") })
 	t.Run("the first and the last day", func(t *testing.T) {
