@@ -169,6 +169,8 @@ type snapshot struct {
 	// First says that the job has emitted no row of the PostgreSQL table. Of the changes before the snapshot, it emits only the keys of
 	// deleted rows, which a sink may have from an earlier job. Old values could fail the job although they have been corrected.
 	First bool `json:"first,omitempty"`
+	// Yields says that the snapshot takes turns with the log: see pgturns.go.
+	Yields bool `json:"yields,omitempty"`
 	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
 	File    string `json:"file,omitempty"`
 	Catalog string `json:"catalog,omitempty"`

@@ -15,8 +15,8 @@
 // slot), and capture.go with capture_describe.go, capture_mark.go and read_rows.go (whole tables and their schemas).
 // They share changes_selection.go,
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
-// follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go and
-// mysqlsnapshot.go; Capture adds capture_recopy.go, capture_progress.go and pggather.go.
+// follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go,
+// pgturns.go, and mysqlsnapshot.go; Capture adds capture_recopy.go, capture_progress.go and pggather.go.
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
 // pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,

@@ -36,6 +36,7 @@ type pgFollower struct {
 	sender uint32        // the server's process of the last replication connection; 0 before the first
 
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
+	pausedAt   int64 // see takeTurns: when, on that clock, a snapshot has paused; 0 if none has
 
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start

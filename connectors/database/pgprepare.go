@@ -289,7 +289,8 @@ func (f *pgFollower) reconcile(tables []*pgTable, now uint64) {
 		case old != nil:
 			f.compare(old, t, now)
 		case t.of.member == "" || !t.of.SkipSnapshot || f.at.lists(t.of):
-			f.schedule(t, snapshot{NotBefore: now, First: t.of.member != "" && !f.at.lists(t.of)})
+			joins := t.of.member != "" && !f.at.lists(t.of)
+			f.schedule(t, snapshot{NotBefore: now, First: joins, Yields: joins && len(f.at.Members) > 0})
 		}
 		captured[id] = t.captured()
 	}

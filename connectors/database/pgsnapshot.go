@@ -48,7 +48,7 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 		}
 		condition = "(" + *rows[0][0] + ")"
 	}
-	if s.NotBefore != 0 && s.After == nil {
+	if s.NotBefore != 0 && (s.After == nil || s.Yields) {
 		if err := f.awaitWriters(ctx, t); err != nil {
 			return err
 		}
@@ -80,6 +80,9 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 			return nil, err
 		}
 		return textsOf(found[0]), nil
+	}
+	if s.Yields {
+		f.takeTurns(scan)
 	}
 	return f.copyTable(ctx, scan)
 }
