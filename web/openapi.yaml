@@ -6978,10 +6978,14 @@ components:
       type: object
     Latency:
       additionalProperties: false
-      description: The time from the sources to the slowest sink. A checkpoint barrier measures it, because it queues with the records. As with Flink's latency markers, the time that a window or a join keeps a record is not included.
+      description: The time from the sources to the slowest sink. A checkpoint barrier measures it, because it queues with the records. As with Flink's latency markers, the time that a window or a join keeps a record is not included. In a job of materialized tables it ends when the checkpoint is complete.
       properties:
         at:
           description: When the barrier left the sources.
+          format: int64
+          type: integer
+        committed:
+          description: Set if Millis counts from the last commit of a captured database, and is the time of that commit.
           format: int64
           type: integer
         millis:

@@ -42,11 +42,14 @@ type InputProgress struct {
 }
 
 // Latency is the time from the sources to the slowest sink. A checkpoint barrier measures it, because it queues with the records. As with
-// Flink's latency markers, the time that a window or a join keeps a record is not included.
+// Flink's latency markers, the time that a window or a join keeps a record is not included. In a job of materialized tables it
+// ends when the checkpoint is complete.
 type Latency struct {
 	Millis int64 `json:"millis"`
 	// At is when the barrier left the sources.
 	At flow.Time `json:"at"`
+	// Committed is set if Millis counts from the last commit of a captured database, and is the time of that commit.
+	Committed flow.Time `json:"committed,omitempty"`
 }
 
 const (

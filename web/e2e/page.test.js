@@ -234,10 +234,12 @@ test('the rows and the freshness of a materialized table', async () => {
   await page.locator('table').getByRole('link', { name: 'by `city`' }).click()
   await see(/Freshness1 sRows as of.*\d.*Jobrunning.*<b>Oslo\d/is, '.materialized')
   await see(/<b>Oslo\d{3}/, '.materialized')
+  await sql(`CREATE MATERIALIZED TABLE visits_of_all_cities_since_the_start AS SELECT SUM(visits) AS n FROM ${name}`)
+  await see(/visits_of_all_cities_since_the_start/, '.graph') // it is downstream of the selected table, and has its whole name
   await shoot('materialized')
   await sql(`ALTER MATERIALIZED TABLE ${name} SUSPEND`)
   await see(/Jobcancel.*<b>Oslo\d/is, '.materialized')
-  await sql(`DROP MATERIALIZED TABLE ${name}; DROP TABLE visits`)
+  await sql(`DROP MATERIALIZED TABLE ${name} CASCADE; DROP TABLE visits`)
   await page.locator('.materialized').waitFor({ state: 'detached' })
 })
 

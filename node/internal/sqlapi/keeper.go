@@ -38,6 +38,7 @@ type keeper struct {
 	looked  sync.Map             // by the id of a job, when detachSlow was last called
 	slow    sync.Map             // by the id of a job, its slowTables
 
+	latencies  sync.Map     // by the id of a job, its last *latencyRead
 	leadsSince atomic.Int64 // the last time at which this node was found not to lead, in milliseconds since 1970
 }
 
@@ -111,6 +112,7 @@ func (a *Cluster) keepTables(spawn func(func())) {
 	}
 	for byJob, kept := range map[*sync.Map]map[any]bool{
 		&k.shared: attached, &k.seen: current, &k.idle: attached, &k.frozen: attached, &k.looked: attached, &k.slow: attached,
+		&k.latencies: attached,
 	} {
 		for job := range byJob.Range {
 			if !kept[job] && objects != nil {

@@ -94,7 +94,7 @@ func (a *Cluster) tableReader(session context.Context, needs security.Action) re
 func (a *Cluster) leadersJob(ctx context.Context, id string) (j web.Job, err error) {
 	err = a.Access.HTTP.OnLeader(ctx, func(url string) (err error) {
 		if url == "" {
-			j, err = a.Job(ctx, id)
+			j, err = a.API.Job(ctx, id)
 			return err
 		}
 		return a.askLeader(a.Ctx, url, func(c *client.Client) (err error) {

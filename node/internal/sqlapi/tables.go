@@ -52,7 +52,7 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 	time.AfterFunc(delay, func() {
 		defer a.hurried.Delete(job)
 		// After an error, the next reader tries again.
-		if j, err := own.Job(a.Ctx, job); err == nil && j.State == "RUNNING" && strings.HasPrefix(j.Name, web.TableJobPrefix) {
+		if j, err := a.API.Job(a.Ctx, job); err == nil && j.State == "RUNNING" && strings.HasPrefix(j.Name, web.TableJobPrefix) {
 			_ = own.Checkpoint(a.Ctx, job) // the next reader tries again
 		}
 	})

@@ -231,22 +231,16 @@ func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest
 		if !captured && scope != member.Scope {
 			continue
 		}
-		splits := slices.Clone(s.Pending)
-		for _, r := range s.Readers {
-			splits = append(splits, r.Splits...)
-		}
+		splits := progressOf(s)
 		if len(splits) == 0 && (captured || slices.Contains(undiscovered, string(s.Enumerator))) {
 			v.Filling = "its source has not started"
 		}
-		for _, split := range splits {
-			p, _ := cdcprogress.Of(split.State) // other sources have the zero Progress, which is complete
+		for _, p := range splits {
 			v.noteProgress(p, captured && member.Filled)
 			if p.LSN != 0 {
 				v.slots[s.UID] = p.LSN
 			}
-			if p.Lag > 0 { // the source has measured it up to the barrier
-				v.Lag = max(v.Lag, p.Lag+int64(manifest.Completed-manifest.Started))
-			}
+			v.Lag = max(v.Lag, lagOf(p, manifest))
 		}
 	}
 }

@@ -18,7 +18,7 @@ export interface Subtask {
 
 export interface Operator { name: string; last?: boolean; received?: number; emitted?: number; share?: number; sink?: { destination?: string } }
 export interface Progress { done: number; left: number }
-export interface Latency { millis: number; at: number }
+export interface Latency { millis: number; at: number; committed?: number }
 
 export interface Vertex {
   id: string; name: string; parallelism: number; 'max-parallelism': number; 'slot-sharing-group': string; subtasks: Subtask[]; operators?: Operator[]

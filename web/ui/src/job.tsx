@@ -54,7 +54,9 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
       <h1>{unqualified(j.name)}</h1>
       <div class="facts"><span><b>{stateText(j.state)}</b></span><span>for {span((j.ended || d.now) - j.started)}</span>
         <span>parallelism {j.parallelism}</span>
-        {j.latency && !j.ended && <span title={`From the sources to the sinks, measured ${span(d.now - j.latency.at)} ago`}>latency {span(j.latency.millis)}</span>}
+        {j.latency && !j.ended && <span title={j.latency.committed
+          ? `From the source's last commit, ${span(d.now - j.latency.committed)} ago, until queries saw it`
+          : `From the sources to the sinks, measured ${span(d.now - j.latency.at)} ago`}>latency {span(j.latency.millis)}</span>}
         {j.restarts > 0 && <span>{plural(j.restarts, 'restart')}</span>}<code>{j.id}</code></div>
       {j.progress && <ProgressBar of={j.progress} />}
       <Acts j={j} />

@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks'
 import type { Glance, Job } from './api'
 import { plural, stateText, unqualified } from './format'
 import { height, layout, width } from './graph'
-import { Materialized, MaterializedList, useMaterialized } from './materialized'
+import { Materialized, MaterializedList, type Table, useMaterialized } from './materialized'
 import { Answer, Empty } from './parts'
 import { jobPage, route, tablePage } from './route'
 
@@ -26,7 +26,7 @@ export function Lineage({ jobs, now }: { jobs: Glance[]; now: number }) {
   const tables = useMaterialized()
   const table = tables.find((t) => t.name === picked)
   return <>
-    <Drawing jobs={jobs} picked={picked} />
+    <Drawing jobs={jobs} materialized={tables} picked={picked} />
     {table && <Materialized key={table.name} table={table} now={now} />}
     {!picked && tables.length > 0 && <MaterializedList tables={tables} />}
   </>
@@ -40,11 +40,18 @@ function boxOf(id: string, job?: Glance) {
   return { id, job, name, first, second, width: Math.max(width, 28 + Math.max(9 * first.length, 7 * second.length)) }
 }
 
+/** What feeds a table that a job writes: the tables beneath it in that job, and the job itself for all other inputs. */
+function feeders(job: Glance, table?: Table): string[] {
+  const all = table?.inputs.map((i) => (i.from && !i.capture ? tableID(i.from) : job.id))
+  return all?.length ? [...new Set(all)] : [job.id]
+}
+
 /** The tables that the running SQL jobs read and write. */
-function Drawing({ jobs, picked }: { jobs: Glance[]; picked: string | null }) {
+function Drawing({ jobs, materialized, picked }: { jobs: Glance[]; materialized: Table[]; picked: string | null }) {
   const all = jobs.flatMap((j) => [
     ...(j['tables-read'] ?? []).map((t) => ({ from: tableID(t), to: j.id })),
-    ...(j['tables-written'] ?? []).map((t) => ({ from: j.id, to: tableID(t) })),
+    ...(j['tables-written'] ?? []).flatMap((t) => feeders(j, materialized.find((m) => m.name === t))
+      .map((from) => ({ from, to: tableID(t) }))),
   ])
   const links = picked ? around(tableID(picked), all) : all
   const nodes = [...new Set(links.flatMap((l) => [l.from, l.to]))].map((id) => boxOf(id, jobs.find((j) => j.id === id)))

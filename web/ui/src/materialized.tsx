@@ -10,18 +10,30 @@ import { Run } from './sqlrun'
 const readEvery = 3000
 const firstRows = 100
 
-export interface Table { name: string; path: string[]; id: string; freshness: string }
+export interface Table { name: string; path: string[]; id: string; freshness: string; inputs: Input[] }
+/** Input of sql/catalog/inputs.go. */
+interface Input { kind: string; from?: string; capture?: string }
 /** TableCheckpoint of web/weir_tables.go. */
 interface Checkpoint { job: string; completed?: number; state?: string }
+
+/** The tables that a query reads. A table of release 0.4 does not list them. */
+function inputsOf(json: string): Input[] {
+  try {
+    return (JSON.parse(json) as Input[]).filter((i) => i.kind !== 'view')
+  } catch {
+    return []
+  }
+}
 
 /** The materialized tables that the user may see. The catalog stores each as a CREATE TABLE with the connector of that name. */
 export function useMaterialized(): Table[] {
   const { data } = useLive<{ objects: Record<string, string> }>('weir/v1/catalog', readEvery)
   return Object.entries(data?.objects ?? {}).flatMap(([key, text]) => {
-    const option = (name: string) => new RegExp(`'${name}' = '([^']*)'`).exec(text)?.[1] ?? ''
+    const option = (name: string) => new RegExp(`'${name}' = '((?:[^']|'')*)'`).exec(text)?.[1].replaceAll("''", "'") ?? ''
     const path = key.split('\0').slice(1)
     const freshness = option('freshness').replace(/(?<=[hm])(0m)?0s$/, '').replace(/[a-z]+/g, ' $& ').replace(' m ', ' min ').trim()
-    return option('connector') === 'materialized' ? [{ name: path.join('.'), path, id: option('id'), freshness }] : []
+    if (option('connector') !== 'materialized') return []
+    return [{ name: path.join('.'), path, id: option('id'), freshness, inputs: inputsOf(option('inputs')) }]
   })
 }
 

@@ -33,6 +33,7 @@ type Dataflow struct {
 // stored is a table that a part writes.
 type stored struct {
 	name, scope string
+	shown       string         // its name in the titles of its readers
 	node        *jobgraph.Node // set by EndPart
 	columns     []types.Field
 	key         []int
@@ -47,7 +48,7 @@ func NewDataflow(name string) *Dataflow {
 // Sink returns the connector by which the current part writes the table with a full name. Later parts read it by alias.
 func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Sink {
 	if d.stored[alias] == nil { // the planner asks repeatedly
-		d.stored[alias] = &stored{name: name, scope: d.Scope, columns: columns, key: sink.Key}
+		d.stored[alias] = &stored{name: name, shown: shortName(name), scope: d.Scope, columns: columns, key: sink.Key}
 	}
 	d.table = name
 	sink.readers = &d.stored[alias].readers
@@ -100,8 +101,10 @@ func (d *Dataflow) Basis(table string) string {
 }
 
 // Label ends the names of a table's operators. No chain has operators of two tables, so a failure names its table.
-func Label(table string) string {
-	return " [" + strings.TrimPrefix(table, "default_catalog.default_database.") + "]"
+func Label(table string) string { return " [" + shortName(table) + "]" }
+
+func shortName(table string) string {
+	return strings.TrimPrefix(table, "default_catalog.default_database.")
 }
 
 // IsTaskOf reports whether a subtask with a title such as "Calc [totals] (1/2)" computes the table with a full name.
@@ -113,7 +116,8 @@ func IsTaskOf(title, table string) bool {
 // no query can read it, and lineage shows the table under its own name.
 func (d *Dataflow) HideCopy(alias, source, captured string) {
 	t := d.stored[alias]
-	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.name), jobgraph.About{Title: "copy of " + captured}
+	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.name), jobgraph.About{Title: "copy of " + shortName(captured)}
+	t.shown = shortName(captured)
 	for _, n := range d.Job.Graph().Nodes {
 		if n.About.Reads == source {
 			n.About.Reads = captured
@@ -173,6 +177,7 @@ func (c changes) feed(to *jobgraph.Node) {
 	}
 	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
 	to.NoChainBefore = true     // see Label
+	to.About.Title = "read " + c.shown
 	var ts []types.Type
 	for _, f := range c.columns {
 		ts = append(ts, f.Type)
