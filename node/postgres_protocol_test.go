@@ -114,10 +114,15 @@ func TestPostgresProtocol(t *testing.T) {
 	port := startWithClientTables(t)
 	for name, test := range map[string]func(*testing.T, *pgSession){
 		"values": testPgValues, "statements": testPgStatements, "messages": testPgMessages, "grafana": testPgGrafana,
-		"copy": testPgCopy, "cursors": testPgCursors, "lists": testPgLists,
+		"copy": testPgCopy, "cursors": testPgCursors,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, pgConnect(t, port, "")) })
 	}
+	replayTool(pgConnect(t, port, ""), "dbeaver.sql")
+	s := pgConnect(t, port, "dbname=postgres")
+	replayTool(s, "dbeaver.sql")
+	replayTool(s, "metabase.sql")
+	testPgGrafana(t, s)
 }
 
 func testPgValues(t *testing.T, s *pgSession) {
@@ -318,6 +323,7 @@ func TestPostgresClients(t *testing.T) {
 		`\d`: "large_totals | view", `\dt+`: "by remainder", `\dv`: "(1 row)", `\di`: "totals_pkey", `\dn`: "default_database", `\l`: "UTF8",
 		`\du`: "weir", `\df`: "(0 rows)", `\d totals`: `"totals_pkey" PRIMARY KEY, hash (k)`, `\d "Kinds"`: "price | numeric(20,2)",
 		`\d+ numbers`: "from 1", `\d+ large_totals`: "View definition: SELECT k",
+		`\copy (SELECT * FROM totals ORDER BY k) TO STDOUT CSV`: "0,1501500 1,1499500 2,1500500",
 	} {
 		run("psql "+command, want, "psql", "-X", "-h", "127.0.0.1", "-p", port, "-U", "weir", "-c", command)
 	}
@@ -331,6 +337,7 @@ func TestPostgresClients(t *testing.T) {
 		}
 		t.Run("postgres_fdw "+database, func(t *testing.T) { testForeignTables(t, port, database) })
 	}
+	run("lib/pq", "3002000 -12.34 [0 255] 1772704800123", "go", "run", "-C", pgClients+"libpq", ".", port)
 	run("node-postgres", "", "env", "NODE_PATH="+filepath.Join(dir, "node_modules"), "node", pgClients+"client.cjs", port)
 	run("dbt", "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", "dbt", port, "postgres") // last, since it adds tables
 }

@@ -65,13 +65,16 @@ func testPgCursors(t *testing.T, s *pgSession) {
 	}
 }
 
-func testPgLists(t *testing.T, s *pgSession) {
-	script, err := os.ReadFile(pgClients + "lists.sql")
+// replayTool runs the queries of a tool that the tests cannot install.
+func replayTool(s *pgSession, file string) {
+	script, err := os.ReadFile(pgClients + file)
 	if err != nil {
-		t.Fatal(err)
+		s.t.Fatal(err)
 	}
-	s.expect(string(script),
-		"default_database|totals|TABLE|by remainder| |Kinds|t n|int8|f|from 1|f default_database| large_totals|| any,array")
+	for block := range strings.SplitSeq(string(script), "\n\n") {
+		query, want, _ := strings.Cut(block, "-- →")
+		s.expect(query, strings.TrimSpace(want))
+	}
 }
 
 // testForeignTables has a real PostgreSQL read the tables of tables.sql.

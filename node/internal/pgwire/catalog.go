@@ -14,7 +14,7 @@ import (
 
 // querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
 func (c *conn) querySystem(p *portal) ([]row, error) {
-	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Load: c.tables}
+	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Initial: c.initial, Load: c.tables}
 	db.OnlyReads = c.onlyReads()
 	_, db.Schema = c.session.Catalog.Current()
 	db.ProcessID = int(binary.BigEndian.Uint32([]byte(c.key)))

@@ -40,6 +40,8 @@ def check_psycopg() -> None:
         c.execute("SET TIME ZONE 'Asia/Kolkata'")
         for placeholder, binary in ("%t", False), ("%b", True):
             same(c.execute(by_all_columns(placeholder), VALUES, binary=binary).fetchall(), [(*VALUES, [1, 2], None)])
+            if sys.argv[3] == "postgres":
+                same(c.execute(f"SELECT k FROM totals WHERE k = ANY({placeholder})", [[2, 7]]).fetchall(), [(2,)])
         for _ in range(8):  # it prepares after five
             same(c.execute("SELECT value FROM totals WHERE k = %s", [0]).fetchall(), [(1501500,)])
         try:
@@ -60,6 +62,9 @@ def check_psycopg2() -> None:
     with psycopg2.connect(URL) as c, c.cursor() as cursor:
         cursor.execute(by_all_columns("%s"), VALUES)
         same([bytes(v) if isinstance(v, memoryview) else v for v in cursor.fetchone()], [*VALUES, [1, 2], None])
+        if sys.argv[3] == "postgres":
+            cursor.execute("SELECT k FROM totals WHERE k = ANY(%s)", [[2, 7]])
+            same(cursor.fetchall(), [(2,)])
 
 
 def check_asyncpg() -> None:

@@ -16,8 +16,8 @@ type Database struct {
 	ProcessID          int
 	// OnlyReads says that the user has no other privilege than to select.
 	OnlyReads bool
-	// Settings are by their names in lower case.
-	Settings map[string]string
+	// Settings are by their names in lower case. Initial has the values that RESET restores.
+	Settings, Initial map[string]string
 	// Set changes a setting, for the transaction if local is true, and returns its value.
 	Set func(name, value string, local bool) (string, error)
 	// Load lists what the user may see. It is called at most once.
@@ -89,7 +89,7 @@ func newObjects(db *Database) *objects {
 	o.add("pg_am", "")
 	o.add("pg_am", "oid amname", btreeOID, "btree")
 	for _, name := range slices.Sorted(maps.Keys(db.Settings)) {
-		o.add("pg_settings", "name setting", name, db.Settings[name])
+		o.add("pg_settings", "name setting reset_val", name, db.Settings[name], db.Initial[name])
 	}
 	for _, t := range dataTypes {
 		const columns = "oid typname typlen typcategory typinput typreceive typsend "

@@ -68,9 +68,9 @@ func defineCatalogFunctions() {
 	fixed("pg_is_in_recovery pg_relation_is_publishable pg_is_other_temp_schema", boolean, false)
 	fixed("pg_my_temp_schema", pgtype.OIDOID, int64(0))
 	fixed("pg_encoding_to_char", pgtype.NameOID, "UTF8")
-	fixed("pg_table_size pg_relation_size pg_total_relation_size pg_database_size", bigint, nil)
+	fixed("pg_table_size pg_relation_size pg_total_relation_size pg_database_size pg_stat_get_numscans", bigint, nil)
 	fixed("pg_partition_ancestors", regclass, nil)
-	fixed("pg_advisory_unlock_all pg_get_serial_sequence pg_get_partkeydef shobj_description", text, nil)
+	fixed("pg_advisory_unlock_all pg_get_serial_sequence pg_get_partkeydef shobj_description pg_tablespace_location", text, nil)
 	// Clients call these on nulls, or on the rows of empty catalogs.
 	for _, name := range strings.Fields(`pg_get_expr pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments
 		pg_get_ruledef pg_get_triggerdef pg_size_pretty json_build_object`) {

@@ -33,7 +33,7 @@ var definitions = map[string]string{
 	"pg_roles": `oid: oid=10 name: rolname bool: rolsuper rolinherit=t rolcreaterole rolcreatedb rolcanlogin=t rolreplication rolbypassrls
 		int4: rolconnlimit=-1 timestamptz: rolvaliduntil`,
 	"pg_user":             "name: usename oid: usesysid=10 bool: usecreatedb usesuper",
-	"pg_settings":         "text: name setting unit",
+	"pg_settings":         "text: name setting unit reset_val",
 	"pg_tables":           "name: schemaname tablename tableowner tablespace bool: hasindexes hasrules hastriggers rowsecurity",
 	"pg_views":            "name: schemaname viewname viewowner text: definition",
 	"pg_indexes":          "name: schemaname tablename indexname tablespace text: indexdef",
@@ -50,6 +50,7 @@ var definitions = map[string]string{
 	"pg_inherits":          "oid: inhrelid inhparent int4: inhseqno bool: inhdetachpending",
 	"pg_opclass":           "oid: oid opcmethod opcnamespace name: opcname bool: opcdefault",
 	"pg_policy":            "oid: oid polrelid name: polname char: polcmd bool: polpermissive oid[]: polroles text: polqual polwithcheck",
+	"pg_policies":          "name: schemaname tablename policyname text: permissive cmd qual with_check text[]: roles",
 	"pg_proc":              "oid: oid pronamespace proowner prorettype name: proname char: prokind oidvector: proargtypes",
 	"pg_publication":       "oid: oid name: pubname bool: puballtables",
 	"pg_range":             "oid: rngtypid rngsubtype rngmultitypid",
@@ -59,7 +60,7 @@ var definitions = map[string]string{
 	"pg_foreign_table":     "oid: ftrelid ftserver text[]: ftoptions",
 	"pg_shdescription":     "oid: objoid classoid text: description",
 	"pg_stat_wal_receiver": "int4: pid text: status",
-	"pg_trigger":           "oid: oid tgrelid tgconstraint tgparentid name: tgname char: tgenabled bool: tgisinternal",
+	"pg_trigger":           "oid: oid tgrelid tgfoid tgconstraint tgparentid name: tgname char: tgenabled bool: tgisinternal",
 
 	"pg_publication_namespace": "oid: oid pnpubid pnnspid",
 	"pg_publication_rel":       "oid: oid prpubid prrelid text: prqual int2vector: prattrs",
