@@ -70,7 +70,8 @@ chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into ta
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
 
 test-tables: databases ## stacked materialized tables and random graphs of them over PostgreSQL, whose every read is checked while transactions run and FAULTS=10 nodes are killed: SEED=1
-	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|RandomGraphs|WaitForLSN|BackupsRestoreDataflows)$$' -count=1 -v -timeout=1h \
+	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|RandomGraphs|WaitForLSN|BackupsRestoreDataflows|TablesAdvanceDuringSnapshots)$$' \
+		-count=1 -v -timeout=1h \
 		-transfers.kills=$(or $(FAULTS),10) -transfers.seed=$(or $(SEED),1)
 
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux

@@ -12,8 +12,11 @@ type CreateMaterializedTable struct {
 	Mode string
 	// OrAlter says that a table which exists gets this definition.
 	OrAlter bool
-	// StartMode is FROM_BEGINNING, RESUME_OR_FROM_BEGINNING or empty.
+	// StartMode is FROM_BEGINNING, FROM_NOW or FROM_TIMESTAMP, one of them after RESUME_OR_, or empty.
 	StartMode string
+	// StartAgo is the interval of FROM_NOW, or 0. StartAt is the time of FROM_TIMESTAMP, in milliseconds since 1970.
+	StartAgo time.Duration
+	StartAt  int64
 }
 
 // AlterMaterializedTable is ALTER MATERIALIZED TABLE.

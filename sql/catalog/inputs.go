@@ -46,11 +46,15 @@ type Input struct {
 	// itself, or the copy of a captured table. Capture is the scope of the source that writes such a copy.
 	From    string `json:"from,omitempty"`
 	Capture string `json:"capture,omitempty"`
+	// Start replaces the start in the table's options, unless it is zero.
+	Start Start `json:"start,omitzero"`
 
 	// Temporary says that other sessions do not have the object. Plain says that the query needs only the table's rows and
 	// their changes: no lookups, versions, event time or hints. Neither is stored.
 	Temporary bool `json:"-"`
 	Plain     bool `json:"-"`
+
+	hintsStart bool // the hint OPTIONS says where the table starts
 }
 
 // Name is catalog.database.table.
@@ -58,7 +62,7 @@ func (in Input) Name() string { return strings.Join(in.Path, ".") }
 
 // SameDefinition reports whether two inputs of one name were defined alike.
 func (in Input) SameDefinition(other Input) bool {
-	return in.Text == other.Text && in.Digest == other.Digest
+	return in.Text == other.Text && in.Digest == other.Digest && in.Start == other.Start
 }
 
 // selectingOptions say which data a table has. The others, such as addresses and passwords, may change under a job's state.
@@ -150,6 +154,9 @@ func (s *Session) newInput(e *Entry) (*Input, error) {
 func (s *Session) addUse(in *Input, e *Entry, ref ast.TableRef) error {
 	hinted := slices.ContainsFunc(ref.Hints, func(h ast.Hint) bool { return h.Name == "OPTIONS" })
 	in.Plain = in.Plain && ref.AsOf == nil && !hinted
+	for _, h := range ref.Hints {
+		in.hintsStart = in.hintsStart || slices.ContainsFunc(h.Options, isStartOption)
+	}
 	if !strings.HasSuffix(optionOf(e.Table.Options, "connector"), "-cdc") { // it spares connecting the others
 		return nil
 	}
@@ -289,7 +296,7 @@ func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
 		return "", "", fmt.Errorf("the dataflow reads %s, %w", in.Path[2], err)
 	}
 	source, stored := []string{DefaultCatalog, DefaultDatabase, CopySource(in.From)}, []string{DefaultCatalog, DefaultDatabase, in.From}
-	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: e.Table.Options}
+	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: in.Start.applyTo(e.Table.Options)}
 	def.Columns = slices.DeleteFunc(slices.Clone(e.Table.Columns), func(c ast.ColumnDef) bool { return c.As != nil })
 	definitions = tableText(source, &def, nil) + ";\n"
 

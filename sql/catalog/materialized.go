@@ -43,6 +43,7 @@ const (
 	optionSelected        = "selected"
 	optionIndexes         = "indexes"
 	optionOptions         = "options"
+	optionStart           = "start"
 	settingPrefix         = "setting."
 )
 
@@ -86,6 +87,8 @@ type Materialized struct {
 	Indexes []Index
 	// Options are those of WITH, unless the table is External.
 	Options map[string]string
+	// Start is nil if the sources start as their options say.
+	Start *Start
 
 	// Copy and From are only in the script of a dataflow. Copy marks the sink that keeps the rows of a captured table.
 	// From is Input.From, in a table that stands for the changes of another.
@@ -100,7 +103,7 @@ func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[i
 func (m *Materialized) structured() map[string]any {
 	return map[string]any{
 		optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
-		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options,
+		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options, optionStart: &m.Start,
 	}
 }
 
@@ -299,7 +302,12 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	if err != nil {
 		return err
 	}
-	defer s.overlay(map[string]*Entry{keyOf(ofTable, e.Path...): sink})()
+	tables, err := s.startedInputs(m)
+	if err != nil {
+		return err
+	}
+	tables[keyOf(ofTable, e.Path...)] = sink
+	defer s.overlay(tables)()
 	return ast.Locate(e.Text, plan(insert))
 }
 
@@ -426,12 +434,17 @@ func (e *Entry) materializedText() string {
 	if e.Table.PartitionedBy != nil {
 		text += "\nPARTITIONED BY (" + quoteAll(e.Table.PartitionedBy) + ")"
 	}
-	text += e.Materialized.optionsText()
+	text += e.Materialized.optionsText() + e.Materialized.Start.clause()
 	mode := "CONTINUOUS"
 	if e.Materialized.Full {
 		mode = "FULL"
 	}
-	n, unit := e.Materialized.Freshness, "SECOND"
+	return fmt.Sprintf("%s\nFRESHNESS = %s\nREFRESH_MODE = %s\nAS %s", text, intervalText(e.Materialized.Freshness), mode, e.query)
+}
+
+// intervalText writes a duration in the largest unit that divides it.
+func intervalText(n time.Duration) string {
+	unit := "SECOND"
 	for _, larger := range []struct {
 		factor time.Duration
 		unit   string
@@ -442,7 +455,7 @@ func (e *Entry) materializedText() string {
 		n, unit = n/larger.factor, larger.unit
 	}
 	count := strconv.FormatFloat(float64(n.Milliseconds())/1000, 'f', -1, 64)
-	return fmt.Sprintf("%s\nFRESHNESS = INTERVAL '%s' %s\nREFRESH_MODE = %s\nAS %s", text, count, unit, mode, e.query)
+	return fmt.Sprintf("INTERVAL '%s' %s", count, unit)
 }
 
 // refuseMaterialized returns an error if e is a materialized table, to which what does not apply.

@@ -102,32 +102,3 @@ func (e *Entry) SameRows(other *Entry) bool {
 	return e.SameQuery(other) && slices.EqualFunc(e.Table.Columns, other.Table.Columns, sameColumn) &&
 		slices.Equal(e.Materialized.Key, other.Materialized.Key)
 }
-
-// CheckStartsAtBeginning returns an error if a source of the materialized table e is set to skip its earliest rows.
-func (s *Session) CheckStartsAtBeginning(e *Entry) error {
-	inputs, err := s.Inputs(e)
-	if err != nil {
-		return err
-	}
-	for _, in := range inputs {
-		source, err := s.Entry(in.Path)
-		if err != nil {
-			return err
-		} else if source == nil || source.Table == nil {
-			continue
-		}
-		key, earliest, byDefault := "scan.startup.mode", []string{"earliest-offset", "initial", "snapshot"}, true
-		switch optionOf(source.Table.Options, "connector") {
-		case "kafka":
-			byDefault = false
-		case "kinesis":
-			key, earliest, byDefault = "source.init.position", []string{"trim_horizon"}, false
-		}
-		mode := strings.ToLower(optionOf(source.Table.Options, key))
-		if mode == "" && !byDefault || mode != "" && !slices.Contains(earliest, mode) {
-			return fmt.Errorf("START_MODE asks for all rows, but table %s does not start at its earliest: set its option '%s', or omit "+
-				"START_MODE", in.Path[2], key)
-		}
-	}
-	return nil
-}

@@ -3,6 +3,7 @@ package parser
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -42,10 +43,10 @@ func (p *parser) createMaterializedTable(c created) *ast.CreateMaterializedTable
 		t.Options = p.options()
 	}
 	s := &ast.CreateMaterializedTable{Table: t}
-	s.StartMode = p.startMode()
+	p.startMode(s)
 	if p.accept("FRESHNESS") {
 		p.expectSymbol("=", "")
-		s.Freshness = p.freshness()
+		s.Freshness = p.duration("FRESHNESS")
 	}
 	if p.accept("REFRESH_MODE") {
 		p.expectSymbol("=", "")
@@ -54,7 +55,7 @@ func (p *parser) createMaterializedTable(c created) *ast.CreateMaterializedTable
 		}
 	}
 	if s.StartMode == "" {
-		s.StartMode = p.startMode()
+		p.startMode(s)
 	}
 	p.expect("AS")
 	t.As = p.outerQuery(true)
@@ -63,19 +64,39 @@ func (p *parser) createMaterializedTable(c created) *ast.CreateMaterializedTable
 }
 
 // startMode reads the clause START_MODE, if it is there.
-func (p *parser) startMode() string {
+func (p *parser) startMode(s *ast.CreateMaterializedTable) {
 	if !p.accept("START_MODE") {
-		return ""
+		return
 	}
 	p.expectSymbol("=", "")
-	if t := p.peek(); t.isWord("FROM_NOW", "FROM_TIMESTAMP", "RESUME_OR_FROM_NOW", "RESUME_OR_FROM_TIMESTAMP") {
-		p.fail(t, "START_MODE = %s is not supported: set the start in the options of the source, such as 'scan.startup.mode'", t.upper)
+	s.StartMode = p.acceptOne("FROM_BEGINNING", "FROM_NOW", "FROM_TIMESTAMP",
+		"RESUME_OR_FROM_BEGINNING", "RESUME_OR_FROM_NOW", "RESUME_OR_FROM_TIMESTAMP")
+	switch {
+	case s.StartMode == "":
+		p.unexpected("FROM_BEGINNING, FROM_NOW or FROM_TIMESTAMP, each also with the prefix RESUME_OR_")
+	case strings.HasSuffix(s.StartMode, "NOW") && p.acceptSymbol("("):
+		s.StartAgo = p.duration("FROM_NOW")
+		p.expectSymbol(")", "")
+	case strings.HasSuffix(s.StartMode, "TIMESTAMP"):
+		p.expectSymbol("(", "")
+		s.StartAt = p.startTime()
+		p.expectSymbol(")", "")
 	}
-	mode := p.acceptOne("FROM_BEGINNING", "RESUME_OR_FROM_BEGINNING")
-	if mode == "" {
-		p.unexpected("FROM_BEGINNING or RESUME_OR_FROM_BEGINNING")
+}
+
+// startTime reads TIMESTAMP 'time', as milliseconds since 1970. Without an offset it is UTC, as in Flink.
+func (p *parser) startTime() int64 {
+	p.expect("TIMESTAMP")
+	at := p.peek()
+	text := p.str("a time in quotes")
+	t, err := time.Parse(time.DateTime, text)
+	if err != nil {
+		t, err = time.Parse(time.DateTime+"Z07:00", text)
 	}
-	return mode
+	if err != nil || t.UnixMilli() <= 0 {
+		p.fail(at, "FROM_TIMESTAMP takes a time after the start of 1970, such as '2026-01-31 12:00:00' or '2026-01-31 12:00:00+01:00'")
+	}
+	return t.UnixMilli()
 }
 
 // waitForLSN reads what follows WAIT FOR.
@@ -99,8 +120,8 @@ var freshnessUnits = map[string]time.Duration{"SECOND": time.Second, "MINUTE": t
 // minFreshness and maxFreshness are within the limits of a checkpoint interval.
 const minFreshness, maxFreshness = 10 * time.Millisecond, 365 * 24 * time.Hour
 
-// freshness reads INTERVAL 'n' unit.
-func (p *parser) freshness() time.Duration {
+// duration reads INTERVAL 'n' unit, for a clause.
+func (p *parser) duration(clause string) time.Duration {
 	p.expect("INTERVAL")
 	at := p.peek()
 	n, err := strconv.ParseFloat(p.str("a number in quotes"), 64)
@@ -112,7 +133,7 @@ func (p *parser) freshness() time.Duration {
 	total := n * float64(unit)
 	inRange := total >= float64(minFreshness) && total <= float64(maxFreshness)
 	if err != nil || !inRange {
-		p.fail(at, "FRESHNESS takes a number, from 0.01 seconds to 365 days")
+		p.fail(at, "%s takes a number, from 0.01 seconds to 365 days", clause)
 	}
 	return time.Duration(total).Round(time.Millisecond)
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
@@ -22,19 +24,38 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 		s.warn(IgnoredText("clause", "the table exists, and keeps its properties", []string{"WITH"}))
 	}
 	old = s.withErrorPolicy(old)
-	e, shares, err := s.redefined(old, *st.Table, script)
-	if err == nil && st.StartMode != "" {
+	start, err := catalog.StartOf(st, time.Now())
+	if err != nil {
+		return err
+	} else if st.StartMode == "" {
+		start = old.Materialized.Start
+	}
+	define := func(start *catalog.Start) (*catalog.Entry, bool, error) {
+		e, shares, err := s.redefined(old, *st.Table, start, script)
+		if err == nil {
+			e.Materialized.Freshness = cmp.Or(st.Freshness, old.Materialized.Freshness)
+		}
+		return e, shares, err
+	}
+	e, shares, err := define(start)
+	if err == nil && st.StartMode != "" && start == nil {
 		err = s.Catalog.CheckStartsAtBeginning(e)
 	}
 	if err != nil {
 		return err
 	}
-	e.Materialized.Freshness = cmp.Or(st.Freshness, old.Materialized.Freshness)
+	resumed, resumes := e, !strings.HasPrefix(st.StartMode, "FROM_")
+	if start != old.Materialized.Start {
+		resumed, _, _ = define(old.Materialized.Start) // it is nil if the new query cannot start as the old one did
+	}
 	var note string
-	if e.SameRows(old) {
-		note, err = s.keepingState(ctx, engine, old, e)
-	} else {
-		note, err = s.replaceQuery(ctx, engine, old, e, shares, st.StartMode != "FROM_BEGINNING")
+	switch {
+	case resumed != nil && resumed.SameRows(old) && (resumes || start.SameMode(old.Materialized.Start)):
+		note, err = s.keepingState(ctx, engine, old, resumed)
+	case resumes:
+		note, err = s.replaceQuery(ctx, engine, old, e, resumed, shares)
+	default:
+		note, err = s.replaceQuery(ctx, engine, old, e, nil, shares)
 	}
 	if err == nil {
 		s.config.Notes("materialized table " + old.Path[2] + " " + note)

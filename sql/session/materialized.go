@@ -136,6 +136,9 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if m.Full && st.Freshness == 0 {
 		m.Freshness = defaultFullFreshness
 	}
+	if m.Start, err = catalog.StartOf(st, time.Now()); err != nil {
+		return err
+	}
 	q, err := s.planNewQuery(&m, st.Table.As)
 	if err != nil {
 		return err
@@ -156,7 +159,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if err := s.Catalog.MayAlter(e.Path, ""); err != nil {
 		return err
 	}
-	if st.StartMode != "" {
+	if st.StartMode != "" && m.Start == nil {
 		if err := s.Catalog.CheckStartsAtBeginning(e); err != nil {
 			return err
 		}
@@ -409,8 +412,15 @@ func (s *Session) resumeAlone(ctx context.Context, engine Materializer, e *catal
 		e.Materialized = &m
 	}
 	job, err := s.resumedJob(e, status.Location, nil)
-	if err != nil {
-		return "", err
+	if err != nil { // release 0.4 may have accepted a query that is now refused
+		m, refused := *e.Materialized, err
+		m.Settings = map[string]string{keyLegacyPlan: "true"}
+		maps.Copy(m.Settings, e.Materialized.Settings)
+		older := *e
+		older.Materialized = &m
+		if job, err = s.resumedJob(&older, status.Location, nil); err != nil {
+			return "", refused
+		}
 	}
 	return s.startRefresh(ctx, engine, e, e.Text, job)
 }
@@ -440,15 +450,17 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 
 func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer, old *catalog.Entry, query *ast.Query, script string) (
 	note string, err error) {
-	e, shares, err := s.redefined(old, ast.CreateTable{PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: query}, script)
+	def := ast.CreateTable{PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: query}
+	e, shares, err := s.redefined(old, def, old.Materialized.Start, script)
 	if err != nil {
 		return "", err
 	}
-	return s.replaceQuery(ctx, engine, old, e, shares, true)
+	return s.replaceQuery(ctx, engine, old, e, e, shares)
 }
 
-// redefined returns old with the query, columns, key and comment of def, as analyzed does.
-func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, script string) (_ *catalog.Entry, shares bool, _ error) {
+// redefined returns old with the query, columns, key and comment of def, and with start, as analyzed does.
+func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, start *catalog.Start, script string) (
+	_ *catalog.Entry, shares bool, _ error) {
 	m := *old.Materialized
 	q, err := s.planNewQuery(&m, def.As)
 	if err == nil {
@@ -461,12 +473,13 @@ func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, script stri
 	if err != nil {
 		return nil, false, err
 	}
-	e.Materialized.Failure = ""
+	e.Materialized.Failure, e.Materialized.Start = "", start
 	return s.analyzed(e)
 }
 
-// replaceQuery computes a table again by the definition e, and waits some time for its new rows. resumes allows it to keep its state.
-func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares, resumes bool) (
+// replaceQuery computes a table again by the definition e, and waits some time for its new rows. resumed is e with the start of
+// old, or nil if the table must not keep its state.
+func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e, resumed *catalog.Entry, shares bool) (
 	note string, err error) {
 	defer func() {
 		if err == nil {
@@ -480,8 +493,8 @@ func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e 
 	if err != nil {
 		return "", err
 	}
-	if shares && resumes && mayRevise(old, e) {
-		if note, err = s.reviseMember(ctx, engine, old, e); !errors.Is(err, errOtherState) {
+	if shares && resumed != nil && mayRevise(old, resumed) {
+		if note, err = s.reviseMember(ctx, engine, old, resumed); !errors.Is(err, errOtherState) {
 			return note, err
 		}
 	}

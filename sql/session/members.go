@@ -19,12 +19,13 @@ import (
 func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err error) {
 	warnings, ignored, unused := slices.Clone(s.warnings), slices.Clone(s.ignored), s.config.Unused
 	s.config.Unused = func(string) {} // the plan that runs has its own warnings
-	job, err := s.refreshJob(e, "")
+	changed, m := *e, *e.Materialized
+	changed.Materialized, m.Inputs = &m, nil // they may be those of an earlier query
+	job, err := s.refreshJob(&changed, "")
 	s.warnings, s.ignored, s.config.Unused = warnings, ignored, unused
 	if err != nil {
 		return nil, false, err
 	}
-	m := *e.Materialized
 	if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
 		return nil, false, err
 	}
@@ -42,8 +43,9 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 		in.Plain = in.Plain && shares && !slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return slices.Contains(private, slot) })
 		in.Streams = in.Kind != catalog.InputMaterialized && !isCopied(*in) && readsUnbounded(job, in.Name())
 	}
-	changed := *e
-	changed.Materialized = &m
+	if err := s.Catalog.AssignStart(&m, func(table string) bool { return readsUnbounded(job, table) }); err != nil {
+		return nil, false, err
+	}
 	return &changed, shares, nil
 }
 

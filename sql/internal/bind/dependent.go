@@ -221,8 +221,8 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	return rel{p.Where(n, after...), &scope{leaves: both.leaves}}, nil
 }
 
-// checkScannedLookup warns of how a join in processing time with a table that has no lookups differs from a lookup join. PostgreSQL's
-// dialect refuses it. retracts says that the left side changes, and unique that the join compares a key of the table.
+// checkScannedLookup refuses a join in processing time with a table that has no lookups, except in the plan of release 0.4.
+// retracts says that the left side changes, and unique that the join compares a key of the table.
 func (p *pass) checkScannedLookup(t *ast.TableRef, retracts, unique bool) error {
 	why := "it can only be scanned, so a row finds no match that has not been read yet"
 	if !unique {
@@ -231,12 +231,8 @@ func (p *pass) checkScannedLookup(t *ast.TableRef, retracts, unique bool) error 
 	if retracts {
 		why += ", and an update or a delete may retract another match than its row had"
 	}
-	why += ": use a regular JOIN, or FOR SYSTEM_TIME AS OF an event time"
-	if p.dialect.postgres {
-		return at(t, "a join with %s as of the processing time is not supported in PostgreSQL's dialect: %s", t.Name.Last(), why)
-	}
-	p.IgnoreClause("the lookup in "+t.Name.Last(), why)
-	return nil
+	return p.Refuse(at(t, "a join with %s as of the processing time is not supported: %s. Use a regular JOIN, FOR SYSTEM_TIME AS OF an "+
+		"event time, or a table with lookups, such as a materialized one", t.Name.Last(), why))
 }
 
 // filtersChanges reports whether the last operators of n include a filter of a changelog.
