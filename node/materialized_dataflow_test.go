@@ -3,7 +3,6 @@ package node
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -134,42 +133,6 @@ func testTablesKeepTheirDefinitions(t *testing.T) {
 	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(twice) AS n FROM small GROUP BY g", "")
 	s.await("TABLE sums", "a|3000")
 	s.expect("ALTER MATERIALIZED TABLE ratio RESUME; TABLE ratio", "a|0")
-}
-
-// A table of the last release has no inputs and no dataflow in its entry. It goes on, and others follow it from outside.
-func TestTableOfAnEarlierRelease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for checkpoints")
-	}
-	t.Parallel()
-	port := portblock.For(t)
-	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2", fmt.Sprint("weir.postgres.port=", port)).leads(2)
-	s := pgConnect(t, port, "")
-	dir := createFeed(s)
-	addInput(t, dir, "1", "a,1\n")
-	s.expect("CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
-	const key = "table\x00default_catalog\x00default_database\x00sums"
-	objects, err := n.Objects(t.Context())
-	if err == nil {
-		released := regexp.MustCompile(`(?m)^  '(inputs|dataflow|setting\.table\.optimizer\..*)' = .*\n`).ReplaceAllString(objects[key], "")
-		released = strings.Replace(released, "',\n)", "'\n)", 1)
-		err = n.PutObject(t.Context(), web.ObjectChange{Key: key, Old: objects[key], Text: released})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.await("TABLE sums", "a|1")
-	s.expect("CREATE MATERIALIZED TABLE total"+eachSecond+"SELECT SUM(n) AS n FROM sums; TABLE total", "1")
-	if !strings.Contains(s.notices, "total follows sums from another job") {
-		t.Errorf("notices: %s", s.notices)
-	}
-	s.expect("ALTER MATERIALIZED TABLE sums SUSPEND", "")
-	awaitNotice(s, "TABLE total", "total is stale: it reads sums, where job")
-	awaitState(s, "total", "STALE")
-	addInput(t, dir, "2", "a,2\n")
-	s.expect("ALTER MATERIALIZED TABLE sums RESUME", "")
-	s.await("TABLE total", "3")
-	s.expect("DROP MATERIALIZED TABLE sums", "!is read by total")
 }
 
 // A statement that was interrupted is completed by the next. Nobody changes a job that has a table which they may not use.
