@@ -36,7 +36,8 @@ func (t inProcess) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	}()
 	w := &bufferedAnswer{statusWriter: statusWriter{header: http.Header{}}}
 	t.server.ServeHTTP(w, call)
-	if length := w.header.Get("Content-Length"); w.status == 0 || length != "" && length != strconv.Itoa(w.body.Len()) {
+	interrupted := w.status == 0 || w.status >= http.StatusInternalServerError && ctx.Err() != nil
+	if length := w.header.Get("Content-Length"); interrupted || length != "" && length != strconv.Itoa(w.body.Len()) {
 		return nil, cmp.Or(r.Context().Err(), ctx.Err(), io.ErrUnexpectedEOF) // a forwarded answer may break off
 	}
 	return &http.Response{Status: http.StatusText(w.status), StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body)}, nil
