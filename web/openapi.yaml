@@ -7352,6 +7352,11 @@ components:
           items:
             $ref: '#/components/schemas/PipelineTable'
           type: array
+        warnings:
+          description: warnings name the tables of which the source's log can lack changes.
+          items:
+            type: string
+          type: array
       required:
         - checkpoint
         - completed

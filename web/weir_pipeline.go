@@ -53,6 +53,8 @@ type Pipeline struct {
 	// Stalled is the error after which the source is trying to connect again.
 	Stalled string          `json:"stalled,omitempty"`
 	Tables  []PipelineTable `json:"tables"` // by name
+	// Warnings name the tables of which the source's log can lack changes.
+	Warnings []string `json:"warnings,omitempty"`
 	// Leftovers says what remains on the source when the job has ended, and how to remove it.
 	Leftovers string `json:"leftovers,omitempty"`
 }

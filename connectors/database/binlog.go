@@ -81,6 +81,9 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
 	if err = f.prepare(ctx); err == nil {
+		err = f.reportCascades(ctx)
+	}
+	if err == nil {
 		err = f.recopy(ctx)
 	}
 	for err == nil && f.at.snapshotDue() {

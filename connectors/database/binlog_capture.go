@@ -296,7 +296,8 @@ func describeMySQL(ctx context.Context, r *changeReader) (plan CapturePlan, err 
 		if at := slices.IndexFunc(plan.Problems, passing); at >= 0 {
 			return plan.Problems[at]
 		}
-		return nil
+		plan.Warnings, err = f.cascadeWarnings(ctx)
+		return err
 	})
 	return plan, err
 }

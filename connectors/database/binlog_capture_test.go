@@ -37,6 +37,18 @@ func (m *mirror) follows(reloads bool, statements ...string) {
 }
 
 var mysqlCaptureCases = map[string]func(c *changeCase){
+	"cascade_added_later": func(c *changeCase) {
+		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (0)")
+		m := c.mirror().started()
+		for i, change := range []string{"ADD CONSTRAINT up FOREIGN KEY (n) REFERENCES p (n) ON DELETE CASCADE", "DROP FOREIGN KEY up"} {
+			c.exec("ALTER TABLE t " + change + "; UPDATE t SET id = id + 1")
+			m.converges()
+			plan, err := database.DescribeCapture(c.t.Context(), m.config)
+			if got := m.checkpoint().Warnings; err != nil || len(got) != 1-i || len(plan.Warnings) != 1-i || !m.log.has("key up cascades") {
+				c.t.Errorf("after %s: the job warns of %q, and the check of %q; %v", change, got, plan.Warnings, err)
+			}
+		}
+	},
 	"schema_changes_in_order": func(c *changeCase) {
 		m := c.mirror().started()
 		m.follows(false,

@@ -258,11 +258,11 @@ func (f *binlogFollower) checkLogged(ctx context.Context, name tableName) error 
 	if err == nil && (*status[doDB] != "" && !lists(doDB) || *status[doDB] == "" && lists(ignoreDB)) {
 		return fmt.Errorf("the server does not log the database %s: change its binlog-do-db or binlog-ignore-db", name.Schema)
 	}
-	if f.warned[f.id(name)] {
+	if f.warned[f.id(name)] || f.capture != nil { // that has reportCascades
 		return nil
 	}
 	cascades, err := f.query(ctx, "SELECT constraint_name FROM information_schema.referential_constraints WHERE constraint_schema = ? "+
-		"AND table_name = ? AND (delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))", name.Schema, name.Name)
+		"AND table_name = ? AND "+cascadingRules, name.Schema, name.Name)
 	if len(cascades) > 0 {
 		f.ctx.Log.Warn("a foreign key cascades into a captured table, and InnoDB does not log the rows that it changes: "+
 			"change or delete them with statements of their own", "table", name.String(), "constraint", *cascades[0][0])

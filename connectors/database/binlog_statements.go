@@ -14,6 +14,11 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) err
 	if text == "BEGIN" || text == "COMMIT" || f.decideXA(text) {
 		return nil
 	}
+	if foreignKeyWords.MatchString(text) {
+		if err := f.reportCascades(ctx); err != nil {
+			return err
+		}
+	}
 	p := &tokens{rest: tokenize(text), schema: schema}
 	if p.accept("SET", "STATEMENT") {
 		p.skipPast("FOR")

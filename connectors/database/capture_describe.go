@@ -14,6 +14,8 @@ type CapturePlan struct {
 	Tables []*TableSchema
 	// Problems would make a job without state fail. Each says what to do, with the statement if there is one.
 	Problems []error
+	// Warnings name the tables of which the log can lack changes.
+	Warnings []string
 }
 
 // DescribeCapture checks the server, the user's privileges and the selected tables. It changes nothing on the server.

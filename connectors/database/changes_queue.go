@@ -73,6 +73,8 @@ type changeQueue struct {
 	err     error
 	gathers bool   // the subtask polls again by itself
 	stall   string // why the follower is connecting again
+	// warnings are those of cdcprogress.Progress.
+	warnings []string
 }
 
 func newChangeQueue(wake func()) *changeQueue {
@@ -132,6 +134,18 @@ func (q *changeQueue) stalled() string {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.stall
+}
+
+func (q *changeQueue) setWarnings(warnings []string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.warnings = warnings
+}
+
+func (q *changeQueue) warned() []string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.warnings
 }
 
 // close ends the queue with the follower's error.

@@ -65,6 +65,6 @@ func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
 		problems = append(problems, errors.New(`'tables' selects no table; dots separate the parts of a name, and \. matches any character`))
 	}
 	problems = append(problems, w.Flush())
-	warn(append(d.unmatchedRules(ids), sharedKeys(mapped)...))
+	warn(slices.Concat(plan.Warnings, d.unmatchedRules(ids), sharedKeys(mapped)))
 	return errors.Join(problems...)
 }

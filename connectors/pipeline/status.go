@@ -45,7 +45,7 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 		}
 	}
 	d := p.outline()
-	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress, stops)
+	s.Stalled, s.Warnings, s.Reloads, s.Tables = progress.Stalled, progress.Warnings, progress.Recopies, d.tablesOf(progress, stops)
 	return s, nil
 }
 

@@ -29,6 +29,8 @@ type Progress struct {
 
 	// Tables has the tables of database.Capture, in the order of their names.
 	Tables []Table `json:"tables,omitempty"`
+	// Warnings name the tables of which the log can lack changes.
+	Warnings []string `json:"warnings,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that the source has taken up. None is taken up twice.
 	Recopies []string `json:"recopies,omitempty"`
 	// Unfit has the new tables that database.Capture selects, and cannot capture yet. They are not among Tables.

@@ -8,6 +8,8 @@ type Status struct {
 	// Stalled is the error after which the source is trying to connect again.
 	Stalled string
 	Tables  []Table
+	// Warnings name the tables of which the log can lack changes.
+	Warnings []string
 	// Reloads has the IDs of the requests that the source has taken up.
 	Reloads []string
 	// Position is the state of the source, and Uncommitted has a hash of each committable that the sink holds.

@@ -83,6 +83,9 @@ func pipelineText(j web.Job, p web.Pipeline, width int) string {
 		alignRight(t, 4, 6)
 		b.WriteString(t.fit(width, "Last change", "Target", "Changes"))
 	}
+	for _, warning := range p.Warnings {
+		fmt.Fprintln(&b, "warning:", printable(warning))
+	}
 	if j.State.Terminal() && p.Leftovers != "" {
 		fmt.Fprintln(&b, p.Leftovers)
 	}

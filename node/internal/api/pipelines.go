@@ -216,7 +216,7 @@ func (a *pipelines) Pipeline(ctx context.Context, id string) (web.Pipeline, erro
 	} else if err != nil {
 		return out, web.Conflictf("the last checkpoint of job %s cannot be read: %v", id, err)
 	}
-	out.Checkpoint, out.Completed, out.Stalled = at.Checkpoint, flow.Time(at.Completed), at.Stalled
+	out.Checkpoint, out.Completed, out.Stalled, out.Warnings = at.Checkpoint, flow.Time(at.Completed), at.Stalled, at.Warnings
 	for _, t := range at.Tables {
 		out.Tables = append(out.Tables, web.PipelineTable(t))
 	}
