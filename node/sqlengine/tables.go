@@ -150,13 +150,14 @@ func isStale(at web.TableCheckpoint) bool {
 
 // staleness is the warning for such rows.
 func (c *Cluster) staleness(ctx context.Context, table string, at web.TableCheckpoint) string {
+	if !isOverdue(at) && !isStale(at) {
+		return ""
+	}
 	asOf := time.UnixMilli(at.Completed).UTC().Format(time.RFC3339)
 	switch {
 	case isOverdue(at):
 		return fmt.Sprintf("materialized table %s is suspended or overdue, and its rows are as of %s: the leader logs failed refreshes", table,
 			asOf)
-	case !isStale(at):
-		return ""
 	case hasEnded(at):
 		return fmt.Sprintf("materialized table %s is not being refreshed, and its rows are as of %s: %s", table, asOf, c.cause(ctx, at))
 	}
