@@ -66,7 +66,7 @@ type TableQuery struct {
 	Table, ID string
 	// Filter is the JSON of a scan's filter. Without it and without Keys, only the checkpoint is sent.
 	Filter string
-	// Decoded may have the value of that JSON, for a reader in the same process.
+	// Decoded may replace Filter by its value, which is then encoded only if it leaves the process.
 	Decoded any
 	// Keys are packed keys. Filter does not apply to them.
 	Keys [][]byte
@@ -80,6 +80,9 @@ type TableQuery struct {
 	Log   bool
 	After string
 }
+
+// HasFilter reports whether Filter or Decoded is set.
+func (q TableQuery) HasFilter() bool { return q.Filter != "" || q.Decoded != nil }
 
 // TableSelection is the body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
 type TableSelection struct {

@@ -3,7 +3,6 @@ package sqlengine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -52,8 +51,7 @@ func (c *Cluster) read(ctx context.Context, q web.TableQuery, rows func([]byte) 
 func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stale string, err error) {
 	q := web.TableQuery{Table: r.Table, ID: r.ID, Keys: r.Keys, At: r.At, Hold: r.Again}
 	if r.Keys == nil && !r.NoRows {
-		filter, _ := json.Marshal(r.Filter) // it has only numbers and strings
-		q.Filter, q.Decoded = string(filter), new(r.Filter)
+		q.Decoded = new(r.Filter)
 	}
 	if r.Log != nil {
 		q.Log, q.After = true, r.Log.After

@@ -22,6 +22,13 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 
 // StreamTable is ReadTable that passes each message on, except for the last one with the end or the error.
 func (c *Client) StreamTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+	if q.Decoded != nil {
+		filter, err := json.Marshal(q.Decoded)
+		if err != nil {
+			return err
+		}
+		q.Filter = string(filter)
+	}
 	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
 	if q.At != "" {
 		query.Set("at", q.At)

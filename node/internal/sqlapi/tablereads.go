@@ -83,7 +83,7 @@ func (a *Cluster) tableReader(session context.Context, needs security.Action) re
 			refused, gotRows = m.Apply(&at, rows), gotRows || len(m.Rows) > 0
 			return refused
 		})
-		if known && q.Keys == nil && (gotRows || q.Filter != "" && err == nil) {
+		if known && q.Keys == nil && (gotRows || q.HasFilter() && err == nil) {
 			a.Access.Guard.Record(e)
 		}
 		return at, cmp.Or(refused, a.asAnswered(ctx, err))

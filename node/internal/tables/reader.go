@@ -121,7 +121,7 @@ func (r *Reader) Read(ctx context.Context, q web.TableQuery, send func(web.Table
 
 // filterOf checks a query. It returns nil if that has no filter, or has keys.
 func filterOf(q web.TableQuery) (filter *matview.StoreFilter, _ error) {
-	if (q.Keys != nil || q.Filter != "") && q.After != "" {
+	if (q.Keys != nil || q.HasFilter()) && q.After != "" {
 		return nil, web.Invalidf("the changes after a position cannot be selected by a filter or by keys")
 	}
 	filter, _ = q.Decoded.(*matview.StoreFilter)
