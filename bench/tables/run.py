@@ -68,21 +68,36 @@ def lookups(c: psycopg.Connection, args: argparse.Namespace) -> dict[str, float]
 
 
 @contextlib.contextmanager
-def postgres_server(args: argparse.Namespace, *options: str) -> Iterator[psycopg.Connection]:
+def data_directory(kept: Path | None, name: str, parent: Path | None = None) -> Iterator[str]:
+    """Yields a server's folder in kept, or else a temporary one in parent."""
+    if kept:
+        (kept / name).mkdir(0o700, parents=True, exist_ok=True)
+        yield str((kept / name).resolve())
+    else:
+        with tempfile.TemporaryDirectory(dir=parent) as data:
+            yield data
+
+
+@contextlib.contextmanager
+def postgres_server(args: argparse.Namespace, *options: str, kept: Path | None = None) -> Iterator[psycopg.Connection]:
     programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
-    user, port = "nobody" if os.geteuid() == 0 else None, free_port()  # PostgreSQL refuses root
-    with tempfile.TemporaryDirectory() as data:
-        if user:
-            shutil.chown(data, user)
-        subprocess.check_output([programs / "initdb", "-D", data, "-U", "postgres", "--auth=trust", "--no-sync"], user=user, cwd="/")
+    user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
+    with data_directory(kept, "postgres") as data:
+        address = Path(data, "port")  # a kept table of Weir names it
+        if not address.exists():
+            if user:
+                shutil.chown(data, user)
+            subprocess.check_output([programs / "initdb", "-D", data, "-U", "postgres", "--auth=trust", "--no-sync"], user=user, cwd="/")
+            address.write_text(str(free_port()))
+        port = int(address.read_text())
         command = [str(programs / "postgres"), "-D", data, "-k", data, "-h", "127.0.0.1", "-p", str(port), "-F", "-B", "2GB", *options]
         with server(command, port, args.data / "postgres.log", user) as (c, _):
             yield c
 
 
 @contextlib.contextmanager
-def weir_server(args: argparse.Namespace, slots: int) -> Iterator[tuple[psycopg.Connection, int]]:
-    with tempfile.TemporaryDirectory(dir=args.data.resolve()) as data:
+def weir_server(args: argparse.Namespace, slots: int, kept: Path | None = None) -> Iterator[tuple[psycopg.Connection, int]]:
+    with data_directory(kept, "weir", args.data.resolve()) as data:
         port = free_port()
         command = [str(Path(args.weir).resolve()), "start", "--data-dir", data, "--slots", str(slots), "-D", f"weir.postgres.port={port}"]
         command += [f"-D{name}.port=0" for name in ("rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data")]

@@ -1,11 +1,12 @@
 """Measures materialized tables over PostgreSQL: queries beside that server, the cost and the delay of a change, and idle tables."""
 
 import argparse
+import contextlib
 import random
 import statistics
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -16,41 +17,80 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harne
 import harness
 
 FRESHNESS = "FRESHNESS = INTERVAL '0.1' SECOND"
+PARTS = "queries", "changes", "idle"
 SMALL = 10_000  # rows
 IDLE_TABLES = 100
+IDLE_SECONDS = 20  # two intervals between the checkpoints of an idle job
 SCAN = "SELECT status, COUNT(*), SUM(cents) FROM orders GROUP BY status"
+ROUNDS = 8  # of each query on each server in turn, after one for warming up
 SCANNERS = 4
 CHANGE_PAUSE = 0.13  # seconds; it is no multiple of the freshness, so commits meet checkpoints in all phases
+# What Weir creates, by name.
+STACKED = {
+    "orders": "MATERIALIZED TABLE orders AS SELECT * FROM captured",
+    "customers": "MATERIALIZED TABLE customers AS SELECT customer, SUM(cents) AS cents FROM orders GROUP BY customer",
+    "serials": "INDEX serials ON orders (serial)",
+    "total": f"MATERIALIZED TABLE total {FRESHNESS} AS SELECT SUM(cents) AS cents FROM customers",
+}
+IDLE = {name: STACKED[name] for name in ("orders", "serials")} | {
+    f"idle{i}": f"""MATERIALIZED TABLE idle{i} FRESHNESS = INTERVAL '1' SECOND AS
+        SELECT status, COUNT(*) AS n FROM orders WHERE customer = {i} GROUP BY status"""
+    for i in range(1, IDLE_TABLES)
+}
 
 
-def load(postgres: psycopg.Connection, weir: psycopg.Connection, rows: int) -> None:
-    """Creates the table orders with an index on both servers, and two more levels above it in Weir."""
-    postgres.execute(f"""DROP TABLE IF EXISTS orders; CREATE TABLE orders AS SELECT id, id % 1000 AS customer, id * 7919 % {rows} AS serial,
-        id % 9973 AS cents, 'status ' || id % 5 AS status FROM generate_series(1::int8, {rows}) id;
-        ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX ON orders (serial)""")
-    postgres.execute("VACUUM ANALYZE orders")
+def load(postgres: psycopg.Connection, weir: psycopg.Connection, rows: int, objects: dict[str, str]) -> None:
+    """Creates the table orders with an index in PostgreSQL, and some objects over it in Weir. It skips what exists."""
+    if not postgres.execute("SELECT 1 FROM pg_tables WHERE tablename = 'orders'").fetchall():
+        postgres.execute(f"""CREATE EXTENSION pg_prewarm; CREATE TABLE orders AS SELECT id, id % 1000 AS customer,
+            id * 7919 % {rows} AS serial, id % 9973 AS cents, 'status ' || id % 5 AS status FROM generate_series(1::int8, {rows}) id;
+            ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX ON orders (serial)""")
+        postgres.execute("VACUUM ANALYZE orders")
+    if postgres.execute("SELECT MAX(id) FROM orders").fetchone() != (rows,):
+        raise SystemExit(f"the kept table does not have {rows:,} rows: give --keep another folder")
     postgres.execute("SELECT pg_prewarm('orders'), pg_prewarm('orders_pkey'), pg_prewarm('orders_serial_idx')")
     weir.execute(f"""CREATE TABLE IF NOT EXISTS captured (id BIGINT PRIMARY KEY NOT ENFORCED, customer BIGINT, serial BIGINT, cents BIGINT,
         status STRING) WITH ('connector' = 'postgres-cdc', 'hostname' = '127.0.0.1', 'port' = '{postgres.info.port}',
         'username' = 'postgres', 'password' = 'unused', 'database-name' = 'postgres', 'schema-name' = 'public', 'table-name' = 'orders',
         'slot.name' = 'orders')""")
-    for statement in (
-        "MATERIALIZED TABLE orders AS SELECT * FROM captured",
-        "MATERIALIZED TABLE customers AS SELECT customer, SUM(cents) AS cents FROM orders GROUP BY customer",
-        "INDEX ON orders (serial)",
-        f"MATERIALIZED TABLE total {FRESHNESS} AS SELECT SUM(cents) AS cents FROM customers",
-    ):
-        print(f"{rows:,} rows: CREATE {statement}", file=sys.stderr)
-        weir.execute(f"CREATE {statement}")
+
+    def await_complete() -> None:
         until("the tables are complete", lambda: all(table[1] == "RUNNING" for table in weir.execute("SHOW MATERIALIZED TABLES")))
-    until("the index is built", lambda: all(index[3] == "READY" for index in weir.execute("SHOW INDEXES")))
+        until("the index is built", lambda: all(index[3] == "READY" for index in weir.execute("SHOW INDEXES")))
+
+    existing = [value for kind in ("MATERIALIZED TABLES", "INDEXES") for row in weir.execute(f"SHOW {kind}") for value in row[:2]]
+    for name, statement in objects.items():
+        if name in STACKED:
+            await_complete()
+        if name not in existing:
+            print(f"{time.strftime('%X')} {rows:,} rows: creating {name}", file=sys.stderr)
+            weir.execute(f"CREATE {statement}")
+    await_complete()
 
 
-def changes(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, rows: int, count: int) -> tuple[float, float]:
-    """Returns Weir's CPU time for one changed row, with its checkpoints, and the 99th percentile of the delay through all levels."""
+@contextlib.contextmanager
+def loaded(
+    args: argparse.Namespace, rows: int, objects: dict[str, str], kept: Path | None = None
+) -> Iterator[tuple[psycopg.Connection, psycopg.Connection, int]]:
+    """Runs both servers with the tables. It yields connections to PostgreSQL and to Weir, and Weir's process id."""
+    with (
+        postgres_server(args, "--wal_level=logical", "--max_parallel_workers_per_gather=0", kept=kept) as postgres,
+        weir_server(args, 1, kept) as (weir, pid),
+    ):
+        for file in kept.glob("weir/checkpoints/*/shared/*") if kept else ():  # as pg_prewarm does
+            with contextlib.suppress(FileNotFoundError), file.open("rb") as content:
+                while content.read(1 << 20):
+                    pass
+        load(postgres, weir, rows, objects)
+        yield postgres, weir, pid
 
-    def change() -> None:
-        postgres.execute("UPDATE orders SET cents = cents + 1 WHERE id = %s", [random.randint(1, rows)])
+
+def change(postgres: psycopg.Connection, rows: int) -> None:
+    postgres.execute("UPDATE orders SET cents = cents + 1 WHERE id = %s", [random.randint(1, rows)])
+
+
+def delay_of_change(postgres: psycopg.Connection, weir: psycopg.Connection, rows: int, count: int) -> float:
+    """Returns the 99th percentile of the time from a commit until the last level has it."""
 
     def total() -> object:
         return weir.execute("SELECT cents FROM total").fetchall()
@@ -59,16 +99,21 @@ def changes(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, ro
     for _ in range(count):
         time.sleep(random.random() * CHANGE_PAUSE)
         old = total()
-        change()
+        change(postgres, rows)
         committed = time.monotonic()
         while total() == old and time.monotonic() < committed + 60:
             time.sleep(0.005)
         delays.append(time.monotonic() - committed)
+    return statistics.quantiles(delays, n=100, method="inclusive")[-1]
+
+
+def cpu_of_change(postgres: psycopg.Connection, pid: int, rows: int, count: int) -> float:
+    """Returns Weir's CPU time for one changed row, with its checkpoints."""
     before = harness.cpu_seconds(pid)
     for _ in range(count):
-        change()
+        change(postgres, rows)
         time.sleep(CHANGE_PAUSE)
-    return (harness.cpu_seconds(pid) - before) / count, statistics.quantiles(delays, n=100, method="inclusive")[-1]
+    return (harness.cpu_seconds(pid) - before) / count
 
 
 def cpu_of(c: psycopg.Connection, pid: int, query: Callable[[], str], seconds: float) -> float:
@@ -82,7 +127,7 @@ def cpu_of(c: psycopg.Connection, pid: int, query: Callable[[], str], seconds: f
 
 def lookup_beside_scans(c: psycopg.Connection, args: argparse.Namespace) -> float:
     """Returns the 99th percentile of a lookup's time, while other clients scan the table."""
-    end, times = time.monotonic() + 2 * args.seconds, []
+    end, times = time.monotonic() + 4 * args.seconds, []
 
     def scan(url: str) -> None:
         with psycopg.connect(url, autocommit=True) as own:
@@ -114,7 +159,9 @@ def queries(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, ar
         sample = query()
         if sorted(weir.execute(sample)) != sorted(postgres.execute(sample)):
             raise AssertionError(f"the results differ: {sample}")
-        ours, theirs = cpu_of(weir, pid, query, args.seconds), cpu_of(postgres, postgres.info.backend_pid, query, args.seconds)
+        servers = (weir, pid), (postgres, postgres.info.backend_pid)
+        rounds = [[cpu_of(c, process, query, args.seconds) for c, process in servers] for _ in range(1 + ROUNDS)]
+        ours, theirs = map(statistics.mean, zip(*rounds[1:], strict=True))
         report.add(f"CPU time of {name}", "Weir", ours, "seconds")
         report.add(f"CPU time of {name}", "PostgreSQL", theirs, "seconds")
         report.add(f"CPU time of {name}", "ratio", ours / theirs, "times", most=goal)
@@ -122,44 +169,48 @@ def queries(postgres: psycopg.Connection, weir: psycopg.Connection, pid: int, ar
         report.add(f"a lookup beside {SCANNERS} scans, 99th percentile", name, lookup_beside_scans(c, args), "seconds")
 
 
-def idle(weir: psycopg.Connection, pid: int, seconds: float) -> float:
-    """Returns the cores that a node takes with many tables that do not change."""
-    weir.execute("DROP MATERIALIZED TABLE customers CASCADE")
-    for i in range(1, IDLE_TABLES):
-        weir.execute(f"""CREATE MATERIALIZED TABLE idle{i} FRESHNESS = INTERVAL '1' SECOND AS
-            SELECT status, COUNT(*) AS n FROM orders WHERE customer = {i} GROUP BY status""")
-    weir.execute(f"SELECT * FROM idle{IDLE_TABLES - 1}")
-    time.sleep(seconds)
+def idle_cores(pid: int) -> float:
+    """Returns the cores that a node takes once it has settled."""
+    time.sleep(IDLE_SECONDS / 2)
     before = harness.cpu_seconds(pid)
-    time.sleep(2 * seconds)
-    return (harness.cpu_seconds(pid) - before) / (2 * seconds)
+    time.sleep(IDLE_SECONDS)
+    return (harness.cpu_seconds(pid) - before) / IDLE_SECONDS
 
 
 def main() -> None:
     p = harness.parser(__doc__, "out/tables")
     p.add_argument("--rows", type=int, default=10_000_000, help="of the table (default: %(default)s)")
-    p.add_argument("--seconds", type=int, default=5, help="for each query (default: %(default)s)")
-    p.add_argument("--changes", type=int, default=100, help="for their cost, and as many for their delay (default: %(default)s)")
+    p.add_argument("--seconds", type=int, default=2, help="of each round of a query (default: %(default)s)")
+    p.add_argument("--changes", type=int, default=200, help="for their cost, and as many for their delay (default: %(default)s)")
+    p.add_argument(
+        "--parts", nargs="*", choices=PARTS, default=PARTS, help="to measure (default: all); without any, it only loads the large tables"
+    )
+    p.add_argument("--keep", type=Path, help="a folder that keeps the large and the idle tables for further runs")
     args = p.parse_args()
     args.data.mkdir(parents=True, exist_ok=True)
     random.seed(1)
     report = harness.Report("serving", f"{args.rows:,} rows of five columns.")
-    with postgres_server(args, "--wal_level=logical", "--max_parallel_workers_per_gather=0") as postgres:
-        postgres.execute("CREATE EXTENSION pg_prewarm")
-        with weir_server(args, 1) as (weir, pid):
-            load(postgres, weir, SMALL)
-            small, _ = changes(postgres, weir, pid, SMALL, args.changes)
-            cores = idle(weir, pid, args.seconds)
-            weir.execute("DROP MATERIALIZED TABLE orders CASCADE")
-        with weir_server(args, 1) as (weir, pid):
-            load(postgres, weir, args.rows)
-            time.sleep(args.seconds)  # for the compactions that follow the load
-            queries(postgres, weir, pid, args, report)
-            large, delay = changes(postgres, weir, pid, args.rows, args.changes)
-    report.add(f"CPU time of a changed row, against that with {SMALL:,} rows", "ratio", large / small, "times", most=2)
-    report.add("from a commit to the third level, 99th percentile", "Weir", delay, "seconds", most=0.3)
-    report.add(f"CPU time of {IDLE_TABLES} idle tables in a second", "Weir", cores, "seconds", most=0.05)
-    report.publish(args.record)
+    if args.parts != ["idle"]:
+        with loaded(args, args.rows, STACKED, args.keep) as (postgres, weir, pid):
+            time.sleep(2 * args.seconds)  # for the compactions that follow the load
+            if "queries" in args.parts:
+                queries(postgres, weir, pid, args, report)
+            if "changes" in args.parts:
+                delay = delay_of_change(postgres, weir, args.rows, args.changes)
+                report.add("from a commit to the third level, 99th percentile", "Weir", delay, "seconds", most=0.3)
+                large = cpu_of_change(postgres, pid, args.rows, args.changes)
+    if "changes" in args.parts:
+        with loaded(args, SMALL, STACKED) as (postgres, weir, pid):
+            delay_of_change(postgres, weir, SMALL, args.changes)  # so both tables have had the same changes
+            small = cpu_of_change(postgres, pid, SMALL, args.changes)
+        report.add("CPU time of a changed row", "Weir", large, "seconds")
+        report.add(f"the same with {SMALL:,} rows", "Weir", small, "seconds")
+        report.add("the former against the latter", "ratio", large / small, "times", most=2)
+    if "idle" in args.parts:
+        with loaded(args, SMALL, IDLE, args.keep and args.keep / "idle") as (_, _, pid):
+            report.add(f"CPU time of {IDLE_TABLES} idle tables in a second", "Weir", idle_cores(pid), "seconds", most=0.05)
+    if args.parts:
+        report.publish(args.record)
 
 
 if __name__ == "__main__":
