@@ -34,6 +34,8 @@ type openTable struct {
 	nodes  matview.NodeCache
 	recent [recentEntries]recentEntry // by the hashes of their keys
 	key    []byte                     // scratch memory
+	// uncached is how many of the next lookups bypass recent, because their batch would displace much of it.
+	uncached int
 }
 
 // recentEntries of a table, each of up to recentBytes, are kept for the next lookups in the same checkpoint.
@@ -154,6 +156,10 @@ func (r *Reader) lookUp(v *version, keys [][]byte, send func(web.TableMessage) e
 // find is matview.Stored's Find.
 func (r *Reader) find(t *openTable, v *version, name string, key []byte) ([]byte, error) {
 	hash := flow.HashBytes(key)
+	if t.uncached > 0 {
+		t.uncached--
+		return r.findStored(t, v, name, key, hash)
+	}
 	e := &t.recent[hash%recentEntries]
 	if e.is(name, key) {
 		return e.value, nil
@@ -170,9 +176,13 @@ func (r *Reader) expect(t *openTable, v *version, keys [][]byte) error {
 	if len(keys) <= fewKeys {
 		return nil
 	}
-	for _, key := range keys[:min(len(keys), state.MaxExpected)] {
+	keys, t.uncached = keys[:min(len(keys), state.MaxExpected)], 0
+	if len(keys) > recentEntries/4 {
+		t.uncached = len(keys)
+	}
+	for _, key := range keys {
 		hash := flow.HashBytes(key)
-		if t.recent[hash%recentEntries].is(matview.StoreState, key) {
+		if t.uncached == 0 && t.recent[hash%recentEntries].is(matview.StoreState, key) {
 			continue
 		}
 		s, err := r.searched(t, v, matview.StoreState, hash)

@@ -90,11 +90,15 @@ type Stored struct {
 	Nodes *NodeCache
 }
 
-// nodeCacheBytes bounds the pages in a NodeCache. Their items take about as much again.
+// nodeCacheBytes bounds the pages in a nodeSet. Their items take about as much again.
 const nodeCacheBytes = 2 << 20
 
 // NodeCache has decoded nodes of indexes. The zero value is empty. It is not safe for concurrent use.
 type NodeCache struct {
+	inner, leaves nodeSet // apart, so that the many leaves do not displace the few nodes above them
+}
+
+type nodeSet struct {
 	nodes map[nodeID][]item
 	size  int
 }
@@ -107,18 +111,23 @@ type nodeID struct {
 
 // node returns the items of a node, which must not be modified.
 func (s Stored) node(id nodeID) ([]item, error) {
-	c := s.Nodes
+	c := &s.Nodes.inner
 	if items, ok := c.nodes[id]; ok {
+		return items, nil
+	} else if items, ok := s.Nodes.leaves.nodes[id]; ok {
 		return items, nil
 	}
 	page, err := s.page(id.state, id.subtask, id.page)
 	if err != nil {
 		return nil, err
 	}
-	if c.nodes == nil || c.size > nodeCacheBytes {
-		*c = NodeCache{nodes: map[nodeID][]item{}}
-	}
 	items := decodeNode(page)
+	if isLeaf(items) {
+		c = &s.Nodes.leaves
+	}
+	if c.nodes == nil || c.size > nodeCacheBytes {
+		*c = nodeSet{nodes: map[nodeID][]item{}}
+	}
 	c.nodes[id], c.size = items, c.size+len(page)
 	return items, nil
 }
