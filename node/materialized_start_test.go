@@ -71,8 +71,11 @@ func TestStartModeOfACapture(t *testing.T) {
 	b, port := openBank(t), portblock.For(t)
 	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
 	s := pgConnect(t, port, "")
-	s.expect(b.source("checking")+"; CREATE MATERIALIZED TABLE whole"+eachSecond+"SELECT COUNT(*) AS n FROM checking; TABLE whole", "2000")
-	s.expect("CREATE MATERIALIZED TABLE recent START_MODE = FROM_NOW AS SELECT COUNT(*) AS n, SUM(id) AS ids FROM checking", "")
+	s.expect(b.source("checking")+"; CREATE MATERIALIZED TABLE whole AS SELECT COUNT(*) AS n FROM checking; TABLE whole", "2000")
+	b.exec("UPDATE checking SET cents = 0 WHERE id = 1")
+	read := "SELECT COALESCE(bool_or(write_lsn >= '" + b.ask("SELECT pg_current_wal_lsn()") + "'), false) FROM pg_stat_replication"
+	wait.Until(t, "the job has a change that no checkpoint has", func() bool { return b.ask(read) == "true" })
+	s.expect("CREATE MATERIALIZED TABLE recent START_MODE = FROM_NOW"+eachSecond+"SELECT COUNT(*) AS n, SUM(id) AS ids FROM checking", "")
 	s.expect("TABLE recent", "0|")
 	before := time.Now().UnixMilli()
 	b.exec("UPDATE checking SET cents = 0 WHERE id = 7; DELETE FROM checking WHERE id IN (8, 9); INSERT INTO checking VALUES (5000, 0, 0, 0)")

@@ -219,6 +219,11 @@ func (s *Session) applyChange(statement context.Context, engine Materializer, d 
 			return "", unchanged{err}
 		}
 	}
+	if d.captures && d.status.Running && d.tables[d.subject].Materialized.Start != nil { // its copy starts at the last checkpoint
+		if err := engine.CheckpointTable(statement, jobOf(d.witness)); err != nil {
+			return "", unchanged{err}
+		}
+	}
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
 	before := maps.Clone(d.stored)
