@@ -170,11 +170,23 @@ func testSubscriptionsEndWithTheirTokens(t *testing.T) {
 		t.Fatalf("no line has %s", want)
 	}
 	expectLine(`["+I",null,"77"]`)
+	copier := login("bob")
+	copied, w := io.Pipe()
+	go func() { // ends with the token
+		_, err := copier.PgConn().CopyTo(t.Context(), w, "COPY (SUBSCRIBE answer) TO STDOUT")
+		w.CloseWithError(err)
+	}()
+	if _, err := copied.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
 	for name := range tokens {
 		node(t, nil, "token", "revoke", name, "--access-file", access)
 	}
 	expectLine("has been revoked")
 	bob.gets("!revoked")
+	if rows, err := io.ReadAll(copied); !strings.Contains(string(rows), "\t77\n") || !strings.Contains(fmt.Sprint(err), "revoked") {
+		t.Errorf("COPY gives %q, and ends with %v", rows, err)
+	}
 }
 
 // ledger is a subscriber's copy of the table accounts. It commits the changes together with their position.
