@@ -349,7 +349,7 @@ func (s *session) firstCheckpoint(ctx context.Context, id string, limit time.Dur
 			return fmt.Errorf("job %s is %s: %s", id, j.State, j.Reason)
 		default:
 			last = fmt.Sprintf("it is %s %s", j.State, j.Reason)
-			if c, err := s.Checkpoints(ctx, id); err == nil && c.Counts.Completed > 0 { // it is asked again until the timeout
+			if s.hasCheckpoint(ctx, j) {
 				return nil
 			}
 		}
@@ -359,4 +359,13 @@ func (s *session) firstCheckpoint(ctx context.Context, id string, limit time.Dur
 			return fmt.Errorf("job %s has no checkpoint after %v (--replace-timeout): %s", id, limit, strings.TrimSpace(last))
 		}
 	}
+}
+
+// hasCheckpoint asks a job without periodic checkpoints for one.
+func (s *session) hasCheckpoint(ctx context.Context, j web.Job) bool {
+	c, err := s.Checkpoints(ctx, j.ID)
+	if err != nil { // the caller asks again until its timeout
+		return false
+	}
+	return c.Counts.Completed > 0 || c.Settings.Interval == 0 && j.State == "RUNNING" && s.Checkpoint(ctx, j.ID) == nil
 }
