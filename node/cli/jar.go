@@ -294,7 +294,7 @@ func (f *jarFlags) runLocally(c *cobra.Command, program jars.Program) error {
 	defer jars.StopIdle()
 	var jobs []localJarJob
 	err := program.Run(context.Background(), func(job jars.Job) (jars.Running, error) {
-		started, err := f.startLocally(c.ErrOrStderr(), job)
+		started, err := f.startLocally(c.ErrOrStderr(), job, filepath.Join(program.Dir, fmt.Sprint("checkpoints-", len(jobs))))
 		if err == nil {
 			jobs = append(jobs, started)
 		}
@@ -311,7 +311,8 @@ func (f *jarFlags) runLocally(c *cobra.Command, program jars.Program) error {
 	return err
 }
 
-func (f *jarFlags) startLocally(errOut io.Writer, job jars.Job) (localJarJob, error) {
+// startLocally keeps the checkpoints of state on disk in dir, because they may exceed the memory too.
+func (f *jarFlags) startLocally(errOut io.Writer, job jars.Job, dir string) (localJarJob, error) {
 	if noteIgnored(errOut, job); job.Savepoint != "" {
 		return localJarJob{}, usageError{fmt.Errorf("%s is no savepoint of Flink; one of Weir needs a cluster: leave out --local", job.Savepoint)}
 	}
@@ -323,6 +324,9 @@ func (f *jarFlags) startLocally(errOut io.Writer, job jars.Job) (localJarJob, er
 	flags.parallelism, flags.define, flags.params, flags.started = job.Parallelism, nil, []string{registry.JarPlan + "=" + job.Plan}, started
 	for key, value := range job.Settings {
 		flags.define = append(flags.define, key+"="+value)
+	}
+	if cmp.Or(job.Settings[jobconfig.StateBackend], backends[0]) != backends[0] {
+		flags.scratchDir = dir
 	}
 	followed := followJob(func() error { return flags.run(errOut, errOut, builtin) })
 	select {

@@ -51,6 +51,7 @@ type runFlags struct {
 	verify       bool
 	verbose      bool
 	checkOnly    bool
+	scratchDir   string // takes the checkpoints in place of memory, for a job that cannot be resumed
 	again        string // the command that goes on with a job that was stopped
 
 	// for a cluster
@@ -239,7 +240,7 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 	if err != nil {
 		return err
 	}
-	cfg.CheckpointDir, cfg.Restore, cfg.Events = dir, restore, v.event
+	cfg.CheckpointDir, cfg.Restore, cfg.Events = cmp.Or(dir, f.scratchDir), restore, v.event
 	log := newWarningHandler(v, graph.Graph().Warnings)
 	if f.verbose {
 		log = slog.NewTextHandler(errOut, nil)
