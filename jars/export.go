@@ -30,6 +30,9 @@ type Exporter struct {
 // job's jars by their digests, among paths or where they were at submission. java has the settings of the JVM, and
 // stderr takes what that prints. The caller must close the Exporter.
 func NewExporter(ctx context.Context, planText string, paths []string, java map[string]string, stderr io.Writer) (*Exporter, error) {
+	if hasQueries(planText) {
+		return nil, errors.New("the job uses the Table API, whose operators on Weir have state that Flink cannot read")
+	}
 	p, err := parsePlan(planText)
 	if err != nil {
 		return nil, err
@@ -61,8 +64,6 @@ func NewExporter(ctx context.Context, planText string, paths []string, java map[
 
 func (p *plan) checkExport() error {
 	switch {
-	case len(p.Queries) > 0:
-		return errors.New("the job uses the Table API, whose operators on Weir have state that Flink cannot read")
 	case p.Batch:
 		return errors.New("a job in the BATCH mode has no savepoints")
 	case slices.ContainsFunc(p.Vertices, func(v vertex) bool { return v.Operators == nil }):

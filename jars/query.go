@@ -89,6 +89,12 @@ func (p *plan) decode(text string) error {
 	return nil
 }
 
+// hasQueries also reads a plan from the API, whose scripts have other lengths because their secrets are masked.
+func hasQueries(planText string) bool {
+	var p plan
+	return json.NewDecoder(strings.NewReader(planText)).Decode(&p) == nil && len(p.Queries) > 0
+}
+
 // files returns each file that the nodes need once.
 func (p *plan) files() []File {
 	all := append([]File{p.Jar, p.Graph}, p.Libraries...)

@@ -16,6 +16,10 @@ func TestSecretsInTheScriptsOfAPlanAreMasked(t *testing.T) {
 	if shown := secret.Hide("plan", string(text)); err != nil || strings.Contains(shown, "hunter2") {
 		t.Fatal(shown, err)
 	}
+	_, err = NewExporter(t.Context(), secret.Hide("plan", string(text)), nil, nil, nil)
+	if err == nil || !strings.Contains(err.Error(), "uses the Table API") {
+		t.Fatalf("got %v, want the reason why a masked plan is not converted", err)
+	}
 	var p plan
 	if err := p.decode(string(text)); err != nil || p.Queries[0].Script != scripts[0] || p.Queries[1].Script != scripts[1] {
 		t.Fatal(p.Queries, err)
