@@ -17,12 +17,17 @@ import (
 )
 
 // The goals for Flink's time divided by Weir's.
-const meanGoal, queryGoal, recoveryGoal = 0.7, 0.5, 3
+const meanGoal, queryGoal, recoveryGoal = 1, 0.8, 3
+
+// extremeGoals are those of the queries that are not in the mean.
+var extremeGoals = map[string]float64{"large": 1, "shuffles": 1 / 1.3}
 
 const (
 	node, jar, class = "bin/node", "bench/flink/target/bench-flink.jar", "io.weirstream.bench.run.JarJob"
 	// The young generation is fixed, because the page faults of one that grows would dominate a short job.
-	javaOptions = "-XX:+UseG1GC -Xms2g -Xmx2g -Xmn256m"
+	javaOptions = "-XX:+UseG1GC -Xms2g -Xmx8g -Xmn256m"
+	// smallHeap is a fifth of the state of the query large, whose events reach 2.7 million keys with 500 bytes each.
+	smallHeap = "-XX:+UseG1GC -Xms256m -Xmx256m -XX:MaxDirectMemorySize=1g"
 )
 
 // query has enough events to outweigh the start of Flink, which varies by seconds.
@@ -36,17 +41,25 @@ var queries = []query{
 	{"q11", 1e6, 0}, {"q18", 1e6, 0}, {"q19", 500e3, 0},
 	{"source", 160e6, 1000}, {"stateless", 80e6, 1000}, {"sum", 3e6, 100_000}, {"tumbling", 2e6, 100_000},
 	{"sliding5", 1e6, 10_000}, {"sliding60", 150e3, 1000}, {"session", 500e3, 100_000},
+	{"large", 5e6, 3.6e6}, {"shuffles", 300e3, 1000},
 }
 
-// engines are the commands of Weir and of Flink, without the program's arguments.
-var engines = [2][]string{
-	{node, "run", "--local", "-Denv.java.opts.taskmanager=" + javaOptions, "-c", class, jar},
-	strings.Fields("java " + javaOptions + " -cp " + jar + ":bench/flink/target/lib/* " + class),
+// engines returns the commands of Weir and of Flink, without the program's arguments.
+func (q query) engines() [2][]string {
+	options := javaOptions
+	if q.name == "large" {
+		options = smallHeap
+	}
+	return [2][]string{
+		{node, "run", "--local", "-Denv.java.opts.taskmanager=" + options, "-c", class, jar},
+		strings.Fields("java " + options + " -cp " + jar + ":bench/flink/target/lib/* " + class),
+	}
 }
 
 func main() {
 	names := flag.String("queries", "", "the queries, such as q0,sum; all if empty, and none if -scale is 0")
 	scale := flag.Float64("scale", 1, "multiplies the number of events")
+	seconds := flag.Float64("seconds", 60, "a query gets more events until it takes Weir so long")
 	kills := flag.Int("kills", 1, "how often a worker of each engine is killed")
 	harness.Main(func(r *harness.Report) error {
 		picked, err := harness.Pick("query", *names, queries, func(q query) string { return q.name })
@@ -57,7 +70,7 @@ func main() {
 		ctx, stop := harness.Interruptible()
 		defer stop()
 		if *scale > 0 {
-			err = compareSpeed(ctx, r, picked, *scale)
+			err = compareSpeed(ctx, r, picked, *scale, *seconds)
 		}
 		if *kills > 0 {
 			err = errors.Join(err, compareRecovery(ctx, r, root, *kills))
@@ -66,7 +79,7 @@ func main() {
 	})
 }
 
-func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale float64) error {
+func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale, seconds float64) error {
 	if _, err := harness.Output(exec.CommandContext(ctx, "sh", "bench/flink/run.sh", "build")); err != nil {
 		return err
 	}
@@ -75,23 +88,27 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale 
 		return err
 	}
 	r.Notef("One run each. A job with one event took %.1f CPU-seconds on Weir and %.1f on Flink, which are subtracted.", start[0], start[1])
-	add := r.Table("jars", "Weir, events per CPU-second", "Flink", "ratio")
+	add := r.Table("jars", "Weir, events per CPU-second", "Flink", "ratio", "Weir's run", "Flink's run")
 	var ratios []float64
 	var failed error
 	for _, q := range picked {
 		q.events = int(float64(q.events) * scale)
-		cpu, err := measure(ctx, q)
-		weir, flink := float64(q.events)/(cpu[0]-start[0]), float64(q.events)/(cpu[1]-start[1])
+		events, onWeir, onFlink, err := measure(ctx, q, seconds)
+		weir, flink := events/(onWeir.cpu-start[0]), events/(onFlink.cpu-start[1])
 		if err == nil && min(weir, flink) < 0 {
-			err = fmt.Errorf("%s is too short to be measured: raise -scale", q.name)
+			err = fmt.Errorf("%s is too short to be measured: raise -seconds", q.name)
 		}
 		if failed = errors.Join(failed, err); err != nil {
 			continue
 		}
-		ratios = append(ratios, weir/flink)
-		add(q.name, harness.Count.Of(weir), harness.Count.Of(flink), harness.Times.Of(weir/flink).AtLeast(queryGoal))
+		goal, extreme := extremeGoals[q.name]
+		if !extreme {
+			goal, ratios = queryGoal, append(ratios, weir/flink)
+		}
+		add(q.name, harness.Count.Of(weir), harness.Count.Of(flink), harness.Times.Of(weir/flink).AtLeast(goal),
+			harness.Seconds.Of(onWeir.seconds), harness.Seconds.Of(onFlink.seconds))
 	}
-	if len(ratios) == len(queries) {
+	if len(ratios) == len(queries)-len(extremeGoals) {
 		r.Add("jars", "geometric mean", "ratio", harness.Times.Of(harness.GeometricMean(ratios)).AtLeast(meanGoal))
 	}
 	return failed
@@ -102,36 +119,55 @@ func measureStart(ctx context.Context) ([2]float64, error) {
 	const runs = 3
 	least := [2]float64{math.Inf(1), math.Inf(1)}
 	for range runs {
-		cpu, err := measure(ctx, query{"source", 1, 1})
+		_, weir, flink, err := measure(ctx, query{"source", 1, 1}, 0)
 		if err != nil {
 			return least, err
 		}
-		least = [2]float64{min(least[0], cpu[0]), min(least[1], cpu[1])}
+		least = [2]float64{min(least[0], weir.cpu), min(least[1], flink.cpu)}
 	}
 	return least, nil
 }
 
-// measure returns the CPU-seconds of each engine. Those of a process include the children that it has waited for.
-func measure(ctx context.Context, q query) (cpu [2]float64, err error) {
+// outcome is that of one run. The CPU-seconds of a process include the children that it has waited for.
+type outcome struct {
+	result       string
+	cpu, seconds float64
+}
+
+func (q query) run(ctx context.Context, engine []string) (o outcome, err error) {
 	dir, err := os.MkdirTemp("", "weir-bench-")
 	if err != nil {
-		return cpu, err
+		return o, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	var results [2]string
-	for i, engine := range engines {
-		c := exec.CommandContext(ctx, engine[0], engine[1:]...)
-		c.Args = append(c.Args, q.name, strconv.Itoa(q.events), strconv.Itoa(q.keys), dir)
-		if results[i], err = harness.Output(c); err != nil {
-			return cpu, fmt.Errorf("%s: %w", q.name, err)
-		}
-		cpu[i] = (c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds()
+	c, begun := exec.CommandContext(ctx, engine[0], engine[1:]...), time.Now()
+	c.Args = append(c.Args, q.name, strconv.Itoa(q.events), strconv.Itoa(q.keys), dir)
+	result, err := harness.Output(c)
+	if err != nil {
+		return o, fmt.Errorf("%s: %w", q.name, err)
 	}
-	if results[0] != results[1] || results[0] == "" {
-		return cpu, fmt.Errorf("%s: Weir reports %q, and Flink %q", q.name, results[0], results[1])
+	return outcome{result, (c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds(), time.Since(begun).Seconds()}, nil
+}
+
+// measure adds events to the query until it takes Weir so many seconds, and then runs it on Flink.
+func measure(ctx context.Context, q query, seconds float64) (events float64, weir, flink outcome, err error) {
+	// About warmUp seconds of a run do not grow with its events. The margin usually spares a third run.
+	const warmUp, margin = 3, 1.2
+	weir, err = q.run(ctx, q.engines()[0])
+	for err == nil && weir.seconds < seconds {
+		q.events = int(math.Ceil(float64(q.events) * margin * seconds / max(weir.seconds-warmUp, weir.seconds/3)))
+		weir, err = q.run(ctx, q.engines()[0])
 	}
-	fmt.Fprintf(os.Stderr, "%s: %.1f CPU-seconds on Weir, %.1f on Flink\n", q.name, cpu[0], cpu[1])
-	return cpu, nil
+	if err == nil {
+		flink, err = q.run(ctx, q.engines()[1])
+	}
+	if err == nil && (weir.result != flink.result || weir.result == "") {
+		err = fmt.Errorf("%s: Weir reports %q, and Flink %q", q.name, weir.result, flink.result)
+	}
+	if err == nil {
+		fmt.Fprintf(os.Stderr, "%s, %d events: %.1f CPU-seconds on Weir, %.1f on Flink\n", q.name, q.events, weir.cpu, flink.cpu)
+	}
+	return float64(q.events), weir, flink, err
 }
 
 func compareRecovery(ctx context.Context, r *harness.Report, root string, kills int) error {

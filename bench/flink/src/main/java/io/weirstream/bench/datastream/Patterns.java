@@ -93,7 +93,7 @@ final class Patterns {
     }
 
     /** Only what is needed of a record goes through the exchange. */
-    private static KeyedStream<Sale, Long> keyed(Request request, Feed feed, StreamExecutionEnvironment env) {
+    static KeyedStream<Sale, Long> keyed(Request request, Feed feed, StreamExecutionEnvironment env) {
         return records(request, feed, env).map(new ToSale()).returns(Sale.class).keyBy(s -> s.key, Types.LONG);
     }
 
@@ -106,7 +106,7 @@ final class Patterns {
                 TypeInformation.of(Record.class));
     }
 
-    private static <T> CountingSink<T> sink(Feed feed, StampScorer.Score<T> score) {
+    static <T> CountingSink<T> sink(Feed feed, StampScorer.Score<T> score) {
         return new CountingSink<>(feed, StampScorer.ofEvents(score));
     }
 
