@@ -6,7 +6,7 @@ import "time"
 // joins the small batches and the watermarks that have already arrived into one opInput. It never waits for more.
 const (
 	// gatherElements is the number of elements from which a request is worth its cost.
-	gatherElements = 512
+	gatherElements = 4096
 	// gatherTime bounds the work in gathered elements, for which a barrier waits.
 	gatherTime = 20 * time.Millisecond
 )

@@ -112,25 +112,60 @@ func (s *chainState) serve(op byte, b *body, answer *frame) {
 // answer takes replyChanges, or writes the answer to replyGet or replyScan.
 func (s *tableServer) answer(op byte, b *body, answer *frame) {
 	index := b.int16()
-	for b.more() && len(*answer) < frameBytes {
+	if index >= len(s.tables) {
+		b.err = errDamaged
+		return
+	}
+	table := s.tables[index]
+	var keys, values []string
+	var hashes []uint64
+	for b.more() {
 		key := string(b.bytes())
-		if b.err != nil || index >= len(s.tables) || !s.groups.Contains(groupOf(key)) {
+		if b.err != nil || !s.groups.Contains(groupOf(key)) {
 			b.err = errDamaged
 			return
 		}
-		switch table, hash := s.tables[index], s.key.Hash(&key); {
+		keys = append(keys, key)
+		last := len(keys) - 1
+		hashes = append(hashes, s.key.Hash(&keys[last]))
+		switch {
 		case op == replyScan:
 			scan(table, key, answer)
 		case op == replyGet:
-			value := table.Get(hash, &key)
-			if answer.bool(value != nil); value != nil {
-				answer.text(*value)
-			}
 		case b.bool():
-			value, _ := table.Upsert(hash, &key)
-			*value = string(b.bytes())
-		default:
-			table.Delete(hash, &key)
+			values = append(values, string(b.bytes()))
+		default: // after the earlier changes, which may have the same key
+			put(table, hashes, keys, values)
+			table.Delete(hashes[last], &keys[last])
+			hashes, keys, values = hashes[:0], keys[:0], values[:0]
+		}
+	}
+	if op == replyGet {
+		get(table, hashes, keys, answer)
+	}
+	put(table, hashes, keys, values)
+}
+
+// put stores values under the first keys, in one batch.
+func put(table *state.Table[string, string], hashes []uint64, keys, values []string) {
+	if len(values) == 0 {
+		return
+	}
+	rows := make([]*string, len(values))
+	table.UpsertBatch(hashes, keys[:len(values)], rows)
+	for i, row := range rows {
+		*row = values[i]
+	}
+}
+
+// get answers for as many keys as fill a frame.
+func get(table *state.Table[string, string], hashes []uint64, keys []string, answer *frame) {
+	state.ReadAhead(table.Rows, len(keys), func(i int) string { return keys[i] })
+	for i := 0; i < len(keys) && len(*answer) < frameBytes; i++ {
+		value := table.Get(hashes[i], &keys[i])
+		answer.bool(value != nil)
+		if value != nil {
+			answer.text(*value)
 		}
 	}
 }
