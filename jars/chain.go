@@ -209,8 +209,24 @@ func (c *chain) emit(b *body) {
 // emitWatermark never passes on MaxTime. To Weir that is the end of the input, which the subtask announces itself.
 func (c *chain) emitWatermark(t flow.Time, idle bool) {
 	if c.phase == running || c.phase < resting && t < flow.MaxTime {
-		c.task.EmitWatermark(flow.Watermark{Time: min(t, flow.MaxTime-1), Idle: idle})
+		c.task.EmitWatermark(flow.Watermark{Time: belowMaxTime(t), Idle: idle})
 	}
+}
+
+// belowMaxTime moves the two greatest times down by one. Programs use both, and only the greatest passes an assigner of watermarks.
+func belowMaxTime(t flow.Time) flow.Time {
+	if t >= flow.MaxTime-1 {
+		return t - 1
+	}
+	return t
+}
+
+// flinkTime undoes belowMaxTime, except where the last watermark would release sorted records before the input has ended.
+func (c *chain) flinkTime(t flow.Time) int64 {
+	if t >= flow.MaxTime-2 && (!c.plan.Batch || c.opened.SeparateInputs) {
+		t++
+	}
+	return int64(t)
 }
 
 func (c *chain) take(input int, values []record, times []flow.Time) {
@@ -233,7 +249,7 @@ func (c *chain) HoldsWatermarks() {}
 func (c *chain) HearWatermark(w flow.Watermark) {
 	if w.Time < flow.MaxTime && !c.opened.SeparateInputs {
 		c.ready()
-		c.input.add(elementWatermark).int64(int64(w.Time)).bool(w.Idle)
+		c.input.add(elementWatermark).int64(c.flinkTime(w.Time)).bool(w.Idle)
 		c.sendIfEnough()
 	}
 }
@@ -243,10 +259,7 @@ func (c *chain) HearInputWatermark(input int, w flow.Watermark) {
 	if w.Time == flow.MaxTime || !c.opened.SeparateInputs {
 		return
 	}
-	if w.Time == flow.MaxTime-1 { // see emitWatermark
-		w.Time = flow.MaxTime
-	}
-	c.input.add(elementInputWatermark).int8(input).int64(int64(w.Time)).bool(w.Idle)
+	c.input.add(elementInputWatermark).int8(input).int64(c.flinkTime(w.Time)).bool(w.Idle)
 	c.sendIfEnough()
 }
 

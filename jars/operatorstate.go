@@ -15,8 +15,7 @@ import (
 const (
 	operatorSection = "flink.operators"
 	operatorFormat  = "flink2"
-	// subtaskBytes is the size of the header: the subtask's index, the parallelism, and a byte that is not 0 if the
-	// input had ended.
+	// subtaskBytes is the size of the header: the subtask's index, the parallelism, and a byte such as endingNone.
 	subtaskBytes = 9
 )
 
@@ -96,7 +95,7 @@ func (s *chainState) snapshotOperators(to *state.Snapshot, id flow.CheckpointID,
 	b := body{rest: saved}
 	header := append(*new(frame).int64(s.flinkID(id)), b.take(subtaskBytes)...)
 	sections := map[string][]byte{}
-	if header[len(header)-1] != 0 {
+	if header[len(header)-1] != endingNone {
 		sections[s.vertex.UID] = slices.Clone(header)
 	}
 	for b.more() {
@@ -108,7 +107,11 @@ func (s *chainState) snapshotOperators(to *state.Snapshot, id flow.CheckpointID,
 		sections[uid] = append(sections[uid], entry...)
 	}
 	for _, uid := range slices.Sorted(maps.Keys(sections)) {
-		to.AddBytes(state.Section{Operator: uid, Name: operatorSection, Kind: state.Union, Format: operatorFormat}, sections[uid])
+		kind := state.Union
+		if len(sections[uid]) == len(header) && !s.vertex.Source {
+			kind = state.Task // a job that lacks the operator loses nothing
+		}
+		to.AddBytes(state.Section{Operator: uid, Name: operatorSection, Kind: kind, Format: operatorFormat}, sections[uid])
 	}
 	return b.err
 }

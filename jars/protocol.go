@@ -89,6 +89,14 @@ const (
 	exportMetadata        // exportedJob → the names of the states whose kind is a guess
 )
 
+// How far a subtask was at a snapshot. Checkpoints store it with the operator state.
+const (
+	endingNone      = iota
+	endingEnded     // its input had ended
+	endingConcluded // the same, at the job's last checkpoint
+	endingDrained   // a source was cut short for the job's last checkpoint, and continues after a restore
+)
+
 // The outcomes of opPoll.
 const (
 	pollMore = iota

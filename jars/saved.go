@@ -90,6 +90,11 @@ func (j *savedJob) readVertex(from *inspect.Checkpoint, v *checkpoint.VertexStat
 	ended := map[int]bool{}
 	err := from.Files(v, func(subtask int, f *state.SnapshotFile) error {
 		sections, err := f.States()
+		for _, s := range f.Sections() {
+			if s.Kind == state.Task && s.Name == operatorSection { // the end of an operator without state
+				sections = append(sections, s)
+			}
+		}
 		for i := 0; i < len(sections) && err == nil; i++ {
 			s := sections[i]
 			switch id, isTable := strings.CutPrefix(s.Name, tablePrefix); {
@@ -121,8 +126,8 @@ func (j *savedJob) readVertex(from *inspect.Checkpoint, v *checkpoint.VertexStat
 // readSection adds the subtask to ended if its input had ended.
 func (j *savedJob) readSection(b *body, v *checkpoint.VertexState, ended map[int]bool, to stateTaker) error {
 	j.flinkID = max(j.flinkID, b.int64())
-	subtask, _, hasEnded := b.int32(), b.int32(), b.bool()
-	if hasEnded {
+	subtask, _, ending := b.int32(), b.int32(), b.int8()
+	if ending != endingNone && ending != endingDrained {
 		ended[subtask] = true
 	}
 	for b.more() {

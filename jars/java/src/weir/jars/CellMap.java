@@ -1,12 +1,16 @@
 package weir.jars;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The cached entries of a keyed state, by key and namespace. Unlike a HashMap, it needs one object for an entry and none for a lookup. */
 final class CellMap {
     private static final int INITIAL_BUCKETS = 64, MAX_BUCKETS = 1 << 30;
+    /** From so many cells, they and their objects exceed the processor's second-level cache. */
+    private static final int LARGE = 8192;
 
     static final class Cell {
         final Object key;
@@ -15,7 +19,7 @@ final class CellMap {
         Object value;
         boolean stored;
         /** Its index in the list of changed cells; -1 if it has not changed. */
-        int change = -1;
+        private int change = -1;
         private final int hash;
         private Cell next;
 
@@ -28,6 +32,9 @@ final class CellMap {
 
     private Cell[] buckets = new Cell[INITIAL_BUCKETS];
     private int size;
+    private List<Cell> changed = new ArrayList<>();
+    /** Keeps the compiler from removing the loads of {@link #preload}. */
+    private int loaded;
 
     private static int hash(Object key, Object namespace) {
         int hash = 0x9E3779B9 * (key.hashCode() + 31 * Objects.hashCode(namespace));
@@ -42,6 +49,66 @@ final class CellMap {
             cell = cell.next;
         }
         return cell;
+    }
+
+    boolean isLarge() {
+        return size >= LARGE;
+    }
+
+    /**
+     * Brings the cells of keys, and the objects that they refer to, into the processor's cache. Each loop follows one reference for all
+     * keys, so that the misses overlap. Returns for each key what is probably its cell, or null.
+     */
+    Cell[] preload(List<?> keys, Object namespace) {
+        int[] hashes = new int[keys.size()];
+        Cell[] found = new Cell[hashes.length];
+        for (int i = 0; i < hashes.length; i++) {
+            hashes[i] = hash(keys.get(i), namespace);
+        }
+        for (int i = 0; i < hashes.length; i++) {
+            found[i] = buckets[hashes[i] & buckets.length - 1];
+        }
+        for (int depth = 0; depth < 2; depth++) {
+            for (Cell cell : found) { // without a branch on what is loaded
+                loaded += cell == null ? 0 : cell.hash;
+            }
+            for (int i = 0; i < hashes.length; i++) {
+                if (found[i] != null && found[i].hash != hashes[i]) {
+                    found[i] = found[i].next;
+                }
+            }
+        }
+        for (Cell cell : found) {
+            if (cell != null) {
+                preload(cell.key);
+                preload(cell.namespace);
+                preload(cell.value);
+            }
+        }
+        return found;
+    }
+
+    /** Java has no instruction for that, but a test of its type reads the object's header. */
+    void preload(Object object) {
+        loaded += object instanceof Cell ? 1 : 0;
+    }
+
+    /** Adds a cell to those that Weir does not have yet. */
+    void markChanged(Cell cell) {
+        if (cell.change < 0) {
+            cell.change = changed.size();
+            changed.add(cell);
+        }
+    }
+
+    /** Returns the marked cells. They are no longer marked afterwards. */
+    List<Cell> takeChanged() {
+        List<Cell> taken = changed;
+        changed = new ArrayList<>();
+        for (Cell cell : taken) {
+            cell.change = -1;
+        }
+        return taken;
     }
 
     /** There must be no such cell yet. */
@@ -73,6 +140,12 @@ final class CellMap {
 
     /** The cell must be in this map. */
     void remove(Cell cell) {
+        if (cell.change >= 0) {
+            Cell last = changed.get(changed.size() - 1);
+            last.change = cell.change;
+            changed.set(cell.change, last);
+            changed.remove(changed.size() - 1);
+        }
         size--;
         int bucket = cell.hash & buckets.length - 1;
         Cell before = buckets[bucket];

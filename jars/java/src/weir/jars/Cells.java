@@ -27,6 +27,8 @@ import weir.jars.CellMap.Cell;
 abstract class Cells implements InternalKvState {
     /** The value of a cell whose key stays in the cache, while its value is only in the table. */
     private static final Object DROPPED = new Object();
+    /** After so many bytes, no more values are fetched before their records. */
+    private static final long FETCH_AHEAD_BYTES = 1 << 20;
 
     /** A key and a namespace, as the cache has them. */
     record Slot(Object key, Object namespace) {}
@@ -41,12 +43,14 @@ abstract class Cells implements InternalKvState {
     private boolean packsNamespaces;
     /** Whether equal keys may differ in their bytes, so that only the cache can find them. */
     private boolean keepsKeys;
+    /** Whether no function can change the cache's keys and namespaces. */
+    private boolean immutableKeys;
     private Section section;
     private Expiry expiry;
     /** How many stored entries are not cached. While there are none, a miss needs no request. */
     private long uncached;
     private CellMap cells = new CellMap();
-    private List<Cell> changed = new ArrayList<>();
+    private final Forecast<Object> forecast = new Forecast<>();
     private Object namespace;
 
     void open(KeyedBackend owner, TypeSerializer namespaceSerializer, StateDescriptor declared) throws IOException {
@@ -59,6 +63,7 @@ abstract class Cells implements InternalKvState {
         packsValues = mutable && owner.likeRocksDb;
         packsNamespaces = owner.likeRocksDb && !KeyTypes.isPlain(namespaces);
         keepsKeys = !owner.likeRocksDb && !(KeyTypes.equalsMatchesBytes(getKeySerializer()) && KeyTypes.equalsMatchesBytes(namespaces));
+        immutableKeys = owner.likeRocksDb || KeyTypes.isPlain(getKeySerializer()) && KeyTypes.isPlain(namespaces);
         section = new Section(owner.table, declared.getName(), Header.Kind.valueOf(declared.getType().name()),
             this instanceof Expiry.Paged, owner.getKeySerializer(), namespaces, values);
         expiry = new Expiry(this, section, owner.getKeyGroupRange());
@@ -102,10 +107,12 @@ abstract class Cells implements InternalKvState {
 
     /** Returns null, or a cell without a value, if there is no entry. */
     private Cell find(Object key, Object space) {
+        if (backend.sampling) {
+            forecast.note(key, space);
+        }
         Cell cell = cells.get(key, space);
         if (cell == null && uncached > 0) {
-            cell = add(key, space, fetch(key, space));
-            uncached -= cell.stored ? 1 : 0;
+            cell = addFetched(key, space, fetch(key, space));
         } else if (cell != null && cell.value == DROPPED) {
             cell.value = fetch(cell.key, cell.namespace);
             if (cell.value == null) {
@@ -114,6 +121,51 @@ abstract class Cells implements InternalKvState {
             }
         }
         return cell;
+    }
+
+    private Cell addFetched(Object key, Object space, Object stored) {
+        uncached -= stored == null ? 0 : 1;
+        return add(key, space, stored);
+    }
+
+    final boolean isLarge() {
+        return uncached > 0 || cells.isLarge();
+    }
+
+    /** Prepares for the use of keys, which are in their form for the cache. */
+    final void expect(List<Object> keys) throws IOException {
+        long allowance = FETCH_AHEAD_BYTES;
+        for (Object space : forecast.next()) {
+            if (cells.isLarge()) {
+                cells.preload(keys, space);
+            }
+            if (uncached > 0 && immutableKeys && allowance > 0) {
+                allowance = fetchAhead(keys, space, allowance);
+            }
+        }
+    }
+
+    /** Returns how many bytes of the allowance are left. */
+    private long fetchAhead(List<Object> keys, Object space, long allowance) throws IOException {
+        List<Object> missing = new ArrayList<>();
+        List<byte[]> asked = new ArrayList<>();
+        for (Object key : keys) {
+            if (cells.get(key, space) == null && backend.owns(key)) {
+                missing.add(key);
+                asked.add(section.key(backend.groupOf(key), key, space));
+            }
+        }
+        long left = allowance;
+        for (int done = 0; done < asked.size() && left > 0;) {
+            for (byte[] stored : section.table.get(asked.subList(done, asked.size()))) {
+                Object key = missing.get(done++);
+                left -= stored == null ? 0 : stored.length;
+                if (cells.get(key, space) == null) { // a key may be repeated
+                    addFetched(key, space, stored == null ? null : parse(key, stored));
+                }
+            }
+        }
+        return left;
     }
 
     private Object fetch(Object key, Object space) {
@@ -147,20 +199,13 @@ abstract class Cells implements InternalKvState {
         return new Slot(backend.currentCacheKey(), cacheNamespace(space));
     }
 
-    private void touch(Cell cell) {
-        if (cell.change < 0) {
-            cell.change = changed.size();
-            changed.add(cell);
-        }
-    }
-
     /** Returns null if there is no value. */
     final Object read() {
         Cell cell = find(backend.currentCacheKey(), cacheNamespace(namespace));
         if (cell == null || cell.value == null) {
             return null;
         } else if (shared) {
-            touch(cell);
+            cells.markChanged(cell);
         }
         return unpack(cell.value);
     }
@@ -200,28 +245,16 @@ abstract class Cells implements InternalKvState {
             replaced.clear();
         }
         if (value == null && (cell == null || !cell.stored)) {
-            forget(cell);
+            if (cell != null) {
+                cells.remove(cell);
+            }
             return;
         } else if (cell == null) {
             backend.groupOf(key); // refuses a key of another subtask now, and not at the next checkpoint
             cell = add(key, space, null);
         }
         cell.value = value;
-        touch(cell);
-    }
-
-    /** Drops a cell that was never stored. It may be null. */
-    private void forget(Cell cell) {
-        if (cell == null) {
-            return;
-        }
-        cells.remove(cell);
-        if (cell.change >= 0) {
-            Cell last = changed.get(changed.size() - 1);
-            last.change = cell.change;
-            changed.set(cell.change, last);
-            changed.remove(changed.size() - 1);
-        }
+        cells.markChanged(cell);
     }
 
     final void merge(Object target, Collection sources, BiFunctionWithException<Object, Object, Object, Exception> merge) throws Exception {
@@ -246,6 +279,7 @@ abstract class Cells implements InternalKvState {
     }
 
     final void writeChanges() throws IOException {
+        List<Cell> changed = cells.takeChanged();
         for (Cell cell : changed) {
             if (cell.value == null || isVacant(cell.value)) {
                 cells.remove(cell);
@@ -254,11 +288,9 @@ abstract class Cells implements InternalKvState {
                 section.put(backend.groupOf(cell.key), cell.key, cell.namespace, cell.value);
             }
             cell.stored = true;
-            cell.change = -1;
         }
         if (!changed.isEmpty()) {
             section.writeHeaders(backend.getKeyGroupRange());
-            changed = new ArrayList<>();
         }
     }
 

@@ -16,6 +16,8 @@ import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 /** Sends what leaves a chain to Weir: the records of each exit as bytes, and the smallest watermark of the exits. */
 @SuppressWarnings({"unchecked", "rawtypes"})
 final class Exits {
+    /** How many have left so far. */
+    long records;
     private final Wire wire;
     private final DataOutputSerializer out = Wire.buffer();
     private final List<Clock> clocks = new ArrayList<>();
@@ -69,6 +71,7 @@ final class Exits {
                     out.setPosition(start);
                     throw e;
                 }
+                records++;
                 if (out.length() >= Wire.FRAME_BYTES) {
                     flush();
                 }
@@ -109,6 +112,13 @@ final class Exits {
     void flush() throws IOException {
         if (out.length() > 0) {
             wire.send(Protocol.REPLY_OUTPUT, out);
+        }
+    }
+
+    /** Is flush at the end of a request. */
+    void flushWithReply() throws IOException {
+        if (out.length() > 0) {
+            wire.sendWithNext(Protocol.REPLY_OUTPUT, out);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.RunnableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.state.State;
 import org.apache.flink.api.common.state.StateDescriptor;
@@ -37,10 +38,12 @@ import org.apache.flink.util.function.FunctionUtils;
 @SuppressWarnings({"unchecked", "rawtypes"})
 final class KeyedBackend implements Release.Backend {
     /** table is null for an operator without keys. */
-    record Factory(StateTable table) implements StateBackend {
+    record Factory(StateTable table, Consumer<KeyedBackend> created) implements StateBackend {
         @Override
         public CheckpointableKeyedStateBackend createKeyedStateBackend(KeyedStateBackendParameters parameters) {
-            return new KeyedBackend(parameters, table);
+            KeyedBackend backend = new KeyedBackend(parameters, table);
+            created.accept(backend);
+            return backend;
         }
 
         @Override
@@ -54,6 +57,9 @@ final class KeyedBackend implements Release.Backend {
         void writeChanges() throws IOException;
 
         default void dropCache() {}
+
+        /** Prepares for new timers of keys. */
+        default void expect(List<Object> keys) {}
     }
 
     final StateTable table;
@@ -61,6 +67,8 @@ final class KeyedBackend implements Release.Backend {
     final boolean likeRocksDb;
     /** Is for serializing one object at a time. */
     final DataOutputSerializer scratch = Wire.buffer();
+    /** Whether the states note for their Forecast what the current record uses. */
+    boolean sampling;
     private final boolean packsKeys;
     private final StateBackend.KeyedStateBackendParameters parameters;
     /** The states as operators see them, which may have a TTL. */
@@ -96,6 +104,27 @@ final class KeyedBackend implements Release.Backend {
         }
     }
 
+    /** Reports whether {@link #expect} is worth its cost. */
+    boolean isLarge() {
+        for (Cells state : states.values()) {
+            if (state.isLarge()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Takes the cacheKey of each of the next records. It is called between records. */
+    void expect(List<Object> keys) throws IOException {
+        makeRoom();
+        for (Cells state : states.values()) {
+            state.expect(keys);
+        }
+        for (Queue queue : timers.values()) {
+            queue.expect(keys);
+        }
+    }
+
     /** Returns a key as the caches of the states have it. */
     Object cacheKey(Object of) {
         return !packsKeys || of == null ? of
@@ -113,9 +142,17 @@ final class KeyedBackend implements Release.Backend {
         return parameters.getNumberOfKeyGroups();
     }
 
+    private int anyGroupOf(Object of) {
+        return of instanceof Packed packed ? packed.group() : KeyGroupRangeAssignment.assignToKeyGroup(of, groups());
+    }
+
+    boolean owns(Object of) {
+        return getKeyGroupRange().contains(anyGroupOf(of));
+    }
+
     /** Takes a key, or its form in a cache. */
     int groupOf(Object of) {
-        int group = of instanceof Packed packed ? packed.group() : KeyGroupRangeAssignment.assignToKeyGroup(of, groups());
+        int group = anyGroupOf(of);
         if (!getKeyGroupRange().contains(group)) {
             throw new Refusal("key group " + group + " is not in " + getKeyGroupRange() + ": the key selector and the hashCode() of "
                 + Cells.unpackKey(getKeySerializer(), of).getClass().getName() + " must give the same result in every JVM");

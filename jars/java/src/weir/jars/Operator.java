@@ -58,6 +58,8 @@ final class Operator implements OperatorEventDispatcher {
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
     private StateTable table;
+    /** Is null unless the operator is keyed, open, and not sorted. */
+    KeyedBackend backend;
     private final boolean[] ended;
     /** Is null unless the operator is a MultipleInputStreamOperator. */
     private final List<Input> several;
@@ -95,7 +97,8 @@ final class Operator implements OperatorEventDispatcher {
                 throw Refusal.unsupported("an ExternallyInducedSourceReader, in \"" + config.getOperatorName() + "\"");
             }
         }
-        operator.initializeState(!sorted ? new StreamTaskStateInitializerImpl(task.getEnvironment(), new KeyedBackend.Factory(table))
+        var backends = new KeyedBackend.Factory(table, created -> backend = created);
+        operator.initializeState(!sorted ? new StreamTaskStateInitializerImpl(task.getEnvironment(), backends)
             : new StreamTaskStateInitializerImpl(task.getEnvironment(), new BatchExecutionStateBackend(),
                 new SubTaskInitializationMetricsBuilder(System.currentTimeMillis()), TtlTimeProvider.DEFAULT,
                 BatchExecutionInternalTimeServiceManager::create, StreamTaskCancellationContext.alwaysRunning()));

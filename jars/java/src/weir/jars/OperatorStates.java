@@ -28,9 +28,6 @@ import org.apache.flink.runtime.state.memory.ByteStreamStateHandle;
  * subtasks, whatever chain its operators were in, and takes its share by Flink's rules. operatorstate.go also reads this format.
  */
 final class OperatorStates {
-    /** How far a subtask was. CONCLUDED is ENDED at the last checkpoint of a job. */
-    static final int RUNNING = 0, ENDED = 1, CONCLUDED = 2;
-
     /** The earlier parallelism of an operator, and those of its subtasks whose input had ended. */
     private record Ends(int parallelism, BitSet subtasks) {
         Ends(int parallelism) {
@@ -70,14 +67,15 @@ final class OperatorStates {
             boolean head = in.readBoolean();
             DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in));
             int subtask = part.readInt(), parallelism = part.readInt(), ending = part.readByte();
-            concluded |= ending == CONCLUDED;
+            concluded |= ending == Protocol.ENDING_CONCLUDED || ending == Protocol.ENDING_DRAINED;
+            boolean ended = ending == Protocol.ENDING_ENDED || ending == Protocol.ENDING_CONCLUDED;
             if (head) {
                 ofHead = ofHead == null ? new Ends(parallelism) : ofHead;
-                ofHead.subtasks.set(subtask, ending != RUNNING);
+                ofHead.subtasks.set(subtask, ended);
             }
             while (part.available() > 0) {
                 String id = Wire.readText(part);
-                ends.computeIfAbsent(id, k -> new Ends(parallelism)).subtasks.set(subtask, ending != RUNNING);
+                ends.computeIfAbsent(id, k -> new Ends(parallelism)).subtasks.set(subtask, ended);
                 read(id, subtask, parallelism, part);
             }
         }
@@ -129,7 +127,7 @@ final class OperatorStates {
     /** Returns the snapshot of a subtask, given what {@link #write} has written for its operators. It is empty if it says nothing. */
     static DataOutputSerializer snapshot(TaskInfo info, int ending, DataOutputSerializer operators) throws IOException {
         DataOutputSerializer out = Wire.buffer();
-        if (ending != RUNNING || operators.length() > 0) {
+        if (ending != Protocol.ENDING_NONE || operators.length() > 0) {
             out.writeInt(info.getIndexOfThisSubtask());
             out.writeInt(info.getNumberOfParallelSubtasks());
             out.writeByte(ending);

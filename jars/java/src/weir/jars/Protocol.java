@@ -23,6 +23,10 @@ final class Protocol {
     static final int ELEMENT_INPUT_WATERMARK = 2;
     static final int ELEMENT_RECORD = 0;
     static final int ELEMENT_WATERMARK = 1;
+    static final int ENDING_CONCLUDED = 2;
+    static final int ENDING_DRAINED = 3;
+    static final int ENDING_ENDED = 1;
+    static final int ENDING_NONE = 0;
     static final int EVENT_ACCUMULATORS = 2;
     static final int EVENT_COLLECT = 3;
     static final int EVENT_HELLO = 0;

@@ -13,6 +13,7 @@ import java.util.zip.CRC32;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.api.common.accumulators.Accumulator;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
+import org.apache.flink.api.java.functions.KeySelector;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.OperatorState;
@@ -34,6 +35,9 @@ import org.apache.flink.util.function.ThrowingRunnable;
 final class Subtask implements Session {
     /** ENDED_EARLIER says that the input had ended before the restored checkpoint, and that nothing has come since. */
     private enum Progress { RUNNING, ENDED, ENDED_EARLIER }
+
+    /** For how long a source with little output is polled in one request, in nanoseconds. */
+    private static final long QUIET_POLL_NANOS = 10_000_000;
 
     private final Wire wire;
     private final Bundle bundle;
@@ -59,6 +63,8 @@ final class Subtask implements Session {
     private boolean separate;
     /** Is null unless the head selects its inputs. */
     private Selection selection;
+    /** Is null unless the head is keyed, and processes records as they come. */
+    private Lookahead lookahead;
     private final Requests requests;
     private Task task;
     private Backpressure backpressure;
@@ -141,7 +147,7 @@ final class Subtask implements Session {
     }
 
     private void flush() throws IOException {
-        exits.flush();
+        exits.flushWithReply();
         wire.sendAll(Protocol.REPLY_EVENT, events);
         if (selection != null && paused != selection.waiting()) {
             paused = selection.waiting();
@@ -238,6 +244,13 @@ final class Subtask implements Session {
                 selection = new Selection(selectable, head.config.getOperatorName(), inputs.size());
             }
         }
+        if (head.backend != null && held == null && selection == null) {
+            List<KeySelector<Object, ?>> selectors = new ArrayList<>();
+            for (int i = 0; i < inputs.size(); i++) {
+                selectors.add(head.config.getStatePartitioner(i, loader));
+            }
+            lookahead = new Lookahead(head.backend, selectors, this::take);
+        }
         InputClock merged = new InputClock(inputs);
         inputs.forEach(input -> clocks.add(separate ? new InputClock(List.of(input)) : merged));
     }
@@ -295,7 +308,7 @@ final class Subtask implements Session {
 
     private void poll(int most) throws Exception {
         runMail();
-        int outcome = progress == Progress.RUNNING ? source.poll(most) : Protocol.POLL_ENDED;
+        int outcome = progress == Progress.RUNNING ? pollWhileQuiet(most) : Protocol.POLL_ENDED;
         if (outcome == Protocol.POLL_ENDED && progress == Progress.RUNNING) {
             progress = Progress.ENDED;
         } else if (outcome == Protocol.POLL_MORE) {
@@ -303,6 +316,20 @@ final class Subtask implements Session {
         }
         reply.writeByte(outcome);
         reply.writeLong(source.read);
+    }
+
+    /** Polls again while little leaves the chain, because Weir's limit is for its buffers, and a request has its cost. */
+    private int pollWhileQuiet(int most) throws Exception {
+        long begun = System.nanoTime(), enough = exits.records + most / 2;
+        while (true) {
+            long before = source.read;
+            int outcome = source.poll(most);
+            boolean quiet = exits.records < enough && collectors.isEmpty() && events.isEmpty();
+            if (outcome != Protocol.POLL_MORE || source.read == before || !quiet || System.nanoTime() - begun > QUIET_POLL_NANOS) {
+                return outcome;
+            }
+            runMail();
+        }
     }
 
     /** Operators finish only once in the life of a job. The writer of a sink must learn it again, to emit no more committables. */
@@ -356,17 +383,38 @@ final class Subtask implements Session {
     @SuppressWarnings("unchecked")
     private void input(DataInputDeserializer in) throws Exception {
         runMail();
+        boolean looksAhead = lookahead != null && lookahead.isUseful();
         while (in.available() > 0) {
-            switch (in.readByte()) {
-                case Protocol.ELEMENT_RECORD -> {
-                    int input = in.readByte();
-                    take(input, Exits.read(in, serializers.get(input)));
+            int kind = in.readByte();
+            if (kind == Protocol.ELEMENT_RECORD) {
+                int input = in.readByte();
+                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
+                if (looksAhead) {
+                    lookahead.add(input, record);
+                } else {
+                    take(input, record);
                 }
-                case Protocol.ELEMENT_WATERMARK -> advance(in.readLong(), in.readBoolean());
-                case Protocol.ELEMENT_INPUT_WATERMARK -> advanceInput(in.readByte(), in.readLong(), in.readBoolean());
-                default -> throw new IOException("unknown element");
+            } else if (looksAhead) {
+                lookahead.addSignal(readWatermark(kind, in));
+            } else {
+                readWatermark(kind, in).run();
             }
         }
+        if (looksAhead) {
+            lookahead.drain();
+        }
+    }
+
+    /** Returns what passes the watermark on. */
+    private ThrowingRunnable<Exception> readWatermark(int kind, DataInputDeserializer in) throws IOException {
+        int input = switch (kind) {
+            case Protocol.ELEMENT_WATERMARK -> -1;
+            case Protocol.ELEMENT_INPUT_WATERMARK -> in.readByte();
+            default -> throw new IOException("unknown element");
+        };
+        long time = in.readLong();
+        boolean idle = in.readBoolean();
+        return input < 0 ? () -> advance(time, idle) : () -> advanceInput(input, time, idle);
     }
 
     private void take(int input, StreamRecord<Object> record) throws Exception {
@@ -441,7 +489,10 @@ final class Subtask implements Session {
                 position.update(states.getSharedBuffer(), 0, states.length());
             }
         }
-        int ending = concluding ? OperatorStates.CONCLUDED : progress == Progress.RUNNING ? OperatorStates.RUNNING : OperatorStates.ENDED;
+        int ending = concluding ? Protocol.ENDING_CONCLUDED : Protocol.ENDING_ENDED;
+        if (progress == Progress.RUNNING) {
+            ending = concluding ? Protocol.ENDING_DRAINED : Protocol.ENDING_NONE;
+        }
         byte[] saved = OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), ending, states).getCopyOfBuffer();
         new Protocol.SnapshotReply(saved, position.getValue()).write(reply);
         sendAccumulators(false);

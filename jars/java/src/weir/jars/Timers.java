@@ -3,18 +3,17 @@ package weir.jars;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.runtime.state.InternalPriorityQueue;
 import org.apache.flink.runtime.state.Keyed;
 import org.apache.flink.runtime.state.PriorityComparator;
 import org.apache.flink.runtime.state.heap.HeapPriorityQueue;
+import org.apache.flink.streaming.api.operators.TimerHeapInternalTimer;
 import org.apache.flink.util.CloseableIterator;
+import weir.jars.CellMap.Cell;
 
 /**
  * A queue of timers with the behaviour of the heap backend, and how it differs from the last snapshot. A timer that fires before the next
@@ -24,12 +23,15 @@ import org.apache.flink.util.CloseableIterator;
 final class Timers implements KeyedBackend.Queue {
     private static final int INITIAL_CAPACITY = 128;
 
+    /** A timer without its key. */
+    private record Due(long time, Object namespace) {}
+
     private final KeyedBackend backend;
     private final Section section;
     private final InternalPriorityQueue queue = new HeapPriorityQueue(PriorityComparator.forPriorityComparableObjects(), INITIAL_CAPACITY);
-    // Each timer of the queue is in one of these maps, as its own key.
-    private final Map<Object, Object> stored = new HashMap<>();
-    private Map<Object, Object> added = new HashMap<>();
+    /** Has each timer of the queue as a key. */
+    private final CellMap cells = new CellMap();
+    private final Forecast<Due> forecast = new Forecast<>();
     /** Those that the table still has. */
     private List<Object> removed = new ArrayList<>();
 
@@ -37,7 +39,8 @@ final class Timers implements KeyedBackend.Queue {
         this.backend = backend;
         section = new Section(backend.table, name, Header.Kind.TIMERS, false, serializer);
         section.open(backend, () -> true, (key, none) -> {
-            if (stored.putIfAbsent(key[0], key[0]) == null) {
+            if (cells.get(key[0], null) == null) {
+                cells.add(key[0], null).stored = true;
                 queue.add(key[0]);
             }
         }, none -> {});
@@ -53,26 +56,52 @@ final class Timers implements KeyedBackend.Queue {
         for (Object timer : removed) {
             section.delete(groupOf(timer), timer);
         }
-        for (Object timer : added.keySet()) {
-            section.put(groupOf(timer), timer);
+        for (Cell cell : cells.takeChanged()) {
+            section.put(groupOf(cell.key), cell.key);
+            cell.stored = true;
         }
-        stored.putAll(added);
-        added = new HashMap<>();
         removed = new ArrayList<>();
     }
 
     /** Returns the equal timer of the queue, or null. */
     private Object forget(Object timer) {
-        Object own = added.remove(timer);
-        if (own == null && (own = stored.remove(timer)) != null) {
-            removed.add(own);
+        Cell cell = cells.get(timer, null);
+        if (cell == null) {
+            return null;
         }
-        return own;
+        cells.remove(cell);
+        if (cell.stored) {
+            removed.add(cell.key);
+        }
+        return cell.key;
+    }
+
+    @Override
+    public void expect(List<Object> keys) {
+        for (Due due : forecast.next()) {
+            List<Object> expected = new ArrayList<>(keys.size());
+            for (Object key : keys) {
+                expected.add(new TimerHeapInternalTimer(due.time, key, due.namespace));
+            }
+            for (Cell cell : cells.preload(expected, null)) {
+                if (cell != null && cell.key instanceof TimerHeapInternalTimer timer) {
+                    cells.preload(timer.getKey());
+                    cells.preload(timer.getNamespace());
+                }
+            }
+        }
     }
 
     @Override
     public boolean add(Object timer) {
-        return !stored.containsKey(timer) && added.putIfAbsent(timer, timer) == null && queue.add(timer);
+        if (backend.sampling && cells.isLarge() && timer instanceof TimerHeapInternalTimer added) {
+            forecast.note(added.getKey(), new Due(added.getTimestamp(), added.getNamespace()));
+        }
+        if (cells.get(timer, null) != null) {
+            return false;
+        }
+        cells.markChanged(cells.add(timer, null));
+        return queue.add(timer);
     }
 
     @Override
@@ -119,7 +148,6 @@ final class Timers implements KeyedBackend.Queue {
 
     @Override
     public Set getSubsetForKeyGroup(int group) {
-        return Stream.concat(stored.values().stream(), added.values().stream())
-            .filter(t -> groupOf(t) == group).collect(Collectors.toSet());
+        return cells.stream().map(cell -> cell.key).filter(t -> groupOf(t) == group).collect(Collectors.toSet());
     }
 }

@@ -21,6 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.runtime.throwable.ThrowableClassifier;
+import org.apache.flink.runtime.throwable.ThrowableType;
 import org.apache.flink.util.ExceptionUtils;
 import org.apache.flink.util.IOUtils;
 import org.apache.flink.util.InstantiationUtil;
@@ -32,6 +34,8 @@ final class Wire {
     /** The size in bytes from which OUTPUT and CHANGES are sent before the request is done. */
     static final int FRAME_BYTES = 64 << 10;
 
+    /** A request of up to so many bytes takes one system call. */
+    private static final int READ_BYTES = 8 << 10;
     private static final long BATCH_MILLIS = 5;
 
     record Request(int op, DataInputDeserializer body) {}
@@ -43,6 +47,9 @@ final class Wire {
     /** Runs before each WAKE is sent, on the thread that asks for it. */
     volatile Runnable beforeWake = () -> {};
     private final SocketChannel channel;
+    private final ByteBuffer received = ByteBuffer.allocateDirect(READ_BYTES).flip();
+    /** The monitor guards it. */
+    private final DataOutputSerializer unsent = buffer();
     /** Sends WAKE. Another thread might be interrupted while it writes, which would close the connection. */
     private final ScheduledExecutorService waker = new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
     private final AtomicBoolean woken = new AtomicBoolean();
@@ -56,11 +63,11 @@ final class Wire {
 
     /** Returns null when Weir has ended the session. */
     Request read() throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(Protocol.HEADER_BYTES);
+        byte[] header = new byte[Protocol.HEADER_BYTES];
         if (!fill(header)) {
             return null;
         }
-        ByteBuffer body = ByteBuffer.allocate(header.getInt(0));
+        byte[] body = new byte[ByteBuffer.wrap(header).getInt()];
         if (!fill(body)) {
             throw new EOFException();
         }
@@ -68,7 +75,7 @@ final class Wire {
             serving = true;
             notifyAll();
         }
-        return new Request(header.get(4), new DataInputDeserializer(body.array()));
+        return new Request(header[4], new DataInputDeserializer(body));
     }
 
     DataInputDeserializer answer() throws IOException {
@@ -109,9 +116,19 @@ final class Wire {
         woken.set(false);
     }
 
-    private boolean fill(ByteBuffer buffer) throws IOException {
-        while (buffer.hasRemaining()) {
-            if (channel.read(buffer) < 0) {
+    private boolean fill(byte[] bytes) throws IOException {
+        for (ByteBuffer to = ByteBuffer.wrap(bytes); to.hasRemaining();) {
+            int read = Math.min(received.remaining(), to.remaining());
+            if (read > 0) {
+                received.get(bytes, to.position(), read);
+                to.position(to.position() + read);
+            } else if (to.remaining() >= READ_BYTES) {
+                read = channel.read(to);
+            } else {
+                read = channel.read(received.clear());
+                received.flip();
+            }
+            if (read < 0) {
                 return false;
             }
         }
@@ -146,12 +163,25 @@ final class Wire {
     private synchronized void write(int op, DataOutputSerializer body) throws IOException {
         Thread.interrupted(); // a function may have left the flag set, which would close the connection
         serving &= op != Protocol.REPLY_DONE && op != Protocol.REPLY_FAILED;
-        ByteBuffer header = ByteBuffer.allocate(Protocol.HEADER_BYTES).putInt(body.length()).put((byte) op).flip();
-        ByteBuffer[] frame = {header, body.wrapAsByteBuffer()};
-        while (frame[0].hasRemaining() || frame[1].hasRemaining()) {
-            channel.write(frame);
+        addHeader(op, body);
+        ByteBuffer[] frames = {unsent.wrapAsByteBuffer(), body.wrapAsByteBuffer()};
+        unsent.clear();
+        while (frames[0].hasRemaining() || frames[1].hasRemaining()) {
+            channel.write(frames);
         }
         body.clear();
+    }
+
+    /** Is send for a frame that another of the same request follows at once. Weir then wakes up only once for both. */
+    synchronized void sendWithNext(int op, DataOutputSerializer body) throws IOException {
+        addHeader(op, body);
+        unsent.write(body.getSharedBuffer(), 0, body.length());
+        body.clear();
+    }
+
+    private void addHeader(int op, DataOutputSerializer body) throws IOException {
+        unsent.writeInt(body.length());
+        unsent.writeByte(op);
     }
 
     void done(DataOutputSerializer body) throws IOException {
@@ -165,8 +195,8 @@ final class Wire {
         DataOutputSerializer body = buffer();
         try {
             boolean outage = outlastsOutages && ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent();
-            String message = refusal.map(Refusal::getMessage).orElseGet(() -> advice + ExceptionUtils.stringifyException(failure).strip());
-            new Protocol.Failure(refusal.isPresent() || unlinked, outage, message).write(body);
+            String message = refusal.map(Refusal::getMessage).orElseGet(() -> advice + Causes.describe(failure));
+            new Protocol.Failure(refusal.isPresent() || unlinked || suppressesRestarts(failure), outage, message).write(body);
             write(Protocol.REPLY_FAILED, body);
         } catch (IOException ignored) {
             // Weir has ended the session.
@@ -177,6 +207,11 @@ final class Wire {
     private static boolean isUnlinked(Throwable e) {
         return e instanceof IncompatibleClassChangeError
             || e instanceof NoClassDefFoundError && e.getCause() instanceof ClassNotFoundException;
+    }
+
+    /** Finds SuppressRestartsException, and the exceptions that have its annotation. */
+    private static boolean suppressesRestarts(Throwable e) {
+        return ThrowableClassifier.findThrowableOfThrowableType(e, ThrowableType.NonRecoverableError).isPresent();
     }
 
     private static boolean isOutage(Throwable e) {

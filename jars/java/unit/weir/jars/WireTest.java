@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.runtime.execution.SuppressRestartsException;
 import org.apache.flink.util.function.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +92,24 @@ class WireTest {
         assertEquals(Protocol.REPLY_DONE, weir.read().op());
     }
 
+    @Test
+    void joinedFramesAreReadOneByOne() throws IOException {
+        sendHeader(0);
+        jvm.read();
+        List<String> texts = List.of("a".repeat(8180), "", "b".repeat(20_000), "c"); // the second header straddles two reads
+        DataOutputSerializer body = Wire.buffer();
+        for (String text : texts) {
+            Wire.writeText(body, text);
+            jvm.sendWithNext(Protocol.REPLY_OUTPUT, body);
+        }
+        var sent = CompletableFuture.runAsync(ThrowingRunnable.unchecked(() -> jvm.done(body)));
+        for (String text : texts) {
+            assertEquals(text, Wire.readText(weir.read().body()));
+        }
+        assertEquals(Protocol.REPLY_DONE, weir.read().op());
+        sent.join();
+    }
+
     private Protocol.Failure failure(Throwable cause, boolean outlastsOutages) throws IOException {
         jvm.fail(new RuntimeException(cause), outlastsOutages);
         return Protocol.Failure.read(weir.read().body());
@@ -100,6 +119,7 @@ class WireTest {
     void failuresAreClassifiedByTheirCauses() throws IOException {
         assertEquals(new Protocol.Failure(true, false, "no"), failure(new Refusal("no"), true));
         assertTrue(failure(new NoSuchMethodError(), true).permanent());
+        assertTrue(failure(new SuppressRestartsException(new IOException()), true).permanent());
         for (boolean outlasts : List.of(true, false)) {
             assertEquals(outlasts, failure(new SocketException(), outlasts).outage());
         }
