@@ -74,6 +74,36 @@ func startEach(t suite, flags ...[]string) (nodes []*servertest.Server, c *clien
 	return nodes, c
 }
 
+// await waits for a condition, and fails the test if the job ends first.
+func (s suite) await(c *client.Client, job, what string, holds func() bool) {
+	s.Helper()
+	wait.Until(s, what, func() bool {
+		jobs, _ := c.Jobs(s.Context())
+		for _, j := range jobs {
+			if j.ID == job && j.State.Terminal() {
+				s.Fatal(j.State, j.Reason)
+			}
+		}
+		return holds()
+	})
+}
+
+// awaitFile waits until a job has made a file.
+func (s suite) awaitFile(c *client.Client, job, path string) {
+	s.Helper()
+	s.await(c, job, path, func() bool { _, err := os.Stat(path); return err == nil })
+}
+
+// awaitCheckpoint waits for one that begins after the call.
+func (s suite) awaitCheckpoint(c *client.Client, job string) {
+	s.Helper()
+	since := time.Now().UnixMilli()
+	s.await(c, job, "a checkpoint", func() bool {
+		all, err := c.Checkpoints(s.Context(), job)
+		return err == nil && all.Completed != nil && int64(all.Completed.Triggered) > since
+	})
+}
+
 // killJVM kills the newest JVM that a node has logged.
 func killJVM(t suite, node *servertest.Server) {
 	log, err := os.ReadFile(filepath.Join(node.Dir, "log"))
@@ -247,6 +277,7 @@ func TestRoutesAndIsolation(t *testing.T) {
 }
 
 // The second version adds a field to a class in its state. The third cannot start, and is rolled back.
+// The fourth selects its inputs, and so has no periodic checkpoints.
 func TestUpgradeInPlace(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		startNodes(s, 1, 1)
@@ -273,5 +304,25 @@ func TestUpgradeInPlace(t *testing.T) {
 		writes("version 2 has the state of version 1")
 		s.fails("the old one is running again", upgrade(`"notes"`, `"renamed"`)...)
 		writes("version 2 has the state of version 1")
+		s.run(upgrade(`"version 1"`, `"version 4"`, "selects = false", "selects = true")...)
+		writes("version 4 has the state of version 1")
 	})
+}
+
+// The two greatest watermarks cross shuffles unchanged. After a drain the source continues, and an operator
+// without state may be replaced.
+func TestLastWatermarksAndUpgradeAfterADrain(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		_, c := startNodes(s, 1, 1)
+		dir := s.TempDir()
+		id := strings.TrimSpace(s.run("-d", "-c", "Drained", s.jar, dir+"/out", "first"))
+		s.await(c, id, "two timers", func() bool { return strings.Count(s.contents(dir), "\n") == 2 })
+		s.sameLines(s.contents(dir), "1 at 1\n0 at 0\n")
+		from, err := c.Stop(s.Context(), id, web.Stop{Drain: true})
+		s.must(err)
+		id = strings.TrimSpace(s.run("-d", "-s", from, "-c", "Drained", s.jar, dir+"/out", "second"))
+		s.awaitCheckpoint(c, id)
+		s.awaitCheckpoint(c, id)
+		s.sameLines(s.contents(dir), strings.Repeat("1 at 1\n0 at 0\n", 2))
+	}, "flink2")
 }

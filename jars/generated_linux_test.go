@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web/client"
 )
 
@@ -59,35 +59,45 @@ func (j generatedJob) stage(dir string, stage int, backend, ending string, setti
 		dir, fmt.Sprint(1000 * j.number), fmt.Sprint(*programsPerJob), behaviour, fmt.Sprint(300 * stage), ending,
 		"state.backend.type=" + backend, fmt.Sprint("parallelism.default=", 1+(j.number+stage)%3), "restart-strategy.type=none",
 		fmt.Sprint("pipeline.object-reuse=", j.number/2%2 == 0), "state.backend.rocksdb.memory.managed=false",
+		"taskmanager.memory.segment-size=4kb",
 	}, settings...), "\n")
 }
 
 // Random programs go from Flink to Weir and back, at another parallelism each time. Their output equals that of one run on Flink.
 func TestGeneratedPrograms(t *testing.T) {
 	eachSDK(t, func(s suite) {
-		var jobs []generatedJob
-		begin, finish := []string{"Generated"}, []string{"Generated"}
-		for n := *firstJob; n < *firstJob+*jobCount; n++ {
-			j := generatedJob{routes[n%len(routes)], n, s.TempDir()}
-			settings := append([]string{"execution.checkpointing.dir=file://" + j.dir + "/flink"}, j.settings...)
-			if j.ending == "cancel" {
-				settings = append(settings, retained)
-			}
-			jobs, begin = append(jobs, j), append(begin, j.stage(j.dir, 1, j.first, j.ending, settings...))
-		}
-		s.flink(begin...)
 		_, c := startNodes(s, 1, 3)
-		for _, j := range jobs {
-			finish = append(finish, j.stage(j.dir, 3, j.last, "finish", "execution.state-recovery.path="+j.onWeir(s, c)),
-				j.stage(j.dir+"/whole", 3, j.first, "finish", "parallelism.default=1"))
-		}
-		s.flink(finish...)
-		for _, j := range jobs {
-			s.Run(fmt.Sprint("job", j.number), func(t *testing.T) {
-				suite{T: t}.sameLines(s.contents(j.dir+"/out"), s.contents(j.dir+"/whole/out"))
-			})
+		for first, end := *firstJob, *firstJob+*jobCount; first < end; first += len(routes) {
+			runGenerated(s, c, first, min(first+len(routes), end))
 		}
 	})
+}
+
+// runGenerated runs the stages on Flink of some jobs in two JVMs.
+func runGenerated(s suite, c *client.Client, first, end int) {
+	var jobs []generatedJob
+	begin, finish := []string{"Generated"}, []string{"Generated"}
+	for n := first; n < end; n++ {
+		j := generatedJob{routes[n%len(routes)], n, s.TempDir()}
+		settings := append([]string{"execution.checkpointing.dir=file://" + j.dir + "/flink"}, j.settings...)
+		if j.ending == "cancel" {
+			settings = append(settings, retained)
+		}
+		jobs, begin = append(jobs, j), append(begin, j.stage(j.dir, 1, j.first, j.ending, settings...))
+	}
+	onFlink := s
+	onFlink.extraTime = time.Duration(len(jobs)) * patience
+	onFlink.flink(begin...)
+	for _, j := range jobs {
+		finish = append(finish, j.stage(j.dir, 3, j.last, "finish", "execution.state-recovery.path="+j.onWeir(s, c)),
+			j.stage(j.dir+"/whole", 3, j.first, "finish", "parallelism.default=1"))
+	}
+	onFlink.flink(finish...)
+	for _, j := range jobs {
+		s.Run(fmt.Sprint("job", j.number), func(t *testing.T) {
+			suite{T: t}.sameLines(s.contents(j.dir+"/out"), s.contents(j.dir+"/whole/out"))
+		})
+	}
 }
 
 // onWeir runs the second stage, and returns the savepoint for Flink. Every fifth job makes that of an incremental checkpoint.
@@ -110,21 +120,8 @@ func (s suite) newestOfFlink(dir string) string {
 	if len(found) == 0 {
 		s.Fatalf("Flink has left nothing in %s: %v", dir, err)
 	}
+	slices.SortStableFunc(found, func(a, b string) int { return len(a) - len(b) }) // chk-10 follows chk-9
 	return filepath.Dir(found[len(found)-1])
-}
-
-// awaitFile waits until a job has made a file.
-func (s suite) awaitFile(c *client.Client, job, path string) {
-	wait.Until(s, path, func() bool {
-		jobs, _ := c.Jobs(s.Context())
-		for _, j := range jobs {
-			if j.ID == job && j.State.Terminal() {
-				s.Fatal(j.State, j.Reason)
-			}
-		}
-		_, err := os.Stat(path)
-		return err == nil
-	})
 }
 
 // forFlink runs the command stop or savepoint, and returns the canonical savepoint.

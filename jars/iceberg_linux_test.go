@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/internal/testing/servertest"
-	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // withIceberg gives both Flink and Weir Hadoop, and returns the arguments with which Weir runs Lake.java.
@@ -50,35 +48,17 @@ func takeOverToIceberg(s suite) {
 	s.must(os.WriteFile(dir+"/slow", nil, 0o600))
 	nodes, c := startNodes(s, 1, 3)
 	id := strings.TrimSpace(s.run(slices.Concat([]string{"-d", "-s", from}, lake, []string{"stream", dir, kafka.Address, end, "detached"})...))
-	await := func(what string, holds func() bool) {
-		wait.Until(s, what, func() bool {
-			if j, _ := c.Job(s.Context(), id); j.State == "FAILED" {
-				s.Fatal(j.Reason)
-			}
-			return holds()
-		})
-	}
-	awaitFile := func(name string) {
-		await(name, func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil })
-	}
-	awaitCheckpoint := func(after string) {
-		since := time.Now().UnixMilli()
-		await("a checkpoint after "+after, func() bool {
-			all, err := c.Checkpoints(s.Context(), id)
-			return err == nil && all.Completed != nil && int64(all.Completed.Triggered) > since
-		})
-	}
-	awaitFile("seen17000")
+	s.awaitFile(c, id, dir+"/seen17000")
 	s.must(c.Rescale(s.Context(), id, 3))
-	await("the rescale", func() bool { j, _ := c.Job(s.Context(), id); return j.Parallelism == 3 && j.State == "RUNNING" })
-	awaitCheckpoint("the rescale")
+	s.await(c, id, "the rescale", func() bool { j, _ := c.Job(s.Context(), id); return j.Parallelism == 3 && j.State == "RUNNING" })
+	s.awaitCheckpoint(c, id)
 	killJVM(s, nodes[0])
-	awaitCheckpoint("the kill of the JVM")
+	s.awaitCheckpoint(c, id)
 	nodes[0].Kill()
 	s.must(os.Remove(dir + "/slow"))
 	s.flink("Lake", "produce", dir, kafka.Address, backlog, all) // not to a running job, whose idle partitions would make some late
 	nodes[0].Start()
-	awaitFile("reached" + end)
+	s.awaitFile(c, id, dir+"/reached"+end)
 	_, err := s.command(s.node, "stop", id, "--savepoint-dir", s.TempDir())
 	s.must(err)
 

@@ -28,6 +28,8 @@ const (
 type suite struct {
 	*testing.T
 	sdk, node, jar, libraries string
+	// extraTime is what a command may take beyond patience.
+	extraTime time.Duration
 }
 
 // eachSDK skips the test unless make has started it.
@@ -42,7 +44,7 @@ func withSDKs(t *testing.T, test func(suite), sdks ...string) {
 		t.Run(sdk, func(t *testing.T) {
 			dir := filepath.Join(bin, "jars", sdk)
 			t.Setenv("FLINK_LIB_DIR", filepath.Join(dir, "sdk"))
-			test(suite{t, sdk, filepath.Join(bin, "node"), filepath.Join(dir, "test.jar"), filepath.Join(dir, "lib", "*")})
+			test(suite{t, sdk, filepath.Join(bin, "node"), filepath.Join(dir, "test.jar"), filepath.Join(dir, "lib", "*"), 0})
 		})
 	}
 }
@@ -55,7 +57,7 @@ func (s suite) must(err error) {
 
 // command returns the standard output. The error has the standard error.
 func (s suite) command(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(s.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.Context(), patience+s.extraTime)
 	defer cancel()
 	var out, log bytes.Buffer
 	c := exec.CommandContext(ctx, args[0], args[1:]...)

@@ -75,7 +75,7 @@ bin/jars/flink1/old.jar: jars/java/flink1/test/OldKafka.java bin/jars/flink1/lib
 	$(JAVAC) -nowarn -cp '$(@D)/old/lib/*:$(@D)/lib/*' -d $(@D)/old $<
 	jar --create --file $@ --main-class OldKafka -C $(@D)/old .
 
-bin/jars/iceberg: tools/testservers/flink-iceberg/pom.xml
+bin/jars/iceberg bin/jars/beam bin/jars/cdc: bin/jars/%: tools/testservers/flink-%/pom.xml
 	$(MAVEN)
 	touch $@
 
@@ -85,9 +85,14 @@ bin/jars/flink1/lake.jar: jars/java/flink1/test/Lake.java bin/jars/flink1/test.j
 	$(JAVAC) -nowarn -cp '$(@D)/test.jar:$(@D)/lib/*:bin/jars/iceberg/*:bin/jars/connectors/hadoop-client-api.jar' -d $(@D)/lake $<
 	jar --create --no-compress --file $@ --main-class Lake -C $(@D)/lake .
 
+# The programs of Beam and Flink CDC. The tests add their libraries with -C.
+bin/jars/flink1/frameworks.jar: jars/java/flink1/test/Beamed.java jars/java/flink1/test/Captured.java bin/jars/flink1/lib bin/jars/beam bin/jars/cdc
+	$(JAVAC) -nowarn -cp '$(@D)/lib/*:bin/jars/beam/*:bin/jars/cdc/*' -d $(@D)/frameworks $(filter %.java,$^)
+	jar --create --file $@ -C $(@D)/frameworks .
+
 bin/jars/flink1/scala.jar: jars/java/flink1/test/Words.scala bin/jars/flink1/lib
 	java -XX:TieredStopAtLevel=1 -cp '$(@D)/lib/*' scala.tools.nsc.Main -usejavacp -nowarn -d $@ $<
 
 # What the suites of the web UI, YARN and Kubernetes submit.
 SAMPLE_JAR = bin/jars/flink2/sdk bin/jars/flink2/test.jar
-TEST_JARS  = $(SDKS:=/sdk) $(SDKS:=/test.jar) bin/jars/flink1/old.jar bin/jars/flink1/scala.jar bin/jars/flink1/lake.jar
+TEST_JARS  = $(SDKS:=/sdk) $(SDKS:=/test.jar) $(addprefix bin/jars/flink1/,old.jar scala.jar lake.jar frameworks.jar)

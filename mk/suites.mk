@@ -139,11 +139,20 @@ test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the
 	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'pytest>=8'
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
-test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
-	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 60m -v ./jars
+test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka databases $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
+	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 -timeout 60m -v ./jars
 
 test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka $(GOTEST) -- -count=1 -run '^TestKafkaWithKills$$/flink2' ./jars
+
+test-jar-frameworks: build databases bin/jars/flink1/sdk bin/jars/flink1/frameworks.jar ## job jars with Beam's runner and with Flink CDC, under kills. Needs Linux, Maven and Java 17
+	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_DATABASES=1 go test -count=1 -timeout 20m -v -run '^TestFramework' ./jars
+
+GENERATED = WEIR_TEST_JARS=$(CURDIR)/bin go test -count=1 -timeout 1h -v ./jars -generated.programs 72
+
+test-jar-programs: build $(SDKS:=/sdk) $(SDKS:=/test.jar) ## 1,008 random programs go from Flink to Weir and back: FIRST=21 is the first of 14 jobs. Needs Linux, Maven and Java 17
+	$(GENERATED) -run TestGenerated/flink1 -generated.first $(or $(FIRST),21)
+	$(GENERATED) -run TestGenerated/flink2 -generated.first $$(($(or $(FIRST),21) + 7))
 
 test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar ## a job jar from Kafka to Iceberg, taken over from Flink with a backlog, rescaled and killed. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 20m -v -run '^TestTakeOver' ./jars

@@ -14,12 +14,18 @@ import org.apache.flink.api.common.state.ListStateDescriptor;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
+import org.apache.flink.runtime.minicluster.MiniCluster;
+import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
+import org.apache.flink.runtime.minicluster.MiniClusterJobClient;
+import org.apache.flink.runtime.minicluster.MiniClusterJobClient.JobFinalizationBehavior;
+import org.apache.flink.runtime.rpc.RpcSystem;
 import org.apache.flink.runtime.state.FunctionInitializationContext;
 import org.apache.flink.runtime.state.FunctionSnapshotContext;
 import org.apache.flink.streaming.api.checkpoint.CheckpointedFunction;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.watermark.Watermark;
+import org.apache.flink.util.Reference;
 
 /**
  * Runs stages of jobs that consist of many RandomPrograms. Each argument is a stage, with these lines: a directory, the first seed, the
@@ -27,6 +33,8 @@ import org.apache.flink.streaming.api.watermark.Watermark;
  */
 public class Generated {
     private static final long EVENTS = 900;
+    /** The clusters of all stages share it, because loading its classes takes seconds. */
+    private static RpcSystem rpc;
 
     /** Waits for a checkpoint halfway and at its limit, so that incremental ones build on each other. */
     static class Events implements Legacy.Source<Long>, CheckpointedFunction, CheckpointListener {
@@ -134,6 +142,9 @@ public class Generated {
         for (String stage : stages) {
             run(stage.split("\n"));
         }
+        if (rpc != null) {
+            rpc.close();
+        }
     }
 
     private static void run(String[] args) throws Exception {
@@ -150,10 +161,22 @@ public class Generated {
             RandomProgram.of(seed, events, RandomState.Behaviour.valueOf(args[3])).uid("seed " + seed).name("seed " + seed)
                 .addSink(new Lines(dir, seed)).uid("sink " + seed);
         }
-        JobClient job = env.executeAsync("generated");
         if (ending.equals("detach")) {
+            env.executeAsync("generated");
             return;
         }
+        rpc = rpc == null ? RpcSystem.load() : rpc;
+        settings.setString("rest.bind-port", "0");
+        var size = new MiniClusterConfiguration.Builder().setConfiguration(settings).setNumSlotsPerTaskManager(env.getParallelism());
+        // The cluster of execute() shuts down with its job, possibly before it has answered a cancellation or a stop.
+        try (MiniCluster cluster = new MiniCluster(size.build(), () -> Reference.borrowed(rpc))) {
+            cluster.start();
+            var id = cluster.submitJob(env.getStreamGraph().getJobGraph()).get().getJobID();
+            end(new MiniClusterJobClient(id, cluster, Generated.class.getClassLoader(), JobFinalizationBehavior.NOTHING), ending, paused);
+        }
+    }
+
+    private static void end(JobClient job, String ending, File paused) throws Exception {
         var result = job.getJobExecutionResult();
         while (!result.isDone() && !paused.exists()) {
             Thread.sleep(50);
@@ -164,7 +187,7 @@ public class Generated {
             job.cancel().get();
             result.exceptionally(cancelled -> null).get();
         } else {
-            job.stopWithSavepoint(false, "file://" + dir + "/flink/job", SavepointFormatType.valueOf(ending)).get();
+            job.stopWithSavepoint(false, "file://" + paused.getParent() + "/flink/job", SavepointFormatType.valueOf(ending)).get();
             result.get();
         }
     }
