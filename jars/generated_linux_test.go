@@ -59,7 +59,7 @@ func (j generatedJob) stage(dir string, stage int, backend, ending string, setti
 		dir, fmt.Sprint(1000 * j.number), fmt.Sprint(*programsPerJob), behaviour, fmt.Sprint(300 * stage), ending,
 		"state.backend.type=" + backend, fmt.Sprint("parallelism.default=", 1+(j.number+stage)%3), "restart-strategy.type=none",
 		fmt.Sprint("pipeline.object-reuse=", j.number/2%2 == 0), "state.backend.rocksdb.memory.managed=false",
-		"taskmanager.memory.segment-size=4kb",
+		"taskmanager.memory.segment-size=4kb", "heartbeat.timeout=600000", // for hundreds of tasks on a busy machine
 	}, settings...), "\n")
 }
 
