@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -34,7 +35,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	a, b := p.own(l), p.own(r)
 	to := make([]types.Type, len(a.Columns))
 	for i := range to {
-		x, y := a.Columns[i].Type, b.Columns[i].Type
+		x, y := postgres.BranchType(a.Columns[i].Type, s.L, i), b.Columns[i].Type
 		t, ok := p.commonType(x, y, false)
 		if !ok {
 			return nil, at(s, "column %d of %s is %v on one side and %v on the other: CAST one of them", i+1, s.Op, x, y)

@@ -62,6 +62,26 @@ func storage(k types.Kind) types.Type {
 // literalMark is in the field Interval of a string literal that is a column. In a UNION, the other side decides its type.
 const literalMark = "literal"
 
+// BranchType is the type t of column i in a branch of a set operation. Only a literal in the branch's own select list leaves the
+// choice to the other side. One that has passed through a subquery or VALUES is text.
+func BranchType(t types.Type, branch any, i int) types.Type {
+	if t.Interval != literalMark {
+		return t
+	}
+	if q, ok := branch.(*ast.Query); ok {
+		return BranchType(t, q.Body, i)
+	}
+	if s, ok := branch.(*ast.Select); ok && i < len(s.Items) {
+		if o, ok := s.Items[i].X.(*ast.Operation); ok && (o.Name == "VALUE" || o.Name == "SHOWN") {
+			if _, isLiteral := o.Args[0].(*ast.Literal); isLiteral {
+				return t
+			}
+		}
+	}
+	t.Interval = ""
+	return t
+}
+
 // Common is the type of a column of UNION or VALUES, or of the keys of a join if they are compared. Numbers and times must be converted
 // to it by Cast.
 func Common(x, y types.Type, compared bool) (t types.Type, ok bool) {
