@@ -61,6 +61,8 @@ type Function struct {
 	// it keeps values that none removes. Neither is known of a user's function.
 	NewExpirer func() Expirer
 	Collects   bool
+	// NewCounts is set if the accumulator counts each value, and needs only some of those counts at a time.
+	NewCounts func() Counts
 	// Bounded says that the accumulator is known not to grow with the number of rows.
 	Bounded bool
 
@@ -244,6 +246,9 @@ func Bind(c Call) (*Function, error) {
 	}
 	d := distinct(c, f)
 	d.describeDistinct(c, f)
+	if c.Retract {
+		d.NewCounts = func() Counts { return &distinctCounts{keys: newArgumentKeys(c.Args, nil)} }
+	}
 	return d, nil
 }
 

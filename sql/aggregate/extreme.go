@@ -89,7 +89,7 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			}
 		}}.make()
 	}
-	return parts[Bests[T]]{result: t, codec: newBestsCodec(before), merge: func(a, other *Bests[T]) {
+	f := parts[Bests[T]]{result: t, codec: newBestsCodec(before), merge: func(a, other *Bests[T]) {
 		for _, c := range other.few {
 			a.add(c.value, c.n, before)
 		}
@@ -105,4 +105,6 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			out.SetNull(i)
 		}
 	}}.make()
+	f.NewCounts = func() Counts { return &bestsCounts[T]{most: most, before: before, value: get} }
+	return f
 }

@@ -105,6 +105,7 @@ func (g *groupAggregate) recordChanges(b *column.Batch, keys []int32) {
 			continue
 		case v.header().Rows == 0: // a later row of the batch starts with fresh accumulators
 			g.changes.add(operators.Delete, keyRow, old)
+			g.clearTrees(k)
 			head := *v.header()
 			v.accs = g.aggs.NewGroup()
 			g.lastResult[k] = noResult

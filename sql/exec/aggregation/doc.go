@@ -23,6 +23,8 @@
 //   - materialized.go stores the row of a materialized table in the entry of its group. revise.go keeps those groups for a new query.
 //   - remote.go calls aggregates that run in a worker without delaying barriers. running.go makes one such call for a batch.
 //
+// overflow.go moves the values of a large MIN, MAX or DISTINCT to pages, so that a checkpoint writes only those that have changed.
+//
 // setop.go is DISTINCT, INTERSECT and EXCEPT: its state is how often each input has a row. singlevalue.go fails if a scalar
 // subquery has several rows for a key.
 //

@@ -1,6 +1,7 @@
 package aggregation
 
 import (
+	"bytes"
 	"slices"
 	"unsafe"
 
@@ -52,7 +53,8 @@ type groupAggregate struct {
 	wm     flow.Time       // the current watermark
 	timers *opstate.Timers // one for each group of a window
 	// dryRun marks the copy that a remoteGroup runs to make the calls to a worker. Its results are discarded.
-	dryRun bool
+	dryRun   bool
+	overflow groupOverflow
 
 	// Scratch memory for the current batch.
 	batchKeys    rowdata.BatchKeys
@@ -130,6 +132,9 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 	if err := g.openTable(); err != nil {
 		return err
 	}
+	if err := g.openOverflow(); err != nil {
+		return err
+	}
 	g.ttl.Open(ctx, g.spec.TTL)
 	// Stored timers are used only if they have the same shift, which is a timer's offset from its window end. Otherwise
 	// RestoreTimers calls the function for each group, to register its timers again.
@@ -166,10 +171,17 @@ func (g *groupAggregate) codec() opstate.Codec[groupState] {
 	return opstate.Codec[groupState]{
 		Name: "group2:" + g.key.Fingerprint(),
 		Encode: func(buf []byte, v *groupState) []byte {
-			return g.aggs.AppendParts(rowdata.AppendInt(rowdata.AppendInt(buf, v.header().Rows), int64(v.header().LastAccess)), v.accs)
+			buf = rowdata.AppendInt(rowdata.AppendInt(buf, v.header().Rows), int64(v.header().LastAccess))
+			if v.overflows() {
+				buf = append(buf, overflowTag...)
+			}
+			return g.aggs.AppendParts(buf, v.accs)
 		},
 		Decode: func(d *rowdata.Decoder, v *groupState) {
 			rows, lastAccess := d.Int(), flow.Time(d.Int())
+			if lastAccess == overflowMark {
+				d.Buf = bytes.TrimPrefix(d.Buf, []byte(overflowTag))
+			}
 			v.accs = g.aggs.ReadParts(d)
 			v.header().Rows, v.header().LastAccess = rows, lastAccess
 		},
@@ -259,7 +271,9 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 		g.scheduleWakeUp()
 		return
 	}
+	g.loadCounts(rows)
 	g.update(b, rows)
+	g.spillCounts()
 	g.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 	g.flush(b)
 }

@@ -1,6 +1,7 @@
 package aggregation
 
 import (
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
@@ -22,6 +23,12 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		return statetext.Show((&groupAggregate{aggs: p.Aggs}).codec(), func(v *groupState) statetext.Object {
 			return p.WithResults(statetext.Object{"rows": statetext.CountJSON(v.header().Rows)}, v.accs)
 		})
+	case overflow.Format: // the values of accumulators are not printed, here as in their groups
+		if len(p.Aggs.Specs) > 0 {
+			return func(d *rowdata.Decoder) statetext.Object {
+				return statetext.Object{"values": statetext.CountJSON(int64(len(overflow.ReadLeaf(d))))}
+			}
+		}
 	case "set1":
 		return statetext.Show((&setOperator{}).codec(), func(v *setCounts) statetext.Object {
 			return statetext.Object{"left": statetext.CountJSON(v.n[0]), "right": statetext.CountJSON(v.n[1])}

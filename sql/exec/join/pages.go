@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
@@ -95,45 +94,7 @@ var pageIndexCodec = opstate.Codec[int64]{
 	Decode: func(d *rowdata.Decoder, n *int64) { *n = d.Int() },
 }
 
-// pageSuffix is the length of the suffix that turns a join key into the key of a page or of an index entry. The suffix
-// is the big-endian integer n<<1 | side, where n is the page number or the row hash.
-const pageSuffix = 8
-
-// SplitPageKey splits the key of a page or an index entry into the join key and the suffix.
-func SplitPageKey(k string) (key string, suffix uint64) {
-	at := max(len(k)-pageSuffix, 0)
-	for i := at; i < len(k); i++ {
-		suffix = suffix<<8 | uint64(k[i])
-	}
-	return k[:at], suffix
-}
-
-// PageHash hashes the key of a page or an index entry. Checkpoints depend on this function, so it must not change.
-//
-// The upper 32 bits select the key group. They are those of the join key's hash, so a key's pages stay with the key
-// when the job is rescaled. The lower 32 bits scramble the suffix. Each step of that is reversible, so two pages of one
-// key get different hashes.
-func PageHash(k *string) uint64 {
-	key, suffix := SplitPageKey(*k)
-	h := flow.HashString(key)
-	low := (uint32(h) + uint32(suffix)) * 0x9e3779b1
-	low = (low ^ low>>16) * 0x85ebca6b
-	return h>>32<<32 | uint64(low^low>>15)
-}
-
-// pageKey is the key codec of both tables: that of ordinary packed keys, but hashed by PageHash.
-var pageKey = func() codec.Key[string] {
-	k := opstate.PackedKey
-	k.Hash = PageHash
-	k.HashAll = func(keys []string, out []uint64) {
-		for i := range keys {
-			out[i] = PageHash(&keys[i])
-		}
-	}
-	return k
-}()
-
-// joinPages holds the pages of all keys of a join.
+// joinPages holds the pages of all keys of a join. The suffix of a key is n<<1 | side, where n is the page number or the row hash.
 type joinPages struct {
 	pages  *state.Table[string, page]
 	index  *state.Table[string, int64] // row hash to the newest page that has it
@@ -158,7 +119,7 @@ func (j *symmetricJoin) pagesOf(key string, s int) pagedSide {
 func (p pagedSide) keyOf(n int64) (hash uint64, key *string) {
 	p.keyBuf = binary.BigEndian.AppendUint64(append(p.keyBuf[:0], p.joinKey...), uint64(n)<<1|uint64(p.side))
 	k := rowdata.View(p.keyBuf)
-	return PageHash(&k), &k
+	return opstate.PageHash(&k), &k
 }
 
 // get returns page n for reading, or nil.
@@ -355,9 +316,9 @@ func (p pagedSide) expire(until flow.Time) {
 // backend.
 func (j *symmetricJoin) openPages() (err error) {
 	store := j.ctx.State()
-	j.pages.pages, err = keyed.OpenTable(store, "join.pages", pageKey, pageCodec(j.codec().Name))
+	j.pages.pages, err = keyed.OpenTable(store, "join.pages", opstate.PageKey, pageCodec(j.codec().Name))
 	if err == nil {
-		j.pages.index, err = keyed.OpenTable(store, "join.index", pageKey, pageIndexCodec)
+		j.pages.index, err = keyed.OpenTable(store, "join.index", opstate.PageKey, pageIndexCodec)
 	}
 	// A condition with a time range, or with alternative comparisons, is served by sorted indexes over the rows in
 	// memory. With pages, such a join would have to read all pages for each row.

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -149,7 +150,7 @@ func TestPageHashesAreFrozen(t *testing.T) {
 	l := rowstore.NewLayout(rowdata.FormOf(exectest.JoinTypes...), 1)
 	r, key := l.NullRow(), "key\x00\x00\x00\x00\x00\x00\x00\x03"
 	*r.Text(0) = "text"
-	if got := fmt.Sprintf("%x %x", PageHash(&key), l.IndexHash(r)); got != "c16bb3a6df21bf4b 7c72368e" {
+	if got := fmt.Sprintf("%x %x", opstate.PageHash(&key), l.IndexHash(r)); got != "c16bb3a6df21bf4b 7c72368e" {
 		t.Errorf("the hashes are %s", got)
 	}
 }

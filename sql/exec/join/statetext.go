@@ -18,7 +18,7 @@ import (
 // Pages hold the older rows of a key that is too large for memory.
 
 // IsPageFormat reports whether name, the first part of a codec's name, is that of pages or of their index. A key of
-// such state is a join key followed by a suffix, which SplitPageKey separates.
+// such state is a join key followed by a suffix, which opstate.SplitPageKey separates.
 func IsPageFormat(name string) bool { return name == pagesFormat || name == pageIndexFormat }
 
 // describedJoin returns a join of the named kind with the row layouts that p describes. It serves only for decoding.

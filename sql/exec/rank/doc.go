@@ -20,6 +20,7 @@
 // is a row encoded as a string, and a sort key is a string whose byte order is the order of the rows.
 //
 // order.go keeps a small partition in a sorted list and a large one in a B-tree. ttl.go expires the rows after the first N.
+// overflow.go moves the last rows of a large partition to pages, so that a checkpoint writes only those that have changed.
 // sort.go is ORDER BY in a single subtask: it emits rows as the watermark passes them, or at the end of the input.
 //
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package

@@ -1,11 +1,15 @@
 package rank
 
 import (
+	"bytes"
+	"math"
+
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -16,6 +20,7 @@ import (
 type topNState struct {
 	rows       rowstore.Bag // in rank order; read them with rowAt
 	done       bool         // the partition was emitted, and is remembered so that later rows are dropped
+	hasTail    bool         // further rows follow in pages: see overflow.go
 	lastAccess flow.Time
 }
 
@@ -40,7 +45,11 @@ type topN struct {
 	unit   int64           // units of the column spec.DueColumn per millisecond
 	wm     flow.Time       // the current watermark
 
+	tails     *overflow.Store // nil without retractions
+	headLimit int             // the result of overflow.Limit, or math.MaxInt
+
 	// Scratch memory for the current batch.
+	entryKey       []byte
 	batchKeys      rowdata.BatchKeys
 	input          rowstore.List
 	sorted, starts []int32        // the rows grouped by key; the offset of each key's rows
@@ -73,6 +82,9 @@ func (r *topN) Open(ctx *operators.Context) (err error) {
 	if r.table, err = opstate.OpenTable(ctx, "rank", r.codec()); err != nil {
 		return err
 	}
+	if err := r.openTails(); err != nil {
+		return err
+	}
 	r.ttl.Open(ctx, r.spec.TTL)
 	// shift is the offset of a timer from the time in the column spec.DueColumn. Stored timers are used only if it is
 	// unchanged. Otherwise the callback of RestoreTimers rebuilds them from the state of each partition.
@@ -99,6 +111,9 @@ func (r *topN) codec() opstate.Codec[topNState] {
 	return opstate.Codec[topNState]{
 		Name: "rank2:" + r.layout.Form.Fingerprint(),
 		Encode: func(buf []byte, v *topNState) []byte {
+			if v.hasTail {
+				buf = append(buf, tailMarker)
+			}
 			done := int64(0)
 			if v.done {
 				done = 1
@@ -106,7 +121,10 @@ func (r *topN) codec() opstate.Codec[topNState] {
 			return rowdata.AppendInt(rowdata.AppendInt(r.appendRows(buf, &v.rows), done), int64(v.lastAccess))
 		},
 		Decode: func(d *rowdata.Decoder, v *topNState) {
-			*v = topNState{rowstore.Bag{List: r.readRows(d)}, d.Int() != 0, flow.Time(d.Int())}
+			var hasTail bool
+			d.Buf, hasTail = bytes.CutPrefix(d.Buf, []byte{tailMarker})
+			hasTail = hasTail && r.spec.Updating // otherwise its rows can no longer move up
+			*v = topNState{rowstore.Bag{List: r.readRows(d)}, d.Int() != 0, hasTail, flow.Time(d.Int())}
 		},
 	}
 }
@@ -154,6 +172,9 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	} else {
 		r.processByRow(b, rows, values)
 	}
+	if r.headLimit < math.MaxInt {
+		r.spillLarge(values)
+	}
 	r.table.RemoveEmpty((*topNState).empty)
 	r.emit.Flush()
 }
@@ -190,6 +211,8 @@ func (r *topN) processByRow(b *column.Batch, rows []int32, values []*topNState) 
 		v, row := values[k], r.layout.Row(&r.input, i)
 		switch {
 		case v.done: // the partition was already emitted, so drop the row
+		case v.hasTail:
+			r.tailOf(r.batchKeys.Keys[k]).apply(v, row, b.Op(int(rows[i])).Retracts())
 		case b.Op(int(rows[i])).Retracts():
 			r.remove(&v.rows, row)
 		case !r.emitsOnce():
@@ -289,16 +312,17 @@ func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
 }
 
 // remove retracts a row from a partition if it is there, and emits the changes.
-func (r *topN) remove(part *rowstore.Bag, row rowstore.Row) {
+func (r *topN) remove(part *rowstore.Bag, row rowstore.Row) (found bool) {
 	// If updates only move rows up, rows beyond the capacity are not stored, and the retraction of one is ignored.
 	if r.spec.OnlyMovesUp && part.Len() > 0 && r.precedes(r.rowAt(part, part.Len()-1), row) {
-		return
+		return false
 	}
 	at := r.find(part, row)
 	if at >= 0 {
 		r.emitShift(part, at, beforeRemove)
 		r.removeAt(part, at)
 	}
+	return at >= 0
 }
 
 // Watermark implements operators.Operator: it emits the partitions that are due.

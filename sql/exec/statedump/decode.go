@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/sql/exec/changelog"
 	"github.com/weirstream/weir/sql/exec/clockfilter"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/join"
 	"github.com/weirstream/weir/sql/exec/match"
@@ -72,11 +74,11 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 		packed := string(d.Buf[w:][:size])
 		d.Buf = d.Buf[w+len(packed):]
 		hash := flow.HashString(packed)
-		// A join may spread the rows of a key over several entries, called pages. The key of such an entry is the join key
+		// An operator may spread a key over several entries, called pages. The key of such an entry is the operator's key
 		// and a suffix, which the printer of the value needs.
-		if join.IsPageFormat(parts[0]) {
-			hash = join.PageHash(&packed)
-			packed, p.Suffix = join.SplitPageKey(packed)
+		if join.IsPageFormat(parts[0]) || parts[0] == overflow.Format {
+			hash = opstate.PageHash(&packed)
+			packed, p.Suffix = opstate.SplitPageKey(packed)
 		}
 		entry := statetext.Object{"key": p.Key.Packed(packed), "value": value(&d)}
 		if d.Damaged {

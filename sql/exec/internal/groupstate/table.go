@@ -20,17 +20,22 @@ const (
 	namesFormat = "names1"
 )
 
+// WrittenAggregates returns for each restored accumulator the index of its aggregate in the current query, as in a.Written. It is 0, 1,
+// 2… unless the restored names say otherwise.
+func WrittenAggregates(ctx *operators.Context, a *accum.Aggregator) ([]int, error) {
+	written := rowdata.UpTo(len(a.Specs))
+	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
+		written, err = a.MatchNames(body)
+		return err
+	})
+	return written, err
+}
+
 // OpenTable opens a table of groups. The codec c must use a.AppendParts and a.ReadParts. If the restored state was
 // written with other aggregates, OpenTable reads and rewrites each entry.
 func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Codec[V]) (*opstate.Table[V], error) {
-	// a.Written tells ReadParts for each stored accumulator the index of its aggregate in the current query. It is 0, 1,
-	// 2… unless the restored names say otherwise.
-	a.Written = rowdata.UpTo(len(a.Specs))
-	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
-		a.Written, err = a.MatchNames(body)
-		return err
-	})
-	if err != nil {
+	var err error
+	if a.Written, err = WrittenAggregates(ctx, a); err != nil {
 		return nil, err
 	}
 	const name = "groups"

@@ -43,13 +43,21 @@ func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 // rows do.
 type AbbreviatedKey [3]uint64
 
-// Abbreviate returns the AbbreviatedKey of a row in an order. It encodes columns as a sort key does until it has enough
-// bytes: a byte that orders NULL against other values, and then the value in a form whose bytes compare correctly.
+// Abbreviate returns the AbbreviatedKey of a row in an order.
 func (l *Layout) Abbreviate(by []rowdata.Order, r Row) (key AbbreviatedKey) {
 	const size = 8 * len(key)
-	const notNull = 1        // sorts between the bytes of NULLS FIRST and NULLS LAST
-	var array [4 * size]byte // has room for the column that crosses size, so buf never leaves it
-	buf := array[:0]
+	var array [4 * size]byte // has room for the column that crosses size, so the key never leaves it
+	l.AppendSortKey(array[:0], by, r, size)
+	for i := range key {
+		key[i] = binary.BigEndian.Uint64(array[8*i:])
+	}
+	return key
+}
+
+// AppendSortKey appends the sort key of a row, of which only the bytes up to a length of size need to be right. Each column has a byte
+// that orders NULL against other values, and then the value in a form whose bytes compare correctly. Checkpoints have such keys.
+func (l *Layout) AppendSortKey(buf []byte, by []rowdata.Order, r Row, size int) []byte {
+	const notNull = 1 // sorts between the bytes of NULLS FIRST and NULLS LAST
 	for ; len(by) > 0 && len(buf) < size; by = by[1:] {
 		o, at, from := by[0], l.offsets[by[0].Column], len(buf)+1 // the value begins at from, after the null byte
 		switch {
@@ -65,10 +73,7 @@ func (l *Layout) Abbreviate(by []rowdata.Order, r Row) (key AbbreviatedKey) {
 		}
 		o.ApplyDirection(buf[from:])
 	}
-	for i := range key {
-		key[i] = binary.BigEndian.Uint64(array[8*i:])
-	}
-	return key
+	return buf
 }
 
 // RankEntry is an item of a Top-N's index: the position of a row in its list. The abbreviated key decides most

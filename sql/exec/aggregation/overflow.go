@@ -1,0 +1,161 @@
+package aggregation
+
+import (
+	"math"
+	"slices"
+	"unsafe"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec/internal/groupstate"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// Under retraction, MIN, MAX and DISTINCT count each of their values. When such an accumulator grows large, its counts move to a tree of
+// package overflow, which has the aggregate's index as its number. The accumulator is then a write-back cache: a value's count is in one
+// of the two, and returns to the accumulator before a batch changes it.
+
+// overflowMark in GroupHeader.LastAccess marks a group that has a tree. The field is otherwise unused without a time to live.
+const overflowMark flow.Time = -2
+
+// overflowTag precedes the stored accumulators of such a group. It is no valid length, so earlier releases refuse the state.
+const overflowTag = "\xff\xff\xff\xff"
+
+func (v *groupState) overflows() bool { return v.header().LastAccess == overflowMark }
+
+// groupOverflow has the trees of a GROUP BY.
+type groupOverflow struct {
+	trees    *overflow.Store
+	counting []countingAggregate // nil if no group can have a tree
+	limit    int
+}
+
+// countingAggregate is an aggregate that counts its values.
+type countingAggregate struct {
+	aggregate.Counts
+	index  int
+	offset uintptr
+}
+
+func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(v.accs, c.offset) }
+
+// openOverflow restores the trees. They return to their groups if the query now has other aggregates, or cannot have trees.
+func (g *groupAggregate) openOverflow() error {
+	o, s := &g.overflow, &g.spec
+	for i, a := range g.aggs.Specs {
+		if a.Func != nil && a.Func.NewCounts != nil {
+			o.counting = append(o.counting, countingAggregate{a.Func.NewCounts(), i, g.aggs.Offsets[i]})
+		}
+	}
+	written, err := groupstate.WrittenAggregates(g.ctx, &g.aggs)
+	unchanged := slices.Equal(written, rowdata.UpTo(len(g.aggs.Specs)))
+	if err != nil || unchanged && o.counting == nil {
+		return err
+	}
+	if o.trees, err = overflow.Open(g.ctx, "groups.pages"); err != nil {
+		return err
+	}
+	o.limit = overflow.Limit(g.ctx)
+	usable := s.TTL == 0 && !g.hasWindows() && !s.AtEnd && !s.Partials && !s.Deferred
+	if !usable || !unchanged {
+		g.dissolveTrees(written)
+	}
+	if !usable {
+		o.counting = nil
+	}
+	return nil
+}
+
+// dissolveTrees moves all counts to their accumulators. written is as in accum.Aggregator.
+func (g *groupAggregate) dissolveTrees(written []int) {
+	for _, t := range g.overflow.trees.Trees() {
+		v, _ := g.table.GetOrCreate(t.Owner)
+		v.header().LastAccess = 0
+		for _, c := range g.overflow.counting {
+			if c.index == written[t.Number] {
+				for e := range t.Drain {
+					c.Put(c.in(v), e.Key, e.N)
+				}
+			}
+		}
+		t.Clear() // that of an aggregate which the query no longer has
+		g.ctx.State().Trim()
+	}
+}
+
+// loadCounts moves the counts that the current batch needs to their accumulators.
+func (g *groupAggregate) loadCounts(rows []int32) {
+	o := &g.overflow
+	if o.counting == nil || !slices.ContainsFunc(g.groups, (*groupState).overflows) {
+		return
+	}
+	for _, c := range o.counting {
+		for i, k := range g.batchKeys.KeyOfRow {
+			if v := g.groups[k]; v.overflows() {
+				if key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i])); missing {
+					c.load(v, o.trees.Tree(g.batchKeys.Keys[k], c.index), key)
+				}
+			}
+		}
+		for k, v := range g.groups {
+			if v.overflows() && c.Ranked() {
+				c.loadNextBest(v, o.trees.Tree(g.batchKeys.Keys[k], c.index))
+			}
+		}
+	}
+}
+
+func (c countingAggregate) load(v *groupState, t overflow.Tree, key string) {
+	if n := t.Set(key, 0); n != 0 {
+		c.Put(c.in(v), key, n)
+	}
+}
+
+// loadNextBest loads the best value of a tree that no longer has those of the batch. The batch cannot retract it, so no other value of
+// the tree can become the result.
+func (c countingAggregate) loadNextBest(v *groupState, t overflow.Tree) {
+	for e := range t.Drain {
+		c.Put(c.in(v), e.Key, e.N)
+		if e.N > 0 {
+			return
+		}
+	}
+}
+
+// spillCounts empties the accumulators of the current batch that have grown too large, and updates the marks of their groups.
+func (g *groupAggregate) spillCounts() {
+	o := &g.overflow
+	if o.counting == nil {
+		return
+	}
+	for k, v := range g.groups {
+		had, has := v.overflows(), false
+		if !had && (o.limit == math.MaxInt || v.header().Rows == 0) {
+			continue
+		}
+		for _, c := range o.counting {
+			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > o.limit
+			if large {
+				c.TakeAll(c.in(v), func(key string, n int64) { t.Set(key, n) })
+			}
+			has = has || (had || large) && !t.Empty()
+		}
+		if has {
+			v.header().LastAccess = overflowMark
+		} else if had {
+			v.header().LastAccess = 0
+		}
+	}
+}
+
+// clearTrees is for group k of the batch when it has lost its last row. Its trees have counts only if the input has retracted rows
+// that it never inserted.
+func (g *groupAggregate) clearTrees(k int32) {
+	if v := g.groups[k]; v.overflows() {
+		for _, c := range g.overflow.counting {
+			g.overflow.trees.Tree(g.batchKeys.Keys[k], c.index).Clear()
+		}
+		v.header().LastAccess = 0
+	}
+}

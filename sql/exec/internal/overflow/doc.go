@@ -1,0 +1,8 @@
+// Package overflow keeps the bulk of a large key's state in pages, so that a change of the key does not rewrite all of it.
+//
+// A state backend encodes, copies and evicts the value of a key as a whole. A Top-N of a whole table has one key, and each checkpoint
+// would write the table again. So an operator keeps only what its result needs in the key's own value, and the rest in a Tree: a sorted
+// map whose pages are separate entries of keyed state, in the same key group.
+//
+// store.go has the table of pages and says when a key overflows, tree.go is the B+ tree, and page.go has the format of a page.
+package overflow

@@ -1,0 +1,2 @@
+// Package overflowtest checks that the pages of large keys change no result of an operator (check.go).
+package overflowtest

@@ -1,0 +1,61 @@
+package overflow
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+)
+
+// MaxLimit bounds the result of Limit. Tests lower it.
+var MaxLimit = 1 << 18
+
+const minLimit = 1 << 10
+
+// entriesPerSecond of the checkpoint interval take a few thousandths of a core to write.
+const entriesPerSecond = 2000
+
+// Limit returns how many rows or values a key may have before it overflows. An entry of a tree takes ten times as long to change as one
+// in memory, so the limit grows with the time between checkpoints. The heap backend writes all keys anyway, and has no limit.
+func Limit(ctx *operators.Context) int {
+	switch interval := ctx.CheckpointInterval; {
+	case !ctx.State().Budgeted():
+		return math.MaxInt
+	case interval <= 0:
+		return MaxLimit
+	default:
+		return min(max(int(interval/(time.Second/entriesPerSecond)), minLimit), MaxLimit)
+	}
+}
+
+// Store has the trees of all keys of an operator.
+type Store struct {
+	pages    *state.Table[string, page]
+	fail     func(error)
+	key      string // of the page that is being looked up; it shares keyBuf
+	keyBuf   []byte
+	entryBuf []byte
+}
+
+// Open opens the table of pages. Any backend needs it, since it may restore the pages of another.
+func Open(ctx *operators.Context, name string) (*Store, error) {
+	pages, err := keyed.OpenTable(ctx.State(), name, opstate.PageKey, pageCodec)
+	return &Store{pages: pages, fail: ctx.Fail}, err
+}
+
+// Tree returns one of the trees of a key, which is empty if it does not exist.
+func (s *Store) Tree(key string, number int) Tree { return Tree{s, key, number} }
+
+// Trees returns all trees that are not empty. It reads every page.
+func (s *Store) Trees() (all []Tree) {
+	(&opstate.Table[page]{Table: s.pages}).ForEach(func(k string, _ *page) {
+		if key, suffix := opstate.SplitPageKey(k); suffix&pageMask == rootPage {
+			all = append(all, s.Tree(strings.Clone(key), TreeNumber(suffix)))
+		}
+	})
+	return all
+}
