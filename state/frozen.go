@@ -104,6 +104,7 @@ type frozenRows struct {
 	image  bool     // see RawTable
 	order  []uint32 // rows by key group
 	ends   []uint32 // where in order each group ends
+	text   string   // scratch memory of appendKey, which would otherwise allocate for each key
 	sink   byte
 	writer *SnapshotWriter // told of rows; may be nil
 }
@@ -167,9 +168,8 @@ func (f *frozenRows) appendKey(buf []byte, shard int, r uint32) ([]byte, error) 
 	case f.keys.inline:
 		return f.keys.codec.append(buf, f.row.keyOf(e))
 	case f.keys.plain:
-		var k string
-		f.keys.read(refBytes(t.chunks, *f.row.refOf(e)), unsafe.Pointer(&k))
-		return f.keys.codec.append(buf, unsafe.Pointer(&k))
+		f.keys.read(refBytes(t.chunks, *f.row.refOf(e)), unsafe.Pointer(&f.text))
+		return f.keys.codec.append(buf, unsafe.Pointer(&f.text))
 	}
 	return append(buf, refBytes(t.chunks, *f.row.refOf(e))...), nil
 }
