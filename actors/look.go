@@ -33,7 +33,7 @@ const (
 func (s *subtask) detail() {
 	now := s.env.Clock.Nanos()
 	if now-s.detailedAt < detailNanos {
-		if !s.detailing && !s.closed {
+		if !s.detailing && !s.closed && !s.dormant() {
 			s.detailing = true
 			s.later(time.Duration(detailNanos), func() {
 				s.detailing = false
