@@ -13,7 +13,7 @@ import (
 const cascadingRules = "(delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))"
 
 // foreignKeyWords matches the statements that may add or remove a foreign key.
-var foreignKeyWords = regexp.MustCompile(`(?i)\b(references|foreign|constraint)\b`)
+var foreignKeyWords = regexp.MustCompile(`(?i)\b(references|foreign|constraint|rename|drop)\b`)
 
 // cascadeWarnings has a warning for each cascading foreign key of a selected table.
 func (f *binlogFollower) cascadeWarnings(ctx context.Context) (warnings []string, _ error) {

@@ -186,7 +186,8 @@ func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, 
 
 // gap is the event for rows of a table that have changed without being listed in the log.
 func (f *follower) gap(of *selection, table tableName, what string) event {
-	reason := what + ", and the log does not list the affected rows: empty the sink and start the job without its state"
+	reason := what + ", and the log does not list the affected rows: empty the sink and start the job without its state " +
+		"(for a materialized table: ALTER it, with AS and its query)"
 	return event{from: &rowOrigin{of: of}, gap: &connectors.Reject{Source: table.String(), Offset: int64(f.at.LSN), Reason: reason}}
 }
 

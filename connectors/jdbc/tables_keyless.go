@@ -126,13 +126,13 @@ const deleteFanOut = 8
 func (s *store) deleteCopies(ctx context.Context, step *journal.Step, rows [][]any, copies int) error {
 	from, compared, args := s.mysqlEqual(step, rows)
 	var found int
-	if len(rows) > deleteFanOut {
+	if len(rows) > 2 {
 		query := "SELECT IFNULL(MAX(n), 0) FROM (SELECT COUNT(*) AS n " + from + " GROUP BY " + compared + ") counted"
 		if err := s.tx.QueryRowContext(ctx, query, args...).Scan(&found); err != nil {
 			return err
 		}
 	}
-	if len(rows) == 1 || len(rows) > deleteFanOut && found <= copies {
+	if len(rows) == 1 || len(rows) > 2 && found <= copies {
 		return s.deleteSome(ctx, step, copies*len(rows), fmt.Sprint("DELETE ", from, " LIMIT ", copies*len(rows)), args)
 	}
 	for part := range slices.Chunk(rows, (len(rows)+deleteFanOut-1)/deleteFanOut) {

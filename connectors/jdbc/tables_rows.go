@@ -88,4 +88,3 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 	}
 	return s.deleteEqual(ctx, step, deleted)
 }
-
