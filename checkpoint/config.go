@@ -72,6 +72,9 @@ type Config struct {
 	// IdleInterval replaces a shorter Interval while the job has not Worked since its last checkpoint.
 	// execution.checkpointing.interval-during-idle
 	IdleInterval flow.Time `json:",omitempty"`
+	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database.
+	// execution.checkpointing.interval-during-backlog
+	BacklogInterval flow.Time `json:",omitempty"`
 	// MinPause from the end of a checkpoint, complete or not, to the start of the next periodic one.
 	// execution.checkpointing.min-pause
 	MinPause flow.Time
@@ -109,6 +112,9 @@ func (c Config) Validate() error {
 	}
 	if c.Interval != 0 && (c.Interval < MinInterval || c.Interval > MaxPeriod) {
 		bad("interval", "%d ms is not within %d ms to a year; 0 turns periodic checkpoints off", c.Interval, MinInterval)
+	}
+	if c.BacklogInterval < 0 || c.BacklogInterval > MaxPeriod {
+		bad("interval-during-backlog", "%d ms is not within 0 to a year", c.BacklogInterval)
 	}
 	if c.IdleInterval < 0 || c.IdleInterval > MaxPeriod {
 		bad("interval-during-idle", "%d ms is not within 0 to a year", c.IdleInterval)

@@ -61,6 +61,8 @@ type Coordinator struct {
 	draining   bool // see Drain
 	// idleSince is the checkpoint that began last, unless the job has worked or restarted since; else 0.
 	idleSince flow.CheckpointID
+	// backlogAt is the last checkpoint at which a source had a backlog, or 0.
+	backlogAt flow.CheckpointID
 
 	restore   flow.CheckpointID   // last one completed on the way to here
 	retained  []Completed         // ascending
@@ -323,7 +325,7 @@ func (c *Coordinator) periodicAt() flow.Time {
 	if c.draining {
 		return flow.MaxTime
 	}
-	return max(c.nextAt.Add(c.idleDelay()), c.pauseUntil)
+	return max(c.nextAt.Add(max(c.idleDelay(), c.backlogDelay())), c.pauseUntil)
 }
 
 // startNext starts the strongest request that may start, else a periodic checkpoint if its time has come.
@@ -459,6 +461,7 @@ func (c *Coordinator) onAck(e Ack, o overtaken) {
 	if p == nil {
 		return
 	}
+	c.noteBacklog(e)
 	v, err := p.ack(e, c.now)
 	if v == ackTaken && o.unaligned {
 		p.overtaken[e.Subtask] = o

@@ -66,7 +66,7 @@
 // # Reading the source
 //
 // For the coordinator, read config.go, plan.go, event.go and effect.go (inputs and outputs), coordinator.go (the life
-// of a checkpoint), outcome.go (how it ends), pending.go (the checkpoint in progress), idle.go and savepoint.go. For storage,
+// of a checkpoint), outcome.go (how it ends), pending.go (the checkpoint in progress), idle.go, backlog.go and savepoint.go. For storage,
 // read manifest.go, store.go with fsstore.go, dir.go, memory.go and places.go, layout.go (names, loading), summaries.go,
 // verify.go, ended.go, completed.go, shared.go (files of incremental checkpoints), recovery.go and remote.go (opening them), unfinished.go
 // (leftovers of killed writers), restore.go (choosing a checkpoint), assign.go (mapping its state to a changed job) and encrypted.go.

@@ -152,7 +152,7 @@ func checkpointFault(j *Job, c *Checkpoints, now flow.Time) (f *Finding, failing
 		usual, quietSince = k.Completed-k.Triggered, max(quietSince, k.Completed)
 	}
 	store := fmt.Sprintf("Check the checkpoint store %s.", c.Settings.Storage)
-	pause := flow.Time(max(c.Settings.Interval, c.Settings.IdleInterval, c.Settings.MinPause))
+	pause := flow.Time(max(c.Settings.Interval, c.Settings.IdleInterval, c.Settings.BacklogInterval, c.Settings.MinPause))
 	switch {
 	case len(failures) > 0 && failures[0].FailedAt > j.Changed: // a restart aborts one, which is no fault
 		f.Text, f.Since = "This job cannot complete checkpoints: "+firstLine(failures[0].Cause), failures[len(failures)-1].FailedAt

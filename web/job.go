@@ -259,6 +259,8 @@ type CheckpointSettings struct {
 	AlignedTimeout int64 `json:"aligned-timeout,omitempty"`
 	// IdleInterval replaces a shorter Interval while the job has no work.
 	IdleInterval int64 `json:"idle-interval,omitempty"`
+	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database.
+	BacklogInterval int64 `json:"backlog-interval,omitempty"`
 }
 
 // CheckpointCounts counts a job's checkpoints over all its attempts.

@@ -3267,6 +3267,10 @@ components:
         backend:
           description: Of keyed state
           type: string
+        backlog-interval:
+          description: backlog-interval replaces a shorter Interval while a source reads the snapshot of a database.
+          format: int64
+          type: integer
         delete-on-cancel:
           description: False where the last checkpoint stays for a later submission.
           type: boolean

@@ -270,6 +270,7 @@ func (s *changeSplit[T]) Position() []byte {
 	if p.Committed != s.committed && s.ctx.Clock != nil {
 		s.committed, s.lag = p.Committed, max(1, int64(s.ctx.Clock.Now())-p.Committed)
 	}
+	p.Backlog = at.snapshotDue() && !at.Snapshots[0].Yields
 	p.Lag, p.Warnings = s.lag, s.queue.warned()
 	if s.tables != nil {
 		p.Tables, p.Recopies, p.Unfit = s.tables.list(&at), at.Recopies, at.unfitTables(s.Server.isMySQL())

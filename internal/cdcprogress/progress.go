@@ -7,6 +7,8 @@ type Progress struct {
 	// Filling says that a snapshot is still to be read, or that the log has not been replayed to the end of one. The
 	// source requests a checkpoint when that is over.
 	Filling bool `json:"filling,omitempty"`
+	// Backlog says that no change is read before a snapshot has ended.
+	Backlog bool `json:"backlog,omitempty"`
 	// InTransaction says that the checkpoint has a part of a transaction that was too large to wait for. The source
 	// requests a checkpoint at its end.
 	InTransaction bool `json:"inTransaction,omitempty"`

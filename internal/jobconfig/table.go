@@ -185,6 +185,10 @@ var CheckpointGroup = []Setting{
 		Doc: "Time from the start of one checkpoint to the start of the next.",
 	},
 	{
+		Key: "execution.checkpointing.interval-during-backlog", Type: Duration, Default: "0 ms", Scope: Node | Job,
+		Doc: "Replaces a shorter interval while a snapshot of PostgreSQL or MySQL is read. Unlike in Flink, 0 keeps the ordinary interval.",
+	},
+	{
 		Key: "execution.checkpointing.interval-during-idle", Type: Duration, Default: "0 ms", Scope: Node | Job,
 		Doc: "Replaces a shorter interval while a job has had no record, watermark or timer since its last checkpoint.",
 	},

@@ -333,6 +333,8 @@ func checkpointFields() map[string]field {
 	return map[string]field{
 		jobconfig.CheckpointInterval: period(checkpoint.MinInterval, checkpoint.MaxPeriod, "to disable periodic checkpoints",
 			c(func(c *checkpoint.Config) *flow.Time { return &c.Interval })),
+		p + "interval-during-backlog": period(0, checkpoint.MaxPeriod, "",
+			c(func(c *checkpoint.Config) *flow.Time { return &c.BacklogInterval })),
 		p + "interval-during-idle": period(0, checkpoint.MaxPeriod, "",
 			c(func(c *checkpoint.Config) *flow.Time { return &c.IdleInterval })),
 		p + "min-pause": period(0, checkpoint.MaxPeriod, "",

@@ -64,6 +64,8 @@ var refreshDefaults = Settings{
 	jobconfig.CheckpointPrefix + "incremental":  "true",
 	jobconfig.CheckpointPrefix + "num-retained": "3",
 	jobconfig.CheckpointPrefix + "min-pause":    "0 ms",
+
+	jobconfig.CheckpointPrefix + "interval-during-backlog": "10 s", // no query reads those checkpoints
 }
 
 func (s *Session) materializer() (Materializer, error) {

@@ -71,6 +71,7 @@ func (a *jobs) checkpointSettings(o leader.JobOptions) web.CheckpointSettings {
 		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.Set.CheckpointDir,
 		Backend:   fmt.Sprint(cmp.Or(o.Backend, a.Set.StateBackend)),
 		Unaligned: c.Unaligned, AlignedTimeout: int64(c.AlignedTimeout), IdleInterval: int64(c.IdleInterval),
+		BacklogInterval: int64(c.BacklogInterval),
 	}
 }
 
