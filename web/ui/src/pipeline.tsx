@@ -13,7 +13,7 @@ interface Table {
   name: string; targets?: string[]; phase: string; rows: number; 'estimated-rows'?: number; changes: number; changed?: number; lag: number
   'schema-change'?: string; 'schema-changed'?: number; reason?: string; since?: number
 }
-interface Pipeline { checkpoint: number; completed: number; stalled?: string; tables: Table[]; leftovers?: string }
+interface Pipeline { checkpoint: number; completed: number; stalled?: string; warnings?: string[]; tables: Table[]; leftovers?: string }
 
 const pathOf = (job: string) => `weir/v1/jobs/${encodeURIComponent(job)}/pipeline`
 
@@ -56,6 +56,7 @@ export function Tables({ job, now }: { job: Job; now: number }) {
     {!!job.ended && p.leftovers && <div class="banner calm"><span class="wrapany">{sentence(p.leftovers)}</span></div>}
     {tables.length === 0 ? <Empty title="The tables are shown while the job has a checkpoint." /> : <>
       <Answer of={summary(p, now)} />
+      {p.warnings?.map((text) => <div key={text} class="banner calm"><span class="wrapany">{text}.</span></div>)}
       {said && <div class={'banner' + (said.kind === 'fail' ? '' : ' calm')} role="status">{said.kind === 'fail' && <Mark kind="fail" />}<span class="wrapany">{said.text}</span></div>}
       {asked && <Question key={asked} title={`Copy ${asked} again?`} close={() => ask('')}>
         <p>The job restarts from a new checkpoint, and reads the whole table. Readers see the old rows until the new ones are there.</p>
