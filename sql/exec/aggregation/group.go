@@ -273,7 +273,7 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	}
 	g.loadCounts(rows)
 	g.update(b, rows)
-	g.spillCounts()
+	g.pageOutCounts()
 	g.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 	g.flush(b)
 }

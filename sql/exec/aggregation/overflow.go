@@ -123,8 +123,8 @@ func (c countingAggregate) loadNextBest(v *groupState, t overflow.Tree) {
 	}
 }
 
-// spillCounts empties the accumulators of the current batch that have grown too large, and updates the marks of their groups.
-func (g *groupAggregate) spillCounts() {
+// pageOutCounts empties the accumulators of the current batch that have grown too large, and updates the marks of their groups.
+func (g *groupAggregate) pageOutCounts() {
 	o := &g.overflow
 	if o.counting == nil {
 		return

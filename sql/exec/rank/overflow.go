@@ -61,11 +61,11 @@ func (r *topN) openTails() (err error) {
 	return nil
 }
 
-// spillLarge shortens the heads of the current batch that have grown too large. A short one is also faster, once there is a tail.
-func (r *topN) spillLarge(values []*topNState) {
+// pageOutLarge shortens the heads of the current batch that have grown too large. A short one is also faster, once there is a tail.
+func (r *topN) pageOutLarge(values []*topNState) {
 	for k, v := range values {
 		if extra := v.rows.Len() - r.spec.End - spareRows; extra > r.headLimit || v.hasTail && extra > spareRows {
-			r.tailOf(r.batchKeys.Keys[k]).spill(v)
+			r.tailOf(r.batchKeys.Keys[k]).pageOut(v)
 		}
 	}
 }
@@ -88,8 +88,8 @@ func (t tail) apply(v *topNState, row rowstore.Row, retracts bool) {
 	}
 }
 
-// spill moves the last rows of a head to the front of the tail.
-func (t tail) spill(v *topNState) {
+// pageOut moves the last rows of a head to the front of the tail.
+func (t tail) pageOut(v *topNState) {
 	all := *t.layout.LiveRows(&v.rows)
 	for ; all.Len() > t.spec.End+spareRows; all.N-- {
 		t.add(t.layout.Row(&all, all.Len()-1), -t.ranks.Serial())

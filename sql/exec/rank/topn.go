@@ -173,7 +173,7 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 		r.processByRow(b, rows, values)
 	}
 	if r.headLimit < math.MaxInt {
-		r.spillLarge(values)
+		r.pageOutLarge(values)
 	}
 	r.table.RemoveEmpty((*topNState).empty)
 	r.emit.Flush()

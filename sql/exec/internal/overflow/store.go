@@ -23,7 +23,7 @@ const entriesPerSecond = 2000
 // in memory, so the limit grows with the time between checkpoints. The heap backend writes all keys anyway, and has no limit.
 func Limit(ctx *operators.Context) int {
 	switch interval := ctx.CheckpointInterval; {
-	case !ctx.State().Budgeted():
+	case ctx.State().HugeValue() == math.MaxInt:
 		return math.MaxInt
 	case interval <= 0:
 		return MaxLimit
