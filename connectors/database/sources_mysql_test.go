@@ -116,6 +116,7 @@ var mysqlSourceCases = map[string]func(c *changeCase){
 		c.exec("INSERT INTO t VALUES (2, 2, 'b'); FLUSH BINARY LOGS; DELETE FROM t WHERE id = 1")
 		for _, start := range []database.BinlogStart{{Time: since}, {File: at.File, Offset: at.LSN}, {GTIDs: at.GTIDs}} {
 			m := c.startingAt(start)
+			m.await(database.EventDelete, 1) // the mirror never had that row, so it equals the table earlier
 			m.converges()
 			m.saw("schema t id,n,note", "insert t 2,2,b", "delete t")
 		}
@@ -143,7 +144,7 @@ func sharedBinlog(c *changeCase) {
 	tables := c.declare("t", "t", "id INT, n INT", shared) + c.declare("again", "t", "id INT, note STRING", shared) +
 		strings.Replace(c.declare("u", "u", "id INT, n INT", shared), "'"+c.name+"'", "'beside'", 1)
 	const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) FROM (SELECT n FROM t UNION ALL SELECT n FROM u) " +
-		"UNION ALL SELECT note FROM again"
+		"HAVING COUNT(*) > 1 UNION ALL SELECT note FROM again" // the transfers begin only after both snapshots
 	config := local.Config{CheckpointDir: c.t.TempDir()}
 	x := c.startSQL(tables, query, config)
 	x.becomes("0 0", "a")
