@@ -67,6 +67,14 @@ def rows_of(table: Path) -> int:
     return int(snapshots[-1]["summary"]["total-records"]) if snapshots else 0
 
 
+def has_rows(table: Path, rows: int) -> bool:
+    return rows_of(table) == rows
+
+
+def peak_memory(pid: int) -> int:
+    return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0])
+
+
 def fill(c: psycopg.Connection, rows: int) -> None:
     for table, n in ("one", 1), ("orders", rows):
         c.execute(f"CREATE TABLE {table} ({COLUMNS}); INSERT INTO {table} {ROWS.format(1, n)}")
@@ -151,6 +159,17 @@ class Bench:
             one, two = (remote.copy(c, "Weir", "orders", n)[1] - remote.copy(c, "Weir", "one", n)[1] for n in (1, 2))
         self.report.add(f"snapshot, two readers / one at {LINK // 10**6} MB/s each", "ratio", one / two, "times", least=1.7)
 
+    def memory(self) -> None:
+        """The index of the keys is on disk, and exceeds its budget at both sizes."""
+        with self.create("memory") as c:
+            for rows in self.args.rows // 2, 5 * self.args.rows:
+                name = f"keys{rows}"
+                c.execute(f"CREATE TABLE {name} (id BIGINT PRIMARY KEY); INSERT INTO {name} SELECT generate_series(1, {rows})")
+                command = [*self.weir(name, f"memory.public.{name}", "initial"), "-D", "state.backend.type=forst", "--state-memory", "64"]
+                with running(command, self.args.data / "memory.log") as weir:
+                    until("the table is copied", functools.partial(has_rows, self.work / name / "public" / name, rows), 0.5)
+                    self.report.add(f"peak memory with {rows:,} keys on disk", "Weir", peak_memory(weir.pid), "bytes")
+
     def write(self, c: psycopg.Connection, first: int, changes: int) -> str:
         """Makes half of the changes as inserts, 40 % as updates and the rest as deletes. Returns the end of the log."""
         n = TRANSACTION
@@ -209,7 +228,7 @@ class Bench:
                 for n in range(2, 12):
                     c.execute(f"INSERT INTO orders {ROWS.format(n, n)}")
                     start = time.monotonic()
-                    until("the row is visible", functools.partial(lambda n: rows_of(table) == n, n), 0.005)
+                    until("the row is visible", functools.partial(has_rows, table, n), 0.005)
                     delays.append(time.monotonic() - start)
         self.report.add("from a commit to Iceberg, longest of 10", "Weir", max(delays), "seconds", most=INTERVAL + 1)
 
@@ -227,7 +246,7 @@ class Bench:
                 time.sleep(3 * INTERVAL)
                 if len(list(lake.glob("*/metadata/v*.json"))) != commits:
                     raise AssertionError("an idle table was committed")
-                peak = 1024 * int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{weir.pid}/status").read_text())[0])
+                peak = peak_memory(weir.pid)
         self.report.add(f"peak memory with {len(names):,} tables", "Weir", peak, "bytes", most=500e6)
 
 
@@ -249,7 +268,7 @@ def postgres(log: Path) -> Iterator[int]:
 
 def main() -> None:
     p = harness.parser(__doc__, "out/pipelines")
-    p.add_argument("--scenes", default="snapshots,distant,changes,latency,tables", help="(default: %(default)s)")
+    p.add_argument("--scenes", default="snapshots,distant,changes,latency,tables,memory", help="(default: %(default)s)")
     p.add_argument("--peers", default="dlt", help="also sling, after pip install sling-linux-amd64==1.4.11 (default: %(default)s)")
     p.add_argument("--rows", type=int, default=2_000_000, help="of the snapshot (default: %(default)s)")
     p.add_argument("--rounds", type=int, default=3, help="of each snapshot (default: %(default)s)")
@@ -261,7 +280,7 @@ def main() -> None:
     args.data.mkdir(parents=True, exist_ok=True)
     with postgres(args.data / "postgres.log") as port, tempfile.TemporaryDirectory(dir=args.data.resolve()) as work:
         bench = Bench(args, port, Path(work))
-        scenes = {scene.__name__: scene for scene in (bench.snapshots, bench.distant, bench.changes, bench.latency, bench.tables)}
+        scenes = {s.__name__: s for s in (bench.snapshots, bench.distant, bench.changes, bench.latency, bench.tables, bench.memory)}
         for scene in args.scenes.split(","):
             scenes[scene]()
     bench.report.publish(args.record)
