@@ -39,8 +39,8 @@ type workWatch struct {
 	measured atomic.Bool
 }
 
-// dormant reports whether a subtask of a job with an idle interval has had no work since its last barrier. It then needs no timer to refresh
-// its details, unlike a source, whose lag changes by itself.
+// dormant reports whether a subtask of a job with an idle interval has had no work since its last barrier. It then needs no timer to
+// refresh its details, unlike a source, whose lag changes by itself.
 func (s *subtask) dormant() bool { return s.work.watched && !s.work.worked && s.runner.Source() == nil }
 
 func (s *subtask) noteWork() {

@@ -11,7 +11,7 @@ import (
 )
 
 // Counts moves the entries of an accumulator that counts each value, so that an operator can store most of them elsewhere. An entry is
-// a key with a count other than 0. Before the operator adds a row, it must put the entry of that row back. It is not safe for concurrent use.
+// a key with a count other than 0. Before the operator adds a row, it must put the entry of that row back. It is not for concurrent use.
 type Counts interface {
 	// Len returns about how many entries an accumulator has.
 	Len(acc unsafe.Pointer) int

@@ -21,7 +21,9 @@ import (
 func TestEachRowOfATailIsPrintedOnce(t *testing.T) {
 	overflowtest.Early(t)
 	ts := []types.Type{exectest.Text}
-	op := func() operators.Operator { return rank.NewTopN(opspec.RankSpec{Types: ts, End: 1, Updating: true, DueColumn: -1}) }
+	op := func() operators.Operator {
+		return rank.NewTopN(opspec.RankSpec{Types: ts, End: 1, Updating: true, DueColumn: -1})
+	}
 	_, outputs := exec.Describe(op(), exec.Description{Rows: [][]exec.Named{{exec.NameOf("s", exectest.Text)}}}).Ports()
 	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return exectest.ByRow(op(), ts, ts) }, Disk: true, Memory: 1 << 20})
 	exectest.Feed(h, 100, func(i int) { ot.Push(h, 0, exectest.Inserted(fmt.Sprint("word", i)), 0) })
