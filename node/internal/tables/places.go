@@ -1,8 +1,6 @@
 package tables
 
 import (
-	"context"
-
 	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/web"
 )
@@ -58,30 +56,4 @@ func (r reading) enterScan(v *version) (release func(), _ error) {
 		unhold()
 		leave()
 	}, nil
-}
-
-// turn is a scan's claim to a core. Scans leave one free, because Go polls the network only every 10 ms while all are busy.
-type turn struct {
-	cores chan struct{} // nil for a scan that needs none
-	taken bool
-}
-
-// next lets the waiting scans go first.
-func (t *turn) next(ctx context.Context) error {
-	t.end()
-	if t.cores != nil {
-		select {
-		case t.cores <- struct{}{}:
-			t.taken = true
-		case <-ctx.Done():
-		}
-	}
-	return context.Cause(ctx)
-}
-
-func (t *turn) end() {
-	if t.taken {
-		<-t.cores
-		t.taken = false
-	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -30,7 +29,6 @@ type Reader struct {
 	records         Records
 	store           checkpoint.Store
 	scans, lookups  chan struct{} // a token for each read
-	cores           chan struct{} // one for each scan that has its turn
 	questions       questions
 	filled          filledTables
 	latestManifests sync.Map // by their locations, since the records have changed; the tables of a job share one
@@ -50,7 +48,6 @@ func NewReader(records Records, store checkpoint.Store) *Reader {
 		records: records, store: store, scans: make(chan struct{}, maxScans), lookups: make(chan struct{}, maxLookups),
 		versions: map[string]*version{}, open: map[string]*openTable{}, bad: map[string]badReads{},
 		previous: map[string]*version{}, followed: map[string]*version{}, questions: questions{next: map[question]*answer{}},
-		cores: make(chan struct{}, max(runtime.GOMAXPROCS(0)-1, 1)),
 	}
 }
 

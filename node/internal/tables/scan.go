@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/scanturn"
 	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
@@ -44,20 +45,21 @@ func (r *Reader) scan(ctx context.Context, v *version, filter matview.StoreFilte
 		defer func() { _ = f.Close() }() // it was only read
 		files = append(files, f)
 	}
-	var core turn
-	if v.Size > smallTable {
-		core.cores = r.cores
-	}
-	defer core.end()
+	endTurn := func() {}
+	defer func() { endTurn() }()
 	left := 0 // entries of this turn
 	flush := func() (err error) {
-		core.end() // the client may be slow
+		endTurn() // the client may be slow
 		err, scan.Rows, left = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0], 0
 		return err
 	}
 	entry := func(key, value []byte) error {
 		if left == 0 {
-			if err := core.next(ctx); err != nil {
+			endTurn()
+			if v.Size > smallTable {
+				endTurn = scanturn.Begin()
+			}
+			if err := context.Cause(ctx); err != nil {
 				return err
 			}
 			left = entriesPerTurn

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scanturn"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/matview"
 )
@@ -124,6 +125,9 @@ type splitReader struct {
 func (r *splitReader) Position() []byte { return kit.EncodeState(r.left) }
 
 func (r *splitReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
+	if r.shares != nil && r.left.From >= splitBlocks { // a large query; the turn includes the operators that are chained to its scan
+		defer scanturn.Begin()()
+	}
 	b, err := r.next()
 	if err != nil {
 		return connectors.Idle, 0, connectors.Permanent(err)
