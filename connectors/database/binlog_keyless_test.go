@@ -18,7 +18,7 @@ const keyless = "CREATE TABLE h (n INT, note TEXT); INSERT INTO h " +
 var keylessCases = map[string]func(c *changeCase){
 	"negative_zero": func(c *changeCase) { // a delete finds its row only if the snapshot and the log agree on the sign
 		c.exec("CREATE TABLE z (d DOUBLE, f FLOAT, n INT); INSERT INTO z VALUES (-1e0 * 0, -1e0 * 0, 1), ('-0', -1e-60, 2), (0, 0, 3)")
-		c.mirror().started().follows(false, "UPDATE z SET n = n + 3")
+		c.mirror().started().follows(false, "UPDATE z SET d = 1, f = 1") // MySQL would print the sign that the source drops
 	},
 	"keyless_interrupted": func(c *changeCase) { // the second snapshot has seen changes that the log also has, and a TRUNCATE
 		c.exec(keyless)
