@@ -28,7 +28,7 @@ const (
 type suite struct {
 	*testing.T
 	sdk, node, jar, libraries string
-	// extraTime is what a command may take beyond patience.
+	// extraTime extends the time limit of each command.
 	extraTime time.Duration
 }
 

@@ -93,7 +93,7 @@ func (t Tree) Clear() { t.Drain(func(Entry) bool { return true }) }
 // Set gives a key a number, or removes it with 0. It returns the previous number, or 0.
 func (t Tree) Set(key string, n int64) int64 { return t.set(rootPage, Entry{key, n}).old }
 
-// outcome is what a change has done to a subtree.
+// outcome is the effect of a change on a subtree.
 type outcome struct {
 	old     int64
 	emptied bool
