@@ -14,9 +14,6 @@ var operatorDirs = []string{"operators", "sql/exec", "stream"}
 
 const seamFile = "operators/context.go"
 
-// testHelpers are the packages there that only tests import.
-var testHelpers = []string{"exectest", "overflowtest"}
-
 // diskWords are in the names of what deals with a disk: types, fields, functions and variables.
 var diskWords = regexp.MustCompile(`(^(cold|cool|disk|spill)|Cold|Cool|Disk|Spill)|^(Adopt|Adoptable|InRuns|HasRuns|MakeRoom|PutAway|SnapshotBehind|SnapshotValues)$`)
 
@@ -38,7 +35,7 @@ var caches = map[string]string{
 func checkSeam(r *Repo, report func(*File, token.Pos, string, ...any)) {
 	const advice = "%s in an operator: only " + seamFile + " knows of the state backend; open a container of state/keyed in Context.State"
 	for _, f := range r.Files {
-		hasOperators := slices.Contains(operatorDirs, f.Dir) || within(f.Dir, "sql/exec") && !slices.Contains(testHelpers, path.Base(f.Dir))
+		hasOperators := slices.Contains(operatorDirs, f.Dir) || within(f.Dir, "sql/exec") && path.Base(f.Dir) != "exectest"
 		if f.Test || f.Path == seamFile || !hasOperators {
 			continue
 		}

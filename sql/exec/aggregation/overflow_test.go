@@ -34,7 +34,7 @@ func TestOverflowChangesNothing(t *testing.T) {
 			return fmt.Sprint(rng.IntN(8)/6*rng.IntN(4), rng.IntN(90)-40, " ", []string{"-", word, word}[rng.IntN(3)])
 		})
 		var last *groupAggregate
-		overflowtest.Check(t, script, func(round int) operators.Operator {
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
 			spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: all, Updating: true, MiniBatch: seed%2 == 1, DueColumn: -1}
 			switch round {
 			case 2:

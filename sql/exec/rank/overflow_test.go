@@ -29,7 +29,7 @@ func TestTailsChangeNothing(t *testing.T) {
 			return fmt.Sprint(rng.IntN(8)/7, rng.IntN(30)-9, " ", []string{"-", "a", "a\x00", "ab"}[rng.IntN(4)])
 		})
 		var last *topN
-		overflowtest.Check(t, script, func(round int) operators.Operator {
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
 			spec := opspec.RankSpec{
 				Types: ts, Partition: []int{0}, By: orders[seed%len(orders)], Offset: seed % 3 / 2, End: 1 + seed%3 + round/7*9,
 				Number: seed%5 < 2, Updating: true, DueColumn: -1,

@@ -57,3 +57,26 @@ func UpdateCounts(h *ot.Harness, n, sign int) {
 		ot.Push(h, input, Inserted(fmt.Sprint(2*sign, " ", item)), eventTime)
 	})
 }
+
+// CheckOverflow runs a script in rounds with a restore between them, once on the heap and once on changing backends, and checks that the
+// output is the same. op returns the operator of a round. trees counts those of the latest operator, of which there must be some.
+func CheckOverflow(t *testing.T, script []ot.Event, op func(round int) operators.Operator, trees func() int) {
+	t.Helper()
+	const rounds = 10
+	most := 0
+	play := func(disk bool) (out []Change) {
+		round := 0
+		s := ot.Setup{New: func() operators.Operator { return op(round) }, Start: 10_000, Kept: true, MaxParallelism: 2}
+		for events := range slices.Chunk(script, len(script)/rounds+1) {
+			s.Disk, s.Incremental, s.Memory = disk && round%5 != 3, disk && round%5 < 2, int64(round%3)<<20
+			h := ot.Open(t, s)
+			h.Do(events...)
+			s.Restore = []*ot.Snapshot{h.Snapshot()}
+			out, most, round = append(out, ot.Take[Change](h, 0)...), max(most, trees()), round+1
+		}
+		return out
+	}
+	if want, got := play(false), play(true); most == 0 || !slices.Equal(got, want) {
+		t.Errorf("with up to %d trees, the output is\n%v, and not\n%v", most, got, want)
+	}
+}

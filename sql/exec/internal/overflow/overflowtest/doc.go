@@ -1,2 +1,2 @@
-// Package overflowtest checks that the pages of large keys change no result of an operator (check.go).
+// Package overflowtest lowers the limits of package overflow for the tests of operators (early.go).
 package overflowtest
