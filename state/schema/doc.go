@@ -1,7 +1,8 @@
 // Package schema reads stored state without the program that wrote it, and converts it when its types have changed.
 //
 // Each section of a snapshot names its format, such as entries1(w1:string,w1:struct{N int64}). The name has the types of keys and values, field by
-// field. This package parses such names. docs/operate/savepoints.md describes the bytes, and which changes of a type are allowed.
+// field. This package parses such names. Package savepoint describes the bytes, and docs/operate/savepoints.md says
+// which changes of a type are allowed.
 //
 // Read in this order: type.go (a type, and where a value ends), parse.go (the names of types), layout.go (how entries stand in a section),
 // json.go, convert.go (from one type to another), migration.go (from one section to another), family.go (Avro and its like), key.go, list.go.
