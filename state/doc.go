@@ -49,6 +49,13 @@
 // up, and small ones are merged. Their live runs are uploaded again, a bounded amount in each checkpoint. A RemoteDisk
 // reads adopted runs in the store until it has downloaded them, or for good if the local disk is too small.
 //
+// An incremental checkpoint still writes a table in full if it fits in memory, and is small or has changed in more than
+// an eighth to a third of its rows. The same holds for the memory of a Cache, which spills if it is mostly idle.
+//
+// Timers and SQL's indexes are sorted by time, and cannot be clipped by key group. After a rescale, a subtask inherits
+// their whole tables and hides the entries of other key groups, which take space until they are due. Until then, the
+// number of keys that wait in a SQL operator is an estimate.
+//
 // # Compaction
 //
 // Whatever a compaction rewrites, the next incremental checkpoint must upload again. The backend "pebble" uses Pebble's
