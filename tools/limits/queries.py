@@ -203,5 +203,5 @@ CASES = [
     Case("objects in the catalog", SQL, catalog_objects, None, 10_001, "limit of 10000 tables"),
     Case("script of a job", SQL, script, 7 * MIB - KIB, 7 * MIB, "7340032|7 MiB"),
     Case("tables whose join orders are all compared", "sql/optimizer.md", joined_tables, 11, 12, None),
-    Case("changed groups of a materialized table", "sql/materialized-tables.md", changed_groups, 120_000, 140_000, None),
+    Case("changed groups of a materialized table", "no page", changed_groups, 120_000, 140_000, None),
 ]

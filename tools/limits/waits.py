@@ -127,5 +127,5 @@ CASES = [
     Case("time of a remote model", "sql/models.md", model_time, 170, 190, "3m|3 min", slow=True),
     Case("time of a scan", TABLES, scan_time, 570, 620, "10m|10 min", slow=True),
     Case("wait for a scan", TABLES, wait_for_scan, 20, 40, "4 scans .* the limit", slow=True),
-    Case("decoded rows of a materialized table", TABLES, decoded_rows, 120 << 20, 160 << 20, None),
+    Case("decoded rows of a materialized table", "no page", decoded_rows, 120 << 20, 160 << 20, None),
 ]
