@@ -192,18 +192,31 @@ func (c *chain) partial(op byte, b *body) {
 
 func (c *chain) emit(b *body) {
 	for b.more() {
-		if b.int8() == elementWatermark {
-			c.emitWatermark(flow.Time(b.int64()), b.bool())
+		if b.rest[0] != elementWatermark {
+			b.rest, b.err = c.emitRecords(b.rest)
 			continue
 		}
-		output, group, t, data := b.int16(), b.int16(), flow.Time(b.int64()), b.bytes()
-		if b.err != nil || output >= len(c.outputs) {
-			b.err = errDamaged
-			return
-		}
-		c.emitted = record{uint16(group), data}
-		c.outputs[output].Emit(&c.emitted, t)
+		b.int8()
+		c.emitWatermark(flow.Time(b.int64()), b.bool())
 	}
+}
+
+// emitRecords returns the elements from the next watermark on. It reads without a body, which would write to the heap for each field.
+func (c *chain) emitRecords(elements []byte) (rest []byte, err error) {
+	const outputAt, groupAt, timeAt, sizeAt, dataAt = 1, 3, 5, 13, 17
+	for len(elements) > 0 && elements[0] != elementWatermark {
+		if len(elements) < dataAt {
+			return nil, errDamaged
+		}
+		output, end := int(be.Uint16(elements[outputAt:])), dataAt+int(be.Uint32(elements[sizeAt:]))
+		if output >= len(c.outputs) || end < dataAt || end > len(elements) {
+			return nil, errDamaged
+		}
+		c.emitted = record{be.Uint16(elements[groupAt:]), elements[dataAt:end:end]}
+		c.outputs[output].Emit(&c.emitted, flow.Time(be.Uint64(elements[timeAt:])))
+		elements = elements[end:]
+	}
+	return elements, nil
 }
 
 // emitWatermark never passes on MaxTime. To Weir that is the end of the input, which the subtask announces itself.
@@ -231,8 +244,9 @@ func (c *chain) flinkTime(t flow.Time) int64 {
 
 func (c *chain) take(input int, values []record, times []flow.Time) {
 	c.ready()
-	for i := range values {
-		if len(*c.input.add(elementRecord).int8(input).int64(int64(times[i])).bytes(values[i].Data)) >= frameBytes {
+	for added := 0; added < len(values); {
+		added += c.input.addRecords(input, values[added:], times[added:])
+		if len(c.input.request) >= frameBytes {
 			c.sendInput()
 		}
 	}
@@ -265,9 +279,6 @@ func (c *chain) HearInputWatermark(input int, w flow.Watermark) {
 
 // Watermark is not called.
 func (c *chain) Watermark(flow.Watermark) bool { return true }
-
-// ProcessingTime has nothing to do, because the JVM keeps the timers.
-func (c *chain) ProcessingTime(flow.Time) bool { return true }
 
 // EndInput implements operators.InputEnder.
 func (c *chain) EndInput(input int) {

@@ -40,6 +40,8 @@ type plan struct {
 	Java map[string]string `json:"java,omitempty"`
 	// Batch says that the job is in the BATCH mode, and so takes only its last checkpoint.
 	Batch bool `json:"batch,omitempty"`
+	// BufferTimeout is the shortest of any edge, in milliseconds. No chain holds its input for longer.
+	BufferTimeout int64 `json:"bufferTimeout,omitempty"`
 	// Vertices are in topological order.
 	Vertices []vertex `json:"vertices"`
 	Edges    []edge   `json:"edges"`
@@ -127,6 +129,13 @@ func groupHash(group, groups int, rest uint64) uint64 {
 	return (first+rest>>32%width)<<32 | rest&(1<<32-1)
 }
 
+// groupRoute returns the hash function of an edge with keys. It aims at the middle of the group's range, which spares
+// groupHash's divisions: up to 32,768 groups, the rounding error stays below half a range.
+func groupRoute(groups int) func(*record) uint64 {
+	width := 1 << 32 / uint64(groups)
+	return func(r *record) uint64 { return (uint64(r.Group)*width + width/2) << 32 }
+}
+
 func parsePlan(text string) (*plan, error) {
 	p := new(plan)
 	if err := p.decode(text); err != nil {
@@ -186,7 +195,7 @@ func Identity(planText string) string {
 	for i := range p.Vertices {      // the plans of earlier releases lack them
 		p.Vertices[i].Operators, p.Vertices[i].Coordinators = nil, nil
 	}
-	p.Version, p.OnFlink = oldestPlanVersion, nil
+	p.Version, p.OnFlink, p.BufferTimeout = oldestPlanVersion, nil, 0
 	identity, _ := json.Marshal(p) // it was parsed from JSON
 	return string(identity)
 }
@@ -229,7 +238,7 @@ func (p *plan) javaPart() *stream.Job {
 		}
 		switch groups := p.Vertices[e.To].MaxParallelism; added.Strategy {
 		case operators.Hash:
-			added.Route = func(r *record) uint64 { return groupHash(int(r.Group), groups, 0) }
+			added.Route = groupRoute(groups)
 		case operators.Custom:
 			added.Route = func(r *record, _ int) int { return int(r.Group) }
 		case operators.Forward: // as in Flink, it rebalances if only one end has the job's parallelism, and that changes

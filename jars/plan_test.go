@@ -19,8 +19,11 @@ import (
 )
 
 func TestGroupHashKeepsTheKeyGroup(t *testing.T) {
-	for _, groups := range []int{1, 3, 128, 720, flow.MaxKeyGroups} {
+	for _, groups := range []int{1, 3, 128, 720, 32_749, flow.MaxKeyGroups} {
 		for group := range groups {
+			if got := flow.KeyGroup(groupRoute(groups)(&record{Group: uint16(group)}), groups); got != group {
+				t.Fatalf("key group %d of %d is routed to %d", group, groups, got)
+			}
 			for _, rest := range []uint64{0, 1<<64 - 1, flow.HashUint64(uint64(group))} {
 				if got := flow.KeyGroup(groupHash(group, groups, rest), groups); got != group {
 					t.Fatalf("key group %d of %d became %d", group, groups, got)

@@ -27,7 +27,7 @@ const (
 
 // clusterPrefixes begin the settings that Flink's runtime would read. The SDK or the program reads all others.
 var clusterPrefixes = []string{
-	jobconfig.CheckpointPrefix, "execution.state-recovery.", "execution.savepoint", "execution.buffer-timeout", "restart-strategy", "state.",
+	jobconfig.CheckpointPrefix, "execution.state-recovery.", "execution.savepoint", "restart-strategy", "state.",
 	"jobmanager.", "taskmanager.", "metrics.", "rest.", "high-availability", "security.", "classloader.", "pipeline.jars",
 	"pipeline.classpaths", "io.tmp.",
 }

@@ -151,12 +151,15 @@ func (q query) run(ctx context.Context, engine []string) (o outcome, err error) 
 
 // measure adds events to the query until it takes Weir so many seconds, and then runs it on Flink.
 func measure(ctx context.Context, q query, seconds float64) (events float64, weir, flink outcome, err error) {
-	// About warmUp seconds of a run do not grow with its events. The margin usually spares a third run.
-	const warmUp, margin = 3, 1.2
+	// The first run is mostly warm-up, so a short second one gives the rate. The margin usually spares a fourth run.
+	const secondRun, margin = 3, 1.2
 	weir, err = q.run(ctx, q.engines()[0])
-	for err == nil && weir.seconds < seconds {
-		q.events = int(math.Ceil(float64(q.events) * margin * seconds / max(weir.seconds-warmUp, weir.seconds/3)))
+	for growth := float64(secondRun); err == nil && weir.seconds < seconds; {
+		before := weir.seconds
+		q.events = int(math.Ceil(float64(q.events) * growth))
 		weir, err = q.run(ctx, q.engines()[0])
+		working := min(weir.seconds, max((weir.seconds-before)*growth/(growth-1), weir.seconds/secondRun))
+		growth = 1 + (margin*seconds-weir.seconds)/working
 	}
 	if err == nil {
 		flink, err = q.run(ctx, q.engines()[1])

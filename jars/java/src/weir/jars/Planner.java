@@ -97,6 +97,8 @@ final class Planner {
         if (JobSettings.asksForRocksDb(settings, keyed && graph.getJobType() != JobType.BATCH)) {
             configuration.setString(JobSettings.COMPARES_BYTES, "true");
         }
+        plan.put("bufferTimeout", graph.getStreamNodes().stream().flatMap(node -> node.getOutEdges().stream())
+            .mapToLong(StreamEdge::getBufferTimeout).filter(millis -> millis >= 0).min().orElse(Integer.MAX_VALUE));
         if (graph.getJobType() == JobType.BATCH) {
             plan.put("batch", true);
             if (SavepointRestoreSettings.fromConfiguration(configuration).restoreSavepoint()) {
