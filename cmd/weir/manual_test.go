@@ -54,7 +54,8 @@ type block struct {
 	// isSQL is true for a ```sql block. Its output must be complete, though its lines may come in another order.
 	isSQL bool
 	// mark is the word in a comment <!-- test: WORD … --> on the line before. "compiles" is for blocks that need the go command, which
-	// only make test-install runs. "skip" is for blocks that another test covers, and the comment says which.
+	// only make test-install runs. "skip" is for blocks that another test covers, and the comment says which. "postgres" is
+	// for blocks that only a user with a database runs.
 	mark string
 }
 
@@ -74,7 +75,7 @@ func blocksOf(t *testing.T, page string) (blocks []block) {
 	text := readPage(t, page)
 	for _, at := range blockPattern.FindAllStringIndex(text, -1) {
 		m := blockPattern.FindStringSubmatch(text[at[0]:at[1]])
-		if !slices.Contains([]string{"", "compiles", "skip"}, m[1]) {
+		if !slices.Contains([]string{"", "compiles", "skip", "postgres"}, m[1]) {
 			t.Fatalf("%s: unknown mark %q", page, m[1])
 		}
 		b := block{line: 1 + strings.Count(text[:at[0]], "\n"), mark: m[1], script: m[3], output: m[4]}
@@ -105,6 +106,8 @@ type user struct {
 	dir   string
 	env   []string
 	ports *strings.Replacer // replaces the default addresses of Kafka, gossip and PostgreSQL's protocol
+	// hasPostgres says that psql reaches a server of the test.
+	hasPostgres bool
 }
 
 // newUser makes a user who has the programs in bin on the PATH.
@@ -112,7 +115,7 @@ func newUser(t *testing.T, bin string, env ...string) *user {
 	port := portblock.For(t)
 	u := &user{t: t, dir: t.TempDir()}
 	u.ports = strings.NewReplacer("127.0.0.1:9092", portblock.Address(port+5), "127.0.0.1:7946", portblock.Address(port+1),
-		"PGPORT=5433", fmt.Sprint("PGPORT=", port+6))
+		"PGPORT=5433", fmt.Sprint("PGPORT=", port+6), "port=5433", fmt.Sprint("port=", port+6))
 	u.env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WEIR_") || strings.HasPrefix(v, "MAKE") })
 	u.env = append(u.env, "PATH="+bin+":"+os.Getenv("PATH"), "WEIR_NODE="+portblock.Address(port))
 	for i, name := range []string{"REST", "GOSSIP", "CONTROL", "RAFT", "TASKMANAGER_DATA"} {
@@ -151,7 +154,9 @@ func (u *user) shell(script string) string {
 func (u *user) follow(page string, compile bool) {
 	u.t.Helper()
 	const separator = "=== next block ==="
-	blocks := slices.DeleteFunc(blocksOf(u.t, page), func(b block) bool { return b.mark == "skip" || b.mark == "compiles" && !compile })
+	blocks := slices.DeleteFunc(blocksOf(u.t, page), func(b block) bool {
+		return b.mark == "skip" || b.mark == "compiles" && !compile || b.mark == "postgres" && !u.hasPostgres
+	})
 	var script strings.Builder
 	for _, b := range blocks {
 		script.WriteString(u.ports.Replace(b.script) + "echo '" + separator + "'\n")
@@ -196,7 +201,8 @@ func TestManual(t *testing.T) {
 	for _, page := range slices.Concat(pages, recipes) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			for _, tool := range []string{"openssl", "psql"} {
-				if _, err := exec.LookPath(tool); err != nil && strings.Contains(readPage(t, page), "\n"+tool+" ") {
+				uses := func(b block) bool { return b.mark != "postgres" && strings.Contains("\n"+b.script, "\n"+tool+" ") }
+				if _, err := exec.LookPath(tool); err != nil && slices.ContainsFunc(blocksOf(t, page), uses) {
 					t.Skip("needs " + tool)
 				}
 			}

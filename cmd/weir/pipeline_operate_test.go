@@ -25,10 +25,13 @@ func newPostgresUser(t *testing.T) *pipelineScene {
 	}
 	db := servertest.Postgres(t)
 	u := newDeployer(t, "PGHOST=127.0.0.1", fmt.Sprint("PGPORT=", db.Port), "PGUSER=weir", "PGPASSWORD=unchecked", "PGDATABASE=postgres")
+	u.hasPostgres = true
 	return &pipelineScene{user: u, db: db}
 }
 
 func TestOperatePipelineRecipe(t *testing.T) { newPostgresUser(t).follow(pipelineRecipe, false) }
+
+func TestOperatePipelineOfTheReadme(t *testing.T) { newPostgresUser(t).follow("README.md", false) }
 
 const operatedFile = `source:
   type: postgres
