@@ -56,7 +56,7 @@ func coordinatorStates(m *checkpoint.Manifest) (map[string][]byte, error) {
 	}
 	for _, source := range m.Sources {
 		var part scheduler.SourcePart
-		if err := decodeSourcePart(source.Enumerator, &part); err != nil {
+		if err := scheduler.DecodeSourcePart(source.Enumerator, &part); err != nil {
 			return nil, fmt.Errorf("operator %s: %v: coordinator state: %w", source.UID, m.ID, err)
 		}
 		states[source.UID] = part.Enumerator
@@ -160,7 +160,7 @@ func (c *coordination) saved(id flow.CheckpointID, states map[string][]byte) {
 	}
 	saved := j.saveSources(id)
 	for _, uid := range j.graph.Coordination.UIDs {
-		part, err := encodeSourcePart(scheduler.SourcePart{Enumerator: states[uid]})
+		part, err := scheduler.EncodeSourcePart(scheduler.SourcePart{Enumerator: states[uid]})
 		saved.Sources, saved.Err = append(saved.Sources, checkpoint.EnumeratorState{UID: uid, State: part}), errors.Join(saved.Err, err)
 	}
 	j.post(saved)

@@ -129,7 +129,7 @@ func (s *sourceMaster) open(m *checkpoint.Manifest) (err error) {
 	if m != nil {
 		if src := m.Source(s.uid); src != nil {
 			var part scheduler.SourcePart
-			if err := decodeSourcePart(src.Enumerator, &part); err != nil {
+			if err := scheduler.DecodeSourcePart(src.Enumerator, &part); err != nil {
 				return fmt.Errorf("source %s: %v: enumerator state: %w", s.uid, m.ID, err)
 			}
 			if s.splits, err = scheduler.RestoreSplits(s.uid, assignment, p, part, readerParts(*src)); err != nil {
@@ -249,7 +249,7 @@ func (j *job) saveSources(id flow.CheckpointID) checkpoint.EnumeratorsSaved {
 
 // save is the source's part of a checkpoint.
 func (s *sourceMaster) save() checkpoint.EnumeratorState {
-	part, err := encodeSourcePart(s.splits.Snapshot())
+	part, err := scheduler.EncodeSourcePart(s.splits.Snapshot())
 	if err != nil {
 		panic(&Failure{Cause: fmt.Errorf("source %s: %w", s.uid, err)}) // plain data: cannot fail
 	}

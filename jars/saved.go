@@ -1,13 +1,9 @@
 package jars
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -150,16 +146,10 @@ func (j *savedJob) readSection(b *body, v *checkpoint.VertexState, ended map[int
 	return nil
 }
 
-// readCoordinators takes a source's part of a manifest, which is JSON, with gzip if it is large.
-func (j *savedJob) readCoordinators(encoded []byte) (err error) {
-	var in io.Reader = bytes.NewReader(encoded)
-	if !bytes.HasPrefix(encoded, []byte("{")) {
-		if in, err = gzip.NewReader(in); err != nil {
-			return err
-		}
-	}
+// readCoordinators takes a source's part of a manifest.
+func (j *savedJob) readCoordinators(encoded []byte) error {
 	var part scheduler.SourcePart
-	if err := json.NewDecoder(in).Decode(&part); err != nil {
+	if err := scheduler.DecodeSourcePart(encoded, &part); err != nil {
 		return err
 	}
 	b := body{rest: part.Enumerator}

@@ -1,4 +1,4 @@
-package actors
+package scheduler
 
 import (
 	"bytes"
@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-
-	"github.com/weirstream/weir/scheduler"
 )
 
 // maxPlainPart is the size in bytes above which a source's part of a manifest is compressed. Earlier releases read only plain ones, and
@@ -17,8 +15,8 @@ const maxPlainPart = 1 << 20
 // gzipMagic begins a compressed part. No JSON does.
 const gzipMagic = "\x1f\x8b"
 
-// encodeSourcePart returns JSON, which is compressed if it is large: the splits of one source repeat most of their text.
-func encodeSourcePart(part scheduler.SourcePart) ([]byte, error) {
+// EncodeSourcePart returns JSON, which is compressed if it is large: the splits of one source repeat most of their text.
+func EncodeSourcePart(part SourcePart) ([]byte, error) {
 	plain, err := json.Marshal(part)
 	if err != nil || len(plain) <= maxPlainPart {
 		return plain, err
@@ -33,7 +31,8 @@ func encodeSourcePart(part scheduler.SourcePart) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-func decodeSourcePart(b []byte, part *scheduler.SourcePart) error {
+// DecodeSourcePart reads what EncodeSourcePart has written.
+func DecodeSourcePart(b []byte, part *SourcePart) error {
 	if bytes.HasPrefix(b, []byte(gzipMagic)) {
 		r, err := gzip.NewReader(bytes.NewReader(b))
 		if err != nil {
