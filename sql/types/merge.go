@@ -139,7 +139,7 @@ func common(a, b Type) (Type, bool) {
 		return b, true
 	case b.Kind == Date && a.IsTimestamp():
 		return a, true
-	case a.IsTimestamp() && b.IsTimestamp():
+	case a.IsTimestamp() && b.IsTimestamp(), a.Kind == Time && b.Kind == Time:
 		a.Precision = max(a.Precision, b.Precision)
 		if b.Kind == TimestampLtz {
 			a.Kind = TimestampLtz
