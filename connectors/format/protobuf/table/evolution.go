@@ -24,7 +24,16 @@ func readableAs(writer, reader protoreflect.MessageDescriptor, seen map[protoref
 		case r == nil:
 		case r.Kind() != w.Kind(), r.IsList() != w.IsList(), w.Message() != nil && !readableAs(w.Message(), r.Message(), seen):
 			return false
-		case w.Enum() != nil && w.Enum().Values().Len() > r.Enum().Values().Len(): // only the writer knows the new names
+		case w.Enum() != nil && !hasAllNumbers(r.Enum(), w.Enum()): // only the writer knows the new names
+			return false
+		}
+	}
+	return true
+}
+
+func hasAllNumbers(reader, writer protoreflect.EnumDescriptor) bool {
+	for i := range writer.Values().Len() {
+		if reader.Values().ByNumber(writer.Values().Get(i).Number()) == nil {
 			return false
 		}
 	}
@@ -88,7 +97,8 @@ func renameWithin(v any, w, r protoreflect.FieldDescriptor) {
 }
 
 // counterpart returns the field of reader that has the name of w, or else the one that w was renamed to; nil for none.
-// A number that is used again for another kind of value is a new field.
+// A number that is used again for another kind of value is a new field. The name comes first, because schemas that are
+// generated from columns number their fields by position.
 func counterpart(w protoreflect.FieldDescriptor, writer, reader protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 	if named := reader.Fields().ByName(w.Name()); named != nil {
 		return named
