@@ -316,13 +316,18 @@ func TestLastWatermarksAndUpgradeAfterADrain(t *testing.T) {
 		_, c := startNodes(s, 1, 1)
 		dir := s.TempDir()
 		id := strings.TrimSpace(s.run("-d", "-c", "Drained", s.jar, dir+"/out", "first"))
-		s.await(c, id, "two timers", func() bool { return strings.Count(s.contents(dir), "\n") == 2 })
-		s.sameLines(s.contents(dir), "1 at 1\n0 at 0\n")
-		from, err := c.Stop(s.Context(), id, web.Stop{Drain: true})
-		s.must(err)
-		id = strings.TrimSpace(s.run("-d", "-s", from, "-c", "Drained", s.jar, dir+"/out", "second"))
-		s.awaitCheckpoint(c, id)
-		s.awaitCheckpoint(c, id)
-		s.sameLines(s.contents(dir), strings.Repeat("1 at 1\n0 at 0\n", 2))
+		expectRuns := func(n int) {
+			s.await(c, id, "two timers and an end", func() bool { return strings.Count(s.contents(dir), "\n") >= 3*n })
+			s.awaitCheckpoint(c, id)
+			s.awaitCheckpoint(c, id)
+			s.sameLines(s.contents(dir), strings.Repeat("1 at 1\n0 at 0\nthe side has ended\n", n))
+		}
+		expectRuns(1)
+		for i, drain := range []bool{true, false} { // event time begins again after either
+			from, err := c.Stop(s.Context(), id, web.Stop{Drain: drain})
+			s.must(err)
+			id = strings.TrimSpace(s.run("-d", "-s", from, "-c", "Drained", s.jar, dir+"/out", "second"))
+			expectRuns(2 + i)
+		}
 	}, "flink2")
 }

@@ -40,6 +40,9 @@ type proxied struct {
 func (t *TaskRunner) openProxy(from flow.Time) {
 	p := &t.proxy
 	p.head, _ = t.chain.Head().(Proxy)
+	if p.head != nil { // as on Flink, a restart recovers from a watermark that was too high
+		t.watermark.Time = flow.MinTime
+	}
 	if p.head == nil || len(t.ports) < 2 {
 		return
 	}

@@ -1,7 +1,9 @@
 package weir.jars;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.apache.flink.util.ExceptionUtils;
 
@@ -54,15 +56,16 @@ final class Causes {
         }
     }
 
-    /** Returns cause if the class has no constructor for a message and a cause. */
+    /** Tries first the constructors that take the message, and of those the shortest. Returns cause if all of them fail. */
     private static Throwable create(Class<?> type, String message, Throwable cause) {
-        Class<?>[][] signatures = {{String.class, Throwable.class}, {String.class}, {Throwable.class}, {}};
-        for (Class<?>[] signature : signatures) {
+        Constructor<?>[] constructors = type.getDeclaredConstructors();
+        Arrays.sort(constructors, Comparator.comparing((Constructor<?> c) -> !List.of(c.getParameterTypes()).contains(String.class))
+            .thenComparing(Constructor::getParameterCount));
+        for (Constructor<?> constructor : constructors) {
             try {
-                Constructor<?> constructor = type.getDeclaredConstructor(signature);
                 constructor.trySetAccessible();
                 Throwable made = (Throwable) constructor
-                    .newInstance(Arrays.stream(signature).map(part -> part == String.class ? message : cause).toArray());
+                    .newInstance(Arrays.stream(constructor.getParameterTypes()).map(p -> argument(p, message, cause)).toArray());
                 made.setStackTrace(new StackTraceElement[0]); // the message of the JobExecutionException has the real one
                 return made.getCause() == cause ? made : made.initCause(cause);
             } catch (ReflectiveOperationException | IllegalStateException ignored) {
@@ -70,5 +73,13 @@ final class Causes {
             }
         }
         return cause;
+    }
+
+    /** A parameter that takes neither the message nor the cause gets zero or null. */
+    private static Object argument(Class<?> parameter, String message, Throwable cause) {
+        if (parameter == String.class) {
+            return message;
+        }
+        return parameter.isInstance(cause) ? cause : Array.get(Array.newInstance(parameter, 1), 0);
     }
 }

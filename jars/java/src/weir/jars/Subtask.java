@@ -54,6 +54,8 @@ final class Subtask implements Session {
     private final List<Operator> chain = new ArrayList<>();
     /** Those that have finished before the restored checkpoint. */
     private final List<Operator> finishedEarlier = new ArrayList<>();
+    /** The inputs whose end came while the chain counted as ended. The head learns of them if another input continues. */
+    private final List<Integer> deferredEnds = new ArrayList<>();
     /** What close() has to close, in order. */
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Target> inputs = new ArrayList<>();
@@ -361,6 +363,8 @@ final class Subtask implements Session {
             }
             if (held == null && progress == Progress.RUNNING) {
                 chain.get(0).endInput(input);
+            } else if (held == null) {
+                deferredEnds.add(input);
             }
         };
         if (selects()) {
@@ -421,7 +425,12 @@ final class Subtask implements Session {
         if (finished || chain.get(0).hasEnded(input)) { // as on Flink, what an operator emits after its end goes no further
             return;
         }
-        progress = Progress.RUNNING;
+        if (progress != Progress.RUNNING) {
+            progress = Progress.RUNNING;
+            while (!deferredEnds.isEmpty()) {
+                endInput(deferredEnds.remove(0));
+            }
+        }
         if (selection == null) {
             process(input, record);
         } else {
