@@ -46,7 +46,7 @@ func roundMoment(t types.Type, v int64, unit string, up bool, zone *time.Locatio
 	per := nanosPer[unit]
 	switch t.Kind {
 	case types.Date:
-		if per > 0 {
+		if per > 0 || unit == "DAY" {
 			return v
 		}
 		return roundDate(v, unit, up)
