@@ -141,7 +141,7 @@ func (j *job) slotEvent(ev scheduler.Event) {
 	}
 	r := &rescale{request: fmt.Sprintf("vacate %s %s", tm, j.self.Id), graph: j.graph, code: j.spec.Code, leaving: tm}
 	j.beginRescale(r)
-	j.after(r.since.Add(scheduler.DefaultLeaveTimeout), func() {
+	j.after(r.since.Add(cmp.Or(j.spec.LeaveTimeout, scheduler.DefaultLeaveTimeout)), func() {
 		if j.rescaling == r && r.stage < recording {
 			j.record(r)
 		}

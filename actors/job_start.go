@@ -328,7 +328,7 @@ func (j *job) endUnstarted(s scheduler.State, reason string) {
 // begin makes the state machines and gives them their first event. The job's readings are those of firstAttempt and later.
 func (j *job) begin(firstAttempt flow.Attempt, first ...any) {
 	cfg := scheduler.Config{Restart: j.spec.Restart, Rand: j.spec.Rand, TolerableCheckpointFailures: j.spec.Checkpointing.Tolerable,
-		SlotTimeout: j.spec.SlotTimeout, CancelTimeout: j.spec.CancelTimeout, OnDamage: j.spec.OnDamage}
+		SlotTimeout: j.spec.SlotTimeout, CancelTimeout: j.spec.CancelTimeout, LeaveTimeout: j.spec.LeaveTimeout, OnDamage: j.spec.OnDamage}
 	machine, err := scheduler.NewJob(j.id, scheduler.NewPlan(j.graph), cfg)
 	if err == nil {
 		j.coord, err = checkpoint.New(j.checkpointing(), checkpoint.Job{Name: j.graph.Name, Run: j.spec.Run, Term: j.storeTerm})

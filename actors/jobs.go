@@ -70,6 +70,8 @@ type JobSpec struct {
 	Auto    AutoBackend
 	// SlotTimeout is how long the job waits for slots, CancelTimeout how long a slot may take to stop; see scheduler.Config.
 	SlotTimeout, CancelTimeout flow.Time
+	// LeaveTimeout is how long the job keeps a TaskManager that leaves; see scheduler.Config.
+	LeaveTimeout flow.Time
 	OnDamage                   scheduler.DamagePolicy
 	// Preload is the size of a vertex's state, in bytes, from which a rescale loads it while the job still runs; 0 is DefaultPreload.
 	Preload int64

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/scheduler"
 )
 
 // answerTo waits for the answer to the request r.
@@ -87,5 +88,26 @@ func TestASavepointIsAnsweredWhenARescaleReplacesTheMaster(t *testing.T) {
 	w.node.Ask(SavepointJob{Job: testJob, Target: "sp", Request: "r"})
 	if answer := w.answerTo(); !strings.Contains(answer.Err, "new master") {
 		t.Errorf("the answer is %+v", answer)
+	}
+}
+
+func TestALeavingNodeIsKeptForTheJobsLeaveTimeout(t *testing.T) {
+	for timeout, want := range map[time.Duration]scheduler.State{5 * time.Second: scheduler.Restarting, time.Minute: scheduler.Running} {
+		w := newWorks(t, func(s *JobSpec) { s.LeaveTimeout, s.Checkpointing.Timeout = flow.Duration(timeout), flow.Duration(time.Hour) })
+		w.begin()
+		var got scheduler.State
+		w.faults = func(checkpoint.Op) checkpoint.Fault {
+			w.faults = nil
+			return checkpoint.Fault{Wait: func() {
+				w.advance(20*time.Second, nil)
+				got = w.env.Jobs.Status(testJob).State
+			}}
+		}
+		w.node.LeaveThen(func() {})
+		w.away()
+		if got != want {
+			t.Errorf("with a timeout of %v, the job is %v while its checkpoint takes 20 s; want %v", timeout, got, want)
+		}
+		w.close()
 	}
 }

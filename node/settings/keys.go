@@ -136,7 +136,8 @@ func nodeRows() []row {
 		{name: "weir.bootstrap-expect", doc: "Number of jobmanagers that bootstrap a new cluster together; 0 waits for an " +
 			"existing cluster.",
 			field: whole(0, maxExpect, func(s *Settings) *int { return &s.BootstrapExpect }), derived: "1; 0 when weir.join is given"},
-		{name: "weir.leave.timeout", doc: "How long a node that is shutting down waits for its jobs to move to other nodes.",
+		{name: "weir.leave.timeout", doc: "How long a node that is shutting down waits for its jobs to move to other nodes. " +
+			"Jobs wait for a checkpoint for the leader's value, so give all nodes the same.",
 			field: duration(0, longest, func(s *Settings) *time.Duration { return &s.LeaveTimeout })},
 		{name: memoryKey, doc: "Memory limit of the node, like GOMEMLIMIT, which takes precedence if set. Worker processes get a " +
 			"share per slot, and taskmanager.memory.managed.fraction is relative to it.",

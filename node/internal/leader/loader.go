@@ -213,7 +213,7 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 		ID: j.ID, Code: code, Graph: graph, Dir: JobDir(j.ID), Run: j.Run, Checkpointing: o.Checkpointing, Restart: o.Restart,
 		AllowNonRestored: o.AllowNonRestored, SlotTimeout: o.SlotTimeout, CancelTimeout: o.CancelTimeout, OnDamage: o.OnDamage,
 		Backend: string(o.Backend), Auto: o.Auto, Rand: rand.Float64, Preload: scaling.Preload, Store: l.Set.CheckpointDir,
-		Submitted: j.Submitted,
+		Submitted: j.Submitted, LeaveTimeout: flow.Duration(l.Set.LeaveTimeout),
 	}, nil
 }
 
