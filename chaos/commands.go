@@ -15,6 +15,8 @@ import (
 )
 
 // This file has what an operator may type at the wrong moment. None of it may change the job's output.
+//
+// A fault returns passed(reason) when it is skipped, for example because no job runs. That does not fail the run.
 
 // removeAll asks the cluster to delete all checkpoints and savepoints, including those of the running job.
 func removeAll(ctx context.Context, s *strike) error {
@@ -69,14 +71,16 @@ func (r *Run) command(ctx context.Context, args ...string) (string, error) {
 // cancelAndResume cancels the job, cleans up after it, and starts a new one from its newest checkpoint.
 func cancelAndResume(ctx context.Context, s *strike) error {
 	p := s.parallelism()
-	var failure error // withJob takes errors for a job that could not be reached
+	// withJob treats any error of its callback as a skipped fault, so errors that must fail the run are kept here.
+	var failure error
 	err := s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
 		if c, err := cl.Checkpoints(ctx, id); err != nil || c.Completed == nil {
 			return passed("the job has no checkpoint yet")
 		}
 		s.said("%s, resumed with parallelism %d", id, p)
-		s.run.job.swap(true)
-		defer s.run.job.swap(false)
+		// While the job is being swapped for a new one, the round does not treat its cancellation as a failure.
+		s.run.job.setSwapping(true)
+		defer s.run.job.setSwapping(false)
 		if s.run.cancel(id) == "CANCELLED" {
 			_, failure = s.run.cleanUp(ctx, id, "--min-age", "0")
 			s.resume(id, p)
@@ -103,11 +107,13 @@ func (r *Run) cancel(id string) (state web.JobState) {
 // backUpAndRestore takes a backup, lets the job run on, and then loses all data directories. The job must resume on a
 // cluster that is restored from the backup.
 func backUpAndRestore(ctx context.Context, s *strike) error {
+	// The lock keeps the spare node, which other faults add and remove, out of the cluster during the restore.
 	if !s.run.spare.TryLock() {
 		return passed("the further node is there")
 	}
 	defer s.run.spare.Unlock()
-	var failure error // withJob takes errors for a job that could not be reached
+	// withJob treats any error of its callback as a skipped fault, so errors that must fail the run are kept here.
+	var failure error
 	err := s.withJob(ctx, func(limited context.Context, cl *client.Client, id string) error {
 		backup, err := cl.Backup(limited)
 		if err != nil {
@@ -119,7 +125,7 @@ func backUpAndRestore(ctx context.Context, s *strike) error {
 			return err
 		}
 		s.said("with %s", id)
-		failure = errors.Join(s.restore(ctx, backup, nodes), s.again(ctx, nodes...))
+		failure = errors.Join(s.restore(ctx, backup, nodes), s.restartNodes(ctx, nodes...))
 		return nil
 	})
 	return errors.Join(err, failure)

@@ -89,7 +89,7 @@ func damageStore(ctx context.Context, s *strike) error {
 		}
 		s.run.cluster.end(nodes[0], syscall.SIGKILL, 0)
 		repair, err := s.damageOneOf(s.run.storedFiles(id))
-		failure = s.again(ctx, nodes...)
+		failure = s.restartNodes(ctx, nodes...)
 		if err != nil {
 			return err
 		}

@@ -145,7 +145,7 @@ func blockLog(ctx context.Context, s *strike) error {
 		pause(ctx, d)
 	}
 	c.end(n, syscall.SIGKILL, 0)
-	return errors.Join(err, s.again(ctx, n))
+	return errors.Join(err, s.restartNodes(ctx, n))
 }
 
 // fullPipe creates a named pipe and fills it. It stays full while the returned file is open.

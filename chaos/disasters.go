@@ -48,7 +48,7 @@ func (s *strike) withDisk(ctx context.Context, damage func(n *Node, data string)
 	s.said("%s", nodes[0].Name)
 	s.run.cluster.end(nodes[0], syscall.SIGKILL, 0)
 	err = damage(nodes[0], filepath.Join(s.run.options.Dir, nodes[0].Name, "data"))
-	return errors.Join(err, s.again(ctx, nodes...))
+	return errors.Join(err, s.restartNodes(ctx, nodes...))
 }
 
 // copyTree copies directories and regular files. The workers of a killed node may still be deleting some.
@@ -87,7 +87,7 @@ func lateMount(ctx context.Context, s *strike) error {
 			pause(ctx, d)
 			failure = moveBack(away, dir)
 		}
-		failure = errors.Join(failure, s.again(ctx, nodes...))
+		failure = errors.Join(failure, s.restartNodes(ctx, nodes...))
 		return nil
 	})
 	return errors.Join(err, failure)

@@ -57,7 +57,7 @@ func (j *job) set(id string) {
 	j.id, j.refusal = id, ""
 }
 
-func (j *job) swap(on bool) {
+func (j *job) setSwapping(on bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.swapping = on

@@ -103,8 +103,8 @@ func (s *strike) back(ctx context.Context, nodes ...*Node) error {
 	return nil
 }
 
-// again starts nodes and waits for them.
-func (s *strike) again(ctx context.Context, nodes ...*Node) error {
+// restartNodes starts nodes and waits for them.
+func (s *strike) restartNodes(ctx context.Context, nodes ...*Node) error {
 	for _, n := range nodes {
 		if err := s.run.cluster.start(n, ""); err != nil {
 			s.run.cluster.release(nodes...)
@@ -177,7 +177,7 @@ func (s *strike) kill(ctx context.Context, nodes []*Node) error {
 		s.run.cluster.end(n, syscall.SIGKILL, 0)
 	}
 	pause(ctx, down)
-	return s.again(ctx, nodes...)
+	return s.restartNodes(ctx, nodes...)
 }
 
 func named(nodes []*Node) string {
@@ -341,7 +341,7 @@ func storeFault(what string) func(context.Context, *strike) error {
 		}
 		pause(ctx, d)
 		c.end(n, syscall.SIGKILL, 0)
-		return s.again(ctx, n)
+		return s.restartNodes(ctx, n)
 	}
 }
 
@@ -361,7 +361,7 @@ func leave(ctx context.Context, s *strike) error {
 	s.said("%s, down for %v", nodes[0].Name, down)
 	s.goodbye(nodes[0])
 	pause(ctx, down)
-	return s.again(ctx, nodes...)
+	return s.restartNodes(ctx, nodes...)
 }
 
 func join(ctx context.Context, s *strike) error {
@@ -437,8 +437,8 @@ func savepointRestore(ctx context.Context, s *strike) error {
 	p := s.parallelism()
 	return s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
 		s.said("%s, from then on with parallelism %d", id, p)
-		s.run.job.swap(true)
-		defer s.run.job.swap(false)
+		s.run.job.setSwapping(true)
+		defer s.run.job.setSwapping(false)
 		location, err := cl.Stop(ctx, id, web.Stop{})
 		if err != nil {
 			if location, err = s.run.stopped(id, err); location == "" {

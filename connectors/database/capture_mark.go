@@ -9,8 +9,11 @@ import (
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 )
 
-// Mark notes the present end of the server's log. reached reports whether the state of Capture's split, from a checkpoint, has every
-// transaction that queries have seen before the call. It becomes true also if the captured tables are idle.
+// Mark notes the current end of the server's log, so that a caller can wait until a Capture source has read that far.
+//
+// The function reached takes the state of the source's split from a checkpoint. It reports whether that state includes
+// every transaction that was visible to queries before Mark was called. It eventually reports true even if the captured
+// tables are idle. It must not be used if err is not nil.
 func Mark(ctx context.Context, c CaptureConfig) (reached func(split []byte) bool, err error) {
 	if err := c.check(); err != nil {
 		return nil, err
@@ -40,6 +43,7 @@ func Mark(ctx context.Context, c CaptureConfig) (reached func(split []byte) bool
 	}, err
 }
 
+// mark returns the current end of the binlog. For MySQL, the field LSN holds the byte offset in the binlog file.
 func (f *binlogFollower) mark(ctx context.Context) (p logPosition, _ error) {
 	if err := f.connect(); err != nil {
 		return p, err
@@ -57,6 +61,8 @@ func (f *binlogFollower) mark(ctx context.Context) (p logPosition, _ error) {
 
 // includes reports whether p is not before q. flavor is that of MySQL's GTIDs.
 func (p *logPosition) includes(q *logPosition, flavor string) bool {
+	// Binlog files and offsets are comparable only on the same server, so after a failover the GTIDs decide. For
+	// PostgreSQL, both ServerIDs are 0 and the LSNs decide.
 	if p.ServerID == q.ServerID && !p.place().before(q.place()) {
 		return true
 	}

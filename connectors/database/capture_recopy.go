@@ -40,8 +40,9 @@ func (f *follower) recopyDue() bool {
 	return false
 }
 
-// takeRecopies calls reload with the key in Captured of the table of each new request, and reports whether there was a request.
-// The caller must then save the position.
+// takeRecopies handles the requests that the position f.at has not recorded yet, and records them. It calls reload for
+// each table to copy, with the table's key in f.at.Captured. It reports whether there was a new request, in which case
+// the caller must save the position.
 func (f *follower) takeRecopies(reload func(id string) error) (taken bool, _ error) {
 	requests := f.requests.Load()
 	if requests == nil {
@@ -54,11 +55,13 @@ func (f *follower) takeRecopies(reload func(id string) error) (taken bool, _ err
 		if err := f.takeRecopy(r, reload); err != nil {
 			return false, err
 		}
+		// Copies of the position share this slice. Clip makes append allocate, so the shared array is not modified.
 		f.at.Recopies, taken = append(slices.Clip(f.at.Recopies), r.ID), true
 	}
 	return taken, nil
 }
 
+// takeRecopy calls reload for each captured table of one request, and logs a warning for its other tables.
 func (f *follower) takeRecopy(r Recopy, reload func(id string) error) error {
 	var captured []TableName
 	ids := map[TableName]string{}
@@ -67,6 +70,8 @@ func (f *follower) takeRecopy(r Recopy, reload func(id string) error) error {
 			captured, ids[d.TableName] = append(captured, d.TableName), id
 		}
 	}
+	// reload puts f.group into each EventReload, which marks the tables that are copied together. The field is cleared
+	// afterwards, so that unrelated reloads do not join the group.
 	var names []TableName
 	names, f.group = r.Tables(captured)
 	defer func() { f.group = "" }()

@@ -73,10 +73,12 @@ func (s *tablesServer) Open(connectors.WriterContext) (journal.Store, error) {
 // store is a journal.Store.
 type store struct {
 	*tablesServer
-	db      *database.DB
-	tx      *sql.Conn // within Do
-	ready   bool      // the table of entries exists
-	binary  string    // MySQL's collation that tells all strings apart
+	db *database.DB
+	// tx is the connection of the current transaction, and is valid only within Do. It is not a sql.Tx because Do
+	// begins and commits with statements of its own, and releases the MySQL lock on the same connection afterwards.
+	tx      *sql.Conn
+	ready   bool   // the table of entries exists
+	binary  string // MySQL's collation that tells all strings apart
 	batches map[batchKey]*batch
 }
 
@@ -114,7 +116,8 @@ func (s *store) exec(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// execInTime runs a statement that takes about as long as writing some rows.
+// execInTime runs a statement with a timeout: the server's base timeout plus an allowance for each of rows. With 0
+// rows, only the base timeout applies. See database.DB.InTime.
 func (s *store) execInTime(ctx context.Context, rows int, text string, args ...any) (result sql.Result, err error) {
 	err = s.db.InTime(ctx, rows, func(ctx context.Context) (err error) {
 		result, err = s.tx.ExecContext(ctx, text, args...)
@@ -123,7 +126,8 @@ func (s *store) execInTime(ctx context.Context, rows int, text string, args ...a
 	return result, err
 }
 
-// entryRows is the time that reading or writing an entry may take, in rows.
+// entryRows sets the timeout for reading or writing a journal entry, and for a COMMIT. An entry may hold a whole step,
+// so these statements get as much time as a write of this many rows.
 const entryRows = 10_000
 
 // queryValue reads the only value of a query. It leaves into as it is if there is no row.
@@ -196,12 +200,14 @@ func (s *store) prepare(ctx context.Context) error {
 	}
 	stored, err := s.Describe(ctx, name)
 	if err == nil && stored == nil {
-		created := s.db.InTime(ctx, 0, func(ctx context.Context) error {
+		// CREATE may fail if another session creates the table at the same time. Its error therefore counts only if the
+		// table is still missing afterwards.
+		createErr := s.db.InTime(ctx, 0, func(ctx context.Context) error {
 			_, err := s.db.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS "+s.entries()+" "+columns)
 			return err
 		})
 		if stored, err = s.Describe(ctx, name); err == nil && stored == nil { // another session may have been faster
-			err = created
+			err = createErr
 		}
 	}
 	s.ready = err == nil

@@ -24,8 +24,9 @@ type transformRule struct {
 }
 
 func (d *definition) readTransform(k *keys) {
+	const isRoute = false
 	rule := transformRule{
-		source: d.readPattern(k, false), key: connector.Split(k.text("primary-keys", ""), ","),
+		source: d.readPattern(k, isRoute), key: connector.Split(k.text("primary-keys", ""), ","),
 		partitioning: partitionTerms(k.text("partition-keys", "")), properties: map[string]string{},
 	}
 	var err error
@@ -50,7 +51,7 @@ func (d *definition) readTransform(k *keys) {
 		}
 	}
 	for _, key := range []string{"projection", "filter"} {
-		if slices.ContainsFunc(likePercent.FindAllStringSubmatch(k.settings[key].value, -1), func(m []string) bool { return m[1] == "" }) {
+		if hasPercentWithoutEscape(k.settings[key].value) {
 			k.warnf(key, "as in Flink CDC, LIKE searches for a regular expression, in which %% is no wildcard; for SQL's LIKE, add ESCAPE '!'")
 		}
 	}
@@ -69,8 +70,15 @@ func (d *definition) readTransform(k *keys) {
 var (
 	// escapedStar matches a quoted text, or the star that is escaped because YAML would take it for an alias.
 	escapedStar = regexp.MustCompile("('[^']*'|`[^`]*`)|\\\\(\\*)")
+	// likePercent matches a LIKE whose pattern contains %. Group 1 is the keyword ESCAPE, if that follows.
 	likePercent = regexp.MustCompile(`(?i)\bLIKE\s*'[^']*%[^']*'(\s*ESCAPE)?`)
 )
+
+// hasPercentWithoutEscape reports whether text has a LIKE with % in its pattern and no ESCAPE clause.
+func hasPercentWithoutEscape(text string) bool {
+	lacksEscape := func(match []string) bool { return match[1] == "" }
+	return slices.ContainsFunc(likePercent.FindAllStringSubmatch(text, -1), lacksEscape)
+}
 
 // usesTableOption reports whether the sink honours the key partition-keys or table-options.
 func (d *definition) usesTableOption(key string) bool {
@@ -88,6 +96,8 @@ func parseProjection(text string) ([]ast.SelectItem, error) {
 		return nil, err
 	}
 	s, ok := q.Body.(*ast.Select)
+	// Comparing with bare nodes rejects every other clause without listing them. The first comparison covers the
+	// clauses of the query, such as ORDER BY, and the second those of the SELECT, such as FROM and WHERE.
 	if !ok || !reflect.DeepEqual(*q, ast.Query{At: q.At, Body: s}) || !reflect.DeepEqual(*s, ast.Select{At: s.At, Items: s.Items}) {
 		return nil, errors.New("it takes only a list of expressions")
 	}

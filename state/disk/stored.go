@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/state/disk/internal/packing"
 )
 
-// A checkpoint's file has the pages of its runs, and then their indexes: a restore reads these in one go. The directory of a table lists its partitions, and
-// where their runs lie. docs/operate/savepoints.md has the bytes.
+// A checkpoint's file has the pages of its runs, and then their indexes: a restore reads these in one go. The directory
+// of a table lists its partitions, and where their runs lie. Package savepoint documents the format.
 
 func init() { state.RegisterRunReader(openStored) }
 

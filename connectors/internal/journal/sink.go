@@ -21,8 +21,11 @@ import (
 type Sink struct {
 	Server  Server
 	Options replica.Options
-	// Budget is how many bytes of large uncommitted steps are kept in memory and in checkpoints; 16 MB for 0. The others wait in the
-	// store, as do all steps with rows if it is negative.
+	// Budget limits the bytes of uncommitted steps that are kept in memory and in checkpoints. Steps that do not fit
+	// are staged in the store.
+	//   - A positive value is the limit. Small steps may exceed it by another 16 MB in total.
+	//   - Zero selects the default limit of 16 MB.
+	//   - A negative value stages every step that has rows.
 	Budget int
 	// Backlog is how many bytes may wait behind a running commit before the source is slowed; 64 MB for 0. The job fails at 128 times that.
 	Backlog int64
@@ -55,8 +58,9 @@ func place(s Server, name replica.Name) (replica.Name, error) {
 	return name, nil
 }
 
-// outside calls work with a store that belongs to no job, and that has found a target on a host that answers.
-func (s Sink) outside(ctx context.Context, target replica.Name, work func(Store, *Stored) error) error {
+// withTarget opens a temporary store that belongs to no job, and calls work with it and with the description of the
+// target table. The error wraps fs.ErrNotExist if the table does not exist.
+func (s Sink) withTarget(ctx context.Context, target replica.Name, work func(Store, *Stored) error) error {
 	target, err := place(s.Server, target)
 	if err != nil {
 		return err
@@ -81,7 +85,7 @@ func (s Sink) outside(ctx context.Context, target replica.Name, work func(Store,
 
 // Uncompared implements replica.TargetReader.
 func (s Sink) Uncompared(ctx context.Context, t *replica.Table, target replica.Name) (names []string, err error) {
-	err = s.outside(ctx, target, func(store Store, stored *Stored) error {
+	err = s.withTarget(ctx, target, func(store Store, stored *Stored) error {
 		for _, c := range t.Columns {
 			if !store.Keeps(c.Type) || !stored.Schemaless && !slices.Contains(stored.Columns, c.Name) {
 				names = append(names, c.Name)
@@ -99,7 +103,7 @@ func (s Sink) ReadTarget(ctx context.Context, t *replica.Table, target replica.N
 		fields = append(fields, c.Field)
 	}
 	rows, size := column.Builder{Types: t.Types()}, 0
-	err := s.outside(ctx, target, func(store Store, _ *Stored) error {
+	err := s.withTarget(ctx, target, func(store Store, _ *Stored) error {
 		return store.Read(ctx, s.Server.Place(target), fields, func(values []types.Value) error {
 			for _, v := range values {
 				if text, ok := v.(string); ok {

@@ -39,7 +39,8 @@ func parseDeclare(text string) (query string, d *declaration, err error) {
 	}
 }
 
-// declare starts the query of a DECLARE, so that the cursor has the rows of this moment.
+// declare starts the query of a DECLARE, so that the cursor has the rows of this moment. p is the portal of the DECLARE
+// statement itself. The cursor is a second portal, which outlives p.
 func (c *conn) declare(ctx context.Context, p *portal) error {
 	d, query := p.declares, *p.statement
 	switch {
@@ -97,7 +98,8 @@ func (c *conn) prepareFetch(s *statement) {
 	}
 }
 
-// fetchRows runs a FETCH or a MOVE, and sends at most limit rows unless that is 0.
+// fetchRows runs a FETCH or a MOVE, and sends at most limit rows unless that is 0. Two portals take part: p is the
+// FETCH or MOVE statement itself, and cursor is the query whose rows it consumes.
 func (c *conn) fetchRows(ctx context.Context, p *portal, limit int) (sent int, err error) {
 	cursor := c.portals[p.fetch.cursor]
 	if cursor == nil || !cursor.hasRows() {
@@ -111,7 +113,10 @@ func (c *conn) fetchRows(ctx context.Context, p *portal, limit int) (sent int, e
 			limit = left
 		}
 	}
-	fresh := cursor.ctx == nil // a portal of the protocol that has not run yet
+	// A FETCH may name a portal that a Bind message has created and that has not run yet. Such a portal starts in two
+	// steps. begin creates cursor.cancel, which must be tied to p before open, so that canceling the FETCH also
+	// interrupts open.
+	fresh := cursor.ctx == nil
 	if fresh {
 		cursor.begin(ctx, 0)
 	}

@@ -61,8 +61,13 @@ func (e *postgresEngine) RepeatReads(ctx context.Context) (end func()) {
 	}
 }
 
-// TransactionCheckpoint is what package session asks of an engine with transactions. It is nil outside a snapshot.
-func (e *postgresEngine) TransactionCheckpoint() func([]string, map[string]string, func() (string, error)) (string, error) {
+// checkpointFunc is the signature of snapshot.checkpoint. It must be an alias, because package session finds
+// TransactionCheckpoint by a type assertion that needs the identical type.
+type checkpointFunc = func(keys []string, tables map[string]string, latest func() (string, error)) (string, error)
+
+// TransactionCheckpoint returns the function by which package session chooses the checkpoints of a REPEATABLE READ
+// transaction. It returns nil outside such a transaction.
+func (e *postgresEngine) TransactionCheckpoint() checkpointFunc {
 	if s := e.snapshot.Load(); s != nil {
 		return s.checkpoint
 	}
@@ -82,11 +87,15 @@ type snapshot struct {
 // holdAttempts bounds how often a checkpoint may be deleted between being chosen and being held.
 const holdAttempts = 5
 
-// checkpoint returns the checkpoint that latest gave when the transaction first read with one of these keys. tables are
-// the ids of the tables that are read, by their names.
+// checkpoint returns the location of the checkpoint from which the transaction reads some tables of one job. tables has
+// their IDs by name, and must not be empty.
+//
+// keys are opaque labels for these tables and for the other tables of their job. Reads that have a key in common get
+// the same checkpoint. If all keys are new, latest chooses the checkpoint, which is held until the transaction ends.
 func (s *snapshot) checkpoint(keys []string, tables map[string]string, latest func() (string, error)) (location string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// The tables share their checkpoints, so any one can stand for all. Min only makes the choice deterministic.
 	name := slices.Min(slices.Collect(maps.Keys(tables)))
 	for _, key := range keys {
 		old := s.locations[key]

@@ -11,8 +11,11 @@ import (
 // pruner replaces the unused columns of packed rows by null.
 type pruner struct {
 	unused []byte // their null bits
-	// columns go up to the last one that is used. spans do too, for a row without nulls, whose numbers need no test each.
-	columns, spans []cellSpan
+	// columns has one element for each column, up to the last one that is used.
+	columns []cellSpan
+	// spans covers the same columns, but merges adjacent numbers that are all used or all unused. It is the fast path
+	// for rows without nulls. A null takes no bytes, so other rows must be read column by column.
+	spans []cellSpan
 }
 
 // cellSpan is a string, or some adjacent numbers.
@@ -49,10 +52,13 @@ func usedPrefix(form rowdata.Form, unused []int) rowdata.Form {
 	return form
 }
 
+// oneByteSizes is the number of sizes, from 0, that fit in one byte as a signed varint. That byte is twice the size.
+const oneByteSizes = 0x40
+
 // append is appendStoredRow for the pruned row.
 func (p *pruner) append(rows, row []byte, copies int64) []byte {
 	start, nulls, cells := len(rows), byte(0), p.spans
-	rows = append(rows, 0) // the size
+	rows = append(rows, 0) // reserves one byte for the size
 	for i, bits := range p.unused {
 		rows, nulls = append(rows, row[i]|bits), nulls|row[i]
 	}
@@ -79,7 +85,8 @@ func (p *pruner) append(rows, row []byte, copies int64) []byte {
 		at = end
 	}
 	rows = append(rows, row[kept:at]...)
-	if size := len(rows) - start - 1; size < 0x40 {
+	size := len(rows) - start - 1
+	if size < oneByteSizes {
 		rows[start] = byte(size << 1)
 	} else {
 		var buf [binary.MaxVarintLen64]byte

@@ -9,16 +9,17 @@ import (
 // This file runs the stages. Each call works on the first batch of a stage's queue, until that is finished or the step's
 // budget is used up. State does not change meanwhile, so a stage can pause anywhere in the bucket of a hot key.
 
-// cursor is how far a stage has come with the first tuple of its queue.
+// cursor records the progress of a stage within the first tuple of its queue, so that the stage can pause and resume.
 type cursor struct {
-	active  bool
+	active  bool   // the tuple is started but not finished
 	entries string // the rest of the current page
 	// number is the current page, and last the last one to read.
 	number, last uint32
-	matched      bool      // a row has been found
-	change       int32     // the last result of delta.find
-	locators     []locator // of a stageIndex: the rest of the current page
-	emitted      int64     // of a stageEmit: copies of the tuple
+	matched      bool // a row has been found
+	// lastChange is the 1-based position in delta.changes of the last change that was joined, or 0 if there is none.
+	lastChange int32
+	locators   []locator // of a stageIndex: the rest of the current page
+	emitted    int64     // of a stageEmit: copies of the tuple
 }
 
 // run processes tuples of a stage.
@@ -57,6 +58,8 @@ func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) 
 		for i, h := range group {
 			found[i] = table.read(h.hash(), 0)
 		}
+		// Reading one byte prefetches each page into the CPU cache. The sum in o.touched only keeps the compiler from
+		// dropping the reads.
 		for i := range group {
 			if found[i].entries != "" {
 				o.touched += found[i].entries[0]
@@ -68,12 +71,17 @@ func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) 
 			}
 			done++
 		}
+		// The reads may have loaded pages from disk, so the state backend gets a chance to evict some.
 		o.trim(len(group))
 	}
 	return done
 }
 
-// probeTuple sends the results of one tuple on, and reports whether it got through all. bucket is page 0 at its target.
+// probeTuple sends the results of one tuple to the next stage, and reports whether the tuple is finished. If the budget
+// runs out first, the next call must pass the same tuple, and resumes at s.cursor.
+//
+// s.target is the input whose rows the stage looks for, whereas h.target says where to look: it has the hash of a
+// bucket, or a whole locator for a stageFetch. bucket is page 0 of that bucket.
 func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page) bool {
 	if o.budget <= 0 {
 		return false
@@ -87,19 +95,28 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 	}
 	c := &s.cursor
 	if !c.active {
-		c.active, c.entries, c.number, c.last, c.matched, c.change = true, bucket.entries, 0, bucket.pages, false, 0
-		if s.kind == stageFetch && !s.target.Unique && bucket.pages > 0 { // the locator names one page
+		c.active = true
+		c.matched, c.lastChange = false, 0
+		// A small bucket has all its entries in page 0. A large one has them in the pages 1 to bucket.pages.
+		c.entries = bucket.entries
+		c.number, c.last = 0, bucket.pages
+		if s.kind == stageFetch && !s.target.Unique && bucket.pages > 0 {
+			// The lower half of the locator selects one page. The cursor starts just before it, so turnPage reads only
+			// that page.
 			c.last = pageOf(uint32(h.target), bucket.pages)
 			c.number = c.last - 1
 		}
 	}
+	var finished bool
 	if s.kind == stageIndex {
-		c.active = !o.sendLocators(s, h, rows)
+		finished = o.sendLocators(s, h, rows)
 	} else {
+		// o.value is a reused buffer that passes the tuple's join key to the two calls below.
 		o.value = s.source.format.value(o.value, rows[s.slot], s.sourceKey)
-		c.active = !o.joinUnchanged(s, h, rows) || !o.joinChanged(s, h, rows)
+		finished = o.joinUnchanged(s, h, rows) && o.joinChanged(s, h, rows)
 	}
-	return !c.active
+	c.active = !finished
+	return finished
 }
 
 // turnPage moves a cursor to the next page that has entries, unless it still has some. It reports false at the end.
@@ -157,19 +174,29 @@ func (o *operator) joinChanged(s *stage, h tupleHead, rows []string) bool {
 	c, in := &s.cursor, s.target
 	if s.seesDelta {
 		d := &in.delta[s.path.sign]
-		for at := d.find(in, h.hash(), o.value, c.change); at > 0; at = d.find(in, h.hash(), o.value, at) {
+		// find returns 1-based positions, so that 0 can mean that there is no further change.
+		for at := d.find(in, h.hash(), o.value, c.lastChange); at > 0; at = d.find(in, h.hash(), o.value, at) {
 			if o.budget <= 0 {
 				return false
 			}
-			c.change, c.matched = at, true
+			c.lastChange, c.matched = at, true
 			o.forward(s.next, rows, d.changes[at-1].row, h.count*d.changes[at-1].count)
 		}
 	}
-	// A stage that does not see the delta finds only what is the same before and after the round. That includes padding.
-	if s.outer && !c.matched && (s.seesDelta || !in.isChanged(retraction, h.hash(), o.value) && !in.isChanged(insertion, h.hash(), o.value)) {
+	if s.outer && !c.matched && o.seesPadding(s, h) {
 		o.forward(s.next, rows, "", h.count)
 	}
 	return true
+}
+
+// seesPadding reports whether an outer stage that has found no row for the key o.value pads the tuple with NULLs. A
+// stage that does not see the delta finds only rows that exist both before and after the round. Padding counts as such
+// a row only if the round neither retracts nor inserts a row with the key.
+func (o *operator) seesPadding(s *stage, h tupleHead) bool {
+	if s.seesDelta {
+		return true
+	}
+	return !s.target.isChanged(retraction, h.hash(), o.value) && !s.target.isChanged(insertion, h.hash(), o.value)
 }
 
 // emit emits complete tuples, and returns how many it has finished.

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// A checkpoint's file contains sstables, byte for byte and one after the other. The directory of a table lists its layout and its
-// slices. docs/operate/savepoints.md has the format.
+// A checkpoint's file contains sstables, byte for byte and one after the other. The directory of a table lists its
+// layout and its slices. Package savepoint documents the format.
 
 // directory describes a table in a checkpoint.
 type directory struct {

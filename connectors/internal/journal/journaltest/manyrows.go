@@ -17,9 +17,11 @@ func (x Target) ManyRows(t *testing.T) {
 	if x.NeedsKeys {
 		return
 	}
-	t.Run("without a key", func(t *testing.T) { // some rows occur in both halves
-		x.fillAndHalve(t, Table(1, "many_equal", "n:int", "s:text"), 80_000, func(i int) string {
-			return fmt.Sprint(i%79_980/4, "|", []string{"a", "a", "A", "null"}[i%4])
+	t.Run("without a key", func(t *testing.T) {
+		// The last rows repeat the first ones, so deleting the second half must remove only some copies of those rows.
+		const rows, repeated = 80_000, 20
+		x.fillAndHalve(t, Table(1, "many_equal", "n:int", "s:text"), rows, func(i int) string {
+			return fmt.Sprint(i%(rows-repeated)/4, "|", []string{"a", "a", "A", "null"}[i%4])
 		})
 	})
 	for kind, pair := range closeValues {

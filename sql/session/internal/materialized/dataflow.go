@@ -16,28 +16,48 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// Dataflow is the job of several stored tables, while it is planned. Each table is a part with a plan of its own, so its
-// operators and their UIDs do not depend on the others. A part reads the tables of earlier parts as their changes.
+// Dataflow builds one job that maintains several stored tables. The job consists of parts. A part either computes one
+// materialized table, or copies the captured tables of one replication slot. Each part has a plan of its own, so its
+// operators and their UIDs do not depend on the other parts. A part reads the tables of earlier parts as changelogs.
+//
+// The session adds one part at a time:
+//
+//  1. It sets Scope, Captures and Revision.
+//  2. It plans the part into Job. That calls Sink for each table written, and Changes for each stored table read.
+//  3. It calls EndPart. Only then may it call Basis, HideCopy or Changes for the tables of the part.
+//
+// For example, the table totals has the scope "a/". The table top reads totals, and has the scope "b/" and revision 1.
+// These operators store their rows, where the digest is that of the table's full name:
+//
+//	totals  a/MaterializedTable-<digest>     sends its changes to the part "b/" on output 0
+//	top     b/r1-MaterializedTable-<digest>  inherits the state of b/MaterializedTable-<digest>
 type Dataflow struct {
 	Job *stream.Job
-	// Scope precedes the UIDs of the current part. Captures says that it copies the tables of a replication slot.
-	Scope    string
+
+	// The next four fields describe the current part.
+
+	// Scope is the prefix of the part's UIDs.
+	Scope string
+	// Captures says that the part copies the tables of a replication slot.
 	Captures bool
-	// Revision is catalog.Member.Revision of the current part.
-	Revision int
-	stored   map[string]*stored
-	table    string // the full name of the table that the current part writes
-	planned  int    // the number of operators in earlier parts
+	// Revision counts how often the part's query was replaced while its state was kept. See catalog.Member.Revision.
+	Revision     int
+	currentTable string // the full name of the table that the part writes; unused if Captures is set
+
+	stored  map[string]*stored // the tables of all parts so far, by alias (see Sink)
+	planned int                // the number of operators in earlier parts
 }
 
 // stored is a table that a part writes.
 type stored struct {
-	name, scope string
-	shown       string         // its name in the titles of its readers
-	node        *jobgraph.Node // set by EndPart
+	fullName    string         // catalog.database.table, from which the UID is derived
+	scope       string         // the Scope of the part that writes the table
+	displayName string         // the table's name in the titles of the operators that read it
+	node        *jobgraph.Node // the operator that stores the rows; nil until EndPart
 	columns     []types.Field
 	key         []int
-	readers     []string // their scopes
+	// readers has the scopes of the parts that read the table. Output i of node goes to readers[i].
+	readers []string
 }
 
 // NewDataflow returns a dataflow without parts.
@@ -45,12 +65,15 @@ func NewDataflow(name string) *Dataflow {
 	return &Dataflow{Job: stream.NewJob(name), stored: map[string]*stored{}}
 }
 
-// Sink returns the connector by which the current part writes the table with a full name. Later parts read it by alias.
+// Sink registers a table that the current part writes, and returns its connector. name is the full name of the table.
+// Later parts pass alias to Changes to read it. The alias of a materialized table is its full name, and that of a copy
+// is its name without catalog and database.
 func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Sink {
 	if d.stored[alias] == nil { // the planner asks repeatedly
-		d.stored[alias] = &stored{name: name, shown: shortName(name), scope: d.Scope, columns: columns, key: sink.Key}
+		d.stored[alias] = &stored{fullName: name, displayName: shortName(name), scope: d.Scope, columns: columns, key: sink.Key}
 	}
-	d.table = name
+	d.currentTable = name
+	// The sink gets a pointer because the list is still empty: feed fills it while later parts are planned.
 	sink.readers = &d.stored[alias].readers
 	return sink
 }
@@ -60,14 +83,14 @@ func (d *Dataflow) EndPart() {
 	nodes := d.Job.Graph().Nodes
 	for _, n := range nodes[d.planned:] {
 		if !d.Captures {
-			n.Name += Label(d.table)
+			n.Name += Label(d.currentTable)
 		}
 	}
 	for _, t := range d.stored {
 		if t.node != nil {
 			continue
 		}
-		uid := t.scope + matview.StoreUID(t.name)
+		uid := t.scope + matview.StoreUID(t.fullName)
 		if i := slices.IndexFunc(nodes[d.planned:], func(n *jobgraph.Node) bool { return n.UID == uid }); i >= 0 {
 			t.node = nodes[d.planned+i]
 			t.revise(d.Revision)
@@ -76,12 +99,14 @@ func (d *Dataflow) EndPart() {
 	d.planned = len(nodes)
 }
 
-// revise gives the operator of a table the UID of a revision, and the state of the earlier ones.
+// revise gives the table's operator the UID of a revision, so that the rows of two revisions can be told apart. A
+// checkpoint may still have the state under the UID of any earlier revision. Those UIDs go into Node.Inner, which lists
+// the further UIDs whose state belongs to an operator.
 func (t *stored) revise(revision int) {
 	n, create := t.node, t.node.New
 	for r := 1; r <= revision; r++ {
 		n.Inner = append(n.Inner, n.UID)
-		n.UID = catalog.Member{Scope: t.scope, Revision: r}.RowsScope() + matview.StoreUID(t.name)
+		n.UID = catalog.Member{Scope: t.scope, Revision: r}.RowsScope() + matview.StoreUID(t.fullName)
 	}
 	n.New = func() operators.Operator {
 		op := create()
@@ -92,7 +117,8 @@ func (t *stored) revise(revision int) {
 	}
 }
 
-// Basis is that of aggregation.Revisable for a table that has been planned; "" if its operator is another.
+// Basis identifies the groups and accumulators of a planned table. A new query can keep the state of the table only if
+// it has the same basis. The result is "" if the operator of the table is not an aggregation.Revisable.
 func (d *Dataflow) Basis(table string) string {
 	if r, ok := d.stored[table].node.New().(aggregation.Revisable); ok {
 		return r.Basis()
@@ -112,12 +138,13 @@ func IsTaskOf(title, table string) bool {
 	return strings.HasSuffix(title[:max(strings.LastIndex(title, " ("), 0)], Label(table))
 }
 
-// HideCopy marks the table with an alias as the copy of a captured one. Its UID is then that of no materialized table, so
-// no query can read it, and lineage shows the table under its own name.
+// HideCopy marks the table with an alias as the copy of a captured table. The copy gets a UID that no materialized
+// table has, so no query can read it. source is the full name of the internal table from which the copy is filled.
+// captured is the name by which the user knows that table, and replaces source in the lineage.
 func (d *Dataflow) HideCopy(alias, source, captured string) {
 	t := d.stored[alias]
-	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.name), jobgraph.About{Title: "copy of " + shortName(captured)}
-	t.shown = shortName(captured)
+	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.fullName), jobgraph.About{Title: "copy of " + shortName(captured)}
+	t.displayName = shortName(captured)
 	for _, n := range d.Job.Graph().Nodes {
 		if n.About.Reads == source {
 			n.About.Reads = captured
@@ -137,7 +164,7 @@ func (d *Dataflow) Changes(alias string) (plan.Connector, error) {
 type changes struct {
 	*stored
 	graph  *jobgraph.Graph
-	reader string
+	reader string // the Scope of the part that reads
 }
 
 // Write implements plan.Connector.
@@ -150,6 +177,8 @@ func (c changes) Scan() (*plan.Scan, error) {
 	return &plan.Scan{Changelog: plan.Retracts, Step: c.step}, nil
 }
 
+// step plans the operator that receives the table's changes and projects them to columns. Its output has a key only if
+// columns include the whole key of the table.
 func (c changes) step(columns []plan.Column) (*plan.Step, error) {
 	var picked, key []int
 	var ts []types.Type
@@ -167,6 +196,8 @@ func (c changes) step(columns []plan.Column) (*plan.Step, error) {
 		key = nil
 	}
 	create := func() operators.Operator { return matview.NewSubscriber(ts, picked) }
+	// FromSQL keeps multi-way joins available: the planner disables them if a program's operators supply rows. Single
+	// gives the reader one subtask if the table is fixed to one, because feed needs equal parallelism.
 	return &plan.Step{Make: create, Feed: c.feed, Rowtime: -1, FromSQL: true, Single: c.node.Fixed, Key: key}, nil
 }
 
@@ -177,11 +208,12 @@ func (c changes) feed(to *jobgraph.Node) {
 	}
 	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
 	to.NoChainBefore = true     // see Label
-	to.About.Title = "read " + c.shown
+	to.About.Title = "read " + c.displayName
 	var ts []types.Type
 	for _, f := range c.columns {
 		ts = append(ts, f.Type)
 	}
 	output := slices.Index(c.readers, c.reader)
+	// Auto makes this a forward edge at equal parallelism, and Tied keeps it so when single operators are rescaled.
 	c.graph.AddEdge(&jobgraph.Edge{From: c.node.ID, Output: output, To: to.ID, Auto: true, Tied: true, Record: plan.RecordOf(ts)})
 }

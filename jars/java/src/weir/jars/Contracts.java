@@ -10,9 +10,28 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.flink.util.Preconditions;
 
-/** The table in contracts.txt. */
+/**
+ * Says how Weir treats each interface and method of Flink's runtime, so that none is left out unnoticed. "weir check"
+ * reports from these rules, and ContractsTest compares them with Flink's jars.
+ *
+ * <p>The rules come from contracts.txt. A heading there has the form "verdict: reason". It applies to the names on the
+ * indented lines below it, which are separated by spaces. A line that starts with # is a comment.
+ */
 final class Contracts {
-    enum Verdict { HONOURED, INDIRECT, REFUSED, UNAVAILABLE, IGNORED, UNNEEDED }
+    enum Verdict {
+        /** The contract works as on Flink, because Weir calls or implements it. */
+        HONOURED,
+        /** The contract works as on Flink, although the runner does not call or implement it directly. */
+        INDIRECT,
+        /** A job that uses the contract is refused with the rule's reason. */
+        REFUSED,
+        /** A call of the method fails the job. */
+        UNAVAILABLE,
+        /** The contract is a hint or a diagnostic, and has no effect. */
+        IGNORED,
+        /** The situation that the contract is for does not arise in Weir. */
+        UNNEEDED
+    }
 
     record Rule(Verdict verdict, String reason) {}
 
@@ -46,7 +65,10 @@ final class Contracts {
         return type.substring(type.replace('/', '.').lastIndexOf('.') + 1).replace('$', '.');
     }
 
-    /** Is Answers.of for a service of the runtime, whose unavailable methods throw a Refusal. */
+    /**
+     * Implements a service, which is an interface that Flink's runtime provides to operators, such as Environment.
+     * answers has the results by method name, as for {@link Answers#of}. Each UNAVAILABLE method throws a Refusal.
+     */
     static <T> T service(Class<T> type, Map<String, Object> answers) {
         Map<String, Object> all = new HashMap<>(answers);
         String prefix = name(type.getName()) + "#";

@@ -58,11 +58,14 @@ final class Differences {
     private static List<String> ofGraph(StreamGraph graph, ClassLoader loader) {
         List<String> all = new ArrayList<>();
         var nodes = graph.getStreamNodes().stream().filter(node -> node.getOperatorFactory() != null).toList();
+        // Weir sets the placeholder NODE_INTERVAL if a streaming program has not enabled checkpoints itself.
+        boolean enablesCheckpoints = graph.getCheckpointConfig().getCheckpointInterval() != JobSettings.NODE_INTERVAL;
         if (graph.getJobType() == JobType.BATCH) {
             all.add("in the BATCH mode all operators run at the same time, and a restart repeats the whole job");
-        } else if (graph.getCheckpointConfig().getCheckpointInterval() != JobSettings.NODE_INTERVAL) {
+        } else if (enablesCheckpoints) {
             all.add("any failure restarts the whole job, not only its region");
         } else if (nodes.stream().noneMatch(node -> Support.selects(node, loader))) {
+            // A job with an InputSelectable operator is excluded because it gets no periodic checkpoints, as on Flink.
             all.add("the program enables no checkpoints, but Weir takes them, and sinks commit with them");
         }
         for (StreamNode node : nodes) {
@@ -99,14 +102,14 @@ final class Differences {
             add("not checked: bytecode that is damaged or too new", file);
             return;
         }
-        String user = type.name.replace('/', '.');
-        type.interfaces.forEach(implemented -> note(implemented, "", user));
-        List<Class<?>> inherited = interfaces(user);
+        String userClass = type.name.replace('/', '.');
+        type.interfaces.forEach(implemented -> note(implemented, "", userClass));
+        List<Class<?>> inherited = interfaces(userClass);
         for (var method : type.methods) {
-            inherited.forEach(implemented -> note(implemented.getName().replace('.', '/'), "#" + method.name, user));
+            inherited.forEach(implemented -> note(implemented.getName().replace('.', '/'), "#" + method.name, userClass));
             for (var step : method.instructions) {
                 if (step instanceof MethodInsnNode call) {
-                    note(call.owner, "#" + call.name, user);
+                    note(call.owner, "#" + call.name, userClass);
                 }
             }
         }
@@ -120,20 +123,24 @@ final class Differences {
         }
     }
 
-    private void note(String type, String member, String user) {
+    /**
+     * Records a finding if Weir refuses or ignores a type or method of Flink. userClass is the class in the job's jar
+     * that implements or calls it. member is "#method", or empty for the type itself.
+     */
+    private void note(String type, String member, String userClass) {
         String name = Contracts.name(type) + member;
         Contracts.Rule rule = type.startsWith(FLINK) ? Contracts.RULES.get(name) : null;
         if (rule != null) {
             switch (rule.verdict()) {
-                case REFUSED -> add("refused if used: " + rule.reason(), user);
-                case UNAVAILABLE -> add("refused if used: " + name, user);
-                case IGNORED -> add("ignored: " + rule.reason(), user);
+                case REFUSED -> add("refused if used: " + rule.reason(), userClass);
+                case UNAVAILABLE -> add("refused if used: " + name, userClass);
+                case IGNORED -> add("ignored: " + rule.reason(), userClass);
                 default -> { }
             }
         }
     }
 
-    private void add(String finding, String user) {
-        findings.computeIfAbsent(finding, text -> new TreeSet<>()).add(user);
+    private void add(String finding, String userClass) {
+        findings.computeIfAbsent(finding, text -> new TreeSet<>()).add(userClass);
     }
 }

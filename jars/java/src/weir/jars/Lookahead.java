@@ -52,6 +52,7 @@ final class Lookahead {
         }
     }
 
+    /** Announces the keys of the buffered records to the backend, and then processes all elements in order. */
     @SuppressWarnings("unchecked")
     void drain() throws Exception {
         List<Object> due = elements;
@@ -62,6 +63,8 @@ final class Lookahead {
         backend.expect(keysOf(due));
         for (int i = 0; i < due.size(); i++) {
             if (due.get(i) instanceof StreamRecord<?> record) {
+                // A prefetch needs namespaces, such as windows, as well as keys. The states note which namespaces the
+                // last records of this batch use, and Forecast predicts those of the next batch from that sample.
                 backend.sampling = i >= due.size() - Forecast.SAMPLE;
                 processor.take(inputs[i], (StreamRecord<Object>) record);
                 backend.sampling = false;
