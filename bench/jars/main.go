@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,18 +29,18 @@ const (
 	smallHeap = "-XX:+UseG1GC -Xms256m -Xmx256m -XX:MaxDirectMemorySize=1g"
 )
 
-// query has enough events to outweigh the start of Flink, which varies by seconds.
+// query has events for about a minute, so that it seldom has to run again with more.
 type query struct {
 	name         string
-	events, keys int
+	events, keys int64
 }
 
 var queries = []query{
-	{"q0", 40e6, 0}, {"q1", 30e6, 0}, {"q2", 100e6, 0}, {"q3", 30e6, 0}, {"q5", 1.5e6, 0}, {"q7", 4e6, 0}, {"q8", 25e6, 0},
-	{"q11", 1e6, 0}, {"q18", 1e6, 0}, {"q19", 500e3, 0},
-	{"source", 160e6, 1000}, {"stateless", 80e6, 1000}, {"sum", 3e6, 100_000}, {"tumbling", 2e6, 100_000},
-	{"sliding5", 1e6, 10_000}, {"sliding60", 150e3, 1000}, {"session", 500e3, 100_000},
-	{"large", 5e6, 3.6e6}, {"shuffles", 300e3, 1000},
+	{"q0", 550e6, 0}, {"q1", 550e6, 0}, {"q2", 700e6, 0}, {"q3", 300e6, 0}, {"q5", 20e6, 0}, {"q7", 80e6, 0}, {"q8", 430e6, 0},
+	{"q11", 40e6, 0}, {"q18", 20e6, 0}, {"q19", 16e6, 0},
+	{"source", 3.5e9, 1000}, {"stateless", 1.8e9, 1000}, {"sum", 140e6, 100_000}, {"tumbling", 100e6, 100_000},
+	{"sliding5", 30e6, 10_000}, {"sliding60", 4e6, 1000}, {"session", 12e6, 100_000},
+	{"large", 12e6, 2.8e6}, {"shuffles", 3e6, 1000},
 }
 
 // engines returns the commands of Weir and of Flink, without the program's arguments.
@@ -92,7 +91,7 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale,
 	var ratios []float64
 	var failed error
 	for _, q := range picked {
-		q.events = int(float64(q.events) * scale)
+		q.events = int64(float64(q.events) * scale)
 		events, onWeir, onFlink, err := measure(ctx, q, seconds)
 		weir, flink := events/(onWeir.cpu-start[0]), events/(onFlink.cpu-start[1])
 		if err == nil && min(weir, flink) < 0 {
@@ -141,7 +140,7 @@ func (q query) run(ctx context.Context, engine []string) (o outcome, err error) 
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	c, begun := exec.CommandContext(ctx, engine[0], engine[1:]...), time.Now()
-	c.Args = append(c.Args, q.name, strconv.Itoa(q.events), strconv.Itoa(q.keys), dir)
+	c.Args = append(c.Args, q.name, fmt.Sprint(q.events), fmt.Sprint(q.keys), dir)
 	result, err := harness.Output(c)
 	if err != nil {
 		return o, fmt.Errorf("%s: %w", q.name, err)
@@ -151,15 +150,12 @@ func (q query) run(ctx context.Context, engine []string) (o outcome, err error) 
 
 // measure adds events to the query until it takes Weir so many seconds, and then runs it on Flink.
 func measure(ctx context.Context, q query, seconds float64) (events float64, weir, flink outcome, err error) {
-	// The first run is mostly warm-up, so a short second one gives the rate. The margin usually spares a fourth run.
-	const secondRun, margin = 3, 1.2
+	// About warmUp seconds of a run do not grow with its events. The margin usually spares a third run.
+	const warmUp, margin = 6, 1.2
 	weir, err = q.run(ctx, q.engines()[0])
-	for growth := float64(secondRun); err == nil && weir.seconds < seconds; {
-		before := weir.seconds
-		q.events = int(math.Ceil(float64(q.events) * growth))
+	for err == nil && weir.seconds < seconds {
+		q.events = int64(math.Ceil(float64(q.events) * margin * seconds / max(weir.seconds-warmUp, weir.seconds/3)))
 		weir, err = q.run(ctx, q.engines()[0])
-		working := min(weir.seconds, max((weir.seconds-before)*growth/(growth-1), weir.seconds/secondRun))
-		growth = 1 + (margin*seconds-weir.seconds)/working
 	}
 	if err == nil {
 		flink, err = q.run(ctx, q.engines()[1])
