@@ -72,7 +72,7 @@ type JobSpec struct {
 	SlotTimeout, CancelTimeout flow.Time
 	// LeaveTimeout is how long the job keeps a TaskManager that leaves; see scheduler.Config.
 	LeaveTimeout flow.Time
-	OnDamage                   scheduler.DamagePolicy
+	OnDamage     scheduler.DamagePolicy
 	// Preload is the size of a vertex's state, in bytes, from which a rescale loads it while the job still runs; 0 is DefaultPreload.
 	Preload int64
 	// Rand gives numbers in [0,1) for the jitter of restarts.

@@ -92,8 +92,12 @@ func TestASavepointIsAnsweredWhenARescaleReplacesTheMaster(t *testing.T) {
 }
 
 func TestALeavingNodeIsKeptForTheJobsLeaveTimeout(t *testing.T) {
-	for timeout, want := range map[time.Duration]scheduler.State{5 * time.Second: scheduler.Restarting, time.Minute: scheduler.Running} {
-		w := newWorks(t, func(s *JobSpec) { s.LeaveTimeout, s.Checkpointing.Timeout = flow.Duration(timeout), flow.Duration(time.Hour) })
+	// A job that keeps its only node reaches the end of its input meanwhile.
+	states := map[time.Duration]scheduler.State{5 * time.Second: scheduler.WaitingForSlots, time.Minute: scheduler.Draining}
+	for timeout, want := range states {
+		w := newWorks(t, func(s *JobSpec) {
+			s.LeaveTimeout, s.Checkpointing.Timeout = flow.Duration(timeout), flow.Duration(time.Hour)
+		})
 		w.begin()
 		var got scheduler.State
 		w.faults = func(checkpoint.Op) checkpoint.Fault {

@@ -22,7 +22,7 @@ func TestRemovedEnumValueKeepsItsName(t *testing.T) {
 	}
 	var got map[string]any
 	_, err = decode([]byte{1 << 3, 1}, &got)
-	if err != nil || got["e"] != "B" {
+	if err != nil || plainValue(got["e"]) != "B" {
 		t.Errorf("got %v, %v; want the name B", got, err)
 	}
 }
