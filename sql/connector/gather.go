@@ -32,6 +32,8 @@ type Gather[T any] struct {
 	Open func(split connectors.SplitReader[T]) (finish func(b *column.Batch), err error)
 	// Batches is optional. It returns a faster way to read a split, or nil.
 	Batches func(split connectors.SplitReader[T]) BatchReader
+	// LentBatches is optional. It replaces Batches where nothing keeps a batch, so its reader may overwrite the previous one.
+	LentBatches func(split connectors.SplitReader[T]) BatchReader
 	// TraceParent is optional. It returns the W3C trace context that a record brings, or "".
 	TraceParent func(v *T) string
 	// Letter is optional. It copies a rejected record into a dead letter. The default is the record as JSON.
@@ -123,7 +125,9 @@ func (r *gatheredReader[T]) Open(s connectors.Split) (connectors.SplitReader[col
 			return nil, errors.Join(err, inner.Close())
 		}
 	}
-	if r.of.Batches != nil {
+	if r.lends && r.of.LentBatches != nil {
+		split.batches = r.of.LentBatches(inner)
+	} else if r.of.Batches != nil {
 		split.batches = r.of.Batches(inner)
 	}
 	return split, nil

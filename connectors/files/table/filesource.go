@@ -77,10 +77,10 @@ func gatherFiles[T any](s *fileSource, start func(connectors.ReaderContext, *for
 	}
 	g.Prefiltered = len(s.constants) == 0
 	g.Batches = func(split connectors.SplitReader[T]) connector.BatchReader {
-		if file := files.ParquetFile(split); file != nil {
-			return s.parquetBatches(file)
-		}
-		return nil
+		return s.parquetBatches(files.ParquetFile(split), false)
+	}
+	g.LentBatches = func(split connectors.SplitReader[T]) connector.BatchReader {
+		return s.parquetBatches(files.ParquetFile(split), true)
 	}
 	return g.Source()
 }

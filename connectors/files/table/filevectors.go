@@ -25,9 +25,16 @@ type parquetBatches struct {
 	rows    *formats.Rows
 }
 
-func (s *fileSource) parquetBatches(file *parquet.File) connector.BatchReader {
+// parquetBatches returns nil if file is nil. With lends, each batch overwrites the previous one.
+func (s *fileSource) parquetBatches(file *parquet.File, lends bool) connector.BatchReader {
+	if file == nil {
+		return nil
+	}
 	p := &parquetBatches{source: s, file: file, vectors: make([]parquet.Vector, len(s.wanted))}
 	p.reader = file.Vectors(connector.TypesOf(s.wanted))
+	if lends {
+		p.reader.ReuseVectors()
+	}
 	var ts []types.Type
 	for i, f := range s.wanted {
 		if !p.reader.Decodes(i) {
@@ -57,6 +64,9 @@ func (p *parquetBatches) read(limit int) (b column.Batch, first int64) {
 				v.Ints[row] = t.Local(instant, zone)
 			}
 		}
+	}
+	if len(p.others) == 0 {
+		return b, first
 	}
 	for c, values := range p.rows.Take().Columns {
 		b.Columns[p.others[c]] = values

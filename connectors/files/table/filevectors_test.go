@@ -56,7 +56,7 @@ func scanParquet(data []byte, s *fileSource, from int64, limit int) (lines []str
 			lines = append(lines, fmt.Sprintf("%#v", b.Values(ts, i)))
 		}
 	}
-	for batches, rows := s.parquetBatches(file), formats.NewRows(ts); ; {
+	for batches, rows := s.parquetBatches(file, true), formats.NewRows(ts); ; {
 		if limit > 0 {
 			if b, _ := batches(limit); b.N > 0 {
 				add(b)
@@ -154,7 +154,7 @@ func TestBatchesHaveTheWrittenValues(t *testing.T) {
 				t.Fatal(err)
 			}
 			_ = file.SeekTo(int64(row), 150)
-			b, first := s.parquetBatches(file)(1024)
+			b, first := s.parquetBatches(file, false)(1024)
 			if b.N == 0 || first != int64(row+1) || file.Row() != int64(row+b.N) {
 				t.Fatalf("%s: %d rows from %d, not from %d", name, b.N, first, row+1)
 			}
@@ -210,7 +210,7 @@ func TestBounds(t *testing.T) {
 					continue
 				}
 				if low, high, ok := file.Bounds(0, 0, as); ok {
-					b, _ := sourceOf(fields...).parquetBatches(file)(1024)
+					b, _ := sourceOf(fields...).parquetBatches(file, false)(1024)
 					var values []types.Value
 					for i := range b.N {
 						if v := b.Columns[0].Value(as, i); v != nil {

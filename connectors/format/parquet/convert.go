@@ -120,6 +120,9 @@ func (l linear) converter(from parquet.Type) converter {
 func applyLinear[T int32 | uint32 | int64](l linear, to []int64, values []T) bool {
 	to = to[:len(values)]
 	low, width, divisor, factor := l.low, uint64(l.high-l.low), l.divisor, l.factor
+	if divisor == 1 && factor == 1 {
+		return copyWithin(to, values, low, width)
+	}
 	for i, value := range values {
 		v := int64(value)
 		if uint64(v-low) > width {
@@ -129,6 +132,18 @@ func applyLinear[T int32 | uint32 | int64](l linear, to []int64, values []T) boo
 			v = v/divisor + v%divisor>>63
 		}
 		to[i] = v * factor
+	}
+	return true
+}
+
+// copyWithin copies values, and reports whether all are from low to low + width.
+func copyWithin[T int32 | uint32 | int64](to []int64, values []T, low int64, width uint64) bool {
+	to = to[:len(values)]
+	for i, v := range values {
+		if uint64(int64(v)-low) > width {
+			return false
+		}
+		to[i] = int64(v)
 	}
 	return true
 }

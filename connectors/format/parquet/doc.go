@@ -4,6 +4,6 @@
 // of old and new writers, and timestamps in any unit, including INT96.
 //
 // Read in this order: file.go, column.go, pages.go, value.go, temporal.go, decimal.go, nested.go, mismatch.go, statistics.go, write.go,
-// rows.go (rows of SQL), vector.go and convert.go (columns of SQL), fieldids.go with groupwriter.go, chunkwriter.go and zstd.go (for
-// table formats). A File or a Writer is for one goroutine at a time, and starts none.
+// rows.go (rows of SQL), vector.go with flatpages.go, hybrid.go and convert.go (columns of SQL), fieldids.go with groupwriter.go,
+// chunkwriter.go and zstd.go (for table formats). A File or a Writer is for one goroutine at a time, and starts none.
 package parquet

@@ -210,7 +210,7 @@ func damaged(err error) error {
 func (f *File) Close() error {
 	var err error
 	if f.vectors != nil {
-		err = f.vectors.close()
+		f.vectors.close()
 	}
 	for _, c := range f.columns {
 		err = errors.Join(err, c.close())

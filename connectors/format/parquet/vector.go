@@ -3,12 +3,10 @@ package parquet
 import (
 	"bytes"
 	"errors"
-	"io"
 	"slices"
 	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/encoding"
 
 	"github.com/weirstream/weir/sql/types"
 )
@@ -23,15 +21,21 @@ type Vector struct {
 }
 
 func newVector(form types.Physical, n int) (v Vector) {
+	v.resize(form, n)
+	return v
+}
+
+// resize gives the vector n rows without nulls. Their values are left over from its last use, or else zero.
+func (v *Vector) resize(form types.Physical, n int) {
+	v.Nulls = nil
 	switch form {
 	case types.Ints:
-		v.Ints = make([]int64, n)
+		v.Ints = slices.Grow(v.Ints[:0], n)[:n]
 	case types.Floats:
-		v.Floats = make([]float64, n)
+		v.Floats = slices.Grow(v.Floats[:0], n)[:n]
 	default:
-		v.Texts = make([]string, n)
+		v.Texts = slices.Grow(v.Texts[:0], n)[:n]
 	}
-	return v
 }
 
 // VectorReader reads the rows of a File as columns, page by page. It shares the File's position.
@@ -44,6 +48,7 @@ type VectorReader struct {
 	vectors []*vectorColumn // by field; nil for one that is not decoded into a vector
 	absent  []bool          // by field: the file has no values for it
 	others  []field         // those that fill the struct
+	reuses  bool            // see ReuseVectors
 
 	group  int   // that is open; -1 for none
 	resume int64 // rows before this one are left to File.Next
@@ -85,6 +90,9 @@ func (f *File) fieldAt(i int) field {
 // Decodes reports whether Read fills the vector of field i. Nested types and unusual conversions are read into the struct.
 func (r *VectorReader) Decodes(i int) bool { return r.vectors[i] != nil || r.absent[i] }
 
+// ReuseVectors lets Read overwrite the vectors that it is given, in place of allocating new ones. Their strings stay valid.
+func (r *VectorReader) ReuseVectors() { r.reuses = true }
+
 // Read reads at most limit rows into new vectors, one for each field, and returns their number. If there are fields that it does not
 // decode, it calls other with the struct of each row.
 //
@@ -117,7 +125,11 @@ func (r *VectorReader) read(group, n int, to []Vector, other func(row unsafe.Poi
 		if !r.Decodes(i) {
 			continue
 		}
-		if to[i] = newVector(r.forms[i], n); c == nil {
+		if !r.reuses || c == nil {
+			to[i] = Vector{}
+		}
+		to[i].resize(r.forms[i], n)
+		if c == nil {
 			to[i].Nulls = allNull(n)
 		} else if err := c.read(&to[i], n); err != nil {
 			return err
@@ -160,13 +172,12 @@ func (r *VectorReader) open(group int) error {
 	return nil
 }
 
-func (r *VectorReader) close() (err error) {
+func (r *VectorReader) close() {
 	for _, c := range r.vectors {
 		if c != nil {
-			err = errors.Join(err, c.close())
+			c.close()
 		}
 	}
-	return err
 }
 
 func allNull(n int) []uint64 {
@@ -183,62 +194,53 @@ type vectorColumn struct {
 	form    types.Physical
 	convert converter
 
-	pages *pages
-	page  parquet.Page
-	// values are those of the page that are not null, or their indexes in the dictionary. used of them were read.
-	values encoding.Values
-	used   int
-	levels []byte // of the rows that are left in the page; nil if none of them is null
-	left   int    // rows
-
-	dictionary parquet.Dictionary // of the page; nil for none
-	converted  parquet.Dictionary // the one whose values entries has
-	entries    Vector
+	pages *flatPages
+	// flatPage is the rest of the current page, except that used of its values were read.
+	flatPage
+	used    int
+	entries Vector // of the dictionary
 }
 
 // open starts to read the column at a row of a row group.
-func (c *vectorColumn) open(g rowGroup, row int64) (err error) {
-	if err := c.close(); err != nil {
-		return err
-	}
-	if c.pages, err = openPages(g, c.leaf); err != nil {
-		return err
-	}
+func (c *vectorColumn) open(g rowGroup, row int64) error {
+	c.close()
+	c.pages = openFlatPages(g, c.leaf)
 	for row > 0 {
 		if err := c.nextPage(); err != nil {
 			return err
 		}
-		n := int(min(row, int64(c.left)))
-		c.advance(n, c.present(n))
+		n := int(min(row, int64(c.rows)))
+		values := c.present(n)
+		if c.indexed {
+			if err := c.indexes.runs(values, func(_, _ int) {}); err != nil {
+				return err
+			}
+		}
+		c.advance(n, values)
 		row -= int64(n)
 	}
 	return nil
 }
 
-func (c *vectorColumn) close() error {
-	parquet.Release(c.page)
-	pages := c.pages
-	if *c = (vectorColumn{leaf: c.leaf, form: c.form, convert: c.convert}); pages == nil {
-		return nil
+func (c *vectorColumn) close() {
+	if c.pages != nil {
+		c.pages.close()
 	}
-	return pages.Close()
+	*c = vectorColumn{leaf: c.leaf, form: c.form, convert: c.convert}
 }
 
+// nextPage reads a page. A dictionary counts as one without rows.
 func (c *vectorColumn) nextPage() (err error) {
-	parquet.Release(c.page)
-	if c.page, err = c.pages.next(); err != nil {
+	c.used = 0
+	c.flatPage, err = c.pages.next()
+	if err != nil || !c.isDictionary {
 		return err
 	}
-	c.values, c.used, c.left, c.levels = c.page.Data(), 0, int(c.page.NumValues()), nil
-	if c.page.NumNulls() > 0 {
-		c.levels = c.page.DefinitionLevels()
+	c.entries.resize(c.form, c.rows)
+	if c.rows > 0 && !c.convert(&c.entries, 0, c.values, 0, c.rows) {
+		return errUnfit
 	}
-	if c.dictionary = c.page.Dictionary(); c.dictionary != nil && c.dictionary != c.converted {
-		n := c.dictionary.Len()
-		if c.entries, c.converted = newVector(c.form, n), c.dictionary; n > 0 && !c.convert(&c.entries, 0, c.dictionary.Page().Data(), 0, n) {
-			return errUnfit
-		}
-	}
+	c.rows = 0
 	return nil
 }
 
@@ -251,21 +253,22 @@ func (c *vectorColumn) present(n int) int {
 }
 
 func (c *vectorColumn) advance(rows, values int) {
-	if c.left, c.used = c.left-rows, c.used+values; c.levels != nil {
+	c.rows, c.used = c.rows-rows, c.used+values
+	if c.levels != nil {
 		c.levels = c.levels[rows:]
 	}
 }
 
-// read fills a new vector of total rows.
+// read fills a vector of total rows.
 func (c *vectorColumn) read(to *Vector, total int) error {
 	for at := 0; at < total; {
-		if c.left == 0 {
+		if c.rows == 0 {
 			if err := c.nextPage(); err != nil {
 				return err
 			}
 			continue
 		}
-		n := min(total-at, c.left)
+		n := min(total-at, c.rows)
 		values := c.present(n)
 		if err := c.decode(to, at, values); err != nil {
 			return err
@@ -283,27 +286,18 @@ func (c *vectorColumn) read(to *Vector, total int) error {
 func (c *vectorColumn) decode(to *Vector, at, n int) error {
 	switch {
 	case n == 0:
-	case c.dictionary == nil:
+	case !c.indexed:
 		if !c.convert(to, at, c.values, c.used, n) {
 			return errUnfit
 		}
-	case c.used+n > len(c.values.Int32()):
-		return io.ErrUnexpectedEOF
 	case c.form == types.Ints:
-		lookUp(to.Ints[at:], c.entries.Ints, c.values.Int32()[c.used:c.used+n])
+		return lookUp(&c.indexes, to.Ints[at:at+n], c.entries.Ints)
 	case c.form == types.Floats:
-		lookUp(to.Floats[at:], c.entries.Floats, c.values.Int32()[c.used:c.used+n])
+		return lookUp(&c.indexes, to.Floats[at:at+n], c.entries.Floats)
 	default:
-		lookUp(to.Texts[at:], c.entries.Texts, c.values.Int32()[c.used:c.used+n])
+		return lookUp(&c.indexes, to.Texts[at:at+n], c.entries.Texts)
 	}
 	return nil
-}
-
-func lookUp[T any](to, entries []T, indexes []int32) {
-	to = to[:len(indexes)]
-	for i, index := range indexes {
-		to[i] = entries[index]
-	}
 }
 
 // spread moves the values that decode wrote to their rows, and makes the others null.
