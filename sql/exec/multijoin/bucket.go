@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
@@ -215,15 +216,41 @@ func (b *buckets) appendHeader(buf []byte, entry string, count int64) []byte {
 
 // find returns where an entry begins and ends in a page, with its header. count is 0 if the page does not have it.
 func (b *buckets) find(entries, wanted string) (from, to int, count int64) {
-	for rest := entries; rest != ""; from = to {
-		var entry string
-		entry, count, rest = b.next(rest)
+	if b.width > 0 {
+		if at := strings.Index(entries, wanted); at >= 0 && at%b.width == 0 {
+			return at, at + b.width, 1
+		}
+	}
+	for ; ; from = to {
+		if b.width == 0 {
+			from = skipOthers(entries, wanted, from)
+		}
+		if from >= len(entries) {
+			return 0, 0, 0
+		}
+		entry, count, rest := b.next(entries[from:])
 		to = len(entries) - len(rest)
 		if entry == wanted {
 			return from, to, count
 		}
 	}
-	return 0, 0, 0
+}
+
+// skipOthers passes over the short rows without a count that differ from wanted in their size or their last 4 bytes.
+func skipOthers(entries, wanted string, at int) int {
+	const longOrCounted, tail = 0x81, 4
+	if len(wanted) < tail {
+		return at
+	}
+	for at < len(entries) && entries[at]&longOrCounted == 0 {
+		size := int(entries[at] >> 1)
+		end := at + 1 + size
+		if size == len(wanted) && [tail]byte([]byte(entries[end-tail:end])) == [tail]byte([]byte(wanted[size-tail:])) {
+			break
+		}
+		at = end
+	}
+	return at
 }
 
 // count returns how many copies of a row a bucket has.

@@ -1,5 +1,7 @@
 package multijoin
 
+import "math/bits"
+
 // This file applies the changes of a round to state: the retractions when it begins, and the insertions when it ends.
 
 // takeChanges turns the pending rows of an input into its delta, and starts their paths.
@@ -50,14 +52,19 @@ type netChange struct {
 
 // consolidate cancels the pending insertions and retractions of equal rows, and removes the retracted rows from state.
 func (o *operator) consolidate(in *input) {
-	positions, all := make(map[string]int32, len(in.pending)), make([]netChange, 0, len(in.pending))
+	// slots is an open-addressing table, at most half full. A slot has a position in all plus 1, or 0.
+	slots, all := make([]int32, 2<<bits.Len(uint(len(in.pending)))), make([]netChange, 0, len(in.pending))
+	mask := uint32(len(slots) - 1)
 	for _, c := range in.pending {
-		at, known := positions[c.row]
-		if !known {
-			at = int32(len(all))
-			positions[c.row], all = at, append(all, netChange{row: c.row, hash: c.hash})
+		at := entryHash(c.row) & mask
+		for slots[at] != 0 && (all[slots[at]-1].hash != c.hash || all[slots[at]-1].row != c.row) {
+			at = (at + 1) & mask
 		}
-		switch n := &all[at]; {
+		if slots[at] == 0 {
+			all = append(all, netChange{row: c.row, hash: c.hash})
+			slots[at] = int32(len(all))
+		}
+		switch n := &all[slots[at]-1]; {
 		case c.sign == insertion:
 			n.inserted++
 		case n.inserted > 0:
