@@ -39,6 +39,8 @@ type symmetricJoin struct {
 	passed    []bool  // for each pair written to pairs, whether it satisfies the condition
 	positions []int32 // the memory of the slice that the method partners returns
 	tested    []bool  // the memory of the slice that testPartners returns
+
+	consolidation consolidation
 }
 
 // joinSide describes one input of a symmetricJoin.
@@ -150,14 +152,25 @@ func (j *symmetricJoin) openOutputs() {
 	})
 }
 
+// loadBatch sets batchKeys and side.input to some rows of a batch, and returns the state of each of their distinct keys.
+func (j *symmetricJoin) loadBatch(side *joinSide, b *column.Batch, rows []int32) []*joinState {
+	j.batchKeys.Find(side.key, b, side.Keys, rows)
+	side.layout.Load(&side.input, b, rows)
+	j.stampRows(side)
+	return j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes)
+}
+
 // processBatch handles a batch from side s. Each row is first matched against the other side, and then added to or
 // retracted from the state of its own side.
 func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 	rows, side := rowdata.RowsOf(b), &j.side[s]
-	j.batchKeys.Find(side.key, b, side.Keys, rows)
-	side.layout.Load(&side.input, b, rows)
-	j.stampRows(side)
-	values := j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes) // the state of each distinct key of the batch
+	if j.spec.Consolidates {
+		rows = j.consolidate(s, b, rows)
+		if len(rows) == 0 {
+			return
+		}
+	}
+	values := j.loadBatch(side, b, rows)
 	mayHaveNullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
 	pretest := j.testsPairs() && !j.spec.Windows
 	for i := 0; i < len(rows); {

@@ -79,6 +79,9 @@ type JoinSpec struct {
 	ProcessingTime bool
 	// AtEnd says that rows without a match are emitted at the end of the input, which has no retractions.
 	AtEnd bool
+	// Consolidates lets a retraction and an insertion of equal rows in one batch cancel each other. It is for a regular join
+	// without a time to live.
+	Consolidates bool
 	// Band is a bound on the distance of two timestamps that Condition implies; nil for none.
 	Band *Band
 	// AnyOf lists comparisons of which at least one holds whenever Condition does, as for ON l.a = r.a OR l.b = r.b; nil

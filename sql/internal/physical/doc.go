@@ -4,8 +4,8 @@
 // that turns a node's Op into an operator. pushdown.go, downstream.go, scan.go and joinfilter.go push work down into
 // sources, and unbounded.go finds jobs that would wait forever for the end of one. sharedscan.go gives the tables of one
 // log one source. upsert.go plans how changes reach an upsert sink, and onerror.go what becomes of rows whose expressions
-// fail. multijoin.go runs the chains of joinchain.go as multi-way joins. graph.go builds the job graph, with the UIDs of
-// uid.go.
+// fail. multijoin.go runs the chains of joinchain.go as multi-way joins. netchanges.go lets joins cancel changes.
+// graph.go builds the job graph, with the UIDs of uid.go.
 //
 // No choice adds or removes a node of the logical plan, because UIDs derive from it. The choices are kept beside it.
 package physical

@@ -56,6 +56,8 @@ type choice struct {
 	versionKey []int
 	// keyDeletes says that a sink takes the retractions of this scan by their key alone.
 	keyDeletes bool
+	// consolidates says that the node and all downstream of it need only the net changes of a batch.
+	consolidates bool
 }
 
 // New chooses the operators for the plan upstream of some sinks.
@@ -75,6 +77,7 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	p.planUpserts()
 	p.planSharedScans()
 	p.planMultiJoins()
+	p.planConsolidation()
 	return p
 }
 

@@ -175,11 +175,10 @@ func (x *bagIndex) link(hash uint64, at int32) {
 	x.Chains[hash] = c
 }
 
-// Unlink finds a live row of an indexed bag that equals r, removes it from its chain, and returns its position. It
-// returns NoRow if there is none.
-func (l *Layout) Unlink(b *Bag, r Row) int32 {
-	x := b.Index
-	if x.Chains == nil { // build the hash index on first use
+// chained returns the index of a bag with its hash chains, which it builds on first use.
+func (l *Layout) chained(b *Bag) *bagIndex {
+	x := b.EnsureIndex()
+	if x.Chains == nil {
 		x.Chains, x.next = make(map[uint64]chain, b.Len()), make([]int32, b.List.N)
 		for at := range b.List.N {
 			if !x.Dead[at] {
@@ -187,6 +186,29 @@ func (l *Layout) Unlink(b *Bag, r Row) int32 {
 			}
 		}
 	}
+	return x
+}
+
+// Contains reports whether a bag has a live row that equals r.
+func (l *Layout) Contains(b *Bag, r Row) bool {
+	equals := func(at int32) bool { return l.Equal(l.Row(&b.List, int(at)), r) }
+	if !b.IsLarge() {
+		return slices.ContainsFunc(rowdata.Identity[:b.List.N], equals)
+	}
+	x := l.chained(b)
+	c, ok := x.Chains[l.hash(r)]
+	for at := c.first; ok && at != NoRow; at = x.next[at] {
+		if !x.Dead[at] && equals(at) {
+			return true
+		}
+	}
+	return false
+}
+
+// Unlink finds a live row of an indexed bag that equals r, removes it from its chain, and returns its position. It
+// returns NoRow if there is none.
+func (l *Layout) Unlink(b *Bag, r Row) int32 {
+	x := l.chained(b)
 	hash := l.hash(r)
 	c, ok := x.Chains[hash]
 	if !ok {

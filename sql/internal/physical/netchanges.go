@@ -1,0 +1,67 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// This file finds the joins that may cancel a retraction and an insertion of equal rows: see opspec.JoinSpec.Consolidates.
+
+// changeUse says which changes of its input an operator needs.
+type changeUse uint8
+
+const (
+	// netChanges: only the sum of the changes in a batch matters.
+	netChanges changeUse = iota
+	// repeatedChanges: a sink writes by key, and may have got a part of the changes before a restart. It needs the rest, even if
+	// all of them are now in one batch. A GROUP BY with mini-batches gives it only the net changes in any case.
+	repeatedChanges
+	// allChanges: each change may show in a result.
+	allChanges
+)
+
+func (p *Plan) planConsolidation() {
+	if p.planner.Settings.Batch || p.planner.Settings.SkipErrors { // each failed row is counted, or becomes a dead letter
+		return
+	}
+	nodes, uses := logical.InputsFirst(p.sinks...), map[*logical.Node]changeUse{}
+	for _, n := range slices.Backward(nodes) {
+		use := p.changesUsedBy(n, uses[n])
+		p.of(n).consolidates = use == netChanges
+		for _, in := range n.Inputs {
+			uses[in] = max(uses[in], use)
+		}
+	}
+}
+
+// changesUsedBy returns what n needs of its inputs, given what its readers need of it.
+func (p *Plan) changesUsedBy(n *logical.Node, readers changeUse) changeUse {
+	// A row that is inserted again renews its time to live, becomes the newest, and gets new non-deterministic values.
+	if readers == allChanges || hasTTL(n) || n.Async != nil || choosesByOrder(n) ||
+		slices.ContainsFunc(slices.Concat(n.Expressions, n.Conditions()), logical.Unpushable) {
+		return allChanges
+	}
+	miniBatch := p.planner.Settings.MiniBatch
+	switch n.Kind {
+	case logical.KindSink:
+		switch op := logical.OpOf[logical.SinkOp](n); {
+		case op.Stored: // its readers see only checkpoints
+			return netChanges
+		case !miniBatch || feedsSteps(n):
+			return allChanges
+		case op.Upserts != nil || len(op.Key) > 0:
+			return repeatedChanges
+		}
+		return netChanges
+	case logical.KindGroupAggregate:
+		if miniBatch {
+			return netChanges
+		}
+		return readers
+	case logical.KindAlias, logical.KindUnion, logical.KindCalc, logical.KindCorrelate, logical.KindExpand, logical.KindJoin,
+		logical.KindDistinct, logical.KindSetOp, logical.KindRank, logical.KindSinkMaterializer:
+		return readers
+	}
+	return allChanges
+}
