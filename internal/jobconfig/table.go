@@ -301,13 +301,13 @@ var sessionGroup = []Setting{
 	{Key: "table.optimizer.streaming-plan-version", Type: Integer, Scope: Planner},
 	{Key: "table.optimizer.legacy-plan", Type: Boolean, Scope: Planner},
 	{Key: "table.optimizer.multi-join.enabled", Type: Boolean, Scope: Planner, Values: onOff},
-	{Key: "table.optimizer.disabled-rules", Type: String, Scope: Planner | Optimizer},
-	{Key: "table.optimizer.statistics", Type: String, Scope: Planner | Optimizer},
+	{Key: "table.optimizer.disabled-rules", Type: String, Scope: Planner},
+	{Key: "table.optimizer.statistics", Type: String, Scope: Planner},
 	{
 		Key: "table.optimizer.source.report-statistics-enabled", Type: Boolean, Default: "true", Scope: Planner | Optimizer,
 		Values: onOff,
 	},
-	{Key: "table.optimizer.join-reorder-enabled", Type: Boolean, Default: "true", Scope: Planner | Optimizer, Values: onOff},
+	{Key: "table.optimizer.join-reorder-enabled", Type: Boolean, Default: "true", Scope: Planner, Values: onOff},
 	{Key: "table.optimizer.join.broadcast-threshold", Type: Integer, Scope: Planner | Optimizer},
 	{Key: "table.optimizer.agg-phase-strategy", Type: Choice, Default: "auto", Scope: Planner},
 	{

@@ -60,7 +60,7 @@ func TestNothingIsIgnoredSilently(t *testing.T) {
 		"SET 'table.exec.state.tll' = '1 d';" + insert:                       "(did you mean table.exec.state.ttl?): table.exec.state.tll\n",
 		"SET 'table.optimizer.bushy-join-reorder-threshold' = '9';" + insert: "(Weir has no equivalent): table.optimizer.bushy-join",
 		"SET 'table.optimizer.multi-join.enabled' = 'true';" + insert:        "",
-		"SET 'table.optimizer.join-reorder-enabled' = 'true';" + insert:      "(the optimizer plans only batch jobs)",
+		"SET 'table.optimizer.join.broadcast-threshold' = '1';" + insert:     "(the optimizer plans only batch jobs)",
 		"SET 'env.java.opts.client' = '-Xmx1g';" + insert:                    "no JVM",
 		"SET 'execution.checkpointing.timeout' = '1 min';" + insert:          "this job runs locally): execution.checkpointing.timeout\n",
 		"SET 'restart-strategy' = 'none';" + insert:                          "restarts only with",

@@ -9,8 +9,7 @@ import (
 )
 
 // Join reordering, for batch mode: inner joins run in the order in which they are written, except that a table without an
-// equality to the tables before it waits until it has one. That avoids cross products. Streaming queries are never reordered,
-// because their state belongs to the joins as they are written.
+// equality to the tables before it waits until it has one. That avoids cross products. Package rules reorders streaming joins.
 
 // innerJoins is a tree of inner joins, flattened.
 type innerJoins struct {

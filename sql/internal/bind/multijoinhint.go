@@ -33,12 +33,7 @@ func multiJoinTables(hints []ast.Hint) (all []hintedTable) {
 // multiJoinChoice says whether the join of two relations is to be part of a multi-way join. A hint applies to the join that adds
 // a table which it names. A named table takes precedence over a hint for all tables, and that over the setting.
 func (p *pass) multiJoinChoice(l, r rel) logical.MultiJoinChoice {
-	choice, named := logical.MultiJoinIfCheaper, false
-	if p.Settings.MultiJoins {
-		choice = logical.MultiJoinBySetting
-	} else if p.Settings.NoMultiJoins {
-		choice = logical.NeverMultiJoin
-	}
+	choice, named := p.DefaultMultiJoin(), false
 	if p.alive == nil {
 		return choice
 	}

@@ -213,6 +213,10 @@ func PartName(c aggregate.Call, args []string, suffix string) string {
 	return withoutTimePrecision.Replace(name + ")" + suffix)
 }
 
+// MarkReordered gives a join that a rule has created another UID than any written join. A savepoint of the written joins
+// thus selects their plan.
+func (n *Node) MarkReordered() { n.State.Parameters += ", reordered" }
+
 // TableList returns the names of the tables upstream of n, separated by commas.
 func (n *Node) TableList() string { return strings.Join(n.tables(), ", ") }
 

@@ -55,6 +55,17 @@ const (
 	NeverMultiJoin
 )
 
+// DefaultMultiJoin returns the choice for a join without a hint.
+func (p *Planner) DefaultMultiJoin() MultiJoinChoice {
+	switch {
+	case p.Settings.MultiJoins:
+		return MultiJoinBySetting
+	case p.Settings.NoMultiJoins:
+		return NeverMultiJoin
+	}
+	return MultiJoinIfCheaper
+}
+
 // Keeps reports whether the join emits rows of a side that have no match.
 func (j *JoinOp) Keeps(side int) bool {
 	if side == LeftSide {

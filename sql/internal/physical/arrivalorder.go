@@ -13,9 +13,9 @@ import (
 // maxUniqueSteps bounds the nodes that one proof of uniqueness visits.
 const maxUniqueSteps = 1000
 
-// orderedNodes returns the nodes upstream of an operator that chooses among several rows by their order. nodes has the
+// OrderedNodes returns the nodes upstream of an operator that chooses among several rows by their order. nodes has the
 // plan, inputs first.
-func orderedNodes(nodes []*logical.Node) map[*logical.Node]bool {
+func OrderedNodes(nodes []*logical.Node) map[*logical.Node]bool {
 	ordered := map[*logical.Node]bool{}
 	for _, n := range slices.Backward(nodes) {
 		if ordered[n] || choosesByOrder(n) {
@@ -45,6 +45,11 @@ func choosesByOrder(n *logical.Node) bool {
 		return slices.ContainsFunc(n.Calls, byArrival) && !uniqueThroughJoins(n.Inputs[0], op.Keys, &steps)
 	}
 	return slices.Contains([]logical.Kind{logical.KindDeduplicate, logical.KindOverAggregate, logical.KindMatch, logical.KindProcess}, n.Kind)
+}
+
+// IsKeyOf reports whether no two rows of n have the same values in some columns at one time.
+func IsKeyOf(n *logical.Node, columns []int) bool {
+	return isUnique(n, columns) || uniqueThroughJoins(n, columns, new(maxUniqueSteps))
 }
 
 // uniqueThroughJoins reports whether no two rows of n have the same values in some columns at one time. logical.UniqueBy does

@@ -23,7 +23,7 @@ func (p *Plan) planMultiJoins() {
 			readers[in]++
 		}
 	}
-	unavailable, ordered := p.multiJoinsUnavailable(nodes), orderedNodes(nodes)
+	unavailable, ordered := WhyJoinsStayAsWritten(&p.planner.Settings, nodes), OrderedNodes(nodes)
 	chains, refused := map[*logical.Node]*joinChain{}, map[*logical.Node]string{}
 	for _, n := range nodes {
 		if n.Kind != logical.KindJoin {
@@ -58,8 +58,8 @@ func (p *Plan) planMultiJoins() {
 	}
 }
 
-// multiJoinsUnavailable says why a whole job has no multi-way joins; empty if it may have some.
-func (p *Plan) multiJoinsUnavailable(nodes []*logical.Node) string {
+// WhyJoinsStayAsWritten says why no streaming joins of a job are reordered or merged into multi-way joins; empty if they may be.
+func WhyJoinsStayAsWritten(s *contract.Settings, nodes []*logical.Node) string {
 	ofProgram := func(n *logical.Node) bool {
 		lookup := logical.OpOf[logical.LookupJoinOp](n)
 		if lookup != nil {
@@ -68,7 +68,7 @@ func (p *Plan) multiJoinsUnavailable(nodes []*logical.Node) string {
 		}
 		return n.Step() != nil && !n.Step().FromSQL || feedsSteps(n)
 	}
-	switch s := &p.planner.Settings; {
+	switch {
 	case s.Batch:
 		return "it applies only to streaming jobs"
 	case s.StreamingVersion < contract.StreamingV3:

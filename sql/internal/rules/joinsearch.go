@@ -32,7 +32,7 @@ type joinSearch struct {
 	neighbors  []relationSet // that share a condition with each relation
 	edges      []searchEdge
 	dependents map[*relation][]searchEdge
-	keys       []keyPair // scratch memory
+	keys       []keyPair // of the last call of joined
 }
 
 // searchEdge is an edge with its estimates.
@@ -46,6 +46,16 @@ type searchEdge struct {
 
 // search uses dynamic programming for few relations. For more, or if a cross product is needed, it is greedy.
 func (g *joinGraph) search() *joinTree {
+	s := g.newSearch()
+	if len(s.leaves) <= maxExhaustive {
+		if best := s.exhaustive(); best != nil {
+			return best
+		}
+	}
+	return s.greedy()
+}
+
+func (g *joinGraph) newSearch() *joinSearch {
 	s := &joinSearch{joinGraph: g, neighbors: make([]relationSet, len(g.relations)), dependents: map[*relation][]searchEdge{}}
 	for i, r := range g.relations {
 		e := g.estimate(r.node)
@@ -79,12 +89,7 @@ func (g *joinGraph) search() *joinTree {
 			}
 		}
 	}
-	if len(s.leaves) <= maxExhaustive {
-		if best := s.exhaustive(); best != nil {
-			return best
-		}
-	}
-	return s.greedy()
+	return s
 }
 
 func (s *joinSearch) connect(all relationSet) {

@@ -151,14 +151,19 @@ func strictestKind(kind logical.JoinKind, conditions []expr.Expr, width int) log
 // impliedFor returns a condition on one side of a join that holds wherever c does, or nil. For
 // (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) and the side a, that is a.x = 1 OR a.x = 3.
 func impliedFor(c expr.Expr, side, width int) expr.Expr {
-	if logical.SideOf(c, width) == side {
+	return implied(c, func(x expr.Expr) bool { return logical.SideOf(x, width) == side })
+}
+
+// implied is impliedFor with any test for the parts of c that may be used.
+func implied(c expr.Expr, usable func(expr.Expr) bool) expr.Expr {
+	if usable(c) {
 		return c
 	}
 	call, ok := c.(*expr.Call)
 	if !ok || call.Name != "AND" && call.Name != "OR" {
 		return nil
 	}
-	l, r := impliedFor(call.Args[0], side, width), impliedFor(call.Args[1], side, width)
+	l, r := implied(call.Args[0], usable), implied(call.Args[1], usable)
 	switch {
 	case call.Name == "OR" && (l == nil || r == nil):
 		return nil

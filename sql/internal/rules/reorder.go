@@ -71,6 +71,9 @@ type joinGraph struct {
 	inlined int
 	// spreads estimate the values of each column.
 	spreads []spread
+	// stream is nil in batch mode. written are the joins that were flattened, the topmost first.
+	stream  *streamPlan
+	written []*logical.Node
 }
 
 // Inlining a projection copies its expressions. These limits keep the copies small.
@@ -81,7 +84,7 @@ const (
 
 // flattens reports whether n is a join that can be reordered, apart from filters and projections.
 func (g *joinGraph) flattens(n *logical.Node) bool {
-	for inlined := g.inlined; (n == g.root || !g.shared(n)) && !n.Updating; n = n.Inputs[0] {
+	for inlined := g.inlined; (n == g.root || !g.shared(n)) && g.mayMove(n); n = n.Inputs[0] {
 		switch {
 		case !expr.IsDeterministic(expr.And(n.Conditions()...)):
 			return false
@@ -101,11 +104,22 @@ func (g *joinGraph) flattens(n *logical.Node) bool {
 	return false
 }
 
+func (g *joinGraph) mayMove(n *logical.Node) bool {
+	if g.stream != nil {
+		return g.stream.mayMove(n)
+	}
+	return !n.Updating
+}
+
 // flatten adds n as at most room relations, and returns its columns.
 func (g *joinGraph) flatten(n *logical.Node, room int) []expr.Expr {
-	switch {
-	case room < 2 || !g.flattens(n):
+	if room < 2 || !g.flattens(n) {
 		return g.add(n)
+	}
+	if g.stream != nil {
+		g.stream.flattened[n] = true
+	}
+	switch {
 	case n.IsFilter():
 		columns := g.flatten(n.Inputs[0], room)
 		g.restrict(logical.Substituted(n.Conditions(), columns))
@@ -116,6 +130,7 @@ func (g *joinGraph) flatten(n *logical.Node, room int) []expr.Expr {
 		}
 		return logical.Substituted(n.Projection(), g.flatten(n.Inputs[0], room))
 	}
+	g.written = append(g.written, n)
 	op, start := n.Join(), len(g.relations)
 	kind, main := op.Kind, logical.LeftSide
 	if kind == logical.RightOuter {
@@ -236,27 +251,42 @@ func (g *joinGraph) build(t *joinTree) pruned {
 		r := g.relations[t.relations.first()]
 		return pruned{r.node, logical.UpTo(r.first + len(r.node.Columns))[r.first:]}
 	}
-	l, r := g.build(t.left), g.build(t.right)
-	both := pruned{columns: slices.Concat(l.columns, r.columns)}
-	var on, after []expr.Expr
+	return g.join(g.build(t.left), g.build(t.right), g.step(t.left, t.right, 0))
+}
+
+// joinStep is a join with its conditions, and those of the filter after it.
+type joinStep struct {
+	op        logical.JoinOp
+	on, after []expr.Expr
+}
+
+// step plans the join of two trees. Where it can, it takes the left keys from the preferred relations.
+func (g *joinGraph) step(l, r *joinTree, preferred relationSet) (s joinStep) {
 	for _, class := range g.classes {
-		if a, b := g.member(class, t.left.relations), g.member(class, t.right.relations); a >= 0 && b >= 0 {
-			on = append(on, g.equals(g.columns[a], g.columns[b], false))
+		a, b := g.member(class, preferred), g.member(class, r.relations)
+		if a < 0 {
+			a = g.member(class, l.relations)
+		}
+		if a >= 0 && b >= 0 {
+			s.on = append(s.on, g.equals(g.columns[a], g.columns[b], false))
 		}
 	}
-	dependent := g.dependent(t.right)
 	for _, e := range g.edges {
-		if g.completes(e, t.left, t.right) {
-			after = append(after, e.condition)
+		if g.completes(e, l, r) {
+			s.after = append(s.after, e.condition)
 		}
 	}
-	op := logical.JoinOp{}
-	if dependent != nil {
-		op.Kind, on = dependent.kind, dependent.on
+	if dependent := g.dependent(r); dependent != nil {
+		s.op.Kind, s.on = dependent.kind, dependent.on
 	} else {
-		on, after = append(on, after...), nil
+		s.on, s.after = append(s.on, s.after...), nil
 	}
-	both.node = g.Where(g.JoinOn(l.node, r.node, op, logical.MovedAll(on, both.position)), logical.MovedAll(after, both.position)...)
+	return s
+}
+
+func (g *joinGraph) join(l, r pruned, s joinStep) pruned {
+	both := pruned{columns: slices.Concat(l.columns, r.columns)}
+	both.node = g.Where(g.JoinOn(l.node, r.node, s.op, logical.MovedAll(s.on, both.position)), logical.MovedAll(s.after, both.position)...)
 	both.columns = both.columns[:len(both.node.Columns)]
 	return both
 }

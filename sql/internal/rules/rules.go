@@ -86,7 +86,13 @@ func New(binder Binder) *Rewriter {
 // Apply rewrites the plan upstream of some sinks, which it changes in place. It may be called repeatedly.
 func (w *Rewriter) Apply(sinks []*logical.Node) {
 	p := w.binder.Planner()
-	if p.Mode.Optimized && slices.ContainsFunc(sinks, func(s *logical.Node) bool { return !w.done[s] }) {
+	switch {
+	case !slices.ContainsFunc(sinks, func(s *logical.Node) bool { return !w.done[s] }):
+	case !p.Settings.Batch:
+		o := &optimizer{Planner: p, sinks: sinks}
+		o.begin(w)
+		o.reorderStreamingJoins()
+	case p.Mode.Optimized:
 		version := contract.VersionOf(p.Settings)
 		o := &optimizer{Planner: p, operators: physical.OperatorsOf(version), sinks: sinks}
 		for _, r := range inOrder {
@@ -97,9 +103,9 @@ func (w *Rewriter) Apply(sinks []*logical.Node) {
 			}
 		}
 		o.checkHints()
-		for _, s := range sinks {
-			w.done[s] = true
-		}
+	}
+	for _, s := range sinks {
+		w.done[s] = true
 	}
 	mergeCommon(sinks)
 }

@@ -40,7 +40,8 @@ func (w *Rewriter) statisticsOf(t *logical.ScanOp) *contract.Statistics {
 	if !ok && t.Hints == "" {
 		given, ok = settings.Statistics[path[len(path)-1]]
 	}
-	if reporter, reports := t.Relation.Connector.(contract.StatisticsReporter); !ok && reports && !settings.NoSourceStatistics {
+	reporter, reports := t.Relation.Connector.(contract.StatisticsReporter)
+	if !ok && reports && settings.Batch && !settings.NoSourceStatistics {
 		ctx, cancel := context.WithTimeout(context.Background(), statisticsTimeout)
 		defer cancel()
 		var err error
