@@ -64,6 +64,12 @@ bench-batch: build $(if $(FLINK),bin/flink-batch bin/kafka) ## TPC-H, TPC-DS and
 	test -z "$(FLINK)" -o -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	bin/duckdb/bin/python bench/batch/run.py $(if $(FLINK),$(BATCH_FLINK)) $(BENCHARGS)
 
+bench-maintained: build ## TPC-H kept up to date under inserts and deletes, beside Flink: BENCHARGS="--queries 3,9 --baseline OLD-BINARY". PATHWAY=1 adds Pathway
+	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
+	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
+	test -z "$(PATHWAY)" || { python3 -m venv bin/pathway && bin/pathway/bin/pip install -q pathway==0.33.0 'opentelemetry-sdk<1.39'; }
+	bin/duckdb/bin/python bench/batch/maintained.py --flink $(FLINK_PYTHON) $(if $(PATHWAY),--pathway bin/pathway/bin/python) $(BENCHARGS)
+
 bench-everyday: build bin/flink-batch bin/kafka ## everyday SQL over JSON, beside Flink and DuckDB: BENCHARGS="--queries clean --inputs files"
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt

@@ -17,6 +17,7 @@ class Result:
     rows: list[Row] = field(default_factory=list)
     error: str = ""
     memory: int = 0  # the peak resident size in MB, if it is known
+    state: int = 0  # the bytes of a checkpoint, if they are known
 
 
 def text_of(value: object) -> str:

@@ -64,8 +64,9 @@ class Weir:
 class Flink:
     """Runs all scripts in one JVM, through flink.py."""
 
-    def __init__(self, python: str, jars: Path) -> None:
-        command = [python, str(Path(__file__).with_name("flink.py")), *(jar.resolve().as_uri() for jar in sorted(jars.glob("*.jar")))]
+    def __init__(self, python: str, jars: Path | None) -> None:
+        urls = [jar.resolve().as_uri() for jar in sorted(jars.glob("*.jar"))] if jars else []
+        command = [python, str(Path(__file__).with_name("flink.py")), *urls]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def run(self, settings: Settings, statements: list[str]) -> Result:
@@ -75,6 +76,10 @@ class Flink:
             if line.startswith('{"cpu"'):  # the JVM prints warnings here too
                 return Result(**json.loads(line))
         raise SystemExit("Flink has ended; is apache-flink installed for that Python?")
+
+    def cpu_seconds(self) -> float:
+        """Returns the CPU time of the JVM so far."""
+        return self.run({}, []).cpu
 
     def close(self) -> None:
         self.process.communicate()

@@ -37,6 +37,8 @@ def cpu_seconds() -> float:
 
 
 def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
+    if not statements:
+        return {"cpu": cpu_seconds()}
     config = Configuration()
     for key, value in {**SETTINGS, **settings}.items():
         config.set_string(key, value)
@@ -46,7 +48,8 @@ def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
     before = cpu_seconds()
     result = env.execute_sql(statements[-1])
     if statements[-1].startswith(("INSERT", "EXECUTE")):
-        result.wait()
+        if settings.get("table.dml-sync") != "false":
+            result.wait()
         return {"cpu": cpu_seconds() - before, "rows": []}
     # The rows stay in the JVM until the clock is read: passing them to Python can cost more than the query.
     with contextlib.closing(result._j_table_result.collect()) as results:

@@ -26,7 +26,7 @@ TPC_SUITES = {
 }
 SUITES = [*TPC_SUITES, "json", "kafka"]
 # The goals of each suite: Weir / DuckDB at most, in the geometric mean and for each query, and Flink / Weir at least. 0 is for none.
-GOALS = {"tpch": (4, 12, 4), "tpcds": (0, 30, 0), "tpch-csv": (2, 0, 0), "json": (0, 0, 8), "kafka": (0, 0, 8)}
+GOALS = {"tpch": (1.3, 12, 4), "tpcds": (0, 30, 0), "tpch-csv": (2, 0, 0), "json": (0, 0, 8), "kafka": (0, 0, 8)}
 BATCH = {"execution.runtime-mode": "batch", "parallelism.default": "1"}
 EMPTY_JOB = "SELECT 1"
 FLINK_EMPTY_JOBS = 10  # the first ones keep the JIT compiler busy

@@ -39,6 +39,10 @@ def flink_dialect(query: str) -> str:
     return re.sub(r'"([^"]+)"', r"`\1`", query)
 
 
+def flink_columns(columns: list[list[str]]) -> str:
+    return ", ".join(f"{name} {FLINK_TYPES.get(kind, kind)}" for name, kind in columns)
+
+
 @dataclass
 class Dataset:
     """The tables of a suite at one scale, as Parquet and CSV files in a directory."""
@@ -78,7 +82,7 @@ class Dataset:
         """Returns the CREATE TABLE statements of Weir and Flink."""
         more = ", 'csv.field-delimiter' = '|', 'csv.null-literal' = ''" if form == "csv" else ""
         return [
-            f"CREATE TEMPORARY TABLE {table} ({', '.join(f'{name} {FLINK_TYPES.get(kind, kind)}' for name, kind in columns)}) "
+            f"CREATE TEMPORARY TABLE {table} ({flink_columns(columns)}) "
             f"WITH ('connector' = 'filesystem', 'path' = '{self.folder}/{table}.{form}', 'format' = '{form}'{more})"
             for table, columns in self.schema().items()
         ]

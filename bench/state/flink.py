@@ -6,14 +6,11 @@ that has PyFlink. Starting the processes is not counted, nor is a small first jo
 
 import argparse
 import contextlib
-import json
 import pathlib
-import socket
 import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -34,17 +31,6 @@ def statements(rows: int, keys: int) -> list[str]:
     ]
 
 
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return int(s.getsockname()[1])
-
-
-def get(port: int, route: str) -> Any:
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}{route}", timeout=10) as answer:
-        return json.load(answer)
-
-
 def measure(pid: int, port: int, run: Callable[[], object]) -> tuple[float, int]:
     """Calls run, and returns the CPU seconds of a process meanwhile and the bytes of the last checkpoint that was seen."""
     before, size = harness.cpu_seconds(pid), 0
@@ -53,40 +39,17 @@ def measure(pid: int, port: int, run: Callable[[], object]) -> tuple[float, int]
         while not job.done():
             time.sleep(1)
             with contextlib.suppress(OSError, LookupError, TypeError):  # there is no job or no checkpoint now
-                size = get(port, f"/jobs/{get(port, '/jobs')['jobs'][0]['id']}/checkpoints")["latest"]["completed"]["state_size"]
+                job_id = harness.rest(port, "/jobs")["jobs"][0]["id"]
+                size = harness.rest(port, f"/jobs/{job_id}/checkpoints")["latest"]["completed"]["state_size"]
         job.result()
     return harness.cpu_seconds(pid) - before, size
 
 
 def weir(args: argparse.Namespace, backend: str, folder: str) -> tuple[float, int]:
-    port = free_port()
-    settings = {
-        "rest.port": port,
-        "weir.gossip.port": 0,
-        "weir.control.port": 0,
-        "weir.raft.port": 0,
-        "taskmanager.data.port": 0,
-        "taskmanager.memory.managed.size": args.memory,
-        "execution.checkpointing.dir": folder + "/checkpoints",
-    }
-    start = [args.weir, "start", "--data-dir", folder + "/data", "--slots", "1"] + [f"-D{k}={v}" for k, v in settings.items()]
     script = [f"SET '{k}' = '{v}'" for k, v in {**JOB_SETTINGS, "state.backend.type": backend, "table.dml-sync": "true"}.items()]
-    submit = [args.weir, "sql", "--node", f"127.0.0.1:{port}", "-e", ";\n".join(script + statements(args.rows, args.keys))]
-    node = subprocess.Popen(start, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        while True:
-            if node.poll() is not None:
-                raise SystemExit("the node did not start: " + " ".join(start))
-            try:
-                if get(port, "/overview")["slots-total"] > 0:
-                    break
-            except OSError:
-                pass
-            time.sleep(0.2)
-        return measure(node.pid, port, lambda: subprocess.run(submit, check=True, stdout=subprocess.DEVNULL))
-    finally:
-        node.kill()
-        node.wait()
+    with harness.node(args.weir, folder, {"taskmanager.memory.managed.size": args.memory}) as (pid, port):
+        submit = [args.weir, "sql", "--node", f"127.0.0.1:{port}", "-e", ";\n".join(script + statements(args.rows, args.keys))]
+        return measure(pid, port, lambda: subprocess.run(submit, check=True, stdout=subprocess.DEVNULL))
 
 
 def flink(args: argparse.Namespace, folder: str) -> tuple[float, int]:
@@ -113,8 +76,8 @@ def flink(args: argparse.Namespace, folder: str) -> tuple[float, int]:
         env = TableEnvironment.create(EnvironmentSettings.new_instance().in_streaming_mode().with_configuration(config).build())
         return [env.execute_sql(s) for s in statements(rows, args.keys)][-1]
 
-    job(1000, free_port()).wait()
-    pid, port = get_gateway().jvm.java.io.File("/proc/self").getCanonicalFile().getName(), free_port()
+    job(1000, harness.free_port()).wait()
+    pid, port = get_gateway().jvm.java.io.File("/proc/self").getCanonicalFile().getName(), harness.free_port()
     return measure(pid, port, job(args.rows, port).wait)
 
 

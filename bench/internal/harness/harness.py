@@ -1,11 +1,17 @@
 """The harness for benchmarks in Python. It passes their figures to bench/publish, which prints and records them."""
 
 import argparse
+import contextlib
 import json
 import os
+import socket
 import subprocess
 import sys
+import time
+import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -23,6 +29,42 @@ def cpu_seconds(pid: int | str) -> float:
     """Returns the user and system time of a process so far. It needs Linux."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def free_port() -> int:
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return int(s.getsockname()[1])
+
+
+def rest(port: int, route: str, method: str = "GET") -> Any:
+    """Calls the REST API of Weir or Flink on this machine."""
+    body = b"{}" if method == "POST" else None
+    request = urllib.request.Request(f"http://127.0.0.1:{port}{route}", body, {"Content-Type": "application/json"}, method=method)
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as answer:
+        return json.loads(answer.read() or "null")
+
+
+@contextlib.contextmanager
+def node(binary: str, folder: str, settings: dict[str, str]) -> Iterator[tuple[int, int]]:
+    """Runs a node with one slot and its files in a folder. Yields its process ID and its REST port."""
+    port = free_port()
+    own = {f"{name}.port": "0" for name in ("weir.gossip", "weir.control", "weir.raft", "taskmanager.data")}
+    own |= {"rest.port": str(port), "execution.checkpointing.dir": folder + "/checkpoints"}
+    start = [binary, "start", "--data-dir", folder + "/data", "--slots", "1", *(f"-D{k}={v}" for k, v in (own | settings).items())]
+    process = subprocess.Popen(start, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        while True:
+            if process.poll() is not None:
+                raise SystemExit("the node did not start: " + " ".join(start))
+            with contextlib.suppress(OSError):  # it does not listen yet
+                if rest(port, "/overview")["slots-total"] > 0:
+                    break
+            time.sleep(0.2)
+        yield process.pid, port
+    finally:
+        process.kill()
+        process.wait()
 
 
 class Report:
