@@ -70,6 +70,17 @@ func TestSavepointSelectsItsOrderOfJoins(t *testing.T) {
 	}
 }
 
+// The written joins leave their rows partitioned by the groups' key, and the reordered ones do not.
+func TestGroupsAfterReorderedJoins(t *testing.T) {
+	_, got := collecting(t, engine{t}, newestStreaming+`SET 'parallelism.default' = '3';`+
+		csvTable(t, t.TempDir(), "t", "id INT, k INT", "1,1\n2,1\n3,1\n4,1\n5,1\n6,1\n")+`
+		SELECT k, SUM(n) AS n FROM (SELECT c.k, a.id / b.id AS n FROM t a JOIN t b ON a.id < 9 JOIN t c ON a.k = c.k
+			AND (c.id = b.id AND a.id = b.id OR c.id = b.id AND a.id > 6)) GROUP BY k`)
+	if lines := got.Lines(false); len(lines) != 1 || !strings.Contains(lines[0], "6") {
+		t.Errorf("got %s, want one group of 6 rows", lines)
+	}
+}
+
 // changeTable is csvTable for a change log in Debezium's JSON.
 func changeTable(t *testing.T, name, columns, log string) string {
 	return strings.Replace(csvTable(t, t.TempDir(), name, columns, log), "'csv', 'csv.null-literal' = '-'", "'debezium-json'", 1)
