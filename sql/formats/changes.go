@@ -8,7 +8,6 @@ import (
 
 	"github.com/weirstream/weir/internal/jsonscan"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
 )
 
 // Changelog is how a tool writes the changes of a table as JSON.
@@ -68,10 +67,7 @@ func Changes(c Changelog, o JSONOptions, schemaInclude bool) *Format {
 				return err
 			}, nil
 		},
-		Encoder: func(s Schema) (Encoder, error) {
-			w := newJSONWriter(o, s)
-			return func(buf []byte, b *column.Batch, i int) ([]byte, error) { return c.encode(w, buf, b, i) }, nil
-		},
+		Encoder: func(s Schema) (Encoder, error) { return newChangeWriter(&c, newJSONWriter(o, s)).encode, nil },
 	}
 }
 
@@ -142,7 +138,8 @@ func (d *changeReader) quickChange(data []byte, to *Rows) bool {
 	case hasLetter(d.Inserts, kind[1]):
 		ok = d.quickRow(to, operators.Insert, at[afterPart])
 	case hasLetter(d.Updates, kind[1]):
-		ok = d.quickRow(to, operators.UpdateBefore, at[beforePart]) && d.quickRow(to, operators.UpdateAfter, at[afterPart])
+		ok = d.row.quickUpdate(to, at[beforePart], at[afterPart]) ||
+			d.quickRow(to, operators.UpdateBefore, at[beforePart]) && d.quickRow(to, operators.UpdateAfter, at[afterPart])
 	case hasLetter(d.Deletes, kind[1]):
 		ok = d.quickRow(to, operators.Delete, at[beforePart])
 	}
@@ -342,38 +339,4 @@ func (d *changeReader) changed(old, after jsonscan.Token, to *Rows) error {
 	}
 	s = scan(after.Data)
 	return d.row.object(&s, to, operators.UpdateAfter)
-}
-
-// encode writes a change. An update comes as the row that goes and the one that comes.
-func (c *Changelog) encode(w *jsonWriter, buf []byte, b *column.Batch, i int) ([]byte, error) {
-	gone := b.Op(i) == operators.Delete || b.Op(i) == operators.UpdateBefore
-	kind := c.Inserts[0]
-	if gone {
-		kind = c.Deletes[0]
-	}
-	start := len(buf)
-	key := func(name string) { buf = append(quickJSONText(append(buf, ','), name), ':') }
-	before, after := "", ""
-	switch {
-	case c.Before == "old":
-		if key(c.After); c.Lists {
-			before, after = "[", "]"
-		}
-	case gone:
-		key(c.Before)
-	default:
-		key(c.Before)
-		buf = append(buf, "null"...)
-		key(c.After)
-	}
-	buf, err := w.encode(append(buf, before...), b, i)
-	if err != nil {
-		return buf[:start], err
-	}
-	if buf = append(buf, after...); gone && c.Before != "old" {
-		key(c.After)
-		buf = append(buf, "null"...)
-	}
-	key(c.Op)
-	return enclose(quickJSONText(buf, kind), start, '{', '}'), nil
 }

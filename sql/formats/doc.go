@@ -5,6 +5,7 @@
 //
 // Common values take fast paths, which give the results of the general ones and leave all errors to them: quick.go and quickwrite.go
 // for scalars, jsonquick.go, jsonshape.go and jsonnested.go for reading JSON, and jsonwritequick.go for writing it.
+// jsonupdate.go and changeswrite.go read and write the unchanged columns of an update once.
 // jsonnormal.go writes a nested value for a STRING column. deferred.go skips columns of the rows that a filter drops.
 //
 // A Decoder and an Encoder serve one goroutine each. I1: a decoder keeps none of the bytes that it was given.

@@ -19,6 +19,7 @@ type valueParser struct {
 	opening byte          // the bracket of a value for composite; 0 for other types
 	parts   []valueParser // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	shape   *shape        // of a ROW
+	keys    *mapKeys      // of a MAP
 	// from and to delimit the value of a field in the output, while its row is parsed. Both are 0 for an absent field.
 	from, to int
 }
@@ -30,7 +31,7 @@ func newValueParser(t *types.Type, iso bool) valueParser {
 	case t.Kind == types.Array:
 		p.opening, p.parts = '[', []valueParser{newValueParser(t.Elem, iso)}
 	case t.Kind == types.Map && t.Key.IsText():
-		p.opening, p.parts = '{', []valueParser{newValueParser(t.Elem, iso)}
+		p.opening, p.parts, p.keys = '{', []valueParser{newValueParser(t.Elem, iso)}, &mapKeys{}
 	case t.Kind == types.Row:
 		fields := map[string]int{}
 		for i := range t.Fields {
@@ -93,6 +94,26 @@ func (p *valueParser) array(r *jsonRow, out []byte, i int) ([]byte, int) {
 	}
 }
 
+// mapKeys finds a repeated key in the MAP that is being parsed.
+type mapKeys struct {
+	slots [256]uint8                  // an open hash table of indexes into spans, plus 1
+	spans [128]struct{ from, to int } // of each key in the output
+}
+
+// add records key n, which is the packed element out[from:]. It returns false if that is repeated.
+func (k *mapKeys) add(n int, out []byte, from int) bool {
+	key := out[from:]
+	sample := uint32(key[len(key)-1]) | uint32(key[len(key)-2])<<8 | uint32(key[len(key)/2])<<16 | uint32(len(key))<<24
+	slot := uint8(sample * 0x9e3779b1 >> 24)
+	for ; k.slots[slot] != 0; slot++ {
+		if other := k.spans[k.slots[slot]-1]; string(out[other.from:other.to]) == string(key) {
+			return false
+		}
+	}
+	k.slots[slot], k.spans[n].from, k.spans[n].to = uint8(n+1), from, len(out)
+	return true
+}
+
 // entries reads a MAP. It leaves one with a repeated key, or with too many keys to search for that, to the general path.
 func (p *valueParser) entries(r *jsonRow, out []byte, i int) ([]byte, int) {
 	x, start := &r.text, len(out)
@@ -100,18 +121,15 @@ func (p *valueParser) entries(r *jsonRow, out []byte, i int) ([]byte, int) {
 	if i = x.blanks(i + 1); x.Byte(i) == '}' {
 		return out, i + 1
 	}
-	var keys [searchedEntries]struct{ from, to int } // in out
-	for n := 0; n < len(keys) && x.Byte(i) == '"'; n++ {
+	clear(p.keys.slots[:])
+	for n := 0; n < len(p.keys.spans) && x.Byte(i) == '"'; n++ {
 		from := len(out)
 		if out, i = x.textElement(out, i+1); i < 0 {
 			break
 		}
-		for _, key := range keys[:n] {
-			if string(out[key.from:key.to]) == string(out[from:]) {
-				return out, -1
-			}
+		if !p.keys.add(n, out, from) {
+			break
 		}
-		keys[n].from, keys[n].to = from, len(out)
 		if i = x.blanks(i); x.Byte(i) != ':' {
 			break
 		}

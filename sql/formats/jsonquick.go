@@ -3,6 +3,9 @@ package formats
 import (
 	"encoding/binary"
 	"math/bits"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/bytescan"
@@ -138,10 +141,29 @@ func (x *indexed) scalar(q *quickParser, i int) (v int64, end int) {
 	return 0, -1
 }
 
-// unescape appends the string between two positions.
+// hexValues has the value of each hexadecimal digit, and -1 for other bytes.
+var hexValues = func() (values [256]int8) {
+	for c := range values {
+		values[c] = int8(max(strings.IndexByte(hexDigits, byte(c)), strings.IndexByte("0123456789ABCDEF", byte(c))))
+	}
+	return values
+}()
+
+// unescape appends the string between two positions. Its closing quote is at to.
 func (x *indexed) unescape(b []byte, from, to int) []byte {
-	if b, from = x.AppendUnescaped(b, from, to); from < to {
-		b = jsonscan.Unescape(b, x.Text()[from:to])
+	for from < to {
+		if e := x.Bytes(from); e[0] == '\\' && e[1] == 'u' {
+			r := rune(hexValues[e[2]])<<12 | rune(hexValues[e[3]])<<8 | rune(hexValues[e[4]])<<4 | rune(hexValues[e[5]])
+			if r >= 0 && !utf16.IsSurrogate(r) {
+				b, from = utf8.AppendRune(b, r), from+len(`\u0000`)
+				continue
+			}
+		}
+		out, stop := x.AppendUnescaped(b, from, to)
+		if stop == from {
+			return jsonscan.Unescape(out, x.Text()[from:to])
+		}
+		b, from = out, stop
 	}
 	return b
 }
@@ -207,6 +229,10 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	default:
 		if end = x.Quote(end); x.Byte(end) != '"' {
 			return -1
+		}
+		if end-i <= longestShared { // no escape is shorter than its character
+			to.SetText(column, to.keep(x.unescape(to.space(end-i), i, end)))
+			break
 		}
 		r.scratch = x.unescape(r.scratch[:0], i, end)
 		to.SetBytes(column, r.scratch)

@@ -13,7 +13,7 @@ import (
 
 const messageColumns = "a STRING, b BIGINT, c DECIMAL(8, 2), a_name_that_is_longer_than_the_head TIMESTAMP(3), e ARRAY<STRING>, " +
 	"f ROW<a STRING, b DOUBLE, c BOOLEAN, e ARRAY<ROW<a DATE, c DECIMAL(30, 2), b TIMESTAMP(6)>>>, g MAP<STRING, DECIMAL(4, 1)>, " +
-	"h MAP<STRING, ARRAY<INT>>"
+	"h MAP<STRING, ARRAY<INT>>, i DOUBLE, j DECIMAL(20, 2)"
 
 // messageMaker makes JSON that mostly fits a type.
 type messageMaker struct {
@@ -77,17 +77,37 @@ func (m messageMaker) value(t types.Type) string {
 	return m.text()
 }
 
+// update makes two rows with the same keys, most of whose values are equal or begin alike.
+func (m messageMaker) update(row types.Type) (before, after string) {
+	var old, changed []string
+	for range m.IntN(12) {
+		f := row.Fields[m.IntN(len(row.Fields))]
+		key, value := `"`+f.Name+`":`, m.oneOf("null", m.value(f.Type), m.value(f.Type))
+		old = append(old, key+value)
+		if m.rarely() {
+			value = m.oneOf(value+"1", value+"e1", value+" ", " "+value, value[:len(value)/2])
+		}
+		changed = append(changed, key+m.oneOf(value, value, value, "null", m.value(f.Type)))
+	}
+	return m.join("{", old, "}"), m.join("{", changed, "}")
+}
+
 // message makes a row, or a change of the given kind.
 func (m messageMaker) message(row types.Type, c *Changelog) []byte {
 	s := m.value(row)
 	if c != nil {
 		before, after := m.oneOf("null", m.value(row), m.value(row)), s
+		if m.IntN(3) > 0 {
+			before, after = m.update(row)
+		}
 		if c.Lists {
 			before, after = "["+before+"]", "["+after+","+after+"]"
 		}
+		rows := [2]string{`"` + c.Before + `":` + before, `"` + c.After + `":` + after}
+		first := m.IntN(2)
 		s = m.join("{", []string{
-			`"` + c.Before + `":` + before, `"` + c.After + `":` + after, `"source":` + m.value(row),
-			`"` + c.Op + `":"` + m.oneOf(c.Inserts[0], c.Updates[0], c.Deletes[0]) + `"`,
+			rows[first], rows[1-first], `"source":` + m.value(row),
+			`"` + c.Op + `":"` + m.oneOf(c.Inserts[0], c.Updates[0], c.Updates[0], c.Deletes[0]) + `"`,
 		}, "}")
 		if c.Payload != "" && m.IntN(3) == 0 {
 			s = `{"schema":{"fields":[{"field":"after","fields":[{"field":"c","name":"x"}]}]},"payload":` + s + "}"
@@ -166,6 +186,16 @@ func TestRandomMessagesEqualGeneral(t *testing.T) {
 func FuzzMessagesEqualGeneral(f *testing.F) {
 	f.Add(uint64(0), []byte(`{"a":"x\n","b":1,"e":["y"],"f":{"a":"z","e":[{"c":1.5}]},"g":{"k":1}}`))
 	f.Fuzz(func(t *testing.T, seed uint64, message []byte) { checkMessages(t, seed, message, message) })
+}
+
+func TestLargeMapsEqualGeneral(t *testing.T) {
+	entries := `"":0`
+	for n := range 135 {
+		entries += fmt.Sprintf(`,"%d%s":%d`, n, strings.Repeat("_", n%2*9), n) // half of them have the same hash
+		if n%16 == 0 || n > 124 {
+			checkNested(t, "MAP<STRING, INT>", 0, "{"+entries+"}", "{"+entries+`,"15_________":1}`, "{"+entries+`,"\u0030":1}`)
+		}
+	}
 }
 
 func TestEverOtherKeysAreNotAllRemembered(t *testing.T) {

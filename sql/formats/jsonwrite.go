@@ -31,10 +31,19 @@ func newJSONWriter(o JSONOptions, s Schema) *jsonWriter {
 	return w
 }
 
-func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, err error) {
-	start := len(buf)
-	for i := range w.values {
-		switch c, v := &b.Columns[i], &w.values[i]; {
+func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error) {
+	out, err := w.appendMembers(buf, b, row, 0, len(w.values))
+	if err != nil {
+		return buf, err
+	}
+	return enclose(out, len(buf), '{', '}'), nil
+}
+
+// appendMembers writes a range of the columns of a row, each after a comma.
+func (w *jsonWriter) appendMembers(buf []byte, b *column.Batch, row, from, to int) (_ []byte, err error) {
+	for i := from; i < to; i++ {
+		c, v := &b.Columns[i], &w.values[i]
+		switch {
 		case c.Null(row):
 			if !w.options.IgnoreNullFields {
 				buf = append(v.label.Append(buf), "null"...)
@@ -43,11 +52,12 @@ func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, err
 			buf = quickJSONText(v.label.Append(buf), c.Texts[row])
 		default:
 			if buf, err = w.appendCell(v.label.Append(buf), v, c, row); err != nil {
-				return buf[:start], fmt.Errorf("column %s: %w", w.columns[i].Name, err)
+				return buf, fmt.Errorf("column %s: %w", w.columns[i].Name, err)
 			}
 		}
+		v.end = len(buf)
 	}
-	return enclose(buf, start, '{', '}'), nil
+	return buf, nil
 }
 
 // append writes a boxed value.

@@ -18,6 +18,7 @@ type valueWriter struct {
 	text  bool           // it is a string, and needs none of Flink's escapes
 	parts []valueWriter  // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	date  lastDate
+	end   int // of a column: where its last value has ended in the output
 }
 
 func (w *jsonWriter) newValueWriter(name string, t *types.Type) valueWriter {

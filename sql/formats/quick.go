@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 
+	"github.com/weirstream/weir/internal/numtext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -103,6 +104,9 @@ func (q *quickParser) parse(b []byte, i int) (v int64, end int) {
 			fraction = end - point - 1
 		}
 		if q.kind == quickDouble {
+			if b[i] == '0' {
+				count--
+			}
 			return doubleBits(v, count, fraction, negative, end)
 		}
 		if fraction > q.scale || count+q.scale > quickDigits {
@@ -133,12 +137,12 @@ func (q *quickParser) parse(b []byte, i int) (v int64, end int) {
 	return v, end
 }
 
-// doubleBits returns digits / 10^fraction. Both are exact as a float64, so their quotient is rounded once.
+// doubleBits returns digits / 10^fraction. digits is unsigned, and count of them precede the point.
 func doubleBits(digits int64, count, fraction int, negative bool, end int) (int64, int) {
-	if count+fraction > quickDigits || digits >= 1<<53 {
+	if count+fraction > numtext.MaxScale { // they may have overflowed
 		return 0, -1
 	}
-	f := float64(digits) / float64(powersOfTen[fraction])
+	f := numtext.Double(uint64(digits), fraction)
 	if negative {
 		f = -f
 	}
