@@ -3,8 +3,8 @@
 //
 // Reading order: expr.go (the tree), scope.go, bind.go, compile.go. Then arithmetic.go, compare.go, logic.go and
 // cast.go, which have specialized loops, and function.go, which calls all other functions row by row. packed.go has the
-// helpers of those for collections. shared.go, documents.go and pertext.go avoid repeated work within a batch.
-// limit.go bounds what they build.
+// helpers of those for collections. shared.go, documents.go, matches.go and pertext.go avoid repeated work within a
+// batch. limit.go bounds what they build.
 //
 // The package is large because it defines all built-in scalar functions, in the fn_ files. They use the unexported
 // binder and row types, and the binder in turn calls them to cast and to fold constants. Java's math and string functions,

@@ -19,12 +19,8 @@ func init() {
 	define("CARDINALITY(multiset) int", count)
 	define("ELEMENT(array)", picking(onlyElement), returns(func(args []Expr) types.Type { return *args[0].Type().Elem }))
 	define("ARRAY_DISTINCT(array) first", textFunc(func(r *row) string { return r.packArray(distinctElements(r.elements(0))) }))
-	define("ARRAY_REVERSE(array) first", textFunc(func(r *row) string {
-		list := r.elements(0)
-		slices.Reverse(list)
-		return r.packArray(list)
-	}))
-	define("ARRAY_SLICE(array, int[, int]) first", textFunc(func(r *row) string { return r.packArray(slice(r)) }))
+	define("ARRAY_REVERSE(array) first", textFunc(reversedArray))
+	define("ARRAY_SLICE(array, int[, int]) first", textFunc(slice))
 	define("ARRAY_SORT(sortable[, bool, bool]) first", textFunc(sorted))
 	define("ARRAY_MAX(sortable)", picking(func(r *row) string { return extreme(r, 1) }), returns(elementType))
 	define("ARRAY_MIN(sortable)", picking(func(r *row) string { return extreme(r, -1) }), returns(elementType))
@@ -38,20 +34,7 @@ func init() {
 			t := a[0].Type()
 			return withNull(arrayOf(types.Type{Kind: types.Row, Fields: []types.Field{{Name: "key", Type: *t.Key}, {Name: "value", Type: *t.Elem}}}), allNotNull(a))
 		}))
-	define("MAP_FROM_ARRAYS(array, array)", prepared(func(c *Call, _ *Env) any {
-		var keys, pairs []string
-		return textFunc(func(r *row) string {
-			keys, pairs = r.appendElements(keys[:0], 0), pairs[:0]
-			values := r.elements(1)
-			if len(keys) != len(values) {
-				c.fail("", "there are %d keys and %d values", len(keys), len(values))
-			}
-			for i, k := range keys {
-				pairs = append(pairs, k, values[i])
-			}
-			return r.packMap(c.T.Key, pairs)
-		})
-	}), returns(func(a []Expr) types.Type {
+	define("MAP_FROM_ARRAYS(array, array)", textFunc(mapFromArrays), returns(func(a []Expr) types.Type {
 		return types.Type{Kind: types.Map, Key: a[0].Type().Elem, Elem: a[1].Type().Elem, NotNull: allNotNull(a)}
 	}))
 	define("STR_TO_MAP(text[, text, text])", prepared(strToMap), returns(func([]Expr) types.Type {
@@ -127,38 +110,82 @@ func joinedBytes(r *row) (n int64) {
 	return n
 }
 
+func reversedArray(r *row) string {
+	count, rest := r.open(0)
+	b := r.collection(count, len(rest))
+	elements := b[len(b):cap(b)]
+	for rest != "" {
+		n := elementSize(r.types[0].Elem, rest)
+		copy(elements[len(rest)-n:], rest[:n])
+		rest = rest[n:]
+	}
+	return frozen(b[:cap(b)])
+}
+
+func mapFromArrays(r *row) string {
+	count, keys := r.open(0)
+	valueCount, values := r.open(1)
+	if count != valueCount {
+		r.call.fail("", "there are %d keys and %d values", count, valueCount)
+	}
+	var room [8]string
+	t, pairs := &r.call.T, room[:0]
+	if 2*count > len(room) {
+		r.parts = sized(r.parts, 2*count)
+		pairs = r.parts[:0]
+	}
+	for range count {
+		k, v := elementSize(t.Key, keys), elementSize(t.Elem, values)
+		pairs, keys, values = append(pairs, keys[:k], values[:v]), keys[k:], values[v:]
+	}
+	return r.packMap(t.Key, pairs)
+}
+
+// entrySize returns the lengths of the key and of the whole entry with which s begins.
+func entrySize(t *types.Type, s string) (key, entry int) {
+	key = elementSize(t.Key, s)
+	return key, key + elementSize(t.Elem, s[key:])
+}
+
 // halfOfMap is the array of the keys, for 0, or of the values, for 1.
 func halfOfMap(r *row, half int) string {
-	pairs := r.elements(0)
-	b := r.counted(len(pairs) / 2)
-	for i := half; i < len(pairs); i += 2 {
-		b = append(b, pairs[i]...)
+	count, rest := r.open(0)
+	b := r.counted(count)
+	for range count {
+		key, entry := entrySize(&r.types[0], rest)
+		if half == 0 {
+			b = append(b, rest[:key]...)
+		} else {
+			b = append(b, rest[key:entry]...)
+		}
+		rest = rest[entry:]
 	}
 	return r.finish(b)
 }
 
 func entriesOfMap(r *row) string {
-	pairs := r.elements(0)
-	b := r.counted(len(pairs) / 2)
-	for pair := range slices.Chunk(pairs, 2) {
-		b = append(append(append(b, present), pair[0]...), pair[1]...)
+	count, rest := r.open(0)
+	b := r.collection(count, count+len(rest))
+	for range count {
+		_, n := entrySize(&r.types[0], rest)
+		b, rest = append(append(b, present), rest[:n]...), rest[n:]
 	}
-	return r.finish(b)
+	return frozen(b)
 }
 
 // elementType is that of an array's elements, and nullable: the array may be empty.
 func elementType(args []Expr) types.Type { return args[0].Type().Elem.Nullable() }
 
 // slice counts from 1, and from the end below 0. Both ends are in it.
-func slice(r *row) []string {
-	list := r.elements(0)
-	n := int64(len(list))
+func slice(r *row) string {
+	count, rest := r.open(0)
+	n := int64(count)
 	from, to := r.int(1), n
 	if len(r.args) == 3 {
 		to = r.int(2)
 	}
 	if n == 0 {
-		return list
+		return r.packArray(nil)
 	}
 	if from < 0 {
 		from += n + 1
@@ -171,9 +198,11 @@ func slice(r *row) []string {
 		to = 1
 	}
 	if to < from {
-		return nil
+		return r.packArray(nil)
 	}
-	return list[from-1 : to]
+	count, rest = int(to-from+1), skipElements(r.types[0].Elem, rest, int(from-1))
+	size := len(rest) - len(skipElements(r.types[0].Elem, rest, count))
+	return frozen(append(r.collection(count, size), rest[:size]...))
 }
 
 // sorted has nulls first when ascending and last when descending, unless argument 2 says otherwise.
@@ -420,12 +449,14 @@ func elementAt(r *row, elem *types.Type) string {
 }
 
 func valueOfKey(r *row, t *types.Type) string {
-	u, key := types.NewUnpacker(r.text(0)), r.element(1)
-	for range u.Count() {
-		if equalElements(t.Key, u.Element(t.Key), key) {
-			return u.Rest()
+	count, rest := cutCount(r.text(0))
+	wanted := r.element(1)
+	for range count {
+		key, entry := entrySize(t, rest)
+		if equalElements(t.Key, rest[:key], wanted) {
+			return rest[key:]
 		}
-		u.Skip(t.Elem)
+		rest = rest[entry:]
 	}
 	return nullElement
 }
@@ -490,12 +521,11 @@ func withElement(name string, elem *types.Type) any {
 			x := r.element(1)
 			return r.packArray(slices.DeleteFunc(r.elements(0), func(e string) bool { return equalElements(elem, e, x) }))
 		}
-		u := types.NewUnpacker(r.text(0))
-		b := r.counted(u.Count() + 1)
+		count, rest := cutCount(r.text(0))
 		if name == "ARRAY_APPEND" {
-			return r.finish(r.appendArgument(append(b, u.Rest()...), 1))
+			return r.finish(r.appendArgument(append(r.counted(count+1), rest...), 1))
 		}
-		return r.finish(append(r.appendArgument(b, 1), u.Rest()...))
+		return r.finish(append(r.appendArgument(r.counted(count+1), 1), rest...))
 	})
 }
 

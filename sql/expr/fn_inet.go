@@ -1,8 +1,9 @@
 package expr
 
 import (
+	"encoding/binary"
 	"math"
-	"net/netip"
+	"math/bits"
 	"strconv"
 	"strings"
 )
@@ -15,9 +16,22 @@ func init() {
 			r.setNull()
 			return ""
 		}
-		return netip.AddrFrom4([4]byte{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}).String()
+		b := r.buffer()
+		for shift := 24; shift >= 0; shift -= 8 {
+			part := octets[byte(n>>shift)]
+			b = binary.LittleEndian.AppendUint32(b, part)[:len(b)+(bits.Len32(part)+7)/8]
+		}
+		return r.finish(b[:len(b)-1])
 	}))
 }
+
+// octets has the digits of each byte and a dot, as little-endian text.
+var octets = func() (all [256]uint32) {
+	for i := range all {
+		all[i] = binary.LittleEndian.Uint32([]byte(strconv.Itoa(i) + ".\x00\x00"))
+	}
+	return all
+}()
 
 // addressNumber is the number of an IPv4 address. In a short one the last part is the last byte: 127.1 is 127.0.0.1.
 func addressNumber(address string) (n int64, ok bool) {

@@ -3,10 +3,10 @@ package expr
 import (
 	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/numtext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
@@ -409,9 +409,29 @@ func (r *row) appendJSON(b []byte, i int, raw bool) []byte {
 	case t.Kind == types.Varchar, t.Kind == types.Char:
 		return r.appendQuoted(b, r.text(i))
 	case t.IsWhole():
-		return strconv.AppendInt(b, r.int(i), 10)
+		return numtext.AppendInt(b, r.int(i))
+	}
+	if out, ok := r.appendUnboxedJSON(b, i); ok {
+		r.reserve(int64(len(out)))
+		return out
 	}
 	return r.appendTree(b, r.json(i))
+}
+
+// appendUnboxedJSON is the fast path of appendJSON. It leaves rare values and all errors to the tree.
+func (r *row) appendUnboxedJSON(b []byte, i int) ([]byte, bool) {
+	switch t := &r.types[i]; t.Kind {
+	case types.Float, types.Double:
+		return numtext.AppendDouble(b, r.float(i))
+	case types.Decimal:
+		return jsontext.AppendDecimal(b, r.decimal(i), t.Scale)
+	case types.Array, types.Map, types.Row:
+		for k := len(r.writers); k <= i; k++ {
+			r.writers = append(r.writers, jsontext.NewWriter(&r.types[k]))
+		}
+		return r.writers[i].Append(b, r.text(i))
+	}
+	return b, false
 }
 
 // rawArgs says for each argument whether it is JSON already. It looks at what was written, as constants are worked out by now.
@@ -453,6 +473,9 @@ func bindJSONObject(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	absent, raw := clauses(e).OnNull == "ABSENT", rawArgs(e, args)
 	return &Call{Name: "JSON_OBJECT", Args: args, T: jsonResult(), Detail: clauses(e).OnNull, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
+		if f := fixedObject(c.Args, raw, absent); f != nil {
+			return rowByRow(c, kernels, f, false)
+		}
 		var keys []int // their arguments
 		return rowByRow(c, kernels, textFunc(func(r *row) string {
 			keys = keys[:0]
@@ -475,6 +498,32 @@ func bindJSONObject(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 			return r.finish(append(b, '}'))
 		}), false)
 	}}, nil
+}
+
+// fixedObject is JSON_OBJECT with keys that are sorted and quoted once. It is nil unless they are distinct constants.
+func fixedObject(args []Expr, raw []bool, absent bool) textFunc {
+	type member struct {
+		key, label string
+		value      int // the argument
+	}
+	var members []member
+	for i := 0; i < len(args); i += 2 {
+		key, constant := constantText(args[i])
+		at, repeated := slices.BinarySearchFunc(members, key, func(m member, key string) int { return strings.Compare(m.key, key) })
+		if !constant || repeated {
+			return nil
+		}
+		members = slices.Insert(members, at, member{key, string(jsontext.AppendString(nil, key)) + ":", i + 1})
+	}
+	return func(r *row) string {
+		b := append(r.buffer(), '{')
+		for _, m := range members {
+			if !absent || !r.isNull(m.value) {
+				b = r.appendJSON(append(separated(b), m.label...), m.value, raw[m.value])
+			}
+		}
+		return r.finish(append(b, '}'))
+	}
 }
 
 // separated appends a comma, unless b has only the opening bracket.

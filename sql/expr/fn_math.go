@@ -48,12 +48,12 @@ func init() {
 	define("SIGN(number) first", prepared(func(c *Call, _ *Env) any { return sign(c, true) }))
 	define("ROUND(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, true) }), returns(roundType))
 	define("TRUNCATE(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, false) }), returns(roundType))
-	define("BIN(bigint) text", textFunc(func(r *row) string { return strconv.FormatUint(uint64(r.int(0)), 2) }))
+	define("BIN(bigint) text", textFunc(binaryDigits))
 	define("HEX(bigint) text", textFunc(func(r *row) string {
 		var number [8]byte
 		var digits [16]byte
 		binary.BigEndian.PutUint64(number[:], uint64(r.int(0)))
-		return string(javatext.AppendHex(digits[:0], number[:], 'A')[bits.LeadingZeros64(uint64(r.int(0))|1)/4:])
+		return r.copyOf(javatext.AppendHex(digits[:0], number[:], 'A')[bits.LeadingZeros64(uint64(r.int(0))|1)/4:])
 	}))
 	define("RAND() double!", prepared(func(_ *Call, env *Env) any {
 		source := env.random()
@@ -362,4 +362,15 @@ func seededFloat(c *Call, _ *Env) any {
 func seededInt(c *Call, _ *Env) any {
 	source := random(c)
 	return intFunc(func(r *row) int64 { return source(r).below(int32(positive(r, 1))) })
+}
+
+// binaryDigits is BIN. A multiplication spreads the bits of each byte over the bytes of a word.
+func binaryDigits(r *row) string {
+	var digits [64]byte
+	v := uint64(r.int(0))
+	first := bits.LeadingZeros64(v | 1)
+	for end := len(digits); end > first; end, v = end-8, v>>8 {
+		binary.LittleEndian.PutUint64(digits[end-8:], (v&0xff*0x8040201008040201)>>7&0x0101010101010101|0x3030303030303030)
+	}
+	return r.copyOf(digits[first:])
 }

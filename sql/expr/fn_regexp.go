@@ -12,11 +12,12 @@ import (
 )
 
 func init() {
-	define("REGEXP(text, text) bool", prepared(func(*Call, *Env) any {
+	define("REGEXP(text, text) bool", prepared(func(c *Call, env *Env) any {
 		var cache patterns
+		shared := env.sharedMatches(c)
 		return boolFunc(func(r *row) bool {
 			p := cache.of(r.call, r.text(1))
-			return p != nil && r.text(1) != "" && p.matches(r.text(0))
+			return p != nil && r.text(1) != "" && shared.first(r, p) != nil
 		})
 	}), takesPatterns(1))
 	define("REGEXP_COUNT(text, text) int?", withPattern[int64, intFunc](func(r *row, p *pattern) int64 {
@@ -32,15 +33,8 @@ func init() {
 		}
 		return int64(javatext.RuneCount(r.text(0)[:m[0]])) + 1
 	}), takesPatterns(1))
-	define("REGEXP_SUBSTR(text, text) text?", withPattern[string, textFunc](func(r *row, p *pattern) string {
-		return extract(r, p, 0)
-	}), takesPatterns(1))
-	define("REGEXP_EXTRACT(text, text[, int]) text?", withPattern[string, textFunc](func(r *row, p *pattern) string {
-		if len(r.args) == 3 {
-			return extract(r, p, r.int(2))
-		}
-		return extract(r, p, 0)
-	}), takesPatterns(1))
+	define("REGEXP_SUBSTR(text, text) text?", prepared(extract), takesPatterns(1))
+	define("REGEXP_EXTRACT(text, text[, int]) text?", prepared(extract), takesPatterns(1))
 	define("REGEXP_EXTRACT_ALL(text, text[, int]) texts?", withPattern[string, textFunc](func(r *row, p *pattern) string {
 		i := int64(1)
 		if len(r.args) == 3 {
@@ -77,16 +71,22 @@ func init() {
 	}), takesPatterns(1))
 }
 
-func extract(r *row, p *pattern, i int64) string {
-	if i >= 0 && i <= int64(p.re.Groups()) {
-		if m := p.first(r.text(0)); m != nil {
-			if s, ok := group(r.text(0), m, int(i)); ok {
+// extract prepares a function that returns the first match, or the group of it that argument 2 names.
+func extract(c *Call, env *Env) any {
+	shared := env.sharedMatches(c)
+	return withPattern[string, textFunc](func(r *row, p *pattern) string {
+		var i int64
+		if len(r.args) == 3 {
+			i = r.int(2)
+		}
+		if i >= 0 && i <= int64(p.re.Groups()) {
+			if s, ok := group(r.text(0), shared.first(r, p), int(i)); ok {
 				return s
 			}
 		}
-	}
-	r.setNull()
-	return ""
+		r.setNull()
+		return ""
+	})(c, env)
 }
 
 func (b *binder) like(e *ast.Like) (Expr, error) {

@@ -144,7 +144,7 @@ func defineParts() {
 			n = r.int(3)
 		}
 		r.reserve(int64(len(r.text(0)) + len(r.text(1))))
-		return overlay(r.text(0), r.text(1), r.int(2), n)
+		return overlay(r, r.text(0), r.text(1), r.int(2), n)
 	}), returns(func(args []Expr) types.Type {
 		a, b := args[0].Type(), args[1].Type()
 		return types.Type{Kind: types.Varchar, Length: min(a.Length+b.Length, types.MaxLength), NotNull: allNotNull(args)}
@@ -234,7 +234,7 @@ func instr(s, part string, from, nth int64) int64 {
 	return at
 }
 
-func overlay(s, with string, from, n int64) string {
+func overlay(r *row, s, with string, from, n int64) string {
 	length := int64(javatext.RuneCount(s))
 	if from <= 0 || from > length {
 		return s
@@ -243,7 +243,8 @@ func overlay(s, with string, from, n int64) string {
 	if n > 0 && from+n <= length {
 		tail = javatext.SkipRunes(s, int(from-1+n))
 	}
-	return javatext.FirstRunes(s, int(from-1)) + with + tail
+	head := javatext.FirstRunes(s, int(from-1))
+	return frozen(append(append(append(r.alloc(len(head) + len(with) + len(tail))[:0], head...), with...), tail...))
 }
 
 func part(r *row, s, by string, i int64) string {
@@ -305,7 +306,7 @@ func defineJoins() {
 	define("||(text, text)", textFunc(func(r *row) string {
 		a, b := r.text(0), r.text(1)
 		r.reserve(int64(len(a)) + int64(len(b)))
-		return a + b
+		return r.concat(a, b)
 	}), sum)
 	define("||(bytes, bytes)", textFunc(join), sum)
 	define("CONCAT_WS(text, text…)", textFunc(func(r *row) string {
@@ -325,6 +326,9 @@ func defineJoins() {
 	define("REPEAT(text, int) text", textFunc(func(r *row) string {
 		n := max(r.int(1), 0)
 		r.reserve(n * int64(len(r.text(0))))
+		if s := r.text(0); n*int64(len(s)) <= longestShared {
+			return frozen(appendRepeated(r.alloc(int(n) * len(s))[:0], s, int(n)))
+		}
 		return strings.Repeat(r.text(0), int(n))
 	}))
 	define("REPLACE(text, text, text) text", textFunc(replaceAll))
@@ -531,11 +535,15 @@ func defineCodes() {
 		}
 		return int64(int8(r.text(0)[0]))
 	}))
+	var latin1 [256]string
+	for c := range latin1 {
+		latin1[c] = string(rune(c))
+	}
 	define("CHR(bigint) text?", textFunc(func(r *row) string {
 		if r.int(0) < 0 {
 			return ""
 		}
-		return string(rune(r.int(0) & 0xff))
+		return latin1[r.int(0)&0xff]
 	}))
 	define("ENCODE(text, text) bytes", textFunc(func(r *row) string {
 		r.reserveRecoded()

@@ -527,6 +527,9 @@ func bindTimestampDiff(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	return &Call{Name: "TIMESTAMPDIFF", Args: []Expr{from, to}, T: t, Detail: " " + unit, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
 		months, size, per := isMonths(unit), perUnit[unit], nanosPer[unit]
+		if !months && t.Kind == types.Int && isDateOrMicros(a) && isDateOrMicros(b) {
+			return rowByRow(c, kernels, intFunc(func(r *row) int64 { return int64(int32((r.millis(1) - r.millis(0)) / max(size, 1))) }), true)
+		}
 		return rowByRow(c, kernels, intFunc(func(r *row) int64 {
 			x, y := momentOf(a, r.int(0), time.UTC), momentOf(b, r.int(1), time.UTC)
 			if months {
@@ -539,6 +542,17 @@ func bindTimestampDiff(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 			return wrap(t.Kind, ms/max(size, 1))
 		}), true)
 	}}, nil
+}
+
+func isDateOrMicros(t types.Type) bool { return t.Kind == types.Date || t.IsTimestamp() && !t.Nanos() }
+
+// millis returns argument i in milliseconds since 1970, rounded down. isDateOrMicros must hold for its type.
+func (r *row) millis(i int) int64 {
+	v := r.int(i)
+	if r.types[i].Kind == types.Date {
+		return v * millisPerDay
+	}
+	return v/1000 + v%1000>>63
 }
 
 // monthsBetween are the whole months from a to b. The time of the day counts only where the days of the month are the same.

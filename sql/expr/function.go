@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -21,6 +22,10 @@ type row struct {
 	bytes []byte
 	parts []string
 	last  string // result of element
+	// piece is the memory of the next short results, of which the last free bytes are unused.
+	piece   *[pieceSize]byte
+	free    int
+	writers []*jsontext.Writer // by argument, created on demand
 }
 
 func (r *row) int(i int) int64         { return r.args[i].Ints[r.at] }
@@ -52,16 +57,60 @@ func (r *row) buffer() []byte { return r.bytes[:0] }
 // maxBuffer is the most bytes that a kernel keeps for the next row.
 const maxBuffer = 64 << 10
 
-// finish returns b as a string. Each result has memory of its own, because state may keep it for long.
+const (
+	// pieceSize is how many bytes short results share. State may keep one of them for long, and so its whole piece.
+	pieceSize = 256
+	// longestShared is the longest result that is put into a piece.
+	longestShared = pieceSize / 4
+)
+
+// alloc returns the memory for a result of n bytes. The caller fills it, and passes it to frozen.
+func (r *row) alloc(n int) []byte {
+	if n == 0 || n > longestShared {
+		return make([]byte, n)
+	}
+	if n > r.free {
+		r.piece, r.free = new([pieceSize]byte), pieceSize
+	}
+	at := pieceSize - r.free
+	r.free -= n
+	return r.piece[at : at+n : at+n]
+}
+
+// frozen returns b as a string. b must not be modified again.
+func frozen(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// concat returns a + b.
+func (r *row) concat(a, b string) string {
+	if len(a)+len(b) > longestShared {
+		return a + b
+	}
+	out := r.alloc(len(a) + len(b))
+	copy(out[copy(out, a):], b)
+	return frozen(out)
+}
+
+// copyOf returns string(b).
+func (r *row) copyOf(b []byte) string {
+	if len(b) > longestShared {
+		return string(b)
+	}
+	out := r.alloc(len(b))
+	copy(out, b)
+	return frozen(out)
+}
+
+// finish returns b as a string, and keeps its memory as the next buffer.
 func (r *row) finish(b []byte) string {
 	switch {
+	case cap(b) <= min(cap(r.bytes), maxBuffer): // the buffer has not grown
 	case cap(b) <= maxBuffer:
 		r.bytes = b
 	case cap(b)-len(b) <= len(b)/4: // a large result is not copied
 		r.bytes = nil
-		return unsafe.String(&b[0], len(b))
+		return frozen(b)
 	}
-	return string(b)
+	return r.copyOf(b)
 }
 
 // The ways to write a function, by what it returns. decimalFunc's result has the scale of the call's type.

@@ -3,6 +3,7 @@ package expr
 import (
 	"cmp"
 	"encoding/binary"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -33,10 +34,10 @@ func (r *row) allElements() []string {
 }
 
 func (r *row) appendElements(list []string, i int) []string {
-	t, u := &r.types[i], types.NewUnpacker(r.text(i))
-	count := u.Count()
+	t := &r.types[i]
+	count, rest := cutCount(r.text(i))
 	r.checkElements(len(list) + count)
-	for rest := u.Rest(); count > 0; count-- {
+	for ; count > 0; count-- {
 		if t.Kind == types.Map {
 			n := elementSize(t.Key, rest)
 			list, rest = append(list, rest[:n]), rest[n:]
@@ -45,6 +46,37 @@ func (r *row) appendElements(list []string, i int) []string {
 		list, rest = append(list, rest[:n]), rest[n:]
 	}
 	return list
+}
+
+// cutCount splits a packed collection into its count and its elements.
+func cutCount(s string) (count int, elements string) {
+	if s != "" && s[0] < 0x80 {
+		return int(s[0]), s[1:]
+	}
+	u := types.NewUnpacker(s)
+	count = u.Count()
+	return count, u.Rest()
+}
+
+// open is cutCount for argument i, within the limit.
+func (r *row) open(i int) (count int, elements string) {
+	count, elements = cutCount(r.text(i))
+	r.checkElements(count)
+	return count, elements
+}
+
+// collection begins a result for frozen. It has the count, and room to append exactly size bytes.
+func (r *row) collection(count, size int) []byte {
+	r.reserve(binary.MaxVarintLen32 + int64(size))
+	return binary.AppendUvarint(r.alloc((bits.Len(uint(count)|1)+6)/7 + size)[:0], uint64(count))
+}
+
+// skipElements returns what follows the first n elements of s.
+func skipElements(t *types.Type, s string, n int) string {
+	for range n {
+		s = s[elementSize(t, s):]
+	}
+	return s
 }
 
 // elementSize returns the length of the element with which s begins.
@@ -103,15 +135,15 @@ func (r *row) counted(n int) []byte { return binary.AppendUvarint(r.buffer(), ui
 func (r *row) packArray(elements []string) string { return r.pack(len(elements), elements) }
 
 func (r *row) pack(n int, elements []string) string {
-	var size int64
+	size := 0
 	for _, e := range elements {
-		size += int64(len(e))
+		size += len(e)
 	}
-	b := binary.AppendUvarint(r.bufferFor(binary.MaxVarintLen32+size), uint64(n))
+	b := r.collection(n, size)
 	for _, e := range elements {
 		b = append(b, e...)
 	}
-	return r.finish(b)
+	return frozen(b)
 }
 
 // packMap writes over pairs. A repeated key keeps its first place and gets its last value.
@@ -142,6 +174,9 @@ func equalElements(t *types.Type, a, b string) bool {
 
 // compareElements is types.Compare for two elements that are not NULL.
 func compareElements(t *types.Type, a, b string) int {
+	if (t.Kind == types.Varchar || t.Kind == types.Char) && len(a) > 2 && len(b) > 2 && a[1]|b[1] < 0x80 && a[2] != b[2] {
+		return int(a[2]) - int(b[2]) // the first bytes of two short strings decide
+	}
 	x, y := types.NewUnpacker(a[1:]), types.NewUnpacker(b[1:])
 	switch t.Kind {
 	case types.Char, types.Varchar, types.Binary, types.Varbinary, types.Decimal: // packed decimals sort as their values do

@@ -1,10 +1,10 @@
 package expr
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/jsonscan"
+	"github.com/weirstream/weir/internal/numtext"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -86,7 +86,14 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 			return at
 		})
 	case from.IsWhole() && unlimited:
-		return textFunc(func(r *row) string { return strconv.FormatInt(r.int(0), 10) })
+		return textFunc(func(r *row) string { return r.finish(numtext.AppendInt(r.buffer(), r.int(0))) })
+	case from.Kind == types.Double && unlimited:
+		return textFunc(func(r *row) string {
+			if b, ok := numtext.AppendDouble(r.buffer(), r.float(0)); ok {
+				return r.finish(b)
+			}
+			return types.FloatText(r.float(0), 64)
+		})
 	case from.Kind == types.Timestamp && unlimited:
 		return textFunc(func(r *row) string { return from.TimestampText(r.int(0), ' ') })
 	case from.Kind == types.Date && unlimited:

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/numtext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -31,6 +32,16 @@ func cutSmall(x types.Int128, n int, half bool) (int64, bool) {
 
 // shortestDigits returns the number that a finite x is written as: digits divided by 10 to the power of scale.
 func shortestDigits(x float64) (digits int64, scale int) {
+	if size := math.Abs(x); numtext.IsPlain(size) {
+		n, scale := numtext.Shortest(size)
+		for n%1e4 == 0 {
+			n, scale = n/1e4, scale-4
+		}
+		for n%10 == 0 {
+			n, scale = n/10, scale-1
+		}
+		return int64(n) * (1 - 2*bit(x < 0)), scale
+	}
 	var room [32]byte
 	text := strconv.AppendFloat(room[:0], math.Abs(x), 'e', -1, 64)
 	end := bytes.IndexByte(text, 'e')

@@ -8,12 +8,14 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// Shared lets the kernels of one projection or filter evaluate a common subexpression once, and parse a JSON text once for all paths.
+// Shared lets the kernels of one projection or filter evaluate a common subexpression once, parse a JSON text once for all
+// paths, and match a pattern once for all groups.
 // The zero value is ready for use. NextBatch must precede the kernels' calls for each batch.
 type Shared struct {
 	batch     uint64
 	results   map[string]*sharedResult
 	documents map[string]*documents
+	matches   map[string]*matches
 }
 
 // NextBatch forgets the results of the previous batch.

@@ -19,6 +19,8 @@ func TestSharedKernelsEqualSingleRows(t *testing.T) {
 		"CASE WHEN i > 50000 THEN UPPER(maybe) WHEN UPPER(maybe) > 'A' THEN UPPER(maybe) || '!' END", "UPPER(maybe)",
 		"CASE WHEN u < 0.5 THEN JSON_VALUE(doc, '$.load_ms') END", "JSON_QUERY(doc, '$.experiment')", "JSON_VALUE(doc, '$.experiment.id')",
 		"JSON_VALUE(maybe, '$.a')", "JSON_EXISTS(maybe, '$.b')", "REGEXP_EXTRACT(agent, 'Edg/(1.3)', 1)", "REGEXP(NULLIF(kind, 'buy'), 'r')",
+		"CASE WHEN u < 0.5 THEN REGEXP_EXTRACT(maybe, '(a.)(b)?(1+)', 2) END", "REGEXP(maybe, '(a.)(b)?(1+)')",
+		"REGEXP_EXTRACT(maybe, '(a.)(b)?(1+)', MOD(i, 6) - 1)", "REGEXP_SUBSTR(id, '(a.)(b)?(1+)')", "REGEXP_SUBSTR(agent, 'Edg/(1.3)')",
 		"JSON_ARRAY(i, JSON_ARRAY(1))", "JSON_ARRAY(i, CAST('[1]' AS STRING))",
 		"i + 1 BETWEEN 5 AND 50000", "i / 2 BETWEEN 5 AND 50000", "LOWER(NULLIF(kind, 'cart'))",
 		"ARRAY_CONTAINS(CAST(ARRAY['buy, cart'] AS ARRAY<STRING>), kind)", "ARRAY_CONTAINS(CAST(ARRAY['buy', 'cart'] AS ARRAY<STRING>), kind)",

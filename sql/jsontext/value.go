@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -110,11 +111,16 @@ func Append(b []byte, v any) []byte {
 
 const hexDigits = "0123456789ABCDEF"
 
-// AppendString writes s in quotes.
+// AppendString writes s in quotes. It may overwrite the capacity of b after its result.
 func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
-	for i := 0; i < len(s); i++ {
-		switch c := s[i]; c {
+	for {
+		var n int
+		b, n, _ = bytescan.AppendPlain(b, s)
+		if n == len(s) {
+			return append(b, '"')
+		}
+		switch c := s[n]; c {
 		case '"', '\\':
 			b = append(b, '\\', c)
 		case '\b':
@@ -128,21 +134,16 @@ func AppendString(b []byte, s string) []byte {
 		case '\t':
 			b = append(b, `\t`...)
 		default:
-			if c < 0x20 {
-				b = append(b, `\u00`...)
-				b = append(b, hexDigits[c>>4], hexDigits[c&15])
-			} else {
-				b = append(b, c)
-			}
+			b = append(append(b, `\u00`...), hexDigits[c>>4], hexDigits[c&15])
 		}
+		s = s[n+1:]
 	}
-	return append(b, '"')
 }
 
 // Quote is s in quotes, with all but ASCII as \u and slashes behind a backslash.
 func Quote(s string) string {
 	b := make([]byte, 0, len(s)+16)
-	for _, r := range string(AppendString(make([]byte, 0, len(s)+16), s)) {
+	for _, r := range string(AppendString(make([]byte, 0, len(s)+2*bytescan.Slack), s)) {
 		switch {
 		case r == '/':
 			b = append(b, `\/`...)
