@@ -8,17 +8,17 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
-	"github.com/weirstream/weir/sql/packed"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// unnest emits a row for each element of an array, map or multiset. Two common kinds of arrays have fast paths, and all
-// other collections are boxed by elementRows.
+// unnest emits a row for each element of an array, map or multiset. It boxes no value.
 type unnest struct {
 	operators.Stateless
-	spec opspec.UnnestSpec
-	in   operators.Input[column.Batch]
-	out  Out
+	spec   opspec.UnnestSpec
+	in     operators.Input[column.Batch]
+	out    Out
+	parts  []*types.Type // of the columns that an element fills
+	ofRows bool          // those are the fields of a ROW
 }
 
 // NewUnnest returns the operator of UNNEST. Its result has the columns of the input, followed by spec.Added.
@@ -33,87 +33,79 @@ func (o *unnest) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *unnest) Open(*operators.Context) error {
-	next, n := o.out.Next(), len(o.spec.Types)
+	next := o.out.Next()
 	emit := rowdata.NewBuilder(append(slices.Clone(o.spec.Types), o.spec.Added...), func(b *column.Batch) { next(b, flow.MinTime) })
-	if packed.Flat(o.spec.Of) && !o.spec.Ordinality {
-		o.in.Record = func(b *column.Batch, _ flow.Time) { o.unnestFlatRows(b, emit) }
-		return nil
-	}
-	if of := o.spec.Of; of.Kind == types.Array && of.Elem.Kind != types.Row {
-		o.in.Record = func(b *column.Batch, _ flow.Time) { o.unnestScalars(b, emit) }
-		return nil
+	of := &o.spec.Of
+	switch {
+	case of.Kind == types.Map:
+		o.parts = []*types.Type{of.Key, of.Elem}
+	case of.Elem.Kind == types.Row:
+		o.ofRows = true
+		for i := range of.Elem.Fields {
+			o.parts = append(o.parts, &of.Elem.Fields[i].Type)
+		}
+	default:
+		o.parts = []*types.Type{of.Elem}
 	}
 	o.in.Record = func(b *column.Batch, _ flow.Time) {
 		for _, i := range rowdata.RowsOf(b) {
-			elementRows := o.elementRows(b.Columns[o.spec.Column].Value(o.spec.Of, int(i)))
-			if len(elementRows) == 0 && o.spec.Outer {
-				elementRows = [][]types.Value{make([]types.Value, len(o.spec.Added))}
-			}
-			for _, e := range elementRows {
-				emit.AddRow(0, b, int(i))
-				for k, v := range e {
-					emit.Batch.Columns[n+k].Append(o.spec.Added[k], emit.Batch.N, v)
-				}
-				emit.EndRow(b.Op(int(i)))
-			}
+			o.unnestRow(b, int(i), emit)
 		}
 		emit.Flush()
 	}
 	return nil
 }
 
-// unnestFlatRows unnests arrays of rows with simple fields, which table functions return, without boxing their values.
-func (o *unnest) unnestFlatRows(b *column.Batch, emit *rowdata.Builder) {
-	n, arrays := len(o.spec.Types), &b.Columns[o.spec.Column]
-	var r packed.Reader
-	for _, row := range rowdata.RowsOf(b) {
-		i, count := int(row), 0
-		if !arrays.Null(i) {
-			count = r.Open(arrays.Texts[i])
+// unnestRow emits the results for row i.
+func (o *unnest) unnestRow(b *column.Batch, i int, emit *rowdata.Builder) {
+	var u types.Unpacker
+	if collections := &b.Columns[o.spec.Column]; !collections.Null(i) {
+		u = types.NewUnpacker(collections.Texts[i])
+	}
+	var position int64
+	emitElement := func(u *types.Unpacker) {
+		position++
+		emit.AddRow(0, b, i)
+		o.addElement(u, emit)
+		if o.spec.Ordinality {
+			emit.AddInt(len(emit.Form)-1, position)
 		}
-		if count == 0 {
-			o.emitUnmatched(b, i, emit)
+		emit.EndRow(b.Op(i))
+	}
+	for range u.Count() {
+		if o.spec.Of.Kind != types.Multiset {
+			emitElement(&u)
+			continue
 		}
-		for range count {
-			emit.AddRow(0, b, i)
-			r.Row(o.spec.Of.Elem.Fields, emit.Form[n:], emit.Batch.Columns[n:], emit.Batch.N)
-			emit.EndRow(b.Op(i))
+		element := u.Element(o.spec.Of.Elem)
+		for range u.Int(&types.Type{Kind: types.BigInt}) { // its count
+			emitElement(new(types.NewUnpacker(element)))
 		}
 	}
-	emit.Flush()
+	if position == 0 {
+		o.emitUnmatched(b, i, emit)
+	}
 }
 
-// unnestScalars unnests arrays whose elements fill one column, without boxing them.
-func (o *unnest) unnestScalars(b *column.Batch, emit *rowdata.Builder) {
-	n, arrays, t := len(o.spec.Types), &b.Columns[o.spec.Column], o.spec.Of.Elem
-	for _, row := range rowdata.RowsOf(b) {
-		i, count := int(row), 0
-		u := types.NewUnpacker(arrays.Texts[i])
-		if !arrays.Null(i) {
-			count = u.Count()
-		}
-		if count == 0 {
-			o.emitUnmatched(b, i, emit)
-		}
-		for position := range count {
-			emit.AddRow(0, b, i)
-			switch c := &emit.Batch.Columns[n]; {
-			case u.Null():
-				emit.AddNulls(n, 1)
-			case emit.Form[n] == types.Ints:
-				c.Ints = append(c.Ints, u.Int(t))
-			case emit.Form[n] == types.Floats:
-				c.Floats = append(c.Floats, u.Float())
-			default:
-				c.Texts = append(c.Texts, u.Text(t))
-			}
-			if o.spec.Ordinality {
-				emit.AddInt(n+1, int64(position+1))
-			}
-			emit.EndRow(b.Op(i))
+// addElement reads an element, or an entry of a map, into its columns.
+func (o *unnest) addElement(u *types.Unpacker, emit *rowdata.Builder) {
+	first := len(o.spec.Types)
+	if o.ofRows && u.Null() {
+		emit.AddNulls(first, len(o.parts))
+		return
+	}
+	for k, t := range o.parts {
+		switch c, form := &emit.Batch.Columns[first+k], emit.Form[first+k]; {
+		case u.Null():
+			emit.AddNulls(first+k, 1)
+		case form == types.Ints:
+			c.Ints = append(c.Ints, u.Int(t))
+		case form == types.Floats:
+			c.Floats = append(c.Floats, u.Float())
+		default:
+			c.Texts = append(c.Texts, u.Text(t))
 		}
 	}
-	emit.Flush()
 }
 
 // emitUnmatched emits row i, whose collection is empty, padded with nulls if the join is an outer one.
@@ -123,40 +115,4 @@ func (o *unnest) emitUnmatched(b *column.Batch, i int, emit *rowdata.Builder) {
 		emit.AddNulls(len(o.spec.Types), len(o.spec.Added))
 		emit.EndRow(b.Op(i))
 	}
-}
-
-// elementRows returns the values of the added columns for each element of the collection v.
-func (o *unnest) elementRows(v types.Value) (all [][]types.Value) {
-	add := func(row []types.Value) {
-		if o.spec.Ordinality {
-			row = append(slices.Clone(row), int64(len(all)+1))
-		}
-		all = append(all, row)
-	}
-	addElement := func(e types.Value) {
-		if o.spec.Of.Elem.Kind != types.Row {
-			add([]types.Value{e})
-		} else if row, ok := e.([]types.Value); ok {
-			add(row)
-		} else {
-			add(make([]types.Value, len(o.spec.Of.Elem.Fields)))
-		}
-	}
-	switch v := v.(type) {
-	case []types.Value:
-		for _, e := range v {
-			addElement(e)
-		}
-	case []types.Entry:
-		for _, e := range v {
-			if o.spec.Of.Kind == types.Map {
-				add([]types.Value{e.Key, e.Value})
-				continue
-			}
-			for range e.Value.(int64) { // a multiset maps each element to its count
-				addElement(e.Key)
-			}
-		}
-	}
-	return all
 }

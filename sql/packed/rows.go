@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -47,50 +46,4 @@ func bits(f float64) uint64 {
 		f = math.NaN()
 	}
 	return math.Float64bits(f)
-}
-
-// Reader reads the rows of an array. As with types.Unpack, what is damaged reads as NULLs and zeroes.
-type Reader struct{ rest string }
-
-// Open starts on an array, and returns its number of rows.
-func (r *Reader) Open(array string) int {
-	r.rest = array
-	n := r.uvarint()
-	return int(min(n, uint64(len(r.rest))))
-}
-
-// Row appends the next row to columns that have n rows, of the given forms. A row that is NULL gives a NULL in each.
-func (r *Reader) Row(fields []types.Field, forms []types.Physical, columns []column.Column, n int) {
-	present := r.uvarint() != 0
-	for k := range fields {
-		c := &columns[k]
-		c.Grow(forms[k], n+1)
-		switch {
-		case !present || r.uvarint() == 0:
-			c.SetNull(n)
-		case fields[k].Type.Kind == types.Boolean:
-			c.Ints[n] = int64(r.uvarint())
-		case forms[k] == types.Texts:
-			c.Texts[n] = r.take(r.uvarint())
-		case forms[k] == types.Floats:
-			var b [8]byte
-			copy(b[:], r.take(8))
-			c.Floats[n] = math.Float64frombits(binary.BigEndian.Uint64(b[:]))
-		default:
-			u := r.uvarint()
-			c.Ints[n] = int64(u>>1) ^ -int64(u&1)
-		}
-	}
-}
-
-func (r *Reader) uvarint() uint64 {
-	v, n := binary.Uvarint(unsafe.Slice(unsafe.StringData(r.rest), len(r.rest)))
-	r.rest = r.rest[max(n, 0):]
-	return v
-}
-
-func (r *Reader) take(n uint64) (s string) {
-	n = min(n, uint64(len(r.rest)))
-	s, r.rest = r.rest[:n], r.rest[n:]
-	return s
 }

@@ -2,7 +2,6 @@ package packed
 
 import (
 	"math"
-	"reflect"
 	"testing"
 
 	"github.com/weirstream/weir/operators"
@@ -20,17 +19,7 @@ func FuzzSameAsPack(f *testing.F) {
 		row.Fields = append(row.Fields, types.Field{Type: t})
 	}
 	array := types.Type{Kind: types.Array, Elem: &row}
-	read := func(s string) (rows []types.Value) {
-		var r Reader
-		b := column.Batch{Columns: make([]column.Column, len(ts))}
-		for i := range r.Open(s) {
-			r.Row(row.Fields, column.Forms(ts), b.Columns, i)
-			rows = append(rows, b.Values(ts, i))
-		}
-		return rows
-	}
 	f.Fuzz(func(t *testing.T, s string, n int64, x float64, ok bool) {
-		read(s) // any bytes
 		values, nulls := []types.Value{s, n, x, ok}, make([]types.Value, len(ts))
 		b := column.Builder{Types: ts}
 		for _, v := range [][]types.Value{values, nulls, values} {
@@ -39,10 +28,6 @@ func FuzzSameAsPack(f *testing.F) {
 		want := types.Pack(array, []types.Value{nulls, values})
 		if got := string(AppendRows(nil, row.Fields, b.Columns, 1, 3)); !Flat(array) || got != want {
 			t.Errorf("packed %q, want %q", got, want)
-		}
-		got := read(types.Pack(array, []types.Value{nil, values, nulls}))
-		if !math.IsNaN(x) && !reflect.DeepEqual(got, []types.Value{nulls, values, nulls}) {
-			t.Errorf("read %v of %v", got, values)
 		}
 	})
 }
