@@ -66,6 +66,11 @@ type Function struct {
 	// Bounded says that the accumulator is known not to grow with the number of rows.
 	Bounded bool
 
+	// Prefetch is set if the accumulator points to memory that each row needs. It returns a value that depends on that
+	// memory, so that a caller can overlap the cache misses of many accumulators.
+	Prefetch func(acc unsafe.Pointer) byte
+
+	merging merging
 	// add and put are Add and Value for one row and one accumulator; n is 1 or, to take away, -1.
 	add    func(acc unsafe.Pointer, args []*column.Column, r int, n int64)
 	put    func(acc unsafe.Pointer, out *column.Column, i int)

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"math/bits"
 	"reflect"
 	"runtime"
 	"slices"
@@ -58,6 +59,13 @@ func distinctKeys(c Call, f *Function) *Function {
 		if len(rows) == 0 {
 			return
 		}
+		if len(rows) <= fewRows && c.Remote == nil {
+			for fresh := addFewKeys(c.Args, accs, at, args, rows); fresh != 0; fresh &= fresh - 1 {
+				i := bits.TrailingZeros(fresh)
+				f.Add(accs[i:i+1], at+inner, args, rows[i:i+1], ops)
+			}
+			return
+		}
 		keys := newArgumentKeys(c.Args, args)
 		var pass []int32
 		var to []unsafe.Pointer
@@ -106,6 +114,30 @@ func distinctKeys(c Call, f *Function) *Function {
 		}
 	}
 	return d
+}
+
+// fewRows is up to how many rows are added without allocating. A streaming GROUP BY with few groups adds only such runs.
+const fewRows = 16
+
+// addFewKeys adds the arguments of rows to their sets. It returns a bit for each row whose arguments are new.
+func addFewKeys(ts []types.Type, accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32) (fresh uint) {
+	var hashes [fewRows]uint32
+	var ends [fewRows + 1]int
+	buf := make([]byte, 0, 32*fewRows)
+	for i, r := range rows {
+		for k, c := range args {
+			one := column.Batch{Columns: unsafe.Slice(c, 1)}
+			buf = one.AppendKey(buf, ts[k:], []int{0}, int(r))
+		}
+		hashes[i], ends[i+1] = hashKey(buf[ends[i]:]), len(buf)
+	}
+	prefetch(accs, at, hashes[:len(rows)])
+	for i := range rows {
+		if (*keySet)(unsafe.Add(accs[i], at)).add(buf[ends[i]:ends[i+1]], hashes[i]) {
+			fresh |= 1 << i
+		}
+	}
+	return fresh
 }
 
 // prefetch reads the home slots of hashes, and the keys that they point to. No branch depends on a slot, so the reads overlap.

@@ -3,12 +3,14 @@ package aggregate
 import (
 	"cmp"
 	"math"
+	"runtime"
 	"unsafe"
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
+
 
 // Best is the accumulator of MIN and MAX where rows only come.
 type Best[T int64 | string] struct {
@@ -27,35 +29,74 @@ func bindExtreme(c Call) (*Function, error) {
 	}
 	most := c.Name == "MAX"
 	if t.Physical() == types.Texts {
-		return extreme(c, t, most, func(c *column.Column, r int32) string { return c.Texts[r] },
-			func(out *column.Column, i int, v string) { out.Texts[i] = v }), nil
+		f := extreme(c, t, most, func(c *column.Column, r int32) string { return c.Texts[r] },
+			func(out *column.Column, i int, v string) { out.Texts[i] = v })
+		if add := f.Add; c.Retract {
+			f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
+				prefetchBests(accs[:len(rows)], at)
+				add(accs, at, args, rows, ops)
+			}
+		}
+		return f, nil
 	}
 	if t.Physical() == types.Floats {
-		return extreme(c, t, most, func(c *column.Column, r int32) int64 { return ordered(c.Floats[r]) },
-			func(out *column.Column, i int, v int64) { out.Floats[i] = unordered(v) }), nil
+		f := extreme(c, t, most, func(c *column.Column, r int32) int64 { return ordered(c.Floats[r]) },
+			func(out *column.Column, i int, v int64) { out.Floats[i] = unordered(v) })
+		return withBestLoop(c, most, f), nil
 	}
 	f := extreme(c, t, most, func(c *column.Column, r int32) int64 { return c.Ints[r] },
 		func(out *column.Column, i int, v int64) { out.Ints[i] = v })
-	if !c.Retract {
-		f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, _ []operators.Op) {
-			bestInts(accs, at, args[0], rows, most)
-		}
-	}
-	return f, nil
+	return withBestLoop(c, most, f), nil
 }
 
-// bestInts adds many whole numbers to accumulators of MAX, or of MIN.
-func bestInts(accs []unsafe.Pointer, at uintptr, in *column.Column, rows []int32, most bool) {
-	for i, r := range rows {
-		switch a, v := (*Best[int64])(unsafe.Add(accs[i], at)), in.Ints[r]; {
-		case in.Null(int(r)):
-		case !a.Some:
-			a.Value, a.Some = v, true
-		case most:
-			a.Value = max(a.Value, v)
-		default:
-			a.Value = min(a.Value, v)
+// prefetchBests touches the strings that a new value is first compared with, so that their cache misses overlap.
+func prefetchBests(accs []unsafe.Pointer, at uintptr) {
+	var sum byte
+	for _, acc := range accs {
+		few := (*Bests[string])(unsafe.Add(acc, at)).few
+		for _, c := range few[:min(len(few), fewBests/4)] {
+			if c.value != "" {
+				sum += c.value[0]
+			}
 		}
+	}
+	runtime.KeepAlive(sum)
+}
+
+// withBestLoop gives f, a MIN or MAX of numbers, the fast paths for a call without retractions.
+func withBestLoop(c Call, most bool, f *Function) *Function {
+	if c.Retract {
+		return f
+	}
+	f.merging = keepLeast
+	if most {
+		f.merging = keepGreatest
+	}
+	floats := f.Result.IsFloating()
+	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, _ []operators.Op) {
+		in := args[0]
+		for i, r := range rows {
+			switch a := (*Best[int64])(unsafe.Add(accs[i], at)); {
+			case in.Null(int(r)):
+			case floats:
+				keepBest(a, ordered(in.Floats[r]), most)
+			default:
+				keepBest(a, in.Ints[r], most)
+			}
+		}
+	}
+	return f
+}
+
+// keepBest adds v to an accumulator of MAX, or of MIN. No branch depends on the value.
+func keepBest(a *Best[int64], v int64, most bool) {
+	switch {
+	case !a.Some:
+		a.Value, a.Some = v, true
+	case most:
+		a.Value = max(a.Value, v)
+	default:
+		a.Value = min(a.Value, v)
 	}
 }
 
@@ -105,6 +146,12 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			out.SetNull(i)
 		}
 	}}.make()
+	f.Prefetch = func(acc unsafe.Pointer) byte {
+		if few := (*Bests[T])(acc).few; len(few) > 0 {
+			return byte(few[0].n)
+		}
+		return 0
+	}
 	f.NewCounts = func() Counts { return &bestsCounts[T]{most: most, before: before, value: get} }
 	return f
 }

@@ -18,6 +18,7 @@ func bindCount(c Call) (*Function, error) {
 		merge:  func(a, other *int64) { *a += *other },
 		put:    func(a *int64, out *column.Column, i int) { out.Ints[i] = *a },
 	}.make()
+	f.merging = addCounts
 	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 		if ops == nil && len(args) == 0 {
 			for _, acc := range accs[:len(rows)] {
@@ -101,6 +102,20 @@ func sumInts(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []in
 	}
 }
 
+// floatSum is a sum or an average of floating-point numbers, whose result put computes.
+func floatSum(result types.Type, put func(a *Sum[float64], out *column.Column, i int)) *Function {
+	f := parts[Sum[float64]]{result: result, add: addFloat, merge: (*Sum[float64]).merge, put: put}.make()
+	f.merging = addFloats
+	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
+		for i, r := range rows {
+			if !args[0].Null(int(r)) {
+				addFloat((*Sum[float64])(unsafe.Add(accs[i], at)), args, int(r), sign(ops, r))
+			}
+		}
+	}
+	return f
+}
+
 func addDecimal(t types.Type) func(a *DecimalSum, args []*column.Column, r int, n int64) {
 	small := t.Physical() == types.Ints
 	return func(a *DecimalSum, args []*column.Column, r int, n int64) {
@@ -117,27 +132,62 @@ func addDecimal(t types.Type) func(a *DecimalSum, args []*column.Column, r int, 
 	}
 }
 
-// withDecimalLoop gives f, a sum or an average of decimals, a fast path for inserts.
-func withDecimalLoop(t types.Type, f *Function) *Function {
-	general, small := f.Add, t.Physical() == types.Ints
-	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
-		if ops != nil {
-			general(accs, at, args, rows, ops)
+// decimalSum is a sum or an average of decimals of type t. value returns its result, or false for NULL.
+func decimalSum(t, result types.Type, value func(a *DecimalSum) (types.Int128, bool)) *Function {
+	f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge}
+	f.put = func(a *DecimalSum, out *column.Column, i int) {
+		if x, ok := value(a); ok {
+			out.Texts[i] = types.PackDecimal(x)
+		} else {
+			out.SetNull(i)
+		}
+	}
+	return withDecimalLoop(t, withPackedResults(value, f.make()))
+}
+
+// withPackedResults lets the decimal results of many groups share their allocations.
+func withPackedResults(value func(a *DecimalSum) (types.Int128, bool), f *Function) *Function {
+	const many = 16 // fewer would leave most of a packer's memory unused
+	oneByOne := f.Value
+	f.Value = func(accs []unsafe.Pointer, at uintptr, out *column.Column) {
+		if len(accs) < many {
+			oneByOne(accs, at, out)
 			return
 		}
+		var packer types.DecimalPacker
+		for i, acc := range accs {
+			if x, ok := value((*DecimalSum)(unsafe.Add(acc, at))); ok {
+				out.Texts[i] = packer.Pack(x)
+			} else {
+				out.SetNull(i)
+			}
+		}
+	}
+	return f
+}
+
+// withDecimalLoop gives f, a sum or an average of decimals, an Add without a call for each row.
+func withDecimalLoop(t types.Type, f *Function) *Function {
+	small := t.Physical() == types.Ints
+	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 		in := *args[0]
 		for i, r := range rows {
 			if in.Nulls != nil && in.Null(int(r)) {
 				continue
 			}
 			a := (*DecimalSum)(unsafe.Add(accs[i], at))
-			var s types.Int128
+			var x types.Int128
 			if small {
-				s = a.sum().Add(types.Of128(in.Ints[r]))
+				x = types.Of128(in.Ints[r])
 			} else {
-				s = a.sum().Add(types.UnpackDecimal(in.Texts[r]))
+				x = types.UnpackDecimal(in.Texts[r])
 			}
-			a.Hi, a.Lo, a.N = s.Hi, s.Lo, a.N+1
+			n := int64(1)
+			if takesAway(ops, r) {
+				x, n = x.Neg(), -1
+			}
+			s := a.sum().Add(x)
+			a.Hi, a.Lo, a.N = s.Hi, s.Lo, a.N+n
 			if s.Hi+1<<62 < 0 && !s.Fits(types.MaxDigits) { // 2^126 has 38 digits
 				a.Lost = true
 			}
@@ -161,25 +211,17 @@ func bindSum(c Call) (*Function, error) {
 				out.SetNull(i)
 			}
 		}}.make()
-		f.Add = sumInts
+		f.Add, f.merging = sumInts, addInts
 		return f, nil
 	case t.IsFloating():
-		return parts[Sum[float64]]{result: result, add: addFloat, merge: (*Sum[float64]).merge, put: func(a *Sum[float64], out *column.Column, i int) {
+		return floatSum(result, func(a *Sum[float64], out *column.Column, i int) {
 			if out.Floats[i] = shorten(t, a.Sum); a.N == 0 && !zero {
 				out.SetNull(i)
 			}
-		}}.make(), nil
+		}), nil
 	case t.Kind == types.Decimal:
 		result.Precision = types.MaxDigits
-		put := func(a *DecimalSum, out *column.Column, i int) {
-			if a.N == 0 && !zero || a.Lost {
-				out.Set(result, i, nil)
-			} else {
-				out.Texts[i] = types.PackDecimal(a.sum())
-			}
-		}
-		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, put: put}.make()
-		return withDecimalLoop(t, f), nil
+		return decimalSum(t, result, func(a *DecimalSum) (types.Int128, bool) { return a.sum(), (a.N != 0 || zero) && !a.Lost }), nil
 	}
 	return nil, c.wrongType("a number")
 }
@@ -218,32 +260,27 @@ func bindAvg(c Call) (*Function, error) {
 				out.SetNull(i)
 			}
 		}}.make()
-		f.Add = sumInts
+		f.Add, f.merging = sumInts, addInts
 		return f, nil
 	case t.IsFloating():
-		return parts[Sum[float64]]{result: t, add: addFloat, merge: (*Sum[float64]).merge, put: func(a *Sum[float64], out *column.Column, i int) {
+		return floatSum(t, func(a *Sum[float64], out *column.Column, i int) {
 			if out.Floats[i] = shorten(t, a.Sum/float64(a.N)); a.N == 0 {
 				out.SetNull(i)
 			}
-		}}.make(), nil
+		}), nil
 	case t.Kind == types.Decimal:
 		result := types.Type{Kind: types.Decimal, Precision: types.MaxDigits, Scale: max(6, t.Scale)}
 		up := types.Pow10(result.Scale - t.Scale).Big()
-		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
+		return decimalSum(t, result, func(a *DecimalSum) (types.Int128, bool) {
 			if a.N == 0 || a.Lost {
-				return nil
+				return types.Int128{}, false
 			}
 			if sum, small := a.sum().Int64(); small {
-				return types.Product(sum, up.Int64()).DivRound(a.N)
+				return types.Product(sum, up.Int64()).DivRound(a.N), true
 			}
 			v := a.sum().Big()
-			x, ok := types.OfBig(types.DivHalfUp(v.Mul(v, up), big.NewInt(a.N)), types.MaxDigits)
-			if !ok {
-				return nil
-			}
-			return x
-		}}.make()
-		return withDecimalLoop(t, f), nil
+			return types.OfBig(types.DivHalfUp(v.Mul(v, up), big.NewInt(a.N)), types.MaxDigits)
+		}), nil
 	}
 	return nil, c.wrongType("a number")
 }

@@ -1,6 +1,8 @@
 package over
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -81,8 +83,13 @@ func (o *overAggregate) shrinkFrame(v *partition, entering string) {
 		o.load(&o.leaving, r.Row)
 		o.aggs.RetractRow(v.accs, &o.leaving, 0)
 	}
-	clear(v.frame[:n])
-	v.frame = v.frame[n:]
+	const shortFrame = 8 // rows; moving so few is cheaper than allocating a new array every few rows
+	if cap(v.frame) <= shortFrame {
+		v.frame = slices.Delete(v.frame, 0, n)
+	} else {
+		clear(v.frame[:n])
+		v.frame = v.frame[n:]
+	}
 	v.stacks.Evicted += n // refreshFloats drops them later
 }
 

@@ -109,7 +109,7 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.timers = opstate.NewPerKeyTimers(ctx)
-	o.table.Prefetch = prefetchPartitions
+	o.table.Prefetch = o.prefetchPartitions
 	o.ttl.Open(ctx, o.spec.Lifetime())
 	// If the frame is a bounded RANGE of time (EndsWithRange), a partition also has a timer that drops it. Stored timers
 	// are used only if they have the same layout, which keeps out those of releases without that timer. Otherwise
@@ -169,6 +169,7 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.batchKeys.Find(o.key, b, o.spec.Partition, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	prefetchArrivals(values)
 	now := o.ttl.Now()
 	for k, v := range values {
 		o.ttl.Renew(o.batchKeys.Keys[k], &v.lastAccess, now)
@@ -218,7 +219,7 @@ func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i 
 }
 
 // prefetchPartitions touches the memory that visit reads first, so that the cache misses of several partitions overlap.
-func prefetchPartitions(values []*partition) {
+func (o *overAggregate) prefetchPartitions(values []*partition) {
 	var sum byte
 	for _, v := range values {
 		if v.accs != nil {
@@ -226,6 +227,32 @@ func prefetchPartitions(values []*partition) {
 		}
 		if n := len(v.frame); n > 0 {
 			sum += v.frame[0].Row[0] + byte(len(v.frame[n-1].Row))
+		}
+		if waiting := v.waiting.Recent; len(waiting) > 0 && waiting[0].Row != "" {
+			sum += waiting[0].Row[0]
+		}
+	}
+	for i := range o.aggs.Specs {
+		if f := o.aggs.Specs[i].Func; f != nil && f.Prefetch != nil {
+			for _, v := range values {
+				if v.accs != nil {
+					sum += f.Prefetch(unsafe.Add(v.accs, o.aggs.Offsets[i]))
+				}
+			}
+		}
+	}
+	runtime.KeepAlive(sum)
+}
+
+// prefetchArrivals is prefetchPartitions for processRow.
+func prefetchArrivals(values []*partition) {
+	var sum byte
+	for _, v := range values {
+		if v.lastSortKey != "" {
+			sum += v.lastSortKey[0]
+		}
+		if waiting := v.waiting.Recent; len(waiting) < cap(waiting) {
+			sum += byte(len(waiting[:cap(waiting)][len(waiting)].Row))
 		}
 	}
 	runtime.KeepAlive(sum)

@@ -1,6 +1,7 @@
 package window
 
 import (
+	"runtime"
 	"slices"
 	"unsafe"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
 )
+
 
 // pane holds the accumulators of the rows whose local time is in [start, end). accs points to a struct whose type is
 // built at run time, and the tag lets heap measurement follow it.
@@ -276,6 +278,7 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 		n++
 	}
 	if n > 1 {
+		prefetchPanes(v.all[:n], o.aggs.GroupType.Size())
 		accs = o.aggs.NewGroup()
 		for _, p := range v.all[:n] {
 			o.aggs.Merge(accs, p.accs)
@@ -295,6 +298,18 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 	if v.all[0].start < o.startOf(end+o.window.Step) {
 		v.dropFirst(1)
 	}
+}
+
+// prefetchPanes touches the accumulators of panes, which have size bytes each, so that their cache misses overlap.
+func prefetchPanes(panes []pane, size uintptr) {
+	const cacheLine = 64
+	var sum byte
+	for at := uintptr(0); at < size; at += cacheLine {
+		for i := range panes {
+			sum += *(*byte)(unsafe.Add(panes[i].accs, at))
+		}
+	}
+	runtime.KeepAlive(sum)
 }
 
 // Watermark implements operators.Operator.

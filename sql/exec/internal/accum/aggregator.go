@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -32,6 +33,8 @@ type Aggregator struct {
 	Words     int       // the size of GroupType in 64-bit words if it has no pointers, and otherwise 0
 	order     []int     // indexes of Specs, sorted so that those with the same filter are adjacent
 	Offsets   []uintptr // of each accumulator in a group; an opspec.Accumulator is stored as an interface
+	merger    aggregate.Merger
+	unmerged  []int // indexes of the Specs that merger does not include
 	// Written says how to read stored groups, which an earlier version of the query may have written. For each stored
 	// accumulator, in order, it has the index of its aggregate in Specs, or -1 if the query no longer has it.
 	Written  []int
@@ -77,6 +80,9 @@ func New(specs []opspec.Aggregate) Aggregator {
 	a.GroupType = reflect.StructOf(append([]reflect.StructField{head}, fields...))
 	for i := range specs {
 		a.Offsets = append(a.Offsets, a.GroupType.Field(i+1).Offset)
+		if a.isOrdered(i) || !a.merger.Include(specs[i].Func, a.Offsets[i]) {
+			a.unmerged = append(a.unmerged, i)
+		}
 	}
 	if codec.PointerFreeType(a.GroupType) {
 		a.Words = int(a.GroupType.Size()+7) / 8
@@ -192,7 +198,8 @@ func (a *Aggregator) AddOrRetractRow(p unsafe.Pointer, b *column.Batch, i int, r
 
 // Merge merges the accumulators of the group other into the group p.
 func (a *Aggregator) Merge(p, other unsafe.Pointer) {
-	for i := range a.Specs {
+	a.merger.Merge(p, other)
+	for _, i := range a.unmerged {
 		a.Specs[i].Func.Merge(p, other, a.Offsets[i])
 	}
 }
