@@ -1,4 +1,4 @@
-"""Compares the results of engines by content: the order of rows and the spelling of numbers do not matter."""
+"""Compares the results of engines by content: the order of rows and keys, and the spelling of numbers, do not matter."""
 
 import json
 import re
@@ -10,7 +10,9 @@ from pathlib import Path
 Rows = Counter[str]
 
 CHANGE = re.compile(r'\{"before":(.*),"after":(.*),"op":"\w"\}\n')
-DECODER = json.JSONDecoder(parse_float=lambda s: Decimal(s).normalize(), parse_int=lambda s: Decimal(s).normalize())
+DECODER = json.JSONDecoder(
+    parse_float=lambda s: Decimal(s).normalize(), parse_int=lambda s: Decimal(s).normalize(), object_hook=lambda o: dict(sorted(o.items()))
+)
 
 
 def read_rows(folder: Path, changelog: bool) -> Rows:

@@ -5,6 +5,7 @@ The exit status is 1 if an engine fails, or two of them disagree. bench/README.m
 
 import argparse
 import contextlib
+import functools
 import re
 import statistics
 import string
@@ -16,6 +17,7 @@ HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness")]
 
 import duckdb
+import fleet
 import harness
 import shop
 import window
@@ -27,8 +29,13 @@ QUERIES = sorted(path.stem for path in (HERE / "queries").glob("*.sql"))
 CORE = ["attribution", "clean", "copy", "dedup", "features", "funnel", "visitors", "wide"]
 HOT = [q for q in QUERIES if q.startswith("hot-")]
 MORE = [q for q in QUERIES if q not in [*CORE, *HOT, "scan"]]
+WIDE_ROWS = sorted(path.stem for path in (HERE / "wide-rows").glob("*.sql"))
 # A group's geometric mean is reported, in the row of this name, if all of its queries have run.
-GROUPS = {"core": ("geometric mean", CORE), "more": ("geometric mean of the others", MORE)}
+GROUPS = {
+    "core": ("geometric mean", CORE),
+    "more": ("geometric mean of the others", MORE),
+    "wide-rows": ("geometric mean of wide rows", WIDE_ROWS),
+}
 SETTINGS = {"parallelism.default": "1"}
 FLINK_SETTINGS = SETTINGS | {"table.exec.sink.require-on-conflict": "false", "table.optimizer.join-reorder-enabled": "false"}
 CLICKS = (
@@ -36,7 +43,7 @@ CLICKS = (
     "device: 'STRUCT(agent VARCHAR, country VARCHAR, mobile BOOLEAN)', price: 'DECIMAL(10, 2)', extra: 'VARCHAR'}"
 )
 # The goals: Flink / Weir at least, for each query and in the geometric mean, and Weir / DuckDB at most.
-EACH, MEAN, DUCKDB = 4, 8, {"copy": 1.3, "clean": 1.3, "scan": 1.3}
+EACH, MEAN, DUCKDB = 8, 12, {"copy": 1.3, "clean": 1.3, "scan": 1.3}
 # Each setup's column, and its goals for a query and for the mean. "disk" reads files, and keeps state in Pebble and RocksDB.
 SETUPS = {
     "files": ("Flink / Weir, from files", EACH, MEAN),
@@ -47,24 +54,25 @@ TOO_SLOW_ON_ROCKSDB = {"funnel"}
 DISK = {"Weir": "pebble", "Flink": "rocksdb"}
 
 
-def query_names(text: str) -> list[str]:
+def query_names(text: str, known: list[str]) -> list[str]:
     names = [q for name in text.split(",") for q in (GROUPS[name][1] if name in GROUPS else [name])]
-    if unknown := set(names) - set(QUERIES):
-        raise argparse.ArgumentTypeError(f"unknown name {unknown.pop()}; there are {', '.join(QUERIES)}")
+    if unknown := set(names) - set(known):
+        raise argparse.ArgumentTypeError(f"unknown name {unknown.pop()}; there are {', '.join(known)}")
     return names
 
 
-def parser(description: str | None) -> argparse.ArgumentParser:
+def parser(description: str | None, queries: list[str] = QUERIES) -> argparse.ArgumentParser:
     """Returns a parser with the options of every benchmark of these queries."""
     p: argparse.ArgumentParser = harness.parser(description, "out/everyday")
-    p.add_argument("--queries", type=query_names, default="core", help="names of queries, or of groups (default: %(default)s)")
+    names = functools.partial(query_names, known=queries)
+    p.add_argument("--queries", type=names, default="core", help="names of queries, or of groups (default: %(default)s)")
     p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
     p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
     return p
 
 
 def arguments() -> argparse.Namespace:
-    p = parser(__doc__)
+    p = parser(__doc__, QUERIES + WIDE_ROWS)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default=",".join(SETUPS), help="the setups; disk is files with state on disk (default: %(default)s)")
     p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too")
@@ -82,11 +90,23 @@ def statements_of(script: str) -> list[str]:
     return [s for s in re.split(r";\n(?! |END;)", script) if s.strip()]
 
 
+def inputs_of(args: argparse.Namespace) -> dict[str, tuple[Path, str]]:
+    """Generates the tables that the chosen queries need, and returns the file and the format of each."""
+    inputs: dict[str, tuple[Path, str]] = {}
+    if set(args.queries) & set(QUERIES):
+        folder = shop.generate(args.data.resolve(), args.clicks)
+        inputs |= {table: (folder / f"{table}.json", form) for table, form in shop.FORMATS.items()}
+    if set(args.queries) & set(WIDE_ROWS):
+        folder = fleet.generate(args.data.resolve(), args.clicks // 2)
+        inputs |= {table: (folder / table, form) for table, form in fleet.FORMATS.items()}
+    return inputs
+
+
 class Benchmark:
     def __init__(self, args: argparse.Namespace, flink: Flink) -> None:
         self.args, self.flink = args, flink
         self.builds = {name: Weir(binary, [], 600) for name, binary in {"Weir": args.weir, "baseline": args.baseline}.items() if binary}
-        self.data = shop.generate(args.data.resolve(), args.clicks)
+        self.inputs = inputs_of(args)
         self.report = harness.Report("everyday", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
         self.right, self.on_disk = True, False
         self.starts = {name: min(weir.run({}, ["SELECT 1"]).cpu for _ in range(3)) for name, weir in self.builds.items()}
@@ -106,17 +126,20 @@ class Benchmark:
 
     def measure(self, engine: str, query: str, tables: dict[str, str], profile: Path | None = None) -> tuple[float, Rows]:
         """Runs a query twice: the first run gives its rows and warms Flink up, and the second one is timed."""
-        script = (HERE / "tables.sql").read_text() + (HERE / "queries" / f"{query}.sql").read_text()
+        definitions, queries = ("fleet.sql", "wide-rows") if query in WIDE_ROWS else ("tables.sql", "queries")
+        script = (HERE / definitions).read_text() + (HERE / queries / f"{query}.sql").read_text()
+        updating = "${changelog}" in script or "${changes}" in script  # the latter is a file in the timed run too
         with tempfile.TemporaryDirectory() as folder:
             first, second = Path(folder, "first"), Path(folder, "second")
-            sinks = {"sink": window.file_options(first), "changelog": window.file_options(first, "debezium-json")}
-            self.run_script(engine, script, tables | sinks)
-            sinks = {"sink": window.file_options(second), "changelog": "'connector' = 'blackhole'"}
-            return self.run_script(engine, script, tables | sinks, profile), read_rows(first, "${changelog}" in script)
+            sinks = {"sink": window.file_options(first), "changes": window.file_options(first, "debezium-json")}
+            self.run_script(engine, script, tables | sinks | {"changelog": sinks["changes"]})
+            sinks = {"sink": window.file_options(second), "changes": window.file_options(second, "debezium-json")}
+            cpu = self.run_script(engine, script, tables | sinks | {"changelog": "'connector' = 'blackhole'"}, profile)
+            return cpu, read_rows(first, updating)
 
     def measure_duckdb(self, query: Path) -> tuple[float, Rows]:
         with tempfile.TemporaryDirectory() as folder, duckdb.connect(config={"threads": 1}) as db:
-            db.execute(f"CREATE VIEW clicks AS FROM read_json('{self.data}/clicks.json', columns = {CLICKS})")
+            db.execute(f"CREATE VIEW clicks AS FROM read_json('{self.inputs['clicks'][0]}', columns = {CLICKS})")
             cpu = run_duckdb(db, f"COPY ({query.read_text()}) TO '{folder}/part-0' (FORMAT json)").cpu
             return cpu, read_rows(Path(folder), False)
 
@@ -144,11 +167,11 @@ class Benchmark:
         self.on_disk = source == "disk"
         skipped = TOO_SLOW_ON_ROCKSDB if self.on_disk else set()
         with contextlib.ExitStack() as stack:
-            tables = {table: window.file_options(self.data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
+            tables = {table: window.file_options(path, form) for table, (path, form) in self.inputs.items()}
             if source == "Kafka":
                 broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
-                for table, form in shop.FORMATS.items():
-                    self.run_script("Weir", ";\n".join(window.load(self.data / f"{table}.json", broker, table)), {})
+                for table, (path, form) in self.inputs.items():
+                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)), {})
                     tables[table] = window.kafka_options(broker, table, form)
             ratios = {query: self.run_query(query, source, tables) for query in self.args.queries if query not in skipped}
         for query in skipped.intersection(self.args.queries):
