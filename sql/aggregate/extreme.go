@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-
 // Best is the accumulator of MIN and MAX where rows only come.
 type Best[T int64 | string] struct {
 	Value T

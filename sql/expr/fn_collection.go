@@ -122,57 +122,6 @@ func reversedArray(r *row) string {
 	return frozen(b[:cap(b)])
 }
 
-func mapFromArrays(r *row) string {
-	count, keys := r.open(0)
-	valueCount, values := r.open(1)
-	if count != valueCount {
-		r.call.fail("", "there are %d keys and %d values", count, valueCount)
-	}
-	var room [8]string
-	t, pairs := &r.call.T, room[:0]
-	if 2*count > len(room) {
-		r.parts = sized(r.parts, 2*count)
-		pairs = r.parts[:0]
-	}
-	for range count {
-		k, v := elementSize(t.Key, keys), elementSize(t.Elem, values)
-		pairs, keys, values = append(pairs, keys[:k], values[:v]), keys[k:], values[v:]
-	}
-	return r.packMap(t.Key, pairs)
-}
-
-// entrySize returns the lengths of the key and of the whole entry with which s begins.
-func entrySize(t *types.Type, s string) (key, entry int) {
-	key = elementSize(t.Key, s)
-	return key, key + elementSize(t.Elem, s[key:])
-}
-
-// halfOfMap is the array of the keys, for 0, or of the values, for 1.
-func halfOfMap(r *row, half int) string {
-	count, rest := r.open(0)
-	b := r.counted(count)
-	for range count {
-		key, entry := entrySize(&r.types[0], rest)
-		if half == 0 {
-			b = append(b, rest[:key]...)
-		} else {
-			b = append(b, rest[key:entry]...)
-		}
-		rest = rest[entry:]
-	}
-	return r.finish(b)
-}
-
-func entriesOfMap(r *row) string {
-	count, rest := r.open(0)
-	b := r.collection(count, count+len(rest))
-	for range count {
-		_, n := entrySize(&r.types[0], rest)
-		b, rest = append(append(b, present), rest[:n]...), rest[n:]
-	}
-	return frozen(b)
-}
-
 // elementType is that of an array's elements, and nullable: the array may be empty.
 func elementType(args []Expr) types.Type { return args[0].Type().Elem.Nullable() }
 
@@ -446,19 +395,6 @@ func elementAt(r *row, elem *types.Type) string {
 		u.Skip(elem)
 	}
 	return u.Rest()
-}
-
-func valueOfKey(r *row, t *types.Type) string {
-	count, rest := cutCount(r.text(0))
-	wanted := r.element(1)
-	for range count {
-		key, entry := entrySize(t, rest)
-		if equalElements(t.Key, rest[:key], wanted) {
-			return rest[key:]
-		}
-		rest = rest[entry:]
-	}
-	return nullElement
 }
 
 // bindElement are functions of an array and an element.

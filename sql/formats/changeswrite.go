@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-
 // changeWriter writes each row of a changelog as a message. An update becomes a delete and an insert. The columns that
 // it does not change are formatted once.
 type changeWriter struct {

@@ -19,7 +19,6 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-
 // pane holds the accumulators of the rows whose local time is in [start, end). accs points to a struct whose type is
 // built at run time, and the tag lets heap measurement follow it.
 type pane struct {
