@@ -9,6 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/weirstream/weir/actors/internal/workpool"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
@@ -150,10 +151,30 @@ func (e *Env) later(self *actor.PID, life *lifetime, d time.Duration, f func()) 
 	life.after(e.Clock, d, func() { e.System.Root.Send(self, async{life.unless(f)}) })
 }
 
+// timerSlack is the distance between the times at which coarse timers fire.
+const timerSlack = 50 * time.Millisecond
+
+// laterCoarse is later for periodic work that may be up to timerSlack late. Such timers of all jobs fire together.
+func (e *Env) laterCoarse(self *actor.PID, life *lifetime, d time.Duration, f func()) {
+	step := flow.Duration(timerSlack)
+	t := e.Clock.Now().Add(flow.Duration(d))/step*step + step
+	e.at(life, t, func() { e.System.Root.Send(self, async{life.unless(f)}) })
+}
+
+// at calls f on any goroutine at processing time t, unless life is over before. It ignores later changes of the machine's clock.
+func (e *Env) at(life *lifetime, t flow.Time, f func()) {
+	if e.Workers == nil {
+		life.after(e.Clock, time.Duration(max(0, t-e.Clock.Now()))*time.Millisecond, f)
+		return
+	}
+	life.arm(func(f func()) timeservice.Alarm { return e.Workers.pool.At(t, f) }, f)
+}
+
 // async runs work on another goroutine and then done on the actor's, unless life is over before. The goroutine ends
 // when work does; work that may take long watches life.over. Work that panics fails the actor.
 func (e *Env) async(self *actor.PID, life *lifetime, work, done func()) {
 	e.Go(func() {
+		workpool.GrowStack()
 		returned := false
 		defer func() {
 			if returned {
@@ -182,7 +203,12 @@ const Throughput = 64
 type Goroutines struct{}
 
 // Schedule implements actor.Dispatcher. The goroutine ends when the pass does.
-func (Goroutines) Schedule(pass func()) { go pass() }
+func (Goroutines) Schedule(pass func()) {
+	go func() {
+		workpool.GrowStack()
+		pass()
+	}()
+}
 
 // Throughput implements actor.Dispatcher.
 func (Goroutines) Throughput() int { return Throughput }

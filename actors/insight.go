@@ -2,6 +2,7 @@ package actors
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -65,14 +66,10 @@ func (s *Stats) Insights(job flow.JobID) map[flow.SubtaskID]Insight {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := map[flow.SubtaskID]Insight{}
-	for k, in := range s.foreignInsights {
-		if k.job == job {
-			all[k.id] = in
-		}
-	}
-	for k, st := range s.subtasks {
-		if k.job == job && flow.Attempt(st.attempt.Load()) >= s.foreign[k].Attempt {
-			all[k.id] = st.insight()
+	maps.Copy(all, s.foreignInsights[job])
+	for id, st := range s.subtasks[job] {
+		if flow.Attempt(st.attempt.Load()) >= s.foreign[job][id].Attempt {
+			all[id] = st.insight()
 		}
 	}
 	return all

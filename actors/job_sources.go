@@ -203,7 +203,7 @@ func (s *sourceMaster) discover() {
 			s.job.advanceAdoption()
 		}
 		if !done {
-			s.job.env.later(s.job.self, s.job.life, discoveryInterval, func() {
+			s.job.env.laterCoarse(s.job.self, s.job.life, discoveryInterval, func() {
 				if !s.dead {
 					s.discover()
 				}

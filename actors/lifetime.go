@@ -51,6 +51,11 @@ func (l *lifetime) ended() bool {
 
 // after calls f on any goroutine when d has passed, unless l is over then.
 func (l *lifetime) after(clock timeservice.Clock, d time.Duration, f func()) {
+	l.arm(func(f func()) timeservice.Alarm { return clock.AfterFunc(d, f) }, f)
+}
+
+// arm is after for the timer that set starts.
+func (l *lifetime) arm(set func(func()) timeservice.Alarm, f func()) {
 	l.mu.Lock()
 	if l.alarms == nil {
 		l.mu.Unlock()
@@ -60,7 +65,7 @@ func (l *lifetime) after(clock timeservice.Clock, d time.Duration, f func()) {
 	n := l.number
 	l.alarms[n] = nil
 	l.mu.Unlock()
-	a := clock.AfterFunc(d, func() {
+	a := set(func() {
 		l.mu.Lock()
 		delete(l.alarms, n)
 		ended := l.alarms == nil

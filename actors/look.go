@@ -27,23 +27,57 @@ const (
 	detailNanos = int64(time.Second)
 	// maxSplits are the splits of a subtask that other processes hear of, those that are the least far in event time.
 	maxSplits = 16
+	// Each search for hot keys formats and counts a sample of keys, which would be much of the work of a small job. So after its first
+	// eagerKeyLooks, a subtask searches only when it has been busy or blocked for keysBusyNanos, or after keysNanos.
+	eagerKeyLooks, keysBusyNanos, keysNanos = 8, int64(20 * time.Millisecond), int64(10 * time.Second)
 )
+
+// detailing is what a subtask needs to decide when it publishes details.
+type detailing struct {
+	at    int64 // when they were last published
+	armed bool  // a timer will publish them
+	stale bool  // a message has come since that timer last did
+
+	keys     []operators.HotKey
+	keyLooks int
+	// The time, the busy and blocked time, and the number of input records when keys were found.
+	keysAt, keysBusy, keysIn int64
+}
+
+// detailsChange reports whether details need a timer. The lag of a source, and state on disk, change without any message.
+func (s *subtask) detailsChange() bool {
+	d := &s.detailing
+	return !s.closed && !s.dormant() && (d.stale || d.keysIn != s.stats.in.Load() || s.cold != nil || s.runner.Source() != nil)
+}
+
+func (s *subtask) refreshDetails() {
+	d := &s.detailing
+	d.armed, d.stale = false, s.env.Clock.Nanos()-d.at < detailNanos
+	s.detail()
+}
+
+func (s *subtask) hotKeys(now int64) []operators.HotKey {
+	d, in := &s.detailing, s.stats.in.Load()
+	busy, blocked := s.mailbox.meter.totals(now)
+	if in != d.keysIn && (d.keyLooks < eagerKeyLooks || busy+blocked-d.keysBusy >= keysBusyNanos || now-d.keysAt >= keysNanos) {
+		d.keys, d.keysAt, d.keysBusy, d.keysIn = s.runner.HotKeys(), now, busy+blocked, in
+		d.keyLooks++
+	}
+	return d.keys
+}
 
 // detail publishes details, at once or when it is time again. It costs a comparison otherwise.
 func (s *subtask) detail() {
 	now := s.env.Clock.Nanos()
-	if now-s.detailedAt < detailNanos {
-		if !s.detailing && !s.closed && !s.dormant() {
-			s.detailing = true
-			s.later(time.Duration(detailNanos), func() {
-				s.detailing = false
-				s.detail()
-			})
+	if now-s.detailing.at < detailNanos {
+		if !s.detailing.armed && s.detailsChange() {
+			s.detailing.armed = true
+			s.env.laterCoarse(s.self, s.life, time.Duration(detailNanos), s.refreshDetails)
 		}
 		return
 	}
-	s.detailedAt = now
-	d := &details{idle: s.runner.Watermark().Idle, waits: s.runner.Waits(), keys: s.runner.HotKeys()}
+	s.detailing.at = now
+	d := &details{idle: s.runner.Watermark().Idle, waits: s.runner.Waits(), keys: s.hotKeys(now)}
 	s.stats.feedRates(now)
 	if !s.closed {
 		d.steps, d.input, d.running = s.runner.Observe(), s.runner.InputLeft(), s.runner.Running

@@ -202,7 +202,7 @@ func (s *slot) deploy(c actor.Context, d deploy) {
 const seekEvery = 10 * time.Second
 
 func (s *slot) seek(self *actor.PID) {
-	s.env.later(self, s.life, seekEvery, func() {
+	s.env.laterCoarse(self, s.life, seekEvery, func() {
 		s.env.System.Root.Send(s.taskManager, seekMaster{s.job, s.id, s.place})
 		s.announce()
 		s.seek(self)

@@ -17,11 +17,11 @@ import (
 // Stats is what the subtasks of a process measure. Subtasks write their own entries, anybody reads.
 type Stats struct {
 	mu       sync.Mutex // guards the maps, not the entries
-	subtasks map[statsKey]*SubtaskStats
-	foreign  map[statsKey]Reading // of subtasks in other processes, as they were last reported
-	tidied   flow.JobID           // the newest
+	subtasks byJob[*SubtaskStats]
+	foreign  byJob[Reading] // of subtasks in other processes, as they were last reported
+	tidied   flow.JobID     // the newest
 
-	foreignInsights map[statsKey]Insight // that came with foreign
+	foreignInsights byJob[Insight] // that came with foreign
 }
 
 // JobReadings are those of the subtasks of a job in one process.
@@ -30,9 +30,14 @@ type JobReadings struct {
 	Readings []Reading
 }
 
-type statsKey struct {
-	job flow.JobID
-	id  flow.SubtaskID
+// byJob has a value for each subtask. Reading one job takes no longer when there are many.
+type byJob[V any] map[flow.JobID]map[flow.SubtaskID]V
+
+func (m byJob[V]) set(job flow.JobID, id flow.SubtaskID, v V) {
+	if m[job] == nil {
+		m[job] = map[flow.SubtaskID]V{}
+	}
+	m[job][id] = v
 }
 
 // SubtaskStats is one subtask's, over all its attempts. Counts go on over restarts: they say what was done, repeated work
@@ -66,7 +71,7 @@ type SubtaskStats struct {
 
 // NewStats makes an empty Stats.
 func NewStats() *Stats {
-	return &Stats{subtasks: map[statsKey]*SubtaskStats{}, foreign: map[statsKey]Reading{}, foreignInsights: map[statsKey]Insight{}}
+	return &Stats{subtasks: byJob[*SubtaskStats]{}, foreign: byJob[Reading]{}, foreignInsights: byJob[Insight]{}}
 }
 
 // report lists what a JobManager in another process does not see by itself.
@@ -75,12 +80,7 @@ func (s *Stats) report(elsewhere bool) []JobReadings {
 		return nil
 	}
 	s.mu.Lock()
-	var jobs []flow.JobID
-	for k := range s.subtasks {
-		if !slices.Contains(jobs, k.job) {
-			jobs = append(jobs, k.job)
-		}
-	}
+	jobs := slices.Collect(maps.Keys(s.subtasks))
 	s.mu.Unlock()
 	out := make([]JobReadings, len(jobs))
 	for i, id := range sortedIDs(jobs) {
@@ -95,9 +95,10 @@ func (s *Stats) take(reports []JobReadings) {
 	defer s.mu.Unlock()
 	for _, r := range reports {
 		for _, reading := range r.Readings {
-			k := statsKey{r.Job, reading.Subtask}
-			if old, ok := s.foreign[k]; !ok || old.Attempt <= reading.Attempt {
-				s.foreign[k], s.foreignInsights[k] = cutInsight(reading)
+			if old, ok := s.foreign[r.Job][reading.Subtask]; !ok || old.Attempt <= reading.Attempt {
+				plain, insight := cutInsight(reading)
+				s.foreign.set(r.Job, reading.Subtask, plain)
+				s.foreignInsights.set(r.Job, reading.Subtask, insight)
 			}
 		}
 	}
@@ -108,7 +109,7 @@ func (s *Stats) Forget(job flow.JobID) {
 	s.forgetForeign(job)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.subtasks, func(k statsKey, _ *SubtaskStats) bool { return k.job == job })
+	delete(s.subtasks, job)
 }
 
 // keptJobs is of how many jobs that run here no more the numbers are kept, for those who ask what came of them.
@@ -121,29 +122,30 @@ func (s *Stats) tidy(fresh flow.JobID) {
 	}
 	s.tidied = fresh
 	ended, running := map[flow.JobID]int64{}, map[flow.JobID]bool{fresh: true}
-	for k, st := range s.subtasks {
-		at := st.ended.Load()
-		running[k.job] = running[k.job] || at == 0
-		ended[k.job] = max(ended[k.job], at)
+	for job, subtasks := range s.subtasks {
+		for _, st := range subtasks {
+			at := st.ended.Load()
+			running[job] = running[job] || at == 0
+			ended[job] = max(ended[job], at)
+		}
 	}
 	maps.DeleteFunc(ended, func(job flow.JobID, _ int64) bool { return running[job] })
 	oldest := slices.SortedFunc(maps.Keys(ended), func(a, b flow.JobID) int {
 		return cmp.Or(cmp.Compare(ended[a], ended[b]), cmp.Compare(a, b))
 	})
 	for _, job := range oldest[:max(0, len(oldest)-keptJobs)] {
-		maps.DeleteFunc(s.subtasks, func(k statsKey, _ *SubtaskStats) bool { return k.job == job })
+		delete(s.subtasks, job)
 	}
 }
 
 func (s *Stats) subtask(job flow.JobID, id flow.SubtaskID, v *jobgraph.Vertex) *SubtaskStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := statsKey{job, id}
-	st := s.subtasks[k]
+	st := s.subtasks[job][id]
 	if st == nil || !slices.Equal(st.uids, v.UIDs()) { // a rescale may chain the operators differently
 		s.tidy(job)
 		st = newSubtaskStats(id, v)
-		s.subtasks[k] = st
+		s.subtasks.set(job, id, st)
 	}
 	return st
 }
@@ -160,7 +162,7 @@ func newSubtaskStats(id flow.SubtaskID, v *jobgraph.Vertex) *SubtaskStats {
 func (s *Stats) fail(job flow.JobID, id flow.SubtaskID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if st := s.subtasks[statsKey{job, id}]; st != nil {
+	if st := s.subtasks[job][id]; st != nil {
 		st.failed.Store(true)
 	}
 }
@@ -235,14 +237,10 @@ type Reading struct {
 func (s *Stats) Read(job flow.JobID) []Reading {
 	s.mu.Lock()
 	newest := map[flow.SubtaskID]Reading{}
-	for k, r := range s.foreign {
-		if k.job == job {
-			newest[k.id] = r
-		}
-	}
-	for k, st := range s.subtasks {
-		if r := st.read(); k.job == job && r.Attempt >= newest[k.id].Attempt {
-			newest[k.id] = r
+	maps.Copy(newest, s.foreign[job])
+	for id, st := range s.subtasks[job] {
+		if r := st.read(); r.Attempt >= newest[id].Attempt {
+			newest[id] = r
 		}
 	}
 	s.mu.Unlock()
@@ -256,10 +254,7 @@ func (s *Stats) Read(job flow.JobID) []Reading {
 func (s *Stats) DeadLetters(job flow.JobID) (n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for k, st := range s.subtasks {
-		if k.job != job {
-			continue
-		}
+	for _, st := range s.subtasks[job] {
 		for _, c := range st.steps {
 			n += c.DeadLetters.Load()
 		}
@@ -282,13 +277,15 @@ type Task struct {
 func (s *Stats) Tasks() []Task {
 	var all []Task
 	s.mu.Lock()
-	for k, st := range s.subtasks {
-		if at := st.at.Load(); at != nil && st.ended.Load() == 0 {
-			t := Task{Job: k.job, Program: at.job, Vertex: at.vertex, Steps: st.steps, Reading: st.read()}
-			if d := st.details.Load(); d != nil {
-				t.AllSplits = d.splits
+	for job, subtasks := range s.subtasks {
+		for _, st := range subtasks {
+			if at := st.at.Load(); at != nil && st.ended.Load() == 0 {
+				t := Task{Job: job, Program: at.job, Vertex: at.vertex, Steps: st.steps, Reading: st.read()}
+				if d := st.details.Load(); d != nil {
+					t.AllSplits = d.splits
+				}
+				all = append(all, t)
 			}
-			all = append(all, t)
 		}
 	}
 	s.mu.Unlock()

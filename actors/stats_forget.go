@@ -1,10 +1,6 @@
 package actors
 
-import (
-	"maps"
-
-	"github.com/weirstream/weir/flow"
-)
+import "github.com/weirstream/weir/flow"
 
 // forgetUnreported drops the readings of jobs that a TaskManager has stopped reporting, unless this leader has the job
 // and will free them with it. A TaskManager may report a job long after that, and the strings of its last reading
@@ -28,6 +24,6 @@ func (m *jobManager) forgetUnreported(before, now []JobReadings) {
 func (s *Stats) forgetForeign(job flow.JobID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.foreign, func(k statsKey, _ Reading) bool { return k.job == job })
-	maps.DeleteFunc(s.foreignInsights, func(k statsKey, _ Insight) bool { return k.job == job })
+	delete(s.foreign, job)
+	delete(s.foreignInsights, job)
 }

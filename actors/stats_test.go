@@ -23,7 +23,7 @@ func TestStatsOfEndedJobs(t *testing.T) {
 			}
 		}
 	}
-	if n := len(s.subtasks) / 2; n > keptJobs+2 {
+	if n := len(s.subtasks); n > keptJobs+2 {
 		t.Errorf("%d jobs are remembered", n)
 	}
 	for _, i := range []int{0, 3*keptJobs - 1} {

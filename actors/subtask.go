@@ -90,16 +90,14 @@ type subtask struct {
 	flushedAt int64
 	pacing    pacing
 	work      workWatch
-	// detailedAt is when details were published last; detailing: they will be without being asked.
-	detailedAt int64
-	detailing  bool
-	heldAt     int64 // when the first lane was held for the barrier on its way; 0 for none
-	request    int64 // number of the last request for splits
-	asked      bool
-	more       bool  // splits may come though there are some
-	answered   int64 // newest answer taken
-	alignment  readerAlignment
-	reporting  bool // the needs of its reader
+	detailing detailing
+	heldAt    int64 // when the first lane was held for the barrier on its way; 0 for none
+	request   int64 // number of the last request for splits
+	asked     bool
+	more      bool  // splits may come though there are some
+	answered  int64 // newest answer taken
+	alignment readerAlignment
+	reporting bool // the needs of its reader
 
 	// Until the region runs, frames stay in their lanes, and alarms and results of helper goroutines in deferred. Restored in-flight
 	// data must precede them, and a call that waited for credit would keep the subtask from receiving start.
@@ -155,6 +153,9 @@ func (s *subtask) Receive(c actor.Context) {
 	if r := s.runner; r != nil {
 		r.BeginTurn()
 		defer r.EndTurn()
+	}
+	if _, flush := c.Message().(idle); !flush {
+		s.detailing.stale = true
 	}
 	switch m := c.Message().(type) {
 	case *flow.Frame:
@@ -445,8 +446,8 @@ func (s *subtask) setAlarm(t flow.Time) {
 
 // alarm sends an alarm when t has come, or after maxAlarm.
 func (s *subtask) alarm(t flow.Time) {
-	d := time.Duration(min(max(0, t-s.env.Clock.Now()), flow.Duration(maxAlarm))) * time.Millisecond
-	s.life.after(s.env.Clock, d, func() { s.env.System.Root.Send(s.self, alarm{t}) })
+	now := s.env.Clock.Now()
+	s.env.at(s.life, min(max(t, now), now.Add(flow.Duration(maxAlarm))), func() { s.mailbox.PostUserMessage(alarm{t}) })
 }
 
 // EmitWatermark is never called: the runner answers it itself.

@@ -14,7 +14,7 @@ func (s *subtask) ask(request int64) {
 	if s.more && !s.runner.Source().Wants() {
 		again = askRarely
 	}
-	s.later(again, func() {
+	s.env.laterCoarse(s.self, s.life, again-timerSlack, func() {
 		if s.answered < request && s.runner.Phase() == operators.Running {
 			s.ask(request)
 		}

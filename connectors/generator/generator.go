@@ -26,8 +26,8 @@ type options struct {
 // Rate limits the generator to that many records per second, over all splits. By default it runs as fast as it can.
 func Rate(recordsPerSecond float64) Option { return func(o *options) { o.rate = recordsPerSecond } }
 
-// Period makes a generator with a Rate wait at least d once it has emitted all records that are due. Downstream operators
-// then get batches instead of single records, which takes far less CPU at low rates.
+// Period makes a generator with a Rate emit the records that are due once in every d. Downstream operators then get batches instead
+// of single records, which takes far less CPU at low rates. It emits at multiples of d, so that all generators share their wake-ups.
 func Period(d time.Duration) Option { return func(o *options) { o.period = max(d, 0) } }
 
 // Splits sets the number of splits, which limits how many subtasks can generate in parallel. The default is 1. Event n

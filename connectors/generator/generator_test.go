@@ -250,3 +250,12 @@ func benchmark[T any](b *testing.B, fill func(n int64, v *T) flow.Time) {
 		b.Fatal("nothing was emitted")
 	}
 }
+
+func TestPeriodsEndTogether(t *testing.T) {
+	for _, start := range []flow.Time{1000, 1033, 1099} {
+		sr := open(t, New(0, fill, Rate(100), Period(100*time.Millisecond)), timeservice.NewManual(start), position{0, 1})
+		if _, next, err := sr.Poll(1024, func(*event, flow.Time) {}); next != 1100 || err != nil {
+			t.Errorf("a generator that starts at %d wakes at %d: %v", start, next, err)
+		}
+	}
+}

@@ -16,7 +16,7 @@ type limiter struct {
 	rate   float64 // records per second
 	base   int64   // clock.Nanos from which sent counts
 	sent   int64
-	period time.Duration // the shortest wait
+	period time.Duration // of Period
 }
 
 func newLimiter(clock timeservice.Clock, rate float64, period time.Duration) *limiter {
@@ -37,7 +37,10 @@ func (l *limiter) take(most int) (n int, next flow.Time) {
 	if due <= 0 {
 		wait := (float64(l.sent+1) - allowed) / l.rate * float64(time.Second) // nanoseconds
 		ms := flow.Time(wait/float64(time.Millisecond)) + 1
-		return 0, l.clock.Now().Add(max(ms, flow.Duration(l.period)))
+		if period := flow.Duration(l.period); ms < period {
+			return 0, (l.clock.Now()/period + 1) * period
+		}
+		return 0, l.clock.Now().Add(ms)
 	}
 	n = int(min(due, int64(most)))
 	l.sent += int64(n)

@@ -174,8 +174,10 @@ func (r *splitReader[T]) pollBatch(values []T, times []flow.Time) (n int, status
 	return n, connectors.More, flow.MinTime, nil
 }
 
+// later is when an idle split is polled again. It is the same time for all splits, so that they share one wake-up.
 func (r *splitReader[T]) later() flow.Time {
-	return r.reader.ctx.Clock.Now().Add(flow.Duration(lookAgain))
+	step := flow.Duration(lookAgain)
+	return (r.reader.ctx.Clock.Now()/step + 1) * step
 }
 
 // reject decides what becomes of a message that cannot be read. wait says that the decoder lacks something that it may have later.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -19,6 +20,9 @@ const (
 	stealAfter = int64(200 * time.Microsecond)
 	// blockedAfter is how long a task may run, while others wait, before it counts as blocked.
 	blockedAfter = time.Millisecond
+	// A worker yields after yieldAfter nanoseconds or yieldTasks tasks. If it did after each short task, it would get almost no time
+	// beside the clients of many sources, which would go on fetching records.
+	yieldAfter, yieldTasks = int64(200 * time.Microsecond), 16
 )
 
 // Pool is a fixed set of workers.
@@ -27,6 +31,7 @@ type Pool struct {
 	clock      timeservice.Clock
 	throughput int          // see Worker.Throughput
 	idle       atomic.Int32 // workers without a goroutine
+	ticks      ticks
 }
 
 // Worker is a queue of tasks, with a goroutine while there is work. It implements Proto.Actor's Dispatcher.
@@ -54,7 +59,7 @@ type Worker struct {
 // New returns a pool with a worker for each core that Go may use now. throughput is the most messages that a
 // mailbox may deliver in one task.
 func New(clock timeservice.Clock, throughput int) *Pool {
-	p := &Pool{clock: clock, throughput: throughput}
+	p := &Pool{clock: clock, throughput: throughput, ticks: ticks{byTime: map[flow.Time]*tick{}}}
 	for range runtime.GOMAXPROCS(0) {
 		w := &Worker{pool: p}
 		w.mainFunc, w.checkBlockedFunc = w.main, w.checkBlocked
@@ -142,8 +147,21 @@ func (w *Worker) main() {
 	w.claimed = generation
 	w.mu.Unlock()
 	if !alreadyClaimed {
+		GrowStack()
 		w.run(generation)
 	}
+}
+
+// GrowStack gives a new goroutine the 16 KiB of stack that most tasks need. Go would otherwise double the stack several times within
+// the first task, and adjust all of its frames each time.
+func GrowStack() { largeFrame(0) }
+
+// largeFrame takes an index, which keeps the compiler from removing the array.
+//
+//go:noinline
+func largeFrame(index int) byte {
+	var frame [10 << 10]byte
+	return frame[index]
 }
 
 // run runs tasks until there are none, or the generation has been replaced.
@@ -154,9 +172,14 @@ func (w *Worker) run(generation int) {
 			w.replace(generation)
 		}
 	}()
+	since, tasks := w.pool.clock.Nanos(), 0
 	for task := w.next(generation); task != nil; task = w.next(generation) {
 		task()
-		runtime.Gosched() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
+		tasks++
+		if tasks == yieldTasks || w.pool.clock.Nanos()-since >= yieldAfter {
+			runtime.Gosched() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
+			since, tasks = w.pool.clock.Nanos(), 0
+		}
 	}
 	returned = true
 }
