@@ -3,6 +3,6 @@
 //
 // The node adds samples every 10 s, and reads them on request. A Store is safe for concurrent use. Invariants:
 //
-//	I1  A series takes 35 KB. At most MaxSeries are kept, the most recently updated ones, and of them few that are idle.
+//	I1  A series takes 35 KB. At most MaxSeries are kept, few of them idle. A new one never replaces one that is still updated.
 //	I2  Intervals are aligned to the Unix epoch, so that the measurements of different nodes can be combined.
 package history

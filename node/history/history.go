@@ -44,6 +44,7 @@ type Points struct {
 type Store struct {
 	mu     sync.Mutex // guards all below
 	series map[string]*series
+	fullAt flow.Time // when there last was no room for another series
 }
 
 type series struct {
@@ -84,8 +85,8 @@ func (h *Store) Add(now flow.Time, name string, s Sample) {
 		if h.series == nil {
 			h.series = map[string]*series{}
 		}
-		if h.forgetIdle(now); len(h.series) >= MaxSeries {
-			h.forget()
+		if !h.makeRoom(now) {
+			return
 		}
 		x = &series{began: now, fine: newRing(fineStep, fineSteps), coarse: newRing(coarseStep, coarseSteps)}
 		h.series[name] = x
@@ -114,15 +115,28 @@ func (h *Store) forgetIdle(now flow.Time) {
 	}
 }
 
-// forget drops the series that was fed the longest ago; of several the first by name.
-func (h *Store) forget() {
+// makeRoom reports whether there is room for another series. It may drop the one that was fed the longest ago, of several the first by
+// name. It never drops one that is still being fed: too many of them would replace each other at each step, and none would have a past.
+func (h *Store) makeRoom(now flow.Time) bool {
+	if len(h.series) >= MaxSeries && now == h.fullAt {
+		return false
+	}
+	h.forgetIdle(now)
+	if len(h.series) < MaxSeries {
+		return true
+	}
 	oldest := ""
 	for name, s := range h.series {
 		if o := h.series[oldest]; o == nil || s.fed < o.fed || s.fed == o.fed && name < oldest {
 			oldest = name
 		}
 	}
+	if now-h.series[oldest].fed < 2*fineStep {
+		h.fullAt = now
+		return false
+	}
 	delete(h.series, oldest)
+	return true
 }
 
 // Step is how long a point is when span is shown in at most so many of them: the same for all that ask alike.

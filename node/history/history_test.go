@@ -60,6 +60,13 @@ func TestStoreForgets(t *testing.T) {
 		h.Add(flow.Time(i), fmt.Sprintf("job %06d", i), Sample{})
 	}
 	all := h.Read("", 5000*second, 10*second, 1)
+	if len(all) != MaxSeries || all[0].Name != "job 000000" {
+		t.Errorf("while all are updated, %d series are kept, the first is %s", len(all), all[0].Name)
+	}
+	for i := range 5 {
+		h.Add(30*second, fmt.Sprint("new ", i), Sample{})
+	}
+	all = h.Read("", 5000*second, 10*second, 1)
 	if len(all) != MaxSeries || all[0].Name != "job 000005" {
 		t.Errorf("%d series are kept, the first is %s", len(all), all[0].Name)
 	}

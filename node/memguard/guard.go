@@ -18,7 +18,10 @@ const Interval = 100 * time.Millisecond
 const (
 	// Subtasks measure their state rarely for the metrics, and often once half of the warning threshold is used.
 	measureCalm, measureTight = 100, 5
-	warnEvery                 = 600
+	// A job takes about a millisecond to measure. With many jobs both periods grow, up to measureRarest, in proportion
+	// to their number. A heap that grows is still measured at once.
+	jobsPerPeriod, measureRarest = 20, 600
+	warnEvery                    = 600
 	// settleSteps is how long a failed job may take to release its memory before the next one is considered.
 	settleSteps = 50
 )
@@ -63,6 +66,7 @@ type Guard struct {
 	step             int
 	measured, warned int   // steps
 	least            int64 // the smallest live heap since the last measurement
+	jobs             int   // at the last measurement
 	// failed are the jobs that were failed, until their subtasks are gone.
 	failed   map[flow.JobID]*failure
 	settling int // the step until which the memory of a failed job is waited for
@@ -85,8 +89,12 @@ func (g *Guard) measure() int64 {
 	live := g.cfg.Live()
 	g.least = min(g.least, live)
 	since, grown := g.step-g.measured, g.above(live-g.least, 1.0/growth)
-	if since >= measureCalm || grown || since >= measureTight && g.above(live, g.cfg.Warn/2) {
-		g.measured, g.least = g.step, live
+	period := measureCalm
+	if g.above(live, g.cfg.Warn/2) {
+		period = measureTight
+	}
+	if grown || since >= min(period*max(g.jobs/jobsPerPeriod, 1), measureRarest) {
+		g.measured, g.least, g.jobs = g.step, live, len(g.cfg.Accounts.Jobs())
 		g.cfg.Accounts.Measure()
 	}
 	return live

@@ -174,3 +174,12 @@ func TestAJobThatNeverMovesBlocksNoOther(t *testing.T) {
 		t.Errorf("asked %v, want %v", got, want)
 	}
 }
+
+func TestManyJobsAreMeasuredLessOften(t *testing.T) {
+	for _, c := range []struct{ jobs, live, want int }{{1, 10, 12}, {100, 10, 3}, {1000, 10, 2}, {1, 400, 240}, {1000, 400, 5}} {
+		n := &fakeNode{live: int64(c.live) * mib, jobs: make([]actors.JobHeap, c.jobs)}
+		if steps(n.start(t), 1200); n.measurements != c.want {
+			t.Errorf("%+v: %d measurements in two minutes", c, n.measurements)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -49,13 +50,32 @@ type Autoscaler struct {
 	spawn func(work func()) // of the service, from its first step on
 	term  flow.Term
 	jobs  map[flow.JobID]*scaledJob
+	rules map[flow.JobID]*scalingRules
+}
+
+// scalingRules are the parsed settings of a job's scaling, and what they were parsed from.
+type scalingRules struct {
+	node     *settings.Settings
+	options  []byte
+	set      settings.Scaling
+	required map[string]web.Bounds
+}
+
+// rulesOf parses a job's options only when they or the node's settings have changed. s.mu is held.
+func (s *Autoscaler) rulesOf(j metadata.Job) *scalingRules {
+	r, node := s.rules[j.ID], s.meta.Current()
+	if r == nil || r.node != node || !bytes.Equal(r.options, j.Options) {
+		r = &scalingRules{node, j.Options, s.meta.scalingOf(j), OptionsOf(j).Requirements}
+		s.rules[j.ID] = r
+	}
+	return r
 }
 
 // NewAutoscaler returns an Autoscaler. It decides nothing until its Service runs.
 func NewAutoscaler(d *Dispatcher) *Autoscaler {
 	return &Autoscaler{
 		Scope: d.Scope, meta: d.meta, dispatcher: d, events: d.events, env: d.env, root: d.root,
-		time: timeservice.NewSteady(d.Clock), jobs: map[flow.JobID]*scaledJob{},
+		time: timeservice.NewSteady(d.Clock), jobs: map[flow.JobID]*scaledJob{}, rules: map[flow.JobID]*scalingRules{},
 	}
 }
 
@@ -157,13 +177,13 @@ func (s *Autoscaler) round() {
 		if j.Ended != 0 || !mastered || !loaded {
 			continue
 		}
-		u := &subject{spec: spec, state: s.env.Jobs.Status(j.ID), slots: slots, set: s.meta.scalingOf(j), required: OptionsOf(j).Requirements}
-		mode := modeOf(&u.set, u.required)
+		rules := s.rulesOf(j)
+		mode := modeOf(&rules.set, rules.required)
 		if mode == web.ScalingOff && s.jobs[j.ID] == nil {
 			spare -= slots.Waiting
 			continue
 		}
-		u.scaledJob = s.job(j.ID)
+		u := &subject{scaledJob: s.job(j.ID), spec: spec, state: s.env.Jobs.Status(j.ID), slots: slots, set: rules.set, required: rules.required}
 		switch mode {
 		case web.ScalingReactive:
 			reactive, spare = append(reactive, u), spare+slots.Held
@@ -180,6 +200,7 @@ func (s *Autoscaler) round() {
 	}
 	s.react(reactive, spare)
 	maps.DeleteFunc(s.jobs, func(id flow.JobID, _ *scaledJob) bool { return !known[id] })
+	maps.DeleteFunc(s.rules, func(id flow.JobID, _ *scalingRules) bool { return !known[id] })
 }
 
 // settled reports whether a job may adapt to having room for so many slots.

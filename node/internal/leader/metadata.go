@@ -182,7 +182,7 @@ func (m *Metadata) recordState(term flow.Term, id flow.JobID, state scheduler.St
 	return m.Do(term, c)
 }
 
-// scalingOf are the current settings of a job's scaling. They are read again for each decision.
+// scalingOf are the current settings of a job's scaling.
 func (m *Metadata) scalingOf(j metadata.Job) settings.Scaling {
 	set, err := m.Current().ForJob(OptionsOf(j).Settings)
 	if err != nil { // the job's own settings contradict the leader's; view says so

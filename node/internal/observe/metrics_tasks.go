@@ -32,8 +32,8 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time
 		for _, name := range []string{"numRecordsIn", "numRecordsInPerSecond", "numRecordsOut", "numRecordsOutPerSecond"} {
 			set.Define(operatorScope, name, "Records received by the first operator of a chain, or emitted by the last.")
 		}
-		own(set, operatorScope, "heap_bytes", "Estimated bytes that the operator holds in memory, measured at least every 10 s. "+
-			"Not measured in uploaded programs.").Add(float64(t.Steps[i].HeapBytes.Load()), of)
+		own(set, operatorScope, "heap_bytes", "Estimated bytes that the operator holds in memory, measured every 10 s, and "+
+			"less often on a node with 40 jobs or more. Not measured in uploaded programs.").Add(float64(t.Steps[i].HeapBytes.Load()), of)
 		if i == 0 {
 			add("numRecordsIn", "Records received by the first operator of a chain.", float64(t.In+t.Read))
 			add("numRecordsInPerSecond", "Records per second, averaged over the last minute.", t.PerSecond.RecordsIn+t.PerSecond.Read)
