@@ -277,6 +277,11 @@ var CheckpointGroup = []Setting{
 		Doc: "Keeps a local copy of each subtask's checkpoint under weir.node.data-dir. A subtask that is restored on the same node " +
 			"reads the copy instead of the checkpoint store.",
 	},
+	{
+		Key: "weir.state-recovery.download-first", Type: Boolean, Default: "false", Scope: Node,
+		Doc: "Makes pebble download restored state before a subtask starts, if the disk has room. By default the subtask starts " +
+			"at once, and is slower until the download has ended.",
+	},
 }
 
 var onOff = []string{"false", "true"}

@@ -368,5 +368,6 @@ func checkpointFields() map[string]field {
 		"taskmanager.memory.managed.fraction": fraction(maxManagedFraction,
 			func(s *Settings) *float64 { return &s.ManagedFraction }),
 		"execution.state-recovery.from-local": boolean(func(s *Settings) *bool { return &s.LocalRecovery }),
+		"weir.state-recovery.download-first":  boolean(func(s *Settings) *bool { return &s.EagerRestore }),
 	}
 }

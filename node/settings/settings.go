@@ -113,6 +113,8 @@ type Settings struct {
 	ManagedFraction float64
 	// DiskLimit bounds the bytes of the backend pebble in the data directory. 0 is no limit.
 	DiskLimit int64
+	// EagerRestore makes pebble download restored state before a subtask starts.
+	EagerRestore bool
 	// LocalRecovery keeps copies of checkpoints in the data directory.
 	LocalRecovery bool
 	Checkpointing checkpoint.Config

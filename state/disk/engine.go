@@ -27,6 +27,8 @@ type Resources struct {
 	Clock  timeservice.Clock
 	// Encrypted asks the engine to encrypt its files.
 	Encrypted bool
+	// EagerRestore asks it to download restored tables before they are used, if the disk has room.
+	EagerRestore bool
 }
 
 // Engine is a backend that lives in another package, so that a binary can do without it.
@@ -69,7 +71,7 @@ func (s *Store) SubtaskOn(backend string) (*state.Cold, error) {
 		return s.Subtask(), nil
 	}
 	s.openPebble.Do(func() {
-		s.pebble = newPebble(Resources{s.dir, s.memory.Load, s.diskLimit.Load, s.budget, s.clock, s.encrypted})
+		s.pebble = newPebble(Resources{s.dir, s.memory.Load, s.diskLimit.Load, s.budget, s.clock, s.encrypted, s.eager})
 	})
 	return state.NewCold(s.pebble.NewDisk(), s.budget), nil
 }

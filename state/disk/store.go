@@ -40,6 +40,7 @@ type Store struct {
 	clock   timeservice.Clock // times reads; no result depends on it
 
 	encrypted bool
+	eager     bool
 	diskLimit atomic.Int64
 
 	pebble     Engine // nil until a subtask needs it
@@ -98,6 +99,9 @@ func (s *Store) SetMemory(memory int64) {
 // SetDiskLimit bounds the bytes that the backend pebble keeps locally, as far as checkpoints have them too. 0 leaves only the bound of
 // the file system's free space.
 func (s *Store) SetDiskLimit(bytes int64) { s.diskLimit.Store(bytes) }
+
+// SetEagerRestore sets Resources.EagerRestore. Call it before the first subtask.
+func (s *Store) SetEagerRestore(eager bool) { s.eager = eager }
 
 // Encrypt makes the store encrypt the files of all backends. Call it before the first subtask. A restore then copies
 // the files of a checkpoint instead of linking them.

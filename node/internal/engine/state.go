@@ -130,6 +130,7 @@ func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, StateDir), c.memory); err != nil {
 			return nil, fmt.Errorf("state.backend.type %s: %w", on, err)
 		}
+		c.store.SetEagerRestore(c.set.EagerRestore)
 		if c.store.SetDiskLimit(c.disk); c.set.Encryption.Enabled() {
 			c.store.Encrypt()
 		}

@@ -18,8 +18,8 @@ type adoption struct {
 // provisional is a file number that Pebble never uses.
 func provisional(t *tableFile) uint64 { return 1<<63 | uint64(t.number) }
 
-// adoptLater queues ingest, which adds some slices to t. Unless somebody waits for a task, that begins with the
-// downloads, so that the first look-ups have the network to themselves.
+// adoptLater queues ingest, which adds some slices to t. Unless somebody waits for a task, that begins after the
+// downloads, so that its probes and the compactions that follow read local files.
 func (d *database) adoptLater(t *table, some []slice, ingest func() error) {
 	for _, s := range some {
 		name := fmt.Sprint("provisional-", s.file.number)
@@ -31,7 +31,7 @@ func (d *database) adoptLater(t *table, some []slice, ingest func() error) {
 		case <-d.hurry: // of an earlier wait
 		default:
 		}
-		d.after(func() { d.pause(d.engine.sizes.downloadDelay, d.hurry) })
+		d.after(func() { d.awaitDownloads(d.hurry) })
 	}
 	t.last = d.queue(func() error {
 		err := ingest()

@@ -79,11 +79,16 @@ func (f *files) bringLocal(t *tableFile) error {
 }
 
 // downloadLater has the remote sstables of a restore downloaded in the background, the last of them first, as far as the disk has room.
-// That begins after a moment, so that the first look-ups have the network to themselves.
 func (f *files) downloadLater(tables []*tableFile) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.queued = append(f.queued, tables...)
+	for _, t := range tables {
+		t.queued = true
+	}
+	if f.downloaded == nil {
+		f.downloaded = make(chan struct{})
+	}
 	f.engine.Clock.AfterFunc(f.engine.sizes.downloadDelay, func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -100,11 +105,13 @@ func (f *files) downloadQueued() {
 		select {
 		case slots <- struct{}{}:
 			// A store that is away only delays the download. Other errors have failed the database.
-			if f.engine.hasRoomFor(t.size) && errors.As(f.bringLocal(t), new(*storeError)) {
-				f.mu.Lock()
+			again := f.engine.hasRoomFor(t.size) && errors.As(f.bringLocal(t), new(*storeError))
+			f.mu.Lock()
+			t.queued = again
+			if again {
 				f.queued = append(f.queued, t)
-				f.mu.Unlock()
 			}
+			f.mu.Unlock()
 			<-slots
 		case <-f.failed:
 		}
@@ -125,5 +132,31 @@ func (f *files) nextQueued() *tableFile {
 		}
 	}
 	f.downloaders--
+	if f.downloaders == 0 && f.downloaded != nil {
+		close(f.downloaded)
+		f.downloaded = nil
+	}
 	return nil
+}
+
+// awaitDownloads waits until the downloads in the background have ended, or hurry has an element.
+func (f *files) awaitDownloads(hurry <-chan struct{}) {
+	f.mu.Lock()
+	done := f.downloaded
+	f.mu.Unlock()
+	if done == nil {
+		return
+	}
+	select {
+	case <-done:
+	case <-hurry:
+	case <-f.failed:
+	}
+}
+
+// downloadsSoon reports whether downloads in the background are under way, and are going to include t.
+func (f *files) downloadsSoon(t *tableFile) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return t.queued && f.downloaders > 0 && f.engine.hasRoomFor(t.size)
 }

@@ -51,14 +51,14 @@ type sizes struct {
 	retry                    time.Duration // between requests to a store that fails
 	request                  int           // of one read from the store in a download or a scan
 	eagerShare               int64         // a restore downloads small tables at once, up to this part of the memory for state
-	downloadDelay            time.Duration // from a restore to the download of the rest
+	downloadDelay            time.Duration // from a restore to the download of the rest; only tests have one
 	earlyCheckpoint          int64         // sstables that are worth a checkpoint of their own when the disk is full
 }
 
 var defaultSizes = sizes{
 	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, stripe: 8 << 20, ingest: 32 << 10, rows: 960 << 10, lookupsPerFlush: 1024,
 	minBuffers: 128 << 10, maxBuffers: 16 << 20, minMemtable: 64 << 10, maxMemtable: 8 << 20, stall: time.Minute,
-	request: 2 << 20, eagerShare: 32, retry: time.Second, downloadDelay: time.Second, earlyCheckpoint: 16 << 20,
+	request: 2 << 20, eagerShare: 32, retry: time.Second, earlyCheckpoint: 16 << 20,
 }
 
 // engine is what the databases of a process share. It implements disk.Engine.

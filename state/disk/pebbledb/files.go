@@ -57,6 +57,7 @@ type files struct {
 
 	queued      []*tableFile // for a download in the background
 	downloaders int
+	downloaded  chan struct{} // closed when they have emptied the queue; nil from then on
 }
 
 func newFiles(e *engine) *files {

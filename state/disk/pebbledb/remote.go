@@ -300,6 +300,14 @@ func (f *files) readRemote(t *tableFile, into []byte, offset int64) error {
 		// A read that continues an extent is taken for a scan.
 		size = max(size, min(2*before, int64(f.engine.sizes.request), f.engine.segmentBytes(), t.size-offset))
 	}
+	if size >= min(int64(f.engine.sizes.request), t.size)/2 && f.downloadsSoon(t) { // or a compaction or a scan would fetch it all twice
+		if err := f.bringLocal(t); err != nil {
+			return f.fail(err)
+		}
+		if n, _, _ := t.readLocal(into, offset); n == len(into) { // otherwise the store still has it
+			return nil
+		}
+	}
 	buf := make([]byte, size)
 	if err := f.fetch(t, buf, offset); err != nil {
 		return f.fail(err)

@@ -521,3 +521,44 @@ func TestADiskWithRoomAgainWantsNoCheckpoint(t *testing.T) {
 		}
 	}
 }
+
+func TestEagerRestore(t *testing.T) {
+	store, s, m := stored(t, 5000)
+	for _, limit := range []int64{int64(len(s.data)) / 2, 0} {
+		e := lazy(t, vfs.NewMem(), "state")
+		e.EagerRestore, e.DiskLimit = true, func() int64 { return limit }
+		d := restore(t, e, store.Remote(nil), s)
+		if remote := d.remoteTables.Load(); remote > 0 != (limit > 0) {
+			t.Errorf("with a limit of %d bytes, %d sstables are remote", limit, remote)
+		}
+		expect(t, d.Scan, m, first, firstEnd)
+	}
+}
+
+func TestRestoreFetchesEachByteOnce(t *testing.T) {
+	store, s, m := stored(t, 5000)
+	e := lazy(t, vfs.NewMem(), "state")
+	e.sizes.downloadDelay = 0
+	for range parallelDownloads { // as if other subtasks were downloading
+		e.limiter.downloads <- struct{}{}
+	}
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	must(t, d.Adopt(0, s.table(0), nil, nil))
+	file := d.adoptions[0].slices[0].file
+	testwait.Until(t, "the downloads have begun", func() bool { return d.downloadsSoon(file) })
+	reader, err := d.read(file)
+	must(t, err)
+	must(t, reader.ReadAt(t.Context(), make([]byte, file.size), 0)) // as a compaction does
+	must(t, reader.Close())
+	if file.remote.Load() || d.last.finished() {
+		t.Errorf("still remote: %v; ingested before the downloads: %v", file.remote.Load(), d.last.finished())
+	}
+	for range parallelDownloads {
+		<-e.limiter.downloads
+	}
+	testwait.Until(t, "all is ingested", d.last.finished)
+	if expect(t, d.Scan, m, first, firstEnd); store.bytes.Load() > int64(len(s.data)) {
+		t.Errorf("%d bytes were fetched for a checkpoint of %d", store.bytes.Load(), len(s.data))
+	}
+}

@@ -139,6 +139,7 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 	if small {
 		d.eager += size
 	}
+	first := small || d.engine.EagerRestore && d.engine.hasRoomFor(size)
 	var now []int
 	var later []*tableFile
 	for i, s := range fetched {
@@ -148,7 +149,7 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 		at := d.sourceOf(s.file)
 		_, suspect := d.engine.suspects.Load(at)
 		suspect = suspect || slices.Contains(d.store.Suspects, at.run())
-		if small || suspect || d.store.Open == nil || from[wanted[i].file].Copied {
+		if first || suspect || d.store.Open == nil || from[wanted[i].file].Copied {
 			now = append(now, i)
 		} else {
 			later = append(later, s.file)

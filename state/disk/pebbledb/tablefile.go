@@ -32,6 +32,7 @@ type tableFile struct {
 	awaited      atomic.Bool               // an ingestion is going to read it, so it stays local
 
 	// files.mu guards these.
+	queued    bool     // for a download in the background, which has not ended
 	refs      int      // names and pins
 	sources   []source // the oldest first; the slice is replaced, never modified
 	confirmed bool     // the first source is in a completed checkpoint
