@@ -16,6 +16,9 @@ bench-scaling: ## curves of Weir's speed over keys, overlaps, operators, paralle
 bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Flink's in turns: QUICK=1 for 4 minutes, ROUNDS=10 ENGINES=weir,flink SCENES=worker,node,leader
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
 
+bench-small-jobs: build ## the CPU and memory of 100 small or idle jobs on one node: BENCHARGS="-jobs 1000 -inputs datagen -baseline BINARY". Needs Linux
+	go run ./bench/smalljobs $(BENCHARGS)
+
 bench-jars: build bin/jars/flink2/sdk ## the same job jars on Weir and on Flink: BENCHARGS="-queries q0,sum -seconds 20 -kills 0". Needs Maven and Java 17
 	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go run ./bench/jars $(BENCHARGS)
 

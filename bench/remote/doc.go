@@ -5,7 +5,7 @@
 //	make bench NAME=remote-state-flink
 //
 // The job gives each key 4 KiB that do not compress, and then updates the keys in a scattered order, round after round. Its
-// worker is killed once a checkpoint has all keys. Read main.go, job.go (the query and its check), measure.go and proxy.go.
+// worker is killed once a checkpoint has all keys. Read main.go, job.go (the query and its check), measure.go, catchup.go and proxy.go.
 // weir.go and flink.go start the engines.
 //
 //	I1  Each sampled result has the count and the value that its row must find, and no sample is missing.

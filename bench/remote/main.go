@@ -19,8 +19,10 @@ import (
 
 // scenes follow each other on one job. Those with a delay come last, since they slow down the checkpoint before the next kill.
 var scenes = []scene{
+	{name: "catch-up", catchUp: true},
 	{name: "large-disk"},
 	{name: "fifth", diskShare: 5},
+	{name: "catch-up+30ms", catchUp: true, delay: 30 * time.Millisecond},
 	{name: "large-disk+30ms", delay: 30 * time.Millisecond},
 	{name: "fifth+30ms", diskShare: 5, delay: 30 * time.Millisecond},
 }
@@ -32,6 +34,8 @@ type options struct {
 	skewed                bool
 	after                 time.Duration
 	scenes                []scene
+	rate                  float64
+	rounds                int
 }
 
 func main() {
@@ -44,6 +48,8 @@ func main() {
 	flag.Int64Var(&o.memory, "memory", 512, "MiB of memory for state")
 	flag.BoolVar(&o.skewed, "skewed", false, "update some keys far more often than others")
 	flag.DurationVar(&o.after, "after", time.Minute, "for how long the job is watched after each recovery")
+	flag.Float64Var(&o.rate, "rate", 2000, "the rows a second with which the scenes catch-up must catch up")
+	flag.IntVar(&o.rounds, "rounds", 3, "how often these scenes restore in each way")
 	sizes := flag.String("state", "5000", "MB of state, separated by commas; it needs five times as much disk")
 	list := flag.String("scenes", "", "the scenes, separated by commas; all by default")
 	names := flag.String("engines", "weir", "some of weir, and Flink's forst and rocksdb, separated by commas")
@@ -71,7 +77,7 @@ func run(ctx context.Context, r *harness.Report, o options, engines, sizes []str
 		}
 		for _, name := range engines {
 			b := &bench{options: o, name: name, input: input{max(megabytes*1e6/valueBytes/sampleEvery, 1) * sampleEvery, o.skewed}}
-			if err := b.run(ctx, func(s scene, row string, got outcome) {
+			if err := b.run(ctx, r, func(s scene, row string, got outcome) {
 				b.report(r, row, got)
 				this := trial{name, s.name, megabytes}
 				outcomes[this] = got
@@ -90,7 +96,7 @@ func run(ctx context.Context, r *harness.Report, o options, engines, sizes []str
 }
 
 // run plays all scenes on a cluster and an S3 server of their own.
-func (b *bench) run(ctx context.Context, measured func(s scene, row string, got outcome)) (err error) {
+func (b *bench) run(ctx context.Context, r *harness.Report, measured func(s scene, row string, got outcome)) (err error) {
 	endpoint, stop, err := s3test.Start(b.server)
 	if err != nil {
 		return err
@@ -121,7 +127,16 @@ func (b *bench) run(ctx context.Context, measured func(s scene, row string, got 
 		if b.name != "weir" {
 			row += ", Flink with " + b.name
 		}
+		if s.catchUp && b.name != "weir" {
+			continue
+		}
 		fmt.Fprintln(os.Stderr, row)
+		if s.catchUp {
+			if err := b.compareRestores(ctx, r, s, row); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+			continue
+		}
 		got, err := b.recoverIn(ctx, s)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -36,6 +35,7 @@ type scene struct {
 	name      string
 	diskShare int64 // which part of the state the new worker's disk may have; 0 for all
 	delay     time.Duration
+	catchUp   bool // it is played by compareRestores
 }
 
 // outcome holds the measurements of a scene.
@@ -58,14 +58,15 @@ type outcome struct {
 type bench struct {
 	options
 	*harness.Cluster
-	endpoint string
-	name     string // of the engine
-	engine   engine
-	input    input
-	closers  []func()
-	job      string
-	workers  int
-	active   *worker
+	endpoint      string
+	name          string // of the engine
+	engine        engine
+	input         input
+	closers       []func()
+	job           string
+	workers       int
+	active        *worker
+	downloadFirst bool // for the next worker
 }
 
 type worker struct {
@@ -146,33 +147,27 @@ func (b *bench) awaitResult(ctx context.Context) error {
 	})
 }
 
-// cpuSeconds is the CPU time of the worker so far. It needs Linux.
-func (w *worker) cpuSeconds() (float64, error) {
-	const userField, ticksPerSecond = 11, 100 // the fields are counted after the command's name
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", w.PID))
+// replaceWorker starts the worker of a scene, whose traffic is counted in c. It returns the previous one, which still runs the job.
+func (b *bench) replaceWorker(ctx context.Context, s scene, c *traffic.Counters) (old *worker, err error) {
+	proxy, err := delayed(b.endpoint, s.delay, c)
 	if err != nil {
-		return 0, err
-	}
-	var user, system float64
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	_, err = fmt.Sscan(string(bytes.Join(fields[userField:], []byte(" "))), &user, &system)
-	return (user + system) / ticksPerSecond, err
-}
-
-// recoverIn kills the active worker, and follows the job on a new one.
-func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
-	o.traffic = new(traffic.Counters)
-	proxy, err := delayed(b.endpoint, s.delay, o.traffic)
-	if err != nil {
-		return o, err
+		return nil, err
 	}
 	b.closers = append(b.closers, proxy.Close)
 	var limit int64
 	if s.diskShare > 0 {
 		limit = b.input.keys * valueBytes / s.diskShare
 	}
-	old := b.active
-	if b.active, err = b.addWorker(ctx, proxy.URL, limit); err != nil {
+	old = b.active
+	b.active, err = b.addWorker(ctx, proxy.URL, limit)
+	return old, err
+}
+
+// recoverIn kills the active worker, and follows the job on a new one.
+func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
+	o.traffic = new(traffic.Counters)
+	old, err := b.replaceWorker(ctx, s, o.traffic)
+	if err != nil {
 		return o, err
 	}
 	if err := b.engine.checkpoint(ctx); err != nil {
@@ -224,7 +219,7 @@ func (b *bench) watch(ctx context.Context, o *outcome, killed time.Time) error {
 	half := func(least int64) error {
 		w := b.active
 		rows, checkpoints, began := w.rows, completed.Load(), time.Now()
-		from, fromErr := w.cpuSeconds()
+		from, fromErr := harness.CPUSeconds(w.PID)
 		err := o.sample(ctx, w, killed, func() (bool, error) {
 			if time.Since(began) > b.after+overtime {
 				return false, fmt.Errorf("it has stalled: %d rows and %d checkpoints in %v",
@@ -233,7 +228,7 @@ func (b *bench) watch(ctx context.Context, o *outcome, killed time.Time) error {
 			enough := time.Since(began) >= b.after/2 && completed.Load() > checkpoints && w.rows-rows >= least
 			return enough || len(ended) > 0, b.look(ctx, o, killed)
 		})
-		to, toErr := w.cpuSeconds()
+		to, toErr := harness.CPUSeconds(w.PID)
 		o.perSecond, o.perCPU = float64(w.rows-rows)/time.Since(began).Seconds(), float64(w.rows-rows)/(to-from)
 		return errors.Join(fromErr, err, toErr)
 	}

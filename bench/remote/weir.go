@@ -34,8 +34,12 @@ func (w weir) startMaster() error {
 }
 
 func (w weir) startWorker(name, endpoint string, diskLimit int64) (*launch.Process, error) {
-	return w.node(name, endpoint, 0, "weir.node.roles=taskmanager", "weir.join="+portblock.Address(w.Port+1),
-		"taskmanager.numberOfTaskSlots=1", fmt.Sprintf("state.backend.forst.cache.size-based-limit=%db", diskLimit))
+	settings := []string{"weir.node.roles=taskmanager", "weir.join=" + portblock.Address(w.Port+1),
+		"taskmanager.numberOfTaskSlots=1", fmt.Sprintf("state.backend.forst.cache.size-based-limit=%db", diskLimit)}
+	if w.downloadFirst {
+		settings = append(settings, "weir.state-recovery.download-first=true")
+	}
+	return w.node(name, endpoint, 0, settings...)
 }
 
 func (w weir) submit(ctx context.Context) (string, error) {
@@ -44,7 +48,7 @@ func (w weir) submit(ctx context.Context) (string, error) {
 	return w.api.Submit(ctx, web.Submission{
 		Program: "sql", Params: map[string]string{"name": "remote", "script": w.input.script(numbers)}, Parallelism: 1, Detached: true,
 		Settings: map[string]string{"restart-strategy.type": "fixed-delay", "restart-strategy.fixed-delay.delay": "0 s",
-			"restart-strategy.fixed-delay.attempts": fmt.Sprint(len(w.scenes))},
+			"restart-strategy.fixed-delay.attempts": fmt.Sprint(len(w.scenes) * max(2*w.rounds, 1))},
 	})
 }
 

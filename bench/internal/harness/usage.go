@@ -28,6 +28,25 @@ func CPUOf(work func()) time.Duration {
 	return CPUTime() - before
 }
 
+// CPUSeconds is the user and system time of another process so far. It needs Linux.
+func CPUSeconds(pid int) (float64, error) {
+	const userField, ticksPerSecond = 11, 100 // the fields are counted after the command's name
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0, err
+	}
+	var user, system float64
+	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+	_, err = fmt.Sscan(strings.Join(fields[userField:], " "), &user, &system)
+	return (user + system) / ticksPerSecond, err
+}
+
+// PeakResidentOf is the most bytes of another process that were resident. It needs Linux.
+func PeakResidentOf(pid int) (bytes int64, err error) {
+	_, err = fmt.Sscan(field(fmt.Sprintf("/proc/%d/status", pid), "VmHWM"), &bytes)
+	return bytes << 10, err
+}
+
 // PeakResident is the most bytes of this process that were resident since its start, or since ResetPeak.
 func PeakResident() (bytes int64) {
 	if _, err := fmt.Sscan(field("/proc/self/status", "VmHWM"), &bytes); err == nil {
