@@ -209,6 +209,27 @@ func TestDeletesOfUnknownRows(t *testing.T) {
 	}
 }
 
+func TestJoinsStayInOrderForDeletesByKey(t *testing.T) {
+	all, err := parser.Parse("INSERT INTO o SELECT c.id, a.v + b.v FROM a, b, c WHERE c.id = a.id AND c.v = b.id")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, byKey := range []bool{false, true} {
+		c := tables{}
+		for _, name := range []string{"a", "b", "c"} {
+			c.source(t, plan.Upserts, name+" (id INT "+primary+", v INT)", "> 1 1")
+		}
+		c.sink(t, "o (id INT "+primary+", v INT)", plan.Sink{KeyDeletes: byKey})
+		job := plan.NewJob(c, plan.Settings{StreamingVersion: plan.StreamingV3})
+		if err := job.Insert(all[0].Statement.(*ast.Insert)); err != nil {
+			t.Fatal(err)
+		}
+		if text := job.Explain(false); strings.Contains(text, "keys=[ = ]") != byKey {
+			t.Errorf("with deletes by key %v, the plan is\n%s", byKey, text)
+		}
+	}
+}
+
 // The sink has rows 1, 2, 5 and 9, which the job has never seen. Updates take rows 1 and 5 out of the result. Rows that the job
 // knows to be outside of the result cause no deletes.
 func TestUpdatesOfUnknownRows(t *testing.T) {

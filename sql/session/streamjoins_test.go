@@ -35,6 +35,8 @@ func TestOrderOfStreamingJoins(t *testing.T) {
 		{binary, filtered, "b = id; a = id"},
 		{"", "/*+ NO_MULTI_JOIN */ " + product, written},
 		{"", strings.Replace(product, "COUNT(*)", "LAST_VALUE(y.id)", 1), written},
+		{"", "COUNT(*) FROM (SELECT " + strings.Replace(product, "COUNT(*)", "x.up + f.a + f.b AS s", 1) + ") WHERE s = 0" +
+			strings.Repeat(" OR s = 1", 150), written},
 		{"", product + " AND CAST(x.s AS INT) < y.id", written},
 		{"SET 'table.exec.state.ttl' = '1 d';", product, written},
 		{"SET 'table.optimizer.join-reorder-enabled' = 'false';", product, written},

@@ -13,9 +13,9 @@ import (
 // maxUniqueSteps bounds the nodes that one proof of uniqueness visits.
 const maxUniqueSteps = 1000
 
-// OrderedNodes returns the nodes upstream of an operator that chooses among several rows by their order. nodes has the
+// orderedNodes returns the nodes upstream of an operator that chooses among several rows by their order. nodes has the
 // plan, inputs first.
-func OrderedNodes(nodes []*logical.Node) map[*logical.Node]bool {
+func orderedNodes(nodes []*logical.Node) map[*logical.Node]bool {
 	ordered := map[*logical.Node]bool{}
 	for _, n := range slices.Backward(nodes) {
 		if ordered[n] || choosesByOrder(n) {
@@ -25,6 +25,28 @@ func OrderedNodes(nodes []*logical.Node) map[*logical.Node]bool {
 		}
 	}
 	return ordered
+}
+
+// PinnedNodes returns the nodes that must not be reordered: those of orderedNodes, and those upstream of a sink that gets the
+// deletes of a source by key. Which source that is depends on the keys of the joins as they are written.
+func PinnedNodes(nodes []*logical.Node) map[*logical.Node]bool {
+	pinned := orderedNodes(nodes)
+	for _, n := range nodes {
+		sink := logical.OpOf[logical.SinkOp](n)
+		if sink == nil || !sink.KeyDeletes {
+			continue
+		}
+		in := n.Inputs[0]
+		if in.Kind == logical.KindSinkMaterializer {
+			in = in.Inputs[0]
+		}
+		if len(keyOrigins(in, sink.Upserts)) > 0 {
+			for _, upstream := range logical.InputsFirst(in) {
+				pinned[upstream] = true
+			}
+		}
+	}
+	return pinned
 }
 
 // choosesByOrder reports whether the result of n depends on the order in which rows of one key have arrived.

@@ -23,7 +23,7 @@ func (p *Plan) planMultiJoins() {
 			readers[in]++
 		}
 	}
-	unavailable, ordered := WhyJoinsStayAsWritten(&p.planner.Settings, nodes), OrderedNodes(nodes)
+	unavailable, ordered := WhyJoinsStayAsWritten(&p.planner.Settings, nodes), orderedNodes(nodes)
 	chains, refused := map[*logical.Node]*joinChain{}, map[*logical.Node]string{}
 	for _, n := range nodes {
 		if n.Kind != logical.KindJoin {

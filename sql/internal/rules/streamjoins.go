@@ -25,7 +25,7 @@ const (
 
 // streamPlan is what the rule knows about the plan of a streaming job.
 type streamPlan struct {
-	ordered  map[*logical.Node]bool
+	pinned   map[*logical.Node]bool
 	volatile map[*logical.Node][]bool
 	// choice is that of a join without a hint.
 	choice logical.MultiJoinChoice
@@ -38,7 +38,7 @@ func (o *optimizer) reorderStreamingJoins() {
 	if o.disabled(contract.JoinReordering) || physical.WhyJoinsStayAsWritten(&o.Settings, nodes) != "" {
 		return
 	}
-	plan := &streamPlan{physical.OrderedNodes(nodes), logical.VolatileColumns(nodes), o.DefaultMultiJoin(), map[*logical.Node]bool{}}
+	plan := &streamPlan{physical.PinnedNodes(nodes), logical.VolatileColumns(nodes), o.DefaultMultiJoin(), map[*logical.Node]bool{}}
 	o.topDown(func(n *logical.Node, visit func(*logical.Node) *logical.Node) *logical.Node {
 		g := &joinGraph{optimizer: o, visit: visit, root: n, stream: plan}
 		if !plan.flattened[n] && g.flattens(n) {
@@ -64,7 +64,7 @@ func isPlainCalc(n *logical.Node) bool {
 
 // mayMove reports whether n may be part of a tree that is reordered.
 func (s *streamPlan) mayMove(n *logical.Node) bool {
-	if s.ordered[n] || slices.ContainsFunc(n.Conditions(), func(c expr.Expr) bool { return !logical.Movable(c) }) {
+	if s.pinned[n] || slices.ContainsFunc(n.Conditions(), func(c expr.Expr) bool { return !logical.Movable(c) }) {
 		return false
 	}
 	if n.Join() == nil {
@@ -80,6 +80,9 @@ func (s *streamPlan) mayMove(n *logical.Node) bool {
 func (g *joinGraph) reordered() *logical.Node {
 	columns := g.flatten(g.root, maxStreamRelations)
 	g.simplify()
+	if len(columnsIn(g.last)) > 0 { // inlining has made a condition too large to move
+		return nil
+	}
 	g.classify()
 	top, joins := g.buildChain(g.newSearch().chain(), columns)
 	now := g.Select(g.Where(top.node, g.last...), logical.MovedAll(columns, top.position), g.root.Columns)
