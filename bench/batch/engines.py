@@ -69,9 +69,10 @@ class Flink:
         command = [python, str(Path(__file__).with_name("flink.py")), *urls]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
-    def run(self, settings: Settings, statements: list[str]) -> Result:
+    def run(self, settings: Settings, statements: list[str], timeout: float | None = None) -> Result:
+        """An INSERT is cancelled after timeout seconds. With 0 it is left running."""
         assert self.process.stdin and self.process.stdout
-        print(json.dumps({"settings": settings, "statements": statements}), file=self.process.stdin, flush=True)
+        print(json.dumps({"settings": settings, "statements": statements, "timeout": timeout}), file=self.process.stdin, flush=True)
         for line in self.process.stdout:
             if line.startswith('{"cpu"'):  # the JVM prints warnings here too
                 return Result(**json.loads(line))

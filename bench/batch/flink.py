@@ -20,6 +20,8 @@ from pyflink.table import EnvironmentSettings, TableEnvironment
 SETTINGS = {
     "pipeline.object-reuse": "true",
     "rest.bind-address": "127.0.0.1",
+    "jobmanager.bind-host": "127.0.0.1",
+    "taskmanager.bind-host": "127.0.0.1",
     "taskmanager.memory.managed.size": "1gb",
     "taskmanager.memory.network.min": "256mb",
     "taskmanager.memory.network.max": "256mb",
@@ -36,7 +38,7 @@ def cpu_seconds() -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
+def run(settings: dict[str, str], statements: list[str], timeout: float | None) -> dict[str, object]:
     if not statements:
         return {"cpu": cpu_seconds()}
     config = Configuration()
@@ -48,8 +50,13 @@ def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
     before = cpu_seconds()
     result = env.execute_sql(statements[-1])
     if statements[-1].startswith(("INSERT", "EXECUTE")):
-        if settings.get("table.dml-sync") != "false":
-            result.wait()
+        try:
+            if timeout != 0:
+                result.wait(timeout and int(1000 * timeout))
+        except Exception:
+            with contextlib.suppress(Exception):  # the job has failed
+                result.get_job_client().cancel().result()
+            raise
         return {"cpu": cpu_seconds() - before, "rows": []}
     # The rows stay in the JVM until the clock is read: passing them to Python can cost more than the query.
     with contextlib.closing(result._j_table_result.collect()) as results:

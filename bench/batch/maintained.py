@@ -26,8 +26,8 @@ from run import EMPTY_JOB, FLINK_EMPTY_JOBS, numbers, without
 sys.path.append(str(Path(__file__).parents[1] / "internal" / "harness"))
 import harness
 
-STREAMING = {"parallelism.default": "1", "state.backend.type": "hashmap", "table.dml-sync": "true"}
-ENDLESS = {"table.dml-sync": "false", "execution.checkpointing.interval": "1000 h"}
+STREAMING = {"parallelism.default": "1", "state.backend.type": "hashmap"}
+ENDLESS = {"execution.checkpointing.interval": "1000 h"}
 MINI_BATCH = "table.exec.mini-batch.enabled"
 FLINK = {"table.exec.mini-batch.allow-latency": "2 s", "table.exec.mini-batch.size": "50000"}
 FLINK_MULTI_JOIN = {"table.optimizer.multi-join.enabled": "true", "table.optimizer.join-reorder-enabled": "false"}
@@ -149,11 +149,11 @@ def on_flink(flink: Flink, settings: Settings, timeout: float, start: float) -> 
     def run(job: Job) -> Result:
         port = harness.free_port()
         endless = settings | ENDLESS | {"rest.port": str(port), "execution.checkpointing.dir": (job.folder / "checkpoints").as_uri()}
-        if (started := flink.run(endless, job.statements(True))).error:
+        if (started := flink.run(endless, job.statements(True), timeout=0)).error:
             return started
         state = state_bytes(port, flink.cpu_seconds, timeout)  # which also warms the JVM up
         catch_up(flink.cpu_seconds, timeout)
-        result = job.with_rows(without(start, flink.run(settings, job.statements(False))))
+        result = job.with_rows(without(start, flink.run(settings, job.statements(False), timeout)))
         result.state = state
         return result
 
