@@ -20,11 +20,15 @@ const batchRows, batchPeriod, rowsPerSecond, keys = 10, 100 * time.Millisecond, 
 // input is what the jobs read.
 type input struct {
 	name string
+	rate float64 // rows a second for each job
 	// open returns the options of its table, and a function that ends it.
 	open func(ctx context.Context, dir string) (options string, stop func() error, err error)
 }
 
-var inputs = []input{{"datagen", datagen}, {"kafka", topic(batchRows)}, {"idle-kafka", topic(0)}, {"idle-files", emptyDirectory}}
+var inputs = []input{
+	{"datagen", rowsPerSecond, datagen}, {"kafka", rowsPerSecond, topic(batchRows)},
+	{"idle-kafka", 0, topic(0)}, {"idle-files", 0, emptyDirectory},
+}
 
 // script is job n. Half of the jobs keep a sum for each key, and the others one for each key and window.
 func script(n int, options string) string {

@@ -63,7 +63,7 @@ func (o options) compare(ctx context.Context, r *harness.Report, in input, binar
 	}
 	add("share of a core", harness.Percent.Of(got.cores).AtMost(coresPerJob*float64(o.jobs)))
 	add("peak memory", harness.Bytes.Of(got.resident).AtMost(mostBytes))
-	add("rows a second per job", harness.Count.Of(got.rows))
+	add("rows a second per job", harness.Count.Of(got.rows).AtLeast(0.98*in.rate)) // jobs that fall behind take less CPU
 	if baseline == "" {
 		return nil
 	}
