@@ -44,6 +44,14 @@ func (d *database) adoptLater(t *table, some []slice, ingest func() error) {
 	d.version.Add(1)
 }
 
+// hurryAdoptions lets the queued ingestions, and the tasks after them, begin before the downloads have ended.
+func (d *database) hurryAdoptions() {
+	select {
+	case d.hurry <- struct{}{}:
+	default:
+	}
+}
+
 // listWithAdoptions is listTables with the adoptions that are not done. Pebble may have some already, so they
 // count as newer. All later writes are still in buffers.
 func (d *database) listWithAdoptions() (map[prefix][]listed, error) {

@@ -89,7 +89,11 @@ func (f *files) downloadLater(tables []*tableFile) {
 	if f.downloaded == nil {
 		f.downloaded = make(chan struct{})
 	}
-	f.engine.Clock.AfterFunc(f.engine.sizes.downloadDelay, func() {
+	delay := f.engine.sizes.downloadDelay
+	if len(f.store.Suspects) > 0 { // damage that a download finds must not cut short the check that condemns the checkpoint
+		delay = max(delay, f.engine.sizes.retry)
+	}
+	f.engine.Clock.AfterFunc(delay, func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		for ; f.downloaders < min(parallelDownloads, len(f.queued)); f.downloaders++ {

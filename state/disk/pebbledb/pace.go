@@ -92,6 +92,7 @@ func (d *database) pace() {
 		d.pause(pause, nil)
 		d.delay, d.paused = d.delay-pause, true
 	case d.buffered > 0 && d.flushing >= d.engine.bufferLimit()/2: // soon a write would wait for a whole flush
+		d.hurryAdoptions()
 		d.pause(maxPause, d.flushes[0].done)
 		d.paused = true
 	}

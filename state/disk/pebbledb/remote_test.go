@@ -562,3 +562,17 @@ func TestRestoreFetchesEachByteOnce(t *testing.T) {
 		t.Errorf("%d bytes were fetched for a checkpoint of %d", store.bytes.Load(), len(s.data))
 	}
 }
+
+func TestEagerRestoreEndsWithItsSubtask(t *testing.T) {
+	store, s, _ := stored(t, 5000)
+	e := lazy(t, vfs.NewMem(), "state")
+	e.EagerRestore = true
+	stopped := make(chan struct{})
+	close(stopped)
+	d := open(t, e)
+	d.ReadFrom(store.Remote(stopped))
+	err := d.Adopt(0, s.table(0), nil, nil)
+	if !errors.Is(err, errEnded) {
+		t.Errorf("the restore returns %v", err)
+	}
+}

@@ -139,9 +139,9 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 	if small {
 		d.eager += size
 	}
-	first := small || d.engine.EagerRestore && d.engine.hasRoomFor(size)
+	eager := d.engine.EagerRestore && d.engine.hasRoomFor(size)
 	var now []int
-	var later []*tableFile
+	needed := make([]bool, len(fetched)) // even if the disk has no room
 	for i, s := range fetched {
 		if !s.file.remote.Load() {
 			continue
@@ -149,19 +149,28 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 		at := d.sourceOf(s.file)
 		_, suspect := d.engine.suspects.Load(at)
 		suspect = suspect || slices.Contains(d.store.Suspects, at.run())
-		if first || suspect || d.store.Open == nil || from[wanted[i].file].Copied {
+		needed[i] = small || suspect || d.store.Open == nil || from[wanted[i].file].Copied
+		if needed[i] || eager {
 			now = append(now, i)
-		} else {
+		}
+	}
+	err = together(len(now), parallelDownloads, func(i int) error {
+		s := wanted[now[i]]
+		if !needed[now[i]] && !d.engine.hasRoomFor(s.size) { // other subtasks have taken it meanwhile
+			return nil
+		}
+		return d.fail(d.downloadNow(fetched[now[i]].file, from[s.file], s.offset))
+	})
+	var later []*tableFile
+	for i, s := range fetched {
+		if !needed[i] && s.file.remote.Load() {
 			later = append(later, s.file)
 		}
 	}
-	if len(later) > 0 {
+	if err == nil && len(later) > 0 {
 		d.downloadLater(later)
 	}
-	return fetched, together(len(now), parallelDownloads, func(i int) error {
-		s := wanted[now[i]]
-		return d.fail(d.downloadNow(fetched[now[i]].file, from[s.file], s.offset))
-	})
+	return fetched, err
 }
 
 // link makes a hard link to the checkpoint file at origin, which keeps the sstable when the checkpoint is deleted. It returns nil if
@@ -196,6 +205,11 @@ func (d *database) downloadNow(t *tableFile, from state.RunFile, start int64) er
 	t.moving.Lock()
 	defer t.moving.Unlock()
 	err := d.download(t, func(_ *tableFile, buf []byte, offset int64) error {
+		select {
+		case <-d.store.Stopped:
+			return errEnded
+		default:
+		}
 		if n, err := from.Reader.ReadAt(buf, start+offset); n < len(buf) {
 			return fmt.Errorf("read %d bytes at byte %d of %s: %w", len(buf), start+offset, from.Name, err)
 		}

@@ -53,10 +53,7 @@ func (d *database) await(t *task) error {
 	if t == nil || t.finished() {
 		return d.failure()
 	}
-	select {
-	case d.hurry <- struct{}{}:
-	default:
-	}
+	d.hurryAdoptions()
 	if !d.awaitProgress(t.done, d.failed) {
 		return d.fail(fmt.Errorf("the disk of %s has stalled: no write has completed for %v", d.engine.Dir, d.engine.sizes.stall))
 	}
