@@ -19,7 +19,8 @@ type HotKey struct {
 const (
 	// keySamples is how many of the newest sampled keys are kept. A share is then right to some 4 % of all records.
 	keySamples = 512
-	// samplesPerLook is how many records are sampled from one call of HotKeys to the next, which is a second.
+	// samplesPerLook is how many records are sampled from one call of HotKeys to the next, which is a second,
+	// or ten if the subtask is nearly idle.
 	samplesPerLook = 64
 	// leastSamples of one key make it hot: fewer come by chance.
 	leastSamples = 4

@@ -18,8 +18,8 @@ const (
 	// firstGroup is how many timers fire before the tasks that they have scheduled get to run. A task that has nothing to do with
 	// these timers thus finds a short queue.
 	firstGroup = 8
-	// slowGroup is after how many nanoseconds in a queue a group doubles, so that a busy pool does not delay timers for long.
-	slowGroup = int64(2 * time.Millisecond)
+	// lateTick is from how many nanoseconds after the deadline each group doubles, so that a busy pool does not delay timers for long.
+	lateTick = int64(2 * time.Millisecond)
 )
 
 // ticks are the pending timers of a pool, by processing time.
@@ -51,7 +51,7 @@ func (p *Pool) At(t flow.Time, f func()) timeservice.Alarm {
 	}
 	k := &tick{deadline, []*timer{added}}
 	p.ticks.byTime[t] = k
-	p.clock.AfterFunc(wait, func() { p.fire(p.ticks.take(t, k), firstGroup, 0) })
+	p.clock.AfterFunc(wait, func() { p.fire(p.ticks.take(t, k), deadline, firstGroup, 0) })
 	return added
 }
 
@@ -66,7 +66,7 @@ func (all *ticks) take(t flow.Time, k *tick) []*timer {
 }
 
 // fire calls a group of timers, and leaves the rest to a task of a worker.
-func (p *Pool) fire(timers []*timer, group, worker int) {
+func (p *Pool) fire(timers []*timer, deadline int64, group, worker int) {
 	for _, t := range timers[:min(group, len(timers))] {
 		if f := t.f.Swap(nil); f != nil {
 			(*f)()
@@ -75,12 +75,11 @@ func (p *Pool) fire(timers []*timer, group, worker int) {
 	if len(timers) <= group {
 		return
 	}
-	queued := p.clock.Nanos()
 	p.Worker(worker).Schedule(func() {
-		next := max(group/2, firstGroup)
-		if p.clock.Nanos()-queued > slowGroup {
+		next := group
+		if p.clock.Nanos()-deadline > lateTick {
 			next = 2 * group
 		}
-		p.fire(timers[group:], next, worker+1)
+		p.fire(timers[group:], deadline, next, worker+1)
 	})
 }
