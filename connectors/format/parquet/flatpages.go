@@ -16,6 +16,9 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
+// plainDictionary is the dictionary encoding of Parquet 1.0.
+const plainDictionary = format.PlainDictionary //nolint:staticcheck // It is deprecated for writers, but files still have it.
+
 // headerRoom is the size, in bytes, up to which flatPages is sure to read the header of a page.
 const headerRoom = 64 << 10
 
@@ -113,7 +116,7 @@ func (p *flatPages) next() (page flatPage, err error) {
 	var levels []byte
 	optional, size, as := p.leaf.MaxDefinitionLevel() > 0, int(h.UncompressedPageSize), format.Plain
 	switch v1, v2, dictionary := &h.DataPageHeader.V, &h.DataPageHeaderV2.V, &h.DictionaryPageHeader.V; {
-	case h.Type == format.DictionaryPage && (dictionary.Encoding == format.Plain || dictionary.Encoding == format.PlainDictionary):
+	case h.Type == format.DictionaryPage && (dictionary.Encoding == format.Plain || dictionary.Encoding == plainDictionary):
 		page.isDictionary, page.rows = true, int(dictionary.NumValues)
 		body, err = p.decompress(body, size)
 	case h.Type == format.DataPage && h.DataPageHeader.Valid && (!optional || v1.DefinitionLevelEncoding == format.RLE):
@@ -177,7 +180,7 @@ func (p *flatPages) decodeValues(page *flatPage, data []byte, as format.Encoding
 	switch t := p.leaf.Type(); {
 	case len(data) == 0: // all rows are null
 		page.values = t.NewValues(nil, nil)
-	case as == format.PlainDictionary || as == format.RLEDictionary:
+	case as == plainDictionary || as == format.RLEDictionary:
 		page.indexed, page.indexes = true, hybrid{data: data[1:], width: uint(data[0])}
 	case as == format.Plain && t.Kind() != parquet.ByteArray && isLittleEndian:
 		page.values = t.NewValues(slices.Clip(data), nil)
