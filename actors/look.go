@@ -32,7 +32,7 @@ const (
 	eagerKeyLooks, keysBusyNanos, keysNanos = 8, int64(20 * time.Millisecond), int64(10 * time.Second)
 )
 
-// detailing is what a subtask needs to decide when it publishes details.
+// detailing holds the state that decides when a subtask publishes details.
 type detailing struct {
 	at    int64 // when they were last published
 	armed bool  // a timer will publish them

@@ -17,7 +17,7 @@ import (
 // Each job that is not idle gets batchRows rows in every batchPeriod, as datagen makes them.
 const batchRows, batchPeriod, rowsPerSecond, keys = 10, 100 * time.Millisecond, 100, 100
 
-// input is what the jobs read.
+// input describes the source of the jobs.
 type input struct {
 	name string
 	rate float64 // rows a second for each job

@@ -27,7 +27,7 @@ type options struct {
 	length time.Duration
 }
 
-// outcome is what a node has taken, and how many rows a second each job has read meanwhile.
+// outcome holds a node's use of resources, and how many rows a second each job has read meanwhile.
 type outcome struct{ cores, resident, rows float64 }
 
 func main() {

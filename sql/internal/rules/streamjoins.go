@@ -23,7 +23,7 @@ const (
 	minRowsSaved = 2
 )
 
-// streamPlan is what the rule knows about the plan of a streaming job.
+// streamPlan holds the rule's facts about the plan of a streaming job.
 type streamPlan struct {
 	pinned   map[*logical.Node]bool
 	volatile map[*logical.Node][]bool
