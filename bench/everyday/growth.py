@@ -1,6 +1,6 @@
 """Runs the everyday queries on ten times the input, and on two cores. Prints ratios of peak memory and of throughput.
 
-bench/README.md describes the method.
+bench/engine.md describes the method.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Compares Python functions on Weir and on PyFlink, in CPU-seconds of all processes. It needs Linux. See bench/README.md."""
+"""Compares Python functions on Weir and on PyFlink, in CPU-seconds of all processes. It needs Linux. See bench/libraries.md."""
 
 import argparse
 import contextlib

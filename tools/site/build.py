@@ -31,6 +31,7 @@ REPOSITORY = "https://github.com/weirstream/weir"
 # Pages outside docs/, with their paths on the site.
 OUTSIDE = {
     "bench/README.md": "reference/benchmarks.md",
+    **{f"bench/{page}.md": f"reference/benchmarks-{page}.md" for page in ("nexmark", "engine", "state", "connectors", "libraries")},
     "CHANGELOG.md": "reference/changelog.md",
     "CONTRIBUTING.md": "internals/contributing.md",
 }

@@ -61,10 +61,9 @@ func TestPagesAreCurrent(t *testing.T) {
 func repository(t *testing.T) string {
 	root := t.TempDir()
 	err := os.MkdirAll(filepath.Join(root, resultsDir), 0o755)
-	for name, text := range map[string]string{
-		resultsFile: "{}", pages[0]: "", pages[1]: "before\n<!-- table: t -->\nstale\n<!-- end -->\nafter\n",
-	} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(root, name), []byte(text), 0o644))
+	texts := map[string]string{resultsFile: "{}", pages[1]: "before\n<!-- table: t -->\nstale\n<!-- end -->\nafter\n"}
+	for _, name := range append([]string{resultsFile}, pages...) {
+		err = errors.Join(err, os.WriteFile(filepath.Join(root, name), []byte(texts[name]), 0o644))
 	}
 	if err != nil {
 		t.Fatal(err)

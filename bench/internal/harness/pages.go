@@ -15,7 +15,9 @@ import (
 )
 
 // pages are the files with generated blocks.
-var pages = []string{"README.md", "bench/README.md"}
+var pages = []string{
+	"README.md", "bench/README.md", "bench/nexmark.md", "bench/engine.md", "bench/state.md", "bench/connectors.md", "bench/libraries.md",
+}
 
 // block matches a generated part of a page. Its first line is one of:
 //
