@@ -196,7 +196,9 @@ func (j *jvm) connect(ctx context.Context, l *launch) (*net.UnixConn, error) {
 	if err != nil {
 		return nil, j.ended()
 	}
-	return conn.(*net.UnixConn), nil
+	socket := conn.(*net.UnixConn)
+	_ = socket.SetWriteBuffer(socketBytes) // a smaller buffer is only slower
+	return socket, nil
 }
 
 func (j *jvm) start(ctx context.Context, l *launch) (err error) {

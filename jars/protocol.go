@@ -7,6 +7,9 @@ package jars
 // headerBytes is the size of a frame without its body.
 const headerBytes = 5
 
+// socketBytes is the send buffer that each side asks for, so that a usual frame is written without waiting for the reader.
+const socketBytes = 524288
+
 // A frame is the length of its body in 4 bytes, an operation in 1, and the body. Numbers are big-endian, and strings
 // follow their length in 4 bytes. A session has one request in flight. The JVM answers with any number of partial
 // replies, and then replyDone or replyFailed. Only replyWake comes unasked. Both sides are of one release, so the

@@ -15,11 +15,15 @@ import (
 // tablePrefix and Flink's ID of an operator name the table of its keyed state and timers. StateTable.java describes the entries.
 const tablePrefix = "flink.keyed."
 
+// batchEntries is how many changes are applied at once. Their rows fit the processor's cache.
+const batchEntries = 256
+
 // tableServer gives a JVM access to some key groups of tables.
 type tableServer struct {
 	key    codec.Key[string]
 	groups flow.KeyGroupRange
 	tables []*state.Table[string, string]
+	rows   [batchEntries]*string // scratch of apply
 }
 
 // chainState is what Weir stores for a chain (I3).
@@ -117,45 +121,58 @@ func (s *tableServer) answer(op byte, b *body, answer *frame) {
 		return
 	}
 	table := s.tables[index]
-	var keys, values []string
-	var hashes []uint64
+	keys, hashes := make([]string, 0, batchEntries), make([]uint64, 0, batchEntries)
+	var values []string
+	var deleted []int
 	for b.more() {
-		key := string(b.bytes())
+		bytes := b.bytes()
+		key := unsafe.String(unsafe.SliceData(bytes), len(bytes)) // a reply is never reused, and the table copies its keys
 		if b.err != nil || !s.groups.Contains(groupOf(key)) {
 			b.err = errDamaged
 			return
 		}
 		keys = append(keys, key)
-		last := len(keys) - 1
-		hashes = append(hashes, s.key.Hash(&keys[last]))
+		hashes = append(hashes, s.key.Hash(&keys[len(keys)-1]))
 		switch {
 		case op == replyScan:
 			scan(table, key, answer)
 		case op == replyGet:
 		case b.bool():
 			values = append(values, string(b.bytes()))
-		default: // after the earlier changes, which may have the same key
-			put(table, hashes, keys, values)
-			table.Delete(hashes[last], &keys[last])
-			hashes, keys, values = hashes[:0], keys[:0], values[:0]
+		default:
+			values, deleted = append(values, ""), append(deleted, len(values))
+		}
+		if op == replyChanges && (len(keys) == batchEntries || !b.more()) {
+			s.apply(table, hashes, keys, values, deleted)
+			hashes, keys, values, deleted = hashes[:0], keys[:0], values[:0], deleted[:0]
 		}
 	}
 	if op == replyGet {
 		get(table, hashes, keys, answer)
 	}
-	put(table, hashes, keys, values)
 }
 
-// put stores values under the first keys, in one batch.
-func put(table *state.Table[string, string], hashes []uint64, keys, values []string) {
-	if len(values) == 0 {
-		return
+// apply makes changes in their order, since a key may be repeated. deleted has the indexes of those that are deletions.
+func (s *tableServer) apply(table *state.Table[string, string], hashes []uint64, keys, values []string, deleted []int) {
+	if len(deleted) > 0 && !table.Rows.Spilled() {
+		table.UpsertBatch(hashes, keys, s.rows[:]) // overlaps the cache misses, which each Delete would wait for
 	}
-	rows := make([]*string, len(values))
-	table.UpsertBatch(hashes, keys[:len(values)], rows)
-	for i, row := range rows {
-		*row = values[i]
+	from := 0
+	put := func(to int) {
+		if to > from {
+			table.UpsertBatch(hashes[from:to], keys[from:to], s.rows[:])
+		}
+		for i, value := range values[from:to] {
+			*s.rows[i] = value
+		}
 	}
+	for _, i := range deleted {
+		put(i)
+		table.Delete(hashes[i], &keys[i])
+		from = i + 1
+	}
+	put(len(keys))
+	clear(s.rows[:])
 }
 
 // get answers for as many keys as fill a frame.

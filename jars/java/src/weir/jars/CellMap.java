@@ -11,6 +11,8 @@ final class CellMap {
     private static final int INITIAL_BUCKETS = 64, MAX_BUCKETS = 1 << 30;
     /** From so many cells, they and their objects exceed the processor's second-level cache. */
     private static final int LARGE = 8192;
+    /** How many cells of a list are preloaded at once. */
+    static final int PRELOADED = 64;
 
     static final class Cell {
         final Object key;
@@ -32,7 +34,9 @@ final class CellMap {
 
     private Cell[] buckets = new Cell[INITIAL_BUCKETS];
     private int size;
+    /** Has a gap, which is null, for each cell that was removed. Storing null costs the garbage collector nothing. */
     private List<Cell> changed = new ArrayList<>();
+    private int gaps;
     /** Keeps the compiler from removing the loads of {@link #preload}. */
     private int loaded;
 
@@ -80,12 +84,16 @@ final class CellMap {
         }
         for (Cell cell : found) {
             if (cell != null) {
-                preload(cell.key);
-                preload(cell.namespace);
-                preload(cell.value);
+                preloadObjects(cell);
             }
         }
         return found;
+    }
+
+    private void preloadObjects(Cell cell) {
+        preload(cell.key);
+        preload(cell.namespace);
+        preload(cell.value);
     }
 
     /** Java has no instruction for that, but a test of its type reads the object's header. */
@@ -105,10 +113,22 @@ final class CellMap {
     List<Cell> takeChanged() {
         List<Cell> taken = changed;
         changed = new ArrayList<>();
+        gaps = 0;
+        taken.removeIf(Objects::isNull);
         for (Cell cell : taken) {
             cell.change = -1;
         }
         return taken;
+    }
+
+    /** Returns a cell of a list that is read in order, and preloads the objects of those that follow. */
+    Cell visit(List<Cell> cells, int index) {
+        if (index % PRELOADED == 0) {
+            for (int i = index; i < Math.min(index + PRELOADED, cells.size()); i++) {
+                preloadObjects(cells.get(i));
+            }
+        }
+        return cells.get(index);
     }
 
     /** There must be no such cell yet. */
@@ -141,10 +161,10 @@ final class CellMap {
     /** The cell must be in this map. */
     void remove(Cell cell) {
         if (cell.change >= 0) {
-            Cell last = changed.get(changed.size() - 1);
-            last.change = cell.change;
-            changed.set(cell.change, last);
-            changed.remove(changed.size() - 1);
+            changed.set(cell.change, null);
+            if (++gaps > LARGE + changed.size() / 4 * 3) {
+                takeChanged().forEach(this::markChanged);
+            }
         }
         size--;
         int bucket = cell.hash & buckets.length - 1;

@@ -36,7 +36,7 @@ abstract class Cells implements InternalKvState {
     StateDescriptor descriptor;
     KeyedBackend backend;
     private TypeSerializer namespaces;
-    private TypeSerializer values;
+    private Codec codec;
     /** Whether a function can change a cached value. */
     private boolean shared;
     private boolean packsValues;
@@ -57,7 +57,8 @@ abstract class Cells implements InternalKvState {
         backend = owner;
         namespaces = namespaceSerializer;
         descriptor = declared;
-        values = declared.getSerializer();
+        TypeSerializer values = declared.getSerializer();
+        codec = Codec.of(values);
         boolean mutable = !values.isImmutableType() || declared.getType() == StateDescriptor.Type.LIST;
         shared = mutable && !owner.likeRocksDb;
         packsValues = mutable && owner.likeRocksDb;
@@ -80,18 +81,26 @@ abstract class Cells implements InternalKvState {
         });
     }
 
+    final byte[] serialize(Object value) {
+        return Packed.serialize(codec, value, backend.scratch);
+    }
+
+    final Object deserialize(byte[] bytes) {
+        return Packed.deserialize(codec, bytes, 0);
+    }
+
     /** Returns what the cache has for a value. */
     Object pack(Object value) {
-        return packsValues ? new Packed(Packed.serialize(values, value, backend.scratch), 0) : value;
+        return packsValues ? new Packed(serialize(value), 0) : value;
     }
 
     Object unpack(Object cached) {
-        return packsValues ? Packed.deserialize(values, ((Packed) cached).bytes(), 0) : cached;
+        return packsValues ? deserialize(((Packed) cached).bytes()) : cached;
     }
 
     /** Returns what the cache has for a value of the table. */
     Object parse(Object key, byte[] stored) throws IOException {
-        return packsValues ? new Packed(stored, 0) : Packed.deserialize(values, stored, 0);
+        return packsValues ? new Packed(stored, 0) : deserialize(stored);
     }
 
     private Object cacheNamespace(Object space) {
@@ -280,7 +289,8 @@ abstract class Cells implements InternalKvState {
 
     final void writeChanges() throws IOException {
         List<Cell> changed = cells.takeChanged();
-        for (Cell cell : changed) {
+        for (int i = 0; i < changed.size(); i++) {
+            Cell cell = cells.visit(changed, i);
             if (cell.value == null || isVacant(cell.value)) {
                 cells.remove(cell);
                 section.delete(backend.groupOf(cell.key), cell.key, cell.namespace);
@@ -342,7 +352,7 @@ abstract class Cells implements InternalKvState {
 
     @Override
     public TypeSerializer getValueSerializer() {
-        return values;
+        return codec.serializer;
     }
 
     @Override

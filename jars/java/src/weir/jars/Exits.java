@@ -3,7 +3,6 @@ package weir.jars;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.plugable.SerializationDelegate;
@@ -38,7 +37,7 @@ final class Exits {
     }
 
     /** consumers is the parallelism of the vertex that the link leads to. */
-    Target exit(Graph.Link link, TypeSerializer serializer, int consumers) {
+    Target exit(Graph.Link link, Codec codec, int consumers) {
         StreamPartitioner partitioner = link.partitioner();
         int channels = partitioner instanceof ConfigurableStreamPartitioner ? link.groups() : consumers;
         if (partitioner instanceof ConfigurableStreamPartitioner keys) { // with a channel for each key group
@@ -66,7 +65,7 @@ final class Exits {
                 try {
                     out.writeByte(Protocol.ELEMENT_RECORD);
                     out.writeInt(link.exit() << Short.SIZE | group);
-                    write(out, record, serializer);
+                    write(out, record, codec);
                 } catch (IOException | RuntimeException | Error e) { // a function may catch it, and emit more
                     out.setPosition(start);
                     throw e;
@@ -80,23 +79,22 @@ final class Exits {
     }
 
     /** Writes the time and the bytes of a record. */
-    static void write(DataOutputSerializer out, StreamRecord record, TypeSerializer serializer) throws IOException {
+    static void write(DataOutputSerializer out, StreamRecord record, Codec codec) throws IOException {
         out.writeLong(record.getTimestamp());
         out.writeInt(0);
         int start = out.length();
         out.writeBoolean(record.hasTimestamp());
-        serializer.serialize(record.getValue(), out);
+        codec.write(record.getValue(), out);
         out.writeIntUnsafe(out.length() - start, start - Integer.BYTES);
     }
 
     /** Reads what {@link #write} has written. */
-    static StreamRecord read(DataInputDeserializer in, TypeSerializer serializer) throws IOException {
+    static StreamRecord read(DataInputDeserializer in, Codec codec) throws IOException {
         long time = in.readLong();
         int end = in.readInt() + in.getPosition();
-        StreamRecord record = in.readBoolean() ? new StreamRecord(serializer.deserialize(in), time)
-            : new StreamRecord(serializer.deserialize(in));
+        StreamRecord record = in.readBoolean() ? new StreamRecord(codec.read(in), time) : new StreamRecord(codec.read(in));
         if (in.getPosition() != end) {
-            throw new Refusal(serializer.getClass().getName() + " does not read exactly the bytes that it has written");
+            throw new Refusal(codec.serializer.getClass().getName() + " does not read exactly the bytes that it has written");
         }
         return record;
     }

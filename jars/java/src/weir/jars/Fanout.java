@@ -2,7 +2,6 @@ package weir.jars;
 
 import java.util.Arrays;
 import java.util.Objects;
-import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.streamrecord.LatencyMarker;
 import org.apache.flink.streaming.runtime.streamrecord.RecordAttributes;
@@ -14,7 +13,7 @@ import org.apache.flink.util.function.ThrowingConsumer;
 
 /** The output of one operator, which passes records, side outputs and watermarks to its targets. */
 final class Fanout implements Release.OperatorOutput {
-    private record Route(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {}
+    private record Route(OutputTag<?> tag, Target target, Codec copier) {}
 
     private Route[] routes = {};
     /** Takes the records if there is one route, of the main output and without copies. It is null otherwise. */
@@ -24,7 +23,7 @@ final class Fanout implements Release.OperatorOutput {
     private boolean idle;
 
     /** tag is null for the main output. copier is null if the target may have the operator's own object. */
-    void add(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {
+    void add(OutputTag<?> tag, Target target, Codec copier) {
         routes = Arrays.copyOf(routes, routes.length + 1);
         routes[routes.length - 1] = new Route(tag, target, copier);
         only = routes.length == 1 && tag == null && copier == null ? target.processor() : null;

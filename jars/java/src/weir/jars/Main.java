@@ -2,6 +2,7 @@ package weir.jars;
 
 import java.io.File;
 import java.io.InputStream;
+import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import org.apache.flink.configuration.ConfigConstants;
@@ -30,7 +31,8 @@ public final class Main {
         Bundle bundle = args.length > 2 ? new Bundle(new File(args[2]), new File(dir, "bundle"), loader) : null;
         try {
             while (requests.read() >= 0) {
-                Wire wire = new Wire(SocketChannel.open(UnixDomainSocketAddress.of(new File(dir, "socket").toPath())));
+                SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(new File(dir, "socket").toPath()));
+                Wire wire = new Wire(socket.setOption(StandardSocketOptions.SO_SNDBUF, Protocol.SOCKET_BYTES));
                 Thread session = new Thread(() -> serve(wire, loader, args[1], bundle), "weir-session");
                 session.setContextClassLoader(loader);
                 session.start();

@@ -12,10 +12,18 @@ import org.apache.flink.core.memory.DataOutputSerializer;
 record Packed(byte[] bytes, int group) implements Section.Serialized {
     static final byte[] NOTHING = {};
 
-    /** Overwrites scratch. */
     static byte[] serialize(TypeSerializer serializer, Object value, DataOutputSerializer scratch) {
+        return serialize(new Codec(serializer), value, scratch);
+    }
+
+    /** Overwrites scratch. */
+    static byte[] serialize(Codec codec, Object value, DataOutputSerializer scratch) {
         scratch.clear();
-        append(serializer, value, scratch);
+        try {
+            codec.write(value, scratch);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         return scratch.getCopyOfBuffer();
     }
 
@@ -28,8 +36,12 @@ record Packed(byte[] bytes, int group) implements Section.Serialized {
     }
 
     static Object deserialize(TypeSerializer serializer, byte[] bytes, int from) {
+        return deserialize(new Codec(serializer), bytes, from);
+    }
+
+    static Object deserialize(Codec codec, byte[] bytes, int from) {
         try {
-            return serializer.deserialize(new DataInputDeserializer(bytes, from, bytes.length - from));
+            return codec.read(new DataInputDeserializer(bytes, from, bytes.length - from));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -102,12 +102,12 @@ final class PackedList extends Cells implements InternalListState, Expiry.Paged 
     }
 
     private List elementsOf(byte[] chunk) {
-        return (List) Packed.deserialize(getValueSerializer(), chunk, 0);
+        return (List) deserialize(chunk);
     }
 
     @Override
     Object pack(Object value) {
-        return new Chunk(Packed.serialize(getValueSerializer(), value, backend.scratch));
+        return new Chunk(serialize(value));
     }
 
     @Override

@@ -74,6 +74,7 @@ final class Protocol {
     static final int REPLY_PAUSED = 10;
     static final int REPLY_SCAN = 6;
     static final int REPLY_WAKE = 11;
+    static final int SOCKET_BYTES = 524288;
 
     record CheckpointEnd(long checkpoint, boolean completed) {
         static CheckpointEnd read(DataInputDeserializer in) throws IOException {

@@ -32,6 +32,9 @@ final class Section {
     final boolean paged;
     final int prefixBytes;
     final TypeSerializer[] serializers;
+    private final Codec[] codecs;
+    /** Begins the keys of key group 0. */
+    private final byte[] prefix;
     private final int keyParts;
     private final DataOutputSerializer scratch = Wire.buffer();
     private byte[] writtenHeader;
@@ -43,7 +46,9 @@ final class Section {
         this.paged = paged;
         this.serializers = serializers;
         keyParts = kind == Header.Kind.TIMERS ? 1 : 2;
-        prefixBytes = StateTable.prefix(0, name, StateTable.ENTRY).length;
+        codecs = Arrays.stream(serializers).map(Codec::of).toArray(Codec[]::new);
+        prefix = StateTable.prefix(0, name, StateTable.ENTRY);
+        prefixBytes = prefix.length;
     }
 
     /** Brings the stored entries into the form of this section. Returns the key groups that may have any. */
@@ -152,12 +157,14 @@ final class Section {
         if (part instanceof Serialized bytes) {
             bytes.writeTo(scratch);
         } else {
-            serializers[index].serialize(part, scratch);
+            codecs[index].write(part, scratch);
         }
     }
 
     byte[] key(int group, Object... parts) throws IOException {
-        StateTable.prefix(scratch, group, name, StateTable.ENTRY);
+        scratch.clear();
+        scratch.writeShort(group);
+        scratch.write(prefix, Short.BYTES, prefixBytes - Short.BYTES);
         for (int i = 0; i < keyParts; i++) {
             write(i, parts[i]);
         }

@@ -39,16 +39,16 @@ final class SortedInputs implements AutoCloseable {
     private final TypeSerializer keys;
     private final KeySelector[] selectors;
     private final List<Target> inputs;
-    private final List<TypeSerializer<?>> serializers;
+    private final List<Codec> codecs;
     /** Is null until the inputs have ended. */
     private MutableObjectIterator<Tuple4<String, Long, Long, byte[]>> sorted;
     private long arrivals;
 
-    SortedInputs(Task task, Operator head, Bundle bundle, List<Target> inputs, List<TypeSerializer<?>> serializers) throws Exception {
+    SortedInputs(Task task, Operator head, Bundle bundle, List<Target> inputs, List<Codec> codecs) throws Exception {
         StreamConfig config = head.config;
         this.head = head;
         this.inputs = inputs;
-        this.serializers = serializers;
+        this.codecs = codecs;
         keys = config.getStateKeySerializer(bundle.loader);
         selectors = new KeySelector[inputs.size()];
         Arrays.setAll(selectors, input -> config.getStatePartitioner(input, bundle.loader));
@@ -86,7 +86,7 @@ final class SortedInputs implements AutoCloseable {
         String key = new String(scratch.getSharedBuffer(), 0, scratch.length(), StandardCharsets.ISO_8859_1);
         scratch.clear();
         scratch.writeByte(input);
-        Exits.write(scratch, record, serializers.get(input));
+        Exits.write(scratch, record, codecs.get(input));
         sorter.writeRecord(Tuple4.of(key, keys == null ? 0 : record.getTimestamp(), arrivals++, scratch.getCopyOfBuffer()));
     }
 
@@ -108,7 +108,7 @@ final class SortedInputs implements AutoCloseable {
             }
             DataInputDeserializer in = new DataInputDeserializer(entry.f3);
             int input = in.readByte();
-            inputs.get(input).record(Exits.read(in, serializers.get(input)));
+            inputs.get(input).record(Exits.read(in, codecs.get(input)));
         }
         return false;
     }

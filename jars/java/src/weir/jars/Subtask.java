@@ -12,7 +12,6 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.api.common.accumulators.Accumulator;
-import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.java.functions.KeySelector;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
@@ -59,7 +58,7 @@ final class Subtask implements Session {
     /** What close() has to close, in order. */
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Target> inputs = new ArrayList<>();
-    private final List<TypeSerializer<?>> serializers = new ArrayList<>();
+    private final List<Codec> codecs = new ArrayList<>();
     /** By input. Unless separate is set, all have the same one. */
     private final List<InputClock> clocks = new ArrayList<>();
     private boolean separate;
@@ -232,13 +231,13 @@ final class Subtask implements Session {
     private void connectHead(Operator head) throws Exception {
         for (int i = 0; i < head.inputs(); i++) {
             inputs.add(head.input(i));
-            serializers.add(head.config.getTypeSerializerIn(i, loader));
+            codecs.add(Codec.of(head.config.getTypeSerializerIn(i, loader)));
         }
         if (inputs.isEmpty()) {
             source = head.operator instanceof SourceOperator ? new Reader(head, wire) : new LegacySource(head, wire, lock);
             opened.add(0, source::close);
         } else if (head.sorted || SortedInputs.awaitsBroadcast(head.operator.getClass())) {
-            held = new SortedInputs(task, head, bundle, inputs, serializers);
+            held = new SortedInputs(task, head, bundle, inputs, codecs);
             opened.add(held);
         } else if (inputs.size() > 1) {
             separate = InputClock.separates(head.operator.getClass());
@@ -263,12 +262,12 @@ final class Subtask implements Session {
             StreamConfig config = new StreamConfig(steps.get(i).config());
             Fanout output = new Fanout();
             for (Graph.Link link : steps.get(i).links()) {
-                TypeSerializer<Object> serializer = link.tag() == null ? config.getTypeSerializerOut(loader)
-                    : config.getTypeSerializerSideOut(link.tag(), loader);
+                Codec codec = Codec.of(link.tag() == null ? config.getTypeSerializerOut(loader)
+                    : config.getTypeSerializerSideOut(link.tag(), loader));
                 if (link.step() < 0) {
-                    output.add(link.tag(), exits.exit(link, serializer, parallelism.get(link.vertex())), null);
+                    output.add(link.tag(), exits.exit(link, codec, parallelism.get(link.vertex())), null);
                 } else {
-                    output.add(link.tag(), operators[link.step()].input(0), reuseObjects ? null : serializer);
+                    output.add(link.tag(), operators[link.step()].input(0), reuseObjects ? null : codec);
                 }
             }
             operators[i] = new Operator(task, config, output, gateway(i), loader);
@@ -392,7 +391,7 @@ final class Subtask implements Session {
             int kind = in.readByte();
             if (kind == Protocol.ELEMENT_RECORD) {
                 int input = in.readByte();
-                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
+                StreamRecord<Object> record = Exits.read(in, codecs.get(input));
                 if (looksAhead) {
                     lookahead.add(input, record);
                 } else {

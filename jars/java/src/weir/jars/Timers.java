@@ -33,7 +33,7 @@ final class Timers implements KeyedBackend.Queue {
     private final CellMap cells = new CellMap();
     private final Forecast<Due> forecast = new Forecast<>();
     /** Those that the table still has. */
-    private List<Object> removed = new ArrayList<>();
+    private List<Cell> removed = new ArrayList<>();
 
     Timers(KeyedBackend backend, String name, TypeSerializer serializer) throws IOException {
         this.backend = backend;
@@ -53,14 +53,33 @@ final class Timers implements KeyedBackend.Queue {
     /** Deletes first, because a timer may have been removed and added again. */
     @Override
     public void writeChanges() throws IOException {
-        for (Object timer : removed) {
+        for (int i = 0; i < removed.size(); i++) {
+            Object timer = visit(removed, i).key;
             section.delete(groupOf(timer), timer);
         }
-        for (Cell cell : cells.takeChanged()) {
+        List<Cell> added = cells.takeChanged();
+        for (int i = 0; i < added.size(); i++) {
+            Cell cell = visit(added, i);
             section.put(groupOf(cell.key), cell.key);
             cell.stored = true;
         }
         removed = new ArrayList<>();
+    }
+
+    /** Is CellMap.visit, which also preloads what the timers refer to. */
+    private Cell visit(List<Cell> list, int index) {
+        Cell cell = cells.visit(list, index);
+        if (index % CellMap.PRELOADED == 0) {
+            list.subList(index, Math.min(index + CellMap.PRELOADED, list.size())).forEach(this::preload);
+        }
+        return cell;
+    }
+
+    private void preload(Cell cell) {
+        if (cell != null && cell.key instanceof TimerHeapInternalTimer timer) {
+            cells.preload(timer.getKey());
+            cells.preload(timer.getNamespace());
+        }
     }
 
     /** Returns the equal timer of the queue, or null. */
@@ -71,7 +90,7 @@ final class Timers implements KeyedBackend.Queue {
         }
         cells.remove(cell);
         if (cell.stored) {
-            removed.add(cell.key);
+            removed.add(cell);
         }
         return cell.key;
     }
@@ -84,10 +103,7 @@ final class Timers implements KeyedBackend.Queue {
                 expected.add(new TimerHeapInternalTimer(due.time, key, due.namespace));
             }
             for (Cell cell : cells.preload(expected, null)) {
-                if (cell != null && cell.key instanceof TimerHeapInternalTimer timer) {
-                    cells.preload(timer.getKey());
-                    cells.preload(timer.getNamespace());
-                }
+                preload(cell);
             }
         }
     }

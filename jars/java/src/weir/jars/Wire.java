@@ -31,11 +31,13 @@ import org.apache.flink.util.function.ThrowingConsumer;
 
 /** The frames of one session. protocol.go describes the protocol. */
 final class Wire {
-    /** The size in bytes from which OUTPUT and CHANGES are sent before the request is done. */
-    static final int FRAME_BYTES = 64 << 10;
+    /** The size in bytes from which OUTPUT and CHANGES are sent before the request is done. Most then fit a buffer of 128 KB. */
+    static final int FRAME_BYTES = 120 << 10;
 
     /** A request of up to so many bytes takes one system call. */
     private static final int READ_BYTES = 8 << 10;
+    /** The largest buffer that is kept for the next OP_INPUT. */
+    private static final int KEPT_BYTES = 320 << 10;
     private static final long BATCH_MILLIS = 5;
 
     record Request(int op, DataInputDeserializer body) {}
@@ -48,6 +50,7 @@ final class Wire {
     volatile Runnable beforeWake = () -> {};
     private final SocketChannel channel;
     private final ByteBuffer received = ByteBuffer.allocateDirect(READ_BYTES).flip();
+    private byte[] kept = {};
     /** The monitor guards it. */
     private final DataOutputSerializer unsent = buffer();
     /** Sends WAKE. Another thread might be interrupted while it writes, which would close the connection. */
@@ -61,21 +64,26 @@ final class Wire {
         this.channel = channel;
     }
 
-    /** Returns null when Weir has ended the session. */
+    /** Returns null when Weir has ended the session. The body of an OP_INPUT is valid until the next one. */
     Request read() throws IOException {
         byte[] header = new byte[Protocol.HEADER_BYTES];
-        if (!fill(header)) {
+        if (!fill(header, header.length)) {
             return null;
         }
-        byte[] body = new byte[ByteBuffer.wrap(header).getInt()];
-        if (!fill(body)) {
+        int length = ByteBuffer.wrap(header).getInt();
+        boolean reuses = header[4] == Protocol.OP_INPUT && length <= KEPT_BYTES;
+        if (reuses && length > kept.length) {
+            kept = new byte[length];
+        }
+        byte[] body = reuses ? kept : new byte[length];
+        if (!fill(body, length)) {
             throw new EOFException();
         }
         synchronized (this) {
             serving = true;
             notifyAll();
         }
-        return new Request(header[4], new DataInputDeserializer(body));
+        return new Request(header[4], new DataInputDeserializer(body, 0, length));
     }
 
     DataInputDeserializer answer() throws IOException {
@@ -116,8 +124,8 @@ final class Wire {
         woken.set(false);
     }
 
-    private boolean fill(byte[] bytes) throws IOException {
-        for (ByteBuffer to = ByteBuffer.wrap(bytes); to.hasRemaining();) {
+    private boolean fill(byte[] bytes, int length) throws IOException {
+        for (ByteBuffer to = ByteBuffer.wrap(bytes, 0, length); to.hasRemaining();) {
             int read = Math.min(received.remaining(), to.remaining());
             if (read > 0) {
                 received.get(bytes, to.position(), read);
