@@ -22,10 +22,14 @@ import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.BoundedOneInput;
 import org.apache.flink.streaming.api.operators.Input;
+import org.apache.flink.streaming.api.operators.KeyContextHandler;
 import org.apache.flink.streaming.api.operators.MultipleInputStreamOperator;
 import org.apache.flink.streaming.api.operators.OperatorSnapshotFutures;
 import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperator;
+import org.apache.flink.streaming.api.operators.StreamFilter;
+import org.apache.flink.streaming.api.operators.StreamFlatMap;
+import org.apache.flink.streaming.api.operators.StreamMap;
 import org.apache.flink.streaming.api.operators.StreamOperator;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactoryUtil;
@@ -114,11 +118,33 @@ final class Operator implements OperatorEventDispatcher {
             return new OneInput(several.get(index), RecordProcessorUtils.getRecordProcessor(several.get(index)));
         }
         if (inputs == 1 || !(operator instanceof TwoInputStreamOperator two)) {
-            return new OneInput((Input) operator, RecordProcessorUtils.getRecordProcessor((Input) operator));
+            return new OneInput((Input) operator, processor((Input) operator));
         }
         return index == 0
             ? new Methods(two::setKeyContextElement1, two::processElement1, two::processWatermark1, two::processWatermarkStatus1)
             : new Methods(two::setKeyContextElement2, two::processElement2, two::processWatermark2, two::processWatermarkStatus2);
+    }
+
+    /**
+     * Returns what takes the records of an operator. Flink's processor calls all operators from one place through an interface, which takes
+     * longer than a simple function. So the commonest ones are called directly, unless they need a key.
+     */
+    private static ThrowingConsumer<StreamRecord<Object>, Exception> processor(Input input) {
+        Class<?> type = input.getClass();
+        boolean common = type == StreamMap.class || type == StreamFilter.class || type == StreamFlatMap.class;
+        boolean direct = common && !((KeyContextHandler) input).hasKeyContext();
+        ThrowingConsumer<StreamRecord<Object>, Exception> general = direct ? null : RecordProcessorUtils.getRecordProcessor(input);
+        return record -> {
+            if (general != null) {
+                general.accept(record);
+            } else if (input instanceof StreamMap map) {
+                map.processElement(record);
+            } else if (input instanceof StreamFilter filter) {
+                filter.processElement(record);
+            } else {
+                ((StreamFlatMap) input).processElement(record);
+            }
+        };
     }
 
     /** The processor sets the key, if the operator has one. */
