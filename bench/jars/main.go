@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/bench/internal/harness"
@@ -36,11 +37,11 @@ type query struct {
 }
 
 var queries = []query{
-	{"q0", 550e6, 0}, {"q1", 550e6, 0}, {"q2", 700e6, 0}, {"q3", 300e6, 0}, {"q5", 20e6, 0}, {"q7", 80e6, 0}, {"q8", 430e6, 0},
-	{"q11", 40e6, 0}, {"q18", 20e6, 0}, {"q19", 16e6, 0},
-	{"source", 3.5e9, 1000}, {"stateless", 1.8e9, 1000}, {"sum", 140e6, 100_000}, {"tumbling", 100e6, 100_000},
-	{"sliding5", 30e6, 10_000}, {"sliding60", 4e6, 1000}, {"session", 12e6, 100_000},
-	{"large", 12e6, 2.8e6}, {"shuffles", 3e6, 1000},
+	{"q0", 680e6, 0}, {"q1", 620e6, 0}, {"q2", 680e6, 0}, {"q3", 280e6, 0}, {"q5", 16e6, 0}, {"q7", 75e6, 0}, {"q8", 360e6, 0},
+	{"q11", 38e6, 0}, {"q18", 16e6, 0}, {"q19", 13e6, 0},
+	{"source", 4.5e9, 1000}, {"stateless", 2e9, 1000}, {"sum", 130e6, 100_000}, {"tumbling", 55e6, 100_000},
+	{"sliding5", 26e6, 10_000}, {"sliding60", 3e6, 1000}, {"session", 5e6, 100_000},
+	{"large", 4e6, 5e6}, {"shuffles", 2e6, 1000},
 }
 
 // engines returns the commands of Weir and of Flink, without the program's arguments.
@@ -86,7 +87,7 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale,
 	if err != nil {
 		return err
 	}
-	r.Notef("One run each. A job with one event took %.1f CPU-seconds on Weir and %.1f on Flink, which are subtracted.", start[0], start[1])
+	r.Notef("One run each, at the same time. A job with one event took %.1f CPU-seconds on Weir and %.1f on Flink, which are subtracted.", start[0], start[1])
 	add := r.Table("jars", "Weir, events per CPU-second", "Flink", "ratio", "Weir's run", "Flink's run")
 	var ratios []float64
 	var failed error
@@ -148,17 +149,24 @@ func (q query) run(ctx context.Context, engine []string) (o outcome, err error) 
 	return outcome{result, (c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds(), time.Since(begun).Seconds()}, nil
 }
 
-// measure adds events to the query until it takes Weir so many seconds, and then runs it on Flink.
+// runBoth runs the engines at the same time. The speed of a shared host drifts from minute to minute by more than they differ.
+func (q query) runBoth(ctx context.Context) (weir, flink outcome, err error) {
+	var running sync.WaitGroup
+	var flinkErr error
+	running.Go(func() { flink, flinkErr = q.run(ctx, q.engines()[1]) })
+	weir, err = q.run(ctx, q.engines()[0])
+	running.Wait()
+	return weir, flink, errors.Join(err, flinkErr)
+}
+
+// measure adds events to the query until it takes Weir so many seconds.
 func measure(ctx context.Context, q query, seconds float64) (events float64, weir, flink outcome, err error) {
 	// About warmUp seconds of a run do not grow with its events. The margin usually spares a third run.
 	const warmUp, margin = 6, 1.2
-	weir, err = q.run(ctx, q.engines()[0])
+	weir, flink, err = q.runBoth(ctx)
 	for err == nil && weir.seconds < seconds {
 		q.events = int64(math.Ceil(float64(q.events) * margin * seconds / max(weir.seconds-warmUp, weir.seconds/3)))
-		weir, err = q.run(ctx, q.engines()[0])
-	}
-	if err == nil {
-		flink, err = q.run(ctx, q.engines()[1])
+		weir, flink, err = q.runBoth(ctx)
 	}
 	if err == nil && (weir.result != flink.result || weir.result == "") {
 		err = fmt.Errorf("%s: Weir reports %q, and Flink %q", q.name, weir.result, flink.result)
