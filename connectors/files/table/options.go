@@ -93,7 +93,10 @@ var formatOptions = []connector.Option{
 		Description: "Whether the first line names the columns. `auto` detects a header that could not be a row.",
 	},
 	{Key: "csv.ignore-first-line", Conditional: true, Type: connector.Bool, Default: "false", Description: "Skip the first line."},
-	{Key: "csv.decimal-separator", Conditional: true, Choices: []string{".", ","}, Default: ".", Description: "For files with a header."},
+	{
+		Key: "csv.decimal-separator", Conditional: true, Choices: []string{".", ","},
+		Description: "For files with a header. By default it is inferred.",
+	},
 	{Key: "csv.timestamp-pattern", Conditional: true, Description: "Patterns of Java's DateTimeFormatter, separated by `;`."},
 	{Key: "avro.codec", Conditional: true, Default: "snappy", Description: "Compression within Avro files."},
 	{Key: "parquet.compression", Conditional: true, Default: "snappy", Description: "Compression within Parquet files."},
