@@ -52,6 +52,8 @@ type Function struct {
 	Value func(accs []unsafe.Pointer, at uintptr, out *column.Column)
 	// Running is Add that also writes the result after rows[i] to row i of out. It is set if that saves calls of a worker.
 	Running func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op, out *column.Column)
+	// Scan is like Running, for the built-in aggregates with small results. It is nil for others.
+	Scan func(s Steps, at uintptr)
 	// Open is set if each operator needs a Function of its own, and makes it.
 	Open func(ctx *operators.Context) *Function
 	// Rehearse is set with Open, and makes two Functions. The first calls the worker. The second does not: it must repeat the calls
@@ -66,11 +68,11 @@ type Function struct {
 	// Bounded says that the accumulator is known not to grow with the number of rows.
 	Bounded bool
 
-	// Prefetch is set if the accumulator points to memory that each row needs. It returns a value that depends on that
-	// memory, so that a caller can overlap the cache misses of many accumulators.
-	Prefetch func(acc unsafe.Pointer) byte
+	// Prefetch is set if the accumulator points to memory that each row needs, and prefetches that.
+	Prefetch func(acc unsafe.Pointer)
 
 	merging merging
+	scan    func(s Steps, at uintptr) // becomes Scan for the aggregates in scanned
 	// add and put are Add and Value for one row and one accumulator; n is 1 or, to take away, -1.
 	add    func(acc unsafe.Pointer, args []*column.Column, r int, n int64)
 	put    func(acc unsafe.Pointer, out *column.Column, i int)
@@ -142,6 +144,15 @@ func (p parts[A]) make() *Function {
 		Value: func(accs []unsafe.Pointer, at uintptr, out *column.Column) {
 			for i, acc := range accs {
 				put((*A)(unsafe.Add(acc, at)), out, i)
+			}
+		},
+		scan: func(s Steps, at uintptr) {
+			for i, r := range s.Rows {
+				a := (*A)(unsafe.Add(s.Accs[i], at))
+				if r != NoRow && (p.nulls || !anyNull(s.Args, int(r))) {
+					p.add(a, s.Args, int(r), sign(s.Ops, r))
+				}
+				put(a, s.Out, s.First+i)
 			}
 		},
 		add: func(acc unsafe.Pointer, args []*column.Column, r int, n int64) {
@@ -245,12 +256,18 @@ func Bind(c Call) (*Function, error) {
 	f, err := b.bind(c)
 	if err == nil && owns[c.Name] == nil {
 		f.describeGrowth(c)
+		if slices.Contains(scanned, c.Name) {
+			f.Scan = f.scan
+		}
 	}
 	if err != nil || !c.Distinct || c.Name == "MIN" || c.Name == "MAX" {
 		return f, err
 	}
 	d := distinct(c, f)
 	d.describeDistinct(c, f)
+	if f.Scan != nil {
+		d.Scan = d.scan
+	}
 	if c.Retract {
 		d.NewCounts = func() Counts { return &distinctCounts{keys: newArgumentKeys(c.Args, nil)} }
 	}

@@ -5,7 +5,9 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
@@ -62,6 +64,7 @@ func NewCoverageInput(args []types.Type) *CoverageInput {
 // Add adds row rows[k] of args to the windows spans[k] of to[k]. Rows with a null do not count.
 func (in *CoverageInput) Add(to []*Coverage, spans []Span, args []*column.Column, rows []int32) {
 	in.keys.use(args)
+	prefetch.Strings(args[0].Texts, rows)
 	for some := range slices.Chunk(rows, probeRows) {
 		in.buf = in.buf[:0]
 		for i, r := range some {
@@ -70,8 +73,9 @@ func (in *CoverageInput) Add(to []*Coverage, spans []Span, args []*column.Column
 			}
 			from := len(in.buf)
 			in.buf = in.keys.append(in.buf, int(r))
-			in.packed[i], in.hashes[i] = in.buf[from:], hashKey(in.buf[from:])
+			in.packed[i] = in.buf[from:]
 		}
+		in.hashAndPrefetch(to[:len(some)])
 		for i, key := range in.packed[:len(some)] {
 			if key != nil {
 				to[i].add(key, in.hashes[i], spans[i])
@@ -81,6 +85,26 @@ func (in *CoverageInput) Add(to []*Coverage, spans []Span, args []*column.Column
 	}
 }
 
+// hashAndPrefetch hashes the packed keys, and prefetches what adding each to its coverage reads.
+func (in *CoverageInput) hashAndPrefetch(to []*Coverage) {
+	var sets [probeRows]unsafe.Pointer
+	for i, c := range to {
+		in.hashes[i], sets[i] = hashKey(in.packed[i]), unsafe.Pointer(&c.values)
+	}
+	prefetchKeys(sets[:], 0, in.hashes[:len(to)])
+	for i, c := range to {
+		if at, ok := c.values.likely(in.hashes[i]); ok {
+			prefetch.Value(&c.runs[c.newestRun(at)])
+		}
+	}
+}
+
+// newestRun returns the index of the newest run of the value at a position.
+func (c *Coverage) newestRun(at int) int32 {
+	_, at = c.values.keyAt(at)
+	return int32(binary.LittleEndian.Uint32(c.values.keys[at:]))
+}
+
 func (c *Coverage) add(key []byte, hash uint32, s Span) {
 	at, fresh := c.values.insert(key, hash)
 	if fresh {
@@ -88,8 +112,7 @@ func (c *Coverage) add(key []byte, hash uint32, s Span) {
 		c.mark(s, 1)
 		return
 	}
-	_, at = c.values.keyAt(at)
-	c.cover(int32(binary.LittleEndian.Uint32(c.values.keys[at:])), s)
+	c.cover(c.newestRun(at), s)
 }
 
 func (c *Coverage) newRun(r valueRun) int32 {

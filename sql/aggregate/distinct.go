@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -28,16 +29,27 @@ func distinct(c Call, f *Function) *Function {
 		var key []byte
 		for i, r := range rows {
 			key = keys.append(key[:0], int(r))
-			a, n := (*Bag)(unsafe.Add(accs[i], at)), sign(ops, r)
-			was := a.Counts[string(key)]
-			a.change(string(key), n)
-			if was == 0 && n > 0 || was == 1 && n < 0 {
+			if (*Bag)(unsafe.Add(accs[i], at)).toggles(string(key), sign(ops, r)) {
 				pass, to = append(pass, r), append(to, accs[i])
 			}
 		}
 		if len(pass) > 0 {
 			f.Add(to, at+inner, args, pass, ops)
 		}
+	}
+	d.scan = func(s Steps, at uintptr) {
+		keys := newArgumentKeys(c.Args, s.Args)
+		var key []byte
+		for i, r := range s.Rows {
+			if r == NoRow {
+				continue
+			}
+			key = keys.append(key[:0], int(r))
+			if !(*Bag)(unsafe.Add(s.Accs[i], at)).toggles(string(key), sign(s.Ops, r)) {
+				s.Rows[i] = NoRow
+			}
+		}
+		f.Scan(s, at+inner)
 	}
 	d.Merge = func(acc, other unsafe.Pointer, at uintptr) {
 		a, o := (*Bag)(unsafe.Add(acc, at)), (*Bag)(unsafe.Add(other, at))
@@ -52,14 +64,18 @@ func distinct(c Call, f *Function) *Function {
 	}
 	d.add = func(acc unsafe.Pointer, args []*column.Column, r int, n int64) {
 		keys := newArgumentKeys(c.Args, args)
-		a, key := (*Bag)(acc), string(keys.append(nil, r))
-		was := a.Counts[key]
-		a.change(key, n)
-		if was == 0 && n > 0 || was == 1 && n < 0 {
+		if (*Bag)(acc).toggles(string(keys.append(nil, r)), n) {
 			f.add(unsafe.Add(acc, inner), args, r, n)
 		}
 	}
 	return d
+}
+
+// toggles changes the count of a key by n, which is 1 or -1, and reports whether the key has appeared or disappeared.
+func (a *Bag) toggles(key string, n int64) bool {
+	was := a.Counts[key]
+	a.change(key, n)
+	return was == 0 && n > 0 || was == 1 && n < 0
 }
 
 // Seen is the accumulator in front of that of a function over different whole numbers, of which none is taken away.
@@ -148,6 +164,19 @@ func distinctInts(f *Function) *Function {
 			}
 			accs = accs[len(some):]
 		}
+	}
+	d.scan = func(s Steps, at uintptr) {
+		for i, r := range s.Rows {
+			if set := (*Seen)(unsafe.Add(s.Accs[i], at)); r != NoRow && len(set.Slots) > 0 {
+				prefetch.Value(&set.Slots[set.home(s.Args[0].Ints[r])])
+			}
+		}
+		for i, r := range s.Rows {
+			if r != NoRow && !(*Seen)(unsafe.Add(s.Accs[i], at)).first(s.Args[0], int(r)) {
+				s.Rows[i] = NoRow
+			}
+		}
+		f.Scan(s, at+inner)
 	}
 	d.Merge = func(acc, other unsafe.Pointer, at uintptr) {
 		o := (*Seen)(unsafe.Add(other, at))

@@ -3,10 +3,10 @@ package aggregate
 import (
 	"math/bits"
 	"reflect"
-	"runtime"
 	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -66,37 +66,28 @@ func distinctKeys(c Call, f *Function) *Function {
 			}
 			return
 		}
-		keys := newArgumentKeys(c.Args, args)
 		var pass []int32
 		var to []unsafe.Pointer
-		var packed [probeRows][]byte
-		var hashes [probeRows]uint32
-		buf := make([]byte, 0, 32*probeRows)
-		for some := range slices.Chunk(rows, probeRows) {
-			buf = buf[:0]
-			for i, r := range some {
-				if i > 0 && keys.repeats(some[i-1], r) {
-					packed[i], hashes[i] = packed[i-1], hashes[i-1]
-					continue
-				}
-				from := len(buf)
-				buf = keys.append(buf, int(r))
-				packed[i], hashes[i] = buf[from:], hashKey(buf[from:])
+		addManyKeys(c.Args, Steps{Accs: accs, Args: args, Rows: rows}, at, func(i int, fresh bool) {
+			if !fresh {
+				return
 			}
-			prefetch(accs, at, hashes[:len(some)])
-			for i, r := range some {
-				if (*keySet)(unsafe.Add(accs[i], at)).add(packed[i], hashes[i]) {
-					if pass == nil {
-						pass, to = make([]int32, 0, len(accs)), make([]unsafe.Pointer, 0, len(accs))
-					}
-					pass, to = append(pass, r), append(to, accs[i])
-				}
+			if pass == nil {
+				pass, to = make([]int32, 0, len(rows)-i), make([]unsafe.Pointer, 0, len(rows)-i)
 			}
-			accs = accs[len(some):]
-		}
+			pass, to = append(pass, rows[i]), append(to, accs[i])
+		})
 		if len(pass) > 0 {
 			f.Add(to, at+inner, args, pass, ops)
 		}
+	}
+	d.scan = func(s Steps, at uintptr) {
+		addManyKeys(c.Args, s, at, func(i int, fresh bool) {
+			if !fresh {
+				s.Rows[i] = NoRow
+			}
+		})
+		f.Scan(s, at+inner)
 	}
 	d.Merge = func(acc, other unsafe.Pointer, at uintptr) {
 		var fresh []string
@@ -116,7 +107,43 @@ func distinctKeys(c Call, f *Function) *Function {
 	return d
 }
 
-// fewRows is up to how many rows are added without allocating. A streaming GROUP BY with few groups adds only such runs.
+// addManyKeys adds the arguments of each step that has a row to its set, and tells added whether they were new.
+func addManyKeys(ts []types.Type, s Steps, at uintptr, added func(step int, fresh bool)) {
+	keys := newArgumentKeys(ts, s.Args)
+	prefetch.Strings(s.Args[0].Texts, s.Rows)
+	var steps [probeRows]int
+	var accs [probeRows]unsafe.Pointer
+	var packed [probeRows][]byte
+	var hashes [probeRows]uint32
+	buf := make([]byte, 0, 32*probeRows)
+	for next := 0; next < len(s.Rows); buf = buf[:0] {
+		n := 0
+		for ; next < len(s.Rows) && n < probeRows; next++ {
+			steps[n], accs[n] = next, s.Accs[next]
+			if s.Rows[next] != NoRow {
+				n++
+			}
+		}
+		for i, step := range steps[:n] {
+			if i > 0 && keys.repeats(s.Rows[steps[i-1]], s.Rows[step]) {
+				packed[i] = packed[i-1]
+				continue
+			}
+			from := len(buf)
+			buf = keys.append(buf, int(s.Rows[step]))
+			packed[i] = buf[from:]
+		}
+		for i, key := range packed[:n] { // reading a key right after writing it would stall the processor
+			hashes[i] = hashKey(key)
+		}
+		prefetchKeys(accs[:n], at, hashes[:n])
+		for i, step := range steps[:n] {
+			added(step, (*keySet)(unsafe.Add(accs[i], at)).add(packed[i], hashes[i]))
+		}
+	}
+}
+
+// fewRows is up to how many rows are added without allocating. An OVER adds one at a time.
 const fewRows = 16
 
 // addFewKeys adds the arguments of rows to their sets. It returns a bit for each row whose arguments are new.
@@ -131,7 +158,7 @@ func addFewKeys(ts []types.Type, accs []unsafe.Pointer, at uintptr, args []*colu
 		}
 		hashes[i], ends[i+1] = hashKey(buf[ends[i]:]), len(buf)
 	}
-	prefetch(accs, at, hashes[:len(rows)])
+	prefetchKeys(accs, at, hashes[:len(rows)])
 	for i := range rows {
 		if (*keySet)(unsafe.Add(accs[i], at)).add(buf[ends[i]:ends[i+1]], hashes[i]) {
 			fresh |= 1 << i
@@ -140,15 +167,20 @@ func addFewKeys(ts []types.Type, accs []unsafe.Pointer, at uintptr, args []*colu
 	return fresh
 }
 
-// prefetch reads the home slots of hashes, and the keys that they point to. No branch depends on a slot, so the reads overlap.
-func prefetch(accs []unsafe.Pointer, at uintptr, hashes []uint32) {
-	var sum byte
+// prefetchKeys prefetches the home slots of hashes, and then the keys that have them.
+func prefetchKeys(accs []unsafe.Pointer, at uintptr, hashes []uint32) {
 	for i, hash := range hashes {
 		if s := (*keySet)(unsafe.Add(accs[i], at)); s.n > 0 {
-			sum += s.keys[min(int(uint32(s.slots[s.home(hash)])), len(s.keys)-1)]
+			prefetch.Value(&s.slots[s.home(hash)])
 		}
 	}
-	runtime.KeepAlive(sum)
+	const typicalKey = 24 // bytes
+	for i, hash := range hashes {
+		s := (*keySet)(unsafe.Add(accs[i], at))
+		if position, ok := s.likely(hash); ok {
+			prefetch.Bytes(unsafe.Pointer(&s.keys[position]), typicalKey)
+		}
+	}
 }
 
 // addKeys adds the arguments that are packed in keys to an accumulator of f.

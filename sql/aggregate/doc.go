@@ -6,6 +6,7 @@
 // Reading order: aggregate.go, then numbers.go, extreme.go, lists.go, spread.go and distinct.go for the functions.
 // ordered.go adds ORDER BY to them. expiry.go applies a time to live to the values in an accumulator.
 // counts.go lets an operator store most of those values elsewhere. merger.go merges many accumulators at once.
+// scan.go computes the result after each row of a batch.
 //
 // Invariants:
 //

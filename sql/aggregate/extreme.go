@@ -3,9 +3,9 @@ package aggregate
 import (
 	"cmp"
 	"math"
-	"runtime"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -30,7 +30,11 @@ func bindExtreme(c Call) (*Function, error) {
 	if t.Physical() == types.Texts {
 		f := extreme(c, t, most, func(c *column.Column, r int32) string { return c.Texts[r] },
 			func(out *column.Column, i int, v string) { out.Texts[i] = v })
-		if add := f.Add; c.Retract {
+		if add, scan := f.Add, f.scan; c.Retract {
+			f.scan = func(s Steps, at uintptr) {
+				prefetchBests(s.Accs, at)
+				scan(s, at)
+			}
 			f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 				prefetchBests(accs[:len(rows)], at)
 				add(accs, at, args, rows, ops)
@@ -48,18 +52,14 @@ func bindExtreme(c Call) (*Function, error) {
 	return withBestLoop(c, most, f), nil
 }
 
-// prefetchBests touches the strings that a new value is first compared with, so that their cache misses overlap.
+// prefetchBests prefetches the strings that a new value is first compared with.
 func prefetchBests(accs []unsafe.Pointer, at uintptr) {
-	var sum byte
 	for _, acc := range accs {
 		few := (*Bests[string])(unsafe.Add(acc, at)).few
 		for _, c := range few[:min(len(few), fewBests/4)] {
-			if c.value != "" {
-				sum += c.value[0]
-			}
+			prefetch.String(c.value)
 		}
 	}
-	runtime.KeepAlive(sum)
 }
 
 // withBestLoop gives f, a MIN or MAX of numbers, the fast paths for a call without retractions.
@@ -145,12 +145,7 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			out.SetNull(i)
 		}
 	}}.make()
-	f.Prefetch = func(acc unsafe.Pointer) byte {
-		if few := (*Bests[T])(acc).few; len(few) > 0 {
-			return byte(few[0].n)
-		}
-		return 0
-	}
+	f.Prefetch = func(acc unsafe.Pointer) { prefetch.Slice((*Bests[T])(acc).few) }
 	f.NewCounts = func() Counts { return &bestsCounts[T]{most: most, before: before, value: get} }
 	return f
 }

@@ -66,6 +66,16 @@ func (s *keySet) slot(key []byte, hash uint32) *uint64 {
 	}
 }
 
+// likely returns the position of the first key with a hash, without reading any key.
+func (s *keySet) likely(hash uint32) (at int, ok bool) {
+	for i := s.home(hash); s.n > 0 && s.slots[i] != 0; i = (i + 1) & (len(s.slots) - 1) {
+		if uint32(s.slots[i]>>32) == hash {
+			return int(uint32(s.slots[i])) - 1, true
+		}
+	}
+	return 0, false
+}
+
 func (s *keySet) has(key []byte) bool { return s.n > 0 && *s.slot(key, hashKey(key)) != 0 }
 
 // add copies a key into the set, and reports whether it is new.

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
@@ -170,7 +172,7 @@ func bindListAgg(c Call) (*Function, error) {
 			return nil, c.wrongType("texts")
 		}
 	}
-	return parts[List]{result: types.Of(types.Varchar), add: func(a *List, args []*column.Column, r int, n int64) {
+	f := parts[List]{result: types.Of(types.Varchar), add: func(a *List, args []*column.Column, r int, n int64) {
 		separator := ","
 		if len(args) == 2 {
 			separator = args[1].Texts[r]
@@ -180,6 +182,7 @@ func bindListAgg(c Call) (*Function, error) {
 		if len(a.Values) == 0 {
 			return nil
 		}
+		prefetch.Strings(a.Values, column.All(min(len(a.Values), column.BatchRows)))
 		var bytes int64
 		for i, v := range a.Values {
 			bytes += int64(len(listed(i, v)))
@@ -191,7 +194,9 @@ func bindListAgg(c Call) (*Function, error) {
 			out.WriteString(listed(i, v))
 		}
 		return out.String()
-	}}.make(), nil
+	}}.make()
+	f.Prefetch = func(acc unsafe.Pointer) { prefetch.Append((*List)(acc).Values) }
+	return f, nil
 }
 
 // listed returns what the separated value at index i adds to the result of LISTAGG. The first one has no separator.

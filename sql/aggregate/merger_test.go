@@ -27,6 +27,10 @@ func TestLoopsEqualSingleCalls(t *testing.T) {
 		for k := range 3 {
 			compareLoops(t, Call{Name: name, Args: ts[k : k+1]}, b.N, nil, &b.Columns[k])
 			compareLoops(t, Call{Name: name, Args: ts[k : k+1], Retract: true}, b.N, b.Ops, &b.Columns[k])
+			for _, distinct := range []bool{false, true} {
+				compareScan(t, Call{Name: name, Args: ts[k : k+1], Distinct: distinct}, b.N, nil, &b.Columns[k])
+				compareScan(t, Call{Name: name, Args: ts[k : k+1], Distinct: distinct, Retract: true}, b.N, b.Ops, &b.Columns[k])
+			}
 		}
 	}
 	compareLoops(t, Call{Name: "COUNT", Args: ts[2:], Distinct: true}, b.N, nil, &b.Columns[2], &b.Columns[3])
@@ -68,5 +72,34 @@ func compareLoops(t *testing.T, c Call, rows int, ops []operators.Op, args ...*c
 		if x, y := fmt.Sprint(got.Value(f.Result, g), a.Append(nil)), fmt.Sprint(want.Value(f.Result, g), b.Append(nil)); x != y {
 			t.Fatalf("%+v, group %d: got %s, want %s", c, g, x, y)
 		}
+	}
+}
+
+func compareScan(t *testing.T, c Call, rows int, ops []operators.Op, args ...*column.Column) {
+	f, err := Bind(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scanned, single := []unsafe.Pointer{f.New(), f.New()}, []*Accumulator{f.Accumulator(), f.Accumulator()}
+	var got, want column.Column
+	s := Steps{Args: args, Ops: ops, Out: &got, First: 1}
+	for r := range int32(rows) {
+		a := single[r%2]
+		s.Accs, s.Rows = append(s.Accs, scanned[r%2]), append(s.Rows, NoRow)
+		if r%11 != 0 {
+			s.Rows[r] = r
+			f.Add([]unsafe.Pointer{a.acc}, 0, args, []int32{r}, ops)
+		}
+		a.Result(&want, int(r))
+	}
+	got.Grow(f.Result.Physical(), 1+rows)
+	f.Scan(s, 0)
+	for r := range rows {
+		if x, y := fmt.Sprint(got.Value(f.Result, 1+r)), fmt.Sprint(want.Value(f.Result, r)); x != y {
+			t.Fatalf("%+v, row %d: got %s, want %s", c, r, x, y)
+		}
+	}
+	if x, y := (&Accumulator{f, scanned[0]}).Append(nil), single[0].Append(nil); string(x) != string(y) {
+		t.Fatalf("%+v: stored as %x, want %x", c, x, y)
 	}
 }

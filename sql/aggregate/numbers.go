@@ -18,7 +18,7 @@ func bindCount(c Call) (*Function, error) {
 		merge:  func(a, other *int64) { *a += *other },
 		put:    func(a *int64, out *column.Column, i int) { out.Ints[i] = *a },
 	}.make()
-	f.merging = addCounts
+	f.merging, f.scan = addCounts, scanCounts
 	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 		if ops == nil && len(args) == 0 {
 			for _, acc := range accs[:len(rows)] {
@@ -62,7 +62,7 @@ func (a *DecimalSum) sum() types.Int128 { return types.Int128{Hi: a.Hi, Lo: a.Lo
 func (a *DecimalSum) add(x types.Int128, n int64) {
 	s := a.sum().Add(x)
 	a.Hi, a.Lo, a.N = s.Hi, s.Lo, a.N+n
-	a.Lost = a.Lost || !s.Fits(types.MaxDigits)
+	a.Lost = a.Lost || s.Hi+1<<62 < 0 && !s.Fits(types.MaxDigits) // 2^126 has 38 digits
 }
 
 func (a *DecimalSum) merge(other *DecimalSum) {
@@ -142,15 +142,19 @@ func decimalSum(t, result types.Type, value func(a *DecimalSum) (types.Int128, b
 			out.SetNull(i)
 		}
 	}
-	return withDecimalLoop(t, withPackedResults(value, f.make()))
+	sum := withDecimalLoop(t, withPackedResults(value, f.make()))
+	sum.scan = scanDecimals(t, value)
+	return sum
 }
+
+// minPackedResults is from how many results on a types.DecimalPacker is used. Fewer would leave most of its memory unused.
+const minPackedResults = 16
 
 // withPackedResults lets the decimal results of many groups share their allocations.
 func withPackedResults(value func(a *DecimalSum) (types.Int128, bool), f *Function) *Function {
-	const many = 16 // fewer would leave most of a packer's memory unused
 	oneByOne := f.Value
 	f.Value = func(accs []unsafe.Pointer, at uintptr, out *column.Column) {
-		if len(accs) < many {
+		if len(accs) < minPackedResults {
 			oneByOne(accs, at, out)
 			return
 		}

@@ -13,6 +13,7 @@ import (
 // Partial returns the first phase of a two-phase aggregation: it takes the rows of f, and its result is the encoded accumulator.
 func (f *Function) Partial() *Function {
 	partial := *f
+	partial.Scan = nil      // it would give the results of f
 	partial.NewCounts = nil // its result is the whole accumulator
 	partial.Result = types.Type{Kind: types.Varbinary, Length: types.MaxLength, NotNull: true}
 	partial.put = func(acc unsafe.Pointer, out *column.Column, i int) {
@@ -29,6 +30,7 @@ func (f *Function) Partial() *Function {
 // Final returns the second phase: it merges the results of Partial, and has the result of f. It takes no retractions.
 func (f *Function) Final() *Function {
 	final := *f
+	final.Scan = nil      // it would read the arguments of f
 	final.NewCounts = nil // its argument is no single value
 	final.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, _ []operators.Op) {
 		other := reflect.New(f.Type)

@@ -2,6 +2,7 @@ package aggregation
 
 import (
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
@@ -33,10 +34,13 @@ func (c *groupChanges) add(op operators.Op, keyRow, result int32) {
 // change for the whole batch.
 func (g *groupAggregate) update(b *column.Batch, rows []int32) {
 	g.recordOldResults()
-	if g.spec.MiniBatch {
+	switch {
+	case g.spec.MiniBatch:
 		g.accumulate(b, rows, g.batchKeys.KeyOfRow)
 		g.recordChanges(b, column.All(len(g.groups)))
-	} else {
+	case g.aggs.CanScan(b):
+		g.scan(b, rows)
+	default:
 		g.rowByRow(b, rows)
 	}
 }
@@ -58,7 +62,36 @@ func (g *groupAggregate) recordOldResults() {
 	g.resultGroups = g.resultGroups[:0]
 }
 
-// rowByRow records a change for each row. To keep the aggregates vectorized, it processes runs of rows whose keys are
+// scan records a change for each row. Each aggregate computes its results for the whole batch in one call.
+func (g *groupAggregate) scan(b *column.Batch, rows []int32) {
+	g.accs, g.rows = rowdata.Resize(g.accs, len(rows)), append(g.rows[:0], rows...)
+	for i, k := range g.batchKeys.KeyOfRow {
+		v := g.groups[k]
+		g.accs[i] = v.accs
+		switch h := v.header(); {
+		case b.Ops == nil || !b.Ops[rows[i]].Retracts():
+			h.Rows++
+		case h.Rows == 0: // the row was never added, or its group has expired
+			g.rows[i] = aggregate.NoRow
+		case h.Rows == 1:
+			h.Rows, g.rows[i] = 0, aggregate.NoRow
+			g.restart(k)
+		default:
+			h.Rows--
+		}
+	}
+	first := g.results.N
+	g.aggs.Scan(g.accs, b, g.rows, &g.results)
+	for i, k := range g.batchKeys.KeyOfRow {
+		result := int32(first + i)
+		if g.rows[i] == aggregate.NoRow {
+			result = noResult
+		}
+		g.recordChange(b, k, result)
+	}
+}
+
+// rowByRow is scan for any aggregates. To keep them vectorized, it processes runs of rows whose keys are
 // all different. The keys a, b, a, c make the runs (a, b) and (a, c).
 func (g *groupAggregate) rowByRow(b *column.Batch, rows []int32) {
 	g.inRun = rowdata.Resize(g.inRun, len(g.groups))
@@ -96,30 +129,42 @@ func (g *groupAggregate) recordChanges(b *column.Batch, keys []int32) {
 	g.results.Gather(g.aggs.Forms, &g.newResults, column.All(len(g.resultGroups)))
 	g.resultGroups = g.resultGroups[:0]
 	for _, k := range keys {
-		if len(g.changes.ops) >= column.BatchRows-1 { // an update needs room for two rows
-			g.flush(b)
+		if g.groups[k].header().Rows > 0 {
+			g.recordChange(b, k, next)
+			next++
+		} else if g.lastResult[k] != noResult {
+			g.recordChange(b, k, noResult)
+			g.restart(k)
 		}
-		v, keyRow, old := g.groups[k], g.batchKeys.FirstRow[k], g.lastResult[k]
-		switch {
-		case v.header().Rows == 0 && old == noResult:
-			continue
-		case v.header().Rows == 0: // a later row of the batch starts with fresh accumulators
-			g.changes.add(operators.Delete, keyRow, old)
-			g.clearTrees(k)
-			head := *v.header()
-			v.accs = g.aggs.NewGroup()
-			g.lastResult[k] = noResult
-			*v.header() = head
-			continue
-		case old == noResult:
-			g.changes.add(operators.Insert, keyRow, next)
-		case !g.sameResult(old, next):
-			g.changes.add(operators.UpdateBefore, keyRow, old)
-			g.changes.add(operators.UpdateAfter, keyRow, next)
-		}
-		g.lastResult[k] = next
-		next++
 	}
+}
+
+// recordChange records how key k changes from its last result to a row of results, or to noResult.
+func (g *groupAggregate) recordChange(b *column.Batch, k, result int32) {
+	if len(g.changes.ops) >= column.BatchRows-1 { // an update needs room for two rows
+		g.flush(b)
+	}
+	keyRow, old := g.batchKeys.FirstRow[k], g.lastResult[k]
+	switch {
+	case result == noResult && old == noResult:
+	case result == noResult:
+		g.changes.add(operators.Delete, keyRow, old)
+	case old == noResult:
+		g.changes.add(operators.Insert, keyRow, result)
+	case !g.sameResult(old, result):
+		g.changes.add(operators.UpdateBefore, keyRow, old)
+		g.changes.add(operators.UpdateAfter, keyRow, result)
+	}
+	g.lastResult[k] = result
+}
+
+// restart gives fresh accumulators to the group of key k, which has lost its last row, for later rows of the batch.
+func (g *groupAggregate) restart(k int32) {
+	g.clearTrees(k)
+	v := g.groups[k]
+	head := *v.header()
+	v.accs = g.aggs.NewGroup()
+	*v.header() = head
 }
 
 // sameResult reports whether two rows of results are equal.

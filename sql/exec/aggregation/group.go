@@ -132,6 +132,8 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 	if err := g.openTable(); err != nil {
 		return err
 	}
+	g.table.Prefetch = func(v *groupState) { g.aggs.PrefetchGroup(v.accs) }
+	g.table.PrefetchMore = func(v *groupState) { g.aggs.PrefetchValues(v.accs) }
 	if err := g.openOverflow(); err != nil {
 		return err
 	}
@@ -230,6 +232,7 @@ func (g *groupAggregate) dropLate(b *column.Batch, rows []int32) []int32 {
 func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 	g.batchKeys.Find(g.key, b, g.spec.Keys, rows)
 	g.groups = g.table.GetOrCreateAll(g.batchKeys.Keys, g.batchKeys.Hashes)
+	g.prefetchGroups(g.groups)
 	now := g.ttl.Now()
 	g.aggs.ValueTTL.Now = now
 	for k, v := range g.groups {
@@ -245,6 +248,15 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 		if g.spec.TTL > 0 && g.ttl.Renew(g.batchKeys.Keys[k], &v.header().LastAccess, now) && !fresh {
 			g.aggs.Expire(v.accs, g.ttl.ExpiredUntil(now))
 		}
+	}
+}
+
+func (g *groupAggregate) prefetchGroups(groups []*groupState) {
+	for _, v := range groups {
+		g.aggs.PrefetchGroup(v.accs)
+	}
+	for _, v := range groups {
+		g.aggs.PrefetchValues(v.accs)
 	}
 }
 

@@ -30,7 +30,8 @@
 //
 // Four optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
 // paging.go moves a side that exceeds memory to the pages of pages.go, which the state backend can evict. windowjoin.go
-// joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go.
+// joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go. prefetch.go
+// overlaps the cache misses of several keys.
 // consolidate.go cancels the changes of equal rows within a batch.
 //
 // # Temporal and lookup joins

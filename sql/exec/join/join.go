@@ -67,7 +67,7 @@ func New(spec opspec.JoinSpec) operators.Operator {
 		resultTypes = append(slices.Clone(resultTypes), spec.Right.Types...)
 	}
 	j.out.Form = rowdata.FormOf(resultTypes...)
-	if spec.Windows && spec.Kind == opspec.Inner && (spec.Left.Unique || spec.Right.Unique) {
+	if spec.Windows && spec.Kind == opspec.Inner {
 		// This kind of window join can usually do without keyed state.
 		return &windowJoin{symmetricJoin: j}
 	}
@@ -103,6 +103,7 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	j.table.Prefetch = j.prefetchExpiring
 	// Restore the TTL timers of both sides and, if the join uses them, the keys' timers. If the snapshot has no usable
 	// timers, j.scheduleRestoredKey rebuilds them from the state of each key.
 	err = j.table.RestoreTimers(ctx, nil, j.scheduleRestoredKey, left.ttl.Timers, right.ttl.Timers, j.timers.If(j.defersUnmatched()))
@@ -173,6 +174,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 	values := j.loadBatch(side, b, rows)
 	mayHaveNullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
 	pretest := j.testsPairs() && !j.spec.Windows
+	prefetched := 0 // keys, which are numbered in the order of their first rows
 	for i := 0; i < len(rows); {
 		// The condition is vectorized, so it is evaluated in advance for the candidates of rows i to end.
 		end := len(rows)
@@ -181,6 +183,9 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 		}
 		for passed := j.passed; i < end; i++ {
 			k := j.batchKeys.KeyOfRow[i]
+			if int(k)+keysAhead > prefetched && prefetched < len(values) {
+				prefetched = j.prefetchKeys(s, values, prefetched, int(k)+keysAhead, b.Ops != nil)
+			}
 			row, op := side.layout.Row(&side.input, i), operators.Insert
 			if b.Op(int(rows[i])).Retracts() {
 				op = operators.Delete

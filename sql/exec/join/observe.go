@@ -94,3 +94,12 @@ func (j *symmetricJoin) Waits() (waits operators.Waits, usesEventTime bool) {
 	}
 	return opstate.WaitsOf("join", j.timers), j.spec.Interval && !j.spec.ProcessingTime
 }
+
+// Waits implements operators.Waiter. A held window counts as one timer.
+func (j *windowJoin) Waits() (waits operators.Waits, usesEventTime bool) {
+	waits, usesEventTime = j.symmetricJoin.Waits()
+	if len(j.held) > 0 {
+		waits.Next, waits.Count = min(waits.Next, j.held[0].due.Add(1)), waits.Count+int64(len(j.held))
+	}
+	return waits, usesEventTime
+}

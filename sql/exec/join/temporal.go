@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
@@ -116,6 +117,7 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	o.table.Prefetch, o.table.PrefetchMore = (*temporalState).prefetchLists, (*temporalState).prefetchRows
 	o.timers = opstate.NewPerKeyTimers(ctx)
 	o.ttl.Open(ctx, o.spec.Right.TTL)
 	// Stored timers are used only if they were written with this tag, and are otherwise rebuilt by o.restored. Older
@@ -164,6 +166,10 @@ func (o *temporalJoin) processProbes(b *column.Batch, _ flow.Time) {
 	rows, now := rowdata.RowsOf(b), o.ttl.Now()
 	o.batchKeys.Find(o.keys[0], b, o.spec.Left.Keys, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	for _, v := range values {
+		prefetch.Append(v.waiting.Recent)
+	}
+	rowdata.PrefetchTexts(b, rows)
 	for i, k := range o.batchKeys.KeyOfRow {
 		row, key, v := o.probeRow(b, rows[i]), o.batchKeys.Keys[k], values[k]
 		row.time = o.timeOf(0, row.row)

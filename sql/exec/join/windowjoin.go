@@ -15,8 +15,9 @@ import (
 // These limits bound the memory outside of keyed state, and the output of one watermark.
 const (
 	maxHeldValues  = 1 << 21
-	maxHeldWindows = 16
+	maxHeldWindows = 1024
 	maxFreeWindows = 2
+	maxWindowPairs = 1 << 18 // where neither side has unique keys
 )
 
 // heldWindow buffers the rows of both sides of one window.
@@ -25,7 +26,7 @@ type heldWindow struct {
 	sides [2]chunks
 }
 
-// windowJoin is an inner window join in which one side has unique keys.
+// windowJoin is an inner window join.
 //
 // The inputs of such a join often come from window aggregates, which emit a whole window just before the watermark that
 // ends it. Those rows are held as columns, and joined by a hash join over the whole window. They move to the keyed
@@ -37,14 +38,23 @@ type windowJoin struct {
 	heldValues  int           // the number of values in held
 	storedUntil flow.Time     // no window in keyed state is due later
 
-	// The hash join of one window. The build side is the one with unique keys.
+	// The hash join of one window. The build side is the one with unique keys, or else the right.
 	readers              [2]chunkReader
 	build                column.Batch // all rows of the build side
 	hashes               []uint64     // the key hash of each row of build
-	slots                []int32      // an open-addressing table of row numbers in build, plus 1; 0 is empty
+	slots                []int32      // an open-addressing table of the first row of each hash, plus 1; 0 is empty
+	chains               []chainLink  // for each row of build
+	heads                []int32      // of joinMany: for each left row, the start of its chain
+	probeColumns         column.Batch // of joinMany: the left columns of the result
 	probeHashes          []uint64     // the key hashes of the current chunk of the probe side
 	partners, matched    []int32      // for each row of that chunk, its row in build; the rows that have one
 	buildColumns, result column.Batch // the build side's columns for the current chunk; both sides' columns
+}
+
+// chainLink links the rows of the build side that have the same hash, in their order.
+type chainLink struct {
+	next   int32 // -1 at the end
+	length int32 // of the chain from this row on
 }
 
 // Open implements operators.Operator. It redirects both inputs to hold, unless state has a memory budget.
@@ -128,8 +138,8 @@ func (j *windowJoin) moveToState() {
 	j.wm = wm
 }
 
-// joinWindow emits the pairs of a window.
-func (j *windowJoin) joinWindow(w *heldWindow) {
+// joinUnique emits the pairs of a window in which one side has unique keys.
+func (j *windowJoin) joinUnique(w *heldWindow) {
 	buildSide, probeSide := 0, 1
 	if j.spec.Right.Unique {
 		buildSide, probeSide = 1, 0
@@ -141,14 +151,71 @@ func (j *windowJoin) joinWindow(w *heldWindow) {
 		if len(j.matched) == 0 {
 			continue
 		}
-		rowdata.CopyRows(&j.buildColumns, &j.build, j.side[buildSide].layout.Form, j.partners)
-		copy(j.result.Columns[j.side[buildSide].firstColumn:], j.buildColumns.Columns)
-		copy(j.result.Columns[j.side[probeSide].firstColumn:], b.Columns)
-		// The result shares the probe chunk's columns, and selects only the matched rows. Emit applies the condition.
-		j.result.N, j.result.Rows = b.N, j.matched
-		j.emit.Emit(&j.result)
+		j.emitPartners(probeSide, b, j.matched)
 	}
 	rowdata.Reset(&j.build)
+}
+
+// emitPartners emits some rows of b, or all for nil, each with its row of j.partners. b is of the probe side s, and
+// shares its columns with the result.
+func (j *windowJoin) emitPartners(s int, b *column.Batch, rows []int32) {
+	rowdata.CopyRows(&j.buildColumns, &j.build, j.side[1-s].layout.Form, j.partners)
+	copy(j.result.Columns[j.side[1-s].firstColumn:], j.buildColumns.Columns)
+	copy(j.result.Columns[j.side[s].firstColumn:], b.Columns)
+	j.result.N, j.result.Rows = b.N, rows
+	j.emit.Emit(&j.result) // applies the condition
+}
+
+// joinMany emits the pairs of a window in which both sides may repeat a key. Those of one key have the order of
+// closeWindow. It cannot pause, so it does nothing and returns false if there are more than maxWindowPairs.
+func (j *windowJoin) joinMany(w *heldWindow) bool {
+	j.buildTable(1, w.sides[1])
+	defer rowdata.Reset(&j.build)
+	j.heads = j.heads[:0]
+	pairs := int64(0)
+	for i := range w.sides[0] {
+		b := j.readers[0].read(&w.sides[0][i])
+		j.probeHashes = j.hash(j.probeHashes[:0], 0, b, rowdata.RowsOf(b))
+		for _, h := range j.probeHashes {
+			head := *j.slot(h) - 1
+			j.heads = append(j.heads, head)
+			if head >= 0 {
+				pairs += int64(j.chains[head].length)
+			}
+		}
+	}
+	if pairs > maxWindowPairs {
+		return false
+	}
+	heads := j.heads
+	for i := range w.sides[0] {
+		b := j.readers[0].read(&w.sides[0][i])
+		j.emitChains(b, heads[:b.N])
+		heads = heads[b.N:]
+	}
+	return true
+}
+
+// emitChains emits each row of a left chunk with the matching rows of the chain that begins at its head.
+func (j *windowJoin) emitChains(b *column.Batch, heads []int32) {
+	flush := func() {
+		rowdata.CopyRows(&j.probeColumns, b, j.side[0].layout.Form, j.matched)
+		j.emitPartners(0, &j.probeColumns, nil)
+		j.matched, j.partners = j.matched[:0], j.partners[:0]
+	}
+	for r, partner := range heads {
+		for ; partner >= 0; partner = j.chains[partner].next {
+			if j.equalKeys(0, b, int32(r), partner) {
+				j.matched, j.partners = append(j.matched, int32(r)), append(j.partners, partner)
+			}
+			if len(j.matched) == column.BatchRows {
+				flush()
+			}
+		}
+	}
+	if len(j.matched) > 0 {
+		flush()
+	}
 }
 
 // hash appends the hashes of the keys of rows of side s.
@@ -170,18 +237,26 @@ func (j *windowJoin) buildTable(s int, rows chunks) {
 	}
 	j.slots = rowdata.Resize(j.slots, 1<<bits.Len(uint(2*j.build.N))) // a power of two, less than half full
 	clear(j.slots)
-	for r, h := range j.hashes {
-		at := j.firstSlot(h)
-		for j.slots[at] != 0 {
-			at = (at + 1) & (len(j.slots) - 1)
+	j.chains = rowdata.Resize(j.chains, len(j.hashes))
+	for r, h := range slices.Backward(j.hashes) {
+		slot := j.slot(h)
+		link := chainLink{next: *slot - 1, length: 1}
+		if link.next >= 0 {
+			link.length += j.chains[link.next].length
 		}
-		j.slots[at] = int32(r + 1)
+		j.chains[r], *slot = link, int32(r+1)
 	}
 }
 
-// firstSlot returns the slot at which linear probing for a hash starts. It scales the upper 32 bits to the table's
-// size.
-func (j *windowJoin) firstSlot(hash uint64) int { return int(hash >> 32 * uint64(len(j.slots)) >> 32) }
+// slot returns the slot of a hash, or the free one where it belongs. Linear probing starts at the upper 32 bits of the
+// hash, scaled to the table's size.
+func (j *windowJoin) slot(hash uint64) *int32 {
+	at := int(hash >> 32 * uint64(len(j.slots)) >> 32)
+	for j.slots[at] != 0 && j.hashes[j.slots[at]-1] != hash {
+		at = (at + 1) & (len(j.slots) - 1)
+	}
+	return &j.slots[at]
+}
 
 // probe looks up a chunk of side s. It sets matched to the chunk's rows that have a partner, and partners[r] to the row
 // of build for row r.
@@ -198,9 +273,8 @@ func (j *windowJoin) probe(s int, b *column.Batch) {
 	j.matched = j.matched[:0]
 	clear(j.partners)
 	for r, h := range j.probeHashes {
-		for at := j.firstSlot(h); j.slots[at] != 0; at = (at + 1) & (len(j.slots) - 1) {
-			partner := j.slots[at] - 1
-			if j.hashes[partner] == h && j.equalKeys(s, b, int32(r), partner) {
+		for partner := *j.slot(h) - 1; partner >= 0; partner = j.chains[partner].next {
+			if j.equalKeys(s, b, int32(r), partner) {
 				j.partners[r] = partner
 				j.matched = append(j.matched, int32(r))
 				break
@@ -232,11 +306,18 @@ func (j *windowJoin) Watermark(w flow.Watermark) bool {
 	if !j.symmetricJoin.Watermark(w) {
 		return false
 	}
-	for ; len(j.held) > 0 && j.held[0].due <= w.Time; j.dropFirst() {
-		first := j.held[0]
-		if len(first.sides[0]) > 0 && len(first.sides[1]) > 0 {
-			j.joinWindow(first)
+	for joined := false; len(j.held) > 0 && j.held[0].due <= w.Time; joined = true {
+		switch first := j.held[0]; {
+		case joined && j.ctx.Task.Full():
+			return false
+		case len(first.sides[0]) == 0 || len(first.sides[1]) == 0:
+		case j.spec.Left.Unique || j.spec.Right.Unique:
+			j.joinUnique(first)
+		case !j.joinMany(first):
+			j.moveToState()
+			return j.symmetricJoin.Watermark(w)
 		}
+		j.dropFirst()
 	}
 	return true
 }

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -50,5 +51,44 @@ func TestWindowJoinOfUniqueKeys(t *testing.T) {
 		})
 		want := []string{"1 5 10 1 6 10; 1 5 10 1 7 10; 1 5 20 1 8 20", "1 6 10 1 5 10; 1 7 10 1 5 10; 1 8 20 1 5 20"}[unique]
 		exectest.Check(t, got[0], exectest.RowSet(want))
+	}
+}
+
+func TestWindowJoinOfRepeatedKeys(t *testing.T) {
+	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Datetime}
+	side := opspec.Side{Types: ts, Keys: []int{0, 2}, Rowtime: 2, Keep: -1}
+	spec := opspec.JoinSpec{Left: side, Right: side, Interval: true, Windows: true, Condition: exectest.LessFilter(1, 4)}
+	create := func() operators.Operator { return exectest.ByRow(New(spec), slices.Concat(ts, ts), ts, ts) }
+	row := func(s int, row string) ot.Event { return ot.Record(s, exectest.Inserted(row), 0) }
+	got := ot.Verify(t, ot.Case{
+		New: create,
+		Script: ot.Script(
+			row(0, "1 1 10"), row(0, "1 3 10"), row(0, "- 1 10"), row(0, "2 1 10"), row(0, "1 1 20"), row(0, "1 1 30"),
+			row(1, "1 2 10"), row(1, "1 4 10"), row(1, "- 2 10"), row(1, "1 5 20"),
+			ot.Watermark(0, 19), ot.Watermark(1, 19), ot.Fence(), row(1, "1 9 10"), row(1, "1 6 30"),
+		),
+		Routes: []any{exectest.RouteBy(ts, 0, 2), exectest.RouteBy(ts, 0, 2)}, AnyOrder: true,
+	})
+	exectest.Check(t, got[0], exectest.RowSet("1 1 10 1 2 10; 1 1 10 1 4 10; 1 3 10 1 4 10; 1 1 20 1 5 20; 1 1 30 1 6 30"))
+
+	for _, n := range []int{50, 520} { // more pairs than a batch has, and more than maxWindowPairs
+		var j *windowJoin
+		h := ot.Open(t, ot.Setup{New: func() operators.Operator {
+			j = New(spec).(*windowJoin)
+			return exectest.ByRow(j, slices.Concat(ts, ts), ts, ts)
+		}})
+		var want []exectest.Change
+		for i := range n {
+			h.Do(row(0, fmt.Sprint(1, i, 10)), row(1, "1 0 10"))
+			want = append(want, exectest.Inserted(fmt.Sprint(1, i, 10, 1, 999, 10)), exectest.Inserted(fmt.Sprint(1, i, 10, 1, 998, 10)))
+		}
+		h.Do(row(1, "1 999 10"), row(1, "1 998 10"), ot.Watermark(0, 1), ot.Watermark(1, 1))
+		if waits, _ := j.Waits(); waits.Next != 10 || waits.Count != 1 {
+			t.Errorf("a held window waits for %+v", waits)
+		}
+		h.Do(ot.Watermark(0, 9), ot.Watermark(1, 9))
+		if got := ot.Take[exectest.Change](h, 0); !slices.Equal(got, want) || (j.storedUntil == 9) != (n*n > maxWindowPairs) {
+			t.Errorf("%d rows: %d pairs, with keyed state until %d", n, len(got), j.storedUntil)
+		}
 	}
 }

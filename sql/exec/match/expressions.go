@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/nfa"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
@@ -216,6 +217,9 @@ func (x *evaluator) compute(*column.Batch) {
 // measureAll returns the measures of a match as one row. If the error policy skips the match, it reports the match's
 // last row and returns nil.
 func (x *evaluator) measureAll(rows []matchRow, variables []int32) *column.Batch {
+	for i := range variables {
+		prefetch.String(rows[i].Row)
+	}
 	x.condition = nil
 	x.matched = rows
 	x.variables = variables

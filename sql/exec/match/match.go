@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/nfa"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
@@ -106,7 +107,7 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	m.timers = opstate.NewPerKeyTimers(ctx)
-	m.table.Prefetch = prefetchStates
+	m.table.Prefetch, m.table.PrefetchMore = (*matchState).prefetchLists, (*matchState).prefetchRows
 	var timeout flow.Time
 	if m.spec.ProcessingTime {
 		timeout = flow.Time(m.spec.Within)
@@ -173,6 +174,10 @@ func (m *matchOperator) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	m.batchKeys.Find(m.key, b, m.spec.Partition, rows)
 	values := m.table.GetOrCreateAll(m.batchKeys.Keys, m.batchKeys.Hashes)
+	for _, v := range values {
+		prefetch.Append(v.waiting.Recent)
+	}
+	rowdata.PrefetchTexts(b, rows)
 	now := m.idle.Now()
 	for i, k := range m.batchKeys.KeyOfRow {
 		m.processRow(m.batchKeys.Keys[k], values[k], b, int(rows[i]))

@@ -1,10 +1,9 @@
 package match
 
 import (
-	"runtime"
-
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/nfa"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -36,17 +35,16 @@ var stateCodec = opstate.Codec[matchState]{
 	},
 }
 
-// prefetchStates touches the memory that Watermark reads first, so that the cache misses of several partitions overlap.
-// The sum has no meaning: it only keeps the compiler from removing the reads.
-func prefetchStates(values []*matchState) {
-	var sum flow.Time
-	for _, v := range values {
-		if n := len(v.open.Rows); n > 0 {
-			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
-		}
-		if len(v.waiting.Recent) > 0 {
-			sum += v.waiting.Recent[0].time
-		}
+// prefetchLists prefetches the parts of the lists of rows that Watermark reads first.
+func (v *matchState) prefetchLists() {
+	prefetch.Slice(v.open.Rows)
+	prefetch.Append(v.open.Rows)
+	prefetch.Slice(v.waiting.Front())
+}
+
+// prefetchRows follows prefetchLists, and prefetches the rows that are tested next.
+func (v *matchState) prefetchRows() {
+	for _, r := range v.waiting.Front() {
+		prefetch.String(r.Row)
 	}
-	runtime.KeepAlive(sum)
 }

@@ -93,7 +93,8 @@ func (o *overAggregate) shrinkFrame(v *partition, entering string) {
 	v.stacks.Evicted += n // refreshFloats drops them later
 }
 
-// resultOf returns the packed results of a partition's accumulators.
+// resultOf returns the packed results of a partition's accumulators. Without keepsResults they are valid until o.packed
+// is used again.
 func (o *overAggregate) resultOf(v *partition) string {
 	if o.floats != nil {
 		o.refreshFloats(v)
@@ -101,7 +102,10 @@ func (o *overAggregate) resultOf(v *partition) string {
 	o.accs[0] = v.accs
 	o.aggs.Results(o.accs[:], o.value.Columns)
 	o.packed = o.resultForm.Append(o.packed[:0], &o.value, o.allValues, 0)
-	return string(o.packed)
+	if o.keepsResults {
+		return string(o.packed)
+	}
+	return rowdata.View(o.packed)
 }
 
 // refreshFloats computes the floating-point aggregates from the rows in the frame, because retracting from them would

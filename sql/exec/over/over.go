@@ -1,11 +1,11 @@
 package over
 
 import (
-	"runtime"
 	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
@@ -55,9 +55,10 @@ type overAggregate struct {
 	onTime    []int32
 
 	// Scratch memory of resultOf.
-	allValues []int
-	accs      [1]unsafe.Pointer
-	packed    []byte
+	allValues    []int
+	accs         [1]unsafe.Pointer
+	packed       []byte
+	keepsResults bool // a packed result, or a string within it, is used after it has been emitted
 
 	// For opspec.OnEveryChange.
 	sumSizes []uintptr // the size of each accumulator that is saved as plain bytes; 0 for the others
@@ -98,6 +99,7 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	o.leaving.Columns = make([]column.Column, len(o.rowForm))
 	o.framed.Columns = make([]column.Column, len(o.rowForm))
 	o.value.Columns = make([]column.Column, len(o.resultForm))
+	o.keepsResults = o.spec.Time == opspec.OnEveryChange || slices.Contains(o.resultForm, types.Texts)
 	o.allValues = rowdata.UpTo(len(o.resultForm))
 	if len(o.spec.By) > 0 {
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.By[0].Column])
@@ -109,7 +111,7 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.timers = opstate.NewPerKeyTimers(ctx)
-	o.table.Prefetch = o.prefetchPartitions
+	o.table.Prefetch, o.table.PrefetchMore = o.prefetchPartition, o.prefetchRows
 	o.ttl.Open(ctx, o.spec.Lifetime())
 	// If the frame is a bounded RANGE of time (EndsWithRange), a partition also has a timer that drops it. Stored timers
 	// are used only if they have the same layout, which keeps out those of releases without that timer. Otherwise
@@ -169,9 +171,10 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.batchKeys.Find(o.key, b, o.spec.Partition, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
-	prefetchArrivals(values)
+	rowdata.PrefetchTexts(b, rows)
 	now := o.ttl.Now()
 	for k, v := range values {
+		o.prefetchArrival(v)
 		o.ttl.Renew(o.batchKeys.Keys[k], &v.lastAccess, now)
 	}
 	for i, k := range o.batchKeys.KeyOfRow {
@@ -218,44 +221,36 @@ func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i 
 	}
 }
 
-// prefetchPartitions touches the memory that visit reads first, so that the cache misses of several partitions overlap.
-func (o *overAggregate) prefetchPartitions(values []*partition) {
-	var sum byte
-	for _, v := range values {
-		if v.accs != nil {
-			sum += *(*byte)(v.accs)
-		}
-		if n := len(v.frame); n > 0 {
-			sum += v.frame[0].Row[0] + byte(len(v.frame[n-1].Row))
-		}
-		if waiting := v.waiting.Recent; len(waiting) > 0 && waiting[0].Row != "" {
-			sum += waiting[0].Row[0]
-		}
-	}
-	for i := range o.aggs.Specs {
-		if f := o.aggs.Specs[i].Func; f != nil && f.Prefetch != nil {
-			for _, v := range values {
-				if v.accs != nil {
-					sum += f.Prefetch(unsafe.Add(v.accs, o.aggs.Offsets[i]))
-				}
-			}
-		}
-	}
-	runtime.KeepAlive(sum)
+// leavingRows is about how many rows at the start of a frame are read when a row enters.
+const leavingRows = 4
+
+// prefetchPartition prefetches the accumulators of a partition, and the parts of its lists that visit reads first.
+func (o *overAggregate) prefetchPartition(v *partition) {
+	o.aggs.PrefetchGroup(v.accs)
+	prefetch.Slice(v.frame[:min(len(v.frame), leavingRows)])
+	prefetch.Append(v.frame)
+	prefetch.Slice(v.waiting.Front())
 }
 
-// prefetchArrivals is prefetchPartitions for processRow.
-func prefetchArrivals(values []*partition) {
-	var sum byte
-	for _, v := range values {
-		if v.lastSortKey != "" {
-			sum += v.lastSortKey[0]
-		}
-		if waiting := v.waiting.Recent; len(waiting) < cap(waiting) {
-			sum += byte(len(waiting[:cap(waiting)][len(waiting)].Row))
-		}
+// prefetchRows follows prefetchPartition, and prefetches what that memory points to.
+func (o *overAggregate) prefetchRows(v *partition) {
+	o.aggs.PrefetchValues(v.accs)
+	for _, r := range v.frame[:min(len(v.frame), leavingRows)] {
+		prefetch.String(r.Row)
 	}
-	runtime.KeepAlive(sum)
+	for _, r := range v.waiting.Front() {
+		prefetch.String(r.Row)
+	}
+}
+
+// prefetchArrival prefetches what processRow reads of a partition.
+func (o *overAggregate) prefetchArrival(v *partition) {
+	if o.spec.Time == opspec.ByArrival {
+		o.prefetchPartition(v)
+		return
+	}
+	prefetch.String(v.lastSortKey)
+	prefetch.Append(v.waiting.Recent)
 }
 
 func (o *overAggregate) emitInsert(row, result string) { o.emitRow(operators.Insert, row, result) }

@@ -82,6 +82,7 @@ func (r *topN) Open(ctx *operators.Context) (err error) {
 	if r.table, err = opstate.OpenTable(ctx, "rank", r.codec()); err != nil {
 		return err
 	}
+	r.table.Prefetch = r.prefetchRows
 	if err := r.openTails(); err != nil {
 		return err
 	}
@@ -157,6 +158,7 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	values := r.table.GetOrCreateAll(r.batchKeys.Keys, r.batchKeys.Hashes)
 	now := r.ttl.Now()
 	for k, v := range values {
+		r.prefetchRows(v)
 		if s.TTL > 0 && r.ttl.Renew(r.batchKeys.Keys[k], &v.lastAccess, now) && s.Updating {
 			// With retractions a partition stores rows beyond the first N, which expire one by one.
 			r.expireRows(&v.rows, now)
@@ -178,6 +180,8 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	r.table.RemoveEmpty((*topNState).empty)
 	r.emit.Flush()
 }
+
+func (r *topN) prefetchRows(v *topNState) { r.layout.Prefetch(&v.rows.List) }
 
 // slabRows is the number of partitions for which memory is allocated at once.
 const slabRows = 128

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -174,6 +175,7 @@ func MixColumn(hashes []uint64, c *column.Column, p types.Physical, rows []int32
 		}
 		return
 	}
+	prefetch.Strings(c.Texts, rows)
 	last, lastHash := "", flow.HashString("") // a string that repeats is hashed only once
 	for i, r := range rows {
 		var v uint64

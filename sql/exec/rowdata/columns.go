@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -104,10 +105,20 @@ func Gather(out, c *column.Column, p types.Physical, rows []int32) {
 	if c.Nulls == nil {
 		return
 	}
-	for i, r := range rows {
-		if c.Null(int(r)) {
-			out.SetNull(i)
+	for word := (len(rows)+63)/64 - 1; word >= 0; word-- { // backwards, so that the first null tells the length
+		var nulls uint64
+		for i, r := range rows[64*word : min(64*word+64, len(rows))] {
+			if int(r>>6) < len(c.Nulls) {
+				nulls |= c.Nulls[r>>6] >> (r & 63) & 1 << (i & 63)
+			}
 		}
+		if nulls == 0 {
+			continue
+		}
+		if out.Nulls == nil {
+			out.Nulls = make([]uint64, word+1)
+		}
+		out.Nulls[word] = nulls
 	}
 }
 
@@ -193,3 +204,10 @@ func sameMemory(a, b string) bool {
 
 // Resize returns a slice of length n with unspecified values. It reuses the memory of s if that is large enough.
 func Resize[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }
+
+// PrefetchTexts prefetches the strings of some rows, which have left the processor's caches if b comes from an exchange.
+func PrefetchTexts(b *column.Batch, rows []int32) {
+	for k := range b.Columns {
+		prefetch.Strings(b.Columns[k].Texts, rows)
+	}
+}

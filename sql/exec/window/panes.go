@@ -1,11 +1,11 @@
 package window
 
 import (
-	"runtime"
 	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
@@ -104,7 +104,10 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	o.fired = ctx.RestoredWatermark
 	o.timers = opstate.NewTimers(ctx)
 	o.aggs = accum.Open(ctx, o.spec.Aggregates)
-	o.timers.OneTimePerCall = true // a firing timer sets the next, which may be due before others that wait
+	o.timers.OneTimePerCall = true       // a firing timer sets the next, which may be due before others that wait
+	if o.window.Kind == opspec.Session { // few sessions end at the same time, and those of a key are a gap apart
+		o.timers.Lookahead = flow.Time(o.window.Size)
+	}
 	if o.inProcessingTime() {
 		o.fired = flow.MinTime // the restored watermark says nothing about the clock
 	}
@@ -116,6 +119,7 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	o.table.Prefetch, o.table.PrefetchMore = func(v *keyPanes) { prefetch.Slice(v.all) }, o.prefetchOldest
 	restore := func(key string, v *keyPanes) { o.timers.Add(o.window.LastTime(v.next), key) }
 	// Stored timers are used only if LastTime(0), which depends on the time zone, is unchanged. Otherwise restore
 	// registers each key's timer again.
@@ -175,6 +179,7 @@ func (o *paneAggregate) processRows(b *column.Batch, rows []int32) {
 	o.aggs.SetInput(b)
 	o.batchKeys.Find(o.key, b, o.spec.Keys, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	o.prefetchNewest(values)
 	// times is nil in processing time. AllWithin with a width of 1 tests whether all rows have the same time.
 	if w.Kind != opspec.Session && len(rows) > 0 && (times == nil || rowdata.AllWithin(times, rows, times[rows[0]], 1)) {
 		if times != nil {
@@ -277,7 +282,9 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 		n++
 	}
 	if n > 1 {
-		prefetchPanes(v.all[:n], o.aggs.GroupType.Size())
+		for _, p := range v.all[1:n] {
+			o.aggs.PrefetchGroup(p.accs)
+		}
 		accs = o.aggs.NewGroup()
 		for _, p := range v.all[:n] {
 			o.aggs.Merge(accs, p.accs)
@@ -299,16 +306,23 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 	}
 }
 
-// prefetchPanes touches the accumulators of panes, which have size bytes each, so that their cache misses overlap.
-func prefetchPanes(panes []pane, size uintptr) {
-	const cacheLine = 64
-	var sum byte
-	for at := uintptr(0); at < size; at += cacheLine {
-		for i := range panes {
-			sum += *(*byte)(unsafe.Add(panes[i].accs, at))
+// prefetchNewest prefetches the last pane of each key, which most rows belong to.
+func (o *paneAggregate) prefetchNewest(values []*keyPanes) {
+	for _, v := range values {
+		prefetch.Slice(v.all[max(0, len(v.all)-1):])
+	}
+	for _, v := range values {
+		if !v.empty() {
+			o.aggs.PrefetchGroup(v.all[len(v.all)-1].accs)
 		}
 	}
-	runtime.KeepAlive(sum)
+}
+
+// prefetchOldest prefetches the accumulators of the first pane of a key.
+func (o *paneAggregate) prefetchOldest(v *keyPanes) {
+	if !v.empty() {
+		o.aggs.PrefetchGroup(v.all[0].accs)
+	}
 }
 
 // Watermark implements operators.Operator.

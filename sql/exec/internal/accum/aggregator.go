@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
@@ -25,16 +26,18 @@ type GroupHeader struct {
 // Aggregator applies the aggregates of an operator to rows of its batches. A group is a pointer to a value of
 // GroupType, which has a GroupHeader and then the accumulators.
 type Aggregator struct {
-	Specs     []opspec.Aggregate
-	types     []types.Type       // of the results
-	Forms     rowdata.Form       // of the results
-	Args      [][]*column.Column // the argument columns of each aggregate in the current batch
-	GroupType reflect.Type
-	Words     int       // the size of GroupType in 64-bit words if it has no pointers, and otherwise 0
-	order     []int     // indexes of Specs, sorted so that those with the same filter are adjacent
-	Offsets   []uintptr // of each accumulator in a group; an opspec.Accumulator is stored as an interface
-	merger    aggregate.Merger
-	unmerged  []int // indexes of the Specs that merger does not include
+	Specs      []opspec.Aggregate
+	types      []types.Type       // of the results
+	Forms      rowdata.Form       // of the results
+	Args       [][]*column.Column // the argument columns of each aggregate in the current batch
+	GroupType  reflect.Type
+	groupBytes uintptr   // of the header and the accumulators
+	Words      int       // the size of GroupType in 64-bit words if it has no pointers, and otherwise 0
+	order      []int     // indexes of Specs, sorted so that those with the same filter are adjacent
+	Offsets    []uintptr // of each accumulator in a group; an opspec.Accumulator is stored as an interface
+	merger     aggregate.Merger
+	unmerged   []int // indexes of the Specs that merger does not include
+	indirect   []int // indexes of the Specs that have a Prefetch
 	// Written says how to read stored groups, which an earlier version of the query may have written. For each stored
 	// accumulator, in order, it has the index of its aggregate in Specs, or -1 if the query no longer has it.
 	Written  []int
@@ -43,7 +46,7 @@ type Aggregator struct {
 	// partialWidth is the number of columns of a batch of pre-aggregated rows, or 0 if the input has none.
 	partialWidth int
 
-	// Scratch memory of filtered and AddOrRetractRow.
+	// Scratch memory of filtered, Scan and AddOrRetractRow.
 	accs     []unsafe.Pointer
 	rows     []int32
 	oneRow   [1]int32
@@ -78,8 +81,12 @@ func New(specs []opspec.Aggregate) Aggregator {
 	}
 	head := reflect.StructField{Name: "Head", Type: reflect.TypeFor[GroupHeader]()}
 	a.GroupType = reflect.StructOf(append([]reflect.StructField{head}, fields...))
+	a.groupBytes = a.GroupType.Size()
 	for i := range specs {
 		a.Offsets = append(a.Offsets, a.GroupType.Field(i+1).Offset)
+		if !a.isOrdered(i) && specs[i].Func.Prefetch != nil {
+			a.indirect = append(a.indirect, i)
+		}
 		if a.isOrdered(i) || !a.merger.Include(specs[i].Func, a.Offsets[i]) {
 			a.unmerged = append(a.unmerged, i)
 		}
@@ -111,6 +118,19 @@ func (a *Aggregator) NewGroup() unsafe.Pointer {
 		}
 	}
 	return p
+}
+
+// PrefetchGroup prefetches a group, which may be nil.
+func (a *Aggregator) PrefetchGroup(p unsafe.Pointer) { prefetch.Bytes(p, a.groupBytes) }
+
+// PrefetchValues prefetches what the accumulators of a group point to. It reads the group, which may be nil.
+func (a *Aggregator) PrefetchValues(p unsafe.Pointer) {
+	if p == nil {
+		return
+	}
+	for _, i := range a.indirect {
+		a.Specs[i].Func.Prefetch(unsafe.Add(p, a.Offsets[i]))
+	}
 }
 
 // isOrdered reports whether aggregate i depends on the order of rows, as RANK does.
@@ -156,6 +176,35 @@ func (a *Aggregator) Add(accs []unsafe.Pointer, b *column.Batch, rows []int32, o
 			(*a.ordered(to[k], i)).Add(a.Args[i], int(r))
 		}
 	}
+}
+
+// CanScan reports whether Scan supports the aggregates and the batch.
+func (a *Aggregator) CanScan(b *column.Batch) bool {
+	for i := range a.Specs {
+		if a.isOrdered(i) || a.Specs[i].Func.Scan == nil || a.ValueTTL.expirers != nil && a.ValueTTL.expirers[i] != nil {
+			return false
+		}
+	}
+	return !a.IsPartial(b)
+}
+
+// Scan is Add that appends to out the results of accs[k] after each rows[k], which may be aggregate.NoRow.
+func (a *Aggregator) Scan(accs []unsafe.Pointer, b *column.Batch, rows []int32, out *column.Batch) {
+	for i := range a.Specs {
+		s := &a.Specs[i]
+		a.rows = append(a.rows[:0], rows...)
+		if s.Filter >= 0 {
+			by := &b.Columns[s.Filter]
+			for k, r := range rows {
+				if r == aggregate.NoRow || by.Null(int(r)) || by.Ints[r]&1 == 0 {
+					a.rows[k] = aggregate.NoRow
+				}
+			}
+		}
+		out.Columns[i].Grow(a.Forms[i], out.N+len(rows))
+		s.Func.Scan(aggregate.Steps{Accs: accs, Args: a.Args[i], Rows: a.rows, Ops: b.Ops, Out: &out.Columns[i], First: out.N}, a.Offsets[i])
+	}
+	out.N += len(rows)
 }
 
 // filtered returns the groups and the rows for which the boolean column by is true.

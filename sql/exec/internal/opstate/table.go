@@ -1,8 +1,12 @@
 package opstate
 
 import (
+	"slices"
+	"unsafe"
+
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
@@ -24,9 +28,9 @@ var PackedKey = func() codec.Key[string] {
 type Table[V any] struct {
 	*state.Table[string, V]
 	Name string
-	// Prefetch, if it is set, reads the memory that some values point to before FireTimers visits them, so that the cache
-	// misses overlap.
-	Prefetch func(values []*V)
+	// Prefetch prefetches what a value points to, some keys before FireTimers visits it. PrefetchMore is called a little
+	// later, and can follow the pointers in that memory. Both may be nil.
+	Prefetch, PrefetchMore func(v *V)
 
 	// The arguments and the result of the last call of GetOrCreateAll.
 	keys      []string
@@ -65,6 +69,12 @@ func (t *Table[V]) ForEach(visit func(key string, v *V)) {
 func (t *Table[V]) GetOrCreateAll(keys []string, hashes []uint64) []*V {
 	t.keys, t.hashes, t.values = keys, hashes, rowdata.Resize(t.values, len(keys))
 	t.UpsertBatch(hashes, keys, t.values)
+	const cacheLine = 64
+	if unsafe.Sizeof(*t.values[0]) > cacheLine { // the table has loaded only both ends of a value
+		for _, v := range t.values {
+			prefetch.Value(v)
+		}
+	}
 	return t.values
 }
 
@@ -99,14 +109,20 @@ func (t *Table[V]) FireTimers(
 	for timers.takeDue(now) { // puts the next due keys in timers.keys, with their hashes and times
 		// Timers cannot be deleted, so a key may be gone. It is then created empty, skipped, and removed again below.
 		values := t.GetOrCreateAll(timers.keys, timers.hashes)
-		if t.Prefetch != nil {
-			t.Prefetch(values)
+		for k := -2 * prefetchDistance; k < 0; k++ {
+			t.prefetchAfter(k)
 		}
-		for k, v := range values {
-			if !empty(v) {
-				visit(timers.times[k], timers.keys[k], v)
+		timers.visiting = timers.Lookahead > 0
+		for k := 0; k < len(values); k++ {
+			t.prefetchAfter(k)
+			if !empty(values[k]) {
+				visit(timers.times[k], timers.keys[k], values[k])
+			}
+			if len(timers.early) > 0 {
+				values = t.insertEarly(timers, k)
 			}
 		}
+		timers.visiting = false
 		visited += len(timers.keys)
 		t.RemoveEmpty(empty)
 		if shouldPause(ctx, visited) {
@@ -114,6 +130,36 @@ func (t *Table[V]) FireTimers(
 		}
 	}
 	return true
+}
+
+// prefetchDistance is how many visits take about as long as a cache miss.
+const prefetchDistance = 4
+
+// prefetchAfter prefetches for the keys that are visited soon after key k, so that their memory arrives during visits.
+func (t *Table[V]) prefetchAfter(k int) {
+	if i := k + 2*prefetchDistance; t.Prefetch != nil && i < len(t.values) {
+		t.Prefetch(t.values[i])
+	}
+	if i := k + prefetchDistance; t.PrefetchMore != nil && i >= 0 && i < len(t.values) {
+		t.PrefetchMore(t.values[i])
+	}
+}
+
+// insertEarly adds the timers that the visit of key k has set to the keys that are still to be visited, after those
+// with the same time. It returns the values of all keys.
+func (t *Table[V]) insertEarly(timers *Timers, k int) []*V {
+	for _, due := range timers.early {
+		at := k + 1
+		for at < len(timers.times) && timers.times[at] <= due {
+			at++
+		}
+		timers.times = slices.Insert(timers.times, at, due)
+		timers.keys = slices.Insert(timers.keys, at, timers.keys[k])
+		timers.hashes = slices.Insert(timers.hashes, at, timers.hashes[k])
+		t.values = slices.Insert(t.values, at, t.values[k])
+	}
+	timers.early, t.keys, t.hashes = timers.early[:0], timers.keys, timers.hashes
+	return t.values
 }
 
 // shouldPause reports whether an operator that has visited this many keys in one call should return, because its

@@ -26,8 +26,8 @@ type timerBuffer struct {
 	n        int           // the number of entries
 	keyBytes int           // the bytes of their keys
 
-	spare    [][]bufferEntry // emptied runs, for allocRun
-	sortKeys []uint64        // scratch memory of sorted
+	spare           [][]bufferEntry // emptied runs, for allocRun
+	sortKeys, moved []uint64        // scratch memory of sorted
 }
 
 // bufferEntry is a time, and the position of its key in timerBuffer.keys.
@@ -165,7 +165,7 @@ func (q *timerBuffer) sorted() []bufferEntry {
 		copy(run, q.unsorted)
 		slices.SortStableFunc(run, func(a, b bufferEntry) int { return cmp.Compare(a.time, b.time) })
 	} else {
-		slices.Sort(q.sortKeys)
+		q.sortPacked(bits.Len64(span))
 		for i, s := range q.sortKeys {
 			run[i] = q.unsorted[s&(1<<unsortedBits-1)]
 		}
@@ -181,6 +181,33 @@ func (q *timerBuffer) sorted() []bufferEntry {
 		from = to
 	}
 	return run
+}
+
+// sortPacked sorts sortKeys, whose times have a width in bits. Many keys take a radix sort, which mispredicts no
+// branches. It is stable, so it can skip the bits of the indexes.
+func (q *timerBuffer) sortPacked(width int) {
+	const keysPerBit = 3 // with fewer, comparisons are faster
+	if len(q.sortKeys) < keysPerBit*width {
+		slices.Sort(q.sortKeys)
+		return
+	}
+	from, to := q.sortKeys, rowdata.Resize(q.moved, len(q.sortKeys))
+	for shift := uint(unsortedBits); shift < uint(unsortedBits+width); shift += 8 {
+		var starts [256]uint32
+		for _, key := range from {
+			starts[byte(key>>shift)]++
+		}
+		sum := uint32(0)
+		for digit, count := range &starts {
+			starts[digit], sum = sum, sum+count
+		}
+		for _, key := range from {
+			to[starts[byte(key>>shift)]] = key
+			starts[byte(key>>shift)]++
+		}
+		from, to = to, from
+	}
+	q.sortKeys, q.moved = from, to
 }
 
 // merged merges two runs into a new one. Of equal entries, the older ones come first.

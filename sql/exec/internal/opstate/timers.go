@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/timeservice"
@@ -32,6 +33,11 @@ type Timers struct {
 	// OneTimePerCall makes takeDue return the keys of one time only. An operator sets it if a visit may add a timer that
 	// is due already. That timer then still fires before those of later times.
 	OneTimePerCall bool
+	// Lookahead lets OneTimePerCall also take the keys that are due up to this much later, so that they are looked up
+	// together. The order stays the same. A visit may then add timers only for its own key, and only few within that span.
+	Lookahead flow.Time
+	visiting  bool        // the keys of takeDue are being visited, with a Lookahead
+	early     []flow.Time // the timers that the current visit has added before the last of those
 
 	inherited []inheritedBlocks
 
@@ -95,6 +101,10 @@ func newBlockTimers(ctx *operators.Context) *timeservice.Timers[string, struct{}
 
 // Add registers a timer at t for a copy of key.
 func (ts *Timers) Add(t flow.Time, key string) {
+	if ts.visiting && t < ts.times[len(ts.times)-1] {
+		ts.early = append(ts.early, t)
+		return
+	}
 	ts.buffer.add(t, key)
 	if ts.buffer.bytes() >= ts.capacity {
 		ts.flushBuffer()
@@ -140,7 +150,7 @@ func (ts *Timers) takeDue(now flow.Time) bool {
 		next, hasTimer := timers.Next()
 		until := now
 		if ts.OneTimePerCall && len(ts.keys) > 0 {
-			until = ts.times[0]
+			until = min(now, ts.times[0].Add(ts.Lookahead))
 		}
 		if hasTimer && next <= min(until, ts.buffer.next()) { // at equal times, the service's keys were added first
 			ts.takeTimer(timers, old, next)
@@ -165,10 +175,14 @@ func (ts *Timers) takeBuffered(until flow.Time) bool {
 		if !ok {
 			break
 		}
-		ts.appendTaken(t, key, flow.HashString(key))
+		prefetch.String(key)
+		ts.times, ts.keys = append(ts.times, t), append(ts.keys, key)
 		if ts.OneTimePerCall {
-			until = t
+			until = min(until, ts.times[0].Add(ts.Lookahead))
 		}
+	}
+	for _, key := range ts.keys[had:] {
+		ts.hashes = append(ts.hashes, flow.HashString(key))
 	}
 	return len(ts.keys) > had
 }

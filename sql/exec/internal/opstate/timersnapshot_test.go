@@ -21,6 +21,7 @@ type timerOperator struct {
 	byKey bool
 	fills *int // counts the keys that restores have read
 
+	ctx    *operators.Context
 	table  *Table[int64]
 	timers *Timers
 }
@@ -31,6 +32,7 @@ func (o *timerOperator) Ports() ([]operators.InputPort, []operators.OutputPort) 
 
 func (o *timerOperator) Open(ctx *operators.Context) (err error) {
 	o.out.Next()
+	o.ctx = ctx
 	o.table, err = OpenTable(ctx, "rows", Codec[int64]{
 		Name:   "time",
 		Encode: func(b []byte, v *int64) []byte { return rowdata.AppendInt(b, *v) },

@@ -3,6 +3,7 @@ package rowstore
 import (
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -70,6 +71,31 @@ func (l *Layout) Row(s *List, i int) Row {
 // memory returns the words and the strings of all rows of a list.
 func (l *Layout) memory(s *List) ([]int64, []string) {
 	return unsafe.Slice(s.First.Words, s.Len()*l.Words), unsafe.Slice(s.First.texts, s.Len()*l.Texts)
+}
+
+// Prefetch prefetches the first rows of a list, but not the bytes of their strings.
+func (l *Layout) Prefetch(s *List) { l.prefetch(s.First, s.Len()) }
+
+// PrefetchLast prefetches the rows at which RemoveEqual begins.
+func (l *Layout) PrefetchLast(s *List) {
+	const rows = 12
+	if n := min(s.Len(), rows); n > 0 {
+		l.prefetch(l.Row(s, s.Len()-n), n)
+	}
+}
+
+// PrefetchAppend prefetches what appending a row touches: its place, or the rows that must move to make room.
+func (l *Layout) PrefetchAppend(s *List) {
+	if s.N < s.Capacity {
+		l.prefetch(l.Row(s, s.Len()), 1)
+	} else {
+		l.Prefetch(s)
+	}
+}
+
+func (l *Layout) prefetch(first Row, rows int) {
+	prefetch.Bytes(unsafe.Pointer(first.Words), uintptr(rows*l.Words)*8)
+	prefetch.Bytes(unsafe.Pointer(first.texts), uintptr(rows*l.Texts)*unsafe.Sizeof(""))
 }
 
 // IsNull reports whether a column of r is null.
@@ -163,7 +189,9 @@ func (l *Layout) Filter(s *List, keep func(r Row) bool) {
 	n := 0
 	for i := range s.Len() {
 		if r := l.Row(s, i); keep(r) {
-			l.Set(l.Row(s, n), r)
+			if n < i {
+				l.Set(l.Row(s, n), r)
+			}
 			n++
 		}
 	}

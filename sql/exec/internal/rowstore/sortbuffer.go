@@ -28,6 +28,12 @@ func (b *SortBuffer[T]) Len() int {
 	return len(b.Recent) + b.older.Len()
 }
 
+// Front returns the first few rows of Recent, for prefetching.
+func (b *SortBuffer[T]) Front() []T {
+	const few = 2
+	return b.Recent[:min(len(b.Recent), few)]
+}
+
 // All returns the rows, read-only. Equal ones are in the order of their arrival.
 func (b *SortBuffer[T]) All() []T {
 	if b.older == nil {
@@ -44,6 +50,9 @@ func (b *SortBuffer[T]) All() []T {
 // the rows of a source partition that is read ahead of the others outlast many watermarks.
 func (b *SortBuffer[T]) sort(compare func(a, b T) int) {
 	rows := b.Recent
+	if len(rows) < 2 {
+		return
+	}
 	if len(rows) > 2*b.Sorted {
 		slices.SortStableFunc(rows, compare)
 		return
