@@ -155,8 +155,9 @@ func (r *splitReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors
 	}
 	r.scanner.Budget = maxPollBytes
 	var zero T
+	var t framing.Token
 	for n := 0; n < max; {
-		t := r.scanner.Next()
+		r.scanner.NextInto(&t)
 		switch t.Kind {
 		case framing.Record:
 			r.v, r.line, r.offset = zero, t.Line, t.Off

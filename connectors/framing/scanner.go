@@ -114,13 +114,21 @@ func (s *Scanner) GoTo(p Position) {
 }
 
 // Next returns the next token.
-func (s *Scanner) Next() Token {
-	if i, lines := s.plainEnd(); i >= 0 {
-		t := Token{Data: s.buf[s.r : s.r+withoutCR(s.buf[s.r:], i)], Off: s.at.Pos, Line: s.at.Line}
-		s.advance(i+1, lines)
-		return t
+func (s *Scanner) Next() (t Token) {
+	s.NextInto(&t)
+	return t
+}
+
+// NextInto sets t to the next token. For short records it is faster than Next, whose result is copied.
+func (s *Scanner) NextInto(t *Token) {
+	i, lines := s.plainEnd()
+	if i < 0 {
+		*t = s.next()
+		return
 	}
-	return s.next()
+	t.Kind, t.Data, t.Err = Record, s.buf[s.r:s.r+withoutCR(s.buf[s.r:], i)], nil
+	t.Off, t.Line = s.at.Pos, s.at.Line
+	s.advance(i+1, lines)
 }
 
 // plainEnd is the fast path of Lines and Ends. It returns the line end after the next record and the number of its lines, or -1.

@@ -27,6 +27,9 @@ func checkIndex(t *testing.T, x *JSON, text []byte) {
 	if words := slices.Clone(x.words); indexPortable(x.text[:(len(text)/block+1)*block], words) != ok || !slices.Equal(words, x.words) {
 		t.Fatalf("%q: the kernels differ", text)
 	}
+	if string(x.Text()) != string(text) || *x.Bytes(len(text)) != [32]byte{} {
+		t.Fatalf("%q: the copy is %q, or no zeros follow it", text, x.Text())
+	}
 	inside, escaped := false, false
 	for i, c := range text {
 		if c == '\\' && !inside {
@@ -47,17 +50,30 @@ func checkIndex(t *testing.T, x *JSON, text []byte) {
 	}
 }
 
+var escapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
+
+func isASCII(s string) bool {
+	return !strings.ContainsFunc(s, func(c rune) bool { return c >= utf8.RuneSelf })
+}
+
 func checkPlain(t *testing.T, s string) {
 	want := 0
 	for want < len(s) && s[want] >= ' ' && s[want] != '"' && s[want] != '\\' {
 		want++
 	}
-	wantASCII := !slices.ContainsFunc([]byte(s[:want]), func(c byte) bool { return c >= utf8.RuneSelf })
-	if b, n, ascii := AppendPlain([]byte("x"), s); string(b) != "x"+s[:want] || n != want || ascii != wantASCII {
-		t.Fatalf("%q: got %q, %d, %v", s, b, n, ascii)
+	for _, room := range []int{0, 2*len(s) + block} {
+		memory := []byte("x" + strings.Repeat("-", room+block))
+		b, n, ascii := AppendEscaped(memory[:1:1+room], s)
+		stopped := n == len(s) || s[n] < ' ' || s[n] == '"' || s[n] == '\\'
+		if string(b) != "x"+escapes.Replace(s[:n]) || !stopped || ascii != isASCII(s[:n]) || slices.Min(b) < ' ' {
+			t.Fatalf("%q: got %q, %d, %v", s, b, n, ascii)
+		}
+		if strings.Trim(string(memory[1+room:]), "-") != "" {
+			t.Fatalf("%q: written after the capacity", s)
+		}
 	}
 	b := make([]byte, len(s)+1)
-	if n, ascii := copyPlainPortable(&b[0], s); string(b[:n]) != s[:want] || ascii != wantASCII {
+	if n, ascii := copyPlainPortable(&b[0], s); string(b[:n]) != s[:want] || ascii != isASCII(s[:want]) {
 		t.Fatalf("%q: the portable kernel gives %q, %v", s, b[:n], ascii)
 	}
 }
@@ -92,6 +108,7 @@ func TestRandomTexts(t *testing.T) {
 		checkIndex(t, &x, randomText(random, "a", `"`, `"\\"`, `"\""`, "{", "}", "[", "]", "\xfb", ";", "\x02"))
 		checkIndex(t, &x, append([]byte{'"'}, randomText(random, `\\`, `\"`, "a", "{", `","`, `\`)...))
 		checkPlain(t, string(randomText(random, "a", `"`, `\`, "\x1f", "\x00", " ", "\x7f", "é", "\xa2", "\xdc")))
+		checkPlain(t, string(randomText(random, `"`, `\`, "\n", "\r", "\t", "\x19", "\x8a", "j", "\b")))
 		checkMatch(t, randomText(random, "a", ",", "\x00", "\xac", "-"), ',', 0)
 		b := randomText(random, "a", "é", "在", "😀", "\ud7ff", "\U0010ffff", "\u0800")
 		if checkUTF8(t, b); len(b) > 0 {
@@ -103,11 +120,12 @@ func TestRandomTexts(t *testing.T) {
 
 func TestUTF8AtTheEdgesOfChunks(t *testing.T) {
 	edges := []byte{0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xed, 0xef, 0xf0, 0xf1, 0xf4, 0xf5, 0xff}
-	for _, at := range []int{0, 14, 29, 30, 31, 62, 66} {
+	for _, at := range []int{0, 14, 29, 30, 31, 61, 62, 63, 66} {
 		b := []byte(strings.Repeat("a", 70))
 		for i := range 20 * 20 * 20 * 3 {
 			b[at], b[at+1], b[at+2], b[at+3] = edges[i%20], edges[i/20%20], edges[i/400%20], "a\x80\xc2"[i/8000]
 			checkUTF8(t, b)
+			checkUTF8(t, b[:at+3])
 		}
 	}
 }

@@ -49,9 +49,14 @@ func (x *JSON) Load(text []byte) bool {
 		x.resize(n + n/4 + padding)
 	}
 	x.text = x.text[:n]
-	copy(x.text, text)
+	return x.index(text)
+}
+
+// fill copies text, which has the length of x.text, and returns the blocks of the copy.
+func (x *JSON) fill(text []byte) []byte {
+	n := copy(x.text, text)
 	*(*[padding]byte)(x.text[n : n+padding]) = [padding]byte{}
-	return indexJSON(x.text[:(n/block+1)*block], x.words)
+	return x.text[:(n/block+1)*block]
 }
 
 func (x *JSON) resize(size int) {

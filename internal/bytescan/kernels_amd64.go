@@ -4,6 +4,7 @@ package bytescan
 
 import (
 	"unicode/utf8"
+	"unsafe"
 
 	"golang.org/x/sys/cpu"
 )
@@ -11,16 +12,28 @@ import (
 // vectors says that the processor has the instructions of the kernels. GODEBUG=cpu.avx2=off clears it.
 var vectors = cpu.X86.HasAVX2 && cpu.X86.HasBMI1 && cpu.X86.HasBMI2 && cpu.X86.HasPCLMULQDQ
 
-func indexJSON(text []byte, words []uint64) bool {
-	if vectors {
-		return indexAVX2(text, &words[0], len(words)/3)
+// wideVectors says that it also has AVX-512. Processors before VBMI2 lower their clock for that, so they do not use it.
+var wideVectors = vectors && cpu.X86.HasAVX512BW && cpu.X86.HasAVX512VL && cpu.X86.HasAVX512VBMI2
+
+func (x *JSON) index(text []byte) bool {
+	switch {
+	case wideVectors:
+		return indexAVX512(text, &x.words[0], len(x.words)/3, unsafe.SliceData(x.text))
+	case vectors:
+		return indexAVX2(x.fill(text), &x.words[0], len(x.words)/3)
 	}
-	return indexPortable(text, words)
+	return indexPortable(x.fill(text), x.words)
 }
 
+// vectorUTF8 is the least length for validAVX2: one register, and the three bytes before it.
+const vectorUTF8 = 32 + 3
+
 func validUTF8(b []byte) bool {
-	if vectors {
-		return validAVX2(b)
+	switch n := len(b); {
+	case wideVectors && n > 0:
+		return validAVX512(b)
+	case vectors && n >= vectorUTF8:
+		return validAVX2(b) && b[n-1] < 0xc0 && b[n-2] < 0xe0 && b[n-3] < 0xf0
 	}
 	return utf8.Valid(b)
 }
@@ -42,3 +55,34 @@ func validAVX2(b []byte) bool
 //
 //go:noescape
 func match(b *[block]byte, x, y byte) (xs, ys uint64)
+
+// indexAVX512 also copies text to out, fills its last block with zeros, and adds a block of them.
+//
+//go:noescape
+func indexAVX512(text []byte, words *uint64, stride int, out *byte) bool
+
+//go:noescape
+func validAVX512(b []byte) bool
+
+func matchShort(text []byte, x, y byte) (xs, ys uint64) {
+	if wideVectors {
+		return matchAVX512(text, x, y)
+	}
+	return matchPadded(text, x, y)
+}
+
+//go:noescape
+func matchAVX512(text []byte, x, y byte) (xs, ys uint64)
+
+func copyEscaped(out []byte, s string) (read, written int, ascii bool) {
+	if wideVectors && s != "" && len(out) >= 2*len(s)+block {
+		return escapeAVX512(&out[0], s)
+	}
+	read, ascii = copyPlain(&out[0], s)
+	return read, read, ascii
+}
+
+// escapeAVX512 needs room for twice s and a block. It stops at a control character other than \n, \r and \t.
+//
+//go:noescape
+func escapeAVX512(out *byte, s string) (read, written int, ascii bool)

@@ -33,6 +33,31 @@ GLOBL bytes<>(SB), RODATA|NOPTR, $40
 	SHLQ      $32, DX; \
 	ORQ       DX, out
 
+// STRINGS stores the words of quotes and of stops, given the quotes of a block in AX and its backslashes in BX. It removes the
+// escaped quotes first. A carry-less product with ones then gives the parity of all lower bits, which marks the strings in R10.
+#define STRINGS \
+	ANDNQ      BX, R9, CX;      \
+	LEAQ       (CX)(CX*1), DX;  \
+	ORQ        R12, DX;         \
+	SUBQ       CX, DX;          \
+	XORQ       R12, DX;         \
+	ORQ        BX, R9;          \
+	XORQ       DX, R9;          \
+	ANDNQ      AX, R9, AX;      \
+	MOVQ       DX, R9;          \
+	ANDQ       BX, R9;          \
+	SHRQ       $63, R9;         \
+	VMOVQ      AX, X2;          \
+	VPCLMULQDQ $0, X13, X2, X2; \
+	VMOVQ      X2, CX;          \
+	SARQ       $63, R10;        \
+	XORQ       CX, R10;         \
+	ANDNQ      BX, R10, CX;     \
+	ORQ        CX, R11;         \
+	MOVQ       AX, (DI);        \
+	ORQ        BX, AX;          \
+	MOVQ       AX, (DI)(R8*1)
+
 // func indexAVX2(text []byte, words *uint64, stride int) bool
 //
 // It has the steps of indexPortable: R9 is carry, R10 inside, and R11 stray.
@@ -64,30 +89,7 @@ block:
 	VPCMPEQB Y1, Y9, Y3
 	MASK(BX)
 
-	// Remove the escaped quotes from AX.
-	ANDNQ BX, R9, CX
-	LEAQ  (CX)(CX*1), DX
-	ORQ   R12, DX
-	SUBQ  CX, DX
-	XORQ  R12, DX
-	ORQ   BX, R9
-	XORQ  DX, R9
-	ANDNQ AX, R9, AX
-	MOVQ  DX, R9
-	ANDQ  BX, R9
-	SHRQ  $63, R9
-
-	// A carry-less product with ones is the parity of all lower bits.
-	VMOVQ      AX, X2
-	VPCLMULQDQ $0, X13, X2, X2
-	VMOVQ      X2, CX
-	SARQ       $63, R10
-	XORQ       CX, R10
-	ANDNQ      BX, R10, CX
-	ORQ        CX, R11
-	MOVQ       AX, (DI)
-	ORQ        BX, AX
-	MOVQ       AX, (DI)(R8*1)
+	STRINGS
 
 	VPOR     Y0, Y10, Y0
 	VPOR     Y1, Y10, Y1
@@ -282,5 +284,201 @@ chunk:
 
 done:
 	SETEQ ret+24(FP)
+	VZEROUPPER
+	RET
+
+// LOAD sets Z0 to the block at SI, of which R13 bytes exist, or more. The others are not read, and are zero.
+#define LOAD \
+	MOVL       $64, AX;    \
+	CMPQ       R13, AX;    \
+	CMOVQLT    R13, AX;    \
+	MOVQ       $-1, BX;    \
+	BZHIQ      AX, BX, BX; \
+	KMOVQ      BX, K1;     \
+	VMOVDQU8.Z (SI), K1, Z0
+
+// func indexAVX512(text []byte, words *uint64, stride int, out *byte) bool
+TEXT ·indexAVX512(SB), NOSPLIT, $0-49
+	MOVQ         text_base+0(FP), SI
+	MOVQ         text_len+8(FP), R13
+	MOVQ         words+24(FP), DI
+	MOVQ         stride+32(FP), R8
+	SHLQ         $3, R8
+	MOVQ         out+40(FP), R14
+	VPBROADCASTD QUOTE, Z8
+	VPBROADCASTD BACKSLASH, Z9
+	VPBROADCASTD CASE, Z10
+	VPBROADCASTD OPENING, Z11
+	VPBROADCASTD CLOSING, Z12
+	VPCMPEQB     X13, X13, X13
+	XORL         R9, R9
+	XORL         R10, R10
+	XORL         R11, R11
+	MOVQ         $0xaaaaaaaaaaaaaaaa, R12
+
+block:
+	LOAD
+	VMOVDQU64 Z0, (R14)
+	VPCMPEQB  Z0, Z8, K2
+	VPCMPEQB  Z0, Z9, K3
+	KMOVQ     K2, AX
+	KMOVQ     K3, BX
+	STRINGS
+
+	VPORQ    Z0, Z10, Z0
+	VPCMPEQB Z0, Z11, K2
+	VPCMPEQB Z0, Z12, K3
+	KORQ     K2, K3, K2
+	KMOVQ    K2, AX
+	ANDNQ    AX, R10, AX
+	MOVQ     AX, (DI)(R8*2)
+
+	ADDQ $8, DI
+	ADDQ $64, SI
+	ADDQ $64, R14
+	SUBQ $64, R13
+	JGE  block
+
+	VPXOR     X0, X0, X0
+	VMOVDQU64 Z0, (R14)
+	MOVQ      $-1, (DI)
+	MOVQ      $-1, (DI)(R8*1)
+	MOVQ      $-1, (DI)(R8*2)
+	TESTQ     R11, R11
+	SETEQ     ret+48(FP)
+	VZEROUPPER
+	RET
+
+// func validAVX512(b []byte) bool
+//
+// It has the steps of CHECK. Z6 is the previous block. At least one zero follows b, which shows a character that is cut off.
+TEXT ·validAVX512(SB), NOSPLIT, $0-25
+	MOVQ            b_base+0(FP), SI
+	MOVQ            b_len+8(FP), R13
+	VBROADCASTI32X4 firstHigh<>(SB), Z8
+	VBROADCASTI32X4 firstLow<>(SB), Z9
+	VBROADCASTI32X4 secondHigh<>(SB), Z10
+	VPBROADCASTD    NIBBLE, Z11
+	VPBROADCASTD    THIRD, Z12
+	VPBROADCASTD    FOURTH, Z13
+	VPBROADCASTD    HIGH, Z14
+	VPXOR           X6, X6, X6
+	VPXOR           X7, X7, X7
+
+block:
+	LOAD
+	VPORQ    Z0, Z6, Z4
+	VPMOVB2M Z4, K2
+	KORTESTQ K2, K2
+	JEQ      next       // both blocks are ASCII
+
+	VALIGNQ    $6, Z6, Z0, Z4
+	VPALIGNR   $15, Z4, Z0, Z1
+	VPALIGNR   $14, Z4, Z0, Z2
+	VPALIGNR   $13, Z4, Z0, Z3
+	VPSRLW     $4, Z1, Z4
+	VPANDQ     Z4, Z11, Z4
+	VPSHUFB    Z4, Z8, Z4
+	VPANDQ     Z1, Z11, Z1
+	VPSHUFB    Z1, Z9, Z1
+	VPSRLW     $4, Z0, Z5
+	VPANDQ     Z5, Z11, Z5
+	VPSHUFB    Z5, Z10, Z5
+	VPTERNLOGD $0x80, Z4, Z1, Z5  // Z5 & Z1 & Z4
+	VPSUBUSB   Z12, Z2, Z2
+	VPSUBUSB   Z13, Z3, Z3
+	VPTERNLOGD $0xa8, Z14, Z3, Z2 // (Z2 | Z3) & Z14
+	VPTERNLOGD $0xf6, Z5, Z2, Z7  // Z7 | (Z2 ^ Z5)
+
+next:
+	VMOVDQA64 Z0, Z6
+	ADDQ      $64, SI
+	SUBQ      $64, R13
+	JGE       block
+
+	VPTESTMB Z7, Z7, K2
+	KORTESTQ K2, K2
+	SETEQ    ret+24(FP)
+	VZEROUPPER
+	RET
+
+// func matchAVX512(text []byte, x, y byte) (xs, ys uint64)
+TEXT ·matchAVX512(SB), NOSPLIT, $0-48
+	MOVQ         text_base+0(FP), SI
+	MOVQ         text_len+8(FP), R13
+	LOAD
+	VPBROADCASTB x+24(FP), Z8
+	VPBROADCASTB y+25(FP), Z9
+	VPCMPEQB     Z0, Z8, K1, K2
+	VPCMPEQB     Z0, Z9, K1, K3
+	KMOVQ        K2, xs+32(FP)
+	KMOVQ        K3, ys+40(FP)
+	VZEROUPPER
+	RET
+
+// The letter that escapes each of the first 16 characters, or 0.
+DATA letters<>+0(SB)/8, $0
+DATA letters<>+8(SB)/8, $0x00007200006e7400
+GLOBL letters<>(SB), RODATA|NOPTR, $16
+
+// func escapeAVX512(out *byte, s string) (read, written int, ascii bool)
+//
+// It puts a backslash before each of 32 bytes, and then removes those that are not needed.
+TEXT ·escapeAVX512(SB), NOSPLIT, $0-41
+	MOVQ           out+0(FP), DI
+	MOVQ           s_base+8(FP), SI
+	MOVQ           s_len+16(FP), R13
+	VPBROADCASTD   QUOTE, Y8
+	VPBROADCASTD   BACKSLASH, Y9
+	VPBROADCASTD   CONTROL, Y10
+	VPBROADCASTD   NIBBLE, Y11
+	VBROADCASTI128 letters<>(SB), Y12
+	VPMOVZXBW      Y9, Z13
+	MOVQ           $0x5555555555555555, R11
+	MOVQ           $0xaaaaaaaaaaaaaaaa, R12
+	XORL           R8, R8
+
+chunk:
+	LOAD
+	VPCMPUB   $2, Y11, Y0, K2 // Y0 <= Y11
+	VPSHUFB.Z Y0, Y12, K2, Y1
+	VPTESTMB  Y1, Y1, K2
+	VMOVDQU8  Y1, K2, Y0
+	VPCMPEQB  Y0, Y8, K3
+	VPCMPEQB  Y0, Y9, K4
+	KORD      K3, K2, K2
+	KORD      K4, K2, K2
+	KMOVD     K2, AX          // the bytes that get a backslash
+	VPCMPUB   $2, Y10, Y0, K3 // other control characters, and the zeros after s
+	KMOVD     K3, CX
+	TZCNTL    CX, CX          // how many bytes precede those
+	VPMOVMSKB Y0, DX
+	BZHIQ     CX, DX, DX
+	ORL       DX, R8
+
+	PDEPQ       R11, AX, AX
+	ORQ         R12, AX
+	LEAQ        (CX)(CX*1), DX
+	BZHIQ       DX, AX, AX
+	KMOVQ       AX, K2
+	VPMOVZXBW   Y0, Z0
+	VPSLLW      $8, Z0, Z0
+	VPORQ       Z13, Z0, Z0
+	VPCOMPRESSB Z0, K2, Z0
+	VMOVDQU64   Z0, (DI)
+	POPCNTQ     AX, AX
+	ADDQ        AX, DI
+	ADDQ        $32, SI
+	SUBQ        $32, R13
+	CMPL        CX, $32
+	JEQ         chunk
+
+	LEAQ  -32(SI)(CX*1), SI
+	SUBQ  s_base+8(FP), SI
+	SUBQ  out+0(FP), DI
+	MOVQ  SI, read+24(FP)
+	MOVQ  DI, written+32(FP)
+	TESTL R8, R8
+	SETEQ ascii+40(FP)
 	VZEROUPPER
 	RET

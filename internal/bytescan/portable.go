@@ -51,7 +51,7 @@ func indexPortable(text []byte, words []uint64) bool {
 	return stray == 0
 }
 
-// copyPlainPortable is the kernel of AppendPlain. out has room for s.
+// copyPlainPortable copies s up to its first byte that JSON escapes. out has room for s.
 func copyPlainPortable(out *byte, s string) (n int, ascii bool) {
 	var all uint64
 	for b := unsafe.Slice(unsafe.StringData(s), len(s)); n+8 <= len(b); n += 8 {

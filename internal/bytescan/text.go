@@ -2,31 +2,22 @@ package bytescan
 
 import (
 	"slices"
-	"unicode/utf8"
 	"unsafe"
 )
 
-// vectorUTF8 is the least length for the vector kernel: one register, and the three bytes before it.
-const vectorUTF8 = 32 + 3
-
 // ValidUTF8 is utf8.Valid.
-func ValidUTF8(b []byte) bool {
-	n := len(b)
-	if n < vectorUTF8 {
-		return utf8.Valid(b)
-	}
-	return validUTF8(b) && b[n-1] < 0xc0 && b[n-2] < 0xe0 && b[n-3] < 0xf0
-}
+func ValidUTF8(b []byte) bool { return validUTF8(b) }
 
-// AppendPlain appends s up to its first byte that JSON escapes: a quote, a backslash or a control character. It returns how many bytes
-// those are, and whether all of them are ASCII. It may overwrite len(s)+Slack bytes of b's capacity.
-func AppendPlain(b []byte, s string) (_ []byte, n int, ascii bool) {
+// AppendEscaped appends the first n bytes of s as the inside of a JSON string, and reports whether all of them are ASCII.
+// It may stop at any byte that needs an escape, which the caller must then write. The only escapes that it writes itself
+// are \", \\, \n, \r and \t. It may overwrite the rest of b's capacity.
+func AppendEscaped(b []byte, s string) (_ []byte, n int, ascii bool) {
 	start := len(b)
 	if cap(b)-start < len(s)+Slack {
 		b = slices.Grow(b, len(s)+Slack)
 	}
-	n, ascii = copyPlain(&b[:start+1][start], s)
-	return b[:start+n], n, ascii
+	n, written, ascii := copyEscaped(b[start:cap(b)], s)
+	return b[:start+written], n, ascii
 }
 
 // Label is a constant text, such as a key. A short one is copied without a call of memmove.
@@ -73,8 +64,13 @@ func Match(text []byte, i int, x, y byte) (xs, ys uint64) {
 		xs, ys = match((*[block]byte)(text[from:]), x, y)
 		return xs >> uint(i-from), ys >> uint(i-from)
 	}
+	return matchShort(text[i:], x, y)
+}
+
+// matchPadded is Match for less than a block.
+func matchPadded(text []byte, x, y byte) (xs, ys uint64) {
 	var padded [block]byte
-	exist := uint64(1)<<copy(padded[:], text[i:]) - 1
+	exist := uint64(1)<<copy(padded[:], text) - 1
 	xs, ys = match(&padded, x, y)
 	return xs & exist, ys & exist
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -50,11 +51,21 @@ type scatteredWriter[T any] struct {
 	v      T
 }
 
+// prefetchedRows is few enough that the strings of wide rows stay in the processor's caches until they are encoded.
+const prefetchedRows = 32
+
 func (w *scatteredWriter[T]) Write(b *column.Batch, t flow.Time) error {
-	for _, i := range b.Selected() {
-		if err := w.encode(b, int(i), &w.v); format.IsUnavailable(err) {
-			return err
-		} else if err != nil {
+	rows := b.Selected()
+	for n, i := range rows {
+		if n%prefetchedRows == 0 {
+			for k := range b.Columns {
+				prefetch.Strings(b.Columns[k].Texts, rows[n:min(n+prefetchedRows, len(rows))])
+			}
+		}
+		if err := w.encode(b, int(i), &w.v); err != nil {
+			if format.IsUnavailable(err) {
+				return err
+			}
 			return connectors.Permanent(err)
 		}
 		at := t

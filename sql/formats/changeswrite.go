@@ -2,7 +2,6 @@ package formats
 
 import (
 	"math"
-	"runtime"
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -57,9 +56,6 @@ func newChangeWriter(c *Changelog, row *jsonWriter) *changeWriter {
 }
 
 func (w *changeWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, err error) {
-	if row%prefetchedRows == 0 && b.Rows == nil {
-		prefetchTexts(b, row)
-	}
 	op, around := b.Op(row), &w.inserted
 	if op.Retracts() {
 		around = &w.deleted
@@ -83,24 +79,6 @@ func (w *changeWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, e
 		}
 	}
 	return append(enclose(out, start, '{', '}'), around[1]...), nil
-}
-
-// prefetchedRows is few enough that the values of wide rows fit into the second cache.
-const prefetchedRows = 64
-
-// prefetchTexts touches the strings of the next rows, so that their cache misses overlap. Changes reach a sink through
-// an exchange, and so from the cache of another core at best.
-func prefetchTexts(b *column.Batch, from int) {
-	var sum byte
-	for i := range b.Columns {
-		texts := b.Columns[i].Texts
-		for _, s := range texts[min(from, len(texts)):min(from+prefetchedRows, len(texts))] {
-			if s != "" {
-				sum += s[0]
-			}
-		}
-	}
-	runtime.KeepAlive(sum)
 }
 
 // appendUpdated writes the members of a row, and copies those that equal the old ones.

@@ -7,6 +7,7 @@
 // for scalars, jsonquick.go, jsonshape.go and jsonnested.go for reading JSON, and jsonwritequick.go for writing it.
 // jsonupdate.go and changeswrite.go read and write the unchanged columns of an update once.
 // jsonnormal.go writes a nested value for a STRING column. deferred.go skips columns of the rows that a filter drops.
+// dictionary.go interns the strings of a column that has few.
 //
 // A Decoder and an Encoder serve one goroutine each. I1: a decoder keeps none of the bytes that it was given.
 package formats

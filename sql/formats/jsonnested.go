@@ -20,6 +20,7 @@ type valueParser struct {
 	parts   []valueParser // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	shape   *shape        // of a ROW
 	keys    *mapKeys      // of a MAP
+	strings dictionary    // of a column
 	// from and to delimit the value of a field in the output, while its row is parsed. Both are 0 for an absent field.
 	from, to int
 }

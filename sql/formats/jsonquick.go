@@ -222,6 +222,8 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	x := &r.text
 	end := x.Stop(i)
 	switch plain := x.Byte(end) == '"'; {
+	case !r.parsers[column].strings.off && plain && end-i <= longestInterned:
+		to.SetText(column, r.parsers[column].strings.intern(x.Bytes(i), end-i))
 	case plain && end-i <= longestShared:
 		to.SetText(column, to.keep(x.Copy(to.space(end-i), i, end)))
 	case plain:

@@ -51,7 +51,7 @@ func escapedJSONText(b []byte, s string) []byte {
 	for rest := s; ; {
 		var n int
 		var plain bool
-		b, n, plain = bytescan.AppendPlain(b, rest)
+		b, n, plain = bytescan.AppendEscaped(b, rest)
 		if ascii = ascii && plain; n == len(rest) {
 			break
 		}

@@ -116,7 +116,7 @@ func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	for {
 		var n int
-		b, n, _ = bytescan.AppendPlain(b, s)
+		b, n, _ = bytescan.AppendEscaped(b, s)
 		if n == len(s) {
 			return append(b, '"')
 		}
