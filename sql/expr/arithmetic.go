@@ -80,12 +80,25 @@ func wholes[T int8 | int16 | int32 | int64](op string) func(to, a, b []int64, ro
 // quotients checks for 0, and that a null has no say in it.
 func quotients(c *Call, args []Kernel) Kernel {
 	out, t, divide := &result{}, c.T, c.Name == "/"
+	largest := uint64(math.MaxInt32)
+	if t.Kind == types.TinyInt || t.Kind == types.SmallInt {
+		largest = math.MaxInt8
+	}
 	return func(b *column.Batch, rows []int32) *column.Column {
 		x, y := args[0](b, rows), args[1](b, rows)
 		to := out.ints(b.N)
 		out.nullWhere(x, y)
+		xs, ys := x.Ints, y.Ints
 		for _, r := range rows {
-			d := y.Ints[r]
+			n, d := xs[r], ys[r]
+			if d > 0 && uint64(n|d) <= largest { // dividing 32 bits is faster, and the result fits its type
+				if divide {
+					to[r] = int64(uint32(n) / uint32(d))
+				} else {
+					to[r] = int64(uint32(n) % uint32(d))
+				}
+				continue
+			}
 			if d == 0 {
 				if !out.Null(int(r)) {
 					c.fail("write NULLIF(divisor, 0) to get NULL instead", "division by zero")
@@ -94,9 +107,9 @@ func quotients(c *Call, args []Kernel) Kernel {
 				continue
 			}
 			if divide {
-				to[r] = wrap(t.Kind, x.Ints[r]/d)
+				to[r] = wrap(t.Kind, n/d)
 			} else {
-				to[r] = wrap(t.Kind, x.Ints[r]%d)
+				to[r] = wrap(t.Kind, n%d)
 			}
 		}
 		return &out.Column

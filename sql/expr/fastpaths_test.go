@@ -3,6 +3,8 @@ package expr
 import (
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 	"unicode/utf16"
 	"unsafe"
@@ -84,6 +86,73 @@ func TestRoundClockEqualsRoundMoment(t *testing.T) {
 			got := roundClock(60e6, 1000, up)(&row{args: []*column.Column{{Ints: []int64{v}}}})
 			if want := roundMoment(of, v, "MINUTE", up, nil); got != want {
 				t.Errorf("%d, up %v: got %d, want %d", v, up, got, want)
+			}
+		}
+	}
+}
+
+func TestOncePerDayEqualsRoundMoment(t *testing.T) {
+	const day = 86_400_000_000
+	for _, unit := range []string{"DAY", "WEEK", "MONTH", "YEAR"} {
+		round := func(r *row) int64 {
+			return roundMoment(types.Type{Kind: types.Timestamp, Precision: 6}, r.int(0), unit, true, nil)
+		}
+		cached := oncePerDay(day, round)
+		for _, v := range []int64{0, 1, 0, day - 1, day, day + 1, day - 1, -1, -day + 1, -day, 31*day + 5, 32 * day} {
+			if r := (&row{args: []*column.Column{{Ints: []int64{v}}}}); cached(r) != round(r) {
+				t.Errorf("%d to %s: got %d, want %d", v, unit, cached(r), round(r))
+			}
+		}
+	}
+}
+
+func TestDirectResultsStayIntact(t *testing.T) {
+	var r row
+	var got, want []string
+	for i := range 2000 {
+		s := strings.Repeat(string(rune('a'+i%26)), i*i%[]int{7, 61, 307}[i/9%3])
+		got, want = append(got, r.finish(append(r.direct(), s...))), append(want, s)
+	}
+	if !slices.Equal(got, want) {
+		t.Error("a result has overwritten another")
+	}
+}
+
+func TestPartEqualsSplit(t *testing.T) {
+	text := strings.Repeat("/a//größe/"+strings.Repeat("x", 53), 3)
+	for size := range len(text) {
+		want := strings.Split(text[:size], "/")
+		for n := range len(want) + 1 {
+			if got, ok := javatext.Part(text[:size], '/', int64(n)); ok != (n < len(want)) || ok && got != want[n] {
+				t.Fatalf("part %d of %q: got %q, %v", n, text[:size], got, ok)
+			}
+		}
+	}
+}
+
+func TestDecimalsAreCastToTheirText(t *testing.T) {
+	for scale := range types.SmallDecimal + 1 {
+		cast := unboxedCast(types.Type{Kind: types.Decimal, Precision: types.SmallDecimal, Scale: scale}, types.Of(types.Varchar), nil).(textFunc)
+		for _, v := range []int64{0, 1, -1, 100, -99_999_999, 100_000_000, 999_999_999_999_999_999} {
+			if got, want := cast(&row{args: []*column.Column{{Ints: []int64{v}}}}), types.Of128(v).Text(scale); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	}
+}
+
+func TestHoursOfWholeBatches(t *testing.T) {
+	const hour = 3_600_000_000
+	x := &Column{T: types.Type{Kind: types.Timestamp, Precision: 3}}
+	kernel := rowByRow(&Call{Args: []Expr{x}, T: types.Of(types.BigInt)}, []Kernel{Compile(x, nil)}, partOfClock("HOUR", x.T), true)
+	for _, in := range []column.Column{
+		{Ints: []int64{hour, 2*hour - 1, hour}}, {Ints: []int64{hour, 2 * hour, hour}}, {Ints: []int64{3 * hour, 3 * hour, 3*hour - 1}},
+		{Ints: []int64{2 * hour, 2 * hour, 2 * hour}, Nulls: []uint64{1}},
+	} {
+		out := kernel(&column.Batch{N: 3, Columns: []column.Column{in}}, column.All(3))
+		for i, v := range in.Ints {
+			if out.Null(i) != in.Null(i) || !in.Null(i) && out.Ints[i] != v/hour {
+				t.Errorf("%v: got %v", in, out)
 			}
 		}
 	}

@@ -33,10 +33,10 @@ func fieldKernel(c *Call, args []Kernel, t types.Type, i int) Kernel {
 // fieldReader is the function that reads field i of argument 0, a packed ROW of type t. It unpacks no other field.
 func fieldReader(t types.Type, i int) any {
 	return elementReader(&t.Fields[i].Type, func(r *row) string {
-		u := types.NewUnpacker(r.text(0))
+		rest := r.text(0)
 		for k := range i {
-			u.Skip(&t.Fields[k].Type)
+			rest = rest[elementSize(&t.Fields[k].Type, rest):]
 		}
-		return u.Rest()
+		return rest
 	})
 }

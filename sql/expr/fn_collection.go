@@ -2,6 +2,7 @@ package expr
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -49,14 +50,14 @@ func picking(find func(r *row) string) prepared {
 }
 
 func onlyElement(r *row) string {
-	u := types.NewUnpacker(r.text(0))
-	switch n := u.Count(); {
+	n, elements := cutCount(r.text(0))
+	switch {
 	case n == 0:
 		return nullElement
 	case n > 1:
 		r.call.fail("write array[1]", "the array has %d elements, but must have exactly one", n)
 	}
-	return u.Rest()
+	return elements
 }
 
 func concatArrays(r *row) string {
@@ -256,9 +257,9 @@ func (b *binder) array(e *ast.ArrayExpr) (Expr, error) {
 // listKernel makes an ARRAY or a ROW of the arguments.
 func listKernel(c *Call, kernels []Kernel, _ *Env) Kernel {
 	return rowByRow(c, kernels, textFunc(func(r *row) string {
-		b := r.buffer()
+		b := r.direct()
 		if c.T.Kind == types.Array {
-			b = r.counted(len(r.args))
+			b = binary.AppendUvarint(b, uint64(len(r.args)))
 		}
 		for i := range r.args {
 			b = r.appendArgument(b, i)
@@ -387,14 +388,12 @@ func (b *binder) index(e *ast.Index) (Expr, error) {
 }
 
 func elementAt(r *row, elem *types.Type) string {
-	u, i := types.NewUnpacker(r.text(0)), r.int(1)
-	if i < 1 || i > int64(u.Count()) {
+	count, elements := cutCount(r.text(0))
+	i := r.int(1)
+	if i < 1 || i > int64(count) {
 		return nullElement
 	}
-	for range i - 1 {
-		u.Skip(elem)
-	}
-	return u.Rest()
+	return skipElements(elem, elements, int(i-1))
 }
 
 // bindElement are functions of an array and an element.

@@ -16,7 +16,7 @@ func hashCode(r *row) (h int32) {
 	const nanosPerMilli = 1_000_000
 	ofLong := func(v int64) int32 { return int32(v ^ v>>32) }
 	switch t := &r.types[0]; {
-	case t.IsText():
+	case isString(t):
 		h = javatext.HashCode(r.text(0))
 		return max(h, -h)
 	case t.Kind == types.Boolean && r.bool(0):

@@ -364,13 +364,12 @@ func seededInt(c *Call, _ *Env) any {
 	return intFunc(func(r *row) int64 { return source(r).below(int32(positive(r, 1))) })
 }
 
-// binaryDigits is BIN. A multiplication spreads the bits of each byte over the bytes of a word.
+// binaryDigits writes eight digits at a time: the multiplication spreads the bits of a byte over a word.
 func binaryDigits(r *row) string {
-	var digits [64]byte
-	v := uint64(r.int(0))
-	first := bits.LeadingZeros64(v | 1)
-	for end := len(digits); end > first; end, v = end-8, v>>8 {
-		binary.LittleEndian.PutUint64(digits[end-8:], (v&0xff*0x8040201008040201)>>7&0x0101010101010101|0x3030303030303030)
+	n := bits.Len64(uint64(r.int(0)) | 1)
+	b := r.direct()
+	for v := uint64(r.int(0)) << (64 - n); len(b) < n; v <<= 8 {
+		b = binary.LittleEndian.AppendUint64(b, (v>>56*0x8040201008040201)>>7&0x0101010101010101|0x3030303030303030)
 	}
-	return r.copyOf(digits[first:])
+	return r.finish(b[:n])
 }

@@ -253,7 +253,9 @@ func part(r *row, s, by string, i int64) string {
 		return ""
 	}
 	if len(by) == 1 {
-		s, i = javatext.SkipSeparators(s, by[0], i)
+		head, ok := javatext.Part(s, by[0], i)
+		r.null = !ok
+		return head
 	}
 	for ; ; i-- {
 		head, rest, more := cutAt(s, by)
@@ -283,11 +285,13 @@ func cutAt(s, by string) (head, rest string, more bool) {
 
 func defineJoins() {
 	join := func(r *row) string {
-		out := r.bufferFor(r.argumentBytes())
+		size := r.argumentBytes()
+		r.reserve(size)
+		out := r.alloc(int(size))[:0]
 		for i := range r.args {
 			out = append(out, r.text(i)...)
 		}
-		return r.finish(out)
+		return frozen(out)
 	}
 	define("CONCAT(text, text…) text", textFunc(join))
 	define("CONCAT(text) text", textFunc(join))
@@ -453,7 +457,9 @@ type hashFunction struct {
 
 func (h hashFunction) of(r *row) string { return h.digits(r, bytesOf(r.text(0))) }
 
-func (r *row) hex(sum []byte) string { return r.finish(javatext.AppendHex(r.buffer(), sum, 'a')) }
+func (r *row) hex(sum []byte) string {
+	return frozen(javatext.AppendHex(r.alloc(2 * len(sum))[:0], sum, 'a'))
+}
 
 func defineHashes() {
 	hashes := map[string]hashFunction{

@@ -332,7 +332,7 @@ func formatTime(c *Call, env *Env) any {
 	t := c.Args[0].Type()
 	_, fixed := constantText(c.Args[1])
 	var from, to int64 // of a timestamp with a fixed pattern: the values from ≤ v < to have that text, too
-	return textFunc(func(r *row) string {
+	format := textFunc(func(r *row) string {
 		if v := r.int(0); from <= v && v < to {
 			return text
 		}
@@ -353,16 +353,17 @@ func formatTime(c *Call, env *Env) any {
 		}
 		return text
 	})
+	return steadyFunc{format, &from, &to}
 }
 
 // partOfClock is HOUR, MINUTE or SECOND of a TIMESTAMP.
-func partOfClock(unit string, t types.Type) intFunc {
+func partOfClock(unit string, t types.Type) steadyFunc {
 	size, count := nanosPer[unit]/int64(time.Second)*t.PerSecond(), int64(60)
 	if unit == "HOUR" {
 		count = 24
 	}
 	var from, to, part int64 // the values from ≤ v < to have the same part as the previous one
-	return func(r *row) int64 {
+	extract := func(r *row) int64 {
 		if v := r.int(0); v < from || v >= to {
 			rest := floorMod(v, size*count)
 			part = rest / size
@@ -371,6 +372,7 @@ func partOfClock(unit string, t types.Type) intFunc {
 		}
 		return part
 	}
+	return steadyFunc{intFunc(extract), &from, &to}
 }
 
 // unitOf is EXTRACT(unit FROM v).

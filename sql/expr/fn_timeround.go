@@ -29,8 +29,28 @@ func roundTime(e *ast.Call, name string, x, unit Expr, up bool) (Expr, error) {
 		if per := nanosPer[word]; t.Kind == types.Timestamp && per >= 1e9 {
 			return rowByRow(c, kernels, roundClock(per/1e9*t.PerSecond(), t.PerSecond()/1000, up), true)
 		}
-		return rowByRow(c, kernels, intFunc(func(r *row) int64 { return roundMoment(t, r.int(0), word, up, env.zone()) }), true)
+		round := func(r *row) int64 { return roundMoment(t, r.int(0), word, up, env.zone()) }
+		if t.Kind == types.Timestamp && nanosPer[word] == 0 {
+			round = oncePerDay(nanosPerDay/1_000_000_000*t.PerSecond(), round)
+		}
+		return rowByRow(c, kernels, intFunc(round), true)
 	}}, nil
+}
+
+// oncePerDay caches the last result of a function of a TIMESTAMP that is the same all day, except perhaps at midnight.
+// day is the length of a day in the units of the type.
+func oncePerDay(day int64, f intFunc) intFunc {
+	var midnight, end, result int64 // the result of the values between the two
+	return func(r *row) int64 {
+		if v := r.int(0); v <= midnight || v >= end {
+			since := floorMod(v, day)
+			if since == 0 {
+				return f(r)
+			}
+			midnight, end, result = v-since, v-since+day, f(r)
+		}
+		return result
+	}
 }
 
 // roundClock is roundMoment for a TIMESTAMP and a unit from a second to an hour. size and milli are in the units of the

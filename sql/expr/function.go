@@ -1,8 +1,10 @@
 package expr
 
 import (
+	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
@@ -23,9 +25,10 @@ type row struct {
 	parts []string
 	last  string // result of element
 	// piece is the memory of the next short results, of which the last free bytes are unused.
-	piece   *[pieceSize]byte
-	free    int
-	writers []*jsontext.Writer // by argument, created on demand
+	piece    *[pieceSize]byte
+	free     int
+	lastSize int                // of the previous result of finish
+	writers  []*jsontext.Writer // by argument, created on demand
 }
 
 func (r *row) int(i int) int64         { return r.args[i].Ints[r.at] }
@@ -53,6 +56,19 @@ func (r *row) setNull() { r.null = true }
 
 // buffer returns an empty slice in which to build a result for finish.
 func (r *row) buffer() []byte { return r.bytes[:0] }
+
+// direct is buffer for a function that allocates no other result before finish. If the previous result was short, it is
+// the rest of the piece, so that finish need not copy.
+func (r *row) direct() []byte {
+	const margin = 16 // bytes; a result that outgrows the piece costs an allocation
+	if r.lastSize > longestShared {
+		return r.buffer()
+	}
+	if r.free < r.lastSize+margin {
+		r.piece, r.free = new([pieceSize]byte), pieceSize
+	}
+	return r.piece[pieceSize-r.free:][:0]
+}
 
 // maxBuffer is the most bytes that a kernel keeps for the next row.
 const maxBuffer = 64 << 10
@@ -102,7 +118,11 @@ func (r *row) copyOf(b []byte) string {
 
 // finish returns b as a string, and keeps its memory as the next buffer.
 func (r *row) finish(b []byte) string {
+	r.lastSize = len(b)
 	switch {
+	case r.free > 0 && unsafe.SliceData(b) == &r.piece[pieceSize-r.free]: // see direct
+		r.free -= len(b)
+		return frozen(b)
 	case cap(b) <= min(cap(r.bytes), maxBuffer): // the buffer has not grown
 	case cap(b) <= maxBuffer:
 		r.bytes = b
@@ -125,6 +145,40 @@ type (
 	batchFunc func() int64
 )
 
+// steadyFunc is an intFunc or a textFunc whose last result holds while argument 0 is in [*from, *to), as the hour of a
+// timestamp does. It is called once for a batch within that range.
+type steadyFunc struct {
+	f        any
+	from, to *int64
+}
+
+func (f steadyFunc) loop(t types.Type) func(out *result, r *row, rows []int32, n int) {
+	each, texts := loopOf(f.f, t), t.Physical() == types.Texts
+	return func(out *result, r *row, rows []int32, n int) {
+		if len(rows) == 0 {
+			return
+		}
+		each(out, r, rows[:1], n)
+		values, from, to := r.args[0].Ints, *f.from, *f.to
+		switch {
+		case out.Nulls != nil || slices.ContainsFunc(rows, func(i int32) bool { return values[i] < from || values[i] >= to }):
+			each(out, r, rows[1:], n)
+		case texts:
+			repeatFirst(out.Texts, rows)
+		default:
+			repeatFirst(out.Ints, rows)
+		}
+	}
+}
+
+// repeatFirst gives all rows the value of the first.
+func repeatFirst[T any](values []T, rows []int32) {
+	first := values[rows[0]]
+	for _, i := range rows {
+		values[i] = first
+	}
+}
+
 // rowByRow makes a kernel of one of the forms above. A strict function is not called for rows with a null argument: its result is
 // null there.
 func rowByRow(c *Call, args []Kernel, f any, strict bool) Kernel {
@@ -133,7 +187,11 @@ func rowByRow(c *Call, args []Kernel, f any, strict bool) Kernel {
 	if alone {
 		r.budget = &Budget{}
 	}
-	for _, a := range c.Args {
+	var inputs []int // the arguments that are columns of the batch, and so may have left the processor's caches
+	for i, a := range c.Args {
+		if _, ok := a.(*Column); ok && i < len(args) {
+			inputs = append(inputs, i)
+		}
 		r.types = append(r.types, a.Type())
 	}
 	t := c.T
@@ -141,6 +199,9 @@ func rowByRow(c *Call, args []Kernel, f any, strict bool) Kernel {
 	return func(b *column.Batch, rows []int32) *column.Column {
 		for i, a := range args {
 			r.args[i] = a(b, rows)
+		}
+		for _, i := range inputs {
+			prefetch.Strings(r.args[i].Texts, rows)
 		}
 		out.room(t.Physical(), b.N)
 		out.Nulls = nil
@@ -200,6 +261,8 @@ func loopOf(f any, t types.Type) func(out *result, r *row, rows []int32, n int) 
 	switch f := f.(type) {
 	case intFunc:
 		return func(out *result, r *row, rows []int32, n int) { fill(out.Ints, f, out, r, rows, n) }
+	case steadyFunc:
+		return f.loop(t)
 	case batchFunc:
 		return func(out *result, _ *row, rows []int32, _ int) {
 			v, to := f(), out.Ints

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/types"
@@ -133,6 +134,7 @@ func export(b *testing.B, scope *Scope, batch *column.Batch) {
 
 // BenchmarkFunctions reports the CPU time of each function for one row.
 func BenchmarkFunctions(b *testing.B) {
+	heapgoal.Set() // as in a node
 	scope, batch := clicks()
 	if *exportTo != "" {
 		export(b, scope, batch)

@@ -79,9 +79,12 @@ func skipElements(t *types.Type, s string, n int) string {
 	return s
 }
 
+// isString reports whether t is a string, without the copy that t.IsText makes.
+func isString(t *types.Type) bool { return t.Kind == types.Varchar || t.Kind == types.Char }
+
 // elementSize returns the length of the element with which s begins.
 func elementSize(t *types.Type, s string) int {
-	if (t.Kind == types.Varchar || t.Kind == types.Char) && len(s) > 1 && s[0] == present && s[1] < 0x80 {
+	if isString(t) && len(s) > 1 && s[0] == present && s[1] < 0x80 {
 		return min(2+int(s[1]), len(s))
 	}
 	u := types.NewUnpacker(s)
@@ -130,7 +133,7 @@ func appendNullableText(b []byte, s string, ok bool) []byte {
 }
 
 // counted begins a result that has n elements or entries.
-func (r *row) counted(n int) []byte { return binary.AppendUvarint(r.buffer(), uint64(n)) }
+func (r *row) counted(n int) []byte { return binary.AppendUvarint(r.direct(), uint64(n)) }
 
 func (r *row) packArray(elements []string) string { return r.pack(len(elements), elements) }
 
@@ -169,12 +172,12 @@ func equalElements(t *types.Type, a, b string) bool {
 	case types.Float, types.Double, types.Array, types.Map, types.Multiset, types.Row:
 		return a == b || types.Equal(*t, boxed(t, a), boxed(t, b))
 	}
-	return a == b
+	return len(a) == len(b) && (a == "" || a[len(a)-1] == b[len(a)-1]) && a == b // the last byte mostly saves a call
 }
 
 // compareElements is types.Compare for two elements that are not NULL.
 func compareElements(t *types.Type, a, b string) int {
-	if (t.Kind == types.Varchar || t.Kind == types.Char) && len(a) > 2 && len(b) > 2 && a[1]|b[1] < 0x80 && a[2] != b[2] {
+	if isString(t) && len(a) > 2 && len(b) > 2 && a[1]|b[1] < 0x80 && a[2] != b[2] {
 		return int(a[2]) - int(b[2]) // the first bytes of two short strings decide
 	}
 	x, y := types.NewUnpacker(a[1:]), types.NewUnpacker(b[1:])
@@ -219,31 +222,29 @@ func distinctElements(elements []string) []string {
 
 // elementReader is the function whose result is an element of type t. find returns bytes that begin with it.
 func elementReader(t *types.Type, find func(r *row) string) any {
-	open := func(r *row) (u types.Unpacker, ok bool) {
-		u = types.NewUnpacker(find(r))
-		r.null = u.Null()
-		return u, !r.null
-	}
 	switch t.Physical() {
 	case types.Ints:
 		return intFunc(func(r *row) int64 {
-			if u, ok := open(r); ok {
+			if u := types.NewUnpacker(find(r)); !u.Null() {
 				return u.Int(t)
 			}
+			r.setNull()
 			return 0
 		})
 	case types.Floats:
 		return floatFunc(func(r *row) float64 {
-			if u, ok := open(r); ok {
+			if u := types.NewUnpacker(find(r)); !u.Null() {
 				return u.Float()
 			}
+			r.setNull()
 			return 0
 		})
 	}
 	return textFunc(func(r *row) string {
-		if u, ok := open(r); ok {
+		if u := types.NewUnpacker(find(r)); !u.Null() {
 			return u.Text(t)
 		}
+		r.setNull()
 		return ""
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -38,6 +39,7 @@ type repeats struct {
 }
 
 func (p *repeats) find(c *column.Column, rows []int32) {
+	prefetch.Strings(c.Texts, rows)
 	clear(p.slots[:])
 	first, source := p.first[:0], sized(p.source, len(rows))
 	for i, r := range rows {

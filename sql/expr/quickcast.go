@@ -86,7 +86,18 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 			return at
 		})
 	case from.IsWhole() && unlimited:
-		return textFunc(func(r *row) string { return r.finish(numtext.AppendInt(r.buffer(), r.int(0))) })
+		return textFunc(func(r *row) string { return r.finish(numtext.AppendInt(r.direct(), r.int(0))) })
+	case from.Kind == types.Decimal && from.Physical() == types.Ints && unlimited:
+		scale := from.Scale
+		return textFunc(func(r *row) string { return r.finish(numtext.AppendDecimal(r.direct(), r.int(0), scale, true)) })
+	case from.IsTimestamp() && from.Kind == to.Kind:
+		return intFunc(func(r *row) int64 {
+			days, nanos := from.Split(r.int(0))
+			if !to.Holds(days) {
+				invalid(r)
+			}
+			return to.At(days, nanos)
+		})
 	case from.Kind == types.Double && unlimited:
 		return textFunc(func(r *row) string {
 			if b, ok := numtext.AppendDouble(r.buffer(), r.float(0)); ok {

@@ -94,6 +94,9 @@ func entry[V any](m *map[string]*V, key string) *V {
 }
 
 func isSubsequence(some, all []int32) bool {
+	if len(some) == len(all) {
+		return slices.Equal(some, all)
+	}
 	n := 0
 	for _, r := range all {
 		if n < len(some) && some[n] == r {

@@ -121,8 +121,21 @@ func estimateLog(x float64) doubleDouble {
 //
 //	sin(A+d) = sin(A) + cos(A)·d + sin(A)·(cos(d) - 1) + cos(A)·(sin(d) - d)
 func estimateSin(x float64, quadrants int64) doubleDouble {
+	sinA, cosA, d, sinTail, cosTail := splitAngle(x, quadrants)
+	return sinA.plusProduct(cosA, d, sinA.hi*cosTail+cosA.hi*sinTail)
+}
+
+// estimateTan is the quotient of two results of estimateSin, but splits the angle only once.
+func estimateTan(x float64) doubleDouble {
+	sinA, cosA, d, sinTail, cosTail := splitAngle(x, sine)
+	sin := sinA.plusProduct(cosA, d, sinA.hi*cosTail+cosA.hi*sinTail)
+	return sin.estimateDiv(cosA.plusProduct(sinA.neg(), d, cosA.hi*cosTail-sinA.hi*sinTail))
+}
+
+// splitAngle returns the terms of estimateSin. Outside its range, sinA and cosA are noEstimate.
+func splitAngle(x float64, quadrants int64) (sinA, cosA doubleDouble, d, sinTail, cosTail float64) {
 	if a := math.Abs(x); !(a < maxReduced && a > 0x1p-100) { // too large to reduce precisely, or almost zero
-		return noEstimate
+		return noEstimate, noEstimate, 0, 0, 0
 	}
 	// r = x - k·π/2 is at most π/4 in magnitude.
 	k := math.RoundToEven(x * (2 / math.Pi))
@@ -133,8 +146,7 @@ func estimateSin(x float64, quadrants int64) doubleDouble {
 	sines, d := &tables().angles[int(j)+tableSteps], r.hi-j/tableSteps
 	d2 := d * d
 	// sinTail is sin(d) - d, and cosTail is cos(d) - 1. Both include a correction for r.lo.
-	sinTail, cosTail := r.lo-d*d2*(1.0/6-d2*(1.0/120-d2*(1.0/5040))), -d*r.lo-d2*(1.0/2-d2*(1.0/24-d2*(1.0/720)))
+	sinTail, cosTail = r.lo-d*d2*(1.0/6-d2*(1.0/120-d2*(1.0/5040))), -d*r.lo-d2*(1.0/2-d2*(1.0/24-d2*(1.0/720)))
 	quadrants += int64(k)
-	sinA, cosA := sines[quadrants&3], sines[(quadrants+1)&3] // the cosine is the sine one quadrant later
-	return sinA.plusProduct(cosA, d, sinA.hi*cosTail+cosA.hi*sinTail)
+	return sines[quadrants&3], sines[(quadrants+1)&3], d, sinTail, cosTail // the cosine is the sine one quadrant later
 }

@@ -30,7 +30,7 @@ func TestEstimatesAreWithinTheirError(t *testing.T) {
 		check("exp", x, estimateExp(doubleDouble{x, 0}), doubleDouble{math.Ldexp(e.hi, k), math.Ldexp(e.lo, k)})
 		sin, cos, _ := sinCosSeries(x)
 		s, c := estimateSin(x, 0), estimateSin(x, 1)
-		check("tan", x, s.estimateDiv(c), sin.div(cos))
+		check("tan", x, estimateTan(x), sin.div(cos))
 		check("sin", x, s, sin)
 		check("cos", x, c, cos)
 	}

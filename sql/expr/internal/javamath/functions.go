@@ -36,7 +36,7 @@ func Cos(x float64) float64 {
 
 // Tan returns the tangent of x.
 func Tan(x float64) float64 {
-	if v, ok := estimateSin(x, sine).estimateDiv(estimateSin(x, cosine)).rounded(estimateError); ok {
+	if v, ok := estimateTan(x).rounded(estimateError); ok {
 		return v
 	}
 	if s, c, ok := sinCosSeries(x); ok && x != 0 {

@@ -7,6 +7,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 	"unsafe"
+
+	"github.com/weirstream/weir/internal/bytescan"
 )
 
 // This file has the fast paths for ASCII. They process eight bytes at a time in a 64-bit word (SWAR).
@@ -99,22 +101,23 @@ func FirstRunes(s string, n int) string {
 // SkipRunes returns s without its first n code points.
 func SkipRunes(s string, n int) string { return s[len(FirstRunes(s, n)):] }
 
-// SkipSeparators returns s after its first n separators. It stops early when fewer than eight bytes remain, and
-// returns the number of separators that the caller must still skip.
-func SkipSeparators(s string, separator byte, n int64) (rest string, toSkip int64) {
-	for ; n > 0 && len(s) >= 8; s = s[8:] {
-		w := load64(s) ^ uint64(separator)*eachByte // has a zero byte where s has a separator
-		// Adding 0x7f to the low seven bits of a byte sets its high bit, unless they are all zero.
-		nonZero := ((w &^ highBits) + 0x7f*eachByte) | w
-		// found has one high bit for each separator. Each iteration clears the lowest, which is the first in s.
-		for found := ^nonZero & highBits; found != 0; found &= found - 1 {
-			n--
+// Part returns the text between separator n of s and the next, counted from 0 for the start of s. n is not negative.
+func Part(s string, separator byte, n int64) (part string, exists bool) {
+	from := 0
+	for at := 0; at < len(s); at += 64 {
+		found, _ := bytescan.Match(unsafe.Slice(unsafe.StringData(s), len(s)), at, separator, separator)
+		for ; found != 0; found &= found - 1 {
+			i := at + bits.TrailingZeros64(found)
 			if n == 0 {
-				return s[bits.TrailingZeros64(found)/8+1:], 0
+				return s[from:i], true
 			}
+			from, n = i+1, n-1
 		}
 	}
-	return s, n
+	if n > 0 {
+		return "", false
+	}
+	return s[from:], true
 }
 
 // AppendHex appends two hexadecimal digits for each byte. ten is the digit for 10: 'a' or 'A'.
