@@ -25,6 +25,8 @@ const (
 	flushBurst = 50 * time.Millisecond
 	// maxFlushPause is the longest time between two flushes. It equals Flink's default buffer timeout.
 	maxFlushPause = 100 * time.Millisecond
+	// watermarkPauses is for how many pauses a channel without rows waits for its watermark. After an aggregation most channels have none.
+	watermarkPauses = 5
 	// behindAfter is how long, in nanoseconds, a source must have had input without a break to be behind.
 	behindAfter = int64(50 * time.Millisecond)
 	// behindFor is how long, in nanoseconds, a subtask stays behind after the last sign of a backlog. It outlasts a producer's pause.
@@ -53,6 +55,8 @@ type pacing struct {
 	until int64 // Clock.Nanos before which it does not flush
 	rows  int64 // sent up to the last paced flush
 	armed bool  // a timer will end the pause
+	// watermarksAt is until for the channels that have only a new watermark.
+	watermarksAt int64
 
 	polling      bool  // its source has more input at once
 	pollingSince int64 // 0 while it has not
@@ -80,7 +84,7 @@ func (p *pacing) endTurn(now int64) bool {
 	return now < p.behindUntil
 }
 
-// paced calls flush unless the subtask must pause. It reports whether it did.
+// paced calls flush unless the subtask must pause. It reports whether that has left nothing to ship.
 func (s *subtask) paced(flush func()) bool {
 	if s.env.Workers == nil || len(s.outbox.channels) < pacedChannels || !s.outbox.behind.Load() {
 		flush()
@@ -90,7 +94,10 @@ func (s *subtask) paced(flush func()) bool {
 	if now < p.until {
 		return false
 	}
+	holds := now < p.watermarksAt
+	s.runner.HoldWatermarks(holds)
 	flush()
+	s.runner.HoldWatermarks(false)
 	if frames := s.outbox.shipped - before; frames > 0 {
 		_, rows := s.runner.Records()
 		if frames -= (rows - p.rows) / paidFrameRows; frames > 0 {
@@ -98,14 +105,25 @@ func (s *subtask) paced(flush func()) bool {
 		}
 		p.rows = rows
 	}
-	return true
+	if !holds {
+		p.watermarksAt = now + watermarkPauses*max(0, p.until-now)
+	}
+	return !holds
+}
+
+// retryAfter returns when to try again after paced has left something to ship. Rows that come meanwhile may wait for the same timer.
+func (p *pacing) retryAfter(now int64) time.Duration {
+	if now < p.until {
+		return time.Duration(p.until - now)
+	}
+	return min(time.Duration(max(0, p.watermarksAt-now)), maxFlushPause)
 }
 
 // idle is for a subtask that has run out of input. If it may not flush yet, a timer gives it another turn, which ends here again.
 func (s *subtask) idle() {
 	if p := &s.pacing; !s.paced(s.runner.Idle) && s.runner.Rest() && !p.armed {
 		p.armed = true
-		s.later(time.Duration(max(0, p.until-s.env.Clock.Nanos())), func() { p.armed = false })
+		s.later(p.retryAfter(s.env.Clock.Nanos()), func() { p.armed = false })
 	}
 	s.publish()
 }

@@ -47,6 +47,9 @@ const (
 	// frames would be so small that they cost more than their rows. Only the lanes that have carried rows then count, and each has
 	// crowdedFrames in flight: the other lanes keep the subtask busy while credit is under way.
 	fewLanes, crowdedFrames = 4, 4
+	// A subtask with more than fewLanes ramps up faster, since its lanes divide the rows that it has seen into tiny frames. For each
+	// trustedRows of them it may have all of them in flight once more, up to maxRampUp times.
+	trustedRows, maxRampUp = 128, 16
 	// pollsPerTarget is how many polls of a source fit into the target. A barrier waits for one.
 	pollsPerTarget = 4
 	// probeEvery is how many single-row batches pass between two tests of whether larger ones cost the same.
@@ -151,6 +154,11 @@ func (m *rateMeter) add(n int, d int64) {
 // budget is the number of rows that take the target time. It never exceeds the rows seen so far: a subtask starts with single
 // rows, and at most doubles its limits with each round trip.
 func (m *rateMeter) budget() float64 { return m.rows * m.target / max(m.nanos, m.target) }
+
+// crowdedBudget is budget for a subtask with more than fewLanes.
+func (m *rateMeter) crowdedBudget() float64 {
+	return m.rows * m.target / max(m.nanos, m.target/min(max(m.rows/trustedRows, 1), maxRampUp))
+}
 
 // debloater measures a subtask and limits its input: the channels of its lanes, or the polls of its source. All methods accept nil,
 // which limits nothing.
@@ -356,7 +364,11 @@ func (d *debloater) pollRows() int {
 func (d *debloater) allowed() (budget float64, floor int) {
 	fit := d.width.rows(len(d.lanes))
 	floor = max(d.meter.least(), min(d.wanted, floorGrowth*int(d.meter.rows), fullFrameRows))
-	return min(max(d.meter.budget(), d.headroom.rowsInFlight()), fit), max(1, min(floor, int(fit/pollsPerTarget)))
+	budget = d.meter.budget()
+	if d.used > fewLanes {
+		budget = d.meter.crowdedBudget()
+	}
+	return min(max(budget, d.headroom.rowsInFlight()), fit), max(1, min(floor, int(fit/pollsPerTarget)))
 }
 
 // RampingUp reports whether buffer debloating has seen too few rows to allow full batches. Small batches then say nothing about the

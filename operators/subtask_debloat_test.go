@@ -82,6 +82,19 @@ func TestDebloatConverges(t *testing.T) {
 	}
 }
 
+func TestManyLanesRampUpFasterWithinTheTarget(t *testing.T) {
+	const lanes = 32
+	for perRow, want := range map[time.Duration][2]int{time.Microsecond: {100_000, 270_000}, time.Millisecond: {150, 270}} {
+		s := newFedSubtask(Debloat{}, lanes)
+		for i := range 16 * lanes {
+			s.feed(i%lanes, 1, 0, perRow)
+		}
+		if rows := s.limit.rows * s.limit.frames * lanes; rows < want[0] || rows > want[1] {
+			t.Errorf("at %v a row, %d rows may be in flight, want %v", perRow, rows, want)
+		}
+	}
+}
+
 func TestDebloatReachesSingleRecords(t *testing.T) {
 	sizes := newFedSubtask(Debloat{}, 1).feed(0, 170, 0, 100*time.Millisecond)
 	if singles := len(slices.DeleteFunc(slices.Clone(sizes), func(n int) bool { return n > 1 })); singles < 150 || slices.Max(sizes) > 2 {

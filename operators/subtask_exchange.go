@@ -68,6 +68,7 @@ type exchange struct {
 	records  int64
 	bundles  bool // rows are counted, when they are shipped
 	joins    bool // see Extend
+	holds    bool // see TaskRunner.HoldWatermarks
 	newBatch func(room int) flow.Batch
 	siblings []*exchange
 	follow   *following // nil for most of the time
@@ -391,6 +392,7 @@ func (p *exchange) send(c int) {
 func (p *exchange) Watermark(w flow.Watermark) {
 	if w.Time == flow.MaxTime && p.wm != flow.MaxTime {
 		// Timers behave differently at the end of the input, so the last real watermark must not be merged into the final one.
+		p.holds = false
 		p.Flush()
 	}
 	p.wm = max(p.wm, w.Time)
@@ -412,12 +414,22 @@ func (p *exchange) flush(l Limits) {
 	for c := range p.channels {
 		switch ch := &p.channels[c]; {
 		case ch.open == nil && ch.told == p.wm, l.Backlogged(c):
+		case ch.open == nil && p.holds && p.wm != flow.MaxTime:
 		case ch.open != nil:
 			p.begin(c) // tells it the watermark
 			p.send(c)
 		default:
 			ch.told = p.wm
 			p.ship.Ship(c, flow.Watermark{Time: p.wm})
+		}
+	}
+}
+
+// HoldWatermarks makes Flush and Idle skip the channels that have only a new watermark. It must be switched off after that call.
+func (t *TaskRunner) HoldWatermarks(on bool) {
+	for _, tail := range t.chain.tails {
+		if p, ok := tail.(*exchange); ok {
+			p.holds = on
 		}
 	}
 }
@@ -432,6 +444,7 @@ func (p *exchange) Open() bool {
 }
 
 func (p *exchange) Broadcast(e flow.Element) {
+	p.holds = false // nothing overtakes a watermark
 	p.Flush()
 	for c := range p.channels {
 		p.ship.Ship(c, e)

@@ -18,6 +18,31 @@ func (c *tally) Ship(_ int, e flow.Element) {
 	}
 }
 
+// framesByChannel is a Shipper that counts the frames of two channels.
+type framesByChannel [2]int
+
+func (*framesByChannel) Empty(int) flow.Batch { return nil }
+
+func (f *framesByChannel) Ship(c int, _ flow.Element) { f[c]++ }
+
+func TestHeldWatermarksDelayNothingElse(t *testing.T) {
+	var out Output[int64]
+	var frames framesByChannel
+	p, err := out.Partition(PartitionSpec{Strategy: Rebalance, Channels: 2}, &frames)
+	if err != nil {
+		t.Fatal(err)
+	}
+	(&TaskRunner{chain: &Chain{tails: []Partition{p}}}).HoldWatermarks(true)
+	out.Next()(new(int64), 1)
+	p.Watermark(flow.Watermark{Time: 1})
+	if p.Flush(); frames != [2]int{1, 0} || !p.Open() {
+		t.Errorf("a flush has shipped %v frames, want only the record", frames)
+	}
+	if p.Broadcast(flow.Barrier{Checkpoint: 1}); frames != [2]int{2, 2} || p.Open() {
+		t.Errorf("%v frames after a barrier, which the watermark must precede", frames)
+	}
+}
+
 // TestLentBatch is for a source that rejects lines while it writes records straight into the batch that is to be sent: however many
 // they are, that batch stays where it is.
 func TestLentBatch(t *testing.T) {

@@ -138,6 +138,7 @@ type partitioner struct {
 	channelOfGroup []uint16  // the channel of each key group
 	rowsByChannel  [][]int32 // the rows of the current batch, divided by channel
 	lastTextBytes  []int     // for each channel, the bytes of the strings in the last batch that was sent to it
+	sentRows       []int     // for each channel, counted up to column.BatchRows
 	target         int       // the channel of the piece that is being sent
 	key            []byte    // scratch memory for a packed key
 
@@ -153,6 +154,7 @@ func (s *partitioner) routeByHash(route *Route, maxParallelism int) {
 	s.route = route
 	s.rowsByChannel = make([][]int32, s.numChannels)
 	s.lastTextBytes = make([]int, s.numChannels)
+	s.sentRows = make([]int, s.numChannels)
 	s.channelOfGroup = make([]uint16, maxParallelism)
 	for g := range s.channelOfGroup {
 		s.channelOfGroup[g] = uint16(flow.SubtaskOf(g, s.numChannels, maxParallelism))
@@ -235,12 +237,21 @@ func (s *partitioner) pieceRows() int {
 	return most
 }
 
+// A channel's limit is one row until its consumer has answered. With more than fewChannels, the first burst of each producer, such as
+// a window's results, would make very many frames. So the pieces of a new channel's batch double, up to maxFirstPiece rows.
+const fewChannels, maxFirstPiece = 4, 32
+
 // send sends rows to the exchange, in pieces within the channel's limit. The two rows of an update stay in one piece.
 func (s *partitioner) send(b *column.Batch, rows []int32, t flow.Time) {
-	for len(rows) > 0 {
-		n := updateEnd(b, rows, min(len(rows), s.pieceRows()))
+	grown := 0
+	if len(s.sentRows) > fewChannels && s.sentRows[s.target] < column.BatchRows {
+		s.sentRows[s.target] += len(rows)
+		grown = maxFirstPiece
+	}
+	for sent := 0; len(rows) > 0; {
+		n := updateEnd(b, rows, min(len(rows), max(s.pieceRows(), min(sent, grown))))
 		s.sendPiece(b, rows[:n], t)
-		rows = rows[n:]
+		rows, sent = rows[n:], sent+n
 	}
 }
 

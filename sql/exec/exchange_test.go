@@ -63,6 +63,23 @@ func TestExchangeKeepsToTheRowLimit(t *testing.T) {
 	}
 }
 
+func TestFirstBurstOfManyChannelsTakesFewFrames(t *testing.T) {
+	out, to := &Out{Form: rowdata.Form{types.Ints}}, &limitedChannel{rows: 1}
+	route := &Route{Form: out.Form, Columns: []int{0}}
+	spec := operators.PartitionSpec{Strategy: operators.Hash, Channels: 8, MaxParallelism: 8, Route: route, Limits: to}
+	if _, err := out.Partition(spec, to); err != nil {
+		t.Fatal(err)
+	}
+	const doublings = 5
+	for i, want := range []int{doublings + column.BatchRows/maxFirstPiece, column.BatchRows} {
+		to.frames = nil
+		out.Emitter()(&column.Batch{Columns: []column.Column{{Ints: make([]int64, column.BatchRows)}}, N: column.BatchRows})
+		if len(to.frames) != want {
+			t.Errorf("batch %d takes %d frames, want %d", i, len(to.frames), want)
+		}
+	}
+}
+
 func TestExchangeBoundsTheBytesOfAFrame(t *testing.T) {
 	const before, after = operators.UpdateBefore, operators.UpdateAfter
 	const small, third, huge = 1, frameBytes / 3, frameBytes + 1
