@@ -20,11 +20,10 @@ HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness")]
 
 import harness
-import shop
 import window
 from engines import Flink
 from rows import Rows, difference, read_rows
-from run import FLINK_SETTINGS, parser, statements_of
+from run import FLINK_SETTINGS, QUERIES, WIDE_ROWS, inputs_of, parser, statements_of
 
 # Nodes, parallelism, and the goal: at most so many times the CPU time of the first.
 LAYOUTS = [(1, 1, 0), (2, 2, 1.3), (4, 32, 2)]
@@ -94,23 +93,27 @@ def started(weir: str, nodes: int, parallelism: int) -> Iterator[Cluster]:
                 node.wait()
 
 
-def script_of(query: str, data: Path, sink: Path, changelog: str) -> str:
-    options = {table: window.file_options(data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
-    text = (HERE / "tables.sql").read_text() + (HERE / "queries" / f"{query}.sql").read_text()
-    return string.Template(text).safe_substitute(options, sink=window.file_options(sink), changelog=changelog)
+def text_of(query: str) -> str:
+    definitions, queries = ("fleet.sql", "wide-rows") if query in WIDE_ROWS else ("tables.sql", "queries")
+    return (HERE / definitions).read_text() + (HERE / queries / f"{query}.sql").read_text()
 
 
-def measure(cluster: Cluster, query: str, data: Path) -> tuple[float, Rows]:
+def script_of(query: str, tables: dict[str, str], sink: Path, timed: bool) -> str:
+    changes = window.file_options(sink, "debezium-json")
+    sinks = {"sink": window.file_options(sink), "changes": changes, "changelog": "'connector' = 'blackhole'" if timed else changes}
+    return string.Template(text_of(query)).safe_substitute(tables | sinks)
+
+
+def measure(cluster: Cluster, query: str, tables: dict[str, str]) -> tuple[float, Rows]:
     """Runs a query twice: the first run gives its rows, and the second one is timed."""
     with tempfile.TemporaryDirectory() as folder:
         first, second = Path(folder, "first"), Path(folder, "second")
-        script = script_of(query, data, first, window.file_options(first, "debezium-json"))
-        cluster.run(script)
-        rows = read_rows(first, "${changelog}" in (HERE / "queries" / f"{query}.sql").read_text())
-        return cluster.run(script_of(query, data, second, "'connector' = 'blackhole'")), rows
+        cluster.run(script_of(query, tables, first, timed=False))
+        rows = read_rows(first, any(sink in text_of(query) for sink in ("${changelog}", "${changes}")))
+        return cluster.run(script_of(query, tables, second, timed=True)), rows
 
 
-def measure_flink(flink: Flink, query: str, data: Path) -> float:
+def measure_flink(flink: Flink, query: str, tables: dict[str, str]) -> float:
     """Returns the CPU seconds of the second run on the largest layout. Flink's task managers share one JVM."""
     nodes, parallelism, _ = LAYOUTS[-1]
     settings = FLINK_SETTINGS | {
@@ -123,23 +126,25 @@ def measure_flink(flink: Flink, query: str, data: Path) -> float:
     }
     for _ in range(2):
         with tempfile.TemporaryDirectory() as folder:
-            result = flink.run(settings, statements_of(script_of(query, data, Path(folder), "'connector' = 'blackhole'")))
+            result = flink.run(settings, statements_of(script_of(query, tables, Path(folder), timed=True)))
         if result.error:
             raise SystemExit(f"Flink has failed: {result.error}")
     return float(result.cpu)
 
 
 def main() -> int:
-    p = parser(__doc__)
+    p = parser(__doc__, QUERIES + WIDE_ROWS)
+    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, to run the largest layout on that too")
     p.add_argument("--flink", metavar="PYTHON", help="a Python that has PyFlink, to run the largest layout on Flink too")
     args, largest = p.parse_args(), dict[str, float]()
-    data, weir, right = shop.generate(args.data.resolve(), args.clicks), str(Path(args.weir).resolve()), True
+    tables = {table: window.file_options(path, form) for table, (path, form) in inputs_of(args).items()}
+    weir, right = str(Path(args.weir).resolve()), True
     report = harness.Report("scale-out", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
     for query in args.queries:
         single: tuple[float, Rows] | None = None
         for nodes, parallelism, goal in LAYOUTS:
             with started(weir, nodes, parallelism) as cluster:
-                cpu, rows = measure(cluster, query, data)
+                cpu, rows = measure(cluster, query, tables)
             layout, wrong = f"{nodes} nodes, parallelism {parallelism}", ""
             if single:
                 wrong = difference(rows, single[1], "one subtask")
@@ -147,10 +152,15 @@ def main() -> int:
             single, right = single or (cpu, rows), right and not wrong
             print(f"{query:12} {layout:24} {rows.total():7} rows  {cpu:6.2f} s{wrong}", flush=True)
         largest[query] = cpu
+        if args.baseline:
+            with started(str(Path(args.baseline).resolve()), nodes, parallelism) as cluster:
+                before, _ = measure(cluster, query, tables)
+            report.add(query, "baseline / Weir on 4 nodes", before / cpu, "times")
+            print(f"{query:12} baseline {before:6.2f} s", flush=True)
     if args.flink:
-        with contextlib.closing(Flink(args.flink, data)) as flink:  # which needs no further jars
+        with contextlib.closing(Flink(args.flink, None)) as flink:  # which needs no further jars
             for query, weir_cpu in largest.items():
-                cpu = measure_flink(flink, query, data)
+                cpu = measure_flink(flink, query, tables)
                 report.add(query, "Flink / Weir on 4 nodes", cpu / weir_cpu, "times", least=1)
                 print(f"{query:12} Flink {cpu:6.2f} s", flush=True)
     report.publish(args.record and right)
