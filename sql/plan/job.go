@@ -192,7 +192,7 @@ func (j *Job) Optimized() bool { return j.binder.Planner().Mode.Optimized }
 
 // StreamingVersion is the oldest Settings.StreamingVersion that gives the plan of the job.
 func (j *Job) StreamingVersion() int {
-	if p := j.binder.Planner(); p.HasMultiJoin || p.HasReorderedJoins || p.HasSinkOperators {
+	if p := j.binder.Planner(); p.HasMultiJoin || p.HasRewrittenJoins || p.HasSinkOperators {
 		return StreamingV3
 	}
 	return j.BinaryJoinVersion()

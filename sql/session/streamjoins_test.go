@@ -29,6 +29,7 @@ func TestOrderOfStreamingJoins(t *testing.T) {
 		{"", "COUNT(*) FROM dim x JOIN dim y ON x.up = y.up JOIN fact f ON f.a = x.id AND f.b = y.id", "up, b = up, id; id = a"},
 		{"", "COUNT(*) FROM fact f, dim x WHERE f.a = x.id AND x.up = 1 OR f.a = x.id AND f.b = 2", "a = id"},
 		{"", "COUNT(*) FROM fact WHERE a = (SELECT MAX(up) AS m FROM dim)", "a = m"},
+		{"", "COUNT(*) FROM fact f JOIN dim x ON f.a = x.id WHERE x.id IN (SELECT up FROM dim)", "id = a; id = up"},
 		{sizes + binary, filtered, "a = id; b = id"},
 
 		// These stay as they are written.
@@ -53,9 +54,37 @@ func TestOrderOfStreamingJoins(t *testing.T) {
 	}
 }
 
-func TestSavepointSelectsItsOrderOfJoins(t *testing.T) {
-	job := submitJoin(t, "SET 'execution.savepoint.path' = 'savepoint';"+
-		"INSERT INTO o SELECT COUNT(*) FROM fact f, dim x WHERE f.a = x.id AND x.up = 1 OR f.a = x.id AND f.b = 2")
+func TestColumnsThatJoinsStore(t *testing.T) {
+	const exists = "f.b FROM fact f WHERE f.s > 'a' AND NOT EXISTS (SELECT * FROM dim x WHERE x.up = f.a AND x.s = 'b')"
+	for _, c := range []struct{ set, query, want string }{
+		{"", exists, "a b id up"},
+		{"SET 'table.exec.state.ttl' = '1 d';", exists, "a b id up"},
+		{"", "f.b FROM fact f WHERE EXISTS (SELECT * FROM dim x WHERE x.id = f.a AND x.up <> f.b AND x.s = 'b')", "a b id up"},
+		{"", "x.up FROM fact f LEFT JOIN dim x ON f.a = x.id AND x.s LIKE 'a%'", "a id up"},
+		{"SET 'table.optimizer.streaming-plan-version' = '2';", exists, "a b s ts id up s up"},
+	} {
+		var got []string
+		for _, n := range submitJoin(t, c.set+"INSERT INTO o SELECT "+c.query).Graph.Graph().Nodes {
+			if n.Kind != "Join" {
+				continue
+			}
+			for _, column := range strings.Split(n.Format, "\n")[2:] {
+				got = append(got, strings.Fields(column)[0])
+			}
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s%s stores %q, want %q", c.set, c.query, got, c.want)
+		}
+	}
+}
+
+func TestSavepointSelectsItsJoins(t *testing.T) {
+	checkSavepointSelectsItsPlan(t, "fact f, dim x WHERE f.a = x.id AND x.up = 1 OR f.a = x.id AND f.b = 2")
+	checkSavepointSelectsItsPlan(t, "fact f WHERE EXISTS (SELECT * FROM dim x WHERE x.id = f.a AND x.s = 'b')")
+}
+
+func checkSavepointSelectsItsPlan(t *testing.T, from string) {
+	job := submitJoin(t, "SET 'execution.savepoint.path' = 'savepoint'; INSERT INTO o SELECT COUNT(*) FROM "+from)
 	older, _ := session.OlderScript(job.Script)
 	for script, want := range map[string]*stream.Job{job.Script: job.Graph, older: job.Older} {
 		saved, err := session.Replay("job", script, nil)

@@ -97,7 +97,7 @@ const (
 	StreamingV1 = 1
 	// StreamingV2 has one set for all those windows of a key.
 	StreamingV2 = 2
-	// StreamingV3 reorders regular joins, runs a chain of them as one multi-way join, and writes a table with its SinkOperators.
+	// StreamingV3 reorders and prunes regular joins, runs a chain of them as one multi-way join, and writes a table with its SinkOperators.
 	StreamingV3 = 3
 
 	// NewestStreaming is the version of new jobs.

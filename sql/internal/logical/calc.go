@@ -95,6 +95,11 @@ func (p *Planner) Select(in *Node, columns []expr.Expr, fields []Field) *Node {
 	if len(columns) == len(in.Columns) && len(columns) == 0 {
 		return in
 	}
+	return p.Reproject(in, columns, fields)
+}
+
+// Reproject is Project for the expressions of a node that a rule builds again.
+func (p *Planner) Reproject(in *Node, columns []expr.Expr, fields []Field) *Node {
 	return p.Project(in, boundOver(in.Columns, columns...), fields)
 }
 

@@ -22,8 +22,8 @@ type Planner struct {
 	UsedVersion int
 	// HasMultiJoin says that the job has a multi-way join, which needs contract.StreamingV3. UsedVersion does not count it.
 	HasMultiJoin bool
-	// HasReorderedJoins is the same for streaming joins that do not run as they are written.
-	HasReorderedJoins bool
+	// HasRewrittenJoins is the same for streaming joins that a rule has reordered or pruned.
+	HasRewrittenJoins bool
 	// HasSinkOperators is the same for a table that is written with its contract.SinkOperators.
 	HasSinkOperators bool
 	// Corrected says that Settings.LegacyPlan would give another plan.

@@ -79,11 +79,7 @@ func (p pruner) reads(n *logical.Node, input int) []int {
 	case n.IsProjection():
 		all = columnsIn(logical.Picked(n.Projection(), used))
 	case n.Join() != nil:
-		first := input * len(n.Inputs[0].Columns)
-		all = append(within(slices.Concat(used, columnsIn(n.Join().Conditions)), first, first+width), n.Join().Keys[input]...)
-		if n.Join().Band != nil {
-			all = append(all, n.Join().Band.Columns[input])
-		}
+		all = readByJoin(n, input, used)
 	case n.Group() != nil:
 		all = slices.Clone(n.Group().Keys)
 		for _, c := range logical.Picked(n.Calls, p.usedCalls(n)) {
@@ -101,6 +97,16 @@ func (p pruner) reads(n *logical.Node, input int) []int {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// readByJoin returns the columns that a join needs of an input, given those that are used of its result. They may repeat.
+func readByJoin(n *logical.Node, input int, used []int) []int {
+	op, first := n.Join(), input*len(n.Inputs[0].Columns)
+	all := append(within(slices.Concat(used, columnsIn(op.Conditions)), first, first+len(n.Inputs[input].Columns)), op.Keys[input]...)
+	if op.Band != nil {
+		all = append(all, op.Band.Columns[input])
+	}
+	return all
 }
 
 // exactly returns an input of n with only the columns that n reads.
@@ -170,7 +176,14 @@ func (p pruner) rebuild(n *logical.Node) pruned {
 }
 
 func (p pruner) rejoin(n *logical.Node) pruned {
-	l, r, op := p.exactly(n, logical.LeftSide), p.exactly(n, logical.RightSide), *n.Join()
+	l, r := p.exactly(n, logical.LeftSide), p.exactly(n, logical.RightSide)
+	op, columns := prunedJoin(n, l, r)
+	return pruned{p.BatchJoin(l.node, r.node, op), columns}
+}
+
+// prunedJoin returns the arguments of a join over its pruned inputs, and the old position of each column of its result.
+func prunedJoin(n *logical.Node, l, r pruned) (op logical.JoinOp, columns []int) {
+	op = *n.Join()
 	both := pruned{columns: slices.Clone(l.columns)}
 	for _, c := range r.columns {
 		both.columns = append(both.columns, len(n.Inputs[0].Columns)+c)
@@ -179,11 +192,10 @@ func (p pruner) rejoin(n *logical.Node) pruned {
 	if b := op.Band; b != nil {
 		op.Band = &logical.Band{Columns: [2]int{l.position(b.Columns[0]), r.position(b.Columns[1])}, Low: b.Low, High: b.High}
 	}
-	both.node = p.BatchJoin(l.node, r.node, op)
 	if op.Kind >= logical.Semi {
-		both.columns = l.columns
+		return op, l.columns
 	}
-	return both
+	return op, both.columns
 }
 
 // rescan reads the table of a scan again with fewer columns. Its key and its event time stay.

@@ -92,6 +92,8 @@ func (w *Rewriter) Apply(sinks []*logical.Node) {
 		o := &optimizer{Planner: p, sinks: sinks}
 		o.begin(w)
 		o.reorderStreamingJoins()
+		o.begin(w)
+		o.pruneStreamingJoins()
 	case p.Mode.Optimized:
 		version := contract.VersionOf(p.Settings)
 		o := &optimizer{Planner: p, operators: physical.OperatorsOf(version), sinks: sinks}

@@ -43,14 +43,14 @@ func (o *optimizer) reorderStreamingJoins() {
 		g := &joinGraph{optimizer: o, visit: visit, root: n, stream: plan}
 		if !plan.flattened[n] && g.flattens(n) {
 			if better := g.reordered(); better != nil {
-				o.HasReorderedJoins = true
+				o.HasRewrittenJoins = true
 				return better
 			}
 		}
 		for i, in := range n.Inputs {
 			n.Inputs[i] = visit(in)
 		}
-		if o.HasReorderedJoins && isPlainCalc(n) {
+		if o.HasRewrittenJoins && isPlainCalc(n) {
 			n.Distributions = logical.MapColumnSets(n.Mapping, n.Inputs[0].Distributions)
 		}
 		return n
@@ -123,12 +123,15 @@ func (g *joinGraph) simplify() {
 type burden struct {
 	// The joins without a key, those of them that emit all pairs, and the other joins with a unique key on neither side.
 	keyless, products, manyToMany int
+	// earlyFilters are the semi and anti joins whose left key is unique, which lightens the burden. After a join that repeats the
+	// key they would store a row for each match.
+	earlyFilters int
 	// rows estimates the results that further joins have to store.
 	rows float64
 }
 
 func (b burden) compareKeys(other burden) int {
-	return cmp.Or(b.keyless-other.keyless, b.products-other.products, b.manyToMany-other.manyToMany)
+	return cmp.Or(b.keyless-other.keyless, b.products-other.products, b.manyToMany-other.manyToMany, other.earlyFilters-b.earlyFilters)
 }
 
 // burdenOf rates the joins of a tree, whose root is the first.
@@ -136,6 +139,9 @@ func (g *joinGraph) burdenOf(joins []*logical.Node) (b burden) {
 	for i, n := range joins {
 		switch op := n.Join(); {
 		case op.Kind >= logical.Semi:
+			if physical.IsKeyOf(n.Inputs[0], op.Keys[0]) {
+				b.earlyFilters++
+			}
 		case len(op.NullSafe) == 0:
 			b.keyless++
 			if len(op.Conditions) == 0 {

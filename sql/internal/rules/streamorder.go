@@ -69,6 +69,9 @@ func (s *joinSearch) extended(c *partialChain, i int) *partialChain {
 	}
 	switch {
 	case s.relations[i].kind >= logical.Semi:
+		if c.grain >= 0 && s.coversKey(columnsIn(s.relations[i].on), c.grain) {
+			next.earlyFilters++
+		}
 	case len(s.keys) == 0:
 		next.keyless++
 		next.grain = -1
@@ -90,13 +93,18 @@ func (g *joinGraph) determines(others relationSet, i int) bool {
 			key = append(key, class...)
 		}
 	}
-	r := &g.relations[i]
-	for _, c := range r.on {
+	for _, c := range g.relations[i].on {
 		if a, b, _, ok := logical.Equality(c); ok {
 			key = append(key, logical.ColumnOf(a), logical.ColumnOf(b))
 		}
 	}
-	return physical.IsKeyOf(r.node, within(key, r.first, r.first+len(r.node.Columns)))
+	return g.coversKey(key, i)
+}
+
+// coversKey reports whether some columns of the graph include a unique key of relation i.
+func (g *joinGraph) coversKey(columns []int, i int) bool {
+	r := &g.relations[i]
+	return physical.IsKeyOf(r.node, within(columns, r.first, r.first+len(r.node.Columns)))
 }
 
 // buildChain joins the relations in an order, and also returns the joins, the last one first. Each stores only the columns that
