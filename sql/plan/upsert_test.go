@@ -209,6 +209,26 @@ func TestDeletesOfUnknownRows(t *testing.T) {
 	}
 }
 
+// The sink has row 1, which the job has never seen. Its update and its delete cancel each other in the join.
+func TestDeleteOfAnUnknownRowPassesAMultiJoin(t *testing.T) {
+	all, err := parser.Parse("INSERT INTO o SELECT a.id, a.v FROM a LEFT JOIN b ON a.v = b.id LEFT JOIN b c ON b.v = c.id")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := tables{}
+	c.source(t, plan.Upserts, "a (id INT "+primary+", v INT)", "> 2 20, "+strings.Repeat("> 2 21, > 2 20, ", 50)+"> 1 10, x 1 -")
+	c.source(t, plan.Upserts, "b (id INT "+primary+", v INT)", "> 1 1")
+	sink := c.sink(t, "o (id INT "+primary+", v INT)", plan.Sink{KeyDeletes: true})
+	job := plan.NewJob(c, plan.Settings{StreamingVersion: plan.StreamingV3})
+	if err := job.Insert(all[0].Statement.(*ast.Insert)); err != nil {
+		t.Fatal(err)
+	}
+	runJob(t, job, 1)
+	if got := applied(append([]string{"1 old"}, written(sink)...)); got != "2 20" {
+		t.Errorf("got %s, want only row 2: %q", got, written(sink))
+	}
+}
+
 func TestJoinsStayInOrderForDeletesByKey(t *testing.T) {
 	all, err := parser.Parse("INSERT INTO o SELECT c.id, a.v + b.v FROM a, b, c WHERE c.id = a.id AND c.v = b.id")
 	if err != nil {

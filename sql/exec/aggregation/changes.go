@@ -151,7 +151,7 @@ func (g *groupAggregate) recordChange(b *column.Batch, k, result int32) {
 		g.changes.add(operators.Delete, keyRow, old)
 	case old == noResult:
 		g.changes.add(operators.Insert, keyRow, result)
-	case !g.sameResult(old, result):
+	case !g.sameResult(old, result) || g.rewrites(b, k):
 		g.changes.add(operators.UpdateBefore, keyRow, old)
 		g.changes.add(operators.UpdateAfter, keyRow, result)
 	}
@@ -165,6 +165,11 @@ func (g *groupAggregate) restart(k int32) {
 	head := *v.header()
 	v.accs = g.aggs.NewGroup()
 	*v.header() = head
+}
+
+// rewrites reports whether an earlier attempt may have emitted another result of key k, for a part of its rows in b.
+func (g *groupAggregate) rewrites(b *column.Batch, k int32) bool {
+	return g.spec.MiniBatch && g.spec.Rewrites.In(g.ctx) && (g.batchKeys.Counts[k] > 1 || g.aggs.IsPartial(b))
 }
 
 // sameResult reports whether two rows of results are equal.

@@ -108,7 +108,9 @@ func (o *upsertMaterializer) processBatch(b *column.Batch, _ flow.Time) {
 			rows = rows[1:]
 			v.Set(at, o.pack(o.out.Form, b, o.all, rows[0]), now)
 		}
-		o.emitChange(before, o.visibleRow(v))
+		if after := o.visibleRow(v); after != before || op == operators.UpdateBefore && row == before && o.spec.Rewrites.In(o.ctx) {
+			o.emitChange(before, after)
+		}
 		if o.spec.OnConflict == opspec.FailOnConflict {
 			o.noteConflict(key, len(v.Rows) > 1)
 		}
@@ -180,7 +182,6 @@ func (o *upsertMaterializer) visibleRow(v *opstate.KeyRows) string {
 // emitChange emits the change from one visible row to another. An empty string stands for no row.
 func (o *upsertMaterializer) emitChange(before, after string) {
 	switch {
-	case before == after:
 	case before == "":
 		o.emit.Packed(operators.Insert, after)
 	case after == "":

@@ -58,7 +58,7 @@ func (o *normalizer) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (o *normalizer) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
-	o.replays = ctx.Restore != nil || ctx.Attempt > 1
+	o.replays = opspec.MayReplay(ctx)
 	unspecified := o.spec.Outputs == [opspec.NormalizeOutputs]bool{} // then only the changelog is read
 	for i, out := range []*exec.Out{&o.out, &o.upserts, &o.deletes} {
 		if o.spec.Outputs[i] || unspecified && i == opspec.ChangelogOutput {
@@ -149,7 +149,7 @@ func (o *normalizer) delete(stored string, b *column.Batch, i int32) {
 		return
 	}
 	o.emitTo(opspec.ChangelogOutput, operators.Delete, stored)
-	if o.replays {
+	if o.replays || o.spec.AllDeletes {
 		o.emitTo(opspec.DeletesOutput, operators.Delete, stored)
 	}
 	if o.replays && o.spec.Filtered { // the reader of the upserts filters rows by columns outside the key

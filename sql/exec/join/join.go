@@ -165,7 +165,7 @@ func (j *symmetricJoin) loadBatch(side *joinSide, b *column.Batch, rows []int32)
 // retracted from the state of its own side.
 func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 	rows, side := rowdata.RowsOf(b), &j.side[s]
-	if j.spec.Consolidates {
+	if j.spec.Consolidates && !j.spec.Rewrites.In(j.ctx) {
 		rows = j.consolidate(s, b, rows)
 		if len(rows) == 0 {
 			return

@@ -2,9 +2,7 @@ package multijoin
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
-	"slices"
 	"strings"
 	"unsafe"
 
@@ -27,9 +25,12 @@ import (
 // quarter of this, so that wide rows share pages too. Checkpoints depend on it: it is a variable only for tests.
 var pageLoad int64 = 768
 
+// maxPageLoads is a size that pages of distinct, narrow rows rarely reach, as a multiple of pageLoad.
+const maxPageLoads = 3
+
 // page is a value of the state table.
 type page struct {
-	// entries is only ever extended in place, into spare bytes that follow it in memory. Any other change makes a copy. So
+	// entries is only ever extended in place, into spare bytes that follow it in memory. No change overwrites it. So
 	// snapshots and emitted rows may share its memory.
 	entries string
 	spare   int32
@@ -38,23 +39,31 @@ type page struct {
 	load  int64
 }
 
-// extend appends n bytes to the page, and returns them for the caller to fill.
-func (p *page) extend(n int) []byte {
+// extend appends n bytes to the page, and returns them for the caller to fill. About so many more are expected to follow.
+func (p *page) extend(n, more int) []byte {
 	size := len(p.entries)
 	buf := unsafe.Slice(unsafe.StringData(p.entries), size+int(p.spare))
 	if n > int(p.spare) {
-		buf = append(slices.Grow([]byte(nil), size+n+min(size/2, int(pageLoad))), p.entries...)
+		const align = 8 // as the allocator rounds
+		buf = make([]byte, (size+n+min(max(size/2, more), int(pageLoad))+align-1)&^(align-1))
+		copy(buf, p.entries)
 	}
-	p.entries, p.spare = rowdata.View(buf[:size+n]), int32(min(cap(buf)-size-n, math.MaxInt32))
+	p.entries, p.spare = rowdata.View(buf[:size+n]), int32(len(buf)-size-n)
 	return buf[size : size+n]
 }
 
 // splice replaces the bytes from up to to.
 func (p *page) splice(from, to int, with []byte) {
 	old := p.entries
-	p.entries, p.spare = "", 0
-	if size := len(old) - (to - from) + len(with); size > 0 {
-		buf := p.extend(size)
+	size := len(old) - (to - from) + len(with)
+	switch {
+	case size == 0:
+		p.entries, p.spare = "", 0
+	case from == 0 && len(with) == 0 && int64(to) <= pageLoad/4: // rows often leave in the order of their arrival
+		p.entries = old[to:]
+	default:
+		p.entries, p.spare = "", 0
+		buf := p.extend(size, to-from) // an update adds a row of about the same size
 		copy(buf, old[:from])
 		copy(buf[from:], with)
 		copy(buf[from+len(with):], old[to:])
@@ -67,7 +76,10 @@ type buckets struct {
 	// width is the size in bytes of the entries of an index, which may repeat. It is 0 for rows, which have a header
 	// instead: twice their size, plus 1 if a count of equal rows follows.
 	width int
-	key   uint64 // of the current call on the table; a local variable would move to the heap
+	// repeats says that an entry is appended without a search for an equal one. Only a page of rows that has grown to maxPageLoads
+	// is searched even so, since no split would separate equal rows.
+	repeats bool
+	key     uint64 // of the current call on the table; a local variable would move to the heap
 }
 
 func pageKey(hash, number uint32) uint64 { return uint64(hash)<<32 | uint64(number) }
@@ -113,7 +125,7 @@ func pageCodec(name string) opstate.Codec[page] {
 	}
 }
 
-func openBuckets(store *keyed.Store, name, format string, width int) (*buckets, error) {
+func openBuckets(store *keyed.Store, name, format string, width int, repeats bool) (*buckets, error) {
 	k, err := codec.KeyFor[uint64]()
 	if err != nil {
 		return nil, err
@@ -125,7 +137,7 @@ func openBuckets(store *keyed.Store, name, format string, width int) (*buckets, 
 		}
 	}
 	table, err := keyed.OpenTable(store, name, k, pageCodec(format))
-	return &buckets{table: table, width: width}, err
+	return &buckets{table: table, width: width, repeats: repeats}, err
 }
 
 // read returns a copy of a page, which is zero if there is none.
@@ -254,13 +266,18 @@ func skipOthers(entries, wanted string, at int) int {
 }
 
 // count returns how many copies of a row a bucket has.
-func (b *buckets) count(hash uint32, row string) int64 {
+func (b *buckets) count(hash uint32, row string) (sum int64) {
 	p := b.read(hash, 0)
 	if p.pages > 0 {
 		p = b.read(hash, pageOf(entryHash(row), p.pages))
 	}
-	_, _, count := b.find(p.entries, row)
-	return count
+	for rest := p.entries; ; {
+		_, to, count := b.find(rest, row)
+		if count == 0 {
+			return sum
+		}
+		sum, rest = sum+count, rest[to:]
+	}
 }
 
 // locate returns page 0 of a bucket for writing, and the number of the page for an entry.
@@ -273,7 +290,8 @@ func (b *buckets) locate(hash uint32, entry string) (head *page, number uint32) 
 }
 
 // add adds count copies of an entry, which is 1 in an index. It reports whether the bucket has one more entry now.
-func (b *buckets) add(hash uint32, entry string, count int64) (created bool) {
+// more is about how many bytes the next calls add to the same bucket.
+func (b *buckets) add(hash uint32, entry string, count int64, more int) (created bool) {
 	var room [2 * binary.MaxVarintLen64]byte
 	p, number := b.locate(hash, entry)
 	p.load += loadOf(entry)
@@ -281,7 +299,7 @@ func (b *buckets) add(hash uint32, entry string, count int64) (created bool) {
 	if number > 0 {
 		p = b.edit(hash, number)
 	}
-	if b.width == 0 {
+	if !b.repeats || b.width == 0 && int64(len(p.entries)) >= maxPageLoads*pageLoad {
 		if from, to, had := b.find(p.entries, entry); had > 0 {
 			p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had+count))
 			b.head(hash).load -= loadOf(entry)
@@ -289,7 +307,7 @@ func (b *buckets) add(hash uint32, entry string, count int64) (created bool) {
 		}
 	}
 	header := b.appendHeader(room[:0], entry, count)
-	buf := p.extend(len(header) + len(entry))
+	buf := p.extend(len(header)+len(entry), more)
 	copy(buf[copy(buf, header):], entry)
 	if load > int64(max(pages, 1))*pageLoad {
 		b.split(hash)
@@ -297,8 +315,9 @@ func (b *buckets) add(hash uint32, entry string, count int64) (created bool) {
 	return true
 }
 
-// remove removes count copies of an entry, or all if there are fewer. It returns how many the bucket had.
-func (b *buckets) remove(hash uint32, entry string, count int64) (had int64) {
+// remove takes count copies from the first equal entry, or all if it has fewer. It returns how many that had. refills keeps an emptied
+// bucket in the table, for a caller that will add to it.
+func (b *buckets) remove(hash uint32, entry string, count int64, refills bool) (had int64) {
 	p, number := b.locate(hash, entry)
 	if number > 0 {
 		p = b.edit(hash, number)
@@ -325,7 +344,7 @@ func (b *buckets) remove(hash uint32, entry string, count int64) (had int64) {
 		b.merge(hash)
 		p = b.head(hash)
 	}
-	if p.pages == 0 && p.entries == "" {
+	if p.pages == 0 && p.entries == "" && !refills {
 		b.drop(hash, 0)
 	}
 	return had

@@ -1,6 +1,11 @@
 package multijoin
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
 
 // This file applies the changes of a round to state: the retractions when it begins, and the insertions when it ends.
 
@@ -18,10 +23,9 @@ func (o *operator) takeChanges(in *input) {
 	}
 	for s := range in.delta {
 		in.delta[s].link()
-		for _, c := range in.delta[s].changes {
-			o.start(o.rowPaths[s][in.number], c.row, c.count)
-		}
+		o.startAll(o.rowPaths[s][in.number], in.delta[s].changes)
 	}
+	o.startTransients(in)
 	if in.Outer {
 		o.changePadding(in, retraction)
 		o.changePadding(in, insertion)
@@ -40,28 +44,64 @@ func hasRetractions(changes []change) bool {
 // start puts a changed row at the start of a path.
 func (o *operator) start(p *path, row string, count int64) {
 	t := o.local(p.first)
-	t.rows, t.heads = append(t.rows, row), append(t.heads, tupleHead{count: count})
+	t.rows = append(t.rows, row)
+	t.heads = append(t.heads, tupleHead{count: count})
+}
+
+// startAll is start for many rows. If the path continues by the key with which they have arrived, they skip its first stage.
+func (o *operator) startAll(p *path, changes []change) {
+	first := p.first
+	if slices.Equal(first.next.sourceKey, o.inputs[p.start].key) {
+		first = first.next
+	}
+	for _, c := range changes {
+		t := o.local(first)
+		t.rows = append(t.rows, c.row)
+		t.heads = append(t.heads, tupleHead{locator(c.hash) << 32, c.count})
+	}
+}
+
+// startTransients starts the paths of the transient rows. The padding of a key that has no other rows is retracted and inserted again.
+func (o *operator) startTransients(in *input) {
+	in.transient.link()
+	for i, c := range in.transient.changes {
+		o.start(o.transientPaths[in.number], c.row, 1)
+		if !in.Outer {
+			continue
+		}
+		o.trim(1)
+		o.value = in.format.value(o.value, c.row, in.key)
+		isFirstOfKey := int(in.transient.find(in, c.hash, in.key, o.value, 0)) == i+1
+		isChanged := in.isChanged(retraction, c.hash, o.value) || in.isChanged(insertion, c.hash, o.value)
+		if isFirstOfKey && !isChanged && !in.hasUnchanged(c.hash, o.value) {
+			o.start(o.paddingPaths[retraction][in.number], c.row, 1)
+			o.start(o.paddingPaths[insertion][in.number], c.row, 1)
+		}
+	}
 }
 
 // netChange is the effect of all pending changes of one row: so many retractions, followed by so many insertions.
 type netChange struct {
 	row                 string
-	hash                uint32
+	hash, entry         uint32 // of the key, and the entryHash
 	retracted, inserted int64
 }
 
-// consolidate cancels the pending insertions and retractions of equal rows, and removes the retracted rows from state.
-func (o *operator) consolidate(in *input) {
+// netChanges cancels the pending insertions and retractions of equal rows. The result is valid until the next call.
+func (o *operator) netChanges(in *input) []netChange {
 	// slots is an open-addressing table, at most half full. A slot has a position in all plus 1, or 0.
-	slots, all := make([]int32, 2<<bits.Len(uint(len(in.pending)))), make([]netChange, 0, len(in.pending))
+	slots, all := rowdata.Resize(o.slots, 2<<bits.Len(uint(len(in.pending)))), slices.Grow(o.net[:0], len(in.pending))
+	o.slots, o.net = slots, all
+	clear(slots)
 	mask := uint32(len(slots) - 1)
 	for _, c := range in.pending {
-		at := entryHash(c.row) & mask
-		for slots[at] != 0 && (all[slots[at]-1].hash != c.hash || all[slots[at]-1].row != c.row) {
+		entry := entryHash(c.row)
+		at := entry & mask
+		for slots[at] != 0 && (all[slots[at]-1].entry != entry || all[slots[at]-1].row != c.row) {
 			at = (at + 1) & mask
 		}
 		if slots[at] == 0 {
-			all = append(all, netChange{row: c.row, hash: c.hash})
+			all = append(all, netChange{row: c.row, hash: c.hash, entry: entry})
 			slots[at] = int32(len(all))
 		}
 		switch n := &all[slots[at]-1]; {
@@ -73,23 +113,43 @@ func (o *operator) consolidate(in *input) {
 			n.retracted++
 		}
 	}
-	in.rows.readAhead(len(all), func(i int) uint32 { return all[i].hash })
-	for _, n := range all {
-		if n.retracted > 0 {
-			o.retract(in, &n)
-		}
-		if n.inserted > 0 {
-			d := &in.delta[insertion]
-			d.changes = append(d.changes, change{n.row, n.hash, insertion, n.inserted})
-		}
-	}
+	return all
 }
 
-// retract removes the copies of a row that are not inserted again, and reduces n.inserted by those that are.
+// consolidate turns the net changes of an input into its delta, and removes the retracted rows from state.
+func (o *operator) consolidate(in *input) {
+	all, inserted := o.netChanges(in), &in.delta[insertion]
+	retracted := all[:0]
+	for _, n := range all {
+		switch {
+		case n.retracted > 0:
+			retracted = append(retracted, n)
+		case n.inserted > 0:
+			inserted.changes = append(inserted.changes, change{n.row, n.hash, insertion, n.inserted})
+		case o.rewrites:
+			in.transient.changes = append(in.transient.changes, change{row: n.row, hash: n.hash})
+		}
+	}
+	inserted.link() // for retract
+	in.rows.readAhead(len(retracted), func(i int) uint32 { return retracted[i].hash })
+	for group := range slices.Chunk(retracted, accessGroup) {
+		o.group.load(in.rows, len(group), true, func(i int) uint32 { return group[i].hash }, func(i int) uint32 { return group[i].entry })
+		for _, n := range group {
+			o.retract(in, &n)
+			if n.inserted > 0 {
+				inserted.changes = append(inserted.changes, change{n.row, n.hash, insertion, n.inserted})
+			}
+		}
+		o.trim(len(group))
+	}
+	clear(all)
+}
+
+// retract removes the copies of a row that are not inserted again, and reduces n.inserted by those that are. An operator
+// that rewrites removes those too.
 func (o *operator) retract(in *input, n *netChange) {
-	o.trim(1)
 	stored := int64(0)
-	if n.inserted > 0 {
+	if n.inserted > 0 && !o.rewrites {
 		stored = in.rows.count(n.hash, n.row)
 	}
 	kept := min(stored, n.retracted, n.inserted)
@@ -97,19 +157,23 @@ func (o *operator) retract(in *input, n *netChange) {
 	if n.retracted == 0 {
 		return
 	}
-	removed := min(n.retracted, stored-kept)
-	if kept == 0 {
-		stored = in.rows.remove(n.hash, n.row, n.retracted)
-		removed = min(n.retracted, stored)
-	} else if removed > 0 {
-		in.rows.remove(n.hash, n.row, removed)
+	wanted, removed := n.retracted, int64(0)
+	if kept > 0 {
+		wanted = min(wanted, stored-kept)
+	}
+	for removed < wanted {
+		had := in.rows.remove(n.hash, n.row, wanted-removed, in.Unique && in.delta[insertion].hasBucket(n.hash))
+		if had == 0 {
+			break
+		}
+		if had <= wanted-removed {
+			o.updateIndexes(in, n.hash, n.row, retraction)
+		}
+		removed = min(removed+had, wanted)
 	}
 	if removed > 0 {
 		d := &in.delta[retraction]
 		d.changes = append(d.changes, change{n.row, n.hash, retraction, removed})
-		if removed == stored {
-			o.updateIndexes(in, n.hash, n.row, retraction)
-		}
 	}
 	// A job that began in the middle of a changelog sees retractions of rows that it never had. A sink may have their results,
 	// so they are retracted as a join of two inputs would. They affect no other result.
@@ -126,8 +190,10 @@ func (o *operator) changePadding(in *input, s sign) {
 	for i, c := range d.changes {
 		o.trim(1)
 		o.value = in.format.value(o.value, c.row, in.key)
-		isFirstOfKey := int(d.find(in, c.hash, o.value, 0)) == i+1
-		if isFirstOfKey && !in.isChanged(1-s, c.hash, o.value) && !in.hasUnchanged(c.hash, o.value) {
+		if in.isChanged(1-s, c.hash, o.value) {
+			continue
+		}
+		if isFirstOfKey := int(d.find(in, c.hash, in.key, o.value, 0)) == i+1; isFirstOfKey && !in.hasUnchanged(c.hash, o.value) {
 			o.start(o.paddingPaths[1-s][in.number], c.row, 1)
 		}
 	}
@@ -137,26 +203,25 @@ func (o *operator) changePadding(in *input, s sign) {
 func (o *operator) storeInsertions(in *input) {
 	changes := in.delta[insertion].changes
 	in.rows.readAhead(len(changes), func(i int) uint32 { return changes[i].hash })
-	for i, c := range changes {
-		if i%probeGroup == 0 {
-			for _, later := range changes[i:min(i+probeGroup, len(changes))] {
-				o.touch(in.rows, later.hash)
+	for group := range slices.Chunk(changes, accessGroup) {
+		o.group.load(in.rows, len(group), !in.Distinct,
+			func(i int) uint32 { return group[i].hash }, func(i int) uint32 { return entryHash(group[i].row) })
+		var more [accessGroup]int // the bytes of the rows that directly follow with the same hash
+		for i := len(group) - 1; i > 0; i-- {
+			if group[i].hash == group[i-1].hash {
+				more[i-1] = more[i] + 1 + len(group[i].row)
 			}
 		}
-		if in.rows.add(c.hash, c.row, c.count) {
-			o.updateIndexes(in, c.hash, c.row, insertion)
+		for i, c := range group {
+			if in.rows.add(c.hash, c.row, c.count, more[i]) {
+				o.updateIndexes(in, c.hash, c.row, insertion)
+			}
 		}
-		o.trim(1)
+		o.trim(len(group))
 	}
 	in.delta[retraction].reset()
 	in.delta[insertion].reset()
-}
-
-// touch loads a bucket into the processor's cache.
-func (o *operator) touch(b *buckets, hash uint32) {
-	if entries := b.read(hash, 0).entries; entries != "" {
-		o.touched += entries[0]
-	}
+	in.transient.reset()
 }
 
 // updateIndexes notes that a row has been added to a bucket or removed from it, for the last step of the round.
@@ -187,13 +252,18 @@ func (o *operator) applyUpdates(updates []indexUpdate) {
 		o.selected = own
 		x.locators.readAhead(len(own), func(i int) uint32 { return own[i].hash })
 		var room [8]byte
-		for _, u := range own {
-			if entry := u.locator.entry(&room, x.locators.width); u.sign == insertion {
-				x.locators.add(u.hash, entry, 1)
-			} else {
-				x.locators.remove(u.hash, entry, 1)
+		for group := range slices.Chunk(own, accessGroup) {
+			entry := func(i int) string { return group[i].locator.entry(&room, x.locators.width) }
+			o.group.load(x.locators, len(group), group[0].sign == retraction,
+				func(i int) uint32 { return group[i].hash }, func(i int) uint32 { return entryHash(entry(i)) })
+			for i, u := range group {
+				if u.sign == insertion {
+					x.locators.add(u.hash, entry(i), 1, 0)
+				} else {
+					x.locators.remove(u.hash, entry(i), 1, false)
+				}
 			}
-			o.trim(1)
+			o.trim(len(group))
 		}
 	}
 }

@@ -40,6 +40,12 @@
 // The subtasks exchange tuples on a feedback edge, in steps. A step has one message from each subtask to each other one, which also
 // says whether the sender has work left. A single subtask sends no messages.
 //
+// # Replays
+//
+// Where opspec.Rewrites applies, changes do not cancel without a trace. A row that is retracted and inserted again counts as both.
+// A row that is inserted and retracted again is transient: each of its results is inserted and at once retracted, among the
+// round's retractions.
+//
 // # Example
 //
 // State has the line (1, purchase 7, product 3) and the product (3, "pen"), so the result is (1, NULL, "pen"). One round brings the
@@ -55,8 +61,8 @@
 //
 // operator.go collects the input, and round.go runs the rounds. changes.go applies a round to state. path.go plans the stages,
 // probe.go runs them, and queue.go moves tuples between them. result.go builds the output, and message.go is what travels between
-// subtasks. input.go has the state of an input, bucket.go its data structure, and row.go the format of a row. statetext.go prints
-// stored state.
+// subtasks. input.go has the state of an input, bucket.go its data structure, and row.go the format of a row. prefetch.go warms the
+// cache, and statetext.go prints stored state.
 //
 // The invariants of package exec apply, and these:
 //

@@ -25,7 +25,7 @@ const (
 type input struct {
 	opspec.MultiJoinInput
 	number int
-	// rank orders the inputs for the paths. A parent precedes its children, so an index is never asked for changed rows.
+	// rank orders the inputs for the paths. A parent precedes its children, so an index is never asked for inserted rows.
 	rank   int
 	port   operators.Input[column.Batch]
 	format *rowFormat
@@ -38,10 +38,12 @@ type input struct {
 
 	pending []change // have arrived since the round began
 	delta   [2]delta // the changes of the current round, by sign
+	// transient has the rows that the round both inserts and retracts, if the operator rewrites them.
+	transient delta
 }
 
 // index finds the rows of an input by another key than the one by which they are stored. It has a locator for each
-// distinct row, in the subtask of that other key.
+// entry of the rows, in the subtask of that other key.
 type index struct {
 	number   int // among all indexes of the join
 	columns  []int
@@ -125,10 +127,10 @@ func (in *input) indexOn(columns []int) *index {
 // open opens the tables of the input.
 func (in *input) open(store *keyed.Store) (err error) {
 	name := fmt.Sprintf("input%d", in.number+1)
-	in.rows, err = openBuckets(store, name+".rows", in.rowsFormat(), 0)
+	in.rows, err = openBuckets(store, name+".rows", in.rowsFormat(), 0, in.Distinct)
 	for i := 0; i < len(in.indexes) && err == nil; i++ {
 		x := in.indexes[i]
-		x.locators, err = openBuckets(store, fmt.Sprintf("%s.index%d", name, i+1), in.indexFormat(x), in.locatorWidth())
+		x.locators, err = openBuckets(store, fmt.Sprintf("%s.index%d", name, i+1), in.indexFormat(x), in.locatorWidth(), true)
 	}
 	return err
 }
@@ -169,8 +171,9 @@ func (d *delta) link() {
 // slotOf mixes the hash, whose upper bits are alike for all keys of a subtask.
 func (d *delta) slotOf(hash uint32) uint32 { return (hash ^ hash>>16) & uint32(len(d.heads)-1) }
 
-// find returns the position plus 1 of the next change with a key, or 0. after is the previous result, or 0 at first.
-func (d *delta) find(in *input, hash uint32, v keyValue, after int32) int32 {
+// find returns the position plus 1 of the next change in a bucket that has the value v in k, or 0. after is the previous
+// result, or 0 at first.
+func (d *delta) find(in *input, hash uint32, k key, v keyValue, after int32) int32 {
 	if len(d.heads) == 0 {
 		return 0
 	}
@@ -178,15 +181,27 @@ func (d *delta) find(in *input, hash uint32, v keyValue, after int32) int32 {
 	if after > 0 {
 		at = d.next[after-1]
 	}
-	for at > 0 && (d.changes[at-1].hash != hash || !in.format.matches(d.changes[at-1].row, in.key, v)) {
+	for at > 0 && (d.changes[at-1].hash != hash || !in.format.matches(d.changes[at-1].row, k, v)) {
 		at = d.next[at-1]
 	}
 	return at
 }
 
+// hasBucket reports whether some change has a hash.
+func (d *delta) hasBucket(hash uint32) bool {
+	if len(d.heads) == 0 {
+		return false
+	}
+	at := d.heads[d.slotOf(hash)]
+	for at > 0 && d.changes[at-1].hash != hash {
+		at = d.next[at-1]
+	}
+	return at > 0
+}
+
 // isChanged reports whether the current round has a change of some sign for a key.
 func (in *input) isChanged(s sign, hash uint32, v keyValue) bool {
-	return in.delta[s].find(in, hash, v, 0) > 0
+	return in.delta[s].find(in, hash, in.key, v, 0) > 0
 }
 
 // hasUnchanged reports whether a key has a row that the current round does not change.

@@ -51,14 +51,14 @@ func complete(inputs ...opspec.MultiJoinInput) opspec.MultiJoinSpec {
 	}
 }
 
-// randomSpec returns a tree of two to five inputs. Unique is set at random, since the result must not depend on it.
+// randomSpec returns a tree of two to five inputs. Unique and Distinct are random, since the result must not depend on them.
 func randomSpec(r *rand.Rand, outer bool) opspec.MultiJoinSpec {
-	inputs := []opspec.MultiJoinInput{{Unique: r.IntN(2) == 0}}
+	inputs := []opspec.MultiJoinInput{{Unique: r.IntN(2) == 0, Distinct: r.IntN(2) == 0}}
 	for range 1 + r.IntN(4) {
 		keys, parent := keyChoices[r.IntN(len(keyChoices))], r.IntN(len(inputs))
 		inputs = append(inputs, opspec.MultiJoinInput{
 			Parent: parent, Keys: keys[r.IntN(len(keys))], ParentKeys: keys[r.IntN(len(keys))],
-			Outer: inputs[parent].Outer || outer && r.IntN(2) == 0, Unique: r.IntN(2) == 0,
+			Outer: inputs[parent].Outer || outer && r.IntN(2) == 0, Unique: r.IntN(2) == 0, Distinct: r.IntN(2) == 0,
 		})
 	}
 	return complete(inputs...)
@@ -230,7 +230,7 @@ func TestAgainstNestedLoops(t *testing.T) {
 			}
 			grows := seed%5 == 0 // only then does a watermark promise results
 			m := newModel(t, r, randomSpec(r, !grows))
-			m.retracts = !grows
+			m.retracts, m.spec.Rewrites = !grows, seed%4 < 2
 			if root := r.IntN(len(m.tables)); !m.spec.Inputs[root].Outer {
 				m.spec.Inputs = opspec.Rerooted(m.spec.Inputs, root)
 			}
@@ -354,6 +354,48 @@ func TestChangesOfOneRound(t *testing.T) {
 		m.oneRound()
 		if want := append([]string{"+I " + padded}, c.want...); !slices.Equal(*log, want) {
 			t.Errorf("%s: %q, want %q", name, *log, want)
+		}
+	}
+}
+
+// An attempt writes the results of some changes to a sink by the line's name, and fails. The next one gets all changes in one round.
+func TestReplayLeavesNoStaleRow(t *testing.T) {
+	for name, script := range map[string]string{
+		"a line comes and goes":       "0+7 c 3 1,0-7 c 3 1",
+		"a line changes back":         "0-7 a 3 1,0+7 a 3 2,0-7 a 3 2,0+7 a 3 1",
+		"a product changes back":      "2-3 pen - -,2+3 ink - -,2-3 ink - -,2+3 pen - -",
+		"a product comes and goes":    "2+4 cup - -,2-4 cup - -",
+		"and its line changes":        "2+4 cup - -,2-4 cup - -,0-7 b 4 1,0+7 b 4 2",
+		"and its purchase changes":    "2+4 cup - -,2-4 cup - -,1-7 web - -,1+7 app - -",
+		"a line briefly has partners": "0-7 b 4 1,0+7 b 3 1,0-7 b 3 1,0+7 b 5 1",
+	} {
+		changes := strings.Split(script, ",")
+		for run := range 2 * len(changes) {
+			m, sink := newModel(t, rand.New(rand.NewPCG(1, 0)), star(run%2 == 0)), map[string]string{}
+			m.spec.Rewrites = true
+			m.emitted = func(_ int, element any) {
+				if c, ok := element.(exectest.Change); ok && c.Op.Retracts() {
+					delete(sink, strings.Fields(c.Row)[1])
+				} else if ok {
+					sink[strings.Fields(c.Row)[1]] = c.Row
+				}
+			}
+			round := func(send func(int, ...exectest.Change), changes ...string) {
+				for _, c := range changes {
+					send(int(c[0]-'0'), exectest.Change{Op: map[byte]operators.Op{'-': operators.Delete}[c[1]], Row: c[2:]})
+				}
+				m.oneRound()
+			}
+			m.start(1, nil, false)
+			round(m.change, "0+7 a 3 1", "0+7 b 4 1", "1+7 web - -", "2+3 pen - -")
+			snapshots := m.checkpoint(m.barrier())
+			round(m.send, changes[:run/2+1]...)
+			m.start(1, snapshots, false)
+			round(m.change, changes...)
+			got, want := slices.Sorted(maps.Values(sink)), slices.Sorted(maps.Keys(nestedLoops(m.written, m.tables)))
+			if !slices.Equal(got, want) {
+				t.Errorf("%s, run %d: the sink has %q, want %q", name, run, got, want)
+			}
 		}
 	}
 }

@@ -26,6 +26,8 @@ type status struct {
 	stop inputStop
 	// workNanos is how long the sender has worked on the round, or waited for its outputs.
 	workNanos int64
+	// taken is how many rows the sender has brought into the round.
+	taken int
 }
 
 // inputStop says why a subtask gets no more input. It is zero while input may come.
@@ -43,6 +45,7 @@ func (s *status) merge(other *status) {
 		s.stop.barrier = 0
 	}
 	s.stop.ended, s.workNanos = s.stop.ended && other.stop.ended, max(s.workNanos, other.workNanos)
+	s.taken = max(s.taken, other.taken)
 }
 
 // indexUpdate adds a locator to a bucket of an index, or removes it.
@@ -85,7 +88,7 @@ func bit(b bool) int64 {
 
 // Append implements flow.Codec.
 func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
-	buf = appendInts(buf, int64(m.from), int64(m.stop.barrier), bit(m.stop.ended), m.workNanos)
+	buf = appendInts(buf, int64(m.from), int64(m.stop.barrier), bit(m.stop.ended), m.workNanos, int64(m.taken))
 	for s := range m.busy {
 		buf = appendInts(buf, bit(m.busy[s]), int64(m.congested[s]))
 	}
@@ -111,9 +114,9 @@ var errDamagedMessage = errors.New("a message between the subtasks of a multi-wa
 
 // Read implements flow.Codec.
 func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
-	d, memory := rowdata.Decoder{Buf: buf}, arena{}
+	d, memory := rowdata.Decoder{Buf: buf}, arena{make([]byte, 0, min(len(buf), arenaChunk))}
 	*m = message{from: int(d.Int())}
-	m.stop, m.workNanos = inputStop{flow.CheckpointID(d.Int()), d.Int() != 0}, d.Int()
+	m.stop, m.workNanos, m.taken = inputStop{flow.CheckpointID(d.Int()), d.Int() != 0}, d.Int(), int(d.Int())
 	for s := range m.busy {
 		m.busy[s], m.congested[s] = d.Int() != 0, int(d.Int())
 	}

@@ -24,12 +24,14 @@ type operator struct {
 	ctx      *operators.Context
 	store    *keyed.Store
 	result   result
+	rewrites bool // spec.Rewrites applies
 
 	subtaskOfGroup []uint16
 	ownHash        uint32 // a hash whose bucket this subtask owns
 
 	// The plan. The arrays are indexed by sign, and the paths then by their input.
 	rowPaths, paddingPaths [2][]*path
+	transientPaths         []*path
 	levels                 [2][]level
 	stages                 []*stage
 
@@ -39,14 +41,12 @@ type operator struct {
 	roundRows                 int // at which the subtask is saturated
 	received, processed       int64
 	stop                      inputStop
-	pausing                   bool // a round has begun, and pauseEnd may not have come
+	pausing                   bool // a round has ended, and pauseEnd may not have come
 	pauseEnd                  flow.Time
 
 	// The current round.
 	phase        phase
 	steps        int
-	taken        int  // rows of this subtask
-	wasSaturated bool // when it took them
 	peers        []peer
 	heard        int       // peers with a message in their inbox
 	own          status    // after the last step
@@ -64,7 +64,9 @@ type operator struct {
 	buf      []byte
 	value    keyValue
 	selected []indexUpdate
-	touched  byte // keeps the compiler from dropping the reads that only warm the cache
+	slots    []int32
+	net      []netChange
+	group    pageGroup
 }
 
 // New returns a multi-way join. Its node in the job graph needs the edge of Feedback.
@@ -94,6 +96,7 @@ func (o *operator) Open(ctx *operators.Context) error {
 	for g := range ctx.MaxParallelism {
 		o.subtaskOfGroup = append(o.subtaskOfGroup, uint16(flow.SubtaskOf(g, ctx.Parallelism, ctx.MaxParallelism)))
 	}
+	o.rewrites = o.spec.Rewrites.In(ctx)
 	o.planPaths()
 	r := &o.result
 	r.output, r.emit = o.spec.Output, o.out.Emitter()
@@ -113,19 +116,26 @@ func (o *operator) Open(ctx *operators.Context) error {
 
 // collect keeps the rows of a batch for the next round.
 func (o *operator) collect(in *input, b *column.Batch) {
+	had := len(in.pending)
+	if rows := b.RowCount(); had+rows > cap(in.pending) { // append would grow a long slice in many small steps
+		in.pending = slices.Grow(in.pending, had+rows)
+	}
 	for _, i := range rowdata.RowsOf(b) {
-		o.buf = in.format.encode(o.buf[:0], b, int(i))
-		if hasNull(rowdata.View(o.buf), in.required) {
+		buf := in.format.encode(o.buf[:0], b, int(i))
+		if cap(buf) > cap(o.buf) {
+			o.buf = buf
+		}
+		if hasNull(rowdata.View(buf), in.required) {
 			continue
 		}
-		c := change{row: o.memory.add(o.buf), sign: insertion, count: 1}
-		c.hash = in.format.hash(c.row, in.key)
+		row, s := o.memory.add(buf), insertion
 		if b.Op(int(i)).Retracts() {
-			c.sign = retraction
+			s = retraction
 		}
-		in.pending = append(in.pending, c)
-		o.pendingRows, o.pendingBytes, o.received = o.pendingRows+1, o.pendingBytes+len(c.row), o.received+1
+		in.pending = append(in.pending, change{row, in.format.hash(row, in.key), s, 1})
+		o.pendingBytes += len(row)
 	}
+	o.pendingRows, o.received = o.pendingRows+len(in.pending)-had, o.received+int64(len(in.pending)-had)
 	o.awaitPause()
 }
 

@@ -12,10 +12,22 @@ import (
 // visited, in that order.
 type path struct {
 	start int
+	kind  pathKind
 	sign  sign
 	slots []int // for each input, the position of its row in a tuple; -1 if the result has NULLs for it
 	first *stage
 }
+
+// pathKind says what has changed at the start of a path.
+type pathKind uint8
+
+const (
+	ofRows pathKind = iota
+	// ofPadding: a tuple begins with some row that has the key, which the result does not show.
+	ofPadding
+	// ofTransients runs among the retractions. It joins a row with all rows from before the round, and inserts and retracts each result.
+	ofTransients
+)
 
 // stageKind is the operation that a stage applies to a tuple.
 type stageKind uint8
@@ -78,7 +90,7 @@ func (l link) cost() (c int) {
 
 // nextLink returns the best link from an input that the path has visited to one that it has not. If the path is that of a
 // padding, it never enters the children of its start.
-func (p *path) nextLink(inputs []*input, padding bool) (best link, ok bool) {
+func (p *path) nextLink(inputs []*input) (best link, ok bool) {
 	for _, child := range inputs {
 		if child.Parent == opspec.NoParent {
 			continue
@@ -87,7 +99,7 @@ func (p *path) nextLink(inputs []*input, padding bool) (best link, ok bool) {
 		if p.slots[child.number] >= 0 {
 			l.from, l.to = l.to, l.from
 		}
-		usable := p.slots[l.from.number] >= 0 && p.slots[l.to.number] < 0 && (!padding || child.Parent != p.start)
+		usable := p.slots[l.from.number] >= 0 && p.slots[l.to.number] < 0 && (p.kind != ofPadding || child.Parent != p.start)
 		if usable && (!ok || l.cost() < best.cost()) {
 			best, ok = l, true
 		}
@@ -95,10 +107,9 @@ func (p *path) nextLink(inputs []*input, padding bool) (best link, ok bool) {
 	return best, ok
 }
 
-// newPath plans the path for the changed rows of an input, or for the changes of its padding. A tuple of the latter begins with
-// some row that has the key, which the result does not show.
-func (o *operator) newPath(start *input, s sign, padding bool) *path {
-	p := &path{start: start.number, sign: s, slots: slices.Repeat([]int{-1}, len(o.inputs))}
+// newPath plans a path.
+func (o *operator) newPath(start *input, s sign, kind pathKind) *path {
+	p := &path{start: start.number, kind: kind, sign: s, slots: slices.Repeat([]int{-1}, len(o.inputs))}
 	p.slots[p.start] = 0
 	var last *stage
 	add := func(next stage) {
@@ -112,7 +123,7 @@ func (o *operator) newPath(start *input, s sign, padding bool) *path {
 	}
 	add(stage{kind: stageStart, width: 1})
 	width := 1
-	for l, ok := p.nextLink(o.inputs, padding); ok; l, ok = p.nextLink(o.inputs, padding) {
+	for l, ok := p.nextLink(o.inputs); ok; l, ok = p.nextLink(o.inputs) {
 		from, to := l.child.ParentKeys, l.child.Keys
 		if l.from == l.child {
 			from, to = to, from
@@ -120,7 +131,7 @@ func (o *operator) newPath(start *input, s sign, padding bool) *path {
 		hop := stage{
 			kind: stageLookup, width: width, source: l.from, slot: p.slots[l.from.number], sourceKey: l.from.format.keyOf(from),
 			target: l.to, targetKey: l.to.format.keyOf(to), index: l.to.indexOn(to),
-			outer: l.to == l.child && l.child.Outer, seesDelta: l.to.rank > start.rank,
+			outer: l.to == l.child && l.child.Outer, seesDelta: l.to.rank > start.rank || kind == ofTransients,
 		}
 		if hop.index != nil {
 			hop.kind = stageIndex
@@ -131,7 +142,7 @@ func (o *operator) newPath(start *input, s sign, padding bool) *path {
 		p.slots[l.to.number] = width
 		width++
 	}
-	if padding {
+	if kind == ofPadding {
 		p.slots[p.start] = -1
 	}
 	by := o.inputs[o.spec.PartitionInput]
@@ -149,10 +160,15 @@ func (o *operator) planPaths() {
 		o.levels[s] = make([]level, o.emitLevel()+1)
 		o.rowPaths[s], o.paddingPaths[s] = make([]*path, len(o.inputs)), make([]*path, len(o.inputs))
 		for i, in := range o.inputs {
-			o.rowPaths[s][i] = o.newPath(in, sign(s), false)
+			o.rowPaths[s][i] = o.newPath(in, sign(s), ofRows)
 			if in.Outer {
-				o.paddingPaths[s][i] = o.newPath(in, sign(s), true)
+				o.paddingPaths[s][i] = o.newPath(in, sign(s), ofPadding)
 			}
+		}
+	}
+	if o.spec.Rewrites {
+		for _, in := range o.inputs {
+			o.transientPaths = append(o.transientPaths, o.newPath(in, retraction, ofTransients))
 		}
 	}
 	for _, st := range o.stages {

@@ -40,9 +40,6 @@ func (o *operator) run(s *stage) {
 	o.finish(s, done)
 }
 
-// probeGroup is for how many tuples the buckets are looked up in a row, so that their cache misses overlap.
-const probeGroup = 32
-
 // probe runs a stage that reads state, and returns how many tuples it has finished.
 func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) {
 	table := s.target.rows
@@ -52,21 +49,16 @@ func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) 
 	if !s.cursor.active {
 		table.readAhead(len(heads), func(i int) uint32 { return heads[i].hash() })
 	}
-	var found [probeGroup]page
+	var group []tupleHead
+	var entry func(i int) uint32
+	if s.fetchesByRow() {
+		entry = func(i int) uint32 { return uint32(group[i].target) }
+	}
 	for done < len(heads) && o.budget > 0 {
-		group := heads[done:min(done+probeGroup, len(heads))]
+		group = heads[done:min(done+accessGroup, len(heads))]
+		o.group.load(table, len(group), true, func(i int) uint32 { return group[i].hash() }, entry)
 		for i, h := range group {
-			found[i] = table.read(h.hash(), 0)
-		}
-		// Reading one byte prefetches each page into the CPU cache. The sum in o.touched only keeps the compiler from
-		// dropping the reads.
-		for i := range group {
-			if found[i].entries != "" {
-				o.touched += found[i].entries[0]
-			}
-		}
-		for i, h := range group {
-			if !o.probeTuple(s, h, rows[done*s.width:][:s.width], &found[i]) {
+			if !o.probeTuple(s, h, rows[done*s.width:][:s.width], &o.group.heads[i]) {
 				return done
 			}
 			done++
@@ -76,6 +68,9 @@ func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) 
 	}
 	return done
 }
+
+// fetchesByRow reports whether the locators that a stage follows have the entryHash of their rows.
+func (s *stage) fetchesByRow() bool { return s.kind == stageFetch && !s.target.Unique }
 
 // probeTuple sends the results of one tuple to the next stage, and reports whether the tuple is finished. If the budget
 // runs out first, the next call must pass the same tuple, and resumes at s.cursor.
@@ -94,13 +89,16 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 		return true
 	}
 	c := &s.cursor
+	if bucket.entries == "" && bucket.pages == 0 && !s.outer && (!s.seesDelta || len(s.target.delta[s.path.sign].changes) == 0) {
+		return true
+	}
 	if !c.active {
 		c.active = true
 		c.matched, c.lastChange = false, 0
 		// A small bucket has all its entries in page 0. A large one has them in the pages 1 to bucket.pages.
 		c.entries = bucket.entries
 		c.number, c.last = 0, bucket.pages
-		if s.kind == stageFetch && !s.target.Unique && bucket.pages > 0 {
+		if s.fetchesByRow() && bucket.pages > 0 {
 			// The lower half of the locator selects one page. The cursor starts just before it, so turnPage reads only
 			// that page.
 			c.last = pageOf(uint32(h.target), bucket.pages)
@@ -154,7 +152,7 @@ func (o *operator) sendLocators(s *stage, h tupleHead, rows []string) bool {
 // joinUnchanged extends a tuple by each stored row that has the key o.value, and reports whether it got through all.
 func (o *operator) joinUnchanged(s *stage, h tupleHead, rows []string) bool {
 	c, in := &s.cursor, s.target
-	byRowHash := s.kind == stageFetch && !in.Unique
+	byRowHash := s.fetchesByRow()
 	for o.turnPage(c, in.rows, h.hash()) {
 		if o.budget <= 0 {
 			return false
@@ -172,10 +170,13 @@ func (o *operator) joinUnchanged(s *stage, h tupleHead, rows []string) bool {
 // joinChanged continues joinUnchanged with the rows that the round changes, and pads a tuple without a match.
 func (o *operator) joinChanged(s *stage, h tupleHead, rows []string) bool {
 	c, in := &s.cursor, s.target
-	if s.seesDelta {
-		d := &in.delta[s.path.sign]
+	if s.seesDelta && (!s.fetchesByRow() || !c.matched) {
+		d, k := &in.delta[s.path.sign], s.targetKey
 		// find returns 1-based positions, so that 0 can mean that there is no further change.
-		for at := d.find(in, h.hash(), o.value, c.lastChange); at > 0; at = d.find(in, h.hash(), o.value, at) {
+		for at := d.find(in, h.hash(), k, o.value, c.lastChange); at > 0; at = d.find(in, h.hash(), k, o.value, at) {
+			if s.fetchesByRow() && entryHash(d.changes[at-1].row) != uint32(h.target) {
+				continue
+			}
 			if o.budget <= 0 {
 				return false
 			}
@@ -196,7 +197,9 @@ func (o *operator) seesPadding(s *stage, h tupleHead) bool {
 	if s.seesDelta {
 		return true
 	}
-	return !s.target.isChanged(retraction, h.hash(), o.value) && !s.target.isChanged(insertion, h.hash(), o.value)
+	in, hash := s.target, h.hash()
+	return !in.isChanged(retraction, hash, o.value) && !in.isChanged(insertion, hash, o.value) &&
+		in.transient.find(in, hash, in.key, o.value, 0) == 0
 }
 
 // emit emits complete tuples, and returns how many it has finished.
@@ -204,9 +207,13 @@ func (o *operator) emit(s *stage, heads []tupleHead, rows []string) (done int) {
 	c, r := &s.cursor, &o.result
 	for done < len(heads) && o.budget > 0 {
 		o.budget--
-		r.add(o.inputs, s.path, rows[done*s.width:])
+		next, changes := s.path.sign, heads[done].count
+		if s.path.kind == ofTransients {
+			next, changes = [...]sign{insertion, retraction}[c.emitted], 2
+		}
+		r.add(o.inputs, s.path, next, rows[done*s.width:])
 		c.emitted++
-		if c.emitted == heads[done].count {
+		if c.emitted == changes {
 			c.emitted = 0
 			done++
 		}

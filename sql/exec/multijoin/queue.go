@@ -34,12 +34,12 @@ type level struct {
 
 func (o *operator) levelOf(s *stage) *level { return &o.levels[s.path.sign][s.level] }
 
-// maxFree is how many batches are kept for reuse.
-const maxFree = 64
+// maxFree is how many batches are kept for reuse, and firstTuples for how many tuples a new one has room.
+const maxFree, firstTuples = 64, 32
 
 func (o *operator) newTuples(s *stage) *tuples {
 	if len(o.free) == 0 {
-		return &tuples{stage: s.number}
+		return &tuples{stage: s.number, rows: make([]string, 0, firstTuples*s.width), heads: make([]tupleHead, 0, firstTuples)}
 	}
 	t := o.free[len(o.free)-1]
 	o.free, t.stage = o.free[:len(o.free)-1], s.number
@@ -115,7 +115,8 @@ func (o *operator) send(s *stage, rows []string, more string, head tupleHead) {
 		}
 		o.budget -= size / budgetBytes
 	}
-	t.rows, t.heads = append(t.rows, rows...), append(t.heads, head)
+	t.heads = append(t.heads, head)
+	t.rows = append(t.rows, rows...)
 	if s.width > len(rows) {
 		t.rows = append(t.rows, more)
 	}

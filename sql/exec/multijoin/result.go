@@ -46,7 +46,7 @@ func resized[T any](s []T, n int) []T {
 }
 
 // add appends the row of a complete tuple of a path.
-func (r *result) add(inputs []*input, p *path, tuple []string) {
+func (r *result) add(inputs []*input, p *path, s sign, tuple []string) {
 	if r.all.N == r.room {
 		r.resize(min(4*r.room+4, column.BatchRows))
 	}
@@ -60,7 +60,7 @@ func (r *result) add(inputs []*input, p *path, tuple []string) {
 		columns = columns[len(in.Types):]
 	}
 	op := operators.Insert
-	if p.sign == retraction {
+	if s == retraction {
 		op, r.retracts = operators.Delete, true
 	}
 	r.ops = append(r.ops, op)

@@ -16,11 +16,12 @@ const (
 	// for two rounds, so it chooses the number for which a round takes about roundTime.
 	minRoundRows, maxRoundRows = 16, 8 << 10
 	maxRoundBytes              = 4 << 20
+	maxRoundGrowth             = 16 // from one round to the next
 	roundTime                  = 250 * time.Millisecond
 	// budgetBytes is how many bytes of a tuple for another subtask count as one unit of a step's budget.
 	budgetBytes = 64
-	// A step sends a message between each pair of subtasks. So rounds of few rows begin no more often than every pausePerPeer
-	// for each other subtask, or every maxPause.
+	// A step sends a message between each pair of subtasks. So rounds of few rows are apart by pausePerPeer
+	// for each other subtask, or by maxPause.
 	pausePerPeer, maxPause = 4 * time.Millisecond, 200 * time.Millisecond
 )
 
@@ -117,13 +118,10 @@ func (o *operator) Work() {
 
 func (o *operator) beginRound() {
 	o.phase, o.steps, o.own = joining, 0, status{stop: o.stop}
-	o.taken, o.wasSaturated = o.pendingRows, o.Saturated()
+	o.own.taken = o.pendingRows
 	o.pendingRows, o.pendingBytes = 0, 0
 	for _, in := range o.inputs {
 		o.takeChanges(in)
-	}
-	if len(o.peers) > 1 {
-		o.pausing, o.pauseEnd = true, o.ctx.Clock.Now().Add(flow.Duration(min(pausePerPeer*time.Duration(len(o.peers)-1), maxPause)))
 	}
 }
 
@@ -200,7 +198,7 @@ func (o *operator) nextStage(all *status) *stage {
 
 // close begins the last step, when all results of the round have been emitted.
 func (o *operator) close() {
-	o.phase, o.processed = closing, o.processed+int64(o.taken)
+	o.phase, o.processed = closing, o.processed+int64(o.own.taken)
 	for _, in := range o.inputs {
 		o.storeInsertions(in)
 	}
@@ -220,13 +218,17 @@ func (o *operator) endRound(all *status) {
 	switch took := time.Duration(all.workNanos); {
 	case took > 2*roundTime:
 		o.roundRows = max(minRoundRows, int(int64(o.roundRows)*int64(roundTime)/int64(took)))
-	case took < roundTime && o.wasSaturated:
-		o.roundRows = min(2*o.roundRows, maxRoundRows)
+	case took < roundTime:
+		growth := min(max(int(roundTime/max(took, 1)), 2), maxRoundGrowth)
+		o.roundRows = max(o.roundRows, min(growth*all.taken, maxRoundRows))
+	}
+	if len(o.peers) > 1 {
+		o.pausing, o.pauseEnd = true, o.ctx.Clock.Now().Add(flow.Duration(min(pausePerPeer*time.Duration(len(o.peers)-1), maxPause)))
 	}
 	o.awaitPause()
 }
 
-// awaitPause ends the pause after the beginning of a round if its time has passed. Otherwise it sets an alarm for pending rows.
+// awaitPause ends the pause after a round if its time has passed. Otherwise it sets an alarm for pending rows.
 func (o *operator) awaitPause() {
 	if !o.pausing || o.phase != idle || o.pendingRows == 0 {
 		return

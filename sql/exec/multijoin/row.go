@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
@@ -133,6 +134,16 @@ func (f *rowFormat) appendKey(buf []byte, row string, k key) []byte {
 
 // hash returns the half of a key's hash that selects its key group. Checkpoints depend on it.
 func (f *rowFormat) hash(row string, k key) uint32 {
+	if len(k) == 1 && f.form[k[0]] == types.Ints && !hasNull(row, k) { // most keys are
+		cell := row[f.bitmap:]
+		if k[0] > 0 {
+			cell = f.cell(row, k[0])
+		}
+		v, _ := varint(cell)
+		var packed [9]byte // the bitmap and the value
+		binary.LittleEndian.PutUint64(packed[1:], uint64(v))
+		return uint32(flow.HashBytes(packed[:])>>32) & hashMask
+	}
 	var room [64]byte
 	return uint32(flow.HashBytes(f.appendKey(room[:0], row, k))>>32) & hashMask
 }
@@ -154,6 +165,9 @@ func (f *rowFormat) value(into keyValue, row string, k key) keyValue {
 
 // matches reports whether a row has the value v in a key.
 func (f *rowFormat) matches(row string, k key, v keyValue) bool {
+	if len(k) == 1 && k[0] == 0 { // no cell is a prefix of another
+		return !isNull(row, 0) && strings.HasPrefix(row[f.bitmap:], v[0])
+	}
 	for i, cell := range k {
 		if isNull(row, cell) || f.cell(row, cell) != v[i] {
 			return false

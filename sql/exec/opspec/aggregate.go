@@ -70,7 +70,9 @@ type GroupSpec struct {
 	AtEnd, EmitIfEmpty bool
 	// MiniBatch emits one change of a group for all its rows in a batch.
 	MiniBatch bool
-	TTL       flow.Time // in milliseconds; 0 for none
+	// Rewrites makes MiniBatch emit an update also if several rows together leave the result as it was.
+	Rewrites Rewrites
+	TTL      flow.Time // in milliseconds; 0 for none
 	// Partials says that the exchange before the operator may pre-aggregate. The input then also has partial rows, each of
 	// which stands for several rows of one key, and carries their accumulators.
 	Partials bool

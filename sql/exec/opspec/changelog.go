@@ -37,6 +37,8 @@ type MaterializerSpec struct {
 	Upserts bool
 	// Deletes adds a second input, whose columns are those of Key. Each of its keys is deleted unless it has a row.
 	Deletes bool
+	// Rewrites passes on an update that leaves the visible row as it was.
+	Rewrites Rewrites
 }
 
 // NormalizeSpec describes the conversion of upserts to a changelog. In the input, each row replaces the previous row of
@@ -52,6 +54,9 @@ type NormalizeSpec struct {
 	MarksInserts bool
 	// Filtered says that a reader of UpsertsOutput drops rows by columns outside the key.
 	Filtered bool
+	// AllDeletes gives DeletesOutput the deletes of known rows too. An operator downstream may cancel such a delete against the
+	// first update that the job has seen of the row, while the sink has an older version.
+	AllDeletes bool
 	// Outputs says which outputs are read. If none is set, ChangelogOutput is.
 	Outputs [NormalizeOutputs]bool
 }

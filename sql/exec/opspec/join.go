@@ -82,6 +82,8 @@ type JoinSpec struct {
 	// Consolidates lets a retraction and an insertion of equal rows in one batch cancel each other. It is for a regular join
 	// without a time to live.
 	Consolidates bool
+	// Rewrites switches Consolidates off.
+	Rewrites Rewrites
 	// Band is a bound on the distance of two timestamps that Condition implies; nil for none.
 	Band *Band
 	// AnyOf lists comparisons of which at least one holds whenever Condition does, as for ON l.a = r.a OR l.b = r.b; nil

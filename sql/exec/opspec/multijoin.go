@@ -16,6 +16,8 @@ type MultiJoinSpec struct {
 	// The result is hash-partitioned by the columns PartitionKeys of the input PartitionInput.
 	PartitionInput int
 	PartitionKeys  []int
+	// Rewrites emits the results of changes that cancel each other within a round.
+	Rewrites Rewrites
 }
 
 // NoParent is MultiJoinInput.Parent of the root.
@@ -32,6 +34,8 @@ type MultiJoinInput struct {
 	Outer bool
 	// Unique says that few rows have the same Keys, normally one. It affects the speed and the stored format, not the result.
 	Unique bool
+	// Distinct says that equal rows are rare, so that an insertion need not look for one. It affects only speed and size.
+	Distinct bool
 }
 
 // Rerooted returns the same join with another root, which must not be Outer. The inputs between the two roots get other

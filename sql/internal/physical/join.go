@@ -36,7 +36,7 @@ func joinSpec(n *logical.Node) opspec.JoinSpec {
 func (p *Plan) compiledJoin(n *logical.Node) opspec.JoinSpec {
 	spec := joinSpec(n)
 	op := logical.OpOf[logical.JoinOp](n)
-	spec.Consolidates = p.of(n).consolidates
+	spec.Consolidates, spec.Rewrites = p.of(n).consolidates, p.of(n).rewrites
 	spec.Condition = p.joinCondition(n, op.Conditions, slices.Concat(op.Fields[:]...))
 	return spec
 }

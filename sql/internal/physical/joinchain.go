@@ -217,7 +217,7 @@ func (c *joinChain) rooted() (best []opspec.MultiJoinInput) {
 		}
 		all, unique := opspec.Rerooted(c.specs, root), 0
 		for i := range all {
-			all[i].Unique = isUnique(c.inputs[i], all[i].Keys)
+			all[i].Unique, all[i].Distinct = isUnique(c.inputs[i], all[i].Keys), c.inputs[i].UniqueKeys != nil
 			if all[i].Unique && i != root {
 				unique++
 			}

@@ -49,6 +49,7 @@ func (p *Plan) planMultiJoins() {
 			}
 			p.of(n).replacement = p.multiJoin(c)
 			p.planner.HasMultiJoin = true
+			p.passAllDeletes(n)
 		}
 	}
 	for _, n := range nodes {
@@ -168,7 +169,7 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 	}
 	n.Op = creating(multijoin.New, opspec.MultiJoinSpec{
 		Inputs: specs, Output: c.columns, Condition: p.joinCondition(n, c.conditions, c.fields()),
-		PartitionInput: top.Parent, PartitionKeys: top.ParentKeys,
+		PartitionInput: top.Parent, PartitionKeys: top.ParentKeys, Rewrites: p.of(last).rewrites,
 	})
 	for in := last; in != c.joins[0]; in = in.Inputs[logical.LeftSide] {
 		if in.IsFilter() {

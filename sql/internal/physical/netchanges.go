@@ -6,7 +6,26 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file finds the joins that may cancel a retraction and an insertion of equal rows: see opspec.JoinSpec.Consolidates.
+// This file decides where changes may cancel each other: see opspec.JoinSpec.Consolidates and opspec.Rewrites.
+
+// planRewrites marks the nodes upstream of a sink that writes by key, outside the job's own state.
+func (p *Plan) planRewrites() {
+	keyed := slices.DeleteFunc(slices.Clone(p.sinks), func(n *logical.Node) bool {
+		op := logical.OpOf[logical.SinkOp](n)
+		return op == nil || op.Stored || op.Upserts == nil && len(op.Key) == 0
+	})
+	for _, n := range logical.InputsFirst(keyed...) {
+		p.of(n).rewrites = true
+		if last := p.of(n).last; last != nil {
+			last.Rewrites = true
+		}
+		for _, feed := range p.of(n).feeds {
+			if last := p.of(feed).last; last != nil {
+				last.Rewrites = true
+			}
+		}
+	}
+}
 
 // changeUse says which changes of its input an operator needs.
 type changeUse uint8
@@ -15,11 +34,20 @@ const (
 	// netChanges: only the sum of the changes in a batch matters.
 	netChanges changeUse = iota
 	// repeatedChanges: a sink writes by key, and may have got a part of the changes before a restart. It needs the rest, even if
-	// all of them are now in one batch. A GROUP BY with mini-batches gives it only the net changes in any case.
+	// all of them are now in one batch. A GROUP BY with mini-batches needs them only where opspec.Rewrites applies.
 	repeatedChanges
 	// allChanges: each change may show in a result.
 	allChanges
 )
+
+// passAllDeletes sets opspec.NormalizeSpec.AllDeletes upstream of a multi-way join.
+func (p *Plan) passAllDeletes(join *logical.Node) {
+	for _, n := range logical.InputsFirst(join) {
+		if normalize := p.of(n).normalize; normalize != nil {
+			normalize.AllDeletes = true
+		}
+	}
+}
 
 func (p *Plan) planConsolidation() {
 	if p.planner.Settings.Batch || p.planner.Settings.SkipErrors { // each failed row is counted, or becomes a dead letter

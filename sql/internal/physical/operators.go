@@ -146,7 +146,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 
 func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
 	spec := op.GroupSpec
-	spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
+	spec.ToEpoch, spec.Partials, spec.Rewrites = toEpoch(op.Zone), p.combining(n) != nil, p.of(n).rewrites
 	if n.Async != nil {
 		return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
 	}

@@ -58,6 +58,7 @@ type choice struct {
 	keyDeletes bool
 	// consolidates says that the node and all downstream of it need only the net changes of a batch.
 	consolidates bool
+	rewrites     opspec.Rewrites
 }
 
 // New chooses the operators for the plan upstream of some sinks.
@@ -76,6 +77,7 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	p.planJoinFilters()
 	p.planUpserts()
 	p.planSharedScans()
+	p.planRewrites()
 	p.planMultiJoins()
 	p.planConsolidation()
 	return p
