@@ -54,13 +54,14 @@ func TestChoiceOfMultiJoins(t *testing.T) {
 		{from: star, want: "MultiJoin3"},
 		{from: star + " LEFT JOIN big z ON y.up = z.id", want: "MultiJoin4"},
 		{from: " FROM fact f, dim x, dim y WHERE f.a = x.id AND x.up = y.id AND f.b > 0", want: "MultiJoin3"},
-		{from: " FROM dim x JOIN dim y ON y.up = x.id JOIN fact f ON f.a = y.id WHERE x.s = 'a'", want: "MultiJoin3"},
+		{from: " FROM dim x JOIN dim y ON y.up = x.id JOIN fact f ON f.a = y.id WHERE x.s = 'a' AND y.s < f.s", want: "MultiJoin3"},
 		{from: " FROM fact f JOIN dim x ON f.a = x.id JOIN dim y ON f.a = y.id WHERE x.s = 'rare'", want: "MultiJoin3"},
 		{from: strings.ReplaceAll(manyMany, "JOIN", "LEFT JOIN"), want: "MultiJoin3"},
 		{from: star + " FULL JOIN big z ON y.up = z.id", want: "MultiJoin3 Join"},
 
 		// It would be slower, unless the user knows better.
 		{from: manyMany, want: "Join Join"},
+		{from: " FROM dim x JOIN dim y ON y.up = x.id JOIN fact f ON f.a = y.id", want: "Join Join"},
 		{from: " FROM fact f JOIN fact g ON f.a = g.a JOIN fact h ON g.a = h.a", want: "Join Join"},
 		{from: star + " WHERE x.s = 'rare'", want: "Join Join"},
 		{from: manyMany, hint: "MULTI_JOIN(f, g, h)", want: "MultiJoin3"},

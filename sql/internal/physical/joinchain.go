@@ -44,6 +44,7 @@ const (
 	inProgram      = "the job has operators of a program"
 	hasFewInputs   = "it needs at least three inputs"
 	needsOrder     = "an operator downstream depends on the order of rows"
+	savesLittle    = "the previous result is small"
 	isSlower       = "changes would visit rows that an earlier join or condition drops"
 )
 
@@ -198,6 +199,15 @@ func (c *joinChain) pays(next *joinChain) bool {
 		selective = selective || i != last.Parent && (i > 0 || !isStar) && !spec.Outer && isFiltered(c.inputs[i])
 	}
 	return !selective && (last.Unique || !drops)
+}
+
+// isSmallBefore reports whether c is a single join whose result is cheaper to store than to look up again for each change of the
+// next input. That holds if it has no strings, and the next input has the details of its rows, as lines are those of orders.
+func (c *joinChain) isSmallBefore(next *joinChain) bool {
+	last, join := next.specs[len(c.specs)], next.joins[len(c.joins)]
+	left := join.Inputs[logical.LeftSide]
+	isWide := slices.ContainsFunc(left.Types(), func(t types.Type) bool { return t.Physical() == types.Texts })
+	return len(c.joins) == 1 && !isWide && !last.Unique && !last.Outer && IsKeyOf(left, join.Join().Keys[logical.LeftSide])
 }
 
 // hasOneKey reports whether all joins of the chain, and one more, are on the same key.

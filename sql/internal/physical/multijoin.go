@@ -117,6 +117,8 @@ func (p *Plan) chainOf(n *logical.Node, chains map[*logical.Node]*joinChain, rea
 		return nil, hasSplitKey
 	case n.Join().MultiJoin == logical.MultiJoinIfCheaper && !c.pays(next):
 		return nil, isSlower
+	case n.Join().MultiJoin == logical.MultiJoinIfCheaper && c.isSmallBefore(next):
+		return nil, savesLittle
 	}
 	return next, ""
 }
