@@ -6,4 +6,5 @@
 //
 // A cluster process calls Set once. GOMEMLIMIT in the environment gives the available memory. If state has a memory
 // budget, Hold (limit.go) makes collection more frequent instead. Fits (room.go) checks a large allocation beforehand.
+// pages.go and collapse.go back the heap with huge pages.
 package heapgoal

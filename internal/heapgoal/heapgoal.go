@@ -28,16 +28,17 @@ func Set() {
 	if _, set := os.LookupEnv("GOGC"); !set {
 		ceiling.Store(Limit())
 		active.Store(true)
-		k := &keeper{limit: uint64(Limit()), percent: normal, pages: hugePages{advise: adviseHeap}}
+		k := &keeper{limit: uint64(Limit()), percent: normal, pages: hugePages{advise: adviseHeap}, collapse: startCollapser()}
 		k.collected()
 	}
 }
 
 type keeper struct {
-	limit   uint64 // math.MaxInt64 for none
-	percent int
-	stats   debug.GCStats
-	pages   hugePages
+	limit    uint64 // math.MaxInt64 for none
+	percent  int
+	stats    debug.GCStats
+	pages    hugePages
+	collapse func() // wakes the collapser
 }
 
 // collected is called behind every collection.
@@ -54,6 +55,7 @@ func (k *keeper) collected() {
 	adjust()
 	debug.ReadGCStats(&k.stats)
 	k.pages.collected(k.stats.LastGC, m[3].Value.Uint64(), m[4].Value.Uint64(), held.Load() != nil)
+	k.collapse()
 	// What nobody refers to is cleaned up behind the next collection.
 	runtime.AddCleanup(new([16]byte), (*keeper).collected, k)
 }

@@ -37,7 +37,7 @@ func TestSet(t *testing.T) {
 			return ok(m[0].Value.Uint64())
 		})
 	}
-	(&keeper{limit: math.MaxInt64, percent: normal, pages: hugePages{advise: func(bool) {}}}).collected()
+	(&keeper{collapse: func() {}, limit: math.MaxInt64, percent: normal, pages: hugePages{advise: func(bool) {}}}).collected()
 	await("little is alive", func(p uint64) bool { return p > normal })
 	kept = make([]byte, 2*floor)
 	await("much is alive", func(p uint64) bool { return p == normal })

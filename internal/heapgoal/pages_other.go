@@ -3,3 +3,5 @@
 package heapgoal
 
 func adviseHeap(bool) {}
+
+func startCollapser() func() { return func() {} }

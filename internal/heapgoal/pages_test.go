@@ -2,8 +2,13 @@ package heapgoal
 
 import (
 	"fmt"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func TestHugePagesFollowTheLoad(t *testing.T) {
@@ -46,5 +51,28 @@ func TestRegionAround(t *testing.T) {
 		if from, to := regionAround(maps, address); [2]uintptr{from, to} != want {
 			t.Errorf("%x: got %x-%x, want %x", address, from, to, want)
 		}
+	}
+}
+
+func TestCollapserRestsUntilTheNextCollection(t *testing.T) {
+	const passes = 9
+	for answer, pages := range map[error]int64{nil: floor/hugePage - 1, syscall.EAGAIN: floor/hugePage - 1, syscall.ENOMEM: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var calls atomic.Int64
+			c := &collapser{
+				heap:      func() (from, to uintptr) { return 1, floor + 1 },
+				collapse:  func(uintptr) error { calls.Add(1); return answer },
+				collected: make(chan struct{}, 1),
+			}
+			go c.run()
+			defer close(c.collected)
+			for range 2 {
+				c.wake()
+				wait.Elapse(time.Hour) // far beyond the last pass
+				if got := calls.Swap(0); got != passes*pages {
+					t.Errorf("%d calls that return %v, want %d", got, answer, passes*pages)
+				}
+			}
+		})
 	}
 }

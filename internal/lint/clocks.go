@@ -14,7 +14,7 @@ var drivers = []string{
 	"actors/control", "local", "sim", "internal/launch", "metrics/export", "metrics/report", "security/encryption",
 	"sql/catalog", "sql/conformance", "sql/connector", "sql/session", "sql/storetest", "sql/suite", "sql/worker",
 	"iterate/superstep/supersteptest", "internal/subprocess", "internal/testing/wait", "internal/testing/bubble",
-	"jars", "jars/tablebridge", "actors/internal/workpool",
+	"jars", "jars/tablebridge", "actors/internal/workpool", "internal/heapgoal",
 }
 
 // concurrent are the packages below actors that may start goroutines and hold locks, each with a comment above.
