@@ -17,10 +17,13 @@ import (
 // Heap accounts the memory that the subtasks of a process hold to their jobs, and moves or fails a job that holds too
 // much. The zero value is ready, and any goroutine may use it.
 type Heap struct {
-	mu       sync.Mutex // guards the maps
+	mu       sync.Mutex // guards all below
 	subtasks map[*subtask]*heapAccount
 	refused  map[flow.JobID]refusal
 	banned   map[flow.JobID]error
+	// unasked are the subtasks that the current measurement has not reached, and pausing says that a timer will resume it.
+	unasked []*subtask
+	pausing bool
 }
 
 // refusal is why a job may not run in this process.
@@ -32,6 +35,7 @@ type refusal struct {
 type heapAccount struct {
 	send      func(f func()) // runs f on the subtask's goroutine
 	asked     atomic.Bool    // a measurement is in the mailbox
+	busy      int64          // the nanoseconds that the subtask had worked when it was last asked; Heap.mu guards it
 	onDisk    bool
 	movable   bool
 	move      atomic.Pointer[string] // the reason of a request to move that is still to be sent
@@ -56,12 +60,30 @@ type JobHeap struct {
 	Restorer  string
 }
 
-// Measure asks every subtask that may have changed for a new estimate. It does not wait for them.
+// The measurements of a thousand jobs would stall all streams for a second. So measuredAtOnce subtasks are asked in each measurePause.
+const measuredAtOnce, measurePause = 64, 100 * time.Millisecond
+
+// Measure asks every subtask that may have changed for a new estimate. It does not wait for them. Those that have worked the most
+// since their last estimate are asked first, because their state may have grown the most.
 func (h *Heap) Measure() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	worked := map[*subtask]int64{}
 	for s, a := range h.subtasks {
-		if !s.work.measured.Load() && !a.asked.Swap(true) {
+		if !s.work.measured.Load() && !a.asked.Load() {
+			worked[s] = s.busyNanos() - a.busy
+		}
+	}
+	h.unasked = slices.SortedFunc(maps.Keys(worked), func(a, b *subtask) int { return cmp.Compare(worked[b], worked[a]) })
+	h.askSome()
+}
+
+// askSome asks the first of the unasked subtasks, and sets a timer for the others. The caller holds h.mu.
+func (h *Heap) askSome() {
+	n := min(len(h.unasked), measuredAtOnce)
+	for _, s := range h.unasked[:n] {
+		if a := h.subtasks[s]; !a.asked.Swap(true) {
+			a.busy = s.busyNanos()
 			a.send(func() {
 				a.asked.Store(false)
 				s.work.measured.Store(s.runner.Source() == nil && !s.work.worked)
@@ -69,6 +91,25 @@ func (h *Heap) Measure() {
 			})
 		}
 	}
+	h.unasked = slices.Delete(h.unasked, 0, n)
+	if len(h.unasked) == 0 || h.pausing {
+		return
+	}
+	h.pausing = true
+	h.unasked[0].env.Clock.AfterFunc(measurePause, func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.pausing = false
+		h.askSome()
+	})
+}
+
+// busyNanos is for how long the subtask has worked. Any goroutine may call it.
+func (s *subtask) busyNanos() (busy int64) {
+	if m := s.stats.mailbox.Load(); m != nil && m.meter != nil {
+		busy, _ = m.meter.totals(m.meter.clock.Nanos())
+	}
+	return busy
 }
 
 // Jobs lists the jobs with subtasks in this process, in the order of their ids.
@@ -240,6 +281,7 @@ func (s *subtask) closeHeap() {
 	defer h.mu.Unlock()
 	if h.subtasks[s] != nil {
 		delete(h.subtasks, s)
+		h.unasked = slices.DeleteFunc(h.unasked, func(other *subtask) bool { return other == s }) // or its state would stay alive
 		for _, c := range s.stats.steps {
 			c.HeapBytes.Store(0)
 		}

@@ -1,11 +1,13 @@
 package actors
 
 import (
+	"bufio"
 	"cmp"
 	"errors"
 	"io"
 	"path"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -13,6 +15,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // Acknowledge implements operators.Host: it uploads the snapshot on another goroutine and then reports it.
@@ -91,10 +94,36 @@ func (s *subtask) Decline(b flow.Barrier, reason string) {
 }
 
 // yielding lets the stream go on where there is no core for the writer alone: Go would do so after 10 ms only.
-type yielding struct{ io.Writer }
+type yielding struct {
+	*bufio.Writer
+	clock timeservice.Clock
+	since int64 // the end of the last yield, in Clock.Nanos
+}
 
-// Yield implements state.Yielder.
-func (yielding) Yield() { runtime.Gosched() }
+// Yield implements state.Yielder. It is called for each key group, however small that is.
+func (y *yielding) Yield() {
+	const leastWork = int64(50 * time.Microsecond)
+	if y.clock.Nanos()-y.since >= leastWork {
+		runtime.Gosched()
+		y.since = y.clock.Nanos()
+	}
+}
+
+// uploadBuffers join the sections of small key groups, each of which would take a system call.
+var uploadBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 16<<10) }}
+
+// writeSnapshot is Snapshot.WriteFile through a buffer.
+func writeSnapshot(snap *state.Snapshot, to io.Writer, clock timeservice.Clock) (size int64, sum uint32, err error) {
+	buffer := uploadBuffers.Get().(*bufio.Writer)
+	defer uploadBuffers.Put(buffer)
+	defer buffer.Reset(nil)
+	buffer.Reset(to)
+	size, sum, err = snap.WriteFile(&yielding{buffer, clock, clock.Nanos()})
+	if err != nil {
+		return 0, 0, err
+	}
+	return size, sum, buffer.Flush()
+}
 
 // upload writes a snapshot to the store, and to its local copy. It runs on a helper goroutine.
 func (s *subtask) upload(b flow.Barrier, ack checkpoint.Ack, snap *state.Snapshot, local io.Writer) (checkpoint.AckInfo, error) {
@@ -111,7 +140,8 @@ func (s *subtask) upload(b flow.Barrier, ack checkpoint.Ack, snap *state.Snapsho
 	}
 	defer w.Abort()
 	snap.Compress = true
-	if info.Size, info.Sum, err = snap.WriteFile(yielding{io.MultiWriter(w, local)}); err != nil {
+	info.Size, info.Sum, err = writeSnapshot(snap, io.MultiWriter(w, local), s.env.Clock)
+	if err != nil {
 		return info, err
 	}
 	info.Private, info.Watermark, info.Older = snap.Private(), snap.Watermark, checkpoint.OlderFiles(snap.Older())

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
+	"strings"
 
 	"github.com/weirstream/weir/filesystem"
 )
@@ -62,3 +64,15 @@ func OpenPath(path string) (*Dir, string, error) {
 
 // Root is the directory, absolute.
 func (d *Dir) Root() string { return d.root }
+
+// Delete implements Store. It does not wait for the disk after each state file of a checkpoint, whose manifest is deleted first:
+// CleanUp deletes those that a crash of the machine brings back.
+func (d *Dir) Delete(name string) error {
+	dir := path.Dir(name)
+	_, own := parseCheckpoint(path.Base(dir))
+	if !own || !strings.HasSuffix(name, stateSuffix) || CheckName(name) != nil || os.Remove(d.path(name)) != nil {
+		return d.FSStore.Delete(name)
+	}
+	_ = d.fs.Delete(d.path(dir)) // fails unless that was its last file
+	return nil
+}

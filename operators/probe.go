@@ -92,6 +92,10 @@ func (t *TaskRunner) BeginTurn() {
 	if p == nil || !p.rearm && !p.timing && p.armed == 0 {
 		return
 	}
+	if !p.rearm && p.timing && p.calls < timedCalls { // all outputs are armed, and stay so
+		p.switchTo(0)
+		return
+	}
 	if p.rearm {
 		p.calls = 0
 	}

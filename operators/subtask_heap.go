@@ -2,6 +2,7 @@ package operators
 
 import (
 	"strings"
+	"sync"
 
 	"github.com/weirstream/weir/internal/heapsize"
 )
@@ -35,10 +36,15 @@ var heapSkipped = map[string]bool{
 	"operators.Source": true, "operators.Sink": true, "operators.Async": true,
 }
 
+// heapMeters are shared, because learning the types takes longer than measuring a small state.
+var heapMeters = sync.Pool{New: func() any { return heapsize.NewMeter(heapRules) }}
+
 // MeasureHeap estimates the memory that each operator holds, and stores it in the operator's Counters. It takes about a
 // millisecond for each operator with large state. No operator may be in a call.
 func (r *TaskRunner) MeasureHeap() {
-	meter := heapsize.NewMeter(heapRules)
+	meter := heapMeters.Get().(*heapsize.Meter)
+	defer heapMeters.Put(meter)
+	defer meter.Reset()
 	for i, op := range r.chain.ops {
 		if c := r.chain.ctxs[i]; c != nil && c.Counters != nil {
 			c.Counters.HeapBytes.Store(meter.Of(op))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
+	"sync"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -69,13 +70,18 @@ func rowAt(b flow.Batch, i int, bundles bool) any {
 	}
 }
 
+// keyCounts are empty maps for HotKeys.
+var keyCounts = sync.Pool{New: func() any { return map[string]int{} }}
+
 // HotKeys are the most frequent keys of the recent records, the busiest first. It is called about once a second. A subtask without a
 // Tracer has none.
 func (t *TaskRunner) HotKeys() []HotKey {
 	s := &t.keys
 	s.stride = s.seen / samplesPerLook
 	s.skip, s.seen, s.taken = min(s.skip, 2*s.stride), 0, 0
-	counts := make(map[string]int, len(s.keys))
+	counts := keyCounts.Get().(map[string]int)
+	defer keyCounts.Put(counts)
+	defer clear(counts)
 	for _, k := range s.keys {
 		counts[k]++
 	}

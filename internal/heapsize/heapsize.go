@@ -46,19 +46,33 @@ type Meter struct {
 	seen   map[object]struct{}
 	shapes map[reflect.Type]*shape
 	visits int
-	typed  reflect.Type // of the current value; nil for none
+	typed  *shape // of the current value; nil for none
 }
 
 // object identifies memory. A struct and its first field have the same address, but not the same type.
 type object struct {
 	at unsafe.Pointer
-	of reflect.Type
+	of *shape
 }
 
 // shape caches how a Meter walks a type.
 type shape struct {
-	refers, own, sizer bool
-	fields             []reflect.StructField // those that refer to memory
+	reflect.Type
+	refers, own, sizer, named bool
+	fields                    []field // those that refer to memory
+	elem                      *shape  // see elemOf
+}
+
+type field struct {
+	shape    *shape
+	offset   uintptr
+	exported bool
+}
+
+// sliceHeader is the layout of any slice.
+type sliceHeader struct {
+	first    unsafe.Pointer
+	len, cap int
 }
 
 // place is how a value was reached.
@@ -68,21 +82,26 @@ type place struct {
 	private        bool // through an unexported field of another type
 }
 
-// NewMeter makes a Meter for one round of estimates.
+// NewMeter makes a Meter for rounds of estimates. The first round is the slowest, since it learns the types.
 func NewMeter(r Rules) *Meter {
 	return &Meter{rules: r, seen: map[object]struct{}{}, shapes: map[reflect.Type]*shape{}}
 }
 
 // Reset begins a new round. Until then the Meter keeps alive what it has seen.
-func (m *Meter) Reset() { clear(m.seen) }
+func (m *Meter) Reset() {
+	if len(m.seen) > rootSamples { // each later round would clear all of its slots
+		m.seen = map[object]struct{}{}
+	}
+	clear(m.seen)
+}
 
 // Of estimates the bytes that v keeps alive. It is 0 unless v's type, or the type that it points to, is an own type.
 func (m *Meter) Of(v any) int64 {
 	m.visits, m.typed = 0, nil
 	if t, ok := v.(Typed); ok && t.HeapType() != nil {
-		m.typed = reflect.PointerTo(t.HeapType())
+		m.typed = m.shapeOf(reflect.PointerTo(t.HeapType()))
 	}
-	return m.refers(reflect.TypeFor[any](), unsafe.Pointer(&v), place{samples: cmp.Or(m.rules.Samples, rootSamples), engine: true})
+	return m.refers(m.shapeOf(reflect.TypeFor[any]()), unsafe.Pointer(&v), place{samples: cmp.Or(m.rules.Samples, rootSamples), engine: true})
 }
 
 var (
@@ -94,7 +113,7 @@ func (m *Meter) shapeOf(t reflect.Type) *shape {
 	if s := m.shapes[t]; s != nil {
 		return s
 	}
-	s := &shape{own: m.rules.Own(t.PkgPath())}
+	s := &shape{Type: t, own: m.rules.Own(t.PkgPath()), named: t.Name() != ""}
 	m.shapes[t] = s
 	switch t.Kind() {
 	case reflect.String, reflect.Slice, reflect.Map, reflect.Pointer, reflect.Interface:
@@ -110,7 +129,7 @@ func (m *Meter) shapeOf(t reflect.Type) *shape {
 				s.fields = nil
 				return s
 			} else if m.shapeOf(f.Type).refers || f.Tag.Get("heap") == "typed" {
-				s.fields = append(s.fields, f)
+				s.fields = append(s.fields, field{m.shapeOf(f.Type), f.Offset, f.IsExported()})
 			}
 		}
 		s.sizer = s.own && reflect.PointerTo(t).Implements(sizerType)
@@ -119,17 +138,28 @@ func (m *Meter) shapeOf(t reflect.Type) *shape {
 	return s
 }
 
+// elemOf is the shape of what a pointer, a slice or an array holds.
+func (m *Meter) elemOf(s *shape) *shape {
+	if s.elem == nil {
+		s.elem = m.shapeOf(s.Elem())
+	}
+	return s.elem
+}
+
 // first reports whether some memory is met for the first time.
-func (m *Meter) first(at unsafe.Pointer, of reflect.Type) bool {
-	_, seen := m.seen[object{at, of}]
+func (m *Meter) first(at unsafe.Pointer, of *shape) bool {
+	if at == nil {
+		return false
+	}
+	before := len(m.seen)
 	m.seen[object{at, of}] = struct{}{}
-	return !seen && at != nil
+	return len(m.seen) > before
 }
 
 // refers estimates the memory that the value of type t at p refers to, without the value itself.
-func (m *Meter) refers(t reflect.Type, p unsafe.Pointer, at place) int64 {
-	s := m.shapeOf(t)
-	if m.visits++; !s.refers || m.visits > maxVisits || at.depth > maxDepth {
+func (m *Meter) refers(t *shape, p unsafe.Pointer, at place) int64 {
+	m.visits++
+	if !t.refers || m.visits > maxVisits || at.depth > maxDepth {
 		return 0
 	}
 	at.depth++
@@ -140,47 +170,47 @@ func (m *Meter) refers(t reflect.Type, p unsafe.Pointer, at place) int64 {
 		}
 	case reflect.Pointer:
 		if to := *(*unsafe.Pointer)(p); !at.private && m.first(to, t) {
-			return allocated(t.Elem().Size()) + m.refers(t.Elem(), to, at)
+			return allocated(t.Elem().Size()) + m.refers(m.elemOf(t), to, at)
 		}
 	case reflect.Slice:
-		if v := reflect.NewAt(t, p).Elem(); m.first(v.UnsafePointer(), t) {
-			room := v.Cap()
+		if v := (*sliceHeader)(p); m.first(v.first, t) {
+			room := v.cap
 			if m.rules.Used {
-				room = v.Len()
+				room = v.len
 			}
-			return allocated(uintptr(room)*t.Elem().Size()) + m.elements(t.Elem(), v.UnsafePointer(), v.Len(), at)
+			return allocated(uintptr(room)*t.Elem().Size()) + m.elements(m.elemOf(t), v.first, v.len, at)
 		}
 	case reflect.Array:
-		return m.elements(t.Elem(), p, t.Len(), at)
+		return m.elements(m.elemOf(t), p, t.Len(), at)
 	case reflect.Map:
-		return m.entries(reflect.NewAt(t, p).Elem(), at)
+		return m.entries(reflect.NewAt(t.Type, p).Elem(), at)
 	case reflect.Interface:
-		return m.boxed(reflect.NewAt(t, p).Elem().Elem(), at)
+		return m.boxed(reflect.NewAt(t.Type, p).Elem().Elem(), at)
 	case reflect.Struct:
-		return m.fields(t, s, p, at)
+		return m.fields(t, p, at)
 	}
 	return 0
 }
 
-func (m *Meter) fields(t reflect.Type, s *shape, p unsafe.Pointer, at place) (bytes int64) {
+func (m *Meter) fields(s *shape, p unsafe.Pointer, at place) (bytes int64) {
 	switch {
-	case (t == arrayType || s.sizer) && !m.first(p, t):
+	case (s.Type == arrayType || s.sizer) && !m.first(p, s):
 		return 0
-	case t == arrayType:
+	case s.Type == arrayType:
 		return m.rows((*blocks.Array)(p), at)
 	case s.sizer:
-		return reflect.NewAt(t, p).Interface().(Sizer).HeapBytes()
+		return reflect.NewAt(s.Type, p).Interface().(Sizer).HeapBytes()
 	}
 	for i := range s.fields {
 		f, in := &s.fields[i], at
-		if t.Name() != "" {
-			in.engine, in.private = s.own, at.private || !s.own && !f.IsExported()
+		if s.named {
+			in.engine, in.private = s.own, at.private || !s.own && !f.exported
 		}
-		of := f.Type
+		of := f.shape
 		if of.Kind() == reflect.UnsafePointer && m.typed != nil {
 			of = m.typed
 		}
-		bytes += m.refers(of, unsafe.Add(p, f.Offset), in)
+		bytes += m.refers(of, unsafe.Add(p, f.offset), in)
 	}
 	return bytes
 }
@@ -190,18 +220,19 @@ func (m *Meter) rows(a *blocks.Array, at place) int64 {
 		return a.Bytes()
 	}
 	at.engine = false
-	return a.Bytes() + sample(int(a.Room), at, func(i int, at place) int64 { return m.refers(a.Cells.Type, a.At(uint32(i)), at) })
+	row := m.shapeOf(a.Cells.Type)
+	return a.Bytes() + sample(int(a.Room), at, func(i int, at place) int64 { return m.refers(row, a.At(uint32(i)), at) })
 }
 
-func (m *Meter) elements(t reflect.Type, first unsafe.Pointer, n int, at place) int64 {
-	if !m.shapeOf(t).refers {
+func (m *Meter) elements(t *shape, first unsafe.Pointer, n int, at place) int64 {
+	if !t.refers {
 		return 0
 	}
 	return sample(n, at, func(i int, at place) int64 { return m.refers(t, unsafe.Add(first, uintptr(i)*t.Size()), at) })
 }
 
 func (m *Meter) entries(v reflect.Value, at place) int64 {
-	if !m.first(v.UnsafePointer(), v.Type()) {
+	if !m.first(v.UnsafePointer(), m.shapeOf(v.Type())) {
 		return 0
 	}
 	key, value := v.Type().Key(), v.Type().Elem()
@@ -233,12 +264,13 @@ func (m *Meter) boxed(v reflect.Value, at place) int64 {
 
 // copied is refers for a value without an address.
 func (m *Meter) copied(v reflect.Value, at place) int64 {
-	if !m.shapeOf(v.Type()).refers {
+	s := m.shapeOf(v.Type())
+	if !s.refers {
 		return 0
 	}
 	c := reflect.New(v.Type())
 	c.Elem().Set(v)
-	return m.refers(v.Type(), c.UnsafePointer(), at)
+	return m.refers(s, c.UnsafePointer(), at)
 }
 
 // sample estimates the sum of size over n elements. The largest sample counts once: it may be a hot key, or have

@@ -23,6 +23,9 @@ const (
 	// A worker yields after yieldAfter nanoseconds or yieldTasks tasks. If it did after each short task, it would get almost no time
 	// beside the clients of many sources, which would go on fetching records.
 	yieldAfter, yieldTasks = int64(200 * time.Microsecond), 16
+	// After a yield that has lasted blockedAfter or more, a worker runs for twice as long, up to longestSlice nanoseconds. Each yield
+	// waits for all runnable goroutines, so the checkpoints of many jobs would otherwise leave the workers almost no time.
+	longestSlice = int64(10 * time.Millisecond)
 )
 
 // Pool is a fixed set of workers.
@@ -32,6 +35,7 @@ type Pool struct {
 	throughput int          // see Worker.Throughput
 	idle       atomic.Int32 // workers without a goroutine
 	ticks      ticks
+	yield      func() // runtime.Gosched, except in tests
 }
 
 // Worker is a queue of tasks, with a goroutine while there is work. It implements Proto.Actor's Dispatcher.
@@ -39,6 +43,8 @@ type Worker struct {
 	pool *Pool
 	// The method values of main and checkBlocked, which would otherwise be allocated at each use.
 	mainFunc, checkBlockedFunc func()
+	// yieldedAt is when the goroutine began to yield, in Clock.Nanos; 0 once it or its successor runs.
+	yieldedAt atomic.Int64
 
 	mu      sync.Mutex // guards all below
 	queue   []func()   // the waiting tasks are queue[head:]
@@ -59,7 +65,7 @@ type Worker struct {
 // New returns a pool with a worker for each core that Go may use now. throughput is the most messages that a
 // mailbox may deliver in one task.
 func New(clock timeservice.Clock, throughput int) *Pool {
-	p := &Pool{clock: clock, throughput: throughput, ticks: ticks{byTime: map[flow.Time]*tick{}}}
+	p := &Pool{clock: clock, throughput: throughput, ticks: ticks{byTime: map[flow.Time]*tick{}}, yield: runtime.Gosched}
 	for range runtime.GOMAXPROCS(0) {
 		w := &Worker{pool: p}
 		w.mainFunc, w.checkBlockedFunc = w.main, w.checkBlocked
@@ -172,16 +178,28 @@ func (w *Worker) run(generation int) {
 			w.replace(generation)
 		}
 	}()
-	since, tasks := w.pool.clock.Nanos(), 0
+	since, slice := w.beginSlice()
+	tasks := 0
 	for task := w.next(generation); task != nil; task = w.next(generation) {
 		task()
 		tasks++
-		if tasks == yieldTasks || w.pool.clock.Nanos()-since >= yieldAfter {
-			runtime.Gosched() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
-			since, tasks = w.pool.clock.Nanos(), 0
+		if now := w.pool.clock.Nanos(); now-since >= slice || int64(tasks) >= slice/yieldAfter*yieldTasks {
+			w.yieldedAt.Store(now)
+			w.pool.yield() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
+			since, slice = w.beginSlice()
+			tasks = 0
 		}
 	}
 	returned = true
+}
+
+// beginSlice returns the time, and for how many nanoseconds the goroutine may run before it yields.
+func (w *Worker) beginSlice() (now, slice int64) {
+	now = w.pool.clock.Nanos()
+	if at := w.yieldedAt.Swap(0); at != 0 && now-at >= int64(blockedAfter) {
+		return now, min(2*(now-at), longestSlice)
+	}
+	return now, yieldAfter
 }
 
 // next returns a task from w's queue, or else a stolen one. If it returns nil, the goroutine must exit.

@@ -17,12 +17,13 @@ type virtualClock struct {
 	start  time.Time
 	ahead  atomic.Int64
 	timers int
+	spent  atomic.Int64 // nanoseconds of work, which takes no time in a bubble
 }
 
 func (c *virtualClock) Now() flow.Time {
 	return flow.Duration(time.Since(c.start)) + flow.Time(c.ahead.Load())
 }
-func (c *virtualClock) Nanos() int64 { return int64(time.Since(c.start)) }
+func (c *virtualClock) Nanos() int64 { return int64(time.Since(c.start)) + c.spent.Load() }
 
 func (c *virtualClock) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
 	if d > blockedAfter {
@@ -69,11 +70,16 @@ func TestTimerAfterTheClockWasSetForward(t *testing.T) {
 	})
 }
 
+func oneWorker(clock *virtualClock) *Pool {
+	pool := New(clock, 1)
+	pool.workers = pool.workers[:1]
+	pool.idle.Store(1)
+	return pool
+}
+
 func TestManyTimersDoNotDelayOtherTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		pool := New(&virtualClock{start: time.Now()}, 1)
-		pool.workers = pool.workers[:1]
-		pool.idle.Store(1)
+		pool := oneWorker(&virtualClock{start: time.Now()})
 		const timers, other = 1000, -1
 		w, ran := pool.Worker(0), make(chan int, timers+1)
 		for i := range timers {
@@ -93,4 +99,51 @@ func TestManyTimersDoNotDelayOtherTasks(t *testing.T) {
 			t.Errorf("a task has waited for %d others", waited)
 		}
 	})
+}
+
+// Each group of timers waits for less than lateTick, but the waits add up.
+func TestBusyPoolDoesNotDelayManyTimers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clock := &virtualClock{start: time.Now()}
+		pool, delay := oneWorker(clock), make(chan time.Duration)
+		const timers = 1000
+		fired := 0
+		var work func()
+		work = func() {
+			if spent := clock.spent.Add(lateTick / 2); fired == timers {
+				delay <- time.Duration(spent)
+				return
+			}
+			pool.Worker(0).Schedule(work)
+		}
+		for range timers {
+			pool.At(10, func() {
+				if fired++; fired == firstGroup+1 { // the first that fires on the worker
+					pool.Worker(0).Schedule(work)
+				}
+			})
+		}
+		if got := <-delay; got > 12*time.Millisecond {
+			t.Errorf("the last timer is %v late", got)
+		}
+	})
+}
+
+func TestWorkerKeepsItsShareAmongManyGoroutines(t *testing.T) {
+	for others, want := range map[time.Duration]int{100 * time.Microsecond: 500, 5 * time.Millisecond: 10, time.Second: 10} {
+		synctest.Test(t, func(t *testing.T) {
+			clock, yields := &virtualClock{start: time.Now()}, 0
+			pool := oneWorker(clock)
+			pool.yield = func() { yields++; clock.spent.Add(int64(others)) }
+			w := pool.Worker(0)
+			w.Schedule(func() {
+				for range 1000 {
+					w.Schedule(func() { clock.spent.Add(int64(100 * time.Microsecond)) })
+				}
+			})
+			if synctest.Wait(); yields != want {
+				t.Errorf("%d yields of %v in 100 ms of work, want %d", yields, others, want)
+			}
+		})
+	}
 }
