@@ -25,6 +25,8 @@ type Store struct {
 	state   state
 	index   uint64
 	changed chan struct{} // closed at the next change
+
+	selections []*Selection
 }
 
 // NewStore makes an empty store.
@@ -38,6 +40,7 @@ func (s *Store) Apply(index uint64, command []byte) any {
 	s.index = index
 	if err == nil {
 		err = s.state.do(term, c)
+		s.reselect(c)
 	}
 	if err != nil {
 		return err
@@ -89,6 +92,7 @@ func (s *Store) Restore(b []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = st
+	s.reselect(nil)
 	s.tell()
 	return nil
 }
@@ -149,15 +153,10 @@ func (s *Store) Jobs() []Job {
 }
 
 // JobsIf is Jobs for those that match. match must neither change nor keep its argument.
-func (s *Store) JobsIf(match func(*Job) bool) (out []Job) {
+func (s *Store) JobsIf(match func(*Job) bool) []Job {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, j := range s.state.Jobs {
-		if match(j) {
-			out = append(out, j.clone())
-		}
-	}
-	return out
+	return s.state.jobsIf(match)
 }
 
 // ClusterID is the cluster's; empty as long as it has none.

@@ -371,3 +371,36 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+func TestSelection(t *testing.T) {
+	a, looks := newAlone(), 0
+	selection := a.s.Select(func(j *Job) bool { looks++; return j.newest()%3 == 0 })
+	expect := func(want int) {
+		t.Helper()
+		if got := len(selection.Jobs()); got != want {
+			t.Fatalf("%d jobs match, want %d", got, want)
+		}
+	}
+	complete := func(job flow.JobID, id flow.CheckpointID, want int) {
+		t.Helper()
+		a.do(t, 1, &AddCheckpoint{ID: job, Checkpoint: Checkpoint{ID: id}})
+		expect(want)
+	}
+	expect(0)
+	a.do(t, 1, &AddJob{sample("a")})
+	a.do(t, 1, &AddJob{sample("b")})
+	expect(2)
+	both, err := a.s.Snapshot()
+	complete("a", 1, 1)
+	complete("b", 1, 0)
+	looks = 0
+	if complete("a", 2, 0); looks != 1 {
+		t.Errorf("one checkpoint has taken %d looks", looks)
+	}
+	complete("a", 3, 1)
+	complete("a", 4, 0)
+	if err := errors.Join(err, a.s.Restore(both)); err != nil {
+		t.Fatal(err)
+	}
+	expect(2)
+}

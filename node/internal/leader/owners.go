@@ -25,6 +25,8 @@ type Owners struct {
 	meta    *Metadata
 	storage *proc.Storage
 	tables  TableJobs
+	// borrowers are the jobs that need a directory outside their own.
+	borrowers *metadata.Selection
 
 	// marking is held while a file is added to the directory of a job that has ended, or that directory is removed.
 	marking sync.Mutex
@@ -76,7 +78,7 @@ type deletion struct {
 
 // NewOwners returns the Owners of a node.
 func NewOwners(meta *Metadata, storage *proc.Storage, tables TableJobs) *Owners {
-	return &Owners{Scope: meta.Scope, meta: meta, storage: storage, tables: tables}
+	return &Owners{Scope: meta.Scope, meta: meta, storage: storage, tables: tables, borrowers: meta.Records.Select(borrows)}
 }
 
 // Hold keeps a directory and all in it from being deleted, until release is called. It waits for deletions there that have begun.
@@ -139,7 +141,7 @@ func (o *Owners) unlessNeeded(place string, owners func() (Uses, error), remove 
 // DeleteUnused is actors.DeletionGuard, for the retention of a running job. Tables and backups need only a job's newest
 // checkpoint, which retention keeps, so it does not read the catalog or the store.
 func (o *Owners) DeleteUnused(place string, remove func() error) error {
-	return o.unlessNeeded(place, func() (Uses, error) { return o.borrowed(o.meta.Records.JobsIf(borrows)) }, remove)
+	return o.unlessNeeded(place, func() (Uses, error) { return o.borrowed(o.borrowers.Jobs()) }, remove)
 }
 
 // Remove deletes the directory of a job that has ended, or a savepoint. The error is a Use if somebody needs it.

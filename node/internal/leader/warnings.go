@@ -27,6 +27,9 @@ func (d *Dispatcher) Warnings(j metadata.Job) []string {
 // sharedPlaces says which places a job writes to that another one writes to as well.
 func (d *Dispatcher) sharedPlaces(j metadata.Job) (warnings []string) {
 	own := OptionsOf(j).Places
+	if len(own) == 0 {
+		return nil
+	}
 	for _, other := range d.meta.Records.Jobs() {
 		if other.ID == j.ID || other.Ended != 0 {
 			continue
