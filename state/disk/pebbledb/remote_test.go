@@ -576,3 +576,61 @@ func TestEagerRestoreEndsWithItsSubtask(t *testing.T) {
 		t.Errorf("the restore returns %v", err)
 	}
 }
+
+func TestEagerRestoreStopsWhenTheDiskFills(t *testing.T) {
+	store, s, m := stored(t, 5000)
+	e := lazy(t, vfs.NewMem(), "state")
+	var limit atomic.Int64
+	e.EagerRestore, e.DiskLimit = true, limit.Load
+	store.before = func() error { // as if other subtasks had taken the room
+		limit.Store(1)
+		return nil
+	}
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	must(t, d.Adopt(0, s.table(0), nil, nil))
+	if reads, remote := store.reads.Load(), d.remoteTables.Load(); reads == 0 || reads > parallelDownloads || remote == 0 {
+		t.Errorf("%d sstables were downloaded, and %d are remote", reads, remote)
+	}
+	expect(t, d.Scan, m, first, firstEnd)
+}
+
+func TestFlushDoesNotWaitForDownloads(t *testing.T) {
+	store, s, _ := stored(t, 5000)
+	e := lazy(t, vfs.NewMem(), "state")
+	e.sizes.minBuffers, e.sizes.maxBuffers = 64<<10, 64<<10
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	must(t, d.Adopt(0, s.table(0), nil, nil))
+	for n := 0; len(d.flushes) == 0 || d.buffered == 0; n++ {
+		must(t, d.Delete(keyOf(0, n)))
+	}
+	flush := d.flushes[0]
+	d.pace()
+	testwait.Until(t, "the flush that slows the subtask down has ended", flush.finished)
+}
+
+// firstTimer is the wall clock, and tells the duration of its first timer.
+type firstTimer struct {
+	timeservice.Wall
+	duration atomic.Pointer[time.Duration]
+}
+
+func (c *firstTimer) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
+	c.duration.CompareAndSwap(nil, &d)
+	return c.Wall.AfterFunc(d, f)
+}
+
+// The suspect may be in a table that is restored later, or by another subtask.
+func TestDownloadsWaitForTheCheckOfSuspects(t *testing.T) {
+	store, s, _ := stored(t, 5000)
+	for want, suspects := range map[time.Duration][]string{0: nil, tinySizes.retry: {"other@0"}} {
+		e, clock, remote := lazy(t, vfs.NewMem(), "state"), new(firstTimer), store.Remote(nil)
+		e.Clock, e.sizes.downloadDelay, remote.Suspects = clock, 0, suspects
+		d := restore(t, e, remote, s)
+		if got := *clock.duration.Load(); got != want {
+			t.Errorf("with the suspects %q, the downloads begin after %v, want %v", suspects, got, want)
+		}
+		testwait.Until(t, "all is downloaded", func() bool { return d.remoteTables.Load() == 0 })
+	}
+}
