@@ -123,6 +123,10 @@ func integerKey[I integer]() keyFuncs {
 	return keyFuncs{
 		hash: func(k unsafe.Pointer) uint64 { return flow.HashUint64(uint64(*(*I)(k))) },
 		hashAll: func(keys unsafe.Pointer, out []uint64) {
+			if unsafe.Sizeof(I(0)) == 8 {
+				hashWords(unsafe.Slice((*uint64)(keys), len(out)), out)
+				return
+			}
 			in := unsafe.Slice((*I)(keys), len(out))
 			out = out[:len(in)]
 			for i, v := range in {
@@ -130,6 +134,14 @@ func integerKey[I integer]() keyFuncs {
 			}
 		},
 		compare: func(a, b unsafe.Pointer) int { return cmp.Compare(*(*I)(a), *(*I)(b)) },
+	}
+}
+
+// hashWords is a function of its own, because the compiler does not inline the hash into a closure of integerKey.
+func hashWords(keys, out []uint64) {
+	out = out[:len(keys)]
+	for i, k := range keys {
+		out[i] = flow.HashUint64(k)
 	}
 }
 

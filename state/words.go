@@ -68,19 +68,26 @@ func (t *shard) locate(hashes []uint64, l *wordRound, sink *uint64) {
 // locate is shard.locate for many shards.
 func (s *RawTable) locate(hashes []uint64, l *wordRound) {
 	hashes = hashes[:min(len(hashes), probeKeys)]
+	var shards [probeKeys]*shard
+	all, groups, from := s.shards, s.max, uint64(s.groups.From)
 	for i, h := range hashes {
-		seg := s.pick(h).index.segment(h & tagMask)
-		l.home[i] = seg.bucket(seg.home(h & tagMask))
+		t := &all[(h>>32)*groups>>32-from] // pick, with its fields in registers
+		seg := t.index.segment(h & tagMask)
+		shards[i], l.home[i] = t, seg.bucket(seg.home(h&tagMask))
 	}
 	s.batch.sink += touch(l.home[:len(hashes)])
 	var rows [probeKeys]uint32
 	for i, h := range hashes {
-		b, t := l.home[i], s.pick(h)
-		if slots := b.slots(markOf(h & tagMask)); slots != 0 {
-			rows[i] = *b.row(slotOf(slots))
-			l.row[i] = t.rows.At(rows[i])
+		b := l.home[i]
+		slots := b.slots(markOf(h & tagMask))
+		rows[i] = *b.row(slotOf(slots)) | uint32(int64(slots-1)>>63) // none, if no mark matches
+	}
+	mask, block, size := all[0].rows.Mask, all[0].rows.Shift&31, s.row.Size // the same in all shards
+	for i, r := range rows[:len(hashes)] {
+		if r != none {
+			l.row[i] = unsafe.Add(shards[i].rows.Base[r>>block], uintptr(r&mask)*size)
 		} else {
-			l.row[i], l.none[i], rows[i] = t.empty, 1, none
+			l.row[i], l.none[i] = all[0].empty, 1
 		}
 	}
 	if s.cold != nil {

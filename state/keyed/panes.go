@@ -176,7 +176,7 @@ func (p *Panes[K, W]) InsertBehind(before int32, head *int32, key *K, hash uint6
 func (p *Panes[K, W]) insert(link *int32, key *K, hash uint64, w W) int32 {
 	i := p.take()
 	e := p.Own(i)
-	*e = Pane[K, W]{Key: *key, Hash: hash, Win: w, Next: *link, Flags: paneLive}
+	e.Key, e.Hash, e.Win, e.due, e.Next, e.Flags = *key, hash, w, 0, *link, paneLive
 	*link = i
 	if !p.spec.Triggers {
 		p.note(e, i, lastOf(w))

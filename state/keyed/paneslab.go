@@ -95,19 +95,29 @@ func (s *paneSlab[K, W]) State(i int32) *[2]int64 {
 // Acc is a pane's accumulator, which lies behind it.
 func (e *Pane[K, W]) Acc() unsafe.Pointer { return unsafe.Add(unsafe.Pointer(e), unsafe.Sizeof(*e)) }
 
-// At is pane i, to be read.
-func (s *paneSlab[K, W]) At(i int32) *Pane[K, W] { return (*Pane[K, W])(s.panes.At(uint32(i))) }
+// At is pane i, to be read. It repeats Array.At, which the compiler does not inline where a job instantiates this type.
+func (s *paneSlab[K, W]) At(i int32) *Pane[K, W] {
+	a := &s.panes
+	return (*Pane[K, W])(unsafe.Add(a.Base[uint32(i)>>(a.Shift&31)], uintptr(uint32(i)&a.Mask)*a.Cells.Size))
+}
 
 // fetch reads something of panes, or of pane 0, in a loop of nothing else, so that a core has many misses of its cache under way.
 func (s *paneSlab[K, W]) fetch(panes []int32) {
-	if s.end == 0 {
-		return
+	if s.end != 0 {
+		s.sink += touchPanes(&s.panes, panes)
 	}
-	all, sink := s.panes.View(), uint64(0)
+}
+
+// touchPanes reads both ends of each pane. It is not generic, so that its loop has no calls.
+//
+//go:noinline
+func touchPanes(a *blocks.Array, panes []int32) (sink uint64) {
+	all := a.View()
 	for _, i := range panes {
-		sink += uint64((*Pane[K, W])(all.At(uint32(i))).Flags)
+		e := all.At(uint32(i))
+		sink += uint64(*(*byte)(e)) + uint64(*(*byte)(unsafe.Add(e, all.Size-1)))
 	}
-	s.sink += sink
+	return sink
 }
 
 // Own is pane i, to be written.
