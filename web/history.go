@@ -70,6 +70,8 @@ type History struct {
 	To     flow.Time `json:"to"`
 	Step   flow.Time `json:"step"`
 	Series []Series  `json:"series"`
+	// Full says that series may be missing, because a node has more jobs than its history has room for.
+	Full bool `json:"full,omitempty"`
 }
 
 // HistoryQuery says what is wanted. All times are milliseconds.
@@ -154,6 +156,7 @@ func (h *History) join(other *History) {
 	if other.Step != h.Step || other.To != h.To {
 		return // it did not answer, or is of another kind
 	}
+	h.Full = h.Full || other.Full
 	for i := range other.Series {
 		o := &other.Series[i]
 		k := slices.IndexFunc(h.Series, func(s Series) bool { return s.ID == o.ID })

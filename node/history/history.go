@@ -139,6 +139,13 @@ func (h *Store) makeRoom(now flow.Time) bool {
 	return true
 }
 
+// Full reports whether a series has been refused lately for lack of room.
+func (h *Store) Full(now flow.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.fullAt != 0 && now-h.fullAt < 2*fineStep
+}
+
 // Step is how long a point is when span is shown in at most so many of them: the same for all that ask alike.
 func Step(span flow.Time, points int) flow.Time {
 	step := fineStep

@@ -63,6 +63,9 @@ func TestStoreForgets(t *testing.T) {
 	if len(all) != MaxSeries || all[0].Name != "job 000000" {
 		t.Errorf("while all are updated, %d series are kept, the first is %s", len(all), all[0].Name)
 	}
+	if !h.Full(5*second) || h.Full(30*second) || new(Store).Full(0) {
+		t.Errorf("full after a refusal: %v, and later: %v", h.Full(5*second), h.Full(30*second))
+	}
 	for i := range 5 {
 		h.Add(30*second, fmt.Sprint("new ", i), Sample{})
 	}

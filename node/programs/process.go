@@ -40,6 +40,8 @@ type Hello struct {
 	HasRuns bool `json:"has-runs,omitempty"`
 	// Encrypts is false for programs of the releases that would ignore the settings weir.encryption.*.
 	Encrypts bool `json:"encrypts,omitempty"`
+	// DownloadsFirst is false for programs of the releases that ignore weir.state-recovery.download-first.
+	DownloadsFirst bool `json:"downloads-first,omitempty"`
 }
 
 // Options say how a process is started.

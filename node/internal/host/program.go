@@ -34,7 +34,7 @@ func NewProgram(jobs []registry.Job) *Program {
 
 // Hello is the first message to the node.
 func (p *Program) Hello() programs.Hello {
-	return programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(p.jobs), HasRuns: true, Encrypts: true}
+	return programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(p.jobs), HasRuns: true, Encrypts: true, DownloadsFirst: true}
 }
 
 // Calls are the handlers by the names of their calls. The caller adds those of a worker.

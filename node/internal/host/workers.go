@@ -160,6 +160,9 @@ func (h *Host) work(ctx context.Context, l *launched, w actors.WorkerProcess, st
 	}
 	defer releasePorts()
 	in.Set.StateBackend = backendIn(proc.Hello, in.Set.StateBackend)
+	if warning := ignoredBy(proc.Hello, in.Set); warning != "" {
+		h.Log.Warn(warning, "job", string(w.Job))
+	}
 	l.mu.Lock()
 	l.process = proc
 	l.mu.Unlock()
@@ -190,6 +193,14 @@ func (h *Host) worker(w actors.WorkerProcess) (in WorkerSettings, release func()
 		in.Memory = limit / int64(max(set.Slots, 1))
 	}
 	return in, release, nil
+}
+
+// ignoredBy returns a warning if a program does not know a setting that is in use, or "".
+func ignoredBy(program programs.Hello, set *settings.Settings) string {
+	if set.EagerRestore && !program.DownloadsFirst {
+		return "weir.state-recovery.download-first is ignored, because the job's program was built with Weir 0.4 or earlier: rebuild it"
+	}
+	return ""
 }
 
 // backendIn returns the name by which a program knows the state backend b. A program of an earlier release has the

@@ -50,3 +50,14 @@ func TestWorkerPortsSkipWhatIsInUse(t *testing.T) {
 		t.Errorf("after a release: ports %v from %d: %v", ports, first, err)
 	}
 }
+
+func TestReleasedProgramsIgnoreDownloadFirst(t *testing.T) {
+	released, current := programs.Hello{HasRuns: true}, new(Program).Hello()
+	on := &settings.Settings{EagerRestore: true}
+	if got := ignoredBy(released, on); !strings.Contains(got, "download-first is ignored") {
+		t.Errorf("the warning is %q", got)
+	}
+	if got := ignoredBy(released, new(settings.Settings)) + ignoredBy(current, on); got != "" {
+		t.Errorf("a needless warning: %s", got)
+	}
+}

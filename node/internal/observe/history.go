@@ -137,7 +137,7 @@ func (r *Recorder) History(q web.HistoryQuery) web.History {
 			}
 		}
 	}
-	out := web.History{To: q.To, Step: history.Step(q.Span, q.Points), Series: []web.Series{}}
+	out := web.History{To: q.To, Step: history.Step(q.Span, q.Points), Series: []web.Series{}, Full: r.history.Full(r.Clock.Now())}
 	for _, prefix := range prefixes {
 		for _, s := range r.history.Read(prefix, q.To, q.Span, q.Points) {
 			id := strings.TrimPrefix(s.Name, prefix)

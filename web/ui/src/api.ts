@@ -57,7 +57,7 @@ export interface Node {
 export interface Watch { now: number; version: string; answer: Finding; wrong: Finding[]; jobs: Glance[]; nodes: Node[] }
 
 export interface Series { id: string; name?: string; in: number[]; out: number[]; busy: number[]; blocked: number[]; behind: number[] }
-export interface History { to: number; step: number; series: Series[] }
+export interface History { to: number; step: number; series: Series[]; full?: boolean }
 
 export interface CheckpointVertex {
   id: string; size: number; subtasks: number; acknowledged: number; 'last-acknowledged': number

@@ -50,6 +50,8 @@ function colour(name: string): string {
   return c
 }
 
+export const historyIsFull = 'A node keeps the history of about 200 jobs, and later ones get no charts. Use a metrics reporter for those.'
+
 /** One line over time, with two grid lines and their values above them. */
 export function Plot({ title, past, values, unit, onPoint, limit }: {
   title: string; past?: History; values?: number[]; unit: keyof typeof units; onPoint?: (i: number | null) => void; limit?: boolean
@@ -101,7 +103,9 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
     plot.current.setData([x, values.map((v) => (v < 0 ? null : v))])
   }, [past, values?.at(-1), dark, limit])
   const last = values?.findLast((v) => v >= 0)
-  return <div><div class="legend"><b>{title}</b><span>{last === undefined ? 'no data yet' : 'now ' + say(last)}</span></div>
+  const refused = past?.full && !values
+  return <div><div class="legend"><b>{title}</b><span>{last !== undefined ? 'now ' + say(last) : refused ? 'no chart' : 'no data yet'}</span></div>
+    {refused && <p class="q">{historyIsFull}</p>}
     <div class="uplotbox" ref={box} role="img" aria-label={title + (last === undefined ? '' : ', now ' + say(last))} /></div>
 }
 

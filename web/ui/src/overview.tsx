@@ -1,6 +1,6 @@
 import { type Finding, type Glance, type History, type Node, type Watch, useLive } from './api'
 import { label, nodeName, percent, plural, size, span, stateText, unqualified } from './format'
-import { Plot, SpanChoice, spanFor, useHistory } from './history'
+import { Plot, SpanChoice, historyIsFull, spanFor, useHistory } from './history'
 import { Answer, Cells, Empty, Mark, ProgressBar, Rate, Spark } from './parts'
 import { Profile } from './profile'
 import { jobPage, route, to } from './route'
@@ -21,6 +21,7 @@ export function Overview({ watch }: { watch?: Watch }) {
     </section>}
     <section>
       <div class="h"><h2>Jobs</h2><div class="end"><a class="btn" href={to('start')}>Start a job</a></div></div>
+      {history?.full && <p class="q">{historyIsFull}</p>}
       {running.length > 0 ? <Jobs of={running} now={watch.now} history={history} /> : <Empty title="No job is running on this cluster.">
         <span class="q">Start one here, or from a terminal:</span><code class="cmd">weir run auction --detached</code>
         <a class="btn main" href={to('start')}>Start a job</a></Empty>}
