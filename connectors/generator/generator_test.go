@@ -259,3 +259,14 @@ func TestPeriodsEndTogether(t *testing.T) {
 		}
 	}
 }
+
+func TestPeriodCatchesUpOnASecond(t *testing.T) {
+	for pause, want := range map[flow.Time]int{700: 70, 60_000: 100} {
+		clock := timeservice.NewManual(0)
+		l := newLimiter(clock, 100, 100*time.Millisecond)
+		clock.Set(pause)
+		if got, _ := l.take(1024); got != want {
+			t.Errorf("%d records are due after %d ms, want %d", got, pause, want)
+		}
+	}
+}

@@ -8,7 +8,8 @@ import (
 )
 
 // maxBurst is how much of the past a split may catch up on: after a pause it goes on at its rate, not with a flood.
-const maxBurst = 100 * time.Millisecond
+// One with a Period emits bursts anyway, and catches up on maxPeriodicBurst. That outlasts the garbage collection of a busy node.
+const maxBurst, maxPeriodicBurst = 100 * time.Millisecond, time.Second
 
 // limiter says how many records are due. It reads the clock once or twice per Poll.
 type limiter struct {
@@ -29,8 +30,12 @@ func (l *limiter) take(most int) (n int, next flow.Time) {
 	now := l.clock.Nanos()
 	allowed := float64(now-l.base) * l.rate / float64(time.Second)
 	due := int64(allowed) - l.sent
+	past := maxBurst
+	if l.period > 0 {
+		past = max(maxBurst+l.period, maxPeriodicBurst)
+	}
 	// A single record that is late is no burst, however low the rate.
-	if burst := max(1, int64(l.rate*(maxBurst+l.period).Seconds())); due > burst {
+	if burst := max(1, int64(l.rate*past.Seconds())); due > burst {
 		l.base, l.sent = now-int64(float64(burst)/l.rate*float64(time.Second)), 0
 		due = burst
 	}
