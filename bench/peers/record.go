@@ -45,10 +45,9 @@ func (m *maker) make(n int64, r *Record) stream.Time {
 	}
 	at := runner.Start + stream.Time(of*500/m.rate*2)
 	key := int64((h >> 32) * m.keys >> 32)
-	*r = Record{
-		ID: n, Key: key, Value: 1 + key&1023, Time: at, User: int64(h >> 40), Item: int64(h & 0xffff),
-		Price: int64(h >> 8 & 0xffff), Count: int64(1 + h&7), Region: int64(h >> 60),
-	}
+	// A composite literal would be built on the stack and then copied, which takes as long as all the rest.
+	r.ID, r.Key, r.Value, r.Time = n, key, 1+key&1023, at
+	r.User, r.Item, r.Price, r.Count, r.Region = int64(h>>40), int64(h&0xffff), int64(h>>8&0xffff), int64(1+h&7), int64(h>>60)
 	return at
 }
 

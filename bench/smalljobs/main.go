@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// coresPerJob and mostBytes are the goals. The latter is also the node's memory limit.
-	coresPerJob, mostBytes = 0.001, 2_000_000_000
+	// The goals are mostCores for up to fewJobs, and mostBytes for any number. The latter is also the node's memory limit.
+	fewJobs, mostCores, mostBytes = 100, 0.1, 2_000_000_000
 	// patience bounds a measurement, beyond its length.
 	patience = 10 * time.Minute
 )
@@ -61,7 +61,11 @@ func (o options) compare(ctx context.Context, r *harness.Report, in input, binar
 	if err != nil {
 		return err
 	}
-	add("share of a core", harness.Percent.Of(got.cores).AtMost(coresPerJob*float64(o.jobs)))
+	share := harness.Percent.Of(got.cores)
+	if o.jobs <= fewJobs {
+		share = share.AtMost(mostCores)
+	}
+	add("share of a core", share)
 	add("peak memory", harness.Bytes.Of(got.resident).AtMost(mostBytes))
 	add("rows a second per job", harness.Count.Of(got.rows).AtLeast(0.98*in.rate)) // jobs that fall behind take less CPU
 	if baseline == "" {

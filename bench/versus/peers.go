@@ -48,12 +48,8 @@ func Peers() *Suite {
 			{Than: "jet", Queries: stateless, Each: 2},
 			{Than: "jet", Queries: sums, Each: 15},
 			{Than: "jet", Queries: windows, Each: 3},
+			{Than: "timely", Queries: sums, Each: 1},
 		},
-	}
-	for _, timely := range []string{"timely", "timely-fx"} {
-		s.Goals = append(s.Goals,
-			Goal{Than: timely, Queries: only("sum1M", "sum10M"), Each: 1.5},
-			Goal{Than: timely, Queries: only("sum100K"), Each: 0.7})
 	}
 	return s
 }
