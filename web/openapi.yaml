@@ -6471,6 +6471,9 @@ components:
       additionalProperties: false
       description: 'History has series of one length: the last point is of the time To, each Step milliseconds behind the one before.'
       properties:
+        full:
+          description: full says that series may be missing, because a node has more jobs than its history has room for.
+          type: boolean
         series:
           items:
             $ref: '#/components/schemas/Series'
