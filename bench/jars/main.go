@@ -87,7 +87,8 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale,
 	if err != nil {
 		return err
 	}
-	r.Notef("One run each, at the same time. A job with one event took %.1f CPU-seconds on Weir and %.1f on Flink, which are subtracted.", start[0], start[1])
+	r.Notef("One run each, at the same time. A job with one event took %.1f CPU-seconds on Weir and %.1f on Flink, which are subtracted.",
+		start[0], start[1])
 	add := r.Table("jars", "Weir, events per CPU-second", "Flink", "ratio", "Weir's run", "Flink's run")
 	var ratios []float64
 	var failed error
