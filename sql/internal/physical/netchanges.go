@@ -3,6 +3,7 @@ package physical
 import (
 	"slices"
 
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
@@ -14,8 +15,10 @@ func (p *Plan) planRewrites() {
 		op := logical.OpOf[logical.SinkOp](n)
 		return op == nil || op.Stored || op.Upserts == nil && len(op.Key) == 0
 	})
+	ordered := orderedNodes(logical.InputsFirst(p.sinks...))
 	for _, n := range logical.InputsFirst(keyed...) {
-		p.of(n).rewrites = true
+		// An unchanged group that is emitted again would become the newest row downstream.
+		p.of(n).rewrites = opspec.Rewrites(n.Kind != logical.KindGroupAggregate || !ordered[n])
 		if last := p.of(n).last; last != nil {
 			last.Rewrites = true
 		}
