@@ -3,6 +3,7 @@ package actors
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -65,7 +66,12 @@ const measuredAtOnce, measurePause = 64, 100 * time.Millisecond
 
 // Measure asks every subtask that may have changed for a new estimate. It does not wait for them. Those that have worked the most
 // since their last estimate are asked first, because their state may have grown the most.
-func (h *Heap) Measure() {
+func (h *Heap) Measure() { h.measure(measuredAtOnce) }
+
+// MeasureAll is Measure without pauses, for a decision that must not rest on old estimates.
+func (h *Heap) MeasureAll() { h.measure(math.MaxInt) }
+
+func (h *Heap) measure(atOnce int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	worked := map[*subtask]int64{}
@@ -75,12 +81,12 @@ func (h *Heap) Measure() {
 		}
 	}
 	h.unasked = slices.SortedFunc(maps.Keys(worked), func(a, b *subtask) int { return cmp.Compare(worked[b], worked[a]) })
-	h.askSome()
+	h.askSome(atOnce)
 }
 
 // askSome asks the first of the unasked subtasks, and sets a timer for the others. The caller holds h.mu.
-func (h *Heap) askSome() {
-	n := min(len(h.unasked), measuredAtOnce)
+func (h *Heap) askSome(atOnce int) {
+	n := min(len(h.unasked), atOnce)
 	for _, s := range h.unasked[:n] {
 		if a := h.subtasks[s]; !a.asked.Swap(true) {
 			a.busy = s.busyNanos()
@@ -100,7 +106,7 @@ func (h *Heap) askSome() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.pausing = false
-		h.askSome()
+		h.askSome(measuredAtOnce)
 	})
 }
 

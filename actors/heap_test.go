@@ -34,4 +34,13 @@ func TestManySubtasksAreMeasuredInTurns(t *testing.T) {
 		}
 		clock.Set(clock.Now() + flow.Duration(measurePause))
 	}
+	asked = 0
+	for _, a := range env.Heap.subtasks {
+		a.asked.Store(false)
+		a.send = func(func()) { asked++ }
+	}
+	env.Heap.MeasureAll()
+	if asked != subtasks-1 {
+		t.Errorf("MeasureAll has asked %d subtasks, want %d", asked, subtasks-1)
+	}
 }

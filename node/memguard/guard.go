@@ -100,6 +100,15 @@ func (g *Guard) measure() int64 {
 	return live
 }
 
+// measureAll precedes the choice of a job to fail. Measure may take seconds to reach all subtasks.
+func (g *Guard) measureAll() {
+	if all, ok := g.cfg.Accounts.(interface{ MeasureAll() }); ok {
+		all.MeasureAll()
+		return
+	}
+	g.cfg.Accounts.Measure()
+}
+
 // Step looks at the heap once.
 func (g *Guard) Step() {
 	live := g.measure()
@@ -112,7 +121,7 @@ func (g *Guard) Step() {
 	}
 	if _, found := g.largest(live); found && g.full(live) {
 		// A collection counts as alive whatever was allocated while it ran, and may be older than the end of a job.
-		g.cfg.Accounts.Measure()
+		g.measureAll()
 		g.cfg.Collect()
 		live = g.cfg.Live()
 	}

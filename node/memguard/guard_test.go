@@ -75,6 +75,22 @@ func TestFastGrowthIsMeasuredAtOnce(t *testing.T) {
 	}
 }
 
+// pacedNode learns the current sizes only from MeasureAll.
+type pacedNode struct {
+	*fakeNode
+	current []actors.JobHeap
+}
+
+func (n pacedNode) MeasureAll() { n.jobs = n.current }
+
+func TestNoJobIsFailedForItsFormerSize(t *testing.T) {
+	n := &fakeNode{live: 950 * mib, jobs: []actors.JobHeap{job("a", 600), job("b", 300)}}
+	g := n.start(t)
+	g.cfg.Accounts = pacedNode{n, []actors.JobHeap{job("a", 10), job("b", 890)}}
+	g.Step()
+	n.expectFailed(t, "b")
+}
+
 func TestWarnsOnceAndThenFailsOnlyTheLargestJob(t *testing.T) {
 	n := &fakeNode{live: 750 * mib, jobs: []actors.JobHeap{job("a", 200), job("b", 500)}}
 	g := n.start(t)
