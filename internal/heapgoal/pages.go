@@ -18,16 +18,19 @@ type hugePages struct {
 	advise  func(huge bool) // applies to the heap as it is mapped now
 	last    time.Time       // of the previous collection
 	advised uint64          // the size of the heap when it was advised; 0 while it is not
+	refused bool            // the last advice was against huge pages
 }
 
 // collected is called after a collection, with the bytes that Go has mapped and may use.
 func (p *hugePages) collected(now time.Time, mapped, limit uint64, budgeted bool) {
 	var want uint64
-	if now.Sub(p.last) < idleAfter && mapped >= floor/2 && mapped < limit/10*8 && !budgeted {
+	large := mapped >= floor/2
+	if now.Sub(p.last) < idleAfter && large && mapped < limit/10*8 && !budgeted {
 		want = mapped
 	}
-	if p.last = now; want != p.advised {
-		p.advised = want
+	p.last = now
+	if want != p.advised || want == 0 && large && !p.refused { // only advice against them stops the collapser
+		p.advised, p.refused = want, want == 0
 		p.advise(want > 0)
 	}
 }

@@ -23,6 +23,8 @@ func TestHugePagesFollowTheLoad(t *testing.T) {
 		want     string
 	}{
 		{"small", time.Second, 10, false, ""},
+		{"at once near the limit", time.Second, 900, false, "false"},
+		{"still near it", time.Second, 900, false, ""},
 		{"busy", time.Second, 100, false, "true"},
 		{"unchanged", time.Second, 100, false, ""},
 		{"grown", time.Second, 200, false, "true"},
