@@ -57,7 +57,9 @@ type object struct {
 
 // shape caches how a Meter walks a type.
 type shape struct {
-	reflect.Type
+	// Type is not embedded: its MethodByName would make the linker keep every exported method of the binary.
+	Type reflect.Type
+
 	refers, own, sizer, named bool
 	fields                    []field // those that refer to memory
 	elem                      *shape  // see elemOf
@@ -141,7 +143,7 @@ func (m *Meter) shapeOf(t reflect.Type) *shape {
 // elemOf is the shape of what a pointer, a slice or an array holds.
 func (m *Meter) elemOf(s *shape) *shape {
 	if s.elem == nil {
-		s.elem = m.shapeOf(s.Elem())
+		s.elem = m.shapeOf(s.Type.Elem())
 	}
 	return s.elem
 }
@@ -163,14 +165,14 @@ func (m *Meter) refers(t *shape, p unsafe.Pointer, at place) int64 {
 		return 0
 	}
 	at.depth++
-	switch t.Kind() {
+	switch t.Type.Kind() {
 	case reflect.String:
 		if text := *(*string)(p); len(text) < sharedString || m.first(unsafe.Pointer(unsafe.StringData(text)), t) {
 			return allocated(uintptr(len(text)))
 		}
 	case reflect.Pointer:
 		if to := *(*unsafe.Pointer)(p); !at.private && m.first(to, t) {
-			return allocated(t.Elem().Size()) + m.refers(m.elemOf(t), to, at)
+			return allocated(t.Type.Elem().Size()) + m.refers(m.elemOf(t), to, at)
 		}
 	case reflect.Slice:
 		if v := (*sliceHeader)(p); m.first(v.first, t) {
@@ -178,10 +180,10 @@ func (m *Meter) refers(t *shape, p unsafe.Pointer, at place) int64 {
 			if m.rules.Used {
 				room = v.len
 			}
-			return allocated(uintptr(room)*t.Elem().Size()) + m.elements(m.elemOf(t), v.first, v.len, at)
+			return allocated(uintptr(room)*t.Type.Elem().Size()) + m.elements(m.elemOf(t), v.first, v.len, at)
 		}
 	case reflect.Array:
-		return m.elements(m.elemOf(t), p, t.Len(), at)
+		return m.elements(m.elemOf(t), p, t.Type.Len(), at)
 	case reflect.Map:
 		return m.entries(reflect.NewAt(t.Type, p).Elem(), at)
 	case reflect.Interface:
@@ -207,7 +209,7 @@ func (m *Meter) fields(s *shape, p unsafe.Pointer, at place) (bytes int64) {
 			in.engine, in.private = s.own, at.private || !s.own && !f.exported
 		}
 		of := f.shape
-		if of.Kind() == reflect.UnsafePointer && m.typed != nil {
+		if of.Type.Kind() == reflect.UnsafePointer && m.typed != nil {
 			of = m.typed
 		}
 		bytes += m.refers(of, unsafe.Add(p, f.offset), in)
@@ -228,7 +230,7 @@ func (m *Meter) elements(t *shape, first unsafe.Pointer, n int, at place) int64 
 	if !t.refers {
 		return 0
 	}
-	return sample(n, at, func(i int, at place) int64 { return m.refers(t, unsafe.Add(first, uintptr(i)*t.Size()), at) })
+	return sample(n, at, func(i int, at place) int64 { return m.refers(t, unsafe.Add(first, uintptr(i)*t.Type.Size()), at) })
 }
 
 func (m *Meter) entries(v reflect.Value, at place) int64 {
