@@ -15,6 +15,7 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 
 import harness
 import shop
+import window
 from answers import Result
 from engines import Weir
 from run import CORE, HOT, parser, statements_of
@@ -43,8 +44,9 @@ def run(weir: Weir, query: str, data: Path, cores: int, first_core: int = 0, pro
     allowed = os.sched_getaffinity(0)
     os.environ["GOMAXPROCS"] = str(cores)
     os.sched_setaffinity(0, sorted(allowed)[first_core:][:cores])
+    tables = {table: window.file_options(data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
     with tempfile.TemporaryDirectory() as folder:
-        script = script_of(query, data, Path(folder), "'connector' = 'blackhole'")
+        script = script_of(query, tables, Path(folder), timed=True)
         began, result = time.monotonic(), weir.run({"parallelism.default": str(cores)}, statements_of(script), profile)
         took = time.monotonic() - began
     os.sched_setaffinity(0, allowed)
