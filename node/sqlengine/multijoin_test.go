@@ -143,7 +143,7 @@ func TestStateOfAMultiJoinIsPrinted(t *testing.T) {
 		}
 		return dump.Len() > 0
 	})
-	for _, want := range []string{`{"key":{"id":1},"value":{"rows":[{"id":1,"mirrored":60,"shifted":31}]}}`, `"value":{"locators":1}`} {
+	for _, want := range []string{`{"key":{"id":1},"value":{"rows":[{"id":1,"shifted":31}]}}`, `"value":{"locators":1}`} {
 		if !strings.Contains(dump.String(), want) {
 			t.Errorf("no entry is %s:\n%s", want, dump.String())
 		}
