@@ -45,6 +45,7 @@ def arguments() -> argparse.Namespace:
     p.add_argument("--cached", action="store_true", help="reuse DuckDB's answers and times from an earlier run")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/SUITE-NUMBER.prof")
     p.add_argument("--scripts", type=Path, metavar="DIR", help="only write the SQL script of each query to DIR/SUITE-NUMBER.sql")
+    p.add_argument("--baseline", metavar="BINARY", help="also run the TPC queries on this other build of Weir")
     p.add_argument("--flink", metavar="PYTHON", help="also run Flink, with this Python that has PyFlink")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="the jars of pom.xml (default: %(default)s)")
     p.add_argument("--warm-once", action="store_true", help="warm Flink up with the first query of a suite only, not with each")
@@ -66,6 +67,7 @@ class Table:
     def __init__(self, title: str) -> None:
         self.to_duckdb: list[float] = []
         self.to_flink: list[float] = []
+        self.to_baseline: list[float] = []
         self.count = 0
         print(
             f"\n{title}\n{'query':>6} {'Weir s':>8} {'MB':>6} {'DuckDB s':>9} {'Weir/Duck':>10} {'Flink s':>8} {'Flink/Weir':>11}  result"
@@ -85,6 +87,12 @@ class Table:
                 self.to_flink.append(flink.cpu / weir.cpu)
         print(f"{name:>6} {weir.cpu:8.3f} {weir.memory:6} {duck.cpu:9.3f} {ratio:10.1f} {versus:20}  {result}", flush=True)
 
+    def add_baseline(self, baseline: Result, weir: Result, duck: Result) -> None:
+        result = verdict(baseline, duck, True)
+        if result.startswith("ok") and not weir.error:
+            self.to_baseline.append(baseline.cpu / weir.cpu)
+        print(f"{'':6} {baseline.cpu:8.3f} {baseline.memory:6} {'':41}  baseline {result}", flush=True)
+
     def end(self, report: harness.Report, suite: str, memory: str | None) -> bool:
         row, (mean, worst, flink) = f"{suite}, with {memory}" if memory else suite, GOALS[suite]
         report.add(row, "right results", len(self.to_duckdb), "count", least=self.count)
@@ -92,10 +100,13 @@ class Table:
             report.add(row, "Weir / DuckDB", statistics.geometric_mean(self.to_duckdb), "times", most=mean)
         if len(self.to_duckdb) > 1:
             report.add(row, "the worst query", max(self.to_duckdb), "times", most=worst)
+        if self.to_baseline:
+            report.add(row, "baseline / Weir", statistics.geometric_mean(self.to_baseline), "times")
         if self.to_flink:
             report.add(row, "Flink / Weir", statistics.geometric_mean(self.to_flink), "times", least=flink)
-        if 0 < len(self.to_flink) < self.count:
-            report.conditions.append(f"Flink's figure for {suite} covers {len(self.to_flink)} of {self.count} queries.")
+        for engine, ratios in ("Flink", self.to_flink), ("The baseline", self.to_baseline):
+            if 0 < len(ratios) < self.count:
+                report.conditions.append(f"{engine}'s figure for {suite} covers {len(ratios)} of {self.count} queries.")
         return len(self.to_duckdb) == self.count
 
 
@@ -104,10 +115,16 @@ def without(start: float, result: Result) -> Result:
     return result
 
 
+def empty_job(weir: Weir, tables: list[str]) -> float:
+    return min(weir.run(BATCH, [*tables, EMPTY_JOB]).cpu for _ in range(3))
+
+
 class Benchmark:
     def __init__(self, args: argparse.Namespace, flink: Flink | None) -> None:
         self.args, self.flink, self.report = args, flink, harness.Report("batch")
-        self.weir = Weir(args.weir, [f"-Dtaskmanager.memory.managed.size={args.memory}"] if args.memory else [], args.timeout)
+        flags = [f"-Dtaskmanager.memory.managed.size={args.memory}"] if args.memory else []
+        self.weir = Weir(args.weir, flags, args.timeout)
+        self.baseline = Weir(args.baseline, flags, args.timeout) if args.baseline else None
         self.settings: Settings = dict(setting.split("=", 1) for setting in args.set)
 
     def profile(self, name: str) -> Path | None:
@@ -118,7 +135,7 @@ class Benchmark:
 
     def start_costs(self, tables: list[str]) -> tuple[float, float]:
         """Returns the CPU seconds of an empty job on Weir and on Flink. DuckDB has no such cost, so they are subtracted."""
-        weir = min(self.weir.run(BATCH, [*tables, EMPTY_JOB]).cpu for _ in range(3))
+        weir = empty_job(self.weir, tables)
         return weir, min(self.flink.run(BATCH, [EMPTY_JOB]).cpu for _ in range(FLINK_EMPTY_JOBS)) if self.flink else 0
 
     def run_tpc(self, suite: str) -> bool:
@@ -133,6 +150,7 @@ class Benchmark:
                 Path(self.args.scripts, f"{suite}-{n}.sql").write_text(script_of(BATCH, [*tables, tpc.flink_dialect(query)]))
             return True
         weir_start, flink_start = self.start_costs(tables)
+        baseline_start = empty_job(self.baseline, tables) if self.baseline else 0
         table = Table(f"{suite}, scale {data.scale}, {form}; without an empty job's {weir_start:.3f} s (Flink: {flink_start:.2f} s)")
         for n, query in queries.items():
             duck, script, flink = data.answer(db, form, n, query, self.args.cached), [*tables, tpc.flink_dialect(query)], None
@@ -142,6 +160,8 @@ class Benchmark:
                     self.flink.run(BATCH, script)
                 flink = without(flink_start, self.flink.run(BATCH, script))
             table.add(str(n), weir, duck, flink)
+            if self.baseline:
+                table.add_baseline(without(baseline_start, self.baseline.run(BATCH | self.settings, script)), weir, duck)
         return table.end(self.report, suite, self.args.memory)
 
     def run_window(self, suite: str) -> bool:

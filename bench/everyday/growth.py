@@ -18,8 +18,7 @@ import shop
 import window
 from answers import Result
 from engines import Weir
-from run import CORE, HOT, parser, statements_of
-from scaleout import script_of
+from run import CORE, HOT, parser, script_of, statements_of
 
 DAYS, TWO_CORES = 10, 1.7
 

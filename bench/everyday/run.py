@@ -50,6 +50,8 @@ SETUPS = {
     "Kafka": ("Flink / Weir, from Kafka", EACH, MEAN),
     "disk": ("RocksDB / pebble", 0, 5),
 }
+BASELINE = "baseline / Weir"  # measured from files
+WEIR_RUNS = 3  # of which the median counts: a run of under a second is noisier than one of Flink's
 TOO_SLOW_ON_ROCKSDB = {"funnel"}
 DISK = {"Weir": "pebble", "Flink": "rocksdb"}
 
@@ -75,7 +77,7 @@ def arguments() -> argparse.Namespace:
     p = parser(__doc__, QUERIES + WIDE_ROWS)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default=",".join(SETUPS), help="the setups; disk is files with state on disk (default: %(default)s)")
-    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too")
+    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too on files")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/QUERY-INPUT.prof")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
@@ -88,6 +90,22 @@ def arguments() -> argparse.Namespace:
 def statements_of(script: str) -> list[str]:
     """Splits a script. A statement set stays whole, as its statements are indented."""
     return [s for s in re.split(r";\n(?! |END;)", script) if s.strip()]
+
+
+def text_of(query: str) -> str:
+    definitions, queries = ("fleet.sql", "wide-rows") if query in WIDE_ROWS else ("tables.sql", "queries")
+    return (HERE / definitions).read_text() + (HERE / queries / f"{query}.sql").read_text()
+
+
+def script_of(query: str, tables: dict[str, str], sink: Path, timed: bool) -> str:
+    """Both ${changes} and ${changelog} take updates. A timed run discards those of the latter."""
+    changes = window.file_options(sink, "debezium-json")
+    sinks = {"sink": window.file_options(sink), "changes": changes, "changelog": "'connector' = 'blackhole'" if timed else changes}
+    return string.Template(text_of(query)).safe_substitute(tables | sinks)
+
+
+def rows_of(query: str, sink: Path) -> Rows:
+    return read_rows(sink, any(name in text_of(query) for name in ("${changelog}", "${changes}")))
 
 
 def inputs_of(args: argparse.Namespace) -> dict[str, tuple[Path, str]]:
@@ -113,8 +131,8 @@ class Benchmark:
         self.flink_start = min(flink.run({}, ["SELECT 1"]).cpu for _ in range(10))  # the first ones keep the JIT compiler busy
         print(f"CPU seconds, without an empty job's {self.starts['Weir']:.2f} s (Flink: {self.flink_start:.2f} s)")
 
-    def run_script(self, engine: str, script: str, options: dict[str, str], profile: Path | None = None) -> float:
-        statements = statements_of(string.Template(script).safe_substitute(options))
+    def run_script(self, engine: str, script: str, profile: Path | None = None) -> float:
+        statements = statements_of(script)
         backend = {"state.backend.type": DISK.get(engine, DISK["Weir"])} if self.on_disk else {}
         if engine in self.builds:
             result, start = self.builds[engine].run(SETTINGS | backend, statements, profile), self.starts[engine]
@@ -125,17 +143,15 @@ class Benchmark:
         return max(float(result.cpu - start), 0.001)
 
     def measure(self, engine: str, query: str, tables: dict[str, str], profile: Path | None = None) -> tuple[float, Rows]:
-        """Runs a query twice: the first run gives its rows and warms Flink up, and the second one is timed."""
-        definitions, queries = ("fleet.sql", "wide-rows") if query in WIDE_ROWS else ("tables.sql", "queries")
-        script = (HERE / definitions).read_text() + (HERE / queries / f"{query}.sql").read_text()
-        updating = "${changelog}" in script or "${changes}" in script  # the latter is a file in the timed run too
+        """The first run gives the query's rows and warms Flink up. The later ones are timed."""
         with tempfile.TemporaryDirectory() as folder:
-            first, second = Path(folder, "first"), Path(folder, "second")
-            sinks = {"sink": window.file_options(first), "changes": window.file_options(first, "debezium-json")}
-            self.run_script(engine, script, tables | sinks | {"changelog": sinks["changes"]})
-            sinks = {"sink": window.file_options(second), "changes": window.file_options(second, "debezium-json")}
-            cpu = self.run_script(engine, script, tables | sinks | {"changelog": "'connector' = 'blackhole'"}, profile)
-            return cpu, read_rows(first, updating)
+            self.run_script(engine, script_of(query, tables, Path(folder, "out"), timed=False))
+            rows = rows_of(query, Path(folder, "out"))
+        times = []
+        for _ in range(WEIR_RUNS if engine in self.builds else 1):
+            with tempfile.TemporaryDirectory() as folder:
+                times.append(self.run_script(engine, script_of(query, tables, Path(folder, "out"), timed=True), profile))
+        return statistics.median(times), rows
 
     def measure_duckdb(self, query: Path) -> tuple[float, Rows]:
         with tempfile.TemporaryDirectory() as folder, duckdb.connect(config={"threads": 1}) as db:
@@ -143,25 +159,23 @@ class Benchmark:
             cpu = run_duckdb(db, f"COPY ({query.read_text()}) TO '{folder}/part-0' (FORMAT json)").cpu
             return cpu, read_rows(Path(folder), False)
 
-    def run_query(self, query: str, source: str, tables: dict[str, str]) -> float:
-        """Returns Flink / Weir."""
+    def run_query(self, query: str, source: str, tables: dict[str, str]) -> dict[str, float]:
+        """Returns the ratios of Flink and of the baseline to Weir, by their columns."""
         profile = self.args.profile and Path(self.args.profile, f"{query}-{source}.prof").resolve()
-        (weir, rows), (flink, expected) = self.measure("Weir", query, tables, profile), self.measure("Flink", query, tables)
-        wrong, line = (
-            difference(rows, expected, "Flink"),
-            f"{query:12} {source:6} {rows.total():7} rows  Weir {weir:6.2f}  Flink {flink:6.2f}",
-        )
-        self.report.add(query, SETUPS[source][0], flink / weir, "times", least=SETUPS[source][1])
+        weir, rows = self.measure("Weir", query, tables, profile)
+        line, wrong, ratios = f"{query:12} {source:6} {rows.total():7} rows  Weir {weir:6.2f}", "", {}
+        others = [("baseline", BASELINE, 0)] if self.args.baseline and source == "files" else []
+        for engine, column, goal in [*others, ("Flink", *SETUPS[source][:2])]:
+            cpu, expected = self.measure(engine, query, tables)
+            wrong, line, ratios[column] = wrong + difference(rows, expected, engine), line + f"  {engine} {cpu:6.2f}", cpu / weir
+            self.report.add(query, column, cpu / weir, "times", least=goal)
         if source == "files" and (batch := HERE / "duckdb" / f"{query}.sql").exists():
             duck, expected = self.measure_duckdb(batch)
             wrong, line = wrong + difference(rows, expected, "DuckDB"), line + f"  DuckDB {duck:6.2f}"
             self.report.add(query, "Weir / DuckDB", weir / duck, "times", most=DUCKDB.get(query, 0))
-        if self.args.baseline:
-            before, expected = self.measure("baseline", query, tables)
-            wrong, line = wrong + difference(rows, expected, "the baseline"), line + f"  baseline {before:6.2f}"
         print(line + wrong, flush=True)
         self.right = self.right and not wrong
-        return flink / weir
+        return ratios
 
     def run(self, source: str) -> None:
         self.on_disk = source == "disk"
@@ -171,7 +185,7 @@ class Benchmark:
             if source == "Kafka":
                 broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
                 for table, (path, form) in self.inputs.items():
-                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)), {})
+                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)))
                     tables[table] = window.kafka_options(broker, table, form)
             ratios = {query: self.run_query(query, source, tables) for query in self.args.queries if query not in skipped}
         for query in skipped.intersection(self.args.queries):
@@ -179,8 +193,9 @@ class Benchmark:
         for row, group in GROUPS.values():
             queries = set(group) - skipped
             if all(query in ratios for query in queries):
-                mean = statistics.geometric_mean(ratios[query] for query in queries)
-                self.report.add(row, SETUPS[source][0], mean, "times", least=SETUPS[source][2])
+                for column in ratios[group[0]]:
+                    mean = statistics.geometric_mean(ratios[query][column] for query in queries)
+                    self.report.add(row, column, mean, "times", least=0 if column == BASELINE else SETUPS[source][2])
 
 
 def main() -> int:

@@ -6,7 +6,6 @@ The exit status is 1 if a job fails, or if two clusters disagree. bench/README.m
 import contextlib
 import json
 import socket
-import string
 import subprocess
 import sys
 import tempfile
@@ -22,8 +21,8 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 import harness
 import window
 from engines import Flink
-from rows import Rows, difference, read_rows
-from run import FLINK_SETTINGS, QUERIES, WIDE_ROWS, inputs_of, parser, statements_of
+from rows import Rows, difference
+from run import FLINK_SETTINGS, QUERIES, WIDE_ROWS, inputs_of, parser, rows_of, script_of, statements_of
 
 # Nodes, parallelism, and the goal: at most so many times the CPU time of the first.
 LAYOUTS = [(1, 1, 0), (2, 2, 1.3), (4, 32, 2)]
@@ -93,23 +92,12 @@ def started(weir: str, nodes: int, parallelism: int) -> Iterator[Cluster]:
                 node.wait()
 
 
-def text_of(query: str) -> str:
-    definitions, queries = ("fleet.sql", "wide-rows") if query in WIDE_ROWS else ("tables.sql", "queries")
-    return (HERE / definitions).read_text() + (HERE / queries / f"{query}.sql").read_text()
-
-
-def script_of(query: str, tables: dict[str, str], sink: Path, timed: bool) -> str:
-    changes = window.file_options(sink, "debezium-json")
-    sinks = {"sink": window.file_options(sink), "changes": changes, "changelog": "'connector' = 'blackhole'" if timed else changes}
-    return string.Template(text_of(query)).safe_substitute(tables | sinks)
-
-
 def measure(cluster: Cluster, query: str, tables: dict[str, str]) -> tuple[float, Rows]:
     """Runs a query twice: the first run gives its rows, and the second one is timed."""
     with tempfile.TemporaryDirectory() as folder:
         first, second = Path(folder, "first"), Path(folder, "second")
         cluster.run(script_of(query, tables, first, timed=False))
-        rows = read_rows(first, any(sink in text_of(query) for sink in ("${changelog}", "${changes}")))
+        rows = rows_of(query, first)
         return cluster.run(script_of(query, tables, second, timed=True)), rows
 
 

@@ -3,7 +3,7 @@ package versus
 // peersBinary is built of bench/peers/cmd.
 const peersBinary = "bench/results/.bin/peers"
 
-var peersBuilds = []Build{{"./bench/peers/cmd", peersBinary}}
+var peersBuilds = []Build{{Package: "./bench/peers/cmd", Output: peersBinary}}
 
 func weirPeers() Engine {
 	return Engine{Name: "weir", Command: []string{peersBinary}, Env: []string{"GOMEMLIMIT=GOHEAP"}, Repeat: true}

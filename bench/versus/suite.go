@@ -32,8 +32,8 @@ type Suite struct {
 // DefaultMemory is in MiB.
 const DefaultMemory = 2048
 
-// Build is a binary of this module.
-type Build struct{ Package, Output string }
+// Build is a binary of this module. Checkout is the directory of its source, or "" for this repository.
+type Build struct{ Package, Output, Checkout string }
 
 // Query is one line of the table.
 type Query struct {
@@ -109,7 +109,7 @@ func Nexmark() *Suite {
 				Repeat: true, NoLatency: true,
 			},
 		},
-		Builds: []Build{{"./bench/nexmark/cmd", "bench/results/.bin/nexmark"}}, Generator: "generator",
+		Builds: []Build{{Package: "./bench/nexmark/cmd", Output: "bench/results/.bin/nexmark"}}, Generator: "generator",
 		Goals: []Goal{
 			{Than: "flink-sql", Queries: every, Each: 8, Geometric: 15},
 			{Than: "flink-datastream", Queries: stateless, Each: 2},

@@ -251,3 +251,18 @@ func TestChoose(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestABaselineRunsItsOwnBuildWithTheSameArguments(t *testing.T) {
+	s := Nexmark()
+	s.AddBaseline("old")
+	build, engine, goal := s.Builds[len(s.Builds)-1], s.Engines[len(s.Engines)-1], s.Goals[len(s.Goals)-1]
+	if build.Checkout != "old" || build.Output == s.Builds[0].Output || s.Engines[0].Command[0] != s.Builds[0].Output {
+		t.Errorf("the builds are %+v, and Weir runs %q", s.Builds, s.Engines[0].Command)
+	}
+	if engine.Name != "baseline-sql" || !slices.Equal(engine.Command, []string{build.Output, "-engine", "sql"}) {
+		t.Errorf("the last engine is %+v", engine)
+	}
+	if goal.Of != "weir-sql" || goal.Than != engine.Name {
+		t.Errorf("the last goal is %+v", goal)
+	}
+}

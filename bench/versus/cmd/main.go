@@ -21,6 +21,7 @@ var (
 	quick      = flag.Bool("quick", false, "few and short runs: less than 10 minutes")
 	queries    = flag.String("queries", "", "queries, such as q0,q5; all, if empty")
 	engines    = flag.String("engines", "", "engines, such as weir,flink-sql; all, if empty")
+	baseline   = flag.String("baseline", "", "a checkout of another commit, which runs as the engines baseline and baseline-sql")
 	cores      = flag.Int("cores", 1, "cores of the machine that each engine may use, and the parallelism")
 	memory     = flag.Int64("memory", 0, "MiB of memory for each engine's heap; 0 is what the suite needs, 2048 for most")
 	rounds     = flag.Int("rounds", 0, "rounds; 0 is 5, or 2 when quick")
@@ -36,6 +37,9 @@ func run(r *harness.Report) error {
 	suite, err := versus.SuiteOf(*name)
 	if err != nil {
 		return err
+	}
+	if *baseline != "" {
+		suite.AddBaseline(*baseline)
 	}
 	p := &versus.Plan{Rounds: 5, Target: 12 * time.Second, Latency: 25 * time.Second, AllLatencies: true, Checkpoint: *checkpoint, Rate: *rate}
 	p.Longest = 3 * time.Minute
@@ -71,8 +75,8 @@ func compare(r *harness.Report, suite *versus.Suite, p *versus.Plan) error {
 	defer stop()
 	for _, b := range suite.Builds {
 		fmt.Fprintln(os.Stderr, "building", b.Package)
-		build := exec.CommandContext(ctx, "go", "build", "-o", b.Output, b.Package)
-		build.Dir, build.Stderr = p.Root, os.Stderr
+		build := exec.CommandContext(ctx, "go", "build", "-o", filepath.Join(p.Root, b.Output), b.Package)
+		build.Dir, build.Stderr = cmp.Or(b.Checkout, p.Root), os.Stderr
 		if err := build.Run(); err != nil {
 			return fmt.Errorf("building %s: %w", b.Package, err)
 		}
