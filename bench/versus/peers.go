@@ -49,6 +49,7 @@ func Peers() *Suite {
 			{Than: "jet", Queries: sums, Each: 15},
 			{Than: "jet", Queries: windows, Each: 3},
 			{Than: "timely", Queries: sums, Each: 1},
+			{Than: "timely-fx", Queries: sums},
 		},
 	}
 	return s
