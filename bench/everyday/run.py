@@ -50,7 +50,6 @@ SETUPS = {
     "Kafka": ("Flink / Weir, from Kafka", EACH, MEAN),
     "disk": ("RocksDB / pebble", 0, 5),
 }
-BASELINE = "baseline / Weir"  # measured from files
 WEIR_RUNS = 3  # of which the median counts: a run of under a second is noisier than one of Flink's
 TOO_SLOW_ON_ROCKSDB = {"funnel"}
 DISK = {"Weir": "pebble", "Flink": "rocksdb"}
@@ -77,7 +76,7 @@ def arguments() -> argparse.Namespace:
     p = parser(__doc__, QUERIES + WIDE_ROWS)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default=",".join(SETUPS), help="the setups; disk is files with state on disk (default: %(default)s)")
-    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too on files")
+    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too, and must give the same rows")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/QUERY-INPUT.prof")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
@@ -159,23 +158,25 @@ class Benchmark:
             cpu = run_duckdb(db, f"COPY ({query.read_text()}) TO '{folder}/part-0' (FORMAT json)").cpu
             return cpu, read_rows(Path(folder), False)
 
-    def run_query(self, query: str, source: str, tables: dict[str, str]) -> dict[str, float]:
-        """Returns the ratios of Flink and of the baseline to Weir, by their columns."""
+    def run_query(self, query: str, source: str, tables: dict[str, str]) -> float:
+        """Returns Flink / Weir."""
         profile = self.args.profile and Path(self.args.profile, f"{query}-{source}.prof").resolve()
-        weir, rows = self.measure("Weir", query, tables, profile)
-        line, wrong, ratios = f"{query:12} {source:6} {rows.total():7} rows  Weir {weir:6.2f}", "", {}
-        others = [("baseline", BASELINE, 0)] if self.args.baseline and source == "files" else []
-        for engine, column, goal in [*others, ("Flink", *SETUPS[source][:2])]:
-            cpu, expected = self.measure(engine, query, tables)
-            wrong, line, ratios[column] = wrong + difference(rows, expected, engine), line + f"  {engine} {cpu:6.2f}", cpu / weir
-            self.report.add(query, column, cpu / weir, "times", least=goal)
+        (weir, rows), (flink, expected) = self.measure("Weir", query, tables, profile), self.measure("Flink", query, tables)
+        wrong, line = (
+            difference(rows, expected, "Flink"),
+            f"{query:12} {source:6} {rows.total():7} rows  Weir {weir:6.2f}  Flink {flink:6.2f}",
+        )
+        self.report.add(query, SETUPS[source][0], flink / weir, "times", least=SETUPS[source][1])
         if source == "files" and (batch := HERE / "duckdb" / f"{query}.sql").exists():
             duck, expected = self.measure_duckdb(batch)
             wrong, line = wrong + difference(rows, expected, "DuckDB"), line + f"  DuckDB {duck:6.2f}"
             self.report.add(query, "Weir / DuckDB", weir / duck, "times", most=DUCKDB.get(query, 0))
+        if self.args.baseline:
+            before, expected = self.measure("baseline", query, tables)
+            wrong, line = wrong + difference(rows, expected, "the baseline"), line + f"  baseline {before:6.2f}"
         print(line + wrong, flush=True)
         self.right = self.right and not wrong
-        return ratios
+        return flink / weir
 
     def run(self, source: str) -> None:
         self.on_disk = source == "disk"
@@ -185,7 +186,7 @@ class Benchmark:
             if source == "Kafka":
                 broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
                 for table, (path, form) in self.inputs.items():
-                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)))
+                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)), {})
                     tables[table] = window.kafka_options(broker, table, form)
             ratios = {query: self.run_query(query, source, tables) for query in self.args.queries if query not in skipped}
         for query in skipped.intersection(self.args.queries):
@@ -193,9 +194,8 @@ class Benchmark:
         for row, group in GROUPS.values():
             queries = set(group) - skipped
             if all(query in ratios for query in queries):
-                for column in ratios[group[0]]:
-                    mean = statistics.geometric_mean(ratios[query][column] for query in queries)
-                    self.report.add(row, column, mean, "times", least=0 if column == BASELINE else SETUPS[source][2])
+                mean = statistics.geometric_mean(ratios[query] for query in queries)
+                self.report.add(row, SETUPS[source][0], mean, "times", least=SETUPS[source][2])
 
 
 def main() -> int:
