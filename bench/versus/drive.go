@@ -260,6 +260,7 @@ func (d *driver) measure(q *Query, row *Row, e *process) {
 		return
 	}
 	var events, cpu, wall int64
+	began := time.Now() // wall leaves out the wait for a window of processing time
 	for range maxRepeats {
 		a, err := e.run(d.request(q, row.Events, 0))
 		if err == nil {
@@ -272,7 +273,7 @@ func (d *driver) measure(q *Query, row *Row, e *process) {
 		events, cpu, wall = events+a.Events, cpu+a.CPUNanos, wall+a.WallNanos
 		c.RSSBytes = max(c.RSSBytes, a.RSSBytes)
 		c.CheckpointNanos = append(c.CheckpointNanos, a.CheckpointNanos...)
-		if !e.Repeat || time.Duration(wall) >= d.plan.Target/2 {
+		if !e.Repeat || max(time.Duration(wall), time.Since(began)) >= d.plan.Target/2 {
 			break
 		}
 	}
