@@ -57,7 +57,8 @@ func (f *pgFollower) findSlot(ctx context.Context) (created bool, _ error) {
 		return false, errSlotBusy("the slot " + f.Slot + " is still being created, or is not logical")
 	}
 	begins, err := strconv.ParseUint(*rows[0][0], 10, 64)
-	if f.at.LSN = cmp.Or(f.at.LSN, begins); begins > f.at.LSN {
+	f.at.LSN = cmp.Or(f.at.LSN, begins)
+	if begins > f.at.LSN {
 		return false, fmt.Errorf("the slot %s has discarded changes that this job has not read: another job uses it, "+
 			"or the job was restored from a checkpoint that is not the latest", f.Slot)
 	}

@@ -30,7 +30,8 @@ func Set(rows *formats.Rows, i int, t *types.Type, text string) bool {
 	case types.SmallInt:
 		n, ok = integer(text, math.MaxInt16)
 	case types.Boolean:
-		if ok = text == "t" || text == "f"; text == "t" {
+		ok = text == "t" || text == "f"
+		if text == "t" {
 			n = 1
 		}
 	case types.Decimal:

@@ -28,11 +28,10 @@
 // watermark shows that no later row can match it, and emits an unmatched row only then. A window join stores rows
 // without probing, and joins them when their window ends. All three kinds of expiry are in expiry.go.
 //
-// Four optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
+// Five optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
 // paging.go moves a side that exceeds memory to the pages of pages.go, which the state backend can evict. windowjoin.go
 // joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go. prefetch.go
-// overlaps the cache misses of several keys.
-// consolidate.go cancels the changes of equal rows within a batch.
+// overlaps the cache misses of several keys. consolidate.go cancels the changes of equal rows within a batch.
 //
 // # Temporal and lookup joins
 //
