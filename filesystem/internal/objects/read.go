@@ -58,12 +58,18 @@ type file struct {
 	name   string
 	object Object
 
-	// Guards the fields below: several goroutines may call ReadAt. It is held while the window moves, so that they share
-	// one request.
+	// Guards the fields below: several goroutines may call ReadAt. It is not held during a request.
 	mu     sync.Mutex
 	window []byte
 	start  int64 // of window in the object
 	exact  bool  // there is no window
+	moving *move // nil unless the window is being fetched
+}
+
+// move is the request for a new window. Reads within its range share it, and others make their own at the same time.
+type move struct {
+	from, to int64
+	done     chan struct{}
 }
 
 // Open implements filesystem.FS.
@@ -119,11 +125,17 @@ func (f *file) some(p []byte, offset int64) (int, error) {
 	return len(p), nil
 }
 
-// throughWindow copies from the window, which it moves to offset if necessary. It returns 0 for a large read that the
-// window does not cover.
+// throughWindow copies from the window, which it moves to offset if necessary. It returns 0 for a read that the
+// window does not cover, if the read is large or the window is moving elsewhere.
 func (f *file) throughWindow(p []byte, offset int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	for m := f.moving; m != nil; m = f.moving {
+		if offset < m.from || offset >= m.to {
+			return 0, nil
+		}
+		f.unlocked(func() { <-m.done })
+	}
 	if at := offset - f.start; at >= 0 && at < int64(len(f.window)) {
 		return copy(p, f.window[at:]), nil
 	}
@@ -140,11 +152,25 @@ func (f *file) throughWindow(p []byte, offset int64) (int, error) {
 		room = make([]byte, 0, size)
 	}
 	f.window = room // a failure leaves it empty
-	if err := f.fetch(room[:size], offset); err != nil {
+	f.moving = &move{offset, offset + int64(size), make(chan struct{})}
+	defer func() {
+		close(f.moving.done)
+		f.moving = nil
+	}()
+	var err error
+	f.unlocked(func() { err = f.fetch(room[:size], offset) })
+	if err != nil {
 		return 0, err
 	}
 	f.window, f.start = room[:size], offset
 	return copy(p, f.window), nil
+}
+
+// unlocked releases mu for the duration of do.
+func (f *file) unlocked(do func()) {
+	f.mu.Unlock()
+	defer f.mu.Lock()
+	do()
 }
 
 // fetch fills p with one request.
