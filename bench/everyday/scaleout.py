@@ -92,12 +92,20 @@ def started(weir: str, nodes: int, parallelism: int) -> Iterator[Cluster]:
                 node.wait()
 
 
+def with_sorted_steps(rows: Rows) -> Rows:
+    """Sorts the lists of the query paths. LISTAGG follows the order of arrival, which is not defined between parallel readers."""
+    parsed = map(json.loads, rows.elements())
+    return Rows(json.dumps(row | {"steps": sorted(row["steps"].split(">"))}) for row in parsed)
+
+
 def measure(cluster: Cluster, query: str, tables: dict[str, str]) -> tuple[float, Rows]:
     """Runs a query twice: the first run gives its rows, and the second one is timed."""
     with tempfile.TemporaryDirectory() as folder:
         first, second = Path(folder, "first"), Path(folder, "second")
         cluster.run(script_of(query, tables, first, timed=False))
         rows = rows_of(query, first)
+        if query == "paths":
+            rows = with_sorted_steps(rows)
         return cluster.run(script_of(query, tables, second, timed=True)), rows
 
 
