@@ -186,7 +186,7 @@ class Benchmark:
             if source == "Kafka":
                 broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
                 for table, (path, form) in self.inputs.items():
-                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)), {})
+                    self.run_script("Weir", ";\n".join(window.load(path, broker, table)))
                     tables[table] = window.kafka_options(broker, table, form)
             ratios = {query: self.run_query(query, source, tables) for query in self.args.queries if query not in skipped}
         for query in skipped.intersection(self.args.queries):
