@@ -30,8 +30,10 @@ var block = regexp.MustCompile(`(?ms)^(<!-- (table|curves|headline): (\S+) -->)\
 const headline = `| | Weir | Flink |
 |---|---|---|
 | Rows per CPU-second on eight everyday queries over JSON files, geometric mean | ` + everydayMean + ` | 1× |
+| The same on nine queries over wide and nested rows | {everyday; geometric mean of wide rows; Flink / Weir, from files} | 1× |
 | Rows per CPU-second through a window, from JSON files into files | {batch; json; Flink / Weir; range} | 1× |
 | The same from Kafka to Kafka | {batch; kafka; Flink / Weir} | 1× |
+| State of TPC-H's queries, kept current under inserts and deletes | 1× | {maintained; Flink; state / Weir} |
 | From the crash of a worker to the first new result | {recovery; ` + killRow + `; weir} | {recovery; ` + killRow + `; flink} |
 | From start to a registered slot | {recovery; ` + startRow + `; weir} | {recovery; ` + startRow + `; flink} |
 | Memory of an idle master and worker | {footprint; ` + idleRow + `; weir} | {footprint; ` + idleRow + `; flink} |
