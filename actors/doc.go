@@ -21,6 +21,10 @@
 // Even the mailbox knows some of these messages. What needs none of them is in other packages: the transports (control,
 // dataplane, shuffle), the work-stealing pool (internal/workpool), and the state machines (scheduler, checkpoint).
 //
+// A mailbox takes, in this order: system messages, control messages, work that is pending in the subtask, frames of
+// lanes that are not held (round robin), polls of the source, and flushes. Pending work, frames and polls wait while
+// any output lacks credit. The snapshot of an unaligned checkpoint precedes them, and does not wait for credit.
+//
 // Packages local and node start a Node. The dispatcher runs the mailboxes, except that Workers (workers.go) run those
 // of subtasks. An actor handles one message at a time. Blocking work (uploads, manifests, commits, split discovery)
 // runs through Env.Go, and its result comes back as a message. Invariants:

@@ -10,7 +10,11 @@
 // A quarter of the seeds also damage stored files, and have an operator who stops, cancels, resumes, removes, cleans up,
 // backs up and restores.
 //
-// Run it with go test, or with "make sim SEED=n" for one run and its trace.
+// Run it with go test, or with "make sim SEED=n" for one run and its trace. A range with "-damage -seeds 5000" spans
+// about 21,000 seeds, so processes whose -first differ by 100,000 do not overlap. Each logs a line for each kind of
+// fault and each outcome. To sum them:
+//
+//	awk -F'|' '/count\|/ { n[$2] += $3 } END { for (k in n) print k, n[k] }' sim-*.log | sort
 //
 // Reading order: world.go (the run queue, clock and dispatcher), pipeline.go (the job and the sequential loop),
 // program.go (jobs that run in their own processes), faults.go, store.go, disasters.go, damage.go, operator.go,

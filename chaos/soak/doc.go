@@ -1,6 +1,11 @@
 // Package soak looks for leaks. It runs everyday SQL jobs in compressed time on three node processes, submits and ends
 // short jobs beside them, and fails if the use of a resource trends upward. It needs Linux, for /proc.
 //
+// It misses a leak of less than 10%, and one that starts near the end. The cluster's histories must fill during the
+// warm-up, so use at least "-duration 10m -jobs 500". Local recovery is on only in runs of 45 minutes or more, because
+// its copies outlast a job by ten minutes. The heap grows at first, because each shard of a table keeps up to 64 KiB of
+// deleted keys.
+//
 // Reading order: trend.go (what counts as growth), jobs.go (the jobs that run throughout), short.go (those that come
 // and go), sample.go (what is measured), run.go (a whole run), report.go (verdict, samples and chart).
 //

@@ -13,6 +13,11 @@ import (
 )
 
 // This file gives a table a new query, and keeps its state. That is a revision: only what the query makes of its groups differs.
+//
+// A GROUP BY that stores its table has a basis: a digest of its keys, its set of aggregates and the plan upstream. A
+// new query with the same basis, FROM and WHERE keeps the table's scope. Only the last operator gets a new UID, so a
+// checkpoint tells which query its rows are from. When it opens, it moves the groups from its earlier UIDs, and
+// computes their rows.
 
 // maxRevision bounds the revisions of one state. Each adds a UID to the job's checkpoints.
 const maxRevision = 1000

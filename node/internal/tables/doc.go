@@ -1,5 +1,8 @@
 // Package tables reads materialized tables on any node. It uses the checkpoint store, never a table's job.
 //
+// The leader holds a checkpoint against deletion only during a scan, or if the query may return to it, because each
+// kept checkpoint makes deleting the others cost more.
+//
 // Reading order: reader.go, version.go, places.go, scan.go, lookup.go, pages.go, damage.go, follower.go, questions.go.
 // Any goroutine may call a Reader. Invariants:
 //

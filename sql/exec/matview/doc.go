@@ -18,6 +18,11 @@
 // changes, for subscriptions and mirrors: changelog.go writes it, and changereader.go reads it from a checkpoint. An index
 // (index.go) is a B+ tree (btree.go) in each subtask, and indexscan.go merges those. indexbuild.go builds a new one.
 //
+// The log chains its pages by a digest, and takes a new digest whenever it has missed changes. A position is a
+// checkpoint's number and the sum of the subtasks' digests. A reader finds each subtask's first page after that
+// checkpoint, and adds up the digests before those pages. That one comparison detects expiry, overflow, a rescale, a
+// new query, and a history that a restored backup has undone.
+//
 // mirror.go lets another job follow the table. The table's keys are divided into buckets by hash. The mirror receives all
 // rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent
 // twice, or skip versions. Once it has all buckets, it gets only the rows that the change log names.
