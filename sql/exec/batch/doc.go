@@ -22,6 +22,9 @@
 // internal/scratch, and embed the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk, and
 // partitions.go divides rows among such logs. keys.go hashes and compares key columns.
 //
+// OVER reads a large partition from disk once for each edge of its frame. Top-N keeps each partition's first rows in a
+// hash table, which it empties into the merge sort when memory is full.
+//
 // Terms that all files use:
 //   - Side 0 of a join is the left input, and side 1 the right. The build side is the one in the hash table, and the
 //     probe side is the other. A candidate is a pair of rows that an index has found, and that has yet to be tested.
