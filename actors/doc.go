@@ -1,6 +1,6 @@
 // Package actors is Weir's runtime: the actors of a process, their mailboxes, and the channels between subtasks.
 // Decisions are made by pure state machines in lower packages. An actor feeds them events and carries out their
-// effects. docs/internals/actors.md has the supervision tree and the table of messages.
+// effects. docs/internals/actors.md has the supervision tree.
 //
 // Reading order:
 //

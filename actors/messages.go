@@ -10,7 +10,7 @@ import (
 )
 
 // The messages between actors. All that pass between a JobManager and its TaskManagers are plain data: names, numbers and
-// bytes (wire.go lists them). docs/internals/actors.md has the table of who sends what to whom. Those that belong to an attempt carry
+// bytes (wire.go lists them). docs/internals/actors.md says what follows if one is lost. Those that belong to an attempt carry
 // it, and later attempts ignore them; those that tell a TaskManager what to do carry the term of their JobManager, and a
 // TaskManager that has heard of a later one ignores them. Requests and reports are repeated by the asker until they are
 // answered or stale.
@@ -109,6 +109,7 @@ type (
 
 // Slot or TaskManager → job.
 type (
+	// pullDeployment asks what to run. The answer is deploy.
 	pullDeployment struct {
 		scheduler.PullDeployment
 		// At is the slot's actor: it may be in a worker process of the TaskManager. The zero value is the one of that name beside it.

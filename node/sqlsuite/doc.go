@@ -19,9 +19,20 @@
 //
 // # Files
 //
-// Blank lines separate the blocks of a file. A query follows the line "query", and its answer the line "----". An
-// answer is the final table in any order, "no rows", or "error:" with a part of the message. A string is quoted if it
-// is empty or NULL, or has control characters or spaces at an end. The entries of a map are sorted.
+// Blank lines separate the blocks of a file:
+//
+//	answers Flink 2.3
+//	include tables.sql
+//
+//	refused streaming: LEAD needs rows that have not arrived yet
+//	query
+//	SELECT id, LEAD(id) OVER (ORDER BY id) FROM customers WHERE id > 3
+//	----
+//	4 | 5
+//	5 | NULL
+//
+// An answer is the final table in any order, "no rows", or "error:" with a part of the message. A string is quoted if
+// it is empty or NULL, or has control characters or spaces at an end. The entries of a map are sorted.
 //
 //	answers SOURCE       where the file's answers come from. They are never Weir's own output
 //	include FILE         runs a script of sql/suite, whose tables read sql/suite/data
