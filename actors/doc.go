@@ -2,6 +2,11 @@
 // Decisions are made by pure state machines in lower packages. An actor feeds them events and carries out their
 // effects. docs/internals/actors.md has the supervision tree.
 //
+// In Flink's terms, the JobManager is the Dispatcher with the ResourceManager, a job's actor the JobMaster, the
+// TaskManager a TaskExecutor, and a subtask a Task. Mailbox is the MailboxProcessor, and a channel of an Outbox a
+// ResultSubpartition. Package dataplane replaces the Netty shuffle, package control Pekko's RPC, and journal.go with
+// the packages consensus and metadata the HA services.
+//
 // Reading order:
 //
 //   - messages.go: all messages between actors. extensions.go: how to add one.

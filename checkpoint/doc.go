@@ -1,6 +1,9 @@
 // Package checkpoint decides when a job's checkpoints are taken and when they are complete, and keeps them in a store.
 // It consists of a pure coordinator, a manifest format, and a small file system interface.
 //
+// In Flink's terms, Coordinator is the CheckpointCoordinator, and a Manifest a CompletedCheckpoint with its _metadata
+// file. A savepoint is a checkpoint that is copied, and stop-with-savepoint takes a flow.Stop checkpoint.
+//
 // # The coordinator
 //
 // A Coordinator belongs to its job's actor. Only that actor calls it, and never from within an effect. It reads no

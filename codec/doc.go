@@ -1,6 +1,8 @@
 // Package codec encodes and decodes values: records that travel between processes, and state in snapshots. It also
 // defines how a key type is hashed, ordered and stored.
 //
+// A flow.Codec is the counterpart of Flink's TypeSerializer.
+//
 // [For] inspects a type once, by reflection. The result is a tree of functions over unsafe.Pointer that know all sizes
 // and offsets. Reflection is needed again only to allocate maps, pointers, and slices whose elements are not plain
 // bytes. Codecs have no state and are safe for concurrent use.

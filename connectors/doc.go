@@ -2,8 +2,20 @@
 // which prepare and commit their output. The built-in connectors are in the subpackages. A custom connector needs only
 // this package.
 //
+// In Flink's terms, [Source], [Enumerator] and [Reader] are the Source, SplitEnumerator and SourceReader of FLIP-27,
+// and [Sink], [Writer] and [Committer] those of Sink V2.
+//
 // To write one, start with [Source] or [Sink], and see examples/connector for a complete example. Package connectortest
 // checks a connector against this contract, with a crash at every step.
+//
+// # Optional interfaces
+//
+//   - Readers can fill batches directly ([BatchReader]), learn of completed checkpoints ([Acknowledged]), and align
+//     watermarks ([Aligned]).
+//   - Writers can flush in the background ([Settler]) or at a deadline ([Deferrer]), and learn of commits
+//     ([CommitHearer]) and watermarks ([WatermarkHearer]).
+//   - A committer can clean up after lost attempts ([Recoverer]), and a sink after a cancelled or failed job
+//     ([Cleaner]).
 //
 // # Concurrency
 //

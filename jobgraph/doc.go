@@ -1,6 +1,9 @@
 // Package jobgraph describes the structure of a job: the operators that the user defined, the vertices that they are
 // chained into, the subtasks of each vertex, and the channels between them.
 //
+// In Flink's terms, Graph is the StreamGraph, JobGraph the JobGraph, Vertex a JobVertex, and a region a pipelined
+// region.
+//
 // A graph is plain data. Every node that runs a job builds the same graph from the same code and arguments.
 //
 // Reading order: graph.go (what the API builds), chaining.go (operators into vertices), channels.go (subtasks, lanes

@@ -1,6 +1,10 @@
 // Package operators implements what a subtask does with records: the operators, the chain that connects them, the input
 // gate at its start, the exchange at its end, and the runner that drives them.
 //
+// In Flink's terms, Operator is a StreamOperator, Chain an OperatorChain, and TaskRunner a StreamTask. Gate aligns
+// barriers, and the exchange (subtask_partition.go, subtask_exchange.go) is the StreamPartitioner with the
+// RecordWriter.
+//
 // File names have a prefix by area ("room"): subtask_ for running a chain and its two ends, process_ for functions that
 // are called per record, table_ for operators that store records or results by key, and window_ for windows. Files
 // without a prefix are shared. The table_ files may use the window_ files; otherwise no area uses another (a house

@@ -2,6 +2,9 @@
 // reader gets which split. It consists of pure state machines: events go in, effects come out, and the owner of a Job
 // carries them out.
 //
+// In Flink's terms, Job is the ExecutionGraph, and a flow.Attempt an execution attempt. plan.go has slot sharing, and
+// region.go and restart.go have the failover strategy.
+//
 // The job's actor owns a Job and the Splits of its sources, and the JobManager actor owns the SlotPool. Each makes one
 // call at a time, on its own goroutine. The package uses no clock, file or network, and only random generators that are
 // passed in.

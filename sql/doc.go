@@ -20,6 +20,9 @@
 //		GROUP BY customer, window_start, window_end`)
 //	totals.To(print.Sink[Total](os.Stdout, nil))
 //
+// [Environment] is the counterpart of Flink's StreamTableEnvironment, [Table] of fromDataStream, and [QueryChanges] of
+// toChangelogStream.
+//
 // SQL and Go operators form a single job graph. Records pass between them directly, and checkpoints, savepoints and
 // parallelism work as in any other job. As in package stream, errors are reported by the job's Build method, or when
 // the job runs. Package table builds the same queries from Go values.

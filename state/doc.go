@@ -1,5 +1,8 @@
 // Package state stores what operators remember between records, and writes it to snapshots and restores it from them.
 //
+// In Flink's terms, Backend is the heap's StateBackend, Cold takes the place of RocksDB, and operatorlist.go has
+// operator state.
+//
 // # Tiers
 //
 // A subtask's keyed state has two tiers. Memory has decoded rows, and the disk has encoded entries. The backend "heap"

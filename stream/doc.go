@@ -21,6 +21,10 @@
 //		}
 //	}
 //
+// In Flink's terms, [Stream] is a DataStream, [Keyed] a KeyedStream, [Change] a Row with its RowKind, and
+// [ReinterpretAsKeyed] reinterpretAsKeyedStream. [Join], [LeftJoin], [JoinChanges] and [LeftJoinChanges] are regular
+// joins, and [DistinctCount] and [GroupDistinct] are COUNT(DISTINCT).
+//
 // Defining a job does not run it; package local or a node does that. Errors in the definition never cause a panic. They
 // are collected, and [Job.Build] reports each with the name of its operator. Operators downstream of a zero Stream
 // belong to no job, and are only reported if they are connected to a stream that does.

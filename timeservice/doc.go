@@ -1,6 +1,8 @@
 // Package timeservice provides time to the layers that must not read the wall clock: the injected Clock, the timers of
 // keyed operators, the watermark strategies of sources, and the merging of watermarks.
 //
+// In Flink's terms, the timers are the InternalTimerService, and Merger is the StatusWatermarkValve.
+//
 // Reading order: clock.go, timers.go (with frozen.go for snapshots, and disk.go for timers that spill to disk),
 // merger.go, watermark.go.
 //

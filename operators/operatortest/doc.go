@@ -1,6 +1,8 @@
 // Package operatortest runs operators in tests as a subtask would: through operators.TaskRunner, with input gate,
 // chain, partitioners and snapshots, on a manual clock.
 //
+// Harness is the counterpart of Flink's OperatorTestHarness.
+//
 // Use Harness to test your own functions step by step: push records, advance watermarks and the clock, inspect the
 // output, take snapshots and restore them. Verify is the test that every operator must pass: it runs one script in many
 // ways that must all produce the same result.
