@@ -552,3 +552,33 @@ func firstIfShort[T any](all ...T) []T {
 	}
 	return all
 }
+
+// A checkpoint leaves the file at any size. The next write must end at a multiple of writeBuffer again.
+func TestWritesEndAtAlignedOffsets(t *testing.T) {
+	dir, ctx := t.TempDir(), writerContext(1)
+	sink, want := JSONSink[string](dir), ""
+	w := newWriter(t, sink, ctx).(*writer[string])
+	for i, size := range []int{10, writeBuffer, 100, 3*writeBuffer + 7, writeBuffer - 500, 600, writeBuffer / 2, writeBuffer} {
+		var before int64
+		if i > 0 {
+			before = w.recent.size
+		}
+		record := strings.Repeat(string(rune('a'+i)), size)
+		write(t, w, record)
+		want += `"` + record + "\"\n"
+		if p := w.recent; p.size != before && p.size%writeBuffer != 0 || len(p.buf) >= writeBuffer {
+			t.Fatalf("after record %d, the file has %d bytes and the buffer %d", i, p.size, len(p.buf))
+		}
+		if i%3 == 2 {
+			prepare(t, w, false)
+		}
+	}
+	committables, _ := prepare(t, w, true)
+	if err := commit(sink, ctx, committables); err != nil {
+		t.Fatal(err)
+	}
+	visible, _ := names(t, dir)
+	if got, err := os.ReadFile(filepath.Join(dir, visible[0])); err != nil || string(got) != want {
+		t.Fatalf("the part differs from the records: it has %d of %d bytes (%v)", len(got), len(want), err)
+	}
+}

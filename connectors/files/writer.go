@@ -19,7 +19,7 @@ import (
 
 // Limits of one writer.
 const (
-	// writeBuffer is how many bytes are gathered before they are written to the file.
+	// writeBuffer is how many bytes are gathered before they are written to the file. It is a power of two: see writeBlocks.
 	writeBuffer = 64 << 10
 	// maxOpenParts bounds open files and their buffers. When a record needs one more, all are finished.
 	maxOpenParts = 1000
@@ -87,7 +87,7 @@ func (w *writer[T]) Write(v *T, t flow.Time) (err error) {
 		return w.roll(p)
 	}
 	if len(p.buf) >= writeBuffer {
-		return w.failed(p.part, p.write())
+		return w.failed(p.part, p.writeBlocks())
 	}
 	return nil
 }
@@ -262,19 +262,26 @@ func (p *openPart[T]) drain() (err error) {
 	return err
 }
 
-func (p *openPart[T]) write() error {
-	if len(p.buf) == 0 {
+// write moves the first n bytes of the buffer to the file.
+func (p *openPart[T]) write(n int) error {
+	if n == 0 {
 		return nil
 	}
-	n, err := p.file.Write(p.buf)
-	p.size += int64(n)
-	p.buf = p.buf[:0]
+	written, err := p.file.Write(p.buf[:n])
+	p.size += int64(written)
+	p.buf = p.buf[:copy(p.buf, p.buf[n:])]
 	return err
+}
+
+// writeBlocks writes up to the last file offset that is a multiple of writeBuffer. Linux caches an aligned block in one large page,
+// and an unaligned one in many small ones, which takes half as much time again.
+func (p *openPart[T]) writeBlocks() error {
+	return p.write(len(p.buf) - int((p.size+int64(len(p.buf)))%writeBuffer))
 }
 
 // persist syncs the part, or finishes it. The checkpoint keeps at most limit bytes of it.
 func (p *openPart[T]) persist(limit int) (err error) {
-	if err := p.write(); err != nil {
+	if err := p.write(len(p.buf)); err != nil {
 		return err
 	}
 	if !p.finish {
