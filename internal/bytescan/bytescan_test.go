@@ -52,29 +52,35 @@ func checkIndex(t *testing.T, x *JSON, text []byte) {
 
 var escapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
 
-func isASCII(s string) bool {
-	return !strings.ContainsFunc(s, func(c rune) bool { return c >= utf8.RuneSelf })
+// testEscape writes the escapes of the kernels, and a mark for any other.
+func testEscape(b []byte, c byte) []byte {
+	if escaped := escapes.Replace(string(c)); len(escaped) > 1 {
+		return append(b, escaped...)
+	}
+	return append(b, '<', c+'@', '>')
 }
 
-func checkPlain(t *testing.T, s string) {
-	want := 0
-	for want < len(s) && s[want] >= ' ' && s[want] != '"' && s[want] != '\\' {
-		want++
+func checkQuoted(t *testing.T, s string) {
+	want, plain := []byte(`x"`), len(s)
+	for i, c := range []byte(s) {
+		if c < ' ' || c == '"' || c == '\\' {
+			want, plain = testEscape(want, c), min(plain, i)
+		} else {
+			want = append(want, c)
+		}
 	}
-	for _, room := range []int{0, 2*len(s) + block} {
+	for _, room := range []int{0, len(s) + QuotedRoom, 2*len(s) + QuotedRoom} {
 		memory := []byte("x" + strings.Repeat("-", room+block))
-		b, n, ascii := AppendEscaped(memory[:1:1+room], s)
-		stopped := n == len(s) || s[n] < ' ' || s[n] == '"' || s[n] == '\\'
-		if string(b) != "x"+escapes.Replace(s[:n]) || !stopped || ascii != isASCII(s[:n]) || slices.Min(b) < ' ' {
-			t.Fatalf("%q: got %q, %d, %v", s, b, n, ascii)
+		if b := AppendQuoted(memory[:1:1+room], s, testEscape); string(b) != string(want)+`"` {
+			t.Fatalf("%q with room for %d bytes: got %q", s, room, b)
 		}
 		if strings.Trim(string(memory[1+room:]), "-") != "" {
 			t.Fatalf("%q: written after the capacity", s)
 		}
 	}
 	b := make([]byte, len(s)+1)
-	if n, ascii := copyPlainPortable(&b[0], s); string(b[:n]) != s[:want] || ascii != isASCII(s[:want]) {
-		t.Fatalf("%q: the portable kernel gives %q, %v", s, b[:n], ascii)
+	if read, written := copyEscapedPortable(&b[0], s); read != plain || string(b[:written]) != s[:plain] {
+		t.Fatalf("%q: the portable kernel reads %d bytes, and gives %q", s, read, b[:written])
 	}
 }
 
@@ -107,8 +113,8 @@ func TestRandomTexts(t *testing.T) {
 	for range 10_000 {
 		checkIndex(t, &x, randomText(random, "a", `"`, `"\\"`, `"\""`, "{", "}", "[", "]", "\xfb", ";", "\x02"))
 		checkIndex(t, &x, append([]byte{'"'}, randomText(random, `\\`, `\"`, "a", "{", `","`, `\`)...))
-		checkPlain(t, string(randomText(random, "a", `"`, `\`, "\x1f", "\x00", " ", "\x7f", "é", "\xa2", "\xdc")))
-		checkPlain(t, string(randomText(random, `"`, `\`, "\n", "\r", "\t", "\x19", "\x8a", "j", "\b")))
+		checkQuoted(t, string(randomText(random, "a", `"`, `\`, "\x1f", "\x00", " ", "\x7f", "é", "\xa2", "\xdc")))
+		checkQuoted(t, string(randomText(random, `"`, `\`, "\n", "\r", "\t", "\x19", "\x8a", "j", "\b")))
 		checkMatch(t, randomText(random, "a", ",", "\x00", "\xac", "-"), ',', 0)
 		b := randomText(random, "a", "é", "在", "😀", "\ud7ff", "\U0010ffff", "\u0800")
 		if checkUTF8(t, b); len(b) > 0 {
@@ -130,10 +136,10 @@ func TestUTF8AtTheEdgesOfChunks(t *testing.T) {
 	}
 }
 
-func TestPlainAtEveryPlaceOfAPage(t *testing.T) {
+func TestQuotedAtEveryPlaceOfAPage(t *testing.T) {
 	s := strings.Repeat("a text that has é, and 40 more bytes before its only quote: \"", 140)
 	for i := range len(s) - 40 {
-		checkPlain(t, s[i:i+i%40])
+		checkQuoted(t, s[i:i+i%40])
 	}
 }
 
@@ -141,7 +147,7 @@ func FuzzKernels(f *testing.F) {
 	f.Add([]byte(`{"a":"b\\\"","c":[{"größe":"` + strings.Repeat(`\`, 70) + `"}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		checkIndex(t, &JSON{}, b)
-		checkPlain(t, string(b))
+		checkQuoted(t, string(b))
 		checkMatch(t, b, ',', '"')
 		checkUTF8(t, b)
 	})

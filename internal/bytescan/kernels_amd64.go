@@ -38,10 +38,26 @@ func validUTF8(b []byte) bool {
 	return utf8.Valid(b)
 }
 
-// copyPlain continues in copyPlainPortable if the processor lacks AVX2, or if a short s is near the end of a page.
+// copyEscaped writes the inside of a JSON string, and stops at a control character other than \n, \r and \t. out needs room for
+// twice s and a block. It continues in copyEscapedPortable if the processor lacks AVX2.
 //
 //go:noescape
-func copyPlain(out *byte, s string) (n int, ascii bool)
+func copyEscaped(out *byte, s string) (read, written int)
+
+// expansions has a shuffle for each set of 8 bytes that get a backslash. Its input is those bytes, followed by a backslash.
+var expansions = func() (shuffles [256][16]byte) {
+	const backslash = 8
+	for set := range shuffles {
+		shuffle := shuffles[set][:0]
+		for i := range byte(8) {
+			if set>>i&1 != 0 {
+				shuffle = append(shuffle, backslash)
+			}
+			shuffle = append(shuffle, i)
+		}
+	}
+	return shuffles
+}()
 
 //go:noescape
 func indexAVX2(text []byte, words *uint64, stride int) bool
@@ -65,24 +81,19 @@ func indexAVX512(text []byte, words *uint64, stride int, out *byte) bool
 func validAVX512(b []byte) bool
 
 func matchShort(text []byte, x, y byte) (xs, ys uint64) {
-	if wideVectors {
+	switch {
+	case wideVectors:
 		return matchAVX512(text, x, y)
+	case vectors && len(text) > 0:
+		return matchAVX2(text, x, y)
 	}
 	return matchPadded(text, x, y)
 }
 
-//go:noescape
-func matchAVX512(text []byte, x, y byte) (xs, ys uint64)
-
-func copyEscaped(out []byte, s string) (read, written int, ascii bool) {
-	if wideVectors && s != "" && len(out) >= 2*len(s)+block {
-		return escapeAVX512(&out[0], s)
-	}
-	read, ascii = copyPlain(&out[0], s)
-	return read, read, ascii
-}
-
-// escapeAVX512 needs room for twice s and a block. It stops at a control character other than \n, \r and \t.
+// matchAVX2 needs 1 to 63 bytes.
 //
 //go:noescape
-func escapeAVX512(out *byte, s string) (read, written int, ascii bool)
+func matchAVX2(text []byte, x, y byte) (xs, ys uint64)
+
+//go:noescape
+func matchAVX512(text []byte, x, y byte) (xs, ys uint64)

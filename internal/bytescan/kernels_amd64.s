@@ -137,72 +137,146 @@ TEXT ·match(SB), NOSPLIT, $0-32
 portable:
 	JMP ·matchPortable(SB)
 
-// PLAIN copies 32 bytes at the offset AX. It sets BX to those that JSON escapes, and DX to those that are not ASCII.
-#define PLAIN \
-	VMOVDQU   (SI)(AX*1), Y0; \
-	VMOVDQU   Y0, (DI)(AX*1); \
-	VPCMPEQB  Y0, Y8, Y1;     \
-	VPCMPEQB  Y0, Y9, Y2;     \
-	VPMINUB   Y0, Y10, Y3;    \
-	VPCMPEQB  Y0, Y3, Y3;     \
-	VPOR      Y1, Y2, Y1;     \
-	VPOR      Y1, Y3, Y1;     \
-	VPMOVMSKB Y1, BX;         \
-	VPMOVMSKB Y0, DX
-
-// func copyPlain(out *byte, s string) (n int, ascii bool)
-TEXT ·copyPlain(SB), NOSPLIT, $0-33
-	CMPB  ·vectors(SB), $0
-	JEQ   portable
-	MOVQ  out+0(FP), DI
-	MOVQ  s_base+8(FP), SI
-	MOVQ  s_len+16(FP), CX
-	CMPQ  CX, $32
-	JAE   start
-	TESTQ CX, CX
-	JEQ   portable
-	MOVL  SI, AX
-	ANDL  $4095, AX
-	CMPL  AX, $(4096-32)
-	JA    portable
-
-start:
-	VPBROADCASTD QUOTE, Y8
-	VPBROADCASTD BACKSLASH, Y9
-	VPBROADCASTD CONTROL, Y10
-	XORL         AX, AX
+// func matchAVX2(text []byte, x, y byte) (xs, ys uint64)
+//
+// It loads the block that begins with text. If that reaches into the next page, which may not exist, it loads the block that
+// ends with text, R8 bytes earlier.
+TEXT ·matchAVX2(SB), NOSPLIT, $0-48
+	MOVQ         text_base+0(FP), SI
+	MOVQ         text_len+8(FP), CX
 	XORL         R8, R8
-	SUBQ         $32, CX
-	JLE          last
-
-chunk:
-	PLAIN
-	TESTL BX, BX
-	JNE   found
-	ORL   DX, R8
-	ADDQ  $32, AX
-	CMPQ  AX, CX
-	JLT   chunk
-	MOVQ  CX, AX  // the last chunk overlaps the previous one
-
-last:
-	PLAIN
-	ADDQ $32, CX
-	SUBQ AX, CX
-	BTSQ CX, BX  // the end of s
-
-found:
-	TZCNTQ BX, BX
-	BZHIQ  BX, DX, DX
-	ADDQ   BX, AX
-	MOVQ   AX, n+24(FP)
-	ORL    DX, R8
-	SETEQ  ascii+32(FP)
+	MOVL         $64, R9
+	SUBQ         CX, R9
+	MOVL         SI, AX
+	ANDL         $4095, AX
+	CMPL         AX, $(4096-64)
+	CMOVQHI      R9, R8
+	SUBQ         R8, SI
+	VPBROADCASTB x+24(FP), Y8
+	VPBROADCASTB y+25(FP), Y9
+	VPCMPEQB     (SI), Y8, Y2
+	VPCMPEQB     32(SI), Y8, Y3
+	MASK(AX)
+	VPCMPEQB     (SI), Y9, Y2
+	VPCMPEQB     32(SI), Y9, Y3
+	MASK(BX)
+	SHRXQ        R8, AX, AX
+	SHRXQ        R8, BX, BX
+	BZHIQ        CX, AX, AX
+	BZHIQ        CX, BX, BX
+	MOVQ         AX, xs+32(FP)
+	MOVQ         BX, ys+40(FP)
 	VZEROUPPER
 	RET
 
+// The letter that escapes each of the first 16 characters, or 0.
+DATA letters<>+0(SB)/8, $0
+DATA letters<>+8(SB)/8, $0x00007200006e7400
+GLOBL letters<>(SB), RODATA|NOPTR, $16
+
+// EXPAND writes the first 8 bytes of x to R8, with a backslash before those that the low byte of BX marks, and advances both.
+#define EXPAND(x) \
+	MOVBLZX BX, AX;              \
+	SHRL    $8, BX;              \
+	POPCNTL AX, DX;              \
+	SHLL    $4, AX;              \
+	VPSHUFB (R9)(AX*1), x, x;    \
+	VMOVDQU x, (R8);             \
+	LEAQ    8(R8)(DX*1), R8
+
+// func copyEscaped(out *byte, s string) (read, written int)
+//
+// R13 is how many bytes of s remain, and CX how many of them are in the current chunk of 32.
+TEXT ·copyEscaped(SB), NOSPLIT, $0-40
+	CMPB         ·vectors(SB), $0
+	JEQ          portable
+	MOVQ         out+0(FP), DI
+	MOVQ         s_base+8(FP), SI
+	MOVQ         s_len+16(FP), R13
+	TESTQ        R13, R13
+	JEQ          done
+	VPBROADCASTD QUOTE, Y8
+	VPBROADCASTD BACKSLASH, Y9
+	VPBROADCASTD CONTROL, Y10
+
+chunk:
+	MOVL    $32, CX
+	CMPQ    R13, CX
+	CMOVQLT R13, CX
+	MOVL    SI, AX
+	ANDL    $4095, AX
+	CMPL    AX, $(4096-32)
+	JA      edge
+	VMOVDQU (SI), Y0
+
+loaded:
+	VPCMPEQB  Y0, Y8, Y1
+	VPCMPEQB  Y0, Y9, Y2
+	VPMINUB   Y0, Y10, Y3
+	VPCMPEQB  Y0, Y3, Y3 // control characters
+	VPOR      Y1, Y2, Y1
+	VPOR      Y1, Y3, Y1
+	VPMOVMSKB Y1, BX
+	BZHIQ     CX, BX, BX
+	JNE       escapes
+	VMOVDQU   Y0, (DI)
+
+copied:
+	ADDQ CX, DI
+	ADDQ CX, SI
+	SUBQ CX, R13
+	JNE  chunk
+
+done:
+	SUBQ s_base+8(FP), SI
+	SUBQ out+0(FP), DI
+	MOVQ SI, read+24(FP)
+	MOVQ DI, written+32(FP)
+	VZEROUPPER
+	RET
+
+escapes:
+	// Replace each control character by its letter, or by 0 if it has none. The sum has the high bit set from 16 on.
+	VBROADCASTI128 letters<>(SB), Y4
+	VPBROADCASTD   FOURTH, Y5
+	VPADDUSB       Y0, Y5, Y5
+	VPSHUFB        Y5, Y4, Y4
+	VPBLENDVB      Y3, Y4, Y0, Y0
+	VPXOR          Y4, Y4, Y4
+	VPCMPEQB       Y0, Y4, Y4
+	VPMOVMSKB      Y4, AX
+	BZHIQ          CX, AX, AX
+	JEQ            expand
+	TZCNTL         AX, CX // this is the last chunk, and it ends before that character
+	MOVQ           CX, R13
+	BZHIQ          CX, BX, BX
+
+expand:
+	MOVQ         DI, R8
+	POPCNTL      BX, AX
+	ADDQ         AX, DI
+	LEAQ         ·expansions(SB), R9
+	VPUNPCKLQDQ  Y9, Y0, Y1
+	VPUNPCKHQDQ  Y9, Y0, Y2
+	VEXTRACTI128 $1, Y1, X3
+	VEXTRACTI128 $1, Y2, X4
+	EXPAND(X1)
+	EXPAND(X2)
+	EXPAND(X3)
+	EXPAND(X4)
+	JMP          copied
+
+edge:
+	// The next page may not exist. Load the 32 bytes that end with the chunk, and shift them by way of the output.
+	VMOVDQU -32(SI)(CX*1), Y0
+	VMOVDQU Y0, (DI)
+	MOVQ    DI, AX
+	SUBQ    CX, AX
+	VMOVDQU 32(AX), Y0
+	JMP     loaded
+
 portable:
-	JMP ·copyPlainPortable(SB)
+	JMP ·copyEscapedPortable(SB)
 
 // The tables of Keiser and Lemire, "Validating UTF-8 in less than one instruction per byte". Each bit is a kind of error. A pair of
 // bytes has it if it is set for both nibbles of the first byte, and for the high one of the second.
@@ -413,72 +487,5 @@ TEXT ·matchAVX512(SB), NOSPLIT, $0-48
 	VPCMPEQB     Z0, Z9, K1, K3
 	KMOVQ        K2, xs+32(FP)
 	KMOVQ        K3, ys+40(FP)
-	VZEROUPPER
-	RET
-
-// The letter that escapes each of the first 16 characters, or 0.
-DATA letters<>+0(SB)/8, $0
-DATA letters<>+8(SB)/8, $0x00007200006e7400
-GLOBL letters<>(SB), RODATA|NOPTR, $16
-
-// func escapeAVX512(out *byte, s string) (read, written int, ascii bool)
-//
-// It puts a backslash before each of 32 bytes, and then removes those that are not needed.
-TEXT ·escapeAVX512(SB), NOSPLIT, $0-41
-	MOVQ           out+0(FP), DI
-	MOVQ           s_base+8(FP), SI
-	MOVQ           s_len+16(FP), R13
-	VPBROADCASTD   QUOTE, Y8
-	VPBROADCASTD   BACKSLASH, Y9
-	VPBROADCASTD   CONTROL, Y10
-	VPBROADCASTD   NIBBLE, Y11
-	VBROADCASTI128 letters<>(SB), Y12
-	VPMOVZXBW      Y9, Z13
-	MOVQ           $0x5555555555555555, R11
-	MOVQ           $0xaaaaaaaaaaaaaaaa, R12
-	XORL           R8, R8
-
-chunk:
-	LOAD
-	VPCMPUB   $2, Y11, Y0, K2 // Y0 <= Y11
-	VPSHUFB.Z Y0, Y12, K2, Y1
-	VPTESTMB  Y1, Y1, K2
-	VMOVDQU8  Y1, K2, Y0
-	VPCMPEQB  Y0, Y8, K3
-	VPCMPEQB  Y0, Y9, K4
-	KORD      K3, K2, K2
-	KORD      K4, K2, K2
-	KMOVD     K2, AX          // the bytes that get a backslash
-	VPCMPUB   $2, Y10, Y0, K3 // other control characters, and the zeros after s
-	KMOVD     K3, CX
-	TZCNTL    CX, CX          // how many bytes precede those
-	VPMOVMSKB Y0, DX
-	BZHIQ     CX, DX, DX
-	ORL       DX, R8
-
-	PDEPQ       R11, AX, AX
-	ORQ         R12, AX
-	LEAQ        (CX)(CX*1), DX
-	BZHIQ       DX, AX, AX
-	KMOVQ       AX, K2
-	VPMOVZXBW   Y0, Z0
-	VPSLLW      $8, Z0, Z0
-	VPORQ       Z13, Z0, Z0
-	VPCOMPRESSB Z0, K2, Z0
-	VMOVDQU64   Z0, (DI)
-	POPCNTQ     AX, AX
-	ADDQ        AX, DI
-	ADDQ        $32, SI
-	SUBQ        $32, R13
-	CMPL        CX, $32
-	JEQ         chunk
-
-	LEAQ  -32(SI)(CX*1), SI
-	SUBQ  s_base+8(FP), SI
-	SUBQ  out+0(FP), DI
-	MOVQ  SI, read+24(FP)
-	MOVQ  DI, written+32(FP)
-	TESTL R8, R8
-	SETEQ ascii+40(FP)
 	VZEROUPPER
 	RET

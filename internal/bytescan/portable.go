@@ -51,24 +51,22 @@ func indexPortable(text []byte, words []uint64) bool {
 	return stray == 0
 }
 
-// copyPlainPortable copies s up to its first byte that JSON escapes. out has room for s.
-func copyPlainPortable(out *byte, s string) (n int, ascii bool) {
-	var all uint64
+// copyEscapedPortable copies s up to its first byte that JSON escapes. out has room for s.
+func copyEscapedPortable(out *byte, s string) (read, written int) {
+	n := 0
 	for b := unsafe.Slice(unsafe.StringData(s), len(s)); n+8 <= len(b); n += 8 {
 		w := binary.LittleEndian.Uint64(b[n:])
 		// Subtracting borrows from the high bit of a byte that is too small. False positives only follow true ones.
 		if found := ((w ^ '"'*ones - ones) | (w ^ '\\'*ones - ones) | (w - ' '*ones)) &^ w & highs; found != 0 {
-			plain := bits.TrailingZeros64(found) / 8
-			n, all = n+plain, all|w&(1<<(8*plain)-1)
+			n += bits.TrailingZeros64(found) / 8
 			break
 		}
-		all |= w
 	}
-	for ; n < len(s) && s[n] >= ' ' && s[n] != '"' && s[n] != '\\'; n++ {
-		all |= uint64(s[n])
+	for n < len(s) && s[n] >= ' ' && s[n] != '"' && s[n] != '\\' {
+		n++
 	}
 	copy(unsafe.Slice(out, n), s)
-	return n, all&highs == 0
+	return n, n
 }
 
 // matchPortable is the kernel of Match.

@@ -1,24 +1,9 @@
 package bytescan
 
-import (
-	"slices"
-	"unsafe"
-)
+import "unsafe"
 
 // ValidUTF8 is utf8.Valid.
 func ValidUTF8(b []byte) bool { return validUTF8(b) }
-
-// AppendEscaped appends the first n bytes of s as the inside of a JSON string, and reports whether all of them are ASCII.
-// It may stop at any byte that needs an escape, which the caller must then write. The only escapes that it writes itself
-// are \", \\, \n, \r and \t. It may overwrite the rest of b's capacity.
-func AppendEscaped(b []byte, s string) (_ []byte, n int, ascii bool) {
-	start := len(b)
-	if cap(b)-start < len(s)+Slack {
-		b = slices.Grow(b, len(s)+Slack)
-	}
-	n, written, ascii := copyEscaped(b[start:cap(b)], s)
-	return b[:start+written], n, ascii
-}
 
 // Label is a constant text, such as a key. A short one is copied without a call of memmove.
 type Label struct {
@@ -41,19 +26,6 @@ func (l *Label) Append(b []byte) []byte {
 	to := (*[2][16]byte)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(b)), len(b)))
 	to[0], to[1] = l.head[0], l.head[1]
 	return b[:len(b)+len(l.text)]
-}
-
-// AppendQuoted appends s in quotes, if it is ASCII and needs no escape in JSON, and b has the capacity for that and
-// Slack. Otherwise it returns the result of general.
-func AppendQuoted(b []byte, s string, general func([]byte, string) []byte) []byte {
-	if end := len(b) + len(s) + 2; end+Slack <= cap(b) {
-		out := b[:end]
-		if n, ascii := copyPlain(&out[len(b)+1], s); n == len(s) && ascii {
-			out[len(b)], out[end-1] = '"', '"'
-			return out
-		}
-	}
-	return general(b, s)
 }
 
 // Match returns a bit for each of the 64 bytes from text[i] on that is x, and one for each that is y. text may end

@@ -10,6 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
@@ -21,6 +22,8 @@ type jsonWriter struct {
 	columns []types.Field
 	values  []valueWriter // by column
 	cell    column.Column // one field or element
+	// repairing is set while a row is written again, because it has a string that is not valid UTF-8.
+	repairing bool
 }
 
 func newJSONWriter(o JSONOptions, s Schema) *jsonWriter {
@@ -40,7 +43,19 @@ func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error
 }
 
 // appendMembers writes a range of the columns of a row, each after a comma.
-func (w *jsonWriter) appendMembers(buf []byte, b *column.Batch, row, from, to int) (_ []byte, err error) {
+//
+// It validates the output as a whole. For short strings that is much faster than to validate each.
+func (w *jsonWriter) appendMembers(buf []byte, b *column.Batch, row, from, to int) ([]byte, error) {
+	out, err := w.appendColumns(buf, b, row, from, to)
+	if err == nil && !bytescan.ValidUTF8(out[len(buf):]) {
+		w.repairing = true
+		out, err = w.appendColumns(out[:len(buf)], b, row, from, to)
+		w.repairing = false
+	}
+	return out, err
+}
+
+func (w *jsonWriter) appendColumns(buf []byte, b *column.Batch, row, from, to int) (_ []byte, err error) {
 	for i := from; i < to; i++ {
 		c, v := &b.Columns[i], &w.values[i]
 		switch {
@@ -49,7 +64,7 @@ func (w *jsonWriter) appendMembers(buf []byte, b *column.Batch, row, from, to in
 				buf = append(v.label.Append(buf), "null"...)
 			}
 		case v.text:
-			buf = quickJSONText(v.label.Append(buf), c.Texts[row])
+			buf = w.quoted(v.label.Append(buf), c.Texts[row])
 		default:
 			if buf, err = w.appendCell(v.label.Append(buf), v, c, row); err != nil {
 				return buf, fmt.Errorf("column %s: %w", w.columns[i].Name, err)
@@ -224,10 +239,10 @@ func (w *jsonWriter) appendMap(b []byte, t types.Type, entries []types.Entry) (_
 func (w *jsonWriter) text(b []byte, s string) []byte {
 	switch {
 	case w.options.flink && strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > 0xffff }):
-	case w.options.general:
+	case w.options.general, !bytescan.ValidUTF8(bytesOf(s)):
 		return appendJSONText(b, s)
 	default:
-		return quickJSONText(b, s)
+		return bytescan.AppendQuoted(b, s, appendEscape)
 	}
 	for _, r := range string(jsontext.AppendString(nil, s)) {
 		if high, low := utf16.EncodeRune(r); high != utf8.RuneError {

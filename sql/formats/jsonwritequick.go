@@ -1,7 +1,6 @@
 package formats
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/bytescan"
@@ -42,25 +41,12 @@ func enclose(b []byte, start int, opening, closing byte) []byte {
 	return append(b, closing)
 }
 
-// quickJSONText is appendJSONText.
-func quickJSONText(b []byte, s string) []byte { return bytescan.AppendQuoted(b, s, escapedJSONText) }
-
-func escapedJSONText(b []byte, s string) []byte {
-	start, ascii := len(b), true
-	b = append(slices.Grow(b, len(s)+2+bytescan.Slack), '"')
-	for rest := s; ; {
-		var n int
-		var plain bool
-		b, n, plain = bytescan.AppendEscaped(b, rest)
-		if ascii = ascii && plain; n == len(rest) {
-			break
-		}
-		b, rest = appendEscape(b, rest[n]), rest[n+1:]
+// quoted is appendJSONText within appendMembers, which validates all strings of a row at once.
+func (w *jsonWriter) quoted(b []byte, s string) []byte {
+	if w.repairing {
+		return appendJSONText(b, s)
 	}
-	if !ascii && !bytescan.ValidUTF8(bytesOf(s)) {
-		return appendJSONText(b[:start], s)
-	}
-	return append(b, '"')
+	return bytescan.AppendQuoted(b, s, appendEscape)
 }
 
 // appendCell writes a value of a column that is not NULL.
@@ -86,7 +72,7 @@ func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row 
 func (w *jsonWriter) appendPacked(b []byte, v *valueWriter, u *types.Unpacker) (_ []byte, err error) {
 	switch t, start := v.t, len(b); {
 	case v.text:
-		return quickJSONText(b, u.Text(t)), nil
+		return w.quoted(b, u.Text(t)), nil
 	case t.Kind == types.Boolean:
 		return strconv.AppendBool(b, u.Int(t) != 0), nil
 	case t.Kind == types.Array:
@@ -130,7 +116,12 @@ func (w *jsonWriter) appendEntries(b []byte, v *valueWriter, u *types.Unpacker) 
 			*u = whole
 			return w.append(b[:start], *v.t, u.Value(v.t))
 		}
-		b, err = w.appendElement(append(w.text(append(b, ','), u.Text(v.t.Key)), ':'), &v.parts[0], u)
+		if key := u.Text(v.t.Key); w.options.flink {
+			b = w.text(append(b, ','), key)
+		} else {
+			b = w.quoted(append(b, ','), key)
+		}
+		b, err = w.appendElement(append(b, ':'), &v.parts[0], u)
 	}
 	return enclose(b, start, '{', '}'), err
 }

@@ -112,38 +112,31 @@ func Append(b []byte, v any) []byte {
 const hexDigits = "0123456789ABCDEF"
 
 // AppendString writes s in quotes. It may overwrite the capacity of b after its result.
-func AppendString(b []byte, s string) []byte {
-	b = append(b, '"')
-	for {
-		var n int
-		b, n, _ = bytescan.AppendEscaped(b, s)
-		if n == len(s) {
-			return append(b, '"')
-		}
-		switch c := s[n]; c {
-		case '"', '\\':
-			b = append(b, '\\', c)
-		case '\b':
-			b = append(b, `\b`...)
-		case '\f':
-			b = append(b, `\f`...)
-		case '\n':
-			b = append(b, `\n`...)
-		case '\r':
-			b = append(b, `\r`...)
-		case '\t':
-			b = append(b, `\t`...)
-		default:
-			b = append(append(b, `\u00`...), hexDigits[c>>4], hexDigits[c&15])
-		}
-		s = s[n+1:]
+func AppendString(b []byte, s string) []byte { return bytescan.AppendQuoted(b, s, appendEscape) }
+
+// appendEscape writes a quote, a backslash or a control character.
+func appendEscape(b []byte, c byte) []byte {
+	switch c {
+	case '"', '\\':
+		return append(b, '\\', c)
+	case '\b':
+		return append(b, `\b`...)
+	case '\f':
+		return append(b, `\f`...)
+	case '\n':
+		return append(b, `\n`...)
+	case '\r':
+		return append(b, `\r`...)
+	case '\t':
+		return append(b, `\t`...)
 	}
+	return append(append(b, `\u00`...), hexDigits[c>>4], hexDigits[c&15])
 }
 
 // Quote is s in quotes, with all but ASCII as \u and slashes behind a backslash.
 func Quote(s string) string {
 	b := make([]byte, 0, len(s)+16)
-	for _, r := range string(AppendString(make([]byte, 0, len(s)+2*bytescan.Slack), s)) {
+	for _, r := range string(AppendString(make([]byte, 0, len(s)+bytescan.QuotedRoom), s)) {
 		switch {
 		case r == '/':
 			b = append(b, `\/`...)
