@@ -24,7 +24,7 @@ var owners = map[string][]string{
 	"github.com/spf13/cobra":            {"node/cli", "cmd"},
 	"github.com/spf13/pflag":            {"node/cli", "cmd"},
 	"github.com/jedib0t/go-pretty":      {"node/cli", "cmd"},
-	"golang.org/x/sys":                  {"node", "internal/timerwake", "internal/bytescan"},
+	"golang.org/x/sys":                  {"node", "internal/timerwake", "internal/bytescan", "internal/numtext"},
 	"golang.org/x/term":                 {"node/cli"},
 	"github.com/hashicorp/memberlist":   {"cluster"},
 	"github.com/hashicorp/go-sockaddr":  {"cluster"},

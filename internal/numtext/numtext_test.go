@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -31,6 +32,9 @@ func check(t *testing.T, w uint64, shift, scale uint8) {
 		if string(got) != want || ok != (want != "0") {
 			t.Fatalf("%b: got %s, %v, want %s", f, got, ok, want)
 		}
+		if ok && string(appendPlain(nil, math.Abs(f))) != strings.TrimPrefix(want[1:], "-") {
+			t.Fatalf("%b: the portable path gives %s, want %s", f, appendPlain(nil, math.Abs(f)), want[1:])
+		}
 	}
 }
 
@@ -54,4 +58,19 @@ func TestEqualsStrconv(t *testing.T) {
 func FuzzEqualsStrconv(f *testing.F) {
 	f.Add(uint64(30000000000000004), uint8(0), uint8(17))
 	f.Fuzz(check)
+}
+
+// BenchmarkAppendDouble writes converted measurements, about half of which need 16 or 17 digits.
+func BenchmarkAppendDouble(b *testing.B) {
+	random, values := rand.New(rand.NewPCG(1, 2)), make([]float64, 1<<16)
+	for i := range values {
+		values[i] = float64(64+random.IntN(8000))/64*1.8 + 32
+	}
+	out := make([]byte, 0, 1<<12)
+	for i := 0; b.Loop(); i++ {
+		if i%64 == 0 {
+			out = out[:0]
+		}
+		out, _ = AppendDouble(out, values[i%(1<<16)])
+	}
 }

@@ -1,0 +1,7 @@
+//go:build !amd64 || purego
+
+package numtext
+
+const vectors = false
+
+func writePlain(*[longestPlain]byte, uint64, int) int { panic("numtext: this platform has no vector kernel") }
