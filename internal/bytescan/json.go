@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 	"unsafe"
 )
 
@@ -125,20 +128,48 @@ func (x *JSON) copyTo(out unsafe.Pointer, from, to int) {
 // unescaped has the character that each escape of one letter stands for. It has 0 for \u and for unknown escapes.
 var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'n': '\n', 't': '\t', 'r': '\r', 'b': '\b', 'f': '\f'}
 
-// AppendUnescaped is Append for the inside of a string, whose closing quote is at to. It resolves escapes of one letter, stops at any
-// other, and returns that position, or to.
+// hexValues has the value of each hexadecimal digit, and -1 for other bytes.
+var hexValues = func() (values [256]int8) {
+	for c := range values {
+		values[c] = int8(max(strings.IndexByte("0123456789abcdef", byte(c)), strings.IndexByte("0123456789ABCDEF", byte(c))))
+	}
+	return values
+}()
+
+// AppendUnescaped is Append for the inside of a string, whose closing quote is at to. It stops at an escape that is invalid or a
+// surrogate, and returns that position, or to.
 func (x *JSON) AppendUnescaped(b []byte, from, to int) ([]byte, int) {
 	n := len(b)
-	b = slices.Grow(b, to-from+Slack)
-	for b = b[:cap(b)]; ; {
+	b = slices.Grow(b, to-from+Slack) // no escape is shorter than its character
+	out := unsafe.Pointer(unsafe.SliceData(b))
+	for {
+		// A run is short where escapes are frequent. Its first chunk is copied even if it is empty, which saves a branch.
 		stop := min(x.Stop(from), to)
-		x.copyTo(unsafe.Pointer(&b[n]), from, stop)
+		x.copyTo(unsafe.Add(out, n), from, max(stop, from+1))
 		n += stop - from
-		c := unescaped[x.Byte(stop+1)]
-		if stop == to || c == 0 {
-			return b[:n], stop
+		if stop == to {
+			return b[:n], to
 		}
-		b[n] = c
-		n, from = n+1, min(stop+2, to)
+		e, character := x.Bytes(stop), (*[3]byte)(unsafe.Add(out, n))
+		if c := unescaped[e[1]]; c != 0 {
+			character[0] = c
+			n, from = n+1, min(stop+2, to)
+			continue
+		}
+		r := rune(hexValues[e[2]])<<12 | rune(hexValues[e[3]])<<8 | rune(hexValues[e[4]])<<4 | rune(hexValues[e[5]])
+		switch {
+		case e[1] != 'u' || r < 0 || utf16.IsSurrogate(r):
+			return b[:n], stop
+		case r < utf8.RuneSelf:
+			character[0] = byte(r)
+			n++
+		case r < 0x800:
+			character[0], character[1] = 0xc0|byte(r>>6), 0x80|byte(r)&0x3f
+			n += 2
+		default:
+			character[0], character[1], character[2] = 0xe0|byte(r>>12), 0x80|byte(r>>6)&0x3f, 0x80|byte(r)&0x3f
+			n += 3
+		}
+		from = stop + len(`\u0000`)
 	}
 }

@@ -24,7 +24,8 @@ func (l *Label) Append(b []byte) []byte {
 		return append(b, l.text...)
 	}
 	to := (*[2][16]byte)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(b)), len(b)))
-	to[0], to[1] = l.head[0], l.head[1]
+	to[0] = l.head[0] // a tuple assignment would copy by way of the stack
+	to[1] = l.head[1]
 	return b[:len(b)+len(l.text)]
 }
 

@@ -175,6 +175,12 @@ func (r *csvRow) setCells(line []byte, to *Rows, waiting bool) bool {
 		if r.waits(to, column) != waiting {
 			continue
 		}
+		if r.quick[column].kind == quickDouble && cell > 0 && r.options.NullLiteral == nil {
+			if f, ok := shortDouble(line, r.ends[cell-1]+1, r.ends[cell]); ok {
+				to.SetFloat(column, f)
+				continue
+			}
+		}
 		text, start, end, _ := r.cell(line, cell)
 		if !r.setQuickly(to, column, text, start, end) && r.set(to, column, cell, text[start:end]) != nil && !r.options.IgnoreParseErrors {
 			return false

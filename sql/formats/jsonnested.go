@@ -15,7 +15,7 @@ import (
 type valueParser struct {
 	quickParser
 	t       *types.Type
-	exact   bool          // it is an integer, or a DECIMAL of 64 bits
+	exact   bool          // it is an integer, or a DECIMAL whose scale is at most quickDigits
 	opening byte          // the bracket of a value for composite; 0 for other types
 	parts   []valueParser // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	shape   *shape        // of a ROW
@@ -27,7 +27,7 @@ type valueParser struct {
 
 func newValueParser(t *types.Type, iso bool) valueParser {
 	p := valueParser{quickParser: newQuickParser(*t, iso), t: t}
-	p.exact = p.kind == quickInt || p.kind == quickDecimal && !p.wide
+	p.exact = p.kind == quickInt || p.kind == quickDecimal && p.scale <= quickDigits
 	switch {
 	case t.Kind == types.Array:
 		p.opening, p.parts = '[', []valueParser{newValueParser(t.Elem, iso)}

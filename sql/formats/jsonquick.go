@@ -3,13 +3,11 @@ package formats
 import (
 	"encoding/binary"
 	"math/bits"
-	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/internal/jsonscan"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // This file has the fast path of reading JSON objects. It works on an index of the message, and on positions in that. A function returns
@@ -141,29 +139,11 @@ func (x *indexed) scalar(q *quickParser, i int) (v int64, end int) {
 	return 0, -1
 }
 
-// hexValues has the value of each hexadecimal digit, and -1 for other bytes.
-var hexValues = func() (values [256]int8) {
-	for c := range values {
-		values[c] = int8(max(strings.IndexByte(hexDigits, byte(c)), strings.IndexByte("0123456789ABCDEF", byte(c))))
-	}
-	return values
-}()
-
 // unescape appends the string between two positions. Its closing quote is at to.
 func (x *indexed) unescape(b []byte, from, to int) []byte {
-	for from < to {
-		if e := x.Bytes(from); e[0] == '\\' && e[1] == 'u' {
-			r := rune(hexValues[e[2]])<<12 | rune(hexValues[e[3]])<<8 | rune(hexValues[e[4]])<<4 | rune(hexValues[e[5]])
-			if r >= 0 && !utf16.IsSurrogate(r) {
-				b, from = utf8.AppendRune(b, r), from+len(`\u0000`)
-				continue
-			}
-		}
-		out, stop := x.AppendUnescaped(b, from, to)
-		if stop == from {
-			return jsonscan.Unescape(out, x.Text()[from:to])
-		}
-		b, from = out, stop
+	b, stop := x.AppendUnescaped(b, from, to)
+	if stop < to {
+		return jsonscan.Unescape(b, x.Text()[stop:to])
 	}
 	return b
 }
@@ -260,7 +240,11 @@ func (r *jsonRow) quickNumber(to *Rows, column, i int) int {
 	if v *= powersOfTen[zeros]; !valid || v > p.high || b[n] != ',' && b[n] != '}' {
 		return r.quickValue(to, column, i)
 	}
-	to.SetInt(column, v)
+	if p.wide {
+		to.SetText(column, p.packer.Pack(types.Of128(v)))
+	} else {
+		to.SetInt(column, v)
+	}
 	return i + n
 }
 

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/bytescan"
+	"github.com/weirstream/weir/internal/numtext"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
@@ -58,15 +59,25 @@ func (w *jsonWriter) appendMembers(buf []byte, b *column.Batch, row, from, to in
 func (w *jsonWriter) appendColumns(buf []byte, b *column.Batch, row, from, to int) (_ []byte, err error) {
 	for i := from; i < to; i++ {
 		c, v := &b.Columns[i], &w.values[i]
+		done := true
 		switch {
 		case c.Null(row):
 			if !w.options.IgnoreNullFields {
 				buf = append(v.label.Append(buf), "null"...)
 			}
-		case v.text:
-			buf = w.quoted(v.label.Append(buf), c.Texts[row])
+		case v.kind == quickText && !w.repairing:
+			buf = bytescan.AppendQuoted(v.label.Append(buf), c.Texts[row], appendEscape)
+		case v.kind == quickInt:
+			buf = numtext.AppendInt(v.label.Append(buf), c.Ints[row])
+		case v.kind == quickDouble:
+			buf, done = numtext.AppendDouble(v.label.Append(buf), c.Floats[row])
+		case v.kind == quickDecimal:
+			buf, done = appendNumber(v.label.Append(buf), v.t, c, row, w.options.PlainDecimals)
 		default:
-			if buf, err = w.appendCell(v.label.Append(buf), v, c, row); err != nil {
+			buf, done = v.label.Append(buf), false
+		}
+		if !done {
+			if buf, err = w.appendCell(buf, v, c, row); err != nil {
 				return buf, fmt.Errorf("column %s: %w", w.columns[i].Name, err)
 			}
 		}

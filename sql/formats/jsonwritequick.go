@@ -14,7 +14,7 @@ import (
 type valueWriter struct {
 	t     *types.Type
 	label bytescan.Label // of a column or a field: `,"name":`
-	text  bool           // it is a string, and needs none of Flink's escapes
+	kind  quickKind      // quickNone if the options rule out the direct paths
 	parts []valueWriter  // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	date  lastDate
 	end   int // of a column: where its last value has ended in the output
@@ -22,7 +22,9 @@ type valueWriter struct {
 
 func (w *jsonWriter) newValueWriter(name string, t *types.Type) valueWriter {
 	v := valueWriter{t: t, label: bytescan.NewLabel("," + string(w.text(nil, name)) + ":")}
-	v.text = (t.Kind == types.Varchar || t.Kind == types.Char) && !w.options.flink && !w.options.general
+	if !w.options.flink && !w.options.general {
+		v.kind = newQuickParser(*t, false).kind
+	}
 	if t.Kind == types.Array || t.Kind == types.Map && t.Key.IsText() {
 		v.parts = []valueWriter{w.newValueWriter("", t.Elem)}
 	}
@@ -41,21 +43,13 @@ func enclose(b []byte, start int, opening, closing byte) []byte {
 	return append(b, closing)
 }
 
-// quoted is appendJSONText within appendMembers, which validates all strings of a row at once.
-func (w *jsonWriter) quoted(b []byte, s string) []byte {
-	if w.repairing {
-		return appendJSONText(b, s)
-	}
-	return bytescan.AppendQuoted(b, s, appendEscape)
-}
-
 // appendCell writes a value of a column that is not NULL.
 func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row int) ([]byte, error) {
 	switch t := v.t; {
 	case w.options.general, w.options.flink && t.Kind == types.Decimal:
 	case v.parts != nil:
-		u := types.NewUnpacker(c.Texts[row])
-		return w.appendPacked(b, v, &u)
+		b, _, err := w.appendPacked(b, v, c.Texts[row])
+		return b, err
 	case t.Kind == types.Date, t.Kind == types.Timestamp, t.Kind == types.TimestampLtz:
 		if out, done := v.date.appendMoment(append(b, '"'), t, c, row, w.options.ISO8601); done {
 			return append(out, '"'), nil
@@ -68,60 +62,93 @@ func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row 
 	return w.append(b, *v.t, c.Value(*v.t, row))
 }
 
-// appendPacked writes the value that u reads next, which is not NULL.
-func (w *jsonWriter) appendPacked(b []byte, v *valueWriter, u *types.Unpacker) (_ []byte, err error) {
-	switch t, start := v.t, len(b); {
-	case v.text:
-		return w.quoted(b, u.Text(t)), nil
-	case t.Kind == types.Boolean:
-		return strconv.AppendBool(b, u.Int(t) != 0), nil
-	case t.Kind == types.Array:
-		for n := u.Count(); n > 0 && err == nil; n-- {
-			b, err = w.appendElement(append(b, ','), &v.parts[0], u)
-		}
-		return enclose(b, start, '[', ']'), err
-	case t.Kind == types.Row:
-		for i := 0; i < len(v.parts) && err == nil; i++ {
-			if f := &v.parts[i]; !u.Null() {
-				b, err = w.appendPacked(f.label.Append(b), f, u)
-			} else if !w.options.IgnoreNullFields {
-				b = append(f.label.Append(b), "null"...)
-			}
-		}
-		return enclose(b, start, '{', '}'), err
-	case v.parts != nil:
-		return w.appendEntries(b, v, u)
-	case t.Kind == types.Double:
-		w.cell.Floats[0] = u.Float()
-	case t.IsWhole(), t.Kind == types.Date, t.IsTimestamp(), t.Kind == types.Decimal && t.Precision <= types.SmallDecimal:
-		w.cell.Ints[0] = u.Int(t)
-	default:
-		return w.append(b, *t, u.Value(t))
+// The functions below write the value with which a packed string begins, and return the rest of that string.
+
+// cutShortText splits off an element that is a string of less than 128 bytes, whose length is a single byte.
+func cutShortText(s string) (text, rest string, ok bool) {
+	if len(s) < 2 || s[0] == 0 || s[1] >= 0x80 || int(s[1]) > len(s)-2 {
+		return "", s, false
 	}
-	return w.appendCell(b, v, &w.cell, 0)
+	end := 2 + int(s[1])
+	return s[2:end], s[end:], true
 }
 
-func (w *jsonWriter) appendElement(b []byte, v *valueWriter, u *types.Unpacker) ([]byte, error) {
-	if u.Null() {
-		return append(b, "null"...), nil
+// appendElement writes a field or an element, which may be NULL.
+func (w *jsonWriter) appendElement(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
+	if v.kind == quickText && !w.repairing {
+		if text, rest, ok := cutShortText(s); ok {
+			return bytescan.AppendQuoted(b, text, appendEscape), rest, nil
+		}
 	}
-	return w.appendPacked(b, v, u)
+	u := types.NewUnpacker(s)
+	if u.Null() {
+		return append(b, "null"...), u.Rest(), nil
+	}
+	return w.appendPacked(b, v, u.Rest())
+}
+
+// appendPacked writes a value that is not NULL.
+func (w *jsonWriter) appendPacked(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
+	t, u := v.t, types.NewUnpacker(s)
+	switch {
+	case t.Kind == types.Row:
+		return w.appendFields(b, v, s)
+	case t.Kind == types.Array:
+		start, n := len(b), u.Count()
+		for s = u.Rest(); n > 0 && err == nil; n-- {
+			b, s, err = w.appendElement(append(b, ','), &v.parts[0], s)
+		}
+		return enclose(b, start, '[', ']'), s, err
+	case v.parts != nil:
+		return w.appendEntries(b, v, s)
+	case v.kind == quickText:
+		b = w.text(b, u.Text(t))
+	case t.Kind == types.Boolean:
+		b = strconv.AppendBool(b, u.Int(t) != 0)
+	case t.Kind == types.Double:
+		w.cell.Floats[0] = u.Float()
+		b, err = w.appendCell(b, v, &w.cell, 0)
+	case t.IsWhole(), t.Kind == types.Date, t.IsTimestamp(), t.Kind == types.Decimal && t.Precision <= types.SmallDecimal:
+		w.cell.Ints[0] = u.Int(t)
+		b, err = w.appendCell(b, v, &w.cell, 0)
+	default:
+		b, err = w.append(b, *t, u.Value(t))
+	}
+	return b, u.Rest(), err
+}
+
+func (w *jsonWriter) appendFields(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
+	start := len(b)
+	for i := 0; i < len(v.parts) && err == nil; i++ {
+		if u := types.NewUnpacker(s); w.options.IgnoreNullFields && u.Null() {
+			s = u.Rest()
+			continue
+		}
+		f := &v.parts[i]
+		b, s, err = w.appendElement(f.label.Append(b), f, s)
+	}
+	return enclose(b, start, '{', '}'), s, err
 }
 
 // appendEntries writes a MAP. It leaves one with a NULL key to the general path.
-func (w *jsonWriter) appendEntries(b []byte, v *valueWriter, u *types.Unpacker) (_ []byte, err error) {
-	start, whole := len(b), *u
-	for n := u.Count(); n > 0 && err == nil; n-- {
-		if u.Null() {
-			*u = whole
-			return w.append(b[:start], *v.t, u.Value(v.t))
-		}
-		if key := u.Text(v.t.Key); w.options.flink {
-			b = w.text(append(b, ','), key)
+func (w *jsonWriter) appendEntries(b []byte, v *valueWriter, packed string) (_ []byte, rest string, err error) {
+	u := types.NewUnpacker(packed)
+	start, n := len(b), u.Count()
+	for rest = u.Rest(); n > 0 && err == nil; n-- {
+		key, value, short := cutShortText(rest)
+		if short && !w.options.flink && !w.repairing {
+			b = bytescan.AppendQuoted(append(b, ','), key, appendEscape)
 		} else {
-			b = w.quoted(append(b, ','), key)
+			u = types.NewUnpacker(rest)
+			if u.Null() {
+				u = types.NewUnpacker(packed)
+				b, err = w.append(b[:start], *v.t, u.Value(v.t))
+				return b, u.Rest(), err
+			}
+			b = w.text(append(b, ','), u.Text(v.t.Key))
+			value = u.Rest()
 		}
-		b, err = w.appendElement(append(b, ':'), &v.parts[0], u)
+		b, rest, err = w.appendElement(append(b, ':'), &v.parts[0], value)
 	}
-	return enclose(b, start, '{', '}'), err
+	return enclose(b, start, '{', '}'), rest, err
 }

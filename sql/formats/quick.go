@@ -183,15 +183,47 @@ func notDigits(w uint64) uint64 {
 	return (w + 0x76*ones | w) & highs
 }
 
+// valueOfDigits returns the number whose eight digits are the bytes of w, the first in the lowest. They count from 0, not from '0'.
+func valueOfDigits(w uint64) int64 {
+	w = (w * (10<<8 + 1) >> 8) & 0x00ff00ff00ff00ff
+	w = (w * (100<<16 + 1) >> 16) & 0x0000ffff0000ffff
+	return int64(w * (10000<<32 + 1) >> 32)
+}
+
+// shortDouble reads line[start:end] if that has a point with 1 to 7 digits on each side, and an optional minus sign. As the end is
+// known, it reads the words that end at the point and at the end, and needs no loop.
+func shortDouble(line []byte, start, end int) (float64, bool) {
+	const longest = len("-1234567.1234567")
+	if end < longest || uint(end-start-1) >= uint(longest) {
+		return 0, false
+	}
+	text, sign := (*[longest]byte)(line[end-longest:end]), uint64(0)
+	if line[start] == '-' {
+		start, sign = start+1, 1<<63
+	}
+	fraction := binary.LittleEndian.Uint64(text[8:]) ^ '0'*ones
+	// Unlike notDigits, this marks exactly the bytes that are not digits. The last of them must be the point.
+	decimals := 8 - bits.Len64((fraction&^highs+0x76*ones|fraction)&highs)/8
+	count := end - start - decimals - 1
+	if uint(decimals-1) >= 7 || uint(count-1) >= 7 || text[longest-1-decimals] != '.' {
+		return 0, false
+	}
+	whole := (binary.LittleEndian.Uint64(text[7-decimals:]) ^ '0'*ones) &^ (math.MaxUint64 >> (8 * count & 63))
+	if (whole+0x76*ones|whole)&highs != 0 {
+		return 0, false
+	}
+	digits := valueOfDigits(whole)*powersOfTen[decimals] + valueOfDigits(fraction&^(math.MaxUint64>>(8*decimals&63)))
+	size := float64(digits) / float64(powersOfTen[decimals]) // both are exact, so their quotient is rounded once
+	return math.Float64frombits(math.Float64bits(size) | sign), true
+}
+
 // digitsAt appends the digits that start at b[i] to those of v, eight at a time, and returns where they end. It wraps on overflow.
 func digitsAt(b []byte, i int, v int64) (int64, int) {
 	for ; i+8 <= len(b); i += 8 {
 		w := binary.LittleEndian.Uint64(b[i:])
 		n := bits.TrailingZeros64(notDigits(w)) / 8
-		w = (w & (0x0f * ones)) << (64 - 8*uint(n))
-		w = (w * (10<<8 + 1) >> 8) & 0x00ff00ff00ff00ff
-		w = (w * (100<<16 + 1) >> 16) & 0x0000ffff0000ffff
-		if v = v*powersOfTen[n] + int64(w*(10000<<32+1)>>32); n < 8 {
+		v = v*powersOfTen[n] + valueOfDigits(w&(0x0f*ones)<<(64-8*uint(n)))
+		if n < 8 {
 			return v, i + n
 		}
 	}

@@ -2,8 +2,12 @@ package formats
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -117,7 +121,7 @@ func pairsOf(t testing.TB, typeName string, flags uint16) (all []decoderPair) {
 		o.NullLiteral = new("0")
 	}
 	lines := []string{`1,@,x,2`, `1,"@","x",2`, `@,@,@,@`, `1,@`, `1,@,x,2,`, `1,@,` + strings.Repeat("x", 70) + `,2`, `,@,,`}
-	lines = append(lines, `"@","@","x"",y","@"`)
+	lines = append(lines, `"@","@","x"",y","@"`, `000000000000001,@,x,2`)
 	for i := range lines {
 		lines[i] = strings.ReplaceAll(lines[i], ",", string(o.Delimiter))
 	}
@@ -184,6 +188,33 @@ func FuzzQuickEqualsGeneral(f *testing.F) {
 	f.Fuzz(func(t *testing.T, v string, typeIndex uint8, flags uint16) {
 		checkQuick(t, quickTypes[int(typeIndex)%len(quickTypes)], flags, v)
 	})
+}
+
+func TestShortDoubleEqualsStrconv(t *testing.T) {
+	random, plain := rand.New(rand.NewPCG(1, 2)), regexp.MustCompile(`^-?\d{1,7}\.\d{1,7}$`)
+	const digits, others = "0123456789", "0123456789.-+e,/:\x00\x8a\xb5\xff"
+	text := func(alphabet string, n int) (b []byte) {
+		for range n {
+			b = append(b, alphabet[random.IntN(len(alphabet))])
+		}
+		return b
+	}
+	for range 50_000 {
+		before := text(others, random.IntN(30))
+		cell := slices.Concat(text("-", random.IntN(2)), text(digits, random.IntN(9)), []byte("."), text(digits, random.IntN(9)))
+		if random.IntN(3) == 0 {
+			cell[random.IntN(len(cell))] = text(others, 1)[0]
+		}
+		cell = cell[:len(cell)-random.IntN(2)]
+		line := slices.Concat(before, cell)
+		got, ok := shortDouble(line, len(before), len(line))
+		if ok != (plain.Match(cell) && len(line) >= 16) {
+			t.Fatalf("%q after %q: got %v", cell, before, ok)
+		}
+		if want, err := strconv.ParseFloat(string(cell), 64); ok && (err != nil || math.Float64bits(got) != math.Float64bits(want)) {
+			t.Fatalf("%q after %q: got %v, want %v (%v)", cell, before, got, want, err)
+		}
+	}
 }
 
 func TestDateAt(t *testing.T) {
