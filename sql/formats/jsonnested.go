@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/internal/jsonscan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -187,6 +188,14 @@ func (p *valueParser) row(r *jsonRow, out []byte, i int) ([]byte, int) {
 func (x *indexed) textElement(out []byte, i int) ([]byte, int) {
 	end := x.Stop(i)
 	if x.Byte(end) == '"' {
+		const room = 2 + bytescan.Slack // for the flag, the length and a short string
+		if n := len(out); end-i <= bytescan.Slack && cap(out)-n >= room {
+			element, text := out[n:n+room], x.Bytes(i)
+			element[0], element[1] = 1, byte(end-i)
+			*(*[16]byte)(element[2:]) = [16]byte(text[:]) // larger copies would call memmove
+			*(*[16]byte)(element[18:]) = [16]byte(text[16:])
+			return out[:n+2+end-i], end + 1
+		}
 		return x.Append(binary.AppendUvarint(append(out, 1), uint64(end-i)), i, end), end + 1
 	}
 	if end = x.Quote(end); x.Byte(end) != '"' {

@@ -222,12 +222,18 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	return end + 1
 }
 
-// quickNumber is quickValue for an exact type. Most numbers are short, and there a loop beats digitsAt: the processor
-// predicts its end.
+// quickNumber is quickValue for an exact type. It branches on the number of digits, which beats digitsAt: the processor
+// predicts where the number ends, and starts on the next value.
 func (r *jsonRow) quickNumber(to *Rows, column, i int) int {
 	const longest = 19 // characters
 	b, p := r.text.Bytes(i), &r.parsers[column]
 	v, n := int64(0), 0
+	switch w := binary.LittleEndian.Uint64(b[:]); {
+	case notDigits(w) == 0:
+		v, n = valueOfDigits(w&(0x0f*ones)), 8
+	case uint32(notDigits(w)) == 0:
+		v, n = valueOfDigits(w&(0x0f*ones)<<32), 4
+	}
 	for ; n < longest && b[n]-'0' <= 9; n++ {
 		v = 10*v + int64(b[n]-'0')
 	}

@@ -64,19 +64,10 @@ func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row 
 
 // The functions below write the value with which a packed string begins, and return the rest of that string.
 
-// cutShortText splits off an element that is a string of less than 128 bytes, whose length is a single byte.
-func cutShortText(s string) (text, rest string, ok bool) {
-	if len(s) < 2 || s[0] == 0 || s[1] >= 0x80 || int(s[1]) > len(s)-2 {
-		return "", s, false
-	}
-	end := 2 + int(s[1])
-	return s[2:end], s[end:], true
-}
-
 // appendElement writes a field or an element, which may be NULL.
 func (w *jsonWriter) appendElement(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
 	if v.kind == quickText && !w.repairing {
-		if text, rest, ok := cutShortText(s); ok {
+		if text, rest, ok := types.CutShortText(s); ok {
 			return bytescan.AppendQuoted(b, text, appendEscape), rest, nil
 		}
 	}
@@ -135,7 +126,7 @@ func (w *jsonWriter) appendEntries(b []byte, v *valueWriter, packed string) (_ [
 	u := types.NewUnpacker(packed)
 	start, n := len(b), u.Count()
 	for rest = u.Rest(); n > 0 && err == nil; n-- {
-		key, value, short := cutShortText(rest)
+		key, value, short := types.CutShortText(rest)
 		if short && !w.options.flink && !w.repairing {
 			b = bytescan.AppendQuoted(append(b, ','), key, appendEscape)
 		} else {

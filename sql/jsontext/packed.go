@@ -14,6 +14,7 @@ import (
 // Writer writes packed values of one type as Append writes the result of Of, but builds no tree. It serves one goroutine.
 type Writer struct {
 	t     *types.Type
+	text  bool      // t is a string type
 	parts []*Writer // the fields of a ROW, the element of an ARRAY, or the value of a MAP
 	order []int     // the fields of a ROW by name; of equal names only the last
 	// Scratch memory for one value.
@@ -36,7 +37,7 @@ const plainScale = 6
 
 // NewWriter returns a Writer for values of type t.
 func NewWriter(t *types.Type) *Writer {
-	w := &Writer{t: t, fields: make([]string, len(t.Fields))}
+	w := &Writer{t: t, text: t.IsText(), fields: make([]string, len(t.Fields))}
 	if t.Kind == types.Array || t.Kind == types.Map && t.Key.IsText() {
 		w.parts = []*Writer{NewWriter(t.Elem)}
 	}
@@ -126,8 +127,12 @@ func (w *Writer) array(b []byte, u *types.Unpacker) ([]byte, bool) {
 
 // member appends a key, the element with which packed begins, and a comma.
 func (w *Writer) member(b []byte, key, packed string) ([]byte, bool) {
+	b = append(AppendString(b, key), ':')
+	if text, _, short := types.CutShortText(packed); short && w.text && len(b) <= maxWritten {
+		return append(AppendString(b, text), ','), true
+	}
 	u := types.NewUnpacker(packed)
-	b, ok := w.element(append(AppendString(b, key), ':'), &u)
+	b, ok := w.element(b, &u)
 	return append(b, ','), ok
 }
 
@@ -145,18 +150,40 @@ func (w *Writer) row(b []byte, u *types.Unpacker) (_ []byte, ok bool) {
 	return closed(b, '}'), true
 }
 
-func (w *Writer) object(b []byte, u *types.Unpacker) (_ []byte, ok bool) {
+// locate reads a MAP, and returns the positions of its entries within u.Rest(). It reports false for a NULL key.
+func (w *Writer) locate(u *types.Unpacker) ([]mapEntry, bool) {
 	packed, entries := u.Rest(), w.entries[:0]
-	for range u.Count() {
-		if u.Null() {
-			return b, false
+	n := u.Count()
+	rest := u.Rest()
+	for range n {
+		key, value, short := types.CutShortText(rest)
+		if !short {
+			long := types.NewUnpacker(rest)
+			if long.Null() {
+				return nil, false
+			}
+			key = long.Text(w.t.Key)
+			value = long.Rest()
 		}
-		size := len(u.Text(w.t.Key))
-		value := len(packed) - len(u.Rest())
-		entries = append(entries, mapEntry{head(packed[value-size:], size), int32(value - size), int32(value)})
-		u.Skip(w.t.Elem)
+		at := len(packed) - len(value)
+		entries = append(entries, mapEntry{head(packed[at-len(key):], len(key)), int32(at - len(key)), int32(at)})
+		_, rest, short = types.CutShortText(value)
+		if !short || !w.parts[0].text {
+			other := types.NewUnpacker(value)
+			other.Skip(w.t.Elem)
+			rest = other.Rest()
+		}
 	}
-	w.entries = entries
+	*u, w.entries = types.NewUnpacker(rest), entries
+	return entries, true
+}
+
+func (w *Writer) object(b []byte, u *types.Unpacker) (_ []byte, ok bool) {
+	packed := u.Rest()
+	entries, ok := w.locate(u)
+	if !ok {
+		return b, false
+	}
 	sortEntries(entries, packed)
 	b = append(b, '{')
 	for i, e := range entries {

@@ -94,6 +94,16 @@ func (u *Unpacker) skipValue(t *Type) {
 	}
 }
 
+// CutShortText splits a field or an element of a string type off the start of packed, and returns its value. It is a fast path that
+// the compiler inlines: ok is false for NULL, and for a string of 128 bytes or more.
+func CutShortText(packed string) (text, rest string, ok bool) {
+	if len(packed) < 2 || packed[0] == 0 || packed[1] >= 0x80 || int(packed[1]) > len(packed)-2 {
+		return "", packed, false
+	}
+	end := 2 + int(packed[1])
+	return packed[2:end], packed[end:], true
+}
+
 // AppendElement appends v, which may be nil, as a field or an element of a packed value.
 func AppendElement(b []byte, t *Type, v Value) []byte { return appendNullable(b, *t, v) }
 
