@@ -106,12 +106,15 @@ func Part(s string, separator byte, n int64) (part string, exists bool) {
 	from := 0
 	for at := 0; at < len(s); at += 64 {
 		found, _ := bytescan.Match(unsafe.Slice(unsafe.StringData(s), len(s)), at, separator, separator)
-		for ; found != 0; found &= found - 1 {
-			i := at + bits.TrailingZeros64(found)
-			if n == 0 {
-				return s[from:i], true
-			}
-			from, n = i+1, n-1
+		var previous uint64 // its lowest bit is the last separator that was passed
+		for ; found != 0 && n > 0; n-- {
+			previous, found = found, found&(found-1)
+		}
+		if previous != 0 {
+			from = at + bits.TrailingZeros64(previous) + 1
+		}
+		if found != 0 {
+			return s[from : at+bits.TrailingZeros64(found)], true
 		}
 	}
 	if n > 0 {
