@@ -118,7 +118,7 @@ func compileCast(c *Call, args []Kernel, env *Env) Kernel {
 		}
 		r.setNull()
 	}
-	if unboxed := unboxedCast(from, to, invalid); unboxed != nil {
+	if unboxed := unboxedCast(from, to, env.zone(), invalid); unboxed != nil {
 		return rowByRow(c, args, unboxed, true)
 	}
 	return rowByRow(c, args, valueFunc(general), true)

@@ -2,10 +2,12 @@ package expr
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf16"
 	"unsafe"
 
@@ -132,10 +134,28 @@ func TestPartEqualsSplit(t *testing.T) {
 
 func TestDecimalsAreCastToTheirText(t *testing.T) {
 	for scale := range types.SmallDecimal + 1 {
-		cast := unboxedCast(types.Type{Kind: types.Decimal, Precision: types.SmallDecimal, Scale: scale}, types.Of(types.Varchar), nil).(textFunc)
+		from := types.Type{Kind: types.Decimal, Precision: types.SmallDecimal, Scale: scale}
+		cast := unboxedCast(from, types.Of(types.Varchar), nil, nil).(textFunc)
 		for _, v := range []int64{0, 1, -1, 100, -99_999_999, 100_000_000, 999_999_999_999_999_999} {
 			if got, want := cast(&row{args: []*column.Column{{Ints: []int64{v}}}}), types.Of128(v).Text(scale); got != want {
 				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	}
+}
+
+func TestTimestampCastEqualsConverter(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	anyType := func() types.Type {
+		return types.Type{Kind: []types.Kind{types.Timestamp, types.TimestampLtz}[random.IntN(2)], Precision: random.IntN(10)}
+	}
+	for _, zone := range []*time.Location{nil, time.UTC, zoneOf("America/New_York"), zoneOf("GMT+05:30")} {
+		for range 2000 {
+			from, to, refused := anyType(), anyType(), false
+			at := from.Cut(int64(random.Uint64()) >> (6 + random.IntN(12)))
+			got := timestampCast(from, to, zone, func(*row) { refused = true })(&row{args: []*column.Column{{Ints: []int64{at}}}})
+			if want, msg := convert(from, to, zone)(at); refused != (msg != "") || !refused && want != got {
+				t.Fatalf("%d from %s to %s in %s: got %d, want %v (%s)", at, from, to, zone, got, want, msg)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/jsonscan"
 	"github.com/weirstream/weir/internal/numtext"
@@ -50,7 +51,7 @@ func quickCast(from, to types.Type, x Kernel) Kernel {
 
 // unboxedCast is the function for a frequent cast that works row by row; nil for the others. It calls invalid for a text that
 // convert refuses.
-func unboxedCast(from, to types.Type, invalid func(*row)) any {
+func unboxedCast(from, to types.Type, zone *time.Location, invalid func(*row)) any {
 	unlimited := to.Kind == types.Varchar && to.Length == types.MaxLength
 	switch {
 	case from.IsText() && to.IsWhole():
@@ -90,14 +91,8 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 	case from.Kind == types.Decimal && from.Physical() == types.Ints && unlimited:
 		scale := from.Scale
 		return textFunc(func(r *row) string { return r.finish(numtext.AppendDecimal(r.direct(), r.int(0), scale, true)) })
-	case from.IsTimestamp() && from.Kind == to.Kind:
-		return intFunc(func(r *row) int64 {
-			days, nanos := from.Split(r.int(0))
-			if !to.Holds(days) {
-				invalid(r)
-			}
-			return to.At(days, nanos)
-		})
+	case from.IsTimestamp() && to.IsTimestamp():
+		return timestampCast(from, to, zone, invalid)
 	case from.Kind == types.Double && unlimited:
 		return textFunc(func(r *row) string {
 			if b, ok := numtext.AppendDouble(r.buffer(), r.float(0)); ok {
@@ -125,6 +120,26 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 		})
 	}
 	return nil
+}
+
+// timestampCast is unboxedCast between two timestamp types.
+func timestampCast(from, to types.Type, zone *time.Location, invalid func(*row)) intFunc {
+	shifts := from.Kind != to.Kind && zone != nil && zone != time.UTC
+	return func(r *row) int64 {
+		at := r.int(0)
+		if shifts && from.Kind == types.TimestampLtz {
+			at = from.Local(at, zone)
+		}
+		days, nanos := from.Split(at)
+		if !to.Holds(days) {
+			invalid(r)
+		}
+		at = to.At(days, nanos)
+		if shifts && to.Kind == types.TimestampLtz {
+			at = to.Instant(at, zone)
+		}
+		return at
+	}
 }
 
 // parseDouble is types.ParseFloat with a fast path.
