@@ -12,8 +12,8 @@ import (
 
 func init() {
 	count := intFunc(func(r *row) int64 {
-		u := types.NewUnpacker(r.text(0))
-		return int64(u.Count())
+		n, _ := cutCount(r.text(0))
+		return int64(n)
 	})
 	define("CARDINALITY(array) int", count)
 	define("CARDINALITY(map) int", count)
@@ -63,16 +63,15 @@ func onlyElement(r *row) string {
 func concatArrays(r *row) string {
 	count := 0
 	for i := range r.args {
-		u := types.NewUnpacker(r.text(i))
-		count += u.Count()
+		n, _ := cutCount(r.text(i))
+		count += n
 	}
 	r.checkElements(count)
 	r.reserve(r.argumentBytes())
 	b := r.counted(count)
 	for i := range r.args {
-		u := types.NewUnpacker(r.text(i))
-		u.Count()
-		b = append(b, u.Rest()...)
+		_, elements := cutCount(r.text(i))
+		b = append(b, elements...)
 	}
 	return r.finish(b)
 }
@@ -436,32 +435,47 @@ func bindElement(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 // withElement is a function of bindElement. Its result is NULL if the array is.
 func withElement(name string, elem *types.Type) any {
 	if name == "ARRAY_CONTAINS" || name == "ARRAY_POSITION" {
+		contains := name == "ARRAY_CONTAINS"
 		return intFunc(func(r *row) int64 {
 			if r.null = r.isNull(0); r.null {
 				return 0
 			}
-			x := r.element(1)
-			i := slices.IndexFunc(r.elements(0), func(e string) bool { return equalElements(elem, e, x) })
-			if name == "ARRAY_CONTAINS" {
-				return bit(i >= 0)
+			position := positionOf(r, elem)
+			if contains {
+				return bit(position > 0)
 			}
-			return int64(i + 1)
+			return position
 		})
 	}
+	removes, appends := name == "ARRAY_REMOVE", name == "ARRAY_APPEND"
 	return textFunc(func(r *row) string {
 		if r.null = r.isNull(0); r.null {
 			return ""
 		}
-		if name == "ARRAY_REMOVE" {
+		if removes {
 			x := r.element(1)
 			return r.packArray(slices.DeleteFunc(r.elements(0), func(e string) bool { return equalElements(elem, e, x) }))
 		}
 		count, rest := cutCount(r.text(0))
-		if name == "ARRAY_APPEND" {
+		if appends {
 			return r.finish(r.appendArgument(append(r.counted(count+1), rest...), 1))
 		}
 		return r.finish(append(r.appendArgument(r.counted(count+1), 1), rest...))
 	})
+}
+
+// positionOf returns the first position of argument 1 in argument 0, counted from 1, or 0.
+func positionOf(r *row, elem *types.Type) int64 {
+	wanted := r.element(1)
+	count, rest := r.open(0)
+	for i := range count {
+		n := elementSize(elem, rest)
+		if equalElements(elem, rest[:n], wanted) {
+			return int64(i + 1)
+		}
+		rest = rest[n:]
+	}
+	return 0
 }
 
 // bindArrays are functions of several arrays, or maps, of one type.

@@ -10,6 +10,9 @@ func mapFromArrays(r *row) string {
 	if count != valueCount {
 		r.call.fail("", "there are %d keys and %d values", count, valueCount)
 	}
+	if packed, ok := zipShort(r, count, keys, values); ok {
+		return packed
+	}
 	var room [8]string
 	t, pairs := &r.call.T, room[:0]
 	if 2*count > len(room) {
@@ -23,6 +26,42 @@ func mapFromArrays(r *row) string {
 	return r.packMap(t.Key, pairs)
 }
 
+// zipShort is the fast path of mapFromArrays, for a few keys that are short strings. Like packMap, it gives a repeated key its first
+// place and its last value.
+func zipShort(r *row, count int, keys, values string) (string, bool) {
+	const few = 8
+	t := &r.call.T
+	if count > few || !isString(t.Key) {
+		return "", false
+	}
+	var entries [few]struct{ key, value string }
+	kept, size, textValues := 0, 0, isString(t.Elem)
+	for range count {
+		_, moreKeys, short := types.CutShortText(keys)
+		if !short {
+			return "", false
+		}
+		_, moreValues, short := types.CutShortText(values)
+		if !short || !textValues {
+			moreValues = values[elementSize(t.Elem, values):]
+		}
+		key, value := keys[:len(keys)-len(moreKeys)], values[:len(values)-len(moreValues)]
+		i := 0
+		for i < kept && !equalBytes(entries[i].key, key) {
+			i++
+		}
+		e := &entries[i]
+		size += len(key) + len(value) - len(e.key) - len(e.value)
+		e.key, e.value, kept = key, value, max(kept, i+1)
+		keys, values = moreKeys, moreValues
+	}
+	b := r.collection(kept, size)
+	for i := range entries[:kept] {
+		b = append(append(b, entries[i].key...), entries[i].value...)
+	}
+	return frozen(b), true
+}
+
 // entrySize returns the lengths of the key and of the whole entry with which s begins.
 func entrySize(t *types.Type, s string) (key, entry int) {
 	key = elementSize(t.Key, s)
@@ -33,8 +72,9 @@ func entrySize(t *types.Type, s string) (key, entry int) {
 func halfOfMap(r *row, half int) string {
 	count, rest := r.open(0)
 	b := r.counted(count)
-	for range count {
-		key, entry := entrySize(&r.types[0], rest)
+	for t := &r.types[0]; count > 0; count-- {
+		key := elementSize(t.Key, rest)
+		entry := key + elementSize(t.Elem, rest[key:])
 		if half == 0 {
 			b = append(b, rest[:key]...)
 		} else {

@@ -93,19 +93,23 @@ func elementSize(t *types.Type, s string) int {
 
 // appendArgument appends argument i as an element.
 func (r *row) appendArgument(b []byte, i int) []byte {
-	t := &r.types[i]
-	if t.Kind == types.Null || r.isNull(i) {
+	t, c, at := &r.types[i], r.args[i], int(r.at)
+	if t.Kind == types.Null || c.Null(at) {
 		return append(b, nullElement...)
 	}
 	switch t.Kind {
 	case types.Char, types.Varchar, types.Binary, types.Varbinary:
-		r.reserve(int64(len(b) + len(r.text(i))))
-		return appendText(b, r.text(i))
+		s := c.Texts[at]
+		r.reserve(int64(len(b) + len(s)))
+		if len(s) < 0x80 {
+			return append(append(b, present, byte(len(s))), s...)
+		}
+		return appendText(b, s)
 	case types.TinyInt, types.SmallInt, types.Int, types.BigInt, types.Date, types.Time, types.Timestamp, types.TimestampLtz:
-		return types.AppendIntElement(b, r.int(i))
+		return types.AppendIntElement(b, c.Ints[at])
 	case types.Array, types.Map, types.Row:
-		r.reserve(int64(len(b) + len(r.text(i))))
-		return append(append(b, present), r.text(i)...)
+		r.reserve(int64(len(b) + len(c.Texts[at])))
+		return append(append(b, present), c.Texts[at]...)
 	}
 	if t.Physical() == types.Texts {
 		r.reserve(int64(len(b) + len(r.text(i))))
@@ -113,9 +117,14 @@ func (r *row) appendArgument(b []byte, i int) []byte {
 	return types.AppendElement(b, t, r.value(i))
 }
 
-// element returns argument i as an element. Equal arguments in consecutive rows, such as constants, share the memory.
+// element returns argument i as an element. A function may use it for only one argument. Equal arguments in consecutive rows
+// share the memory, and a constant is packed once.
 func (r *row) element(i int) string {
-	if r.bytes = r.appendArgument(r.buffer(), i); r.last != string(r.bytes) {
+	if _, constant := r.call.Args[i].(*Literal); constant && r.last != "" {
+		return r.last
+	}
+	r.bytes = r.appendArgument(r.buffer(), i)
+	if r.last != string(r.bytes) {
 		r.last = string(r.bytes)
 	}
 	return r.last
@@ -172,7 +181,12 @@ func equalElements(t *types.Type, a, b string) bool {
 	case types.Float, types.Double, types.Array, types.Map, types.Multiset, types.Row:
 		return a == b || types.Equal(*t, boxed(t, a), boxed(t, b))
 	}
-	return len(a) == len(b) && (a == "" || a[len(a)-1] == b[len(a)-1]) && a == b // the last byte mostly saves a call
+	return equalBytes(a, b)
+}
+
+// equalBytes is a == b. The comparison of the last bytes mostly saves a call.
+func equalBytes(a, b string) bool {
+	return len(a) == len(b) && (a == "" || a[len(a)-1] == b[len(a)-1]) && a == b
 }
 
 // compareElements is types.Compare for two elements that are not NULL.
