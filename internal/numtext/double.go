@@ -58,7 +58,7 @@ func AppendDouble(b []byte, f float64) ([]byte, bool) {
 	if math.Signbit(f) {
 		b = append(b, '-')
 	}
-	if vectors && size != 0 {
+	if vectors && float64(int64(size)) != size {
 		b = slices.Grow(b, longestPlain)
 		digits, scale := Shortest(size)
 		return b[:len(b)+writePlain((*[longestPlain]byte)(b[len(b):cap(b)]), digits, scale)], true
@@ -69,7 +69,7 @@ func AppendDouble(b []byte, f float64) ([]byte, bool) {
 // longestPlain is how many bytes writePlain may overwrite.
 const longestPlain = 24
 
-// appendPlain is the portable path of AppendDouble, for a number that is plain or +0.
+// appendPlain writes a number that is plain or +0 on any processor. For an integer it is faster than writePlain.
 func appendPlain(b []byte, size float64) []byte {
 	whole := int64(size)
 	b = append(appendShortInt(b, uint64(whole)), '.')

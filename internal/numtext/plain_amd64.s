@@ -86,16 +86,13 @@ TEXT ·writePlain(SB), NOSPLIT, $0-32
 	TESTQ CX, CX
 	JLE   small
 
-	// Write all digits, and those of the fraction again after the point. At least one follows it.
+	// Write all digits, and those of the fraction again after the point.
 	MOVB    R8, (DI)
 	VMOVDQU X0, 1(DI)
 	LEAQ    dropping<>(SB), AX
 	VPSHUFB -1(AX)(CX*1), X0, X0
 	MOVB    $'.', (DI)(CX*1)
-	INCQ    CX
-	VMOVDQU X0, (DI)(CX*1)
-	CMPQ    BX, CX
-	CMOVQLT CX, BX
+	VMOVDQU X0, 1(DI)(CX*1)
 	INCQ    BX
 	MOVQ    BX, ret+24(FP)
 	RET
