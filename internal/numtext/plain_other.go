@@ -4,4 +4,6 @@ package numtext
 
 const vectors = false
 
-func writePlain(*[longestPlain]byte, uint64, int) int { panic("numtext: this platform has no vector kernel") }
+func writePlain(*[longestPlain]byte, uint64, int) int {
+	panic("numtext: this platform has no vector kernel")
+}
