@@ -24,19 +24,6 @@ import (
 //
 // If the client is lost in step 3 or 4, tables that still name the old job say that they are not being refreshed. The
 // next statement takes the highest generation, and rewrites all entries.
-//
-// The design allows these extensions:
-//
-//   - A slow query could follow the change log from a job of its own, at the price of consistent reads.
-//   - More changes of a query could keep its state, if other operators than GROUP BY emitted their results again.
-//   - A statement need not restart all members, if a running job could take further vertices.
-//   - The leader could resume a table that has failed while its input was filling, once, when that input is complete.
-//   - Previous rows could advance if the old scope stayed in the job, provided that its source can be read twice.
-//   - A snapshot that DDL causes need not hold up all tables on the slot, if the shared source reported its progress
-//     for each table, as that of a pipeline does.
-//   - Two dataflows could be merged by filling one again inside the other.
-//   - A mirror need not read the whole table when its job starts, if its source stored the position in the log.
-//   - A checkpoint could name the unchanged parts of the previous list of runs, and an idle subtask its previous file.
 
 const (
 	// lockTime is how long a statement may take to change a dataflow. After that, another may assume that its client is lost.
