@@ -27,7 +27,8 @@ const (
 	object = `(?: (?:it|them|(?:a|an|the|its|their) \w+))?`
 )
 
-// phrases lists the rejected wordings. It is limited to those that a pattern can find with few false alarms.
+// phrases lists the rejected wordings. It is limited to those that a pattern can find with few false alarms. So "the page" for the
+// web UI and "at its limit" for a busy subtask are left to review: state has pages, and disks have limits.
 var phrases = []phrase{
 	{words(`anew`), `"again" or "from scratch"`},
 	{words(`(?:go|goes|going|gone|went) on from`), `"resume from" or "restore from"`},
@@ -38,6 +39,13 @@ var phrases = []phrase{
 	{words(`by the clock`), `"in processing time" or "in wall-clock time"`},
 	// With an object, as in "the one before the barrier", the phrase is ordinary English.
 	{regexp.MustCompile(`(?i)\bthe one before(?: it\b| (?:is|was|has|had)\b|\s*[.,;:)"]|\s*$)`), `"the previous" and the noun`},
+	{words(`behind (?:an?|the|its|each) (?:barrier|join|key|exchange)`), `"after" or "downstream of"`},
+	{words(`(?:numbers|integers) (?:and|or) texts|texts (?:and|or) (?:numbers|integers)`), `"strings"`},
+	{words(`what (?:a|the) source leaves out`), `"pushdown" or "pruning"`},
+	{words(`steps? of (?:a|the) job|job's steps?`), `"operator"`},
+	{words(`blocked by what is behind it`), `"backpressured"`},
+	{words(`has time left`), `"is idle"`},
+	{words(`has (?:the|its) \w+ (?:stop|wait|restart)`), `the verb itself, as in "stops the source"`},
 	{words(`mend(?:s|ed|ing)?`), `"fix"`},
 	{words(`(?:is|are) what is kept`), `what the state is, as in "is the state of one partition"`},
 	{regexp.MustCompile(`\bis no (?:(?:TINY|SMALL|BIG)?INT|INTEGER|FLOAT|DOUBLE|DECIMAL|BOOLEAN|DATE|TIME|TIMESTAMP)\b`),
