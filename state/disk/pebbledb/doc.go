@@ -13,8 +13,8 @@
 //
 // Read engine.go (memory and options), database.go (state.Disk), table.go, tasks.go, write.go, lookups.go, direct.go, index.go,
 // view.go, files.go, tablefile.go and stripes.go; for checkpoints directory.go, upload.go, install.go, restore.go and
-// stored.go; for remote sstables adoption.go, remote.go, extents.go, remotelookups.go, probes.go, download.go
-// and limit.go. pace.go has the backpressure.
+// stored.go; for remote sstables adoption.go, remote.go, extents.go, remotelookups.go, probes.go, download.go,
+// priority.go and limit.go. pace.go has the backpressure.
 //
 //	I1  Tasks run one at a time, in the order in which the subtask queued them. Only tasks write to the database.
 //	I2  A write is in a buffer that Get searches, or in the database, or behind the task that the table waits for.

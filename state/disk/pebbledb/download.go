@@ -50,6 +50,7 @@ func (f *files) copyDown(t *tableFile, from fetcher) (err error) {
 		if err := cmp.Or(f.failure(), from(t, buf, at)); err != nil {
 			return err
 		}
+		f.engine.downloadMeter.fetched.Add(int64(len(buf)))
 		sum = crc32.Update(sum, castagnoli, buf)
 		if _, err := file.Write(buf); err != nil {
 			return f.writeFailed(err)
@@ -80,6 +81,9 @@ func (f *files) bringLocal(t *tableFile) error {
 
 // downloadLater has the remote sstables of a restore downloaded in the background, the last of them first, as far as the disk has room.
 func (f *files) downloadLater(tables []*tableFile) {
+	if e := f.engine; len(e.limiter.downloads) == 0 {
+		e.downloadMeter.reset(e.Clock.Nanos())
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.queued = append(f.queued, tables...)

@@ -77,6 +77,8 @@ type engine struct {
 	limiter   limiter
 	extents   extentCache
 
+	downloadMeter downloadMeter
+
 	// mu guards what follows.
 	mu       sync.Mutex
 	cache    *pebble.Cache // nil while no database is open

@@ -58,6 +58,7 @@ func (w wait) end() {
 // lookUpTogether is lookUp for a database with remote sstables. It fetches all that the batch misses at once, so the batch waits for
 // the store a few times, and not once for each key.
 func (d *database) lookUpTogether(t *table) error {
+	defer d.yieldToDownloads()()
 	defer d.startWait(true).end()
 	d.measure()
 	l := &d.found
