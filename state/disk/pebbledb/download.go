@@ -89,6 +89,7 @@ func (f *files) downloadLater(tables []*tableFile) {
 	f.queued = append(f.queued, tables...)
 	for _, t := range tables {
 		t.queued = true
+		f.queuedBytes.Add(t.size)
 	}
 	if f.downloaded == nil {
 		f.downloaded = make(chan struct{})
@@ -118,6 +119,8 @@ func (f *files) downloadQueued() {
 			t.queued = again
 			if again {
 				f.queued = append(f.queued, t)
+			} else {
+				f.queuedBytes.Add(-t.size)
 			}
 			f.mu.Unlock()
 			<-slots
@@ -138,6 +141,7 @@ func (f *files) nextQueued() *tableFile {
 			t.refs++
 			return t
 		}
+		f.queuedBytes.Add(-t.size)
 	}
 	f.downloaders--
 	if f.downloaders == 0 && f.downloaded != nil {

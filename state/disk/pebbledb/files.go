@@ -34,6 +34,7 @@ type files struct {
 	sublevels    atomic.Int64 // of L0 at the last write, while a compaction runs
 	stalled      atomic.Bool  // a task waits for compactions
 	remoteTables atomic.Int64
+	queuedBytes  atomic.Int64 // of the sstables whose download in the background has not ended
 	prepared     atomic.Int64 // sstables with a prepared index
 	requests     atomic.Int64 // to the store
 	barriers     atomic.Int64 // of the checkpoints that replace earlier ones

@@ -75,10 +75,13 @@ func (e *engine) measureDisk() {
 	e.limiter.available.Store(available)
 }
 
-// hasRoomFor reports whether an sstable is worth a download. It leaves the extent cache its share, or it would soon be evicted.
-func (e *engine) hasRoomFor(size int64) bool {
+// hasRoomFor reports whether an sstable is worth a download.
+func (e *engine) hasRoomFor(size int64) bool { return size <= e.downloadRoom() }
+
+// downloadRoom is how many more bytes may be downloaded. It leaves the extent cache its share, or they would soon be evicted.
+func (e *engine) downloadRoom() int64 {
 	limit := e.limit()
-	return e.limiter.local.Load()+size <= limit-limit/extentShare
+	return limit - limit/extentShare - e.limiter.local.Load()
 }
 
 // trim evicts sstables until the engine is within its limit, or none can be evicted. It may wait for the disk.

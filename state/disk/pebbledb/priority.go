@@ -15,17 +15,18 @@ import (
 // fall behind for as long.
 
 const (
-	// shortDownload is the longest download that has priority.
+	// shortDownload is the longest download that has priority. It bounds for how long a job that could keep up falls behind.
 	shortDownload = time.Minute
-	// toleratedLoss is the share of its speed that such a download may lose to look-ups.
+	// toleratedLoss is the share of its speed that such a download may lose. Look-ups save about as much after it.
 	toleratedLoss = 0.03
 	// aloneShare is the least share of the time in which it runs alone, so that its speed is known.
 	aloneShare = 0.1
-	// firstResults is for how long no batch is paused.
+	// firstResults is for how long no batch is paused, so that a restored job still answers at once.
 	firstResults = 500 * time.Millisecond
-	// maxYield bounds the pause of one batch, for which a barrier may wait.
+	// maxYield bounds the pause of one batch. It exceeds the default target of buffer debloating, so that batches shrink until they
+	// cost the download little. Until then, a barrier waits for one pause for each frame that is ahead of it.
 	maxYield = 250 * time.Millisecond
-	// speedWindow is the time over which speeds are averaged.
+	// speedWindow is the time over which speeds are averaged. It is short, because they change with the sizes of the sstables.
 	speedWindow = 2 * time.Second
 )
 
@@ -84,18 +85,20 @@ func (m *downloadMeter) yield(now, remaining int64) time.Duration {
 	}
 	pause := aloneShare*all - m.alone.nanos
 	if bytes := m.alone.bytes + m.beside.bytes; bytes > 0 {
+		// speed is that of the download alone. Look-ups cannot raise it, so a higher average is the better estimate.
 		speed := max(m.alone.bytes/max(m.alone.nanos, 1), bytes/all)
 		if elapsed+float64(remaining)/speed > float64(shortDownload) {
 			return 0
 		}
+		// lost is the time that look-ups have cost. After the pause, it is toleratedLoss of all time.
 		lost := m.beside.nanos - m.beside.bytes/speed
 		pause = max(pause, lost/toleratedLoss-all)
 	}
 	return time.Duration(min(max(pause, 0), float64(maxYield)))
 }
 
-// yieldToDownloads is called before a batch of remote look-ups, and the result after it. The pause is not part of RemoteWait,
-// so buffer debloating answers it with smaller batches.
+// yieldToDownloads may pause before a batch of remote look-ups. Call the returned function when the batch ends. The pause is not part
+// of RemoteWait, so buffer debloating answers it with smaller batches.
 func (f *files) yieldToDownloads() (end func()) {
 	e := f.engine
 	f.mu.Lock()
@@ -111,14 +114,10 @@ func (f *files) yieldToDownloads() (end func()) {
 	return func() { e.downloadMeter.addBatches(e.Clock.Nanos(), -1) }
 }
 
-// queuedBytes is the size of the sstables whose download in the background has not begun.
+// queuedBytes is about how much the downloads in the background have yet to fetch. They skip what the disk has no room for.
 func (e *engine) queuedBytes() (bytes int64) {
 	for _, f := range e.limiter.list() {
-		f.mu.Lock()
-		for _, t := range f.queued {
-			bytes += t.size
-		}
-		f.mu.Unlock()
+		bytes += f.queuedBytes.Load()
 	}
-	return bytes
+	return min(bytes, max(e.downloadRoom(), 0))
 }

@@ -85,6 +85,12 @@ func TestBatchYieldsToDownloads(t *testing.T) {
 	d.ReadFrom(store.Remote(nil))
 	must(t, d.Adopt(0, s.table(0), nil, nil))
 
+	d.measure()
+	testwait.Until(t, "the downloads wait for their turn", func() bool { return d.downloadsSoon(d.adoptions[0].slices[0].file) })
+	if queued := e.queuedBytes(); queued == 0 || queued != d.RemoteBytes(0) {
+		t.Errorf("%d bytes are queued, and %d are remote", queued, d.RemoteBytes(0))
+	}
+
 	// They were fast by themselves, and have then stood still beside look-ups.
 	now, meter := e.Clock.Nanos(), &e.downloadMeter
 	meter.reset(now - int64(2*time.Second))
@@ -100,5 +106,5 @@ func TestBatchYieldsToDownloads(t *testing.T) {
 		expectKey(t, d, m, i*199)
 	}
 	release()
-	testwait.Until(t, "all is downloaded", func() bool { return d.remoteTables.Load() == 0 })
+	testwait.Until(t, "all is downloaded", func() bool { return d.remoteTables.Load() == 0 && e.queuedBytes() == 0 })
 }

@@ -58,7 +58,9 @@ func (w wait) end() {
 // lookUpTogether is lookUp for a database with remote sstables. It fetches all that the batch misses at once, so the batch waits for
 // the store a few times, and not once for each key.
 func (d *database) lookUpTogether(t *table) error {
-	defer d.yieldToDownloads()()
+	if t.remote > 0 { // as of the previous batch
+		defer d.yieldToDownloads()()
+	}
 	defer d.startWait(true).end()
 	d.measure()
 	l := &d.found
