@@ -10,7 +10,7 @@ import (
 )
 
 // vectors says that the processor has the instructions of the kernels. GODEBUG=cpu.avx2=off clears it.
-var vectors = cpu.X86.HasAVX2 && cpu.X86.HasBMI1 && cpu.X86.HasBMI2 && cpu.X86.HasPCLMULQDQ
+var vectors = cpu.X86.HasAVX2 && cpu.X86.HasBMI1 && cpu.X86.HasBMI2 && cpu.X86.HasPCLMULQDQ && cpu.X86.HasPOPCNT
 
 // wideVectors says that it also has AVX-512. Processors before VBMI2 lower their clock for that, so they do not use it.
 var wideVectors = vectors && cpu.X86.HasAVX512BW && cpu.X86.HasAVX512VL && cpu.X86.HasAVX512VBMI2

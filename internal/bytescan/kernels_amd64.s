@@ -12,6 +12,7 @@
 #define NIBBLE bytes<>+24(SB)
 #define THIRD bytes<>+28(SB)
 #define FOURTH bytes<>+32(SB)
+#define TO_HIGH bytes<>+32(SB) // the same bytes as FOURTH
 #define HIGH bytes<>+36(SB)
 
 DATA bytes<>+0(SB)/4, $0x22222222
@@ -238,7 +239,7 @@ done:
 escapes:
 	// Replace each control character by its letter, or by 0 if it has none. The sum has the high bit set from 16 on.
 	VBROADCASTI128 letters<>(SB), Y4
-	VPBROADCASTD   FOURTH, Y5
+	VPBROADCASTD   TO_HIGH, Y5
 	VPADDUSB       Y0, Y5, Y5
 	VPSHUFB        Y5, Y4, Y4
 	VPBLENDVB      Y3, Y4, Y0, Y0

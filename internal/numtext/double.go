@@ -34,7 +34,8 @@ var scalings = func() (all [64]struct {
 func Shortest(f float64) (digits uint64, scale int) {
 	w := math.Float64bits(f)
 	s := &scalings[(unitExponent-w>>52)%64]
-	// The scaled number and the radius of the interval are fixed-point numbers, with 64 bits after the point.
+	// The scaled number and the radius of the interval are fixed-point numbers, with 64 bits after the point. The factor has
+	// 60, so the mantissa is multiplied by 16. The radius is half a unit of the mantissa: 8 times the factor, in two words.
 	whole, rest := bits.Mul64((w&(1<<52-1)|1<<52)<<4, s.factor)
 	_, borrow := bits.Sub64(rest, s.factor<<3, 0)
 	lower, _ := bits.Sub64(whole, s.factor>>61, borrow)

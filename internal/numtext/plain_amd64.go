@@ -4,7 +4,7 @@ package numtext
 
 import "golang.org/x/sys/cpu"
 
-// vectors says that the processor has the instructions of writePlain. All those with BMI1 also have LZCNT.
+// vectors says that the processor has the instructions of writePlain.
 var vectors = cpu.X86.HasAVX2 && cpu.X86.HasBMI1
 
 // writePlain writes a result of Shortest that is not an integer as appendPlain does, and returns its length. It does not branch

@@ -78,9 +78,9 @@ TEXT ·writePlain(SB), NOSPLIT, $0-32
 	VPXOR     X1, X1, X1
 	VPCMPGTB  X1, X0, X1
 	VPMOVMSKB X1, AX
-	LZCNTL    AX, AX
-	MOVL      $33, BX
-	SUBL      AX, BX
+	LEAL      1(AX)(AX*1), AX // so that BSR finds a bit
+	BSRL      AX, BX
+	INCL      BX
 	VPOR      zeros<>(SB), X0, X0
 
 	TESTQ CX, CX
