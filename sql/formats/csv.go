@@ -101,7 +101,8 @@ type csvRow struct {
 	to       []int // the columns of the fields; -1 for those that nobody reads
 	scratch  []byte
 
-	skipBlank bool
+	skipBlank    bool
+	shortDoubles bool // a cell that looks like a number is one: it cannot be quoted, or stand for NULL
 
 	from    []int         // the cells of the columns
 	quick   []quickParser // by column; nil if there is no fast path
@@ -116,6 +117,7 @@ func (r *csvRow) prepare(columns []types.Field) {
 	if r.options.general {
 		return
 	}
+	r.shortDoubles = r.options.NullLiteral == nil && !strings.ContainsRune("-.0123456789", rune(r.options.Quote))
 	r.quick = make([]quickParser, len(columns))
 	for i, f := range columns {
 		r.lists = append(r.lists, newValueParser(&columns[i].Type, false))
@@ -175,7 +177,7 @@ func (r *csvRow) setCells(line []byte, to *Rows, waiting bool) bool {
 		if r.waits(to, column) != waiting {
 			continue
 		}
-		if r.quick[column].kind == quickDouble && cell > 0 && r.options.NullLiteral == nil {
+		if r.quick[column].kind == quickDouble && cell > 0 && r.shortDoubles {
 			if f, ok := shortDouble(line, r.ends[cell-1]+1, r.ends[cell]); ok {
 				to.SetFloat(column, f)
 				continue

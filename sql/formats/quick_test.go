@@ -217,6 +217,21 @@ func TestShortDoubleEqualsStrconv(t *testing.T) {
 	}
 }
 
+func TestQuoteThatIsADigit(t *testing.T) {
+	s := schemaOf(t, "a STRING, b DOUBLE")
+	decode, err := CSV(CSVOptions{Delimiter: ',', Quote: '1'}).Decoder(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := NewRows([]types.Type{s.Fields[0].Type, s.Fields[1].Type})
+	if err := decode([]byte("aaaaaaaaaaaaaaaa,12.51"), rows); err != nil {
+		t.Fatal(err)
+	}
+	if got := rows.Take().Columns[1].Floats[0]; got != 2.5 {
+		t.Errorf("got %v, want 2.5", got)
+	}
+}
+
 func TestDateAt(t *testing.T) {
 	for day := types.Days(1, 1, 1); day <= types.Days(9999, 12, 31); day += 13 {
 		if got, end := dateAt([]byte(types.DateText(day)), 0); got != day || end != 10 {
