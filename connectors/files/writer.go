@@ -19,7 +19,7 @@ import (
 
 // Limits of one writer.
 const (
-	// writeBuffer is how many bytes are gathered before they are written to the file. It is a power of two: see writeBlocks.
+	// writeBuffer is how many bytes are gathered before they are written to the file. It is a power of two, as the kernel's large pages are.
 	writeBuffer = 64 << 10
 	// maxOpenParts bounds open files and their buffers. When a record needs one more, all are finished.
 	maxOpenParts = 1000
@@ -274,7 +274,7 @@ func (p *openPart[T]) write(n int) error {
 }
 
 // writeBlocks writes up to the last file offset that is a multiple of writeBuffer. Linux caches an aligned block in one large page,
-// and an unaligned one in many small ones, which takes half as much time again.
+// and an unaligned one in many small ones, which takes 50 % more time.
 func (p *openPart[T]) writeBlocks() error {
 	return p.write(len(p.buf) - int((p.size+int64(len(p.buf)))%writeBuffer))
 }

@@ -29,7 +29,7 @@ func mapFromArrays(r *row) string {
 // zipShort is the fast path of mapFromArrays, for a few keys that are short strings. Like packMap, it gives a repeated key its first
 // place and its last value.
 func zipShort(r *row, count int, keys, values string) (string, bool) {
-	const few = 8
+	const few = 8 // keys; each is compared with all earlier ones
 	t := &r.call.T
 	if count > few || !isString(t.Key) {
 		return "", false

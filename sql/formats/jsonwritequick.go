@@ -62,9 +62,8 @@ func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row 
 	return w.append(b, *v.t, c.Value(*v.t, row))
 }
 
-// The functions below write the value with which a packed string begins, and return the rest of that string.
-
-// appendElement writes a field or an element, which may be NULL.
+// appendElement writes the field or element with which the packed string s begins, which may be NULL. Like the methods that it
+// calls, it returns the rest of s.
 func (w *jsonWriter) appendElement(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
 	if v.kind == quickText && !w.repairing {
 		if text, rest, ok := types.CutShortText(s); ok {
@@ -108,6 +107,7 @@ func (w *jsonWriter) appendPacked(b []byte, v *valueWriter, s string) (_ []byte,
 	return b, u.Rest(), err
 }
 
+// appendFields writes a ROW.
 func (w *jsonWriter) appendFields(b []byte, v *valueWriter, s string) (_ []byte, rest string, err error) {
 	start := len(b)
 	for i := 0; i < len(v.parts) && err == nil; i++ {
