@@ -45,7 +45,7 @@ func validUTF8(b []byte) bool {
 func copyEscaped(out *byte, s string) (read, written int)
 
 // expansions has a shuffle for each set of 8 bytes that get a backslash. Its input is those bytes, followed by a backslash.
-var expansions = func() (shuffles [256][16]byte) {
+var expansions = func() (shuffles [256][16]byte) { //nolint:unused // kernels_amd64.s reads it
 	const backslash = 8
 	for set := range shuffles {
 		shuffle := shuffles[set][:0]
