@@ -14,7 +14,7 @@ BUILD  = GOGC=400 GOMEMLIMIT=2GiB go build -buildvcs=auto -ldflags "-s -w"
 GOTEST = go run ./internal/testing/gotest
 
 # The API of the users' packages is compared with RELEASE. Lines that LINES_SINCE does not have are at most 140 characters long.
-RELEASE     = 7a041b44
+RELEASE     = 4e2bd543
 LINES_SINCE = 050f2d46
 
 ARGS     ?= auction

@@ -11,8 +11,8 @@ import (
 
 // Fallback says that a job has gone back past a damaged checkpoint, so that output may be duplicated.
 type Fallback struct {
-	Time  flow.Time
-	Cause string
+	Time  flow.Time `json:"Time"`
+	Cause string    `json:"Cause"`
 }
 
 // noteFallback reports a fallback. The journal has it before the job runs again, because it records the attempt first.

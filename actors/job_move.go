@@ -17,9 +17,10 @@ import (
 type AutoBackend struct {
 	// Enabled is set for a job that was submitted without a backend. Incremental says whether its checkpoints are
 	// incremental after the move.
-	Enabled, Incremental bool
+	Enabled     bool `json:"Enabled"`
+	Incremental bool `json:"Incremental"`
 	// Moved says that the move has happened. JobSpec.Backend is then pebble.
-	Moved bool
+	Moved bool `json:"Moved"`
 }
 
 // MoveRecorder is implemented by a Journal whose jobs may have an AutoBackend.

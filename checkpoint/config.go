@@ -12,9 +12,9 @@ type Retention uint8
 
 const (
 	// RetainOnCancel keeps them: they belong to the user from then on.
-	RetainOnCancel Retention = iota
+	RetainOnCancel Retention = 0
 	// DeleteOnCancel deletes them, but for one that was taken to stop the job.
-	DeleteOnCancel
+	DeleteOnCancel Retention = 1
 )
 
 func (r Retention) String() string {
@@ -68,36 +68,36 @@ const (
 type Config struct {
 	// Interval from the start of one checkpoint to the start of the next; 0 takes only those that are asked for.
 	// execution.checkpointing.interval
-	Interval flow.Time
+	Interval flow.Time `json:"Interval"`
 	// IdleInterval replaces a shorter Interval while the job has not Worked since its last checkpoint.
 	// execution.checkpointing.interval-during-idle
-	IdleInterval flow.Time `json:",omitempty"`
+	IdleInterval flow.Time `json:"IdleInterval,omitempty"`
 	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database.
 	// execution.checkpointing.interval-during-backlog
-	BacklogInterval flow.Time `json:",omitempty"`
+	BacklogInterval flow.Time `json:"BacklogInterval,omitempty"`
 	// MinPause from the end of a checkpoint, complete or not, to the start of the next periodic one.
 	// execution.checkpointing.min-pause
-	MinPause flow.Time
+	MinPause flow.Time `json:"MinPause"`
 	// Timeout from the start of a checkpoint to the last acknowledgement. execution.checkpointing.timeout
-	Timeout flow.Time
+	Timeout flow.Time `json:"Timeout"`
 	// Tolerable is how many checkpoints may fail in a row before the job fails. Those that a restart of the job cut short
 	// do not count. execution.checkpointing.tolerable-failed-checkpoints
-	Tolerable int
+	Tolerable int `json:"Tolerable"`
 	// Retained is how many completed checkpoints are kept. execution.checkpointing.num-retained
-	Retained int
+	Retained int `json:"Retained"`
 	// OnCancel says what becomes of them at the job's end. execution.checkpointing.externalized-checkpoint-retention
-	OnCancel Retention
+	OnCancel Retention `json:"OnCancel"`
 	// Incremental has checkpoints of state on disk write only what has changed. execution.checkpointing.incremental
-	Incremental bool
+	Incremental bool `json:"Incremental"`
 	// Unaligned lets barriers overtake in-flight records, which the checkpoint then stores. Savepoints stay aligned.
 	// execution.checkpointing.unaligned.enabled
-	Unaligned bool `json:",omitempty"`
+	Unaligned bool `json:"Unaligned,omitempty"`
 	// AlignedTimeout is how long a checkpoint stays aligned before it becomes unaligned; 0 is not at all.
 	// execution.checkpointing.aligned-checkpoint-timeout
-	AlignedTimeout flow.Time `json:",omitempty"`
+	AlignedTimeout flow.Time `json:"AlignedTimeout,omitempty"`
 	// ForceUnaligned extends Unaligned to edges with a custom partitioner, and to records that are stored in MessagePack.
 	// execution.checkpointing.unaligned.forced
-	ForceUnaligned bool `json:",omitempty"`
+	ForceUnaligned bool `json:"ForceUnaligned,omitempty"`
 }
 
 // DefaultConfig has Flink's defaults, but that it keeps checkpoints on cancel: no periodic checkpoints, ten minutes, no

@@ -29,12 +29,12 @@ type Source[T any] interface {
 // Split is a part of the input, such as a file range or a partition. One reader reads it from its position to its end.
 type Split struct {
 	// ID is unique within the source and stable across restarts.
-	ID string
+	ID string `json:"ID"`
 	// State identifies the split and its read position, in the connector's own format.
-	State []byte
+	State []byte `json:"State"`
 	// Watermark is the highest watermark generated from this split, or flow.MinTime if it was never read. The engine
 	// sets it, so that a split keeps its watermark when it moves to another reader.
-	Watermark flow.Time
+	Watermark flow.Time `json:"Watermark"`
 }
 
 // Assignment is the strategy for assigning splits to readers.

@@ -89,14 +89,14 @@ type BarrierKind uint8
 
 const (
 	// Periodic is a checkpoint taken to recover from.
-	Periodic BarrierKind = iota
+	Periodic BarrierKind = 0
 	// Stop is the last checkpoint of a job that is told to stop: sources emit nothing after it.
-	Stop
+	Stop BarrierKind = 1
 	// Final is the last checkpoint of a job whose input has ended everywhere.
-	Final
+	Final BarrierKind = 2
 	// Commit is a Final checkpoint without state: of a job whose checkpoints are deleted when it has finished. Operators that
 	// have nothing to commit leave themselves out.
-	Commit
+	Commit BarrierKind = 3
 )
 
 func (k BarrierKind) String() string {

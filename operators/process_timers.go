@@ -12,9 +12,9 @@ type TimeDomain uint8
 
 const (
 	// EventTime timers fire when the watermark has come to them.
-	EventTime TimeDomain = iota
+	EventTime TimeDomain = 0
 	// ProcessingTime timers fire when the clock has come to them.
-	ProcessingTime
+	ProcessingTime TimeDomain = 1
 )
 
 func (d TimeDomain) String() string {

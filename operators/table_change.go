@@ -6,13 +6,13 @@ type Op uint8
 // The kinds of changes, named as in Flink's RowKind.
 const (
 	// Insert adds a row.
-	Insert Op = iota
+	Insert Op = 0
 	// UpdateBefore retracts the old version of a row. An UpdateAfter follows.
-	UpdateBefore
+	UpdateBefore Op = 1
 	// UpdateAfter adds the new version of the row that was just retracted.
-	UpdateAfter
+	UpdateAfter Op = 2
 	// Delete retracts a row.
-	Delete
+	Delete Op = 3
 )
 
 // String returns Flink's short form: +I, -U, +U or -D.

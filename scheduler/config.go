@@ -50,7 +50,7 @@ type DamagePolicy uint8
 
 const (
 	// FallBack resumes from the previous checkpoint, and warns that output may be duplicated.
-	FallBack DamagePolicy = iota
+	FallBack DamagePolicy = 0
 	// FailOnDamage ends the job: people decide. Nothing is there twice.
-	FailOnDamage
+	FailOnDamage DamagePolicy = 1
 )

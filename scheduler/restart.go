@@ -30,26 +30,29 @@ const (
 
 // RestartConfig are the options of restart-strategy. Times are in milliseconds.
 type RestartConfig struct {
-	Type RestartType
+	Type RestartType `json:"Type"`
 	// Attempts is how many failures are followed by a restart: fixed-delay.attempts.
-	Attempts int
+	Attempts int `json:"Attempts"`
 	// Delay is the pause before each restart: fixed-delay.delay, failure-rate.delay.
-	Delay flow.Time
+	Delay flow.Time `json:"Delay"`
 	// MaxFailures within Interval are followed by a restart: failure-rate.max-failures-per-interval,
 	// failure-rate.failure-rate-interval.
-	MaxFailures int
-	Interval    flow.Time
+	MaxFailures int       `json:"MaxFailures"`
+	Interval    flow.Time `json:"Interval"`
 	// InitialBackoff is multiplied by BackoffMultiplier at every failure, up to MaxBackoff, and starts again after
 	// ResetThreshold without one. JitterFactor of it is added or taken away at random. exponential-delay.initial-backoff,
 	// .backoff-multiplier, .max-backoff, .reset-backoff-threshold, .jitter-factor.
-	InitialBackoff, MaxBackoff, ResetThreshold flow.Time
-	BackoffMultiplier, JitterFactor            float64
+	InitialBackoff    flow.Time `json:"InitialBackoff"`
+	MaxBackoff        flow.Time `json:"MaxBackoff"`
+	ResetThreshold    flow.Time `json:"ResetThreshold"`
+	BackoffMultiplier float64   `json:"BackoffMultiplier"`
+	JitterFactor      float64   `json:"JitterFactor"`
 	// SameFailures is how many times in a row a function may fail at one place, while no checkpoint has new input, until the job fails
 	// whatever the strategy says; 0 is for any number. A setting of restart-strategy.type is such a wish.
-	SameFailures int
+	SameFailures int `json:"SameFailures"`
 	// MaxAttempts is how many failures without a reset are followed by a restart, 0 for any number:
 	// exponential-delay.attempts-before-reset-backoff.
-	MaxAttempts int
+	MaxAttempts int `json:"MaxAttempts"`
 }
 
 // Limits of the options, in their units.

@@ -79,10 +79,10 @@ func (a SplitAnswer) String() string {
 
 // SourcePart is what a checkpoint keeps of Splits.
 type SourcePart struct {
-	Enumerator []byte // for Enumerator.Restore
-	Done       bool
-	Splits     []connectors.Split
-	Ahead      []string
+	Enumerator []byte             `json:"Enumerator"` // for Enumerator.Restore
+	Done       bool               `json:"Done"`
+	Splits     []connectors.Split `json:"Splits"`
+	Ahead      []string           `json:"Ahead"`
 }
 
 // ReaderPart is what a checkpoint keeps of one reader.

@@ -18,21 +18,21 @@ type Kind uint8
 
 const (
 	// Keyed sections belong to one key group each; a subtask reads those of its range.
-	Keyed Kind = iota + 1
+	Keyed Kind = 1
 	// Split sections are lists of elements, dealt out evenly over the subtasks.
-	Split
+	Split Kind = 2
 	// Union sections are lists of elements; every subtask reads all of them.
-	Union
+	Union Kind = 3
 	// Broadcast sections are equal on every subtask; any one of them is read.
-	Broadcast
+	Broadcast Kind = 4
 	// Task sections are what a subtask keeps for itself (its watermark); every subtask reads all of them and merges.
-	Task
+	Task Kind = 5
 	// Changed sections belong to a Keyed state of the same name, of which the file has only what has changed.
-	Changed
+	Changed Kind = 6
 	// Older is the list of the files that have the rest.
-	Older
+	Older Kind = 7
 	// Runs sections have the states that an incremental checkpoint keeps as the disk has them. Readers see these states as Keyed sections.
-	Runs
+	Runs Kind = 8
 )
 
 // Section names one piece of a subtask's snapshot.

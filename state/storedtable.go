@@ -17,17 +17,17 @@ type TableForm uint8
 
 const (
 	// rowsForm has a key and its value. Head stands in front of each section.
-	rowsForm TableForm = iota + 1
+	rowsForm TableForm = 1
 	// valuesForm is rowsForm whose sections have the values alone.
-	valuesForm
+	valuesForm TableForm = 2
 	// statesForm has the entries of a Backend. Head has two bytes for each state (Backend.tableSpec), and then their cutoffs (appendCutoffs).
-	statesForm
+	statesForm TableForm = 3
 	// frontsForm has the chunks of the long lists of one state. Head lists the fronts.
-	frontsForm
+	frontsForm TableForm = 4
 	// RecordsForm has values as EachRecord reads them, and a section for each side. Head is what RecordsHead makes.
-	RecordsForm
+	RecordsForm TableForm = 5
 	// timersForm has the entries of timeservice. Head is their number, and the key from which on they count.
-	timersForm
+	timersForm TableForm = 6
 )
 
 // TableSpec describes a table that an incremental checkpoint keeps as runs.

@@ -85,7 +85,7 @@ var timeCells = blocks.Cells{Size: unsafe.Sizeof(flow.Time(0))}
 type flags byte
 
 const (
-	stamped  flags = 1 << iota // 8 bytes: the time of the last update
+	stamped  flags = 1 // 8 bytes: the time of the last update
 	allFlags       = stamped
 )
 

@@ -22,62 +22,80 @@ type Command interface {
 }
 
 // Lead is what a new leader proposes first: from then on commands of older terms are refused (I2).
-type Lead struct{ NodeID string }
+type Lead struct {
+	NodeID string `msgpack:"NodeID"`
+}
 
 // SetClusterID names the cluster, once.
-type SetClusterID struct{ ID string }
+type SetClusterID struct {
+	ID string `msgpack:"ID"`
+}
 
 // PutSetting sets a setting of the cluster, or removes it when Value is empty.
-type PutSetting struct{ Key, Value string }
+type PutSetting struct {
+	Key   string `msgpack:"Key"`
+	Value string `msgpack:"Value"`
+}
 
 // AddJob registers a job. The same job with the same run may be added again.
-type AddJob struct{ Job Job }
+type AddJob struct {
+	Job Job `msgpack:"Job"`
+}
 
 // StartJob says that a master has taken the job on.
-type StartJob struct{ ID flow.JobID }
+type StartJob struct {
+	ID flow.JobID `msgpack:"ID"`
+}
 
 // SetState says how far a job is. With Ended, which is when, the job is over: it changes no more.
 type SetState struct {
-	ID            flow.JobID
-	State, Reason string
-	Ended         flow.Time
+	ID     flow.JobID `msgpack:"ID"`
+	State  string     `msgpack:"State"`
+	Reason string     `msgpack:"Reason"`
+	Ended  flow.Time  `msgpack:"Ended"`
 }
 
 // Raise raises counters of a job to what is given; lower ones stay.
 type Raise struct {
-	ID       flow.JobID
-	Attempt  flow.Attempt
-	Restarts int64
+	ID       flow.JobID   `msgpack:"ID"`
+	Attempt  flow.Attempt `msgpack:"Attempt"`
+	Restarts int64        `msgpack:"Restarts"`
 	// Failed counts checkpoints that did not complete.
-	Failed int64
+	Failed int64 `msgpack:"Failed"`
 }
 
 // AddCheckpoint says that a checkpoint has completed, and which of the older ones are kept: the newest Keep, and no more
 // than MaxCheckpoints.
 type AddCheckpoint struct {
-	ID         flow.JobID
-	Checkpoint Checkpoint
-	Keep       int
+	ID         flow.JobID `msgpack:"ID"`
+	Checkpoint Checkpoint `msgpack:"Checkpoint"`
+	Keep       int        `msgpack:"Keep"`
 }
 
 // AddSavepoint says that a savepoint was written. Its path names it.
 type AddSavepoint struct {
-	ID        flow.JobID
-	Savepoint Checkpoint
+	ID        flow.JobID `msgpack:"ID"`
+	Savepoint Checkpoint `msgpack:"Savepoint"`
 }
 
 // RemoveJob forgets a job that has ended.
-type RemoveJob struct{ ID flow.JobID }
+type RemoveJob struct {
+	ID flow.JobID `msgpack:"ID"`
+}
 
 // Rescale says what parallelism the next master of a job begins with. Options replace those of the job.
 type Rescale struct {
-	ID          flow.JobID
-	Parallelism int
-	Options     []byte
+	ID          flow.JobID `msgpack:"ID"`
+	Parallelism int        `msgpack:"Parallelism"`
+	Options     []byte     `msgpack:"Options"`
 }
 
 // PutObject replaces the text of an object of the SQL catalog, which must still be Old; an empty Text removes it.
-type PutObject struct{ Key, Old, Text string }
+type PutObject struct {
+	Key  string `msgpack:"Key"`
+	Old  string `msgpack:"Old"`
+	Text string `msgpack:"Text"`
+}
 
 // The kinds of commands. Numbers are never given twice.
 const (

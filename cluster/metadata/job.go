@@ -29,56 +29,62 @@ const (
 
 // Job is one job, running or ended.
 type Job struct {
-	ID   flow.JobID
-	Name string
+	ID   flow.JobID `msgpack:"ID"`
+	Name string     `msgpack:"Name"`
 	// Args are what the job was submitted with; the graph is built from them again.
-	Args                        []string
-	Parallelism, MaxParallelism int
+	Args           []string `msgpack:"Args"`
+	Parallelism    int      `msgpack:"Parallelism"`
+	MaxParallelism int      `msgpack:"MaxParallelism"`
 	// Run is fresh at every submission.
-	Run string
+	Run string `msgpack:"Run"`
 	// Fingerprint is that of the graph: a node whose binary builds another one must not run the job.
-	Fingerprint string
+	Fingerprint string `msgpack:"Fingerprint"`
 	// Program is the digest of the executable that has the job, and Wiring its graph without the code; both are empty for jobs in the
 	// binary of the nodes.
-	Program string
-	Wiring  []byte
+	Program string `msgpack:"Program"`
+	Wiring  []byte `msgpack:"Wiring"`
 	// Options are the submitter's own: configuration of checkpoints and restarts. Nobody here looks into them.
-	Options []byte
+	Options []byte `msgpack:"Options"`
 	// Restore is the path of the checkpoint or savepoint to start from; empty for a fresh start.
-	Restore string
+	Restore string `msgpack:"Restore"`
 
-	Submitted flow.Time
+	Submitted flow.Time `msgpack:"Submitted"`
 	// Started says that a master has taken the job on: the next one recovers it.
-	Started bool
+	Started bool `msgpack:"Started"`
 	// State and Reason are the scheduler's words.
-	State, Reason string
+	State  string `msgpack:"State"`
+	Reason string `msgpack:"Reason"`
 	// Ended is when the job came to its last state; 0 before.
-	Ended flow.Time
+	Ended flow.Time `msgpack:"Ended"`
 
 	// Attempt is the highest given out.
-	Attempt flow.Attempt
+	Attempt flow.Attempt `msgpack:"Attempt"`
 	// Restarts counts failures that were answered by a restart.
-	Restarts int64
+	Restarts int64 `msgpack:"Restarts"`
 	// Completed and Failed count checkpoints.
-	Completed, Failed int64
+	Completed int64 `msgpack:"Completed"`
+	Failed    int64 `msgpack:"Failed"`
 	// Checkpoints are the newest completed ones, ascending.
-	Checkpoints []Checkpoint
+	Checkpoints []Checkpoint `msgpack:"Checkpoints"`
 	// Savepoints are the newest ones, in the order in which they were written, with the ids of the checkpoints they were taken with.
-	Savepoints []Checkpoint
+	Savepoints []Checkpoint `msgpack:"Savepoints"`
 }
 
 // Checkpoint points to a completed checkpoint.
 type Checkpoint struct {
-	ID        flow.CheckpointID
-	Kind      flow.BarrierKind
-	Path      string
-	Bytes     int64
-	Started   flow.Time
-	Completed flow.Time
+	ID        flow.CheckpointID `msgpack:"ID"`
+	Kind      flow.BarrierKind  `msgpack:"Kind"`
+	Path      string            `msgpack:"Path"`
+	Bytes     int64             `msgpack:"Bytes"`
+	Started   flow.Time         `msgpack:"Started"`
+	Completed flow.Time         `msgpack:"Completed"`
 }
 
 // Setting is one setting of the cluster.
-type Setting struct{ Key, Value string }
+type Setting struct {
+	Key   string `msgpack:"Key"`
+	Value string `msgpack:"Value"`
+}
 
 func (j *Job) clone() Job {
 	c := *j

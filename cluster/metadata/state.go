@@ -26,12 +26,12 @@ var (
 // state is all that is replicated. It is exactly what a snapshot holds.
 type state struct {
 	// Term is the newest that a command had, Leader the node that led it.
-	Term      flow.Term
-	Leader    string
-	ClusterID string
-	Settings  []Setting // ascending by key
-	Jobs      []*Job    // in the order they were added
-	Objects   []Setting `msgpack:",omitempty"` // of the SQL catalog, ascending by key; their values are texts
+	Term      flow.Term `msgpack:"Term"`
+	Leader    string    `msgpack:"Leader"`
+	ClusterID string    `msgpack:"ClusterID"`
+	Settings  []Setting `msgpack:"Settings"`          // ascending by key
+	Jobs      []*Job    `msgpack:"Jobs"`              // in the order they were added
+	Objects   []Setting `msgpack:"Objects,omitempty"` // of the SQL catalog, ascending by key; their values are texts
 }
 
 func (s *state) job(id flow.JobID) *Job {

@@ -96,8 +96,8 @@ func (in *insert) appendRow(buf []byte, values []any, deletes bool, version uint
 
 // block is an INSERT with its rows. It can be repeated as it is (I1).
 type block struct {
-	Statement string
-	Settings  url.Values
+	Statement string     `json:"Statement"`
+	Settings  url.Values `json:"Settings"`
 	data      []byte
 }
 

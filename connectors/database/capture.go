@@ -81,30 +81,30 @@ func (r Recopy) Tables(captured []TableName) (all []TableName, group string) {
 type TableSchema struct {
 	TableName
 	// ID stays the same when the table is renamed. A table that is dropped and created again has another.
-	ID      uint64
-	Columns []ColumnSchema
+	ID      uint64         `json:"ID"`
+	Columns []ColumnSchema `json:"Columns"`
 	// Key has the indexes in Columns of the primary key, or of the unique index that stands in for it, in the key's order.
 	// It is empty for a table without a key, which may have equal rows.
-	Key     []int  `json:",omitempty"`
-	Comment string `json:",omitempty"`
+	Key     []int  `json:"Key,omitempty"`
+	Comment string `json:"Comment,omitempty"`
 }
 
 // ColumnSchema describes a column of a captured table.
 type ColumnSchema struct {
 	// ID stays the same when the column is renamed or gets another type. It is never used for another column of the table.
-	ID   int
-	Name string
+	ID   int    `json:"ID"`
+	Name string `json:"Name"`
 	// Type is as in ColumnInfo: "numeric(8,2)", "timestamp(3) with time zone", "integer[]", "int(10) unsigned". A
 	// domain has its base type.
-	Type string
+	Type string `json:"Type"`
 	// NotNull is as of the catalog, which may be ahead of the log. Outside of the key, older rows may still have NULL.
-	NotNull bool `json:",omitempty"`
+	NotNull bool `json:"NotNull,omitempty"`
 	// Default is the expression of the column's default in the server's SQL, or empty.
-	Default string `json:",omitempty"`
+	Default string `json:"Default,omitempty"`
 	// Initial is for a column that was added while its table was captured. It is the value that the column has in the
 	// rows emitted before then, in the form of Event.Values.
-	Initial *string `json:",omitempty"`
-	Comment string  `json:",omitempty"`
+	Initial *string `json:"Initial,omitempty"`
+	Comment string  `json:"Comment,omitempty"`
 }
 
 // EventKind says what an Event reports. Later releases may add kinds, which a consumer may ignore.
@@ -113,27 +113,27 @@ type EventKind uint8
 const (
 	// EventSchema precedes the first row of a table, and the first row after a change of its name, columns or key.
 	// Event.Previous is nil for a new table. After a restore each table is announced again, with Previous equal to Table.
-	EventSchema EventKind = iota + 1
+	EventSchema EventKind = 1
 	// EventRead is a row of a snapshot.
-	EventRead
+	EventRead EventKind = 2
 	// EventInsert is a new row.
-	EventInsert
+	EventInsert EventKind = 3
 	// EventUpdate replaces a row. If its key has changed, Event.Before has the old one.
-	EventUpdate
+	EventUpdate EventKind = 4
 	// EventDelete removes the row Event.Before.
-	EventDelete
+	EventDelete EventKind = 5
 	// EventTruncate removes all rows of the table.
-	EventTruncate
+	EventTruncate EventKind = 6
 	// EventReload voids all rows of the table, because a new snapshot follows. It reports a change whose rows the log does
 	// not list, such as a rewritten column, another key, or a dropped partition. It precedes that change's EventSchema.
-	EventReload
+	EventReload EventKind = 7
 	// EventDrop says that the table was dropped, or is no longer selected; see Event.Gone. It is the table's last event.
-	EventDrop
+	EventDrop EventKind = 8
 	// EventSnapshotEnd follows the last EventRead of a snapshot of the table.
-	EventSnapshotEnd
+	EventSnapshotEnd EventKind = 9
 	// EventConsistent says that all snapshots are read, and that the log is replayed up to their end. From here to the next
 	// new table or EventReload, each checkpoint has the tables as they were after one transaction. It has no Table.
-	EventConsistent
+	EventConsistent EventKind = 10
 )
 
 // Event is a row, or a change of a table.

@@ -6,7 +6,10 @@ import (
 )
 
 // Range is the integers from From to To, inclusive.
-type Range struct{ From, To int64 }
+type Range struct {
+	From int64 `json:"From"`
+	To   int64 `json:"To"`
+}
 
 // Split divides r into at most n ranges of equal width, of which the last may be narrower. n must be positive.
 func (r Range) Split(n int) (parts []Range) {
@@ -24,18 +27,18 @@ func (r Range) Split(n int) (parts []Range) {
 type Position struct {
 	// Range limits the partition column, if Bounded is set.
 	Range
-	Bounded bool
+	Bounded bool `json:"Bounded"`
 	// Read is the number of rows read, including rejected ones.
-	Read int64
+	Read int64 `json:"Read"`
 	// After is the key of the last row read, if the scan can resume from it. Otherwise the scan skips Read rows.
-	After []KeyValue `json:",omitempty"`
+	After []KeyValue `json:"After,omitempty"`
 }
 
 // KeyValue is one column of a row's key: an integer or a string.
 type KeyValue struct {
-	Column string
-	Number *int64 `json:",omitempty"`
-	Text   string `json:",omitempty"`
+	Column string `json:"Column"`
+	Number *int64 `json:"Number,omitempty"`
+	Text   string `json:"Text,omitempty"`
 }
 
 func (c KeyValue) value() any {

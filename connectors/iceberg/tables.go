@@ -51,12 +51,12 @@ type pieceLayout struct {
 type pieceKind uint8
 
 const (
-	rowsPiece pieceKind = iota
-	truncatePiece
-	schemaPiece
+	rowsPiece     pieceKind = 0
+	truncatePiece pieceKind = 1
+	schemaPiece   pieceKind = 2
 	// The pieces between these two are a new copy of the table.
-	copyPiece
-	endPiece
+	copyPiece pieceKind = 3
+	endPiece  pieceKind = 4
 )
 
 // keySeparator may follow the UUID in piece.Table, with a text that tells several indexes of that table apart.

@@ -40,7 +40,7 @@ type source struct{ Scan }
 // part is the state of a split.
 type part struct {
 	database.Position
-	Where []Condition `json:",omitempty"`
+	Where []Condition `json:"Where,omitempty"`
 }
 
 func (p part) encode() []byte {

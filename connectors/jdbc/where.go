@@ -14,11 +14,11 @@ import (
 
 // Condition compares a column with a constant. Compare makes one.
 type Condition struct {
-	Column string
+	Column string `json:"Column"`
 	// Test is the operator and the constant, in SQL.
-	Test string
+	Test string `json:"Test"`
 	// Class is that of the constant: a key of columnTypes.
-	Class string
+	Class string `json:"Class"`
 }
 
 // columnTypes are the types of databases that compare with each class of constants as Weir does, or pass more rows.

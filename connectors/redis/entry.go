@@ -17,7 +17,10 @@ import (
 const DefaultField = "value"
 
 // ID identifies an entry of a stream. Redis writes it as MILLIS-SEQUENCE.
-type ID struct{ Millis, Sequence uint64 }
+type ID struct {
+	Millis   uint64 `json:"Millis"`
+	Sequence uint64 `json:"Sequence"`
+}
 
 // ParseID reads MILLIS-SEQUENCE, or MILLIS alone.
 func ParseID(text string) (id ID, err error) {

@@ -4,13 +4,17 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 )
 
+// repository parses the source once for all tests.
+var repository = sync.OnceValues(func() (*Repo, error) { return Load(os.DirFS("../..")) })
+
 // TestRepository is where the house rules hold or fail.
 func TestRepository(t *testing.T) {
-	r, err := Load(os.DirFS("../.."))
+	r, err := repository()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,8 +17,8 @@ type Version []byte
 
 // The kinds of a Version. Checkpoints contain these numbers.
 const (
-	Tombstone = iota
-	Value
+	Tombstone = 0
+	Value     = 1
 )
 
 // Deleted reports whether v is a tombstone.

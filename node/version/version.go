@@ -7,7 +7,7 @@ import (
 )
 
 // Name is the release that this source belongs to: the newest heading of CHANGELOG.md.
-const Name = "0.5"
+const Name = "0.6"
 
 // shortRevision is how many letters of a revision people compare.
 const shortRevision = 12

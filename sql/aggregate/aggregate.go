@@ -17,22 +17,22 @@ import (
 // Call is an aggregate as a query has it.
 type Call struct {
 	// Name is upper case. COUNT without arguments is COUNT(*).
-	Name string
-	Args []types.Type
+	Name string       `json:"Name"`
+	Args []types.Type `json:"Args"`
 	// Distinct counts equal arguments once.
-	Distinct bool
+	Distinct bool `json:"Distinct"`
 	// IgnoreNulls is ARRAY_AGG(x IGNORE NULLS).
-	IgnoreNulls bool
+	IgnoreNulls bool `json:"IgnoreNulls"`
 	// OnNull is "NULL" or "ABSENT" for JSON_OBJECTAGG and JSON_ARRAYAGG; empty for what they do by themselves.
-	OnNull string
+	OnNull string `json:"OnNull"`
 	// Nested says that the last argument is JSON already, and not a text: JSON_ARRAYAGG(JSON_OBJECT(…)).
-	Nested bool
+	Nested bool `json:"Nested"`
 	// Retract says that rows may be taken away. Without it MIN, MAX, FIRST_VALUE and LAST_VALUE keep one value only.
-	Retract bool
+	Retract bool `json:"Retract"`
 	// Over says that the call has an OVER: variances of whole numbers are made of whole numbers then, as in Flink.
-	Over bool
+	Over bool `json:"Over"`
 	// Ordered says that the call has an ORDER BY. The last of Args is then its key: bytes that compare as the rows do.
-	Ordered bool `json:",omitempty"`
+	Ordered bool `json:"Ordered,omitempty"`
 	// Remote is set for an aggregate that runs in a worker. Its Name is in lower case.
 	Remote *Remote `json:"-"`
 }

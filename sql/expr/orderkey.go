@@ -58,10 +58,10 @@ func OrderKey(by ...Ordering) Expr {
 
 // The byte that precedes each value of an order key.
 const (
-	keyLow   = iota // a NULL that comes first, or the end of an array
-	keyNull         // a NULL within an array or a row
-	keyValue        // anything but NULL
-	keyHigh         // a NULL that comes last
+	keyLow   = 0 // a NULL that comes first, or the end of an array
+	keyNull  = 1 // a NULL within an array or a row
+	keyValue = 2 // anything but NULL
+	keyHigh  = 3 // a NULL that comes last
 )
 
 func (o Ordering) append(b []byte, v types.Value) []byte {

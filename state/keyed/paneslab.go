@@ -49,10 +49,10 @@ type Pane[K comparable, W Span] struct {
 type PaneFlags uint32
 
 const (
-	paneLive   PaneFlags = 1 << iota // not in the free list
-	PaneHas                          // acc has something
-	PanePassed                       // fired at its end; for sessions of the default trigger: not to fire again without a record
-	paneFired                        // one firing
+	paneLive   PaneFlags = 1 // not in the free list
+	PaneHas    PaneFlags = 2 // acc has something
+	PanePassed PaneFlags = 4 // fired at its end; for sessions of the default trigger: not to fire again without a record
+	paneFired  PaneFlags = 8 // one firing
 
 	// maxFirings is what firings are counted to.
 	maxFirings = 1<<29 - 1

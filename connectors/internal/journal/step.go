@@ -31,30 +31,30 @@ const (
 
 // Step is one change of one table.
 type Step struct {
-	Action Action
+	Action Action `json:"Action"`
 	// Version grows from step to step. A Write also owns the len(Rows) versions after its own.
-	Version uint64
+	Version uint64 `json:"Version"`
 	// Target identifies the target across renames. Table is that or, if Copy is set, its new copy.
-	Target uint64
-	Table  replica.Name
-	From   replica.Name `json:",omitzero"`
-	Copy   bool         `json:",omitempty"`
+	Target uint64       `json:"Target"`
+	Table  replica.Name `json:"Table"`
+	From   replica.Name `json:"From,omitzero"`
+	Copy   bool         `json:"Copy,omitempty"`
 	// Reshaped says that the new copy may have other columns or another key than the target.
-	Reshaped bool `json:",omitempty"`
+	Reshaped bool `json:"Reshaped,omitempty"`
 	// Fields are the table's columns after the step. Key has indexes in them.
-	Fields []types.Field
-	Key    []int         `json:",omitempty"`
-	Edit   *replica.Edit `json:",omitempty"`
+	Fields []types.Field `json:"Fields"`
+	Key    []int         `json:"Key,omitempty"`
+	Edit   *replica.Edit `json:"Edit,omitempty"`
 
 	// Columns has for each field its index in Types, which are those of the source; -1 if it gets NULL.
-	Columns []int        `json:",omitempty"`
-	Types   []types.Type `json:",omitempty"`
+	Columns []int        `json:"Columns,omitempty"`
+	Types   []types.Type `json:"Types,omitempty"`
 	// Nulls has the indexes of the fields that only other sources have, in a table without a key.
-	Nulls []int `json:",omitempty"`
+	Nulls []int `json:"Nulls,omitempty"`
 	// Complete says that the table has all rows of its source, so a delete must find its row.
-	Complete bool `json:",omitempty"`
+	Complete bool `json:"Complete,omitempty"`
 	// Staged is the key of the entry that has the step's body, if the committable does not.
-	Staged string `json:",omitempty"`
+	Staged string `json:"Staged,omitempty"`
 
 	// End is above every version that the pipeline has written so far. A repeated step may find the rows of later steps of its commit.
 	End  uint64 `json:"-"`
@@ -185,12 +185,13 @@ func (s *Step) dropUndone(b *column.Batch) {
 // commit is the steps of one checkpoint.
 type commit struct {
 	// Pipeline stays the same across restores, and Writer names an attempt. N counts the commits of the pipeline from 1.
-	Pipeline, Writer string
-	N                uint64
+	Pipeline string `json:"Pipeline"`
+	Writer   string `json:"Writer"`
+	N        uint64 `json:"N"`
 	// Written counts the bytes of the steps of this commit and of all before it.
-	Written int64
-	Steps   []*Step
-	End     uint64 // the version that follows those of the steps
+	Written int64   `json:"Written"`
+	Steps   []*Step `json:"Steps"`
+	End     uint64  `json:"End"` // the version that follows those of the steps
 }
 
 const commitFormat = "journal.commit/1"

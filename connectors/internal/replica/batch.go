@@ -11,7 +11,10 @@ import (
 )
 
 // Name names a table of the sink. Except for Iceberg, Database may be empty or have two parts.
-type Name struct{ Database, Table string }
+type Name struct {
+	Database string `json:"Database"`
+	Table    string `json:"Table"`
+}
 
 func (n Name) String() string {
 	if n.Database == "" {
@@ -23,24 +26,24 @@ func (n Name) String() string {
 // Table describes a table of the source at one point of the stream. It is never modified.
 type Table struct {
 	// ID stays the same when the table is renamed. Source is its name, for messages.
-	ID      uint64
-	Source  string
-	Targets []Name
-	Columns []Column
+	ID      uint64   `json:"ID"`
+	Source  string   `json:"Source"`
+	Targets []Name   `json:"Targets"`
+	Columns []Column `json:"Columns"`
 	// Key has indexes in Columns. A table without a key may have equal rows.
-	Key []int
+	Key []int `json:"Key"`
 	// Partitioning and Properties take precedence over those of Options.
-	Partitioning []string
-	Properties   map[string]string
+	Partitioning []string          `json:"Partitioning"`
+	Properties   map[string]string `json:"Properties"`
 }
 
 // Column describes a column of a Table.
 type Column struct {
 	// ID stays the same when the column is renamed or gets another type. It is negative for a column that a transform has named.
-	ID int
+	ID int `json:"ID"`
 	types.Field
 	// Initial is for an added column: one row with the value that it has in older rows, encoded by column.Codec. It is nil for NULL.
-	Initial []byte
+	Initial []byte `json:"Initial"`
 }
 
 // Types returns the types of the columns.
@@ -58,20 +61,20 @@ type Kind uint8
 const (
 	// Rows has inserts, upserts and deletes. A delete may have only its key. In a table without a key it has the whole row, and removes
 	// one that is equal.
-	Rows Kind = iota
+	Rows Kind = 0
 	// Schema precedes the first rows of a table in each attempt, and the first rows after a change.
-	Schema
+	Schema Kind = 1
 	// Truncate says that all rows were removed.
-	Truncate
+	Truncate Kind = 2
 	// Reload voids all rows, because a new snapshot follows.
-	Reload
+	Reload Kind = 3
 	// Drop is the last batch of a table, which was dropped or is no longer selected; see Batch.Gone.
-	Drop
+	Drop Kind = 4
 	// SnapshotEnd follows the last row of a snapshot of the table. After a Reload, the sink now has a row for each of the source's.
-	SnapshotEnd
+	SnapshotEnd Kind = 5
 	// Halt says that an earlier operator has stopped the table, so no SnapshotEnd will follow. Its Table has only ID and Source. Only a
 	// sink that is a TargetReader gets it.
-	Halt
+	Halt Kind = 6
 )
 
 // Batch is some rows of a table, or a change of it. The memory of its rows is never modified or reused, so a sink may keep it.
@@ -116,7 +119,7 @@ const goneBit = 0x80
 // header is the part of a Batch that is encoded as JSON.
 type header struct {
 	*Table
-	Spared []Name `json:",omitempty"`
+	Spared []Name `json:"Spared,omitempty"`
 }
 
 // Fingerprint implements flow.Codec.

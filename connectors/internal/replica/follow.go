@@ -10,14 +10,14 @@ import (
 // Edit is one change of a target's fields.
 type Edit struct {
 	// Change is AddColumn, DropColumn, RenameColumn or AlterColumnType.
-	Change Change
+	Change Change `json:"Change"`
 	// Field is as the edit leaves it, and OldName is its name before a RenameColumn.
-	Field   Field
-	OldName string `json:",omitempty"`
+	Field   Field  `json:"Field"`
+	OldName string `json:"OldName,omitempty"`
 	// OldType is its type before an AlterColumnType.
-	OldType *types.Type `json:",omitempty"`
+	OldType *types.Type `json:"OldType,omitempty"`
 	// Initial is the value of an added field in the older rows, as in Column.
-	Initial []byte `json:",omitempty"`
+	Initial []byte `json:"Initial,omitempty"`
 }
 
 // follower applies one version of a source table to a Layout.

@@ -123,25 +123,25 @@ func (m *Metadata) FindLive(id string) (metadata.Job, error) {
 
 // JobOptions are the part of a job's record that only the leader looks into.
 type JobOptions struct {
-	Checkpointing    checkpoint.Config
-	Restart          scheduler.RestartConfig
-	NoChaining       bool
-	Override         bool // Parallelism holds for all steps that may be changed
-	AllowNonRestored bool
-	SlotTimeout      flow.Time
-	CancelTimeout    flow.Time
-	OnDamage         scheduler.DamagePolicy
-	Settings         map[string]string // that were given for this job alone: the above has what became of them
-	Places           []string          `json:",omitempty"` // that no other job should write to
-	Backend          settings.Backend  `json:",omitempty"` // if the job has its own
-	Owner            string            `json:",omitempty"` // the user who submitted it
-	Files            []string          `json:",omitempty"` // the digests of the files of its functions
+	Checkpointing    checkpoint.Config       `json:"Checkpointing"`
+	Restart          scheduler.RestartConfig `json:"Restart"`
+	NoChaining       bool                    `json:"NoChaining"`
+	Override         bool                    `json:"Override"` // Parallelism holds for all steps that may be changed
+	AllowNonRestored bool                    `json:"AllowNonRestored"`
+	SlotTimeout      flow.Time               `json:"SlotTimeout"`
+	CancelTimeout    flow.Time               `json:"CancelTimeout"`
+	OnDamage         scheduler.DamagePolicy  `json:"OnDamage"`
+	Settings         map[string]string       `json:"Settings"`          // of this job alone; the fields above have their effect
+	Places           []string                `json:"Places,omitempty"`  // that no other job should write to
+	Backend          settings.Backend        `json:"Backend,omitempty"` // if the job has its own
+	Owner            string                  `json:"Owner,omitempty"`   // the user who submitted it
+	Files            []string                `json:"Files,omitempty"`   // the digests of the files of its functions
 
-	Auto         actors.AutoBackend    `json:",omitzero"`  // zero for the jobs of earlier releases
-	Scaling      jobgraph.Scaling      `json:",omitzero"`  // the parallelism of single operators
-	Requirements map[string]web.Bounds `json:",omitempty"` // Flink's resource requirements, by UID
-	Fallback     actors.Fallback       `json:",omitzero"`  // the latest, so that it outlives the leader that saw it
-	Params       map[string]string     `json:",omitempty"` // changed while the job ran; they have no secrets
+	Auto         actors.AutoBackend    `json:"Auto,omitzero"`          // zero for the jobs of earlier releases
+	Scaling      jobgraph.Scaling      `json:"Scaling,omitzero"`       // the parallelism of single operators
+	Requirements map[string]web.Bounds `json:"Requirements,omitempty"` // Flink's resource requirements, by UID
+	Fallback     actors.Fallback       `json:"Fallback,omitzero"`      // the latest, so that it outlives the leader that saw it
+	Params       map[string]string     `json:"Params,omitempty"`       // changed while the job ran; they have no secrets
 }
 
 // OptionsOf are those of a job's record. What cannot be read was refused when the job was submitted.

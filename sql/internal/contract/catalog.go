@@ -38,11 +38,11 @@ type Changelog uint8
 // The kinds of changelogs, from the one that asks least of a sink.
 const (
 	// Appends are inserts only.
-	Appends Changelog = iota
+	Appends Changelog = 0
 	// Upserts are UpdateAfter and Delete by primary key, without UpdateBefore.
-	Upserts
+	Upserts Changelog = 1
 	// Retracts are all ops: what goes is taken back with the row as it was.
-	Retracts
+	Retracts Changelog = 2
 )
 
 // Connector is what a table's WITH options stand for. Options were checked when it was made.

@@ -25,9 +25,9 @@ var MaxScannedRows = 128
 const (
 	// TimeWord is the time until which the row can match, in an interval join. Otherwise it is the row's arrival time, if
 	// there is a time to live.
-	TimeWord = iota
+	TimeWord = 0
 	// MatchesWord is the number of rows of the other side that the row matches. Only a side that counts matches has it.
-	MatchesWord
+	MatchesWord = 1
 )
 
 // Uncounted is the MatchesWord of a row that has at least one match, but whose matches are no longer counted. A semi or

@@ -78,7 +78,10 @@ func (s *source) eachBatch(visit func(*column.Batch) bool) error {
 }
 
 // blockRange is the state of a split.
-type blockRange struct{ From, To int }
+type blockRange struct {
+	From int `json:"From"`
+	To   int `json:"To"`
+}
 
 func (*source) Check() error  { return nil }
 func (*source) Bounded() bool { return true }
