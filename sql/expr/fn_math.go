@@ -23,7 +23,7 @@ func init() {
 	for name, f := range map[string]func(float64) float64{
 		"SQRT": math.Sqrt, "LN": javamath.Log, "LOG10": javamath.Log10, "EXP": javamath.Exp,
 		"SIN": javamath.Sin, "COS": javamath.Cos, "TAN": javamath.Tan, "ASIN": javamath.Asin, "ACOS": javamath.Acos, "ATAN": javamath.Atan,
-		"SINH": javamath.Sinh, "COSH": javamath.Cosh, "TANH": javamath.Tanh, "LOG": javamath.Log,
+		"SINH": javamath.Sinh, "COSH": javamath.Cosh, "TANH": math.Tanh, "LOG": javamath.Log,
 	} {
 		one(name, f)
 	}

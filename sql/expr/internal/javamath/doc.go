@@ -1,4 +1,4 @@
-// Package javamath has the elementary functions of SQL, with the results of java.lang.Math.
+// Package javamath has the elementary functions of SQL for which package math is too far from java.lang.Math.
 //
 // Java's Sin, Cos, Tan, Exp, Log, Log10 and Pow are almost always correctly rounded, while those of package math are
 // often off by one unit in the last place (ulp). So these functions compute with twice the precision, and round once.
@@ -9,5 +9,6 @@
 // true for NaN.
 //
 // Reading order: functions.go (those seven), doubledouble.go (the arithmetic), estimate.go (their fast paths),
-// series.go (their slow paths), fdlibm.go (the inverse trigonometric and the hyperbolic functions). All are pure.
+// series.go (their slow paths), standard.go (inverse trigonometric and hyperbolic functions, which build on package
+// math and may differ from Java's in the last digit). All are pure.
 package javamath
