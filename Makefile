@@ -38,6 +38,11 @@ env:
 build: ## build weir, as bin/node
 	$(BUILD) -o bin/node ./cmd/node
 
+# -trimpath hides the clone from the binary, so the linker records it for weir new.
+install: ## build weir into Go's bin directory, and print each package as it is compiled
+	@echo 'The first build compiles about 1,500 packages, in up to 15 minutes of CPU time. The other targets reuse them.'
+	GOGC=400 GOMEMLIMIT=2GiB go install -v -buildvcs=auto -ldflags "-s -w -X 'github.com/weirstream/weir/node/cli.clone=$(CURDIR)'" ./cmd/weir
+
 # The example jobs need no SQL, no cloud and few connectors. Without those, there is half as much to compile.
 lean-node:
 	$(BUILD) -tags grpcnotrace,weir_lean -o bin/node-lean ./cmd/node

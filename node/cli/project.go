@@ -33,6 +33,9 @@ const (
 	packagedSource = "../share/weir/src"
 )
 
+// clone is the directory in which "make install" has built this binary. The linker sets it.
+var clone string
+
 // modulePath matches the module paths that a new project may have.
 var modulePath = regexp.MustCompile(`^[A-Za-z0-9_]([\w.~-]*[\w~-])?(/[A-Za-z0-9_]([\w.~-]*[\w~-])?)*$`)
 
@@ -131,6 +134,9 @@ func sourceCandidates(project string) (dirs []string) {
 		}
 		dirs = append(dirs, filepath.Join(filepath.Dir(exe), packagedSource))
 		upwards(filepath.Dir(exe))
+	}
+	if clone != "" {
+		dirs = append(dirs, clone)
 	}
 	if _, file, _, ok := runtime.Caller(0); ok && filepath.IsAbs(file) { // relative with -trimpath
 		upwards(filepath.Dir(file))
