@@ -27,6 +27,11 @@ type CaptureConfig struct {
 	// IgnoresTruncate says that the consumer keeps its rows at an EventTruncate. A partition that is dropped, detached or truncated is
 	// then reported as one too, and not as an EventReload.
 	IgnoresTruncate bool
+	// Log says that the consumer keeps a log of changes, such as a topic, and cannot void rows. It then gets each change once. The first
+	// snapshot of a table stands for exactly the changes that it has seen, so adding up the events gives the table. A later snapshot
+	// replaces no change: see Event.Repeats. Rows may have an older schema than the one before them, and a dropped table may have its
+	// last events after another has taken its name.
+	Log bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
 	SnapshotOnly bool
 	// Recopies returns the requests to copy tables again. It may be nil. The source calls it on any goroutine, at its start and then
@@ -158,6 +163,9 @@ type Event struct {
 	Whole bool
 	// Replaces says that a row with the key of Values may have been emitted before. If it is false, the key is new.
 	Replaces bool
+	// Repeats is only set with CaptureConfig.Log, for a snapshot that was not requested and whose rows the consumer already has, perhaps
+	// with older values. Its EventReload voids nothing, and its EventReads add no row. A table without a key gets only the EventReload.
+	Repeats bool
 	// Gone is set in an EventDrop if it is certain that the table was dropped. Otherwise it may still exist, outside of the selection.
 	Gone bool
 	// Group is the ID of the request in the EventReloads of a Recopy with a Group. They follow each other directly.
@@ -224,7 +232,7 @@ func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
 	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
 		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
-		record.Whole, record.Gone, record.Group = e.whole, e.gone, e.group
+		record.Whole, record.Gone, record.Group, record.Repeats = e.whole, e.gone, e.group, e.repeats
 		if e.from != nil {
 			record.Table = e.from.schema
 		}

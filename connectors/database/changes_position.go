@@ -76,6 +76,8 @@ type replay struct {
 	Read []string `json:"read,omitempty"`
 	// ReadAt has the place in the log of the snapshot of each such table without a key.
 	ReadAt map[string]binlogPlace `json:"readAt,omitempty"`
+	// Copies is for CaptureConfig.Log. It describes the first snapshots of tables with a key, by rangesID.
+	Copies map[string]*copiedRanges `json:"copies,omitempty"`
 }
 
 func (p *logPosition) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
@@ -171,6 +173,11 @@ type snapshot struct {
 	First bool `json:"first,omitempty"`
 	// Yields says that the snapshot takes turns with the log: see pgturns.go.
 	Yields bool `json:"yields,omitempty"`
+	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the
+	// log has probably had the rows from the start, so that this becomes a later snapshot if the log has a change before it.
+	Again   bool `json:"again,omitempty"`
+	Repeats bool `json:"repeats,omitempty"`
+	Born    bool `json:"born,omitempty"`
 	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
 	File    string `json:"file,omitempty"`
 	Catalog string `json:"catalog,omitempty"`
@@ -200,6 +207,7 @@ func (p *logPosition) unschedule(id string) {
 	p.Seen, p.ReadAt = maps.Clone(p.Seen), maps.Clone(p.ReadAt)
 	delete(p.Seen, id)
 	delete(p.ReadAt, id)
+	p.forgetRanges(id)
 	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s snapshot) bool { return s.Table == id })
 }
 

@@ -22,6 +22,7 @@ type event struct {
 	kind     EventKind // 0 for a gap or a position
 	whole    bool      // see Event
 	replaces bool      // see Event
+	repeats  bool      // see Event
 	gone     bool      // see Event
 	group    string    // see Event
 	row      []*string // the selection's columns. Only Capture has a deleted row in before instead.

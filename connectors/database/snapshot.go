@@ -44,6 +44,8 @@ type tableScan struct {
 	byBlocks bool
 	// oneTransaction says that the blocks are read from the first, and that the position does not record them.
 	oneTransaction bool
+	// order is set for the first snapshot of a log's table with a key. Each page must then say what it has seen, and no checkpoint divides it.
+	order []columnOrder
 
 	// These describe the next page.
 	after []string
@@ -105,9 +107,13 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	if err := s.checked(ctx, p.failure); err != nil {
 		return false, err
 	}
+	pending, undivided := f.at.Snapshots[0], s.byBlocks || s.order != nil
+	if s.order != nil {
+		f.at.copiedRange(s.order, readRange{p.after, p.seen})
+	}
 	for _, e := range p.events {
-		e.replaces, e.undivided = f.at.Snapshots[0].Partition != 0, s.byBlocks
-		if s.byBlocks {
+		e.replaces, e.repeats, e.undivided = pending.Partition != 0 || pending.Again, pending.Repeats, undivided
+		if undivided {
 			f.push(e)
 		} else if err := f.send(ctx, e); err != nil {
 			return false, err
@@ -125,6 +131,9 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	case s.byBlocks:
 		f.at.copiedBlocks(next, p.sum)
 	case done: // the end of the snapshot follows, and the subtask knows the last key
+		if undivided { // the position that ends the snapshot must follow at once
+			return true, nil
+		}
 		f.pace(ctx, p)
 		return true, ctx.Err()
 	default:

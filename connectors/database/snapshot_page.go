@@ -18,6 +18,8 @@ type snapshotPage struct {
 
 	whole bool   // it has all the rows of its range, whatever the limits
 	sum   uint64 // see blockProgress
+
+	seen readPoint // see tableScan.order
 }
 
 // rowMaker turns the rows of one reader into events. It serves one page at a time.
@@ -35,7 +37,7 @@ type rowMaker struct {
 
 func (f *follower) newRowMaker(s *tableScan) *rowMaker {
 	r := &rowMaker{from: s.from, key: make([][]byte, len(s.from.of.keyAt))}
-	if f.snapshots.Batches != nil {
+	if f.snapshots.Batches != nil && !f.at.Snapshots[0].Repeats {
 		r.builder = f.snapshots.Batches(s.from.schema)
 	}
 	return r
