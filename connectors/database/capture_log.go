@@ -30,7 +30,7 @@ func (p readPoint) equal(q readPoint) bool {
 	if p.Seen == nil || q.Seen == nil {
 		return p == q
 	}
-	return p.Seen.Next == q.Seen.Next && slices.Equal(p.Seen.Running, q.Seen.Running)
+	return p.Seen.equal(q.Seen)
 }
 
 // readRange has the keys above After, up to and including the After of the next range. A nil After is below all keys.
@@ -51,7 +51,7 @@ const (
 // copiedRanges describes the first copy of a table, or of a partition, until the log has been replayed past it.
 type copiedRanges struct {
 	Order  []columnOrder `json:"order"`
-	Ranges []readRange `json:"ranges"` // ascending
+	Ranges []readRange   `json:"ranges"` // ascending
 }
 
 // rangesID is the key in replay.Copies of the copy of a table or, unless that is 0, of one of its partitions.

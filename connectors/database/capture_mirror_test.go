@@ -40,6 +40,7 @@ type mirror struct {
 	log           lockedBuffer
 
 	held, waiting, requested, ended bool
+	listsOnly                       bool // see addUp
 }
 
 func (c *changeCase) isMySQL() bool { return strings.HasPrefix(c.config.URL, "mysql") }
@@ -282,6 +283,9 @@ func (m *mirror) apply(e *database.Event) {
 	}
 	m.counts[e.Kind]++
 	if e.Kind == database.EventConsistent {
+		return
+	} else if m.config.Log {
+		m.addUp(e)
 		return
 	}
 	t, text := m.tables[e.Table.ID], kindNames[e.Kind]+" "+e.Table.Name

@@ -39,6 +39,8 @@ type logPosition struct {
 	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
 	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
 	LastID uint64 `json:"lastID,omitempty"`
+	// Ages is for CaptureConfig.Log in PostgreSQL.
+	Ages relationAges `json:"ages,omitzero"`
 	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
 	Snapshots []snapshot `json:"snapshots,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that were taken up.
@@ -152,6 +154,8 @@ type capturedTable struct {
 	// Definition is the schema that Capture has last emitted.
 	Definition *TableSchema `json:"definition,omitempty"`
 	History    *pgHistory   `json:"history,omitempty"`
+	// DroppedBy is an LSN before which a table of PostgreSQL was dropped. See pgFollower.lingers.
+	DroppedBy uint64 `json:"droppedBy,omitempty"`
 }
 
 // snapshot is a pending read of the rows of a table.

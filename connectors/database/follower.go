@@ -62,7 +62,7 @@ func (f *follower) finish(ctx context.Context) error {
 
 // run starts one session after another. The time limit for retries starts over whenever a session has made progress.
 func (f *follower) run(ctx context.Context) (err error) {
-	session := (&pgFollower{follower: f}).session
+	session := (&pgFollower{follower: f, met: map[uint64]bool{}, shown: map[uint64]*TableSchema{}}).session
 	if f.Server.isMySQL() {
 		session = (&binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}).session
 	}

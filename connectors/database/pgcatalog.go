@@ -89,6 +89,9 @@ type pgTable struct {
 	missing   map[string]*string // see pgMissingQuery
 	history   *pgHistory
 	reloading bool // a snapshot of the whole table is pending
+	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
+	births     map[uint64]birth
+	unreadable bool
 
 	definitions       map[string]pgDefinition // nil until they are needed
 	warnedOfGenerated bool

@@ -44,6 +44,9 @@ type pgFollower struct {
 	adoptAt uint64 // where in the log Capture adopts a catalog that has changed; 0 for nowhere
 	adopts  bool   // the next session does so at once
 
+	met   map[uint64]bool         // see meet
+	shown map[uint64]*TableSchema // see show; it has only the tables whose last rows were older than their definitions
+
 	partitioned bool // one of the tables is
 	synchronous bool // the server counts the replication connection as a synchronous standby
 }
@@ -118,6 +121,7 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 	for err == nil {
 		err = f.receive(ctx)
 	}
+	f.showPresent()
 	if f.inside { // the next session continues after the last message
 		f.markWithin()
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
-	"slices"
 	"strconv"
 )
 
@@ -16,17 +15,6 @@ import (
 // written before a chosen transaction ID. The position has a checksum of their places and writers. The transaction computes that again
 // on the server. If it is the same, the rows emitted are those that the transaction sees, and it only reads the newer ones. Otherwise the
 // table is voided, and the transaction reads all of it. Further readers import its snapshot, as those of pg_dump do.
-
-// pgVisibility is the set of transactions that a query has seen: all before Next, except the Running ones.
-type pgVisibility struct {
-	Next    uint32   `json:"next"`
-	Running []uint32 `json:"running,omitempty"`
-}
-
-// sees compares IDs as the server does, modulo 2^32.
-func (v *pgVisibility) sees(xid uint32) bool {
-	return int32(xid-v.Next) < 0 && !slices.Contains(v.Running, xid)
-}
 
 // blockProgress describes the old rows that were read of a table without a key. snapshot.After has the number of the next block.
 type blockProgress struct {
@@ -145,20 +133,14 @@ func (f *pgFollower) readBlocks(ctx context.Context, t *pgTable, old *blockProgr
 	})
 }
 
-const (
-	pgBeginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
-	pgNoIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = 0"
-)
+const pgNoIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = 0"
 
 func (t *pgTable) lockStatement() string { return "LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE" }
 
 // readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over.
 func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
-	if err := f.execute(ctx, pgBeginSnapshot, pgNoIdleTimeout, t.lockStatement()); err != nil {
-		return f.unlessAltered(ctx, t, err)
-	}
-	rows, err := f.query(ctx, "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())")
+	visible, err := f.beginSnapshot(ctx, pgNoIdleTimeout, t.lockStatement())
 	if err := f.unlessAltered(ctx, t, err); err != nil {
 		return err
 	}
@@ -173,13 +155,9 @@ func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	if voids {
 		f.push(event{kind: EventReload, from: &t.rowOrigin})
 	}
-	v := &pgVisibility{Next: uint32(toNumber(rows[0][0]))}
-	for _, row := range rows[1:] {
-		v.Running = append(v.Running, uint32(toNumber(row[0])))
-	}
 	seen := map[string]*pgVisibility{}
 	maps.Copy(seen, f.at.Seen)
-	seen[t.id()], f.at.Seen = v, seen
+	seen[t.id()], f.at.Seen = visible, seen
 	if err := f.save(ctx); err != nil {
 		return err
 	}

@@ -190,7 +190,7 @@ func (f *pgFollower) once(oid uint64, handle func(*pgRelation) error) error {
 		return nil
 	}
 	for i := range relations {
-		if f.ignores(relations[i].table) {
+		if f.ignores(relations[i].table, oid) {
 			continue
 		}
 		if err := handle(&relations[i]); err != nil {
@@ -201,13 +201,17 @@ func (f *pgFollower) once(oid uint64, handle func(*pgRelation) error) error {
 	return nil
 }
 
-// ignores reports whether a snapshot of a table has, or will have, the changes of the current transaction.
-func (f *pgFollower) ignores(t *pgTable) bool {
-	if t.reloading || len(f.at.Seen) == 0 || len(t.key) > 0 {
-		return t.reloading
+// ignores reports whether a snapshot of a table has, or will have, the changes of the current transaction to a relation.
+func (f *pgFollower) ignores(t *pgTable, oid uint64) bool {
+	pending := t.reloading
+	if f.logs() {
+		pending = f.leftToCopy(t, oid)
+	}
+	if pending || len(f.at.Seen) == 0 {
+		return pending
 	}
 	seen := f.at.Seen[t.id()]
-	return seen != nil && seen.sees(f.xid)
+	return seen != nil && seen.sees(f.xid, f.commit)
 }
 
 // markWithin passes on a position within the current transaction. It does not wait for room.
@@ -236,14 +240,15 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 // truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
 func (f *pgFollower) truncate(ctx context.Context, r *pgRelation, reported map[*pgTable]bool) error {
 	t := r.table
-	switch {
-	case reported[t]:
+	switch p, replayed := f.probe(ctx, t, r.oid); {
+	case reported[t], replayed && !slices.ContainsFunc(p.Ranges, func(c readRange) bool { return !p.sees(c.readPoint) }):
 	case r.early:
 		f.ctx.Log.Warn("the table was truncated before its snapshot: if the sink has rows of an earlier job, the truncated ones stay there",
 			"table", t.String())
 	case t.schema != nil && t.Partitioned && !t.of.capture.IgnoresTruncate:
 		return f.reloadNow(ctx, t, "it was truncated, as a whole or in a partition")
 	case t.schema != nil:
+		f.show(t)
 		f.push(event{kind: EventTruncate, from: &t.rowOrigin, time: f.committed})
 	case t.Partitioned:
 		f.push(f.gap(t.of, t.tableName, "the table was truncated, as a whole or in a partition"))
@@ -284,6 +289,17 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		}
 	}
 	unidentified = unidentified || !hasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, omitted)
+	if p, replayed := f.probe(ctx, t, r.oid); replayed && !unidentified {
+		change, err := p.unseen(event{kind: EventUpdate, row: row, before: old}, keyAt) // a delete has its old row as row too
+		switch {
+		case err != nil || change.kind == 0:
+			return err
+		case change.kind == EventDelete:
+			letter = 'D'
+		case change.kind == EventInsert:
+			letter, old = 'I', nil
+		}
+	}
 	switch {
 	case r.early:
 		if old != nil && !unidentified && hasKey(old, keyAt) && (letter == 'D' || !sameKey(old, row, keyAt)) {
@@ -336,6 +352,8 @@ func onlyKey(row []*string, keyAt []int) []*string {
 func (f *pgFollower) emit(t *pgTable, kind EventKind, row, before []*string) {
 	if t.schema == nil && kind == EventDelete {
 		row, before = before, nil
+	} else if t.schema != nil {
+		f.show(t)
 	}
 	replaces := kind == EventUpdate || kind == EventInsert && f.at.Filling && len(t.key) > 0
 	whole := before != nil && f.wholeOld
@@ -355,7 +373,9 @@ func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (f
 		if v != omitted {
 			continue
 		}
-		if current == nil {
+		if t.unreadable {
+			return false, nil
+		} else if current == nil {
 			current, err = f.lookUp(ctx, t, rowKey(row, t.of.keyAt))
 			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && t.schema == nil && (pg.Code == "42703" || pg.Code == "42P01") {
 				return false, errNewSession // the column or the table is gone

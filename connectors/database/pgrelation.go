@@ -32,6 +32,7 @@ func (m *message) description() (d pgDescription) {
 
 // pgRelation says how the rows of a table or a partition in the log become those of a captured table.
 type pgRelation struct {
+	oid    uint64
 	table  *pgTable
 	names  []string // of the values in a tuple
 	places []int    // index of each of the table's selected columns in a tuple, or -1
@@ -51,11 +52,14 @@ func (r *pgRelation) tuple(m *message, slab *rowSlab) []*string {
 // describe handles a Relation message.
 func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
+	if err == nil && f.logs() && f.tables[oid] == nil {
+		err = f.meet(ctx, oid, d.tableName, tables != nil)
+	}
 	relations := make([]pgRelation, len(tables))
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]
-		relations[i] = pgRelation{table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names), early: f.at.awaitsFirst(t.id())}
-		if t.schema != nil && !t.reloading {
+		relations[i] = pgRelation{oid: oid, table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names), early: f.at.awaitsFirst(t.id())}
+		if t.schema != nil && (!t.reloading || f.logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
 		}
 	}
@@ -74,7 +78,11 @@ func (f *pgFollower) convertOlder(ctx context.Context, r *pgRelation, d pgDescri
 	if err := f.awaitVisible(ctx); err != nil {
 		return err
 	}
-	if err := f.unlessAltered(ctx, t, nil); err != nil || known {
+	err := f.unlessAltered(ctx, t, nil)
+	if err == nil && f.logs() {
+		err = f.keepAsLogged(ctx, r, d, partition)
+	}
+	if err != nil || known {
 		return err
 	}
 	return f.reloadNow(ctx, t, "the log has rows with columns or a key that it had only in between")

@@ -26,6 +26,8 @@ type pgHistory struct {
 	Former map[string]uint64 `json:"former,omitempty"`
 	// Columns is the highest number of a column that all such rows have.
 	Columns uint64 `json:"columns"`
+	// Partitions is for CaptureConfig.Log. It has those that the table has lost.
+	Partitions []uint64 `json:"partitions,omitempty"`
 }
 
 const (
@@ -83,7 +85,7 @@ func (f *pgFollower) readSchemas(ctx context.Context, tables []*pgTable) error {
 // unlessAltered returns the error of a query on a table, which may be nil. If the table no longer has the definition that
 // Capture has emitted, neither that error nor the query's rows count, and the session ends.
 func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure error) error {
-	if t.schema == nil || failure != nil && (passing(failure) || !errors.As(failure, new(*pgconn.PgError))) {
+	if t.schema == nil || t.unreadable || failure != nil && (passing(failure) || !errors.As(failure, new(*pgconn.PgError))) {
 		return failure
 	}
 	if failure != nil {
@@ -103,10 +105,16 @@ func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure erro
 func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) error {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(f.catalog)))
 	f.adoptAt = 0
+	if err := f.dateRelations(ctx); err != nil {
+		return err
+	}
 	switch {
 	case digest == f.at.Catalog:
 	case f.adopts || f.at.Selection == "" || f.at.snapshotDue():
 		gone, err := f.findGone(ctx)
+		if err == nil {
+			err = f.findBirths(ctx, tables)
+		}
 		if err != nil {
 			return err
 		}
@@ -119,8 +127,18 @@ func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) 
 	tables = nil
 	for _, id := range f.at.capturedIDs() {
 		tables = append(tables, f.tableAt(id))
+		if by := f.at.Captured[id].DroppedBy; by != 0 { // the next adoption drops it
+			f.at.Catalog, f.adoptAt = "", max(f.adoptAt, by)
+		}
 	}
 	f.index(tables)
+	for _, t := range tables {
+		for _, oid := range cmp.Or(t.history, &pgHistory{}).Partitions {
+			if f.tables[oid] == nil && f.at.LSN < t.history.Until {
+				f.tables[oid] = []*pgTable{t}
+			}
+		}
+	}
 	return nil
 }
 
@@ -142,9 +160,11 @@ func (f *pgFollower) findGone(ctx context.Context) (map[string]bool, error) {
 }
 
 // tableAt returns a table as the position defines it.
-func (f *pgFollower) tableAt(id string) *pgTable {
-	c, of := f.at.Captured[id], *f.selections[0]
-	t := &pgTable{rowOrigin: rowOrigin{tableName: c.tableName, of: &of, schema: c.Definition}}
+func (f *pgFollower) tableAt(id string) *pgTable { return f.tableOf(f.at.Captured[id]) }
+
+func (f *pgFollower) tableOf(c *capturedTable) *pgTable {
+	of := *f.selections[0]
+	t := &pgTable{rowOrigin: rowOrigin{tableName: c.tableName, of: &of, schema: c.Definition}, unreadable: c.DroppedBy != 0}
 	t.pgTableState, t.history = c.pgTableState, c.History
 	var columns []string
 	for _, column := range c.Definition.Columns {
@@ -154,6 +174,7 @@ func (f *pgFollower) tableAt(id string) *pgTable {
 		t.key, t.order = append(t.key, columns[at]), append(t.order, i)
 	}
 	of.read(columns, t.key)
+	id := t.id()
 	t.reloading = slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.Partition == 0 })
 	return t
 }
@@ -167,28 +188,38 @@ func (f *pgFollower) adopt(tables []*pgTable, gone map[string]bool, now uint64) 
 		captured[t.id()] = f.at.Captured[t.id()]
 	}
 	for _, id := range f.at.capturedIDs() {
-		if captured[id] == nil {
-			f.push(event{kind: EventDrop, gone: gone[id], from: &rowOrigin{schema: f.at.Captured[id].Definition}})
-			f.at.unschedule(id)
+		if captured[id] != nil {
+			continue
 		}
+		if entry, lingers := f.lingers(id, now); lingers && gone[id] {
+			captured[id] = entry
+			f.at.Snapshots = slices.DeleteFunc(slices.Clone(f.at.Snapshots), func(s snapshot) bool { return s.Table == id })
+			continue
+		}
+		f.push(event{kind: EventDrop, gone: gone[id], from: &rowOrigin{schema: f.at.Captured[id].Definition}})
+		f.at.unschedule(id)
 	}
 	for _, t := range kept {
 		captured[t.id()] = f.alter(captured[t.id()], t, now)
 	}
 	for _, t := range fresh {
-		f.push(event{kind: EventSchema, from: &t.rowOrigin})
-		if f.at.Selection != "" {
-			f.schedule(t, snapshot{NotBefore: now})
-		} else if !f.at.Copied {
+		entry := t.captured()
+		if f.at.Selection == "" && !f.at.Copied {
 			f.schedule(t, snapshot{})
+		} else if f.at.Selection != "" && f.scheduleNew(t, 0, now) { // any of its columns may be newer than its first rows
+			entry.History = &pgHistory{Until: now}
+			for i := range t.schema.Columns {
+				t.schema.Columns[i].Initial = t.missing[t.schema.Columns[i].Name]
+			}
 		}
-		captured[t.id()] = t.captured()
+		f.push(event{kind: EventSchema, from: &t.rowOrigin})
+		captured[t.id()] = entry
 	}
 	f.at.Captured = captured
 }
 
 // orderRenames returns the tables that the position has, in an order in which each finds its name free. Tables that have
-// exchanged their names are returned with the new ones.
+// exchanged their names are returned with the new ones, except for a log, which would lose their changes.
 func (f *pgFollower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
 	var waiting []*pgTable
 	holders := map[tableName]*pgTable{}
@@ -202,7 +233,7 @@ func (f *pgFollower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
 	for before := -1; before != len(kept); {
 		before = len(kept)
 		waiting = slices.DeleteFunc(waiting, func(t *pgTable) bool {
-			if holder := holders[t.tableName]; holder != nil && holder != t {
+			if holder := holders[t.tableName]; holder != nil && holder != t && !f.logs() {
 				return false
 			}
 			delete(holders, f.at.Captured[t.id()].tableName)
@@ -234,9 +265,12 @@ func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *captured
 		f.push(event{kind: EventTruncate, from: &rowOrigin{schema: old.Definition}})
 	}
 	for _, oid := range t.partitionsNotIn(&old.pgTableState) {
-		if reason == "" { // it may have been attached with rows
-			f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
+		if reason == "" || f.logs() && len(t.key) > 0 && f.at.firstCopy(t.id(), 0) < 0 { // it may have been attached with rows
+			f.scheduleNew(t, oid, now)
 		}
+	}
+	if lost := old.partitionsNotIn(&t.pgTableState); lost != nil && f.logs() {
+		history.Partitions, history.Until = slices.Concat(history.Partitions, lost), now
 	}
 	if reflect.DeepEqual(t.schema, old.Definition) {
 		t.schema = old.Definition
@@ -251,7 +285,7 @@ func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *captured
 		history.Former, history.Until = former, now
 	}
 	entry := t.captured()
-	if reason == "" && history.Until != 0 {
+	if (reason == "" || f.logs()) && history.Until != 0 {
 		entry.History = &history
 	}
 	return entry
@@ -343,8 +377,22 @@ func printsAlike(a, b uint64) bool {
 }
 
 // reload voids the rows of a table, and schedules a snapshot for when the log has reached now. Until then its changes are skipped.
+// A log gets them all the same, if that is possible.
 func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now uint64) {
+	if t.unreadable {
+		return
+	}
 	f.ctx.Log.Info("a table is read again, because "+reason, "table", t.String())
+	if f.logs() {
+		later := laterCopy{snapshot: snapshot{Table: t.id(), NotBefore: now}, emitted: emitted, present: t.schema, asked: reason == recopyReason}
+		if announcement, ok := f.scheduleLater(later); ok {
+			t.reloading = true
+			if announcement != nil {
+				f.push(*announcement)
+			}
+			return
+		}
+	}
 	f.push(event{kind: EventReload, group: f.group, from: &rowOrigin{schema: emitted}})
 	f.at.unschedule(t.id())
 	f.schedule(t, snapshot{NotBefore: now})
@@ -353,8 +401,13 @@ func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now
 
 // reloadNow is reload for a reason that the log has given.
 func (f *pgFollower) reloadNow(ctx context.Context, t *pgTable, reason string) error {
+	t = f.tables[t.OID][0] // with its present schema
+	if t.reloading {
+		return nil
+	}
 	now, err := f.logEnd(ctx)
 	if err == nil {
+		f.show(t)
 		f.reload(t, t.schema, reason, now.Offset)
 	}
 	return err

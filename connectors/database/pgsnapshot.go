@@ -62,12 +62,23 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 	if len(t.of.Key) == 0 {
 		return f.snapshotWithoutKey(ctx, t)
 	}
+	exact := f.logs() && !s.Again
 	scan := f.scanOf(t, func(reader *pgFollower) pageReader {
-		return func(ctx context.Context, p *snapshotPage) error {
+		read := func(ctx context.Context, p *snapshotPage) error {
 			keys, args := t.keyRange(p.after, p.upTo)
 			return reader.eachBytes(ctx, fmt.Sprint(t.selectFrom(), condition, keys, " LIMIT ", p.limit), args, p.addBytes)
 		}
+		if exact {
+			return reader.seeing(read)
+		}
+		return read
 	})
+	if exact {
+		var err error
+		if scan.order, err = f.orderOf(ctx, t); err != nil {
+			return err
+		}
+	}
 	scan.bound = func(ctx context.Context, after []string, rows int) ([]string, error) {
 		var columns []string
 		for _, name := range t.of.Key {

@@ -131,9 +131,6 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	case s.byBlocks:
 		f.at.copiedBlocks(next, p.sum)
 	case done: // the end of the snapshot follows, and the subtask knows the last key
-		if undivided { // the position that ends the snapshot must follow at once
-			return true, nil
-		}
 		f.pace(ctx, p)
 		return true, ctx.Err()
 	default:

@@ -60,7 +60,7 @@ func (b *batchBuilder) Take() *column.Batch { return new(b.rows.Take()) }
 // addBatch emits the rows that a batchBuilder has converted, after those that are held.
 func (c *converter) addBatch(t *tableRows, e *database.Event) {
 	rows := *e.Batch
-	if t.upserts(e) {
+	if c.upserts(t, e) {
 		rows.Ops = slices.Repeat([]operators.Op{operators.UpdateAfter}, rows.N)
 	}
 	c.flush(t)

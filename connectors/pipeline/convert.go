@@ -60,7 +60,9 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		c.noteReplay(e)
-		if kind, changes := changeKind(e.Kind); changes {
+		if kind, changes := changeKind(e.Kind); kind == replica.Reload && e.Repeats {
+			c.warnOfRepeating(e.Table)
+		} else if changes {
 			c.change(kind, e)
 		} else if e.Kind == database.EventConsistent {
 			c.logUnmatchedRules()
@@ -73,6 +75,15 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 		c.owners, err = openOwners(ctx, c.tracksKeys)
 	}
 	return err
+}
+
+// warnOfRepeating reports a change of a table whose rows the database has not logged, if the sink is a log.
+func (c *converter) warnOfRepeating(s *database.TableSchema) {
+	consequence := "its rows are written again, as updates with equal old and new rows, and no message deletes those that it no longer has"
+	if len(s.Key) == 0 {
+		consequence = "it has no key, so its rows are not written again"
+	}
+	c.ctx.Log.Warn(c.tableID(s.TableName) + " may have changed in a way that the database does not log; " + consequence)
 }
 
 // tracksKeys is owners.tracks. A compacted topic counts as a table. Any other is a log, which must get every change.

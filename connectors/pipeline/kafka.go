@@ -55,7 +55,7 @@ func (d *definition) readKafka(k *keys) {
 		hashesKeys:  k.choice("partition.strategy", "", "all-to-zero", "hash-by-key") == "hash-by-key",
 		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once", "none") == "exactly-once",
 	}
-	d.sink = s
+	d.sink, d.capture.Log = s, true
 	s.readFormats(k)
 	d.readChanges(k)
 	s.options = d.options
@@ -164,6 +164,12 @@ func (s *kafkaSink) topicOf(name replica.Name) (string, error) {
 		}
 	}
 	return cmp.Or(s.topic, name.String()), nil
+}
+
+func (s *kafkaSink) sameTopic(a, b replica.Name) bool {
+	x, errX := s.topicOf(a)
+	y, errY := s.topicOf(b)
+	return errX == nil && errY == nil && x == y
 }
 
 func (s *kafkaSink) describe(ctx context.Context, name replica.Name) (string, error) {

@@ -25,7 +25,11 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 		err = c.addRow(t, operators.Delete, e.Before, e)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
-	case t.upserts(e):
+	case e.Repeats: // an update that changes nothing corrects the readers that keep rows by key, and adds no row for the others
+		repeated := *e
+		repeated.Before, repeated.Whole = e.Values, true
+		err = c.addUpdate(t, &repeated)
+	case c.upserts(t, e):
 		err = c.addRow(t, operators.UpdateAfter, e.Values, e)
 	default:
 		err = c.addRow(t, operators.Insert, e.Values, e)
@@ -42,8 +46,9 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 }
 
 // upserts reports whether a new row counts as an update, because a filter may have to delete an earlier version of it.
-func (t *mappedTable) upserts(e *database.Event) bool {
-	return e.Replaces && t.transform != nil && t.transform.filter != nil
+// A log gets no such delete, which its readers would retract although they never had the row.
+func (c *converter) upserts(t *tableRows, e *database.Event) bool {
+	return e.Replaces && t.transform != nil && t.transform.filter != nil && !(c.capture.Log && c.emitsOnce())
 }
 
 func (t *mappedTable) errKey(at int) error {

@@ -36,7 +36,7 @@ func (d *definition) readSnapshot(k *keys) {
 		"scan.incremental.snapshot.chunk.size.mb", "scan.incremental.snapshot.chunk.samples")
 	k.ignore("the position of a snapshot is one key, and no list of chunks is kept", "chunk-meta.group.size")
 	k.ignore("the rows of a chunk are streamed", "scan.snapshot.fetch.size")
-	k.ignore("snapshots are always read in chunks, and the changes meanwhile are applied by key after them",
+	k.ignore("snapshots are always read in chunks, and the changes meanwhile follow them",
 		"scan.incremental.snapshot.enabled", "scan.incremental.snapshot.backfill.skip")
 	k.ignore("the connections of readers are closed after each table", "scan.incremental.close-idle-reader.enabled")
 	d.readSnapshotLoad(k)

@@ -62,6 +62,9 @@ func (s *source) typeOf(declared string) types.Type { return s.system.typeOf(dec
 
 func (s *source) rounds(declared string) bool { return s.system.rounds(declared) }
 
+// emitsOnce reports whether the source honours CaptureConfig.Log. MongoDB's replays changes over its snapshots.
+func (s *source) emitsOnce() bool { return s.capture.Server.URL != "" }
+
 // databaseOf is the metadata database_name.
 func (s *source) databaseOf(name database.TableName) string { return cmp.Or(s.database, name.Schema) }
 
