@@ -3,6 +3,7 @@ package jars_test
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -60,4 +61,46 @@ func TestCheckRunsNoJob(t *testing.T) {
 			s.Errorf("a job has written %v", written)
 		}
 	}, "flink1")
+}
+
+// Release hooks run once after the operators have closed, and then the JVM's shutdown hooks. One that fails or hangs is reported.
+func TestHooksRunWhenTheJobHasEnded(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		program, reported, exits := "hooks", "a hook fails", "worker exits\nworker exits\n"
+		if s.sdk == "flink1" {
+			program, reported, exits = "hang", "hooks have not returned", ""
+		}
+		dir := s.TempDir()
+		log := s.runForLog("-c", "Callbacks", s.jar, program, dir)
+		if got, want := s.contents(dir), "client exits\nclosed\nclosed\nreleased\n"+exits; got != want || !strings.Contains(log, reported) {
+			s.Errorf("got %q, want %q and a log with %q:\n%s", got, want, reported, log)
+		}
+	})
+}
+
+func TestJarConfiguresLog4j(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		log := s.runForLog("-c", "Callbacks", s.jar, "log")
+		for _, place := range []string{"client", "worker"} {
+			for _, api := range []string{"Log4j 2", "Log4j 1", "SLF4J"} {
+				if want := "DEBUG " + place + " - " + api; !strings.Contains(log, want) || strings.Contains(log, "hidden") {
+					s.Fatalf("want %q and nothing hidden in\n%s", want, log)
+				}
+			}
+		}
+	})
+}
+
+func TestMeterHasARate(t *testing.T) {
+	withSDKs(t, func(s suite) { s.sameLines(s.run("--local", "-p", "1", "-c", "Callbacks", s.jar, "rate"), "1\n") }, "flink2")
+}
+
+// runForLog runs a jar locally, and returns its standard output and error.
+func (s suite) runForLog(args ...string) string {
+	s.Helper()
+	out, err := exec.CommandContext(s.Context(), s.node, append([]string{"run", "--local", cheapJVM}, args...)...).CombinedOutput()
+	if err != nil {
+		s.Fatalf("%v\n%s", err, out)
+	}
+	return string(out)
 }

@@ -23,7 +23,7 @@ import (
 const (
 	// lingerTime is how long a JVM without sessions waits for a restart of its job, which is then much faster.
 	lingerTime = 10 * time.Second
-	// exitTime is how long a JVM may take to exit, once it was told to or has closed a connection.
+	// exitTime is how long a JVM may take to exit, once it was told to or has closed a connection. Main.java gives hooks less.
 	exitTime = 5 * time.Second
 )
 
@@ -32,9 +32,6 @@ var openedPackages = []string{
 	"java.io", "java.lang", "java.lang.reflect", "java.net", "java.nio", "java.text", "java.time", "java.util", "java.util.concurrent",
 	"java.util.concurrent.atomic", "java.util.concurrent.locks", "sun.net.util", "sun.nio.ch",
 }
-
-// samplePackages are those below org.apache.flink that hold programs. Some of them write their results to the log.
-var samplePackages = []string{"examples", "playgrounds", "quickstart", "streaming.examples", "training", "walkthrough"}
 
 // fetcher is operators.Context.Fetch.
 type fetcher = func(digest string, size int64, to io.Writer) error
@@ -276,13 +273,12 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 		}
 		main = append(main, graph)
 	}
-	const logger = "-Dorg.slf4j.simpleLogger."
-	own := []string{logger + "log.org.apache=warn", logger + "log.org.apache.flink.metrics=error", logger + "showThreadName=false"}
+	own, err := logOptions(dir)
+	if err != nil {
+		return nil, err
+	}
 	if module != "" {
 		own = append(own, "-Dweir.hadoopModule="+module)
-	}
-	for _, name := range samplePackages {
-		own = append(own, logger+"log.org.apache.flink."+name+"=info")
 	}
 	for _, name := range openedPackages {
 		own = append(own, "--add-opens=java.base/"+name+"=ALL-UNNAMED")

@@ -20,6 +20,8 @@ import (
 const (
 	cheapOptions = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m"
 	cheapJVM     = "-Denv.java.opts.all=" + cheapOptions
+	// errorsToStderr keeps Flink's log out of its results. Without a configuration, Log4j's core writes to the standard output.
+	errorsToStderr = "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory"
 	// patience is how long a program or a condition may take.
 	patience = 5 * time.Minute
 )
@@ -90,7 +92,7 @@ func (s suite) fails(want string, args ...string) {
 func (s suite) flink(args ...string) string {
 	s.Helper()
 	out, err := s.command(servertest.Java(append([]string{"-XX:+UseSerialGC", "-Xmx1g", "--add-opens=java.base/java.util=ALL-UNNAMED",
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", s.jar + ":" + s.libraries}, args...)...)...)
+		errorsToStderr, "-cp", s.jar + ":" + s.libraries}, args...)...)...)
 	s.must(err)
 	return out
 }

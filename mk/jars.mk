@@ -8,7 +8,7 @@ RUNNER = $(sort $(shell find jars/java/src -type f))
 FLINK_EXAMPLES = org.apache.flink:flink-examples-streaming:2.3.0
 
 $(SDKS:=/lib): bin/jars/%/lib: jars/java/%/pom.xml
-	$(MAVEN)
+	rm -rf $@ && $(MAVEN)
 	$(if $(filter flink2,$*),mvn -q -B dependency:copy -Dartifact=$(FLINK_EXAMPLES) -DoutputDirectory=$@)
 	touch $@
 
@@ -16,6 +16,13 @@ $(SDKS:=/lib): bin/jars/%/lib: jars/java/%/pom.xml
 $(SDKS:=/sdk): bin/jars/%/sdk: bin/jars/%/lib jars/java/%/sdk.sha256
 	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/java/$*/sdk.sha256 > $@/sums
 	cd $< && sha256sum --quiet -c ../sdk/sums && cp $$(cut -c67- ../sdk/sums) ../sdk
+
+# Rewrites the committed sdk.licenses of each SDK, after a change to its sdk.sha256. make dist reads them. Needs Maven.
+jars-licenses:
+	for sdk in $(notdir $(SDKS)); do \
+		mvn -q -B -f jars/java/$$sdk/pom.xml org.codehaus.mojo:license-maven-plugin:2.7.0:add-third-party -Dlicense.force=true \
+			-Dlicense.outputDirectory=$(CURDIR)/jars/java/$$sdk -Dlicense.thirdPartyFilename=sdk.licenses || exit 1; \
+	done
 
 jars/java/src/weir/jars/Protocol.java: jars/protocol.go
 	go test ./jars -count=1 -run '^TestProtocolOfTheJVM' -rewrite

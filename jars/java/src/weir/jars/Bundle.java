@@ -28,6 +28,7 @@ final class Bundle {
     private static final String GRAPH = "graph";
 
     final ClassLoader loader;
+    final ReleaseHooks hooks;
     final File dir;
     /** Whether the job restarts for as long as an outage lasts. On Flink, a program without checkpoints would fail at once. */
     volatile boolean outlastsOutages = true;
@@ -39,6 +40,7 @@ final class Bundle {
     Bundle(File zip, File dir, ClassLoader loader) throws IOException {
         this.dir = dir;
         this.loader = loader;
+        hooks = new ReleaseHooks(loader);
         try (ZipFile entries = new ZipFile(zip)) {
             for (ZipEntry entry : Collections.list(entries.entries())) {
                 var to = new File(dir, entry.getName()).toPath();

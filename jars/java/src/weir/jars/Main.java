@@ -16,6 +16,9 @@ import org.apache.flink.util.FileUtils;
  * thread of its own. The JVM ends with its standard input, so it never outlives Weir's process.
  */
 public final class Main {
+    /** How long hooks may delay the end of the JVM, in milliseconds. Weir kills it after exitTime in jvm.go, which is longer. */
+    private static final long HOOK_MILLIS = 4000;
+
     /** The JVM's private directory, which is removed when it ends. */
     static File dir;
     private static boolean hasFileSystems;
@@ -38,10 +41,31 @@ public final class Main {
                 session.start();
             }
         } finally {
-            FileUtils.deleteDirectoryQuietly(dir); // Weir cannot if it was killed
-            System.out.flush();
+            exit(bundle);
+        }
+    }
+
+    /** Runs the job's release hooks and then the JVM's shutdown hooks, but ends the JVM in time whatever they do. */
+    private static void exit(Bundle bundle) throws InterruptedException {
+        try {
+            new Thread(() -> {
+                if (bundle != null) {
+                    bundle.hooks.run();
+                }
+                cleanUp();
+                System.exit(0);
+            }, "weir-exit").start();
+            Thread.sleep(HOOK_MILLIS);
+            System.err.println("WARN the job's release hooks or shutdown hooks have not returned within " + HOOK_MILLIS + " ms");
+        } finally {
+            cleanUp();
             Runtime.getRuntime().halt(0);
         }
+    }
+
+    private static void cleanUp() {
+        FileUtils.deleteDirectoryQuietly(dir); // Weir cannot if it was killed
+        System.out.flush();
     }
 
     /** Configures Flink's file systems once, with those of the jar and of the folder FLINK_PLUGINS_DIR. */

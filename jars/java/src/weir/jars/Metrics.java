@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.configuration.Configuration;
@@ -14,6 +15,7 @@ import org.apache.flink.metrics.Histogram;
 import org.apache.flink.metrics.HistogramStatistics;
 import org.apache.flink.metrics.Meter;
 import org.apache.flink.metrics.Metric;
+import org.apache.flink.metrics.View;
 import org.apache.flink.runtime.clusterframework.types.ResourceID;
 import org.apache.flink.runtime.executiongraph.ExecutionAttemptID;
 import org.apache.flink.runtime.metrics.MetricRegistry;
@@ -28,11 +30,15 @@ final class Metrics {
     /** The time between two reports, in milliseconds. */
     static final long PERIOD = 2000;
 
+    private static final long VIEW_NANOS = TimeUnit.SECONDS.toNanos(View.UPDATE_INTERVAL_SECONDS);
+
     /** Weir measures the first ones itself. Kafka's clients have hundreds, which would crowd out the user's. */
     private static final Pattern SKIPPED = Pattern.compile("num(Records|Bytes)(In|Out)(PerSecond)?|.*Kafka(Consumer|Producer)\\..*");
 
     private final Map<String, Metric> metrics = new LinkedHashMap<>();
     private final Map<String, Long> reported = new HashMap<>();
+    /** When the views were last updated, by System.nanoTime(). */
+    private long updated = System.nanoTime();
 
     TaskMetricGroup group(Graph graph, ExecutionAttemptID attempt, String task) {
         MetricRegistry registry = Answers.of(MetricRegistry.class, Map.of(
@@ -66,9 +72,14 @@ final class Metrics {
             all = new LinkedHashMap<>(metrics);
         }
         reported.keySet().retainAll(all.keySet());
+        long updates = (System.nanoTime() - updated) / VIEW_NANOS; // a view, such as MeterView, takes each update for one interval
+        updated += updates * VIEW_NANOS;
         DataOutputSerializer out = Wire.buffer();
         for (var entry : all.entrySet()) {
             try {
+                for (long i = 0; i < updates && entry.getValue() instanceof View view; i++) {
+                    view.update();
+                }
                 write(out, entry.getKey(), entry.getValue());
             } catch (RuntimeException ignored) {
                 // As on Flink, a gauge that fails has no value, and the job continues.

@@ -36,7 +36,6 @@ import org.apache.flink.streaming.runtime.tasks.mailbox.TaskMailbox;
 import org.apache.flink.streaming.runtime.tasks.mailbox.TaskMailboxImpl;
 import org.apache.flink.util.ExceptionUtils;
 import org.apache.flink.util.FatalExitExceptionHandler;
-import org.apache.flink.util.SimpleUserCodeClassLoader;
 
 /** The StreamTask that Flink's operators demand. It is never invoked: it lends them its mailbox, its timers and an Environment. */
 final class Task extends StreamTask<Object, StreamOperator<Object>> {
@@ -97,7 +96,7 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
             "getTaskManagerExternalAddress", "localhost", "getTmpDirectories", new String[] {bundle.dir.getParent()},
             "getTmpWorkingDirectory", bundle.dir.getParentFile())));
         e.put("getMetricGroup", metrics.group(graph, attempt, info.getTaskName()));
-        e.put("getUserCodeClassLoader", SimpleUserCodeClassLoader.create(bundle.loader));
+        e.put("getUserCodeClassLoader", bundle.hooks);
         e.put("getAccumulatorRegistry", new AccumulatorRegistry(job, attempt));
         e.put("getDistributedCacheEntries", bundle.cachedFiles(graph));
         e.put("getExternalResourceInfoProvider", ExternalResourceInfoProvider.NO_EXTERNAL_RESOURCES);

@@ -44,6 +44,16 @@ class ContractsTest {
             .filter(name -> !surface.implemented.contains(name.split("#")[1])));
     }
 
+    @Test
+    void nothingIsIgnoredSilently() throws Exception {
+        none("these do nothing: implement them, or list one name of each in contracts.txt as ignored or unneeded",
+            new StandIns(surface.runner(), surface.implemented).findings.stream().filter(finding -> {
+                Set<String> names = Set.of(finding.split(" "));
+                return Stream.of(Contracts.Verdict.IGNORED, Contracts.Verdict.UNNEEDED, Contracts.Verdict.UNAVAILABLE)
+                    .allMatch(verdict -> with(verdict, names).findAny().isEmpty());
+            }));
+    }
+
     /** Flink 2 has kept the functions of the DataSet API, but nothing that runs them. */
     @Test
     void theRunnerHasEachRefusal() {

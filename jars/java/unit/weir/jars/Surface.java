@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,8 +32,9 @@ final class Surface {
     /** Those among them that Weir calls. */
     private static final Predicate<String> BORROWED = flink(".*/(RecordProcessorUtils|MasterHooks)");
     /** The interfaces that Weir implements for operators and coordinators. */
-    private static final Predicate<String> SERVICE = flink(".*/(execution/Environment|TaskStateManager|TaskManagerRuntimeInfo"
-        + "|OperatorCoordinator\\$(Context|SubtaskGateway)|TaskOperatorEventGateway|GlobalAggregateManager|operators/Output)");
+    private static final Predicate<String> SERVICE = flink("(.*/)?(execution/Environment|TaskStateManager|TaskManagerRuntimeInfo"
+        + "|OperatorCoordinator\\$(Context|SubtaskGateway)|TaskOperatorEventGateway|GlobalAggregateManager|operators/Output"
+        + "|util/UserCodeClassLoader)");
 
     final Set<String> interfaces = new TreeSet<>();
     /** The methods of those that Flink's runtime calls, and the ones that Weir calls. */
@@ -61,6 +63,10 @@ final class Surface {
                 addCalls(type, callbacks);
             }
         }
+    }
+
+    List<ClassNode> runner() {
+        return classes.values().stream().filter(type -> type.name.startsWith("weir/")).toList();
     }
 
     private static Predicate<String> flink(String pattern) {
