@@ -1,4 +1,4 @@
-# An image with the static binary and the public certificate authorities, and nothing else. The binary has the time zones.
+# An image with the static binary, its licences and the public certificate authorities, and nothing else. The binary has the time zones.
 FROM python:3.13-slim AS wheel
 COPY python/weir/_cloudpickle/requirements.txt .
 RUN pip download --no-deps --only-binary :all: --require-hashes --requirement requirements.txt --dest /wheel
@@ -9,9 +9,11 @@ COPY . .
 # The binary embeds cloudpickle, so that Python functions work without a network in an image that adds Python.
 COPY --from=wheel /wheel python/weir/_cloudpickle/
 RUN CGO_ENABLED=0 go build -tags grpcnotrace -trimpath -ldflags=-s -o /out/node ./cmd/node && mkdir /out/data /out/tmp && chmod 1777 /out/tmp
+RUN cd deploy/packaging && go run . -notices cmd/node -out /out/doc && cp ../../LICENSE /out/doc
 
 FROM scratch
 COPY --from=build /out/node /node
+COPY --from=build /out/doc /usr/share/doc/weir
 COPY --from=build --chown=65532:65532 /out/data /data
 COPY --from=build /out/tmp /tmp
 # The public authorities, for S3, Kafka and databases over TLS.

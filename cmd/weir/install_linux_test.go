@@ -102,6 +102,8 @@ func TestInstallOtherFormats(t *testing.T) {
 		rpm --root "$PWD"/rpm --verify --nodeps weir
 		rpm --root "$PWD"/rpm --query --configfiles weir
 		rpm/usr/bin/weir sql --local --output json -e 'SELECT 6 * 7 AS answer'`), `{"answer":42}`, "/etc/weir/weir.yaml")
+	u.shell(`grep -q 'github.com/spf13/cobra@.*Apache-2.0' weir_*/share/doc/weir/THIRD_PARTY_NOTICES.txt
+		cmp weir_*/share/doc/weir/THIRD_PARTY_NOTICES.txt rpm/usr/share/doc/weir/THIRD_PARTY_NOTICES.txt`)
 	// The image is run with nothing but its own files.
 	out := u.shell(`skopeo --insecure-policy copy -q oci-archive:$(ls "$DIST"/weir_*_image.tar) oci:image:weir
 		skopeo inspect --config docker-archive:$(ls "$DIST"/weir_*_image.tar)

@@ -8,12 +8,17 @@ import (
 	"path/filepath"
 )
 
+const (
+	cloudpickleFolder = "python/weir/_cloudpickle" // in the checkout
+	wheelsFolder      = "wheels"                   // in the directory for temporary files
+)
+
 // cloudpickleOverlay downloads the pinned wheel of cloudpickle into work, and returns a file for go build's flag
 // -overlay. The overlay adds the wheel to the embedded Python package without changing the checkout, so that a
 // released binary runs Python functions without a network.
 func (r *release) cloudpickleOverlay(work string) (string, error) {
-	folder := filepath.Join(r.root, "python", "weir", "_cloudpickle")
-	wheels := filepath.Join(work, "wheels")
+	folder := filepath.Join(r.root, cloudpickleFolder)
+	wheels := filepath.Join(work, wheelsFolder)
 	pip := exec.Command("python3", "-m", "pip", "download", "--quiet", "--disable-pip-version-check", "--no-deps", "--only-binary", ":all:",
 		"--require-hashes", "--requirement", filepath.Join(folder, "requirements.txt"), "--dest", wheels)
 	if out, err := pip.CombinedOutput(); err != nil {

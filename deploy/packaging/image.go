@@ -115,7 +115,7 @@ func (r *release) imageConfig() oci.ImageConfig {
 	}
 }
 
-// baseFiles are what the image has besides the binary: directories, Mozilla's CA certificates and Go's time zones.
+// baseFiles are what the image has besides the binary: directories, licences, Mozilla's CA certificates and Go's time zones.
 func (r *release) baseFiles() ([]file, error) {
 	var certificates []byte
 	for root := range bundle.Roots() {
@@ -128,6 +128,7 @@ func (r *release) baseFiles() ([]file, error) {
 		{name: "tmp", mode: os.ModeDir | os.ModeSticky | 0o777},
 		{name: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, data: certificates},
 		{name: "usr/share/doc/weir/LICENSE", mode: 0o644, source: filepath.Join(r.root, "LICENSE")},
+		{name: "usr/share/doc/weir/" + noticesName, mode: 0o644, source: r.notices},
 	}
 	goroot, err := r.output("go", "env", "GOROOT")
 	if err != nil {

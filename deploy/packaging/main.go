@@ -1,4 +1,5 @@
 // Command packaging builds Weir's release files: archives, deb and rpm packages, an OCI image archive and their checksums.
+// Each has the third-party notices, which notices.go generates.
 // It is a module of its own, so that Weir does not depend on what it uses. Run it with make dist.
 package main
 
@@ -30,6 +31,7 @@ type release struct {
 	revision  string
 	time      time.Time // of the commit. Every file gets it, so that a build is reproducible.
 	source    []file    // by their paths in the checkout
+	notices   string    // the path of the file noticesName
 	written   []string  // names in out
 }
 
@@ -50,8 +52,16 @@ func main() {
 	out := flag.String("out", "../../dist", "directory for the results")
 	platforms := flag.String("platforms", strings.Join(supported, " "), "platforms to build for, separated by spaces or commas")
 	version := flag.String("version", "", "version, such as 1.2.3 (default: the tag of the commit, or 0.0.0-DATE-COMMIT)")
+	only := flag.String("notices", "", "write only the third-party notices of this main package of the checkout, such as cmd/weir")
 	flag.Parse()
-	if err := run(*root, *out, *version, strings.Fields(strings.ReplaceAll(*platforms, ",", " "))); err != nil {
+	chosen := strings.Fields(strings.ReplaceAll(*platforms, ",", " "))
+	var err error
+	if *only != "" { // for a Dockerfile, which has put the wheels into the checkout
+		err = writeNotices(program{filepath.Join(*root, *only), chosen, filepath.Join(*root, cloudpickleFolder)}, *out)
+	} else {
+		err = run(*root, *out, *version, chosen)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
 	}
@@ -79,6 +89,11 @@ func run(root, out, version string, platforms []string) error {
 	if err != nil {
 		return err
 	}
+	fmt.Println("collecting the third-party notices")
+	if err := writeNotices(program{filepath.Join(r.root, "cmd", "weir"), platforms, filepath.Join(work, wheelsFolder)}, work); err != nil {
+		return err
+	}
+	r.notices = filepath.Join(work, noticesName)
 	var binaries []binary
 	for _, p := range slices.Compact(slices.Sorted(slices.Values(platforms))) {
 		b, err := r.compile(p, overlay, work)
@@ -88,6 +103,18 @@ func run(root, out, version string, platforms []string) error {
 		binaries = append(binaries, b)
 	}
 	return r.pack(binaries, work)
+}
+
+// writeNotices writes the file noticesName into dir.
+func writeNotices(p program, dir string) error {
+	text, err := p.notices()
+	if err == nil {
+		err = os.MkdirAll(dir, 0o777)
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, noticesName), text, 0o644)
 }
 
 func newRelease(root, out, version string) (*release, error) {
@@ -171,7 +198,10 @@ func (r *release) compile(platform, overlay, work string) (binary, error) {
 
 // tree is what an installation has below its prefix, such as /usr.
 func (r *release) tree(prefix string, b binary) []file {
-	files := []file{{name: prefix + "/bin/weir", mode: 0o755, source: b.path}}
+	files := []file{
+		{name: prefix + "/bin/weir", mode: 0o755, source: b.path},
+		{name: prefix + "/share/doc/weir/" + noticesName, mode: 0o644, source: r.notices},
+	}
 	for _, f := range r.source {
 		if f.name == "LICENSE" || f.name == "README.md" {
 			files = append(files, file{name: prefix + "/share/doc/weir/" + f.name, mode: f.mode, source: f.source})

@@ -16,13 +16,22 @@ import (
 	oci "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// packed makes a release for all platforms, with a stub in the place of each binary.
-func packed(t *testing.T) *release {
+const stubNotices = "the notices of a test"
+
+func stubRelease(t *testing.T, version string) *release {
 	t.Helper()
-	r, err := newRelease("../..", t.TempDir(), "v1.2.3-rc.1")
+	r, err := newRelease("../..", t.TempDir(), version)
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.notices = filepath.Join(writeFiles(t, map[string]string{noticesName: stubNotices}), noticesName)
+	return r
+}
+
+// packed makes a release for all platforms, with a stub in the place of each binary.
+func packed(t *testing.T) *release {
+	t.Helper()
+	r := stubRelease(t, "v1.2.3-rc.1")
 	r.source = r.source[:10]
 	work := t.TempDir()
 	var binaries []binary
@@ -55,10 +64,7 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 }
 
 func TestScriptsAreBesideTheBinary(t *testing.T) {
-	r, err := newRelease("../..", t.TempDir(), "v1.2.3")
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := stubRelease(t, "v1.2.3")
 	r.source = slices.DeleteFunc(r.source, func(f file) bool { return !strings.HasPrefix(f.name, "deploy/") })
 	b := binary{os: "linux", arch: "amd64", path: "main.go"}
 	if err := r.pack([]binary{b}, t.TempDir()); err != nil {
