@@ -18,8 +18,16 @@ type CaptureConfig struct {
 	// Filter selects further tables, also those that are created later. It is not asked about system schemas, partitions,
 	// the table weir_commits, and the working tables of online schema change tools. Any goroutine may call it.
 	Filter func(TableName) bool
-	// Slot and Publication are as in ChangesConfig. Tables are added to the publication only if it has the slot's name.
+	// Slot and Publication are as in ChangesConfig. Publish says whether the publication is created and altered. The
+	// schema of a table lacks the columns that the publication's column list leaves out.
 	Slot, Publication string
+	Publish           PublishMode
+	// Reads says for each column of a table whether the consumer reads it. It may be nil, or return nil, for all. Of PostgreSQL, the other
+	// columns outside of the key need no privilege, are never queried, and are NULL in all rows. Any goroutine may call it.
+	Reads func(*TableSchema) []bool
+	// StopsTables keeps the source running if a captured table of PostgreSQL can no longer be read or has left the publication. That table
+	// has no events until the cause is removed, and then an EventReload. Otherwise the source fails.
+	StopsTables bool
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
 	// Start is as in ChangesConfig. A table that was altered since, after changes of its rows, gets a snapshot in place of those.

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ type CapturePlan struct {
 	Tables []*TableSchema
 	// Problems would make a job without state fail. Each says what to do, with the statement if there is one.
 	Problems []error
-	// Warnings name the tables of which the log can lack changes.
+	// Warnings name the tables of which the log can lack changes, and those whose publication can make writes fail.
 	Warnings []string
 }
 
@@ -38,9 +39,15 @@ func DescribeCapture(ctx context.Context, c CaptureConfig) (plan CapturePlan, er
 		if len(catalog.tables) == 0 && plan.Problems == nil {
 			plan.Problems = append(plan.Problems, errNothingSelected)
 		}
+		var fit []*pgTable
 		for _, t := range catalog.tables {
-			plan.Tables, plan.Problems = append(plan.Tables, t.schema), append(plan.Problems, f.checkTable(t))
+			problem := f.checkTable(t)
+			plan.Tables, plan.Problems = append(plan.Tables, t.schema), append(plan.Problems, problem)
+			if problem == nil {
+				fit = append(fit, t)
+			}
 		}
+		plan.Warnings = f.warningsOf(fit)
 		server, err := f.serverProblems(ctx)
 		if err != nil {
 			return err
@@ -90,46 +97,45 @@ func (f *pgFollower) serverProblems(ctx context.Context) (problems []error, _ er
 	return problems, nil
 }
 
-// pgRightsQuery says for each table whether row-level security hides rows, and whether the user may publish it in $2.
-const pgRightsQuery = `SELECT oid, row_security_active(oid), pg_has_role(relowner, 'USAGE') AND COALESCE(
+// pgRightsQuery says for each table whether the user may publish it in $2.
+const pgRightsQuery = `SELECT oid, pg_has_role(relowner, 'USAGE') AND COALESCE(
 		(SELECT pg_has_role(pubowner, 'USAGE') FROM pg_publication WHERE pubname = $2), has_database_privilege(current_database(), 'CREATE'))
 	FROM pg_class WHERE oid = ANY ($1::oid[])`
 
-// rightsProblems checks that the tables can be published, and read whole.
+// rightsProblems checks that the tables can be published.
 func (f *pgFollower) rightsProblems(ctx context.Context, c *pgCatalog) (problems []error, _ error) {
+	if f.snapshotOnly {
+		return nil, nil
+	}
+	// No advice publishes a table with another problem than its grants: without a replica identity, it would then refuse updates.
+	var unpublished []*pgTable
 	var oids []uint64
 	for _, t := range c.tables {
-		oids = append(oids, t.OID)
+		granted := *t
+		granted.readable, granted.denied, granted.SomeColumns, granted.secured = true, nil, false, false
+		if !t.published && f.checkTable(&granted) == nil {
+			unpublished, oids = append(unpublished, t), append(oids, t.OID)
+		}
 	}
-	secured, publishable := map[uint64]bool{}, map[uint64]bool{}
+	publishable := map[uint64]bool{}
 	err := f.each(ctx, pgRightsQuery, []string{oidArray(oids), f.Publication}, func(row []*string) bool {
-		secured[toNumber(row[0])], publishable[toNumber(row[0])] = isTrue(row[1]), isTrue(row[2])
+		publishable[toNumber(row[0])] = isTrue(row[1])
 		return true
 	})
-	// No advice publishes a table with another problem than its grants: without a replica identity, it would then refuse updates.
-	fit := slices.DeleteFunc(slices.Clone(c.tables), func(t *pgTable) bool {
-		granted := *t
-		granted.readable = true
-		return f.checkTable(&granted) != nil
-	})
-	switch {
-	case f.snapshotOnly:
-	case c.hasPublication && !c.complete:
+	switch create := f.createStatement(unpublished); {
+	case c.publication.exists() && !c.publication.complete:
 		problems = append(problems, f.errIncomplete())
-	case !c.hasPublication && slices.ContainsFunc(fit, func(t *pgTable) bool { return !publishable[t.OID] }):
-		problems = append(problems, errors.New("the user may not publish the tables: let their owner run "+f.createStatement(fit)))
+	case c.publication.exists():
+	case slices.ContainsFunc(unpublished, func(t *pgTable) bool { return !publishable[t.OID] }):
+		return []error{errors.New("the user may not publish the tables: let their owner run " + create)}, err
+	case len(unpublished) > 0:
+		return []error{f.mayAlter(c, create)}, err
 	}
-	for _, t := range c.tables {
-		if secured[t.OID] {
-			problems = append(problems, fmt.Errorf("row-level security hides rows of %s: run ALTER ROLE %s BYPASSRLS", t.tableName, f.user()))
-		}
-		switch {
-		case t.published || !c.hasPublication || f.snapshotOnly || !slices.Contains(fit, t):
-		case publishable[t.OID]:
-			problems = append(problems, f.mayPublish(t))
-		default:
-			problems = append(problems, fmt.Errorf("the user may not publish %s: let its owner run ALTER PUBLICATION %s ADD TABLE %s",
-				t.tableName, enclose(`"`, f.Publication), t.toPublish()))
+	for _, t := range unpublished {
+		if publishable[t.OID] {
+			problems = append(problems, cmp.Or(f.mayPublish(t), f.mayAlter(c, f.addStatement(t))))
+		} else {
+			problems = append(problems, fmt.Errorf("the user may not publish %s: let its owner run %s", t.tableName, f.addStatement(t)))
 		}
 	}
 	return problems, err

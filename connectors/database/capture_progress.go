@@ -86,7 +86,7 @@ func (p *tableProgress) list(at *logPosition) (all []cdcprogress.Table) {
 		pending[s.Table] = true
 	}
 	for id, c := range at.Captured {
-		if c.Definition == nil {
+		if c.Definition == nil || c.Stopped {
 			continue
 		}
 		t := *p.of(c.Definition.ID)

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/cdcprogress"
 )
 
-// noteUnfit records why a new table cannot be captured, so that the job's status shows it.
+// noteUnfit records why a table cannot be captured, so that the job's status shows it.
 func (f *follower) noteUnfit(name tableName, reason error) {
 	if f.selections[0].capture == nil {
 		return
@@ -28,7 +28,7 @@ func (p *logPosition) unfitTables(isMySQL bool) []cdcprogress.Unfit {
 	return slices.DeleteFunc(slices.Clone(p.Unfit), func(u cdcprogress.Unfit) bool {
 		for _, t := range p.Captured {
 			if t.tableName == (tableName{u.Schema, u.Name}) {
-				return t.Definition != nil
+				return t.Definition != nil && !t.Stopped
 			}
 		}
 		return isMySQL

@@ -17,7 +17,7 @@
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go,
 // pgturns.go, and mysqlsnapshot.go; Capture adds capture_recopy.go, capture_progress.go and pggather.go.
-// PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
+// PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgpublication.go, pgprepare.go, pgchecks.go, pgpublish.go, pggaps.go, pgslot.go,
 // pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
 // binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,

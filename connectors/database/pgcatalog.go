@@ -28,6 +28,9 @@ type pgTableState struct {
 	Partitioned bool                   `json:"partitioned,omitempty"`
 	// Types has the enums and composite types of the captured columns, by OID.
 	Types map[uint64]pgTypeVersion `json:"types,omitempty"`
+	// SomeColumns says that the user may read only some of its columns, and so not xmin.
+	SomeColumns bool         `json:"someColumns,omitempty"`
+	Publishing  pgPublishing `json:"publishing,omitzero"`
 
 	// Only Capture has these: the result of pgSignatureQuery, the number of columns including the dropped ones, and the OID of the
 	// primary key's constraint.
@@ -36,6 +39,8 @@ type pgTableState struct {
 	PrimaryKey uint64 `json:"primaryKey,omitempty"`
 	// PartitionFiles is for Capture too. It has the file number of each of Partitions.
 	PartitionFiles []uint64 `json:"partitionFiles,omitempty"`
+	// Stopped says that Capture skips the table, because it has failed a check or a query. The other fields are as of before that.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // partitionsNotIn returns the partitions that another state of the table lacks. One that was detached and attached again in between
@@ -61,22 +66,38 @@ type pgAttribute struct {
 	Virtual bool `json:"virtual,omitempty"`
 }
 
+// pgTableFacts is the part of a table's catalog entry that decides whether it can be captured.
+type pgTableFacts struct {
+	key       []string          // the replica identity, in the order of its index
+	wholeRows bool              // it has REPLICA IDENTITY FULL
+	generated map[string]string // pg_attribute.attgenerated of its generated columns
+	child     string            // a table that inherits from it
+	unlogged  string            // it, or a partition of it, whose changes are not in the log
+
+	readable bool     // the user may read at least one column
+	denied   []string // the columns that the user may not read
+	secured  bool     // row-level security applies to the user
+
+	published  bool
+	filtered   bool     // the publication has a row filter for it
+	withheld   []string // the columns that the publication's column lists leave out
+	logsStored bool     // the log has its stored generated columns
+
+	unidentified pgHazard // it or a partition has no replica identity
+	// These name it or a partition, if that has such a generated column in its replica identity.
+	storedIdentity, virtualIdentity string
+	keyedPartition                  string // a partition whose replica identity is an index
+}
+
 // pgTable is a selected table, as the catalog describes it.
 type pgTable struct {
 	rowOrigin
 	pgTableState
-	key       []string // the replica identity, in the order of its index
-	readable  bool
-	published bool
-	filtered  bool   // the publication has a row filter for it
-	child     string // a table that inherits from it
-	unlogged  string // it, or a partition of it, whose changes are not in the log
-	unsafe    string // why publishing it would make the application's updates fail, and the cure
+	pgTableFacts
+	problem error // why Capture stops it
 
-	someColumns bool     // the user may read only some of its columns, and so not xmin
-	wholeRows   bool     // it has REPLICA IDENTITY FULL
-	estimate    int64    // of its rows
-	leaves      []uint64 // the partitions that hold rows
+	estimate int64    // of its rows
+	leaves   []uint64 // the partitions that hold rows
 	// hidesTruncate says that the publication leaves out TRUNCATE of the table, or of single partitions.
 	hidesTruncate bool
 	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
@@ -88,7 +109,8 @@ type pgTable struct {
 	// For Capture.
 	missing   map[string]*string // see pgMissingQuery
 	history   *pgHistory
-	reloading bool // a snapshot of the whole table is pending
+	unused    []int // see CaptureConfig.Reads
+	reloading bool  // a snapshot of the whole table is pending
 	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
 	births     map[uint64]birth
 	unreadable bool
@@ -98,6 +120,16 @@ type pgTable struct {
 }
 
 func (t *pgTable) has(column string) bool { return t.Attributes[column].Number != 0 }
+
+// reads reports whether the selected column with this index is read.
+func (t *pgTable) reads(i int) bool { return t.has(t.of.columns[i]) && !slices.Contains(t.unused, i) }
+
+// members returns the OIDs of the table and its partitions.
+func (t *pgTable) members() []uint64 { return append([]uint64{t.OID}, t.Partitions...) }
+
+func (t *pgTable) fingerprint() string {
+	return fmt.Sprintln(t.tableName, t.pgTableState, t.pgTableFacts)
+}
 
 // own names the table for a query, without the rows of the tables that inherit from it.
 func (t *pgTable) own() string {
@@ -132,50 +164,42 @@ func (t *pgTable) captured() *capturedTable {
 
 // pgCatalog is the part of the catalog that concerns a follower.
 type pgCatalog struct {
-	tables []*pgTable
-	// hasPublication says that the publication exists, and complete that it has inserts, updates and deletes.
-	hasPublication, complete bool
+	tables      []*pgTable
+	publication pgPublication
 }
 
 func (c *pgCatalog) fingerprint() string {
 	var b strings.Builder
 	for _, t := range c.tables {
-		fmt.Fprintln(&b, t.tableName, t.pgTableState, t.key, t.readable, t.published, t.filtered, t.child, t.unlogged, t.unsafe, t.wholeRows)
+		b.WriteString(t.fingerprint())
 	}
-	return fmt.Sprint(b.String(), c.complete)
+	return fmt.Sprint(b.String(), c.publication)
 }
 
 // None of these queries locks a table. $1 is an array of OIDs in all but the first.
 const (
-	pgTablesQuery = `SELECT c.oid, nspname, relname, has_any_column_privilege(c.oid, 'SELECT'),
-			has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE')
+	pgTablesQuery = `SELECT c.oid, nspname, relname, has_any_column_privilege(c.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE'),
+			has_table_privilege(c.oid, 'SELECT'), row_security_active(c.oid)
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p') AND `
 	pgTreeQuery = `WITH RECURSIVE tree (root, id) AS (SELECT o, o FROM unnest($1::oid[]) o
 		UNION ALL SELECT root, inhrelid FROM pg_inherits JOIN tree ON inhparent = id)
 		SELECT root, id, id::regclass::text, relfilenode, root <> id AND NOT relispartition, relkind = 'r' AND relreplident = 'n',
-			relreplident = 'f' AND current_setting('server_version_num')::int >= 180000
-			AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = id AND attgenerated <> '' AND NOT attisdropped),
+			COALESCE((SELECT string_agg(attgenerated::text, '' ORDER BY attnum) FROM pg_attribute WHERE attrelid = id AND attgenerated <> ''
+				AND NOT attisdropped AND (relreplident = 'f' OR attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]))), ''),
 			relkind = 'f' OR relkind = 'r' AND relpersistence = 'u', relkind = 'p',
-			root <> id AND relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = id
-				AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END),
+			indexrelid IS NOT NULL,
 			relkind = 'r' AND relfilenode <> id AND (reltuples < 0 OR relpages = 0 AND current_setting('server_version_num')::int < 140000),
 			relreplident = 'f', CASE relkind WHEN 'r' THEN GREATEST(reltuples, 0) ELSE 0 END::bigint,
 			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0')
-		FROM tree JOIN pg_class c ON c.oid = id ORDER BY 2`
+		FROM tree JOIN pg_class c ON c.oid = id LEFT JOIN pg_index ON indrelid = id AND indimmediate AND indisvalid
+			AND CASE relreplident WHEN 'i' THEN indisreplident WHEN 'd' THEN indisprimary END ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
 		unnest((indkey::int2[])[0:indnkeyatts - 1]) WITH ORDINALITY k (number, place), pg_attribute
 		WHERE c.oid = ANY ($1::oid[]) AND attrelid = c.oid AND attnum = number AND indimmediate
 		AND CASE relreplident WHEN 'i' THEN indisreplident WHEN 'n' THEN false ELSE indisprimary END ORDER BY place`
-	pgColumnsQuery = `SELECT attrelid, attname, attnum, xmin, atttypid, atttypmod::bigint & 4294967295, %s
-		FROM pg_attribute WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND NOT attisdropped`
-	pgPublishedQuery = `SELECT c.oid, to_jsonb(p) ->> 'rowfilter' IS NOT NULL FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-		JOIN pg_publication_tables p ON (schemaname, tablename) = (nspname, relname) WHERE c.oid = ANY ($1::oid[]) AND pubname = $2`
-	// pgPublicationQuery also lists those of the tables that are published under the names of their partitions, however
-	// many these are.
-	pgPublicationQuery = `SELECT o, pubinsert AND pubupdate AND pubdelete, pubtruncate FROM pg_publication p
-		LEFT JOIN unnest($1::oid[]) o ON to_jsonb(p) ->> 'pubviaroot' = 'false'
-			AND (puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = o))
-		WHERE pubname = $2`
+	pgColumnsQuery = `SELECT attrelid, attname, attnum, xmin, atttypid, atttypmod::bigint & 4294967295, attgenerated,
+			has_column_privilege(attrelid, attnum, 'SELECT')
+		FROM pg_attribute WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND NOT attisdropped ORDER BY 1, 3`
 )
 
 func isTrue(v *string) bool { return v != nil && *v == "t" }
@@ -201,7 +225,8 @@ func (f *pgFollower) listTables(ctx context.Context, of *selection) (tables []*p
 	}
 	err := f.each(ctx, text, args, func(row []*string) bool {
 		if name := (tableName{*row[1], *row[2]}); !of.byPattern() || of.matches(name) {
-			t := &pgTable{readable: isTrue(row[3]) && (of.capture == nil || isTrue(row[4])), someColumns: !isTrue(row[4])}
+			t := &pgTable{pgTableFacts: pgTableFacts{readable: isTrue(row[3]), secured: isTrue(row[5]), generated: map[string]string{}}}
+			t.SomeColumns = !isTrue(row[4])
 			t.tableName, t.of, t.OID, t.Attributes = name, of, toNumber(row[0]), map[string]pgAttribute{}
 			for _, column := range of.columns {
 				t.Attributes[column] = pgAttribute{}
@@ -236,16 +261,7 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 		}
 	}
 	describe(pgTreeQuery, (*pgTable).addMember)
-	describe(fmt.Sprintf(pgColumnsQuery, f.generatedKind()), func(t *pgTable, row []*string) {
-		if t.of.capture != nil {
-			t.Attributes[*row[1]] = pgAttribute{
-				Number: toNumber(row[2]), Version: toNumber(row[3]), Type: toNumber(row[4]), Modifier: toNumber(row[5]),
-				Generated: *row[6] != "", Virtual: *row[6] == "v",
-			}
-		} else if _, captured := t.Attributes[*row[1]]; captured {
-			t.Attributes[*row[1]] = pgAttribute{Number: toNumber(row[2]), Version: toNumber(row[3])}
-		}
-	})
+	describe(pgColumnsQuery, (*pgTable).addColumn)
 	describe(pgTypesQuery, (*pgTable).addType)
 	describe(pgKeyQuery, func(t *pgTable, row []*string) { t.key = append(t.key, *row[1]) })
 	if f.selections[0].capture != nil {
@@ -259,42 +275,21 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 	return c, f.readPublication(ctx, &c)
 }
 
-// generatedKind is the expression for how a column of pg_attribute is generated. Only Capture needs it, and with it PostgreSQL 12.
-func (f *pgFollower) generatedKind() string {
-	if f.selections[0].capture == nil {
-		return "''"
+// addColumn takes a row of pgColumnsQuery.
+func (t *pgTable) addColumn(row []*string) {
+	name, a := *row[1], pgAttribute{Number: toNumber(row[2]), Version: toNumber(row[3])}
+	if t.of.capture != nil {
+		a.Type, a.Modifier, a.Generated, a.Virtual = toNumber(row[4]), toNumber(row[5]), *row[6] != "", *row[6] == "v"
+	} else if _, captured := t.Attributes[name]; !captured {
+		return
 	}
-	return "attgenerated"
-}
-
-// readPublication finds out how the tables of c are published. The log names either a partitioned table
-// (publish_via_partition_root) or its partitions.
-func (f *pgFollower) readPublication(ctx context.Context, c *pgCatalog) error {
-	var roots, all []uint64
-	for _, t := range c.tables {
-		roots, all = append(roots, t.OID), append(append(all, t.OID), t.leaves...)
+	t.Attributes[name] = a
+	if *row[6] != "" {
+		t.generated[name] = *row[6]
 	}
-	listed, filtered, byPartition, truncates := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}, false
-	err := f.each(ctx, pgPublishedQuery, []string{oidArray(all), f.Publication}, func(row []*string) bool {
-		listed[toNumber(row[0])], filtered[toNumber(row[0])] = true, isTrue(row[1])
-		return true
-	})
-	if err != nil {
-		return err
+	if !isTrue(row[7]) {
+		t.denied = append(t.denied, name)
 	}
-	err = f.each(ctx, pgPublicationQuery, []string{oidArray(roots), f.Publication}, func(row []*string) bool {
-		if c.hasPublication, c.complete, truncates = true, isTrue(row[1]), isTrue(row[2]); row[0] != nil {
-			byPartition[toNumber(row[0])] = true
-		}
-		return true
-	})
-	for _, t := range c.tables {
-		allLeaves := len(t.leaves) > 0 && !slices.ContainsFunc(t.leaves, func(oid uint64) bool { return !listed[oid] })
-		t.published = listed[t.OID] || allLeaves || t.Partitioned && byPartition[t.OID]
-		t.filtered = filtered[t.OID] || slices.ContainsFunc(t.leaves, func(oid uint64) bool { return filtered[oid] })
-		t.hidesTruncate = c.hasPublication && !truncates || t.Partitioned && listed[t.OID]
-	}
-	return err
 }
 
 // addMember takes a row of pgTreeQuery.
@@ -315,18 +310,27 @@ func (t *pgTable) addMember(row []*string) {
 		t.PartitionFiles = append(t.PartitionFiles, toNumber(row[3]))
 	}
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(toNumber(row[12]))
-	const refuses = ", and would refuse updates once it is published: "
+	name, isLeaf := *row[2], toNumber(row[1]) != t.OID && !isTrue(row[8])
 	switch t.Files += toNumber(row[3]); {
 	case isTrue(row[4]):
-		t.child = *row[2]
+		t.child = name
 	case isTrue(row[7]):
-		t.unlogged = *row[2]
+		t.unlogged = name
 	case isTrue(row[5]):
-		t.unsafe = *row[2] + " has REPLICA IDENTITY NOTHING" + refuses + "set its replica identity to DEFAULT"
-	case isTrue(row[6]):
-		t.unsafe = *row[2] + " has REPLICA IDENTITY FULL and a generated column" + refuses + "set its replica identity to DEFAULT"
-	case isTrue(row[9]):
-		t.unsafe = "the partition " + *row[2] + " has no replica identity" + refuses + "add a primary key to " + t.String()
+		t.unidentified = pgHazard{name + " has REPLICA IDENTITY NOTHING", "set its replica identity to DEFAULT"}
+	case isLeaf && isTrue(row[9]):
+		t.keyedPartition = name
+	case isLeaf && !isTrue(row[11]):
+		t.unidentified = pgHazard{
+			"the partition " + name + " has no replica identity",
+			"add a primary key to " + t.String() + ", or run ALTER TABLE " + name + " REPLICA IDENTITY FULL",
+		}
+	}
+	if strings.Contains(*row[6], "s") {
+		t.storedIdentity = name
+	}
+	if strings.Contains(*row[6], "v") {
+		t.virtualIdentity = name
 	}
 }
 

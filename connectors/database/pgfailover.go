@@ -12,15 +12,13 @@ import (
 // createSlotQuery returns the statement that creates the slot $1. From PostgreSQL 17 on, standbys can keep a copy of it.
 func (f *pgFollower) createSlotQuery() string {
 	const failoverSince = 17
-	var major int
-	_, _ = fmt.Sscanf(f.db.ParameterStatus("server_version"), "%d", &major) // an unknown version gets a plain slot
-	if major < failoverSince {
+	if f.major() < failoverSince {
 		return "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput')"
 	}
 	return "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput', failover => NOT pg_is_in_recovery())"
 }
 
-// pgTimeline identifies a timeline. pg_upgrade makes a new system, which keeps the slots and numbers its timelines from 1.
+// pgTimeline identifies a timeline. pg_upgrade makes a new system, which numbers its timelines from 1.
 type pgTimeline struct {
 	System string `json:"system"`
 	Number uint64 `json:"number"`
@@ -41,11 +39,35 @@ func (f *pgFollower) checkTimeline(ctx context.Context) error {
 		if err := f.checkFork(ctx, old.Number, now.Number); err != nil {
 			return err
 		}
+	} else if old.System != "" && old.System != now.System {
+		if err := f.enterSystem(ctx); err != nil {
+			return err
+		}
 	}
 	f.at.Timeline = now
 	if isTrue(standby[0][0]) { // it may pass to another timeline within a session
 		f.at.Timeline = pgTimeline{}
 	}
+	return nil
+}
+
+// enterSystem moves the position to the start of the slot on another system. pg_upgrade creates the slots again at a later LSN, and so may
+// a user, so nothing says whether changes are missing. That counts as a gap. If there is no slot, findSlot fails.
+func (f *pgFollower) enterSystem(ctx context.Context) error {
+	rows, err := f.query(ctx, "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = $1 "+
+		"AND confirmed_flush_lsn IS NOT NULL", f.Slot)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	if toNumber(rows[0][0]) < f.at.LSN {
+		return fmt.Errorf("the server is another system than the job has read, and its slot %s does not continue that log: check the "+
+			"hostname, or start the job without its state", f.Slot)
+	}
+	f.ctx.Log.Warn("the server is another system than before, as after pg_upgrade: the job continues at the start of its slot there, "+
+		"and may have missed changes", "slot", f.Slot)
+	f.at.noteSkipped()
+	f.at.fill()
+	f.at.LSN, f.at.Within, f.adopts = toNumber(rows[0][0]), nil, true
 	return nil
 }
 

@@ -18,6 +18,9 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// pgTransactionTimeoutSince is the first major version with the setting transaction_timeout.
+const pgTransactionTimeoutSince = 17
+
 // pgFollower captures tables of PostgreSQL by logical replication.
 type pgFollower struct {
 	*follower
@@ -47,6 +50,11 @@ type pgFollower struct {
 	met   map[uint64]bool         // see meet
 	shown map[uint64]*TableSchema // see show; it has only the tables whose last rows were older than their definitions
 
+	failures     map[uint64]pgFailure // by the OIDs of the tables that they have stopped
+	unidentified map[uint64]bool      // see reloadUnidentified
+	publishDue   bool                 // a new table was locked, so the next poll of the catalog starts a new session
+	tidyAfter    uint64               // see unpublishUnselected: the LSN that a completed checkpoint must pass; 0 if nothing is due
+
 	partitioned bool // one of the tables is
 	synchronous bool // the server counts the replication connection as a synchronous standby
 }
@@ -67,12 +75,23 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 	c.RuntimeParams["row_security"] = "off"
 	if replication {
 		c.RuntimeParams["replication"] = "database"
+		c.RuntimeParams["client_min_messages"] = "warning" // see publicationMissed
 	}
 	if replication && f.selections[0].capture != nil {
 		c.DialFunc = gathering(c.DialFunc)
 	}
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, f.Server.silenceLimit())
-	return pgconn.ConnectConfig(ctx, c)
+	conn, err := pgconn.ConnectConfig(ctx, c)
+	if err != nil || majorVersion(conn.ParameterStatus("server_version")) < pgTransactionTimeoutSince {
+		return conn, err
+	}
+	// The snapshot of a table without a key is one transaction, and so is the decoding of one.
+	err = f.Server.inTime(ctx, 0, func(ctx context.Context) error { return conn.Exec(ctx, "SET transaction_timeout = 0").Close() })
+	if err != nil {
+		_ = conn.Close(ctx) // the first error is returned
+		return nil, err
+	}
+	return conn, nil
 }
 
 // session runs until there is an error.
@@ -175,7 +194,7 @@ func (f *pgFollower) index(tables []*pgTable) {
 	f.tables = map[uint64][]*pgTable{}
 	f.partitioned = slices.ContainsFunc(tables, func(t *pgTable) bool { return t.Partitioned })
 	for _, t := range tables {
-		for _, oid := range append([]uint64{t.OID}, t.Partitions...) {
+		for _, oid := range t.members() {
 			f.tables[oid] = append(f.tables[oid], t)
 		}
 	}
@@ -262,6 +281,10 @@ func (f *pgFollower) receive(ctx context.Context) error {
 			if err == nil {
 				err = f.betweenTransactions(ctx)
 			}
+		case *pgproto3.NoticeResponse:
+			if m.Routine == "LoadPublications" {
+				err = f.publicationMissed(ctx)
+			}
 		case *pgproto3.ErrorResponse:
 			err = pgconn.ErrorResponseToPgError(m)
 		case *pgproto3.CopyDone, *pgproto3.CommandComplete: // the server is shutting down
@@ -271,8 +294,8 @@ func (f *pgFollower) receive(ctx context.Context) error {
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == "55000" { // the slot may have been invalidated
 		_, lost := f.findSlot(ctx)
 		return cmp.Or(lost, err)
-	} else if ok && pg.Code == "42704" { // the publication did not exist at this place of the log
-		return f.skipUnpublished(ctx, err)
+	} else if ok && pg.Code == "42704" && slices.Contains(missingPublication, pg.Routine) {
+		return f.skipUnpublished(ctx)
 	}
 	return err
 }
@@ -291,8 +314,11 @@ func (f *pgFollower) betweenTransactions(ctx context.Context) error {
 	case f.checkDue:
 		f.checkDue = false
 		now, err := f.readCatalog(ctx)
-		if err != nil || now.fingerprint() == f.catalog {
+		if err != nil {
 			return err
+		}
+		if now.fingerprint() == f.catalog && !f.publishDue {
+			return f.unpublishUnselected(ctx, &now)
 		}
 		if f.selections[0].capture == nil {
 			return errNewSession

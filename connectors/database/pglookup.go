@@ -22,13 +22,13 @@ func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]
 		return nil, err
 	}
 	writer := "xmin"
-	if t.someColumns {
+	if t.SomeColumns {
 		writer = "NULL"
 	}
 	columns, params := t.keyLists()
 	text := strings.Replace(t.selectFrom(), "SELECT", "SELECT "+writer+",", 1)
 	rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", text, columns, params), key...)
-	if err == nil && (len(rows) == 0 || rows[0][0] != nil && toNumber(rows[0][0]) != uint64(f.xid)) {
+	if err == nil && (len(rows) == 0 || t.SomeColumns && t.schema != nil || rows[0][0] != nil && toNumber(rows[0][0]) != uint64(f.xid)) {
 		f.lookAhead()
 	}
 	for i := range rows {

@@ -307,7 +307,7 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		}
 		return nil
 	case unidentified && t.schema != nil:
-		return f.reloadNow(ctx, t, "the log has a change that does not identify its row")
+		return f.reloadUnidentified(ctx, t)
 	case unidentified:
 		return fmt.Errorf("a change of %s lacks the key %q: its primary key or replica identity was altered; "+
 			"drop the slot, empty the sink, and start the job without its state", t.tableName, t.of.Key)

@@ -46,6 +46,9 @@ func (r *pgRelation) tuple(m *message, slab *rowSlab) []*string {
 	for _, i := range r.added {
 		row[i] = r.table.schema.Columns[i].Initial
 	}
+	for _, i := range r.table.unused {
+		row[i] = nil
+	}
 	return row
 }
 
@@ -59,7 +62,8 @@ func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) 
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]
 		relations[i] = pgRelation{oid: oid, table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names), early: f.at.awaitsFirst(t.id())}
-		if t.schema != nil && (!t.reloading || f.logs()) {
+		err = f.checkLogged(ctx, t, oid, d.names)
+		if err == nil && t.schema != nil && (!t.reloading || f.logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
 		}
 	}

@@ -38,11 +38,12 @@ const (
 				WHERE indrelid = c.oid AND (indisprimary OR indisreplident)))), relnatts,
 			COALESCE((SELECT k.oid FROM pg_constraint k WHERE conrelid = c.oid AND contype = 'p'), 0)
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ANY ($1::oid[])`
-	// pgSchemaQuery returns the fields of ColumnSchema, and the table's comment. It may wait for a table's lock.
+	// pgSchemaQuery returns the fields of ColumnSchema, and the table's comment. A default refers to no column, so
+	// pg_get_expr is not given the table, which it would lock.
 	pgSchemaQuery = `SELECT attrelid, attnum, attname, (WITH RECURSIVE base (type, modifier, depth) AS (SELECT atttypid, atttypmod, 0
 				UNION ALL SELECT typbasetype, typtypmod, depth + 1 FROM base JOIN pg_type t ON t.oid = type AND typtype = 'd')
 			SELECT format_type(type, modifier) FROM base ORDER BY depth DESC LIMIT 1) || repeat('[]', attndims - 1), attnotnull,
-			COALESCE((SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum AND attgenerated = ''), ''),
+			COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum AND attgenerated = ''), ''),
 			COALESCE(col_description(attrelid, attnum), ''), COALESCE(obj_description(attrelid, 'pg_class'), '')
 		FROM pg_attribute a WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND NOT attisdropped ORDER BY 1, 2`
 	// pgMissingQuery returns the values that ADD COLUMN has given to existing rows without rewriting them.
@@ -50,7 +51,8 @@ const (
 		WHERE attrelid = ANY ($1::oid[]) AND atthasmissing AND NOT attisdropped`
 )
 
-// readSchemas sets the schema of each table, and the values of its added columns.
+// readSchemas sets the schema of each table, and the values of its added columns. A schema lacks the columns that the publication
+// withholds, except for those of the key, with which checkTable refuses the table.
 func (f *pgFollower) readSchemas(ctx context.Context, tables []*pgTable) error {
 	var roots []uint64
 	byOID := map[uint64]*pgTable{}
@@ -62,7 +64,11 @@ func (f *pgFollower) readSchemas(ctx context.Context, tables []*pgTable) error {
 		}
 	}
 	err := f.each(ctx, pgSchemaQuery, []string{oidArray(roots)}, func(row []*string) bool {
-		s := byOID[toNumber(row[0])].schema
+		t := byOID[toNumber(row[0])]
+		if slices.Contains(t.withheld, *row[2]) && !slices.Contains(t.key, *row[2]) {
+			return true
+		}
+		s := t.schema
 		s.Comment, s.Columns = *row[7], append(s.Columns, ColumnSchema{
 			ID: int(toNumber(row[1])), Name: *row[2], Type: *row[3], NotNull: isTrue(row[4]), Default: *row[5], Comment: *row[6],
 		})
@@ -98,13 +104,23 @@ func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure erro
 		f.adopts = true
 		return errNewSession
 	}
-	return cmp.Or(err, failure)
+	if err != nil || failure == nil {
+		return err
+	}
+	return f.tableFailed(ctx, t, failure)
 }
 
 // follow is reconcile for Capture.
 func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) error {
-	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(f.catalog)))
+	seen := []byte(f.catalog)
+	for _, t := range tables { // the configuration also decides which tables pass their checks
+		seen = fmt.Appendln(seen, t.OID, t.problem == nil)
+	}
+	digest := fmt.Sprintf("%x", sha256.Sum256(seen))
 	f.adoptAt = 0
+	if f.logs() && slices.ContainsFunc(tables, f.wasRepublished) { // the log may also lack the first rows of new tables
+		f.at.Ages = relationAges{}
+	}
 	if err := f.dateRelations(ctx); err != nil {
 		return err
 	}
@@ -126,7 +142,9 @@ func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) 
 	f.adopts = false
 	tables = nil
 	for _, id := range f.at.capturedIDs() {
-		tables = append(tables, f.tableAt(id))
+		if !f.at.Captured[id].Stopped {
+			tables = append(tables, f.tableAt(id))
+		}
 		if by := f.at.Captured[id].DroppedBy; by != 0 { // the next adoption drops it
 			f.at.Catalog, f.adoptAt = "", max(f.adoptAt, by)
 		}
@@ -174,6 +192,7 @@ func (f *pgFollower) tableOf(c *capturedTable) *pgTable {
 		t.key, t.order = append(t.key, columns[at]), append(t.order, i)
 	}
 	of.read(columns, t.key)
+	t.unused = of.capture.unused(c.Definition)
 	id := t.id()
 	t.reloading = slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.Partition == 0 })
 	return t
@@ -246,11 +265,14 @@ func (f *pgFollower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
 
 // alter emits the changes of one table, and returns its new entry in the position.
 func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *capturedTable {
+	if t.problem != nil {
+		return f.stop(old, t)
+	}
 	history := pgHistory{Columns: old.Numbers}
 	if old.History != nil && old.History.Until > f.at.LSN {
 		history = *old.History
 	}
-	reason := t.whyReload(old, history.Former)
+	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
 	for i := range t.schema.Columns {
 		c := &t.schema.Columns[i]
 		if was := slices.IndexFunc(old.Definition.Columns, func(o ColumnSchema) bool { return o.ID == c.ID }); was >= 0 {
@@ -384,7 +406,8 @@ func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now
 	}
 	f.ctx.Log.Info("a table is read again, because "+reason, "table", t.String())
 	if f.logs() {
-		later := laterCopy{snapshot: snapshot{Table: t.id(), NotBefore: now}, emitted: emitted, present: t.schema, asked: reason == recopyReason}
+		asked := reason == recopyReason || reason == gapReason
+		later := laterCopy{snapshot: snapshot{Table: t.id(), NotBefore: now}, emitted: emitted, present: t.schema, asked: asked}
 		if announcement, ok := f.scheduleLater(later); ok {
 			t.reloading = true
 			if announcement != nil {

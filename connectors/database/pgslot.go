@@ -92,17 +92,6 @@ func (f *pgFollower) warnOfSkipping() {
 		"if the sink has rows of an earlier job, those that were deleted or truncated since stay there", "slot", f.Slot)
 }
 
-// skipUnpublished handles the server's refusal to decode changes that are older than the publication. If they precede the first
-// snapshots of all tables, the next session begins with those.
-func (f *pgFollower) skipUnpublished(ctx context.Context, refusal error) error {
-	if !f.readsAlone() || len(f.at.Snapshots) == 0 || !f.at.Snapshots[0].First {
-		return refusal
-	}
-	f.warnOfSkipping()
-	f.inside, f.at.Within, f.at.LSN = false, nil, max(f.at.LSN, f.at.Snapshots[0].NotBefore)
-	return cmp.Or(f.save(ctx), errNewSession)
-}
-
 // slotHolder is the server's process that was found reading the slot.
 type slotHolder struct {
 	process, reply string // the time of its client's last status update
@@ -189,6 +178,54 @@ func (f *pgFollower) dropSlot(ctx context.Context) (notice string, _ error) {
 			f.Publication, f.Server, dropPublication)
 	}
 	return notice, err
+}
+
+// DropCapture drops the replication slot of a Capture of PostgreSQL that has ended for good, whoever has created that, and its
+// publication if a job has. It fails if the slot is being read. report has a line for each of the two, also if it is gone or was left.
+func DropCapture(ctx context.Context, c CaptureConfig) (report []string, err error) {
+	if c.Server.isMySQL() || c.SnapshotOnly {
+		return nil, nil
+	} else if !slotName.MatchString(c.Slot) {
+		return nil, errSlotName(c.Slot)
+	}
+	c.Server.GiveUp = cmp.Or(c.Server.GiveUp, dropPatience)
+	err = inspect(ctx, c.reader(), "drop the slot "+c.Slot, func(ctx context.Context, f *pgFollower) error {
+		const dropSlot = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 " +
+			"AND database = current_database() AND plugin = 'pgoutput'"
+		dropped, err := f.query(ctx, dropSlot, f.Slot)
+		if err != nil {
+			return err
+		}
+		if len(dropped) > 0 {
+			report = []string{"dropped the replication slot " + f.Slot}
+		} else if report == nil {
+			report = []string{"there is no replication slot " + f.Slot}
+		}
+		line, err := f.dropPublication(ctx)
+		if err == nil {
+			report = append(report, line)
+		}
+		return err
+	})
+	return report, err
+}
+
+// dropPublication drops the publication if a job has created it and no other may use it, and says what it has done.
+func (f *pgFollower) dropPublication(ctx context.Context) (string, error) {
+	rows, err := f.query(ctx, "SELECT starts_with(obj_description(oid, 'pg_publication'), $2), EXISTS (SELECT FROM pg_replication_slots "+
+		"WHERE database = current_database()) FROM pg_publication WHERE pubname = $1", f.Publication, madePublication)
+	statement := "DROP PUBLICATION IF EXISTS " + enclose(`"`, f.Publication)
+	switch {
+	case err != nil:
+		return "", err
+	case len(rows) == 0:
+		return "there is no publication " + f.Publication, nil
+	case !isTrue(rows[0][0]):
+		return "left the publication " + f.Publication + ", which Weir has not created", nil
+	case f.Publication != f.Slot && isTrue(rows[0][1]):
+		return "left the publication " + f.Publication + ", which other slots may use; to drop it, run: " + statement, nil
+	}
+	return "dropped the publication " + f.Publication, f.execute(ctx, statement)
 }
 
 // inspect calls work with a follower that is connected and reads no log. It retries temporary errors.

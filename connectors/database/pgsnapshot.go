@@ -13,7 +13,7 @@ import (
 func (t *pgTable) selectList() string {
 	list := make([]string, len(t.of.columns))
 	for i, name := range t.of.columns {
-		if list[i] = "NULL"; t.has(name) {
+		if list[i] = "NULL"; t.reads(i) {
 			list[i] = enclose(`"`, name)
 		}
 	}
@@ -121,7 +121,7 @@ func (t *pgTable) keyRange(after, upTo []string) (text string, args []string) {
 func (f *pgFollower) scanOf(t *pgTable, pages func(*pgFollower) pageReader, setup ...string) *tableScan {
 	return &tableScan{
 		from: &t.rowOrigin, read: pages(f),
-		check: func(ctx context.Context, failure error) error { return f.unlessAltered(ctx, t, failure) },
+		check: func(ctx context.Context, failure error) error { return f.checkPage(ctx, t, failure) },
 		connect: func(ctx context.Context) (_ pageReader, _ func(), err error) {
 			reader := &pgFollower{follower: f.another()}
 			if reader.db, err = reader.connect(ctx, false); err != nil {

@@ -10,12 +10,14 @@ import (
 )
 
 // ReadRows reads one table as it is now, and passes an EventSchema and then an EventRead for each row to emit. The values have the
-// form that Capture gives them. Only c.Server is used, and no slot or log.
+// form that Capture gives them. It uses no slot or log, but honours c.Reads and the column lists of the publication.
 //
 // With keys, it reads only the rows that have one of them, each in the order of TableSchema.Key. Otherwise it reads all rows. A table
 // with a key is read in short queries, which need not be consistent with each other.
 func ReadRows(ctx context.Context, c CaptureConfig, table TableName, keys [][]string, emit func(*Event) error) error {
-	c = CaptureConfig{Server: c.Server, Tables: []TableName{table}, SnapshotOnly: true}
+	c = CaptureConfig{
+		Server: c.Server, Publication: cmp.Or(c.Publication, c.Slot), Reads: c.Reads, Tables: []TableName{table}, SnapshotOnly: true,
+	}
 	if err := c.check(); err != nil {
 		return err
 	}

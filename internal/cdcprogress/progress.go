@@ -35,7 +35,7 @@ type Progress struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that the source has taken up. None is taken up twice.
 	Recopies []string `json:"recopies,omitempty"`
-	// Unfit has the new tables that database.Capture selects, and cannot capture yet. They are not among Tables.
+	// Unfit has the tables that database.Capture selects, and cannot capture at present. They are not among Tables.
 	Unfit []Unfit `json:"unfit,omitempty"`
 }
 
