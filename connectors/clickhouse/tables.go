@@ -156,7 +156,12 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	for _, c := range t.columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}
-	stored.Check = func(ctx context.Context, create *journal.Step) error { return s.checkVersions(ctx, t, create.Version) }
+	stored.Check = func(ctx context.Context, create *journal.Step) error {
+		if create == nil {
+			return nil
+		}
+		return s.checkVersions(ctx, t, create.Version)
+	}
 	return stored, nil
 }
 

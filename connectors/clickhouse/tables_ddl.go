@@ -68,11 +68,7 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 	case journal.Create:
 		return s.run(ctx, "CREATE TABLE "+table+definition(step))
 	case journal.CreateCopy:
-		like := " AS " + quoted(step.From)
-		if step.Reshaped {
-			like = definition(step)
-		}
-		return s.run(ctx, "CREATE TABLE IF NOT EXISTS "+table+like, "ALTER TABLE "+table+" MODIFY COMMENT "+literal(step.Table.Table))
+		return s.createCopy(ctx, step)
 	case journal.Truncate:
 		return s.run(ctx, "TRUNCATE TABLE "+table)
 	case journal.Drop:
@@ -129,7 +125,14 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 	case e.Change == replica.RenameColumn:
 		return s.run(ctx, alter+" RENAME COLUMN "+identifier(e.OldName)+" TO "+name)
 	case e.Change == replica.AlterColumnType:
-		return s.run(ctx, alter+" MODIFY COLUMN "+name+" "+declared)
+		t, err := s.existing(ctx, step.Table)
+		if err != nil {
+			return err
+		}
+		if to := t.retyped(step); to != "" {
+			return s.run(ctx, alter+" MODIFY COLUMN "+name+" "+to)
+		}
+		return nil
 	}
 	add := alter + " ADD COLUMN IF NOT EXISTS " + name + " " + declared
 	if at := slices.Index(step.Names(nil), e.Field.Name); at > 0 {
@@ -165,18 +168,38 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step) error {
 	if err != nil {
 		return err
 	}
+	if step.Edit.Change == replica.AlterColumnType && t.retyped(step) == "" {
+		return nil
+	}
 	comment, _, err := s.comment(ctx, step.Table)
 	if err != nil {
 		return err
 	}
-	var list []string
-	for _, name := range step.Names(nil) {
-		from := name
-		if name == step.Edit.Field.Name {
-			from = cmp.Or(step.Edit.OldName, name)
-		}
-		list = append(list, identifier(from)+" AS "+identifier(name))
+	text, fresh, err := s.derive(ctx, t, step)
+	if err != nil {
+		return err
 	}
-	return s.run(ctx, fmt.Sprintf("CREATE OR REPLACE TABLE %s%s COMMENT %s AS SELECT %s, %s AS %s, %s AS %s FROM %[1]s", quoted(t.name),
-		definition(step), literal(comment), strings.Join(list, ", "), identifier(t.version), versionColumn, identifier(t.deleted), deletedColumn))
+	list := []string{"*"}
+	if fresh {
+		list = nil
+		for _, name := range step.Names(nil) {
+			from := name
+			if name == step.Edit.Field.Name {
+				from = cmp.Or(step.Edit.OldName, name)
+			}
+			list = append(list, identifier(from)+" AS "+identifier(name))
+		}
+		list = append(list, versionColumn, deletedColumn)
+	}
+	return s.run(ctx, fmt.Sprintf("CREATE OR REPLACE TABLE %s%s COMMENT %s AS SELECT %s FROM %[1]s", quoted(t.name), text, literal(comment),
+		strings.Join(list, ", ")))
+}
+
+// retyped returns the type that the column of an AlterColumnType must get, or "".
+func (t *table) retyped(step *journal.Step) string {
+	at := t.index(step.Edit.Field.Name)
+	if at < 0 { // the next write refuses the table
+		return ""
+	}
+	return retyped(step, step.IndexOf(step.Edit.Field.Name), t.columns[at].Type)
 }

@@ -87,6 +87,23 @@ func TestTables(t *testing.T) {
 		storetest.Equal(t, c.Query(t, "SELECT partition_key, comment FROM system.tables WHERE name = 'own'"), "day\tmine")
 		j.Stops("out of range", jt.Rows(table, "+70000|2024-01-01"))
 	})
+	t.Run("a new copy and a wider key change only what the source has changed", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.tuned (id Int32, n Int32 CODEC(ZSTD), old UInt8, gone Int32, note String DEFAULT 'kept', v UInt64, "+
+			"d UInt8, INDEX by_note note TYPE minmax) ENGINE = ReplacingMergeTree(v, d) PARTITION BY id % 2 ORDER BY id COMMENT 'mine'")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "tuned", "id:int*", "n:int", "old:int", "gone:int")
+		next, wider := jt.Table(1, "tuned", "id:int*", "n:text", "renamed:bigint"), jt.Table(1, "tuned", "id:bigint*", "n:text", "renamed:bigint")
+		j.Commit(jt.Rows(table, "+1|1|1|1"), jt.Event(replica.Reload, table), jt.Event(replica.Schema, next), jt.Rows(next, "+2|b|2"),
+			jt.Event(replica.SnapshotEnd, next), jt.Event(replica.Schema, wider), jt.Rows(wider, "+5000000000|c|3"))
+		storetest.Equal(t, c.Query(t, "SELECT id, n, renamed, note FROM lake.tuned FINAL ORDER BY id"), "2\tb\t2\tkept", "5000000000\tc\t3\tkept")
+		got := c.Query(t, "SELECT create_table_query FROM system.tables WHERE name = 'tuned'")[0]
+		for _, want := range []string{"`id` Int64, `n` String CODEC(ZSTD(1)), `renamed` UInt8, `note`", "INDEX by_note", "BY id % 2", "mine"} {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s lacks %s", got, want)
+			}
+		}
+		rekeyed := jt.Table(1, "tuned", "id:bigint", "n:text*", "renamed:bigint")
+		j.Stops("would lose the columns, types or settings", jt.Event(replica.Reload, wider), jt.Event(replica.Schema, rekeyed))
+	})
 	t.Run("a table with higher versions", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.ahead (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		c.Query(t, "INSERT INTO lake.ahead VALUES (1, 1, 4611686018427387904, 0)")

@@ -37,6 +37,9 @@ func (b *Batch) WriteIn(ctx context.Context, tx *sql.Conn) (err error) {
 	return err
 }
 
+// ViolatesUnique reports whether an error says that two rows would have the same values in a unique index.
+func (d *DB) ViolatesUnique(err error) bool { return violatesUnique(err) }
+
 // Refuses reports whether an error is the server's verdict on the values of a statement, or on the definition of its table. Temporary
 // errors, missing privileges and a full disk are not.
 func (d *DB) Refuses(err error) bool {

@@ -61,6 +61,39 @@ func (x *index) definition() object {
 	return object{"settings": settings, "mappings": x.Mappings}
 }
 
+// reshape removes or renames the mappings of the fields that a CreateCopy changes. All others stay.
+func (x *index) reshape(step *journal.Step) {
+	properties := x.properties()
+	for old, name := range step.Renamed {
+		if properties[old] != nil {
+			properties[name] = properties[old]
+			delete(properties, old)
+		}
+	}
+	for _, name := range step.Dropped() {
+		delete(properties, name)
+	}
+	for _, f := range step.Fields {
+		old := step.Was.IndexOf(step.OldName(f.Name))
+		mapped, _ := properties[f.Name].(object)
+		if step.Was == nil || old >= 0 && outgrows(mapped, step.Was.Fields[old].Type, f.Type) {
+			delete(properties, f.Name)
+		}
+	}
+}
+
+// outgrows reports whether a field needs another mapping when its type changes. A user's mapping for strings takes any value.
+func outgrows(mapped object, from, to types.Type) bool {
+	switch kind := mapped["type"]; {
+	case types.Same(from, to), kind == mappingOf(to)["type"]:
+		return false
+	case kind == mappingOf(from)["type"]:
+		return true
+	default:
+		return kind != "keyword" && kind != "text" && kind != "wildcard"
+	}
+}
+
 func (s *store) createIndex(ctx context.Context, name string, definition object) error {
 	if found, err := s.resolve(ctx, name); err != nil || found != nil {
 		return err
@@ -126,11 +159,11 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) error {
 		return s.swap(ctx, step, x)
 	case step.Action == journal.Create, step.Action == journal.CreateCopy:
 		definition := object{}
+		if x != nil && step.Reshaped {
+			x.reshape(step)
+		}
 		if x != nil {
 			definition = x.definition()
-		}
-		if x != nil && step.Reshaped {
-			delete(definition, "mappings")
 		}
 		if err := s.createIndex(ctx, name, definition); err != nil {
 			return err
@@ -184,7 +217,7 @@ func (s *store) alter(ctx context.Context, step *journal.Step, x *index) error {
 				d[name] = journal.AppendJSON(nil, t, v)
 			}
 		}
-	case e.Change == replica.AlterColumnType && mapped["type"] != mappingOf(t)["type"] && t.Kind != types.Array:
+	case e.Change == replica.AlterColumnType && outgrows(mapped, *e.OldType, t) && t.Kind != types.Array:
 		properties[name] = mappingOf(t)
 	case initial != nil:
 		if mapped == nil {

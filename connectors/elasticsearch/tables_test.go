@@ -123,7 +123,8 @@ func TestTables(t *testing.T) {
 		x.call(t, "PUT", "/lake.own", `{"settings":{"number_of_shards":2},"aliases":{"shop":{}},"mappings":{"properties":{"ip":{"type":"ip"}}}}`)
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "own", "id:int*", "address:text")
 		j.Commit(jt.Rows(jt.Table(1, "own", "id:int*", "ip:text"), "+1|10.0.0.1"), jt.Event(replica.Schema, table))
-		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+2|10.0.0.2"), jt.Event(replica.SnapshotEnd, table))
+		table = jt.Table(1, "own", "id:text*", "address:text")
+		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+b|10.0.0.2"), jt.Event(replica.SnapshotEnd, table))
 		finds(t, "shop", `{"term":{"address":"10.0.0.0/8"}}`, 1)
 		if got := x.call(t, "GET", "/lake.own/_settings", ""); !strings.Contains(got, `"number_of_shards":"2"`) {
 			t.Error(got)

@@ -143,7 +143,7 @@ func (d *distributor) take(b *replica.Batch) error {
 			err = d.distribute(f, &b.Rows)
 		case b.Kind == replica.Truncate:
 			err = d.truncate(f, b)
-		case b.Kind == replica.SnapshotEnd && t.Copying != nil:
+		case b.Kind == replica.SnapshotEnd:
 			d.endSnapshot(f)
 		}
 		if err != nil {
@@ -156,12 +156,10 @@ func (d *distributor) take(b *replica.Batch) error {
 // endSnapshot publishes the new copy of a target, unless that awaits another source.
 func (d *distributor) endSnapshot(f *feed) {
 	t := f.target
-	complete := *t.Copying == f.source.ID
-	if len(t.Awaited) > 0 {
-		complete = t.SnapshotEnded(f.source.ID)
-	}
+	grouped := len(t.Awaited) > 0
+	complete := t.SnapshotEnded(f.source.ID)
 	d.encoded = nil
-	if complete {
+	if t.Copying != nil && complete && (grouped || *t.Copying == f.source.ID) {
 		t.Copying = nil
 		d.broadcast(&f.route, piece{Kind: endPiece})
 	}
@@ -329,12 +327,13 @@ func (d *distributor) join(t *target, b *replica.Batch) (pieces []pieceKind, err
 		delete(t.Left, source.Source)
 		t.Merged = t.Merged || len(t.Left)+len(t.Sources) > 0
 		copied = !t.Merged || returns
+		t.Inherited = t.Inherited || returns && left != source.ID && slices.Contains(d.options.Excluded, replica.DropTable)
 	} else if isNew {
-		copied = returns && left == source.ID && d.options.Snapshots
 		emptied, err = t.Join(source, d.options.Policy, warn)
+		copied = emptied && left == source.ID && d.options.Snapshots
 	}
-	if copied && !emptied && err == nil {
-		_, err = t.Empty(&replica.Batch{Kind: replica.Reload, Table: source}, d.options.Policy, warn)
+	if copied && !emptied {
+		copied, err = t.Empty(b, d.options.Policy, warn)
 	}
 	switch {
 	case err != nil:
@@ -381,13 +380,17 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 	}
 	loaded.files.report(d.ctx.Log, to)
 	head := loaded.head(mainBranch)
-	if head != nil && head.Summary["total-records"] != "0" && d.options.Snapshots && b.Kind != replica.Reload {
+	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
+	t = &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}, confirmed: true}
+	if head == nil || head.Summary["total-records"] == "0" {
+		t.Archive = replica.NewArchive(d.options)
+	} else if d.options.Snapshots && !replaces {
 		if len(b.Table.Key) == 0 {
 			return nil, nil, refusef("it has rows already, and %s has no key, so its snapshot would add them again", b.Table.Source)
 		}
 		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
 	}
-	return loaded, &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}, confirmed: true}, nil
+	return loaded, t, nil
 }
 
 // forget ends the record of a table that was dropped. It stops its sources, except for the one that is copied again.
@@ -475,8 +478,8 @@ func (d *distributor) distribute(f *feed, in *column.Batch) error {
 	if err != nil {
 		return refusal{err}
 	}
-	if f.target.Emptied {
-		f.target.Emptied, d.encoded = false, nil
+	if f.target.NoteRows() {
+		d.encoded = nil
 	}
 	d.deal(&f.route, &b, flow.HashString(f.target.UUID))
 	return nil

@@ -607,8 +607,9 @@ func TestTablesComeBack(t *testing.T) {
 		before, after string // the first column
 		want, warning string
 	}{
-		{replica.Lenient, 1, "1 n int", "1 n int", "n|[2]", "loses the rows"},
-		{replica.Lenient, 1, "1 id int", "1 id int", "id|[2]", "loses the rows"},
+		{replica.Evolve, 1, "1 n int", "1 n int", "n|[2]", ""},
+		{replica.Lenient, 1, "1 n int", "1 n int", "n|[1]|[2]", ""}, // it is stopped
+		{replica.Lenient, 1, "1 id int", "1 id int", "id|[1]|[2]", "those that the source no longer has stay"},
 		{replica.Lenient, 2, "1 id int", "1 id int", "id|[1]|[2]", "was dropped and created again; the target keeps its rows"},
 		{replica.TryEvolve, 2, "1 id int", "1 id long", "id|[2]", ""},
 		{replica.TryEvolve, 2, "1 n int", "1 id int", "id|[2]", ""},

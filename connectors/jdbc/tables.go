@@ -260,6 +260,7 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 		return nil, err
 	}
 	stored := &journal.Stored{Key: keyOf(columns)}
+	stored.Check = func(ctx context.Context, _ *journal.Step) error { return s.checkCascades(ctx, name) }
 	for _, c := range columns {
 		stored.Columns = append(stored.Columns, c.Name)
 	}

@@ -56,14 +56,14 @@ func (s *store) postgresType(t types.Type) string {
 	return postgresKinds[t.Kind]
 }
 
-// typeOf returns the type of a field of a step.
-func (s *store) typeOf(step *journal.Step, at int) string {
-	t, isKey := step.Fields[at].Type, slices.Contains(step.Key, at)
+// typeOf returns the type that the sink chooses for a field.
+func (s *store) typeOf(shape *journal.Shape, at int) string {
+	t, isKey := shape.Fields[at].Type, slices.Contains(shape.Key, at)
 	isText := func(t types.Type) bool { return s.storesText(t) || journal.IsText(t) }
 	const fixedBytes, characterBytes = 20, 4 // the most that another column of the key takes; UTF-8
 	room, sharers := mysqlKeyBytes, 0
-	for _, k := range step.Key {
-		if t := step.Fields[k].Type; isText(t) || t.IsBytes() {
+	for _, k := range shape.Key {
+		if t := shape.Fields[k].Type; isText(t) || t.IsBytes() {
 			sharers++
 		} else {
 			room -= fixedBytes
@@ -112,15 +112,11 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 	case journal.Create:
 		return s.create(ctx, step)
 	case journal.CreateCopy:
-		if err := s.exec(ctx, "DROP TABLE IF EXISTS "+table); err != nil {
-			return err
-		} else if step.Reshaped {
-			return s.create(ctx, step)
-		} else if s.db.IsMySQL() {
-			return s.exec(ctx, "CREATE TABLE "+table+" LIKE "+s.quoted(step.From))
-		}
-		return s.exec(ctx, "CREATE TABLE "+table+" (LIKE "+s.quoted(step.From)+" INCLUDING ALL)")
+		return s.createCopy(ctx, step)
 	case journal.Truncate: // unlike TRUNCATE, this is part of the transaction, and blocks no reader
+		if err := s.checkCascades(ctx, step.Table); err != nil {
+			return err
+		}
 		return s.exec(ctx, "DELETE FROM "+table)
 	case journal.Drop:
 		return s.exec(ctx, "DROP TABLE "+table)
@@ -147,7 +143,7 @@ func (s *store) createSchema(ctx context.Context, name string) error {
 func (s *store) create(ctx context.Context, step *journal.Step) error {
 	var parts []string
 	for i, f := range step.Fields {
-		parts = append(parts, s.db.Names(f.Name)+" "+s.typeOf(step, i))
+		parts = append(parts, s.db.Names(f.Name)+" "+s.typeOf(&step.Shape, i))
 	}
 	if len(step.Key) > 0 {
 		parts = append(parts, "PRIMARY KEY ("+s.db.Names(step.KeyNames()...)+")")
@@ -191,8 +187,12 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 		return err
 	}
 	e, alter := step.Edit, "ALTER TABLE "+s.quoted(step.Table)
-	name, exists, at := s.db.Names(e.Field.Name), indexOf(columns, e.Field.Name) >= 0, slices.Index(step.Names(nil), e.Field.Name)
-	wasText := exists && strings.HasSuffix(columns[indexOf(columns, e.Field.Name)].Type, "text")
+	name, exists, at := s.db.Names(e.Field.Name), indexOf(columns, e.Field.Name) >= 0, step.IndexOf(e.Field.Name)
+	var stored database.ColumnInfo
+	if exists {
+		stored = columns[indexOf(columns, e.Field.Name)]
+	}
+	wasText := strings.HasSuffix(stored.Type, "text")
 	switch {
 	case e.Change == replica.DropColumn && !exists:
 		return nil
@@ -207,12 +207,20 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 			return err
 		}
 		return journal.Refusef("column %s has the type %s, and its older values are stored as text with fewer digits", e.Field.Name, e.Field.Type)
+	case e.Change == replica.AlterColumnType && !exists:
+		return journal.Refusef("it has no column %s", e.Field.Name)
+	case e.Change == replica.AlterColumnType && !s.retypes(step, at, stored.Type):
+		return nil
 	case e.Change == replica.AlterColumnType && s.db.IsMySQL():
-		return s.exec(ctx, alter+" MODIFY COLUMN "+name+" "+s.typeOf(step, at))
+		change, err := s.modification(ctx, step.Table, stored, stored.Name, s.typeOf(&step.Shape, at))
+		if err != nil {
+			return err
+		}
+		return s.exec(ctx, alter+" "+change)
 	case e.Change == replica.AlterColumnType:
-		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+s.typeOf(step, at))
+		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+s.typeOf(&step.Shape, at))
 	case !exists:
-		if err := s.exec(ctx, alter+" ADD COLUMN "+name+" "+s.typeOf(step, at)); err != nil {
+		if err := s.exec(ctx, alter+" ADD COLUMN "+name+" "+s.typeOf(&step.Shape, at)); err != nil {
 			return err
 		}
 	}
@@ -222,72 +230,7 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 	}
 	value, err := s.argument(&e.Field.Field, initial)
 	if err == nil {
-		_, err = s.tx.ExecContext(ctx, "UPDATE "+s.quoted(step.Table)+" SET "+name+" = "+s.place(1, s.typeOf(step, at)), value)
+		_, err = s.tx.ExecContext(ctx, "UPDATE "+s.quoted(step.Table)+" SET "+name+" = "+s.place(1, s.typeOf(&step.Shape, at)), value)
 	}
 	return err
-}
-
-// swap keeps the table if it can, and with it the indexes, privileges and views that others have added.
-func (s *store) swap(ctx context.Context, step *journal.Step) error {
-	want, err := s.columns(ctx, step.From)
-	if err != nil {
-		return err
-	}
-	have, err := s.columns(ctx, step.Table)
-	table, copied, names := s.quoted(step.Table), s.quoted(step.From), s.db.Names(step.Names(nil)...)
-	old := s.quoted(replica.Name{Database: step.From.Database, Table: step.From.Table + "_old"})
-	statements := []string{"DELETE FROM " + table}
-	switch {
-	case err != nil:
-		return err
-	case len(want) == 0 && s.db.IsMySQL(): // it is repeated
-		return s.exec(ctx, "DROP TABLE IF EXISTS "+old)
-	case len(want) == 0:
-		return journal.Refusef("its new copy %s does not exist", step.From)
-	case len(have) == 0:
-		return s.rename(ctx, step.From, step.Table)
-	case !step.Reshaped:
-	case s.db.IsMySQL():
-		return s.exec(ctx, fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, old, copied), "DROP TABLE "+old)
-	default:
-		var key string
-		const text = "SELECT conname FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'p'"
-		if err := s.queryValue(ctx, &key, text, table); err != nil {
-			return err
-		}
-		for _, change := range s.reshape(have, want, key) {
-			statements = append(statements, "ALTER TABLE "+table+" "+change)
-		}
-	}
-	refill := fmt.Sprintf("INSERT INTO %s (%s) SELECT %[2]s FROM %s", table, names, copied)
-	return s.exec(ctx, append(statements, refill, "DROP TABLE "+copied)...)
-}
-
-// reshape returns the changes that give an empty table of PostgreSQL other columns. key names its primary key.
-func (s *store) reshape(have, want []database.ColumnInfo, key string) (changes []string) {
-	rekeyed := !slices.Equal(keyOf(have), keyOf(want))
-	if rekeyed && key != "" {
-		changes = append(changes, "DROP CONSTRAINT "+s.db.Names(key))
-	}
-	for _, c := range have {
-		switch at := indexOf(want, c.Name); {
-		case at < 0:
-			changes = append(changes, "DROP COLUMN "+s.db.Names(c.Name))
-			continue
-		case want[at].Type != c.Type:
-			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" TYPE "+want[at].Type+" USING NULL")
-		}
-		if rekeyed && c.KeyPosition > 0 {
-			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" DROP NOT NULL")
-		}
-	}
-	for _, c := range want {
-		if indexOf(have, c.Name) < 0 {
-			changes = append(changes, "ADD COLUMN "+s.db.Names(c.Name)+" "+c.Type)
-		}
-	}
-	if rekeyed && keyOf(want) != nil {
-		changes = append(changes, "ADD PRIMARY KEY ("+s.db.Names(keyOf(want)...)+")")
-	}
-	return changes
 }

@@ -159,7 +159,7 @@ func (s *store) mysqlEqual(step *journal.Step, rows [][]any) (from, compared str
 		case t.IsBytes():
 			place = "CAST(? AS BINARY)"
 		case t.Kind == types.Decimal, t.IsTemporal(): // a string would be compared as a double, or as a string
-			place = "CAST(? AS " + s.typeOf(step, at) + ")"
+			place = "CAST(? AS " + s.typeOf(&step.Shape, at) + ")"
 		}
 		columns, places = append(columns, name), append(places, place)
 	}

@@ -47,7 +47,7 @@ func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable,
 		return nil, err
 	}
 	if m.transform != nil {
-		m.inputs = m.transform.inputs
+		m.inputs, t.SoftDeletes = m.transform.inputs, rule.softDelete
 	}
 	for _, at := range m.key {
 		if c := s.Columns[at]; d.rounds(c.Type) {

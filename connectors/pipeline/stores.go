@@ -34,8 +34,7 @@ func (s storeSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 func (storeSink) wantsOldRows() bool { return false }
 
 func (s storeSink) describe(ctx context.Context, name replica.Name) (string, error) {
-	_, err := s.Uncompared(ctx, &replica.Table{}, name)
-	state := "exists"
+	state, err := "exists", s.CheckTarget(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		state, err = "to be created", nil
 	}

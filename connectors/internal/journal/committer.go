@@ -44,6 +44,15 @@ type stop struct {
 	// Diverged says that the table has missed a change of its definition. Resumed says that a new copy is under way.
 	Diverged bool `json:"diverged,omitempty"`
 	Resumed  bool `json:"resumed,omitempty"`
+	// Kept is the shape that a Diverged table still has, or nil if that is not known.
+	Kept *Shape `json:"kept,omitempty"`
+}
+
+// miss records that the target does not get a step.
+func (p *stop) miss(s *Step) {
+	if !p.Diverged && s.changesDefinition() {
+		p.Diverged, p.Kept = true, s.kept()
+	}
 }
 
 func (p *progress) load(ctx context.Context, s Store, pipeline string) error {
@@ -219,8 +228,12 @@ func (p *progress) admit(s *Step) bool {
 	case s.Action == Swap && stop.Resumed:
 		delete(p.Stopped, s.Target)
 	}
-	s.Reshaped = s.Reshaped || stop.Diverged
-	stop.Diverged = stop.Diverged || !stop.Resumed && s.changesDefinition()
+	if stop.Diverged {
+		s.Reshaped, s.Was, s.Renamed = true, stop.Kept, nil
+	}
+	if !stop.Resumed {
+		stop.miss(s)
+	}
 	return stop.Resumed
 }
 
@@ -249,7 +262,12 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 		case s.Action == Drop:
 			p.Version = s.Version
 		default:
-			p.Stopped[s.Target] = &stop{Version: s.Version, Reason: why.Error(), Diverged: s.changesDefinition() || old != nil && old.Diverged}
+			now := &stop{Version: s.Version, Reason: why.Error()}
+			if old != nil {
+				now.Diverged, now.Kept = old.Diverged, old.Kept
+			}
+			now.miss(s)
+			p.Stopped[s.Target] = now
 		}
 		return nil
 	})

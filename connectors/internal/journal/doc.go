@@ -2,8 +2,8 @@
 // ClickHouse and Elasticsearch. It records the rows and schema changes of each checkpoint as a list of steps, and applies those once the
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
-// Read in this order: store.go (what a connector provides), step.go, sink.go, planner.go (tables to targets), writer.go (steps to
-// committables), heldkeys.go, committer.go, pace.go, values.go, rounding.go and text.go.
+// Read in this order: store.go (what a connector provides), step.go, shape.go, sink.go, planner.go (tables to targets), writer.go
+// (steps to committables), heldkeys.go, committer.go, pace.go, values.go, rounding.go and text.go.
 //
 // Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.
 //
@@ -14,4 +14,5 @@
 //	I4  Memory does not grow with the rows of a checkpoint: steps beyond a budget wait in the store.
 //	I5  The rows that wait after the oldest pending commit are bounded: they slow the source, and in the end fail the job. Those of
 //	    failed attempts are deleted.
+//	I6  A step changes only what the source has changed. Other columns, types, defaults and indexes of a table stay, as do other tables.
 package journal

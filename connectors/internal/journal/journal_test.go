@@ -79,7 +79,7 @@ func (m *memory) Discard(_ context.Context, from, to string) error {
 
 func (m *memory) Describe(_ context.Context, name replica.Name) (*journal.Stored, error) {
 	if t, ok := m.tables[name.Table]; ok {
-		return &journal.Stored{Columns: (&journal.Step{Fields: t.fields}).Names(nil), Key: t.key}, nil
+		return &journal.Stored{Columns: (&journal.Step{Shape: journal.Shape{Fields: t.fields}}).Names(nil), Key: t.key}, nil
 	}
 	return nil, nil
 }

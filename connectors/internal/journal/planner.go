@@ -24,6 +24,8 @@ type target struct {
 	Copy     replica.Name `json:"copy,omitzero"`
 	Copied   uint64       `json:"copied,omitempty"`
 	Reshaped bool         `json:"reshaped,omitempty"`
+	// Shown has the fields of the table itself while a copy is made.
+	Shown *shown `json:"shown,omitempty"`
 }
 
 func (t *target) copying() bool { return t.Copy.Table != "" }
@@ -41,12 +43,7 @@ type planner struct {
 // step appends a step for the table that gets the rows of t.
 func (p *planner) step(a Action, t *target) *Step {
 	s := &Step{Action: a, Version: p.version, Target: t.ID, Table: cmp.Or(t.Copy, t.Name), Copy: t.copying()}
-	for _, f := range t.Fields {
-		s.Fields = append(s.Fields, f.Field)
-	}
-	for _, id := range t.Key {
-		s.Key = append(s.Key, t.IndexOf(id))
-	}
+	s.Shape = *(&shown{t.Fields, t.Key}).shape()
 	p.version, p.steps = p.version+1, append(p.steps, s)
 	return s
 }
@@ -175,7 +172,7 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	// A table that returns to the selection has a snapshot, and its readers keep the old rows until that ends.
 	left, hasLeft := t.Left[source.Source]
 	returns := hasLeft && left == source.ID && p.options.Snapshots
-	next := t.Clone()
+	next, visible := t.Clone(), t.visible()
 	truncates, copies, err := p.join(next, b)
 	if err != nil {
 		return err
@@ -189,10 +186,10 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	switch {
 	case copies, returns && truncates, next.Emptied && t.copying() && reshapes:
 		t.Layout = *next
-		p.beginCopy(t, reshapes)
+		p.beginCopy(t, visible, reshapes)
 	case rekeyed, next.Emptied && slices.ContainsFunc(edits, t.replaces):
 		t.Layout = *next
-		p.beginCopy(t, true)
+		p.beginCopy(t, visible, true)
 		p.swap(t)
 	default:
 		if truncates {
@@ -214,6 +211,9 @@ func (p *planner) join(l *replica.Layout, b *replica.Batch) (truncates, copies b
 	if truncates, err = l.Join(b.Table, p.options.Policy, p.warn); err == nil && b.Kind == replica.Reload {
 		copies, err = l.Empty(b, p.options.Policy, p.warn)
 	}
+	if copies && l.Filling && p.options.Archives(b.Table) { // unlike a copy, this spares a table that the committer has refused to adopt
+		return true, false, err
+	}
 	return truncates, copies, err
 }
 
@@ -225,6 +225,7 @@ func (t *target) replaces(e replica.Edit) bool {
 func (p *planner) create(b *replica.Batch, name replica.Name) error {
 	source := b.Table
 	t := &target{ID: p.version, Name: name, Names: map[uint64]string{source.ID: source.Source}}
+	t.Archive = replica.NewArchive(p.options)
 	for _, c := range source.Columns {
 		f, err := rules{}.NewField(c.Field, &t.LastID)
 		if err != nil {
@@ -239,7 +240,7 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 	p.step(Create, t)
 	_, copies, err := p.join(&t.Layout, b)
 	if copies {
-		p.beginCopy(t, false)
+		p.beginCopy(t, t.visible(), false)
 	}
 	return err
 }
@@ -255,7 +256,8 @@ func (p *planner) alter(t *target, edits []replica.Edit) {
 		default:
 			t.Fields[at] = e.Field
 		}
-		p.step(Alter, t).Edit = &e
+		s := p.step(Alter, t)
+		s.Edit, s.Was = &e, t.Shown.shape()
 		t.Reshaped = t.copying()
 	}
 }
@@ -263,22 +265,25 @@ func (p *planner) alter(t *target, edits []replica.Edit) {
 func (p *planner) abandonCopy(t *target) {
 	if t.copying() {
 		p.step(Drop, t)
-		t.Copy = replica.Name{}
+		t.Copy, t.Shown = replica.Name{}, nil
 	}
 }
 
-func (p *planner) beginCopy(t *target, reshapes bool) {
+// beginCopy begins a copy with the fields of t. visible has those of the table that it will replace.
+func (p *planner) beginCopy(t *target, visible *shown, reshapes bool) {
 	p.abandonCopy(t)
 	t.Copy, t.Copied, t.Reshaped = p.server.Beside(t.Name, p.version), p.version, t.Reshaped || reshapes
 	s := p.step(CreateCopy, t)
-	s.From, s.Reshaped = t.Name, t.Reshaped
+	s.From, t.Shown = t.Name, visible
+	t.compare(s)
 }
 
 func (p *planner) swap(t *target) {
 	if t.copying() {
 		s := p.step(Swap, t)
-		s.From, s.Table, s.Copy, s.Reshaped = t.Copy, t.Name, false, t.Reshaped
-		t.Copy, t.Reshaped = replica.Name{}, false
+		s.From, s.Table, s.Copy = t.Copy, t.Name, false
+		t.compare(s)
+		t.Copy, t.Reshaped, t.Shown = replica.Name{}, false, nil
 	}
 }
 

@@ -43,7 +43,8 @@ func TestCheckRounding(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := journal.Step{Fields: []types.Field{field}, Rows: []journal.Row{{Values: []types.Value{nil}}, {Values: []types.Value{v}}}}
+			s := journal.Step{Rows: []journal.Row{{Values: []types.Value{nil}}, {Values: []types.Value{v}}}}
+			s.Fields = []types.Field{field}
 			return s.CheckRounding(map[string]string{"c": c.declared})
 		}
 		if err := check(c.kept); err != nil {

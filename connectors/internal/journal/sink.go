@@ -83,6 +83,17 @@ func (s Sink) withTarget(ctx context.Context, target replica.Name, work func(Sto
 	return work(store, stored)
 }
 
+// CheckTarget returns the reason for which a job would not take over a table, whatever its source is. The error wraps fs.ErrNotExist if
+// there is no such table.
+func (s Sink) CheckTarget(ctx context.Context, target replica.Name) error {
+	return s.withTarget(ctx, target, func(store Store, stored *Stored) error {
+		if stored.Check == nil {
+			return nil
+		}
+		return store.Do(ctx, "", func(ctx context.Context) error { return stored.Check(ctx, nil) })
+	})
+}
+
 // Uncompared implements replica.TargetReader.
 func (s Sink) Uncompared(ctx context.Context, t *replica.Table, target replica.Name) (names []string, err error) {
 	err = s.withTarget(ctx, target, func(store Store, stored *Stored) error {

@@ -23,7 +23,7 @@ const (
 	// Rename gives the table From the name Table.
 	Rename Action = "rename a table to"
 	Drop   Action = "drop"
-	// CreateCopy creates an empty table that will replace From. Unless the step is Reshaped, that exists, and serves as the model.
+	// CreateCopy creates an empty table that will replace From. If that exists, it serves as the model for all that the step does not change.
 	CreateCopy Action = "begin a new copy in"
 	// Swap gives the table the rows of the copy From at once, and its columns too if the step is Reshaped. From ceases to exist as a copy.
 	Swap Action = "replace the rows of"
@@ -41,10 +41,12 @@ type Step struct {
 	Copy   bool         `json:"Copy,omitempty"`
 	// Reshaped says that the new copy may have other columns or another key than the target.
 	Reshaped bool `json:"Reshaped,omitempty"`
-	// Fields are the table's columns after the step. Key has indexes in them.
-	Fields []types.Field `json:"Fields"`
-	Key    []int         `json:"Key,omitempty"`
-	Edit   *replica.Edit `json:"Edit,omitempty"`
+	// Shape is what the table has after the step. Was is what the target has while its new copy is made; it is nil if that is not known.
+	// Renamed has the new names of the columns of Was, by their old ones.
+	Shape
+	Was     *Shape            `json:"Was,omitempty"`
+	Renamed map[string]string `json:"Renamed,omitempty"`
+	Edit    *replica.Edit     `json:"Edit,omitempty"`
 
 	// Columns has for each field its index in Types, which are those of the source; -1 if it gets NULL.
 	Columns []int        `json:"Columns,omitempty"`

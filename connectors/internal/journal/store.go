@@ -59,7 +59,8 @@ type Stored struct {
 	Columns, Key []string
 	// Schemaless says that each row has its own columns, and any key. Columns and Key are then empty.
 	Schemaless bool
-	// Check, unless it is nil, is called before the sink takes the table over for a Create. It may refuse that.
+	// Check, unless it is nil, is called before the sink takes the table over for a Create. It may refuse that. The step is nil
+	// outside of a job.
 	Check func(ctx context.Context, create *Step) error
 }
 

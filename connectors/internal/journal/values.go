@@ -14,8 +14,8 @@ const microseconds = 6
 // rules are the replica.TypeRules of all stores. Their strings have no maximum length.
 type rules struct{}
 
-func (rules) Holds(f replica.Field, t types.Type) bool  { return holds(f.Type, t) }
-func (rules) Widens(f replica.Field, t types.Type) bool { return holds(t, f.Type) }
+func (rules) Holds(f replica.Field, t types.Type) bool  { return Holds(f.Type, t) }
+func (rules) Widens(f replica.Field, t types.Type) bool { return Holds(t, f.Type) }
 
 func (rules) NewField(c types.Field, lastID *int) (replica.Field, error) {
 	t := elementOf(c.Type)
@@ -40,11 +40,11 @@ func elementOf(t types.Type) types.Type {
 // IsText reports whether the values of a type are stored as the strings that they are.
 func IsText(t types.Type) bool { return t.IsText() || t.Kind == types.Variant || t.Kind == types.Null }
 
-// holds reports whether a column of the type to can store every value of the type from.
-func holds(to, from types.Type) bool {
+// Holds reports whether a column of the type to can store every value of the type from.
+func Holds(to, from types.Type) bool {
 	switch {
 	case from.Kind == types.Array:
-		return to.Kind == types.Array && holds(*to.Elem, *from.Elem)
+		return to.Kind == types.Array && Holds(*to.Elem, *from.Elem)
 	case from.IsExact() && to.Kind == types.Decimal:
 		from = from.AsDecimal()
 		return to.Scale >= from.Scale && to.Precision-to.Scale >= from.Precision-from.Scale

@@ -276,8 +276,8 @@ func (w *writer) flush() error {
 			if slices.Contains(f.spared, t.Routed) {
 				continue
 			}
-			if t.Emptied {
-				t.Emptied, w.state.Targets = false, nil
+			if t.NoteRows() {
+				w.state.Targets = nil
 			}
 			err = w.keep(w.write(t, f.source, f.types, f.rows.N), body)
 		}

@@ -35,6 +35,8 @@ type Table struct {
 	// Partitioning and Properties take precedence over those of Options.
 	Partitioning []string          `json:"Partitioning"`
 	Properties   map[string]string `json:"Properties"`
+	// SoftDeletes says that its transform keeps the rows that the source deletes.
+	SoftDeletes bool `json:"SoftDeletes,omitempty"`
 }
 
 // Column describes a column of a Table.
@@ -66,7 +68,7 @@ const (
 	Schema Kind = 1
 	// Truncate says that all rows were removed.
 	Truncate Kind = 2
-	// Reload voids all rows, because a new snapshot follows.
+	// Reload voids all rows, because a new snapshot follows. An archive keeps them, unless the batch is Requested.
 	Reload Kind = 3
 	// Drop is the last batch of a table, which was dropped or is no longer selected; see Batch.Gone.
 	Drop Kind = 4
@@ -82,7 +84,8 @@ type Batch struct {
 	Kind Kind
 	// Gone is set in a Drop if the source is certain that the table was dropped. Without that, no sink may delete its rows.
 	Gone bool
-	// Group is set in the Reloads of tables that are copied again together, because they share targets. They follow each other directly.
+	// Group is set in the Reloads that a user has requested. Those of tables that share targets have the same, and follow each other
+	// directly.
 	Group string
 	Table *Table
 	Rows  column.Batch

@@ -2,5 +2,6 @@
 // those tables. It is the contract between package pipeline and the connectors that can copy a whole database.
 //
 // batch.go has the records, and policy.go says which schema changes a sink applies. stops.go stops a table that a target cannot take,
-// group.go copies a target of several tables again, keyless.go identifies rows without a key, and target.go reads a target back.
+// group.go copies a target of several tables again, archive.go protects the rows that only a target has, keyless.go identifies rows
+// without a key, and target.go reads a target back.
 package replica

@@ -308,7 +308,7 @@ func (f *follower) retype(c Column, id int) (int, error) {
 	case f.Emptied:
 		f.remove(at)
 		return f.newField(c.Field, nil, at)
-	case f.policy.Behavior == Evolve || f.Merged || f.old == nil || len(f.Key) == 0 || slices.Contains(f.Key, id):
+	case f.policy.Behavior == Evolve && !f.archives(f.source, f.policy), f.Merged || f.old == nil || len(f.Key) == 0 || slices.Contains(f.Key, id):
 		return 0, fmt.Errorf("column %s of %s %s, and the target cannot convert that", c.Name, f.source.Source, how)
 	}
 	f.displace(at)
@@ -326,7 +326,7 @@ func (f *follower) mapKey(first bool) error {
 		key = append(key, id)
 	}
 	if !first && !f.Emptied && !slices.Equal(slices.Sorted(slices.Values(key)), slices.Sorted(slices.Values(f.Key))) {
-		return fmt.Errorf("%s has another key than the rows of its target", f.source.Source)
+		return fmt.Errorf("%s has another key than the rows of its target; a requested copy replaces them all", f.source.Source)
 	}
 	if first || f.Emptied {
 		f.Key = key

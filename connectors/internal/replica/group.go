@@ -27,7 +27,7 @@ func without(ids []uint64, id uint64) []uint64 {
 // begins, or the source joins the one that is under way. For other batches it reports neither.
 func (l *Layout) Regroup(b *Batch, warn func(string)) (begins, joins bool, _ error) {
 	id := b.Table.ID
-	grouped := b.Kind == Reload && b.Group != ""
+	grouped := b.Requested()
 	joins = grouped && b.Group == l.Group && (slices.Contains(l.Due, id) || l.Sources[id] == nil)
 	switch {
 	case l.Broken != "" && (!grouped || b.Group == l.Group):
@@ -45,7 +45,7 @@ func (l *Layout) Regroup(b *Batch, warn func(string)) (begins, joins bool, _ err
 	others := without(slices.Sorted(maps.Keys(l.Sources)), id)
 	l.GroupCopy = GroupCopy{Group: b.Group, Awaited: append(slices.Clone(others), id), Due: others}
 	l.Left, l.Merged, l.Emptied = nil, len(others) > 0, true
-	l.Orphaned, l.Outdated = nil, nil
+	l.Orphaned, l.Outdated, l.Archive = nil, nil, Archive{}
 	return true, false, nil
 }
 
@@ -72,14 +72,15 @@ func (g *GroupCopy) Writable(names map[uint64]string) error {
 }
 
 // SnapshotEnded records the SnapshotEnd of a source, and reports whether the copy awaits no other.
-func (g *GroupCopy) SnapshotEnded(id uint64) bool {
-	g.Awaited = without(g.Awaited, id)
-	return len(g.Awaited) == 0
+func (l *Layout) SnapshotEnded(id uint64) bool {
+	l.Awaited, l.Filling = without(l.Awaited, id), false
+	return len(l.Awaited) == 0
 }
 
 // Abandon records that a source was stopped or has left. If a copy of several sources awaits it, that is Broken, and the sink must stop
 // the others: their rows would never become visible.
 func (l *Layout) Abandon(source *Table) {
+	l.Interrupted = l.Interrupted || l.Sources[source.ID] != nil
 	if !slices.Contains(l.Awaited, source.ID) {
 		return
 	}

@@ -47,6 +47,7 @@ type Layout struct {
 	// Emptied means that no row has followed its last truncation. The sink resets it when one does.
 	Emptied bool `json:"emptied,omitempty"`
 	GroupCopy
+	Archive
 }
 
 // Mapping has the columns of a source table, in their order. It is never modified.
@@ -121,14 +122,19 @@ func (l *Layout) Join(source *Table, p Policy, warn func(string)) (bool, error) 
 	case !returns:
 		return false, nil
 	case id == source.ID:
-		return l.empty(Reload, source.Source+" is selected and copied again", p, warn)
+		return l.empty(Reload, source, source.Source+" is selected and copied again", p, warn)
+	case p.ignores(DropTable) && p.Behavior != Exception:
+		l.Filling, l.Inherited = false, true
+		warn(fmt.Sprintf("%s was dropped and created again; the target keeps its rows, because %s is not applied", source.Source, DropTable))
+		return false, nil
 	}
-	return l.empty(Truncate, source.Source+" was dropped and created again", p, warn)
+	return l.empty(Truncate, source, source.Source+" was dropped and created again", p, warn)
 }
 
 // Leave records that a source no longer feeds the target, which keeps its rows.
 func (l *Layout) Leave(source *Table) {
 	l.Abandon(source)
+	l.Interrupted, l.Filling = false, false
 	if m := l.Sources[source.ID]; m != nil {
 		l.Vacated = nil
 		for _, c := range m.Columns {
@@ -146,28 +152,29 @@ func (l *Layout) Leave(source *Table) {
 	l.Left[source.Source] = source.ID
 }
 
-// Empty reports whether a Truncate or a Reload deletes the rows of the target. If so, it sets Emptied.
+// Empty reports whether a Truncate, or a Reload that is not Requested, deletes the rows of the target. If so, it sets Emptied.
 func (l *Layout) Empty(b *Batch, p Policy, warn func(string)) (bool, error) {
 	if b.Kind == Truncate {
-		return l.empty(Truncate, b.Table.Source+" was truncated", p, warn)
+		return l.empty(Truncate, b.Table, b.Table.Source+" was truncated", p, warn)
 	}
-	return l.empty(Reload, b.Table.Source+" is copied again", p, warn)
+	return l.empty(Reload, b.Table, b.Table.Source+" is copied again", p, warn)
 }
 
-func (l *Layout) empty(kind Kind, what string, p Policy, warn func(string)) (bool, error) {
+func (l *Layout) empty(kind Kind, source *Table, what string, p Policy, warn func(string)) (bool, error) {
 	applies, err := p.Applies(TruncateTable, what)
 	switch {
 	case kind == Truncate && err != nil:
 		return false, err
 	case kind == Truncate && !applies:
+		l.Filling = false
 		warn(fmt.Sprintf("%s; the target keeps its rows, because %s is not applied", what, TruncateTable))
 		return false, nil
 	case l.Merged:
 		return false, fmt.Errorf("%s, and its rows cannot be told from those of the other tables that are routed here; a requested copy "+
 			"reads them all", what)
-	case !applies:
-		warn(what + "; the target loses the rows that the source no longer has")
+	case kind == Reload && l.archives(source, p):
+		return l.recopy(source, what, warn)
 	}
-	l.Emptied = true
+	l.Emptied, l.Inherited, l.Interrupted = true, false, false
 	return true, nil
 }

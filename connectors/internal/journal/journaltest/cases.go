@@ -25,6 +25,7 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("widened types", x.widened)
 	t.Run("keys", x.keys)
 	t.Run("stop and copy again", x.stopAndCopy)
+	t.Run("archives", x.Archives)
 	t.Run("merged", x.merged)
 	t.Run("rows move between merged tables", x.movedRows)
 	t.Run("a delete spares one of two targets", x.sparedTarget)

@@ -1,0 +1,211 @@
+package jdbc
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// This file makes a new copy of a table. The copy is filled beside the table, which then gets only the rows that differ. So the table
+// keeps its indexes, privileges, views and triggers, and the values of the columns that others have added.
+
+// checkCascades refuses a table whose deletes would change other rows.
+func (s *store) checkCascades(ctx context.Context, table replica.Name) error {
+	text := `SELECT format('%I of %s', conname, conrelid::regclass) FROM pg_constraint
+		WHERE contype = 'f' AND confrelid = to_regclass(format('%I.%I', $1::text, $2::text)) AND confdeltype IN ('c', 'n', 'd') ORDER BY 1`
+	if s.db.IsMySQL() {
+		text = `SELECT CONCAT(constraint_name, ' of ', constraint_schema, '.', table_name) FROM information_schema.referential_constraints
+			WHERE unique_constraint_schema = ? AND referenced_table_name = ? AND delete_rule NOT IN ('RESTRICT', 'NO ACTION') ORDER BY 1`
+	}
+	var key string
+	if err := s.queryValue(ctx, &key, text, table.Database, table.Table); err != nil || key == "" {
+		return err
+	}
+	return journal.Refusef("the foreign key %s refers to %s, and would delete or change rows that the source still has; drop that "+
+		"foreign key", key, table)
+}
+
+// createCopy creates an empty table like the one that it will replace, so that its rows get the same checks and conversions.
+func (s *store) createCopy(ctx context.Context, step *journal.Step) error {
+	table, from := s.quoted(step.Table), s.quoted(step.From)
+	have, err := s.columns(ctx, step.From)
+	if err == nil {
+		err = s.exec(ctx, "DROP TABLE IF EXISTS "+table)
+	}
+	if err == nil {
+		err = s.checkCascades(ctx, step.From)
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(have) == 0:
+		return s.create(ctx, step)
+	case s.db.IsMySQL():
+		err = s.exec(ctx, "CREATE TABLE "+table+" LIKE "+from)
+	default:
+		err = s.exec(ctx, "CREATE TABLE "+table+" (LIKE "+from+" INCLUDING ALL)")
+	}
+	if err != nil {
+		return err
+	}
+	r, err := s.reshaping(ctx, step, have)
+	if err != nil {
+		return err
+	}
+	return s.exec(ctx, r.statements...)
+}
+
+func (s *store) swap(ctx context.Context, step *journal.Step) error {
+	copied, err := s.columns(ctx, step.From)
+	if err != nil {
+		return err
+	}
+	have, err := s.columns(ctx, step.Table)
+	switch {
+	case err != nil:
+		return err
+	case len(copied) == 0 && s.db.IsMySQL(): // it is repeated
+		return s.exec(ctx, "DROP TABLE IF EXISTS "+s.replaced(step))
+	case len(copied) == 0:
+		return journal.Refusef("its new copy %s does not exist", step.From)
+	case len(have) == 0:
+		return s.rename(ctx, step.From, step.Table)
+	}
+	if err := s.checkCascades(ctx, step.Table); err != nil {
+		return err
+	}
+	r, err := s.reshaping(ctx, step, have)
+	if err != nil {
+		return err
+	}
+	if s.db.IsMySQL() && (r.rekeyed || r.voided != nil) {
+		return s.exchange(ctx, step, have, copied, r)
+	}
+	var before, after []string
+	table, matches := s.quoted(step.Table), len(step.Key) > 0 && !r.rekeyed
+	if !matches && !s.db.IsMySQL() { // so that the rows need not fit the new columns
+		before = []string{"DELETE FROM " + table}
+	} else if !matches { // the statements of MySQL commit, so they come first
+		r.statements = append(r.statements, "DELETE FROM "+table)
+	}
+	for _, c := range r.voided {
+		if alter := "ALTER TABLE " + table + " ALTER COLUMN " + s.db.Names(c.Name); c.NotNull && matches {
+			before, after = append(before, alter+" DROP NOT NULL"), append(after, alter+" SET NOT NULL")
+		}
+	}
+	if err := s.exec(ctx, append(before, r.statements...)...); err != nil {
+		return err
+	}
+	if err := s.refill(ctx, step, s.copiedValues(step, have, copied, r), matches); err != nil {
+		return err
+	}
+	return s.exec(ctx, append(after, "DROP TABLE "+s.quoted(step.From))...)
+}
+
+// copiedValues returns an expression for each field of a Swap, over its copy c. The copy has the types of the table, unless release 0.5
+// has created it: it may then have text where the table has a type such as uuid, which PostgreSQL converts only by a cast.
+func (s *store) copiedValues(step *journal.Step, have, copied []database.ColumnInfo, r reshaping) (values []string) {
+	for i, f := range step.Fields {
+		value, to, from := "c."+s.db.Names(f.Name), indexOf(have, f.Name), indexOf(copied, f.Name)
+		if !s.db.IsMySQL() && to >= 0 && from >= 0 && strings.HasPrefix(copied[from].Type, "text") && indexOf(r.voided, f.Name) < 0 &&
+			!strings.HasPrefix(have[to].Type, "character") && !s.retypes(step, i, have[to].Type) { // a cast would cut a string
+			value += "::" + have[to].Type
+		}
+		values = append(values, value)
+	}
+	return values
+}
+
+// refill gives the table t of a Swap the rows of its copy c. Unless their rows are matched by key, t must be empty.
+func (s *store) refill(ctx context.Context, step *journal.Step, values []string, matches bool) error {
+	table, copied := s.quoted(step.Table), s.quoted(step.From)
+	insert := fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM %s c", table, s.db.Names(step.Names(nil)...), strings.Join(values, ", "), copied)
+	if !matches {
+		return s.exec(ctx, insert)
+	}
+	var joins, equal, sets []string
+	for i, f := range step.Fields {
+		name := s.db.Names(f.Name)
+		if slices.Contains(step.Key, i) {
+			joins = append(joins, "t."+name+" = "+values[i])
+		}
+		if s.db.IsMySQL() { // a collation takes different strings for equal, and the text of a FLOAT is rounded
+			equal = append(equal, fmt.Sprintf("t.%s <=> %s AND CAST(t.%[1]s AS BINARY) <=> CAST(%[2]s AS BINARY)", name, values[i]))
+			sets = append(sets, "t."+name+" = "+values[i])
+		} else { // not every type has an equality
+			equal = append(equal, fmt.Sprintf(`t.%s::text COLLATE "C" IS NOT DISTINCT FROM %s::text COLLATE "C"`, name, values[i]))
+			sets = append(sets, name+" = "+values[i])
+		}
+	}
+	join, same, set := strings.Join(joins, " AND "), strings.Join(equal, " AND "), strings.Join(sets, ", ")
+	remove := fmt.Sprintf("DELETE FROM %s t WHERE NOT EXISTS (SELECT 1 FROM %s c WHERE %s", table, copied, join)
+	update := fmt.Sprintf("UPDATE %s t SET %s FROM %s c WHERE %s AND NOT (%s)", table, set, copied, join, same)
+	if s.db.IsMySQL() { // it resolves the alias of a DELETE in the current database, which the URL always names
+		remove = "DELETE t" + strings.TrimPrefix(remove, "DELETE")
+		update = fmt.Sprintf("UPDATE %s t JOIN %s c ON %s SET %s WHERE NOT (%s)", table, copied, join, set, same)
+	}
+	if err := s.exec(ctx, remove+")", "SAVEPOINT weir_refill"); err != nil {
+		return err
+	}
+	err := s.exec(ctx, update)
+	if s.db.ViolatesUnique(err) { // rows have exchanged the values of another unique index, so they are inserted again
+		err = s.exec(ctx, "ROLLBACK TO SAVEPOINT weir_refill", remove+" AND "+same+")")
+	}
+	if err != nil {
+		return err
+	}
+	return s.exec(ctx, fmt.Sprintf("%s WHERE NOT EXISTS (SELECT 1 FROM %s t WHERE %s)", insert, table, join))
+}
+
+// replaced is the name that exchange gives the old table.
+func (s *store) replaced(step *journal.Step) string {
+	return s.quoted(replica.Name{Database: step.From.Database, Table: step.From.Table + "_old"})
+}
+
+// exchange puts the copy in the place of a table of MySQL, which cannot change a key or void a column within a transaction.
+func (s *store) exchange(ctx context.Context, step *journal.Step, have, copied []database.ColumnInfo, r reshaping) error {
+	const attached = `SELECT CONCAT('trigger ', trigger_name) FROM information_schema.triggers
+		WHERE event_object_schema = ? AND event_object_table = ?
+		UNION ALL SELECT CONCAT('foreign key ', constraint_name) FROM information_schema.referential_constraints
+		WHERE constraint_schema = ? AND table_name = ? OR unique_constraint_schema = ? AND referenced_table_name = ?`
+	var lost string
+	name := []any{step.Table.Database, step.Table.Table}
+	if err := s.queryValue(ctx, &lost, attached, slices.Repeat(name, 3)...); err != nil {
+		return err
+	} else if lost != "" {
+		return journal.Refusef("the new copy has another key or type, so it would replace the table, and the %s would be lost; drop that, "+
+			"or alter the table yourself: %s", lost, strings.Join(r.statements, "; "))
+	}
+	table, from := s.quoted(step.Table), s.quoted(step.From)
+	var joins, sets []string
+	for _, name := range step.KeyNames() {
+		joins = append(joins, "c."+s.db.Names(name)+" = t."+s.db.Names(step.OldName(name)))
+	}
+	for _, c := range copied {
+		const computed = `SELECT 1 FROM information_schema.columns
+			WHERE table_schema = ? AND table_name = ? AND column_name = ? AND generation_expression <> ''`
+		var generated int
+		if step.IndexOf(c.Name) >= 0 || indexOf(have, c.Name) < 0 {
+			continue
+		} else if err := s.queryValue(ctx, &generated, computed, append(name, c.Name)...); err != nil {
+			return err
+		}
+		if generated == 0 {
+			sets = append(sets, fmt.Sprintf("c.%s = t.%[1]s", s.db.Names(c.Name)))
+		}
+	}
+	var statements []string
+	if sets != nil && joins != nil && !r.rekeyed { // the values of the columns that others have added
+		for _, f := range step.Fields { // the assignment keeps ON UPDATE CURRENT_TIMESTAMP from firing
+			sets = append(sets, fmt.Sprintf("c.%s = c.%[1]s", s.db.Names(f.Name)))
+		}
+		statements = []string{fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET %s", from, table, strings.Join(joins, " AND "), strings.Join(sets, ", "))}
+	}
+	rename := fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, s.replaced(step), from)
+	return s.exec(ctx, append(statements, rename, "DROP TABLE "+s.replaced(step))...)
+}

@@ -1,0 +1,128 @@
+package jdbc_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/testing/servertest"
+)
+
+// copied returns the batches of a new copy that the source makes because a table has changed.
+func copied(before, after *replica.Table, rows ...string) []replica.Batch {
+	return []replica.Batch{
+		jt.Event(replica.Reload, before), jt.Event(replica.Schema, after), jt.Rows(after, rows...), jt.Event(replica.SnapshotEnd, after),
+	}
+}
+
+// hasTypes fails t unless a table has some columns, such as "id int", in any order.
+func (x copyTarget) hasTypes(t *testing.T, table string, want ...string) {
+	t.Helper()
+	var got []string
+	for _, row := range x.query(t, "SELECT CONCAT(column_name, ' ', data_type) AS c FROM information_schema.columns "+
+		"WHERE table_schema = 'lake' AND table_name = '"+table+"'") {
+		got = append(got, row["c"])
+	}
+	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		t.Errorf("%s has the columns %q, and not %q", table, got, want)
+	}
+}
+
+func TestCopiesInPostgres(t *testing.T) {
+	x := newCopyTarget(t, servertest.Postgres(t), "jdbc:postgresql://%s/postgres?user=weir", `"`)
+	x.run(t, "CREATE SCHEMA lake")
+	t.Run("archives", x.Archives)
+	x.copies(t, "integer", "text", "DROP INDEX lake.by_old")
+	t.Run("types, triggers and views stay", func(t *testing.T) {
+		x.run(t, `CREATE TABLE lake.typed (id uuid PRIMARY KEY, doc json, amount numeric, v int, w int NOT NULL);
+			CREATE VIEW documents AS SELECT id, doc FROM lake.typed; CREATE TABLE lake.audit (op text);
+			CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO lake.audit VALUES (TG_OP); RETURN NULL; END'`)
+		const a, b = "00000000-0000-0000-0000-00000000000a", "00000000-0000-0000-0000-00000000000b"
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "typed", "id:text*", "doc:text", "amount:money", "v:int", "w:int")
+		j.Commit(jt.Rows(table, "+"+a+"|{}|1.50|1|1", "+"+b+"|[]|1.50|1|1"))
+		x.run(t, "CREATE TRIGGER audit AFTER INSERT OR UPDATE OR DELETE ON lake.typed FOR EACH ROW EXECUTE FUNCTION audit()")
+		wider := jt.Table(1, "typed", "id:text*", "doc:text", "amount:money", "v:bigint", "w:int")
+		j.Commit(copied(table, wider, "+"+a+"|{}|1.50|1|1", "+"+b+"|[]|1.50|2|1")...)
+		x.Has(t, "audit", "op=UPDATE")
+		other := jt.Table(1, "typed", "id:text*", "doc:text", "amount:huge", "v:bigint", "w:date")
+		j.Commit(copied(wider, other, "+"+a+"|{}|1.5|1|2024-01-01")...)
+		x.hasTypes(t, "typed", "id uuid", "doc json", "amount numeric", "v bigint", "w date")
+		j.Stops("not-null", jt.Rows(other, "+"+b+"|{}|1|1|null"))
+	})
+}
+
+func TestCopiesInMySQL(t *testing.T) {
+	x := newCopyTarget(t, servertest.MariaDB(t), "jdbc:mysql://%s/mysql?user=root", "`")
+	x.run(t, "CREATE DATABASE lake")
+	t.Run("archives", x.Archives)
+	x.copies(t, "int", "longtext", "DROP INDEX by_old ON lake.mine")
+	t.Run("a trigger is not lost", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "fires", "id:int*", "v:int")
+		j.Commit(jt.Rows(table, "+1|1"))
+		x.run(t, "CREATE TRIGGER lake.doubles BEFORE UPDATE ON lake.fires FOR EACH ROW SET NEW.v = 2 * NEW.v")
+		wider := jt.Table(1, "fires", "id:bigint*", "v:int")
+		j.Commit(copied(table, wider, "+1|2")...)
+		x.Has(t, "fires", "id=1 v=4")
+		j.Stops("the trigger doubles would be lost", copied(wider, jt.Table(1, "fires", "id:text*", "v:int"), "+a|3")...)
+		x.Has(t, "fires", "id=1 v=4")
+	})
+}
+
+// copies checks what a new copy does to a table that a user has made. The arguments are in the server's own SQL.
+func (x copyTarget) copies(t *testing.T, integer, text, dropIndex string) {
+	t.Run("only what the source has changed is altered", func(t *testing.T) {
+		x.run(t, `CREATE TABLE lake.mine (id bigint PRIMARY KEY, v int NOT NULL DEFAULT 7, old int, gone int, w int, mail int UNIQUE,
+			note text)`)
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "mine", "id:int*", "v:int", "old:int", "gone:int", "w:int", "mail:int")
+		j.Commit(jt.Rows(table, "+1|1|1|1|1|1", "+2|2|2|2|2|2", "+3|3|3|3|3|3"))
+		x.run(t, "UPDATE lake.mine SET note = 'seen'")
+		x.run(t, "CREATE INDEX by_old ON lake.mine (old)")
+		wider := jt.Table(1, "mine", "id:int*", "v:bigint", "renamed:int", "", "w:int", "mail:int", "added:text")
+		j.Commit(copied(table, wider, "+1|5000000000|1|1|1|a", "+2|2|2|2|2|null", "+4|4|4|4|4|null")...)
+		x.Has(t, "mine", "added=a id=1 mail=1 note=seen renamed=1 v=5000000000 w=1", "id=2 mail=2 note=seen renamed=2 v=2 w=2",
+			"id=4 mail=4 renamed=4 v=4 w=4")
+
+		other := jt.Table(1, "mine", "id:int*", "v:bigint", "renamed:int", "", "w:text", "mail:int", "added:text")
+		j.Commit(copied(wider, other, "+1|1|1|x|1|a", "+2|2|2|y|2|b")...)
+		j.Restart()
+		x.run(t, "INSERT INTO lake.mine (id) VALUES (9)")
+		x.Has(t, "mine", "added=a id=1 mail=1 note=seen renamed=1 v=1 w=x", "added=b id=2 mail=2 note=seen renamed=2 v=2 w=y", "id=9 v=7")
+		x.hasTypes(t, "mine", "id bigint", "v bigint", "renamed "+integer, "w "+text, "mail "+integer, "added "+text, "note text")
+		x.run(t, dropIndex)
+
+		j.Commit(copied(other, other, "+1|1|1|x|2|a", "+2|2|2|y|1|b")...) // the rows exchange unique values
+		x.Has(t, "mine", "added=a id=1 mail=2 renamed=1 v=1 w=x", "added=b id=2 mail=1 renamed=2 v=2 w=y")
+	})
+	t.Run("a widened column keeps its default, and a wider type", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.roomy (id int PRIMARY KEY, v int DEFAULT 7, price numeric(30,1))")
+		j, wider := x.Start(t, replica.Evolve), jt.Table(1, "roomy", "id:int*", "v:bigint", "price:bigint")
+		j.Commit(jt.Rows(jt.Table(1, "roomy", "id:int*", "v:int", "price:int")), jt.Event(replica.Schema, wider), jt.Rows(wider, "+1|5000000000|1"))
+		x.run(t, "INSERT INTO lake.roomy (id) VALUES (2)")
+		x.Has(t, "roomy", "id=1 price=1.0 v=5000000000", "id=2 v=7")
+	})
+	t.Run("changes that a stopped table has missed", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.missed (id int PRIMARY KEY, v int CHECK (v > 0), gone int, w int, note int DEFAULT 7)")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "missed", "id:int*", "v:int", "gone:int", "w:int")
+		next := jt.Table(1, "missed", "id:int*", "v:int", "", "w:bigint")
+		j.Stops("src.missed", jt.Rows(table, "+1|0|1|1"), jt.Event(replica.Schema, next))
+		j.Commit(jt.Requested(next), jt.Rows(next, "+1|1|5000000000"), jt.Event(replica.SnapshotEnd, next))
+		x.run(t, "ALTER TABLE lake.missed ADD gone int")
+		x.Has(t, "missed", "id=1 note=7 v=1 w=5000000000")
+	})
+	t.Run("no foreign key empties another table", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "parent", "id:int*")
+		j.Commit(jt.Rows(table, "+1"))
+		x.run(t, "CREATE TABLE lake.child (id int, CONSTRAINT owner FOREIGN KEY (id) REFERENCES lake.parent (id) ON DELETE CASCADE)")
+		x.run(t, "INSERT INTO lake.child VALUES (1)")
+		const reason = "the foreign key owner of lake.child"
+		j.Stops(reason, jt.Event(replica.Truncate, table))
+		j.Stops(reason, jt.Requested(table), jt.Event(replica.SnapshotEnd, table))
+		x.Start(t, replica.Evolve).Stops(reason, jt.Rows(table, "-1"))
+		if err := j.Sink.CheckTarget(t.Context(), table.Targets[0]); err == nil || !strings.Contains(err.Error(), reason) {
+			t.Error(err)
+		}
+		x.Has(t, "child", "id=1")
+	})
+}

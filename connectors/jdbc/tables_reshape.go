@@ -1,0 +1,191 @@
+package jdbc
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// This file finds the least that must change in a table for the columns of a step. Whatever the source has not changed stays as it is:
+// the types, defaults and constraints that a user has chosen, and the columns that others have added.
+
+var (
+	displayWidth = regexp.MustCompile(`^((?:tiny|small|big)?int)\(\d+\)`)
+	spellings    = strings.NewReplacer(" without time zone", "", "timestamp with time zone", "timestamptz")
+)
+
+// spelled returns a type in a form in which the catalog and typeOf agree.
+func (s *store) spelled(declared string) string {
+	declared, _, _ = strings.Cut(strings.ToLower(declared), " character set")
+	if s.db.IsMySQL() && (declared == "boolean" || declared == "tinyint(1)") {
+		return "boolean"
+	}
+	return spellings.Replace(displayWidth.ReplaceAllString(declared, "$1"))
+}
+
+var boundedKinds = map[string]types.Kind{
+	"BOOLEAN": types.Boolean, "TINYINT": types.TinyInt, "SMALLINT": types.SmallInt, "INT": types.Int, "BIGINT": types.BigInt,
+	"FLOAT": types.Float, "DOUBLE": types.Double, "DATE": types.Date, "TIME": types.Time, "TIMESTAMP": types.Timestamp,
+	"TIMESTAMP_LTZ": types.TimestampLtz,
+}
+
+// bounds returns the values that a declared type takes. It reports false for a type that may take the text of any value, such as text,
+// uuid or a numeric without a precision: only the server can tell what fits there.
+func (s *store) bounds(declared string) (types.Type, bool) {
+	if element, isArray := strings.CutSuffix(declared, "[]"); isArray {
+		t, bounded := s.bounds(element)
+		return types.Type{Kind: types.Array, Elem: &t}, bounded
+	}
+	mapped := postgresType(declared)
+	if s.db.IsMySQL() {
+		mapped = mysqlType(declared, true)
+	}
+	name, size, scale := splitType(strings.ReplaceAll(mapped, " ", ""))
+	kind, bounded := boundedKinds[name]
+	switch t := (types.Type{Kind: kind}); {
+	case name == "DECIMAL":
+		return types.DecimalOf(size, scale), declared != "numeric"
+	case t.IsTimestamp(), kind == types.Time: // CheckRounding finds the values that have too many digits
+		t.Precision = maxFractionDigits
+		return t, true
+	default:
+		return t, bounded
+	}
+}
+
+// retypes reports whether a column with a declared type must get the type of a field of a step. It must if the source's type has
+// changed, unless a user has chosen a type that holds the new values too.
+func (s *store) retypes(step *journal.Step, at int, declared string) bool {
+	field, want, was := step.Fields[at], s.spelled(s.typeOf(&step.Shape, at)), step.Before()
+	if s.spelled(declared) == want {
+		return false
+	}
+	if old := was.IndexOf(step.OldName(field.Name)); old >= 0 {
+		switch s.spelled(s.typeOf(was, old)) {
+		case want:
+			return false
+		case s.spelled(declared):
+			return true
+		}
+	}
+	t, bounded := s.bounds(declared)
+	if s.db.IsMySQL() && t.IsTimestamp() && field.Type.IsTimestamp() { // it stores both kinds alike
+		t.Kind = field.Type.Kind
+	}
+	return bounded && !journal.Holds(t, field.Type)
+}
+
+var columnCharset = regexp.MustCompile(`(?i)^(?: CHARACTER SET \w+)?(?: COLLATE \w+)?`)
+
+// modification returns the clause of MySQL that gives a column another type. It repeats the column's other attributes, such as its
+// default, which would be lost otherwise.
+func (s *store) modification(ctx context.Context, table replica.Name, c database.ColumnInfo, name, to string) (string, error) {
+	var shown, definition string
+	if err := s.tx.QueryRowContext(ctx, "SHOW CREATE TABLE "+s.quoted(table)).Scan(&shown, &definition); err != nil {
+		return "", err
+	}
+	_, line, _ := strings.Cut(definition, "\n  "+s.db.Names(c.Name)+" ")
+	line, _, _ = strings.Cut(line, "\n")
+	if len(line) < len(c.Type) || !strings.EqualFold(line[:len(c.Type)], c.Type) {
+		return "", journal.Refusef("cannot find the definition of column %s; give it the type %s", c.Name, to)
+	}
+	attributes := columnCharset.ReplaceAllString(strings.TrimSuffix(line[len(c.Type):], ","), "")
+	if c.KeyPosition > 0 { // the server adds it again if the column stays in the key
+		attributes = strings.TrimPrefix(attributes, " NOT NULL")
+	}
+	return "MODIFY COLUMN " + s.db.Names(name) + " " + to + attributes, nil
+}
+
+// reshaping is how a table gets the columns and the key of a CreateCopy or a Swap.
+type reshaping struct {
+	statements []string
+	// voided are the columns that lose their values, because these cannot be converted. rekeyed means that the key is another, or voided.
+	voided  []database.ColumnInfo
+	rekeyed bool
+}
+
+// reshaping compares a step with a table that has the columns have. The result is empty once its statements have run.
+func (s *store) reshaping(ctx context.Context, step *journal.Step, have []database.ColumnInfo) (r reshaping, err error) {
+	if !step.Reshaped {
+		return r, nil
+	}
+	alter, stored := "ALTER TABLE "+s.quoted(step.Table)+" ", have
+	have = slices.Clone(have)
+	for _, old := range slices.Sorted(maps.Keys(step.Renamed)) {
+		if at, name := indexOf(have, old), step.Renamed[old]; at >= 0 && indexOf(have, name) < 0 {
+			have[at].Name, r.statements = name, append(r.statements, alter+"RENAME COLUMN "+s.db.Names(old)+" TO "+s.db.Names(name))
+		}
+	}
+	var changes []string
+	key := step.KeyNames()
+	newKey := !slices.Equal(slices.Sorted(slices.Values(keyOf(have))), slices.Sorted(slices.Values(key)))
+	if newKey && keyOf(have) != nil {
+		drop, err := s.dropKey(ctx, step.Table)
+		if err != nil {
+			return r, err
+		}
+		r.statements, changes = append(r.statements, drop.before...), drop.clauses
+	}
+	for i, f := range step.Fields {
+		at, to := indexOf(have, f.Name), s.typeOf(&step.Shape, i)
+		if at < 0 {
+			changes = append(changes, "ADD COLUMN "+s.db.Names(f.Name)+" "+to)
+			continue
+		}
+		c := have[at]
+		retypes, leavesKey := s.retypes(step, i, c.Type), c.KeyPosition > 0 && !slices.Contains(key, c.Name)
+		if !retypes {
+			to = c.Type
+		}
+		t, bounded := s.bounds(c.Type)
+		voids := retypes && (!bounded || !journal.Holds(f.Type, t))
+		if voids {
+			r.voided, r.rekeyed = append(r.voided, c), r.rekeyed || c.KeyPosition > 0
+		}
+		if s.db.IsMySQL() && (retypes || leavesKey) {
+			change, err := s.modification(ctx, step.Table, stored[at], c.Name, to)
+			if err != nil {
+				return r, err
+			}
+			changes = append(changes, change)
+		} else if retypes {
+			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" TYPE "+to+map[bool]string{true: " USING NULL"}[voids])
+		}
+		if leavesKey && !s.db.IsMySQL() {
+			changes = append(changes, "ALTER COLUMN "+s.db.Names(c.Name)+" DROP NOT NULL")
+		}
+	}
+	for _, name := range step.Dropped() {
+		if indexOf(have, name) >= 0 {
+			changes = append(changes, "DROP COLUMN "+s.db.Names(name))
+		}
+	}
+	if newKey && len(key) > 0 {
+		changes = append(changes, "ADD PRIMARY KEY ("+s.db.Names(key...)+")")
+	}
+	if changes != nil {
+		r.statements = append(r.statements, alter+strings.Join(changes, ", "))
+	}
+	r.rekeyed = r.rekeyed || newKey
+	return r, nil
+}
+
+// keyRemoval drops a primary key: by statements of their own, or by clauses of the ALTER TABLE that follows.
+type keyRemoval struct{ before, clauses []string }
+
+func (s *store) dropKey(ctx context.Context, table replica.Name) (keyRemoval, error) {
+	if s.db.IsMySQL() { // sql_require_primary_key refuses a statement that leaves none
+		return keyRemoval{clauses: []string{"DROP PRIMARY KEY"}}, nil
+	}
+	var name string
+	err := s.queryValue(ctx, &name, "SELECT conname FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'p'", s.quoted(table))
+	return keyRemoval{before: []string{fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s", s.quoted(table), s.db.Names(name))}}, err
+}
