@@ -361,6 +361,9 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		return nil, nil, refusedName(err, b.Table)
 	case t == nil:
 	case !absent && loaded.UUID == t.UUID:
+		if !t.confirmed {
+			d.warnOfGrowth(loaded, name)
+		}
 		t.confirmed = true
 		return loaded, t, nil
 	case b.Kind != replica.Reload:
@@ -379,6 +382,7 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		return nil, nil, refusal{err}
 	}
 	loaded.files.report(d.ctx.Log, to)
+	d.warnOfGrowth(loaded, name)
 	head := loaded.head(mainBranch)
 	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
 	t = &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}, confirmed: true}
@@ -413,7 +417,7 @@ func (d *distributor) create(ctx context.Context, source *replica.Table, name re
 	if slices.Contains(d.options.Excluded, replica.CreateTable) {
 		return nil, refusef("it does not exist, and %s is excluded; create it for %s", replica.CreateTable, source.Source)
 	}
-	def := Definition{Partitioning: d.options.Partitioning[name], Properties: merged(d.options.Properties, source.Properties)}
+	def := Definition{Partitioning: d.options.Partitioning[name], Properties: d.newProperties(source)}
 	if source.Partitioning != nil {
 		def.Partitioning = source.Partitioning
 	}
@@ -432,7 +436,7 @@ func (d *distributor) create(ctx context.Context, source *replica.Table, name re
 	if err := to.create(ctx, d.catalog, def); err != nil && !errors.Is(err, ErrExist) {
 		return nil, refusedName(err, source)
 	}
-	return to.load(ctx, d.catalog)
+	return d.loadNew(ctx, to, source)
 }
 
 // refusedName makes a refusal of an error by which a catalog rejects the name or the definition of one table.

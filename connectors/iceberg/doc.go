@@ -17,7 +17,7 @@
 //   - Writing with an index of keys: tables.go, distributor.go and target.go (many tables), router.go (one table), dealer.go,
 //     indexedwriter.go, indexedtable.go, index.go and unindexed.go (the index), gather.go, copy.go, resolve.go, keyless.go and alter.go
 //     (commits), pool.go, readback.go.
-//   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go.
+//   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go, retention.go.
 //   - Go types: typed.go.
 //
 // Invariants:

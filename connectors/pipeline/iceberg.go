@@ -29,9 +29,12 @@ func (s icebergSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 func (icebergSink) wantsOldRows() bool { return false }
 
 func (s icebergSink) describe(ctx context.Context, name replica.Name) (string, error) {
-	_, err := iceberg.Table{Catalog: s.config.Table.Catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
+	def, err := iceberg.Table{Catalog: s.config.Table.Catalog, Database: name.Database, Name: name.Table}.Describe(ctx)
 	if errors.Is(err, iceberg.ErrNotExist) {
 		return "to be created", nil
+	}
+	if warning := iceberg.GrowthWarning(def.Properties, s.config.Properties); err == nil && warning != "" {
+		return "exists; warning: " + warning, nil
 	}
 	return "exists", err
 }
@@ -40,8 +43,9 @@ func (d *definition) readIceberg(k *keys) {
 	c := iceberg.SinkConfig{Table: iceberg.Table{Catalog: readCatalog(k)}, SkipLostCommits: k.flag("sink.skip-lost-commits")}
 	choices := map[string]iceberg.UncertainCommits{"skip": iceberg.SkipUncertain, "repeat": iceberg.RepeatUncertain}
 	c.UncertainCommits = choices[k.choice("sink.uncertain-commits", "", "fail", "skip", "repeat")]
+	d.options.Properties, d.options.NewProperties = k.withPrefix("table.properties."), iceberg.BoundedProperties()
+	c.Properties = d.options.Properties
 	d.sink, d.twoParts = icebergSink{iceberg.ReadTables(c.Table.Catalog), c}, true
-	d.options.Properties = k.withPrefix("table.properties.")
 	if _, given := d.options.Properties["location"]; given {
 		k.failf("table.properties.location", "'table.properties.location' would give all tables one directory; set the catalog's warehouse")
 	}
@@ -58,9 +62,12 @@ func (d *definition) readIceberg(k *keys) {
 	if n, err := strconv.Atoi(commits); err != nil || n < 1 {
 		k.failf(interval, "'%s' takes an integer from 1", interval)
 	}
-	if k.flag("sink.compaction.enabled") {
-		d.options.Properties[iceberg.RewriteProperty] = "true"
-		d.options.Properties["flink-maintenance.rewrite.schedule.commit-count"] = commits
+	const enabled, count = "sink.compaction.enabled", "flink-maintenance.rewrite.schedule.commit-count"
+	d.options.NewProperties[count] = commits
+	if k.flag(enabled) {
+		d.options.Properties[iceberg.RewriteProperty], d.options.Properties[count] = "true", commits
+	} else if _, given := k.settings[enabled]; given {
+		delete(d.options.NewProperties, iceberg.RewriteProperty)
 	}
 	d.options.Partitioning = readPartitioning(k)
 	k.ignore("the committer compacts one table at a time", "sink.compaction.commit.parallelism")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/iceberg"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	"github.com/weirstream/weir/internal/testing/wait"
@@ -38,6 +39,15 @@ func TestStoreKeys(t *testing.T) {
 		p, err := Parse("p.yaml", onlySource+"sink: "+section)
 		if err != nil || !strings.Contains(strings.Join(p.Ignored(), "\n"), key) {
 			t.Errorf("%s: %v, or %s is not reported as ignored", section, err, key)
+		}
+	}
+}
+
+func TestNewIcebergTablesAreMaintained(t *testing.T) {
+	for line, compacts := range map[string]string{"name: lake": "true", "sink.compaction.enabled: false": ""} {
+		o := define(t, with("sink", line)).options
+		if o.NewProperties[iceberg.ExpireProperty] != "true" || o.NewProperties[iceberg.RewriteProperty] != compacts || len(o.Properties) > 0 {
+			t.Errorf("%s: new tables get %v, and all %v", line, o.NewProperties, o.Properties)
 		}
 	}
 }

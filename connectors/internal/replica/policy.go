@@ -68,4 +68,6 @@ type Options struct {
 	// Properties and Partitioning are for the tables that the sink creates.
 	Properties   map[string]string
 	Partitioning map[Name][]string
+	// NewProperties are the defaults of Properties. Unlike those, they never apply to a table that exists.
+	NewProperties map[string]string
 }
