@@ -41,6 +41,8 @@ type distributor struct {
 // refusal is an error that stops one source table: its target cannot take it.
 type refusal struct{ error }
 
+func (r refusal) Unwrap() error { return r.error }
+
 func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
 func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {

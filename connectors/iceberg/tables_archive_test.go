@@ -44,6 +44,23 @@ func TestArchiveKeepsRowsUntilCopyIsRequested(t *testing.T) {
 	j.want("t", "id", "[2]")
 }
 
+func TestTypeThatCannotBeConvertedAsksForCopy(t *testing.T) {
+	for _, archive := range []bool{false, true} {
+		j, old, next := newTablesJob(t, replica.Evolve), sourceTable(1, "t", "1 id int"), sourceTable(1, "t", "1 id string")
+		old.SoftDeletes, next.SoftDeletes = archive, archive
+		var requests []replica.Stop
+		j.options.Recopy = func(s replica.Stop) { requests = append(requests, s) }
+		j.start(1, false)
+		j.snapshotOf(old, 1)
+		j.announce(next)
+		j.commitAll()
+		j.start(1, false) // the request may be lost, so it is made again
+		if archive && requests != nil || !archive && (len(requests) != 2 || requests[0] != requests[1]) {
+			t.Errorf("archive: %t; the requests are %v", archive, requests)
+		}
+	}
+}
+
 func TestArchiveWithoutKeyStops(t *testing.T) {
 	j, table := newArchiveJob(t), sourceTable(1, "t", "1 n int")
 	j.row(table, operators.Insert, int64(1))

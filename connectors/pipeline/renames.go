@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
 // renames passes requests from the converter back to the source in the same slot: a table whose new name leads to other targets is
@@ -20,6 +21,21 @@ func (r *renames) list() []database.Recopy {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.requests)
+}
+
+// recopy is replica.Options.Recopy. The sink's operator that stops tables has one subtask, so it shares the slot of the source too.
+func (d *definition) recopy(stop replica.Stop) {
+	r, id := &d.renames, stop.Source
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range id { // a name may contain dots
+		for from := 0; id[i] == '.' && from < i; from++ {
+			if name := (database.TableName{Schema: id[from:i], Name: id[i+1:]}); d.tableID(name) == id {
+				request := database.Recopy{ID: fmt.Sprintf("retyped/%s/%d/%d", id, i, stop.Since), Table: name}
+				r.requests = append(slices.DeleteFunc(r.requests, func(old database.Recopy) bool { return old.Table == name }), request)
+			}
+		}
+	}
 }
 
 // noteRename asks for a new copy of a table if an EventSchema gives it another target.

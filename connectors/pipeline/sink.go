@@ -90,5 +90,5 @@ func (d *definition) readChanges(k *keys) {
 			excluded = append(excluded, c)
 		}
 	}
-	d.options.Excluded = excluded
+	d.options.Excluded, d.options.Recopy = excluded, d.recopy
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -67,9 +66,6 @@ func TestSourceIsNoTarget(t *testing.T) {
 
 // TestTablesEqualTheirSource changes a database while its pipeline runs, and while that is down.
 func TestTablesEqualTheirSource(t *testing.T) {
-	if os.Getenv("WEIR_TEST_PIPELINES") == "" {
-		t.Skip("make test-pipeline-sinks runs this with PostgreSQL")
-	}
 	db := servertest.Postgres(t)
 	run := func(statements ...string) {
 		t.Helper()
@@ -103,6 +99,7 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
 	for _, changes := range [][2][]string{
 		{nil, {
+			"ALTER TABLE a ALTER price TYPE numeric", // that needs no rewrite, and the target cannot convert it
 			"ALTER TABLE a ADD n int DEFAULT 7, DROP gone", "UPDATE a SET id = -id, n = 8 WHERE id < 9", "DELETE FROM log WHERE n = 3",
 		}},
 		{{"ALTER TABLE a RENAME price TO cost", "ALTER TABLE a RENAME TO b", "DELETE FROM b WHERE id > 2000",

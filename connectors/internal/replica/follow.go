@@ -309,7 +309,11 @@ func (f *follower) retype(c Column, id int) (int, error) {
 		f.remove(at)
 		return f.newField(c.Field, nil, at)
 	case f.policy.Behavior == Evolve && !f.archives(f.source, f.policy), f.Merged || f.old == nil || len(f.Key) == 0 || slices.Contains(f.Key, id):
-		return 0, fmt.Errorf("column %s of %s %s, and the target cannot convert that", c.Name, f.source.Source, how)
+		err := fmt.Errorf("column %s of %s %s, and the target cannot convert that", c.Name, f.source.Source, how)
+		if !f.Merged && f.old != nil && !f.archives(f.source, f.policy) {
+			err = curable{err}
+		}
+		return 0, err
 	}
 	f.displace(at)
 	f.warn(fmt.Sprintf("column %s of %s %s; its older values stay in the column %s", c.Name, f.source.Source, how, f.Fields[at].Name))

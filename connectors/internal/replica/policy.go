@@ -65,6 +65,8 @@ type Options struct {
 	Snapshots bool
 	// Bounded says that the job ends after its snapshot. It then fails instead of stopping a table.
 	Bounded bool
+	// Recopy, unless it is nil, asks the source for a new copy of a table. It is called again after a restore, with the same Stop.
+	Recopy func(Stop)
 	// Properties and Partitioning are for the tables that the sink creates.
 	Properties   map[string]string
 	Partitioning map[Name][]string

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -21,7 +22,12 @@ type Stop struct {
 	Source string    `json:"source"`
 	Reason string    `json:"reason"`
 	Since  flow.Time `json:"since"`
+	// Recopies says that the job copies the table again by itself, which ends the stop.
+	Recopies bool `json:"recopies,omitempty"`
 }
+
+// curable is a reason to stop a table that a new copy removes, without losing a row that only the target has.
+type curable struct{ error }
 
 // Stops are the tables that one subtask has stopped. The subtask asks Admit about each batch, calls Stop for a change that a target
 // cannot take, and keeps the Stops in its state. The pipeline's status reads them from there.
@@ -96,6 +102,11 @@ func (s *Stops) add(stop Stop) {
 		return
 	}
 	s.tables[stop.Table] = stop
+	if stop.Recopies && s.options.Recopy != nil {
+		s.log.Info("a table waits for a new copy", "table", stop.Source, "reason", stop.Reason)
+		s.options.Recopy(stop)
+		return
+	}
 	s.log.Error("a table is stopped, and its target gets no more changes; remove the cause, and run: weir pipeline reload JOB "+stop.Source,
 		"table", stop.Source, "reason", stop.Reason)
 }
@@ -110,6 +121,9 @@ func (s *Stops) Stop(t *Table, reason error) error {
 		return connectors.Permanent(reason)
 	}
 	stop := Stop{Table: t.ID, Source: t.Source, Reason: reason.Error()}
+	if s.options.Recopy != nil && s.options.Snapshots && errors.As(reason, new(curable)) {
+		stop.Recopies, stop.Reason = true, stop.Reason+"; the job copies the table again"
+	}
 	if s.clock != nil {
 		stop.Since = s.clock.Now()
 	}
