@@ -294,7 +294,9 @@ func (s *store) Read(ctx context.Context, name replica.Name, columns []types.Fie
 		return err
 	}
 	defer conn.Close()
-	session := "SET TimeZone = 'UTC'"
+	// Closing the connection ends PostgreSQL's transaction, outside of which a pool may give each statement another session.
+	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
+	session := "BEGIN READ ONLY; SET LOCAL TimeZone = 'UTC'"
 	if s.db.IsMySQL() {
 		session = "SET time_zone = '+00:00'"
 	}

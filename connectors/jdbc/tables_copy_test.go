@@ -31,10 +31,20 @@ func (x copyTarget) hasTypes(t *testing.T, table string, want ...string) {
 }
 
 func TestCopiesInPostgres(t *testing.T) {
-	x := newCopyTarget(t, servertest.Postgres(t), "jdbc:postgresql://%s/postgres?user=weir", `"`)
+	d := servertest.Postgres(t)
+	x := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=weir", `"`)
 	x.run(t, "CREATE SCHEMA lake")
 	t.Run("archives", x.Archives)
 	x.copies(t, "integer", "text", "DROP INDEX lake.by_old")
+	t.Run("prepareThreshold=0 prepares no statement", func(t *testing.T) {
+		x.run(t, `CREATE TABLE lake.pooled (id int PRIMARY KEY, prepared bigint); CREATE FUNCTION prepared() RETURNS trigger LANGUAGE plpgsql AS
+			'BEGIN NEW.prepared = (SELECT count(*) FROM pg_prepared_statements); RETURN NEW; END';
+			CREATE TRIGGER prepared BEFORE INSERT ON lake.pooled FOR EACH ROW EXECUTE FUNCTION prepared()`)
+		pooled := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=weir&prepareThreshold=0", `"`)
+		pooled.Start(t, replica.Evolve).Commit(jt.Rows(jt.Table(1, "pooled", "id:int*"), "+1"))
+		x.Has(t, "pooled", "id=1 prepared=0")
+		t.Run("types", pooled.Types)
+	})
 	t.Run("types, triggers and views stay", func(t *testing.T) {
 		x.run(t, `CREATE TABLE lake.typed (id uuid PRIMARY KEY, doc json, amount numeric, v int, w int NOT NULL);
 			CREATE VIEW documents AS SELECT id, doc FROM lake.typed; CREATE TABLE lake.audit (op text);

@@ -26,6 +26,9 @@ var serverTypes = map[string]string{
 	"prefersecondary": "prefer-standby", "preferslave": "prefer-standby", "preferprimary": "any",
 }
 
+// unprepared reports whether the URL forbids named prepared statements, which a pool such as PgBouncer may not support.
+func unprepared(jvm url.Values) bool { return jvm.Get("prepareThreshold") == "0" }
+
 func postgresQuery(jvm url.Values) url.Values {
 	q := url.Values{}
 	if jvm.Has("ssl") && jvm.Get("ssl") != "false" {
@@ -33,6 +36,9 @@ func postgresQuery(jvm url.Values) url.Values {
 	}
 	if kind := jvm.Get("targetServerType"); kind != "" {
 		q.Set("target_session_attrs", cmp.Or(serverTypes[strings.ToLower(kind)], kind)) // the driver refuses an unknown one
+	}
+	if unprepared(jvm) {
+		q.Set("default_query_exec_mode", "exec")
 	}
 	for _, key := range slices.Sorted(maps.Keys(jvm)) {
 		if name := postgresOptions[key]; name != "" {
@@ -111,6 +117,9 @@ func (c *Config) parameters() url.Values {
 func (c *Config) IgnoredParameters() []string {
 	q := c.parameters()
 	used := append(slices.Collect(maps.Keys(postgresOptions)), "user", "password", "ssl", "targetServerType")
+	if unprepared(q) {
+		used = append(used, "prepareThreshold")
+	}
 	if !c.isPostgres() {
 		used = append([]string{"user", "password", "sessionVariables", "tinyInt1isBit", "forceConnectionTimeZoneToSession"}, mysqlTLS...)
 		if forcesZone(q) {

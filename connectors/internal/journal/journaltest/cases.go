@@ -21,7 +21,7 @@ func (x Target) Verify(t *testing.T) {
 		}
 	})
 	t.Run("behaviors", x.behaviors)
-	t.Run("types", x.types)
+	t.Run("types", x.Types)
 	t.Run("widened types", x.widened)
 	t.Run("keys", x.keys)
 	t.Run("stop and copy again", x.stopAndCopy)
@@ -142,7 +142,8 @@ func (x Target) behaviors(t *testing.T) {
 	}
 }
 
-func (x Target) types(t *testing.T) {
+// Types writes a value of each type, and reads it back.
+func (x Target) Types(t *testing.T) {
 	columns := []string{
 		"id:int*", "a:bool", "b:bigint", "c:float", "d:double", "e:money", "f:huge", "g:text", "h:bytes", "i:date", "j:time", "k:timestamp",
 		"l:instant", "m:text[]",
