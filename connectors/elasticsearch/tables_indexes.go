@@ -213,7 +213,8 @@ func (s *store) alter(ctx context.Context, step *journal.Step, x *index) error {
 		return journal.Refusef("the key column %s has the type %s, which gives the documents other IDs", name, t)
 	case journal.ChangesText(e):
 		change = func(d map[string]json.RawMessage) {
-			if v, err := journal.ParseJSON(*e.OldType, d[name]); err == nil && v != nil { // what others have written stays
+			v, err := journal.ParseJSON(*e.OldType, d[name])
+			if err == nil && v != nil && v != replica.Inexact(*e.OldType) { // what others have written stays
 				d[name] = journal.AppendJSON(nil, t, v)
 			}
 		}

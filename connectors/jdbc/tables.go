@@ -347,7 +347,7 @@ func (s *store) readValue(t types.Type, v any) (types.Value, error) {
 		v = string(b)
 	}
 	text, isText := v.(string)
-	if isText && (s.storesText(t) || journal.IsText(t) || t.IsTemporal() && strings.HasSuffix(text, "infinity")) {
+	if isText && (s.storesText(t) || journal.IsText(t) || t.Kind == types.Decimal || t.IsTemporal() && strings.HasSuffix(text, "infinity")) {
 		return journal.ParseText(t, text)
 	}
 	return fromDriver(t, v)

@@ -112,6 +112,14 @@ func (x copyTarget) copies(t *testing.T, integer, text, dropIndex string) {
 		x.run(t, "INSERT INTO lake.roomy (id) VALUES (2)")
 		x.Has(t, "roomy", "id=1 price=1.0 v=5000000000", "id=2 v=7")
 	})
+	t.Run("a decimal is not rounded when it is read back", func(t *testing.T) {
+		x.run(t, "CREATE TABLE lake.finer (v numeric(20,4) PRIMARY KEY)")
+		x.run(t, "INSERT INTO lake.finer VALUES (1.5), (1.504)")
+		table := jt.Table(1, "finer", "v:money*")
+		rows, money := jt.Rows(table, "+1.50", "+0"), table.Columns[0].Type
+		rows.Rows.Columns[0].Set(money, 1, replica.Inexact(money))
+		x.Start(t, replica.Evolve).ReadsBack(rows)
+	})
 	t.Run("changes that a stopped table has missed", func(t *testing.T) {
 		x.run(t, "CREATE TABLE lake.missed (id int PRIMARY KEY, v int CHECK (v > 0), gone int, w int, note int DEFAULT 7)")
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "missed", "id:int*", "v:int", "gone:int", "w:int")

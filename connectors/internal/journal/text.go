@@ -44,6 +44,7 @@ func ChangesText(e *replica.Edit) bool {
 }
 
 // ParseText reverses Text.
+// A decimal that t would round becomes replica.Inexact.
 func ParseText(t types.Type, text string) (types.Value, error) {
 	unsigned, negative := strings.CutPrefix(text, "-")
 	switch {
@@ -53,6 +54,8 @@ func ParseText(t types.Type, text string) (types.Value, error) {
 		return -infinity(t), nil
 	case unsigned == "infinity" && infinity(t) != 0:
 		return infinity(t), nil
+	case t.Kind == types.Decimal && exceedsScale(text, t.Scale):
+		return replica.Inexact(t), nil
 	case t.IsBytes():
 		b, err := base64.StdEncoding.DecodeString(text)
 		return string(b), err
@@ -67,6 +70,12 @@ func ParseText(t types.Type, text string) (types.Value, error) {
 		return nil, fmt.Errorf("cannot parse %.60q as %s", text, t.Nullable())
 	}
 	return formats.OfText(t, text)
+}
+
+// exceedsScale reports whether a number has more digits after its point than a scale, without trailing zeros.
+func exceedsScale(number string, scale int) bool {
+	m := decimalOrClock.FindStringSubmatch(number)
+	return m != nil && len(m[1]) > scale
 }
 
 // parseFarYear reads a date or a timestamp whose year is not positive, or has more than four digits.

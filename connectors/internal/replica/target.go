@@ -2,9 +2,20 @@ package replica
 
 import (
 	"context"
+	"math"
 
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
 )
+
+// Inexact returns a value that is outside of a decimal type, so that it differs from every value of a source.
+func Inexact(t types.Type) types.Value {
+	const int64Digits = 18
+	if t.Precision <= int64Digits {
+		return types.Of128(math.MaxInt64)
+	}
+	return types.Int128{Hi: math.MaxInt64}
+}
 
 // TargetReader is implemented by a sink of package pipeline whose tables can be read back, so that they can be compared with their
 // sources. Its methods are called outside of the job, while that runs, and change nothing.
@@ -14,5 +25,6 @@ type TargetReader interface {
 	Uncompared(ctx context.Context, t *Table, target Name) ([]string, error)
 	// ReadTarget calls each with all rows that a reader of the target sees now, once each, in any order and in flat memory. The batches
 	// are borrowed. They have the columns of t, found by name, in the forms of t.Types(). t has no column that Uncompared has returned.
+	// A decimal with more digits than its type in t is not rounded, and becomes Inexact.
 	ReadTarget(ctx context.Context, t *Table, target Name, each func(rows *column.Batch) error) error
 }
