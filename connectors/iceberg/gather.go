@@ -37,6 +37,7 @@ func (s *tablesSink) Check() error {
 func (s *tablesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[commitPart], error) {
 	g := &gatherer{
 		only: s.config.Table, writer: writerID(ctx), tables: map[stage]gathered{}, opened: map[string]bool{}, copies: map[string]*heldCopy{},
+		clock: ctx.Clock,
 	}
 	info := connectors.WriterInfo{Destination: "Iceberg tables"}
 	if g.only.Name != "" {
@@ -64,6 +65,10 @@ type gatherer struct {
 	copies map[string]*heldCopy // by UUID; they are its state
 
 	barrier flow.CheckpointID // the last one
+
+	clock timeservice.Clock
+	queue []*queuedCommit
+	await chan struct{} // the last barrier waits for it, unless it is nil
 }
 
 // stage is the time between two schema changes of a table.
@@ -153,6 +158,7 @@ func (g *gatherer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err e
 	}
 	clear(g.tables)
 	g.barrier = id
+	g.enqueue(out, last)
 	if last && g.only.Name != "" {
 		for uuid := range g.opened { // there is at most one
 			names := &indexedCommit{Database: g.only.Database, Name: g.only.Name}
@@ -171,7 +177,6 @@ func (g *gatherer) Snapshot() ([][]byte, error) {
 }
 
 func (g *gatherer) Flush() error { return nil }
-func (g *gatherer) Close() error { return nil }
 
 type tablesCommitter struct {
 	*tablesSink
