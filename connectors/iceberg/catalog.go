@@ -96,7 +96,23 @@ type table struct {
 	raw      []byte
 	location string
 	number   int
+	// next is the schema that is committed together with the manifests that are written, or nil.
+	next *schema
 }
+
+// committing returns t for writing the manifests of a commit that also makes an update, which may be nil. Their headers must have its
+// schema: ClickHouse reads files by that once their snapshot has expired.
+func (t *table) committing(update *schemaUpdate) *table {
+	if update == nil {
+		return t
+	}
+	c := *t
+	c.next = &update.schema
+	return &c
+}
+
+// manifestSchema returns the schema for the header of a new manifest.
+func (t *table) manifestSchema() *schema { return cmp.Or(t.next, t.schema(t.CurrentSchema)) }
 
 func (t *table) metadataPath(name string) string {
 	return strings.TrimSuffix(cmp.Or(t.Properties["write.metadata.path"], t.Location+"/metadata"), "/") + "/" + name

@@ -104,6 +104,7 @@ type commit struct {
 	added       []manifest // of the committable's files; they serve all attempts
 	deleteSpec  int        // of the equality deletes in added
 	version     int        // the format version of added
+	schemaID    int        // in the headers of added
 	resolved    []dataFile // the position deletes or deletion vectors that the current attempt adds to the committable's files
 	spent       []string   // the files that nothing needs once the commit is made
 	// Once the steps are staged, changes has their schema changes. rewritten means that rows are no longer where their writers put them.
@@ -162,7 +163,7 @@ func (c *commit) attempt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s, written, err := c.snapshot(ctx, t, parent)
+	s, written, err := c.snapshot(ctx, t.committing(update), parent)
 	if err != nil {
 		t.files.discard(written...)
 		return err

@@ -517,7 +517,7 @@ func (t *table) newManifest(specID, content int, snapshot int64) (*manifestWrite
 		return nil, err
 	}
 	header := map[string]string{
-		"schema": string(mustJSON(t.schema(t.CurrentSchema))), "schema-id": strconv.Itoa(t.CurrentSchema),
+		"schema": string(mustJSON(t.manifestSchema())), "schema-id": strconv.Itoa(t.manifestSchema().ID),
 		"partition-spec": string(mustJSON(t.spec(specID).Fields)), "partition-spec-id": strconv.Itoa(specID),
 		"format-version": strconv.Itoa(t.Version), "content": []string{"data", "deletes"}[content],
 	}

@@ -74,7 +74,7 @@ func (r *rewrite) attempt(ctx context.Context) (written []string, sent bool, err
 		r.update = t.updateTo(r.update.schema, r.update.lastID) // reserveIDs may have taken the schema's id meanwhile
 		s.Schema = r.update.schema.ID
 	}
-	manifests, written, err = r.writeManifests(t, s, files, manifests)
+	manifests, written, err = r.writeManifests(t.committing(r.update), s, files, manifests)
 	if err == nil {
 		written, err = append(written, s.ManifestList), t.saveList(s, manifests)
 	}

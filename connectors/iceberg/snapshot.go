@@ -128,7 +128,7 @@ func (c *commit) specOfDeletes(ctx context.Context, t *table, old []manifest) (i
 var errSpecAdded = errors.New("the table lacks the partition spec without fields that was added to it")
 
 func (c *commit) writeAdded(t *table, deleteSpec int) error {
-	if c.added != nil && c.deleteSpec == deleteSpec && c.version == t.Version {
+	if c.added != nil && c.deleteSpec == deleteSpec && c.version == t.Version && c.schemaID == t.manifestSchema().ID {
 		return nil
 	}
 	out := manifestSet{table: t, snapshot: c.snapshotID}
@@ -143,7 +143,7 @@ func (c *commit) writeAdded(t *table, deleteSpec int) error {
 	}
 	all, err := out.save()
 	if err == nil {
-		c.added, c.deleteSpec, c.version = all, deleteSpec, t.Version
+		c.added, c.deleteSpec, c.version, c.schemaID = all, deleteSpec, t.Version, t.manifestSchema().ID
 	}
 	return err
 }
