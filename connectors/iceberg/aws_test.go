@@ -74,6 +74,22 @@ func TestSignedRequests(t *testing.T) {
 	awstest.Verify(t, signed...)
 }
 
+func TestDropAsksForPurgeOnlyOnRequest(t *testing.T) {
+	fake := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodDelete && r.URL.Query().Get("purgeRequested") != "true" { // as S3 Tables does
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		fmt.Fprint(w, "{}")
+	}))
+	defer fake.Close()
+	for value, succeeds := range map[string]bool{"": false, "true": true} {
+		c := Catalog{URI: fake.URL, Properties: map[string]string{"rest.purge-on-drop": value}}
+		if err := c.connect().drop(t.Context(), "db", "t"); (err == nil) != succeeds {
+			t.Errorf("%q: %v", value, err)
+		}
+	}
+}
+
 func TestSigningMistakes(t *testing.T) {
 	awstest.NewFakeSTS(t, time.Hour)
 	fake := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

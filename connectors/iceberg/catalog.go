@@ -45,9 +45,10 @@ type Catalog struct {
 	Warehouse string
 	// Namespace is the namespace that has the databases. It is empty for the top level.
 	Namespace []string
-	// Properties are those of Iceberg's clients. For REST: token, credential, scope, oauth2-server-uri, prefix and header.*. For S3:
-	// s3.endpoint, s3.access-key-id, s3.secret-access-key, s3.session-token, s3.path-style-access and client.region. Without an
-	// endpoint or a key, the node's settings apply. For JDBC: jdbc.user and jdbc.password. For Glue: glue.*, as in SQL.
+	// Properties are those of Iceberg's clients. For REST: token, credential, scope, oauth2-server-uri, prefix and header.*, and
+	// Weir's own rest.purge-on-drop. For S3: s3.endpoint, s3.access-key-id, s3.secret-access-key, s3.session-token, s3.path-style-access
+	// and client.region. Without an endpoint or a key, the node's settings apply. For JDBC: jdbc.user and jdbc.password. For Glue: glue.*,
+	// as in SQL.
 	// For AWS: rest.sigv4-enabled, rest.signing-name, rest.signing-region and client.assume-role.*, also as in SQL.
 	Properties map[string]string
 	// TLS is optional, and applies to REST, Hive and Glue.

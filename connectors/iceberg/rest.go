@@ -386,7 +386,11 @@ func (r *rest) rename(ctx context.Context, database, name, toDatabase, toName st
 }
 
 func (r *rest) drop(ctx context.Context, database, name string) error {
-	return r.call(ctx, http.MethodDelete, r.tablePath(database, name), nil, nil)
+	path := r.tablePath(database, name)
+	if isTrue(r.Properties["rest.purge-on-drop"]) {
+		path += "?purgeRequested=true"
+	}
+	return r.call(ctx, http.MethodDelete, path, nil, nil)
 }
 
 // inNessie reports whether Nessie serves t. It shows only the newest snapshot, and commits to main whatever branch of

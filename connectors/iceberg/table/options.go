@@ -32,6 +32,7 @@ var clientProperties = []option{
 	{Key: "client.assume-role.session-name", Description: "The name of its sessions. The default is `weir`."},
 	{Key: "client.assume-role.timeout-sec", Type: connector.Int, Description: "Their length. The default is 3600."},
 	{Key: "rest.auth.type", Choices: []string{"none", "oauth2", "sigv4"}, Description: "The first two follow from `token` and `credential`."},
+	{Key: "rest.purge-on-drop", Type: connector.Bool, Description: "`DROP TABLE` asks a REST catalog to delete the files too. S3 Tables needs it."},
 	{Key: "rest.sigv4-enabled", Type: connector.Bool, Description: "Signs the requests to a REST catalog for AWS, like the type `sigv4`."},
 	{Key: "rest.signing-name", Description: "The service in the signature: `s3tables`, `glue`, or by default `execute-api`."},
 	{Key: "rest.signing-region", Description: "Its region. The default is `client.region`, or that of AWS's configuration."},
@@ -71,6 +72,9 @@ func catalogOf(name string, o *connector.Options) iceberg.Catalog {
 		for _, name := range []string{"signing-name", "signing-region", "access-key-id", "secret-access-key", "session-token"} {
 			o.Ignore("rest."+name, "it needs 'rest.sigv4-enabled'")
 		}
+	}
+	if c.Type != "" || c.URI == "" {
+		o.Ignore("rest.purge-on-drop", "it applies only to a REST catalog")
 	}
 	for name, value := range o.WithPrefix("header.") {
 		c.Properties["header."+name] = value
