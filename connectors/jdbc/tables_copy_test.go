@@ -45,6 +45,26 @@ func TestCopiesInPostgres(t *testing.T) {
 		x.Has(t, "pooled", "id=1 prepared=0")
 		t.Run("types", pooled.Types)
 	})
+	t.Run("native types", func(t *testing.T) {
+		with := func(natives ...string) *replica.Table {
+			table := jt.Table(1, "native", "id:text*", "doc:text", "amounts:text[]")
+			for i, native := range natives {
+				table.Columns[i].Native = native
+			}
+			return table
+		}
+		const row = `+00000000-0000-0000-0000-00000000000a|{"a": 1}|["1.50","NaN"]`
+		j, table, other := x.Start(t, replica.Evolve), with("uuid", "json", "numeric[]"), with("uuid", "jsonb", "numeric[]")
+		j.Commit(jt.Rows(table, row))
+		x.hasTypes(t, "native", "id uuid", "doc json", "amounts ARRAY")
+		j.Commit(copied(table, other, row)...)
+		j.ReadsBack(jt.Rows(other, row))
+		x.hasTypes(t, "native", "id uuid", "doc jsonb", "amounts ARRAY")
+		j.Commit(jt.Event(replica.Schema, with()), jt.Rows(with(), `+a|b|["c"]`))
+		j.ReadsBack(jt.Rows(with(), row, `+a|b|["c"]`))
+		j.Commit(copied(with(), other, row)...) // like the tables of release 0.5, it keeps text
+		x.hasTypes(t, "native", "id text", "doc text", "amounts ARRAY")
+	})
 	t.Run("types, triggers and views stay", func(t *testing.T) {
 		x.run(t, `CREATE TABLE lake.typed (id uuid PRIMARY KEY, doc json, amount numeric, v int, w int NOT NULL);
 			CREATE VIEW documents AS SELECT id, doc FROM lake.typed; CREATE TABLE lake.audit (op text);

@@ -1,6 +1,7 @@
 package jdbc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -71,7 +72,7 @@ func (s *store) typeOf(shape *journal.Shape, at int) string {
 	}
 	switch {
 	case !s.db.IsMySQL():
-		return s.postgresType(t)
+		return cmp.Or(shape.Native[shape.Fields[at].Name], s.postgresType(t))
 	case isText(t) && isKey:
 		return fmt.Sprintf("VARCHAR(%d) CHARACTER SET utf8mb4 COLLATE %s", room/sharers/characterBytes, s.binary)
 	case isText(t):
@@ -218,7 +219,11 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 		}
 		return s.exec(ctx, alter+" "+change)
 	case e.Change == replica.AlterColumnType:
-		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+s.typeOf(&step.Shape, at))
+		to := s.typeOf(&step.Shape, at)
+		if e.Field.Native != "" { // the table is empty, and the server has no cast between such types
+			to += " USING NULL"
+		}
+		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+to)
 	case !exists:
 		if err := s.exec(ctx, alter+" ADD COLUMN "+name+" "+s.typeOf(&step.Shape, at)); err != nil {
 			return err

@@ -26,6 +26,7 @@ func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable,
 	t := &replica.Table{ID: s.ID, Source: d.tableID(s.TableName), Key: s.Key}
 	for i, c := range s.Columns {
 		mapped := replica.Column{ID: c.ID, Field: types.Field{Name: c.Name, Type: d.typeOf(c.Type), Comment: c.Comment}}
+		mapped.Native = d.nativeType(c.Type)
 		mapped.Type.NotNull = c.NotNull && slices.Contains(s.Key, i) // the log may have NULLs from before the constraint
 		isOld := func(old database.ColumnSchema) bool { return old.ID == c.ID }
 		if c.Initial != nil && previous != nil && !slices.ContainsFunc(previous.Columns, isOld) {

@@ -23,7 +23,8 @@ import (
 // storeSink is the sink jdbc, clickhouse or elasticsearch.
 type storeSink struct {
 	journal.Sink
-	kind string
+	kind     string
+	postgres bool // the server is PostgreSQL
 }
 
 func (s storeSink) add(in stream.Stream[replica.Batch], o replica.Options) {
@@ -49,7 +50,7 @@ func (d *definition) setStore(k *keys, key string, server journal.Server, err er
 	if err != nil && k.settings[key].value != "" {
 		k.failf(key, "'%s': %v", key, err)
 	}
-	d.sink = storeSink{journal.Sink{Server: server}, k.settings["type"].value}
+	d.sink = storeSink{journal.Sink{Server: server}, k.settings["type"].value, strings.HasPrefix(k.text(key, ""), "jdbc:postgresql:")}
 }
 
 func (d *definition) readJDBC(k *keys) {

@@ -138,6 +138,11 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 		}
 		config.Restore = "latest"
 	}
+	var declared string
+	err = target.QueryRow("SELECT concat_ws(' ', (SELECT pg_typeof(body) FROM log LIMIT 1), (SELECT pg_typeof(cost) FROM b LIMIT 1))").Scan(&declared)
+	if declared != "jsonb numeric" {
+		t.Errorf("the target has the types %q: %v", declared, err)
+	}
 	var id int
 	if err := target.QueryRow("SELECT id FROM archived").Scan(&id); err != nil {
 		t.Error("a table that has only left the selection: ", err)

@@ -61,6 +61,22 @@ func (s postgres) typeOf(declared string) types.Type {
 	return types.DecimalOf(precision, scale)
 }
 
+// nativeType returns the replica.Column.Native for a type of the source.
+func (d *definition) nativeType(declared string) string {
+	source, fromPostgres := d.system.(postgres)
+	if sink, _ := d.sink.(storeSink); !fromPostgres || !sink.postgres {
+		return ""
+	}
+	element, _ := strings.CutSuffix(declared, "[]")
+	switch name := modifier.ReplaceAllString(element, ""); {
+	case name == "uuid", name == "json", name == "jsonb":
+		return declared
+	case name == "numeric" && source.decimals != "string" && source.typeOf(element).IsText(): // without a precision it takes every value
+		return name + declared[len(element):]
+	}
+	return ""
+}
+
 // rounds reports whether typeOf may map different values of a type to the same.
 func (s postgres) rounds(declared string) bool {
 	if s.decimals != "double" || modifier.ReplaceAllString(declared, "") != "numeric" {

@@ -231,6 +231,7 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 		if err != nil {
 			return err
 		}
+		f.Native = c.Native
 		t.Fields = append(t.Fields, f)
 	}
 	if _, err := t.Follow(source, rules{}, p.options.Policy, p.warn); err != nil {

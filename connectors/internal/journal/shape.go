@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -12,6 +13,19 @@ type Shape struct {
 	// Key has indexes in Fields.
 	Fields []types.Field `json:"Fields"`
 	Key    []int         `json:"Key,omitempty"`
+	// Native has the replica.Field.Native of the fields that have one, by their names.
+	Native map[string]string `json:"Native,omitempty"`
+}
+
+func (s *Shape) setNative(name, native string) {
+	if native == "" {
+		delete(s.Native, name)
+		return
+	}
+	if s.Native == nil {
+		s.Native = map[string]string{}
+	}
+	s.Native[name] = native
 }
 
 // IndexOf returns the index of the field with a name, or -1. s may be nil.
@@ -35,6 +49,7 @@ func (v *shown) shape() *Shape {
 	s := &Shape{}
 	for _, f := range v.Fields {
 		s.Fields = append(s.Fields, f.Field)
+		s.setNative(f.Name, f.Native)
 	}
 	for _, id := range v.Key {
 		s.Key = append(s.Key, slices.IndexFunc(v.Fields, func(f replica.Field) bool { return f.ID == id }))
@@ -73,17 +88,21 @@ func (s *Step) Before() *Shape {
 	if s.Action != Alter {
 		return s.Was
 	}
-	was, key, at := &Shape{Fields: slices.Clone(s.Fields)}, s.KeyNames(), s.IndexOf(s.Edit.Field.Name)
+	was := &Shape{Fields: slices.Clone(s.Fields), Native: maps.Clone(s.Native)}
+	key, at := s.KeyNames(), s.IndexOf(s.Edit.Field.Name)
 	switch s.Edit.Change {
 	case replica.AddColumn:
 		was.Fields = slices.Delete(was.Fields, at, at+1)
 	case replica.DropColumn:
 		was.Fields = append(was.Fields, s.Edit.Field.Field)
+		was.setNative(s.Edit.Field.Name, s.Edit.Field.Native)
 	case replica.RenameColumn:
 		was.Fields[at].Name, was.Key = s.Edit.OldName, s.Key
+		was.setNative(s.Edit.OldName, s.Edit.Field.Native)
 		return was
 	case replica.AlterColumnType:
 		was.Fields[at].Type = *s.Edit.OldType
+		was.setNative(s.Edit.Field.Name, s.Edit.OldNative)
 	}
 	for _, name := range key {
 		was.Key = append(was.Key, was.IndexOf(name))

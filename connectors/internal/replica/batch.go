@@ -44,6 +44,8 @@ type Column struct {
 	// ID stays the same when the column is renamed or gets another type. It is negative for a column that a transform has named.
 	ID int `json:"ID"`
 	types.Field
+	// Native is the source's own type for a string, or for an array of them, if the target has that type too. It is empty otherwise.
+	Native string `json:"Native,omitempty"`
 	// Initial is for an added column: one row with the value that it has in older rows, encoded by column.Codec. It is nil for NULL.
 	Initial []byte `json:"Initial"`
 }

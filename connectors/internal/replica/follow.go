@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,6 +17,8 @@ type Edit struct {
 	OldName string `json:"OldName,omitempty"`
 	// OldType is its type before an AlterColumnType.
 	OldType *types.Type `json:"OldType,omitempty"`
+	// OldNative is its Native before an AlterColumnType.
+	OldNative string `json:"OldNative,omitempty"`
 	// Initial is the value of an added field in the older rows, as in Column.
 	Initial []byte `json:"Initial,omitempty"`
 }
@@ -81,7 +84,7 @@ func (f *follower) keepsColumns() bool { return f.policy.Behavior == Lenient || 
 func (f *follower) mapColumns() error {
 	next := &Mapping{Key: f.source.Key}
 	for _, c := range f.source.Columns {
-		next.Columns = append(next.Columns, MappedColumn{ID: c.ID, Name: c.Name, Type: c.Type.String()})
+		next.Columns = append(next.Columns, MappedColumn{ID: c.ID, Name: c.Name, Type: c.Type.String(), Native: c.Native})
 	}
 	var previous []MappedColumn
 	if f.old != nil {
@@ -112,7 +115,7 @@ func (f *follower) mapColumns() error {
 				f.outdate(m.Field)
 			}
 		}
-		if err == nil && m.Field != 0 && (was.Type != m.Type || was.Field != m.Field) {
+		if err == nil && m.Field != 0 && (was.Type != m.Type || was.Native != m.Native || was.Field != m.Field) {
 			m.Field, err = f.retype(c, m.Field)
 		}
 		if err != nil {
@@ -273,16 +276,17 @@ func (f *follower) addColumn(c Column, added bool) (int, error) {
 	if at >= 0 { // it has other values
 		f.displace(at)
 	}
-	return f.newField(c.Field, c.Initial, len(f.Fields))
+	return f.newField(c, c.Initial, len(f.Fields))
 }
 
 // newField inserts a field at an index. It is nullable, because older rows lack it.
-func (f *follower) newField(c types.Field, initial []byte, at int) (int, error) {
+func (f *follower) newField(c Column, initial []byte, at int) (int, error) {
 	c.Type = c.Type.Nullable()
-	field, err := f.rules.NewField(c, &f.LastID)
+	field, err := f.rules.NewField(c.Field, &f.LastID)
 	if err != nil {
 		return 0, err
 	}
+	field.Native = c.Native
 	f.Fields, f.edits = slices.Insert(f.Fields, at, field), append(f.edits, Edit{Change: AddColumn, Field: field, Initial: initial})
 	return field.ID, nil
 }
@@ -291,15 +295,24 @@ func (f *follower) newField(c types.Field, initial []byte, at int) (int, error) 
 func (f *follower) retype(c Column, id int) (int, error) {
 	at := f.IndexOf(id)
 	field := f.Fields[at]
-	if f.rules.Holds(field, c.Type) {
+	holds := f.rules.Holds(field, c.Type)
+	if holds && (field.Native == "" || field.Native == c.Native) {
 		return id, nil
 	}
-	how := fmt.Sprintf("has the type %s, where the target has %s", c.Type.Nullable(), field.Type.Nullable())
+	how := fmt.Sprintf("has the type %s, where the target has %s", cmp.Or(c.Native, c.Type.Nullable().String()),
+		cmp.Or(field.Native, field.Type.Nullable().String()))
 	applies, err := f.applies(AlterColumnType, MappedColumn{ID: c.ID, Name: c.Name}, how)
 	c.Name = field.Name
 	switch {
 	case !applies:
 		return id, err
+	case holds: // a plain string takes the older values and the new ones
+		f.Fields[at].Native = ""
+		if f.Emptied {
+			f.Fields[at].Native = c.Native
+		}
+		f.edits = append(f.edits, Edit{Change: AlterColumnType, Field: f.Fields[at], OldType: &field.Type, OldNative: field.Native})
+		return id, nil
 	case f.rules.Widens(field, c.Type):
 		c.Type.NotNull = field.Type.NotNull
 		f.Fields[at].Type = c.Type
@@ -307,7 +320,7 @@ func (f *follower) retype(c Column, id int) (int, error) {
 		return id, nil
 	case f.Emptied:
 		f.remove(at)
-		return f.newField(c.Field, nil, at)
+		return f.newField(c, nil, at)
 	case f.policy.Behavior == Evolve && !f.archives(f.source, f.policy), f.Merged || f.old == nil || len(f.Key) == 0 || slices.Contains(f.Key, id):
 		err := fmt.Errorf("column %s of %s %s, and the target cannot convert that", c.Name, f.source.Source, how)
 		if !f.Merged && f.old != nil && !f.archives(f.source, f.policy) {
@@ -317,7 +330,7 @@ func (f *follower) retype(c Column, id int) (int, error) {
 	}
 	f.displace(at)
 	f.warn(fmt.Sprintf("column %s of %s %s; its older values stay in the column %s", c.Name, f.source.Source, how, f.Fields[at].Name))
-	return f.newField(c.Field, nil, len(f.Fields))
+	return f.newField(c, nil, len(f.Fields))
 }
 
 func (f *follower) mapKey(first bool) error {

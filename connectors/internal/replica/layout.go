@@ -13,6 +13,8 @@ type Field struct {
 	// ID is positive, and stays the same when the field is renamed or widened.
 	ID int `json:"id"`
 	types.Field
+	// Native is that of the column that the field was made for, until it gets other values.
+	Native string `json:"native,omitempty"`
 }
 
 // TypeRules say which types the columns of a sink's tables can have.
@@ -77,12 +79,14 @@ type MappedColumn struct {
 	Name  string `json:"name"`
 	Type  string `json:"type"`
 	Field int    `json:"field,omitempty"` // its ID; 0 if the column is not written
+	// Native is as in Column.
+	Native string `json:"native,omitempty"`
 }
 
 // Matches reports whether a source table is as it was. m may be nil.
 func (m *Mapping) Matches(source *Table) bool {
 	same := func(a MappedColumn, b Column) bool {
-		return a.ID == b.ID && a.Name == b.Name && a.Type == b.Type.String()
+		return a.ID == b.ID && a.Name == b.Name && a.Type == b.Type.String() && a.Native == b.Native
 	}
 	return m != nil && slices.Equal(m.Key, source.Key) && slices.EqualFunc(m.Columns, source.Columns, same)
 }
