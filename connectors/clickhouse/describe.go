@@ -17,8 +17,9 @@ import (
 // release is the year and the number of a version of ClickHouse, as in 2302 for 23.2.
 type release int
 
-// The first releases with deduplication tokens, with deletes in ReplacingMergeTree, and with JSON columns that take strings.
-const withTokens, withDeletes, withJSON release = 2202, 2302, 2410
+// The first releases with deduplication tokens, with deletes in ReplacingMergeTree, with max_table_size_to_drop as a setting of a
+// statement, and with JSON columns that take strings.
+const withTokens, withDeletes, withDropSize, withJSON release = 2202, 2302, 2312, 2410
 
 func (r release) String() string { return fmt.Sprintf("%d.%d", r/100, r%100) }
 
@@ -58,6 +59,7 @@ type table struct {
 type column struct {
 	Name, Type string
 	Sorts      int // 1 if it is in the sorting key
+	Parts      int // 1 if it is in the partition key
 }
 
 func quoted(name replica.Name) string {
@@ -68,7 +70,8 @@ func quoted(name replica.Name) string {
 func (c *client) describe(ctx context.Context, name replica.Name) (t *table, err error) {
 	t = &table{name: name}
 	where := " WHERE database = " + literal(name.Database) + " AND "
-	text := "SELECT name, type, is_in_sorting_key AS sorts FROM system.columns" + where + "table = " + literal(name.Table)
+	text := "SELECT name, type, is_in_sorting_key AS sorts, is_in_partition_key AS parts FROM system.columns" + where + "table = " +
+		literal(name.Table)
 	if t.columns, err = query[column](ctx, c, request{text: text}); err != nil || len(t.columns) == 0 {
 		return nil, err
 	}

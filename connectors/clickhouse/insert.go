@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/connectors/clickhouse/internal/rowbinary"
 )
 
+// anyPartitions is the setting that is 0 for an INSERT into any number of partitions. By default the server refuses more than 100, with
+// the code of an error that passes.
+const anyPartitions = "max_partitions_per_insert_block"
+
 // insert encodes rows for some columns of a table. After those it writes the version and the mark of deletes, where it has them.
 type insert struct {
 	statement string
@@ -62,6 +66,9 @@ func newInsert(t *table, info serverInfo, columns, key []string) (*insert, error
 	in.statement, in.header = in.statement+"WithNamesAndTypes", append(in.header, declared...)
 	for name, value := range map[string]string{"insert_deduplicate": "1", "async_insert": "0", "input_format_skip_unknown_fields": "0"} {
 		in.settings.Set(name, value)
+	}
+	if slices.ContainsFunc(t.columns, func(c column) bool { return c.Parts == 1 }) {
+		in.settings.Set(anyPartitions, "0")
 	}
 	if info.release >= withJSON && strings.Contains(string(declared), "JSON") {
 		in.settings.Set("input_format_binary_read_json_as_string", "1")

@@ -103,12 +103,15 @@ func (e *serverError) Error() string { return e.text }
 
 var (
 	exceptionCode = regexp.MustCompile(`Code: (\d+)`)
-	// temporaryCodes are for timeouts, lost connections and replicas, cancelled queries, and a lack of memory, disk or merges.
+	// temporaryCodes are for timeouts, lost connections and replicas, cancelled queries, overload, and a lack of memory, disk or merges.
 	temporaryCodes = []int{
-		3, 32, 159, 201, 202, 203, 209, 210, 225, 236, 241, 242, 243, 252, 279, 285, 286, 319, 394, 425, 439, 473, 499, 517, 999,
+		3, 32, 159, 201, 202, 203, 209, 210, 225, 236, 241, 242, 243, 252, 279, 285, 286, 319, 394, 425, 439, 473, 499, 517, 745, 999,
 	}
-	// deniedCodes are for users, privileges and settings, so they do not concern one table.
-	deniedCodes = []int{115, 164, 192, 193, 194, 195, 291, 392, 452, 497, 516}
+	// tableCodes are for the values, the columns and the definition of one table, and for its absence.
+	tableCodes = []int{
+		6, 7, 8, 10, 15, 16, 20, 25, 26, 27, 36, 38, 41, 43, 44, 47, 48, 50, 53, 57, 60, 62, 69, 70, 72, 80, 81, 117, 131, 153, 169, 181, 253, 321,
+		341, 349, 359, 376, 386, 395, 407, 450, 455, 469, 524, 630, 675, 676, 691,
+	}
 )
 
 // failure returns the error of a response.

@@ -92,6 +92,15 @@ func (s *store) run(ctx context.Context, statements ...string) error {
 	return nil
 }
 
+// discard runs a statement that drops a table of the sink's own, or one that a copy has replaced, however large that is.
+func (s *store) discard(ctx context.Context, text string) error {
+	settings := url.Values{anyPartitions: {"0"}} // CREATE OR REPLACE also inserts
+	if s.server.release >= withDropSize {
+		settings.Set("max_table_size_to_drop", "0")
+	}
+	return s.exec(ctx, request{text: text, settings: settings, long: true})
+}
+
 // prepare creates the table of entries. The rows of each commit have a partition, so they can be dropped at once.
 func (s *store) prepare(ctx context.Context) error {
 	if s.ready {
@@ -238,9 +247,9 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) (err error) {
 	return err
 }
 
-// asRefusal makes a permanent error one of a single table, unless it concerns the connection or the user's rights.
+// asRefusal makes a permanent error one of a single table, unless it is the server's and may concern all tables.
 func asRefusal(err error) error {
-	if e, ok := errors.AsType[*serverError](err); ok && (e.code == 0 || slices.Contains(deniedCodes, e.code)) {
+	if e, ok := errors.AsType[*serverError](err); ok && !slices.Contains(tableCodes, e.code) {
 		return err
 	}
 	return journal.Refusef("%w", err)
@@ -273,6 +282,9 @@ func (s *store) write(ctx context.Context, step *journal.Step) error {
 			return err
 		}
 	}
+	if !keyless && t.scatters() {
+		return s.writeScattered(ctx, t, in, step)
+	}
 	data, values := slices.Clone(in.header), make([]any, len(names))
 	var deleted []journal.Row // of a table without a key
 	for n, row := range step.Rows {
@@ -286,7 +298,7 @@ func (s *store) write(ctx context.Context, step *journal.Step) error {
 			values[i] = rowbinary.OfSQL(&step.Fields[i].Type, v)
 		}
 		if data, err = in.appendRow(data, values, row.Deletes, version); err != nil {
-			return journal.Refusef("%w; a projection can replace the value, or cast the column to STRING", err)
+			return refusedValue(err)
 		}
 	}
 	if len(deleted) < len(step.Rows) {
@@ -298,6 +310,10 @@ func (s *store) write(ctx context.Context, step *journal.Step) error {
 	return s.deleteEqual(ctx, t, in, step, deleted)
 }
 
+func refusedValue(err error) error {
+	return journal.Refusef("%w; a projection can replace the value, or cast the column to STRING", err)
+}
+
 // deleteEqual deletes one equal row for each of rows, with one INSERT. Its version shows whether that has happened before.
 func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *journal.Step, rows []journal.Row) error {
 	version := step.Version + uint64(len(step.Rows))
@@ -307,7 +323,7 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 	if err != nil || done != "" {
 		return err
 	}
-	wanted, compared := map[string]int{}, step.Compared()
+	wanted, compared, whole := map[string]int{}, step.Compared(), map[string][]types.Value{}
 	var hashes []string
 	for _, row := range rows {
 		var encoded []byte
@@ -317,7 +333,7 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 			}
 		}
 		hash := fmt.Sprintf("%X", sha256.Sum256(encoded))
-		wanted[hash]++
+		wanted[hash], whole[hash] = wanted[hash]+1, row.Values
 		hashes = append(hashes, literal(hash))
 	}
 	from := t.current()
@@ -340,6 +356,9 @@ func (s *store) deleteEqual(ctx context.Context, t *table, in *insert, step *jou
 			continue
 		}
 		wanted[f.Hash]--
+		for i, v := range whole[f.Hash] { // the marker must have the partition and the TTL of its row
+			values[i] = rowbinary.OfSQL(&step.Fields[i].Type, v)
+		}
 		values[len(values)-1], n = f.Row, n+1
 		if data, err = in.appendRow(data, values, true, version); err != nil {
 			return err

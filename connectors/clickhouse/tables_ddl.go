@@ -72,6 +72,9 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 	case journal.Truncate:
 		return s.run(ctx, "TRUNCATE TABLE "+table)
 	case journal.Drop:
+		if step.Copy {
+			return s.discard(ctx, "DROP TABLE "+table)
+		}
 		return s.run(ctx, "DROP TABLE "+table)
 	case journal.Rename:
 		return s.run(ctx, "RENAME TABLE "+quoted(step.From)+" TO "+table)
@@ -111,7 +114,10 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	default:
 		comment = other
 	}
-	return s.run(ctx, "ALTER TABLE "+table+" MODIFY COMMENT "+literal(comment), "DROP TABLE "+copied)
+	if err := s.run(ctx, "ALTER TABLE "+table+" MODIFY COMMENT "+literal(comment)); err != nil {
+		return err
+	}
+	return s.discard(ctx, "DROP TABLE "+copied)
 }
 
 func (s *store) alter(ctx context.Context, step *journal.Step) error {
@@ -191,8 +197,8 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step) error {
 		}
 		list = append(list, versionColumn, deletedColumn)
 	}
-	return s.run(ctx, fmt.Sprintf("CREATE OR REPLACE TABLE %s%s COMMENT %s AS SELECT %s FROM %[1]s", quoted(t.name), text, literal(comment),
-		strings.Join(list, ", ")))
+	return s.discard(ctx, fmt.Sprintf("CREATE OR REPLACE TABLE %s%s COMMENT %s AS SELECT %s FROM %[1]s", quoted(t.name), text,
+		literal(comment), strings.Join(list, ", ")))
 }
 
 // retyped returns the type that the column of an AlterColumnType must get, or "".

@@ -2,7 +2,14 @@ package clickhouse_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/clickhouse"
@@ -104,6 +111,23 @@ func TestTables(t *testing.T) {
 		rekeyed := jt.Table(1, "tuned", "id:bigint", "n:text*", "renamed:bigint")
 		j.Stops("would lose the columns, types or settings", jt.Event(replica.Reload, wider), jt.Event(replica.Schema, rekeyed))
 	})
+	t.Run("deletes and updates reach the partition of their row", func(t *testing.T) {
+		c.Query(t, "CREATE TABLE lake.monthly (id Int32, day Date, v UInt64, d UInt8) ENGINE = ReplacingMergeTree(v, d) "+
+			"PARTITION BY toYYYYMM(day) ORDER BY id TTL day + INTERVAL 1 YEAR")
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "monthly", "id:int*", "day:date")
+		var rows []string
+		for i := range 110 { // more partitions than one INSERT may have by default
+			rows = append(rows, fmt.Sprintf("+%d|%d-%02d-01", i, 2080+i/12, 1+i%12))
+		}
+		j.Commit(jt.Rows(table, rows...))
+		j.Commit(jt.Rows(table, "-0|null", "+1|2079-01-01", "+2|2078-01-01", "-2|null", "-3|null", "+3|2080-04-02"))
+		j.Restart()
+		for _, separately := range []string{"0", "1"} {
+			storetest.Equal(t, c.Query(t, "SELECT id, day FROM lake.monthly FINAL WHERE id < 5 ORDER BY id "+
+				"SETTINGS do_not_merge_across_partitions_select_final = "+separately), "1\t2079-01-01", "3\t2080-04-02", "4\t2080-05-01")
+		}
+	})
+	t.Run("limits of the server", func(t *testing.T) { limits(t, c) })
 	t.Run("a table with higher versions", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.ahead (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		c.Query(t, "INSERT INTO lake.ahead VALUES (1, 1, 4611686018427387904, 0)")
@@ -144,6 +168,34 @@ func TestTables(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.plain (id Int32) ENGINE = ReplacingMergeTree ORDER BY id")
 		x.Start(t, replica.Evolve).Stops("ReplacingMergeTree(version, is_deleted)", jt.Rows(jt.Table(1, "plain", "id:int*"), "+1"))
 	})
+}
+
+// limits puts a proxy before the server, which refuses to drop tables by default, and refuses inserts on demand.
+func limits(t *testing.T, c testserver.ClickHouse) {
+	var code atomic.Int32
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.Address})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(strings.NewReader(string(body)))
+		switch q := r.URL.Query(); {
+		case strings.HasPrefix(string(body), "DROP TABLE `") && q.Get("max_table_size_to_drop") != "0":
+			http.Error(w, "Code: 359. DB::Exception: Table was not dropped", http.StatusInternalServerError)
+		case strings.Contains(q.Get("query"), "limited") && code.Load() != 0:
+			http.Error(w, fmt.Sprintf("Code: %d. DB::Exception", code.Swap(0)), http.StatusInternalServerError)
+		default:
+			forward.ServeHTTP(w, r)
+		}
+	}))
+	defer proxy.Close()
+	x := newTarget(t, testserver.ClickHouse{Server: c.Server, URL: proxy.URL})
+	j, table := x.Start(t, replica.Evolve), jt.Table(1, "limited", "id:int*")
+	j.Commit(jt.Rows(table, "+1"), jt.Requested(table), jt.Rows(table, "+2"), jt.Event(replica.SnapshotEnd, table))
+	code.Store(745) // the server is overloaded
+	j.Commit(jt.Rows(table, "+3"))
+	code.Store(12345)
+	storetest.FailsPermanently(t, j.Try(jt.Rows(table, "+4")), "Code: 12345")
+	j.Restart()
+	x.Has(t, "limited", "id=2", "id=3", "id=4")
 }
 
 func TestTablesNeedANewServer(t *testing.T) {
