@@ -49,6 +49,12 @@ func (d *definition) readSink(k *keys) {
 	case "values":
 		d.options.Name = k.text("name", "Values")
 		d.readValues(k)
+	case "doris", "starrocks":
+		k.failf("type", "the type '%s' is not supported: write to iceberg, and query that through an external catalog; or write to kafka, "+
+			"and read that with Routine Load", kind)
+	case "paimon":
+		k.failf("type", "the type 'paimon' is not supported: write to iceberg instead; or write to kafka, and read that with Paimon's "+
+			"action kafka_sync_database")
 	case "":
 	default:
 		k.failf("type", "the type '%s' is not supported: there are iceberg, kafka, jdbc, clickhouse, elasticsearch and values", kind)

@@ -6,16 +6,20 @@ import (
 	"errors"
 	"io/fs"
 	"math"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/clickhouse"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/elasticsearch"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/connectors/tlsconfig"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/stream"
 )
@@ -97,9 +101,49 @@ func (s ownServer) CheckName(name replica.Name) error {
 	return nil
 }
 
+// readTLS returns a client for the keys ssl.*, which are those of SQL's connectors, or nil if the section has none.
+func readTLS(k *keys) *http.Client {
+	properties := map[string]string{}
+	for _, o := range connector.TLSOptions {
+		if o.Ignored {
+			k.ignoreNow(o.Key, o.Description)
+			continue
+		}
+		value := k.text(o.Key, "")
+		if _, given := k.settings[o.Key]; given {
+			properties[o.Key] = value
+		}
+	}
+	if len(properties) == 0 {
+		return nil
+	}
+	return &http.Client{Transport: tlsTransport(sync.OnceValues(func() (http.RoundTripper, error) {
+		config, err := tlsconfig.FromProperties(properties)
+		if err != nil {
+			return nil, connectors.Permanent(err)
+		}
+		return tlsconfig.HTTPClient(config).Transport, nil
+	}))}
+}
+
+// tlsTransport reads the certificates at the first request, because a file is also parsed where they and their passwords are absent.
+type tlsTransport func() (http.RoundTripper, error)
+
+func (open tlsTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Scheme != "https" {
+		return nil, connectors.Permanent(errors.New("the sink has keys ssl.*, and its URL does not use TLS; begin it with https://"))
+	}
+	transport, err := open()
+	if err != nil {
+		return nil, err
+	}
+	return transport.RoundTrip(r)
+}
+
 func (d *definition) readClickHouse(k *keys) {
 	server, err := clickhouse.Tables(clickhouse.Server{
 		URL: k.required("url"), Database: k.text("database-name", ""), User: k.text("username", ""), Password: k.text("password", ""),
+		Client: readTLS(k),
 	})
 	d.setStore(k, "url", server, err)
 	k.finish()
@@ -107,9 +151,14 @@ func (d *definition) readClickHouse(k *keys) {
 
 func (d *definition) readElasticsearch(k *keys) {
 	cluster := elasticsearch.Cluster{User: k.text("username", ""), Password: k.text("password", ""), APIKey: k.text("api-key", "")}
+	cluster.Client = readTLS(k)
+	scheme := "http://"
+	if cluster.Client != nil {
+		scheme = "https://"
+	}
 	for _, host := range connector.Split(strings.ReplaceAll(k.required("hosts"), ";", ","), ",") {
 		if !strings.Contains(host, "://") {
-			host = "http://" + host
+			host = scheme + host
 		}
 		cluster.Hosts = append(cluster.Hosts, host)
 	}

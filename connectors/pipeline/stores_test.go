@@ -3,7 +3,10 @@ package pipeline
 import (
 	"context"
 	"database/sql"
+	"encoding/pem"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +28,8 @@ func TestStoreKeys(t *testing.T) {
 		"{type: elasticsearch, hosts: es, version: 6}":                     "'version' is '6'",
 		"{type: elasticsearch, hosts: es, batch.size.max: many}":           "takes an integer",
 		"{type: elasticsearch, hosts: es, sharding.suffix.key: 'a.b:day'}": "'sharding.suffix.key' is not supported",
-		"{type: starrocks}": "the type 'starrocks' is not supported",
+		"{type: starrocks}": "the type 'starrocks' is not supported: write to iceberg",
+		"{type: paimon}":    "write to kafka",
 	} {
 		if _, err := Parse("p.yaml", onlySource+"sink: "+section); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", section, err, want)
@@ -47,6 +51,26 @@ func TestNewIcebergTablesAreMaintained(t *testing.T) {
 		o := define(t, with("sink", line)).options
 		if o.NewProperties[iceberg.ExpireProperty] != "true" || o.NewProperties[iceberg.RewriteProperty] != compacts || len(o.Properties) > 0 {
 			t.Errorf("%s: new tables get %v, and all %v", line, o.NewProperties, o.Properties)
+		}
+	}
+}
+
+func TestStoresUseTLS(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "reached", http.StatusForbidden)
+	}))
+	defer server.Close()
+	trusted := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	address, inline := server.Listener.Addr().String(), fmt.Sprintf("ssl.truststore.certificates: %q", trusted)
+	for keys, want := range map[string]string{
+		"type: clickhouse, url: 'https://" + address + "', " + inline:                    "reached",
+		"type: elasticsearch, hosts: '" + address + "', " + inline:                       "reached",
+		"type: clickhouse, url: 'http://" + address + "', " + inline:                     "does not use TLS",
+		"type: elasticsearch, hosts: '" + address + "', ssl.truststore.location: absent": "ssl.truststore.location",
+	} {
+		_, err := define(t, onlySource+"sink: {"+keys+"}").sink.describe(t.Context(), replica.Name{Database: "db", Table: "t"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.60s: got %v, want %q", keys, err, want)
 		}
 	}
 }
