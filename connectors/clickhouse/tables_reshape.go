@@ -44,6 +44,7 @@ func (s *store) storedDefinition(ctx context.Context, t *table) (string, error) 
 }
 
 // isPlain reports whether a table with a definition has nothing but what the sink would create for a shape, which may be nil.
+// The definition lacks the settings, to which the server adds its own.
 func (t *table) isPlain(definition string, was *journal.Shape) bool {
 	var columns []string
 	for _, c := range t.columns {
@@ -53,7 +54,7 @@ func (t *table) isPlain(definition string, was *journal.Shape) bool {
 		}
 		columns = append(columns, identifier(c.Name)+" "+c.Type)
 	}
-	order, found := strings.CutPrefix(strings.TrimSuffix(definition, " SETTINGS index_granularity = 8192"),
+	order, found := strings.CutPrefix(definition,
 		" ("+strings.Join(columns, ", ")+") ENGINE = ReplacingMergeTree("+versionColumn+", "+deletedColumn+") ORDER BY ")
 	return found && strings.Trim(order, "()") == strings.Trim(t.orderBy, "()")
 }
@@ -64,12 +65,12 @@ func (s *store) derive(ctx context.Context, t *table, step *journal.Step) (text 
 	if text, err = s.storedDefinition(ctx, t); err != nil {
 		return "", false, err
 	}
-	if t.isPlain(text, step.Before()) {
-		return definition(step), true, nil
+	if head, _, _ := strings.Cut(text, " SETTINGS "); t.isPlain(head, step.Before()) {
+		return definition(step) + text[len(head):], true, nil
 	}
 	key := slices.DeleteFunc(t.sortingKey(), func(name string) bool { return name == rowColumn })
 	if !slices.Equal(key, slices.Sorted(slices.Values(step.KeyNames()))) {
-		return "", false, journal.Refusef("its key becomes %q, and a table with that key would lose the columns, types or settings that others "+
+		return "", false, journal.Refusef("its key becomes %q, and a table with that key would lose the columns, types or partitions that others "+
 			"have given %s; drop that table, or create it again with the new key", step.KeyNames(), t.name)
 	}
 	for i, f := range step.Fields {

@@ -109,7 +109,7 @@ func TestTables(t *testing.T) {
 			}
 		}
 		rekeyed := jt.Table(1, "tuned", "id:bigint", "n:text*", "renamed:bigint")
-		j.Stops("would lose the columns, types or settings", jt.Event(replica.Reload, wider), jt.Event(replica.Schema, rekeyed))
+		j.Stops("would lose the columns, types or partitions", jt.Event(replica.Reload, wider), jt.Event(replica.Schema, rekeyed))
 	})
 	t.Run("deletes and updates reach the partition of their row", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE lake.monthly (id Int32, day Date, v UInt64, d UInt8) ENGINE = ReplacingMergeTree(v, d) "+

@@ -321,7 +321,8 @@ func (f *follower) retype(c Column, id int) (int, error) {
 	case f.Emptied:
 		f.remove(at)
 		return f.newField(c, nil, at)
-	case f.policy.Behavior == Evolve && !f.archives(f.source, f.policy), f.Merged || f.old == nil || len(f.Key) == 0 || slices.Contains(f.Key, id):
+	case f.policy.Behavior == Evolve && !f.archives(f.source, f.policy),
+		f.Merged, f.old == nil, len(f.Key) == 0, slices.Contains(f.Key, id):
 		err := fmt.Errorf("column %s of %s %s, and the target cannot convert that", c.Name, f.source.Source, how)
 		if !f.Merged && f.old != nil && !f.archives(f.source, f.policy) {
 			err = curable{err}
