@@ -70,8 +70,8 @@ func (s *store) derive(ctx context.Context, t *table, step *journal.Step) (text 
 	}
 	key := slices.DeleteFunc(t.sortingKey(), func(name string) bool { return name == rowColumn })
 	if !slices.Equal(key, slices.Sorted(slices.Values(step.KeyNames()))) {
-		return "", false, journal.Refusef("its key becomes %q, and a table with that key would lose the columns, types or partitions that others "+
-			"have given %s; drop that table, or create it again with the new key", step.KeyNames(), t.name)
+		return "", false, journal.Refusef("its key becomes %q, and a table with that key would lose the columns, types or partitions that "+
+			"others have given %s; drop that table, or create it again with the new key", step.KeyNames(), t.name)
 	}
 	for i, f := range step.Fields {
 		at := t.index(step.OldName(f.Name))

@@ -204,7 +204,8 @@ func (s *store) exchange(ctx context.Context, step *journal.Step, have, copied [
 		for _, f := range step.Fields { // the assignment keeps ON UPDATE CURRENT_TIMESTAMP from firing
 			sets = append(sets, fmt.Sprintf("c.%s = c.%[1]s", s.db.Names(f.Name)))
 		}
-		statements = []string{fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET %s", from, table, strings.Join(joins, " AND "), strings.Join(sets, ", "))}
+		join, set := strings.Join(joins, " AND "), strings.Join(sets, ", ")
+		statements = []string{fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET %s", from, table, join, set)}
 	}
 	rename := fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, s.replaced(step), from)
 	return s.exec(ctx, append(statements, rename, "DROP TABLE "+s.replaced(step))...)

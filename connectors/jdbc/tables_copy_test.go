@@ -128,7 +128,8 @@ func (x copyTarget) copies(t *testing.T, integer, text, dropIndex string) {
 	t.Run("a widened column keeps its default, and a wider type", func(t *testing.T) {
 		x.run(t, "CREATE TABLE lake.roomy (id int PRIMARY KEY, v int DEFAULT 7, price numeric(30,1))")
 		j, wider := x.Start(t, replica.Evolve), jt.Table(1, "roomy", "id:int*", "v:bigint", "price:bigint")
-		j.Commit(jt.Rows(jt.Table(1, "roomy", "id:int*", "v:int", "price:int")), jt.Event(replica.Schema, wider), jt.Rows(wider, "+1|5000000000|1"))
+		j.Commit(jt.Rows(jt.Table(1, "roomy", "id:int*", "v:int", "price:int")), jt.Event(replica.Schema, wider),
+			jt.Rows(wider, "+1|5000000000|1"))
 		x.run(t, "INSERT INTO lake.roomy (id) VALUES (2)")
 		x.Has(t, "roomy", "id=1 price=1.0 v=5000000000", "id=2 v=7")
 	})

@@ -119,8 +119,8 @@ func readTLS(k *keys) *http.Client {
 	}
 	return &http.Client{Transport: tlsTransport(sync.OnceValues(func() (http.RoundTripper, error) {
 		config, err := tlsconfig.FromProperties(properties)
-		if err != nil {
-			return nil, connectors.Permanent(err)
+		if err != nil { // not wrapped: a missing file would count as a missing table
+			return nil, connectors.Permanent(errors.New(err.Error()))
 		}
 		return tlsconfig.HTTPClient(config).Transport, nil
 	}))}

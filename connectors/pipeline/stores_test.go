@@ -163,7 +163,7 @@ pipeline: {schema.change.behavior: evolve, parallelism: 2}`, db.Port, db.Address
 		config.Restore = "latest"
 	}
 	var declared string
-	err = target.QueryRow("SELECT concat_ws(' ', (SELECT pg_typeof(body) FROM log LIMIT 1), (SELECT pg_typeof(cost) FROM b LIMIT 1))").Scan(&declared)
+	err = target.QueryRow("SELECT concat_ws(' ', pg_typeof(body), pg_typeof(cost)) FROM log, b LIMIT 1").Scan(&declared)
 	if declared != "jsonb numeric" {
 		t.Errorf("the target has the types %q: %v", declared, err)
 	}

@@ -277,8 +277,8 @@ func TestChangesThatWereIgnored(t *testing.T) {
 
 func TestTableCreatedAgainWithFewerColumns(t *testing.T) {
 	x := newTarget()
-	j, old, next := x.Start(t, replica.Evolve, replica.DropTable), jt.Table(1, "t", "id:int*", "v:int"), jt.Table(2, "t", "id:int*")
-	j.Commit(jt.Rows(old, "+1|1"), jt.Event(replica.Drop, old), jt.Rows(next, "+2"))
+	j, old, next := x.Start(t, replica.Evolve), jt.Table(1, "t", "id:int*", "v:int"), jt.Table(2, "t", "id:int*")
+	j.Commit(jt.Rows(old, "+1|1"), replica.Batch{Kind: replica.Drop, Table: old}, jt.Rows(next, "+2"))
 	x.Has(t, "t", "id=2")
 	if lacking, err := j.Sink.Uncompared(t.Context(), old, old.Targets[0]); err != nil || !slices.Equal(lacking, []string{"v"}) {
 		t.Errorf("the target lacks %q: %v", lacking, err)
