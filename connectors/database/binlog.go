@@ -12,7 +12,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +52,16 @@ type binlogFollower struct {
 	txn      binlogTransaction
 	warned   map[string]bool // the tables whose foreign keys were reported
 
+	// See binlog_outcome.go.
+	gate       binlogGate
+	foreseen   *outcome // of the last transaction that was read ahead, on the server foreseenOn
+	foreseenOn uint32
+	skipsRows  bool
+
+	// grants is what SHOW GRANTS has returned at the last review of the tables, and savedGrants the same as of the saved position.
+	grants, savedGrants []string
+	sequences           map[string]bool // see isSequence
+
 	// For Capture.
 	held    []event     // see hold
 	skipped binlogPlace // the last rows of a pending table
@@ -64,7 +73,9 @@ func (f *binlogFollower) connect() (err error) {
 	if f.config, err = f.Server.mysqlConfig(); err != nil {
 		return err
 	}
-	f.config.ParseTime, f.config.Params = false, map[string]string{"time_zone": "'+00:00'"}
+	// The log has MySQL's generated primary keys, so the catalog must show them. Other servers take that setting for a comment.
+	const showKeys = " /*!80030 , show_gipk_in_create_table_and_information_schema = ON */"
+	f.config.ParseTime, f.config.Params = false, map[string]string{"time_zone": "'+00:00'" + showKeys}
 	connector, err := mysql.NewConnector(f.config)
 	if err == nil {
 		f.pool = sql.OpenDB(connector)
@@ -80,6 +91,8 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	defer f.pool.Close()
 	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
+	f.gate, f.here = binlogGate{preparedRows: map[string]preparedRows{}}, binlogPlace{}
+	f.grants, f.sequences = f.savedGrants, map[string]bool{}
 	if err = f.prepare(ctx); err == nil {
 		err = f.reportCascades(ctx)
 	}
@@ -107,7 +120,7 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	if err := f.savePosition(ctx); err != nil {
 		return err
 	}
-	return f.read(ctx, f.here, f.gtids, f.handle)
+	return f.read(ctx, f.here, f.gtids, f.admit)
 }
 
 // each calls row with the values of each row of a query, until it returns false. NULL is nil.
@@ -174,6 +187,10 @@ func (f *binlogFollower) prepare(ctx context.Context) error {
 		err = f.begin(ctx)
 	} else if err = f.resume(ctx); err == nil {
 		err = f.forEach(func() error { return f.reconcile(ctx) })
+	}
+	if err == nil && !f.snapshotOnly {
+		f.here = f.at.place()
+		err = f.reviewPrivileges(ctx)
 	}
 	if err != nil {
 		return err
@@ -258,7 +275,7 @@ func (f *binlogFollower) read(ctx context.Context, from binlogPlace, after proto
 		}
 	}
 	if bad, ok := errors.AsType[*replication.EventError](err); ok { // its own text would show the row
-		return fmt.Errorf("cannot decode the event that ends at offset %d: %.100s", bad.Header.LogPos, strings.ReplaceAll(bad.Err, "EOF", "end"))
+		return fmt.Errorf("cannot decode the event that ends at offset %d: %s", bad.Header.LogPos, reasonOf(bad.Err))
 	}
 	switch refusal, ok := errors.AsType[*protocol.MyError](err); {
 	case !ok:
@@ -291,19 +308,31 @@ func (f *binlogFollower) replica(conn net.Conn) replication.BinlogSyncerConfig {
 		},
 		RowsEventDecodeFunc: func(e *replication.RowsEvent, data []byte) error {
 			at, err := e.DecodeHeader(data)
-			if err != nil {
+			if err != nil || f.skipsRows {
 				return err
 			}
 			name := nameOf(e.Table)
 			if _, known := selected[name]; !known {
-				selected[name] = slices.ContainsFunc(f.selections, func(of *selection) bool { return f.has(of, name) })
+				selected[name] = f.anySelects(name)
 			}
 			if !selected[name] {
 				return nil
 			}
-			return e.DecodeData(at, data)
+			if err := e.DecodeData(at, data); err != nil { // the table may be one that has stopped
+				e.Rows, e.SkippedColumns = [][]any{{undecodable(reasonOf(err.Error()))}}, nil
+			}
+			return nil
 		},
 	}
+}
+
+// undecodable is the only value of a rows event that the library has failed to decode. It has the reason.
+type undecodable string
+
+// reasonOf shortens an error of the library's decoder, which may continue with a row. The result does not pass for a lost connection.
+func reasonOf(text string) string {
+	text, _, _ = strings.Cut(text, ", data ")
+	return fmt.Sprintf("%.100s", strings.ReplaceAll(text, "EOF", "end"))
 }
 
 func nameOf(m *replication.TableMapEvent) tableName {
@@ -321,19 +350,15 @@ func (f *binlogFollower) track(e *replication.BinlogEvent) {
 	}
 }
 
-// handle processes one event of the log.
+// handle processes one event that admit has passed on.
 func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent) (err error) {
 	f.track(e)
 	ends := f.txn.observe(e)
 	switch x := e.Event.(type) {
 	case *replication.RowsEvent:
 		err = f.forEach(func() error { return f.rows(ctx, e.Header, x) })
-	case *replication.TransactionPayloadEvent: // a compressed transaction
-		for i := 0; err == nil && i < len(x.Events); i++ {
-			err = f.handle(ctx, x.Events[i])
-		}
 	case *replication.QueryEvent:
-		err = f.forEach(func() error { return f.statement(ctx, string(x.Schema), string(x.Query)) })
+		err = f.queryEvent(ctx, x)
 	case *replication.ExecuteLoadQueryEvent: // LOAD DATA in statement format; the library does not decode its text
 		const headers = 19 + 26
 		rest := e.RawData[min(len(e.RawData), headers+int(x.StatusVars)):]
@@ -349,9 +374,7 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 			return f.commit(ctx)
 		}
 	case *replication.GenericEvent:
-		if e.Header.EventType == replication.XA_PREPARE_LOG_EVENT && len(x.Data) > 0 && x.Data[0] == 0 { // else it commits in one phase
-			f.rememberPrepared()
-		} else if e.Header.EventType == replication.INCIDENT_EVENT {
+		if e.Header.EventType == replication.INCIDENT_EVENT {
 			err = f.incident(ctx)
 		}
 	}
@@ -359,6 +382,21 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 		return err
 	}
 	return f.commit(ctx)
+}
+
+// queryEvent handles a logged statement.
+func (f *binlogFollower) queryEvent(ctx context.Context, e *replication.QueryEvent) error {
+	text := string(e.Query)
+	if text == "BEGIN" || text == "COMMIT" {
+		return nil
+	} else if f.decideXA(text) {
+		return f.decideDeferred(ctx, text)
+	}
+	err := f.forEach(func() error { return f.statement(ctx, string(e.Schema), text) })
+	if err == nil && !f.txn.open && privilegeWords.MatchString(text) {
+		err = f.reviewPrivileges(ctx)
+	}
+	return err
 }
 
 // incident handles an event that may concern any table.
@@ -384,7 +422,7 @@ func (f *binlogFollower) finished() bool { return f.snapshotOnly && len(f.at.Sna
 
 // commit moves the position past the current transaction.
 func (f *binlogFollower) commit(ctx context.Context) error {
-	if f.txn.rolledBack {
+	if f.txn.touched != nil {
 		if err := f.repair(ctx, f.txn.touched); err != nil {
 			return err
 		}
@@ -417,7 +455,7 @@ func (f *binlogFollower) savePosition(ctx context.Context) error {
 		e.undivided = true
 		f.push(e)
 	}
-	f.held = nil
+	f.held, f.savedGrants = nil, f.grants
 	return f.save(ctx)
 }
 

@@ -20,7 +20,12 @@ import (
 // pending reports whether the rows of a captured table are skipped.
 func (f *binlogFollower) pending(id string) bool {
 	t := f.at.Captured[id]
-	return t == nil || t.Definition == nil || slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id })
+	return t == nil || t.Definition == nil || t.Stopped || f.at.scheduled(id)
+}
+
+// scheduled reports whether a table has a pending snapshot.
+func (p *logPosition) scheduled(id string) bool {
+	return slices.ContainsFunc(p.Snapshots, func(s snapshot) bool { return s.Table == id })
 }
 
 // hold keeps an event about a table until the next position.
@@ -42,22 +47,34 @@ func (t *mysqlTable) digest() string {
 	if t == nil {
 		return "none"
 	}
+	if t.problem != nil {
+		return t.problem.Error()
+	}
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t.all, t.key, t.details)))
 }
 
-// reload voids the rows of a table, and schedules a snapshot for when the log has reached the present.
+// reload voids the rows of a table, and schedules a snapshot for when the log has reached the present. It stops a table that is unfit.
 func (f *binlogFollower) reload(ctx context.Context, name tableName, reason string) error {
 	now, err := f.describe(ctx, name)
 	if err != nil {
 		return err
+	}
+	if now != nil {
+		if err := f.checkFit(ctx, now); err != nil {
+			return f.stop(name, err)
+		}
 	}
 	end, _, err := f.end(ctx)
 	if err != nil {
 		return err
 	}
 	id := f.id(name)
-	if f.at.Captured[id] == nil {
+	if t := f.at.Captured[id]; t == nil {
 		f.redefine(capturedTable{tableName: name})
+	} else if t.Stopped {
+		resumed := *t
+		resumed.Stopped = false
+		f.redefine(resumed)
 	}
 	waits := slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.After == nil })
 	if schema := f.at.Captured[id].Definition; schema != nil && (!waits || f.group != "" || slices.Contains(f.at.Read, id)) {
@@ -69,6 +86,39 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 	f.at.distrustPrepared(id)
 	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
 	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest()})
+	return nil
+}
+
+// checkFit fails if a table cannot be captured. Otherwise it prepares the table for reading its columns.
+func (f *binlogFollower) checkFit(ctx context.Context, t *mysqlTable) error {
+	if err := f.checkWhole(t); err != nil {
+		return err
+	}
+	return f.checkAccess(ctx, t)
+}
+
+// stop skips the rows of a table, and reports why. The next DDL on it, a change of privileges, a restart or a request to copy it
+// reloads it. A temporary error is returned instead, and so is any error of a job that reads only snapshots, which would end incomplete.
+func (f *binlogFollower) stop(name tableName, reason error) error {
+	id := f.id(name)
+	t := *cmp.Or(f.at.Captured[id], &capturedTable{tableName: name})
+	if passing(reason) || errors.Is(reason, context.Canceled) || f.snapshotOnly && t.Definition != nil {
+		return reason
+	}
+	if t.Definition == nil {
+		f.ctx.Log.Warn("a new table is selected, but cannot be captured yet", "table", name.String(), "reason", reason)
+	} else {
+		f.ctx.Log.Warn("a table has stopped, because it can no longer be captured", "table", name.String(), "reason", reason)
+	}
+	if f.at.scheduled(id) { // the consumer must not wait for that snapshot
+		f.hold(EventDrop, t.Definition, nil)
+		t = capturedTable{tableName: name}
+	}
+	f.at.unschedule(id)
+	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
+	t.binlogTableState, t.Stopped = binlogTableState{}, t.Definition != nil
+	f.redefine(t)
+	f.noteUnfit(name, reason)
 	return nil
 }
 
@@ -86,13 +136,18 @@ func (f *binlogFollower) listNames(ctx context.Context) (names []tableName, err 
 
 // reselect is reconcile for Capture, whose filter may have changed.
 func (f *binlogFollower) reselect(ctx context.Context) error {
+	names, err := f.listNames(ctx)
+	if err != nil {
+		return err
+	}
 	for _, id := range f.at.capturedIDs() {
-		if t := f.at.Captured[id]; !t.Shadow && !f.selects(t.tableName) {
+		t := f.at.Captured[id]
+		sequence := t.Layout.has("next_not_cached_value") && t.Layout.has("cycle_count") && len(t.Layout) == 8 // from releases up to 0.5
+		if !t.Shadow && !f.selects(t.tableName) || sequence && !slices.Contains(names, t.tableName) {
 			f.hold(EventDrop, t.Definition, nil)
 			f.at.release(id)
 		}
 	}
-	names, err := f.listNames(ctx)
 	for i := 0; err == nil && i < len(names); i++ {
 		if f.at.Captured[f.id(names[i])] == nil {
 			err = f.reload(ctx, names[i], "")
@@ -134,18 +189,13 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 		f.at.release(s.Table)
 		return f.savePosition(ctx)
 	}
-	if err = f.checkWhole(t); err == nil {
-		err = f.checkAccess(ctx, t)
+	if unfit := f.checkFit(ctx, t); unfit != nil {
+		if err := f.stop(t.tableName, unfit); err != nil {
+			return err
+		}
+		return f.savePosition(ctx)
 	}
-	if err != nil && old.Definition == nil && !passing(err) { // the next DDL on it schedules it again
-		f.ctx.Log.Warn("a new table is selected, but cannot be captured yet", "table", t.String(), "reason", err)
-		f.noteUnfit(t.tableName, err)
-		return f.endSnapshot(ctx)
-	}
-	if err == nil {
-		err = f.awaitSkipped(ctx)
-	}
-	if err != nil {
+	if err := f.awaitSkipped(ctx); err != nil {
 		return err
 	}
 	if !slices.Contains(f.at.Read, s.Table) {
@@ -196,22 +246,25 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 		}
 	}
 	if f.pending(id) {
-		f.skip(id)
+		f.skip()
 		return nil, nil
 	}
 	t, names := *f.at.Captured[id], m.ColumnNameString()
 	hidden := int(m.ColumnCount) - len(t.Layout)
-	if !t.Layout.fits(m) || t.Hidden != nil && hidden != *t.Hidden || names != nil &&
-		!slices.EqualFunc(names[:len(t.Layout)], t.Layout, func(name string, c mysqlColumn) bool { return strings.EqualFold(name, c.Name) }) {
-		now, err := f.describe(ctx, name)
-		if err == nil && now != nil && slices.EqualFunc(now.all, t.Layout, sameColumn) {
-			err = errUnknownLayout(name)
-		}
-		if err == nil {
-			err = f.reload(ctx, name, "it was altered by a statement that is not in the log")
-		}
-		f.skip(id)
+	explained, err := f.explains(ctx, &t, hidden)
+	if err != nil {
 		return nil, err
+	}
+	if !explained || !t.Layout.fits(m) || t.Hidden != nil && hidden != *t.Hidden || names != nil &&
+		slices.ContainsFunc(t.Layout, func(c mysqlColumn) bool { return !strings.EqualFold(names[c.Place], c.Name) }) {
+		f.skip()
+		now, err := f.describe(ctx, name)
+		if err != nil {
+			return nil, err
+		} else if now != nil && now.problem == nil && !now.partial && slices.EqualFunc(now.all, t.Layout, sameColumn) {
+			return nil, f.stop(name, errors.New("its logged rows do not have the columns of its definition: copy it again"))
+		}
+		return nil, f.reload(ctx, name, "it was altered by a statement that is not in the log")
 	}
 	if t.Hidden == nil {
 		t.Hidden = &hidden
@@ -224,17 +277,8 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 	return &rowDecoder{described.rowOrigin, id, m.TableID, described.columns}, nil
 }
 
-// skip notes that rows of a pending table were left out. If their transaction is only prepared, the snapshot may miss them.
-func (f *binlogFollower) skip(id string) {
-	f.skipped = f.here
-	if !f.txn.revocable {
-		return
-	}
-	if f.txn.touched == nil {
-		f.txn.touched = touchedRows{}
-	}
-	f.txn.touched[id] = nil
-}
+// skip notes that rows of a pending table were left out.
+func (f *binlogFollower) skip() { f.skipped = f.here }
 
 // sendWhole emits a change of a row.
 func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) error {
@@ -262,7 +306,7 @@ func (f *binlogFollower) repairable(ctx context.Context, id string, keys [][]str
 		return nil, err
 	case keys == nil || t == nil || len(t.key) == 0 || f.pending(id) || f.checkWhole(t) != nil ||
 		!slices.EqualFunc(t.all, captured.Layout, sameColumn) || !slices.Equal(t.key, captured.Definition.keyNames()):
-		return nil, f.reload(ctx, captured.tableName, "a transaction was decided after its rows had been logged")
+		return nil, f.reload(ctx, captured.tableName, "the log does not tell what a transaction has made of its rows")
 	}
 	t.schema = captured.Definition
 	return t, nil
@@ -287,8 +331,10 @@ func describeMySQL(ctx context.Context, r *changeReader) (plan CapturePlan, err 
 		for i, name := range names {
 			t, err := f.describe(ctx, name)
 			if t != nil {
+				err = f.checkFit(ctx, t)
+			}
+			if t != nil && t.all != nil {
 				plan.Tables = append(plan.Tables, t.definition(uint64(i+1)))
-				err = cmp.Or(f.checkWhole(t), f.checkAccess(ctx, t))
 			}
 			plan.Problems = append(plan.Problems, err)
 		}

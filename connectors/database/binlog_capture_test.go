@@ -17,8 +17,15 @@ func TestCaptureMySQL(t *testing.T) {
 	database.LowerLimits()
 	t.Parallel()
 	cases := maps.Clone(mysqlCaptureCases)
+	maps.Copy(cases, privilegeCases)
 	addRandomHistories(cases)
-	runCases(t, loggingServer(t, 1), cases)
+	s := loggingServer(t, 1)
+	runCases(t, s, cases)
+	runCases(t, s, outcomeCases) // apart, since a prepared transaction delays the start of every job
+	runCases(t, s, map[string]func(c *changeCase){"prepared_and_purged": preparedAndPurged})
+	if onMySQL {
+		runCases(t, s, map[string]func(c *changeCase){"hidden_generated_key": hiddenGeneratedKey})
+	}
 }
 
 // follows runs statements one by one, and checks whether the table was read again for each.
@@ -97,18 +104,10 @@ var mysqlCaptureCases = map[string]func(c *changeCase){
 		m.follows(true, "ALTER TABLE t MODIFY e ENUM('PAID', 'LOST', 'NEW')", "ALTER TABLE t MODIFY s SET('b', 'a', 'c')",
 			"ALTER TABLE t MODIFY v ENUM('paid')")
 	},
-	"rolled_back": func(c *changeCase) {
-		m := c.mirror().started()
-		c.exec("XA START 'r'; INSERT INTO t VALUES (2, 2, ''); UPDATE t SET id = 3 WHERE id = 1; XA END 'r'; XA PREPARE 'r'")
-		if m.await(database.EventUpdate, 1); m.checkpoint().Complete() {
-			c.t.Error("a checkpoint with the rows of a prepared transaction is complete")
-		}
-		m.follows(false, "XA ROLLBACK 'r'; INSERT INTO t VALUES (2, 5, '')")
-	},
 	"prepared_during_a_reload": func(c *changeCase) { // the new snapshot does not see the row, which the log has before it
 		m := c.mirror().started()
 		c.exec("XA START 'p'; INSERT INTO t VALUES (2, 2, ''); XA END 'p'; XA PREPARE 'p'")
-		m.await(database.EventInsert, 1)
+		m.awaitPrepared("p")
 		m.checkpoint()
 		m.stop()
 		m.config.Recopies = func() []database.Recopy {

@@ -121,11 +121,13 @@ var binlogCases = map[string]func(c *changeCase){
 		c.exec("XA START 'b'; INSERT INTO t VALUES (3, 0, ''); XA END 'b'; XA COMMIT 'b' ONE PHASE")
 		c.exec("XA START 'c'; UPDATE t SET n = 9 WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (4, 0, ''); XA END 'c'; " +
 			"XA PREPARE 'c'")
-		r.until(func(int) bool { return r.rows["4"] != "" && strings.Contains(string(r.open.Position()), "prepared") }, "")
+		r.until(func(int) bool { return r.rows["3"] != "" && strings.Contains(string(r.open.Position()), `X'63'`) }, "")
 		r.checkpoint()
-		c.exec("XA ROLLBACK 'c'")
+		c.exec("XA ROLLBACK 'c'; INSERT INTO t VALUES (5, 0, '')")
 		r.restore()
-		r.expect("1 1/1", "2 0/0", "3 0/0")
+		if r.expect("1 1/1", "2 0/0", "3 0/0", "5 0/0"); slices.Contains(r.history, "4 0/0") {
+			c.t.Errorf("rows that were rolled back have arrived: %q", r.history)
+		}
 	},
 	"cascading_key": func(c *changeCase) {
 		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (0); ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (n) ON " +

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
-	"github.com/go-sql-driver/mysql"
+	"github.com/go-mysql-org/go-mysql/replication"
 )
 
 // binlogTableState is the definition of a table at the position. DDL in the log keeps it up to date.
@@ -22,6 +22,8 @@ type binlogTableState struct {
 	Charset string `json:"charset,omitempty"`
 	// Hidden counts the columns that only the log has, for some kinds of index. If nil, it is learned from the next row.
 	Hidden *int `json:"hidden,omitempty"`
+	// Partial says that Layout lacks columns, or may lack them, because the user may not read the whole table. Hidden includes those.
+	Partial bool `json:"partial,omitempty"`
 	// Older has earlier layouts from state in the single-table format, whose Layout may be newer than the position.
 	Older []layout `json:"older,omitempty"`
 	// Described is set if Layout was taken from the catalog, and so includes all DDL up to that place. Assumed says
@@ -46,6 +48,7 @@ type mysqlTable struct {
 	key     []string
 	unique  bool // see binlogTableState.UniqueKey
 	hidden  int
+	partial bool // see binlogTableState.Partial
 	problem error
 	details []ColumnSchema // without IDs
 	comment string
@@ -55,8 +58,16 @@ type mysqlTable struct {
 }
 
 func (t *mysqlTable) captured() capturedTable {
-	state := binlogTableState{Layout: t.all, Charset: t.charset, UniqueKey: t.unique}
+	state := binlogTableState{Layout: t.all, Charset: t.charset, UniqueKey: t.unique, Partial: t.partial}
 	return capturedTable{tableName: t.tableName, Member: t.of.member, binlogTableState: state}
+}
+
+// knownHidden is binlogTableState.Hidden as of the catalog.
+func (t *mysqlTable) knownHidden() *int {
+	if t.partial {
+		return nil
+	}
+	return &t.hidden
 }
 
 // selectRows is each for the follower's columns of a table. where is the rest of the query after that keyword.
@@ -97,35 +108,46 @@ func (f *binlogFollower) selectRows(ctx context.Context, t *mysqlTable, where st
 // oldFraction matches a type with fractional seconds in MariaDB's old format, whose length the log does not give.
 var oldFraction = regexp.MustCompile(`\([1-6]\) /\* mariadb-5\.3`)
 
-// describe reads a table's definition from the catalog. It returns nil if there is no such table.
+// describe reads a table's definition from the catalog. It returns nil if there is no such table. A table that the user may not read
+// has a problem, and no columns.
 func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTable, error) {
+	const noDatabase, noTable = 1049, 1146
+	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
 	// DDL is logged a moment before the catalog shows it. This query waits for its lock.
-	if _, err := f.query(ctx, "SELECT 1 FROM "+name.quoted("`")+" LIMIT 0"); err != nil {
-		const noDatabase, noTable = 1049, 1146
-		if my, ok := errors.AsType[*mysql.MySQLError](err); ok && (my.Number == noDatabase || my.Number == noTable) {
-			return nil, nil
-		}
+	_, err := f.query(ctx, "SELECT 1 FROM "+name.quoted("`")+" LIMIT 0")
+	switch {
+	case isMySQLError(err, noDatabase), isMySQLError(err, noTable):
+		return nil, nil
+	case isMySQLError(err, errTableDenied), isMySQLError(err, errColumnDenied), isMySQLError(err, errDatabaseDenied):
+		t.problem = fmt.Errorf("the user may not read it: GRANT SELECT ON %s TO %s, or leave the table out", name.quoted("`"),
+			enclose("`", f.config.User))
+		return t, nil
+	case err != nil:
 		return nil, err
 	}
-	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
-	var err error
+	// This needs a privilege on the whole table, with which the catalog lists all columns.
+	if _, err = f.query(ctx, "SHOW CREATE TABLE "+name.quoted("`")); isMySQLError(err, errTableDenied) {
+		t.partial, err = true, nil
+	} else if isMySQLError(err, noDatabase) || isMySQLError(err, noTable) {
+		return nil, nil
+	}
 	ask := func(columns, view, order string, add func(row []*string)) {
 		if err == nil {
 			text := "SELECT " + columns + " FROM information_schema." + view + " WHERE table_schema = ? AND table_name = ?" + order
 			err = f.each(ctx, text, []any{name.Schema, name.Name}, func(row []*string) bool { add(row); return true })
 		}
 	}
-	var engine string
+	var kind, engine string
 	const properties = "table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1), table_comment, IFNULL(engine, '')"
 	ask(properties, "tables", "", func(row []*string) {
-		t.charset, t.comment, engine = *row[1], *row[2], *row[3]
-		if *row[0] == "SYSTEM VERSIONED" {
+		kind, t.charset, t.comment, engine = *row[0], *row[1], *row[2], *row[3]
+		if kind == "SYSTEM VERSIONED" {
 			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read " +
 				"it with jdbc")
 		}
 	})
 	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key, is_nullable, "+
-		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment", "columns", " ORDER BY ordinal_position", t.addColumn)
+		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment, ordinal_position, privileges", "columns", " ORDER BY ordinal_position", t.addColumn)
 	indexes := map[string][]string{}
 	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
 		func(row []*string) {
@@ -136,13 +158,46 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 			}
 		})
 	t.chooseKey(indexes, engine)
+	if t.partial && !t.seesKey(indexes) {
+		t.key, t.problem = nil, errors.New("the user may not read all columns of its key, or the server does not show the key: GRANT SELECT on "+
+			"those columns and, if the user has that, REFERENCES on the table")
+	}
 	if slices.ContainsFunc(t.all, func(c mysqlColumn) bool { return c.isSpatial() && slices.Contains(t.key, c.Name) }) {
 		t.problem = errors.New("its key has a spatial column, which cannot be read in order: give it another primary key")
 	}
-	if err != nil || t.all == nil {
+	if err != nil || t.all == nil || kind == "SEQUENCE" || kind == "VIEW" && f.byPattern() {
 		return nil, err
 	}
 	return t, nil
+}
+
+// seesKey reports whether the key is a whole index, of columns that the user may read. The catalog marks the readable part of any key.
+func (t *mysqlTable) seesKey(indexes map[string][]string) bool {
+	key := slices.Sorted(slices.Values(t.key))
+	whole := slices.ContainsFunc(slices.Collect(maps.Values(indexes)), func(index []string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(index)), key)
+	})
+	return key == nil || whole && !slices.ContainsFunc(key, func(name string) bool { return !t.all.has(name) })
+}
+
+// isSequence reports whether a table map is that of a sequence of MariaDB, which the log has as a table of one row.
+func (f *binlogFollower) isSequence(ctx context.Context, m *replication.TableMapEvent) (bool, error) {
+	const columns = 8
+	if f.flavor != protocol.MariaDBFlavor || m.ColumnCount != columns {
+		return false, nil
+	}
+	id := fmt.Sprint(nameOf(m), " ", m.TableID)
+	if _, known := f.sequences[id]; !known {
+		const query = "SELECT 1 FROM information_schema.tables WHERE table_schema = ? AND table_name = ? AND table_type <> 'SEQUENCE'"
+		tables, err := f.query(ctx, query, string(m.Schema), string(m.Table))
+		if err != nil {
+			return false, err
+		}
+		// One that is gone, or hidden from the user, is known by its columns.
+		const big, tiny = protocol.MYSQL_TYPE_LONGLONG, protocol.MYSQL_TYPE_TINY
+		f.sequences[id] = len(tables) == 0 && slices.Equal(m.ColumnType, []byte{big, big, big, big, big, big, tiny, big})
+	}
+	return f.sequences[id], nil
 }
 
 // chooseKey orders the key as its index does. Without a primary key, the catalog has marked the columns of a unique index that stands in
@@ -169,7 +224,11 @@ func (t *mysqlTable) chooseKey(indexes map[string][]string, engine string) {
 
 func (t *mysqlTable) addColumn(row []*string) {
 	name, definition := *row[0], *row[2]
-	c := mysqlColumn{Name: name, Place: len(t.all)}
+	if !maySelect(row[9]) {
+		t.partial = true
+		return
+	}
+	c := mysqlColumn{Name: name, Place: int(toNumber(row[8])) - 1}
 	(&tokens{rest: tokenize(definition)}).columnType(&c)
 	c.Type, c.Charset = *row[1], *row[3]
 	t.details = append(t.details, ColumnSchema{Name: name, Type: definition, NotNull: *row[5] == "NO", Default: *row[6], Comment: *row[7]})
@@ -329,9 +388,11 @@ func (f *binlogFollower) assume(ctx context.Context, name tableName) error {
 		return err
 	} else if t == nil {
 		t = &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
+	} else if t.problem != nil && f.capture == nil && f.selects(name) {
+		return fmt.Errorf("cannot capture table %s: %w", name, t.problem)
 	}
 	captured := t.captured()
-	captured.Hidden, captured.Shadow = &t.hidden, !f.selects(name)
+	captured.Hidden, captured.Shadow = t.knownHidden(), !f.selects(name)
 	if captured.Described, _, err = f.end(ctx); err == nil {
 		f.redefine(captured)
 	}

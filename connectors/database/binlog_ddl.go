@@ -138,6 +138,7 @@ type tableChange struct {
 	primary  bool        // a clause names the primary key
 	unique   bool        // a clause may add a unique key
 	defaults bool        // a clause may set a column's default
+	versions bool        // a clause adds or drops system versioning, with columns that the statement need not name
 
 	dropsIndex bool
 }
@@ -160,6 +161,9 @@ func (p *tokens) alterTable(table tableName) (c tableChange) {
 	}
 	p.skip("NOWAIT")
 	c.primary = slices.ContainsFunc(p.rest, func(t token) bool { return t.is("PRIMARY") || t.quote == '`' && t.text == "PRIMARY" })
+	for ahead := *p; !c.versions && ahead.skipPast("SYSTEM"); {
+		c.versions = ahead.peek().is("VERSIONING")
+	}
 	for _, clause := range p.list() {
 		c.unique = c.unique || clause.addsUniqueKey()
 		c.addClause(clause, table)

@@ -121,7 +121,7 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		f.selection = t.of
 		captured := t.captured()
 		if earlier {
-			captured.Described, captured.Hidden = end, &t.hidden
+			captured.Described, captured.Hidden = end, t.knownHidden()
 		}
 		f.at.capture(f.id(t.tableName), captured)
 		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)

@@ -196,7 +196,7 @@ func (f *binlogFollower) inSnapshot(id string) bool {
 // sendWithoutKey is sendRows for a table without a key. It then passes on a position that counts the rows, also after an error.
 func (f *binlogFollower) sendWithoutKey(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	if f.inSnapshot(d.id) {
-		f.skip(d.id)
+		f.skip()
 		return nil
 	}
 	if _, noted := f.txn.touched[d.id]; f.txn.revocable && !noted {

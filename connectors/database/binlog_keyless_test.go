@@ -92,7 +92,7 @@ var keylessCases = map[string]func(c *changeCase){
 		c.exec(keyless)
 		m := c.mirror().started()
 		m.follows(false, "XA START 'k'; INSERT INTO h VALUES (1, ''); XA END 'k'; XA PREPARE 'k'; XA COMMIT 'k'")
-		m.follows(true, "XA START 'k'; DELETE FROM h WHERE n = 1; XA END 'k'; XA PREPARE 'k'; XA ROLLBACK 'k'")
+		m.follows(false, "XA START 'k'; DELETE FROM h WHERE n = 1; XA END 'k'; XA PREPARE 'k'; XA ROLLBACK 'k'")
 	},
 	"keyless_open_writer": func(c *changeCase) { // only MySQL waits for it
 		c.exec(keyless)

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,8 +31,10 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	if d == nil && !f.selects(name) {
 		return nil
 	}
-	if slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) {
-		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
+	if d == nil && f.at.Captured[f.id(name)] == nil {
+		if sequence, err := f.isSequence(ctx, e.Table); err != nil || sequence {
+			return err
+		}
 	}
 	if stale := d == nil || d.mapID != e.TableID; stale && f.capture != nil {
 		var err error
@@ -46,6 +49,12 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		}
 		d = &rowDecoder{rowOrigin{tableName: name, encodings: columns.encodings(), of: f.selection}, f.id(name), e.TableID, columns}
 		f.decoders[d.id] = d
+	}
+	if reason, failed := e.Rows[0][0].(undecodable); failed {
+		return fmt.Errorf("cannot decode the rows of %s in the event that ends at offset %d: %s", name, h.LogPos, reason)
+	}
+	if slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) {
+		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
 	}
 	at := flow.Time(h.Timestamp) * 1000
 	if len(d.of.keyAt) == 0 {
@@ -81,7 +90,15 @@ func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapE
 				break
 			}
 		}
-		if old := f.at.Captured[id]; old.Hidden == nil || old.Assumed != t.Assumed {
+		if old := f.at.Captured[id]; all != nil && (old.Hidden == nil || old.Assumed != t.Assumed) {
+			if explained, err := f.explains(ctx, old, *t.Hidden); err != nil || !explained {
+				return nil, cmp.Or(err, errUnknownLayout(name))
+			}
+			if t.Partial && t.Assumed {
+				if err := f.checkAssumed(ctx, name); err != nil {
+					return nil, err
+				}
+			}
 			f.at.capture(id, t)
 		}
 	}

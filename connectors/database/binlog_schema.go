@@ -100,6 +100,8 @@ func (f *binlogFollower) altered(ctx context.Context, name tableName, before *ca
 	case err != nil:
 		return err
 	case doubt != "":
+	case now != nil && f.checkWhole(now) != nil:
+		doubt = "it can no longer be captured"
 	case f.pending(id) || slices.Contains(f.at.Read, id): // its snapshot may be newer than the statement
 		doubt = "it was altered during its snapshot"
 	case t.Described != binlogPlace{}:
@@ -111,7 +113,7 @@ func (f *binlogFollower) altered(ctx context.Context, name tableName, before *ca
 		schema, doubt = t.derive(before.Layout, now)
 		if doubt == "" {
 			f.define(t, schema, before.Definition)
-			return nil
+			return f.align(ctx, now)
 		}
 	}
 	if schema := t.Definition; schema != nil && schema.TableName != TableName(name) { // another table may take its old name

@@ -39,6 +39,11 @@ func (f *binlogFollower) single(of *selection) tableName {
 // selects reports whether the current selection has a table.
 func (f *binlogFollower) selects(n tableName) bool { return f.has(f.selection, n) }
 
+// anySelects reports whether any selection has a table. Any goroutine may call it.
+func (f *binlogFollower) anySelects(n tableName) bool {
+	return slices.ContainsFunc(f.selections, func(of *selection) bool { return f.has(of, n) })
+}
+
 // has reports whether a selection has a table. Any goroutine may call it.
 func (f *binlogFollower) has(of *selection, n tableName) bool {
 	if of.byPattern() {

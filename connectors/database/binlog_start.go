@@ -119,7 +119,7 @@ func (f *binlogFollower) survey(ctx context.Context, tables []*mysqlTable, end b
 			names, moves := p.redefined()
 			for _, t := range tables {
 				id := f.id(t.tableName)
-				named := func(n tableName) bool { return f.id(n) == id || f.id(n) == f.id(tableName{Schema: t.Schema}) }
+				named := func(n tableName) bool { return f.covers(n, t.tableName) }
 				doubtful[id] = doubtful[id] || (moves || written[id]) && slices.ContainsFunc(names, named)
 			}
 		}

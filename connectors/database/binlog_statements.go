@@ -11,9 +11,6 @@ import (
 
 // statement applies a statement of the log to the captured tables.
 func (f *binlogFollower) statement(ctx context.Context, schema, text string) error {
-	if text == "BEGIN" || text == "COMMIT" || f.decideXA(text) {
-		return nil
-	}
 	if foreignKeyWords.MatchString(text) {
 		if err := f.reportCascades(ctx); err != nil {
 			return err
@@ -152,7 +149,7 @@ func (f *binlogFollower) create(ctx context.Context, p *tokens) error {
 	if err != nil || !f.selects(name) {
 		return err
 	}
-	return f.checkLogged(ctx, name)
+	return cmp.Or(f.alignWithCatalog(ctx, name), f.checkLogged(ctx, name))
 }
 
 // created returns the definition of a new table. Its Layout is nil if the statement does not tell.
@@ -225,10 +222,15 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 		return errUnknownLayout(name)
 	}
 	if !included {
-		c.effective(t.Layout)
 		var ok bool
 		t.Charset, t.Hidden, t.Older, t.Assumed = cmp.Or(c.charset, t.Charset), nil, nil, false
-		if t.Layout, ok = c.apply(t.Layout, t.Charset, f.flavor == protocol.MariaDBFlavor); ok && old.Layout != nil {
+		if mariadb := f.flavor == protocol.MariaDBFlavor; t.Partial {
+			t.Layout, ok = c.applyToPart(t.Layout, t.Charset, mariadb)
+		} else {
+			c.effective(t.Layout)
+			t.Layout, ok = c.apply(t.Layout, t.Charset, mariadb)
+		}
+		if ok && old.Layout != nil && !c.versions {
 			f.redefine(t)
 		} else if err := f.assume(ctx, name); err != nil {
 			return err
@@ -255,10 +257,13 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 // recheck fails if DDL has made a table unfit for capture. If it is gone by now, the log will say so.
 func (f *binlogFollower) recheck(ctx context.Context, name tableName) error {
 	t, err := f.describe(ctx, name)
-	if err == nil && t != nil {
-		_, err = f.inspect(ctx, name)
+	if err != nil || t == nil {
+		return err
 	}
-	return err
+	if _, err := f.inspect(ctx, name); err != nil {
+		return err
+	}
+	return f.align(ctx, t)
 }
 
 // noteRewrites handles the captured columns whose values an ALTER TABLE may have changed without logging rows.

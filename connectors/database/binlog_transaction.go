@@ -23,12 +23,25 @@ type binlogTransaction struct {
 	mariadb   *protocol.MariadbGTID
 	counted   map[uint64]int // see countRow
 
-	// The log has the rows of a prepared XA transaction, and sometimes rows that ROLLBACK TO SAVEPOINT has undone.
-	// Their keys are recorded, so that a rollback can be repaired from the table.
-	revocable  bool
-	touched    touchedRows
-	xid        string
-	rolledBack bool
+	xid string // of an XA transaction
+
+	// revocable says that the log does not tell what has become of some rows. Their keys are recorded in touched, and they are read from
+	// the table when the transaction ends.
+	revocable bool
+	touched   touchedRows
+}
+
+// repairIf makes the following rows revocable if their outcome is uncertain.
+func (t *binlogTransaction) repairIf(uncertain bool) { t.revocable = t.revocable || uncertain }
+
+// name returns the GTID, or nothing if there is none.
+func (t *binlogTransaction) name() string {
+	if t.mariadb != nil {
+		return t.mariadb.String()
+	} else if t.mysql != nil {
+		return fmt.Sprint(t.mysql.SID, t.mysql.Tag, t.mysql.GNO)
+	}
+	return ""
 }
 
 // touchedRows has keys by table ID. A table whose keys are nil had more than mostTouched.
@@ -36,9 +49,6 @@ type touchedRows map[string][][]string
 
 // mostTouched bounds the keys that are kept, in memory and in checkpoints, for each table of a revocable transaction.
 const mostTouched = 10_000
-
-// mariadbPreparedXA is the flag of a GTID event that starts an XA transaction.
-const mariadbPreparedXA = 64
 
 // observe follows the boundaries of transactions, and reports whether an event ends one.
 func (t *binlogTransaction) observe(e *replication.BinlogEvent) (ends bool) {
@@ -48,7 +58,7 @@ func (t *binlogTransaction) observe(e *replication.BinlogEvent) (ends bool) {
 	case *replication.GtidTaggedLogEvent:
 		*t = binlogTransaction{mysql: &x.GTIDEvent}
 	case *replication.MariadbGTIDEvent:
-		*t = binlogTransaction{mariadb: &x.GTID, open: !x.IsStandalone(), revocable: x.Flags&mariadbPreparedXA != 0}
+		*t = binlogTransaction{mariadb: &x.GTID, open: !x.IsStandalone()}
 	case *replication.XIDEvent:
 		return true
 	case *replication.GenericEvent:
@@ -56,15 +66,11 @@ func (t *binlogTransaction) observe(e *replication.BinlogEvent) (ends bool) {
 	case *replication.QueryEvent: // the server generates these statements, always in this spelling
 		starts := func(prefix string) bool { return bytes.HasPrefix(x.Query, []byte(prefix)) }
 		switch {
-		case string(x.Query) == "BEGIN":
+		case string(x.Query) == "BEGIN", starts("XA START "):
 			t.open = true
-		case starts("XA START "), starts("SAVEPOINT "):
-			t.open, t.revocable = true, true
 		case starts("XA END "):
 			t.xid = string(x.Query[len("XA END "):])
-		case starts("ROLLBACK TO "):
-			t.rolledBack = true
-		case string(x.Query) == "COMMIT", string(x.Query) == "ROLLBACK":
+		case string(x.Query) == "COMMIT", string(x.Query) == "ROLLBACK", starts("XA COMMIT "), starts("XA ROLLBACK "):
 			return true
 		}
 		return !t.open
@@ -87,7 +93,7 @@ func (t *binlogTransaction) addTo(set protocol.GTIDSet) bool {
 	return t.mysql != nil || t.mariadb != nil
 }
 
-// touch records the key of a row that may yet be rolled back.
+// touch records the key of a row that is to be repaired.
 func (t *binlogTransaction) touch(table string, key []string) {
 	if t.touched == nil {
 		t.touched = touchedRows{}
@@ -96,14 +102,6 @@ func (t *binlogTransaction) touch(table string, key []string) {
 		t.touched[table] = nil
 	} else {
 		t.touched[table] = append(keys, key)
-	}
-}
-
-func (f *binlogFollower) rememberPrepared() {
-	if f.txn.touched != nil {
-		all := map[string]touchedRows{f.txn.xid: f.txn.touched}
-		maps.Copy(all, f.at.Prepared)
-		f.at.Prepared = all
 	}
 }
 
@@ -147,20 +145,24 @@ func (p *logPosition) distrustPrepared(id string) {
 	}
 }
 
-// decideXA handles XA COMMIT and XA ROLLBACK, and reports whether a statement is one of them.
+// decideXA reports whether a statement is XA COMMIT or XA ROLLBACK. It has the rows repaired that releases up to 0.5 have emitted when the
+// transaction was prepared.
 func (f *binlogFollower) decideXA(statement string) bool {
 	xid, rollback := strings.CutPrefix(statement, "XA ROLLBACK ")
 	xid, commit := strings.CutPrefix(xid, "XA COMMIT ")
 	if touched := f.at.Prepared[xid]; touched != nil {
 		unlisted := func(keys [][]string) bool { return keys == nil }
-		skipped := f.capture != nil && slices.ContainsFunc(slices.Collect(maps.Values(touched)), unlisted) // see skip
-		f.txn.touched, f.txn.rolledBack, f.at.Prepared = touched, rollback || skipped, maps.Clone(f.at.Prepared)
+		skipped := f.capture != nil && slices.ContainsFunc(slices.Collect(maps.Values(touched)), unlisted)
+		if rollback || skipped {
+			f.txn.touched = touched
+		}
+		f.at.Prepared = maps.Clone(f.at.Prepared)
 		delete(f.at.Prepared, xid)
 	}
 	return rollback || commit
 }
 
-// repair emits the current rows of keys whose changes were rolled back.
+// repair emits the current rows of keys whose logged changes are uncertain.
 func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error {
 	for _, id := range slices.Sorted(maps.Keys(touched)) {
 		captured := f.at.Captured[id]
@@ -174,7 +176,7 @@ func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error 
 		if f.capture != nil {
 			t, err = f.repairable(ctx, id, touched[id])
 		} else if t, err = f.inspect(ctx, captured.tableName); err == nil && touched[id] == nil {
-			what := fmt.Sprintf("a transaction of more than %d rows was rolled back after its rows had been logged", mostTouched)
+			what := fmt.Sprintf("the log does not tell what a transaction has made of more than %d rows", mostTouched)
 			err = f.sendGap(ctx, captured.tableName, what)
 		}
 		for i := 0; err == nil && t != nil && i < len(touched[id]); i++ {

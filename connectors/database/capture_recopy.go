@@ -78,7 +78,7 @@ func (f *follower) takeRecopy(r Recopy, reload func(id string) error) error {
 	for _, name := range names {
 		if ids[name] == "" {
 			f.ctx.Log.Warn("a table cannot be copied again, because it is not captured", "table", tableName(name).String())
-		} else if f.at.Captured[ids[name]].Stopped {
+		} else if f.at.Captured[ids[name]].Stopped && !f.Server.isMySQL() { // there, reload checks the table again
 			f.ctx.Log.Warn("a stopped table is copied again once the cause is removed", "table", tableName(name).String())
 		} else if err := reload(ids[name]); err != nil {
 			return err

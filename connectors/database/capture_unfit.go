@@ -23,7 +23,7 @@ func (f *follower) noteUnfit(name tableName, reason error) {
 }
 
 // unfitTables returns the tables that are still not captured. For PostgreSQL, each reading of the catalog makes a new list. A table of
-// MySQL waits in Captured without a definition.
+// MySQL waits in Captured without a definition, or has stopped.
 func (p *logPosition) unfitTables(isMySQL bool) []cdcprogress.Unfit {
 	return slices.DeleteFunc(slices.Clone(p.Unfit), func(u cdcprogress.Unfit) bool {
 		for _, t := range p.Captured {

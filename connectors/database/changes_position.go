@@ -47,8 +47,10 @@ type logPosition struct {
 	Recopies []string `json:"recopies,omitempty"`
 	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
-	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
+	// Prepared has the rows that releases up to 0.5 have emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
+	// Deferred has the prepared XA transactions of MySQL whose rows are emitted if they commit, by their IDs.
+	Deferred map[string]deferredXA `json:"deferred,omitempty"`
 
 	replay
 	singleTable

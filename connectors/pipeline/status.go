@@ -54,7 +54,7 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 	for _, u := range progress.Unfit {
 		all = append(all, cdcreport.Table{
 			Name: d.tableID(database.TableName{Schema: u.Schema, Name: u.Name}), Phase: cdcreport.Stopped, Since: u.Since,
-			Reason: "it is new, and its copy begins by itself once this is fixed: " + u.Reason,
+			Reason: "its copy begins by itself once this is fixed: " + u.Reason,
 		})
 	}
 	for _, c := range progress.Tables {
