@@ -62,6 +62,9 @@ type binlogFollower struct {
 	grants, savedGrants []string
 	sequences           map[string]bool // see isSequence
 
+	charsets   map[string]*serverCharset
+	collations map[uint16]string // the character sets of those that statements have had
+
 	// For Capture.
 	held    []event     // see hold
 	skipped binlogPlace // the last rows of a pending table
@@ -93,6 +96,7 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
 	f.gate, f.here = binlogGate{preparedRows: map[string]preparedRows{}}, binlogPlace{}
 	f.grants, f.sequences = f.savedGrants, map[string]bool{}
+	f.charsets, f.collations = map[string]*serverCharset{}, map[uint16]string{}
 	if err = f.prepare(ctx); err == nil {
 		err = f.reportCascades(ctx)
 	}
@@ -361,9 +365,9 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 		err = f.queryEvent(ctx, x)
 	case *replication.ExecuteLoadQueryEvent: // LOAD DATA in statement format; the library does not decode its text
 		const headers = 19 + 26
-		rest := e.RawData[min(len(e.RawData), headers+int(x.StatusVars)):]
-		schema, text, _ := bytes.Cut(rest, []byte{0})
-		err = f.forEach(func() error { return f.statement(ctx, string(schema), string(text)) })
+		end := min(len(e.RawData), headers+int(x.StatusVars))
+		schema, text, _ := bytes.Cut(e.RawData[end:], []byte{0})
+		err = f.queryEvent(ctx, &replication.QueryEvent{StatusVars: e.RawData[min(headers, end):end], Schema: schema, Query: text})
 	case *replication.RotateEvent:
 		if !f.txn.open && f.gtids == nil {
 			return f.commit(ctx)
@@ -392,7 +396,10 @@ func (f *binlogFollower) queryEvent(ctx context.Context, e *replication.QueryEve
 	} else if f.decideXA(text) {
 		return f.decideDeferred(ctx, text)
 	}
-	err := f.forEach(func() error { return f.statement(ctx, string(e.Schema), text) })
+	s, err := f.statementOf(ctx, e)
+	if err == nil {
+		err = f.forEach(func() error { return f.statement(ctx, s) })
+	}
 	if err == nil && !f.txn.open && privilegeWords.MatchString(text) {
 		err = f.reviewPrivileges(ctx)
 	}

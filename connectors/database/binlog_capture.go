@@ -50,7 +50,15 @@ func (t *mysqlTable) digest() string {
 	if t.problem != nil {
 		return t.problem.Error()
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t.all, t.key, t.details)))
+	// Positions have digests, so these stay the fields that release 0.5 has printed. The details include the others.
+	type printed struct {
+		Name, Place, Type, Unsigned, Charset, Size, Labels, Scale, ID, Added any
+	}
+	columns := make([]printed, len(t.all))
+	for i, c := range t.all {
+		columns[i] = printed{c.Name, c.Place, c.Type, c.Unsigned, c.Charset, c.Size, c.Labels, c.Scale, 0, nil}
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, columns, t.key, t.details)))
 }
 
 // reload voids the rows of a table, and schedules a snapshot for when the log has reached the present. It stops a table that is unfit.

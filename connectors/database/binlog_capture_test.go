@@ -18,6 +18,7 @@ func TestCaptureMySQL(t *testing.T) {
 	t.Parallel()
 	cases := maps.Clone(mysqlCaptureCases)
 	maps.Copy(cases, privilegeCases)
+	maps.Copy(cases, sessionCases)
 	addRandomHistories(cases)
 	s := loggingServer(t, 1)
 	runCases(t, s, cases)
@@ -25,6 +26,7 @@ func TestCaptureMySQL(t *testing.T) {
 	runCases(t, s, map[string]func(c *changeCase){"prepared_and_purged": preparedAndPurged})
 	if onMySQL {
 		runCases(t, s, map[string]func(c *changeCase){"hidden_generated_key": hiddenGeneratedKey})
+		runCases(t, s, map[string]func(c *changeCase){"partial_json_refused": partialJSONRefused})
 	}
 }
 

@@ -164,7 +164,11 @@ var mariadbOnlyCases = map[string]func(c *changeCase){
 var mysqlOnlyCases = map[string]func(c *changeCase){
 	"partial_json": func(c *changeCase) {
 		c.exec(`ALTER TABLE t DROP note, ADD note JSON; UPDATE t SET note = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))`)
-		gap("SET binlog_row_value_options = PARTIAL_JSON; UPDATE t SET note = JSON_REPLACE(note, '$.a', 2)", "binlog_row_value_options")(c)
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT DEFAULT 5)")
+		r, m := c.follow(), c.mirror().started()
+		m.follows(true, "SET binlog_row_value_options = PARTIAL_JSON; UPDATE t SET id = 2, note = JSON_REPLACE(note, '$.a', 22)",
+			"UPDATE t SET n = 2, note = JSON_REPLACE(note, '$.missing', 2)", "SET binlog_row_image = MINIMAL; INSERT INTO u (id) VALUES (1)")
+		r.expect("2 2/218")
 	},
 	"compressed_transactions": func(c *changeCase) {
 		r := c.follow()
@@ -284,7 +288,9 @@ func testFailover(t *testing.T, primary *server) {
 	replicated("3")
 
 	second.exec(stop)
-	c.exec("ALTER TABLE t ADD x INT FIRST; INSERT INTO t VALUES (0, 4, 4, ''); INSERT INTO t VALUES (0, 5, 5, '')")
+	c.exec("ALTER TABLE t ADD x INT FIRST")
+	c.session().exec("XA START 'f'; INSERT INTO t VALUES (0, 8, 8, ''); XA END 'f'; XA PREPARE 'f'") // it is committed on the replica
+	c.exec("INSERT INTO t VALUES (0, 4, 4, ''); INSERT INTO t VALUES (0, 5, 5, '')")
 	r.until(func(int) bool { return r.rows["5"] != "" }, "")
 	r.checkpoint()
 	c.changes.Server = database.Server{URL: second.URL, GiveUp: 200 * time.Millisecond}
@@ -301,12 +307,12 @@ func testFailover(t *testing.T, primary *server) {
 	second.exec(stop + "; DELETE FROM failover.t WHERE id = 3; UPDATE failover.t SET n = 7 WHERE id = 1")
 	r.expect("1 7/1", "2 2/0", "4 4/0", "5 5/0", "6 6/0")
 	r.checkpoint()
-	second.exec("DELETE FROM failover.t WHERE id = 2")
+	second.exec("DELETE FROM failover.t WHERE id = 2; XA COMMIT 'f'")
 	r.restore()
-	r.expect("1 7/1", "4 4/0", "5 5/0", "6 6/0")
+	r.expect("1 7/1", "4 4/0", "5 5/0", "6 6/0", "8 8/0")
 	if slices.Contains(r.history[slices.Index(r.history, "3 3/0"):], "1 1/1") {
 		t.Errorf("old changes were read again: %q", r.history)
 	}
 	old.reconfigure(c.changes)
-	old.expect("1 7/1", "4 4/0", "5 5/0", "6 6/0")
+	old.expect("1 7/1", "4 4/0", "5 5/0", "6 6/0", "8 8/0")
 }

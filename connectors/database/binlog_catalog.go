@@ -147,7 +147,8 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 		}
 	})
 	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key, is_nullable, "+
-		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment, ordinal_position, privileges", "columns", " ORDER BY ordinal_position", t.addColumn)
+		"IFNULL(NULLIF(column_default, 'NULL'), ''), column_comment, ordinal_position, privileges",
+		"columns", " ORDER BY ordinal_position", t.addColumn)
 	indexes := map[string][]string{}
 	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
 		func(row []*string) {
@@ -230,8 +231,8 @@ func (t *mysqlTable) addColumn(row []*string) {
 	}
 	c := mysqlColumn{Name: name, Place: int(toNumber(row[8])) - 1}
 	(&tokens{rest: tokenize(definition)}).columnType(&c)
-	c.Type, c.Charset = *row[1], *row[3]
-	t.details = append(t.details, ColumnSchema{Name: name, Type: definition, NotNull: *row[5] == "NO", Default: *row[6], Comment: *row[7]})
+	c.Type, c.Charset, c.NotNull = *row[1], *row[3], *row[5] == "NO"
+	t.details = append(t.details, ColumnSchema{Name: name, Type: definition, NotNull: c.NotNull, Default: *row[6], Comment: *row[7]})
 	if t.all = append(t.all, c); *row[4] == "PRI" {
 		t.key = append(t.key, name)
 	}
@@ -298,7 +299,23 @@ func (f *binlogFollower) checkAccess(ctx context.Context, t *mysqlTable) error {
 	if err := f.checkLogged(ctx, t.tableName); err != nil {
 		return err
 	}
+	if err := f.checkWholeValues(ctx, t); err != nil {
+		return err
+	}
 	return f.checkLockable(ctx, t)
+}
+
+// checkWholeValues fails for Capture if MySQL logs only the changed parts of a table's JSON values. Each update would cause a new copy.
+func (f *binlogFollower) checkWholeValues(ctx context.Context, t *mysqlTable) error {
+	if f.capture == nil || f.snapshotOnly || !slices.ContainsFunc(t.all, func(c mysqlColumn) bool { return c.Type == "json" }) {
+		return nil
+	}
+	rows, err := f.query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name = 'binlog_row_value_options' AND Value <> ''")
+	if len(rows) > 0 {
+		return fmt.Errorf("the table %s has a JSON column, and the server logs only the changed parts of such values: "+
+			"run SET PERSIST binlog_row_value_options = ''", t.tableName)
+	}
+	return err
 }
 
 // checkLogged refuses a table whose database the server does not log, and warns about changes that it never logs.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"net/netip"
 	"reflect"
 	"regexp"
@@ -13,8 +14,6 @@ import (
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
-
-	"github.com/weirstream/weir/connectors/framing"
 )
 
 // layout lists columns of a MySQL table. By default the log has values only by position, without names, signedness or
@@ -30,6 +29,9 @@ type mysqlColumn struct {
 	Size     int      `json:"size,omitempty"`   // of a BINARY or a BIT
 	Labels   []string `json:"labels,omitempty"` // of an ENUM or a SET
 	Scale    int      `json:"scale,omitempty"`  // the digits after the point, of a number or of seconds
+	// Length has the characters or bytes of a string type, or the digits of a DECIMAL. Releases up to 0.5 recorded neither it nor NotNull.
+	Length  int  `json:"length,omitempty"`
+	NotNull bool `json:"notNull,omitempty"`
 
 	ID    int          `json:"id,omitempty"`    // see ColumnSchema; 0 until Capture has emitted the column
 	Added *addedColumn `json:"added,omitempty"` // set by ALTER TABLE … ADD
@@ -54,6 +56,41 @@ func (c *mysqlColumn) keepsValuesOf(old *mysqlColumn) bool {
 		return old.Type == c.Type && c.Scale == old.Scale
 	}
 	return old.Type == c.Type && c.Scale >= old.Scale
+}
+
+// integerBytes has the sizes of the integer types.
+var integerBytes = map[string]int{"tinyint": 1, "smallint": 2, "mediumint": 3, "int": 4, "bigint": 8}
+
+// holdsAllOf reports whether every value of old fits c, provided that keepsValuesOf holds.
+func (c *mysqlColumn) holdsAllOf(old *mysqlColumn) bool {
+	inBytes := func(c *mysqlColumn) bool { return strings.HasSuffix(c.Type, "text") }
+	switch {
+	case c.NotNull && !old.NotNull, c.Unsigned && !old.Unsigned:
+		return false
+	case integerBytes[c.Type] > 0:
+		return integerBytes[c.Type] > integerBytes[old.Type] || c.Type == old.Type && c.Unsigned == old.Unsigned
+	case c.Type == "bit":
+		return c.Size >= old.Size
+	case c.Length == 0:
+		return true
+	case old.Length == 0, c.Charset != old.Charset && c.Charset != "utf8mb4":
+		return false
+	case inBytes(c) && (!inBytes(old) || c.Charset != old.Charset): // a character has up to four bytes
+		return c.Length/4 >= old.Length
+	}
+	return c.Length-c.Scale >= old.Length-old.Scale
+}
+
+// impliedLength is the Length that a type has by its name. sized says that its definition has a number.
+func (c *mysqlColumn) impliedLength(sized bool) int {
+	switch name := strings.TrimSuffix(strings.TrimSuffix(c.Type, "text"), "blob"); {
+	case sized:
+		return 0
+	case c.Type == "decimal":
+		return 10
+	default:
+		return map[string]int{"tiny": 1<<8 - 1, "": 1<<16 - 1, "medium": 1<<24 - 1, "long": math.MaxInt32}[name]
+	}
 }
 
 // keepsLabelsOf is keepsValuesOf for an ENUM or a SET. The server matches values with labels by their collation, so it may change
@@ -87,8 +124,6 @@ func (l layout) pick(names []string) (layout, error) {
 		picked[i] = l[at]
 		if c := &picked[i]; c.loggedAs() == nil {
 			return nil, fmt.Errorf("column %s has the type %s, which is not supported: leave the column out", name, c.Type)
-		} else if framing.CheckCharset(c.charset()) != nil {
-			return nil, fmt.Errorf("column %s has the character set %s, which is not supported: convert it to utf8mb4", name, c.Charset)
 		}
 	}
 	return picked, nil
@@ -142,15 +177,6 @@ func (c *mysqlColumn) loggedAs() []byte {
 	}
 	return loggedTypes[c.Type]
 }
-
-// charsets maps the character sets whose common names differ from those of MySQL.
-var charsets = map[string]string{
-	"utf8mb3": "utf8", "utf8mb4": "utf8", "ascii": "utf8", "ucs2": "utf-16be", "utf16": "utf-16be", "utf16le": "utf-16le",
-	"cp932": "sjis", "ujis": "euc-jp", "euckr": "euc-kr", "koi8r": "koi8-r", "koi8u": "koi8-u",
-	"latin7": "iso-8859-13", "macroman": "macintosh", "tis620": "tis-620",
-}
-
-func (c *mysqlColumn) charset() string { return cmp.Or(charsets[c.Charset], c.Charset) }
 
 func (c *mysqlColumn) isBytes() bool {
 	return strings.HasSuffix(c.Type, "binary") || strings.HasSuffix(c.Type, "blob")
@@ -220,7 +246,8 @@ func (c *mysqlColumn) argument(text string) (place string, value any) {
 	return "?", value
 }
 
-// text formats a value of the log as the server prints it. meta is the column's metadata in the table map.
+// text formats a value of the log as the server prints it, but in the column's character set. meta is
+// the column's metadata in the table map.
 func (c *mysqlColumn) text(v any, meta uint16) (string, error) {
 	switch x := v.(type) {
 	case []byte:
@@ -232,7 +259,7 @@ func (c *mysqlColumn) text(v any, meta uint16) (string, error) {
 	case int, uint8, uint16, uint32, uint64, float32, float64:
 		return fmt.Sprint(v), nil
 	}
-	return "", fmt.Errorf("the log has only the changed part of a JSON value (%T): set binlog_row_value_options to ''", v)
+	return "", fmt.Errorf("cannot decode a logged value of the type %T", v)
 }
 
 // jsonToken matches a JSON string, or a separator outside of strings.
@@ -269,7 +296,7 @@ func (c *mysqlColumn) stringText(s string, meta uint16) (string, error) {
 	if c.isSpatial() {
 		return spatialText(s)
 	}
-	return framing.Decode(s, c.charset())
+	return s, nil
 }
 
 // inet6Text formats an address as MariaDB does. Unlike RFC 5952, that also abbreviates a single group of zeros.

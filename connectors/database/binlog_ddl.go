@@ -2,6 +2,7 @@ package database
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,7 @@ func (p *tokens) columnType(c *mysqlColumn) {
 		c.Type = "varchar"
 	}
 	p.skip("PRECISION")
-	size := 1
+	size, sized := 1, p.peek().is("(")
 	if arguments := p.group(); arguments != nil {
 		size, _ = strconv.Atoi(arguments.peek().text) // 0 for the labels of an ENUM or a SET
 		if c.Type == "datetime" || c.Type == "timestamp" || c.Type == "time" {
@@ -46,6 +47,9 @@ func (p *tokens) columnType(c *mysqlColumn) {
 				c.Labels = append(c.Labels, strings.TrimRight(t.text, " "))
 			}
 		}
+	}
+	if c.isText() || c.isBytes() || c.Type == "decimal" {
+		c.Length = max(size, c.impliedLength(sized))
 	}
 	if c.Type == "binary" || c.Type == "bit" || c.Type == "char" { // a CHAR may turn out to be BINARY
 		c.Size = size
@@ -89,6 +93,7 @@ type columnChange struct {
 	conditional bool // IF EXISTS, IF NOT EXISTS
 	generated   bool // the definition has an expression
 	numbered    bool // it has AUTO_INCREMENT
+	nullable    bool // it says NULL
 	initial     addedColumn
 }
 
@@ -103,6 +108,8 @@ func (p *tokens) column() (change columnChange) {
 	for len(p.rest) > 0 {
 		if charset := p.charsetOption(); charset != "" {
 			c.Charset = charset
+		} else if p.accept("NOT", "NULL") {
+			c.NotNull = true
 		} else if p.accept("REFERENCES") {
 			p.table()
 		} else if p.accept("AFTER") {
@@ -110,6 +117,7 @@ func (p *tokens) column() (change columnChange) {
 		} else if p.group() == nil {
 			if t := p.next(); t.quote == 0 {
 				change.first, c.Charset = t.is("FIRST"), cmp.Or(shorthands[strings.ToUpper(t.text)], c.Charset)
+				change.nullable = change.nullable || t.is("NULL")
 				change.generated = change.generated || t.is("AS")
 				change.numbered = change.numbered || t.isAny("AUTO_INCREMENT", "SERIAL")
 			}
@@ -141,6 +149,35 @@ type tableChange struct {
 	versions bool        // a clause adds or drops system versioning, with columns that the statement need not name
 
 	dropsIndex bool
+
+	coerces bool     // the server replaces values that do not fit, as it does outside of strict mode
+	coerced []string // the columns in which it may have done so
+}
+
+// findCoerced returns the new names of the columns whose values a change may have replaced, because they no longer fit.
+func (c *tableChange) findCoerced(before, after layout) (names []string) {
+	for i := range after {
+		now := &after[i]
+		change := columnChange{from: now.Name, nullable: true}
+		if at := slices.IndexFunc(c.columns, func(c columnChange) bool { return strings.EqualFold(c.to, now.Name) }); at >= 0 {
+			change = c.columns[at]
+		}
+		at := before.index(change.from)
+		if at < 0 {
+			continue
+		}
+		// In any mode, NULL becomes the present time or the next number. A TIMESTAMP may be NOT NULL by default.
+		filled := change.numbered || now.Type == "timestamp" && (now.NotNull || !change.nullable)
+		if change.definition != nil && filled && !before[at].NotNull || c.coerces && !now.holdsAllOf(&before[at]) {
+			names = append(names, now.Name)
+		}
+	}
+	return names
+}
+
+// coercedByCopy is findCoerced for an online schema change, whose tools copy rows with INSERT IGNORE.
+func coercedByCopy(before, after layout) []string {
+	return (&tableChange{coerces: true}).findCoerced(before, after)
 }
 
 // addColumns reads the elements of a table definition.
@@ -306,7 +343,7 @@ func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layo
 func (c *mysqlColumn) resolved(charset string, mariadb bool) mysqlColumn {
 	r := *c
 	if r.Type == "json" && mariadb {
-		r.Type, r.Charset = "longtext", "utf8mb4"
+		r.Type, r.Charset, r.Length = "longtext", "utf8mb4", math.MaxInt32
 	}
 	if r.Charset = cmp.Or(r.Charset, charset); !r.isText() && r.Labels == nil {
 		r.Charset = ""

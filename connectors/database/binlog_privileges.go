@@ -200,7 +200,8 @@ func (f *binlogFollower) changesAhead(ctx context.Context, name tableName) (all 
 		if !ok {
 			return nil
 		}
-		p := tokens{rest: tokenize(string(x.Query)), schema: string(x.Schema)}
+		s, err := f.statementOf(ctx, x)
+		p := *s.tokens()
 		names, _ := new(p).redefined()
 		if slices.ContainsFunc(names, func(n tableName) bool { return f.covers(n, name) }) {
 			var c tableChange
@@ -210,7 +211,7 @@ func (f *binlogFollower) changesAhead(ctx context.Context, name tableName) (all 
 			}
 			all = append(all, c)
 		}
-		return nil
+		return err
 	})
 	return all, err
 }

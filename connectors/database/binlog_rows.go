@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/replication"
 
-	"github.com/weirstream/weir/connectors/framing"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -53,14 +52,59 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	if reason, failed := e.Rows[0][0].(undecodable); failed {
 		return fmt.Errorf("cannot decode the rows of %s in the event that ends at offset %d: %s", name, h.LogPos, reason)
 	}
-	if slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) {
+	lacksColumns := slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 })
+	switch partial := h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT && d.hasPartialValues(e.Rows); {
+	case f.capture != nil && (lacksColumns || partial):
+		f.skip()
+		return f.reload(ctx, name, "a session has logged only parts of its rows, by its binlog_row_image or binlog_row_value_options")
+	case lacksColumns:
 		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
+	case partial:
+		return f.repairLater(ctx, d, e)
 	}
 	at := flow.Time(h.Timestamp) * 1000
 	if len(d.of.keyAt) == 0 {
 		return f.sendWithoutKey(ctx, d, e, at)
 	}
 	return f.sendRows(ctx, d, e, at)
+}
+
+// hasPartialValues reports whether an update has only the changed part of a JSON value that is read. An unchanged value is then empty.
+func (d *rowDecoder) hasPartialValues(rows [][]any) bool {
+	for i := 1; i < len(rows); i += 2 {
+		for _, c := range d.columns {
+			if c.Type != "json" || c.Place < 0 {
+				continue
+			}
+			text, isText := rows[i][c.Place].(string)
+			if whole := rows[i][c.Place] == nil || isText && text != ""; !whole {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// repairLater has the rows of an event read from the table at the end of its transaction.
+func (f *binlogFollower) repairLater(ctx context.Context, d *rowDecoder, e *replication.RowsEvent) error {
+	keys := &rowDecoder{rowOrigin: d.rowOrigin, columns: slices.Clone(d.columns)}
+	for i := range keys.columns {
+		if !slices.Contains(d.of.keyAt, i) {
+			keys.columns[i].Place = -1
+		}
+	}
+	var previous []string
+	for _, values := range e.Rows {
+		row, err := f.decodeRow(ctx, keys, e.Table, values)
+		if err != nil {
+			return err
+		}
+		if key := rowKey(row, d.of.keyAt); !slices.Equal(key, previous) {
+			f.txn.touch(d.id, key)
+			previous = key
+		}
+	}
+	return nil
 }
 
 func errUnknownLayout(name tableName) error {
@@ -171,7 +215,11 @@ func (f *binlogFollower) decodeRow(
 		if c.Place < 0 || values[c.Place] == nil {
 			continue
 		}
-		if texts[i], err = c.text(values[c.Place], m.ColumnMeta[c.Place]); err != nil {
+		texts[i], err = c.text(values[c.Place], m.ColumnMeta[c.Place])
+		if err == nil && c.Labels == nil {
+			texts[i], err = f.toUTF8(ctx, texts[i], c.Charset)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("column %s of %s: %w", c.Name, d.tableName, err)
 		}
 		row[i] = &texts[i]
@@ -196,8 +244,7 @@ func (f *binlogFollower) exactLabel(
 	ctx context.Context, m *replication.TableMapEvent, c mysqlColumn, n int64, listed *string,
 ) (*string, error) {
 	if c.Labels = slices.Concat(m.EnumStrValueMap()[c.Place], m.SetStrValueMap()[c.Place]); c.Labels != nil {
-		text, err := framing.Decode(c.integer(n, 64), c.charset())
-		return &text, err
+		return new(c.integer(n, 64)), nil
 	}
 	id := fmt.Sprint(nameOf(m), " ", c.Name, " ", n)
 	if f.labels[id] != nil {

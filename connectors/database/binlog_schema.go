@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"slices"
@@ -173,6 +174,8 @@ func (c *tableChange) doubt() string {
 		return "its key may have changed"
 	case slices.ContainsFunc(c.columns, func(c columnChange) bool { return c.generated || c.numbered }):
 		return "the values of a column were computed"
+	case c.coerced != nil:
+		return "values that the column " + c.coerced[0] + " no longer allows may have been replaced"
 	}
 	return ""
 }
@@ -204,6 +207,9 @@ func (f *binlogFollower) moved(ctx context.Context, from, to tableName, online b
 	}
 	if online && old.Doubt != "" {
 		doubt = old.Doubt
+	}
+	if online {
+		doubt = cmp.Or(doubt, (&tableChange{coerced: coercedByCopy(replaced.Layout, old.Layout)}).doubt())
 	}
 	t := *old
 	t.tableName, t.Shadow, t.Doubt = to, false, ""

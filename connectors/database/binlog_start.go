@@ -115,8 +115,9 @@ func (f *binlogFollower) survey(ctx context.Context, tables []*mysqlTable, end b
 		case *replication.RowsEvent:
 			written[f.id(nameOf(x.Table))] = true
 		case *replication.QueryEvent:
-			p := &tokens{rest: tokenize(string(x.Query)), schema: string(x.Schema)}
-			names, moves := p.redefined()
+			var s loggedStatement
+			s, err = f.statementOf(ctx, x)
+			names, moves := s.tokens().redefined()
 			for _, t := range tables {
 				id := f.id(t.tableName)
 				named := func(n tableName) bool { return f.covers(n, t.tableName) }

@@ -10,14 +10,15 @@ import (
 )
 
 // statement applies a statement of the log to the captured tables.
-func (f *binlogFollower) statement(ctx context.Context, schema, text string) error {
-	if foreignKeyWords.MatchString(text) {
+func (f *binlogFollower) statement(ctx context.Context, s loggedStatement) error {
+	if foreignKeyWords.MatchString(s.text) {
 		if err := f.reportCascades(ctx); err != nil {
 			return err
 		}
 	}
-	p := &tokens{rest: tokenize(text), schema: schema}
+	p, strict := s.tokens(), s.mode&modeStrict != 0
 	if p.accept("SET", "STATEMENT") {
+		strict = strict && !slices.ContainsFunc(p.rest, func(t token) bool { return strings.EqualFold(t.text, "sql_mode") })
 		p.skipPast("FOR")
 	}
 	switch verb := p.next(); {
@@ -37,7 +38,7 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) err
 	case verb.is("CREATE"):
 		return f.create(ctx, p)
 	case verb.is("ALTER"):
-		return f.alter(ctx, p)
+		return f.alter(ctx, p, strict)
 	case verb.is("RENAME") && p.peek().isAny("TABLE", "TABLES"):
 		p.next()
 		p.conditional()
@@ -175,7 +176,7 @@ func (f *binlogFollower) created(ctx context.Context, name tableName, elements, 
 	return t, nil
 }
 
-func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
+func (f *binlogFollower) alter(ctx context.Context, p *tokens, strict bool) error {
 	p.skip("ONLINE")
 	ignores := p.accept("IGNORE")
 	if !p.accept("TABLE") {
@@ -184,6 +185,7 @@ func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
 	p.conditional()
 	name := p.table()
 	c := p.alterTable(name)
+	c.coerces = ignores || !strict
 	if ignores && c.unique { // the server deletes the rows that violate the new key
 		c.losses = append(c.losses, name)
 	}
@@ -230,6 +232,7 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 			c.effective(t.Layout)
 			t.Layout, ok = c.apply(t.Layout, t.Charset, mariadb)
 		}
+		c.coerced = c.findCoerced(old.Layout, t.Layout)
 		if ok && old.Layout != nil && !c.versions {
 			f.redefine(t)
 		} else if err := f.assume(ctx, name); err != nil {
@@ -278,10 +281,10 @@ func (f *binlogFollower) noteRewrites(name tableName, c tableChange, before layo
 		case !strings.EqualFold(change.from, change.to), change.generated, converts(before, after, change.to):
 			f.scheduleAgain(f.selection, snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
 			return
-		default:
-			f.ctx.Log.Warn("a captured column was redefined: if that has truncated its values outside of strict mode, existing rows keep "+
-				"their old values downstream", "table", name.String(), "column", change.to)
 		}
+	}
+	if at := slices.IndexFunc(c.coerced, captured); at >= 0 {
+		f.scheduleAgain(f.selection, snapshot{Table: f.id(name)}, c.coerced[at])
 	}
 }
 
@@ -307,7 +310,7 @@ func (f *binlogFollower) rename(ctx context.Context, pairs [][2]tableName) (err 
 		if err = f.forget(ctx, from, "the table was renamed or replaced"); err != nil || !f.selects(to) { // err ends the loop
 			continue
 		}
-		if old != nil {
+		if old != nil && old.Layout != nil {
 			t := *old
 			t.tableName, t.Shadow = to, false
 			f.redefine(t)
@@ -337,5 +340,6 @@ func columnDifferences(before, after layout) (c tableChange) {
 			c.columns = append(c.columns, columnChange{to: column.Name})
 		}
 	}
+	c.coerced = coercedByCopy(before, after)
 	return c
 }

@@ -20,7 +20,10 @@ func isWordByte(c byte) bool {
 }
 
 // tokenize splits a statement. It drops comments, but keeps the contents of executable ones such as /*!50100 … */.
-func tokenize(s string) (all []token) {
+func tokenize(s string) []token { return tokenizeIn(0, s) }
+
+// tokenizeIn is tokenize for the sql_mode of a session, which says where a backslash is an escape.
+func tokenizeIn(mode sqlMode, s string) (all []token) {
 	for executable := false; s != ""; {
 		switch c := s[0]; {
 		case c <= ' ':
@@ -35,7 +38,8 @@ func tokenize(s string) (all []token) {
 			_, s, _ = strings.Cut(s, "\n")
 		case c == '`' || c == '"' || c == '\'':
 			t := token{quote: c}
-			t.text, s = unquote(s[1:], c)
+			name := c == '`' || c == '"' && mode&modeANSIQuotes != 0
+			t.text, s = unquote(s[1:], c, !name && mode&modeNoBackslashEscapes == 0)
 			all = append(all, t)
 		default:
 			n := 1
@@ -51,7 +55,7 @@ func tokenize(s string) (all []token) {
 var stringEscapes = map[byte]byte{'0': 0, 'b': '\b', 'n': '\n', 'r': '\r', 't': '\t', 'Z': 0x1a}
 
 // unquote reads up to the closing quote.
-func unquote(s string, quote byte) (text, rest string) {
+func unquote(s string, quote byte, escapes bool) (text, rest string) {
 	var b []byte
 	for i := 0; i < len(s); i++ {
 		c := s[i]
@@ -60,7 +64,7 @@ func unquote(s string, quote byte) (text, rest string) {
 			return string(b), s[i+1:]
 		case c == quote:
 			i++
-		case c == '\\' && quote != '`' && i+1 < len(s):
+		case c == '\\' && escapes && i+1 < len(s):
 			i++
 			c = s[i]
 			if escaped, ok := stringEscapes[c]; ok {

@@ -20,8 +20,9 @@
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgpublication.go, pgprepare.go, pgchecks.go, pgpublish.go, pggaps.go, pgslot.go,
 // pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
-// binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
-// binlog_transaction.go and binlog_outcome.go (rollbacks), binlog_privileges.go, and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
+// binlog_charsets.go, binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
+// binlog_transaction.go and binlog_outcome.go (rollbacks), binlog_privileges.go, and for DDL binlog_query.go,
+// binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
 // adds binlog_capture.go, binlog_schema.go, binlog_initial.go, binlog_cascades.go and binlog_keyless.go.
 //
 // The package is large because change data capture, which is most of it, is public here and uses the unexported connections,
