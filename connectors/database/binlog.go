@@ -69,6 +69,10 @@ type binlogFollower struct {
 	held    []event     // see hold
 	skipped binlogPlace // the last rows of a pending table
 	repeats bool        // an earlier session may have emitted rows of the next transaction
+
+	// For a consumer that is a log.
+	emitted emittedRows
+	second  uint32 // the time of the current event
 }
 
 // connect opens the pool, which the caller must close.
@@ -124,6 +128,7 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	if err := f.savePosition(ctx); err != nil {
 		return err
 	}
+	defer f.saveCounts()
 	return f.read(ctx, f.here, f.gtids, f.admit)
 }
 
@@ -357,6 +362,7 @@ func (f *binlogFollower) track(e *replication.BinlogEvent) {
 // handle processes one event that admit has passed on.
 func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent) (err error) {
 	f.track(e)
+	f.second = e.Header.Timestamp
 	ends := f.txn.observe(e)
 	switch x := e.Event.(type) {
 	case *replication.RowsEvent:

@@ -20,7 +20,7 @@ import (
 // pending reports whether the rows of a captured table are skipped.
 func (f *binlogFollower) pending(id string) bool {
 	t := f.at.Captured[id]
-	return t == nil || t.Definition == nil || t.Stopped || f.at.scheduled(id)
+	return t == nil || t.Definition == nil || t.Stopped || f.at.scheduled(id) && (!f.logs() || f.awaitsCopy(id))
 }
 
 // scheduled reports whether a table has a pending snapshot.
@@ -83,6 +83,9 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 		resumed := *t
 		resumed.Stopped = false
 		f.redefine(resumed)
+	}
+	if schema := f.at.Captured[id].Definition; schema != nil && f.logs() {
+		return f.copyAgain(ctx, name, schema, reason)
 	}
 	waits := slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.After == nil })
 	if schema := f.at.Captured[id].Definition; schema != nil && (!waits || f.group != "" || slices.Contains(f.at.Read, id)) {
@@ -209,6 +212,8 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 	if !slices.Contains(f.at.Read, s.Table) {
 		f.adopt(t)
 		f.at.Read = append(slices.Clip(f.at.Read), s.Table)
+	} else if f.logs() { // it may have been postponed since
+		f.adopt(t)
 	}
 	if err := f.savePosition(ctx); err != nil {
 		return err
@@ -225,6 +230,9 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 
 // postpone is for a table that is ahead of the log.
 func (f *binlogFollower) postpone(ctx context.Context, name tableName) error {
+	if f.logs() && f.at.Captured[f.id(name)].Definition != nil {
+		return f.postponeForLog(ctx, name)
+	}
 	if err := f.reload(ctx, name, "it was altered during its snapshot"); err != nil {
 		return err
 	}
@@ -254,10 +262,14 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 		}
 	}
 	if f.pending(id) {
+		f.met(id)
 		f.skip()
 		return nil, nil
 	}
 	t, names := *f.at.Captured[id], m.ColumnNameString()
+	if f.logs() && t.Layout == nil {
+		return f.relearn(ctx, m)
+	}
 	hidden := int(m.ColumnCount) - len(t.Layout)
 	explained, err := f.explains(ctx, &t, hidden)
 	if err != nil {
@@ -265,6 +277,9 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 	}
 	if !explained || !t.Layout.fits(m) || t.Hidden != nil && hidden != *t.Hidden || names != nil &&
 		slices.ContainsFunc(t.Layout, func(c mysqlColumn) bool { return !strings.EqualFold(names[c.Place], c.Name) }) {
+		if f.logs() {
+			return f.relearn(ctx, m)
+		}
 		f.skip()
 		now, err := f.describe(ctx, name)
 		if err != nil {
@@ -290,6 +305,9 @@ func (f *binlogFollower) skip() { f.skipped = f.here }
 
 // sendWhole emits a change of a row.
 func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) error {
+	if f.logs() {
+		return f.sendToLog(ctx, d, e)
+	}
 	keyed := len(d.of.keyAt) > 0
 	if !keyed && f.countRow(d.schema.ID) {
 		return nil

@@ -38,6 +38,9 @@ type binlogTableState struct {
 	UniqueKey bool `json:"uniqueKey,omitempty"`
 	// Doubt is for Capture: why the table that a working table replaces must then be read again.
 	Doubt string `json:"doubt,omitempty"`
+	// These are for a log. Declared is set if Definition does not describe Layout. Met says that the log has shown the table to exist.
+	Declared *declaration `json:"declared,omitempty"`
+	Met      bool         `json:"met,omitempty"`
 }
 
 // mysqlTable is a table as the catalog describes it now.

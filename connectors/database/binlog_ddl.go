@@ -95,12 +95,13 @@ type columnChange struct {
 	numbered    bool // it has AUTO_INCREMENT
 	nullable    bool // it says NULL
 	initial     addedColumn
+	declared    []token // the definition after the name
 }
 
 // column reads a column definition with its attributes.
 func (p *tokens) column() (change columnChange) {
 	c := &mysqlColumn{Name: p.next().text}
-	change.to, change.definition = c.Name, c
+	change.to, change.definition, change.declared = c.Name, c, p.rest
 	serial := p.peek().is("SERIAL")
 	p.columnType(c)
 	change.initial, change.numbered = p.initial(c), serial
@@ -149,6 +150,7 @@ type tableChange struct {
 	versions bool        // a clause adds or drops system versioning, with columns that the statement need not name
 
 	dropsIndex bool
+	clauses    []token // of an ALTER TABLE
 
 	coerces bool     // the server replaces values that do not fit, as it does outside of strict mode
 	coerced []string // the columns in which it may have done so
@@ -197,6 +199,7 @@ func (p *tokens) alterTable(table tableName) (c tableChange) {
 		p.next()
 	}
 	p.skip("NOWAIT")
+	c.clauses = p.rest
 	c.primary = slices.ContainsFunc(p.rest, func(t token) bool { return t.is("PRIMARY") || t.quote == '`' && t.text == "PRIMARY" })
 	for ahead := *p; !c.versions && ahead.skipPast("SYSTEM"); {
 		c.versions = ahead.peek().is("VERSIONING")

@@ -104,6 +104,9 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 			return err
 		}
 		f.at.File, f.at.LSN, f.at.GTIDs, f.at.ServerID = end.File, end.Offset, gtids, f.serverID
+		if f.logs() { // they may lack transactions before that place, so resume derives them from it
+			f.at.GTIDs = nil
+		}
 		if tables, err = inspectAll(); err != nil {
 			return err
 		}
@@ -167,7 +170,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 	f.at.Snapshots, f.skipped = slices.Clone(f.at.Snapshots), binlogPlace{}
 	for i, s := range f.at.Snapshots {
 		if s.File != "" { // a place in the other server's log; the snapshot is scheduled again
-			f.at.Snapshots[i] = snapshot{Table: s.Table, After: s.After}
+			f.at.Snapshots[i] = snapshot{Table: s.Table, After: s.After, Again: s.Again, Repeats: s.Repeats}
 		}
 	}
 	for _, id := range f.at.capturedIDs() {
@@ -175,6 +178,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 		t.Described, t.Surveyed = binlogPlace{}, binlogPlace{}
 		f.at.capture(id, t)
 	}
+	f.voidPlaces()
 	return f.reloadAfterFailover(ctx)
 }
 

@@ -50,7 +50,11 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		f.decoders[d.id] = d
 	}
 	if reason, failed := e.Rows[0][0].(undecodable); failed {
-		return fmt.Errorf("cannot decode the rows of %s in the event that ends at offset %d: %s", name, h.LogPos, reason)
+		err := fmt.Errorf("cannot decode the rows of %s in the event that ends at offset %d: %s", name, h.LogPos, reason)
+		if f.logs() { // it gets the rows of layouts that the catalog no longer has, and that were never checked
+			return f.stop(name, err)
+		}
+		return err
 	}
 	lacksColumns := slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 })
 	switch partial := h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT && d.hasPartialValues(e.Rows); {
@@ -63,7 +67,9 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		return f.repairLater(ctx, d, e)
 	}
 	at := flow.Time(h.Timestamp) * 1000
-	if len(d.of.keyAt) == 0 {
+	if f.logs() {
+		return f.rowsForLog(ctx, d, e, at)
+	} else if len(d.of.keyAt) == 0 {
 		return f.sendWithoutKey(ctx, d, e, at)
 	}
 	return f.sendRows(ctx, d, e, at)

@@ -100,6 +100,8 @@ func (f *binlogFollower) altered(ctx context.Context, name tableName, before *ca
 	switch {
 	case err != nil:
 		return err
+	case f.logs() && !f.pending(id) && (now == nil || f.checkWhole(now) == nil):
+		return f.alteredForLog(ctx, before, t, now, doubt)
 	case doubt != "":
 	case now != nil && f.checkWhole(now) != nil:
 		doubt = "it can no longer be captured"
@@ -190,6 +192,12 @@ func (f *binlogFollower) moved(ctx context.Context, from, to tableName, online b
 			delete(f.decoders, f.id(from))
 		}
 		return nil
+	}
+	if f.logs() {
+		defer f.met(f.id(to))
+		if handled, err := f.movedForLog(ctx, from, to, online); handled {
+			return err
+		}
 	}
 	before, doubt := old, ""
 	if online {

@@ -25,14 +25,14 @@ func (f *binlogFollower) statement(ctx context.Context, s loggedStatement) error
 	case verb.is("TRUNCATE"):
 		p.skip("TABLE")
 		name := p.table()
-		if id := f.id(name); f.inSnapshot(id) && !f.pending(id) {
+		if id := f.id(name); (f.inSnapshot(id) || f.inRanges(id)) && !f.pending(id) {
 			return nil
 		} else if f.capture != nil && !f.pending(id) {
 			f.hold(EventTruncate, f.at.Captured[id].Definition, nil)
 			return nil
 		}
 		return f.lose(ctx, name, "the table was truncated")
-	case verb.isAny("DROP", "CREATE", "ALTER", "RENAME") && f.surveyed():
+	case verb.isAny("DROP", "CREATE", "ALTER", "RENAME") && (f.surveyed() || f.repeatsDDL()):
 	case verb.is("DROP"):
 		return f.drop(ctx, p)
 	case verb.is("CREATE"):
@@ -132,6 +132,9 @@ func (f *binlogFollower) create(ctx context.Context, p *tokens) error {
 			return err
 		}
 	}
+	if f.logs() {
+		return f.createForLog(ctx, p, name, conditional)
+	}
 	if conditional && f.at.Captured[f.id(name)] != nil || !f.selects(name) && !f.shadows(name) {
 		return nil
 	}
@@ -225,6 +228,7 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 	}
 	if !included {
 		var ok bool
+		t.Declared = f.declare(old, c)
 		t.Charset, t.Hidden, t.Older, t.Assumed = cmp.Or(c.charset, t.Charset), nil, nil, false
 		if mariadb := f.flavor == protocol.MariaDBFlavor; t.Partial {
 			t.Layout, ok = c.applyToPart(t.Layout, t.Charset, mariadb)

@@ -188,7 +188,7 @@ type Event struct {
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
 // with Changes. A transaction of MySQL that a checkpoint or a lost connection divides is emitted again from its start, except
-// for its changes of tables without a key.
+// for its changes of tables without a key, and except with Log.
 func Capture(c CaptureConfig) connectors.Source[Event] {
 	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
 	return &captureSource{c}

@@ -23,7 +23,7 @@ type logPosition struct {
 	Timeline pgTimeline `json:"timeline,omitzero"`
 	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
 	GTIDs *string `json:"gtids,omitempty"`
-	// Within is set if a part of the next transaction was emitted. In MySQL, it is set only for rows of tables without a key.
+	// Within is set if a part of the next transaction was emitted. In MySQL, only for a log or for tables without a key.
 	Within *partialTransaction `json:"within,omitempty"`
 	// Committed is the time of the last transaction.
 	Committed flow.Time `json:"committed,omitempty"`

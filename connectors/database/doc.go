@@ -23,7 +23,8 @@
 // binlog_charsets.go, binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
 // binlog_transaction.go and binlog_outcome.go (rollbacks), binlog_privileges.go, and for DDL binlog_query.go,
 // binlog_statements.go, binlog_ddl.go and binlog_tokens.go. Capture
-// adds binlog_capture.go, binlog_schema.go, binlog_initial.go, binlog_cascades.go and binlog_keyless.go.
+// adds binlog_capture.go, binlog_schema.go, binlog_initial.go, binlog_cascades.go and binlog_keyless.go,
+// and for a consumer that is a log binlog_log.go, binlog_log_tables.go, binlog_log_ddl.go and binlog_log_pages.go.
 //
 // The package is large because change data capture, which is most of it, is public here and uses the unexported connections,
 // retries and watchdog of the readers and writers.
@@ -36,6 +37,7 @@
 //	I2  Exactly once: rows are written in the transaction that enters them into the ledger, and an entry is made once.
 //	I3  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
 //	I4  No row is emitted before a completed checkpoint has a position in the log.
-//	I5  A checkpoint has exactly the events that precede its position. Only a MySQL transaction's rows with a key may repeat.
+//	I5  A checkpoint has exactly the events that precede its position. Only a MySQL transaction's rows with a key may repeat,
+//	    and not for a log.
 //	I6  A checkpoint whose progress is complete has the tables as they were after one transaction, except for looked-up values.
 package database

@@ -29,19 +29,25 @@ func (f *binlogFollower) copyRows(ctx context.Context, t *mysqlTable, check func
 	if err != nil {
 		return err
 	}
-	if len(t.of.keyAt) == 0 {
+	if len(t.of.keyAt) == 0 && f.at.Snapshots[0].Again { // it has lost its key, without which a log gets no later copy
+		return f.endSnapshot(ctx)
+	} else if len(t.of.keyAt) == 0 {
 		if err = f.copyWithoutKey(ctx, t); err != nil && !passing(err) {
 			return check(ctx, err)
 		}
 		return err
 	}
+	exact, err := f.planExactCopy(ctx, t)
+	if err != nil {
+		return err
+	}
 	return f.copyTable(ctx, &tableScan{
-		from: &t.rowOrigin, read: f.pagesOf(t), check: check,
+		from: &t.rowOrigin, read: f.exactPages(t, exact), check: check, order: exact.order,
 		bound: func(ctx context.Context, after []string, rows int) ([]string, error) {
 			return f.chunkEnd(ctx, t, after, rows)
 		},
 		connect: func(ctx context.Context) (pageReader, func(), error) {
-			reader := &binlogFollower{follower: f.another(), selection: f.selection, flavor: f.flavor}
+			reader := &binlogFollower{follower: f.another(), selection: f.selection, flavor: f.flavor, foldsNames: f.foldsNames}
 			if err := reader.connect(); err != nil {
 				return nil, nil, err
 			}
@@ -50,7 +56,7 @@ func (f *binlogFollower) copyRows(ctx context.Context, t *mysqlTable, check func
 				disconnect()
 				return nil, nil, err
 			}
-			return reader.pagesOf(t), disconnect, nil
+			return reader.exactPages(t, exact), disconnect, nil
 		},
 	})
 }

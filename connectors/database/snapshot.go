@@ -208,7 +208,7 @@ func (p *snapshotPage) fill(ctx context.Context, read pageReader) {
 
 // continues reports whether the page's range may have rows after its last. A full page that ends with upTo has none.
 func (p *snapshotPage) continues() bool {
-	return !p.whole && (p.rows >= p.limit || p.overflows()) && (p.upTo == nil || !slices.Equal(p.last, p.upTo))
+	return !p.whole && (p.cut != nil || p.rows >= p.limit || p.overflows()) && (p.upTo == nil || !slices.Equal(p.last, p.upTo))
 }
 
 // pace waits until the limits on the load allow for a page that was read.

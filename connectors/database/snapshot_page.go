@@ -20,6 +20,7 @@ type snapshotPage struct {
 	sum   uint64 // see blockProgress
 
 	seen readPoint // see tableScan.order
+	cut  []string  // the key at which its query has stopped, if its rows are not those of the query
 }
 
 // rowMaker turns the rows of one reader into events. It serves one page at a time.
@@ -116,7 +117,9 @@ func (p *snapshotPage) endBatch() {
 
 func (p *snapshotPage) finish() {
 	p.endBatch()
-	if len(p.events) > 0 {
+	if p.cut != nil {
+		p.last = p.cut
+	} else if len(p.events) > 0 {
 		p.last = rowKey(p.events[len(p.events)-1].row, p.from.of.keyAt)
 	}
 }

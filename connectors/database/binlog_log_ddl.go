@@ -1,0 +1,230 @@
+package database
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A log gets the rows of every layout that a table has had, also of those that the catalog no longer shows. This file reads what else
+// their schemas need from the statements: the sizes of types, and the key.
+
+// declaration completes the layout of a table.
+type declaration struct {
+	// Sizes has the arguments of the columns' types, such as "(8,2)", by their names in lower case.
+	Sizes map[string]string `json:"sizes,omitempty"`
+	Key   []string          `json:"key,omitempty"`
+	// Unique says that a unique index stands in for the primary key.
+	Unique bool `json:"unique,omitempty"`
+}
+
+var typeSize = regexp.MustCompile(`^\w+(\([\d,]+\))`)
+
+// argumentsOf returns the arguments of a ColumnSchema.Type, if they are numbers.
+func argumentsOf(declared string) string {
+	if parts := typeSize.FindStringSubmatch(declared); parts != nil {
+		return parts[1]
+	}
+	return ""
+}
+
+// declaration returns a copy of what is known about the columns of Layout.
+func (t *capturedTable) declaration() *declaration {
+	d := &declaration{Sizes: map[string]string{}, Unique: t.UniqueKey}
+	if t.Declared != nil {
+		maps.Copy(d.Sizes, t.Declared.Sizes)
+		d.Key, d.Unique = slices.Clone(t.Declared.Key), t.Declared.Unique
+	} else if t.Definition != nil {
+		for _, c := range t.Definition.Columns {
+			d.Sizes[strings.ToLower(c.Name)] = argumentsOf(c.Type)
+		}
+		d.Key = t.Definition.keyNames()
+	}
+	return d
+}
+
+// declare returns the declaration of a table after an ALTER TABLE. It is nil unless the consumer is a log, and one was known.
+func (f *binlogFollower) declare(t *capturedTable, c tableChange) *declaration {
+	if !f.logs() || t.Declared == nil && t.Definition == nil {
+		return nil
+	}
+	c.effective(t.Layout)
+	d := t.declaration()
+	d.apply(c)
+	for _, change := range c.columns {
+		inKey := slices.ContainsFunc(d.Key, func(name string) bool { return strings.EqualFold(name, change.to) })
+		if d.Unique && inKey && change.definition != nil && !change.has("NOT", "NULL") { // an index that allows NULL is no key
+			d.Key = nil
+		}
+	}
+	for _, clause := range (&tokens{rest: c.clauses}).list() {
+		if clause.accept("DROP") && (clause.accept("PRIMARY") || clause.next().isAny("INDEX", "KEY") && clause.next().text == "PRIMARY") {
+			d.Key = nil
+		}
+	}
+	for _, clause := range (&tokens{rest: c.clauses}).list() {
+		if clause.accept("ADD") {
+			d.addKeys(cmp.Or(clause.group(), clause).list(), nil)
+		}
+	}
+	d.addColumnKeys(c.columns)
+	return d
+}
+
+// declareNew returns the declaration of a table with the elements of a CREATE TABLE.
+func declareNew(elements tokens) *declaration {
+	d, columns := &declaration{Sizes: map[string]string{}}, elements
+	var c tableChange
+	c.addColumns(columns.list(), false)
+	d.apply(c)
+	d.addKeys(elements.list(), func(name string) bool {
+		return slices.ContainsFunc(c.columns, func(c columnChange) bool { return strings.EqualFold(c.to, name) && c.has("NOT", "NULL") })
+	})
+	d.addColumnKeys(c.columns)
+	for _, column := range c.columns {
+		if d.Key == nil && (column.has("SERIAL") || column.has("UNIQUE") && column.has("NOT", "NULL")) {
+			d.Key, d.Unique = []string{column.to}, true
+		}
+	}
+	return d
+}
+
+// apply follows the changes of columns. As in the server, all old names refer to the table before them.
+func (d *declaration) apply(c tableChange) {
+	sizes, key := maps.Clone(d.Sizes), slices.Clone(d.Key)
+	for _, change := range c.columns {
+		delete(d.Sizes, strings.ToLower(change.from))
+		if at := slices.IndexFunc(key, func(name string) bool { return strings.EqualFold(name, change.from) }); at >= 0 {
+			d.Key[at] = change.to
+		}
+	}
+	d.Key = slices.DeleteFunc(d.Key, func(name string) bool { return name == "" })
+	for _, change := range c.columns {
+		if change.definition != nil {
+			d.Sizes[strings.ToLower(change.to)] = change.size()
+		} else if change.to != "" {
+			d.Sizes[strings.ToLower(change.to)] = sizes[strings.ToLower(change.from)]
+		}
+	}
+}
+
+// addKeys reads the constraints among the elements of a definition. A unique index counts if notNull, which may be nil, has its columns.
+func (d *declaration) addKeys(elements []*tokens, notNull func(column string) bool) {
+	for _, element := range elements {
+		if element.accept("CONSTRAINT") && !element.peek().isAny("PRIMARY", "UNIQUE") {
+			element.next()
+		}
+		kind := element.next()
+		for len(element.rest) > 0 && !element.peek().is("(") {
+			element.next()
+		}
+		var names []string
+		standsIn := kind.is("UNIQUE") && d.Key == nil && notNull != nil
+		for _, part := range cmp.Or(element.group(), element).list() {
+			name := part.next().text
+			names, standsIn = append(names, name), standsIn && notNull(name) && part.group() == nil // a prefix rules it out
+		}
+		if kind.is("PRIMARY") || standsIn {
+			d.Key, d.Unique = names, standsIn
+		}
+	}
+}
+
+// addColumnKeys finds a primary key that is declared with its column, where KEY is short for PRIMARY KEY.
+func (d *declaration) addColumnKeys(columns []columnChange) {
+	for _, c := range columns {
+		if c.has("PRIMARY") || c.has("KEY") && !c.has("UNIQUE", "KEY") {
+			d.Key, d.Unique = []string{c.to}, false
+		}
+	}
+}
+
+// has reports whether the definition of a column has a sequence of words outside of parentheses.
+func (c *columnChange) has(words ...string) bool {
+	for p := (&tokens{rest: c.declared}); len(p.rest) > 0; {
+		if p.accept(words...) {
+			return true
+		} else if p.group() == nil {
+			p.next()
+		}
+	}
+	return false
+}
+
+// size returns the arguments of the type in a column's definition, if they are numbers.
+func (c *columnChange) size() (size string) {
+	p := &tokens{rest: c.declared}
+	p.skip("NATIONAL")
+	if p.next().isAny("BOOL", "BOOLEAN") {
+		return "(1)"
+	}
+	p.skip("VARYING", "VARCHAR", "PRECISION")
+	arguments := p.group()
+	if arguments == nil || c.definition.Labels != nil {
+		return ""
+	}
+	for _, t := range arguments.rest {
+		size += t.text
+	}
+	return "(" + size + ")"
+}
+
+// typeText spells a column's type as the catalog does, but without the display widths, which differ between servers.
+func (c *mysqlColumn) typeText(size string) string {
+	switch {
+	case c.Labels != nil:
+		quoted := make([]string, len(c.Labels))
+		for i, label := range c.Labels {
+			quoted[i] = enclose("'", label)
+		}
+		size = "(" + strings.Join(quoted, ",") + ")"
+	case c.Type == "tinyint" && size == "(1)":
+	case c.Type == "decimal" && !strings.Contains(size, ","):
+		size = strings.TrimSuffix(cmp.Or(size, "(10)"), ")") + ",0)"
+	case c.Type == "char", c.Type == "binary", c.Type == "bit":
+		size = cmp.Or(size, "(1)")
+	case strings.HasSuffix(c.Type, "int"), strings.HasSuffix(c.Type, "text"), strings.HasSuffix(c.Type, "blob"), c.Type == "year",
+		c.Type == "float" && !strings.Contains(size, ","), size == "(0)" && !c.isText() && !c.isBytes():
+		size = ""
+	}
+	if c.Unsigned {
+		return c.Type + size + " unsigned"
+	}
+	return c.Type + size
+}
+
+// atPosition describes a table as the log has left it. A column whose type is that of the catalog, or else of the last schema, has its
+// other properties from there. now is the catalog's table, and may be nil.
+func (f *binlogFollower) atPosition(t *capturedTable, now *mysqlTable) *mysqlTable {
+	d := t.declaration()
+	then := &mysqlTable{rowOrigin: rowOrigin{tableName: t.tableName, of: f.selection}, all: slices.Clone(t.Layout), charset: t.Charset}
+	then.partial = t.Partial
+	var known []ColumnSchema
+	if now != nil {
+		known, then.comment = now.details, now.comment
+	}
+	if t.Definition != nil {
+		known = slices.Concat(known, t.Definition.Columns)
+	}
+	for i := range then.all {
+		c := &then.all[i]
+		described := ColumnSchema{Type: c.typeText(d.Sizes[strings.ToLower(c.Name)])}
+		if at := slices.IndexFunc(known, func(k ColumnSchema) bool {
+			var other mysqlColumn
+			(&tokens{rest: tokenize(k.Type)}).columnType(&other)
+			return strings.EqualFold(k.Name, c.Name) && other.typeText(argumentsOf(k.Type)) == described.Type
+		}); at >= 0 {
+			described = known[at]
+		}
+		described.Name, described.Initial, c.Added = c.Name, nil, nil
+		then.details = append(then.details, described)
+	}
+	for _, name := range d.Key {
+		if at := then.all.index(name); at >= 0 {
+			then.key, then.unique, then.details[at].NotNull = append(then.key, then.all[at].Name), d.Unique, true
+		}
+	}
+	return then
+}
