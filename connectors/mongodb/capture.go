@@ -42,8 +42,9 @@ type Capture struct {
 	FetchSize                              int
 	// Snapshot sets the readers and the limits, which count the bytes of BSON. A chunk has at most FetchSize documents. Batches is not called.
 	Snapshot database.SnapshotConfig
-	// Recopies is as in database.CaptureConfig.
+	// These are as in database.CaptureConfig. With Log and PostImages, updates and deletes have their whole old documents.
 	Recopies func() []database.Recopy
+	Log      bool
 }
 
 // workingCollection matches the collections that the server fills for $out and similar commands, and then renames.

@@ -33,6 +33,9 @@ type captureState struct {
 	Horizon bson.Timestamp `json:"horizon,omitzero"`
 	// Idle is a cluster time whose changes the stream had all reported when it last had none.
 	Idle bson.Timestamp `json:"idle,omitzero"`
+	// These are for Capture.Log, by collection. Later has the pending snapshots that are not the first, with their Event.Repeats.
+	Copies map[string]firstCopy `json:"copies,omitempty"`
+	Later  map[string]bool      `json:"later,omitempty"`
 
 	cdcprogress.State // only in checkpoints
 }
@@ -63,6 +66,7 @@ type step struct {
 	// transaction is the cluster time of the row's transaction, or zero outside of one. estimate is that of the rows left in a snapshot.
 	transaction bson.Timestamp
 	estimate    int64
+	seen        *readRange // see exactReader
 }
 
 // captureFollower turns the pages of a follower into steps, and keeps the list of collections.
@@ -81,6 +85,7 @@ type captureFollower struct {
 	listed   map[string]bool
 	listedAt bson.Timestamp
 	quiet    bool // the last reply of the stream had no change
+	exact    bool // first snapshots record what they have seen
 }
 
 // errSnapshotDue ends the stream's cursor.
@@ -88,6 +93,9 @@ var errSnapshotDue = errors.New("a snapshot is due")
 
 func (f *captureFollower) run(ctx context.Context) error {
 	f.deliver = func(page []event, _ int64) error { return f.convert(page) }
+	if err := f.prepareLog(ctx); err != nil {
+		return f.client.failure("find the version", err)
+	}
 	if err := f.announce(ctx); err != nil {
 		return f.client.failure("list the collections", err)
 	}
@@ -174,7 +182,7 @@ func (f *captureFollower) recopy(r database.Recopy) {
 			f.log.Warn("a collection cannot be copied again, because it is not captured", "collection", name)
 		} else {
 			f.held = append(f.held, database.Event{Kind: database.EventReload, Table: f.schemas[name], Group: group})
-			f.schedule(name)
+			f.scheduleLater(name, false)
 		}
 	}
 }
@@ -195,6 +203,7 @@ func (f *captureFollower) forget(name string) {
 	f.state.Tables = maps.Clone(f.state.Tables)
 	delete(f.state.Tables, name)
 	delete(f.schemas, name)
+	f.state.Later = without(f.state.Later, name)
 	if at := slices.Index(f.at.Snapshot, name); at >= 0 {
 		f.at.Snapshot = slices.Delete(slices.Clone(f.at.Snapshot), at, at+1)
 		if at == 0 {
@@ -232,6 +241,9 @@ func (f *captureFollower) moved(from, to string, gone bool) {
 	case f.schemas[to] != nil:
 		f.drop(from, true) // its documents are copied again under the other name
 		f.hold(database.EventReload, to)
+	case old != nil && f.config.Log && !f.state.Behind:
+		f.renamedInLog(from, to)
+		return
 	case old != nil:
 		f.hold(database.EventReload, from)
 		f.forget(from)
@@ -240,6 +252,14 @@ func (f *captureFollower) moved(from, to string, gone bool) {
 		f.define(to, nil)
 	}
 	f.schedule(to)
+}
+
+// unlist announces a listed collection that needs no snapshot.
+func (f *captureFollower) unlist(name string) {
+	if f.listed[name] {
+		f.define(name, nil)
+		f.hold(database.EventSnapshotEnd, name)
+	}
 }
 
 // convert is follower.deliver.
@@ -266,6 +286,8 @@ func (f *captureFollower) convertChanges(page []event) error {
 		switch {
 		case e.moved:
 			f.moved(name, e.to, e.gone)
+		case e.created: // the stream has all of its documents
+			f.unlist(name)
 		case e.doc != nil && f.schemas[name] == nil:
 			existed := f.listed[name]
 			f.define(name, nil)
@@ -302,6 +324,10 @@ func (f *captureFollower) fill(s *step, e *event, schema *database.TableSchema) 
 	if e.op == Deleted && err == nil {
 		s.row.Values, s.row.Before, s.row.Replaces = nil, []*string{row[0], nil}, false
 	}
+	if len(e.before) > 0 && err == nil {
+		s.row.Before, err = rowOf(e.before)
+		s.row.Whole = true
+	}
 	return err
 }
 
@@ -327,6 +353,7 @@ func (f *captureFollower) afterPage(quiet bool) error {
 		f.recopy(r)
 	}
 	if f.state.Behind && len(f.at.Snapshot) == 0 && f.state.reached(f.state.Horizon) {
+		f.state.Copies = nil
 		f.state.Behind, f.held = false, append(f.held, database.Event{Kind: database.EventConsistent})
 	}
 	if changed || f.held != nil {

@@ -28,6 +28,7 @@ func (f *captureFollower) copyFirst(ctx context.Context) error {
 		return err
 	}
 	f.hold(database.EventSnapshotEnd, f.at.Snapshot[0])
+	f.state.Later = without(f.state.Later, f.at.Snapshot[0])
 	f.at.Snapshot, f.at.Range, f.state.Horizon = f.at.Snapshot[1:], idRange{}, now
 	f.save()
 	return f.flush(-1)
@@ -45,8 +46,13 @@ func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) e
 			return err
 		}
 	}
-	config, rest := f.config.Snapshot, f.at.Range
-	readers := slices.Repeat([]chunked.Reader[idRange, []step]{f.chunkReader(c, rows)}, max(1, config.Readers))
+	config, rest, reader := f.config.Snapshot, f.at.Range, f.chunkReader(c, rows)
+	if exact, err := f.beginFirstCopy(ctx, c); err != nil {
+		return err
+	} else if exact {
+		reader = f.exactReader(c, rows)
+	}
+	readers := slices.Repeat([]chunked.Reader[idRange, []step]{reader}, max(1, config.Readers))
 	next := func() (chunk idRange, more bool, err error) {
 		chunk = rest
 		if len(readers) > 1 {
@@ -57,15 +63,21 @@ func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) e
 	}
 	limits := chunked.Limits{RowsPerSecond: config.RowsPerSecond, BytesPerSecond: config.BytesPerSecond}
 	return chunked.Read(ctx, readers, next, func(page []step) error {
-		bytes := 0
-		for i := range page {
-			bytes += len(page[i].doc)
+		docs, bytes := page, 0
+		if page[0].seen != nil {
+			f.noteRange(&page[0])
+			docs = page[1:]
 		}
-		left = max(0, left-int64(len(page)))
-		page[len(page)-1].estimate = left
-		f.at.Range.pass(page[len(page)-1].doc)
+		for i := range docs {
+			bytes += len(docs[i].doc)
+		}
+		if len(docs) > 0 {
+			left = max(0, left-int64(len(docs)))
+			docs[len(docs)-1].estimate = left
+			f.at.Range.pass(docs[len(docs)-1].doc)
+		}
 		err := f.steps.Send(page, -1)
-		f.pacer.Wait(ctx, limits.Cost(len(page), bytes))
+		f.pacer.Wait(ctx, limits.Cost(len(docs), bytes))
 		return err
 	})
 }
@@ -83,16 +95,12 @@ func (f *captureFollower) chunkRows(ctx context.Context, c *mongo.Collection) (i
 
 // chunkReader returns a reader that several goroutines may share: each chunk has a session of its own (I2).
 func (f *captureFollower) chunkReader(c *mongo.Collection, rows int) chunked.Reader[idRange, []step] {
-	start, schema := f.at.Start, f.schemas[f.at.Snapshot[0]]
+	start, schema, repeats := f.at.Start, f.schemas[f.at.Snapshot[0]], f.state.Later[f.at.Snapshot[0]]
 	return func(ctx context.Context, chunk idRange, send func([]step) error) error {
 		convert := func(docs []bson.Raw) error {
-			page := make([]step, len(docs))
-			for i, doc := range docs {
-				row, err := rowOf(doc)
-				if err != nil {
-					return connectors.Permanent(err)
-				}
-				page[i] = step{row: database.Event{Kind: database.EventRead, Table: schema, Values: row}, doc: doc}
+			page, err := readSteps(schema, docs, repeats)
+			if err != nil {
+				return err
 			}
 			return send(page)
 		}
@@ -100,4 +108,17 @@ func (f *captureFollower) chunkReader(c *mongo.Collection, rows int) chunked.Rea
 			return query{fetchSize: rows}.scan(ctx, c, &chunk, convert)
 		})
 	}
+}
+
+// readSteps returns the steps of a snapshot's documents.
+func readSteps(schema *database.TableSchema, docs []bson.Raw, repeats bool) ([]step, error) {
+	page := make([]step, len(docs), len(docs)+1) // exactReader adds one
+	for i, doc := range docs {
+		row, err := rowOf(doc)
+		if err != nil {
+			return nil, connectors.Permanent(err)
+		}
+		page[i] = step{row: database.Event{Kind: database.EventRead, Table: schema, Values: row, Repeats: repeats}, doc: doc}
+	}
+	return page, nil
 }

@@ -79,6 +79,8 @@ for name in "a", "b", "other": client.images[name].insert_one({"_id": 1})`)
 		st.FailsPermanently(t, st.Open(t, c.Capture, c.position).Failure(), "an update of images.b has no post-image")
 	})
 	t.Run("readers", func(t *testing.T) { captureWithReaders(t, s, capture(t, "many")) })
+	t.Run("log", func(t *testing.T) { captureIntoLog(t, s, capture(t, "logged")) })
+	t.Run("log_of_collections", func(t *testing.T) { captureCollectionsIntoLog(t, s, capture(t, "outboxes")) })
 	t.Run("sharded", captureSharded)
 	t.Run("nothing_selected", func(t *testing.T) {
 		plan, err := capture(t, "absent").Describe(t.Context())

@@ -34,7 +34,9 @@ type event struct {
 	moved       bool
 	gone        bool // it was dropped
 	change      bool // the stream has reported it, and not just its own progress
+	created     bool // the collection was created
 	to          string
+	before      bson.Raw       // the old document
 	transaction bson.Timestamp // its cluster time; zero outside of one
 }
 
@@ -51,6 +53,10 @@ type follower struct {
 
 	reportsMoves bool // drops and renames are events
 	sharded      bool // the server is a sharded cluster
+
+	// These are for a Capture whose consumer is a log. copied may be nil, and reports whether a snapshot has seen a change.
+	preImages, reportsCreations bool
+	copied                      func(_ context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error)
 
 	database, collection string // of the previous change, to save allocations
 	wanted               bool
@@ -129,6 +135,12 @@ func (f *follower) watch(ctx context.Context) (*mongo.ChangeStream, error) {
 	o := options.ChangeStream().SetBatchSize(int32(f.fetchSize)).SetMaxAwaitTime(awaitTime).SetFullDocument(options.UpdateLookup)
 	if f.postImages { // the server would require them also of the collections that are not selected
 		o.SetFullDocument(options.WhenAvailable)
+	}
+	if f.preImages {
+		o.SetFullDocumentBeforeChange(options.WhenAvailable)
+	}
+	if f.reportsCreations {
+		o.SetShowExpandedEvents(true)
 	}
 	if f.at.Token != nil {
 		o.SetStartAfter(bson.Raw(f.at.Token))
@@ -216,6 +228,8 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 			kind = stringBytes(v)
 		case "fullDocument":
 			e.doc = bson.Raw(doc)
+		case "fullDocumentBeforeChange":
+			e.before = bson.Raw(doc)
 		case "documentKey":
 			key = bson.Raw(doc)
 		case "ns":
@@ -253,10 +267,21 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 		}
 		fallthrough
 	default:
-		wanted = false
+		wanted, e.created = false, string(kind) == "create"
+	}
+	if wanted && f.copied != nil {
+		var copied bool
+		if copied, err = f.copied(ctx, &e, key.Lookup("_id"), at); err != nil {
+			return e, err
+		}
+		wanted = !copied
 	}
 	if wanted && f.postImages && e.op == Updated && len(e.doc) == 0 {
 		return e, connectors.Permanent(fmt.Errorf("an update of %s.%s has no post-image: enable changeStreamPreAndPostImages for the "+
+			"collection, and keep the images long enough", e.database, e.collection))
+	}
+	if wanted && f.preImages && e.op != Inserted && len(e.before) == 0 {
+		return e, connectors.Permanent(fmt.Errorf("a change of %s.%s has no pre-image: enable changeStreamPreAndPostImages for the "+
 			"collection, and keep the images long enough", e.database, e.collection))
 	}
 	if wanted && f.sharded {

@@ -1,0 +1,237 @@
+package mongodb
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/chunked"
+)
+
+// A consumer that is a log must get each change once. So each page of a collection's first snapshot is read at one cluster time, the state
+// records these times by ranges of _id, and the stream drops the changes that their page has seen. A later snapshot replaces no change.
+
+// The wire versions of MongoDB 5.1, which reads at a cluster time and compares values without a collection, and of 6.0, whose streams
+// report new collections.
+const exactWire, creationsWire = 14, 17
+
+// readRange says that the documents from a bound of idRange on, up to the next range, were read at a cluster time.
+type readRange struct {
+	From  []byte         `json:"from,omitempty"`
+	After bool           `json:"after,omitempty"`
+	At    bson.Timestamp `json:"at"`
+}
+
+// firstCopy describes the first snapshot of a collection, until the stream has passed it.
+type firstCopy struct {
+	Collation []byte      `json:"collation,omitempty"` // a document; nil for the simple one
+	Ranges    []readRange `json:"ranges"`              // ascending
+}
+
+// with returns a map that has one more entry.
+func with[V any](all map[string]V, key string, value V) map[string]V {
+	more := make(map[string]V, len(all)+1)
+	maps.Copy(more, all)
+	more[key] = value
+	return more
+}
+
+func without[V any](all map[string]V, key string) map[string]V {
+	fewer := maps.Clone(all)
+	delete(fewer, key)
+	return fewer
+}
+
+// prepareLog finds out what the server can do for a log.
+func (f *captureFollower) prepareLog(ctx context.Context) error {
+	if !f.config.Log || f.snapshotOnly {
+		return nil
+	}
+	reply, err := f.client.Database("admin").RunCommand(ctx, bson.M{"isMaster": 1}).Raw()
+	if err != nil {
+		return err
+	}
+	wire, _ := reply.Lookup("maxWireVersion").AsInt64OK()
+	f.exact, f.reportsCreations, f.preImages, f.copied = wire >= exactWire, wire >= creationsWire, f.postImages, f.inFirstCopy
+	if !f.reportsCreations {
+		f.log.Warn("the server is older than MongoDB 6.0, so the first changes of a collection that is created while the job is down " +
+			"are replaced by a snapshot. Before 5.1, the changes during a snapshot may also be emitted although it has them")
+	}
+	return nil
+}
+
+// scheduleLater schedules a snapshot of a collection whose documents the consumer has got. repeats is as in database.Event.
+func (f *captureFollower) scheduleLater(name string, repeats bool) {
+	pending := slices.Contains(f.at.Snapshot, name)
+	f.schedule(name)
+	if repeated, later := f.state.Later[name]; f.config.Log && (later || !pending) {
+		f.state.Later = with(f.state.Later, name, repeats && (repeated || !later))
+	}
+}
+
+// renamedInLog is moved for a collection whose snapshot the stream has passed.
+func (f *captureFollower) renamedInLog(from, to string) {
+	old := f.schemas[from]
+	if !f.postImages { // otherwise the stream has had every version
+		f.held = append(f.held, database.Event{Kind: database.EventReload, Table: old, Repeats: true})
+		f.scheduleLater(to, true)
+	}
+	f.forget(from)
+	f.define(to, old)
+}
+
+// beginFirstCopy reports whether the first pending snapshot, which is of c, must record its ranges.
+func (f *captureFollower) beginFirstCopy(ctx context.Context, c *mongo.Collection) (bool, error) {
+	name := f.at.Snapshot[0]
+	if _, later := f.state.Later[name]; later || !f.exact {
+		return false, nil
+	}
+	if f.at.Range.From != nil && f.state.Copies[name].Ranges != nil {
+		return true, nil
+	}
+	found, err := c.Database().ListCollectionSpecifications(ctx, bson.M{"name": c.Name()})
+	if err != nil {
+		return false, err
+	}
+	var first firstCopy
+	for _, s := range found {
+		collation, _ := s.Options.Lookup("collation").DocumentOK()
+		first.Collation = collation
+	}
+	f.state.Copies = with(f.state.Copies, name, first)
+	return true, nil
+}
+
+// errPageRead ends a scan after its first page.
+var errPageRead = errors.New("the page is read")
+
+// exactReader is chunkReader for a first copy. The first step of each page has only its range, and the last page of a chunk no more.
+func (f *captureFollower) exactReader(c *mongo.Collection, rows int) chunked.Reader[idRange, []step] {
+	start, schema := f.at.Start, f.schemas[f.at.Snapshot[0]]
+	return func(ctx context.Context, chunk idRange, send func([]step) error) error {
+		for {
+			var at bson.Timestamp
+			err := f.readingAfter(ctx, start, c.Database().Name(), c.Name(), func(ctx context.Context, _ *mongo.Collection) (err error) {
+				at, err = f.client.clusterTime(ctx)
+				return err
+			})
+			if err != nil {
+				return err
+			} else if at.Before(start) {
+				at = start
+			}
+			docs, err := f.pageAt(ctx, at, c, chunk, rows)
+			if err != nil {
+				return err
+			}
+			page, err := readSteps(schema, docs, false)
+			if err != nil {
+				return err
+			}
+			if err := send(slices.Insert(page, 0, step{seen: &readRange{chunk.From, chunk.After, at}})); err != nil || len(docs) == 0 {
+				return err
+			}
+			chunk.pass(docs[len(docs)-1])
+		}
+	}
+}
+
+// pageAt returns the first documents of a range, as they were at a cluster time.
+func (f *captureFollower) pageAt(
+	ctx context.Context, at bson.Timestamp, c *mongo.Collection, r idRange, rows int,
+) (docs []bson.Raw, _ error) {
+	session, err := f.client.StartSession(options.Session().SetSnapshot(true).SetSnapshotTime(at))
+	if err != nil {
+		return nil, err
+	}
+	defer closing(func(ctx context.Context) error { session.EndSession(ctx); return nil })
+	err = query{fetchSize: rows}.scan(mongo.NewSessionContext(ctx, session), c, &r, func(page []bson.Raw) error {
+		docs = page
+		return errPageRead
+	})
+	if errors.Is(err, errPageRead) {
+		return docs, nil
+	}
+	return nil, err
+}
+
+// noteRange gives the first step of a page of exactReader the state that records its range.
+func (f *captureFollower) noteRange(first *step) {
+	name, r := f.at.Snapshot[0], *first.seen
+	c := f.state.Copies[name]
+	if n := len(c.Ranges); n == 0 || !c.Ranges[n-1].At.Equal(r.At) {
+		c.Ranges = append(c.Ranges, r) // earlier states share the array, but none of them reaches this element
+		f.state.Copies = with(f.state.Copies, name, c)
+	}
+	f.at.Range = idRange{From: r.From, After: r.After}
+	f.state.changesState = f.at
+	first.state = new(f.state)
+}
+
+// inFirstCopy reports whether the first snapshot of a collection has seen a change of the document with an _id.
+func (f *captureFollower) inFirstCopy(ctx context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error) {
+	if len(f.state.Copies) == 0 {
+		return false, nil
+	}
+	c := f.state.Copies[e.database+"."+e.collection]
+	var ranges []readRange // only those at which the answer changes
+	for _, r := range c.Ranges {
+		if n := len(ranges); n == 0 || r.At.Before(at) != ranges[n-1].At.Before(at) {
+			ranges = append(ranges, r)
+		}
+	}
+	low, high := 0, len(ranges) // the ranges before low begin at or below the _id, and those from high on above it
+	for low < high {
+		middle, order := (low+high)/2, 1
+		if from := ranges[middle].From; from != nil {
+			var err error
+			if order, err = f.client.compare(ctx, e.database, id, bson.Raw(from).Lookup("_id"), c.Collation); err != nil {
+				return false, err
+			}
+		}
+		if order > 0 || order == 0 && !ranges[middle].After {
+			low = middle + 1
+		} else {
+			high = middle
+		}
+	}
+	return low > 0 && !ranges[low-1].At.Before(at), nil
+}
+
+// compare orders two values as an index with a collation does. It asks the server, in a database, unless their order is plain.
+func (c *client) compare(ctx context.Context, db string, a, b bson.RawValue, collation bson.Raw) (int, error) {
+	integer := func(v bson.RawValue) bool { return v.Type == bson.TypeInt32 || v.Type == bson.TypeInt64 }
+	switch {
+	case a.Type == bson.TypeObjectID && b.Type == a.Type:
+		return bytes.Compare(a.Value, b.Value), nil
+	case integer(a) && integer(b):
+		return cmp.Compare(a.AsInt64(), b.AsInt64()), nil
+	case a.Type == bson.TypeString && b.Type == a.Type && collation == nil:
+		return cmp.Compare(a.StringValue(), b.StringValue()), nil
+	}
+	command := bson.D{{Key: "aggregate", Value: 1}, {Key: "cursor", Value: bson.M{}}, {Key: "pipeline", Value: bson.A{
+		bson.M{"$documents": bson.A{bson.M{"order": bson.M{"$cmp": bson.A{bson.M{"$literal": a}, bson.M{"$literal": b}}}}}},
+	}}}
+	if collation != nil {
+		command = append(command, bson.E{Key: "collation", Value: collation})
+	}
+	reply, err := c.Database(db).RunCommand(ctx, command).Raw()
+	if err != nil {
+		return 0, err
+	}
+	order, ok := reply.Lookup("cursor", "firstBatch", "0", "order").AsInt64OK()
+	if !ok {
+		return 0, connectors.Permanent(fmt.Errorf("the server has not compared two values of _id: %.200s", reply))
+	}
+	return int(order), nil
+}
