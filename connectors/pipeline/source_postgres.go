@@ -2,11 +2,16 @@ package pipeline
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/secretref"
 )
 
 // postgres is the system of the source type postgres.
@@ -27,8 +32,35 @@ func (d *definition) readPostgres(k *keys) {
 	d.readMetadata(k)
 	k.choice("decoding.plugin.name", "", "pgoutput")
 	d.readSchemaChanges(k)
+	d.readPublishMode(k)
+	d.capture.Reads, d.capture.StopsTables = d.columnsRead, d.options.Behavior != replica.Exception
 	k.ignore("the slot advances with each checkpoint, also while the tables are idle", "scan.lsn-commit.*")
 	k.finish(slices.Concat(snapshotRefusals, sourceRefusals)...)
+}
+
+// readPublishMode reads whether the job may create and alter its publication.
+func (d *definition) readPublishMode(k *keys) {
+	const key = "debezium.publication.autocreate.mode"
+	switch mode := k.choice(key, "", "all_tables", "disabled", "filtered"); mode {
+	case "disabled":
+		d.capture.Publish = database.PublishNever
+	case "filtered":
+		d.capture.Publish = database.PublishAlways
+	default:
+		k.ignoreNow(key, "Weir publishes only the selected tables, because a published table without a key refuses updates")
+	}
+}
+
+// columnsRead is CaptureConfig.Reads.
+func (d *definition) columnsRead(s *database.TableSchema) []bool {
+	t, err := d.tableOf(s, nil)
+	switch {
+	case err != nil: // the converter reports it, and takes no rows
+		return make([]bool, len(s.Columns))
+	case t.transform == nil:
+		return nil
+	}
+	return t.transform.reads[:len(s.Columns)]
 }
 
 func (d *definition) postgresURL(k *keys) string {
@@ -44,4 +76,17 @@ func (d *definition) postgresURL(k *keys) string {
 		User: url.UserPassword(k.required("username"), k.text("password", "")),
 	}
 	return at.String()
+}
+
+// DropSlot removes what the pipeline keeps on a PostgreSQL source: its replication slot, and its publication if Weir has created that.
+// The pipeline's job cannot resume afterwards. report says what was done, and is empty for a source that keeps nothing.
+func (p *Pipeline) DropSlot(ctx context.Context) (report []string, _ error) {
+	if p.outline().capture.Slot == "" {
+		return nil, nil
+	}
+	d, err := p.define(secretref.Resolve)
+	if err != nil {
+		return nil, err
+	}
+	return database.DropCapture(ctx, d.capture)
 }

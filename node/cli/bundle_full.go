@@ -11,6 +11,7 @@ import (
 // bundledCommands are the commands that link a connector, operate a pipeline, or deploy a cluster.
 func bundledCommands(jobs []registry.Job, start Start) []*cobra.Command {
 	return []*cobra.Command{
-		cleanupCommand(), kafkaCommand(), pipelineCommand(), verifyCommand(), standaloneCommand(jobs, start), yarnCommand(jobs, start),
+		cleanupCommand(), kafkaCommand(), pipelineCommand(pipelineDropSlotCommand()), verifyCommand(),
+		standaloneCommand(jobs, start), yarnCommand(jobs, start),
 	}
 }

@@ -123,3 +123,31 @@ func (f *runFlags) replacePipeline(s *session, job registry.Job) error {
 	}
 	return s.handOver(old, was, next, f.replaceTime, nil)
 }
+
+func pipelineDropSlotCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "drop-slot PIPELINE.yaml", Short: "Drop the replication slot and the publication of a pipeline that has ended", Args: takes(1, 1),
+		Long: "Drop the replication slot that a pipeline file names, so that PostgreSQL no longer keeps its log for it. The\n" +
+			"publication is dropped too if Weir has created it. No cluster is needed, and there is no --json.\n\n" +
+			"Cancel the job first: it cannot continue or resume afterwards. The command fails while the slot is being read, but\n" +
+			"a job that is copying a table or restarting does not read it.",
+		RunE: func(c *cobra.Command, args []string) error {
+			text, err := os.ReadFile(args[0])
+			if err != nil {
+				return err
+			}
+			p, err := pipeline.Parse(args[0], string(text))
+			if err != nil {
+				return err
+			}
+			report, err := p.DropSlot(c.Context())
+			if len(report) == 0 && err == nil {
+				report = []string{"the pipeline keeps nothing on its source"}
+			}
+			for _, line := range report {
+				fmt.Fprintln(c.OutOrStdout(), line)
+			}
+			return err
+		},
+	}
+}

@@ -18,10 +18,12 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-func pipelineCommand() *cobra.Command {
-	c := &cobra.Command{Use: "pipeline", Short: "Show the tables of a pipeline, or copy one again", GroupID: groupJobs, Args: noArgs}
+// pipelineCommand has the subcommands that ask a cluster, and those of local, which connect to a source themselves.
+func pipelineCommand(local ...*cobra.Command) *cobra.Command {
+	c := &cobra.Command{Use: "pipeline", Short: "Show or reload the tables of a pipeline, or drop its slot", GroupID: groupJobs, Args: noArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 	c.AddCommand(pipelineStatusCommand(), pipelineReloadCommand())
+	c.AddCommand(local...)
 	return c
 }
 
