@@ -177,6 +177,8 @@ type snapshot struct {
 	// First says that the job has emitted no row of the PostgreSQL table. Of the changes before the snapshot, it emits only the keys of
 	// deleted rows, which a sink may have from an earlier job. Old values could fail the job although they have been corrected.
 	First bool `json:"first,omitempty"`
+	// Overwrites is as in CaptureConfig: of the changes before the snapshot, the keys of deleted rows are emitted.
+	Overwrites bool `json:"overwrites,omitempty"`
 	// Yields says that the snapshot takes turns with the log: see pgturns.go.
 	Yields bool `json:"yields,omitempty"`
 	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the

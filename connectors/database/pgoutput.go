@@ -190,15 +190,25 @@ func (f *pgFollower) once(oid uint64, handle func(*pgRelation) error) error {
 		return nil
 	}
 	for i := range relations {
-		if f.ignores(relations[i].table, oid) {
-			continue
+		r := &relations[i]
+		if f.ignores(r.table, oid) {
+			if !r.keyed || !f.overwrites(r.table) {
+				continue
+			}
+			r = new(*r)
+			r.early = true // only its deletes count
 		}
-		if err := handle(&relations[i]); err != nil {
+		if err := handle(r); err != nil {
 			return err
 		}
 	}
 	f.emitted[oid]++
 	return nil
+}
+
+// overwrites reports whether a table waits for a snapshot that will not remove the rows which are deleted meanwhile.
+func (f *pgFollower) overwrites(t *pgTable) bool {
+	return t.reloading && slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Overwrites && s.Table == t.id() })
 }
 
 // ignores reports whether a snapshot of a table has, or will have, the changes of the current transaction to a relation.
@@ -242,6 +252,7 @@ func (f *pgFollower) truncate(ctx context.Context, r *pgRelation, reported map[*
 	t := r.table
 	switch p, replayed := f.probe(ctx, t, r.oid); {
 	case reported[t], replayed && !slices.ContainsFunc(p.Ranges, func(c readRange) bool { return !p.sees(c.readPoint) }):
+	case r.early && f.overwrites(t): // the consumer keeps its rows
 	case r.early:
 		f.ctx.Log.Warn("the table was truncated before its snapshot: if the sink has rows of an earlier job, the truncated ones stay there",
 			"table", t.String())

@@ -45,6 +45,8 @@ func (d *definition) events() connectors.Source[database.Event] {
 	c := d.capture
 	applies, err := d.options.Applies(replica.TruncateTable, "")
 	c.IgnoresTruncate = !applies && err == nil
+	needsOldRows := func(r transformRule) bool { return r.softDelete || len(r.key) > 0 }
+	c.Overwrites = c.IgnoresTruncate && d.keepsTables() && !slices.ContainsFunc(d.transforms, needsOldRows)
 	return d.system.events(c)
 }
 
