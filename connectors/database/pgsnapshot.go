@@ -13,7 +13,8 @@ import (
 func (t *pgTable) selectList() string {
 	list := make([]string, len(t.of.columns))
 	for i, name := range t.of.columns {
-		if list[i] = "NULL"; t.reads(i) {
+		list[i] = "NULL"
+		if t.reads(i) {
 			list[i] = enclose(`"`, name)
 		}
 	}
