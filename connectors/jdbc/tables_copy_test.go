@@ -1,10 +1,13 @@
 package jdbc_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/journal"
 	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/testing/servertest"
@@ -44,6 +47,27 @@ func TestCopiesInPostgres(t *testing.T) {
 		pooled.Start(t, replica.Evolve).Commit(jt.Rows(jt.Table(1, "pooled", "id:int*"), "+1"))
 		x.Has(t, "pooled", "id=1 prepared=0")
 		t.Run("types", pooled.Types)
+	})
+	t.Run("a copy that release 0.5 has filled", func(t *testing.T) {
+		const id = "00000000-0000-0000-0000-00000000000a"
+		x.run(t, `CREATE TABLE lake.older (id uuid PRIMARY KEY, v int, w int, note text DEFAULT 'kept');
+			CREATE TABLE lake._weir_5 (id text PRIMARY KEY, v bigint, w text); INSERT INTO lake.older VALUES (gen_random_uuid(), 1, 1);
+			INSERT INTO lake._weir_5 VALUES ('`+id+`', 5000000000, 'x')`)
+		swap := &journal.Step{Action: journal.Swap, Reshaped: true, Shape: journal.Shape{Key: []int{0}}} // it has no Was
+		swap.Table, swap.From = replica.Name{Database: "lake", Table: "older"}, replica.Name{Database: "lake", Table: "_weir_5"}
+		for _, c := range jt.Table(1, "older", "id:text*", "v:bigint", "w:text").Columns {
+			swap.Fields = append(swap.Fields, c.Field)
+		}
+		store, err := x.Server.Open(connectors.WriterContext{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer store.Close()
+		if err := store.Do(t.Context(), "", func(ctx context.Context) error { return store.Apply(ctx, swap) }); err != nil {
+			t.Fatal(err)
+		}
+		x.Has(t, "older", "id="+id+" note=kept v=5000000000 w=x")
+		x.hasTypes(t, "older", "id uuid", "v bigint", "w text", "note text")
 	})
 	t.Run("native types", func(t *testing.T) {
 		with := func(natives ...string) *replica.Table {
