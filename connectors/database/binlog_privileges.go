@@ -279,7 +279,8 @@ func (c tableChange) applyToPart(l layout, charset string, mariadb bool) (result
 			return nil, false
 		}
 	}
-	if whole, ok = c.apply(whole, charset, mariadb); !ok {
+	whole, ok = c.apply(whole, charset, mariadb)
+	if !ok {
 		return nil, false
 	}
 	result = slices.DeleteFunc(slices.Clone(whole), func(c mysqlColumn) bool { return strings.HasPrefix(c.Name, unknown) || c.Added != nil })

@@ -55,7 +55,8 @@ func readSettings(vars []byte) (s sessionSettings) {
 		case statusCollations:
 			size = 1 + 4*int(value[0])
 		case statusInvoker: // a user and a host
-			if size = 1 + int(value[0]); size < len(value) {
+			size = 1 + int(value[0])
+			if size < len(value) {
 				size += 1 + int(value[size])
 			}
 		}
