@@ -2440,6 +2440,23 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: The numbers of slots and jobs.
+  /weir/v1/pipeline/check:
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/Submission'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PipelineCheck'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Checks the submission of a pipeline against its source and its sink, as before an upgrade. It changes nothing.
   /weir/v1/prepare:
     post:
       requestBody:
@@ -7368,6 +7385,26 @@ components:
         - checkpoint
         - completed
         - tables
+      type: object
+    PipelineCheck:
+      additionalProperties: false
+      description: The response to POST /weir/v1/pipeline/check.
+      properties:
+        problems:
+          description: What would make the job fail, or stop a table. A replication slot that is in use is not among them.
+          items:
+            type: string
+          type: array
+        tables:
+          description: The ids of the tables that the file selects.
+          items:
+            type: string
+          type: array
+        warnings:
+          description: About rules without effect, and tables of which the source's log can lack changes.
+          items:
+            type: string
+          type: array
       type: object
     PipelineTable:
       additionalProperties: false

@@ -270,6 +270,7 @@ func calls() []call {
 		{"POST /weir/v1/jobs/{jobid}/pipeline/tables/{source}/reload", []string{j, "public.orders"}, "", "", 202, "request-id"},
 		{"POST /weir/v1/jobs/{jobid}/pipeline/verify", []string{j}, "", "", 200, `"key":"id = 1"`},
 		{"POST /weir/v1/jobs/{jobid}/pipeline/verify", []string{j}, "", `{"tables":["a"]}`, 200, `away","status":503}`},
+		{"POST /weir/v1/pipeline/check", nil, "", `{"program":"cdc-pipeline"}`, 200, `"problems":["no table"]`},
 		{"POST /weir/v1/prepare", nil, "", `{"kind":"built-in","submission":{"program":"auction"}}`, 200, `"program":"auction"`},
 		{"POST /weir/v1/checkpoints/newest", nil, "", `{"directories":["/old/job"]}`, 200, `"location":"/old/job/chk-7"`},
 		{"POST /weir/v1/graph", nil, "", `{"program":"auction","params":{"bids":"5"}}`, 200, `"fingerprint":`},

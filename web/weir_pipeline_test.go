@@ -11,6 +11,11 @@ func (*fakeCluster) Pipeline(context.Context, string) (Pipeline, error) {
 	return Pipeline{Checkpoint: 7, Tables: []PipelineTable{{Name: "public.orders", Phase: "following"}}}, nil
 }
 
+// CheckPipeline implements PipelineChecker.
+func (*fakeCluster) CheckPipeline(context.Context, Submission) (PipelineCheck, error) {
+	return PipelineCheck{Problems: []string{"no table"}}, nil
+}
+
 // ReloadTable implements Pipelines.
 func (*fakeCluster) ReloadTable(context.Context, string, string, string) error { return nil }
 

@@ -19,6 +19,11 @@ type CapturePlan struct {
 	Warnings []string
 }
 
+// SlotInUseError is the problem of a CapturePlan whose replication slot has a reader, which may be the job that is to be upgraded.
+type SlotInUseError string
+
+func (e SlotInUseError) Error() string { return string(e) }
+
 // DescribeCapture checks the server, the user's privileges and the selected tables. It changes nothing on the server.
 // Its error says that the configuration is invalid, or that the server could not be asked.
 func DescribeCapture(ctx context.Context, c CaptureConfig) (plan CapturePlan, err error) {
@@ -92,7 +97,7 @@ func (f *pgFollower) serverProblems(ctx context.Context) (problems []error, _ er
 	case isTrue(row[4]):
 		problems = append(problems, errSlotLost(f.Slot))
 	case row[5] != nil:
-		problems = append(problems, errors.New(slotInUse(f.Slot, *row[5])))
+		problems = append(problems, SlotInUseError(slotInUse(f.Slot, *row[5])))
 	}
 	return problems, nil
 }

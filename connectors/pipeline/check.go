@@ -1,70 +1,197 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 	"text/tabwriter"
 
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/internal/secretref"
 )
 
 // Check connects to the source and the sink, and prints the selected tables with their targets and types, and warnings about the file. It
 // changes nothing. Its error lists what would make the job fail or stop a table at its start, with the statements that fix it.
 func (p *Pipeline) Check(ctx context.Context, out io.Writer) error {
-	d, err := p.define(secretref.Resolve)
-	if err != nil {
-		return err
-	}
 	warn := func(warnings []string) {
 		for _, warning := range warnings {
 			fmt.Fprintln(out, "warning:", warning)
 		}
 	}
 	warn(p.Ignored())
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	c, err := p.check(ctx, w)
+	err = errors.Join(append(c.problems, err, c.sinkErr, w.Flush())...)
+	warn(c.warnings)
+	return err
+}
+
+// CheckUpgrade is Check for a file whose job may be running, so a replication slot that is in use is no problem. Its error says that the
+// source's tables could not be listed. If ctx ends after that, the result has a warning instead of the remaining checks.
+func (p *Pipeline) CheckUpgrade(ctx context.Context) (cdcreport.Findings, error) {
+	c, err := p.check(ctx, io.Discard)
+	found := cdcreport.Findings{Tables: c.tables, Warnings: c.warnings}
+	if c.sinkErr != nil && ctx.Err() != nil {
+		found.Warnings = append(found.Warnings, "the sink was not checked completely, because that takes too long")
+	} else if c.sinkErr != nil {
+		c.problems = append(c.problems, c.sinkErr)
+	}
+	for _, problem := range c.problems {
+		if !errors.As(problem, new(database.SlotInUseError)) {
+			found.Problems = append(found.Problems, problem.Error())
+		}
+	}
+	return found, err
+}
+
+// checked is what a check has found.
+type checked struct {
+	tables   []string // the ids of the selected tables
+	problems []error
+	warnings []string
+	sinkErr  error // has ended the check of the sink, because the other targets would repeat it
+}
+
+// check writes the tables to list, with tabs between their fields. Its error says that the source could not be asked.
+func (p *Pipeline) check(ctx context.Context, list io.Writer) (c checked, _ error) {
+	d, err := p.define(secretref.Resolve)
+	if err != nil {
+		return c, err
+	}
+	c.problems = p.ignoredStorage()
 	plan, err := d.describeSource(ctx)
 	if err != nil {
-		return err
+		return c, err
 	}
-	problems, w := plan.Problems, tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	var ids []string
+	c.problems = append(c.problems, plan.Problems...)
+	if len(plan.Tables) == 0 && len(plan.Problems) == 0 {
+		c.problems = append(c.problems, errors.New(`'tables' selects no table; dots separate the parts of a name, and \. matches any character`))
+	}
 	var mapped []*mappedTable
+	var targets []replica.Name
 	for _, s := range plan.Tables {
-		ids = append(ids, d.tableID(s.TableName))
+		c.tables = append(c.tables, d.tableID(s.TableName))
 		t, err := d.tableOf(s, nil)
 		if err != nil {
-			problems = append(problems, err)
+			c.problems = append(c.problems, err)
 			continue
 		}
-		mapped = append(mapped, t)
-		for _, target := range t.Targets {
-			state, err := d.sink.describe(ctx, target)
-			if err != nil { // the other tables would repeat it
-				return errors.Join(append(problems, err, w.Flush())...)
-			}
-			fmt.Fprintf(w, "%s -> %s (%s)\n", t.Source, target, state)
-		}
-		for i, c := range t.Columns {
-			at, declared := i, "computed"
-			if t.transform != nil {
-				at = sourceColumn(t.transform.outputs[i], len(s.Columns))
-			}
-			if at >= 0 {
-				declared = s.Columns[at].Type
-			}
-			fmt.Fprintf(w, "  %s\t%s\t%s", c.Name, declared, c.Type)
-			if slices.Contains(t.Key, i) {
-				fmt.Fprint(w, ", key")
-			}
-			fmt.Fprintln(w)
+		mapped, targets = append(mapped, t), append(targets, t.Targets...)
+		if c.sinkErr == nil {
+			c.sinkErr = d.listTable(ctx, list, s, t)
 		}
 	}
-	if len(plan.Tables) == 0 && len(problems) == 0 {
-		problems = append(problems, errors.New(`'tables' selects no table; dots separate the parts of a name, and \. matches any character`))
+	c.warnings = slices.Concat(plan.Warnings, d.unmatchedRules(c.tables), sharedKeys(mapped))
+	switch s := d.sink.(type) {
+	case *kafkaSink:
+		c.checkTopics(s, targets)
+	case storeSink:
+		c.checkRights(ctx, s, targets)
 	}
-	problems = append(problems, w.Flush())
-	warn(slices.Concat(plan.Warnings, d.unmatchedRules(ids), sharedKeys(mapped)))
-	return errors.Join(problems...)
+	return c, nil
+}
+
+// listTable writes a table's targets and columns.
+func (d *definition) listTable(ctx context.Context, w io.Writer, s *database.TableSchema, t *mappedTable) error {
+	for _, target := range t.Targets {
+		state, err := d.sink.describe(ctx, target)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(w, "%s -> %s (%s)\n", t.Source, target, state)
+	}
+	for i, c := range t.Columns {
+		at, declared := i, "computed"
+		if t.transform != nil {
+			at = sourceColumn(t.transform.outputs[i], len(s.Columns))
+		}
+		if at >= 0 {
+			declared = s.Columns[at].Type
+		}
+		fmt.Fprintf(w, "  %s\t%s\t%s", c.Name, declared, c.Type)
+		if slices.Contains(t.Key, i) {
+			fmt.Fprint(w, ", key")
+		}
+		fmt.Fprintln(w)
+	}
+	return nil
+}
+
+// report adds a problem, unless another table has had the same.
+func (c *checked) report(problem error) {
+	if !slices.ContainsFunc(c.problems, func(known error) bool { return known.Error() == problem.Error() }) {
+		c.problems = append(c.problems, problem)
+	}
+}
+
+// checkTopics finds the names that no topic can have, and the entries of the mapping that give no table its topic.
+func (c *checked) checkTopics(s *kafkaSink, targets []replica.Name) {
+	used := map[int]bool{}
+	for _, target := range targets {
+		if topic, err := s.topicOf(target); err == nil && (!topicName.MatchString(topic) || topic == "." || topic == "..") { // listTable has err
+			advice := "add a route, or correct 'sink.tableId-to-topic.mapping'"
+			if s.topic != "" {
+				advice = "correct 'topic', or omit it to get a topic for each table"
+			}
+			c.report(fmt.Errorf("%q cannot name a topic, which has up to 249 ASCII letters, digits, '.', '_' and '-': %s", topic, advice))
+		}
+		used[slices.IndexFunc(s.topics, func(rule topicRule) bool {
+			matches, _ := rule.table.Match(target.String()) // listTable has the error
+			return matches
+		})] = true
+	}
+	for i, rule := range s.topics {
+		if len(targets) > 0 && (s.topic != "" || !used[i]) {
+			reason := "it is the first match of no table; the tables have ids such as " + targets[0].String()
+			if s.topic != "" {
+				reason = "'topic' takes precedence"
+			}
+			c.warnings = append(c.warnings, fmt.Sprintf("the entry for %s in 'sink.tableId-to-topic.mapping' has no effect: %s", rule.topic, reason))
+		}
+	}
+}
+
+// rightsChecker is a journal.Server that can tell which privileges its user lacks.
+type rightsChecker interface {
+	MissingRights(ctx context.Context, targets []replica.Name) (missing []error, err error)
+}
+
+func (c *checked) checkRights(ctx context.Context, s storeSink, targets []replica.Name) {
+	if own, ok := s.Server.(ownServer); ok {
+		s.Server = own.Server
+	}
+	server, ok := s.Server.(rightsChecker)
+	if !ok || ctx.Err() != nil {
+		c.sinkErr = cmp.Or(c.sinkErr, ctx.Err())
+		return
+	}
+	missing, err := server.MissingRights(ctx, targets)
+	for _, problem := range missing {
+		c.report(problem)
+	}
+	c.sinkErr = cmp.Or(c.sinkErr, err)
+}
+
+// ignoredStorage finds the keys that would choose Iceberg's storage under a prefix at which they have no effect. Parse only warns of
+// them, because running jobs may have them.
+func (p *Pipeline) ignoredStorage() (problems []error) {
+	given := p.file.sink.values()
+	for _, property := range slices.Sorted(maps.Keys(hadoopKeys)) {
+		_, hasProperty := given["catalog.properties."+property]
+		_, hasKey := given[hadoopS3+hadoopKeys[property]]
+		for _, key := range slices.Sorted(maps.Keys(given)) {
+			if strings.HasPrefix(key, "catalog.properties.") && strings.HasSuffix(key, ".fs.s3a."+hadoopKeys[property]) && !hasProperty && !hasKey {
+				problems = append(problems, fmt.Errorf("the key '%s' is ignored, so the job would not reach its storage as the file says: "+
+					"rename it to 'catalog.properties.%s'", key, property))
+			}
+		}
+	}
+	return problems
 }

@@ -66,3 +66,12 @@ type Difference struct {
 	Key                    string
 	SourceRows, TargetRows int64
 }
+
+// Findings are the result of checking a pipeline file against its source and its sink.
+type Findings struct {
+	// Tables are the ids of the tables that the file selects.
+	Tables []string
+	// Problems would make a job fail, or stop a table.
+	Problems []string
+	Warnings []string
+}

@@ -118,6 +118,9 @@ func (f *runFlags) replacePipeline(s *session, job registry.Job) error {
 	if err == nil {
 		err = change.refusal(f.allowNonRestored)
 	}
+	if err == nil {
+		err = s.checkPipelineUpgrade(was, next)
+	}
 	if err != nil {
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}

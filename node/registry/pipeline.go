@@ -22,6 +22,7 @@ type PipelineFile struct {
 
 type pipelineMethods interface {
 	JSON() string
+	CheckUpgrade(context.Context) (cdcreport.Findings, error)
 	Ignored() []string
 	Leftovers() string
 	Reload(id, table string) error
