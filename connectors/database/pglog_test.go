@@ -146,6 +146,13 @@ var postgresLogCases = map[string]func(c *changeCase){
 		m.lists([]string{"CREATE TABLE outbox (id INT PRIMARY KEY); INSERT INTO outbox VALUES (1), (2); DELETE FROM outbox WHERE id = 1"},
 			"insert outbox 1", "insert outbox 2", "delete outbox 1")
 	},
+	"log_without_withheld_columns": func(c *changeCase) { // the older rows in the log have the column that is then withheld and renamed
+		m := c.startedLog("")
+		m.lists([]string{
+			"INSERT INTO t VALUES (2, 2, 'secret')", "ALTER PUBLICATION log_without_withheld_columns SET TABLE other, t (id, n)",
+			"ALTER TABLE t RENAME note TO card",
+		}, "insert t 2,2", "read t 1,0", "read t 2,2")
+	},
 	"log_of_partitions": func(c *changeCase) {
 		m := c.startedLog("CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY RANGE (id); " +
 			"CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10)")

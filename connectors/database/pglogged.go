@@ -23,12 +23,11 @@ const unknownColumns = 10_000
 func (f *pgFollower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
 	t, schema := r.table, *r.table.schema
 	schema.Columns = slices.Clone(schema.Columns)
-	loggedKey := !partition && d.identity != 'f'
+	history, loggedKey := cmp.Or(t.history, &pgHistory{}), !partition && d.identity != 'f'
 	var key []int
 	for i, logged := range d.columns {
-		at, former := slices.Index(r.places, i), cmp.Or(t.history, &pgHistory{}).Former[d.names[i]]
-		inKey := loggedKey && logged.inKey
-		if at < 0 && (t.has(d.names[i]) || former == 0 && !inKey) { // a column that was never captured may be withheld
+		at, former, inKey := slices.Index(r.places, i), history.Former[d.names[i]], loggedKey && logged.inKey
+		if at < 0 && (t.has(d.names[i]) || !slices.Contains(history.Dropped, former) && !inKey) { // any other column may be withheld
 			continue
 		} else if at < 0 {
 			at, r.places = len(r.places), append(r.places, i)
@@ -66,6 +65,20 @@ func (f *pgFollower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescri
 	r.table = f.tableOf(&entry)
 	r.table.unreadable = t.unreadable || !sortsAlike(&schema, t.schema)
 	return nil
+}
+
+// droppedOf returns the numbers of the columns of an earlier schema that the table no longer has.
+func (t *pgTable) droppedOf(earlier *TableSchema) (numbers []uint64) {
+	present := map[uint64]bool{}
+	for _, a := range t.Attributes {
+		present[a.Number] = true
+	}
+	for _, c := range earlier.Columns {
+		if !present[uint64(c.ID)] {
+			numbers = append(numbers, uint64(c.ID))
+		}
+	}
+	return numbers
 }
 
 // show emits the schema of a table, unless its last rows have had that.

@@ -26,8 +26,9 @@ type pgHistory struct {
 	Former map[string]uint64 `json:"former,omitempty"`
 	// Columns is the highest number of a column that all such rows have.
 	Columns uint64 `json:"columns"`
-	// Partitions is for CaptureConfig.Log. It has those that the table has lost.
+	// These are for CaptureConfig.Log: the partitions that the table has lost, and the numbers of the captured columns that were dropped.
 	Partitions []uint64 `json:"partitions,omitempty"`
+	Dropped    []uint64 `json:"dropped,omitempty"`
 }
 
 const (
@@ -305,6 +306,9 @@ func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *captured
 		}
 		maps.DeleteFunc(former, func(name string, _ uint64) bool { return t.has(name) })
 		history.Former, history.Until = former, now
+		if f.logs() {
+			history.Dropped = slices.Concat(history.Dropped, t.droppedOf(old.Definition))
+		}
 	}
 	entry := t.captured()
 	if (reason == "" || f.logs()) && history.Until != 0 {
