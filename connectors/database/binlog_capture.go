@@ -96,7 +96,8 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 	f.at.unschedule(id)
 	f.at.distrustPrepared(id)
 	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
-	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest()})
+	overwrites := f.capture.Overwrites && f.group == ""
+	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest(), Overwrites: overwrites})
 	return nil
 }
 

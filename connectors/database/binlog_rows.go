@@ -37,8 +37,11 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	}
 	if stale := d == nil || d.mapID != e.TableID; stale && f.capture != nil {
 		var err error
-		if d, err = f.wholeDecoder(ctx, e.Table); d == nil {
+		d, err = f.wholeDecoder(ctx, e.Table)
+		if err != nil {
 			return err
+		} else if d == nil {
+			return f.sendSkippedDeletes(ctx, h, e)
 		}
 		f.decoders[d.id] = d
 	} else if stale {

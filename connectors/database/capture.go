@@ -36,7 +36,7 @@ type CaptureConfig struct {
 	// then reported as one too, and not as an EventReload.
 	IgnoresTruncate bool
 	// Overwrites says that the consumer keeps its rows at an EventReload without a Group, and writes the snapshot over them by key.
-	// PostgreSQL then still reports the deletes that precede that snapshot, with only their keys.
+	// The deletes that precede that snapshot are then still reported, with only their keys.
 	Overwrites bool
 	// Log says that the consumer keeps a log of changes, such as a topic, and cannot void rows. It then gets each change once. The first
 	// snapshot of a table stands for exactly the changes that it has seen, so adding up the events gives the table. A later snapshot

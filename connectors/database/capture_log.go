@@ -247,6 +247,11 @@ func sortsAlike(a, b *TableSchema) bool {
 
 // isIntegerType takes a ColumnSchema.Type of either database.
 func isIntegerType(declared string) bool {
+	return slices.Contains([]string{"tinyint", "smallint", "mediumint", "int", "integer", "bigint"}, typeName(declared))
+}
+
+// typeName returns the first word of a ColumnSchema.Type.
+func typeName(declared string) string {
 	name, _, _ := strings.Cut(strings.ReplaceAll(declared, "(", " "), " ")
-	return slices.Contains([]string{"tinyint", "smallint", "mediumint", "int", "integer", "bigint"}, name)
+	return name
 }
