@@ -58,3 +58,59 @@ func BenchmarkChain(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkSelective joins 20 refunds with 100,000 orders, and those with ten rates that change after each batch of orders or after all.
+func BenchmarkSelective(b *testing.B) {
+	const orders, refunds, rates = 100_000, 20, 10
+	spec := complete(opspec.MultiJoinInput{}, on(0, id, id), on(0, refA, id))
+	for i := range spec.Inputs {
+		spec.Inputs[i].Unique, spec.Inputs[i].Distinct = true, true
+	}
+	batchOf := func(from, n int, change func(row string) exectest.Change, note string) *column.Batch {
+		var changes []exectest.Change
+		for i := from; i < from+n; i++ {
+			changes = append(changes, change(rowOf(i, note, i%rates, 0)))
+		}
+		return exectest.BatchOf(columnTypes, changes...)
+	}
+	var batches []*column.Batch
+	for i := 0; i < orders; i += 1000 {
+		batches = append(batches, batchOf(i, 1000, exectest.Inserted, ""))
+	}
+	for name, every := range map[string]int{"during": 4, "after": len(batches)} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				m := newModel(b, rand.New(rand.NewPCG(1, 0)), spec)
+				m.output = &discarded{}
+				m.start(1, nil, false)
+				o, version := m.subtasks[0].op, 0
+				round := func() {
+					for o.Work(); o.phase != idle; {
+						o.Work()
+					}
+				}
+				update := func() {
+					o.collect(o.inputs[2], batchOf(0, rates, exectest.Deleted, fmt.Sprint(version)))
+					version++
+					o.collect(o.inputs[2], batchOf(0, rates, exectest.Inserted, fmt.Sprint(version)))
+					round()
+				}
+				o.collect(o.inputs[1], batchOf(0, refunds, exectest.Inserted, ""))
+				o.collect(o.inputs[2], batchOf(0, rates, exectest.Inserted, "0"))
+				for i, batch := range batches {
+					o.collect(o.inputs[0], batch)
+					if i%4 == 3 {
+						round()
+					}
+					if (i+1)%every == 0 {
+						update()
+					}
+				}
+				for range 20 {
+					update()
+				}
+				b.ReportMetric(float64(o.visits)/orders, "visits/order")
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package multijoin
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -79,7 +80,10 @@ type buckets struct {
 	// repeats says that an entry is appended without a search for an equal one. Only a page of rows that has grown to maxPageLoads
 	// is searched even so, since no split would separate equal rows.
 	repeats bool
-	key     uint64 // of the current call on the table; a local variable would move to the heap
+	// pinned has the hashes of the buckets in which a reader has paused. Their pages are not merged, and oversized has those of them
+	// that have too many.
+	pinned, oversized []uint32
+	key               uint64 // of the current call on the table; a local variable would move to the heap
 }
 
 func pageKey(hash, number uint32) uint64 { return uint64(hash)<<32 | uint64(number) }
@@ -125,19 +129,56 @@ func pageCodec(name string) opstate.Codec[page] {
 	}
 }
 
-func openBuckets(store *keyed.Store, name, format string, width int, repeats bool) (*buckets, error) {
+// pageKeys describes the keys of a table of buckets.
+func pageKeys() (codec.Key[uint64], error) {
 	k, err := codec.KeyFor[uint64]()
-	if err != nil {
-		return nil, err
-	}
 	k.Codec, k.Hash = pageKeyCodec, func(k *uint64) uint64 { return hashOfPage(*k) }
 	k.HashAll = func(keys []uint64, out []uint64) {
 		for i, k := range keys {
 			out[i] = hashOfPage(k)
 		}
 	}
+	return k, err
+}
+
+func openBuckets(store *keyed.Store, name, format string, width int, repeats bool) (*buckets, error) {
+	k, err := pageKeys()
+	if err != nil {
+		return nil, err
+	}
 	table, err := keyed.OpenTable(store, name, k, pageCodec(format))
 	return &buckets{table: table, width: width, repeats: repeats}, err
+}
+
+// convertRows is openBuckets for rows that were stored in the same bytes, under the format name stored.
+func convertRows(store *keyed.Store, name, stored, format string, repeats bool) (*buckets, error) {
+	k, err := pageKeys()
+	if err != nil {
+		return nil, err
+	}
+	values := pageCodec(stored)
+	table, err := keyed.ConvertTable[uint64, page](store, name, k, &values)
+	values.Name = format
+	return &buckets{table: table, repeats: repeats}, err
+}
+
+// has reports whether a bucket has entries.
+func (b *buckets) has(hash uint32) bool {
+	head := b.read(hash, 0)
+	return head.entries != "" || head.pages > 0 && head.load > 0
+}
+
+// takePage removes one page from a bucket, and reports whether there are more. Until the last is taken, only has may read the bucket.
+func (b *buckets) takePage(hash uint32) (entries string, more bool) {
+	last := b.read(hash, 0).pages
+	entries = b.read(hash, last).entries
+	b.drop(hash, last)
+	if last > 1 {
+		b.edit(hash, 0).pages--
+	} else if last == 1 {
+		b.drop(hash, 0)
+	}
+	return entries, last > 1
 }
 
 // read returns a copy of a page, which is zero if there is none.
@@ -340,14 +381,36 @@ func (b *buckets) remove(hash uint32, entry string, count int64, refills bool) (
 	if had > 0 {
 		p.load -= loadOf(entry)
 	}
-	for p.pages > 0 && p.load*3 < int64(p.pages)*pageLoad {
+	b.shrink(hash, p, refills)
+	return had
+}
+
+// shrink merges the pages that a bucket no longer needs. head is its page 0.
+func (b *buckets) shrink(hash uint32, head *page, refills bool) {
+	for head.pages > 0 && head.load*3 < int64(head.pages)*pageLoad {
+		if slices.Contains(b.pinned, hash) {
+			if !slices.Contains(b.oversized, hash) {
+				b.oversized = append(b.oversized, hash)
+			}
+			return
+		}
 		b.merge(hash)
-		p = b.head(hash)
+		head = b.head(hash)
 	}
-	if p.pages == 0 && p.entries == "" && !refills {
+	if head.pages == 0 && head.entries == "" && !refills {
 		b.drop(hash, 0)
 	}
-	return had
+}
+
+// shrinkUnpinned catches up on the merges that pinned has put off.
+func (b *buckets) shrinkUnpinned() {
+	b.oversized = slices.DeleteFunc(b.oversized, func(hash uint32) bool {
+		if slices.Contains(b.pinned, hash) {
+			return false
+		}
+		b.shrink(hash, b.head(hash), false)
+		return true
+	})
 }
 
 // write replaces the entries of a page other than 0.

@@ -9,7 +9,7 @@ import (
 
 // This file applies the changes of a round to state: the retractions when it begins, and the insertions when it ends.
 
-// takeChanges turns the pending rows of an input into its delta, and starts their paths.
+// takeChanges turns the pending rows of an input into its delta.
 func (o *operator) takeChanges(in *input) {
 	if len(in.pending) == 0 {
 		return
@@ -21,8 +21,15 @@ func (o *operator) takeChanges(in *input) {
 	} else {
 		in.pending, in.delta[insertion].changes = in.delta[insertion].changes, in.pending
 	}
+	in.delta[retraction].link()
+	// While the other inputs load, each visits a row once, and all but the last in vain. That is no reason to evict it.
+	o.tolerate((len(o.inputs) - 2) * len(in.delta[insertion].changes))
+}
+
+// startPaths starts the paths of the changes of an input, once no row that they may need is waiting.
+func (o *operator) startPaths(in *input) {
+	in.delta[insertion].link()
 	for s := range in.delta {
-		in.delta[s].link()
 		o.startAll(o.rowPaths[s][in.number], in.delta[s].changes)
 	}
 	o.startTransients(in)
@@ -162,7 +169,8 @@ func (o *operator) retract(in *input, n *netChange) {
 		wanted = min(wanted, stored-kept)
 	}
 	for removed < wanted {
-		had := in.rows.remove(n.hash, n.row, wanted-removed, in.Unique && in.delta[insertion].hasBucket(n.hash))
+		refills := in.Unique && in.delta[insertion].hasBucket(n.hash) && o.phase == joining
+		had := in.rows.remove(n.hash, n.row, wanted-removed, refills)
 		if had == 0 {
 			break
 		}
@@ -175,26 +183,29 @@ func (o *operator) retract(in *input, n *netChange) {
 		d := &in.delta[retraction]
 		d.changes = append(d.changes, change{n.row, n.hash, retraction, removed})
 	}
-	// A job that began in the middle of a changelog sees retractions of rows that it never had. A sink may have their results,
-	// so they are retracted as a join of two inputs would. They affect no other result.
-	if removed < n.retracted && !in.Outer {
-		o.start(o.rowPaths[retraction][in.number], n.row, n.retracted-removed)
+	if removed < n.retracted {
+		o.withdraw(in, in.guarded, n.row, n.retracted-removed)
 	}
 }
 
 // changePadding handles the keys of an outer input that have changes of one sign only, and no unchanged rows. Such a key
-// has lost its last row or gained its first one, so its padding changes with the opposite sign.
+// has lost its last row or gained its first one, so its padding changes with the opposite sign. If the operator rewrites, a key whose
+// rows are all replaced has transient padding: an earlier attempt may have seen it without rows.
 func (o *operator) changePadding(in *input, s sign) {
 	d := &in.delta[s]
 	in.rows.readAhead(len(d.changes), func(i int) uint32 { return d.changes[i].hash })
 	for i, c := range d.changes {
 		o.trim(1)
 		o.value = in.format.value(o.value, c.row, in.key)
+		p := o.paddingPaths[1-s][in.number]
 		if in.isChanged(1-s, c.hash, o.value) {
-			continue
+			if s == insertion || !o.rewrites {
+				continue
+			}
+			p = o.transientPaddingPaths[in.number]
 		}
 		if isFirstOfKey := int(d.find(in, c.hash, in.key, o.value, 0)) == i+1; isFirstOfKey && !in.hasUnchanged(c.hash, o.value) {
-			o.start(o.paddingPaths[1-s][in.number], c.row, 1)
+			o.start(p, c.row, 1)
 		}
 	}
 }
@@ -270,7 +281,7 @@ func (o *operator) applyUpdates(updates []indexUpdate) {
 
 // trim keeps state within its memory budget during a long step, after so many more accesses. No pointer to a page may be in use.
 func (o *operator) trim(accesses int) {
-	o.accesses += accesses
+	o.accesses, o.visits = o.accesses+accesses, o.visits+int64(accesses)
 	if o.store.NeedsTrim(o.accesses) {
 		o.accesses = 0
 		o.store.Trim()

@@ -40,11 +40,29 @@
 // The subtasks exchange tuples on a feedback edge, in steps. A step has one message from each subtask to each other one, which also
 // says whether the sender has work left. A single subtask sends no messages.
 //
+// # Waiting rows
+//
+// In refund JOIN purchase JOIN rate, a changed rate finds all purchases of its currency, although few have a refund. Such a dead end
+// costs a visit and has no result. A subtask tolerates a few dead ends for each row that it stores or emits. After that it evicts their
+// rows: a purchase leaves its table and its indexes, and waits in the subtask of the key for which it lacks a partner. No path visits it
+// there. It is still stored once.
+//
+// A row waits for one partner, however many it lacks, as a clause of a SAT solver watches one literal. Other partners may come and go at
+// no cost. A row whose partners all wait at other keys lacks a partner too, so evictions spread along a chain. Partners that wait at the
+// same key count as present, so no two rows wait for each other. A row also waits if it fails a condition together with its only partner.
+//
+// While any row waits, two phases precede the paths of a round:
+//
+//   - Withdrawing. A retracted row that is not in its table is removed from the waiting rows. It had no results.
+//   - Admitting. Each inserted row announces its keys, which releases the rows that wait for it. Those return to their tables as
+//     unchanged rows, and may release others. Released rows are first checked for their other partners, and so are inserted rows where
+//     that may pay. A row that lacks one waits at once, and releases nothing.
+//
 // # Replays
 //
 // Where opspec.Rewrites applies, changes do not cancel without a trace. A row that is retracted and inserted again counts as both.
 // A row that is inserted and retracted again is transient: each of its results is inserted and at once retracted, among the
-// round's retractions.
+// round's retractions. The padding of a key is transient if the round replaces all its rows.
 //
 // # Example
 //
@@ -62,7 +80,8 @@
 // operator.go collects the input, and round.go runs the rounds. changes.go applies a round to state. path.go plans the stages,
 // probe.go runs them, and queue.go moves tuples between them. result.go builds the output, and message.go is what travels between
 // subtasks. input.go has the state of an input, bucket.go its data structure, and row.go the format of a row. prefetch.go warms the
-// cache, and statetext.go prints stored state.
+// cache, and statetext.go prints stored state. side.go says which partners a row needs, waiting.go moves the rows that lack one, and
+// rejected.go finds those that fail a condition.
 //
 // The invariants of package exec apply, and these:
 //
@@ -70,4 +89,7 @@
 //	    exactly the join of the input before it. That also holds for unaligned checkpoints, whose barriers wait here.
 //	I2  The bytes of a stored or pending row are never overwritten, so tuples and results refer to them without a copy.
 //	I3  The tuples in memory are bounded, however many results a change has: a stage pauses while a later one is congested.
+//	    Waiting rows are released page by page, but a round keeps a few bytes for each key whose rows it releases.
+//	I4  While the paths of a round run, a waiting row has no result with any rows from before, during or after the round. So the
+//	    output does not depend on which rows wait.
 package multijoin

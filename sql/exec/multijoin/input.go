@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
-	"github.com/weirstream/weir/state/keyed"
+	"github.com/weirstream/weir/state"
 )
 
 // sign tells the two halves of a change apart. It indexes arrays.
@@ -35,6 +36,8 @@ type input struct {
 	indexes []*index
 	// required are the cells in which a NULL keeps a row out of the result. Such a row is not stored.
 	required key
+	// sides has that of key, and then one for each index. guarded are those at which a row can wait, in the order of the joins.
+	sides, guarded []*side
 
 	pending []change // have arrived since the round began
 	delta   [2]delta // the changes of the current round, by sign
@@ -124,15 +127,44 @@ func (in *input) indexOn(columns []int) *index {
 	return nil
 }
 
-// open opens the tables of the input.
-func (in *input) open(store *keyed.Store) (err error) {
-	name := fmt.Sprintf("input%d", in.number+1)
-	in.rows, err = openBuckets(store, name+".rows", in.rowsFormat(), 0, in.Distinct)
+// stateName returns the name of one of the input's tables.
+func (in *input) stateName(table string) string { return fmt.Sprintf("input%d.%s", in.number+1, table) }
+
+// open opens the tables of the input. Its rows have the format fencedRowsFormat if it is the last input.
+func (in *input) open(ctx *operators.Context, isLast bool) (err error) {
+	store, name := ctx.State(), in.stateName("rows")
+	plain, fenced := in.rowsFormat(rowsFormat, in.Keys), in.rowsFormat(fencedRowsFormat, in.Keys)
+	switch {
+	case !isLast:
+		in.rows, err = openBuckets(store, name, plain, 0, in.Distinct)
+	case hasPlainRows(ctx, name):
+		in.rows, err = convertRows(store, name, plain, fenced, in.Distinct)
+	default:
+		in.rows, err = openBuckets(store, name, fenced, 0, in.Distinct)
+	}
 	for i := 0; i < len(in.indexes) && err == nil; i++ {
 		x := in.indexes[i]
-		x.locators, err = openBuckets(store, fmt.Sprintf("%s.index%d", name, i+1), in.indexFormat(x), in.locatorWidth(), true)
+		x.locators, err = openBuckets(store, in.stateName(fmt.Sprint("index", i+1)), in.indexFormat(x), in.locatorWidth(), true)
+	}
+	for i := 0; i < len(in.guarded) && err == nil; i++ {
+		s := in.guarded[i]
+		table := fmt.Sprint("waiting", slices.Index(in.sides, s))
+		if s.isRejected {
+			table = fmt.Sprint("rejected", s.needs[0].input.number+1)
+		}
+		s.waiting, err = openBuckets(store, in.stateName(table), in.rowsFormat(rowsFormat, s.columns), 0, in.Distinct)
+		s.store, s.hasWaited = store, err == nil && s.waiting.table.Rows.Count() > 0
 	}
 	return err
+}
+
+// hasPlainRows reports whether the restored state has a table with this name in rowsFormat.
+func hasPlainRows(ctx *operators.Context, name string) bool {
+	return ctx.Restore != nil && slices.ContainsFunc(ctx.Restore.Files, func(f *state.SnapshotFile) bool {
+		return slices.ContainsFunc(f.Sections(), func(s state.Section) bool {
+			return s.Operator == ctx.UID && s.Name == name && strings.Contains(s.Format, rowsFormat+":")
+		})
+	})
 }
 
 // change is a row with the hash of its Keys.

@@ -6,11 +6,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -51,10 +53,10 @@ func complete(inputs ...opspec.MultiJoinInput) opspec.MultiJoinSpec {
 	}
 }
 
-// randomSpec returns a tree of two to five inputs. Unique and Distinct are random, since the result must not depend on them.
+// randomSpec returns a tree of two to six inputs. Unique and Distinct are random, since the result must not depend on them.
 func randomSpec(r *rand.Rand, outer bool) opspec.MultiJoinSpec {
 	inputs := []opspec.MultiJoinInput{{Unique: r.IntN(2) == 0, Distinct: r.IntN(2) == 0}}
-	for range 1 + r.IntN(4) {
+	for range 1 + r.IntN(5) {
 		keys, parent := keyChoices[r.IntN(len(keyChoices))], r.IntN(len(inputs))
 		inputs = append(inputs, opspec.MultiJoinInput{
 			Parent: parent, Keys: keys[r.IntN(len(keys))], ParentKeys: keys[r.IntN(len(keys))],
@@ -96,6 +98,7 @@ func nestedLoops(spec opspec.MultiJoinSpec, tables []bag) bag {
 type model struct {
 	*cluster
 	written  opspec.MultiJoinSpec // the join as SQL has it, whose root is input 0
+	terms    []term               // of its condition
 	tables   []bag
 	rows     [][]string // of tables, in a slice to choose from
 	retracts bool
@@ -115,6 +118,60 @@ func newModel(t testing.TB, r *rand.Rand, spec opspec.MultiJoinSpec) *model {
 	return m
 }
 
+// term is the condition that the column refB of one input is not greater than that of another. A NULL fails it.
+type term [2]int
+
+func (t term) column(i int) int { return t[i]*len(columnTypes) + refB }
+
+func filterOf(terms []term) func(*opspec.Runtime) opspec.Filter {
+	if len(terms) == 0 {
+		return nil
+	}
+	return func(*opspec.Runtime) opspec.Filter {
+		return func(b *column.Batch, rows []int32) []int32 {
+			return slices.DeleteFunc(slices.Clone(rows), func(i int32) bool {
+				return slices.ContainsFunc(terms, func(t term) bool {
+					x, y := &b.Columns[t.column(0)], &b.Columns[t.column(1)]
+					return x.Null(int(i)) || y.Null(int(i)) || x.Ints[i] > y.Ints[i]
+				})
+			})
+		}
+	}
+}
+
+// require sets the condition for the next start of the subtasks.
+func (m *model) require(terms ...term) {
+	m.terms, m.spec.Condition = terms, filterOf(terms)
+	m.spec.PairCondition = func(a, b int) func(*opspec.Runtime) opspec.Filter {
+		return filterOf(slices.DeleteFunc(slices.Clone(terms), func(t term) bool { return t != term{a, b} && t != term{b, a} }))
+	}
+}
+
+// requireAtRandom sets a condition with a term for some of the joins.
+func (m *model) requireAtRandom() {
+	var terms []term
+	for i, in := range m.written.Inputs {
+		if i > 0 && m.random.IntN(3) == 0 {
+			terms = append(terms, []term{{i, in.Parent}, {in.Parent, i}}[m.random.IntN(2)])
+		}
+	}
+	m.require(terms...)
+}
+
+// result returns the join of the current tables.
+func (m *model) result() bag {
+	all := nestedLoops(m.written, m.tables)
+	for _, t := range m.terms {
+		maps.DeleteFunc(all, func(row string, _ int) bool {
+			fields := strings.Fields(row)
+			x, errX := strconv.ParseInt(fields[t.column(0)], 10, 64)
+			y, errY := strconv.ParseInt(fields[t.column(1)], 10, 64)
+			return errX != nil || errY != nil || x > y
+		})
+	}
+	return all
+}
+
 // share returns the results that a subtask must emit: those of its keys of the last join.
 func (m *model) share(all bag, subtask int) bag {
 	last, own := m.written.Inputs[len(m.tables)-1], bag{}
@@ -131,7 +188,7 @@ func (m *model) share(all bag, subtask int) bag {
 func (m *model) restart(parallelism int, snapshots [][]byte, onDisk bool) {
 	m.start(parallelism, snapshots, onDisk)
 	m.results = nil
-	all := nestedLoops(m.written, m.tables)
+	all := m.result()
 	for i := range parallelism {
 		m.results = append(m.results, m.share(all, i))
 	}
@@ -193,7 +250,7 @@ func (m *model) changeAtRandom(values, most int) {
 func (m *model) barrier() flow.CheckpointID {
 	m.last++
 	b := flow.Barrier{Checkpoint: m.last}
-	m.expected[b] = nestedLoops(m.written, m.tables)
+	m.expected[b] = m.result()
 	m.broadcast(b)
 	return m.last
 }
@@ -203,7 +260,7 @@ func (m *model) finish() {
 	m.broadcast(flow.Watermark{Time: flow.MaxTime})
 	m.broadcast(flow.EndOfInput{})
 	m.settle()
-	all := nestedLoops(m.written, m.tables)
+	all := m.result()
 	for i, s := range m.subtasks {
 		if want := m.share(all, i); !s.drained || !maps.Equal(m.results[i], want) {
 			m.t.Fatalf("subtask %d (drained: %v) ends with\n%v\nwant\n%v", i, s.drained, m.results[i], want)
@@ -219,6 +276,13 @@ func setLimits(t *testing.T, load int64, budget, queued int, mask uint32) {
 	pageLoad, stepBudget, maxQueued, hashMask = load, budget, queued, mask
 }
 
+// setTolerance replaces maxTolerance until the test ends. Subtasks then open without any.
+func setTolerance(t *testing.T, deadEnds int64) {
+	oldFirst, oldMax := firstTolerance, maxTolerance
+	t.Cleanup(func() { firstTolerance, maxTolerance = oldFirst, oldMax })
+	firstTolerance, maxTolerance = 0, deadEnds
+}
+
 // Random joins get random changes in random interleavings, with checkpoints that complete, are aborted, or are restored at
 // another parallelism and on another backend. At each barrier the output must be exactly the join of the input before it.
 func TestAgainstNestedLoops(t *testing.T) {
@@ -228,19 +292,30 @@ func TestAgainstNestedLoops(t *testing.T) {
 			if seed%2 == 0 { // the mask leaves only the key group, so that keys collide
 				setLimits(t, 8, 2+r.IntN(20), 1+r.IntN(10), []uint32{7 << 29, hashMask}[r.IntN(2)])
 			}
+			if seed%7 > 0 {
+				setTolerance(t, int64(r.IntN(2)*r.IntN(4)))
+			}
 			grows := seed%5 == 0 // only then does a watermark promise results
 			m := newModel(t, r, randomSpec(r, !grows))
 			m.retracts, m.spec.Rewrites = !grows, seed%4 < 2
 			if root := r.IntN(len(m.tables)); !m.spec.Inputs[root].Outer {
 				m.spec.Inputs = opspec.Rerooted(m.spec.Inputs, root)
 			}
+			conditional := seed%3 == 1
+			if conditional {
+				m.requireAtRandom()
+			}
 			m.restart(1+r.IntN(4), nil, r.IntN(4) == 0)
-			values, most := 3+r.IntN(4), 16-2*len(m.tables)
+			values, most := 3+r.IntN(4), max(16-2*len(m.tables), 5)
 			for event := range 120 {
 				m.changeAtRandom(values, most)
 				switch r.IntN(30) {
 				case 0:
-					m.restart(1+r.IntN(4), m.checkpoint(m.barrier()), r.IntN(4) == 0)
+					snapshots := m.checkpoint(m.barrier())
+					if conditional && r.IntN(2) == 0 {
+						m.requireAtRandom()
+					}
+					m.restart(1+r.IntN(4), snapshots, r.IntN(4) == 0)
 				case 1:
 					id := m.barrier()
 					m.changeAtRandom(values, most)
@@ -256,7 +331,7 @@ func TestAgainstNestedLoops(t *testing.T) {
 				case 3, 4, 5:
 					w := flow.Watermark{Time: flow.Time(event)}
 					if grows {
-						m.expected[w] = nestedLoops(m.written, m.tables)
+						m.expected[w] = m.result()
 					}
 					m.broadcast(w)
 				}
@@ -264,7 +339,7 @@ func TestAgainstNestedLoops(t *testing.T) {
 					m.step()
 				}
 			}
-			if seed%3 == 0 && !grows {
+			if seed%6 < 2 && !grows {
 				m.retractAll()
 			}
 			m.finish()
@@ -281,13 +356,11 @@ func (m *model) retractAll() {
 	}
 	m.settle()
 	for _, s := range m.subtasks {
-		for _, in := range s.op.inputs {
-			left := in.rows.table.Rows.Count()
-			for _, x := range in.indexes {
-				left += x.locators.table.Rows.Count()
-			}
-			if left > 0 {
-				m.t.Fatalf("subtask %d has %d pages of input %d", s.index, left, in.number)
+		for _, side := range s.op.sides {
+			for _, b := range []*buckets{side.active(), side.waiting} {
+				if b != nil && b.table.Rows.Count() > 0 {
+					m.t.Fatalf("subtask %d has %d pages of input %d", s.index, b.table.Rows.Count(), side.input.number)
+				}
 			}
 		}
 	}
@@ -392,7 +465,7 @@ func TestReplayLeavesNoStaleRow(t *testing.T) {
 			round(m.send, changes[:run/2+1]...)
 			m.start(1, snapshots, false)
 			round(m.change, changes...)
-			got, want := slices.Sorted(maps.Values(sink)), slices.Sorted(maps.Keys(nestedLoops(m.written, m.tables)))
+			got, want := slices.Sorted(maps.Values(sink)), slices.Sorted(maps.Keys(m.result()))
 			if !slices.Equal(got, want) {
 				t.Errorf("%s, run %d: the sink has %q, want %q", name, run, got, want)
 			}
@@ -449,6 +522,7 @@ func TestHotKey(t *testing.T) {
 // A message from another node may be damaged in any way.
 func FuzzMessage(f *testing.F) {
 	m := message{tuples: []*tuples{{rows: []string{"\x00a"}, heads: []tupleHead{{1, 2}}}}, updates: []indexUpdate{{3, 4, 5, insertion}}}
+	m.moves = []move{{"\x00b", 1, 2, 3, moveCheck, inserted}}
 	data, _ := messageCodec{}.Append(nil, &m)
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {

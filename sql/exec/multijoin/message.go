@@ -14,6 +14,7 @@ type message struct {
 	from int
 	status
 	tuples  []*tuples
+	moves   []move
 	updates []indexUpdate // only in the last step
 }
 
@@ -22,6 +23,10 @@ type status struct {
 	// By sign: whether the sender has tuples left or has just sent some, and its highest level with too many of them.
 	busy      [2]bool
 	congested [2]int
+	// moving says that the sender has just sent moves, or has rows left to release.
+	moving bool
+	// waiting has the sides at which the sender may have waiting rows: when the round began, or in the last step.
+	waiting sideSet
 	// stop is where the sender's input stood when it began the round.
 	stop inputStop
 	// workNanos is how long the sender has worked on the round, or waited for its outputs.
@@ -45,7 +50,7 @@ func (s *status) merge(other *status) {
 		s.stop.barrier = 0
 	}
 	s.stop.ended, s.workNanos = s.stop.ended && other.stop.ended, max(s.workNanos, other.workNanos)
-	s.taken = max(s.taken, other.taken)
+	s.taken, s.moving, s.waiting = max(s.taken, other.taken), s.moving || other.moving, s.waiting|other.waiting
 }
 
 // indexUpdate adds a locator to a bucket of an index, or removes it.
@@ -66,7 +71,8 @@ func Feedback(inputs int) *jobgraph.Feedback {
 // messageCodec is the flow.Codec of messages between nodes. No checkpoint contains them.
 type messageCodec struct{}
 
-// Fingerprint implements flow.Codec.
+// Fingerprint implements flow.Codec. It is part of the fingerprint of released jobs, and all nodes of a job have the same build, so it
+// does not change with the encoding.
 func (messageCodec) Fingerprint() string { return "multijoin1" }
 
 // ReadsCopies implements codec.Copier.
@@ -89,6 +95,7 @@ func bit(b bool) int64 {
 // Append implements flow.Codec.
 func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
 	buf = appendInts(buf, int64(m.from), int64(m.stop.barrier), bit(m.stop.ended), m.workNanos, int64(m.taken))
+	buf = appendInts(buf, bit(m.moving), int64(m.waiting))
 	for s := range m.busy {
 		buf = appendInts(buf, bit(m.busy[s]), int64(m.congested[s]))
 	}
@@ -102,6 +109,11 @@ func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
 		for _, row := range t.rows {
 			buf = rowdata.AppendText(buf, row)
 		}
+	}
+	buf = appendInts(buf, int64(len(m.moves)))
+	for _, v := range m.moves {
+		buf = appendInts(buf, int64(v.origin)<<16|int64(v.kind)<<8|int64(v.side), int64(v.hash), v.count)
+		buf = rowdata.AppendText(buf, v.row)
 	}
 	buf = appendInts(buf, int64(len(m.updates)))
 	for _, u := range m.updates {
@@ -117,6 +129,7 @@ func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
 	d, memory := rowdata.Decoder{Buf: buf}, arena{make([]byte, 0, min(len(buf), arenaChunk))}
 	*m = message{from: int(d.Int())}
 	m.stop, m.workNanos, m.taken = inputStop{flow.CheckpointID(d.Int()), d.Int() != 0}, d.Int(), int(d.Int())
+	m.moving, m.waiting = d.Int() != 0, sideSet(d.Int())
 	for s := range m.busy {
 		m.busy[s], m.congested[s] = d.Int() != 0, int(d.Int())
 	}
@@ -131,6 +144,11 @@ func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
 			t.rows[i] = memory.add(d.Bytes())
 		}
 		m.tuples = append(m.tuples, t)
+	}
+	m.moves = make([]move, d.Count())
+	for i := range m.moves {
+		tag, hash, count := d.Int(), d.Int(), d.Int()
+		m.moves[i] = move{memory.add(d.Bytes()), count, uint32(hash), uint8(tag), moveKind(tag >> 8), origin(tag >> 16)}
 	}
 	m.updates = make([]indexUpdate, d.Count())
 	for i := range m.updates {

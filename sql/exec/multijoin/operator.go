@@ -2,6 +2,7 @@ package multijoin
 
 import (
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
@@ -19,6 +20,8 @@ type operator struct {
 	spec     opspec.MultiJoinSpec
 	inputs   []*input
 	indexes  []*index
+	sides    []*side
+	pairs    []*pair
 	messages operators.Input[message]
 	out      exec.Out
 	ctx      *operators.Context
@@ -30,10 +33,10 @@ type operator struct {
 	ownHash        uint32 // a hash whose bucket this subtask owns
 
 	// The plan. The arrays are indexed by sign, and the paths then by their input.
-	rowPaths, paddingPaths [2][]*path
-	transientPaths         []*path
-	levels                 [2][]level
-	stages                 []*stage
+	rowPaths, paddingPaths                [2][]*path
+	transientPaths, transientPaddingPaths []*path
+	levels                                [2][]level
+	stages                                []*stage
 
 	// The input for the next round.
 	memory                    arena
@@ -44,18 +47,30 @@ type operator struct {
 	pausing                   bool // a round has ended, and pauseEnd may not have come
 	pauseEnd                  flow.Time
 
+	// waiting has the sides at which some subtask may have waiting rows, and checked those at which changed rows are checked.
+	waiting, checked sideSet
+	// tolerance is how many more dead ends the subtask accepts before it evicts rows.
+	tolerance int64
+	// stuck says that the last round had dead ends that no eviction could prevent, mostly because their rows had just changed.
+	stuck  bool
+	visits int64 // accesses of state since the subtask has opened
+
 	// The current round.
-	phase        phase
-	steps        int
-	peers        []peer
-	heard        int       // peers with a message in their inbox
-	own          status    // after the last step
-	agreed       inputStop // of all subtasks, at the end of the last round
-	blockedSince int64     // when the last step ended, if the outputs were full then
+	phase         phase
+	peers         []peer
+	heard         int       // peers with a message in their inbox
+	own           status    // after the last step
+	agreed        inputStop // of all subtasks, at the end of the last round
+	blockedSince  int64     // when the last step ended, if the outputs were full then
+	queuedMoves   int
+	releases      []release
+	knowsArrivals bool // the announcements of all subtasks have come
+	hasPins       bool // some table has pinned buckets
 
 	// The current step.
 	budget   int
 	sent     [2]bool // by sign: tuples have left for other subtasks
+	moved    bool    // moves have left that need another step, or releases remain
 	unsent   bool    // the messages wait for Send
 	accesses int     // of state, since it was last trimmed
 
@@ -66,13 +81,16 @@ type operator struct {
 	selected []indexUpdate
 	slots    []int32
 	net      []netChange
+	tables   []*buckets
 	group    pageGroup
 }
 
 // New returns a multi-way join. Its node in the job graph needs the edge of Feedback.
 func New(spec opspec.MultiJoinSpec) operators.Operator {
-	o := &operator{spec: spec, roundRows: minRoundRows}
+	o := &operator{spec: spec, roundRows: minRoundRows, tolerance: firstTolerance}
 	o.inputs, o.indexes = newInputs(spec.Inputs)
+	o.pairs, o.sides = newPairs(o.inputs, newSides(o.inputs))
+	o.waiting = math.MaxUint64 // until the first step has told the subtasks what the others have restored
 	for _, in := range spec.Inputs {
 		o.result.form = slices.Concat(o.result.form, rowdata.FormOf(in.Types...))
 	}
@@ -99,7 +117,7 @@ func (o *operator) Open(ctx *operators.Context) error {
 	o.rewrites = o.spec.Rewrites.In(ctx)
 	o.planPaths()
 	r := &o.result
-	r.output, r.emit = o.spec.Output, o.out.Emitter()
+	r.output, r.emit, r.judge = o.spec.Output, o.out.Emitter(), o.judge
 	r.all.Columns, r.picked.Columns = make([]column.Column, len(r.form)), make([]column.Column, len(r.output))
 	if o.spec.Condition != nil {
 		r.condition = o.spec.Condition(opspec.NewRuntime(ctx))
@@ -107,10 +125,11 @@ func (o *operator) Open(ctx *operators.Context) error {
 	o.messages.Record = o.receive
 	for _, in := range o.inputs {
 		in.port.Record = func(b *column.Batch, _ flow.Time) { o.collect(in, b) }
-		if err := in.open(o.store); err != nil {
+		if err := in.open(ctx, in.number == len(o.inputs)-1); err != nil {
 			return err
 		}
 	}
+	o.openPairs()
 	return nil
 }
 
@@ -150,10 +169,15 @@ func (o *operator) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	if o.phase != idle || o.pendingRows > 0 {
 		return errors.New("a multi-way join cannot take a snapshot while it has rows to process")
 	}
-	mayHaveRows := func(in *input) bool { return o.store.MayHaveKeys(in.rows.table.Rows) }
-	mayHaveLocators := func(x *index) bool { return o.store.MayHaveKeys(x.locators.table.Rows) }
-	if o.out.Description != nil && (slices.ContainsFunc(o.inputs, mayHaveRows) || slices.ContainsFunc(o.indexes, mayHaveLocators)) {
+	mayHaveKeys := func(s *side) bool { return o.store.MayHaveKeys(s.active().table.Rows) || s.mayHaveWaiting() }
+	if o.out.Description != nil && slices.ContainsFunc(o.sides, mayHaveKeys) {
 		s.AddBytes(o.ctx.Section(exec.DescriptionState, state.Task, exec.DescriptionFormat), o.out.Description)
+	}
+	// An empty table writes no section, but fencedRowsFormat must be in each snapshot that has waiting rows.
+	if last := o.inputs[len(o.inputs)-1]; last.rows.table.Rows.Len() == 0 && slices.ContainsFunc(o.sides, (*side).mayHaveWaiting) {
+		fence := o.ctx.Section(last.stateName("rows"), state.Keyed, last.rows.table.Rows.Format())
+		fence.KeyGroup = o.ctx.Groups.From
+		s.AddBytes(fence, make([]byte, 4)) // the number of entries
 	}
 	return o.store.Snapshot(s)
 }

@@ -1,6 +1,7 @@
 package multijoin
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -18,15 +19,15 @@ type path struct {
 	first *stage
 }
 
-// pathKind says what has changed at the start of a path.
+// pathKind says what has changed at the start of a path. Transient padding has both bits.
 type pathKind uint8
 
 const (
-	ofRows pathKind = iota
+	ofRows pathKind = 0
 	// ofPadding: a tuple begins with some row that has the key, which the result does not show.
-	ofPadding
+	ofPadding pathKind = 1
 	// ofTransients runs among the retractions. It joins a row with all rows from before the round, and inserts and retracts each result.
-	ofTransients
+	ofTransients pathKind = 2
 )
 
 // stageKind is the operation that a stage applies to a tuple.
@@ -66,6 +67,8 @@ type stage struct {
 	index     *index
 	// outer pads a tuple without a match, and seesDelta also finds the rows that the round changes with the path's sign.
 	outer, seesDelta bool
+	// evicts is the side of sourceKey, if a tuple without a match may be one of many that a single change has caused. Otherwise it is nil.
+	evicts *side
 
 	queue    queue
 	cursor   cursor
@@ -78,14 +81,25 @@ type link struct{ from, to, child *input }
 // cost ranks the links that a path may take next. Those that may drop a tuple come before those that cannot, and those that
 // find one row before those that multiply the tuples.
 func (l link) cost() (c int) {
-	down := l.to == l.child
-	if down && l.child.Outer {
+	if l.to == l.child && l.child.Outer {
 		c++
 	}
-	if !l.to.Unique || !down && !slices.Equal(l.child.ParentKeys, l.to.Keys) {
+	if l.multiplies() {
 		c += 2
 	}
 	return c
+}
+
+// multiplies reports whether a link may find many rows.
+func (l link) multiplies() bool {
+	return !l.to.Unique || l.to != l.child && !slices.Equal(l.child.ParentKeys, l.to.Keys)
+}
+
+// precedes reports whether a path takes l before other. Among equals it keeps to the order of the joins, so that it multiplies no
+// tuple that a chain of binary joins would have dropped by then.
+func (l link) precedes(other link) bool {
+	position := func(l link) int { return max(l.from.number, l.to.number) }
+	return cmp.Or(l.cost()-other.cost(), position(l)-position(other)) < 0
 }
 
 // nextLink returns the best link from an input that the path has visited to one that it has not. If the path is that of a
@@ -99,8 +113,8 @@ func (p *path) nextLink(inputs []*input) (best link, ok bool) {
 		if p.slots[child.number] >= 0 {
 			l.from, l.to = l.to, l.from
 		}
-		usable := p.slots[l.from.number] >= 0 && p.slots[l.to.number] < 0 && (p.kind != ofPadding || child.Parent != p.start)
-		if usable && (!ok || l.cost() < best.cost()) {
+		usable := p.slots[l.from.number] >= 0 && p.slots[l.to.number] < 0 && (p.kind&ofPadding == 0 || child.Parent != p.start)
+		if usable && (!ok || l.precedes(best)) {
 			best, ok = l, true
 		}
 	}
@@ -122,7 +136,7 @@ func (o *operator) newPath(start *input, s sign, kind pathKind) *path {
 		last, o.stages = &next, append(o.stages, &next)
 	}
 	add(stage{kind: stageStart, width: 1})
-	width := 1
+	width, multiplied := 1, false
 	for l, ok := p.nextLink(o.inputs); ok; l, ok = p.nextLink(o.inputs) {
 		from, to := l.child.ParentKeys, l.child.Keys
 		if l.from == l.child {
@@ -131,18 +145,22 @@ func (o *operator) newPath(start *input, s sign, kind pathKind) *path {
 		hop := stage{
 			kind: stageLookup, width: width, source: l.from, slot: p.slots[l.from.number], sourceKey: l.from.format.keyOf(from),
 			target: l.to, targetKey: l.to.format.keyOf(to), index: l.to.indexOn(to),
-			outer: l.to == l.child && l.child.Outer, seesDelta: l.to.rank > start.rank || kind == ofTransients,
+			outer: l.to == l.child && l.child.Outer, seesDelta: l.to.rank > start.rank || kind&ofTransients != 0,
 		}
+		if multiplied && hop.slot > 0 && !hop.outer {
+			hop.evicts = l.from.sideOn(from)
+		}
+		multiplied = multiplied || l.multiplies()
 		if hop.index != nil {
 			hop.kind = stageIndex
 			add(hop)
-			hop.kind = stageFetch
+			hop.kind, hop.evicts = stageFetch, nil
 		}
 		add(hop)
 		p.slots[l.to.number] = width
 		width++
 	}
-	if kind == ofPadding {
+	if kind&ofPadding != 0 {
 		p.slots[p.start] = -1
 	}
 	by := o.inputs[o.spec.PartitionInput]
@@ -167,8 +185,12 @@ func (o *operator) planPaths() {
 		}
 	}
 	if o.spec.Rewrites {
-		for _, in := range o.inputs {
-			o.transientPaths = append(o.transientPaths, o.newPath(in, retraction, ofTransients))
+		o.transientPaths, o.transientPaddingPaths = make([]*path, len(o.inputs)), make([]*path, len(o.inputs))
+		for i, in := range o.inputs {
+			o.transientPaths[i] = o.newPath(in, retraction, ofTransients)
+			if in.Outer {
+				o.transientPaddingPaths[i] = o.newPath(in, retraction, ofTransients|ofPadding)
+			}
 		}
 	}
 	for _, st := range o.stages {

@@ -7,7 +7,7 @@ import (
 )
 
 // This file runs the stages. Each call works on the first batch of a stage's queue, until that is finished or the step's
-// budget is used up. State does not change meanwhile, so a stage can pause anywhere in the bucket of a hot key.
+// budget is used up. A stage can pause anywhere in the bucket of a hot key: meanwhile, state only loses rows that have no results.
 
 // cursor records the progress of a stage within the first tuple of its queue, so that the stage can pause and resume.
 type cursor struct {
@@ -40,13 +40,20 @@ func (o *operator) run(s *stage) {
 	o.finish(s, done)
 }
 
+// table returns the state that a stage reads.
+func (s *stage) table() *buckets {
+	if s.kind == stageIndex {
+		return s.index.locators
+	}
+	return s.target.rows
+}
+
 // probe runs a stage that reads state, and returns how many tuples it has finished.
 func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) {
-	table := s.target.rows
-	if s.kind == stageIndex {
-		table = s.index.locators
-	}
-	if !s.cursor.active {
+	table := s.table()
+	if s.cursor.active {
+		heads = heads[:1] // its bucket may shrink before the next tuple reads it
+	} else {
 		table.readAhead(len(heads), func(i int) uint32 { return heads[i].hash() })
 	}
 	var group []tupleHead
@@ -89,7 +96,11 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 		return true
 	}
 	c := &s.cursor
-	if bucket.entries == "" && bucket.pages == 0 && !s.outer && (!s.seesDelta || len(s.target.delta[s.path.sign].changes) == 0) {
+	isEmpty := bucket.entries == "" && bucket.pages == 0 && !c.active
+	if isEmpty && !s.outer && (!s.seesDelta || !s.target.delta[s.path.sign].hasBucket(h.hash())) {
+		if s.evicts != nil {
+			o.deadEnd(s, rows[s.slot], h.hash())
+		}
 		return true
 	}
 	if !c.active {
@@ -208,10 +219,13 @@ func (o *operator) emit(s *stage, heads []tupleHead, rows []string) (done int) {
 	for done < len(heads) && o.budget > 0 {
 		o.budget--
 		next, changes := s.path.sign, heads[done].count
-		if s.path.kind == ofTransients {
+		if s.path.kind&ofTransients != 0 {
 			next, changes = [...]sign{insertion, retraction}[c.emitted], 2
 		}
 		r.add(o.inputs, s.path, next, rows[done*s.width:])
+		for _, p := range o.pairs {
+			p.note(s.path, rows[done*s.width:])
+		}
 		c.emitted++
 		if c.emitted == changes {
 			c.emitted = 0

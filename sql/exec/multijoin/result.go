@@ -17,6 +17,7 @@ type result struct {
 	ops       []operators.Op
 	retracts  bool // some of ops is a Delete
 	condition opspec.Filter
+	judge     func(passed int) // is told how many rows of all pass it
 	output    []int
 	picked    column.Batch // the columns of output
 	emit      func(b *column.Batch)
@@ -78,10 +79,13 @@ func (r *result) flush() {
 		all.Ops = r.ops
 	}
 	out.N, out.Ops, out.Rows = all.N, all.Ops, nil
+	passed := all.N
 	if r.condition != nil {
 		out.Rows = r.condition(all, rowdata.RowsOf(all))
+		passed = len(out.Rows)
 	}
-	if r.condition == nil || len(out.Rows) > 0 {
+	r.judge(passed)
+	if passed > 0 {
 		for i, k := range r.output {
 			out.Columns[i] = all.Columns[k]
 		}

@@ -37,9 +37,12 @@ var (
 type phase uint8
 
 const (
-	idle    phase = iota
-	joining       // tuples follow their paths
-	closing       // the updates of the indexes are on their way
+	idle phase = iota
+	// These two phases are skipped while no row waits.
+	withdrawing // retracted rows are removed from the waiting rows
+	admitting   // inserted rows are checked, and waiting rows are released
+	joining     // tuples follow their paths
+	closing     // the updates of the indexes are on their way
 )
 
 // peer is a subtask of the join. The entry for the subtask itself uses only updates.
@@ -93,22 +96,35 @@ func (o *operator) Work() {
 	if o.blockedSince != 0 {
 		began = o.blockedSince
 	}
-	all := status{busy: [2]bool{len(o.peers) > 1}} // before the first messages, another subtask may have retractions
-	if o.phase == idle {
-		o.beginRound()
-	} else {
+	var all status
+	if o.phase != idle {
 		all = o.gather()
 	}
+	o.budget, o.moved, o.knowsArrivals = stepBudget, false, o.phase != idle || len(o.peers) == 1
 	switch {
+	case o.phase == idle:
+		o.beginRound()
+	case o.phase == withdrawing && all.moving:
+		o.runMoves(moveWithdraw)
+	case o.phase == withdrawing:
+		o.phase = admitting
+		o.setWaiting(all.waiting)
+		o.introduce()
+		o.admit()
+	case o.phase == admitting && all.moving:
+		o.admit()
+	case o.phase == admitting:
+		o.endAdmission()
+		o.beginJoining()
 	case o.phase == closing:
 		o.endRound(&all)
 		return
-	case o.steps > 0 && all.busy == [2]bool{}:
+	case all.busy == [2]bool{} && !all.moving:
 		o.close()
 	default:
 		o.join(&all)
 	}
-	o.steps++
+	o.own.moving = o.moved
 	now := o.ctx.Clock.Nanos()
 	o.own.workNanos, o.blockedSince, o.unsent = o.own.workNanos+now-began, 0, len(o.peers) > 1
 	if o.ctx.Task.Full() {
@@ -117,12 +133,28 @@ func (o *operator) Work() {
 }
 
 func (o *operator) beginRound() {
-	o.phase, o.steps, o.own = joining, 0, status{stop: o.stop}
-	o.own.taken = o.pendingRows
+	o.phase, o.own = joining, status{stop: o.stop, taken: o.pendingRows, waiting: o.ownWaiting()}
+	if o.waiting != 0 {
+		o.phase = withdrawing
+	}
 	o.pendingRows, o.pendingBytes = 0, 0
 	for _, in := range o.inputs {
 		o.takeChanges(in)
 	}
+	if o.phase == withdrawing {
+		o.runMoves(moveWithdraw)
+	} else {
+		o.introduce()
+		o.beginJoining()
+	}
+}
+
+func (o *operator) beginJoining() {
+	o.phase, o.stuck = joining, false
+	for _, in := range o.inputs {
+		o.startPaths(in)
+	}
+	o.join(&status{busy: [2]bool{len(o.peers) > 1}}) // before the first messages, another subtask may have retractions
 }
 
 // gather takes the messages of the last step, and returns the merged status of all subtasks.
@@ -143,6 +175,9 @@ func (o *operator) gather() status {
 		for _, t := range m.tuples {
 			o.enqueue(t)
 		}
+		for _, v := range m.moves {
+			o.enqueueMove(v)
+		}
 		o.applyUpdates(m.updates)
 	}
 	return all
@@ -150,15 +185,18 @@ func (o *operator) gather() status {
 
 // join runs stages within the budget of a step. all is the status after the previous step.
 func (o *operator) join(all *status) {
-	o.budget, o.sent = stepBudget, [2]bool{}
+	o.evict()
+	o.budget, o.sent = stepBudget, [2]bool{} // moves are never put off, so they must not keep the stages from running
 	for o.budget > 0 {
 		s := o.nextStage(all)
 		if s == nil {
 			break
 		}
 		o.run(s)
+		o.evict()
 	}
 	o.result.flush()
+	o.evict()
 	for s, levels := range o.levels {
 		o.own.busy[s], o.own.congested[s] = o.sent[s], 0
 		for i, l := range levels {
@@ -199,6 +237,11 @@ func (o *operator) nextStage(all *status) *stage {
 // close begins the last step, when all results of the round have been emitted.
 func (o *operator) close() {
 	o.phase, o.processed = closing, o.processed+int64(o.own.taken)
+	o.evict() // the announcements of a round without further steps are still queued
+	for _, s := range o.sides {
+		s.arrivals, s.touched = s.arrivals[:0], nil
+	}
+	o.own.waiting = o.ownWaiting()
 	for _, in := range o.inputs {
 		o.storeInsertions(in)
 	}
@@ -215,6 +258,7 @@ func (o *operator) close() {
 // endRound adapts the size of the next rounds to the time that the slowest subtask has needed.
 func (o *operator) endRound(all *status) {
 	o.phase, o.agreed, o.blockedSince = idle, all.stop, 0
+	o.setWaiting(all.waiting)
 	switch took := time.Duration(all.workNanos); {
 	case took > 2*roundTime:
 		o.roundRows = max(minRoundRows, int(int64(o.roundRows)*int64(roundTime)/int64(took)))

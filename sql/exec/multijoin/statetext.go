@@ -22,17 +22,21 @@ import (
 // KEY COLUMNS are those of all keys, with which a stored row begins. Each page is printed by itself.
 const rowsFormat, indexFormat = "multijoinrows1", "multijoinindex1"
 
+// fencedRowsFormat is another name for rowsFormat, which the rows of the last input have. Release 0.5 does not know it, and so refuses
+// the state. It would otherwise restore it without the waiting rows.
+const fencedRowsFormat = "multijoinrows2"
+
 func columnsText(columns []int) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(columns), "[]"), " ", ".")
 }
 
-func (in *input) rowsFormat() string {
-	keys := columnsText(in.Keys)
-	all := keys
+// rowsFormat returns the name of the codec for rows that are stored by some columns.
+func (in *input) rowsFormat(format string, by []int) string {
+	all := columnsText(in.Keys)
 	for _, x := range in.indexes {
 		all += "." + columnsText(x.columns)
 	}
-	return fmt.Sprintf("%s:%d:%s:%s:%s", rowsFormat, in.number, keys, all, in.format.form.Fingerprint())
+	return fmt.Sprintf("%s:%d:%s:%s:%s", format, in.number, columnsText(by), all, in.format.form.Fingerprint())
 }
 
 func (in *input) indexFormat(x *index) string {
@@ -40,7 +44,9 @@ func (in *input) indexFormat(x *index) string {
 }
 
 // IsFormat reports whether name, the first part of a codec's name, is that of a multi-way join.
-func IsFormat(name string) bool { return name == rowsFormat || name == indexFormat }
+func IsFormat(name string) bool {
+	return name == rowsFormat || name == fencedRowsFormat || name == indexFormat
+}
 
 func parseNumbers(text string) (all []int) {
 	for number := range strings.SplitSeq(strings.TrimSuffix(text, ")"), ".") {

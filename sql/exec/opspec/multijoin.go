@@ -11,6 +11,9 @@ type MultiJoinSpec struct {
 	Inputs []MultiJoinInput
 	// Condition filters the joined rows; nil for none. It reads the columns of all inputs, in their order.
 	Condition func(*Runtime) Filter
+	// PairCondition returns the terms of Condition that read no other inputs than a and b, or nil. It may be nil itself. The filter
+	// passes the rows for which it fails, and affects only the speed.
+	PairCondition func(a, b int) func(*Runtime) Filter
 	// Output has, for each column of the result, its position among the columns of all inputs.
 	Output []int
 	// The result is hash-partitioned by the columns PartitionKeys of the input PartitionInput.

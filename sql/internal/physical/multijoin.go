@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/multijoin"
 	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
@@ -170,7 +172,7 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 		Parameters:  strings.Join(parameters, "\n"),
 	}
 	n.Op = creating(multijoin.New, opspec.MultiJoinSpec{
-		Inputs: specs, Output: c.columns, Condition: p.joinCondition(n, c.conditions, c.fields()),
+		Inputs: specs, Output: c.columns, Condition: p.joinCondition(n, c.conditions, c.fields()), PairCondition: p.pairCondition(c),
 		PartitionInput: top.Parent, PartitionKeys: top.ParentKeys, Rewrites: p.of(last).rewrites,
 	})
 	for in := last; in != c.joins[0]; in = in.Inputs[logical.LeftSide] {
@@ -179,6 +181,21 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 		}
 	}
 	return n
+}
+
+// pairCondition returns the opspec.MultiJoinSpec.PairCondition of a chain.
+func (p *Plan) pairCondition(c *joinChain) func(a, b int) func(*opspec.Runtime) opspec.Filter {
+	return func(a, b int) func(*opspec.Runtime) opspec.Filter {
+		isOfOther := func(position int) bool {
+			input, _ := c.locate(position)
+			return input != a && input != b
+		}
+		terms := slices.DeleteFunc(slices.Clone(c.conditions), func(x expr.Expr) bool { return slices.ContainsFunc(expr.Columns(x), isOfOther) })
+		if len(terms) == 0 {
+			return nil
+		}
+		return exec.Lenient(p.allOf(terms))
+	}
 }
 
 // replaced returns the node that runs in place of n, which is mostly n.
