@@ -154,7 +154,8 @@ func goComponents(packages []goPackage) ([]component, error) {
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		c, err := componentOf(sectionGo, name, slices.Compact(slices.Sorted(slices.Values(files[name]))))
-		if problems = append(problems, err); err == nil {
+		problems = append(problems, err)
+		if err == nil {
 			all = append(all, c)
 		}
 	}
@@ -213,7 +214,8 @@ func formatNotices(all []component) []byte {
 			}
 			line := c.name + ": " + strings.Join(slices.Compact(slices.Sorted(slices.Values(c.licenses))), ", ")
 			for _, text := range c.texts {
-				if text = strings.Trim(text, "\r\n"); numbers[text] == 0 {
+				text = strings.Trim(text, "\r\n")
+				if numbers[text] == 0 {
 					numbers[text] = len(numbers) + 1
 					fmt.Fprintf(&texts, "\n%s\n[%d]\n\n%s\n", rule, numbers[text], text)
 				}
