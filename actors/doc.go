@@ -11,7 +11,7 @@
 //
 //   - messages.go: all messages between actors. extensions.go: how to add one.
 //   - mailbox.go and outbox.go: receiving messages, and waiting for credit. outbox_large.go: the bytes of large frames.
-//   - pacing.go: when open batches are shipped.
+//   - waves.go and pacing.go: when open batches are shipped, while a job keeps up and during a backlog.
 //   - subtask.go: the actor around operators.TaskRunner. slot.go: the unit of restart.
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
 //   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.

@@ -28,7 +28,9 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension, idleExtension, hostExtension}
+var extensions = []extension{
+	standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension, idleExtension, hostExtension, wavesExtension,
+}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
 var extensionWire = []wireKind{
@@ -39,6 +41,7 @@ var extensionWire = []wireKind{
 	wireOf[suspectRuns](),
 	wireOf[watchWork](),
 	wireOf[hostSegment](),
+	wireOf[pacedDeploy](),
 }
 
 const (

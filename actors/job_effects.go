@@ -117,7 +117,7 @@ func (j *job) deploy(e scheduler.Deploy) {
 		return
 	}
 	j.sendSuspects(e)
-	j.env.send(j.slotAt(e.Place, e.Slot), d)
+	j.env.send(j.slotAt(e.Place, e.Slot), j.withWaves(e, d))
 	j.coordination.deployed(e.Slot, e.Place)
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
@@ -60,6 +61,8 @@ type JobSpec struct {
 	Submitted     flow.Time
 	Checkpointing checkpoint.Config
 	Restart       scheduler.RestartConfig
+	// BufferTimeout is the job's latency budget: see waves.go. With 0, no record waits.
+	BufferTimeout time.Duration
 	// Restore is the checkpoint to start from; nil for a fresh start. Assigned says who reads what of it.
 	Restore  *checkpoint.Found
 	Assigned *checkpoint.Assignment

@@ -9,7 +9,8 @@ import (
 
 // This file paces flushes. A flush ships a frame on each channel that has anything, so the frames of an exchange would grow with the
 // square of the parallelism, while their rows become fewer. Subtasks that work off a backlog may therefore spend only a small share of
-// their process's cores on such frames. Other subtasks never wait, nor do full batches, barriers and the end of input.
+// their process's cores on such frames. Other subtasks wait only for waves (waves.go). Full batches, barriers and the end of
+// input never wait.
 //
 // A source has a backlog if it does not run out of input for a while. It says so on its channels, and its consumers pass that on.
 
@@ -121,7 +122,13 @@ func (p *pacing) retryAfter(now int64) time.Duration {
 
 // idle is for a subtask that has run out of input. If it may not flush yet, a timer gives it another turn, which ends here again.
 func (s *subtask) idle() {
-	if p := &s.pacing; !s.paced(s.runner.Idle) && s.runner.Rest() && !p.armed {
+	s.waves.busySince = 0
+	switch p := &s.pacing; {
+	case s.awaitsWave():
+		s.keepForWave()
+	case s.paced(s.runner.Idle):
+		s.endWave()
+	case s.runner.Rest() && !p.armed:
 		p.armed = true
 		s.later(p.retryAfter(s.env.Clock.Nanos()), func() { p.armed = false })
 	}

@@ -35,6 +35,7 @@ type slot struct {
 	progress slotProgress
 	suspects []string // of suspectRuns
 	deployed *deploy
+	period   flow.Time // of pacedDeploy
 	graph    *jobgraph.JobGraph
 	subtasks map[flow.SubtaskID]*actor.PID
 	ready    map[flow.SubtaskID]bool
@@ -65,7 +66,9 @@ func (s *slot) Receive(c actor.Context) {
 	case suspectRuns:
 		s.suspects = m.Runs
 	case deploy:
-		s.deploy(c, m)
+		s.deploy(c, m, 0)
+	case pacedDeploy:
+		s.deploy(c, m.Deploy, m.WavePeriod)
 	case subtaskReady:
 		s.subtaskReady(c, m.Subtask)
 	case start:
@@ -176,11 +179,11 @@ func (s *slot) pull(self *actor.PID) {
 	s.env.later(self, s.life, askAgain, func() { s.pull(self) })
 }
 
-func (s *slot) deploy(c actor.Context, d deploy) {
+func (s *slot) deploy(c actor.Context, d deploy, wavePeriod flow.Time) {
 	if s.deployed != nil || d.Incarnation != s.incarnation || d.Master != s.master {
 		return // of a master that has been followed by another, among others
 	}
-	s.deployed, s.progress.base = &d, d.Checkpoint
+	s.deployed, s.progress.base, s.period = &d, d.Checkpoint, wavePeriod
 	s.subtasks, s.ready = map[flow.SubtaskID]*actor.PID{}, map[flow.SubtaskID]bool{}
 	var err error
 	if s.graph, err = s.env.graph(d.Code); err != nil {

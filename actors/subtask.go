@@ -89,6 +89,7 @@ type subtask struct {
 	dirty     bool // something was done since the last flush
 	flushedAt int64
 	pacing    pacing
+	waves     waves
 	work      workWatch
 	detailing detailing
 	heldAt    int64 // when the first lane was held for the barrier on its way; 0 for none
@@ -115,6 +116,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 		stats: env.Stats.subtask(in.job, id, graph.Vertices[id.Vertex]),
 	}
 	s = s.orStandby()
+	s.setWaves(in.period)
 	s.lease, s.work.timerAt = in.lease, flow.MaxTime
 	meter := newMeter(env.Clock)
 	meter.label = pprof.WithLabels(context.Background(), pprof.Labels(JobLabel, string(in.job), VertexLabel, strconv.Itoa(int(id.Vertex))))
@@ -156,6 +158,9 @@ func (s *subtask) Receive(c actor.Context) {
 	}
 	if _, flush := c.Message().(idle); !flush {
 		s.detailing.stale = true
+		if s.waves.busySince == 0 {
+			s.waves.busySince = s.env.Clock.Nanos()
+		}
 	}
 	switch m := c.Message().(type) {
 	case *flow.Frame:
@@ -291,7 +296,9 @@ func (s *subtask) after() {
 	}
 	if now-s.flushedAt > flushNanos {
 		s.flushedAt = now
-		s.paced(s.runner.Flush)
+		if !s.inWave(now) {
+			s.paced(s.runner.Flush)
+		}
 		s.publish()
 		s.askForCheckpoint(now)
 	}

@@ -105,6 +105,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 		AllowNonRestoredState: s.deploy.AllowNonRestored,
 		Log:                   s.env.Log.With("job", s.jobID, "subtask", s.id.String(), "attempt", int64(s.deploy.Attempt)),
 		Wake:                  func() { s.env.System.Root.Send(s.self, wake{}) },
+		Pace:                  s.paceInput,
 		Tracer:                s.tracer(),
 		Scratch:               s.env.Scratch,
 		Stopped:               s.life.over,

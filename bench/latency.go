@@ -22,7 +22,7 @@ func latency(records int) (time.Duration, error) {
 	job := stream.NewJob("latency")
 	sink := newDigest(func(*Event) uint64 { arrived <- time.Now(); return 0 })
 	stream.From(job, bell, stream.NoWatermarks[Event]()).Rebalance().To(sink)
-	x, err := local.Start(job, local.Config{})
+	x, err := local.Start(job, local.Config{BufferTimeout: local.NoBufferTimeout})
 	if err != nil {
 		return 0, err
 	}

@@ -128,6 +128,8 @@ type ReaderContext struct {
 	RowLimit func() int
 	// Describe is what DescribeSplit calls. It is nil outside of a job.
 	Describe func(split string, info SplitInfo)
+	// Pace is what PaceInput calls. It is nil outside of a job.
+	Pace func() Waves
 }
 
 // BatchRows returns how many rows the next batch should have, for a reader whose full batches have full rows. The

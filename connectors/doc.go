@@ -36,6 +36,7 @@
 //
 // # Reading the source
 //
-// Reading order: contract.go, align.go, cleanup.go, describe.go, fixed.go, letter.go, wrap.go. Then read one connector
-// from end to end: generator (a source), memory (a source and a sink), or files (both, with exactly-once output).
+// Reading order: contract.go, align.go, cleanup.go, describe.go, fixed.go, letter.go, waves.go, wrap.go. Then read one
+// connector from end to end: generator (a source), memory (a source and a sink), or files (both, with exactly-once
+// output).
 package connectors

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"time"
@@ -62,6 +63,9 @@ type Config struct {
 	EncryptTemporaryFiles bool
 	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).
 	DisableChaining bool
+	// BufferTimeout is the latency that the job may add, once, to save CPU while it keeps up with unbounded sources; 0 means
+	// 100 ms. With NoBufferTimeout, no record waits (execution.buffer-timeout.interval).
+	BufferTimeout time.Duration
 	// Debloat limits the data in flight to each subtask, in time; the zero value allows 200 ms
 	// (taskmanager.network.memory.buffer-debloat.*).
 	Debloat operators.Debloat
@@ -72,6 +76,9 @@ type Config struct {
 	// Tracing selects the records to trace and receives their spans; nil disables tracing.
 	Tracing actors.Tracing
 }
+
+// NoBufferTimeout is the BufferTimeout of a job that passes each record on at once. Any negative value means the same.
+const NoBufferTimeout time.Duration = -1
 
 // Limits of Config.
 const (
@@ -117,6 +124,10 @@ func (c *Config) checkpointing() checkpoint.Config {
 		cfg.OnCancel = checkpoint.DeleteOnCancel // nobody could go on from them
 	}
 	return cfg
+}
+
+func (c *Config) bufferTimeout() time.Duration {
+	return max(0, cmp.Or(c.BufferTimeout, actors.DefaultBufferTimeout))
 }
 
 func (c *Config) restart() scheduler.RestartConfig {

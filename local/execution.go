@@ -91,6 +91,7 @@ func Start(job *stream.Job, cfg Config) (*Execution, error) {
 	x := &Execution{graph: jg, id: flow.JobID(jg.Name), begun: time.Now(), notes: graph.Notes()}
 	spec := actors.JobSpec{
 		ID: x.id, Code: actors.Code{Job: jg.Name, Fingerprint: jg.Fingerprint}, Graph: jg, Run: newRun(), Checkpointing: cfg.checkpointing(), Restart: cfg.restart(), Rand: rand.Float64,
+		BufferTimeout: cfg.bufferTimeout(),
 	}
 	if cfg.FailOnDamage {
 		spec.OnDamage = scheduler.FailOnDamage

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/state"
@@ -55,6 +56,8 @@ type Context struct {
 	Wait func(done <-chan struct{})
 	// Wake makes a source's subtask poll again; any goroutine may call it.
 	Wake func()
+	// Pace is connectors.ReaderContext.Pace; nil where nothing waits for waves.
+	Pace func() connectors.Waves
 	// Task is the surrounding subtask.
 	Task Runtime
 	// Tracer follows single records; nil where none is traced.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"sync/atomic"
+	"time"
 	"unsafe"
 
 	"github.com/weirstream/weir/connectors"
@@ -192,6 +193,7 @@ func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (e
 		Watermark:   s.watermarkOf,
 		Describe:    func(split string, info connectors.SplitInfo) { s.infos[split] = info },
 		RowLimit:    func() int { return int(s.rowLimit.Load()) },
+		Pace:        s.waves,
 
 		CheckpointInterval: ctx.CheckpointInterval,
 		HoldWatermark:      s.watermark.Hold,
@@ -207,6 +209,21 @@ func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (e
 	}
 	s.counter, _ = s.reader.(RowCounter)
 	return err
+}
+
+// wavesPerIdleness is the least number of waves within the idleness of a source. A split whose records only wait for the next
+// wave must not turn idle, because they could be late then.
+const wavesPerIdleness = 4
+
+// waves are those of a reader that paces its input.
+func (s *Source[T]) waves() (w connectors.Waves) {
+	if s.ctx.Pace != nil {
+		w = s.ctx.Pace()
+	}
+	if idleness := time.Duration(s.strategy.Idleness) * time.Millisecond; idleness > 0 {
+		w.Period = min(w.Period, idleness/wavesPerIdleness)
+	}
+	return w
 }
 
 // emitProbed is emit by way of the output's current function.

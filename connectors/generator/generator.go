@@ -28,6 +28,7 @@ func Rate(recordsPerSecond float64) Option { return func(o *options) { o.rate = 
 
 // Period makes a generator with a Rate emit the records that are due once in every d. Downstream operators then get batches instead
 // of single records, which takes far less CPU at low rates. It emits at multiples of d, so that all generators share their wake-ups.
+// An unbounded generator follows the job's connectors.Waves instead, if those are further apart.
 func Period(d time.Duration) Option { return func(o *options) { o.period = max(d, 0) } }
 
 // Splits sets the number of splits, which limits how many subtasks can generate in parallel. The default is 1. Event n
@@ -100,12 +101,17 @@ func (s *source[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[T], 
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
-	return &reader[T]{source: s, ctx: ctx}, nil
+	r := &reader[T]{source: s, ctx: ctx}
+	if s.rate > 0 && s.period > 0 { // its records wait already, and must not wait for a wave as well
+		r.period = max(s.period, ctx.PaceInput().Period)
+	}
+	return r, nil
 }
 
 type reader[T any] struct {
 	source *source[T]
 	ctx    connectors.ReaderContext
+	period time.Duration // between its bursts; 0 for none
 }
 
 func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) {
@@ -118,7 +124,7 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 		sr.count = math.MaxInt64
 	}
 	if r.source.rate > 0 {
-		sr.limit = newLimiter(r.ctx.Clock, r.source.rate/float64(p.step), r.source.period)
+		sr.limit = newLimiter(r.ctx.Clock, r.source.rate/float64(p.step), r.period)
 	}
 	r.ctx.DescribeSplit(s.ID, connectors.SplitInfo{Remaining: func() int64 { return sr.remaining(sr.count) }})
 	return sr, nil

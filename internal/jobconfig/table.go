@@ -19,12 +19,27 @@ const (
 	Name               = "pipeline.name"
 	RestorePath        = "execution.state-recovery.path"
 	AllowNonRestored   = "execution.state-recovery.ignore-unclaimed-state"
+	BufferTimeout      = "execution.buffer-timeout.interval"
+	BufferTimeoutOn    = "execution.buffer-timeout.enabled"
 
 	RestartPrefix    = "restart-strategy."
 	CheckpointPrefix = "execution.checkpointing."
 )
 
-var table = slices.Concat(ScalingGroup, RestartGroup, CheckpointGroup, sessionGroup, ignoredGroup)
+var table = slices.Concat(LatencyGroup, ScalingGroup, RestartGroup, CheckpointGroup, sessionGroup, ignoredGroup)
+
+// LatencyGroup has the settings of a job's latency budget.
+var LatencyGroup = []Setting{
+	{
+		Key: BufferTimeout, Type: Duration, Default: "100 ms", Scope: Node | Job, Older: []string{"execution.buffer-timeout"},
+		Doc: "The latency that a job may add, once, to save CPU while it keeps up with its input. With 0, no record waits. " +
+			"No record waits for more than a second, which is also what -1 means.",
+	},
+	{
+		Key: BufferTimeoutOn, Type: Boolean, Default: "true", Scope: Node | Job,
+		Doc: "If false, the interval does not apply, and records wait for up to a second. To turn waiting off, set the interval to 0.",
+	},
+}
 
 // ScalingGroup has the settings of rescaling and autoscaling.
 var ScalingGroup = []Setting{

@@ -49,7 +49,8 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 			errs = append(errs, unknown(g))
 		case !OfJob(key):
 			errs = append(errs, fmt.Errorf("%s is a setting of nodes: a job can only override restart-strategy.*, state.backend.type "+
-				"and execution.checkpointing.*, except the directories, the runtime mode, and the settings of rescaling and autoscaling", key))
+				"and execution.checkpointing.*, except the directories, the runtime mode, the buffer timeout, and the settings of "+
+				"rescaling and autoscaling", key))
 		default:
 			c.sources[key] = g.source
 			if err := c.assign(r, g); err != nil {

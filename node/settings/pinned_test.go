@@ -45,6 +45,7 @@ func TestEffectiveSettings(t *testing.T) {
 func TestFieldsAgreeWithTheTable(t *testing.T) {
 	fields := scalingFields()
 	maps.Copy(fields, restartFields())
+	maps.Copy(fields, latencyFields())
 	maps.Copy(fields, checkpointFields())
 	if keys := jobconfig.Keys(jobconfig.Node); len(keys) != len(fields) {
 		t.Errorf("there are %d fields for %d settings", len(fields), len(keys))

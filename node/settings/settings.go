@@ -101,6 +101,8 @@ type Settings struct {
 	SlotRequestTimeout time.Duration
 	Restart            scheduler.RestartConfig
 
+	BufferTimeout BufferTimeout
+
 	Debloat BufferDebloat
 	Scaling Scaling
 
@@ -261,6 +263,7 @@ func defaults() *Settings {
 		Parallelism:   1, Chaining: true,
 		SlotRequestTimeout: time.Duration(scheduler.DefaultSlotTimeout) * time.Millisecond,
 		Restart:            scheduler.DefaultRestartConfig(),
+		BufferTimeout:      BufferTimeout{Enabled: true, Interval: defaultBufferTimeout},
 		Debloat:            defaultDebloat(),
 		MemoryGuard:        defaultMemoryGuard(),
 		Scaling:            defaultScaling(),

@@ -26,7 +26,7 @@ func IgnoredSettings(j sql.Job, local bool) (warnings []string) {
 		restores, restarts := path != "" || unclaimed, strings.HasPrefix(key, "restart-strategy.")
 		reason := ""
 		switch {
-		case s.Honours(key), key == backendKey, local && ofNode && localconfig.OfNode(key):
+		case s.Honours(key), key == backendKey, localconfig.IsBufferTimeout(key), local && ofNode && localconfig.OfNode(key):
 		case slices.Contains(j.Used, key):
 		case j.Query && (ofJob || restores):
 			reason = "a SELECT runs without checkpoints"

@@ -60,7 +60,8 @@ func localSettings(s sql.Settings, checkpoints bool) (set *settings.Settings, gi
 	restarts := own[restartKey] != "" && checkpoints
 	var define []string
 	for _, key := range slices.Sorted(maps.Keys(own)) {
-		if key == backendKey && own[key] != "" || restarts && strings.HasPrefix(key, jobconfig.RestartPrefix) {
+		if key == backendKey && own[key] != "" || localconfig.IsBufferTimeout(key) ||
+			restarts && strings.HasPrefix(key, jobconfig.RestartPrefix) {
 			given, define = append(given, key), append(define, key+"="+own[key])
 		}
 	}

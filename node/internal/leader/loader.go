@@ -138,8 +138,8 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, places []string) ([]by
 	return json.Marshal(JobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !l.Set.Chaining, AllowNonRestored: s.AllowNonRestored,
 		SlotTimeout: flow.Duration(l.Set.SlotRequestTimeout), CancelTimeout: flow.Duration(l.Set.CancelTimeout), OnDamage: set.OnDamage,
-		Settings: s.Settings,
-		Places:   places, Backend: backend, Owner: s.Owner, Files: s.Files,
+		Settings: s.Settings, BufferTimeout: set.BufferTimeout.Budget(),
+		Places: places, Backend: backend, Owner: s.Owner, Files: s.Files,
 		Auto: actors.AutoBackend{Enabled: set.Unset.Backend, Incremental: set.Unset.Incremental || set.Checkpointing.Incremental},
 	})
 }
@@ -213,7 +213,7 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 		ID: j.ID, Code: code, Graph: graph, Dir: JobDir(j.ID), Run: j.Run, Checkpointing: o.Checkpointing, Restart: o.Restart,
 		AllowNonRestored: o.AllowNonRestored, SlotTimeout: o.SlotTimeout, CancelTimeout: o.CancelTimeout, OnDamage: o.OnDamage,
 		Backend: string(o.Backend), Auto: o.Auto, Rand: rand.Float64, Preload: scaling.Preload, Store: l.Set.CheckpointDir,
-		Submitted: j.Submitted, LeaveTimeout: flow.Duration(l.Set.LeaveTimeout),
+		Submitted: j.Submitted, LeaveTimeout: flow.Duration(l.Set.LeaveTimeout), BufferTimeout: o.BufferTimeout,
 	}, nil
 }
 

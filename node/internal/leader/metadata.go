@@ -142,6 +142,8 @@ type JobOptions struct {
 	Requirements map[string]web.Bounds `json:"Requirements,omitempty"` // Flink's resource requirements, by UID
 	Fallback     actors.Fallback       `json:"Fallback,omitzero"`      // the latest, so that it outlives the leader that saw it
 	Params       map[string]string     `json:"Params,omitempty"`       // changed while the job ran; they have no secrets
+
+	BufferTimeout time.Duration `json:"BufferTimeout,omitempty"` // 0 for the jobs of earlier releases
 }
 
 // OptionsOf are those of a job's record. What cannot be read was refused when the job was submitted.

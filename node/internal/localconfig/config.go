@@ -1,6 +1,7 @@
 package localconfig
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -19,6 +20,11 @@ func OfNode(key string) bool {
 	return key == jobconfig.ManagedMemory || strings.HasPrefix(key, debloatPrefix)
 }
 
+// IsBufferTimeout reports whether key is one of the settings of the latency budget.
+func IsBufferTimeout(key string) bool {
+	return key == jobconfig.BufferTimeout || key == jobconfig.BufferTimeoutOn
+}
+
 // New returns base with the values that set has for the given keys. What no key concerns stays as it is, so that
 // the defaults of package local apply, and not those of a node. set may be nil without keys.
 // base.StateBackend may be any settings.Backend.
@@ -33,6 +39,8 @@ func New(base local.Config, set *settings.Settings, given []string) local.Config
 			cfg.StateBackend = string(set.StateBackend)
 		case key == jobconfig.ManagedMemory:
 			cfg.StateMemory = set.ManagedMemory
+		case IsBufferTimeout(key):
+			cfg.BufferTimeout = cmp.Or(set.BufferTimeout.Budget(), local.NoBufferTimeout)
 		case strings.HasPrefix(key, debloatPrefix):
 			cfg.Debloat = set.Debloat.Config()
 		case strings.HasPrefix(key, jobconfig.RestartPrefix):

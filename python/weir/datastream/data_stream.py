@@ -74,7 +74,7 @@ class _Configurable(Partial):
         return self
 
     def set_buffer_timeout(self: _Self, timeout_millis: int) -> _Self:
-        note("set_buffer_timeout has no effect: records are never held back to fill a buffer")
+        note("set_buffer_timeout of an operator has no effect: set it on the environment, for the whole job")
         return self
 
 

@@ -1,0 +1,50 @@
+package settings
+
+import (
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/jobconfig"
+)
+
+// BufferTimeout holds execution.buffer-timeout.*.
+type BufferTimeout struct {
+	Enabled bool
+	// Interval is never for Flink's -1.
+	Interval time.Duration
+}
+
+// defaultBufferTimeout is Flink's.
+const defaultBufferTimeout = 100 * time.Millisecond
+
+// Budget is the latency that a job may add. Flink sends only full buffers if its timeout is off, so there is no limit then.
+func (b BufferTimeout) Budget() time.Duration {
+	if !b.Enabled {
+		return never
+	}
+	return b.Interval
+}
+
+func latencyFields() map[string]field {
+	interval := duration(0, never, func(s *Settings) *time.Duration { return &s.BufferTimeout.Interval })
+	interval.allowed = "a duration such as 100 ms or 0, or -1 for no limit"
+	set, show := interval.set, interval.show
+	interval.set = func(s *Settings, v string) bool {
+		if rest, negative := strings.CutPrefix(strings.TrimSpace(v), "-"); negative {
+			s.BufferTimeout.Interval = never
+			d, err := ParseDuration(rest)
+			return err == nil && d == time.Millisecond
+		}
+		return set(s, v)
+	}
+	interval.show = func(s *Settings) string {
+		if s.BufferTimeout.Interval == never {
+			return "-1"
+		}
+		return show(s)
+	}
+	return map[string]field{
+		jobconfig.BufferTimeout:   interval,
+		jobconfig.BufferTimeoutOn: boolean(func(s *Settings) *bool { return &s.BufferTimeout.Enabled }),
+	}
+}
