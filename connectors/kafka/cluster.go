@@ -65,12 +65,19 @@ func (c *Cluster) giveUp() time.Duration {
 
 // client connects when it is first used.
 func (c *Cluster) client(log *slog.Logger, more ...kgo.Opt) (*kgo.Client, error) {
+	return c.pacedClient(log, nil, more...)
+}
+
+// pacedClient is client for a reader. p may be nil.
+func (c *Cluster) pacedClient(log *slog.Logger, p *pacer, more ...kgo.Opt) (*kgo.Client, error) {
 	id := c.ClientID
 	if id == "" {
 		id = "weir"
 	}
 	opts := []kgo.Opt{kgo.SeedBrokers(c.Brokers...), kgo.ClientID(id), kgo.WithLogger(logger{log})}
-	if c.TLS != nil {
+	if p != nil {
+		opts = append(opts, kgo.Dialer(p.dialer(c)), kgo.WithHooks(p))
+	} else if c.TLS != nil {
 		opts = append(opts, kgo.DialTLSConfig(c.TLS))
 	}
 	if c.SASL != nil {

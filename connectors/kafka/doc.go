@@ -32,11 +32,11 @@
 // clients), and message.go, decode.go and encode.go (messages and records).
 //
 // For sources, read source.go (configuration), position.go and enumerator.go (partitions and their offsets), fetcher.go
-// (fetching), reader.go (Poll), lag.go (consumer lag) and drift.go (watermark alignment). For sinks, read sink.go,
-// writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go, transaction.go and
-// listing.go (the requests to the brokers) and abandoned.go (transactions of a dead job). topicid.go detects recreated
-// topics, autocommit.go commits offsets without checkpoints, batchsize.go keeps batches within a topic's limit, and
-// wire.go has the checkpoint formats.
+// (fetching), pacer.go (when to fetch), reader.go (Poll), lag.go (consumer lag) and drift.go (watermark alignment). For
+// sinks, read sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go,
+// transaction.go and listing.go (the requests to the brokers) and abandoned.go (transactions of a dead job). topicid.go
+// detects recreated topics, autocommit.go commits offsets without checkpoints, batchsize.go keeps batches within a
+// topic's limit, and wire.go has the checkpoint formats.
 //
 // The job master calls the enumerator, subtasks call readers and writers, and a helper goroutine of the subtask calls
 // the committer. A reader has one goroutine that waits for messages, which Close stops. The franz-go clients have their

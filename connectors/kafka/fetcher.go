@@ -47,6 +47,7 @@ type fetcher struct {
 	client      *kgo.Client
 	fresh       []*lane // opened, and not known to the client yet
 	contact     *contact
+	pacer       *pacer // nil if no request waits
 	stop        context.CancelFunc
 	done        chan struct{}
 
@@ -75,6 +76,10 @@ type lane struct {
 	held  bool  // it is too far ahead: size is not part of what waits
 	end   int64 // high watermark, or the last stable offset; -1 while it is not known
 
+	// behind says that the broker had more messages than its last response, which ended before fetched.
+	behind  bool
+	fetched int64
+
 	paused bool // the client fetches nothing; the subtask's
 
 	moving bool  // somebody asks where to go on
@@ -87,7 +92,7 @@ type lane struct {
 
 func newFetcher(c *Cluster, uncommitted bool, ctx connectors.ReaderContext) *fetcher {
 	f := &fetcher{cluster: c, ctx: ctx, uncommitted: uncommitted, lanes: map[partition]*lane{}, contact: newContact()}
-	f.room = sync.NewCond(&f.mu)
+	f.room, f.pacer = sync.NewCond(&f.mu), newPacer(&ctx)
 	return f
 }
 
@@ -128,7 +133,7 @@ func (f *fetcher) begin() error {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxBytes(maxWaiting), kgo.MetadataMinAge(knownFor), kgo.WithHooks(f.contact),
 		kgo.WithPools(new(recordPool)),
 	}
-	client, err := f.cluster.client(f.ctx.Log, append(opts, f.cluster.tuning.reading...)...)
+	client, err := f.cluster.pacedClient(f.ctx.Log, f.pacer, append(opts, f.cluster.tuning.reading...)...)
 	if err != nil {
 		return err
 	}
@@ -197,7 +202,18 @@ func (f *fetcher) deliver(fetches kgo.Fetches) (recreated map[*lane]*recreatedEr
 			}
 		}
 	}
+	f.pacer.setUrgent(f.closed || f.behind())
 	return recreated
+}
+
+// behind reports whether the brokers have a backlog for any partition. The caller holds mu.
+func (f *fetcher) behind() bool {
+	for _, l := range f.lanes {
+		if l.behind {
+			return true
+		}
+	}
+	return false
 }
 
 // enqueue adds messages to a lane. The caller holds mu.
@@ -224,6 +240,10 @@ func (l *lane) take(p kgo.FetchPartition, uncommitted bool) {
 	if l.end = p.LastStableOffset; uncommitted || l.end < 0 {
 		l.end = p.HighWatermark
 	}
+	if n := len(p.Records); n > 0 {
+		l.fetched = p.Records[n-1].Offset + 1
+	}
+	l.behind = l.end > max(l.fetched, l.begin)
 }
 
 // take returns messages that wait, oldest first, and nil if there are none.
@@ -348,6 +368,7 @@ func (f *fetcher) close() {
 	}
 	f.mu.Lock()
 	f.closed = true
+	f.pacer.setUrgent(true)
 	f.room.Signal()
 	f.mu.Unlock()
 	f.stop()

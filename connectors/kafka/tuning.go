@@ -18,7 +18,8 @@ import (
 type tuning struct {
 	all, reading, writing []kgo.Opt
 	giveUp                time.Duration
-	maxRequest            int32 // max.request.size, in bytes; 0 if it was not given
+	dialTimeout           time.Duration // for a pacer, which connects by itself; 0 if it was not given
+	maxRequest            int32         // max.request.size, in bytes; 0 if it was not given
 	// codec is not among the options above, because each client that takes the option writes to it. nil is the default
 	// of franz-go.
 	codec *kgo.CompressionCodec
@@ -32,6 +33,8 @@ const (
 	maxMetadataAge   = time.Hour
 	minFetchWait     = 10 * time.Millisecond
 	maxLinger        = time.Minute
+	// defaultDialTimeout is the client's own.
+	defaultDialTimeout = 10 * time.Second
 	// maxWireDuration is the longest duration on the wire.
 	maxWireDuration = math.MaxInt32 * time.Millisecond
 	// minBatch, defaultFrame and maxFrame are in bytes. A frame is one request or answer.
@@ -45,7 +48,7 @@ var tunings = map[string]func(t *tuning, value string) error{
 	"client.rack":                        text(func(t *tuning, v string) { t.reading = append(t.reading, kgo.Rack(v)) }),
 	"metadata.max.age.ms":                millis(metadataAge),
 	"connections.max.idle.ms":            idleTime,
-	"socket.connection.setup.timeout.ms": millis(func(t *tuning, d time.Duration) { t.all = append(t.all, kgo.DialTimeout(d)) }),
+	"socket.connection.setup.timeout.ms": millis(dialTimeout),
 	"fetch.max.wait.ms": millis(func(t *tuning, d time.Duration) {
 		t.reading = append(t.reading, kgo.FetchMaxWait(max(d, minFetchWait)))
 	}),
@@ -58,6 +61,10 @@ var tunings = map[string]func(t *tuning, value string) error{
 	"delivery.timeout.ms":       millis(patience),
 	"acks":                      acks,
 	"compression.type":          compression,
+}
+
+func dialTimeout(t *tuning, d time.Duration) {
+	t.all, t.dialTimeout = append(t.all, kgo.DialTimeout(d)), d
 }
 
 func metadataAge(t *tuning, d time.Duration) {
