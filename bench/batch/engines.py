@@ -82,5 +82,9 @@ class Flink:
         """Returns the CPU time of the JVM so far."""
         return self.run({}, []).cpu
 
+    def jvm(self) -> int:
+        """Returns the process ID of the JVM, once a script has run."""
+        return int(Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()[0])
+
     def close(self) -> None:
         self.process.communicate()

@@ -168,7 +168,7 @@ class Benchmark:
         file = window.generate(self.args.data.resolve(), self.args.rows)
         with contextlib.ExitStack() as stack:
             if suite == "kafka":
-                broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
+                broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve())).address
                 if error := self.weir.run({"parallelism.default": "1"}, window.load(file, broker, "clicks")).error:
                     raise SystemExit("cannot fill the topic: " + error)
                 source, *sinks = (window.kafka_options(broker, topic) for topic in ("clicks", "weir", "warm", "flink"))

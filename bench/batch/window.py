@@ -7,6 +7,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 import duckdb
 from answers import Result
@@ -72,9 +73,14 @@ def load(file: Path, broker: str, topic: str) -> list[str]:
     ]
 
 
+class Broker(NamedTuple):
+    address: str
+    pid: int
+
+
 @contextlib.contextmanager
-def kafka(jars: Path) -> Iterator[str]:
-    """Runs a broker of Apache Kafka on the loopback interface, and yields its address."""
+def kafka(jars: Path) -> Iterator[Broker]:
+    """Runs a broker of Apache Kafka on the loopback interface."""
     with socket.create_server(("127.0.0.1", 0)) as a, socket.create_server(("127.0.0.1", 0)) as b:
         port, controller = a.getsockname()[1], b.getsockname()[1]
     with tempfile.TemporaryDirectory() as folder:
@@ -101,7 +107,7 @@ log.retention.ms=-1
                 time.sleep(0.2)
             else:
                 raise SystemExit(f"the Kafka broker of {jars} did not start")
-            yield f"127.0.0.1:{port}"
+            yield Broker(f"127.0.0.1:{port}", broker.pid)
         finally:
             broker.kill()
             broker.wait()

@@ -184,7 +184,7 @@ class Benchmark:
         with contextlib.ExitStack() as stack:
             tables = {table: window.file_options(path, form) for table, (path, form) in self.inputs.items()}
             if source == "Kafka":
-                broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve()))
+                broker = stack.enter_context(window.kafka(self.args.kafka_jars.resolve())).address
                 for table, (path, form) in self.inputs.items():
                     self.run_script("Weir", ";\n".join(window.load(path, broker, table)))
                     tables[table] = window.kafka_options(broker, table, form)

@@ -46,12 +46,12 @@ def rest(port: int, route: str, method: str = "GET") -> Any:
 
 
 @contextlib.contextmanager
-def node(binary: str, folder: str, settings: dict[str, str]) -> Iterator[tuple[int, int]]:
-    """Runs a node with one slot and its files in a folder. Yields its process ID and its REST port."""
+def node(binary: str, folder: str, settings: dict[str, str], slots: int = 1) -> Iterator[tuple[int, int]]:
+    """Runs a node with its files in a folder. Yields its process ID and its REST port."""
     port = free_port()
     own = {f"{name}.port": "0" for name in ("weir.gossip", "weir.control", "weir.raft", "taskmanager.data")}
     own |= {"rest.port": str(port), "execution.checkpointing.dir": folder + "/checkpoints"}
-    start = [binary, "start", "--data-dir", folder + "/data", "--slots", "1", *(f"-D{k}={v}" for k, v in (own | settings).items())]
+    start = [binary, "start", "--data-dir", folder + "/data", "--slots", str(slots), *(f"-D{k}={v}" for k, v in (own | settings).items())]
     process = subprocess.Popen(start, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         while True:

@@ -1,0 +1,117 @@
+"""The input of job.sql, and the check of its output."""
+
+import datetime
+import json
+import random
+import time
+from collections import Counter
+from collections.abc import Iterator
+from typing import Any
+
+from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+PARTITIONS = 12
+WINDOW_MS = 10_000
+# The seconds between two writes to the brokers.
+STEP = 0.005
+# One event in so many repeats the previous one, in the same partition.
+REPEAT_EVERY = 25
+# The seconds without output after which an engine counts as stuck.
+PATIENCE = 60
+
+
+def client(broker: str) -> dict[str, Any]:
+    return {"bootstrap.servers": broker, "log_level": 0}
+
+
+def fields(event: int) -> tuple[str, int, str, int]:
+    """Returns the id, the account, the URL and the amount of an event."""
+    return f"{event:024x}", event % 1000, f"https://Shop.example/p/{event % 99991}?ref=mail", event % 997
+
+
+class Feed:
+    """Writes the same events to several brokers, and remembers what each engine must make of them."""
+
+    def __init__(self, brokers: list[str], prefix: str) -> None:
+        self.prefix = prefix
+        stamped = {"message.timestamp.type": "LogAppendTime"}
+        topics = [
+            NewTopic(f"{prefix}-events", PARTITIONS, 1),
+            *(NewTopic(f"{prefix}-{t}", 1, 1, config=stamped) for t in ("clean", "sums")),
+        ]
+        for broker in brokers:
+            admin = AdminClient(client(broker))
+            for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
+                created.result()
+        self.producers = [Producer(client(broker) | {"linger.ms": 1}) for broker in brokers]
+        self.random, self.count, self.event = random.Random(1), 0, 0
+        self.sent: dict[int, int] = {}  # when each event was first written, in milliseconds
+        self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
+
+    def write(self, events: int, ms: int) -> None:
+        messages = []
+        for _ in range(events):
+            if self.count % REPEAT_EVERY != 1:
+                self.event = self.random.getrandbits(96)
+                self.sent[self.event] = ms
+            key, account, url, cents = fields(self.event)
+            self.sums[account, ms - ms % WINDOW_MS] += cents
+            messages.append((f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}', len(self.sent) % PARTITIONS))
+            self.count += 1
+        self.producers.reverse()  # no engine is always the first
+        topic = f"{self.prefix}-events"
+        for producer in self.producers:
+            for value, partition in messages:
+                producer.produce(topic, value, partition=partition)
+            producer.poll(0)
+
+    def run(self, rate: int, seconds: float) -> range:
+        """Writes events at a rate, and returns the milliseconds during which it did."""
+        began, before = time.time(), self.count
+        while (now := time.time()) < began + seconds:
+            self.write(int((now - began) * rate) - (self.count - before), int(now * 1000))
+            time.sleep(STEP)
+        return range(int(began * 1000), int(now * 1000))
+
+    def finish(self) -> None:
+        """Closes all windows, with events from the future in each partition."""
+        complete = self.sums.copy()
+        self.write(2 * PARTITIONS, int(time.time() * 1000) + 10 * WINDOW_MS)
+        self.sums = complete
+        if any(producer.flush(PATIENCE) for producer in self.producers):
+            raise SystemExit("a broker does not take the events")
+
+    def read(self, broker: str, table: str, rows: int) -> Iterator[tuple[dict[str, Any], int]]:
+        """Yields the rows of an output topic with the times at which the broker stored them. Fails unless there are so many."""
+        consumer = Consumer(client(broker) | {"group.id": "check", "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})
+        partition = TopicPartition(f"{self.prefix}-{table}", 0, 0)
+        consumer.assign([partition])
+        read, deadline = 0, time.monotonic() + PATIENCE
+        while read < rows and time.monotonic() < deadline:
+            for message in consumer.consume(min(10_000, rows - read), 1):
+                if message.error():
+                    raise SystemExit(f"reading {table}: {message.error()}")
+                read, deadline = read + 1, time.monotonic() + PATIENCE
+                yield json.loads(message.value()), message.timestamp()[1]
+        written = consumer.get_watermark_offsets(partition)[1]
+        consumer.close()
+        if written != rows:
+            raise SystemExit(f"{table} has {written} rows instead of {rows}")
+
+    def check(self, broker: str) -> list[tuple[int, int]]:
+        """Compares an engine's output with the input. Returns when each event was written, and its latency, in milliseconds."""
+        missing, latencies = self.sent.copy(), []
+        for row, stored in self.read(broker, "clean", len(self.sent)):
+            event = int(row["id"], 16)
+            key, account, url, cents = fields(event)
+            if event not in missing or row != {"id": key, "account": account, "url": url.lower(), "cents": cents}:
+                raise SystemExit(f"clean has a wrong or repeated row: {row}")
+            sent = missing.pop(event)
+            latencies.append((sent, stored - sent))
+        sums = dict(self.sums)
+        for row, _ in self.read(broker, "sums", len(sums)):
+            since = datetime.datetime.fromisoformat(row["since"] + "+00:00")
+            if sums.pop((row["account"], int(since.timestamp()) * 1000), None) != row["cents"]:
+                raise SystemExit(f"sums has a wrong or repeated row: {row}")
+        return latencies
