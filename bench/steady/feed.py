@@ -44,7 +44,7 @@ class Feed:
             admin = AdminClient(client(broker))
             for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
                 created.result()
-        self.producers = [Producer(client(broker) | {"linger.ms": 1}) for broker in brokers]
+        self.producers = [Producer(client(broker) | {"linger.ms": 1, "queue.buffering.max.messages": 0}) for broker in brokers]
         self.random, self.count, self.event = random.Random(1), 0, 0
         self.sent: dict[int, int] = {}  # when each event was first written, in milliseconds
         self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
