@@ -88,6 +88,10 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.RankOp:
 		spec := op.RankSpec
 		spec.ToEpoch, spec.OnlyMovesUp = toEpoch(op.Zone), onlyRises(n, &spec)
+		if n.Kind == logical.KindDeduplicate && !c.batch && !spec.NewestFirst && spec.DueColumn < 0 {
+			// The first row to arrive is final. A later one may have an earlier PROCTIME(), which another subtask has computed.
+			spec.By = nil
+		}
 		return either(c, rank.NewTopN, batch.NewTopN, spec)
 	case *logical.OverOp:
 		return either(c, over.New, batch.NewOver, overSpec(n, c.used))
