@@ -58,7 +58,8 @@ func (p *pacer) setUrgent(urgent bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.urgent = urgent; urgent {
+	p.urgent = urgent
+	if urgent {
 		p.sendWaiting()
 	}
 }
