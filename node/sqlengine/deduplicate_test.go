@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/sql"
+	sql "github.com/weirstream/weir/sql/session"
 )
 
 // Each of four subtasks generates every key, so rows often arrive after others with a later PROCTIME().

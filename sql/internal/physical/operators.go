@@ -86,13 +86,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.ExpandOp:
 		return creating(exec.NewExpand, opspec.ExpandSpec(*op))
 	case *logical.RankOp:
-		spec := op.RankSpec
-		spec.ToEpoch, spec.OnlyMovesUp = toEpoch(op.Zone), onlyRises(n, &spec)
-		if n.Kind == logical.KindDeduplicate && !c.batch && !spec.NewestFirst && spec.DueColumn < 0 {
-			// The first row to arrive is final. A later one may have an earlier PROCTIME(), which another subtask has computed.
-			spec.By = nil
-		}
-		return either(c, rank.NewTopN, batch.NewTopN, spec)
+		return either(c, rank.NewTopN, batch.NewTopN, rankSpec(n, op, c.batch))
 	case *logical.OverOp:
 		return either(c, over.New, batch.NewOver, overSpec(n, c.used))
 	case *logical.SortOp:
@@ -324,4 +318,15 @@ func (p *Plan) lookupJoin(n *logical.Node, op *logical.LookupJoinOp) factory {
 	return creating(join.NewAsyncLookup, join.AsyncLookupSpec{
 		LookupSpec: spec, Capacity: op.Table.(contract.RemoteLookup).Capacity(), Columns: n.Async.Columns, Partition: n.Async.Keys,
 	})
+}
+
+// rankSpec completes the spec of a Top-N.
+func rankSpec(n *logical.Node, op *logical.RankOp, inBatch bool) opspec.RankSpec {
+	spec := op.RankSpec
+	spec.ToEpoch, spec.OnlyMovesUp = toEpoch(op.Zone), onlyRises(n, &spec)
+	if n.Kind == logical.KindDeduplicate && !inBatch && !spec.NewestFirst && spec.DueColumn < 0 {
+		// The first row to arrive is final. A later one may have an earlier PROCTIME(), which another subtask has computed.
+		spec.By = nil
+	}
+	return spec
 }
