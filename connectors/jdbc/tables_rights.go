@@ -15,7 +15,7 @@ func (s *tablesServer) MissingRights(ctx context.Context, targets []replica.Name
 	if err != nil {
 		return nil, err
 	}
-	defer db.Close()
+	defer db.Close() // it has only read
 	st := &store{tablesServer: s, db: db}
 	lacks := st.postgresLacks
 	if db.IsMySQL() {
