@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// arrivals is what the last operator of a job has seen, in virtual time.
+// arrivals records the input of the last operator of a job, in virtual time.
 type arrivals struct {
 	mu             sync.Mutex
 	made, received int

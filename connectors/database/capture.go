@@ -40,7 +40,7 @@ type CaptureConfig struct {
 	Overwrites bool
 	// Log says that the consumer keeps a log of changes, such as a topic, and cannot void rows. It then gets each change once. The first
 	// snapshot of a table stands for exactly the changes that it has seen, so adding up the events gives the table. A later snapshot
-	// replaces no change: see Event.Repeats. Rows may have an older schema than the one before them, and a dropped table may have its
+	// replaces no change: see Event.Repeats. Rows may have an older schema than the preceding rows, and a dropped table may have its
 	// last events after another has taken its name.
 	Log bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.

@@ -51,7 +51,7 @@ func (p *Pipeline) CheckUpgrade(ctx context.Context) (cdcreport.Findings, error)
 	return found, err
 }
 
-// checked is what a check has found.
+// checked holds the findings of a check.
 type checked struct {
 	tables   []string // the ids of the selected tables
 	problems []error

@@ -115,7 +115,7 @@ func (r *release) imageConfig() oci.ImageConfig {
 	}
 }
 
-// baseFiles are what the image has besides the binary: directories, licences, Mozilla's CA certificates and Go's time zones.
+// baseFiles returns the contents of the image besides the binary: directories, licences, Mozilla's CA certificates and Go's time zones.
 func (r *release) baseFiles() ([]file, error) {
 	var certificates []byte
 	for root := range bundle.Roots() {

@@ -41,7 +41,7 @@ type Step struct {
 	Copy   bool         `json:"Copy,omitempty"`
 	// Reshaped says that the new copy may have other columns or another key than the target.
 	Reshaped bool `json:"Reshaped,omitempty"`
-	// Shape is what the table has after the step. Was is what the target has while its new copy is made; it is nil if that is not known.
+	// Shape describes the table after the step. Was describes the target while its new copy is made; it is nil if that is not known.
 	// Renamed has the new names of the columns of Was, by their old ones.
 	Shape
 	Was     *Shape            `json:"Was,omitempty"`

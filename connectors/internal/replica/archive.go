@@ -8,7 +8,7 @@ import (
 // This file protects archives: targets that are told to keep rows which their source no longer has. Those rows exist nowhere else, so
 // only a copy that a user has requested may replace them. Any other snapshot is written over the rows by key, or stops the table.
 
-// Archive is what a Layout knows about the rows that only its target has. Its zero value assumes that there are some.
+// Archive tracks whether a target may have rows that exist nowhere else. Its zero value assumes that there are some.
 type Archive struct {
 	// Filling means that the job has begun the target with a snapshot, which has not ended. Blank means that it has written no row yet.
 	Filling bool `json:"filling,omitempty"`

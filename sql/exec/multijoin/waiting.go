@@ -29,7 +29,7 @@ type move struct {
 	origin origin
 }
 
-// moveKind is what a subtask does with a move. It handles the kinds in this order.
+// moveKind says how a subtask handles a move. It handles the kinds in this order.
 type moveKind uint8
 
 const (
