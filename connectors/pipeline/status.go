@@ -197,5 +197,5 @@ func (p *Pipeline) Leftovers() string {
 		statements += fmt.Sprintf(` DROP PUBLICATION IF EXISTS "%s";`, slot)
 	}
 	return fmt.Sprintf("the replication slot %s remains, and makes %s keep its log until the disk is full; unless you resume the pipeline, "+
-		"run weir pipeline drop-slot with its file, or in the database %s: %s", slot, given["hostname"], d.database, statements)
+		"run weir pipeline drop-slot with its file, or run in the database %s: %s", slot, given["hostname"], d.database, statements)
 }
