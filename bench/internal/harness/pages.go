@@ -29,6 +29,8 @@ var block = regexp.MustCompile(`(?ms)^(<!-- (table|curves|headline): (\S+) -->)\
 // headline is the README's table. {TABLE; ROW; COLUMN} is a median, and {TABLE; ROW; COLUMN; range} has its range too.
 const headline = `| | Weir | Flink |
 |---|---|---|
+| CPU of a job that keeps up with 2,000 rows a second in Kafka | {` + steadyRow + `Weir; CPU} | {` + steadyRow + `Flink; CPU} |
+| Its latency, 99th percentile | {` + steadyRow + `Weir; 99th percentile} | {` + steadyRow + `Flink; 99th percentile} |
 | Rows per CPU-second on eight everyday queries over JSON files, geometric mean | ` + everydayMean + ` | 1× |
 | The same on nine queries over wide and nested rows | {everyday; geometric mean of wide rows; Flink / Weir, from files} | 1× |
 | Rows per CPU-second through a window, from JSON files into files | {batch; json; Flink / Weir; range} | 1× |
@@ -44,6 +46,7 @@ const headline = `| | Weir | Flink |
 
 const (
 	everydayMean = "{everyday; geometric mean; Flink / Weir, from files}"
+	steadyRow    = "steady; 2,000 rows a second: "
 
 	killRow  = "kill -9 of the active worker, to the first new result"
 	idleRow  = "idle master and worker, resident memory"
