@@ -20,17 +20,31 @@ type Insight struct {
 	Steps []operators.StepInsight `json:"steps,omitempty"`
 	// Input is nil but for bounded sources.
 	Input *operators.InputLeft `json:"input,omitempty"`
+	// Deliveries has those that are not empty, by step. Unlike Steps, they are current while the subtask is blocked or has failed.
+	Deliveries map[int]operators.DeliveryReading `json:"deliveries,omitempty"`
 }
 
 // insightStep marks the entry of Reading.Waits whose Kind has the Insight on the wire. Readers that do not know it
 // skip it, because no chain has such a step.
 const insightStep = math.MaxInt32
 
+// maxSinkError is how many bytes of a sink's error each report has. The log has all of it.
+const maxSinkError = 1000
+
 // stalledAfter is how long one call of an operator lasts before it counts as all of the subtask's time.
 const stalledAfter = 2 * time.Second
 
 func (s *SubtaskStats) insight() Insight {
 	in := Insight{Written: s.pastWritten.Load() + s.written.Load()}
+	for step, c := range s.steps {
+		if r := c.Delivery.Read(); r != (operators.DeliveryReading{}) {
+			if in.Deliveries == nil {
+				in.Deliveries = map[int]operators.DeliveryReading{}
+			}
+			r.Error = shorten(r.Error, maxSinkError)
+			in.Deliveries[step] = r
+		}
+	}
 	m, d := s.meter.Load(), s.details.Load()
 	if m == nil || d == nil {
 		return in

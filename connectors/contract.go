@@ -130,6 +130,9 @@ type ReaderContext struct {
 	Describe func(split string, info SplitInfo)
 	// Pace is what PaceInput calls. It is nil outside of a job.
 	Pace func() Waves
+	// Changed and Retained are what ReportChange and ReportRetained call. They are nil outside of a job.
+	Changed  func(committed flow.Time)
+	Retained func(bytes int64)
 }
 
 // BatchRows returns how many rows the next batch should have, for a reader whose full batches have full rows. The

@@ -1,6 +1,10 @@
 package connectors
 
-import "github.com/weirstream/weir/flow"
+import (
+	"context"
+
+	"github.com/weirstream/weir/flow"
+)
 
 // This file has the optional ways in which a connector describes its work to users. None of it affects results.
 
@@ -24,6 +28,21 @@ func (c *ReaderContext) DescribeSplit(split string, info SplitInfo) {
 	}
 }
 
+// ReportChange is for a reader of a database's changes. Call it from Poll, before emitting a change that the database has committed at a
+// time; flow.MinTime stands for now. The job's commit lag then counts from that time. One call for the oldest change of a Poll is enough.
+func (c *ReaderContext) ReportChange(committed flow.Time) {
+	if c.Changed != nil {
+		c.Changed(committed)
+	}
+}
+
+// ReportRetained reports how many bytes of its log the server keeps for this reader. Any goroutine may call it.
+func (c *ReaderContext) ReportRetained(bytes int64) {
+	if c.Retained != nil {
+		c.Retained(bytes)
+	}
+}
+
 // Sizer is an Enumerator of a bounded source that knows the sizes of its splits. The job's progress is then measured by size, provided
 // that the readers set SplitInfo.Remaining. Otherwise it is measured by the number of splits.
 type Sizer interface {
@@ -44,5 +63,20 @@ type WriterInfo struct {
 func (c *WriterContext) DescribeWriter(info WriterInfo) {
 	if c.Describe != nil {
 		c.Describe(info)
+	}
+}
+
+type retryReportsKey struct{}
+
+// WithRetryReports returns a context under which ReportRetry calls report, on any goroutine. The engine passes one to a Committer.
+func WithRetryReports(ctx context.Context, report func(error)) context.Context {
+	return context.WithValue(ctx, retryReportsKey{}, report)
+}
+
+// ReportRetry shows users an error after which a Committer tries again by itself. ctx derives from that of Commit or Recover; under any
+// other context it does nothing. kit.Retry calls it.
+func ReportRetry(ctx context.Context, err error) {
+	if report, ok := ctx.Value(retryReportsKey{}).(func(error)); ok {
+		report(err)
 	}
 }

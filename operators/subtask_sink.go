@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"reflect"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
@@ -28,6 +29,8 @@ const (
 	// sinkInherited tells all subtasks of pending committables that a rescale has dealt out. Without it the subtask that cleans up for
 	// their writer would take them for lost after the next restore.
 	sinkInherited = "sink.inherited"
+	// sinkOldest has the time of the oldest record in a subtask's committables, as a list of one varint. It is only for monitoring.
+	sinkOldest = "sink.oldest"
 )
 
 // Sink writes records and commits them in step with the checkpoints: what was written before a barrier is prepared at the
@@ -53,6 +56,7 @@ type Sink struct {
 	followed  []flow.Trace         // records written since the last barrier
 	taken     int64                // records, or rows of Bundles
 	info      connectors.WriterInfo
+	waiting   uncommitted
 }
 
 // What the committer is in. Work and Close are never at once, and who comes second closes it.
@@ -86,8 +90,11 @@ func NewSink[T any](sink connectors.Sink[T]) *Sink {
 			return nil, err
 		}
 		in.Record = func(v *T, t flow.Time) {
+			if s.waiting.blank {
+				s.waiting.note(flow.MinTime)
+			}
 			if err := w.Write(v, t); err != nil {
-				ctx.Fail(fmt.Errorf("%s: %w", ctx.Name, err))
+				ctx.Fail(fmt.Errorf("%s: %w", ctx.Name, s.noted(err)))
 			}
 			if ctx.Tracer.follows() {
 				s.written()
@@ -99,6 +106,12 @@ func NewSink[T any](sink connectors.Sink[T]) *Sink {
 				rows := any(v).(Bundle).RowCount()
 				write(v, t)
 				s.taken += int64(rows) - 1
+			}
+		}
+		if write := in.Record; reflect.PointerTo(in.Type()).Implements(reflect.TypeFor[ChangeTimed]()) {
+			in.Record = func(v *T, t flow.Time) {
+				s.waiting.note(t)
+				write(v, t)
 			}
 		}
 		return w, nil
@@ -144,7 +157,36 @@ func (s *Sink) Ports() ([]InputPort, []OutputPort) { return []InputPort{s.in}, n
 
 func (s *Sink) Open(ctx *Context) error {
 	s.ctx, s.retryAt, s.flushAt = ctx, flow.MaxTime, flow.MaxTime
-	return ctx.connect(func() error { return s.open(ctx) })
+	return ctx.connect(func() error { return s.noted(s.open(ctx)) })
+}
+
+// noted records an error of the connector for monitoring, and returns it.
+func (s *Sink) noted(err error) error {
+	if err != nil {
+		s.ctx.Counters.Delivery.noteError(err)
+	}
+	return err
+}
+
+// restoreWaiting starts the measurement of uncommitted records. pending says that the subtask has restored committables.
+func (s *Sink) restoreWaiting(pending bool) error {
+	stored, err := restoredList(s.ctx.Restore, s.ctx.UID, sinkOldest)
+	var oldest flow.Time
+	if pending {
+		oldest = s.ctx.Clock.Now()
+		for _, encoded := range stored {
+			if t, width := binary.Varint(encoded); width > 0 {
+				oldest = min(oldest, flow.Time(t))
+			}
+		}
+	}
+	s.waiting.start(s.ctx, oldest)
+	return err
+}
+
+// settle forgets the age of the records that are committed.
+func (s *Sink) settle() {
+	s.waiting.settle(s.completed, func(id flow.CheckpointID) bool { return len(s.pending) > 0 && s.pending[0].id <= id })
 }
 
 func (s *Sink) open(ctx *Context) error {
@@ -172,6 +214,9 @@ func (s *Sink) open(ctx *Context) error {
 	}
 	states, again := s.share(all.States), s.share(all.Committables)
 	all.Committables, wc.Restored = append(inherited, all.Committables...), &all
+	if err := s.restoreWaiting(len(again) > 0); err != nil {
+		return err
+	}
 	if s.committer, err = s.commits(wc); err != nil {
 		return err
 	}
@@ -242,7 +287,7 @@ func (s *Sink) Finish() bool { return s.Watermark(flow.Watermark{Time: flow.MaxT
 // Flush implements Flusher.
 func (s *Sink) Flush() {
 	if err := s.writer.Flush(); err != nil {
-		s.ctx.Fail(fmt.Errorf("%s: %w", s.ctx.Name, err))
+		s.ctx.Fail(fmt.Errorf("%s: %w", s.ctx.Name, s.noted(err)))
 	}
 	if d, ok := s.writer.(connectors.Deferrer); ok {
 		if s.flushAt = d.FlushDue(); s.flushAt != flow.MaxTime {
@@ -254,15 +299,17 @@ func (s *Sink) Flush() {
 func (s *Sink) Snapshot(snap *state.Snapshot, b flow.Barrier) error {
 	c, err := s.writer.Prepare(b.Checkpoint, b.Kind != flow.Periodic)
 	if err != nil {
-		return err
+		return s.noted(err)
 	}
 	if len(c) > 0 {
+		s.waiting.note(flow.MinTime) // the writer may have held them back at earlier barriers
 		s.pending = append(s.pending, prepared{b.Checkpoint, c, s.followed})
 		s.followed = nil
 	}
+	s.waiting.cut(b.Checkpoint)
 	if settler, ok := s.writer.(connectors.Settler); ok {
 		if wait := settler.Settle(); wait != nil {
-			snap.Add(func(*state.SnapshotWriter) error { return wait() })
+			snap.Add(func(*state.SnapshotWriter) error { return s.noted(wait()) })
 		}
 	}
 	states, err := s.writer.Snapshot()
@@ -275,6 +322,11 @@ func (s *Sink) Snapshot(snap *state.Snapshot, b flow.Barrier) error {
 	}
 	snap.AddBytes(s.ctx.Section(sinkWriters, state.Split, sinkFormat), appendList(nil, states))
 	snap.AddBytes(s.ctx.Section(sinkPending, state.Split, sinkFormat), pending)
+	if len(s.pending) > 0 {
+		if t := s.waiting.since(s.pending[0].id); t != 0 {
+			snap.AddBytes(s.ctx.Section(sinkOldest, state.Union, sinkFormat), appendList(nil, [][]byte{binary.AppendVarint(nil, int64(t))}))
+		}
+	}
 	if s.inherits {
 		snap.AddBytes(s.ctx.Section(sinkInherited, state.Union, sinkFormat), appendList(nil, s.pending[0].committables))
 	}
@@ -283,6 +335,10 @@ func (s *Sink) Snapshot(snap *state.Snapshot, b flow.Barrier) error {
 
 func (s *Sink) CheckpointCompleted(id flow.CheckpointID) {
 	s.completed = max(s.completed, id)
+	s.settle()
+	if s.Committed() {
+		s.ctx.Counters.Delivery.failure.Store(nil)
+	}
 	s.commit()
 }
 
@@ -327,6 +383,7 @@ func (s *Sink) commit() {
 	}, func() {
 		s.visible(p)
 		s.pending, s.inherits = s.pending[1:], false
+		s.settle()
 		if w, ok := s.writer.(connectors.CommitHearer); ok {
 			w.Committed(p.committables)
 		}
@@ -347,14 +404,15 @@ func (s *Sink) async(what string, work func(ctx context.Context) error, done fun
 				s.closeCommitter()
 			}
 		}()
-		err = work(stopContext{stop})
+		err = work(connectors.WithRetryReports(stopContext{stop}, s.ctx.Counters.Delivery.noteError))
 	}, func() {
 		s.busy = false
 		if err != nil {
-			s.failed(what, err)
+			s.failed(what, s.noted(err))
 			return
 		}
 		s.tries = 0
+		s.ctx.Counters.Delivery.failure.Store(nil)
 		done()
 		s.commit()
 	})

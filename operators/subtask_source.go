@@ -58,6 +58,8 @@ const (
 // Source reads splits and gives their records times and watermarks. Output 0 has the records, output 1 the rejects.
 type Source[T any] struct {
 	Stateless
+	waiting uncommitted // the changes that the reader has reported
+
 	src      connectors.Source[T]
 	strategy timeservice.WatermarkStrategy[T]
 	policy   ErrorPolicy
@@ -172,6 +174,7 @@ func (s *Source[T]) Open(ctx *Context) error {
 }
 
 func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (err error) {
+	s.waiting.start(ctx, 0)
 	s.reader, err = s.src.Reader(connectors.ReaderContext{
 		Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism, Clock: ctx.Clock, Log: ctx.Log, Wake: ctx.Wake,
 		Attempt: ctx.Attempt,
@@ -203,6 +206,9 @@ func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (e
 		RequestCheckpoint: s.needs.requestCheckpoint,
 		HoldCheckpoint:    s.needs.holdCheckpoint,
 		Await:             s.needs.await,
+
+		Changed:  s.waiting.note,
+		Retained: ctx.Counters.Delivery.noteRetained,
 	})
 	if a, ok := s.reader.(connectors.Acknowledged); ok && s.hears == nil {
 		s.hears = a
@@ -486,6 +492,7 @@ func (s *Source[T]) report(id flow.CheckpointID, open []connectors.Split) {
 // CheckpointCompleted forgets the finished splits that the completed checkpoint knows of, and tells a reader that wants to know.
 func (s *Source[T]) CheckpointCompleted(id flow.CheckpointID) {
 	s.needs.completed(id)
+	s.waiting.settle(id, nil)
 	for len(s.reported) > 0 && s.reported[0].id <= id {
 		if s.reported[0].id == id {
 			s.hears.Completed(id, s.reported[0].splits)
@@ -501,7 +508,8 @@ func (s *Source[T]) CheckpointCompleted(id flow.CheckpointID) {
 	s.finished = kept
 }
 
-func (s *Source[T]) Snapshot(*state.Snapshot, flow.Barrier) error {
+func (s *Source[T]) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
+	s.waiting.cut(b.Checkpoint)
 	for _, flush := range s.flushes {
 		if err := flush(); err != nil {
 			return err

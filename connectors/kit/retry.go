@@ -54,6 +54,7 @@ func (r *Retry) Failed(ctx context.Context, err error) error {
 	if time.Duration(now-r.since) >= r.GiveUp {
 		return fmt.Errorf("%w (retried for %v)", err, r.GiveUp)
 	}
+	connectors.ReportRetry(ctx, err)
 	if !r.pauses.Wait(ctx) {
 		return err
 	}

@@ -2,10 +2,12 @@ package operatortest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"log/slog"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -46,6 +48,10 @@ type Setup struct {
 	Incremental bool
 	// Native, with Disk and without Incremental, has snapshots keep as runs only the states that have outgrown memory.
 	Native bool
+	// CheckpointInterval is Context.CheckpointInterval.
+	CheckpointInterval time.Duration
+	// Counters are those of an earlier attempt in the same process; nil for new ones.
+	Counters *operators.Counters
 }
 
 // uid is the operator's UID in all harnesses.
@@ -130,7 +136,7 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 		}
 	}
 	h := &Harness{
-		t: t, setup: s, clock: timeservice.NewManual(s.Start), counters: &operators.Counters{}, wake: flow.MaxTime,
+		t: t, setup: s, clock: timeservice.NewManual(s.Start), counters: cmp.Or(s.Counters, &operators.Counters{}), wake: flow.MaxTime,
 		next: 1, stop: make(chan struct{}), attempt: 1,
 	}
 	for range s.Lanes {
@@ -146,7 +152,7 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 	}
 	ctx := operators.Context{
 		Job: "test", Attempt: 1, Vertex: uid, Subtask: s.Subtask, Parallelism: s.Parallelism, MaxParallelism: s.MaxParallelism,
-		Groups: flow.Range(s.Subtask, s.Parallelism, s.MaxParallelism), Clock: h.clock,
+		Groups: flow.Range(s.Subtask, s.Parallelism, s.MaxParallelism), Clock: h.clock, CheckpointInterval: s.CheckpointInterval,
 		RestoredWatermark: flow.MinTime, AllowNonRestoredState: s.AllowNonRestoredState, Log: slog.New(slog.DiscardHandler), Run: "test", Wake: func() {},
 	}
 	if s.Disk {
