@@ -46,6 +46,27 @@ groups:
         annotations:
           summary: '{{ $labels.job_name }} no longer copies {{ $value }} of its tables, so their targets are out of date.'
           do: weir pipeline status {{ $labels.job_name }}
+      - alert: WeirCommitsLag # raise the 900 s if your checkpoint interval is longer
+        expr: weir_jobmanager_job_commit_lag / 1000 > 900
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The oldest record that {{ $labels.job_name }} has not committed at its target is {{ $value | humanizeDuration }} old.
+          do: weir why {{ $labels.job_name }}
+      - alert: WeirSinkFails
+        expr: weir_jobmanager_job_sink_failing > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job_name }} cannot write to its target.'
+          do: weir why {{ $labels.job_name }}
+      - alert: WeirSlotRetainsMuchLog # keep the 10 GB well below max_slot_wal_keep_size and the server's free disk
+        expr: weir_jobmanager_job_retained_log_bytes > 10e9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: PostgreSQL keeps {{ $value | humanize }}B of log for the replication slot of {{ $labels.job_name }}.
+          do: weir why {{ $labels.job_name }}
       - alert: WeirCannotDeleteCheckpoints
         expr: weir_jobmanager_job_undeleted_checkpoints > 0
         for: 10m

@@ -50,6 +50,8 @@ type Job struct {
 	// Progress is there while a bounded job runs, Latency once a checkpoint has completed.
 	Progress *InputProgress `json:"progress,omitempty"`
 	Latency  *Latency       `json:"latency,omitempty"`
+	// Delivery is there while the job has uncommitted records, a failing sink or a replication slot. Lists of jobs leave it out.
+	Delivery *Delivery `json:"delivery,omitempty"`
 	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table.
 	TablesRead    []string `json:"tables-read,omitempty"`
 	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes

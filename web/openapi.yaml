@@ -3464,6 +3464,31 @@ components:
           format: byte
           type: string
       type: object
+    Delivery:
+      additionalProperties: false
+      description: Delivery says how far the commits of a job's sinks lag. It is measured only in jobs that take periodic checkpoints, except for SinkError.
+      properties:
+        commit-due:
+          description: When the checkpoint of its oldest open commit has completed.
+          format: int64
+          type: integer
+        commit-lag:
+          description: The age in milliseconds of the oldest record that the job has read and not yet committed, and 0 if there is none. A change of a captured database counts from its commit there, and any other record from its arrival at the sink.
+          format: int64
+          type: integer
+        retained-log:
+          description: How many bytes of log PostgreSQL keeps for the job's replication slot; of several slots, the most.
+          format: int64
+          type: integer
+        sink:
+          description: sink names the sink that fails, or else the one with the oldest open commit.
+          type: string
+        sink-error:
+          description: Its last error. It is empty once the sink has succeeded again.
+          type: string
+      required:
+        - commit-lag
+      type: object
     Description:
       additionalProperties: false
       description: 'What a job''s graph is made of, as data: for people, for Differences, and to be sent to another process that asks why its own graph has another fingerprint.'
@@ -6334,6 +6359,10 @@ components:
         checkpoint-took:
           format: int64
           type: integer
+        commit-lag:
+          description: That of Job.Delivery.
+          format: int64
+          type: integer
         ended:
           format: int64
           type: integer
@@ -6585,6 +6614,10 @@ components:
           type: integer
         config:
           $ref: '#/components/schemas/JobConfig'
+        delivery:
+          allOf:
+            - $ref: '#/components/schemas/Delivery'
+          description: There while the job has uncommitted records, a failing sink or a replication slot. Lists of jobs leave it out.
         edges:
           items:
             $ref: '#/components/schemas/Edge'
@@ -7365,6 +7398,10 @@ components:
           description: (milliseconds since the epoch)
           format: int64
           type: integer
+        delivery:
+          allOf:
+            - $ref: '#/components/schemas/Delivery'
+          description: As of now, not of the checkpoint. It is missing once the job has ended.
         leftovers:
           description: leftovers says what remains on the source when the job has ended, and how to remove it.
           type: string

@@ -76,6 +76,8 @@ type Glance struct {
 	Restarts       int64     `json:"restarts"`
 	// Pending is how many records wait at its sources, as far as they tell.
 	Pending int64 `json:"pending,omitempty"`
+	// CommitLag is that of Job.Delivery.
+	CommitLag int64 `json:"commit-lag,omitempty"`
 	// Progress and Latency are those of Job.
 	Progress *InputProgress `json:"progress,omitempty"`
 	Latency  *Latency       `json:"latency,omitempty"`
@@ -141,7 +143,15 @@ func Diagnose(j *Job, now flow.Time) *Diagnosis {
 		d.Faults = silentSources(j, now)
 	}
 	d.Answer = d.answer()
-	if d.failedRepeatedly() && d.recovered() {
+	if f := commitFault(j, now); f != nil && j.State == "RUNNING" {
+		d.Outputs = nil // they would promise output with each checkpoint
+		if d.Answer.Kind == failed {
+			d.Faults = append(d.Faults, *f)
+		} else {
+			f.More += commitLagText(j)
+			d.Answer = *f
+		}
+	} else if d.failedRepeatedly() && d.recovered() {
 		d.tellOfRecovery()
 	}
 	return d
@@ -215,6 +225,7 @@ func (d *Diagnosis) throughput() string {
 	if j.Latency != nil {
 		text += fmt.Sprintf(" End-to-end latency is %s.", spanText(j.Latency.Millis))
 	}
+	text += commitLagText(j)
 	if n := pendingOf(j); n > 1 {
 		text += fmt.Sprintf(" %s records are pending at its sources.", units.Count(n))
 	}
@@ -380,6 +391,9 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 	d := Diagnose(&full, now)
 	g.Reads, g.Pending, g.Behind = readsOf(&full), pendingOf(&full), behindOf(&full, now)
 	g.Progress, g.Latency = full.Progress, full.Latency
+	if full.Delivery != nil {
+		g.CommitLag = full.Delivery.CommitLag
+	}
 	if k := c.Completed; k != nil {
 		g.CheckpointAt, g.CheckpointTook = k.Completed, int64(k.Completed-k.Triggered)
 	}
@@ -390,6 +404,8 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 		switch {
 		case d.keepsFailing():
 			g.Holds = &Finding{Kind: failed, Text: "It keeps failing"}
+		case full.State == "RUNNING" && unreachableSplit(&full) == "":
+			g.Holds, f.Page, f.Since = &Finding{Kind: failed, Text: "A sink does not commit"}, a.Page, a.Since
 		case full.State == "RUNNING":
 			g.Holds, f.Page, f.Since = &Finding{Kind: failed, Text: "A source cannot reach its server"}, "", 0
 		default:

@@ -57,6 +57,8 @@ type Pipeline struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Leftovers says what remains on the source when the job has ended, and how to remove it.
 	Leftovers string `json:"leftovers,omitempty"`
+	// Delivery is as of now, not of the checkpoint. It is missing once the job has ended.
+	Delivery *Delivery `json:"delivery,omitempty"`
 }
 
 // PipelineTable is one table of a pipeline's source.
@@ -160,6 +162,9 @@ func getPipeline(r *request) (reply, error) {
 	j, err := r.cluster().Job(r.Context(), job)
 	if err != nil {
 		return reply{}, err
+	}
+	if !j.State.Terminal() {
+		out.Delivery = cmp.Or(j.Delivery, &Delivery{})
 	}
 	if !r.maySeeRecords(&j) {
 		out.Tables = withoutReasons(out.Tables)

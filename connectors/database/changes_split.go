@@ -45,6 +45,8 @@ type changeReader struct {
 	durable atomic.Uint64
 	// unsaved is set from when the first position is known until a completed checkpoint has it.
 	unsaved atomic.Bool
+	// measured says that the follower has reported the size of the slot since watchRetained last looked.
+	measured atomic.Bool
 }
 
 // converter fills in the record of an event, and reports whether it has one. restored says that an earlier attempt may have emitted rows.
@@ -160,7 +162,7 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 	if s.tables != nil {
 		s.now = s.ctx.Clock.Now()
 	}
-	for most > 0 {
+	for reported := false; most > 0; {
 		if s.yields() {
 			return connectors.More, flow.MinTime, nil
 		}
@@ -185,6 +187,10 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		most -= e.rows()
 		converted := s.convert(e, s.restored, &s.record)
 		if converted {
+			if !reported {
+				reported = e.time != 0
+				s.ctx.ReportChange(cmp.Or(e.time, flow.MinTime))
+			}
 			s.records += int64(e.rows())
 			emit(&s.record, cmp.Or(e.time, flow.MinTime))
 		}

@@ -245,7 +245,7 @@ func inspect(ctx context.Context, r *changeReader, what string, work func(contex
 // Its query also fails once the server begins to shut down, which ends the session. Otherwise the server would wait
 // for the next checkpoint to confirm the end of its log.
 func (f *pgFollower) checkSlot(ctx context.Context) error {
-	rows, err := f.query(ctx, "SELECT GREATEST(0, "+currentLSN+" - restart_lsn), EXISTS (SELECT FROM pg_stat_replication "+
+	rows, err := f.query(ctx, "SELECT "+retainedBytes+", EXISTS (SELECT FROM pg_stat_replication "+
 		"WHERE pid = active_pid AND sync_priority > 0) FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
 	if err != nil || len(rows) == 0 {
 		return err
@@ -255,6 +255,8 @@ func (f *pgFollower) checkSlot(ctx context.Context) error {
 			"list the standbys by name in synchronous_standby_names", "slot", f.Slot)
 	}
 	f.synchronous = isTrue(rows[0][1])
+	f.ctx.ReportRetained(int64(toNumber(rows[0][0])))
+	f.measured.Store(true)
 	switch held := toNumber(rows[0][0]); {
 	case held < slotWarning:
 		f.warnedAt = 0

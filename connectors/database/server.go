@@ -159,7 +159,9 @@ func (s *Server) again(ctx context.Context, what string, work func(ctx context.C
 			return connectors.Permanent(fmt.Errorf("database: %s: %w", what, err))
 		case time.Duration(clock.Nanos()-since) > giveUp:
 			return fmt.Errorf("database: %s: gave up after %v: %w", what, giveUp, err)
-		case !pauses.Wait(ctx):
+		}
+		connectors.ReportRetry(ctx, err)
+		if !pauses.Wait(ctx) {
 			return ctx.Err()
 		}
 	}

@@ -129,7 +129,9 @@ func (b *bulk) send(ctx context.Context, batch []operation, refuse func(error) e
 			return err
 		case time.Duration(clock.Nanos()-since) > c.GiveUp:
 			return fmt.Errorf("elasticsearch: %d documents were not accepted within %v: %w", len(b.items), c.GiveUp, err)
-		case !pauses.Wait(ctx):
+		}
+		connectors.ReportRetry(ctx, err)
+		if !pauses.Wait(ctx) {
 			return err
 		}
 		if err := b.writer.AwaitLease(); err != nil {

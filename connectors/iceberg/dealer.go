@@ -1,6 +1,8 @@
 package iceberg
 
 import (
+	"cmp"
+
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -30,6 +32,8 @@ type dealer struct {
 	buffer    keyBuffer
 	unflushed int  // bytes
 	owns      bool // its batches are never reused, so a piece may keep one
+
+	changed flow.Time // the timestamp of a pipeline's current batch; 0 in other jobs
 }
 
 // route describes the rows of a table's pieces.
@@ -59,7 +63,7 @@ func (d *dealer) broadcast(r *route, p piece) {
 
 func (d *dealer) send(r *route, p *piece) {
 	p.Parallelism, p.Table, p.Binding = d.out.writers, r.index, r.binding
-	d.emit(p, flow.MinTime)
+	d.emit(p, cmp.Or(d.changed, flow.MinTime))
 	if d.out.exchange == nil {
 		return
 	}

@@ -53,7 +53,8 @@ func (d *distributor) Open(ctx *operators.Context) (err error) {
 	d.open()
 	d.owns = true // see replica.Batch
 	d.ctx, d.catalog, d.targets, d.feeds = ctx, d.sink.catalog.connect(), map[string]*target{}, map[uint64][]*feed{}
-	d.in.Record = func(b *replica.Batch, _ flow.Time) {
+	d.in.Record = func(b *replica.Batch, t flow.Time) {
+		d.changed = t
 		if !d.stops.Admit(b) {
 			return
 		}

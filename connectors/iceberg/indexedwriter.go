@@ -28,6 +28,9 @@ type commitPart struct {
 	Committable          []byte            // as JSON
 }
 
+// ChangeTimed implements operators.ChangeTimed.
+func (*commitPart) ChangeTimed() {}
+
 // indexedWriter is the operator that writes the files of many tables. Its keyed state has the location of each key's row, so that it
 // can delete by position.
 type indexedWriter struct {
@@ -41,6 +44,7 @@ type indexedWriter struct {
 	catalog   catalogPool
 	series    string
 	barrier   flow.CheckpointID // the last one
+	changed   flow.Time         // the first timestamp since then
 	usage     usage
 	index     *state.Table[string, location]
 	restored  map[string][]indexMark   // by piece.Table, of the tables that have had no rows since the restore
@@ -61,7 +65,12 @@ func (o *indexedWriter) Ports() ([]operators.InputPort, []operators.OutputPort) 
 
 func (o *indexedWriter) Open(ctx *operators.Context) error {
 	o.ctx, o.emit, o.tables, o.catalog = ctx, o.out.Next(), map[string]*indexedTable{}, catalogPool{catalog: o.sink.catalog}
-	o.in.Record = func(p *piece, _ flow.Time) { o.take(p) }
+	o.in.Record = func(p *piece, t flow.Time) {
+		if o.changed <= 0 {
+			o.changed = t
+		}
+		o.take(p)
+	}
 	key, err := codec.KeyFor[string]()
 	if err != nil {
 		return err
@@ -230,11 +239,11 @@ func (o *indexedWriter) EmitDeferred() {
 	}
 	for _, t := range o.active {
 		for _, c := range t.sealed {
-			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, flow.MinTime)
+			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, cmp.Or(o.changed, flow.MinTime))
 		}
 		t.active, t.sealed, t.table = false, nil, nil
 	}
-	o.recent, o.active, o.usage = o.active, nil, usage{}
+	o.recent, o.active, o.usage, o.changed = o.active, nil, usage{}, 0
 	o.sweep()
 }
 

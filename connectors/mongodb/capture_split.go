@@ -161,6 +161,7 @@ func (s *captureSplit) emitOne(next *step, now flow.Time, emit func(*database.Ev
 		if t := s.tables[e.Table.ID]; next.estimate > 0 {
 			t.EstimatedRows = t.Rows + next.estimate
 		}
+		s.reader.ctx.ReportChange(cmp.Or(e.Time, flow.MinTime))
 		emit(e, cmp.Or(e.Time, flow.MinTime))
 		e.Kind = 0
 	}

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -35,6 +36,7 @@ type converter struct {
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
+	changed   flow.Time // the commit time of the first change since the last Flush, which is the timestamp of the batches; or 0
 	orders    map[keySpace]*keyOrder
 	owners    *owners               // nil if the sink replaces no rows by key, or gets no deletes
 	compacted map[replica.Name]bool // the topics that were looked up in this attempt
@@ -55,10 +57,15 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 }
 
 func (c *converter) Open(ctx *operators.Context) (err error) {
-	c.ctx, c.emit, c.tables = ctx, c.out.Next(), map[uint64]*tableRows{}
+	next := c.out.Next()
+	c.ctx, c.tables = ctx, map[uint64]*tableRows{}
+	c.emit = func(b *replica.Batch, _ flow.Time) { next(b, cmp.Or(c.changed, flow.MinTime)) }
 	c.orders, c.compacted = map[keySpace]*keyOrder{}, map[replica.Name]bool{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
+		if c.changed == 0 {
+			c.changed = e.Time
+		}
 		c.noteReplay(e)
 		if kind, changes := changeKind(e.Kind); kind == replica.Reload && e.Repeats {
 			c.warnOfRepeating(e.Table)
@@ -162,7 +169,7 @@ func (c *converter) Flush() {
 			clear(o.holders)
 		}
 	}
-	c.holding, c.heldBytes = c.holding[:0], 0
+	c.holding, c.heldBytes, c.changed = c.holding[:0], 0, 0
 }
 
 // EmitDeferred implements operators.Deferrer.

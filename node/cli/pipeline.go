@@ -31,8 +31,9 @@ func pipelineStatusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "status JOB", Short: "Show each table's phase, progress, lag and last schema change", Args: takes(1, 1),
 		ValidArgsFunction: completeJobs(anyJob),
-		Long: "Show each table of a pipeline as of the job's last checkpoint. The lag is the time from the commit of the table's last\n" +
-			"change until the job read it. The command exits with status 1 if a table is stopped.",
+		Long: "Show each table of a pipeline as of the job's last checkpoint. The commit lag is the present age of the oldest change that\n" +
+			"the job has read and not yet committed at the target. A table's lag is the time from the commit of its last change until\n" +
+			"the job read it. The command exits with status 1 if a table is stopped.",
 	}
 	return clusterCommand(c, "", func(s *session, args []string) error {
 		j, err := s.job(args[0], anyJob)
@@ -72,6 +73,9 @@ func pipelineText(j web.Job, p web.Pipeline, width int) string {
 	if p.Stalled != "" {
 		fmt.Fprintf(&b, "the source cannot be read: %s\n", printable(p.Stalled))
 	}
+	if p.Delivery != nil {
+		b.WriteString(deliveryText(p.Delivery))
+	}
 	if len(p.Tables) > 0 {
 		t := newTable("Table", "Target", "Phase", "Copied", "Changes", "Lag", "Last change", "Last schema change")
 		for _, x := range p.Tables {
@@ -92,6 +96,20 @@ func pipelineText(j web.Job, p web.Pipeline, width int) string {
 		fmt.Fprintln(&b, p.Leftovers)
 	}
 	return b.String()
+}
+
+func deliveryText(d *web.Delivery) string {
+	text := "commit lag: none"
+	if d.CommitLag > 0 {
+		text = "commit lag: " + units.Span(time.Duration(d.CommitLag)*time.Millisecond)
+	}
+	if d.RetainedLog != nil {
+		text += "; the slot retains " + units.Size(*d.RetainedLog) + " of log"
+	}
+	if d.SinkError != "" {
+		text += "\nthe target cannot be written: " + printable(d.SinkError)
+	}
+	return text + "\n"
 }
 
 func copiedText(t web.PipelineTable) string {

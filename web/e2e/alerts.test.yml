@@ -18,6 +18,9 @@ tests:
       - {series: weir_jobmanager_job_last_fallback_timestamp, values: 0x30}
       - {series: weir_jobmanager_job_undeleted_checkpoints, values: 0x30}
       - {series: weir_jobmanager_job_stopped_tables, values: 0x30}
+      - {series: weir_jobmanager_job_commit_lag, values: 9000x30}
+      - {series: weir_jobmanager_job_sink_failing, values: 0x30}
+      - {series: weir_jobmanager_job_retained_log_bytes, values: 50000000x30}
       - {series: weir_disk_available_bytes, values: 50x30}
       - {series: weir_disk_total_bytes, values: 100x30}
       - {series: flink_taskmanager_job_task_operator_sourceIdleTime, values: 500x30}
@@ -42,10 +45,13 @@ tests:
       - {series: weir_jobmanager_job_last_fallback_timestamp, values: 60000x30}
       - {series: weir_jobmanager_job_undeleted_checkpoints, values: 0+6x30}
       - {series: weir_jobmanager_job_stopped_tables, values: 1x30}
+      - {series: weir_jobmanager_job_commit_lag, values: 0+60000x30}
+      - {series: weir_jobmanager_job_sink_failing, values: 1x30}
+      - {series: weir_jobmanager_job_retained_log_bytes, values: 0+1000000000x30}
       - {series: weir_disk_available_bytes, values: 1x30}
       - {series: weir_disk_total_bytes, values: 100x30}
       - {series: flink_taskmanager_job_task_operator_sourceIdleTime, values: 0+60000x30}
       - {series: flink_taskmanager_job_task_operator_numLateRecordsDropped, values: 0+7x30}
       - {series: 'flink_taskmanager_job_task_currentInputWatermark{task_name="other"}', values: 253402300799000x30}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 15}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 18}]}

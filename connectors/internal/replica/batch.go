@@ -98,6 +98,9 @@ type Batch struct {
 // RowCount implements operators.Bundle.
 func (b *Batch) RowCount() int { return max(1, b.Rows.RowCount()) }
 
+// ChangeTimed implements operators.ChangeTimed.
+func (*Batch) ChangeTimed() {}
+
 // Cut implements operators.Bundle.
 func (b *Batch) Cut(from, to int) any {
 	part := *b

@@ -25,7 +25,7 @@ import (
 // whose graph this binary does not make any more has no vertices.
 func (a *jobs) details(j metadata.Job, w *web.Job) {
 	a.states(j, w)
-	w.Config = a.jobConfig(j)
+	w.Config, w.Delivery = a.jobConfig(j), deliveryOf(a.env, j.ID, w.State, a.Clock.Now())
 	graph, err := a.dispatcher.GraphOf(j)
 	if err != nil {
 		a.Log.Debug("a job is shown without its graph", "job", j.ID, "error", err)

@@ -161,6 +161,7 @@ func (a *jobs) LiveJobs(ctx context.Context) (live []web.JobAt) {
 			continue
 		}
 		a.states(r, &j)
+		j.Delivery = deliveryOf(a.env, r.ID, j.State, a.Clock.Now())
 		if c, err := a.Checkpoints(ctx, j.ID); err == nil { // the job may have ended meanwhile
 			live = append(live, web.JobAt{Job: &j, Checks: &c, Now: a.Clock.Now()})
 		}

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -118,6 +119,10 @@ func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metri
 	addNumbers(set, jobManagerScope, web.ClusterNumbers(), &o, node)
 	undeleted := own(set, jobScope, "undeleted_checkpoints", "Old checkpoints that the store has refused to delete.")
 	stopped := own(set, jobScope, "stopped_tables", "Tables that a pipeline no longer copies, because of a change that it cannot apply.")
+	lag := own(set, jobScope, "commit_lag", "Age in milliseconds of the oldest record that a job has read and not yet committed; 0 if "+
+		"there is none, or the job takes no periodic checkpoints. A change of a captured database counts from its commit there.")
+	failing := own(set, jobScope, "sink_failing", "1 from an error of one of a job's sinks until that sink succeeds again, otherwise 0.")
+	retained := own(set, jobScope, "retained_log_bytes", "Bytes of log that PostgreSQL keeps for a job's replication slot; 0 if it has none.")
 	for _, j := range m.cluster.LiveJobs(ctx) {
 		labels, number := jobLabels(node, j.Job), 0
 		addNumbers(set, jobScope, web.JobNumbers(), j, labels)
@@ -126,6 +131,10 @@ func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metri
 		}
 		undeleted.Add(float64(number), labels)
 		stopped.Add(float64(len(j.Job.StoppedTables)), labels)
+		d := cmp.Or(j.Job.Delivery, &web.Delivery{})
+		lag.Add(float64(d.CommitLag), labels)
+		failing.Add(metrics.Bool(d.SinkError != ""), labels)
+		retained.Add(float64(*cmp.Or(d.RetainedLog, new(int64))), labels)
 	}
 	return m.addFallbacks(ctx, set, node)
 }

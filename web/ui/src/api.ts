@@ -48,6 +48,7 @@ export interface Diagnosis { now: number; job: Job; holds?: Finding; answer: Fin
 export interface Glance extends Tables {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; parallelism: number; reads: number; behind: number
   holds?: Finding; 'checkpoint-at'?: number; 'checkpoint-took'?: number; restarts: number; pending?: number
+  'commit-lag'?: number
   progress?: Progress; latency?: Latency
 }
 export interface Node {

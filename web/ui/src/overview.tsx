@@ -52,7 +52,7 @@ function Jobs({ of, now, history }: { of: Glance[]; now: number; history?: Histo
         <td class="all" data-l="Bottleneck"><Holds of={j} now={now} /></td>
         <td class="n" data-l="Reads"><Rate of={j.reads} /></td>
         <td data-l="Trend"><Spark of={past?.in} kind={kind === 'limit' ? 'limit' : 'none'} label={`${j.name}: records read in the last hour`} /></td>
-        <td class="n" data-l="Lag">{j.behind >= 0 && span(j.behind)}{j.pending ? <span class="sub">{plural(j.pending, 'record')}</span> : null}</td>
+        <td class="n" data-l="Lag">{j.behind >= 0 ? span(j.behind) : j['commit-lag'] ? <>{span(j['commit-lag'])}<span class="sub">to commit</span></> : null}{j.pending ? <span class="sub">{plural(j.pending, 'record')}</span> : null}</td>
         <td data-l="Trend"><Spark of={past?.behind} kind={kind === 'limit' || kind === 'time' ? kind : 'none'} label={`${j.name}: watermark lag in the last hour`} /></td>
         <td class="n" data-l="Latency">{j.latency && span(j.latency.millis)}</td>
         <td class="n" data-l="Last checkpoint">{j['checkpoint-at'] ? <><span class="nb">{span(now - j['checkpoint-at'])} ago</span><span class="sub">took {span(j['checkpoint-took'] ?? 0)}</span></> : null}</td>

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Job, type Kind, call, finished, newKey, post, useLive } from './api'
-import { count, plural, span, stateText, when } from './format'
+import { count, plural, size, span, stateText, when } from './format'
 import { Answer, Empty, Mark, Question } from './parts'
 import { jobPage } from './route'
 
@@ -13,7 +13,10 @@ interface Table {
   name: string; targets?: string[]; phase: string; rows: number; 'estimated-rows'?: number; changes: number; changed?: number; lag: number
   'schema-change'?: string; 'schema-changed'?: number; reason?: string; since?: number
 }
-interface Pipeline { checkpoint: number; completed: number; stalled?: string; warnings?: string[]; tables: Table[]; leftovers?: string }
+interface Delivery { 'commit-lag': number; 'sink-error'?: string; 'retained-log'?: number }
+interface Pipeline {
+  checkpoint: number; completed: number; stalled?: string; warnings?: string[]; tables: Table[]; leftovers?: string; delivery?: Delivery
+}
 
 const pathOf = (job: string) => `weir/v1/jobs/${encodeURIComponent(job)}/pipeline`
 
@@ -29,10 +32,18 @@ function summary(p: Pipeline, now: number) {
   const stopped = p.tables.filter((t) => t.phase === 'stopped').length
   const copying = p.tables.filter((t) => ['waiting', 'copying', 'catching-up'].includes(t.phase)).length
   const of = `of ${plural(p.tables.length, 'table')}`
-  const text = p.stalled ? `The source cannot be read: ${p.stalled}`
+  const refused = p.delivery?.['sink-error']
+  const text = p.stalled ? `The source cannot be read: ${p.stalled}` : refused ? `The target cannot be written: ${refused}`
     : stopped ? `${count(stopped)} ${of} ${stopped === 1 ? 'is' : 'are'} stopped.`
       : copying ? `${count(copying)} ${of} ${copying === 1 ? 'is' : 'are'} being copied.` : 'Every table is copied.'
-  return { kind: 'none' as Kind, subject: '', text, more: `As of checkpoint ${p.checkpoint}, at ${when(p.completed, now)}.` }
+  const more = `${p.delivery ? deliveryText(p.delivery) : ''}As of checkpoint ${p.checkpoint}, at ${when(p.completed, now)}.`
+  return { kind: (refused ? 'fail' : 'none') as Kind, subject: '', text, more }
+}
+
+function deliveryText(d: Delivery) {
+  const lag = d['commit-lag'], retained = d['retained-log']
+  return (lag ? `The oldest change that is not committed at the target is ${span(lag)} old. ` : 'Every change that was read is committed. ')
+    + (retained === undefined ? '' : `The slot retains ${size(retained)} of log. `)
 }
 
 /** Each table of a pipeline, the stopped ones first. */

@@ -1,0 +1,21 @@
+package web
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestDiagnosisNamesSinksThatDoNotCommit(t *testing.T) {
+	const now = 1_000_000
+	for want, d := range map[string]Delivery{
+		"no bottleneck": {CommitLag: 900, Sink: "JDBC", CommitDue: now - 100},
+		"has waited 25 s for a commit of its sink JDBC":       {CommitLag: 26_000, Sink: "JDBC", CommitDue: now - 25_000},
+		"cannot write to its sink JDBC: refused":              {CommitLag: 900, Sink: "JDBC", SinkError: "refused\nagain"},
+		"The oldest record that is not committed is 40 s old": {CommitLag: 40_000},
+	} {
+		a := Diagnose(&Job{State: "RUNNING", Delivery: &d}, now).Answer
+		if !strings.Contains(a.Text+" "+a.More, want) {
+			t.Errorf("%+v: the answer lacks %q: %+v", d, want, a)
+		}
+	}
+}
