@@ -9,7 +9,7 @@ test-pipeline-commands: databases ## the recipe of pipelines, and their status, 
 # CI runs this one.
 test-pipeline-basics: databases ## the README's examples, a pipeline whose node is killed, and the sink jdbc. Needs PostgreSQL, pgbench and MariaDB
 	@WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 $(GOTEST) -slowest 4 -- -count=1 -timeout=20m \
-		-run '^Test(OperatePipeline(OfTheReadme|Job|CommitLag)|TablesIn(Postgres|MySQL))$$' ./cmd/weir ./connectors/jdbc
+		-run '^Test(OperatePipeline(OfTheReadme|Job|CommitLag|Resync)|TablesIn(Postgres|MySQL))$$' ./cmd/weir ./connectors/jdbc
 
 test-released-pipelines: databases bin/opensearch bin/chdb bin/mongodb ## the checkpoints of earlier releases resume, with each source and sink. Needs Maven, Java 17, Python and micromamba
 	WEIR_TEST_DATABASES=1 WEIR_TEST_CHDB=$(CURDIR)/bin/chdb WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch WEIR_TEST_MONGODB=$(CURDIR)/bin/mongodb \

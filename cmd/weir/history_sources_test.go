@@ -204,13 +204,13 @@ type mongoHistory struct {
 	db *mongo.Database
 }
 
-func newMongoHistory(t *testing.T) *mongoHistory {
+func newMongoHistory(t *testing.T, flags ...string) *mongoHistory {
 	s, prefix, port := servertest.New(t, "WEIR_TEST_MONGODB", "test-pipeline-histories")
 	s.Args = []string{
 		prefix + "/bin/mongod", "--bind_ip", "127.0.0.1", "--port", fmt.Sprint(port), "--nounixsocket", "--quiet", "--dbpath", s.Dir,
 		"--replSet", "set", "--wiredTigerCacheSizeGB", "0.25", "--setParameter", "diagnosticDataCollectionEnabled=false",
 	}
-	s.Ready = servertest.Listens(s.Address)
+	s.Args, s.Ready = append(s.Args, flags...), servertest.Listens(s.Address)
 	s.Start()
 	client, err := mongo.Connect(options.Client().ApplyURI("mongodb://" + s.Address + "/?directConnection=true"))
 	if err == nil {

@@ -290,8 +290,8 @@ func (f *binlogFollower) read(ctx context.Context, from binlogPlace, after proto
 	case !ok:
 		return fmt.Errorf("the replication connection was lost: %.300s: %w", err.Error(), io.EOF)
 	case refusal.Code == errBinlogGone:
-		return fmt.Errorf("the changes after %s are gone from this server's log, or were never in it: empty the sink, "+
-			"start the job without its state, and let the server keep its log longer: %w", position, err)
+		return fmt.Errorf("the changes after %s are gone from this server's log, or were never in it (%w): let the server keep its log "+
+			"longer; %s", position, err, f.lostAdvice(startOver))
 	default:
 		return &mysql.MySQLError{Number: refusal.Code, Message: refusal.Message}
 	}

@@ -150,7 +150,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 	switch f.gtids = nil; {
 	case (moved || f.at.File == "") && (f.at.GTIDs == nil || !f.hasGTIDs):
 		return fmt.Errorf("the position is in the log of server %d, and this is server %d; moving between servers needs GTIDs on both "+
-			"(gtid_mode = ON): connect to the first server, or empty the sink and start the job without its state", f.at.ServerID, f.serverID)
+			"(gtid_mode = ON): connect to the first server; if that is gone, %s", f.at.ServerID, f.serverID, f.lostAdvice(startOver))
 	case !f.hasGTIDs:
 		f.at.GTIDs = nil
 		return nil
@@ -184,12 +184,11 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 
 // serverBehind is the error for a server that lacks transactions which the job has read. It is retried like a lost
 // connection, since a replica may still catch up.
-type serverBehind struct{ read, executed string }
+type serverBehind struct{ read, executed, advice string }
 
 func (e *serverBehind) Error() string {
 	return fmt.Sprintf("the job has read transactions that this server does not have (the job is at GTID %q, the server at %q): "+
-		"let the replica catch up and resume the job; if they were lost in a failover, empty the sink and start the job without its state",
-		e.read, e.executed)
+		"let the replica catch up and resume the job; if they were lost in a failover, %s", e.read, e.executed, e.advice)
 }
 
 func (e *serverBehind) Unwrap() error { return io.EOF }
@@ -205,7 +204,7 @@ func (f *binlogFollower) checkCaughtUp(ctx context.Context) error {
 		return err
 	}
 	executed = strings.Trim(strings.Join(strings.Fields(executed), ""), ",")
-	behind := &serverBehind{f.gtids.String(), executed}
+	behind := &serverBehind{f.gtids.String(), executed, f.lostAdvice(startOver)}
 	read, ok := f.gtids.(*protocol.MariadbGTIDSet)
 	if !ok {
 		all, err := protocol.ParseMysqlGTIDSet(executed)

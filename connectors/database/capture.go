@@ -45,6 +45,10 @@ type CaptureConfig struct {
 	Log bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
 	SnapshotOnly bool
+	// RenewsSlot lets a job without state drop and create a slot that PostgreSQL has invalidated. Otherwise the source fails.
+	RenewsSlot bool
+	// LostAdvice ends the errors about a position from which the log cannot be read any more, in place of the general advice.
+	LostAdvice string
 	// Recopies returns the requests to copy tables again. It may be nil. The source calls it on any goroutine, at its start and then
 	// about once a second, so it must not block. It may keep returning requests that are done.
 	Recopies func() []Recopy

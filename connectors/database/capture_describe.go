@@ -95,7 +95,9 @@ func (f *pgFollower) serverProblems(ctx context.Context) (problems []error, _ er
 	case isTrue(row[3]):
 		problems = append(problems, fmt.Errorf("the slot %s belongs to another database, or does not use pgoutput: choose another name", f.Slot))
 	case isTrue(row[4]):
-		problems = append(problems, errSlotLost(f.Slot))
+		if !f.renewsSlot() {
+			problems = append(problems, f.errSlotLost())
+		}
 	case row[5] != nil:
 		problems = append(problems, SlotInUseError(slotInUse(f.Slot, *row[5])))
 	}

@@ -88,6 +88,17 @@ func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split)
 	}
 }
 
+// lostAdvice says how to go on without the job's position.
+func (r *changeReader) lostAdvice(general string) string {
+	if len(r.selections) > 0 && r.selections[0].capture != nil {
+		return cmp.Or(r.selections[0].capture.LostAdvice, general)
+	}
+	return general
+}
+
+// startOver is the general advice for a position that is lost.
+const startOver = "empty the sink and start the job without its state"
+
 func (r *changeReader) Close() error { return nil }
 
 func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) {

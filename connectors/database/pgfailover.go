@@ -61,7 +61,7 @@ func (f *pgFollower) enterSystem(ctx context.Context) error {
 	}
 	if toNumber(rows[0][0]) < f.at.LSN {
 		return fmt.Errorf("the server is another system than the job has read, and its slot %s does not continue that log: check the "+
-			"hostname, or start the job without its state", f.Slot)
+			"hostname; if it is right, %s", f.Slot, f.lostAdvice("start the job without its state"))
 	}
 	f.ctx.Log.Warn("the server is another system than before, as after pg_upgrade: the job continues at the start of its slot there, "+
 		"and may have missed changes", "slot", f.Slot)
@@ -86,8 +86,8 @@ func (f *pgFollower) checkFork(ctx context.Context, old, now uint64) error {
 	}
 	if fork < read {
 		return fmt.Errorf("a failover has lost transactions that the job has read: it is at %X/%X of timeline %d, which the server's "+
-			"timeline %d has only up to %X/%X. Drop the slot %s, empty the sink, and start the job without its state; to prevent this, "+
-			"list the standby in synchronized_standby_slots", read>>32, uint32(read), old, now, fork>>32, uint32(fork), f.Slot)
+			"timeline %d has only up to %X/%X (to prevent this, list the standby in synchronized_standby_slots): %s",
+			read>>32, uint32(read), old, now, fork>>32, uint32(fork), f.lostAdvice("drop the slot "+f.Slot+", "+startOver))
 	}
 	f.ctx.Log.Info("resuming after a failover", "timeline", now, "previous", old)
 	if f.at.Behind && (f.at.Horizon == nil || f.at.Horizon.Offset > fork) {

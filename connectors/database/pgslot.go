@@ -41,6 +41,11 @@ func (f *pgFollower) logEnd(ctx context.Context) (binlogPlace, error) {
 func (f *pgFollower) findSlot(ctx context.Context) (created bool, _ error) {
 	rows, err := f.query(ctx, "SELECT confirmed_flush_lsn - '0/0', to_jsonb(s) ->> 'wal_status' = 'lost' FROM pg_replication_slots s "+
 		"WHERE slot_name = $1", f.Slot)
+	if err == nil && len(rows) > 0 && isTrue(rows[0][1]) && f.at.LSN == 0 && f.renewsSlot() {
+		f.ctx.Log.Info("the slot is created again, because the server has invalidated it", "slot", f.Slot)
+		_, err = f.query(ctx, "SELECT pg_drop_replication_slot($1)", f.Slot)
+		rows = nil
+	}
 	created = err == nil && len(rows) == 0 && f.at.LSN == 0
 	if created {
 		rows, err = f.query(ctx, f.createSlotQuery(), f.Slot)
@@ -49,10 +54,10 @@ func (f *pgFollower) findSlot(ctx context.Context) (created bool, _ error) {
 	case err != nil:
 		return false, err
 	case len(rows) == 0:
-		return false, fmt.Errorf("the slot %s is gone, and with it the changes since the checkpoint: start the job without its state. "+
-			"A slot survives a failover only from PostgreSQL 17 on, if the standby has sync_replication_slots", f.Slot)
+		return false, fmt.Errorf("the slot %s is gone, and with it the changes since the checkpoint (a slot survives a failover only from "+
+			"PostgreSQL 17 on, if the standby has sync_replication_slots): %s", f.Slot, f.lostAdvice("start the job without its state"))
 	case isTrue(rows[0][1]):
-		return false, errSlotLost(f.Slot)
+		return false, f.errSlotLost()
 	case rows[0][0] == nil:
 		return false, errSlotBusy("the slot " + f.Slot + " is still being created, or is not logical")
 	}
@@ -60,14 +65,20 @@ func (f *pgFollower) findSlot(ctx context.Context) (created bool, _ error) {
 	f.at.LSN = cmp.Or(f.at.LSN, begins)
 	if begins > f.at.LSN {
 		return false, fmt.Errorf("the slot %s has discarded changes that this job has not read: another job uses it, "+
-			"or the job was restored from a checkpoint that is not the latest", f.Slot)
+			"or the job was restored from a checkpoint that is not the latest; if there is no later one, %s", f.Slot,
+			f.lostAdvice(startOver))
 	}
 	return created, err
 }
 
-func errSlotLost(slot string) error {
-	return fmt.Errorf("the server has invalidated the slot %s and discarded its changes: raise max_slot_wal_keep_size, drop the slot, "+
-		"empty the sink, and start the job without its state", slot)
+func (f *pgFollower) errSlotLost() error {
+	return fmt.Errorf("the server has invalidated the slot %s and discarded its changes: raise max_slot_wal_keep_size; %s",
+		f.Slot, f.lostAdvice("drop the slot, "+startOver))
+}
+
+// renewsSlot is CaptureConfig.RenewsSlot.
+func (f *pgFollower) renewsSlot() bool {
+	return f.selections[0].capture != nil && f.selections[0].capture.RenewsSlot
 }
 
 // errSlotBusy is a temporary error.
@@ -82,7 +93,9 @@ func (f *pgFollower) skipOldChanges(ctx context.Context, tables []*pgTable) erro
 	if err != nil {
 		return err
 	}
-	f.warnOfSkipping()
+	if !f.renewsSlot() {
+		f.warnOfSkipping()
+	}
 	f.at.LSN = max(f.at.LSN, toNumber(rows[0][0]))
 	return f.awaitWriters(ctx, tables...)
 }

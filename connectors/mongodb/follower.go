@@ -51,8 +51,9 @@ type follower struct {
 	fetchSize                             int
 	snapshotOnly, postImages, ignoreDrops bool
 
-	reportsMoves bool // drops and renames are events
-	sharded      bool // the server is a sharded cluster
+	lostAdvice   string // see Capture
+	reportsMoves bool   // drops and renames are events
+	sharded      bool   // the server is a sharded cluster
 
 	// These are for a Capture whose consumer is a log. copied may be nil, and reports whether a snapshot has seen a change.
 	preImages, reportsCreations bool
@@ -72,8 +73,8 @@ func (f *follower) fetch(ctx context.Context) error {
 	for !f.snapshotOnly {
 		err := f.follow(ctx)
 		if hasCode(err, codeHistoryLost, codeChangeStreamFatal) {
-			err = connectors.Permanent(fmt.Errorf("the oplog no longer has the job's position, so changes are lost: enlarge the oplog, "+
-				"and start the job without its checkpoint: %w", err))
+			err = connectors.Permanent(fmt.Errorf("the oplog no longer has the job's position, so changes are lost (%w): enlarge the oplog; %s",
+				err, cmp.Or(f.lostAdvice, "then start the job without its checkpoint")))
 		}
 		if err != nil {
 			return f.client.failure("changes of "+f.at.Selection, err)

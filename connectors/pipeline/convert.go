@@ -40,6 +40,7 @@ type converter struct {
 	orders    map[keySpace]*keyOrder
 	owners    *owners               // nil if the sink replaces no rows by key, or gets no deletes
 	compacted map[replica.Name]bool // the topics that were looked up in this attempt
+	resyncing string                // the mode of a resync whose snapshots are not complete
 }
 
 // tableRows collects the rows of one table.
@@ -72,10 +73,14 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 		} else if changes {
 			c.change(kind, e)
 		} else if e.Kind == database.EventConsistent {
+			c.resyncing = ""
 			c.logUnmatchedRules()
 		} else if e.Table != nil && !c.stops.Stopped(e.Table.ID) {
 			c.take(e)
 		}
+	}
+	if err := c.openResync(); err != nil {
+		return err
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
 	if _, prints := c.sink.(valuesSink); err == nil && !prints && !c.options.Bounded {
@@ -120,6 +125,7 @@ func (c *converter) noteReplay(e *database.Event) {
 
 func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	c.stops.Snapshot(c.ctx, s)
+	c.snapshotResync(s)
 	if c.owners == nil {
 		return nil
 	}
@@ -257,6 +263,8 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	}
 	t, err := c.rowsOf(e)
 	switch {
+	case err == nil && c.replaces(e, t.Table):
+		c.emit(&replica.Batch{Kind: replica.Reload, Group: resyncGroup, Table: t.Table}, flow.MinTime)
 	case err == nil:
 		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table}, flow.MinTime)
 		c.noteRename(e, t.mappedTable)

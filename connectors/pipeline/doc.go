@@ -7,7 +7,7 @@
 // owners.go (the keys of merged tables), the sinks values.go, iceberg.go and kafka.go with messages.go, check.go.
 //
 // For a running job: status.go reads its checkpoints, renames.go has renamed tables copied, and verify.go compares the source with the
-// targets, through verify_read.go and checksums.go.
+// targets, through verify_read.go and checksums.go. resync.go replaces the targets of a job that has lost its position.
 //
 // Invariants:
 //

@@ -25,6 +25,7 @@ type Pipeline struct {
 	file       file
 	references []string // to secrets, as the text spells them
 	reloads    []database.Recopy
+	resync     string // the mode of Resync, or empty
 }
 
 // Parse reads and validates a pipeline file, without connecting to anything. name is for errors, which have line numbers.
@@ -87,6 +88,7 @@ type definition struct {
 	sink       sink
 	options    replica.Options
 	renames    renames
+	resync     string
 }
 
 func (p *Pipeline) define(resolve func(reference string) (string, error)) (*definition, error) {
@@ -113,5 +115,6 @@ func (p *Pipeline) define(resolve func(reference string) (string, error)) (*defi
 	for _, r := range p.file.transforms {
 		d.readTransform(keysOf(r))
 	}
+	d.resync, d.capture.RenewsSlot, d.capture.LostAdvice = p.resync, p.resync != "", resyncAdvice
 	return d, m.err(p.fileName)
 }

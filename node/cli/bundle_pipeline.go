@@ -37,6 +37,9 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 	if err != nil {
 		return err
 	}
+	if err := f.checkResync(c, p); err != nil {
+		return err
+	}
 	if f.checkOnly {
 		return p.Check(c.Context(), c.OutOrStdout())
 	}
@@ -52,12 +55,15 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 		return err
 	}
 	f.params = []string{registry.PipelineDefinition + "=" + p.JSON(), "name=" + p.Name, registry.PipelineReloads + "=" + reloads}
+	if f.resync != "" {
+		f.params = append(f.params, registry.PipelineResync+"="+f.resync)
+	}
 	if f.local {
 		for _, warning := range p.Ignored() { // a cluster returns them to the submitter
 			fmt.Fprintln(c.ErrOrStderr(), "warning:", warning)
 		}
 		words := flagWords(c, func(fl *pflag.Flag) bool {
-			return !slices.Contains([]string{"restore", "fail-after", "reload"}, fl.Name)
+			return !slices.Contains([]string{"restore", "fail-after", "reload", "resync"}, fl.Name)
 		})
 		f.again = commandLine(append(append([]string{"run", path}, words...), "--restore", "latest")...)
 		return f.run(c.ErrOrStderr(), c.ErrOrStderr(), job)
@@ -68,6 +74,25 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 		}
 		return f.runOnCluster(s, []registry.Job{job}, job.Name, true)
 	})
+}
+
+// checkResync validates --resync, and prints which targets it cannot make equal to their sources.
+func (f *runFlags) checkResync(c *cobra.Command, p *pipeline.Pipeline) error {
+	if !c.Flags().Changed("resync") {
+		return nil
+	}
+	if f.restore != "" || f.fromSavepoint != "" || f.replace != "" {
+		return usageError{errors.New("--resync starts without state: omit --restore, --from-savepoint and --replace, and cancel the job if " +
+			"it still runs")}
+	}
+	warning, err := p.Resync(f.resync)
+	if err != nil {
+		return usageError{fmt.Errorf("--resync: %w", err)}
+	}
+	if warning != "" {
+		fmt.Fprintln(c.ErrOrStderr(), "warning:", warning)
+	}
+	return nil
 }
 
 // reloads returns the requests of --reload as a parameter.

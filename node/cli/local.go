@@ -35,6 +35,7 @@ import (
 // runFlags are the flags of node run.
 type runFlags struct {
 	reload  []string                // tables of a pipeline
+	resync  string                  // the targets of a pipeline to replace
 	started chan<- *local.Execution // gets a local job that has started; may be nil
 
 	local        bool
@@ -107,8 +108,8 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 			if len(args) == 1 && isPipeline(jobs, args[0]) {
 				return f.runPipeline(c, args[0])
 			}
-			if f.checkOnly || len(f.reload) > 0 {
-				return usageError{errors.New("--check and --reload need a pipeline file, whose name ends in .yaml or .yml")}
+			if f.checkOnly || len(f.reload) > 0 || f.resync != "" {
+				return usageError{errors.New("--resync, --check and --reload need a pipeline file, whose name ends in .yaml or .yml")}
 			}
 			if len(args) > 0 && len(args) < 3 && isProgram(jobs, args[0]) {
 				return f.program(c, args)
@@ -157,6 +158,9 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
 	fl.StringArrayVar(&f.reload, "reload", nil, "with a pipeline file that resumes from a checkpoint or savepoint: a table to copy again; "+
 		"may be repeated")
+	fl.StringVar(&f.resync, "resync", "", "with a pipeline file whose slot or log position is lost: start from a new position, and replace "+
+		"the rows of the targets. Archives keep theirs, unless it is --resync=all")
+	fl.Lookup("resync").NoOptDefVal = "mirrors"
 	fl.BoolVar(&f.checkOnly, "check", false, "with a pipeline file: test its connections and rights, print its tables, and run nothing")
 	f.addCluster(c)
 	completeParams(c, jobs)

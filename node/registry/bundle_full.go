@@ -41,5 +41,10 @@ func buildPipeline(params map[string]string) (*stream.Job, error) {
 			return nil, err
 		}
 	}
+	if mode := params[PipelineResync]; mode != "" {
+		if _, err := p.Resync(mode); err != nil {
+			return nil, fmt.Errorf("%s: %w", PipelineResync, err)
+		}
+	}
 	return p.Job()
 }

@@ -13,6 +13,9 @@ const Pipeline = "cdc-pipeline"
 // Parameters of that job. PipelineDefinition holds the file, and PipelineReloads a list of cdcreport.Reload, both as JSON.
 const PipelineDefinition, PipelineReloads = "definition", "reloads"
 
+// PipelineResync is the parameter with the mode of pipeline.Pipeline.Resync.
+const PipelineResync = "resync"
+
 // PipelineFile is a pipeline.Pipeline, which a lean binary does not have.
 type PipelineFile struct {
 	Name        string
@@ -38,6 +41,7 @@ func pipelineJob() Job {
 			{Name: PipelineDefinition, Doc: "the file's text"},
 			{Name: "name", Default: Pipeline, Doc: "the job's name"},
 			{Name: PipelineReloads, Doc: "requests to copy tables again, as JSON: --reload writes them"},
+			{Name: PipelineResync, Doc: "mirrors or all: the targets that a job without state replaces, as with --resync"},
 		},
 		Build: buildPipeline,
 	}

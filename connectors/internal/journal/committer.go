@@ -344,7 +344,7 @@ func (c *committer) adopt(ctx context.Context, s *Step, stored *Stored) error {
 	switch hasRows, err := c.store.HasRows(ctx, s.Table); {
 	case err != nil:
 		return err
-	case !hasRows || !c.options.Snapshots:
+	case !hasRows || !c.options.Snapshots || s.Replaced:
 	case len(key) == 0:
 		return Refusef("it has rows already, and the source has no key, so its snapshot would add them again; a new copy replaces them")
 	default:

@@ -238,9 +238,10 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 		return err
 	}
 	p.targets = append(p.targets, t)
-	p.step(Create, t)
+	created := p.step(Create, t)
 	_, copies, err := p.join(&t.Layout, b)
 	if copies {
+		created.Replaced = b.Requested()
 		p.beginCopy(t, t.visible(), false)
 	}
 	return err

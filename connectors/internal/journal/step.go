@@ -41,6 +41,8 @@ type Step struct {
 	Copy   bool         `json:"Copy,omitempty"`
 	// Reshaped says that the new copy may have other columns or another key than the target.
 	Reshaped bool `json:"Reshaped,omitempty"`
+	// Replaced says of a Create that a new copy follows at once, so the rows of a table that exists are no obstacle.
+	Replaced bool `json:"Replaced,omitempty"`
 	// Shape describes the table after the step. Was describes the target while its new copy is made; it is nil if that is not known.
 	// Renamed has the new names of the columns of Was, by their old ones.
 	Shape
