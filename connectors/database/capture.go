@@ -43,6 +43,8 @@ type CaptureConfig struct {
 	// replaces no change: see Event.Repeats. Rows may have an older schema than the preceding rows, and a dropped table may have its
 	// last events after another has taken its name.
 	Log bool
+	// Origins sets Event.Origin. It needs Log.
+	Origins bool
 	// SnapshotOnly is as in ChangesConfig. A table that is altered meanwhile may still cause other events than EventRead.
 	SnapshotOnly bool
 	// RenewsSlot lets a job without state drop and create a slot that PostgreSQL has invalidated. Otherwise the source fails.
@@ -187,6 +189,8 @@ type Event struct {
 	Group string
 	// Time is the commit time of a change that the log reports, and otherwise 0.
 	Time flow.Time
+	// Origin is set for such a change with CaptureConfig.Origins.
+	Origin *Origin
 }
 
 // Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), or of one MySQL or
@@ -211,6 +215,8 @@ func (c *CaptureConfig) check() error {
 		return err
 	case len(c.Tables) == 0 && c.Filter == nil:
 		return errors.New("database: Capture needs Tables or Filter")
+	case c.Origins && !c.Log:
+		return errors.New("database: Origins needs Log")
 	case c.SnapshotOnly && c.SkipSnapshot:
 		return errSnapshotSkipped
 	case !c.Server.isMySQL() && !c.SnapshotOnly && !slotName.MatchString(c.Slot):
@@ -246,7 +252,7 @@ func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
 
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
 	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
-		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
+		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time, Origin: e.origin}
 		record.Whole, record.Gone, record.Group, record.Repeats = e.whole, e.gone, e.group, e.repeats
 		if e.from != nil {
 			record.Table = e.from.schema

@@ -34,6 +34,7 @@ type event struct {
 	from      *rowOrigin
 	previous  *TableSchema
 	time      flow.Time
+	origin    *Origin
 	gap       *connectors.Reject // rows have changed that the log does not list
 	at        *logPosition
 }

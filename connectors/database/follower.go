@@ -29,6 +29,8 @@ type follower struct {
 	watch   *watchdog
 	// keepAlive is called regularly while the subtask has no room. It may be nil.
 	keepAlive func(context.Context) error
+	// locate returns the Origin of the current change of a table. It is nil without CaptureConfig.Origins.
+	locate func(*rowOrigin) *Origin
 
 	at    logPosition  // may be ahead of saved within a transaction
 	saved *logPosition // the last position passed to the subtask; a new session starts from it
@@ -62,9 +64,14 @@ func (f *follower) finish(ctx context.Context) error {
 
 // run starts one session after another. The time limit for retries starts over whenever a session has made progress.
 func (f *follower) run(ctx context.Context) (err error) {
-	session := (&pgFollower{follower: f, met: map[uint64]bool{}, shown: map[uint64]*TableSchema{}}).session
+	pg := &pgFollower{follower: f, met: map[uint64]bool{}, shown: map[uint64]*TableSchema{}}
+	session, locate := pg.session, pg.origin
 	if f.Server.isMySQL() {
-		session = (&binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}).session
+		binlog := &binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}
+		session, locate = binlog.session, binlog.origin
+	}
+	if c := f.selections[0].capture; c != nil && c.Origins {
+		f.locate = locate
 	}
 	name := f.selections[0].name()
 	if len(f.selections) > 1 && f.Server.isMySQL() {
@@ -118,7 +125,12 @@ func (f *follower) announce(ctx context.Context) error {
 }
 
 // push passes an event to the subtask, even if the queue is full.
-func (f *follower) push(e event) { f.full = f.queue.push(e) }
+func (f *follower) push(e event) {
+	if f.locate != nil && e.time != 0 {
+		e.origin = f.locate(e.from)
+	}
+	f.full = f.queue.push(e)
+}
 
 // send passes an event to the subtask, and waits while the queue is full.
 func (f *follower) send(ctx context.Context, e event) error {

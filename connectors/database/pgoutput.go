@@ -26,6 +26,7 @@ type decoding struct {
 	committed flow.Time // its commit time
 	commit    uint64    // the LSN of its commit record
 	xid       uint32    // its ID
+	change    uint64    // the LSN of the current message
 	visible   bool      // queries are known to see it
 	wholeOld  bool      // the old row of the current message has every column
 	// emitted counts its messages by relation, including those of earlier sessions. repeated counts those that are still to come again.
@@ -129,7 +130,9 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 	if m.number(1) == 'k' { // a keepalive message says how far the server has read its log
 		return f.reach(ctx, m.number(8))
 	}
-	m.take(24) // two positions, and the time
+	if header := m.take(24); header != nil { // two positions, and the time
+		f.change = binary.BigEndian.Uint64(header)
+	}
 	switch kind := m.number(1); kind {
 	case 'B':
 		f.begin(m)

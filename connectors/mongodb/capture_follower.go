@@ -320,7 +320,7 @@ func (f *captureFollower) fill(s *step, e *event, schema *database.TableSchema) 
 	}
 	row, err := rowOf(e.doc)
 	replaces := e.op == Updated || f.state.Behind || f.sharded // the delete before an insert may have been left out; see shardkey.go
-	s.row = database.Event{Kind: eventKinds[e.op], Table: schema, Values: row, Replaces: replaces, Time: e.time}
+	s.row = database.Event{Kind: eventKinds[e.op], Table: schema, Values: row, Replaces: replaces, Time: e.time, Origin: e.origin}
 	if e.op == Deleted && err == nil {
 		s.row.Values, s.row.Before, s.row.Replaces = nil, []*string{row[0], nil}, false
 	}

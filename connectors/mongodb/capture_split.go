@@ -78,7 +78,7 @@ func (r *captureReader) Open(split connectors.Split) (connectors.SplitReader[dat
 	f := &captureFollower{config: c, state: s.state, steps: s.Pages, follower: follower{
 		client: r.client, selected: c.selection(), at: s.state.changesState, log: r.ctx.Log,
 		fetchSize: cmp.Or(c.FetchSize, DefaultFetchSize), snapshotOnly: c.SnapshotOnly, postImages: c.PostImages, reportsMoves: true,
-		lostAdvice: c.LostAdvice,
+		lostAdvice: c.LostAdvice, origins: c.Origins,
 	}}
 	s.Start(f.run)
 	return s, nil

@@ -16,6 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -38,6 +39,7 @@ type event struct {
 	to          string
 	before      bson.Raw       // the old document
 	transaction bson.Timestamp // its cluster time; zero outside of one
+	origin      *database.Origin
 }
 
 // follower reads the snapshot and the change stream on the goroutine of its pages.
@@ -52,6 +54,7 @@ type follower struct {
 	snapshotOnly, postImages, ignoreDrops bool
 
 	lostAdvice   string // see Capture
+	origins      bool   // see Capture
 	reportsMoves bool   // drops and renames are events
 	sharded      bool   // the server is a sharded cluster
 
@@ -251,6 +254,9 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 		e.transaction = at
 	}
 	wanted := f.note(namespace)
+	if wanted && f.origins {
+		e.origin = originOf(raw, at)
+	}
 	e.database, e.collection, e.change = f.database, f.collection, true
 	switch string(kind) {
 	case "insert":
@@ -292,6 +298,17 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 		e.doc = nil
 	}
 	return e, err
+}
+
+// originOf describes a change with its cluster time.
+func originOf(change bson.Raw, at bson.Timestamp) *database.Origin {
+	o := &database.Origin{Position: uint64(at.T)<<32 | uint64(at.I)}
+	if session, ok := change.Lookup("lsid").DocumentOK(); ok {
+		_, id, _ := session.Lookup("id").BinaryOK()
+		o.Number, _ = change.Lookup("txnNumber").AsInt64OK()
+		o.Session, o.Transaction = session.String(), fmt.Sprintf("%x:%d", id, o.Number)
+	}
+	return o
 }
 
 // stringBytes returns the content of a BSON string without copying it.

@@ -36,7 +36,8 @@ type converter struct {
 	tables    map[uint64]*tableRows
 	holding   []*tableRows
 	heldBytes int
-	changed   flow.Time // the commit time of the first change since the last Flush, which is the timestamp of the batches; or 0
+	changed   flow.Time       // the commit time of the first change since the last Flush, which is the timestamp of the batches; or 0
+	origin    *replica.Origin // of the held rows; nil unless the sink asks for it
 	orders    map[keySpace]*keyOrder
 	owners    *owners               // nil if the sink replaces no rows by key, or gets no deletes
 	compacted map[replica.Name]bool // the topics that were looked up in this attempt
@@ -60,10 +61,16 @@ func (c *converter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (c *converter) Open(ctx *operators.Context) (err error) {
 	next := c.out.Next()
 	c.ctx, c.tables = ctx, map[uint64]*tableRows{}
-	c.emit = func(b *replica.Batch, _ flow.Time) { next(b, cmp.Or(c.changed, flow.MinTime)) }
+	c.emit = func(b *replica.Batch, _ flow.Time) {
+		b.Origin = c.origin
+		next(b, cmp.Or(c.changed, flow.MinTime))
+	}
 	c.orders, c.compacted = map[keySpace]*keyOrder{}, map[replica.Name]bool{}
 	c.now, c.refuse = func() time.Time { return ctx.Clock.Now().Std() }, c.stop
 	c.in.Record = func(e *database.Event, _ flow.Time) {
+		if c.capture.Origins {
+			c.noteOrigin(e)
+		}
 		if c.changed == 0 {
 			c.changed = e.Time
 		}

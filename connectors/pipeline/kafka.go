@@ -38,7 +38,8 @@ type kafkaSink struct {
 	headers                        []kafka.Header
 	tableHeaders                   bool
 	canal, hashesKeys, exactlyOnce bool
-	withSchema                     bool // values have the schema of Kafka Connect
+	withSchema                     bool   // values have the schema of Kafka Connect
+	connector                      string // the name of the source, if values have the origin of their change
 	values                         formats.JSONOptions
 	keys                           *formats.Format
 }
@@ -56,6 +57,9 @@ func (d *definition) readKafka(k *keys) {
 		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once", "none") == "exactly-once",
 	}
 	d.sink, d.capture.Log = s, true
+	if k.flag("sink.include-metadata.enabled") {
+		s.connector, d.capture.Origins = d.connectorName(), true
+	}
 	s.readFormats(k)
 	d.readChanges(k)
 	s.options = d.options
@@ -249,7 +253,7 @@ func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (conne
 	if err != nil {
 		return nil, err
 	}
-	w := &messageWriter{sink: s, log: ctx.Log, schemas: schemas, tables: map[uint64]*messageTable{}}
+	w := &messageWriter{sink: s, log: ctx.Log, clock: ctx.Clock, schemas: schemas, tables: map[uint64]*messageTable{}}
 	w.Writer = inner
 	return w, nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/sql/formats"
 	st "github.com/weirstream/weir/sql/storetest"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // keptMessages is a writer without a broker.
@@ -40,7 +41,7 @@ func messagesOf(t *testing.T, keys string, steps ...string) (_ []kafka.Message, 
 func messagesOfFile(t *testing.T, file string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
 	d, kept := define(t, file), &keptMessages{}
 	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler)}
-	w := &messageWriter{sink: d.sink.(*kafkaSink), log: ctx.Log, tables: map[uint64]*messageTable{}}
+	w := &messageWriter{sink: d.sink.(*kafkaSink), log: ctx.Log, clock: timeservice.NewManual(7000), tables: map[uint64]*messageTable{}}
 	w.Writer = kept
 	w.schemas, _, _ = openSchemas(ctx, w.sink.options, nil)
 	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
@@ -104,6 +105,40 @@ func TestMessageOptions(t *testing.T) {
 		messages, _, _ := messagesOf(t, keys, steps...)
 		if got := fmt.Sprintf("%s %s", messages[0].Key, messages[0].Value); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s", keys, got)
+		}
+	}
+}
+
+// SQL's formats read messages with metadata as they read the others, and the schema declares every field that such a message has.
+func TestMessagesWithMetadata(t *testing.T) {
+	const on = "sink.include-metadata.enabled: true\n  "
+	for keys, format := range map[string]*formats.Format{
+		"":                         formats.Changes(formats.Debezium, formats.JSONOptions{}, false),
+		"value.format: canal-json": formats.Changes(formats.Canal, formats.JSONOptions{}, false),
+		"debezium-json.include-schema.enabled: true": formats.Changes(formats.Debezium, formats.JSONOptions{}, true),
+	} {
+		messages, sent, _ := messagesOf(t, on+keys, "t has *id integer", "t reads 1", "t + 2")
+		decode, _ := format.Decoder(formats.Schema{Fields: []types.Field{sent.Table.Columns[0].Field}})
+		rows := formats.NewRows(sent.Table.Types())
+		for i, m := range messages {
+			st.Must(t, decode(m.Value, rows))
+			if !json.Valid(m.Value) || !strings.Contains(string(m.Value), fmt.Sprintf(`"ts_ms":7,"snapshot":"%t"`, i == 0)) {
+				t.Errorf("%s: message %d is %s", keys, i, m.Value)
+			}
+		}
+		if read := rows.Take(); read.N != 2 || read.Op(0) != operators.Insert {
+			t.Errorf("%s: %d rows are read back", keys, read.N)
+		}
+	}
+	for connector := range positionMembers {
+		var position map[string]any
+		e := &database.Event{Origin: &database.Origin{Session: "{}"}}
+		st.Must(t, json.Unmarshal([]byte("{"+positionFields(connector, e)[1:]+"}"), &position))
+		for _, f := range originSchema(connector)[2].Type.Fields {
+			delete(position, f.Name)
+		}
+		if len(position) > 0 {
+			t.Errorf("the schema of %s lacks %v", connector, position)
 		}
 	}
 }

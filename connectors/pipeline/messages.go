@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // messageWriter writes batches as Flink CDC's messages.
@@ -26,6 +27,7 @@ type messageWriter struct {
 	connectors.WrappedWriter[kafka.Message]
 	sink    *kafkaSink
 	log     *slog.Logger
+	clock   timeservice.Clock
 	schemas *schemas
 	tables  map[uint64]*messageTable
 }
@@ -43,7 +45,7 @@ type messageTarget struct {
 	topic                string
 	headers              []kafka.Header
 	id                   column.Column // the first field of its keys
-	valueStart, valueEnd string
+	valueStart, valueEnd string        // with an origin, the latter ends within the object source
 }
 
 // change is a message before the parts of a target are added. before and after may be nil.
@@ -52,6 +54,7 @@ type change struct {
 	keys          [][]byte // by target
 	before, after []byte
 	spared        []replica.Name // see replica.Batch
+	read          bool           // the row is marked as that of a snapshot
 }
 
 func quoted(v any) []byte {
@@ -84,11 +87,16 @@ func (s *kafkaSink) newTable(t *shownTable) (_ *messageTable, err error) {
 		if !topicName.MatchString(to.topic) {
 			return nil, fmt.Errorf("%q is no name of a topic, which has up to 249 ASCII letters, digits, '.', '_' and '-'; add a route", to.topic)
 		}
-		to.valueEnd = fmt.Sprintf(`,"source":{"db":%s,"table":%s}}`, quoted(schema), quoted(name.Table))
+		names, end, next := fmt.Sprintf(`,"source":{"db":%s,"table":%s`, quoted(schema), quoted(name.Table)), "}}", ","
 		if s.canal {
-			to.valueEnd = fmt.Sprintf(`,"database":%s,"table":%s,"pkNames":%s}`, quoted(schema), quoted(name.Table), quoted(keyNames))
+			names = fmt.Sprintf(`,"database":%s,"table":%s,"pkNames":%s`, quoted(schema), quoted(name.Table), quoted(keyNames))
+			end, next = "}", `,"source":{`
 		} else if s.withSchema {
-			to.valueStart, to.valueEnd = fmt.Sprintf(`{"schema":%s,"payload":`, quoted(envelopeSchema(all.Fields))), to.valueEnd+"}"
+			to.valueStart, end = fmt.Sprintf(`{"schema":%s,"payload":`, quoted(s.envelopeSchema(all.Fields))), "}}}"
+		}
+		to.valueEnd = names + end
+		if s.connector != "" {
+			to.valueEnd = names + next
 		}
 		if s.tableHeaders {
 			to.headers = append([]kafka.Header{
@@ -116,8 +124,13 @@ func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
 	if err != nil {
 		return w.schemas.Stop(b.Table, err)
 	}
+	var origin []byte
+	if b.Origin != nil {
+		origin = w.sink.appendOrigin(nil, b.Origin, w.clock.Now())
+	}
 	for _, c := range changes {
-		if err := w.send(w.tables[b.Table.ID], c); err != nil {
+		c.read = b.Origin != nil && b.Origin.Snapshot
+		if err := w.send(w.tables[b.Table.ID], c, origin); err != nil {
 			return err
 		}
 	}
@@ -224,7 +237,8 @@ var (
 )
 
 // envelope returns the value of a message up to the names of its table. A row may be nil.
-func (s *kafkaSink) envelope(op operators.Op, before, after []byte) []byte {
+func (s *kafkaSink) envelope(c change) []byte {
+	op, before, after := c.op, c.before, c.after
 	if s.canal && op == operators.Delete {
 		before, after = nil, before
 	}
@@ -239,17 +253,22 @@ func (s *kafkaSink) envelope(op operators.Op, before, after []byte) []byte {
 	if s.canal {
 		return fmt.Appendf(nil, `{"old":%s,"data":%s,"type":"%s"`, rows[0], rows[1], canalOps[op])
 	}
-	return fmt.Appendf(nil, `{"before":%s,"after":%s,"op":"%s"`, rows[0], rows[1], debeziumOps[op])
+	letter := debeziumOps[op]
+	if c.read && op == operators.Insert {
+		letter = "r"
+	}
+	return fmt.Appendf(nil, `{"before":%s,"after":%s,"op":"%s"`, rows[0], rows[1], letter)
 }
 
-func (w *messageWriter) send(t *messageTable, c change) error {
-	value := w.sink.envelope(c.op, c.before, c.after)
+// send writes a change to each target. origin is the result of appendOrigin, or nil.
+func (w *messageWriter) send(t *messageTable, c change, origin []byte) error {
+	value := w.sink.envelope(c)
 	for i, to := range t.targets {
 		if slices.Contains(c.spared, t.Targets[i]) {
 			continue
 		}
 		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers, Key: c.keys[i]}
-		m.Value = slices.Concat([]byte(to.valueStart), value, []byte(to.valueEnd))
+		m.Value = slices.Concat([]byte(to.valueStart), value, []byte(to.valueEnd), origin)
 		if w.sink.hashesKeys {
 			m.Partition = -1
 		}
@@ -288,8 +307,11 @@ func connectSchema(t types.Type) map[string]any {
 	return schema
 }
 
-func envelopeSchema(columns []types.Field) map[string]any {
+func (s *kafkaSink) envelopeSchema(columns []types.Field) map[string]any {
 	row := types.Type{Kind: types.Row, Fields: columns}
 	fields := []types.Field{{Name: "before", Type: row}, {Name: "after", Type: row}}
+	if s.connector != "" {
+		fields = append(fields, originSchema(s.connector)...)
+	}
 	return connectSchema(types.Type{Kind: types.Row, NotNull: true, Fields: fields})
 }

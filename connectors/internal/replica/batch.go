@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -93,6 +94,18 @@ type Batch struct {
 	Rows  column.Batch
 	// Spared are the targets that must not apply the rows. These are then deletes of keys whose rows there come from other tables.
 	Spared []Name
+	// Origin is that of all rows. It is nil unless the sink has asked the source for it.
+	Origin *Origin
+}
+
+// Origin says where rows come from. It is never modified.
+type Origin struct {
+	Snapshot bool `json:"Snapshot,omitempty"`
+	// Time is that of the commit in the source, and 0 for the rows of a snapshot.
+	Time        flow.Time `json:"Time,omitempty"`
+	Transaction string    `json:"Transaction,omitempty"`
+	// Position has the members of a JSON object that locate the change in the log, each after a comma.
+	Position string `json:"Position,omitempty"`
 }
 
 // RowCount implements operators.Bundle.
@@ -127,7 +140,8 @@ const goneBit = 0x80
 // header is the part of a Batch that is encoded as JSON.
 type header struct {
 	*Table
-	Spared []Name `json:"Spared,omitempty"`
+	Spared []Name  `json:"Spared,omitempty"`
+	Origin *Origin `json:"Origin,omitempty"`
 }
 
 // Fingerprint implements flow.Codec.
@@ -135,7 +149,7 @@ func (Codec) Fingerprint() string { return "replica.Batch/1" }
 
 // Append implements flow.Codec.
 func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
-	table, err := json.Marshal(header{b.Table, b.Spared})
+	table, err := json.Marshal(header{b.Table, b.Spared, b.Origin})
 	if err != nil {
 		return buf, err
 	}
@@ -156,7 +170,7 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	if err == nil {
 		var h header
 		err = json.Unmarshal([]byte(table), &h)
-		b.Table, b.Spared = h.Table, h.Spared
+		b.Table, b.Spared, b.Origin = h.Table, h.Spared, h.Origin
 	}
 	if err == nil {
 		b.Group, buf, err = ReadText(buf)
