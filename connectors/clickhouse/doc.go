@@ -3,8 +3,8 @@
 //	clickhouse.Sink(clickhouse.SinkConfig[Click]{Server: s, Table: "clicks", ExactlyOnce: true}) // appends
 //	clickhouse.Sink(clickhouse.SinkConfig[Stock]{Server: s, Table: "stock", Key: []string{"item"}}) // upserts
 //
-// Read in this order: server.go (requests and their errors), describe.go, insert.go (rows to bytes), sink.go, writer.go. tables.go and
-// tables_ddl.go are the sink of a pipeline.
+// Read in this order: server.go (requests and their errors), describe.go, insert.go (rows to bytes), sink.go, writer.go with
+// writer_scattered.go. tables.go and tables_ddl.go are the sink of a pipeline.
 //
 // Who runs it: subtasks encode the records. The goroutine of a kit.Writer sends them, or with ExactlyOnce that of the committer.
 //

@@ -105,7 +105,9 @@ func (in *insert) appendRow(buf []byte, values []any, deletes bool, version uint
 type block struct {
 	Statement string     `json:"Statement"`
 	Settings  url.Values `json:"Settings"`
-	data      []byte
+	// Marks is a markStatement that follows the rows, or empty. Only a block that has one may lack rows.
+	Marks string `json:"Marks,omitempty"`
+	data  []byte
 }
 
 // block returns an INSERT of data, which begins with the header.
@@ -121,5 +123,10 @@ func (in *insert) block(token string, data []byte) block {
 }
 
 func (c *client) insert(ctx context.Context, b block) error {
-	return c.exec(ctx, request{text: b.Statement, settings: b.Settings, data: b.data})
+	if b.Marks == "" || len(b.data) > 0 {
+		if err := c.exec(ctx, request{text: b.Statement, settings: b.Settings, data: b.data}); err != nil || b.Marks == "" {
+			return err
+		}
+	}
+	return c.mark(ctx, b.Marks)
 }

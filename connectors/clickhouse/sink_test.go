@@ -118,6 +118,7 @@ func TestCurrentEngine(t *testing.T) {
 			},
 		})
 	})
+	t.Run("deletes and updates reach the partition of their row", func(t *testing.T) { testScattered(t, c) })
 	t.Run("the last of two writers wins", func(t *testing.T) {
 		c.Query(t, "CREATE TABLE two (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY id")
 		sink := clickhouse.Sink(upserts(c.URL, "two"))
@@ -177,6 +178,53 @@ func testUpserts(t *testing.T, c testserver.ClickHouse, engine string) {
 	c.Query(t, "CREATE TABLE c (id Int32, n Int32) ENGINE = ReplacingMergeTree ORDER BY id")
 	storetest.FailsPermanently(t, storetest.NewWriter(t, clickhouse.Sink(upserts(c.URL, "c"))).Put(item{Gone: true}), "is deleted")
 	storetest.FailsPermanently(t, open(items(c.URL, "absent")), "does not exist")
+}
+
+// The partitions and the TTL go by the column n, as days after 2080. A delete has no value for it.
+func testScattered(t *testing.T, c testserver.ClickHouse) {
+	const create = "CREATE OR REPLACE TABLE scattered (id Int32, n Int32, v UInt64, gone UInt8) ENGINE = ReplacingMergeTree(v, gone) " +
+		"PARTITION BY n ORDER BY id TTL toDate(if(n = 0, '1971-01-01', '2080-01-01')) + n"
+	batches := [][]item{
+		{{1, 1, false}, {2, 1, false}, {3, 1, false}, {4, 1, false}, {5, 1, false}},
+		{{1, 0, true}, {2, 2, false}, {3, 3, false}, {3, 0, true}, {4, 0, true}, {4, 1, false}},
+		{{5, 0, true}},
+	}
+	check := func() {
+		t.Helper()
+		for _, separately := range []string{"0", "1"} {
+			storetest.Equal(t, c.Query(t, "SELECT id, n FROM scattered FINAL ORDER BY id "+
+				"SETTINGS do_not_merge_across_partitions_select_final = "+separately), "2\t2", "4\t1")
+		}
+	}
+	config := upserts(c.URL, "scattered")
+	c.Query(t, create)
+	w := storetest.NewWriter(t, clickhouse.Sink(config))
+	for _, batch := range batches {
+		storetest.Must(t, w.Put(batch...))
+	}
+	check()
+
+	c.Query(t, create)
+	config.ExactlyOnce = true
+	sink, ctx := clickhouse.Sink(config), connectors.WriterContext{Clock: timeservice.Wall{}}
+	preparing, err := sink.Writer(ctx, nil)
+	storetest.Must(t, err)
+	var blocks [][]byte
+	for _, batch := range batches {
+		for _, v := range batch {
+			storetest.Must(t, preparing.Write(&v, 0))
+		}
+		prepared, err := preparing.Prepare(1, false)
+		storetest.Must(t, err)
+		blocks = append(blocks, prepared...)
+	}
+	for _, share := range [][][]byte{blocks[1:], blocks[:1]} { // after a rescale, the subtask with the later blocks is the faster one
+		committer, err := sink.Committer(ctx)
+		storetest.Must(t, err)
+		storetest.Must(t, committer.(connectors.Recoverer).Recover(t.Context(), connectors.Recovery{Committables: blocks}))
+		storetest.Must(t, committer.Commit(t.Context(), share))
+		check()
+	}
 }
 
 func testTypes(t *testing.T, c testserver.ClickHouse) {

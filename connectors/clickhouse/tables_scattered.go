@@ -50,14 +50,23 @@ func (s *store) writeScattered(ctx context.Context, t *table, in *insert, step *
 			return err
 		}
 	}
+	return s.mark(ctx, t.markStatement(step.KeyNames(), keys, step.Version))
+}
+
+// markStatement returns an INSERT of a marker with a version for each older row of some keys, which are given as RowBinary.
+func (t *table) markStatement(key []string, keys []byte, version uint64) string {
 	var structure []string
-	for _, name := range step.KeyNames() {
+	for _, name := range key {
 		structure = append(structure, identifier(name)+" "+t.columns[t.index(name)].Type)
 	}
-	text := fmt.Sprintf("INSERT INTO %s SELECT * REPLACE (%d AS %s, 1 AS %s) FROM (SELECT * FROM %[1]s WHERE %[3]s < %[2]d AND %[4]s = 0 "+
-		"AND (%[5]s) IN (SELECT * FROM format(RowBinary, %s, unhex('%x'))) ORDER BY %[3]s)", quoted(t.name), step.Version,
-		identifier(t.version), identifier(t.deleted), identifiers(step.KeyNames()), literal(strings.Join(structure, ", ")), keys)
-	return s.exec(ctx, request{text: text, long: true, settings: url.Values{
+	return fmt.Sprintf("INSERT INTO %s SELECT * REPLACE (%d AS %s, 1 AS %s) FROM (SELECT * FROM %[1]s WHERE %[3]s < %[2]d AND %[4]s = 0 "+
+		"AND (%[5]s) IN (SELECT * FROM format(RowBinary, %s, unhex('%x'))) ORDER BY %[3]s)", quoted(t.name), version,
+		identifier(t.version), identifier(t.deleted), identifiers(key), literal(strings.Join(structure, ", ")), keys)
+}
+
+// mark runs a markStatement.
+func (c *client) mark(ctx context.Context, text string) error {
+	return c.exec(ctx, request{text: text, long: true, settings: url.Values{
 		"max_query_size": {fmt.Sprint(2 * len(text))}, "insert_deduplicate": {"0"}, anyPartitions: {"0"},
 	}})
 }

@@ -29,6 +29,8 @@ type encoder[T any] struct {
 	row     []any
 	clock   timeservice.Clock
 	timed   atomic.Bool // version has caught up with the clock since the last block, which another goroutine may make
+
+	scattered *table // nil unless blocks mark the older rows of their keys
 }
 
 func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[T], error) {
@@ -103,9 +105,11 @@ func (e *encoder[T]) prepare(ctx context.Context, c *client, name replica.Name) 
 	if err == nil && e.ExactlyOnce && len(e.Key) > 0 && t.version == "" {
 		err = errors.New("exactly-once delivery with a key needs a version column, because subtasks commit in any order after a rescale")
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return connectors.Permanent(err)
+	}
+	e.prepareScattered(t, info, &c.writer)
+	switch {
 	case e.insert.version != nil:
 		highest, err := c.highest(ctx, t)
 		e.version = max(e.version, highest)
@@ -131,7 +135,7 @@ func (c *client) highest(ctx context.Context, t *table) (uint64, error) {
 	return n, nil
 }
 
-func (e *encoder[T]) encode(buf []byte, v *T) ([]byte, error) {
+func (e *encoder[T]) encode(buf []byte, v *T) (_ []byte, err error) {
 	deletes := e.Deletes != nil && e.Deletes(v)
 	if deletes && (e.insert.deleted == nil || e.insert.version == nil) {
 		return nil, fmt.Errorf("clickhouse: a row of table %s is deleted, which needs the engine ReplacingMergeTree(version, is_deleted) with "+
@@ -143,7 +147,11 @@ func (e *encoder[T]) encode(buf []byte, v *T) ([]byte, error) {
 	}
 	e.version++
 	e.row = e.Values(e.row[:0], v)
-	buf, err := e.insert.appendRow(buf, e.row, deletes, e.version)
+	if e.scattered != nil {
+		buf, err = e.appendScattered(buf, deletes)
+	} else {
+		buf, err = e.insert.appendRow(buf, e.row, deletes, e.version)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("clickhouse: table %s: %w", e.Table, err)
 	}
@@ -154,7 +162,11 @@ func (e *encoder[T]) encode(buf []byte, v *T) ([]byte, error) {
 func (e *encoder[T]) block(data []byte) block {
 	e.blocks++
 	e.timed.Store(false)
-	return e.insert.block(fmt.Sprintf("%s/%d", e.writer, e.blocks), data)
+	b := e.insert.block(fmt.Sprintf("%s/%d", e.writer, e.blocks), data)
+	if e.scattered != nil {
+		e.gather(&b)
+	}
+	return b
 }
 
 const blockFormat = "clickhouse.block/1"
@@ -185,8 +197,9 @@ func (w *preparing[T]) seal() error {
 	if len(w.data) == 0 {
 		return nil
 	}
-	header, err := json.Marshal(w.block(nil))
-	w.sealed = append(w.sealed, append(replica.AppendText(replica.AppendText(nil, blockFormat), string(header)), w.data...))
+	b := w.block(w.data)
+	header, err := json.Marshal(b)
+	w.sealed = append(w.sealed, append(replica.AppendText(replica.AppendText(nil, blockFormat), string(header)), b.data...))
 	w.data = w.data[:0]
 	return err
 }
@@ -221,6 +234,10 @@ func (s *sink[T]) Committer(ctx connectors.WriterContext) (connectors.Committer,
 type committer struct{ *client }
 
 func (c committer) Commit(ctx context.Context, committables [][]byte) error {
+	return c.insertAll(ctx, committables, func(block) bool { return true })
+}
+
+func (c committer) insertAll(ctx context.Context, committables [][]byte, wanted func(block) bool) error {
 	for _, encoded := range committables {
 		var b block
 		format, rest, err := replica.ReadText(encoded)
@@ -230,6 +247,9 @@ func (c committer) Commit(ctx context.Context, committables [][]byte) error {
 		header, rest, err := replica.ReadText(rest)
 		if err = errors.Join(err, json.Unmarshal([]byte(header), &b)); err != nil {
 			return connectors.Permanent(fmt.Errorf("clickhouse: a committable is damaged: %w", err))
+		}
+		if !wanted(b) {
+			continue
 		}
 		b.data = rest
 		if err := c.retry(ctx, func() error { return c.insert(ctx, b) }); err != nil {
