@@ -35,15 +35,16 @@ const (
 // binlogFollower captures tables of MySQL or MariaDB by reading the binary log as a replica does.
 type binlogFollower struct {
 	*follower
-	*selection // the current one; see binlog_shared.go
-	pool       *sql.DB
-	conn       *sql.Conn // if set, it serves all queries
-	config     *mysql.Config
-	flavor     string
-	serverID   uint32
-	foldsNames bool // table names are case-insensitive
-	hasGTIDs   bool
-	slab       rowSlab
+	*selection    // the current one; see binlog_shared.go
+	pool          *sql.DB
+	impatientPool *sql.DB   // see readFirst
+	conn          *sql.Conn // if set, it serves all queries
+	config        *mysql.Config
+	flavor        string
+	serverID      uint32
+	foldsNames    bool // table names are case-insensitive
+	hasGTIDs      bool
+	slab          rowSlab
 
 	gtids    protocol.GTIDSet // at.GTIDs, parsed
 	here     binlogPlace      // the end of the current event
@@ -66,9 +67,9 @@ type binlogFollower struct {
 	collations map[uint16]string // the character sets of those that statements have had
 
 	// For Capture.
-	held    []event     // see hold
-	skipped binlogPlace // the last rows of a pending table
-	repeats bool        // an earlier session may have emitted rows of the next transaction
+	held     []event     // see hold
+	lastRows binlogPlace // of a selected table
+	repeats  bool        // an earlier session may have emitted rows of the next transaction
 
 	// For a consumer that is a log.
 	emitted emittedRows
@@ -83,6 +84,9 @@ func (f *binlogFollower) connect() (err error) {
 	// The log has MySQL's generated primary keys, so the catalog must show them. Other servers take that setting for a comment.
 	const showKeys = " /*!80030 , show_gipk_in_create_table_and_information_schema = ON */"
 	f.config.ParseTime, f.config.Params = false, map[string]string{"time_zone": "'+00:00'" + showKeys}
+	if f.impatient {
+		f.config.Params["lock_wait_timeout"] = mysqlImpatience
+	}
 	connector, err := mysql.NewConnector(f.config)
 	if err == nil {
 		f.pool = sql.OpenDB(connector)
@@ -96,6 +100,10 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 		return err
 	}
 	defer f.pool.Close()
+	if err := f.connectImpatiently(); err != nil {
+		return err
+	}
+	defer f.impatientPool.Close()
 	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
 	f.gate, f.here = binlogGate{preparedRows: map[string]preparedRows{}}, binlogPlace{}
@@ -107,16 +115,8 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 	if err == nil {
 		err = f.recopy(ctx)
 	}
-	for err == nil && f.at.snapshotDue() {
-		if s := f.at.Snapshots[0]; f.capture != nil {
-			err = f.snapshotWhole(ctx, s)
-		} else {
-			f.turnTo(f.at.Captured[s.Table].Member)
-			err = f.snapshot(ctx, f.at.Captured[s.Table].tableName)
-		}
-		if err == nil {
-			err = f.recopy(ctx)
-		}
+	if err == nil {
+		err = f.readSnapshots(ctx, f, false)
 	}
 	if err != nil {
 		return err
@@ -449,19 +449,23 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 		f.repeats, f.at.Within = false, nil
 	}
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
-	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() && !f.finished() && !f.recopyDue() {
+	switch err := f.savePosition(ctx); {
+	case err != nil:
+		return err
+	case f.finished() || f.recopyDue():
+		return errNewSession
+	case !f.snapshotDue():
+		return nil
+	}
+	if err := f.readSnapshots(ctx, f, true); err != nil {
 		return err
 	}
-	return errNewSession
+	return f.savePosition(ctx)
 }
 
 // savePosition is save between two transactions.
 func (f *binlogFollower) savePosition(ctx context.Context) error {
-	err := f.findHorizon(ctx, func(ctx context.Context) (binlogPlace, error) {
-		end, _, err := f.end(ctx)
-		return end, err
-	})
-	if err != nil {
+	if err := f.findHorizon(ctx, f.loggedUpTo); err != nil {
 		return err
 	}
 	for _, e := range f.held {

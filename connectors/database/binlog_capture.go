@@ -20,7 +20,7 @@ import (
 // pending reports whether the rows of a captured table are skipped.
 func (f *binlogFollower) pending(id string) bool {
 	t := f.at.Captured[id]
-	return t == nil || t.Definition == nil || t.Stopped || f.at.scheduled(id) && (!f.logs() || f.awaitsCopy(id))
+	return t == nil || t.Definition == nil || t.Stopped || f.logs() && f.awaitsCopy(id) || !f.logs() && f.at.queued(id)
 }
 
 // scheduled reports whether a table has a pending snapshot.
@@ -207,7 +207,7 @@ func (f *binlogFollower) snapshotWhole(ctx context.Context, s snapshot) error {
 		}
 		return f.savePosition(ctx)
 	}
-	if err := f.awaitSkipped(ctx); err != nil {
+	if err := f.awaitLastRows(ctx); err != nil {
 		return err
 	}
 	if !slices.Contains(f.at.Read, s.Table) {
@@ -240,11 +240,11 @@ func (f *binlogFollower) postpone(ctx context.Context, name tableName) error {
 	return f.savePosition(ctx)
 }
 
-// awaitSkipped waits until queries see the last rows that were skipped. They are in the log a moment earlier.
-func (f *binlogFollower) awaitSkipped(ctx context.Context) error {
+// awaitLastRows waits until queries see the last rows of the log, which has them a moment earlier.
+func (f *binlogFollower) awaitLastRows(ctx context.Context) error {
 	for {
 		end, _, err := f.end(ctx)
-		if err != nil || !end.before(f.skipped) {
+		if err != nil || !end.before(f.lastRows) {
 			return err
 		}
 		if _, err := f.query(ctx, "SELECT SLEEP(0.01)"); err != nil {
@@ -264,7 +264,6 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 	}
 	if f.pending(id) {
 		f.met(id)
-		f.skip()
 		return nil, nil
 	}
 	t, names := *f.at.Captured[id], m.ColumnNameString()
@@ -281,7 +280,6 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 		if f.logs() {
 			return f.relearn(ctx, m)
 		}
-		f.skip()
 		now, err := f.describe(ctx, name)
 		if err != nil {
 			return nil, err
@@ -300,9 +298,6 @@ func (f *binlogFollower) wholeDecoder(ctx context.Context, m *replication.TableM
 	}
 	return &rowDecoder{described.rowOrigin, id, m.TableID, described.columns}, nil
 }
-
-// skip notes that rows of a pending table were left out.
-func (f *binlogFollower) skip() { f.skipped = f.here }
 
 // sendWhole emits a change of a row.
 func (f *binlogFollower) sendWhole(ctx context.Context, d *rowDecoder, e event) error {

@@ -116,8 +116,7 @@ var oldFraction = regexp.MustCompile(`\([1-6]\) /\* mariadb-5\.3`)
 func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTable, error) {
 	const noDatabase, noTable = 1049, 1146
 	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
-	// DDL is logged a moment before the catalog shows it. This query waits for its lock.
-	_, err := f.query(ctx, "SELECT 1 FROM "+name.quoted("`")+" LIMIT 0")
+	err := f.tryReading(ctx, name) // DDL is logged a moment before the catalog shows it. This waits for its lock.
 	switch {
 	case isMySQLError(err, noDatabase), isMySQLError(err, noTable):
 		return nil, nil

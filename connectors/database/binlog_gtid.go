@@ -167,7 +167,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 	}
 	f.ctx.Log.Info("resuming on another server", "server_id", f.serverID, "previous", f.at.ServerID, "gtids", *f.at.GTIDs)
 	f.at.ServerID, f.at.File, f.at.LSN, f.at.Horizon = f.serverID, "", 0, nil
-	f.at.Snapshots, f.skipped = slices.Clone(f.at.Snapshots), binlogPlace{}
+	f.at.Snapshots, f.lastRows = slices.Clone(f.at.Snapshots), binlogPlace{}
 	for i, s := range f.at.Snapshots {
 		if s.File != "" { // a place in the other server's log; the snapshot is scheduled again
 			f.at.Snapshots[i] = snapshot{Table: s.Table, After: s.After, Again: s.Again, Repeats: s.Repeats}

@@ -158,6 +158,8 @@ func (f *binlogFollower) lockOutWriters(ctx context.Context, t *mysqlTable) erro
 			return f.errMayNotLock(t)
 		} else if !isMySQLError(err, errLockTimeout) {
 			return err
+		} else if f.impatient {
+			return blockedError{"an open transaction that has written to the table, or a lock on it: commit or end that"}
 		}
 		f.ctx.Log.Warn("the snapshot of a table without a key, and all changes, wait for an open transaction that has written to the table: "+
 			"commit or end it", "table", t.String())
@@ -196,7 +198,6 @@ func (f *binlogFollower) inSnapshot(id string) bool {
 // sendWithoutKey is sendRows for a table without a key. It then passes on a position that counts the rows, also after an error.
 func (f *binlogFollower) sendWithoutKey(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	if f.inSnapshot(d.id) {
-		f.skip()
 		return nil
 	}
 	if _, noted := f.txn.touched[d.id]; f.txn.revocable && !noted {

@@ -99,7 +99,7 @@ var keylessCases = map[string]func(c *changeCase){
 		other := c.session()
 		other.exec("BEGIN; INSERT INTO h VALUES (1, 'late')")
 		m := c.mirror()
-		m.until(func() bool { return m.counts[database.EventRead] > 0 || m.log.has("wait for an open transaction") })
+		m.until(func() bool { return m.counts[database.EventRead] > 0 || m.log.has("for an open transaction") })
 		other.exec("COMMIT")
 		m.converges()
 	},

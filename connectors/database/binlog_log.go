@@ -3,7 +3,6 @@ package database
 import (
 	"context"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/go-mysql-org/go-mysql/replication"
@@ -105,12 +104,9 @@ func (f *binlogFollower) probe(ctx context.Context, id string) (copyProbe, bool)
 	if c == nil {
 		return copyProbe{}, false
 	}
-	if at := f.at.firstCopy(id, 0); at >= 0 { // DDL has interrupted it, and its later pages will see the event
-		rest := readRange{f.at.Snapshots[at].After, readPoint{Place: binlogPlace{f.here.File, math.MaxUint64}}}
-		c, f.skipped = &copiedRanges{Order: c.Order, Ranges: append(slices.Clip(c.Ranges), rest)}, f.here
-	}
 	return copyProbe{
-		copiedRanges: c, sees: f.seenAt, askAbove: func(key, bound []string) (bool, error) { return f.above(ctx, c.Order, key, bound) },
+		copiedRanges: c, unread: f.at.unreadAbove(id, 0), sees: f.seenAt,
+		askAbove: func(key, bound []string) (bool, error) { return f.above(ctx, c.Order, key, bound) },
 	}, true
 }
 

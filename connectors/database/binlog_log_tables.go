@@ -251,7 +251,6 @@ func (f *binlogFollower) relearn(ctx context.Context, m *replication.TableMapEve
 			"DDL on it was not logged or could not be followed, and it has been altered or dropped since. A table with a key is copied again",
 			"table", name.String(), "file", f.here.File, "offset", f.here.Offset)
 	}
-	f.skip()
 	return nil, nil
 }
 

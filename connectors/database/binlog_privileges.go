@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"regexp"
 	"slices"
@@ -29,8 +30,10 @@ func maySelect(privileges *string) bool {
 
 // reviewPrivileges reviews all tables, unless the user has the same privileges as at the last review.
 func (f *binlogFollower) reviewPrivileges(ctx context.Context) error {
-	f.pool.SetMaxIdleConns(0) // a connection keeps the roles and the global privileges that it has started with
-	f.pool.SetMaxIdleConns(idleConns)
+	for _, pool := range []*sql.DB{f.pool, f.impatientPool} {
+		pool.SetMaxIdleConns(0) // a connection keeps the roles and the global privileges that it has started with
+		pool.SetMaxIdleConns(idleConns)
+	}
 	var grants []string
 	err := f.each(ctx, "SHOW GRANTS", nil, func(row []*string) bool {
 		grants = append(grants, *row[0])

@@ -30,6 +30,7 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	if d == nil && !f.selects(name) {
 		return nil
 	}
+	f.lastRows = f.here
 	if d == nil && f.at.Captured[f.id(name)] == nil {
 		if sequence, err := f.isSequence(ctx, e.Table); err != nil || sequence {
 			return err
@@ -62,7 +63,6 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	lacksColumns := slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 })
 	switch partial := h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT && d.hasPartialValues(e.Rows); {
 	case f.capture != nil && (lacksColumns || partial):
-		f.skip()
 		return f.reload(ctx, name, "a session has logged only parts of its rows, by its binlog_row_image or binlog_row_value_options")
 	case lacksColumns:
 		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)

@@ -28,6 +28,9 @@ type CaptureConfig struct {
 	// StopsTables keeps the source running if a captured table of PostgreSQL can no longer be read or has left the publication. That table
 	// has no events until the cause is removed, and then an EventReload. Otherwise the source fails.
 	StopsTables bool
+	// Interleaves lets snapshots take turns with the log, so that a table which is being read or is locked does not delay the changes of
+	// the others. A table's own changes may then come between its EventReads, and the snapshots of several tables may overlap.
+	Interleaves bool
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
 	// Start is as in ChangesConfig. A table that was altered since, after changes of its rows, gets a snapshot in place of those.

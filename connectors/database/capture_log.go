@@ -120,6 +120,8 @@ func compareIntegers(a, b string) int {
 // copyProbe tells which changes of one transaction a first copy already has.
 type copyProbe struct {
 	*copiedRanges
+	// unread is the key above which the copy has not read yet, or nil if it has ended. Its later pages will see the transaction.
+	unread []string
 	// sees reports whether a query has seen the transaction.
 	sees func(readPoint) bool
 	// askAbove asks the server whether a key is above a bound, in the order of copiedRanges.Order.
@@ -140,6 +142,11 @@ func (p copyProbe) has(key []string) (bool, error) {
 	}
 	if len(key) != len(p.Order) { // the table had another key, before or after all pages
 		return p.sees(ranges[0].readPoint), nil
+	}
+	if p.unread != nil {
+		if isAbove, err := above(key, p.unread); isAbove || err != nil {
+			return isAbove, err
+		}
 	}
 	low, high := 0, len(ranges) // the key is above the bounds before low, and not above those from high on
 	for low < high {
@@ -193,6 +200,14 @@ func (p copyProbe) unseen(e event, keyAt []int) (_ event, err error) {
 // firstCopy returns the index in Snapshots of the pending first copy of a table or of one of its partitions, or -1.
 func (p *logPosition) firstCopy(table string, partition uint64) int {
 	return slices.IndexFunc(p.Snapshots, func(s snapshot) bool { return s.Table == table && s.Partition == partition && !s.Again })
+}
+
+// unreadAbove is copyProbe.unread for a table or, unless that is 0, one of its partitions.
+func (p *logPosition) unreadAbove(table string, partition uint64) []string {
+	if at := p.firstCopy(table, partition); at >= 0 {
+		return p.Snapshots[at].After
+	}
+	return nil
 }
 
 // laterCopy describes a table that would be voided and read again, if the consumer were no log.

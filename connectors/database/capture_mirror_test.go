@@ -55,6 +55,8 @@ func (c *changeCase) selects(n database.TableName) bool {
 }
 
 func (c *changeCase) mirrorOf(config database.CaptureConfig) *mirror {
+	// Logs and parallel readers are tested as pipelines use them.
+	config.Interleaves = config.Interleaves || *captureInterleaves || config.Log || config.Snapshot.Readers > 0
 	splits, err := connectortest.Splits(database.Capture(config))
 	if err != nil {
 		c.t.Fatal(err)

@@ -69,6 +69,15 @@ func (p *tableProgress) note(e *event, now flow.Time) {
 	}
 }
 
+// noteCaughtUp is called when the log has passed the ends of the snapshots so far, while others are pending.
+func (p *tableProgress) noteCaughtUp() {
+	for _, t := range p.tables {
+		if t.Phase == cdcprogress.CatchingUp {
+			t.Phase = cdcprogress.Following
+		}
+	}
+}
+
 // noteEstimates takes the estimates of the pending snapshots, which the position forgets at their ends.
 func (p *tableProgress) noteEstimates(at *logPosition, snapshots []snapshot) {
 	for _, s := range snapshots {

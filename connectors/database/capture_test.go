@@ -17,8 +17,9 @@ import (
 )
 
 var (
-	captureSeeds = flag.Uint64("capture.seeds", 2, "how many random histories of DDL and transactions run side by side; at most 25")
-	captureFirst = flag.Uint64("capture.first", 0, "the seed of the first")
+	captureSeeds       = flag.Uint64("capture.seeds", 2, "how many random histories of DDL and transactions run side by side; at most 25")
+	captureInterleaves = flag.Bool("capture.interleaves", false, "set CaptureConfig.Interleaves in all cases")
+	captureFirst       = flag.Uint64("capture.first", 0, "the seed of the first")
 )
 
 func addRandomHistories(cases map[string]func(c *changeCase)) {
@@ -188,7 +189,7 @@ var captureCases = map[string]func(c *changeCase){
 		other.exec("BEGIN; INSERT INTO u VALUES (1)")
 		m.restore()
 		m.until(func() bool { return c.column("SELECT 1 FROM pg_publication_tables WHERE tablename = 'u'") != nil })
-		m.until(func() bool { return m.log.has("wait for an open transaction") })
+		m.until(func() bool { return m.log.has("for an open transaction") })
 		other.exec("INSERT INTO u VALUES (2); COMMIT")
 		m.converges()
 		c.exec("INSERT INTO u VALUES (3)")

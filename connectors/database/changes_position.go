@@ -41,7 +41,7 @@ type logPosition struct {
 	LastID uint64 `json:"lastID,omitempty"`
 	// Ages is for CaptureConfig.Log in PostgreSQL.
 	Ages relationAges `json:"ages,omitzero"`
-	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
+	// Snapshots lists the snapshots still to be read. The first is the one that is being read; see turns.go.
 	Snapshots []snapshot `json:"snapshots,omitempty"`
 	// Recopies has the IDs of the requests to copy a table again that were taken up.
 	Recopies []string `json:"recopies,omitempty"`
@@ -51,6 +51,9 @@ type logPosition struct {
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
 	// Deferred has the prepared XA transactions of MySQL whose rows are emitted if they commit, by their IDs.
 	Deferred map[string]deferredXA `json:"deferred,omitempty"`
+
+	// caughtUp counts how often the log has reached the end of a turn. The tables whose snapshots had ended are then up to date.
+	caughtUp int
 
 	replay
 	singleTable
@@ -76,6 +79,8 @@ type replay struct {
 	EstimatedRows int64 `json:"estimatedRows,omitempty"`
 	// Seen has the transactions that the snapshot of each table without a key has seen, by the table's key in Captured.
 	Seen map[string]*pgVisibility `json:"seen,omitempty"`
+	// Unseen has the IDs of PostgreSQL's transactions that the log has shown, and that queries may not see yet.
+	Unseen []uint64 `json:"unseen,omitempty"`
 	// Read has the tables of MySQL whose snapshots Capture has begun.
 	Read []string `json:"read,omitempty"`
 	// ReadAt has the place in the log of the snapshot of each such table without a key.
@@ -179,8 +184,12 @@ type snapshot struct {
 	First bool `json:"first,omitempty"`
 	// Overwrites is as in CaptureConfig: of the changes before the snapshot, the keys of deleted rows are emitted.
 	Overwrites bool `json:"overwrites,omitempty"`
-	// Yields says that the snapshot takes turns with the log: see pgturns.go.
+	// Yields says that the snapshot takes turns with the log: see turns.go. Paused says that the log has had one since it began.
 	Yields bool `json:"yields,omitempty"`
+	Paused bool `json:"paused,omitempty"`
+	// Repairs says that it reads rows whose changes were left out, and replaces no other change. Keys lists them, or is nil for all.
+	Repairs bool       `json:"repairs,omitempty"`
+	Keys    [][]string `json:"keys,omitempty"`
 	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the
 	// log has probably had the rows from the start, so that this becomes a later snapshot if the log has a change before it.
 	Again   bool `json:"again,omitempty"`
@@ -189,6 +198,8 @@ type snapshot struct {
 	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
 	File    string `json:"file,omitempty"`
 	Catalog string `json:"catalog,omitempty"`
+
+	wait snapshotWait
 }
 
 func (p *logPosition) encode() []byte {
@@ -232,19 +243,13 @@ func (p *logPosition) awaitsFirst(id string) bool {
 	return slices.ContainsFunc(p.Snapshots, func(s snapshot) bool { return s.First && s.Table == id })
 }
 
-// snapshotDue reports whether a snapshot must be read before more of the log.
-func (p *logPosition) snapshotDue() bool {
-	return len(p.Snapshots) > 0 && p.Within == nil && !p.place().before(binlogPlace{p.Snapshots[0].File, p.Snapshots[0].NotBefore})
-}
-
 func (p *logPosition) place() binlogPlace {
 	return binlogPlace{p.File, p.LSN}
 }
 
 // copiedUpTo records the progress of the first snapshot.
 func (p *logPosition) copiedUpTo(key []string) {
-	p.Snapshots = slices.Clone(p.Snapshots)
-	p.Snapshots[0].After = key
+	p.change(0, func(s *snapshot) { s.After = key })
 }
 
 // binlogPlace is an offset in a file of the binary log, or an LSN of PostgreSQL without a file.

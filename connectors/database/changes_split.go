@@ -232,6 +232,9 @@ func (s *changeSplit[T]) pass(e *event) {
 	if e.at == nil {
 		return
 	}
+	if s.tables != nil && e.at.caughtUp != s.at.caughtUp {
+		s.tables.noteCaughtUp()
+	}
 	first := s.at.Selection == "" && s.at.LSN == 0 && s.ctx.Acknowledge != nil
 	s.at, s.copied.row, s.ahead, s.bound = e.at, nil, false, false
 	if s.at.Within == nil {
@@ -287,8 +290,8 @@ func (s *changeSplit[T]) Position() []byte {
 	if p.Committed != s.committed && s.ctx.Clock != nil {
 		s.committed, s.lag = p.Committed, max(1, int64(s.ctx.Clock.Now())-p.Committed)
 	}
-	p.Backlog = at.snapshotDue() && !at.Snapshots[0].Yields
-	p.Lag, p.Warnings = s.lag, s.queue.warned()
+	p.Backlog = len(at.Snapshots) > 0 && at.isDue(&at.Snapshots[0]) && !at.Snapshots[0].Yields && at.Snapshots[0].wait.reason == ""
+	p.Lag, p.Warnings = s.lag, slices.Concat(s.queue.warned(), at.waits())
 	if s.tables != nil {
 		p.Tables, p.Recopies, p.Unfit = s.tables.list(&at), at.Recopies, at.unfitTables(s.Server.isMySQL())
 	}

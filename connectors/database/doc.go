@@ -16,9 +16,11 @@
 // They share changes_selection.go,
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go,
-// pgturns.go, and mysqlsnapshot.go; Capture adds capture_recopy.go, capture_progress.go and pggather.go.
+// mysqlsnapshot.go, and for their turns with the log turns.go, turns_follower.go, pgturns.go and binlog_turns.go.
+// Capture adds capture_recopy.go, capture_progress.go and pggather.go.
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgpublication.go, pgprepare.go, pgchecks.go, pgpublish.go, pggaps.go, pgslot.go,
-// pgoutput.go, pglookup.go, pggenerated.go, pgfailover.go, and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
+// pgoutput.go, pglookup.go, pglookup_batch.go, pggenerated.go, pgfailover.go,
+// and for schema changes pgschema.go, pgrelation.go and pgtypes.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
 // binlog_charsets.go, binlog_spatial.go, binlog_start.go (earlier positions), binlog_shared.go,
 // binlog_transaction.go and binlog_outcome.go (rollbacks), binlog_privileges.go, and for DDL binlog_query.go,

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // statusEvery is how often a follower tells PostgreSQL that it is alive. By default the server waits for a minute.
@@ -35,6 +36,12 @@ type follower struct {
 	at    logPosition  // may be ahead of saved within a transaction
 	saved *logPosition // the last position passed to the subtask; a new session starts from it
 
+	turns        turns
+	sessionBegan int64 // on the monotonic clock
+	// unchanged has the tables whose snapshots this session has paused, until it emits a change of them. Its keys are TableSchema.IDs.
+	unchanged map[uint64]bool
+	impatient bool // queries give up on locks
+
 	pacer    chunked.Pacer
 	requests atomic.Pointer[[]Recopy] // nil while all are known to be taken up
 	group    string                   // the Event.Group of the request that is being taken up
@@ -42,7 +49,7 @@ type follower struct {
 
 // another returns a follower that serves only the queries of another connection.
 func (f *follower) another() *follower {
-	return &follower{changeReader: f.changeReader, watch: newWatchdog(&f.Server)}
+	return &follower{changeReader: f.changeReader, watch: newWatchdog(&f.Server), impatient: f.impatient}
 }
 
 func newFollower(r *changeReader, splitID string, at *logPosition) *follower {
@@ -79,6 +86,8 @@ func (f *follower) run(ctx context.Context) (err error) {
 	} else if len(f.selections) > 1 {
 		name = "the tables of the slot " + f.Slot
 	}
+	c := f.selections[0].capture
+	f.turns = newTurns(c != nil && c.Interleaves && !f.snapshotOnly, f.ctx.CheckpointInterval)
 	f.requests.Store(new(f.recopies()))
 	// watching has the goroutine, which ends with ctx.
 	var watching sync.WaitGroup
@@ -89,14 +98,14 @@ func (f *follower) run(ctx context.Context) (err error) {
 	watching.Go(func() { f.watchRetained(ctx) })
 	for err = f.announce(ctx); err == nil; {
 		err = f.Server.again(ctx, "capture changes of "+name, func(ctx context.Context) error {
-			f.at = *f.saved
+			f.at, f.unchanged, f.sessionBegan = *f.saved, map[uint64]bool{}, timeservice.Wall{}.Nanos()
 			before := f.at.encode()
 			err := session(ctx)
 			if errors.Is(err, errSilent) {
 				f.ctx.Log.Warn("the source connects again", "table", name, "reason", err)
 			}
 			if !errors.Is(err, errNewSession) && !errors.Is(err, errFinished) {
-				f.stalled = true
+				f.stalled, f.turns.resumeAt = true, binlogPlace{} // the next server may have another log
 				f.queue.setStall(err.Error())
 			}
 			if ctx.Err() == nil && (errors.Is(err, errNewSession) || passing(err) && !bytes.Equal(before, f.saved.encode())) {
@@ -128,6 +137,9 @@ func (f *follower) announce(ctx context.Context) error {
 func (f *follower) push(e event) {
 	if f.locate != nil && e.time != 0 {
 		e.origin = f.locate(e.from)
+	}
+	if len(f.unchanged) > 0 && e.kind != EventRead && e.from != nil && e.from.schema != nil {
+		delete(f.unchanged, e.from.schema.ID)
 	}
 	f.full = f.queue.push(e)
 }
@@ -170,6 +182,7 @@ func (f *follower) save(ctx context.Context) error {
 		}
 		f.at.replay = replay{}
 	}
+	f.noteCaughtUp()
 	if f.stalled {
 		f.stalled = false
 		f.queue.setStall("")

@@ -42,7 +42,7 @@ func (f *binlogFollower) copyRows(ctx context.Context, t *mysqlTable, check func
 		return err
 	}
 	return f.copyTable(ctx, &tableScan{
-		from: &t.rowOrigin, read: f.exactPages(t, exact), check: check, order: exact.order,
+		from: &t.rowOrigin, read: f.exactPages(t, exact), check: check, order: exact.order, turnIsOver: f.turnOf(f),
 		bound: func(ctx context.Context, after []string, rows int) ([]string, error) {
 			return f.chunkEnd(ctx, t, after, rows)
 		},

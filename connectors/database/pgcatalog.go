@@ -110,7 +110,7 @@ type pgTable struct {
 	missing   map[string]*string // see pgMissingQuery
 	history   *pgHistory
 	unused    []int // see CaptureConfig.Reads
-	reloading bool  // a snapshot of the whole table is pending
+	reloading bool  // see logPosition.queued
 	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
 	births     map[uint64]birth
 	unreadable bool

@@ -39,7 +39,6 @@ type pgFollower struct {
 	sender uint32        // the server's process of the last replication connection; 0 before the first
 
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
-	pausedAt   int64 // see takeTurns: when, on that clock, a snapshot has paused; 0 if none has
 
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
@@ -77,6 +76,9 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 		c.RuntimeParams["replication"] = "database"
 		c.RuntimeParams["client_min_messages"] = "warning" // see publicationMissed
 	}
+	if f.impatient && !replication {
+		c.RuntimeParams["lock_timeout"] = pgImpatience
+	}
 	if replication && f.selections[0].capture != nil {
 		c.DialFunc = gathering(c.DialFunc)
 	}
@@ -96,6 +98,7 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 
 // session runs until there is an error.
 func (f *pgFollower) session(ctx context.Context) (err error) {
+	f.impatient = false // the first publication must wait for its tables
 	if f.db, err = f.connect(ctx, false); err != nil {
 		return err
 	}
@@ -110,10 +113,12 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 	if err = f.prepare(ctx); err == nil {
 		err = f.recopy(ctx)
 	}
-	for err == nil && f.at.snapshotDue() {
-		if err = f.snapshot(ctx, f.at.Snapshots[0]); err == nil {
-			err = f.recopy(ctx)
-		}
+	f.impatient = f.turns.all
+	if err == nil && f.impatient {
+		err = f.execute(ctx, "SET lock_timeout = '"+pgImpatience+"'")
+	}
+	if err == nil {
+		err = f.readSnapshots(ctx, f, false)
 	}
 	if err == nil && f.snapshotOnly {
 		return f.finish(ctx)
@@ -231,6 +236,10 @@ func (f *pgFollower) status(ctx context.Context) error {
 			return err
 		}
 	}
+	return f.sendStatus()
+}
+
+func (f *pgFollower) sendStatus() error {
 	b, durable := []byte{'r'}, f.durable.Load()
 	for _, n := range []uint64{f.at.LSN, durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
 		b = binary.BigEndian.AppendUint64(b, n)
@@ -256,10 +265,14 @@ func (f *pgFollower) checkSilence(ctx context.Context) error {
 	return fmt.Errorf("%v has not answered on the replication connection within %v: %w", f.Server, f.quiet, errSilent)
 }
 
+// extendDeadline sets the time of the next status update. A deadline on the connection is much cheaper than a context for each message.
+func (f *pgFollower) extendDeadline() error {
+	return f.log.Conn().SetReadDeadline(timeservice.Wall{}.Now().Std().Add(statusEvery))
+}
+
 // receive handles messages until a status update is due, and sends it.
 func (f *pgFollower) receive(ctx context.Context) error {
-	// A deadline on the connection is much cheaper than a context for each message.
-	err := f.log.Conn().SetReadDeadline(timeservice.Wall{}.Now().Std().Add(statusEvery))
+	err := f.extendDeadline()
 	for f.quiet += statusEvery; err == nil; f.quiet = 0 {
 		var m pgproto3.BackendMessage
 		if m, err = f.log.ReceiveMessage(context.Background()); pgconn.Timeout(err) {
@@ -269,13 +282,16 @@ func (f *pgFollower) receive(ctx context.Context) error {
 			if err := f.status(ctx); err != nil {
 				return err
 			}
+			if f.quiet > 0 { // the log's turn may end within a record that the server has not flushed whole
+				f.turns.resumeAt = binlogPlace{}
+			}
 			return f.betweenTransactions(ctx)
 		}
 		switch m := m.(type) {
 		case *pgproto3.CopyBothResponse: // the slot is ours now, but another reader may have advanced it before
 			_, err = f.findSlot(ctx)
 		case *pgproto3.CopyData:
-			if err = f.decode(ctx, &message{b: m.Data}); err == nil {
+			if err = f.take(ctx, m.Data); err == nil {
 				err = f.awaitRoom(ctx)
 			}
 			if err == nil {
@@ -300,32 +316,41 @@ func (f *pgFollower) receive(ctx context.Context) error {
 	return err
 }
 
-// betweenTransactions ends the session if a snapshot is due or the catalog has changed.
+// betweenTransactions ends the session if the catalog has changed or a copy was requested, and gives the snapshots their turn.
 func (f *pgFollower) betweenTransactions(ctx context.Context) error {
 	switch {
 	case f.inside:
-	case f.at.snapshotDue(), f.recopyDue():
+		return nil
+	case f.recopyDue():
 		return errNewSession
-	case f.adoptAt != 0:
-		if f.at.LSN >= f.adoptAt {
-			f.adopts = true
-			return errNewSession
-		}
-	case f.checkDue:
-		f.checkDue = false
-		now, err := f.readCatalog(ctx)
-		if err != nil {
+	case f.adoptAt != 0 && f.at.LSN >= f.adoptAt:
+		f.adopts = true
+		return errNewSession
+	case f.adoptAt == 0 && f.checkDue:
+		if err := f.checkCatalog(ctx); err != nil {
 			return err
 		}
-		if now.fingerprint() == f.catalog && !f.publishDue {
-			return f.unpublishUnselected(ctx, &now)
-		}
-		if f.selections[0].capture == nil {
-			return errNewSession
-		}
-		end, err := f.logEnd(ctx)
-		f.adoptAt = end.Offset
+	}
+	if !f.snapshotDue() {
+		return nil
+	}
+	return f.takeTurn(ctx)
+}
+
+// checkCatalog compares the catalog with that of the session.
+func (f *pgFollower) checkCatalog(ctx context.Context) error {
+	f.checkDue = false
+	now, err := f.readCatalog(ctx)
+	if err != nil {
 		return err
 	}
-	return nil
+	if now.fingerprint() == f.catalog && !f.publishDue {
+		return f.unpublishUnselected(ctx, &now)
+	}
+	if f.selections[0].capture == nil {
+		return errNewSession
+	}
+	end, err := f.logEnd(ctx)
+	f.adoptAt = end.Offset
+	return err
 }

@@ -118,7 +118,7 @@ func (f *pgFollower) readOldRows(ctx context.Context, t *pgTable) error {
 	s := f.scanOf(t, func(reader *pgFollower) pageReader {
 		return func(ctx context.Context, p *snapshotPage) error { return reader.readBlocks(ctx, t, old, p) }
 	})
-	s.byBlocks, s.bound = true, blocks.bound
+	s.byBlocks, s.bound, s.turnIsOver = true, blocks.bound, f.turnOf(f)
 	return f.scanTable(ctx, s)
 }
 

@@ -132,21 +132,23 @@ func (f *pgFollower) meet(ctx context.Context, oid uint64, name tableName, isPar
 	return nil
 }
 
-// leftToCopy reports whether a pending first copy stands for the changes of a relation of t. One that is Born gives way to them.
+// leftToCopy reports whether a pending first copy stands for the changes of a relation of t. One that is Born gives way to older ones.
 func (f *pgFollower) leftToCopy(t *pgTable, oid uint64) bool {
-	for i := 0; i < len(f.at.Snapshots); i++ {
-		s := f.at.Snapshots[i]
-		covers := s.Partition == 0 || s.Partition == oid
+	if len(f.at.Snapshots) == 0 {
+		return false
+	}
+	for i, id := 0, t.id(); i < len(f.at.Snapshots); i++ {
+		s := &f.at.Snapshots[i]
+		covers, born := s.Partition == 0 || s.Partition == oid, s.Born && f.commit < s.NotBefore
 		switch {
-		case s.Again || !covers && oid != t.OID || s.Table != t.id(): // the log may name the table instead of the partition
-		case !s.Born && covers:
+		case s.Table != id || s.Again || s.begun() || !covers && oid != t.OID: // the log may name the table instead of the partition
+		case !born && covers:
 			return true
-		case s.Born && len(t.key) == 0:
+		case born && len(t.key) == 0:
 			f.at.Snapshots, t.reloading = slices.Delete(slices.Clone(f.at.Snapshots), i, i+1), false
 			i--
-		case s.Born:
-			f.at.Snapshots = slices.Clone(f.at.Snapshots)
-			f.at.Snapshots[i].Again, f.at.Snapshots[i].Repeats = true, true
+		case born:
+			f.at.change(i, func(s *snapshot) { s.Again, s.Repeats = true, true })
 		}
 	}
 	return false
@@ -157,9 +159,13 @@ func (f *pgFollower) probe(ctx context.Context, t *pgTable, oid uint64) (copyPro
 	if len(f.at.Copies) == 0 {
 		return copyProbe{}, false
 	}
-	c := cmp.Or(f.at.Copies[rangesID(t.id(), oid)], f.at.Copies[t.id()])
+	id := t.id()
+	if f.at.Copies[rangesID(id, oid)] == nil {
+		oid = 0
+	}
+	c := f.at.Copies[rangesID(id, oid)]
 	return copyProbe{
-		copiedRanges: c, sees: func(p readPoint) bool { return p.Seen.sees(f.xid, f.commit) },
+		copiedRanges: c, unread: f.at.unreadAbove(id, oid), sees: func(p readPoint) bool { return p.Seen.sees(f.xid, f.commit) },
 		askAbove: func(key, bound []string) (bool, error) { return f.askAbove(ctx, c.Order, key, bound) },
 	}, c != nil
 }

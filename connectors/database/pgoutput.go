@@ -9,8 +9,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/weirstream/weir/flow"
 )
 
@@ -34,6 +32,7 @@ type decoding struct {
 	messages          int
 
 	relations map[uint64][]pgRelation // empty for a relation that is not captured
+	lookUps   lookUpBatch
 }
 
 // omitted stands for a value that is not in the log: an unchanged TOAST value, or that of a generated column.
@@ -141,6 +140,9 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 		if err := f.findHorizon(ctx, f.logEnd); err != nil {
 			return err
 		}
+		if err := f.noteLogged(ctx); err != nil {
+			return err
+		}
 		f.inside, f.at.Committed = false, f.committed
 		return f.reach(ctx, m.number(8))
 	case 'R':
@@ -174,7 +176,7 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 // begin handles the start of a transaction.
 func (f *pgFollower) begin(m *message) {
 	f.commit, f.committed, f.xid = m.number(8), postgresEpoch+flow.Time(m.number(8)/1000), uint32(m.number(4))
-	f.inside, f.visible, f.messages, f.repeated = true, false, 0, nil
+	f.inside, f.visible, f.messages, f.repeated, f.lookUps.gathers = true, false, 0, nil, false
 	clear(f.emitted)
 	if w := f.at.Within; w != nil && w.Commit == f.commit {
 		maps.Copy(f.emitted, w.Messages)
@@ -330,9 +332,9 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		return nil
 	}
 	moved := old != nil && !sameKey(old, row, keyAt)
-	found, err := f.complete(ctx, t, row)
-	if err == nil && !found {
-		found, err = f.generate(ctx, r, logged, row)
+	found, err := true, error(nil)
+	if slices.Contains(row, omitted) {
+		found, err = f.fillIn(ctx, r, logged, row)
 	}
 	if err != nil {
 		return err
@@ -372,33 +374,4 @@ func (f *pgFollower) emit(t *pgTable, kind EventKind, row, before []*string) {
 	replaces := kind == EventUpdate || kind == EventInsert && f.at.Filling && len(t.key) > 0
 	whole := before != nil && f.wholeOld
 	f.push(event{kind: kind, row: row, before: before, whole: whole, from: &t.rowOrigin, time: f.committed, replaces: replaces})
-}
-
-// complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not
-// found, a delete follows in the log.
-func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (found bool, err error) {
-	for i, v := range row {
-		if v == omitted && !t.has(t.of.columns[i]) {
-			row[i] = nil
-		}
-	}
-	var current [][]*string
-	for i, v := range row {
-		if v != omitted {
-			continue
-		}
-		if t.unreadable {
-			return false, nil
-		} else if current == nil {
-			current, err = f.lookUp(ctx, t, rowKey(row, t.of.keyAt))
-			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && t.schema == nil && (pg.Code == "42703" || pg.Code == "42P01") {
-				return false, errNewSession // the column or the table is gone
-			}
-			if err != nil || len(current) == 0 {
-				return false, err
-			}
-		}
-		row[i] = current[0][i]
-	}
-	return true, nil
 }

@@ -58,6 +58,9 @@ func (f *pgFollower) publishAll(ctx context.Context, c *pgCatalog, tables []*pgT
 		added[t.OID] = true
 		// After decoding a transaction that is writing to it now, older minor releases take the table for unpublished until the
 		// connection ends. Such a transaction must commit before the session that follows the table's snapshot.
+		if f.turns.all && f.at.lists(t.of) { // that snapshot waits for it
+			return nil
+		}
 		return f.awaitWriters(ctx, t)
 	})
 	return tables, len(added) > 0, err

@@ -19,11 +19,12 @@ func (f *follower) watchRetained(ctx context.Context) {
 	if f.Server.isMySQL() || f.snapshotOnly || f.ctx.Retained == nil {
 		return
 	}
+	own := &pgFollower{follower: &follower{changeReader: f.changeReader, watch: newWatchdog(&f.Server)}}
 	for backoff.Sleep(ctx, retainedEvery) {
 		if f.measured.Swap(false) {
 			continue
 		}
-		if err := (&pgFollower{follower: f.another()}).measureRetained(ctx); err != nil && ctx.Err() == nil {
+		if err := own.measureRetained(ctx); err != nil && ctx.Err() == nil {
 			f.ctx.Log.Debug("the size of the slot cannot be measured", "slot", f.Slot, "error", err)
 		}
 	}

@@ -127,7 +127,7 @@ func (f *pgFollower) follow(ctx context.Context, tables []*pgTable, now uint64) 
 	}
 	switch {
 	case digest == f.at.Catalog:
-	case f.adopts || f.at.Selection == "" || f.at.snapshotDue():
+	case f.adopts || f.at.Selection == "" || f.snapshotDue():
 		gone, err := f.findGone(ctx)
 		if err == nil {
 			err = f.findBirths(ctx, tables)
@@ -194,8 +194,7 @@ func (f *pgFollower) tableOf(c *capturedTable) *pgTable {
 	}
 	of.read(columns, t.key)
 	t.unused = of.capture.unused(c.Definition)
-	id := t.id()
-	t.reloading = slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.Partition == 0 })
+	t.reloading = f.at.queued(t.id())
 	return t
 }
 

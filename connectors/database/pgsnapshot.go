@@ -35,11 +35,12 @@ func (t *pgTable) keyLists() (columns, params string) {
 	return strings.Join(names, ", "), strings.Join(places, ", ")
 }
 
-// snapshot reads the first pending snapshot.
-func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
-	candidates := f.tables[f.at.Captured[s.Table].OID]
-	t, condition := candidates[slices.IndexFunc(candidates, func(t *pgTable) bool { return t.id() == s.Table })], "TRUE"
-	if s.Partition != 0 { // read through the parent, since the user may have no privileges on the partition
+// snapshot reads the first pending snapshot s, which is of t.
+func (f *pgFollower) snapshot(ctx context.Context, s snapshot, t *pgTable) error {
+	condition := "TRUE"
+	if s.Keys != nil {
+		condition = t.amongKeys(s.Keys)
+	} else if s.Partition != 0 { // read through the parent, since the user may have no privileges on the partition
 		rows, err := f.query(ctx, "SELECT COALESCE(pg_get_partition_constraintdef(oid), 'TRUE') FROM pg_class WHERE oid = $1",
 			fmt.Sprint(s.Partition))
 		if err != nil {
@@ -49,13 +50,10 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 		}
 		condition = "(" + *rows[0][0] + ")"
 	}
-	if s.NotBefore != 0 && (s.After == nil || s.Yields) {
+	if s.NotBefore != 0 && s.After == nil && !f.turns.yields(&s) {
 		if err := f.awaitWriters(ctx, t); err != nil {
 			return err
 		}
-	}
-	if s.Partition == 0 {
-		t.reloading = false
 	}
 	if err := f.estimateRows(func() (map[string]int64, error) { return f.estimates(ctx) }); err != nil {
 		return err
@@ -93,9 +91,7 @@ func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
 		}
 		return textsOf(found[0]), nil
 	}
-	if s.Yields {
-		f.takeTurns(scan)
-	}
+	scan.turnIsOver = f.turnOf(f)
 	return f.copyTable(ctx, scan)
 }
 
@@ -202,24 +198,43 @@ const firstWriterWarning, writerWarningEvery = 30, 600
 // awaitWriters waits for the transactions that are now writing to some tables. What they wrote before a table was
 // published is not in the log, so the snapshot must see it.
 func (f *pgFollower) awaitWriters(ctx context.Context, tables ...*pgTable) error {
-	const writers = " FROM pg_locks WHERE relation = ANY ($1::oid[]) AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock') " +
-		"AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
 	var oids []uint64
 	for _, t := range tables {
-		oids = append(append(oids, t.OID), t.Partitions...)
+		oids = append(oids, t.members()...)
 	}
 	relations := oidArray(oids)
-	rows, err := f.query(ctx, "SELECT array_agg(virtualtransaction)"+writers, relations)
-	if err != nil || rows[0][0] == nil {
-		return err
-	}
-	for waitFor, round := *rows[0][0], 1; err == nil && len(rows) > 0; round++ {
-		rows, err = f.query(ctx, "SELECT pg_sleep(0.1), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+writers+
-			" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, waitFor)
-		if round%writerWarningEvery == firstWriterWarning && len(rows) > 0 {
+	writers, err := f.listWriters(ctx, relations)
+	for round := 1; err == nil && *writers != ""; round++ {
+		process, table, err := f.awaitWriter(ctx, relations, *writers)
+		if err != nil || process == "" {
+			return err
+		}
+		if round%writerWarningEvery == firstWriterWarning {
 			f.ctx.Log.Warn("a snapshot, and all changes of its slot, wait for an open transaction that has written to the table: "+
-				"commit or end it", "table", *rows[0][2], "process", *rows[0][1], "slot", f.Slot)
+				"commit or end it", "table", table, "process", process, "slot", f.Slot)
 		}
 	}
 	return err
+}
+
+const pgWriters = " FROM pg_locks WHERE relation = ANY ($1::oid[]) AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock') " +
+	"AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
+
+// listWriters returns an array of the transactions that are writing to some relations. It is the empty string for none.
+func (f *pgFollower) listWriters(ctx context.Context, relations string) (*string, error) {
+	rows, err := f.query(ctx, "SELECT COALESCE(array_agg(virtualtransaction)::text, '')"+pgWriters, relations)
+	if err != nil {
+		return nil, err
+	}
+	return rows[0][0], nil
+}
+
+// awaitWriter returns one of writers that has not ended, after a round of waiting. process is empty if all have.
+func (f *pgFollower) awaitWriter(ctx context.Context, relations, writers string) (process, table string, _ error) {
+	rows, err := f.query(ctx, "SELECT pg_sleep(0.1), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+pgWriters+
+		" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, writers)
+	if err != nil || len(rows) == 0 {
+		return "", "", err
+	}
+	return *rows[0][1], *rows[0][2], nil
 }

@@ -3,35 +3,151 @@ package database
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
-	"time"
 
 	"github.com/weirstream/weir/timeservice"
 )
 
-// The snapshot of a table that joins a running source takes turns with the log, so that the other tables advance. From its first pause
-// on, the table's own changes are emitted too. Each turn begins with awaitWriters, so no page is older than a change before it.
+// This file is the snapshotter of PostgreSQL.
 
-// shortestTurn is how long such a snapshot is read without a pause. A pause costs two new sessions.
-const shortestTurn = 2 * time.Second
+// pgImpatience is the lock_timeout of a Capture whose tables must not wait for each other.
+const pgImpatience = "200ms"
 
-// takeTurns makes a scan end the session when its turn is over. A turn is at least as long as the previous pause, so the snapshot gets
-// half of the time however slow the log is.
-func (f *pgFollower) takeTurns(scan *tableScan) {
-	now := timeservice.Wall{}.Nanos()
-	end, check, rows := now+max(int64(shortestTurn), now-cmp.Or(f.pausedAt, now)), scan.check, f.at.Rows
-	f.pausedAt = 0
-	scan.check = func(ctx context.Context, failure error) error {
-		now := timeservice.Wall{}.Nanos()
-		if failure != nil || now < end || f.at.Rows == rows {
-			return check(ctx, failure)
-		}
-		until, err := f.logEnd(ctx)
-		if err != nil {
-			return err
-		}
-		f.at.Snapshots, f.pausedAt = slices.Clone(f.at.Snapshots), now
-		f.at.Snapshots[0].NotBefore, f.at.Snapshots[0].First = until.Offset, false
-		return cmp.Or(f.save(ctx), errNewSession)
+// mostUnseen is the length of replay.Unseen at which the transactions that queries see by now are removed from it.
+const mostUnseen = 256
+
+// noteLogged records the transaction that has just ended, if a turn must wait for it.
+func (f *pgFollower) noteLogged(ctx context.Context) (err error) {
+	if len(f.at.Snapshots) == 0 || !f.turns.yields(&f.at.Snapshots[0]) {
+		return nil
 	}
+	f.at.Unseen = append(f.at.Unseen, uint64(f.xid)) // earlier positions share the array, but none of them reaches this element
+	if len(f.at.Unseen)%mostUnseen == 0 {
+		err = f.forgetSeen(ctx)
+	}
+	return err
+}
+
+// forgetSeen keeps the transactions that still hold the lock on their IDs; see awaitVisible.
+func (f *pgFollower) forgetSeen(ctx context.Context) error {
+	var unseen []uint64
+	const text = "SELECT transactionid FROM pg_locks WHERE transactionid = ANY ($1::xid[]) AND mode = 'ExclusiveLock'"
+	err := f.each(ctx, text, []string{oidArray(f.at.Unseen)}, func(row []*string) bool {
+		unseen = append(unseen, toNumber(row[0]))
+		return true
+	})
+	if err == nil {
+		f.at.Unseen = unseen
+	}
+	return err
+}
+
+func (f *pgFollower) awaitLogged(ctx context.Context) (err error) {
+	for err == nil && len(f.at.Unseen) > 0 {
+		if err = f.forgetSeen(ctx); err == nil && len(f.at.Unseen) > 0 {
+			err = f.execute(ctx, "SELECT pg_sleep(0.01)")
+		}
+	}
+	return err
+}
+
+// loggedUpTo differs from logEnd in that it writes nothing, and so need not wait for the server to flush that.
+func (f *pgFollower) loggedUpTo(ctx context.Context) (binlogPlace, error) {
+	rows, err := f.query(ctx, "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'")
+	if err != nil {
+		return binlogPlace{}, err
+	}
+	return binlogPlace{Offset: toNumber(rows[0][0])}, nil
+}
+
+// pendingTable returns the table of a pending snapshot.
+func (f *pgFollower) pendingTable(s *snapshot) *pgTable {
+	candidates := f.tables[f.at.Captured[s.Table].OID]
+	return candidates[slices.IndexFunc(candidates, func(t *pgTable) bool { return t.id() == s.Table })]
+}
+
+// pgLockerQuery returns a process that has, or waits for, a lock that keeps queries from the tables $1 or from their indexes.
+const pgLockerQuery = `SELECT COALESCE(pid::text, 'none: it is prepared') FROM pg_locks WHERE mode = 'AccessExclusiveLock'
+	AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+	AND (relation = ANY ($1::oid[]) OR relation IN (SELECT indexrelid FROM pg_index WHERE indrelid = ANY ($1::oid[]))) LIMIT 1`
+
+func (f *pgFollower) obstacle(ctx context.Context, i int) (string, error) {
+	s := f.at.Snapshots[i]
+	relations := oidArray(f.pendingTable(&s).members())
+	rows, err := f.query(ctx, pgLockerQuery, relations)
+	if err != nil {
+		return "", err
+	} else if len(rows) > 0 {
+		return fmt.Sprintf("%s (process %s of the server)", errLocked.reason, *rows[0][0]), nil
+	}
+	if s.NotBefore == 0 || s.After != nil || s.wait.writers != nil && *s.wait.writers == "" {
+		return "", nil
+	}
+	writers, process := s.wait.writers, ""
+	if writers == nil {
+		if writers, err = f.listWriters(ctx, relations); err != nil {
+			return "", err
+		}
+	}
+	for range 2 { // most transactions end within the first round
+		if *writers == "" {
+			break
+		} else if process, _, err = f.awaitWriter(ctx, relations, *writers); err != nil {
+			return "", err
+		} else if process == "" {
+			writers = new("")
+		}
+	}
+	f.at.change(i, func(s *snapshot) { s.wait.writers = writers })
+	if process == "" {
+		return "", nil
+	}
+	return "an open transaction that has written to the table (process " + process + " of the server): commit or end it", nil
+}
+
+func (f *pgFollower) readFirst(ctx context.Context) error {
+	s := f.at.Snapshots[0]
+	t := f.pendingTable(&s)
+	err := f.snapshot(ctx, s, t)
+	if t.schema != nil {
+		t.reloading = f.at.queued(s.Table)
+	}
+	if lockTimedOut(err) && f.impatient {
+		return cmp.Or(f.endTransaction(ctx), error(errLocked))
+	}
+	return err
+}
+
+func (f *pgFollower) endTransaction(ctx context.Context) error {
+	if f.db.TxStatus() == 'I' {
+		return nil
+	}
+	return f.execute(ctx, "ROLLBACK")
+}
+
+// takeTurn reads snapshots between two transactions of the log.
+func (f *pgFollower) takeTurn(ctx context.Context) error {
+	f.showPresent()
+	// The next receive finds out if the replication connection is lost. A page must not end there, since its position would not be saved.
+	var sentAt int64
+	f.keepAlive = func(context.Context) error {
+		if now := (timeservice.Wall{}).Nanos(); now-sentAt >= int64(statusEvery) {
+			sentAt = now
+			_ = f.sendStatus() // see above
+		}
+		return nil
+	}
+	err := f.readSnapshots(ctx, f, true)
+	f.keepAlive = f.status
+	if err == nil {
+		err = f.findHorizon(ctx, f.logEnd)
+	}
+	if err == nil {
+		err = f.save(ctx)
+	}
+	if err == nil {
+		err = f.status(ctx)
+	}
+	return cmp.Or(err, f.extendDeadline())
 }

@@ -46,6 +46,8 @@ type tableScan struct {
 	oneTransaction bool
 	// order is set for the first snapshot of a log's table with a key. Each page must then say what it has seen, and no checkpoint divides it.
 	order []columnOrder
+	// turnIsOver is asked between pages whether the scan must end with errTurnOver. It is nil if the scan cannot pause.
+	turnIsOver func(context.Context) (bool, error)
 
 	// These describe the next page.
 	after []string
@@ -57,6 +59,13 @@ func (s *tableScan) checked(ctx context.Context, failure error) error {
 		return failure
 	}
 	return s.check(ctx, failure)
+}
+
+func (s *tableScan) pauses(ctx context.Context) (bool, error) {
+	if s.turnIsOver == nil {
+		return false, nil
+	}
+	return s.turnIsOver(ctx)
 }
 
 // copyTable reads the first pending snapshot to its end.
@@ -99,6 +108,9 @@ func (f *follower) scanTable(ctx context.Context, s *tableScan) error {
 		if done, err := f.emitPage(ctx, s, p); done || err != nil {
 			return err
 		}
+		if over, err := s.pauses(ctx); over || err != nil {
+			return cmp.Or(err, errTurnOver)
+		}
 	}
 }
 
@@ -111,8 +123,9 @@ func (f *follower) emitPage(ctx context.Context, s *tableScan, p *snapshotPage) 
 	if s.order != nil {
 		f.at.copiedRange(s.order, readRange{p.after, p.seen})
 	}
+	replaces := pending.Partition != 0 || pending.Again || pending.Repairs || f.overlaps(&pending, s.from)
 	for _, e := range p.events {
-		e.replaces, e.repeats, e.undivided = pending.Partition != 0 || pending.Again, pending.Repeats, undivided
+		e.replaces, e.repeats, e.undivided = replaces, pending.Repeats, undivided
 		if undivided {
 			f.push(e)
 		} else if err := f.send(ctx, e); err != nil {
@@ -179,7 +192,7 @@ func (f *follower) scanInParallel(ctx context.Context, s *tableScan) (done bool,
 	if readers == nil {
 		return false, nil
 	}
-	after := s.after
+	after, over := s.after, false
 	next := func() (chunk, bool, error) {
 		upTo, err := s.bound(ctx, after, s.rows)
 		if err != nil {
@@ -187,12 +200,19 @@ func (f *follower) scanInParallel(ctx context.Context, s *tableScan) (done bool,
 		}
 		c := chunk{after, upTo, s.rows}
 		after = upTo
-		return c, upTo != nil, nil
+		if upTo != nil {
+			over, err = s.pauses(ctx)
+		}
+		return c, upTo != nil && !over, err
 	}
-	return true, chunked.Read(ctx, readers, next, func(p *snapshotPage) error {
+	err := chunked.Read(ctx, readers, next, func(p *snapshotPage) error {
 		_, err := f.emitPage(ctx, s, p)
 		return err
 	})
+	if err == nil && over {
+		return true, errTurnOver
+	}
+	return true, err
 }
 
 // fill reads the page, and records the error.
@@ -213,6 +233,9 @@ func (p *snapshotPage) continues() bool {
 
 // pace waits until the limits on the load allow for a page that was read.
 func (f *follower) pace(ctx context.Context, p *snapshotPage) {
+	if f.keepAlive != nil {
+		_ = f.keepAlive(ctx) // see pgFollower.takeTurn
+	}
 	limits := chunked.Limits{RowsPerSecond: f.snapshots.RowsPerSecond, BytesPerSecond: f.snapshots.BytesPerSecond}
 	f.pacer.Wait(ctx, limits.Cost(p.rows, p.bytes))
 }

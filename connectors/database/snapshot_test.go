@@ -72,7 +72,9 @@ func (c *changeCase) mirrorWith(s database.SnapshotConfig) *mirror {
 
 // numbers is a table whose column i counts from 1 to n.
 func (c *changeCase) numbers(n int) string {
-	if c.isMySQL() {
+	if c.isMySQL() && onMySQL {
+		return fmt.Sprintf("JSON_TABLE(concat('[0', repeat(',0', %d), ']'), '$[*]' COLUMNS (i FOR ORDINALITY)) s", n-1)
+	} else if c.isMySQL() {
 		return fmt.Sprintf("(SELECT CAST(seq AS SIGNED) i FROM seq_1_to_%d) s", n)
 	}
 	return fmt.Sprintf("generate_series(1, %d) i", n)

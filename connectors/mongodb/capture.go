@@ -43,9 +43,9 @@ type Capture struct {
 	// Snapshot sets the readers and the limits, which count the bytes of BSON. A chunk has at most FetchSize documents. Batches is not called.
 	Snapshot database.SnapshotConfig
 	// These are as in database.CaptureConfig. With Log and PostImages, updates and deletes have their whole old documents.
-	Recopies     func() []database.Recopy
-	Log, Origins bool
-	LostAdvice   string
+	Recopies                  func() []database.Recopy
+	Log, Origins, Interleaves bool
+	LostAdvice                string
 }
 
 // workingCollection matches the collections that the server fills for $out and similar commands, and then renames.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
@@ -36,6 +37,8 @@ type captureState struct {
 	// These are for Capture.Log, by collection. Later has the pending snapshots that are not the first, with their Event.Repeats.
 	Copies map[string]firstCopy `json:"copies,omitempty"`
 	Later  map[string]bool      `json:"later,omitempty"`
+	// Paused says that the stream has had a turn while snapshots were pending. It lasts as long as Behind.
+	Paused bool `json:"paused,omitempty"`
 
 	cdcprogress.State // only in checkpoints
 }
@@ -86,12 +89,19 @@ type captureFollower struct {
 	listedAt bson.Timestamp
 	quiet    bool // the last reply of the stream had no change
 	exact    bool // first snapshots record what they have seen
+
+	// See capture_turns.go. turnLength is 0 for no turns, and turnEnds is on the monotonic clock.
+	turnLength  time.Duration
+	turnEnds    int64
+	resumeAt    bson.Timestamp // the stream's turn lasts until then
+	rescheduled bool           // the pending snapshots have changed since the cursor was opened
 }
 
 // errSnapshotDue ends the stream's cursor.
 var errSnapshotDue = errors.New("a snapshot is due")
 
 func (f *captureFollower) run(ctx context.Context) error {
+	f.copied = f.inSnapshot
 	f.deliver = func(page []event, _ int64) error { return f.convert(page) }
 	if err := f.prepareLog(ctx); err != nil {
 		return f.client.failure("find the version", err)
@@ -100,19 +110,27 @@ func (f *captureFollower) run(ctx context.Context) error {
 		return f.client.failure("list the collections", err)
 	}
 	for {
-		for len(f.at.Snapshot) > 0 {
-			name := f.at.Snapshot[0]
-			if err := f.copyFirst(ctx); err != nil {
-				return f.client.failure("snapshot of "+name, err)
-			}
+		if err := f.takeTurn(ctx); err != nil || f.snapshotOnly {
+			return err
 		}
-		if f.snapshotOnly {
-			return nil
-		}
-		if err := f.fetch(ctx); !errors.Is(err, errSnapshotDue) {
+		f.rescheduled = false
+		if err := f.stream(ctx); !errors.Is(err, errSnapshotDue) {
 			return err
 		}
 	}
+}
+
+// takeTurn reads the pending snapshots, until they have ended or it is the stream's turn.
+func (f *captureFollower) takeTurn(ctx context.Context) error {
+	for f.beginTurn(); len(f.at.Snapshot) > 0; {
+		name := f.at.Snapshot[0]
+		if err := f.copyFirst(ctx); errors.Is(err, errTurnOver) {
+			return f.pause()
+		} else if err != nil {
+			return f.client.failure("snapshot of "+name, err)
+		}
+	}
+	return nil
 }
 
 // announce emits the schemas of the state, and drops the collections that are no longer selected. It does so once.
@@ -205,7 +223,7 @@ func (f *captureFollower) forget(name string) {
 	delete(f.schemas, name)
 	f.state.Later = without(f.state.Later, name)
 	if at := slices.Index(f.at.Snapshot, name); at >= 0 {
-		f.at.Snapshot = slices.Delete(slices.Clone(f.at.Snapshot), at, at+1)
+		f.at.Snapshot, f.rescheduled = slices.Delete(slices.Clone(f.at.Snapshot), at, at+1), true
 		if at == 0 {
 			f.at.Range = idRange{}
 		}
@@ -224,9 +242,13 @@ func (f *captureFollower) schedule(name string) {
 	if at := tokenTime(f.at.Token); at.After(f.at.Start) {
 		f.at.Start = at
 	}
-	if !slices.Contains(f.at.Snapshot, name) {
+	switch slices.Index(f.at.Snapshot, name) {
+	case -1:
 		f.at.Snapshot, f.state.Behind = append(slices.Clip(f.at.Snapshot), name), true
+	case 0: // it starts over
+		f.at.Range = idRange{}
 	}
+	f.rescheduled = true
 }
 
 // moved handles a drop or a rename. to is empty unless the collection has got a selected name.
@@ -297,7 +319,7 @@ func (f *captureFollower) convertChanges(page []event) error {
 				f.hold(database.EventSnapshotEnd, name)
 			}
 		}
-		if len(f.at.Snapshot) > 0 { // it has this change
+		if f.rescheduled { // a new snapshot has this change, and parse must see the others again
 			f.save()
 			return errSnapshotDue
 		}
@@ -346,25 +368,26 @@ func (f *captureFollower) afterPage(quiet bool) error {
 		}
 	}
 	for _, r := range f.config.recopies() {
-		if slices.Contains(f.state.Recopies, r.ID) {
+		if slices.Contains(f.state.Recopies, r.ID) || f.at.Range.From != nil { // a request must not interrupt a first snapshot
 			continue
 		}
 		f.state.Recopies, changed = append(slices.Clip(f.state.Recopies), r.ID), true
 		f.recopy(r)
 	}
 	if f.state.Behind && len(f.at.Snapshot) == 0 && f.state.reached(f.state.Horizon) {
-		f.state.Copies = nil
+		f.state.Copies, f.state.Paused = nil, false
 		f.state.Behind, f.held = false, append(f.held, database.Event{Kind: database.EventConsistent})
 	}
+	due := f.snapshotDue(quiet)
 	if changed || f.held != nil {
 		var open bson.Timestamp
-		if len(f.page) > 0 && !quiet && len(f.at.Snapshot) == 0 {
+		if len(f.page) > 0 && !quiet && !due {
 			open = f.page[len(f.page)-1].transaction
 		}
 		f.save()
 		f.page[len(f.page)-1].transaction = open
 	}
-	if len(f.at.Snapshot) > 0 {
+	if due {
 		return errSnapshotDue
 	}
 	return nil

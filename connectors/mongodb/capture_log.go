@@ -62,7 +62,7 @@ func (f *captureFollower) prepareLog(ctx context.Context) error {
 		return err
 	}
 	wire, _ := reply.Lookup("maxWireVersion").AsInt64OK()
-	f.exact, f.reportsCreations, f.preImages, f.copied = wire >= exactWire, wire >= creationsWire, f.postImages, f.inFirstCopy
+	f.exact, f.reportsCreations, f.preImages = wire >= exactWire, wire >= creationsWire, f.postImages
 	if !f.reportsCreations {
 		f.log.Warn("the server is older than MongoDB 6.0, so the first changes of a collection that is created while the job is down " +
 			"are replaced by a snapshot. Before 5.1, the changes during a snapshot may also be emitted although it has them")

@@ -70,6 +70,7 @@ func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) e
 		}
 		for i := range docs {
 			bytes += len(docs[i].doc)
+			docs[i].row.Replaces = f.state.Paused && !f.config.Log
 		}
 		if len(docs) > 0 {
 			left = max(0, left-int64(len(docs)))
@@ -78,7 +79,10 @@ func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) e
 		}
 		err := f.steps.Send(page, -1)
 		f.pacer.Wait(ctx, limits.Cost(len(docs), bytes))
-		return err
+		if err != nil || len(docs) == 0 {
+			return err
+		}
+		return f.checkTurn(ctx)
 	})
 }
 

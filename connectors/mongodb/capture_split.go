@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
@@ -80,6 +81,9 @@ func (r *captureReader) Open(split connectors.Split) (connectors.SplitReader[dat
 		fetchSize: cmp.Or(c.FetchSize, DefaultFetchSize), snapshotOnly: c.SnapshotOnly, postImages: c.PostImages, reportsMoves: true,
 		lostAdvice: c.LostAdvice, origins: c.Origins,
 	}}
+	if c.Interleaves && !c.SnapshotOnly {
+		f.turnLength = chunked.TurnLength(r.ctx.CheckpointInterval)
+	}
 	s.Start(f.run)
 	return s, nil
 }

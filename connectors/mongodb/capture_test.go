@@ -81,6 +81,8 @@ for name in "a", "b", "other": client.images[name].insert_one({"_id": 1})`)
 	t.Run("readers", func(t *testing.T) { captureWithReaders(t, s, capture(t, "many")) })
 	t.Run("log", func(t *testing.T) { captureIntoLog(t, s, capture(t, "logged")) })
 	t.Run("log_of_collections", func(t *testing.T) { captureCollectionsIntoLog(t, s, capture(t, "outboxes")) })
+	t.Run("turns", func(t *testing.T) { captureInTurns(t, s, capture(t, "turns"), false) })
+	t.Run("turns_of_a_log", func(t *testing.T) { captureInTurns(t, s, capture(t, "turnlog"), true) })
 	t.Run("sharded", captureSharded)
 	t.Run("nothing_selected", func(t *testing.T) {
 		plan, err := capture(t, "absent").Describe(t.Context())

@@ -58,9 +58,10 @@ type follower struct {
 	reportsMoves bool   // drops and renames are events
 	sharded      bool   // the server is a sharded cluster
 
-	// These are for a Capture whose consumer is a log. copied may be nil, and reports whether a snapshot has seen a change.
-	preImages, reportsCreations bool
-	copied                      func(_ context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error)
+	preImages, reportsCreations bool // for a Capture whose consumer is a log
+
+	// copied may be nil, and reports whether a snapshot stands for a change.
+	copied func(_ context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error)
 
 	database, collection string // of the previous change, to save allocations
 	wanted               bool
@@ -73,6 +74,11 @@ func (f *follower) fetch(ctx context.Context) error {
 		}
 		f.at.Snapshot, f.at.Range = f.at.Snapshot[1:], idRange{}
 	}
+	return f.stream(ctx)
+}
+
+// stream reads one cursor after another.
+func (f *follower) stream(ctx context.Context) error {
 	for !f.snapshotOnly {
 		err := f.follow(ctx)
 		if hasCode(err, codeHistoryLost, codeChangeStreamFatal) {

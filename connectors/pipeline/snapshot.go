@@ -29,7 +29,7 @@ func (d *definition) readSnapshot(k *keys) {
 	if d.capture.SnapshotOnly && d.capture.SkipSnapshot {
 		k.failf("debezium.snapshot.mode", "'debezium.snapshot.mode' cannot be 'never' if 'scan.startup.mode' is 'snapshot'")
 	}
-	d.options.Snapshots = !d.capture.SkipSnapshot
+	d.options.Snapshots, d.capture.Interleaves = !d.capture.SkipSnapshot, true
 
 	k.ignore("chunks are ranges of the whole primary key with equal numbers of rows", "scan.incremental.snapshot.chunk.key-column",
 		"chunk-key.even-distribution.*", "split-key.even-distribution.*", "scan.incremental.snapshot.unbounded-chunk-first.enabled",

@@ -53,7 +53,7 @@ func onlyDatabase(list string) string {
 
 func (s documents) with(c database.CaptureConfig) *mongodb.Capture {
 	s.Filter, s.SkipSnapshot, s.SnapshotOnly, s.Recopies, s.Snapshot = c.Filter, c.SkipSnapshot, c.SnapshotOnly, c.Recopies, c.Snapshot
-	s.Log, s.Origins, s.LostAdvice = c.Log, c.Origins, c.LostAdvice
+	s.Log, s.Origins, s.Interleaves, s.LostAdvice = c.Log, c.Origins, c.Interleaves, c.LostAdvice
 	return &s.Capture
 }
 

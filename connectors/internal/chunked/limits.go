@@ -36,3 +36,15 @@ func (p *Pacer) Wait(ctx context.Context, cost time.Duration) {
 	p.due = max(p.due+cost, now)
 	backoff.Sleep(ctx, p.due-now)
 }
+
+// The bounds of TurnLength.
+const shortestTurn, longestTurn = 250 * time.Millisecond, 5 * time.Second
+
+// TurnLength is how long a snapshot is read before the changes get a turn. With half of the checkpoint interval, which is 0 for none, a
+// change that waits for a turn is in the next checkpoint but one.
+func TurnLength(checkpointInterval time.Duration) time.Duration {
+	if checkpointInterval == 0 {
+		return longestTurn
+	}
+	return min(max(checkpointInterval/2, shortestTurn), longestTurn)
+}

@@ -1,0 +1,111 @@
+package database
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Once a transaction has needed a look-up, its further rows are gathered, and one query for each table reads those that need one.
+
+// A batch has at most so many messages. Its messages, and the rows that were read for them, each take about so many bytes at most.
+const lookUpMessages, lookUpBytes = 256, 8 << 20
+
+// pgDataHeader is the length of what precedes the letter of a message of pgoutput.
+const pgDataHeader = 25
+
+type lookUpBatch struct {
+	gathers  bool
+	messages [][]byte // not decoded yet
+	bytes    int
+	rows     map[lookUpKey][]*string // as pgTable.lookUpFrom selects them; a row that is missing here is looked up by itself
+}
+
+type lookUpKey struct {
+	table *pgTable
+	key   string
+}
+
+// take decodes a message of the replication stream, now or with its batch. The data is valid only during the call.
+func (f *pgFollower) take(ctx context.Context, data []byte) error {
+	b := &f.lookUps
+	if !b.gathers {
+		return f.decode(ctx, &message{b: data})
+	}
+	b.messages, b.bytes = append(b.messages, bytes.Clone(data)), b.bytes+len(data)
+	if isRowMessage(data) && len(b.messages) < lookUpMessages && b.bytes < lookUpBytes {
+		return nil
+	}
+	messages := b.messages
+	b.messages, b.bytes, b.rows = nil, 0, map[lookUpKey][]*string{}
+	defer clear(b.rows)
+	err := f.lookUpAll(ctx, messages)
+	for i := 0; err == nil && i < len(messages); i++ {
+		if err = f.decode(ctx, &message{b: messages[i]}); err == nil {
+			err = f.awaitRoom(ctx)
+		}
+	}
+	return err
+}
+
+func isRowMessage(data []byte) bool {
+	return len(data) > pgDataHeader && data[0] == 'w' && bytes.IndexByte([]byte("IUD"), data[pgDataHeader]) >= 0
+}
+
+// lookUpAll reads the rows that some messages lack values of.
+func (f *pgFollower) lookUpAll(ctx context.Context, messages [][]byte) error {
+	keys := map[*pgTable][][]string{}
+	for _, data := range messages {
+		if !isRowMessage(data) || data[pgDataHeader] == 'D' {
+			continue
+		}
+		m := message{b: data[pgDataHeader+1:]}
+		for _, r := range f.relations[m.number(4)] {
+			if key := r.keyToLookUp(m, &f.slab); key != nil && !f.isLocked(r.table) {
+				keys[r.table] = append(keys[r.table], key)
+			}
+		}
+	}
+	size := 0
+	for t, wanted := range keys {
+		err := f.each(ctx, t.lookUpFrom()+t.amongKeys(wanted), nil, func(row []*string) bool {
+			f.lookUps.rows[lookUpKey{t, quotedKey(rowKey(row[1:], t.of.keyAt))}], size = row, size+rowBytes(row)
+			return size < lookUpBytes
+		})
+		if errors.As(err, new(*pgconn.PgError)) && !f.db.IsClosed() { // the look-up of a single row meets it again, and handles it
+			err = nil
+		}
+		if err := f.unlessAltered(ctx, t, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keyToLookUp returns the key of an insert or an update whose row must be looked up, or nil. The message is after its OID.
+func (r *pgRelation) keyToLookUp(m message, slab *rowSlab) []string {
+	t := r.table
+	if t.unreadable || t.reloading || r.early || len(t.of.keyAt) == 0 {
+		return nil
+	}
+	var old []*string
+	if m.number(1) != 'N' {
+		old = r.tuple(&m, slab)
+		m.take(1)
+	}
+	row := r.tuple(&m, slab)
+	for i := range row {
+		if row[i] == omitted && old != nil && old[i] != nil {
+			row[i] = old[i]
+		} else if row[i] == omitted && !t.has(t.of.columns[i]) {
+			row[i] = nil
+		}
+	}
+	if m.short || !slices.Contains(row, omitted) {
+		return nil
+	}
+	return rowKey(row, t.of.keyAt)
+}

@@ -1,0 +1,232 @@
+package database_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/testing/wait"
+	st "github.com/weirstream/weir/sql/storetest"
+)
+
+func TestTurns(t *testing.T) {
+	t.Parallel()
+	cases := maps.Clone(turnCases)
+	for seed := *captureFirst; seed < *captureFirst+2**captureSeeds; seed++ {
+		cases[fmt.Sprint("written_", seed)] = func(c *changeCase) { writtenDuringSnapshot(c, seed) }
+	}
+	t.Run("mariadb", func(t *testing.T) { runCases(t, loggingServer(t, 1), cases) })
+	maps.Copy(cases, pgTurnCases)
+	t.Run("postgres", func(t *testing.T) { runCases(t, postgres(t), cases) })
+}
+
+// crawling reads the tables so slowly that a snapshot of 20,000 rows outlasts a test.
+func crawling(readers int) database.SnapshotConfig {
+	return database.SnapshotConfig{Readers: readers, ChunkRows: 5, RowsPerSecond: 40}
+}
+
+// hurry lifts the limit on the snapshots.
+func (m *mirror) hurry() {
+	m.checkpoint()
+	m.config.Snapshot = database.SnapshotConfig{}
+	m.restore()
+}
+
+func (m *mirror) awaitEvent(text string) {
+	m.t.Helper()
+	m.until(func() bool { return slices.Contains(m.events, text) })
+}
+
+func (m *mirror) awaitProgress(done func(cdcprogress.Progress) bool) {
+	m.t.Helper()
+	st.Must(m.t, m.read(func() bool { return false }, func() error {
+		if p, _ := cdcprogress.Of(m.open.Position()); !done(p) {
+			return fmt.Errorf("the progress is %+v", p)
+		}
+		return nil
+	}))
+}
+
+func (m *mirror) awaitWarning(words string) {
+	m.t.Helper()
+	m.awaitProgress(func(p cdcprogress.Progress) bool { return strings.Contains(fmt.Sprint(p.Warnings), words) })
+}
+
+// lock keeps all others from a table, until its result is called.
+func (c *changeCase) lock(table string) (unlock func()) {
+	other := c.session()
+	if c.isMySQL() {
+		other.exec("LOCK TABLES " + table + " WRITE")
+		return func() { other.exec("UNLOCK TABLES") }
+	}
+	other.exec("BEGIN; LOCK TABLE " + table)
+	return func() { other.exec("COMMIT") }
+}
+
+var turnCases = map[string]func(c *changeCase){
+	"others_go_on": func(c *changeCase) { // t is queued behind big
+		c.exec("CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT i FROM " + c.numbers(20000))
+		m := c.mirrorWith(crawling(2))
+		m.await(database.EventRead, 1)
+		c.exec("UPDATE t SET n = 2")
+		m.awaitEvent("end t")
+		c.exec("INSERT INTO t VALUES (2, 2, 'b'); DELETE FROM big WHERE id IN (1, 19999); CREATE TABLE later (id INT PRIMARY KEY)")
+		m.awaitEvent("insert t 2,2,b")
+		m.awaitEvent("end later")
+		m.awaitProgress(func(p cdcprogress.Progress) bool {
+			return p.Tables[0].Phase == cdcprogress.Copying && p.Tables[2].Phase == cdcprogress.Following
+		})
+		m.hurry()
+		m.converges()
+		m.counted(20000, 0)
+	},
+	"locked_while_read": func(c *changeCase) {
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u SELECT i FROM " + c.numbers(20000))
+		m := c.mirrorWith(crawling(1))
+		m.await(database.EventRead, 10)
+		c.exec("DELETE FROM u WHERE id = 1")
+		unlock := c.lock("u")
+		m.awaitWarning("u waits for a lock")
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		m.hurry()
+		c.exec("INSERT INTO t VALUES (3, 3, 'c'); CREATE TABLE later (id INT PRIMARY KEY)")
+		m.awaitEvent("insert t 3,3,c")
+		m.awaitEvent("end later")
+		unlock()
+		m.converges()
+		m.counted(20001, 0)
+		if m.checkpoint().Warnings != nil {
+			c.t.Errorf("the warnings remain: %q", m.checkpoint().Warnings)
+		}
+	},
+	"locked_after_a_rewrite": func(c *changeCase) {
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT); INSERT INTO u VALUES (1, 1)")
+		m := c.mirrorWith(database.SnapshotConfig{Readers: 1}).started()
+		m.stop()
+		if c.isMySQL() {
+			c.exec("ALTER TABLE u MODIFY n DOUBLE")
+		} else {
+			c.exec("ALTER TABLE u ALTER n TYPE BIGINT")
+		}
+		c.exec("INSERT INTO u VALUES (2, 2)")
+		unlock := c.lock("u")
+		m.restore()
+		m.awaitWarning("u waits for a lock")
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		unlock()
+		m.converges()
+	},
+}
+
+// writtenDuringSnapshot changes two tables on both sides of their snapshots' positions. Even seeds have a mirror, and odd ones a log.
+// The keys of u can only be compared by the server.
+func writtenDuringSnapshot(c *changeCase, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 79))
+	c.exec("INSERT INTO t SELECT 2 * i, i, '' FROM " + c.numbers(300) + "; CREATE TABLE u (id VARCHAR(20) PRIMARY KEY, n INT, note TEXT);" +
+		"INSERT INTO u SELECT concat('k', 2 * i), i, '' FROM " + c.numbers(300))
+	m := c.mirrorOf(database.CaptureConfig{
+		Server: c.config, Slot: c.name, Filter: c.selects, Log: seed%2 == 1,
+		Snapshot: database.SnapshotConfig{Readers: 1 + int(seed/2%2), ChunkRows: 10, RowsPerSecond: 100},
+	})
+	m.await(database.EventRead, 1)
+	m.checkpoint()
+	for step := 0; m.counts[database.EventSnapshotEnd] < 2 && step < 600; step++ {
+		table, prefix := "t", ""
+		if rng.IntN(2) == 0 {
+			table, prefix = "u", "k"
+		}
+		key := func() string { return "'" + prefix + strconv.Itoa(rng.IntN(600)) + "'" }
+		statement := []string{
+			"INSERT INTO $t VALUES (" + key() + ", 0, 'new')", "DELETE FROM $t WHERE id = " + key(), "UPDATE $t SET n = n + 1 WHERE n % 50 = 7",
+			"UPDATE $t SET id = " + key() + " WHERE id = " + key(),
+		}[rng.IntN(4)]
+		_, _ = c.db.Exec(strings.ReplaceAll(statement, "$t", table)) // the key may exist
+		seen := len(m.events)
+		m.until(func() bool { return len(m.events) >= seen+3 || m.counts[database.EventSnapshotEnd] >= 2 })
+		switch rng.IntN(100) {
+		case 0, 1, 2, 3:
+			m.checkpoint()
+		case 4:
+			m.checkpoint()
+			m.restore()
+		}
+	}
+	m.converges()
+}
+
+const largeText = "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 200) g)"
+
+var pgTurnCases = map[string]func(c *changeCase){
+	"new_table_has_a_writer": func(c *changeCase) {
+		c.exec("CREATE SCHEMA staging; CREATE TABLE staging.u (id INT PRIMARY KEY)")
+		m, other := c.mirrorWith(database.SnapshotConfig{Readers: 1}).started(), c.session()
+		m.stop()
+		c.exec("ALTER TABLE staging.u SET SCHEMA public")
+		other.exec("BEGIN; INSERT INTO u VALUES (1)")
+		m.restore()
+		m.awaitWarning("u waits for an open transaction")
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		other.exec("INSERT INTO u VALUES (2); COMMIT")
+		m.converges()
+		c.exec("INSERT INTO u VALUES (3)")
+		m.converges()
+	},
+	"appended_table_takes_turns": func(c *changeCase) { // it has no key
+		c.exec("CREATE TABLE u (n INT, note TEXT); ALTER TABLE u REPLICA IDENTITY FULL;" +
+			"INSERT INTO u SELECT i % 100, repeat('x', 300) FROM generate_series(1, 20000) i; ANALYZE u")
+		m := c.mirrorWith(crawling(1))
+		m.await(database.EventRead, 2)
+		c.exec("INSERT INTO u VALUES (1, 'late'); INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		m.hurry()
+		m.converges()
+		m.counted(20002, 0)
+	},
+	"look_up_is_locked": func(c *changeCase) {
+		c.exec(`CREATE TABLE u (a INT, b TEXT, n INT, note TEXT, PRIMARY KEY (b, a));
+			INSERT INTO u SELECT i, E'it''s \\', 0, ` + largeText + " FROM generate_series(1, 9) i")
+		m := c.mirrorWith(database.SnapshotConfig{Readers: 1}).started()
+		m.stop()
+		c.exec("UPDATE u SET n = 1 WHERE a < 4; UPDATE u SET a = 20 WHERE a = 5; DELETE FROM u WHERE a = 2; INSERT INTO t VALUES (2, 2, 'b')")
+		unlock := c.lock("u")
+		m.restore()
+		m.awaitEvent("insert t 2,2,b")
+		m.checkpoint()
+		m.restore()
+		unlock()
+		m.converges()
+		m.counted(10+3, 0)
+	},
+	"look_up_of_a_log_is_locked": func(c *changeCase) { // it cannot change the order
+		c.exec("UPDATE t SET note = " + largeText)
+		m := c.logOf(database.SnapshotConfig{}).started()
+		m.stop()
+		c.exec("UPDATE t SET n = 2; UPDATE t SET n = 3")
+		unlock := c.lock("t")
+		m.restore()
+		m.until(func() bool { return m.log.has("all changes wait for a lock") })
+		unlock()
+		m.await(database.EventUpdate, 2)
+		m.converges()
+	},
+	"look_ups_in_batches": func(c *changeCase) {
+		c.exec("CREATE TABLE g (id INT PRIMARY KEY, n INT, twice INT GENERATED ALWAYS AS (2 * n) STORED)")
+		m := c.mirror().started()
+		c.exec("INSERT INTO g SELECT i, i FROM generate_series(1, 3000) i; UPDATE g SET n = -n WHERE id < 300; DELETE FROM g WHERE id = 7")
+		m.converges()
+		m.stop() // a process reports its statistics at its end
+		wait.Until(c.t, "the source's processes to end", func() bool {
+			return c.column("SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '/* weir %'") == nil
+		})
+		st.Equal(c.t, c.column("SELECT (xact_commit < 3000)::text FROM pg_stat_database WHERE datname = current_database()"), "true")
+	},
+}
