@@ -56,14 +56,24 @@ func (f *binlogFollower) execute(ctx context.Context, statements ...string) erro
 }
 
 // copyWithoutKey reads the first pending snapshot, which is of t. If it is interrupted, it starts over.
-func (f *binlogFollower) copyWithoutKey(ctx context.Context, t *mysqlTable) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+func (f *binlogFollower) copyWithoutKey(ctx context.Context, t *mysqlTable) (err error) {
 	reader, disconnect, err := f.pinned(ctx)
 	if err != nil {
 		return err
 	}
-	defer disconnect()
+	querying, cancel := context.WithCancel(ctx)
+	var failure error
+	next, stop := iter.Pull(func(yield func([]*string) bool) { failure = reader.selectAll(querying, t, yield) })
+	end := func() {
+		cancel() // or the driver would read the remaining rows
+		stop()
+		disconnect()
+	}
+	defer func() {
+		if !errors.Is(err, errTurnOver) {
+			end()
+		}
+	}()
 	place, err := f.beginSnapshot(ctx, reader, t)
 	if err != nil {
 		return err
@@ -82,11 +92,7 @@ func (f *binlogFollower) copyWithoutKey(ctx context.Context, t *mysqlTable) erro
 	if err := f.save(ctx); err != nil {
 		return err
 	}
-	var failure error
-	next, stop := iter.Pull(func(yield func([]*string) bool) { failure = reader.selectAll(ctx, t, yield) })
-	defer stop()
-	defer cancel() // or the driver would read the remaining rows
-	return f.copyTable(ctx, &tableScan{from: &t.rowOrigin, read: func(_ context.Context, p *snapshotPage) error {
+	scan := &tableScan{from: &t.rowOrigin, turnIsOver: f.turnOfKeyless(f, t.schema), read: func(_ context.Context, p *snapshotPage) error {
 		reader.watch.heard()
 		defer reader.watch.pause()
 		for p.rows < p.limit {
@@ -98,7 +104,12 @@ func (f *binlogFollower) copyWithoutKey(ctx context.Context, t *mysqlTable) erro
 			return errNewSession
 		}
 		return failure
-	}})
+	}}
+	err = f.copyTable(ctx, scan)
+	if errors.Is(err, errTurnOver) {
+		f.keepOpen(t.schema, func(ctx context.Context) error { return f.copyTable(ctx, scan) }, end)
+	}
+	return err
 }
 
 // unsignZeros replaces -0 by 0. MariaDB logs a sign that its queries drop, so a delete would not equal its row in the snapshot.

@@ -21,7 +21,8 @@ import (
 
 // awaitsCopy is pending for a log.
 func (f *binlogFollower) awaitsCopy(id string) bool {
-	return f.at.firstCopy(id, 0) >= 0 && f.at.Copies[id] == nil
+	at := f.at.firstCopy(id, 0)
+	return at >= 0 && f.at.Copies[id] == nil && !f.at.Snapshots[at].open
 }
 
 // settled returns the catalog's table if it has had that definition since the current event, and otherwise nil.

@@ -200,6 +200,7 @@ type snapshot struct {
 	Catalog string `json:"catalog,omitempty"`
 
 	wait snapshotWait
+	open bool // see openSnapshot
 }
 
 func (p *logPosition) encode() []byte {

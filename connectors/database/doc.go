@@ -16,7 +16,7 @@
 // They share changes_selection.go,
 // changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
 // follower.go (what both databases share). Snapshots: snapshot.go (chunks and readers), snapshot_page.go, pgsnapshot.go, pgkeyless.go,
-// mysqlsnapshot.go, and for their turns with the log turns.go, turns_follower.go, pgturns.go and binlog_turns.go.
+// mysqlsnapshot.go, and for their turns with the log turns.go, turns_follower.go, turns_keyless.go, pgturns.go and binlog_turns.go.
 // Capture adds capture_recopy.go, capture_progress.go and pggather.go.
 // PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgpublication.go, pgprepare.go, pgchecks.go, pgpublish.go, pggaps.go, pgslot.go,
 // pgoutput.go, pglookup.go, pglookup_batch.go, pggenerated.go, pgfailover.go,

@@ -40,6 +40,9 @@ type follower struct {
 	sessionBegan int64 // on the monotonic clock
 	// unchanged has the tables whose snapshots this session has paused, until it emits a change of them. Its keys are TableSchema.IDs.
 	unchanged map[uint64]bool
+	// See turns_keyless.go. These have the same keys. unpaused has the tables whose snapshots no longer take turns.
+	open      map[uint64]*openSnapshot
+	unpaused  map[uint64]bool
 	impatient bool // queries give up on locks
 
 	pacer    chunked.Pacer
@@ -88,6 +91,8 @@ func (f *follower) run(ctx context.Context) (err error) {
 	}
 	c := f.selections[0].capture
 	f.turns = newTurns(c != nil && c.Interleaves && !f.snapshotOnly, f.ctx.CheckpointInterval)
+	f.open, f.unpaused = map[uint64]*openSnapshot{}, map[uint64]bool{}
+	defer f.giveUpOpen()
 	f.requests.Store(new(f.recopies()))
 	// watching has the goroutine, which ends with ctx.
 	var watching sync.WaitGroup
@@ -107,6 +112,7 @@ func (f *follower) run(ctx context.Context) (err error) {
 			if !errors.Is(err, errNewSession) && !errors.Is(err, errFinished) {
 				f.stalled, f.turns.resumeAt = true, binlogPlace{} // the next server may have another log
 				f.queue.setStall(err.Error())
+				f.giveUpOpen()
 			}
 			if ctx.Err() == nil && (errors.Is(err, errNewSession) || passing(err) && !bytes.Equal(before, f.saved.encode())) {
 				return nil
@@ -141,7 +147,9 @@ func (f *follower) push(e event) {
 	if len(f.unchanged) > 0 && e.kind != EventRead && e.from != nil && e.from.schema != nil {
 		delete(f.unchanged, e.from.schema.ID)
 	}
-	f.full = f.queue.push(e)
+	if len(f.open) == 0 || e.from == nil || e.from.schema == nil || !f.withholdsChange(&e) {
+		f.full = f.queue.push(e)
+	}
 }
 
 // send passes an event to the subtask, and waits while the queue is full.

@@ -3,6 +3,7 @@ package database
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 )
@@ -32,7 +33,8 @@ func (f *binlogFollower) copyRows(ctx context.Context, t *mysqlTable, check func
 	if len(t.of.keyAt) == 0 && f.at.Snapshots[0].Again { // it has lost its key, without which a log gets no later copy
 		return f.endSnapshot(ctx)
 	} else if len(t.of.keyAt) == 0 {
-		if err = f.copyWithoutKey(ctx, t); err != nil && !passing(err) {
+		err = f.copyWithoutKey(ctx, t)
+		if err != nil && !passing(err) && !errors.Is(err, errTurnOver) {
 			return check(ctx, err)
 		}
 		return err

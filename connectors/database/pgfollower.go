@@ -77,7 +77,7 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 		c.RuntimeParams["client_min_messages"] = "warning" // see publicationMissed
 	}
 	if f.impatient && !replication {
-		c.RuntimeParams["lock_timeout"] = pgImpatience
+		c.RuntimeParams["lock_timeout"], c.RuntimeParams["jit"] = pgImpatience, "off" // see stableCatalog
 	}
 	if replication && f.selections[0].capture != nil {
 		c.DialFunc = gathering(c.DialFunc)
@@ -102,7 +102,7 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 	if f.db, err = f.connect(ctx, false); err != nil {
 		return err
 	}
-	defer f.db.Close(ctx) // the session has ended, and its error is returned
+	defer func() { _ = f.db.Close(ctx) }() // the session has ended, and its error is returned
 	f.log, f.decoding, f.keepAlive = nil, decoding{relations: map[uint64][]pgRelation{}, emitted: map[uint64]int{}}, nil
 	if err := f.endOldSender(ctx); err != nil {
 		return err

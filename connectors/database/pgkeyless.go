@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/big"
@@ -161,10 +162,34 @@ func (f *pgFollower) readInTransaction(ctx context.Context, t *pgTable) error {
 	if err := f.save(ctx); err != nil {
 		return err
 	}
-	if err := f.copyTable(ctx, scan); err != nil {
+	scan.turnIsOver = f.turnOfKeyless(f, t.schema)
+	err = f.copyTable(ctx, scan)
+	if errors.Is(err, errTurnOver) {
+		err = f.keepTransaction(ctx, scan)
+	}
+	if err != nil {
 		return err
 	}
 	return f.execute(ctx, "COMMIT")
+}
+
+// keepTransaction leaves the follower's connection to a scan whose turn is over, and opens another. Without one, it finishes the scan.
+func (f *pgFollower) keepTransaction(ctx context.Context, scan *tableScan) error {
+	own := f.db
+	other, err := f.connect(ctx, false)
+	if err != nil {
+		f.ctx.Log.Warn("all changes wait for the snapshot of a table without a key, because the source cannot open another connection",
+			"table", scan.from.String(), "reason", err)
+		scan.turnIsOver = nil
+		return f.copyTable(ctx, scan)
+	}
+	f.db = other
+	f.keepOpen(scan.from.schema, func(ctx context.Context) error {
+		other, f.db = f.db, own
+		defer func() { f.db = other }()
+		return f.copyTable(ctx, scan)
+	}, func() { _ = own.Close(ctx) }) // it has only read
+	return errTurnOver
 }
 
 // scanInTransaction returns the scan of a query in the open transaction: by blocks if several readers can share it, or else with a cursor.

@@ -74,6 +74,7 @@ func (f *follower) copyTable(ctx context.Context, s *tableScan) error {
 		return err
 	}
 	f.push(event{kind: EventSnapshotEnd, from: s.from})
+	f.releaseChanges(s.from.schema)
 	return f.endSnapshot(ctx)
 }
 
@@ -85,9 +86,11 @@ func (f *follower) endSnapshot(ctx context.Context) error {
 
 // scanTable emits the rows that follow the position of the first pending snapshot.
 func (f *follower) scanTable(ctx context.Context, s *tableScan) error {
-	s.after, s.rows = f.at.Snapshots[0].After, min(snapshotFirstRows, f.snapshots.mostRows())
-	if s.oneTransaction {
-		s.after = []string{"0"}
+	if s.rows == 0 { // otherwise the scan resumes
+		s.after, s.rows = f.at.Snapshots[0].After, min(snapshotFirstRows, f.snapshots.mostRows())
+		if s.oneTransaction {
+			s.after = []string{"0"}
+		}
 	}
 	rows := f.newRowMaker(s)
 	for pages := 0; ; pages++ {

@@ -277,7 +277,7 @@ var pgSnapshotCases = map[string]func(c *changeCase){
 		m := inOneTransaction(c)
 		var altering sync.WaitGroup
 		altering.Go(func() { c.exec("ALTER TABLE h ADD a INT DEFAULT 4") })
-		m.await(database.EventSnapshotEnd, 1)
+		m.awaitEvent("end h")
 		altering.Wait()
 		m.converges()
 	},
@@ -287,7 +287,7 @@ var pgSnapshotCases = map[string]func(c *changeCase){
 		other.exec("BEGIN; SAVEPOINT s; INSERT INTO h VALUES (1, 'late')")
 		c.exec("INSERT INTO h SELECT i, '' FROM generate_series(1, 50) i")
 		m.restore()
-		m.await(database.EventSnapshotEnd, 1)
+		m.awaitEvent("end h")
 		other.exec("COMMIT; DELETE FROM h WHERE n = 3")
 		m.converges()
 		m.counted(6050, 0)

@@ -14,6 +14,7 @@ import (
 //
 //	queued   No row was read. Its changes are skipped, because the snapshot will see them.
 //	begun    Some rows were read, so its changes are emitted between the turns. For a log, only those of the keys that were read are.
+//	         Those of a table without a key wait for its last row: see turns_keyless.go.
 //	blocked  Either of the above, while a lock or an open transaction is in the way. The other snapshots and the log go ahead.
 //
 // A turn begins by waiting until queries see every transaction that the log has shown, so no page is older than a change before it.
@@ -39,8 +40,8 @@ type snapshotWait struct {
 	writers *string
 }
 
-// begun reports whether the snapshot of a table with a key has emitted rows.
-func (s *snapshot) begun() bool { return len(s.After) > 0 && s.Blocks == nil }
+// begun reports whether the snapshot has emitted rows that later changes apply to.
+func (s *snapshot) begun() bool { return s.open || len(s.After) > 0 && s.Blocks == nil }
 
 // voids reports whether the snapshot stands for all earlier changes of its table, so that those are skipped.
 func (s *snapshot) voids() bool { return s.Partition == 0 && !s.Repairs && !s.begun() }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
@@ -16,6 +17,7 @@ import (
 )
 
 func TestTurns(t *testing.T) {
+	database.LowerLimits()
 	t.Parallel()
 	cases := maps.Clone(turnCases)
 	for seed := *captureFirst; seed < *captureFirst+2**captureSeeds; seed++ {
@@ -69,6 +71,21 @@ func (c *changeCase) lock(table string) (unlock func()) {
 	return func() { other.exec("COMMIT") }
 }
 
+// halfWithoutKey returns a mirror or a log that has begun to read a table u of 2,000 rows in one transaction, which takes ten seconds.
+func (c *changeCase) halfWithoutKey(log bool) *mirror {
+	c.exec("CREATE TABLE u (n INT, note TEXT); INSERT INTO u SELECT i % 100, '' FROM " + c.numbers(2000))
+	if !c.isMySQL() {
+		c.exec("ALTER TABLE u REPLICA IDENTITY FULL")
+	}
+	m := c.mirrorOf(database.CaptureConfig{
+		Server: c.config, Slot: c.name, Filter: c.selects, Log: log,
+		Snapshot: database.SnapshotConfig{Readers: 1, ChunkRows: 10, RowsPerSecond: 200},
+	})
+	m.listsOnly = true
+	m.await(database.EventRead, 20)
+	return m
+}
+
 var turnCases = map[string]func(c *changeCase){
 	"others_go_on": func(c *changeCase) { // t is queued behind big
 		c.exec("CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT i FROM " + c.numbers(20000))
@@ -85,6 +102,43 @@ var turnCases = map[string]func(c *changeCase){
 		m.hurry()
 		m.converges()
 		m.counted(20000, 0)
+	},
+	"without_a_key": func(c *changeCase) { // too many changes end the turns, and the log shows whether each is emitted once
+		m := c.halfWithoutKey(true)
+		c.exec("UPDATE u SET n = -n WHERE n = 99; INSERT INTO t VALUES (2, 2, 'b'); CREATE TABLE later (id INT PRIMARY KEY)")
+		m.awaitEvent("insert t 2,2,b")
+		c.exec("DELETE FROM u WHERE n = -99; INSERT INTO later VALUES (1)")
+		m.until(func() bool {
+			return slices.Contains(m.events, "insert later 1") || slices.Contains(m.events, "read later 1")
+		})
+		c.exec("INSERT INTO u SELECT 1000, '' FROM " + c.numbers(500))
+		m.catchUp()
+		counts := map[string]int{}
+		for _, e := range m.events {
+			counts[strings.Join(strings.Fields(e)[:2], " ")]++
+		}
+		st.Equal(c.t, []string{fmt.Sprint(counts["read u"], counts["update u"], counts["delete u"], counts["insert u"])}, "2000 20 20 500")
+	},
+	"without_a_key_restored": func(c *changeCase) {
+		m := c.halfWithoutKey(false)
+		c.exec("DELETE FROM u WHERE n % 50 = 0; INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		m.hurry()
+		m.converges()
+	},
+	"without_a_key_overflows": func(c *changeCase) {
+		m := c.halfWithoutKey(false)
+		c.exec("BEGIN; UPDATE u SET n = n + 1; UPDATE u SET n = n + 1; UPDATE u SET n = n + 1; COMMIT")
+		m.converges()
+	},
+	"without_a_key_altered": func(c *changeCase) { // the DDL waits for the snapshot, which must not wait for it in turn
+		m, other := c.halfWithoutKey(false), c.session()
+		var altering sync.WaitGroup
+		altering.Go(func() { other.exec("ALTER TABLE u ADD a INT DEFAULT 4") })
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("end u")
+		altering.Wait()
+		m.converges()
 	},
 	"locked_while_read": func(c *changeCase) {
 		c.exec("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u SELECT i FROM " + c.numbers(20000))

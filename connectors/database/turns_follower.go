@@ -50,9 +50,10 @@ func (f *follower) readSnapshots(ctx context.Context, db snapshotter, streaming 
 	} else {
 		f.turns.begin(now, time.Duration(now-f.sessionBegan))
 	}
+	f.closeUnscheduled()
 	read := false
 	for i := f.nextSnapshot(); i >= 0; i = f.nextSnapshot() {
-		if f.turns.yields(&f.at.Snapshots[i]) {
+		if s := &f.at.Snapshots[i]; f.turns.yields(s) && f.openOf(s) == nil { // an open one has its lock, for which DDL may be waiting
 			reason, err := db.obstacle(ctx, i)
 			if err != nil {
 				return err
@@ -100,7 +101,7 @@ func (f *follower) readSnapshot(ctx context.Context, db snapshotter, i int, cont
 	if err := f.save(ctx); err != nil {
 		return err
 	}
-	err := db.readFirst(ctx)
+	err := f.readOrResume(ctx, db)
 	if blocked, ok := errors.AsType[blockedError](err); ok {
 		f.at.change(0, func(s *snapshot) { s.wait = wait })
 		f.block(0, blocked.reason, true)
