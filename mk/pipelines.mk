@@ -38,11 +38,23 @@ test-pipeline-sources: databases bin/mysql bin/postgresql bin/mongodb ## the sou
 	$(SOURCE_TESTS) $(ON_MYSQL) go test -count=1 -p 1 ./connectors/database ./connectors/pipeline -run '^TestSourceMySQL'
 	$(SOURCE_TESTS) go test -count=1 ./cmd/weir -run '^TestSourceVerified'
 
-test-pipeline-histories: bin/iceberg databases bin/mysql bin/mongodb ## random DDL and transactions through a pipeline that is killed; PyIceberg compares: ONLY=postgres|mariadb|mysql|mongodb SEED=1 DURATION=2m RATE=5
-	for source in $(or $(ONLY),postgres mariadb mysql mongodb); do \
-		env $(SOURCE_TESTS) $$(test $$source = mysql && echo $(ON_MYSQL)) go test ./cmd/weir -run '^TestRandomHistory$$' -count=1 -v -timeout=0 \
-			-history.source=$$source -history.seed=$(or $(SEED),1) -history.duration=$(or $(DURATION),2m) -history.rate=$(or $(RATE),5) || exit; \
-	done
+HISTORIES = $(SOURCE_TESTS) WEIR_TEST_MYSQL=$(CURDIR)/bin/mysql WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_CHDB=$(CURDIR)/bin/chdb \
+	WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch WEIR_TEST_SPARK=$(CURDIR)/bin/spark \
+	go test ./cmd/weir -run '^TestRandomHistory$$' -count=1 -v -timeout=0 -history.seed=$(or $(SEED),1) \
+	-history.rounds=$(or $(ROUNDS),3) -history.duration=$(or $(DURATION),0) -history.rate=$(or $(RATE),5)
+
+# ONLY, SINKS and BEHAVIORS are lists with spaces. A history has ROUNDS rounds of 40 steps, and further ones until DURATION has passed.
+test-pipeline-histories: bin/iceberg databases bin/postgresql bin/mysql bin/mongodb bin/kafka bin/chdb bin/opensearch ## random histories through killed pipelines, for each source, sink and schema behavior: ONLY=mysql SINKS=kafka BEHAVIORS=lenient SEED=1 ROUNDS=3 DURATION=0 RATE=5
+	$(HISTORIES) -history.sources='$(or $(ONLY),postgres postgres18 mariadb mysql mongodb)' \
+		-history.sinks='$(or $(SINKS),iceberg kafka jdbc-postgres jdbc-mariadb clickhouse elasticsearch)' \
+		-history.behaviors='$(or $(BEHAVIORS),evolve try_evolve lenient ignore exception)'
+
+bin/spark: tools/testservers/spark/pom.xml
+	$(MAVEN) -DexcludeTransitive
+	python3 -m venv $@/python && $@/python/bin/pip install -q --no-compile pyspark==4.1.4 && touch $@
+
+test-pipeline-spark: bin/spark databases ## Spark reads and alters the Iceberg tables of random histories: SEED=1. Needs Maven, Java 17 and Python
+	$(HISTORIES) -history.sources=postgres -history.sinks=spark -history.behaviors='$(or $(BEHAVIORS),evolve lenient)'
 
 test-transforms: databases ## shards of PostgreSQL pass a transform into one topic, across restores
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./connectors/pipeline -run '^TestShardsIntoKafka$$' -count=1 -timeout=10m

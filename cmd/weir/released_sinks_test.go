@@ -102,13 +102,7 @@ func releasedJDBC(s *pipelineScene) releasedSink {
 }
 
 func releasedClickHouse(s *pipelineScene) releasedSink {
-	server, python, port := servertest.New(s.t, "WEIR_TEST_CHDB", "test-released-pipelines")
-	standIn, err := filepath.Abs(filepath.Join(root, "connectors/clickhouse/internal/testserver/standin.py"))
-	s.must(err)
-	url := "http://" + server.Address
-	server.Args = []string{"env", "TZ=UTC", python + "/bin/python", standIn, fmt.Sprint(port), server.Dir}
-	server.Ready = func() bool { return servertest.Answers(url + "/ping") }
-	server.Start()
+	url := startClickHouse(s.t, "test-released-pipelines")
 	query := func(text string) string {
 		answer, err := sendJSON("POST", url, text)
 		s.must(err)
@@ -153,11 +147,7 @@ type savedDocument struct {
 }
 
 func releasedElasticsearch(s *pipelineScene) releasedSink {
-	server, jars, port := servertest.New(s.t, "WEIR_TEST_OPENSEARCH_JARS", "test-released-pipelines")
-	url := "http://" + server.Address + "/"
-	server.Args = servertest.Java("-cp", jars+"/*", jars+"/Node.java", server.Dir, fmt.Sprint(port), fmt.Sprint(port+1))
-	server.Ready = func() bool { return servertest.Answers(url + "_cluster/health?wait_for_status=yellow") }
-	server.Start()
+	url := startOpenSearch(s.t, "test-released-pipelines") + "/"
 	documents := func(index string) ([]savedDocument, error) {
 		var found struct {
 			Hits struct{ Hits []savedDocument }
@@ -168,7 +158,7 @@ func releasedElasticsearch(s *pipelineScene) releasedSink {
 		return found.Hits.Hits, err
 	}
 	return releasedSink{
-		section: fmt.Sprintf("type: elasticsearch, hosts: 'http://%s'", server.Address),
+		section: fmt.Sprintf("type: elasticsearch, hosts: '%s'", strings.TrimSuffix(url, "/")),
 		save: func() {
 			var all map[string]*savedIndex
 			answer, err := sendJSON("GET", url+"public.*,weir_*", "")
