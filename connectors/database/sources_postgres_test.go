@@ -1,11 +1,14 @@
 package database_test
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/testing/wait"
@@ -73,6 +76,28 @@ func TestSourcePostgresVirtualColumn(t *testing.T) {
 	m := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: "virtual", Filter: c.selects}).started()
 	m.follows(false, "INSERT INTO t VALUES (2, 2)")
 	m.follows(true, "ALTER TABLE t ALTER g SET EXPRESSION AS (n * 3)")
+}
+
+// A standby does not list its running transactions, so the pages of a log's first snapshot have the place up to which it has replayed.
+func TestSourcePostgresSnapshotOnStandby(t *testing.T) {
+	needsPipelines(t)
+	primary := recentPostgres(t, "initdb", "-A", "trust", "-E", "UTF8", "--locale=C")
+	c := &changeCase{server: primary, t: t}
+	c.exec("CREATE PUBLICATION standby FOR ALL TABLES")
+	standby := recentPostgres(t, "pg_basebackup", "-R", "-C", "-S", "physical", "-c", "fast", "-d", primary.URL)
+	ctx, stop := context.WithCancel(t.Context())
+	var logger sync.WaitGroup
+	defer logger.Wait()
+	defer stop()
+	logger.Go(func() { // a new slot of the standby waits for a list of the running transactions
+		for ; ctx.Err() == nil; wait.Elapse(100 * time.Millisecond) { // the pause only saves CPU time
+			primary.db.Exec("SELECT pg_log_standby_snapshot()")
+		}
+	})
+	writesDuringSnapshot(c, func(s database.SnapshotConfig) *mirror {
+		wait.Until(t, "the standby has the table", func() bool { return standby.column("SELECT 1 FROM pg_tables WHERE tablename = 'w'") != nil })
+		return c.mirrorOf(database.CaptureConfig{Server: standby.config, Slot: "standby", Filter: c.selects, Log: true, Snapshot: s})
+	}, "k BIGINT", "$")
 }
 
 // Three jobs follow a primary. One continues on the promoted standby, one has read further than that, and one has no slot there.
