@@ -422,7 +422,7 @@ func (f *binlogFollower) incident(ctx context.Context) (err error) {
 		})
 	}
 	for _, id := range f.at.capturedIDs() {
-		err = cmp.Or(err, f.lose(ctx, f.at.Captured[id].tableName, what))
+		err = cmp.Or(err, f.miss(ctx, f.at.Captured[id].tableName, what))
 	}
 	if err != nil {
 		return err

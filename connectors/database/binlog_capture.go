@@ -77,6 +77,9 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 		return err
 	}
 	id := f.id(name)
+	if reason == recopyReason {
+		f.forgetGap(name)
+	}
 	if t := f.at.Captured[id]; t == nil {
 		f.redefine(capturedTable{tableName: name})
 	} else if t.Stopped {
@@ -96,7 +99,7 @@ func (f *binlogFollower) reload(ctx context.Context, name tableName, reason stri
 	f.at.unschedule(id)
 	f.at.distrustPrepared(id)
 	f.at.Read = slices.DeleteFunc(slices.Clone(f.at.Read), func(read string) bool { return read == id })
-	overwrites := f.capture.Overwrites && f.group == ""
+	overwrites := f.capture.overwrites(f.at.Captured[id].Definition) && f.group == ""
 	f.at.schedule(snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest(), Overwrites: overwrites})
 	return nil
 }

@@ -304,6 +304,9 @@ func (f *binlogFollower) checkAccess(ctx context.Context, t *mysqlTable) error {
 	if err := f.checkWholeValues(ctx, t); err != nil {
 		return err
 	}
+	if err := f.checkCommitOrder(ctx, t); err != nil {
+		return err
+	}
 	return f.checkLockable(ctx, t)
 }
 

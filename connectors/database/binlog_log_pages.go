@@ -93,6 +93,23 @@ func (f *binlogFollower) above(ctx context.Context, order []columnOrder, key, bo
 type exactCopy struct {
 	order  []columnOrder
 	innoDB bool
+	from   binlogPlace // the job has read the log up to here
+}
+
+// checkCommitOrder fails if a table needs an exactCopy, and the server's settings rule that out.
+func (f *binlogFollower) checkCommitOrder(ctx context.Context, t *mysqlTable) error {
+	id := f.id(t.tableName)
+	known := f.at.Captured[id]
+	copied := known != nil && known.Definition != nil && f.at.firstCopy(id, 0) < 0
+	if !f.logs() || len(t.key) == 0 || copied || f.capture.SkipSnapshot && f.at.Selection == "" {
+		return nil
+	}
+	rows, err := f.query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name = 'binlog_order_commits' AND Value = 'OFF'")
+	if len(rows) > 0 {
+		return fmt.Errorf("the server's binlog_order_commits is OFF, so the first snapshot of %s could miss or repeat a change: "+
+			"run SET PERSIST binlog_order_commits = ON", t.tableName)
+	}
+	return err
 }
 
 // planExactCopy prepares the first pending snapshot, which is of t. The result is zero unless its pages must say what they have seen.
@@ -114,7 +131,7 @@ func (f *binlogFollower) planExactCopy(ctx context.Context, t *mysqlTable) (none
 	}
 	rows, err := f.query(ctx, "SELECT 1 FROM information_schema.tables WHERE table_schema = ? AND table_name = ? AND engine = 'InnoDB'",
 		t.Schema, t.Name)
-	return exactCopy{order, len(rows) > 0}, err
+	return exactCopy{order, len(rows) > 0, f.at.place()}, err
 }
 
 // exactPages is pagesOf for an exactCopy, which may be zero.
@@ -170,13 +187,63 @@ func (r *exactReader) beginPage(ctx context.Context) error {
 	return r.execute(ctx, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")
 }
 
+// beginInMariaDB is beginPage, and returns the place that the transaction has seen. The server may report a place after an XA COMMIT
+// that queries do not see yet. Such a commit was either logged while the transaction began, or XA RECOVER has still listed it before.
+func (r *exactReader) beginInMariaDB(ctx context.Context) (seen binlogPlace, _ error) {
+	const commits = "SHOW GLOBAL STATUS LIKE 'Com\\_xa\\_commit'" // it counts the statements when they begin
+	before, err := r.query(ctx, commits)
+	if err != nil {
+		return seen, err
+	}
+	low, _, err := r.end(ctx)
+	if err != nil {
+		return seen, err
+	}
+	prepared, err := r.query(ctx, "XA RECOVER")
+	if err = cmp.Or(err, r.beginPage(ctx)); err != nil {
+		return seen, err
+	}
+	after, err := r.query(ctx, commits)
+	if err == nil {
+		seen, _, err = r.end(ctx)
+	}
+	if err == nil && (len(prepared) > 0 || *before[0][1] != *after[0][1]) && r.from.before(seen) {
+		return seen, r.checkXACommits(ctx, prepared, low, seen)
+	} else if err == nil {
+		r.from = low
+	}
+	return seen, err
+}
+
+// checkXACommits fails with errPageUncertain if the log up to seen commits an XA transaction that ends after low, or is among the rows
+// of XA RECOVER. It advances from to a place before which all commits are visible.
+func (r *exactReader) checkXACommits(ctx context.Context, prepared [][]*string, low, seen binlogPlace) error {
+	var xids []string // as the log spells them
+	for _, row := range prepared {
+		data, length := *row[3], toNumber(row[1])
+		xids = append(xids, fmt.Sprintf("X'%x',X'%x',%s", data[:length], data[length:], *row[0]))
+	}
+	ahead := r.lookout()
+	var txn binlogTransaction
+	return ahead.scan(ctx, r.from, nil, seen, func(e *replication.BinlogEvent) error {
+		end := binlogPlace{ahead.here.File, uint64(e.Header.LogPos)}
+		if x, ok := e.Event.(*replication.QueryEvent); ok {
+			xid, commits := strings.CutPrefix(string(x.Query), "XA COMMIT ")
+			if commits && (low.before(end) || slices.ContainsFunc(xids, func(listed string) bool { return strings.EqualFold(listed, xid) })) {
+				return errPageUncertain
+			}
+		}
+		if txn.observe(e) && !low.before(end) {
+			r.from = end
+		}
+		return nil
+	})
+}
+
 // tryPage fills a page, or fails with errPageUncertain. low is kept between attempts, and is zero until one has chosen it.
 func (r *exactReader) tryPage(ctx context.Context, p *snapshotPage, low *binlogPlace) (err error) {
 	if r.innoDB && r.flavor == protocol.MariaDBFlavor {
-		if err = r.beginPage(ctx); err == nil {
-			p.seen.Place, _, err = r.end(ctx)
-		}
-		if err != nil {
+		if p.seen.Place, err = r.beginInMariaDB(ctx); err != nil {
 			return err
 		}
 		return r.pagesOf(r.table)(ctx, p)

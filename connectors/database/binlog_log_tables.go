@@ -246,6 +246,7 @@ func (f *binlogFollower) relearn(ctx context.Context, m *replication.TableMapEve
 	if t.Layout != nil || f.pending(id) {
 		return f.wholeDecoder(ctx, m)
 	}
+	f.noteGap(name, unknownLayout)
 	if gap := fmt.Sprint(id, t.Described); !f.warned[gap] {
 		f.warned[gap] = true
 		f.ctx.Log.Error("changes of a table are left out, because the columns that it had at their place in the log are not known: "+

@@ -23,6 +23,7 @@ func TestBinlogIntoLog(t *testing.T) {
 		"integer":   {columns: "k BIGINT", key: "$ - 900"},
 		"collated":  {columns: "k VARCHAR(9) CHARSET latin1 COLLATE latin1_general_ci", key: "CONCAT(SUBSTR('aBcZé_', 1 + $ % 6, 1), $)"},
 		"composite": {columns: "k ENUM('z', 'b', 'a'), j DECIMAL(6, 1)", key: "1 + $ % 3, ($ - 900) * 0.5"},
+		"xa":        {columns: "k INT", key: "$", xa: true},
 		"myisam":    {columns: "k TIME, j VARCHAR(4)", key: "SEC_TO_TIME(($ % 90 - 9) * 9000), CONCAT($)", options: "ENGINE = MyISAM"},
 	} {
 		cases["log_snapshot_"+name] = table.writesDuringSnapshot
@@ -34,6 +35,7 @@ func TestBinlogIntoLog(t *testing.T) {
 		return
 	}
 	runCases(t, s, map[string]func(c *changeCase){"log_slow_commit": slowCommit})
+	runCases(t, s, map[string]func(c *changeCase){"log_unordered_commits": unorderedCommits})
 	s.exec("SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE; SET GLOBAL gtid_mode = OFF; " +
 		"SET GLOBAL binlog_transaction_compression = ON")
 	runCases(t, s, map[string]func(c *changeCase){"log_snapshot_without_gtids": cases["log_snapshot_integer"]})
@@ -55,6 +57,18 @@ func failOverLog(c *changeCase) {
 	if m.events[0] != "delete t 1,0,a" || m.counts[database.EventRead] != 299 || len(m.events) != 1+99 || !m.log.has("has failed over") {
 		c.t.Errorf("the events were %v, from %s on; log: %s", m.counts, m.events[0], m.log.text)
 	}
+}
+
+func unorderedCommits(c *changeCase) {
+	c.exec("SET GLOBAL binlog_order_commits = OFF")
+	defer c.exec("SET GLOBAL binlog_order_commits = ON")
+	for _, log := range []bool{false, true} {
+		plan, err := database.DescribeCapture(c.t.Context(), database.CaptureConfig{Server: c.config, Filter: c.selects, Log: log})
+		if err != nil || strings.Contains(fmt.Sprint(plan.Problems), "binlog_order_commits") != log {
+			c.t.Errorf("for a log (%t), the problems are %v: %v", log, plan.Problems, err)
+		}
+	}
+	c.logOf(database.SnapshotConfig{}).fails("binlog_order_commits")
 }
 
 // slowCommit starts a snapshot while MySQL has logged a transaction that queries do not see yet. That lasts for a second.
@@ -79,7 +93,10 @@ func slowCommit(c *changeCase) {
 }
 
 // loggedTable describes a table w whose key has the column k, and perhaps j. key is the expression of the key of row $.
-type loggedTable struct{ columns, key, options string }
+type loggedTable struct {
+	columns, key, options string
+	xa                    bool // the concurrent writes are XA transactions
+}
 
 // counting returns a derived table whose column i counts from 0 up to n, which is at most 10,000.
 func counting(n int) string {
@@ -122,7 +139,15 @@ func (w loggedTable) writesDuringSnapshot(c *changeCase) {
 		s, rng := c.session(), rand.New(rand.NewPCG(*captureFirst, writer))
 		writers.Go(func() {
 			for i := 0; i < mostWrites && ctx.Err() == nil; i++ {
+				if !w.xa {
+					write(s, rng)
+					continue
+				}
+				_, _ = s.db.Exec(fmt.Sprintf("XA START 'w%d'", writer)) // after a deadlock, the transaction is rolled back
 				write(s, rng)
+				if _, err := s.db.Exec(fmt.Sprintf("XA END 'w%d'; XA PREPARE 'w%[1]d'; XA COMMIT 'w%[1]d'", writer)); err != nil {
+					_, _ = s.db.Exec(fmt.Sprintf("XA ROLLBACK 'w%d'", writer))
+				}
 			}
 		})
 	}
@@ -244,9 +269,14 @@ var mysqlLogCases = map[string]func(c *changeCase){
 		}
 		m.catchesUpWith([]string{unlogged("ALTER TABLE t ADD d DATE FIRST"), "UPDATE t SET n = 3; ALTER TABLE t DROP d; UPDATE t SET n = 4"},
 			"update t 1,4")
-		if !m.log.has("changes of a table are left out") {
-			c.t.Errorf("log: %s", m.log.text)
+		if !m.log.has("changes of a table are left out") || !strings.Contains(fmt.Sprint(m.checkpoint().Warnings), ".t lacks changes") {
+			c.t.Errorf("the warnings are %q; log: %s", m.checkpoint().Warnings, m.log.text)
 		}
+		m.config.Recopies = func() []database.Recopy {
+			return []database.Recopy{{ID: "1", Table: database.TableName{Schema: c.name, Name: "t"}}}
+		}
+		m.catchesUpWith(nil, "read t 1,4")
+		st.Equal(c.t, m.checkpoint().Warnings)
 	},
 	"log_requested_copy": func(c *changeCase) {
 		m := c.startedLog("")

@@ -330,7 +330,7 @@ func (f *binlogFollower) decideDeferred(ctx context.Context, statement string) e
 	}
 	return f.forEach(func() error {
 		for _, name := range d.Tables {
-			if err := f.lose(ctx, name, "an XA transaction was committed after the server had purged its rows from the log"); err != nil {
+			if err := f.miss(ctx, name, "an XA transaction was committed after the server had purged its rows from the log"); err != nil {
 				return err
 			}
 		}

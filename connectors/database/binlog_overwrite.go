@@ -3,98 +3,121 @@ package database
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"github.com/weirstream/weir/flow"
 )
 
-// A consumer with CaptureConfig.Overwrites keeps the rows that a new snapshot lacks. So while a table is pending, its deletes are still
-// emitted. They have only their keys, in the schema that was emitted last.
-
-// sendSkippedDeletes emits the keys that an event of a pending table removes, as far as the tracked layout tells them.
+// sendSkippedDeletes emits what a consumer with CaptureConfig.Overwrites needs of an event of a pending table; see capture_overwrite.go.
 func (f *binlogFollower) sendSkippedDeletes(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent) error {
-	_, failed := e.Rows[0][0].(undecodable)
-	if failed || e.Type() == replication.EnumRowsEventTypeInsert {
+	id := f.id(nameOf(e.Table))
+	t := f.at.Captured[id]
+	if e.Type() == replication.EnumRowsEventTypeInsert ||
+		!slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Overwrites && s.Table == id }) ||
+		t.Definition == nil || t.Stopped || len(t.Definition.Key) == 0 && !f.capture.needsOldRows(t.Definition) {
 		return nil
 	}
-	d := f.keyDecoder(e.Table)
-	if d == nil {
+	d, err := f.skippedDecoder(ctx, t, e.Table)
+	if err != nil {
+		return err
+	}
+	if _, failed := e.Rows[0][0].(undecodable); failed || d.columns == nil {
+		f.noteGap(t.tableName, unknownLayout)
 		return nil
 	}
-	step := 1
+	sameType := func(at int) bool { return d.columns[at].Type == typeName(d.schema.Columns[at].Type) }
+	images := 1
 	if e.Type() == replication.EnumRowsEventTypeUpdate { // the old and the new row
-		step = 2
+		images = 2
 	}
-	for i := 0; i < len(e.Rows); i += step {
-		if slices.ContainsFunc(d.of.keyAt, func(at int) bool { return e.Rows[i][d.columns[at].Place] == nil }) {
-			continue // the consumer has no such key
-		}
-		old, err := f.decodeRow(ctx, d, e.Table, e.Rows[i])
-		if err != nil {
-			return err
-		}
-		if step == 2 && !slices.ContainsFunc(d.of.keyAt, func(at int) bool { return e.Rows[i+1][d.columns[at].Place] == nil }) {
-			row, err := f.decodeRow(ctx, d, e.Table, e.Rows[i+1])
-			if err != nil {
+	for i := 0; i < len(e.Rows); i += images {
+		var rows [2][]*string
+		for j := range images {
+			if rows[j], err = f.decodeSkipped(ctx, d, e, i+j); err != nil {
 				return err
-			} else if sameKey(old, row, d.of.keyAt) {
-				continue
 			}
 		}
-		if slices.ContainsFunc(d.of.keyAt, func(at int) bool { return !fitsType(*old[at], d.schema.Columns[at].Type) }) {
-			continue // only a wider type could have this key
-		}
-		if err := f.send(ctx, event{kind: EventDelete, before: old, from: &d.rowOrigin, time: flow.Time(h.Timestamp) * 1000}); err != nil {
-			return err
+		if change := f.capture.skippedChange(d.schema, rows[0], rows[1], sameType); change.kind != 0 {
+			change.from, change.time = &d.rowOrigin, flow.Time(h.Timestamp)*1000
+			if err := f.send(ctx, change); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// keyDecoder returns a decoder of only the key of a table that waits for such a snapshot. It is nil for any other table, and if the
-// logged rows are not known to have the emitted key.
-func (f *binlogFollower) keyDecoder(m *replication.TableMapEvent) *rowDecoder {
-	id := f.id(nameOf(m))
-	t := f.at.Captured[id]
-	if !slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Overwrites && s.Table == id }) || t.Definition == nil ||
-		len(t.Definition.Key) == 0 || t.Stopped || t.Described != (binlogPlace{}) || !t.Layout.fits(m) {
-		return nil
+// decodeSkipped decodes one row of an event. It may have NULL in its key, and omits the values that the session has not logged whole.
+func (f *binlogFollower) decodeSkipped(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, i int) ([]*string, error) {
+	values := slices.Clone(e.Rows[i])
+	var unknown []int
+	if i < len(e.SkippedColumns) {
+		unknown = slices.Clone(e.SkippedColumns[i])
+	}
+	for _, c := range d.columns {
+		if (&rowDecoder{columns: layout{c}}).hasPartialValues([][]any{nil, values}) {
+			values[c.Place], unknown = nil, append(unknown, c.Place)
+		}
+	}
+	keyless := *d
+	keyless.of = &selection{}
+	row, err := f.decodeRow(ctx, &keyless, e.Table, values)
+	for at := range row {
+		if slices.Contains(unknown, d.columns[at].Place) {
+			row[at] = omitted
+		}
+	}
+	return row, err
+}
+
+// skippedDecoder returns a decoder from the rows of a table map to the schema that was emitted last. It has no columns if the layout of
+// those rows is not known, or lacks the key.
+func (f *binlogFollower) skippedDecoder(ctx context.Context, t *capturedTable, m *replication.TableMapEvent) (*rowDecoder, error) {
+	id := f.id(t.tableName)
+	cached := "skipped " + id
+	if d := f.decoders[cached]; d != nil && d.mapID == m.TableID && d.schema == t.Definition {
+		return d, nil
+	}
+	logged, err := f.layoutOfSkipped(ctx, t, m)
+	if err != nil {
+		return nil, err
 	}
 	var names []string
-	columns := make(layout, len(t.Definition.Columns))
+	columns, all := make(layout, len(t.Definition.Columns)), f.capture.needsOldRows(t.Definition)
 	for i, c := range t.Definition.Columns {
 		names, columns[i].Place = append(names, c.Name), -1
-		if !slices.Contains(t.Definition.Key, i) {
-			continue
+		at := slices.IndexFunc(logged, func(other mysqlColumn) bool { return t.columnID(other.Name) == c.ID })
+		if inKey := slices.Contains(t.Definition.Key, i); at < 0 && inKey {
+			logged = nil
+		} else if at >= 0 && (inKey || all) {
+			columns[i] = logged[at]
 		}
-		at := slices.IndexFunc(t.Layout, func(logged mysqlColumn) bool { return t.columnID(logged.Name) == c.ID })
-		if at < 0 || t.Layout[at].Type != typeName(c.Type) && !(isIntegerType(t.Layout[at].Type) && isIntegerType(c.Type)) {
-			return nil
-		}
-		columns[i] = t.Layout[at]
+	}
+	if logged == nil {
+		columns = nil
 	}
 	of := *f.selection
 	of.read(names, t.Definition.keyNames())
-	return &rowDecoder{rowOrigin{tableName: t.tableName, of: &of, schema: t.Definition}, id, m.TableID, columns}
+	f.decoders[cached] = &rowDecoder{rowOrigin{tableName: t.tableName, of: &of, schema: t.Definition}, id, m.TableID, columns}
+	return f.decoders[cached], nil
 }
 
-var integerBits = map[string]int{"tinyint": 8, "smallint": 16, "mediumint": 24, "int": 32, "bigint": 64}
-
-// fitsType reports false for an integer or a string that a ColumnSchema.Type is too narrow for.
-func fitsType(value, declared string) bool {
-	var err error
-	switch name := typeName(declared); {
-	case integerBits[name] != 0 && strings.Contains(declared, "unsigned"):
-		_, err = strconv.ParseUint(value, 10, integerBits[name])
-	case integerBits[name] != 0:
-		_, err = strconv.ParseInt(value, 10, integerBits[name])
-	case name == "char" || name == "varchar":
-		length, unknown := strconv.Atoi(strings.Trim(declared[len(name):], "()"))
-		return unknown != nil || utf8.RuneCountInString(value) <= length
+// layoutOfSkipped returns the tracked layout if that describes the rows of a table map. After DDL that was not logged, the catalog's does
+// unless more DDL follows. Otherwise the result is nil.
+func (f *binlogFollower) layoutOfSkipped(ctx context.Context, t *capturedTable, m *replication.TableMapEvent) (layout, error) {
+	names, hidden := m.ColumnNameString(), int(m.ColumnCount)-len(t.Layout)
+	renamed := func(c mysqlColumn) bool { return !strings.EqualFold(names[c.Place], c.Name) }
+	if t.Described == (binlogPlace{}) && t.Layout.fits(m) && (t.Hidden == nil || hidden == *t.Hidden) &&
+		(names == nil || !slices.ContainsFunc(t.Layout, renamed)) {
+		if explained, err := f.explains(ctx, t, hidden); explained || err != nil {
+			return t.Layout, err
+		}
 	}
-	return err == nil
+	now, err := f.settled(ctx, t.tableName)
+	if now == nil || now.problem != nil || !now.matches(m) {
+		return nil, err
+	}
+	return now.all, nil
 }

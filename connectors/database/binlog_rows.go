@@ -63,7 +63,7 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 	lacksColumns := slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 })
 	switch partial := h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT && d.hasPartialValues(e.Rows); {
 	case f.capture != nil && (lacksColumns || partial):
-		return f.reload(ctx, name, "a session has logged only parts of its rows, by its binlog_row_image or binlog_row_value_options")
+		return f.reloadPartial(ctx, h, e)
 	case lacksColumns:
 		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
 	case partial:

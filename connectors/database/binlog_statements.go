@@ -53,7 +53,7 @@ func (f *binlogFollower) statement(ctx context.Context, s loggedStatement) error
 		for len(p.rest) > 0 && !p.peek().isAny("(", "SET", "SELECT", "VALUE", "VALUES", "WHERE") {
 			if p.peek().quote == '\'' {
 				p.next()
-			} else if err := f.lose(ctx, p.table(), "the table was changed by a statement that was logged without its rows"); err != nil {
+			} else if err := f.miss(ctx, p.table(), "the table was changed by a statement that was logged without its rows"); err != nil {
 				return err
 			}
 		}

@@ -41,6 +41,9 @@ type CaptureConfig struct {
 	// Overwrites says that the consumer keeps its rows at an EventReload without a Group, and writes the snapshot over them by key.
 	// The deletes that precede that snapshot are then still reported, with only their keys.
 	Overwrites bool
+	// NeedsOldRows, unless it is nil, selects tables that the consumer overwrites too, but whose rows it cannot delete by the key alone.
+	// It gets their deletes and updates with all values that the log has and the last EventSchema can hold.
+	NeedsOldRows func(*TableSchema) bool
 	// Log says that the consumer keeps a log of changes, such as a topic, and cannot void rows. It then gets each change once. The first
 	// snapshot of a table stands for exactly the changes that it has seen, so adding up the events gives the table. A later snapshot
 	// replaces no change: see Event.Repeats. Rows may have an older schema than the preceding rows, and a dropped table may have its

@@ -47,6 +47,8 @@ type logPosition struct {
 	Recopies []string `json:"recopies,omitempty"`
 	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
+	// Gaps has warnings about the tables of MySQL whose changes the consumer has missed, by TableSchema.ID. See noteGap.
+	Gaps map[uint64]string `json:"gaps,omitempty"`
 	// Prepared has the rows that releases up to 0.5 have emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
 	// Deferred has the prepared XA transactions of MySQL whose rows are emitted if they commit, by their IDs.

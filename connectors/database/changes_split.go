@@ -291,7 +291,7 @@ func (s *changeSplit[T]) Position() []byte {
 		s.committed, s.lag = p.Committed, max(1, int64(s.ctx.Clock.Now())-p.Committed)
 	}
 	p.Backlog = len(at.Snapshots) > 0 && at.isDue(&at.Snapshots[0]) && !at.Snapshots[0].Yields && at.Snapshots[0].wait.reason == ""
-	p.Lag, p.Warnings = s.lag, slices.Concat(s.queue.warned(), at.waits())
+	p.Lag, p.Warnings = s.lag, slices.Concat(s.queue.warned(), at.waits(), at.gapWarnings())
 	if s.tables != nil {
 		p.Tables, p.Recopies, p.Unfit = s.tables.list(&at), at.Recopies, at.unfitTables(s.Server.isMySQL())
 	}

@@ -317,6 +317,9 @@ func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, l
 		}
 	}
 	switch {
+	case r.early && r.keyed && f.overwrites(t):
+		f.emitSkipped(r, old, row, letter)
+		return nil
 	case r.early:
 		if old != nil && !unidentified && hasKey(old, keyAt) && (letter == 'D' || !sameKey(old, row, keyAt)) {
 			f.emit(t, EventDelete, nil, onlyKey(old, keyAt))

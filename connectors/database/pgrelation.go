@@ -38,7 +38,8 @@ type pgRelation struct {
 	places []int    // index of each of the table's selected columns in a tuple, or -1
 	added  []int    // the selected columns that were added after these rows
 	early  bool     // these rows precede the table's first snapshot
-	keyed  bool     // their keys are keys of the table as it is now
+	keyed  bool     // their old rows have the key of the table as it is now
+	logged []pgLoggedColumn
 }
 
 // tuple reads a row.
@@ -63,7 +64,10 @@ func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) 
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]
 		relations[i] = pgRelation{oid: oid, table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names), early: f.at.awaitsFirst(t.id())}
-		relations[i].keyed = relations[i].hasKeyOf(d)
+		if f.overwrites(t) {
+			relations[i].locate(d, oid != t.OID) // its columns may have been renamed or added since
+		}
+		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
 		err = f.checkLogged(ctx, t, oid, d.names)
 		if err == nil && t.schema != nil && (!t.reloading || f.logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
@@ -71,20 +75,6 @@ func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) 
 	}
 	f.relations[oid] = relations
 	return err
-}
-
-// hasKeyOf reports whether the old rows of a description have the table's present key, in types whose values that can take.
-func (r *pgRelation) hasKeyOf(d pgDescription) bool {
-	const smallint, integer, bigint = 21, 23, 20
-	t, integers := r.table, []uint64{smallint, integer, bigint}
-	return t.schema != nil && len(t.of.keyAt) > 0 && !slices.ContainsFunc(t.of.keyAt, func(at int) bool {
-		if r.places[at] < 0 {
-			return true
-		}
-		was, is := d.columns[r.places[at]], t.Attributes[t.of.columns[at]]
-		widened := slices.Contains(integers, was.typ) && slices.Index(integers, was.typ) <= slices.Index(integers, is.Type)
-		return !was.inKey || !widened && !printsAlike(was.typ, is.Type)
-	})
 }
 
 // convertOlder handles a description that differs from the schema which Capture has emitted. If it is newer, the session ends

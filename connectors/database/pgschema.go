@@ -421,7 +421,7 @@ func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now
 	}
 	f.push(event{kind: EventReload, group: f.group, from: &rowOrigin{schema: emitted}})
 	f.at.unschedule(t.id())
-	f.schedule(t, snapshot{NotBefore: now, Overwrites: t.of.capture.Overwrites && f.group == ""})
+	f.schedule(t, snapshot{NotBefore: now, Overwrites: t.of.capture.overwrites(t.schema) && f.group == ""})
 	t.reloading = true
 }
 

@@ -13,41 +13,58 @@ import (
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
-// A table is rewritten while the job is down, and while it runs. The default behavior keeps a dropped partition, and applies deletes.
-func TestLenientKeepsPartitionsAndAppliesDeletes(t *testing.T) {
-	db := servertest.Postgres(t)
-	run := func(text string) {
+// archiveStage has the statements that run while the job is down and while it runs, and the values that the archive then has.
+type archiveStage struct{ down, running, want string }
+
+// archiveCase is a table src.t, which is copied to dst.t with the default behavior unless more says otherwise.
+type archiveCase struct {
+	more   string // further sections of the file
+	shown  string // an expression over the archive's rows
+	stages []archiveStage
+}
+
+const (
+	byCode      = "transform: [{source-table: src.t, primary-keys: code}]"
+	softDeleted = `transform: [{source-table: src.t, projection: '\*, __data_event_type__ AS op', converter-after-transform: SOFT_DELETE}]`
+)
+
+// follow runs a case. source and sink have the keys of those sections.
+func (c archiveCase) follow(t *testing.T, db *servertest.Database, source, sink string) {
+	run := func(statements string) {
 		t.Helper()
-		_, err := db.DB.Exec(text)
-		st.Must(t, err)
+		if statements != "" {
+			_, err := db.DB.Exec(statements)
+			st.Must(t, err)
+		}
 	}
-	run(`CREATE TABLE t (id int PRIMARY KEY, v int, w int) PARTITION BY RANGE (id); CREATE TABLE old PARTITION OF t FOR VALUES FROM (1) TO (3);
-		CREATE TABLE new PARTITION OF t DEFAULT; INSERT INTO t SELECT n, n FROM generate_series(1, 7) n`)
-	p, err := Parse("p.yaml", fmt.Sprintf(`
-source: {type: postgres, hostname: 127.0.0.1, port: %d, username: weir, password: x, tables: 'postgres.public.t', slot.name: archive}
-sink: {type: jdbc, url: 'jdbc:postgresql://%s/postgres', username: weir}
-route: [{source-table: public.t, sink-table: archive.t}]`, db.Port, db.Address))
+	p, err := Parse("p.yaml", fmt.Sprintf("source: {hostname: 127.0.0.1, port: %d, password: '', %s}\nsink: {type: jdbc, %s}\n"+
+		"route: [{source-table: src.t, sink-table: dst.t}]\n%s", db.Port, source, sink, c.more))
 	st.Must(t, err)
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
-	for _, c := range []struct{ down, running, want string }{
-		{"", "", "1 2 3 4 5 6 7"},
-		{"DROP TABLE old; DELETE FROM t WHERE id = 3; ALTER TABLE t ALTER v TYPE bigint; UPDATE t SET id = 8 WHERE id = 4", "", "1 2 5 6 7 8"},
-		{"", "ALTER TABLE t ALTER w TYPE bigint; DELETE FROM t WHERE id IN (5, 6); INSERT INTO t VALUES (6), (9)", "1 2 6 7 8 9"},
-	} {
-		run(c.down)
+	for _, stage := range c.stages {
+		run(stage.down)
 		job, err := p.Job()
 		st.Must(t, err)
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { _, err := local.Run(ctx, job, config); ended <- err }()
-		run(c.running)
-		wait.For(t, "the archive has the rows "+c.want, func() error {
+		run(stage.running)
+		wait.For(t, "the archive has the rows "+stage.want, func() error {
 			if len(ended) > 0 {
 				t.Fatal("the job has ended: ", <-ended)
 			}
-			var got string
-			if err := db.DB.QueryRow("SELECT string_agg(id::text, ' ' ORDER BY id) FROM archive.t").Scan(&got); err != nil || got != c.want {
-				return fmt.Errorf("it has %s: %v", got, err)
+			rows, err := db.DB.Query("SELECT CONCAT(" + c.shown + ") FROM dst.t ORDER BY 1")
+			if err != nil {
+				return err
+			}
+			defer rows.Close()
+			var got []string
+			for rows.Next() {
+				got = append(got, "")
+				st.Must(t, rows.Scan(&got[len(got)-1]))
+			}
+			if strings.Join(got, " ") != stage.want {
+				return fmt.Errorf("it has %s: %v", got, rows.Err())
 			}
 			return nil
 		})
@@ -57,46 +74,64 @@ route: [{source-table: public.t, sink-table: archive.t}]`, db.Port, db.Address))
 	}
 }
 
-// The key becomes wider in a statement that also computes a column. One deleted key exists only in the wider type.
-func TestLenientAppliesDeletesOfMySQL(t *testing.T) {
-	db := servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1")
-	run := func(statements string) {
-		t.Helper()
-		for text := range strings.SplitSeq(statements, ";") {
-			_, err := db.DB.Exec(text)
-			st.Must(t, err)
-		}
-	}
-	p, err := Parse("p.yaml", fmt.Sprintf(`
-source: {type: mysql, hostname: 127.0.0.1, port: %d, username: root, password: '', tables: src.t}
-sink: {type: jdbc, url: 'jdbc:mysql://%s/dst', username: root}
-route: [{source-table: src.t, sink-table: dst.t}]`, db.Port, db.Address))
-	st.Must(t, err)
-	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
-	for _, c := range []struct{ down, want string }{
-		{`CREATE DATABASE src; CREATE DATABASE dst; CREATE TABLE src.t (id INT PRIMARY KEY, v INT);
-			INSERT INTO src.t (id) VALUES (1), (2), (3), (4)`, "1,2,3,4"},
-		{`ALTER TABLE src.t MODIFY id BIGINT, ADD g INT AS (v + 1) STORED; DELETE FROM src.t WHERE id = 1; UPDATE src.t SET v = 0;
-			UPDATE src.t SET id = 5000000000 WHERE id = 2; UPDATE src.t SET id = 6 WHERE id > 4`, "3,4,6"},
+// A table is rewritten while the job is down, or while it runs. Its archive keeps a dropped partition, and gets the deletes.
+func TestArchivesOfPostgres(t *testing.T) {
+	db := servertest.Postgres(t)
+	const create = `CREATE TABLE src.t (id int PRIMARY KEY, code text, v int); ALTER TABLE src.t REPLICA IDENTITY FULL;
+		INSERT INTO src.t VALUES (1, 'a', 1), (2, 'b', 2), (3, 'c', 3)`
+	const changes = `DELETE FROM src.t WHERE id = 1; UPDATE src.t SET code = 'd' WHERE id = 2;
+		ALTER TABLE src.t ALTER v TYPE bigint, ADD r float DEFAULT random(); INSERT INTO src.t VALUES (5, 'e', 5)`
+	for name, c := range map[string]archiveCase{
+		"partitions": {"", "id", []archiveStage{
+			{`CREATE TABLE src.t (id int PRIMARY KEY, v int, w int) PARTITION BY RANGE (id);
+				CREATE TABLE src.old PARTITION OF src.t FOR VALUES FROM (1) TO (3); CREATE TABLE src.new PARTITION OF src.t DEFAULT;
+				INSERT INTO src.t SELECT n, n FROM generate_series(1, 7) n`, "", "1 2 3 4 5 6 7"},
+			{`DROP TABLE src.old; DELETE FROM src.t WHERE id = 3; ALTER TABLE src.t ALTER v TYPE bigint;
+				UPDATE src.t SET id = 8 WHERE id = 4`, "", "1 2 5 6 7 8"},
+			{"", "ALTER TABLE src.t ALTER w TYPE bigint; DELETE FROM src.t WHERE id IN (5, 6); INSERT INTO src.t VALUES (6), (9)", "1 2 6 7 8 9"},
+		}},
+		"primary_keys": {byCode, "code", []archiveStage{{create, "", "a b c"}, {changes, "", "c d e"}}},
+		"soft_delete": {softDeleted + "\npipeline: {schema.change.behavior: evolve}", "code, v, op = '-D'", []archiveStage{
+			{create, "", "a1f b2f c3f"}, {changes, "", "a1t c3f d2f e5f"},
+		}},
+		"retyped_key": {"", "id", []archiveStage{
+			{create, "", "1 2 3"}, {"DELETE FROM src.t WHERE id = 1; ALTER TABLE src.t ALTER id TYPE numeric(19)", "", "2 3"},
+		}},
 	} {
-		run(c.down)
-		job, err := p.Job()
-		st.Must(t, err)
-		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { _, err := local.Run(ctx, job, config); ended <- err }()
-		wait.For(t, "the archive has the rows "+c.want, func() error {
-			if len(ended) > 0 {
-				t.Fatal("the job has ended: ", <-ended)
-			}
-			var got string
-			if err := db.DB.QueryRow("SELECT GROUP_CONCAT(id ORDER BY id) FROM dst.t").Scan(&got); err != nil || got != c.want {
-				return fmt.Errorf("it has %s: %v", got, err)
-			}
-			return nil
+		t.Run(name, func(t *testing.T) {
+			_, err := db.DB.Exec("DROP SCHEMA IF EXISTS src, dst CASCADE; CREATE SCHEMA src")
+			st.Must(t, err)
+			c.follow(t, db, "type: postgres, username: weir, tables: postgres.src.t, slot.name: "+name,
+				fmt.Sprintf("url: 'jdbc:postgresql://%s/postgres', username: weir", db.Address))
 		})
-		stop()
-		st.Must(t, <-ended)
-		config.Restore = "latest"
+	}
+}
+
+func TestArchivesOfMySQL(t *testing.T) {
+	db := servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1")
+	const create = `CREATE TABLE src.t (id INT PRIMARY KEY, code VARCHAR(5), v INT);
+		INSERT INTO src.t VALUES (1, 'a', 1), (2, 'b', 2), (3, 'c', 3)`
+	const changes = `ALTER TABLE src.t ADD g INT AS (v + 1) STORED FIRST; DELETE FROM src.t WHERE id = 1;
+		UPDATE src.t SET code = 'd' WHERE id = 2; INSERT INTO src.t (id, code, v) VALUES (5, 'e', 5)`
+	byID := func(statements, want string) archiveCase {
+		return archiveCase{"", "id", []archiveStage{{create, "", "1 2 3"}, {statements, "", want}}}
+	}
+	for name, c := range map[string]archiveCase{
+		// One deleted key exists only in the wider type.
+		"wider_key": byID(`ALTER TABLE src.t MODIFY id BIGINT, ADD g INT AS (v + 1) STORED; DELETE FROM src.t WHERE id = 1;
+			UPDATE src.t SET v = 0; UPDATE src.t SET id = 5000000000 WHERE id = 2; UPDATE src.t SET id = 6 WHERE id > 4`, "3 6"),
+		"retyped_key": byID("ALTER TABLE src.t MODIFY id DECIMAL(19); DELETE FROM src.t WHERE id = 1", "2 3"),
+		// The new column has the place and the type of the key, and the key of another row as its value.
+		"unlogged_ddl": byID(`SET sql_log_bin = 0; ALTER TABLE src.t ADD x INT DEFAULT 3 FIRST; SET sql_log_bin = 1;
+			DELETE FROM src.t WHERE id = 1`, "2 3"),
+		"minimal_rows": byID("SET binlog_row_image = MINIMAL; DELETE FROM src.t WHERE id = 1; SET binlog_row_image = FULL", "2 3"),
+		"primary_keys": {byCode, "code", []archiveStage{{create, "", "a b c"}, {changes, "", "c d e"}}},
+		"soft_delete":  {softDeleted, "code, v, op = '-D'", []archiveStage{{create, "", "a10 b20 c30"}, {changes, "", "a11 c30 d20 e50"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := db.DB.Exec("DROP DATABASE IF EXISTS src; DROP DATABASE IF EXISTS dst; CREATE DATABASE src; CREATE DATABASE dst")
+			st.Must(t, err)
+			c.follow(t, db, "type: mysql, username: root, tables: src.t", fmt.Sprintf("url: 'jdbc:mysql://%s/dst', username: root", db.Address))
+		})
 	}
 }

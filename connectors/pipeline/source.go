@@ -45,8 +45,11 @@ func (d *definition) events() connectors.Source[database.Event] {
 	c := d.capture
 	applies, err := d.options.Applies(replica.TruncateTable, "")
 	c.IgnoresTruncate = !applies && err == nil
-	needsOldRows := func(r transformRule) bool { return r.softDelete || len(r.key) > 0 }
-	c.Overwrites = c.IgnoresTruncate && d.keepsTables() && !slices.ContainsFunc(d.transforms, needsOldRows)
+	c.Overwrites = c.IgnoresTruncate && d.keepsTables()
+	c.NeedsOldRows = func(s *database.TableSchema) bool {
+		rule, _ := d.ruleFor(s.TableName) // the error stops the table
+		return rule != nil && d.keepsTables() && (rule.softDelete && len(s.Key)+len(rule.key) > 0 || c.Overwrites && len(rule.key) > 0)
+	}
 	return d.system.events(c)
 }
 
