@@ -19,7 +19,7 @@ import (
 type historyException struct {
 	sink     string // "" for all
 	archives bool   // it is only for the behaviors lenient and ignore
-	table    string
+	table    string // "" for any in MongoDB that was renamed before its first comparison
 
 	unselected bool   // the job leaves the table out
 	stop       string // the job may stop the table, with these words
@@ -36,11 +36,15 @@ var historyExceptions = []historyException{
 	{sink: "kafka", table: "large", unselected: true},
 	// The table "gaps" is revoked for a while, or replaced as a whole. Its new snapshot takes the place of the changes.
 	{sink: "kafka", table: "gaps", gaps: true},
+	// A collection that is renamed during its first snapshot starts over.
+	{sink: "kafka", gaps: true},
 	{archives: true, table: "gaps", gaps: true, stop: "it was stopped before"},
 }
 
 func (e historyException) applies(j *historyJob, table string) bool {
-	return e.table == table && (e.sink == "" || e.sink == j.name) && (!e.archives || j.h.archives())
+	t := j.h.tables[table]
+	early := e.table == "" && t != nil && t.movedEarly && strings.HasPrefix(j.h.name, "mongodb")
+	return (e.table == table || early) && (e.sink == "" || e.sink == j.name) && (!e.archives || j.h.archives())
 }
 
 // Some tables are renamed, and others are dropped: a target refuses to mix a new table with one that was dropped under another name.
@@ -122,12 +126,13 @@ type rowChange struct {
 // tableRecord is the past of the tables that have had one target. They do not share keys.
 type tableRecord struct {
 	tableState
-	past      map[string][]rowChange
-	changedAt map[string]int // by column: the version at its last DDL
-	renamedAt map[string]int
-	unsettled map[int]bool // the rounds in which a copy of it may have been pending
-	followed  bool         // its changes are promised to a log
-	met       bool         // it has been compared
+	past       map[string][]rowChange
+	changedAt  map[string]int // by column: the version at its last DDL
+	renamedAt  map[string]int
+	unsettled  map[int]bool // the rounds in which a copy of it may have been pending
+	followed   bool         // its changes are promised to a log
+	met        bool         // it has been compared
+	movedEarly bool         // it was renamed before that
 }
 
 // record is what the source of a history has been through.
@@ -164,6 +169,7 @@ func (r *record) add(states ...tableState) {
 		if t.name == "" {
 			t.followed, t.met, s.recopies = s.complete, false, true
 		}
+		t.movedEarly = t.movedEarly || !t.met && t.name != "" && s.name != "" && s.name != t.name
 		if s.recopies { // a comparison may succeed before a copy that changes nothing
 			t.unsettled[r.round], t.unsettled[r.round+1] = true, true
 		}

@@ -323,7 +323,7 @@ func (j *historyJob) start() error {
 	}
 	var excluded []string
 	for _, e := range historyExceptions {
-		if e.applies(j, e.table) && e.unselected {
+		if e.unselected && e.applies(j, e.table) {
 			excluded = append(excluded, e.table+"_a")
 		}
 	}
