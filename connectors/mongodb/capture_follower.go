@@ -263,7 +263,7 @@ func (f *captureFollower) moved(from, to string, gone bool) {
 	case f.schemas[to] != nil:
 		f.drop(from, true) // its documents are copied again under the other name
 		f.hold(database.EventReload, to)
-	case old != nil && f.config.Log && !f.state.Behind:
+	case old != nil && f.config.Log && f.copiedBefore(from) && f.copiedBefore(to):
 		f.renamedInLog(from, to)
 		return
 	case old != nil:

@@ -79,9 +79,21 @@ func (f *captureFollower) scheduleLater(name string, repeats bool) {
 	}
 }
 
-// renamedInLog is moved for a collection whose snapshot the stream has passed.
+// copiedBefore reports whether no first snapshot under a name has read, or will read, after the stream's position.
+func (f *captureFollower) copiedBefore(name string) bool {
+	if _, later := f.state.Later[name]; !f.exact || !later && slices.Contains(f.at.Snapshot, name) {
+		return !f.state.Behind
+	}
+	at := tokenTime(f.at.Token)
+	return !slices.ContainsFunc(f.state.Copies[name].Ranges, func(r readRange) bool { return !r.At.Before(at) })
+}
+
+// renamedInLog is moved for a collection whose first snapshot the stream has passed.
 func (f *captureFollower) renamedInLog(from, to string) {
 	old := f.schemas[from]
+	if repeats, later := f.state.Later[from]; later {
+		f.scheduleLater(to, repeats)
+	}
 	if !f.postImages { // otherwise the stream has had every version
 		f.held = append(f.held, database.Event{Kind: database.EventReload, Table: old, Repeats: true})
 		f.scheduleLater(to, true)

@@ -71,11 +71,22 @@ func captureCollectionsIntoLog(t *testing.T, s *testserver.Mongo, c *captured) {
 		r.Read(1)
 	}
 	s.Python(t, `client.outboxes.a.rename("c")`)
-	var got []string
-	for len(got) < 3 {
-		if e := r.Read(1)[0]; e.Table != nil && e.Previous != e.Table {
-			got = append(got, fmt.Sprint(kindNames[e.Kind], " ", e.Table.Name, " ", e.Repeats))
+	expect := func(want ...string) {
+		t.Helper()
+		var got []string
+		for len(got) < len(want) {
+			if e := r.Read(1)[0]; e.Table != nil && e.Previous != e.Table {
+				got = append(got, fmt.Sprint(kindNames[e.Kind], " ", e.Table.Name, " ", e.Repeats))
+			}
 		}
+		st.Equal(t, got, want...)
 	}
-	st.Equal(t, got, "reload a true", "schema c false", "read c true")
+	expect("reload a true", "schema c false", "read c true", "end c false")
+	position := r.Position()
+	r.Stop()
+	// The stream is behind the first snapshot of another collection when it meets this rename.
+	s.Python(t, `client.unselected.d.insert_one({"_id": 3}); client.admin.command("renameCollection", "unselected.d", to="outboxes.d")
+client.outboxes.c.rename("e")`)
+	r = st.Open(t, c.Capture, position)
+	expect("schema d false", "read d false", "end d false", "reload c true", "schema e false", "read e true")
 }
