@@ -159,7 +159,8 @@ func (m *mongoHistory) change(rng *rand.Rand) (string, error) {
 		return "drop " + dropped.target, m.done(tableState{target: dropped.target, ddl: true}, m.db.Collection(dropped.name).Drop(ctx))
 	case n <= 2:
 		name := renamed.target + map[byte]string{'a': "_b", 'b': "_a"}[renamed.name[len(renamed.name)-1]]
-		return "rename to " + name, m.done(tableState{target: renamed.target, name: name, ddl: true, recopies: true}, m.rename(renamed.name, name))
+		next := tableState{target: renamed.target, name: name, ddl: true, recopies: true}
+		return "rename to " + name, m.done(next, m.rename(renamed.name, name))
 	case n == 3:
 		return "replace gaps_a", m.done(replaced, cmp.Or(m.fill("staging", m.bases["gaps"]+rng.IntN(16)), m.rename("staging", "gaps_a")))
 	case n == 4:

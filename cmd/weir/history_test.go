@@ -37,7 +37,7 @@ import (
 
 var (
 	historySources   = flag.String("history.sources", "", "some of: postgres postgres18 mariadb mysql mongodb")
-	historySinks     = flag.String("history.sinks", "iceberg", "some of: iceberg spark kafka jdbc-postgres jdbc-mariadb clickhouse elasticsearch")
+	historySinks     = flag.String("history.sinks", "iceberg", "some of the names in historySinkServers")
 	historyBehaviors = flag.String("history.behaviors", "evolve", "some of: evolve try_evolve lenient ignore exception")
 	historySeed      = flag.Uint64("history.seed", 1, "the seed of the histories")
 	historyRounds    = flag.Int("history.rounds", 3, "the least number of rounds of a history; each ends with a comparison")
