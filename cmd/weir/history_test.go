@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"flag"
 	"fmt"
@@ -179,7 +180,8 @@ func (h *history) note(text string) {
 
 func (h *history) run() {
 	h.each((*historyJob).start)
-	h.await(func(j *historyJob) error { return unless(j.hasCheckpoint()) }) // the first steps are to fall into the snapshots
+	// A job refuses to start with a table that it cannot read. So the steps wait for that check, but not for the snapshots.
+	h.await(func(j *historyJob) error { return unless(j.hasListedTables()) })
 	longer, stop := context.WithTimeout(h.t.Context(), *historyDuration)
 	defer stop()
 	for h.round = 1; h.round <= *historyRounds || longer.Err() == nil; h.round++ {
@@ -311,9 +313,22 @@ route: [{source-table: '\.*.(\.*)_[ab]', sink-table: %s.$1}]
 pipeline: {schema.change.behavior: %s}
 %s`
 
-func (j *historyJob) hasCheckpoint() bool {
+func (j *historyJob) manifests() []string {
 	saved, _ := filepath.Glob(j.dir + "/checkpoints/*/chk-*/manifest.json") // the pattern is valid
-	return saved != nil
+	return saved
+}
+
+// encodedPosition matches the state of a source in a manifest, which is JSON in Base64.
+var encodedPosition = regexp.MustCompile(`ey[\w+/]+=*`)
+
+func (j *historyJob) hasListedTables() bool {
+	return slices.ContainsFunc(j.manifests(), func(name string) bool {
+		manifest, _ := os.ReadFile(name) // a newer checkpoint may have replaced it
+		return slices.ContainsFunc(encodedPosition.FindAllString(string(manifest), -1), func(encoded string) bool {
+			position, _ := base64.StdEncoding.DecodeString(encoded) // other strings may match too
+			return strings.Contains(string(position), "mark_a")
+		})
+	})
 }
 
 // start starts the job, unless it is running.
@@ -337,7 +352,7 @@ func (j *historyJob) start() error {
 		return err
 	}
 	command := fmt.Sprint("exec weir run pipeline.yaml --local -v --checkpoint-dir checkpoints --parallelism ", 1+j.rng.IntN(3))
-	if j.hasCheckpoint() {
+	if j.manifests() != nil {
 		command += " --restore latest"
 	}
 	j.note(command + " # " + behavior)
