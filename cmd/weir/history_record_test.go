@@ -78,7 +78,7 @@ func rowOf(values map[string]any) historyRow {
 			continue
 		case name == "day":
 			text = text[:min(len(text), len("2024-02-29"))]
-		case name == "price":
+		case strings.HasPrefix(name, "price"):
 			if number, err := strconv.ParseFloat(text, 64); err == nil { // the scale is no difference
 				text = fmt.Sprint(number)
 			}
@@ -278,10 +278,19 @@ func (c targetCheck) checkColumns(columns []string) error {
 	return nil
 }
 
+// maxDisplaced bounds how often a history reuses the name of a column, or changes its type.
+const maxDisplaced = 50
+
 // differs compares a row in the copied columns, except those that DDL has affected since the row was written.
 func (c targetCheck) differs(got, want historyRow, affectedAt map[string]int) bool {
 	return got.version() != want.version() || got["note"] != want["note"] || slices.ContainsFunc(c.copied(), func(name string) bool {
-		return want.version() > affectedAt[name] && got[name] != want[name]
+		value := got[name]
+		for n := 1; c.archive && value == "" && n <= maxDisplaced && want.version() <= c.changedAt[name]; n++ {
+			if older := got[fmt.Sprint(name, "_", n)]; older == want[name] { // an archive keeps values of an earlier type in NAME_1
+				value = older
+			}
+		}
+		return want.version() > affectedAt[name] && value != want[name]
 	})
 }
 

@@ -328,9 +328,9 @@ func (s *sqlHistory) alter(rng *rand.Rand, target string) error {
 	changes := []change{
 		{"ADD " + number + " INT", number, ""}, {fmt.Sprintf("ADD %s INT NOT NULL DEFAULT %d", number, v), number, ""},
 		{fmt.Sprintf("ADD %s VARCHAR(9)%s DEFAULT 'd%d'", text, charset, v), text, ""}, {"ADD " + text + " VARCHAR(9)" + charset, text, ""},
-		{"ADD " + number + " INT DEFAULT " + s.choose("random() * 99", "(k + 1) AFTER id"), number, ""},
+		{"ADD " + number + " INT DEFAULT " + s.choose("random() * 0 + "+fmt.Sprint(v), "(k + 1) AFTER id"), number, ""},
 		{s.choose("ALTER n TYPE BIGINT USING n + 1", "MODIFY n BIGINT FIRST"), "n", ""},
-		{s.choose("ALTER price TYPE DECIMAL(12, 4)", "MODIFY price DECIMAL(12, 4)"), "", ""},
+		{s.choose("ALTER price TYPE DECIMAL(12, 4)", "MODIFY price DECIMAL(12, 4)"), "price", ""},
 	}
 	if target != "parts" { // the key of partitions keeps its type
 		changes = append(changes, change{s.choose("ALTER id TYPE BIGINT", "MODIFY id BIGINT NOT NULL"), "", ""})
