@@ -7,11 +7,11 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/dbtypes"
 )
 
 // catalogPatience is how long a Catalog retries an unreachable server. It is short because a user waits for the answer.
@@ -125,14 +125,15 @@ func (c *Catalog) Table(databaseName, name string) (string, error) {
 var plainName = regexp.MustCompile(`^\w*$`)
 
 func (c *Catalog) definition(db *database.DB, databaseName string, t database.TableName, columns []database.ColumnInfo) string {
-	config, typeOf := c.config(databaseName), postgresType
+	config := c.config(databaseName)
+	mapper := dbtypes.Mapper{Booleans: !strings.EqualFold(config.parameters().Get("tinyInt1isBit"), "false")}
+	typeOf := mapper.Postgres
 	if db.IsMySQL() {
-		booleans := !strings.EqualFold(config.parameters().Get("tinyInt1isBit"), "false")
-		typeOf = func(declared string) string { return mysqlType(declared, booleans) }
+		typeOf = mapper.MySQL
 	}
 	var parts, key []string
 	for _, column := range columns {
-		part := identifier(column.Name) + " " + typeOf(column.Type)
+		part := identifier(column.Name) + " " + typeOf(column.Type).String()
 		if column.NotNull {
 			part += " NOT NULL"
 		}
@@ -171,100 +172,3 @@ func (c *Catalog) definition(db *database.DB, databaseName string, t database.Ta
 
 func identifier(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 func literal(text string) string    { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
-
-var modifiers = regexp.MustCompile(`\((\d+)(?:,(-?\d+))?\)`)
-
-// splitType takes the numbers in parentheses out of a column's type. size is -1 if there are none.
-func splitType(declared string) (name string, size, scale int) {
-	m := modifiers.FindStringSubmatch(declared)
-	if m == nil {
-		return declared, -1, 0
-	}
-	size, _ = strconv.Atoi(m[1])  // the pattern allows only digits
-	scale, _ = strconv.Atoi(m[2]) // 0 if absent
-	return strings.Replace(declared, m[0], "", 1), size, scale
-}
-
-// maxDecimalDigits is the largest precision of SQL's DECIMAL.
-const maxDecimalDigits = 38
-
-// decimalType falls back to STRING, which keeps all digits.
-func decimalType(precision, scale int) string {
-	if precision > maxDecimalDigits || scale < 0 || scale > precision {
-		return "STRING"
-	}
-	return fmt.Sprintf("DECIMAL(%d, %d)", precision, scale)
-}
-
-// sized adds a length or precision, if there is one.
-func sized(name string, size int, otherwise string) string {
-	if size < 0 || size == 0 && strings.HasSuffix(name, "CHAR") {
-		return otherwise
-	}
-	return fmt.Sprintf("%s(%d)", name, size)
-}
-
-var postgresTypes = map[string]string{
-	"boolean": "BOOLEAN", "smallint": "SMALLINT", "integer": "INT", "bigint": "BIGINT", "real": "FLOAT", "double precision": "DOUBLE",
-	"date": "DATE", "bytea": "BYTES",
-}
-
-// postgresType maps a column's type to SQL as Flink does. Types without a counterpart are read as their text.
-func postgresType(declared string) string {
-	if element, ok := strings.CutSuffix(declared, "[]"); ok {
-		return "ARRAY<" + postgresType(element) + ">"
-	}
-	name, size, scale := splitType(declared)
-	switch name {
-	case "numeric":
-		if size < 0 {
-			return "DECIMAL(38, 18)"
-		}
-		return decimalType(size, scale)
-	case "character":
-		return sized("CHAR", size, "STRING")
-	case "character varying":
-		return sized("VARCHAR", size, "STRING")
-	case "time without time zone":
-		return sized("TIME", size, "TIME(6)")
-	case "timestamp without time zone":
-		return sized("TIMESTAMP", size, "TIMESTAMP(6)")
-	case "timestamp with time zone":
-		return sized("TIMESTAMP_LTZ", size, "TIMESTAMP_LTZ(6)")
-	}
-	return cmp.Or(postgresTypes[name], "STRING")
-}
-
-var mysqlTypes = map[string]string{
-	"tinyint": "TINYINT", "smallint": "SMALLINT", "mediumint": "INT", "int": "INT", "bigint": "BIGINT", "year": "INT",
-	"tinyint unsigned": "SMALLINT", "smallint unsigned": "INT", "mediumint unsigned": "INT", "int unsigned": "BIGINT",
-	"bigint unsigned": "DECIMAL(20, 0)", "float": "FLOAT", "float unsigned": "FLOAT", "double": "DOUBLE", "double unsigned": "DOUBLE",
-	"date": "DATE",
-}
-
-// mysqlBytes are the types that are read as BYTES.
-var mysqlBytes = []string{
-	"bit", "binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob", "geometry", "point", "linestring", "polygon", "multipoint",
-	"multilinestring", "multipolygon", "geometrycollection", "geomcollection", "vector",
-}
-
-// mysqlType maps a column's type to SQL as Flink does. With booleans, TINYINT(1) is BOOLEAN.
-func mysqlType(declared string, booleans bool) string {
-	declared, _, _ = strings.Cut(declared, " /*") // MariaDB marks old and compressed formats with a comment
-	name, size, scale := splitType(strings.TrimSuffix(declared, " zerofill"))
-	switch {
-	case size == 1 && (name == "bit" || name == "tinyint" && booleans):
-		return "BOOLEAN"
-	case slices.Contains(mysqlBytes, name):
-		return "BYTES"
-	case name == "decimal", name == "decimal unsigned":
-		return decimalType(size, scale)
-	case name == "char", name == "varchar":
-		return sized(strings.ToUpper(name), size, "STRING")
-	case name == "time":
-		return sized("TIME", size, "TIME(0)")
-	case name == "datetime", name == "timestamp":
-		return sized("TIMESTAMP", size, "TIMESTAMP(0)")
-	}
-	return cmp.Or(mysqlTypes[name], "STRING")
-}

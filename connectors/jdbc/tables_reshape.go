@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/dbtypes"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
@@ -31,12 +32,6 @@ func (s *store) spelled(declared string) string {
 	return spellings.Replace(displayWidth.ReplaceAllString(declared, "$1"))
 }
 
-var boundedKinds = map[string]types.Kind{
-	"BOOLEAN": types.Boolean, "TINYINT": types.TinyInt, "SMALLINT": types.SmallInt, "INT": types.Int, "BIGINT": types.BigInt,
-	"FLOAT": types.Float, "DOUBLE": types.Double, "DATE": types.Date, "TIME": types.Time, "TIMESTAMP": types.Timestamp,
-	"TIMESTAMP_LTZ": types.TimestampLtz,
-}
-
 // bounds returns the values that a declared type takes. It reports false for a type that may take the text of any value, such as text,
 // uuid or a numeric without a precision: only the server can tell what fits there.
 func (s *store) bounds(declared string) (types.Type, bool) {
@@ -44,21 +39,15 @@ func (s *store) bounds(declared string) (types.Type, bool) {
 		t, bounded := s.bounds(element)
 		return types.Type{Kind: types.Array, Elem: &t}, bounded
 	}
-	mapped := postgresType(declared)
+	mapper := dbtypes.Mapper{Booleans: true}
+	t := mapper.Postgres(declared)
 	if s.db.IsMySQL() {
-		mapped = mysqlType(declared, true)
+		t = mapper.MySQL(declared)
 	}
-	name, size, scale := splitType(strings.ReplaceAll(mapped, " ", ""))
-	kind, bounded := boundedKinds[name]
-	switch t := (types.Type{Kind: kind}); {
-	case name == "DECIMAL":
-		return types.DecimalOf(size, scale), declared != "numeric"
-	case t.IsTimestamp(), kind == types.Time: // CheckRounding finds the values that have too many digits
+	if t.IsTimestamp() || t.Kind == types.Time { // CheckRounding finds the values that have too many digits
 		t.Precision = maxFractionDigits
-		return t, true
-	default:
-		return t, bounded
 	}
+	return t, !t.IsText() && !t.IsBytes() && declared != "numeric"
 }
 
 // retypes reports whether a column with a declared type must get the type of a field of a step. It must if the source's type has

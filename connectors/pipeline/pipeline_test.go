@@ -236,7 +236,7 @@ func TestTypes(t *testing.T) {
 		"numeric": "STRING", "timestamp(0) with time zone[]": "ARRAY<TIMESTAMP_LTZ(6)>", "time(3) with time zone": "STRING",
 		"bit(1)": "BOOLEAN", "bit(2)": "STRING", "interval": "STRING", "character varying(5)[]": "ARRAY<STRING>",
 	} {
-		if got := (postgres{}).typeOf(declared).String(); got != want {
+		if got := define(t, valid).typeOf(declared).String(); got != want {
 			t.Errorf("%s: got %s, want %s", declared, got, want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/dbtypes"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -88,9 +89,7 @@ func (d *definition) readSource(k *keys) {
 }
 
 // relational has what PostgreSQL and MySQL share.
-type relational struct {
-	decimals string // debezium.decimal.handling.mode
-}
+type relational struct{ mapper dbtypes.Mapper }
 
 func (relational) events(c database.CaptureConfig) connectors.Source[database.Event] {
 	return database.Capture(c)
@@ -133,7 +132,7 @@ func readRelational(k *keys) relational {
 		"debezium.database.tcpKeepAlive", "debezium.status.update.interval.ms", "debezium.slot.max.retries",
 		"debezium.slot.retry.delay.ms", "debezium.binlog.buffer.size", "debezium.retriable.restart.connector.wait.ms")
 	k.ignore("it tunes a JDBC driver, which Weir does not use", "jdbc.properties.*")
-	return relational{k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")}
+	return relational{dbtypes.Mapper{Pipeline: true, Decimals: k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")}}
 }
 
 // sourceRefusals has the keys that would change what is copied, or how the connection is secured.

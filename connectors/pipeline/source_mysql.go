@@ -3,7 +3,6 @@ package pipeline
 import (
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +14,7 @@ import (
 )
 
 // mysql is the system of the source type mysql, which includes MariaDB.
-type mysql struct {
-	relational
-	booleans bool     // TINYINT(1) is BOOLEAN
-	asText   []string // the types that are copied as their text
-}
+type mysql struct{ relational }
 
 const (
 	startModeKey = "scan.startup.mode"
@@ -29,10 +24,11 @@ const (
 
 func (d *definition) readMySQL(k *keys) {
 	d.sourceName = k.text("name", "MySQL")
-	s := mysql{relational: readRelational(k), asText: splitList(strings.ToLower(k.text(asTextKey, "")))}
-	s.booleans = k.choice(booleansKey, "", "true", "false") == "true"
-	s.booleans = k.choice("jdbc.properties.tinyInt1isBit", "", "true", "false") == "true" && s.booleans
-	for _, name := range s.asText {
+	s := mysql{readRelational(k)}
+	s.mapper.AsText = splitList(strings.ToLower(k.text(asTextKey, "")))
+	s.mapper.Booleans = k.choice(booleansKey, "", "true", "false") == "true"
+	s.mapper.Booleans = k.choice("jdbc.properties.tinyInt1isBit", "", "true", "false") == "true" && s.mapper.Booleans
+	for _, name := range s.mapper.AsText {
 		if !slices.Contains([]string{"time", "date", "datetime", "timestamp"}, name) {
 			k.failf(asTextKey, "'%s' has %s, and takes time, date, datetime and timestamp", asTextKey, name)
 		}
@@ -134,62 +130,5 @@ func readBinlogStart(k *keys) database.BinlogStart {
 	return start
 }
 
-// mysqlType matches a type as information_schema has it: its name, its numbers, and the rest.
-var mysqlType = regexp.MustCompile(`(?s)^(\w+)(?:\((\d+)(?:,(\d+))?\))?(.*)`)
-
-var mysqlIntegers = map[string][2]types.Type{ // signed, unsigned
-	"tinyint": {{Kind: types.TinyInt}, {Kind: types.SmallInt}}, "smallint": {{Kind: types.SmallInt}, {Kind: types.Int}},
-	"mediumint": {{Kind: types.Int}, {Kind: types.Int}}, "year": {{Kind: types.Int}, {Kind: types.Int}},
-	"int": {{Kind: types.Int}, {Kind: types.BigInt}}, "bigint": {{Kind: types.BigInt}, types.DecimalOf(20, 0)},
-}
-
-var mysqlTimes = map[string]types.Kind{"time": types.Time, "datetime": types.Timestamp, "timestamp": types.TimestampLtz}
-
-func splitMySQLType(declared string) (name string, size, scale int, unsigned bool) {
-	parts := mysqlType.FindStringSubmatch(declared)
-	if parts == nil {
-		return declared, 0, 0, false
-	}
-	size, _ = strconv.Atoi(parts[2])  // 0 if there is none
-	scale, _ = strconv.Atoi(parts[3]) // likewise
-	return parts[1], size, scale, strings.HasPrefix(parts[4], " unsigned")
-}
-
-func (s mysql) typeOf(declared string) types.Type {
-	name, size, scale, unsigned := splitMySQLType(declared)
-	integers, isInteger := mysqlIntegers[name]
-	clock, isTime := mysqlTimes[name]
-	switch {
-	case slices.Contains(s.asText, name):
-	case declared == "tinyint(1)" && s.booleans, declared == "bit(1)":
-		return types.Of(types.Boolean)
-	case isInteger && unsigned:
-		return integers[1]
-	case isInteger:
-		return integers[0]
-	case isTime:
-		return types.Type{Kind: clock, Precision: size}
-	case name == "date":
-		return types.Of(types.Date)
-	case name == "float" && size == 0:
-		return types.Of(types.Float)
-	case name == "float", name == "double", name == "decimal" && s.decimals == "double":
-		return types.Of(types.Double)
-	case name == "decimal" && s.decimals != "string" && size <= types.MaxDigits:
-		return types.DecimalOf(size, scale)
-	case name == "bit":
-		return types.Type{Kind: types.Binary, Length: (size + 7) / 8}
-	case size > 0 && mysqlStrings[name] != 0:
-		return types.Type{Kind: mysqlStrings[name], Length: size}
-	case strings.HasSuffix(name, "blob"), strings.HasSuffix(name, "binary"):
-		return types.Type{Kind: types.Varbinary, Length: types.MaxLength}
-	}
-	return text
-}
-
-var mysqlStrings = map[string]types.Kind{"char": types.Char, "varchar": types.Varchar, "binary": types.Binary, "varbinary": types.Varbinary}
-
-func (s mysql) rounds(declared string) bool {
-	name, precision, _, _ := splitMySQLType(declared)
-	return s.decimals == "double" && name == "decimal" && precision > doubleDigits
-}
+func (s mysql) typeOf(declared string) types.Type { return s.mapper.MySQL(declared) }
+func (s mysql) rounds(declared string) bool       { return s.mapper.RoundsMySQL(declared) }

@@ -12,10 +12,14 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/secretref"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // postgres is the system of the source type postgres.
 type postgres struct{ relational }
+
+func (s postgres) typeOf(declared string) types.Type { return s.mapper.Postgres(declared) }
+func (s postgres) rounds(declared string) bool       { return s.mapper.RoundsPostgres(declared) }
 
 var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -14,52 +13,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-var (
-	text = types.Type{Kind: types.Varchar, Length: types.MaxLength}
-	// plainTypes maps PostgreSQL's types, without their modifiers. All others become their text.
-	plainTypes = map[string]types.Type{
-		"boolean": {Kind: types.Boolean}, "smallint": {Kind: types.SmallInt}, "integer": {Kind: types.Int}, "bigint": {Kind: types.BigInt},
-		"oid": {Kind: types.BigInt}, "real": {Kind: types.Float}, "double precision": {Kind: types.Double}, "date": {Kind: types.Date},
-		"bytea": {Kind: types.Varbinary, Length: types.MaxLength}, "time without time zone": {Kind: types.Time, Precision: 6},
-		"timestamp without time zone": {Kind: types.Timestamp, Precision: 6},
-		"timestamp with time zone":    {Kind: types.TimestampLtz, Precision: 6},
-	}
-	modifier = regexp.MustCompile(`\(.*\)`)
-)
-
-// doubleDigits is how many decimal digits a double always keeps.
-const doubleDigits = 15
-
-// typeOf maps a type of PostgreSQL.
-func (s postgres) typeOf(declared string) types.Type {
-	if element, isArray := strings.CutSuffix(declared, "[]"); isArray {
-		if element == "box" { // its elements are separated by semicolons
-			return text
-		}
-		return types.Type{Kind: types.Array, Elem: new(s.typeOf(element))}
-	}
-	name := modifier.ReplaceAllString(declared, "")
-	if t, ok := plainTypes[name]; ok {
-		return t
-	}
-	switch {
-	case declared == "bit(1)":
-		return types.Of(types.Boolean)
-	case name != "numeric" || s.decimals == "string":
-		return text
-	case s.decimals == "double":
-		return types.Of(types.Double)
-	}
-	var precision, scale int
-	if _, err := fmt.Sscanf(declared, "numeric(%d,%d)", &precision, &scale); err != nil {
-		return text // it may have any number of digits
-	}
-	precision, scale = max(precision, scale, precision-scale), max(0, scale)
-	if precision > types.MaxDigits {
-		return text
-	}
-	return types.DecimalOf(precision, scale)
-}
+var text = types.Of(types.Varchar)
 
 // nativeType returns the replica.Column.Native for a type of the source.
 func (d *definition) nativeType(declared string) string {
@@ -67,24 +21,7 @@ func (d *definition) nativeType(declared string) string {
 	if sink, _ := d.sink.(storeSink); !fromPostgres || !sink.postgres {
 		return ""
 	}
-	element, _ := strings.CutSuffix(declared, "[]")
-	switch name := modifier.ReplaceAllString(element, ""); {
-	case name == "uuid", name == "json", name == "jsonb":
-		return declared
-	case name == "numeric" && source.decimals != "string" && source.typeOf(element).IsText(): // without a precision it takes every value
-		return name + declared[len(element):]
-	}
-	return ""
-}
-
-// rounds reports whether typeOf may map different values of a type to the same.
-func (s postgres) rounds(declared string) bool {
-	if s.decimals != "double" || modifier.ReplaceAllString(declared, "") != "numeric" {
-		return false
-	}
-	var precision int
-	_, err := fmt.Sscanf(declared, "numeric(%d", &precision)
-	return err != nil || precision > doubleDigits
+	return source.mapper.Native(declared)
 }
 
 // parseValue converts a value as its server prints it.
