@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,18 +31,14 @@ type distributor struct {
 
 	ctx     *operators.Context
 	catalog backend
-	stops   *replica.Stops
-	targets map[string]*target // by name; they are its state
-	feeds   map[uint64][]*feed // by the ID of the source table
-	encoded []byte             // targets as JSON; nil after a change
+	life    replica.Lifecycle[*target, []*feed]
+	encoded []byte // the targets as JSON
 }
 
-// refusal is an error that stops one source table: its target cannot take it.
-type refusal struct{ error }
+// keptTables is the distributor as a replica.Tables. A source has a feed for each of its targets.
+type keptTables struct{ *distributor }
 
-func (r refusal) Unwrap() error { return r.error }
-
-func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
+func refusef(format string, args ...any) error { return replica.Refusal{Err: fmt.Errorf(format, args...)} }
 
 func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&d.in}, []operators.OutputPort{&d.out}
@@ -52,34 +47,39 @@ func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (d *distributor) Open(ctx *operators.Context) (err error) {
 	d.open()
 	d.owns = true // see replica.Batch
-	d.ctx, d.catalog, d.targets, d.feeds = ctx, d.sink.catalog.connect(), map[string]*target{}, map[uint64][]*feed{}
+	d.ctx, d.catalog = ctx, d.sink.catalog.connect()
+	d.life.Options, d.life.Tables, d.life.Changed = d.options, keptTables{d}, true
 	d.in.Record = func(b *replica.Batch, t flow.Time) {
 		d.changed = t
-		if !d.stops.Admit(b) {
-			return
-		}
-		err := d.take(b)
-		if errors.As(err, &refusal{}) {
-			err = d.stop(b.Table, err)
-		} else if err == nil && b.Kind != replica.Rows {
-			err = d.stopBroken()
-		}
-		if err != nil {
+		if err := d.life.Take(b); err != nil {
 			ctx.Fail(err)
 		}
 	}
-	if d.stops, err = replica.OpenStops(ctx, d.options); err != nil {
+	if d.life.Stops, err = replica.OpenStops(ctx, d.options); err != nil {
 		return err
 	}
-	return ctx.Restore.All(ctx.UID, targetsSection, jsonFormat, func(body []byte) error { return json.Unmarshal(body, &d.targets) })
+	var byName map[string]*target
+	err = ctx.Restore.All(ctx.UID, targetsSection, jsonFormat, func(body []byte) error { return json.Unmarshal(body, &byName) })
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		d.life.Targets = append(d.life.Targets, byName[name])
+	}
+	return err
 }
 
 func (d *distributor) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	if d.encoded == nil {
-		d.encoded = mustJSON(d.targets)
+	if d.life.Changed {
+		byName := map[string]*target{}
+		for _, t := range d.life.Targets {
+			name := t.Name.String()
+			for byName[name] != nil { // a.b with c, and a with b.c
+				name += "'"
+			}
+			byName[name] = t
+		}
+		d.encoded, d.life.Changed = mustJSON(byName), false
 	}
 	s.AddBytes(d.ctx.Section(targetsSection, state.Union, jsonFormat), d.encoded)
-	d.stops.Snapshot(d.ctx, s)
+	d.life.Stops.Snapshot(d.ctx, s)
 	return nil
 }
 
@@ -90,86 +90,64 @@ func (d *distributor) Close() error {
 	return nil
 }
 
-func (d *distributor) stop(source *replica.Table, reason error) error {
-	delete(d.feeds, source.ID)
-	if err := d.stops.Stop(source, reason); err != nil {
-		return err
-	}
-	d.abandon(source)
-	return d.stopBroken()
+func (d *distributor) tableOf(name replica.Name) Table {
+	return Table{d.sink.catalog, name.Database, name.Table}
 }
 
-func (d *distributor) abandon(source *replica.Table) {
-	for _, t := range d.targets {
-		t.Abandon(source)
+// Flush does nothing, because the distributor holds no rows.
+func (keptTables) Flush() error { return nil }
+
+// Drop keeps the table: other engines may rely on its history.
+func (keptTables) Drop(*target) bool { return false }
+
+// Left keeps a copy that is under way, for the next source of the target.
+func (keptTables) Left(*target) {}
+
+func (d keptTables) Failure(name replica.Name, err error) error { return d.tableOf(name).failure(err) }
+func (d keptTables) Warn(name replica.Name, text string)        { d.ctx.Log.Warn(text, "table", name.String()) }
+
+// Route renames no table. Package pipeline asks for a new copy of a renamed source instead.
+func (d keptTables) Route(b *replica.Batch) ([]replica.Name, error) {
+	source := b.Table
+	var before []replica.Name
+	for _, t := range d.life.TargetsOf(source.ID) {
+		before = append(before, t.Name)
 	}
-	d.encoded = nil
+	gone, fresh := d.life.Moves(source.ID, source.Targets)
+	for _, t := range gone {
+		d.life.Leave(t, source.ID)
+	}
+	if b.Kind != replica.Reload && len(before) > 0 && len(fresh) > 0 {
+		return nil, refusef("iceberg: the earlier rows of %s are in %v, and it is now routed to %v, because it was renamed or the routes have "+
+			"changed", source.Source, before, source.Targets)
+	}
+	for _, t := range d.life.TargetsOf(source.ID) {
+		t.Names[source.ID] = source.Source
+	}
+	return source.Targets, nil
 }
 
-// stopBroken stops the sources of the targets whose new copies cannot be completed.
-func (d *distributor) stopBroken() error {
-	for _, t := range d.targets {
-		if t.Broken == "" {
-			continue
-		}
-		for id, name := range t.Names {
-			if !d.stops.Stopped(id) { // stop goes on with the others
-				return d.stop(&replica.Table{ID: id, Source: name}, d.tableOf(t.Name).failure(errors.New(t.Broken)))
-			}
-		}
+func (d keptTables) Bind(b *replica.Batch, name replica.Name) error {
+	err := d.bind(b, name)
+	for try := 1; errors.Is(err, errConflict) && try < editTries; try++ {
+		err = d.bind(b, name)
 	}
-	return nil
+	return err
 }
 
-func (d *distributor) take(b *replica.Batch) error {
-	switch {
-	case b.Kind == replica.Drop:
-		return d.drop(b.Table)
-	case b.Kind == replica.Halt:
-		d.abandon(b.Table)
-		return nil
-	case b.Kind == replica.Schema, b.Kind == replica.Reload:
-		return d.announce(b)
-	case d.feeds[b.Table.ID] == nil: // a restored source may report a change before it announces the table
-		if err := d.announce(b); err != nil {
-			return err
-		}
-	}
-	for _, f := range d.feeds[b.Table.ID] {
-		if err := cmp.Or(f.target.Writable(f.target.Names), f.target.CheckDeletes(b.Table, &b.Rows)); err != nil {
-			return d.tableOf(f.target.Name).failure(refusal{err})
-		}
-		err := d.confirm(f.target, b)
-		switch t := f.target; {
-		case err != nil, slices.Contains(b.Spared, t.Name):
-		case b.Kind == replica.Rows:
-			err = d.distribute(f, &b.Rows)
-		case b.Kind == replica.Truncate:
-			err = d.truncate(f, b)
-		case b.Kind == replica.SnapshotEnd:
-			d.endSnapshot(f)
-		}
+func (d keptTables) Feed(source *replica.Table, targets []*target) (feeds []*feed, _ error) {
+	for _, t := range targets {
+		f, err := newFeed(t, source)
 		if err != nil {
-			return d.tableOf(f.target.Name).failure(err)
+			return nil, d.Failure(t.Name, err)
 		}
+		feeds = append(feeds, f)
 	}
-	return nil
+	return feeds, nil
 }
 
-// endSnapshot publishes the new copy of a target, unless that awaits another source.
-func (d *distributor) endSnapshot(f *feed) {
-	t := f.target
-	grouped := len(t.Awaited) > 0
-	complete := t.SnapshotEnded(f.source.ID)
-	d.encoded = nil
-	if t.Copying != nil && complete && (grouped || *t.Copying == f.source.ID) {
-		t.Copying = nil
-		d.broadcast(&f.route, piece{Kind: endPiece})
-	}
-}
-
-// confirm loads a restored target before the writers do, which cannot stop a table if it was dropped meanwhile.
-func (d *distributor) confirm(t *target, b *replica.Batch) error {
+// Confirm loads a restored target before the writers do, which cannot stop a table if it was dropped meanwhile.
+func (d keptTables) Confirm(t *target, b *replica.Batch) error {
 	if t.confirmed {
 		return nil
 	}
@@ -179,68 +157,41 @@ func (d *distributor) confirm(t *target, b *replica.Batch) error {
 	return err
 }
 
-func (d *distributor) tableOf(name replica.Name) Table {
-	return Table{d.sink.catalog, name.Database, name.Table}
-}
-
-// targetsOf returns the names of the targets that a source has fed so far.
-func (d *distributor) targetsOf(id uint64) (names []string) {
-	for name, t := range d.targets {
-		if t.Sources[id] != nil {
-			names = append(names, name)
+func (d keptTables) Write(feeds []*feed, b *replica.Batch) error {
+	for _, f := range feeds {
+		if slices.Contains(b.Spared, f.target.Name) {
+			continue
 		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-// leave ends the rows of a source in a target, which keeps those that it has.
-func (d *distributor) leave(t *target, id uint64) {
-	t.Leave(&replica.Table{ID: id, Source: t.Names[id]})
-	delete(t.Names, id)
-	d.encoded = nil
-}
-
-// announce binds the source table of a batch to its targets, and alters those.
-func (d *distributor) announce(b *replica.Batch) error {
-	source := b.Table
-	before, now := d.targetsOf(source.ID), make([]string, len(source.Targets))
-	for i, name := range source.Targets {
-		now[i] = name.String()
-	}
-	for _, name := range before {
-		if !slices.Contains(now, name) {
-			d.leave(d.targets[name], source.ID)
-		}
-	}
-	isNew := func(name string) bool { return !slices.Contains(before, name) }
-	if b.Kind != replica.Reload && len(before) > 0 && slices.ContainsFunc(now, isNew) {
-		return refusef("iceberg: the earlier rows of %s are in %v, and it is now routed to %v, because it was renamed or the routes have "+
-			"changed", source.Source, before, now)
-	}
-	d.feeds[source.ID] = nil
-	for _, name := range source.Targets {
-		f, err := d.bind(b, name)
-		for try := 1; errors.Is(err, errConflict) && try < editTries; try++ {
-			f, err = d.bind(b, name)
-		}
+		rows, err := f.convert(&b.Rows)
 		if err != nil {
-			return d.tableOf(name).failure(err)
+			return d.Failure(f.target.Name, replica.Refusal{Err: err})
 		}
-		d.feeds[source.ID] = append(d.feeds[source.ID], f)
+		if f.target.NoteRows() {
+			d.life.Changed = true
+		}
+		d.deal(&f.route, &rows, flow.HashString(f.target.UUID))
 	}
 	return nil
 }
 
-// bind lets a target follow the source table of a batch, and begins a new copy for a Reload. After an error the target is as it was.
-func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
-	source, reload, t := b.Table, b.Kind == replica.Reload, d.targets[name.String()]
-	if t != nil && !reload && t.Sources[source.ID].Matches(source) && !t.Sources[source.ID].Behind(d.options.Policy) {
-		if t.Names[source.ID] != source.Source {
-			t.Names[source.ID], d.encoded = source.Source, nil
-		}
-		return newFeed(t, source)
+func (d keptTables) Truncate(feeds []*feed, t *target) {
+	d.broadcast(&feeds[indexOfFeed(feeds, t)].route, piece{Kind: truncatePiece})
+}
+
+func (d keptTables) Publish(feeds []*feed, t *target, grouped bool) {
+	if f := feeds[indexOfFeed(feeds, t)]; t.Copying != nil && (grouped || *t.Copying == f.source.ID) {
+		t.Copying = nil
+		d.broadcast(&f.route, piece{Kind: endPiece})
 	}
+}
+
+func indexOfFeed(feeds []*feed, t *target) int {
+	return slices.IndexFunc(feeds, func(f *feed) bool { return f.target == t })
+}
+
+// bind is one attempt of Bind.
+func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
+	source := b.Table
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
 	loaded, t, err := d.load(ctx, b, name)
@@ -248,27 +199,31 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 		err = d.evictNamesakes(t, source)
 	}
 	if err != nil {
-		return nil, err
+		return err
+	}
+	layout, start, err := d.life.Start(t, b)
+	if err != nil {
+		return replica.Refusal{Err: err}
 	}
 	next := *t
-	next.Layout, next.Names = *t.Clone(), maps.Clone(t.Names)
+	next.Layout, next.Names = *layout, maps.Clone(t.Names)
 	next.Names[source.ID] = source.Source
-	replaces, err := d.join(&next, b)
-	var change *schemaChange
-	if err == nil {
-		change, err = next.follow(loaded, source, d.options.Policy, d.warner(t))
-	}
+	replaces := d.piecesOf(start, &next, source)
+	change, err := next.follow(loaded, source, d.options.Policy, d.life.Warner(t))
 	if err != nil {
-		return nil, refusal{err}
+		return replica.Refusal{Err: err}
 	}
 	f, err := newFeed(&next, source)
 	if err == nil && change != nil && len(change.Add) > 0 {
 		err = d.reserve(ctx, loaded, &next)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	*t, f.target, d.targets[name.String()], d.encoded = next, t, t, nil
+	*t = next
+	if _, known := d.life.Named(name); !known {
+		d.life.Targets = append(d.life.Targets, t)
+	}
 	for _, kind := range replaces {
 		d.broadcast(&f.route, piece{Kind: kind})
 	}
@@ -276,14 +231,16 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 		d.broadcast(&f.route, piece{Kind: schemaPiece, Change: string(mustJSON(change))})
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Sources)) { // the other sources of the target
-		at := slices.IndexFunc(d.feeds[id], func(other *feed) bool { return other.target == t })
-		if at >= 0 && id != source.ID && !slices.Contains(t.Due, id) {
-			if d.feeds[id][at], err = newFeed(t, d.feeds[id][at].source); err != nil {
-				return nil, err
+		feeds := d.life.FeedOf(id)
+		if at := indexOfFeed(feeds, t); at >= 0 && !slices.Contains(t.Due, id) {
+			renewed, err := newFeed(t, feeds[at].source)
+			if err != nil {
+				return err
 			}
+			feeds[at] = renewed
 		}
 	}
-	return f, nil
+	return nil
 }
 
 // evictNamesakes stops the other source of a target that last had the name of this one. It was renamed or dropped unnoticed, as while it
@@ -291,8 +248,8 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) (*feed, error) {
 func (d *distributor) evictNamesakes(t *target, source *replica.Table) error {
 	for id, name := range t.Names {
 		if id != source.ID && name == source.Source {
-			d.leave(t, id)
-			return d.stop(&replica.Table{ID: id, Source: name}, fmt.Errorf("iceberg: another table now has the name %s, and its target", name))
+			d.life.Leave(t, id)
+			return d.life.Stop(&replica.Table{ID: id, Source: name}, fmt.Errorf("iceberg: another table now has the name %s, and its target", name))
 		}
 	}
 	return nil
@@ -303,60 +260,32 @@ func (d *distributor) reserve(ctx context.Context, loaded *table, t *target) err
 	t.LastID++
 	err := reserveIDs(ctx, d.catalog, loaded, t.LastID)
 	if connectors.IsPermanent(err) {
-		d.warner(t)(fmt.Sprintf("cannot reserve the ids of new columns, so no other engine may add one until they are committed: %v", err))
+		d.life.Warner(t)(fmt.Sprintf("cannot reserve the ids of new columns, so no other engine may add one until they are committed: %v", err))
 		return nil
 	}
 	return err
 }
 
-func (d *distributor) warner(t *target) func(string) {
-	return func(text string) { d.ctx.Log.Warn(text, "table", t.Name.String()) }
-}
-
-// join decides whether the rows that follow a batch take the place of those that its target has. It returns the pieces that say so.
-func (d *distributor) join(t *target, b *replica.Batch) (pieces []pieceKind, err error) {
-	source, warn := b.Table, d.warner(t)
-	switch begins, joins, err := t.Regroup(b, warn); {
-	case err != nil, joins:
-		return nil, err
-	case begins:
-		t.Copying = &source.ID
-		return []pieceKind{copyPiece}, nil
-	}
-	isNew, copied := t.Sources[source.ID] == nil, b.Kind == replica.Reload
-	var emptied bool
-	left, returns := t.Left[source.Source]
-	if copied && isNew {
-		delete(t.Left, source.Source)
-		t.Merged = t.Merged || len(t.Left)+len(t.Sources) > 0
-		copied = !t.Merged || returns
-		t.Inherited = t.Inherited || returns && left != source.ID && slices.Contains(d.options.Excluded, replica.DropTable)
-	} else if isNew {
-		emptied, err = t.Join(source, d.options.Policy, warn)
-		copied = emptied && left == source.ID && d.options.Snapshots
-	}
-	if copied && !emptied {
-		copied, err = t.Empty(b, d.options.Policy, warn)
-	}
+// piecesOf returns the pieces that tell the writers how a source starts in a target, and records a copy that begins or ends.
+func (d *distributor) piecesOf(start replica.Start, t *target, source *replica.Table) []pieceKind {
 	switch {
-	case err != nil:
-		return nil, err
-	case copied:
+	case start == replica.CopiesRows:
 		t.Copying = &source.ID
-		return []pieceKind{copyPiece}, nil
-	case isNew && t.Copying != nil && t.Sources[*t.Copying] == nil && len(t.Awaited) == 0:
-		warn("the source of a new copy was dropped before its end; the rows of " + source.Source + " replace those of the table")
+		return []pieceKind{copyPiece}
+	case t.Sources[source.ID] == nil && t.Copying != nil && t.Sources[*t.Copying] == nil && len(t.Awaited) == 0:
+		d.life.Warner(t)("the source of a new copy was dropped before its end; the rows of " + source.Source + " replace those of the table")
 		t.Copying = nil
-		return []pieceKind{truncatePiece, endPiece}, nil
-	case emptied:
-		return []pieceKind{truncatePiece}, nil
+		return []pieceKind{truncatePiece, endPiece}
+	case start == replica.DeletesRows:
+		return []pieceKind{truncatePiece}
 	}
-	return nil, nil
+	return nil
 }
 
 // load returns a target with its table. If the job has not written it yet, or for a Reload, it may create it.
 func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.Name) (*table, *target, error) {
-	to, t := d.tableOf(name), d.targets[name.String()]
+	to := d.tableOf(name)
+	t, _ := d.life.Named(name) // nil if it is new
 	loaded, err := to.load(ctx, d.catalog)
 	absent := errors.Is(err, ErrNotExist)
 	switch {
@@ -371,10 +300,11 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		return loaded, t, nil
 	case b.Kind != replica.Reload:
 		return nil, nil, refusef("it was dropped or replaced")
-	default:
-		if err := d.forget(t, b.Table); err != nil {
+	default: // only the source that is copied again has its rows in the new table
+		if err := d.life.StopSources(t, fmt.Errorf("iceberg: table %s was dropped or replaced", name), b.Table.ID); err != nil {
 			return nil, nil, err
 		}
+		d.life.Remove(t)
 	}
 	if absent {
 		if loaded, err = d.create(ctx, b.Table, name); err != nil {
@@ -382,13 +312,13 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		}
 	}
 	if _, err := indexedSettingsOf(loaded, d.options.Properties, true); err != nil {
-		return nil, nil, refusal{err}
+		return nil, nil, replica.Refusal{Err: err}
 	}
 	loaded.files.report(d.ctx.Log, to)
 	d.warnOfGrowth(loaded, name)
 	head := loaded.head(mainBranch)
 	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
-	t = &target{Name: name, UUID: loaded.UUID, Names: map[uint64]string{}, confirmed: true}
+	t = &target{Target: replica.Target{Name: name, Names: map[uint64]string{}}, UUID: loaded.UUID, confirmed: true}
 	if head == nil || head.Summary["total-records"] == "0" {
 		t.Archive = replica.NewArchive(d.options)
 	} else if d.options.Snapshots && !replaces {
@@ -398,22 +328,6 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
 	}
 	return loaded, t, nil
-}
-
-// forget ends the record of a table that was dropped. It stops its sources, except for the one that is copied again.
-func (d *distributor) forget(t *target, copied *replica.Table) error {
-	for _, id := range slices.Sorted(maps.Keys(t.Sources)) {
-		if id == copied.ID {
-			continue
-		}
-		reason := fmt.Errorf("iceberg: table %s was dropped or replaced", t.Name)
-		if err := d.stop(&replica.Table{ID: id, Source: t.Names[id]}, reason); err != nil {
-			return err
-		}
-	}
-	delete(d.targets, t.Name.String())
-	d.encoded = nil
-	return nil
 }
 
 func (d *distributor) create(ctx context.Context, source *replica.Table, name replica.Name) (*table, error) {
@@ -433,7 +347,7 @@ func (d *distributor) create(ctx context.Context, source *replica.Table, name re
 		}
 	}
 	if _, err := def.draft(); err != nil {
-		return nil, refusal{err}
+		return nil, replica.Refusal{Err: err}
 	}
 	to := d.tableOf(name)
 	if err := to.create(ctx, d.catalog, def); err != nil && !errors.Is(err, ErrExist) {
@@ -453,44 +367,6 @@ func refusedName(err error, source *replica.Table) error {
 
 // isIdentifier reports whether Iceberg allows an identifier field to have a type.
 func isIdentifier(t types.Type) bool { return t.NotNull && t.Comparable() && !t.IsFloating() }
-
-func (d *distributor) truncate(f *feed, b *replica.Batch) error {
-	emptied, err := f.target.Empty(b, d.options.Policy, d.warner(f.target))
-	if err != nil {
-		return refusal{err}
-	}
-	if emptied {
-		d.encoded = nil
-		d.broadcast(&f.route, piece{Kind: truncatePiece})
-	}
-	return nil
-}
-
-// drop uses only the ID and the name of the source.
-func (d *distributor) drop(source *replica.Table) error {
-	what := source.Source + " was dropped, or is no longer selected"
-	if _, err := d.options.Applies(replica.DropTable, what); err != nil {
-		return err
-	}
-	for _, name := range d.targetsOf(source.ID) {
-		d.warner(d.targets[name])(what + "; the Iceberg table is kept")
-		d.leave(d.targets[name], source.ID)
-	}
-	delete(d.feeds, source.ID)
-	return nil
-}
-
-func (d *distributor) distribute(f *feed, in *column.Batch) error {
-	b, err := f.convert(in)
-	if err != nil {
-		return refusal{err}
-	}
-	if f.target.NoteRows() {
-		d.encoded = nil
-	}
-	d.deal(&f.route, &b, flow.HashString(f.target.UUID))
-	return nil
-}
 
 // feed converts the rows of one source table for one target. They get all the fields that are in use there.
 type feed struct {

@@ -123,7 +123,7 @@ func TestMergedTablesAreCopiedAgainTogether(t *testing.T) {
 	j.commitAll()
 	j.want("t", "id, v", "[public.s1 x]", "[public.s4 x]")
 	j.wantWarning("lacks the rows of [public.s3]")
-	if stops := j.own.stops.States(); stops != nil {
+	if stops := j.own.life.Stops.States(); stops != nil {
 		t.Errorf("tables are stopped: %s", stops)
 	}
 }
@@ -145,8 +145,8 @@ func TestIncompleteCopyOfMergedTablesStopsThem(t *testing.T) {
 		j.copyRow(later, int64(5), int64(1))
 		j.commitAll()
 		j.want("t", "id, v", "[1 0]", "[2 0]", "[3 0]")
-		if !j.own.stops.Stopped(one.ID) || !j.own.stops.Stopped(later.ID) {
-			t.Errorf("after a batch of kind %d, only these are stopped: %s", kind, j.own.stops.States())
+		if !j.own.life.Stops.Stopped(one.ID) || !j.own.life.Stops.Stopped(later.ID) {
+			t.Errorf("after a batch of kind %d, only these are stopped: %s", kind, j.own.life.Stops.States())
 		}
 		j.reloadGroup("b", later, one, two)
 		for _, table := range []*replica.Table{later, one, two} {

@@ -168,7 +168,7 @@ func TestThousandTables(t *testing.T) {
 	}
 	for id := range uint64(1000) {
 		source := wideTable(id)
-		check(t, j.own.take(&replica.Batch{Table: source, Rows: wideRows(source, 0, 500)}))
+		check(t, j.own.life.Take(&replica.Batch{Table: source, Rows: wideRows(source, 0, 500)}))
 	}
 	measure()
 	j.barrier(false)
@@ -198,7 +198,7 @@ func BenchmarkTablesSnapshot(b *testing.B) {
 		for row := range rows.N {
 			rows.Columns[0].Ints[row] = int64(i*column.BatchRows + row)
 		}
-		check(b, j.own.take(&replica.Batch{Table: source, Rows: *rows}))
+		check(b, j.own.life.Take(&replica.Batch{Table: source, Rows: *rows}))
 	}
 	j.commitAll()
 }

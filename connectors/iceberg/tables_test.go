@@ -516,7 +516,7 @@ func TestSchemaChangeBehaviors(t *testing.T) {
 			continue
 		}
 		j.announce(next)
-		if j.own.stops.Stopped(next.ID) {
+		if j.own.life.Stops.Stopped(next.ID) {
 			j.wantStop(c.want)
 			continue
 		}
@@ -535,7 +535,7 @@ func TestSchemaChangeBehaviors(t *testing.T) {
 
 func (j *tablesJob) wantStop(text string) {
 	j.t.Helper()
-	if got := fmt.Sprintf("%s", j.own.stops.States()); !strings.Contains(got, text) {
+	if got := fmt.Sprintf("%s", j.own.life.Stops.States()); !strings.Contains(got, text) {
 		j.t.Errorf("no table was stopped for %q: %s", text, got)
 	}
 }

@@ -16,13 +16,10 @@ import (
 // target is the job's record of a table. Checkpoints keep it as JSON. It is ahead of the catalog by the changes that are not
 // committed yet.
 type target struct {
-	replica.Layout
-	Name replica.Name `json:"name"`
-	UUID string       `json:"uuid"`
+	replica.Target
+	UUID string `json:"uuid"`
 	// Stored are the Fields as Iceberg has them.
 	Stored []field `json:"stored"`
-	// Names has the name of each source, by its ID.
-	Names map[uint64]string `json:"names"`
 	// Copying is the ID of the source whose new copy is held back; nil for none.
 	Copying *uint64 `json:"copying,omitempty"`
 

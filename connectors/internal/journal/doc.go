@@ -2,7 +2,7 @@
 // ClickHouse and Elasticsearch. It records the rows and schema changes of each checkpoint as a list of steps, and applies those once the
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
-// Read in this order: store.go (what a connector provides), step.go, shape.go, sink.go, planner.go (tables to targets), writer.go
+// Read in this order: store.go (what a connector provides), step.go, shape.go, sink.go, planner.go (targets to steps), writer.go
 // (steps to committables), heldkeys.go, committer.go, pace.go, values.go, rounding.go and text.go.
 //
 // Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.

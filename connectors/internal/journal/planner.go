@@ -13,13 +13,10 @@ import (
 // target is the job's record of a table of the server.
 type target struct {
 	// ID is the version of the step that has created it.
-	ID   uint64       `json:"id"`
-	Name replica.Name `json:"name"`
+	ID uint64 `json:"id"`
+	replica.Target
 	// Routed is Name as the routes spell it.
 	Routed replica.Name `json:"routed"`
-	replica.Layout
-	// Names has the names of the sources, by ID.
-	Names map[uint64]string `json:"names"`
 	// Copy is the table that gets the rows while a new copy is made. Copied is the version at which the last one began.
 	Copy     replica.Name `json:"copy,omitzero"`
 	Copied   uint64       `json:"copied,omitempty"`
@@ -30,13 +27,12 @@ type target struct {
 
 func (t *target) copying() bool { return t.Copy.Table != "" }
 
-// planner turns the changes of source tables into steps. Its errors say that a target cannot take a table.
+// planner turns the decisions of its Lifecycle into steps. With the writer, it implements replica.Tables.
 type planner struct {
+	replica.Lifecycle[*target, *feed]
 	server  Server
-	options replica.Options
 	warn    func(text string)
-	targets []*target // they are its state
-	version uint64    // of the next step
+	version uint64 // of the next step
 	steps   []*Step
 }
 
@@ -48,36 +44,60 @@ func (p *planner) step(a Action, t *target) *Step {
 	return s
 }
 
-func (p *planner) targetsOf(source uint64) (all []*target) {
-	for _, t := range p.targets {
-		if t.Sources[source] != nil {
-			all = append(all, t)
-		}
-	}
-	return all
-}
-
+// named returns nil if there is no such target.
 func (p *planner) named(name replica.Name) *target {
-	if at := slices.IndexFunc(p.targets, func(t *target) bool { return t.Name == name }); at >= 0 {
-		return p.targets[at]
-	}
-	return nil
+	t, _ := p.Named(name)
+	return t
 }
 
-// announce binds the source table of a batch to its targets, and alters those. For a Reload it begins a new copy.
-func (p *planner) announce(b *replica.Batch) error {
-	names, err := p.reroute(b.Table, b.Kind == replica.Reload)
-	for i := 0; err == nil && i < len(names); i++ {
-		if err = p.bind(b, names[i]); err != nil {
-			err = fmt.Errorf("%s: %w", names[i], err)
-		}
+// refusal marks an error of the planner, all of which say that a target cannot take a table.
+func refusal(err error) error {
+	if err == nil {
+		return nil
 	}
-	for _, name := range b.Table.Targets {
-		if t := p.named(p.server.Place(name)); t != nil && t.Sources[b.Table.ID] != nil {
+	return replica.Refusal{Err: err}
+}
+
+func (p *planner) Route(b *replica.Batch) ([]replica.Name, error) {
+	names, err := p.reroute(b.Table, b.Kind == replica.Reload)
+	p.noteRoutes(b.Table)
+	return names, refusal(err)
+}
+
+func (p *planner) Bind(b *replica.Batch, name replica.Name) error {
+	defer p.noteRoutes(b.Table)
+	return refusal(p.bind(b, name))
+}
+
+// noteRoutes sets Routed in the targets of a source.
+func (p *planner) noteRoutes(source *replica.Table) {
+	for _, name := range source.Targets {
+		if t := p.named(p.server.Place(name)); t != nil && t.Sources[source.ID] != nil {
 			t.Routed = name
 		}
 	}
-	return err
+}
+
+// Confirm does nothing: the committer finds what has happened to a table.
+func (*planner) Confirm(*target, *replica.Batch) error { return nil }
+
+func (*planner) Failure(name replica.Name, err error) error { return fmt.Errorf("%s: %w", name, err) }
+func (p *planner) Warn(_ replica.Name, text string)         { p.warn(text) }
+func (p *planner) Truncate(_ *feed, t *target)              { p.step(Truncate, t) }
+func (p *planner) Publish(_ *feed, t *target, _ bool)       { p.swap(t) }
+
+func (p *planner) Drop(t *target) bool {
+	p.abandonCopy(t)
+	p.step(Drop, t)
+	return true
+}
+
+// Left gives up a copy that is under way, unless the next source of the target must continue it.
+func (p *planner) Left(t *target) {
+	if !t.Reshaped && len(t.Awaited) == 0 {
+		p.abandonCopy(t)
+		t.Emptied = false
+	}
 }
 
 // reroute returns the targets of a source, after it has renamed those that follow a renamed source.
@@ -95,15 +115,14 @@ func (p *planner) reroute(source *replica.Table, reloads bool) (names []replica.
 			names = append(names, placed)
 		}
 	}
-	bound := p.targetsOf(source.ID)
-	gone := slices.DeleteFunc(slices.Clone(bound), func(t *target) bool { return slices.Contains(names, t.Name) })
-	fresh := slices.DeleteFunc(slices.Clone(names), func(name replica.Name) bool { return slices.Contains(bound, p.named(name)) })
+	bound := p.TargetsOf(source.ID)
+	gone, fresh := p.Moves(source.ID, names)
 	renamed := len(gone) > 0 && gone[0].Names[source.ID] != source.Source
 	switch {
 	case len(bound) == 0 || len(fresh) == 0:
-	case renamed && p.options.Behavior == replica.Exception:
+	case renamed && p.Options.Behavior == replica.Exception:
 		return nil, fmt.Errorf("%s was renamed to %s, and schema.change.behavior is 'exception'", gone[0].Names[source.ID], source.Source)
-	case renamed && p.options.Behavior == replica.Ignore:
+	case renamed && p.Options.Behavior == replica.Ignore:
 		p.warn(fmt.Sprintf("%s was renamed to %s; its target keeps its name", gone[0].Names[source.ID], source.Source))
 		names = nil
 		for _, t := range bound {
@@ -121,9 +140,9 @@ func (p *planner) reroute(source *replica.Table, reloads bool) (names []replica.
 			fresh[0])
 	}
 	for _, t := range gone {
-		p.leave(t, source)
+		p.Leave(t, source.ID)
 	}
-	for _, t := range p.targetsOf(source.ID) {
+	for _, t := range p.TargetsOf(source.ID) {
 		t.Names[source.ID] = source.Source
 	}
 	return names, nil
@@ -155,9 +174,9 @@ func (p *planner) rename(t *target, name replica.Name) {
 }
 
 func (p *planner) bind(b *replica.Batch, name replica.Name) error {
-	source, reloads, t := b.Table, b.Kind == replica.Reload, p.named(name)
+	source, t := b.Table, p.named(name)
 	if t != nil && t.superseded(source) {
-		if p.options.Behavior == replica.Ignore || p.options.Behavior == replica.Exception {
+		if p.Options.Behavior == replica.Ignore || p.Options.Behavior == replica.Exception {
 			return fmt.Errorf("it has the rows of the table that was named %s before; let schema.change.behavior rename it", source.Source)
 		}
 		p.vacate(name)
@@ -166,25 +185,19 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	if t == nil {
 		return p.create(b, name)
 	}
-	if !reloads && t.Sources[source.ID].Matches(source) && !t.Sources[source.ID].Behind(p.options.Policy) {
-		return nil
-	}
-	// A table that returns to the selection has a snapshot, and its readers keep the old rows until that ends.
-	left, hasLeft := t.Left[source.Source]
-	returns := hasLeft && left == source.ID && p.options.Snapshots
-	next, visible := t.Clone(), t.visible()
-	truncates, copies, err := p.join(next, b)
+	next, start, err := p.start(t, b)
 	if err != nil {
 		return err
 	}
-	edits, err := next.Follow(source, rules{}, p.options.Policy, p.warn)
+	visible := t.visible()
+	edits, err := next.Follow(source, rules{}, p.Options.Policy, p.warn)
 	if err != nil {
 		return err
 	}
 	rekeyed := !slices.Equal(t.Key, next.Key)
 	reshapes := len(edits) > 0 || rekeyed
 	switch {
-	case copies, returns && truncates, next.Emptied && t.copying() && reshapes:
+	case start == replica.CopiesRows, next.Emptied && t.copying() && reshapes:
 		t.Layout = *next
 		p.beginCopy(t, visible, reshapes)
 	case rekeyed, next.Emptied && slices.ContainsFunc(edits, t.replaces):
@@ -192,7 +205,7 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 		p.beginCopy(t, visible, true)
 		p.swap(t)
 	default:
-		if truncates {
+		if start == replica.DeletesRows {
 			p.step(Truncate, t)
 		}
 		p.alter(t, edits)
@@ -202,19 +215,14 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	return nil
 }
 
-// join reports whether the rows of a target are deleted before those that follow a batch, and whether these begin a new copy.
-func (p *planner) join(l *replica.Layout, b *replica.Batch) (truncates, copies bool, err error) {
-	begins, joins, err := l.Regroup(b, p.warn)
-	if err != nil || begins || joins {
-		return false, begins, err
+// start is Lifecycle.Start. It empties an archive whose first snapshot begins again: unlike a copy, that spares a table which the
+// committer has refused to adopt.
+func (p *planner) start(t *target, b *replica.Batch) (*replica.Layout, replica.Start, error) {
+	next, start, err := p.Start(t, b)
+	if start == replica.CopiesRows && next.Filling && p.Options.Archives(b.Table) {
+		start = replica.DeletesRows
 	}
-	if truncates, err = l.Join(b.Table, p.options.Policy, p.warn); err == nil && b.Kind == replica.Reload {
-		copies, err = l.Empty(b, p.options.Policy, p.warn)
-	}
-	if copies && l.Filling && p.options.Archives(b.Table) { // unlike a copy, this spares a table that the committer has refused to adopt
-		return true, false, err
-	}
-	return truncates, copies, err
+	return next, start, err
 }
 
 // replaces reports whether an edit drops a field that identifies rows, or the only one, so that the table cannot be altered.
@@ -224,8 +232,8 @@ func (t *target) replaces(e replica.Edit) bool {
 
 func (p *planner) create(b *replica.Batch, name replica.Name) error {
 	source := b.Table
-	t := &target{ID: p.version, Name: name, Names: map[uint64]string{source.ID: source.Source}}
-	t.Archive = replica.NewArchive(p.options)
+	t := &target{ID: p.version, Target: replica.Target{Name: name, Names: map[uint64]string{source.ID: source.Source}}}
+	t.Archive = replica.NewArchive(p.Options)
 	for _, c := range source.Columns {
 		f, err := rules{}.NewField(c.Field, &t.LastID)
 		if err != nil {
@@ -234,17 +242,20 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 		f.Native = c.Native
 		t.Fields = append(t.Fields, f)
 	}
-	if _, err := t.Follow(source, rules{}, p.options.Policy, p.warn); err != nil {
+	next, start, err := p.start(t, b)
+	if err != nil {
 		return err
 	}
-	p.targets = append(p.targets, t)
+	if _, err := next.Follow(source, rules{}, p.Options.Policy, p.warn); err != nil {
+		return err
+	}
+	t.Layout, p.Targets = *next, append(p.Targets, t)
 	created := p.step(Create, t)
-	_, copies, err := p.join(&t.Layout, b)
-	if copies {
+	if start == replica.CopiesRows {
 		created.Replaced = b.Requested()
 		p.beginCopy(t, t.visible(), false)
 	}
-	return err
+	return nil
 }
 
 // alter appends a step for each edit, with the fields that it leaves.
@@ -289,55 +300,10 @@ func (p *planner) swap(t *target) {
 	}
 }
 
-func (p *planner) truncate(b *replica.Batch) error {
-	for _, t := range p.targetsOf(b.Table.ID) {
-		emptied, err := t.Empty(b, p.options.Policy, p.warn)
-		if err != nil {
-			return fmt.Errorf("%s: %w", t.Name, err)
-		} else if emptied {
-			p.step(Truncate, t)
-		}
-	}
-	return nil
-}
-
-// leave ends a source's part in a target. A copy that is under way stays unfinished, and the next source of the target continues it.
-func (p *planner) leave(t *target, source *replica.Table) {
-	t.Leave(source)
-	if !t.Reshaped && len(t.Awaited) == 0 {
-		p.abandonCopy(t)
-		t.Emptied = false
-	}
-	delete(t.Names, source.ID)
-}
-
-// drop drops the targets of a source only if that is gone, so that no edit of the selection loses a table.
-func (p *planner) drop(source *replica.Table, gone bool) error {
-	what := source.Source + " is no longer selected"
-	if gone {
-		what = source.Source + " was dropped"
-	}
-	for _, t := range p.targetsOf(source.ID) {
-		applies, err := p.options.Applies(replica.DropTable, what)
-		switch {
-		case err != nil:
-			return err
-		case applies && gone && !t.Merged:
-			p.abandonCopy(t)
-			p.step(Drop, t)
-			p.targets = slices.DeleteFunc(p.targets, func(other *target) bool { return other == t })
-		default:
-			p.warn(fmt.Sprintf("%s; %s keeps its rows", what, t.Name))
-			p.leave(t, source)
-		}
-	}
-	return nil
-}
-
 // write appends a step for n rows of a source, whose columns have some types.
 func (p *planner) write(t *target, source uint64, ts []types.Type, n int) *Step {
 	s := p.step(Write, t)
-	s.Types, s.Complete = ts, p.options.Snapshots || t.Copied > 0
+	s.Types, s.Complete = ts, p.Options.Snapshots || t.Copied > 0
 	for i, f := range t.Fields {
 		s.Columns = append(s.Columns, t.Sources[source].ColumnOf(f.ID))
 		if len(t.Key) == 0 && s.Columns[i] < 0 && t.InUse(f.ID) {

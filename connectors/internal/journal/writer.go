@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -53,10 +52,9 @@ const stateFormat = "journal.targets/1"
 // writer collects the steps of a checkpoint.
 type writer struct {
 	planner
-	state  state // its Targets are nil after a change
+	state  state
 	id     string
 	store  Store
-	stops  *replica.Stops
 	budget int // what is left of it
 	spent  int // by the steps since the last commit
 	// pending has the commits of this attempt that are not applied yet, in order.
@@ -67,7 +65,6 @@ type writer struct {
 	restored uint64
 	swept    bool
 
-	feeds     map[uint64]*feed // by the ID of the source table
 	holding   []*feed
 	heldBytes int
 	heldKeys  heldKeys
@@ -108,20 +105,21 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 	}
 	ctx.DescribeWriter(connectors.WriterInfo{Destination: s.Server.String()})
 	w := &writer{
-		planner: planner{server: s.Server, options: s.Options, warn: func(text string) { ctx.Log.Warn(text) }},
+		planner: planner{server: s.Server, warn: func(text string) { ctx.Log.Warn(text) }},
 		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
-		budget: cmp.Or(s.Budget, defaultBudget), lease: ctx.AwaitLease, feeds: map[uint64]*feed{},
+		budget: cmp.Or(s.Budget, defaultBudget), lease: ctx.AwaitLease,
 		heldKeys: heldKeys{by: map[uint64]*feed{}},
 		pacer:    pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
-	if w.stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
+	w.Options, w.Tables, w.Changed = s.Options, tables{w}, true
+	if w.Stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
 		return nil, err
 	}
 	for _, encoded := range states {
 		if err := json.Unmarshal(encoded, &w.state); err != nil || w.state.Format != stateFormat {
 			return nil, connectors.Permanent(errors.Join(fmt.Errorf("the sink's state does not have the format %s", stateFormat), err))
 		}
-		if err := json.Unmarshal(w.state.Targets, &w.targets); err != nil {
+		if err := json.Unmarshal(w.state.Targets, &w.Targets); err != nil {
 			return nil, err
 		}
 	}
@@ -141,104 +139,21 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 }
 
 func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
-	if !w.stops.Admit(b) {
-		return nil
-	}
 	if err := w.pace(); err != nil {
 		return err
 	}
-	id := b.Table.ID
-	if f := w.feeds[id]; f != nil && b.Kind == replica.Rows && f.writable(b) == nil {
-		return w.hold(f, b)
-	}
-	if err := w.flush(); err != nil {
-		return err
-	}
-	w.state.Targets = nil
-	if err := w.plan(b); err != nil {
-		return w.stop(b.Table, err)
-	}
-	if b.Kind == replica.Rows {
-		return w.hold(w.feeds[id], b)
-	}
-	return w.stopBroken()
+	return w.Take(b)
 }
 
-func (f *feed) writable(b *replica.Batch) error {
-	for _, t := range f.targets {
-		if err := cmp.Or(t.Writable(t.Names), t.CheckDeletes(b.Table, &b.Rows)); err != nil {
-			return fmt.Errorf("%s: %w", t.Name, err)
-		}
-	}
-	return nil
-}
+// tables is the writer as a replica.Tables, whose Write and Flush differ from those of a connectors.Writer.
+type tables struct{ *writer }
 
-func (w *writer) stop(source *replica.Table, reason error) error {
-	delete(w.feeds, source.ID)
-	if err := w.stops.Stop(source, reason); err != nil {
-		return err
-	}
-	w.abandon(source)
-	return w.stopBroken()
-}
+func (t tables) Write(f *feed, b *replica.Batch) error { return t.hold(f, b) }
+func (t tables) Flush() error                          { return t.flush() }
 
-func (w *writer) abandon(source *replica.Table) {
-	for _, t := range w.targets {
-		t.Abandon(source)
-	}
-	w.state.Targets = nil
-}
-
-// stopBroken stops the sources of the targets whose new copies cannot be completed.
-func (w *writer) stopBroken() error {
-	for _, t := range w.targets {
-		if t.Broken == "" {
-			continue
-		}
-		for id, name := range t.Names {
-			if !w.stops.Stopped(id) { // stop goes on with the others
-				return w.stop(&replica.Table{ID: id, Source: name}, fmt.Errorf("%s: %s", t.Name, t.Broken))
-			}
-		}
-	}
-	return nil
-}
-
-func (w *writer) plan(b *replica.Batch) error {
-	id := b.Table.ID
-	if b.Kind == replica.Drop {
-		delete(w.feeds, id)
-		return w.drop(b.Table, b.Gone)
-	}
-	if b.Kind == replica.Halt {
-		w.abandon(b.Table)
-		return nil
-	}
-	// A restored source may report a change before it announces the table.
-	if w.feeds[id] == nil || b.Kind == replica.Schema || b.Kind == replica.Reload {
-		if err := w.announce(b); err != nil {
-			return err
-		}
-		ts := b.Table.Types()
-		w.feeds[id] = &feed{source: id, types: ts, forms: column.Forms(ts), targets: w.targetsOf(id)}
-	}
-	if b.Kind == replica.Schema || b.Kind == replica.Reload {
-		return nil
-	}
-	if err := w.feeds[id].writable(b); err != nil {
-		return err
-	}
-	switch b.Kind {
-	case replica.Truncate:
-		return w.truncate(b)
-	case replica.SnapshotEnd:
-		for _, t := range w.feeds[id].targets {
-			if t.SnapshotEnded(id) {
-				w.swap(t)
-			}
-		}
-	}
-	return nil
+func (tables) Feed(source *replica.Table, targets []*target) (*feed, error) {
+	ts := source.Types()
+	return &feed{source: source.ID, types: ts, forms: column.Forms(ts), targets: targets}, nil
 }
 
 func (w *writer) hold(f *feed, b *replica.Batch) error {
@@ -277,7 +192,7 @@ func (w *writer) flush() error {
 				continue
 			}
 			if t.NoteRows() {
-				w.state.Targets = nil
+				w.Changed = true
 			}
 			err = w.keep(w.write(t, f.source, f.types, f.rows.N), body)
 		}
@@ -342,14 +257,15 @@ func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 }
 
 func (w *writer) Snapshot() (_ [][]byte, err error) {
-	if w.state.Targets == nil {
-		if w.state.Targets, err = json.Marshal(w.targets); err != nil {
+	if w.Changed {
+		if w.state.Targets, err = json.Marshal(w.Targets); err != nil {
 			return nil, err
 		}
+		w.Changed = false
 	}
 	w.state.Version = w.version
 	encoded, err := json.Marshal(w.state)
-	return append(w.stops.States(), encoded), err
+	return append(w.Stops.States(), encoded), err
 }
 
 // Committed implements connectors.CommitHearer. It stops the sources of the targets that the committer has stopped.
@@ -369,18 +285,12 @@ func (w *writer) Committed([][]byte) {
 			w.warn("cannot delete the rows that earlier attempts have staged: " + err.Error())
 		}
 	}
-	for _, t := range w.targets {
+	for _, t := range w.Targets {
 		if stop := p.Stopped[t.ID]; stop != nil && !stop.Resumed && stop.Version >= t.Copied {
-			for _, id := range slices.Sorted(maps.Keys(t.Names)) {
-				if source := (&replica.Table{ID: id, Source: t.Names[id]}); !w.stops.Stopped(id) {
-					// It returns no error: where the job must fail instead, the committer has stopped no target.
-					_ = w.stops.Stop(source, errors.New(stop.Reason))
-					w.abandon(source)
-				}
-			}
+			// It returns no error: where the job must fail instead, the committer has stopped no target.
+			_ = w.StopSources(t, errors.New(stop.Reason))
 		}
 	}
-	_ = w.stopBroken() // likewise: only a stop or a Drop breaks a copy, and those have been followed up
 }
 
 func (w *writer) Close() error { return w.store.Close() }
