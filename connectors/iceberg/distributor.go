@@ -38,7 +38,9 @@ type distributor struct {
 // keptTables is the distributor as a replica.Tables. A source has a feed for each of its targets.
 type keptTables struct{ *distributor }
 
-func refusef(format string, args ...any) error { return replica.Refusal{Err: fmt.Errorf(format, args...)} }
+func refusef(format string, args ...any) error {
+	return replica.Refusal{Err: fmt.Errorf(format, args...)}
+}
 
 func (d *distributor) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&d.in}, []operators.OutputPort{&d.out}
@@ -104,7 +106,9 @@ func (keptTables) Drop(*target) bool { return false }
 func (keptTables) Left(*target) {}
 
 func (d keptTables) Failure(name replica.Name, err error) error { return d.tableOf(name).failure(err) }
-func (d keptTables) Warn(name replica.Name, text string)        { d.ctx.Log.Warn(text, "table", name.String()) }
+func (d keptTables) Warn(name replica.Name, text string) {
+	d.ctx.Log.Warn(text, "table", name.String())
+}
 
 // Route renames no table. Package pipeline asks for a new copy of a renamed source instead.
 func (d keptTables) Route(b *replica.Batch) ([]replica.Name, error) {

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,11 +88,8 @@ func (p *Pipeline) check(ctx context.Context, list io.Writer) (c checked, _ erro
 		}
 	}
 	c.warnings = slices.Concat(plan.Warnings, d.unmatchedRules(c.tables), sharedKeys(mapped))
-	switch s := d.sink.(type) {
-	case *kafkaSink:
-		c.checkTopics(s, targets)
-	case storeSink:
-		c.checkRights(ctx, s, targets)
+	if s, ok := d.sink.(targetChecker); ok {
+		s.checkTargets(ctx, &c, targets)
 	}
 	return c, nil
 }
@@ -131,8 +127,9 @@ func (c *checked) report(problem error) {
 	}
 }
 
-// checkTopics finds the names that no topic can have, and the entries of the mapping that give no table its topic.
-func (c *checked) checkTopics(s *kafkaSink, targets []replica.Name) {
+// checkTargets implements targetChecker. It finds the names that no topic can have, and the entries of the mapping that give no table its
+// topic.
+func (s *kafkaSink) checkTargets(_ context.Context, c *checked, targets []replica.Name) {
 	used := map[int]bool{}
 	for _, target := range targets {
 		if topic, err := s.topicOf(target); err == nil && (!topicName.MatchString(topic) || topic == "." || topic == "..") { // listTable has err
@@ -156,27 +153,6 @@ func (c *checked) checkTopics(s *kafkaSink, targets []replica.Name) {
 			c.warnings = append(c.warnings, fmt.Sprintf("the entry for %s in 'sink.tableId-to-topic.mapping' has no effect: %s", rule.topic, reason))
 		}
 	}
-}
-
-// rightsChecker is a journal.Server that can tell which privileges its user lacks.
-type rightsChecker interface {
-	MissingRights(ctx context.Context, targets []replica.Name) (missing []error, err error)
-}
-
-func (c *checked) checkRights(ctx context.Context, s storeSink, targets []replica.Name) {
-	if own, ok := s.Server.(ownServer); ok {
-		s.Server = own.Server
-	}
-	server, ok := s.Server.(rightsChecker)
-	if !ok || ctx.Err() != nil {
-		c.sinkErr = cmp.Or(c.sinkErr, ctx.Err())
-		return
-	}
-	missing, err := server.MissingRights(ctx, targets)
-	for _, problem := range missing {
-		c.report(problem)
-	}
-	c.sinkErr = cmp.Or(c.sinkErr, err)
 }
 
 // ignoredStorage finds the keys that would choose Iceberg's storage under a prefix at which they have no effect. Parse only warns of

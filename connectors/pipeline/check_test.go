@@ -28,7 +28,8 @@ func TestCheckOfTopics(t *testing.T) {
 	} {
 		d := define(t, onlySource+"sink: {type: kafka, properties.bootstrap.servers: '127.0.0.1:1', "+c.keys+"}")
 		var found checked
-		found.checkTopics(d.sink.(*kafkaSink), []replica.Name{{Database: "public", Table: "a"}, {Database: "public", Table: c.table}})
+		targets := []replica.Name{{Database: "public", Table: "a"}, {Database: "public", Table: c.table}}
+		d.sink.(targetChecker).checkTargets(t.Context(), &found, targets)
 		if len(found.problems) != min(1, len(c.problem)) || !strings.Contains(fmt.Sprint(found.problems), c.problem) ||
 			len(found.warnings) != min(1, len(c.warning)) || !strings.Contains(fmt.Sprint(found.warnings), c.warning) {
 			t.Errorf("%+v: got the problems %v and the warnings %q", c, found.problems, found.warnings)

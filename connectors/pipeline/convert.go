@@ -90,7 +90,7 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
-	if _, prints := c.sink.(valuesSink); err == nil && !prints && !c.options.Bounded {
+	if _, compacts := c.sink.(compactor); err == nil && (compacts || c.keepsTables()) && !c.options.Bounded {
 		c.owners, err = openOwners(ctx, c.tracksKeys)
 	}
 	return err
@@ -107,8 +107,8 @@ func (c *converter) warnOfRepeating(s *database.TableSchema) {
 
 // tracksKeys is owners.tracks. A compacted topic counts as a table. Any other is a log, which must get every change.
 func (c *converter) tracksKeys(m *member, shared bool) bool {
-	topics, isKafka := c.sink.(*kafkaSink)
-	if !isKafka {
+	topics, isLog := c.sink.(compactor)
+	if !isLog {
 		return shared || c.merges(m.Source, m.Target)
 	}
 	compacted, known := c.compacted[m.Target]

@@ -2,9 +2,10 @@
 //
 // [Parse] reads a file, and [Pipeline.Job] returns its job. The command "weir run pipeline.yaml" does both.
 //
-// Reading order: pipeline.go, file.go (the YAML), the keys in settings.go, source.go, snapshot.go and sink.go, route.go, transform.go,
-// types.go, mapping.go, convert.go (the operator that turns the source's events into batches) with rows.go, evaluate.go, order.go and
-// owners.go (the keys of merged tables), the sinks values.go, iceberg.go and kafka.go with messages.go and origin.go, check.go.
+// Reading order: pipeline.go, file.go (the YAML), keys.go and registry.go (declared keys, and the types of sources and sinks),
+// settings.go, source.go, snapshot.go and sink.go, route.go, transform.go, types.go, mapping.go, convert.go (the operator that turns the
+// source's events into batches) with rows.go, evaluate.go, order.go and owners.go (the keys of merged tables), the sinks values.go,
+// stores.go, iceberg.go and kafka.go with messages.go and origin.go, check.go.
 //
 // For a running job: status.go reads its checkpoints, renames.go has renamed tables copied, and verify.go compares the source with the
 // targets, through verify_read.go and checksums.go. resync.go replaces the targets of a job that has lost its position.

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
 	_ "github.com/weirstream/weir/connectors/kafka/table" // the options of clients
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/javaregexp"
 	"github.com/weirstream/weir/sql/ast"
@@ -49,21 +50,51 @@ type topicRule struct {
 	topic string
 }
 
+var kafkaSpec = connectorSpec{
+	name: "kafka", title: "Kafka", kind: target.Log, read: (*definition).readKafka,
+	description: "Writes [a message for each change](../connectors/pipeline-kafka.md).",
+	options: slices.Concat([]connector.Option{
+		{Key: "properties.bootstrap.servers", Required: true, Description: "List of the brokers."},
+		{Key: "properties.*", Description: "Properties of the client, as for [Kafka tables](options.md#kafka), also for TLS and SASL."},
+		choice("sink.delivery-guarantee", "`exactly-once` writes in transactions.", "at-least-once", "exactly-once", "none"),
+		{Key: "sink.transactional-id-prefix", Description: "Begins the IDs of the transactions."},
+		{Key: "topic", Description: "One topic for all tables. By default each target has the topic of its name."},
+		{Key: "sink.tableId-to-topic.mapping", Description: "Topics by patterns of tables, as in `public.a:one;public.b\\.*:two`."},
+		choice("partition.strategy", "Which partition gets a message.", "all-to-zero", "hash-by-key"),
+		flagOption("sink.add-tableId-to-header-enabled", false, "Adds headers with the table's name."),
+		{Key: "sink.custom-header", Description: "Further headers, as a list of `name:value`."},
+		flagOption("sink.include-metadata.enabled", false, "Adds the position, time and transaction of each change, and marks snapshots."),
+		choice("key.format", "Format of the keys, which have `TableId` and the table's key.", "json", "csv"),
+		choice("value.format", "Format of the values.", "debezium-json", "canal-json"),
+		conditional(flagOption("debezium-json.include-schema.enabled", false, "Adds the schema of Kafka Connect.")),
+	}, jsonOptions("debezium-json."), jsonOptions("canal-json."), jsonOptions("json.")),
+}
+
+// jsonOptions declares the options that readJSONOptions reads.
+func jsonOptions(prefix string) []connector.Option {
+	return append([]connector.Option{
+		conditional(choice(prefix+"timestamp-format.standard", "How timestamps are written.", "SQL", "ISO-8601")),
+		conditional(choice(prefix+"map-null-key.mode", "What becomes of an entry of a map whose key is NULL.", "FAIL", "DROP", "LITERAL")),
+		{Key: prefix + "map-null-key.literal", Default: "null", Conditional: true, Description: "The key that `LITERAL` writes."},
+		conditional(flagOption(prefix+"encode.ignore-null-fields", false, "Omits the fields that are NULL.")),
+		conditional(flagOption(prefix+"encode.decimal-as-plain-number", false, "Writes decimals without an exponent.")),
+	}, connector.IgnoredBecause("it is for reading", prefix+"ignore-parse-errors", prefix+"fail-on-missing-field")...)
+}
+
 func (d *definition) readKafka(k *keys) {
 	s := &kafkaSink{
-		topic: k.text("topic", ""), tableHeaders: k.flag("sink.add-tableId-to-header-enabled"),
-		canal:       k.choice("value.format", "", "debezium-json", "canal-json") == "canal-json",
-		hashesKeys:  k.choice("partition.strategy", "", "all-to-zero", "hash-by-key") == "hash-by-key",
-		exactlyOnce: k.choice("sink.delivery-guarantee", "", "at-least-once", "exactly-once", "none") == "exactly-once",
+		topic: k.String("topic"), tableHeaders: k.Bool("sink.add-tableId-to-header-enabled"),
+		canal:       k.String("value.format") == "canal-json",
+		hashesKeys:  k.String("partition.strategy") == "hash-by-key",
+		exactlyOnce: k.String("sink.delivery-guarantee") == "exactly-once",
 	}
 	d.sink, d.capture.Log = s, true
-	if k.flag("sink.include-metadata.enabled") {
+	if k.Bool("sink.include-metadata.enabled") {
 		s.connector, d.capture.Origins = d.connectorName(), true
 	}
 	s.readFormats(k)
-	d.readChanges(k)
 	s.options = d.options
-	for _, header := range connector.Split(k.text("sink.custom-header", ""), ",") {
+	for _, header := range connector.Split(k.String("sink.custom-header"), ",") {
 		key, value, ok := strings.Cut(header, ":")
 		s.headers = append(s.headers, kafka.Header{Key: strings.TrimSpace(key), Value: []byte(strings.TrimSpace(value))})
 		if !ok {
@@ -71,7 +102,7 @@ func (d *definition) readKafka(k *keys) {
 		}
 	}
 	const mapping = "sink.tableId-to-topic.mapping"
-	for _, entry := range connector.Split(k.text(mapping, ""), ";") {
+	for _, entry := range connector.Split(k.String(mapping), ";") {
 		pattern, topic, _ := strings.Cut(entry, ":")
 		table, err := javaregexp.CompileWhole(selectorExpression(pattern))
 		s.topics = append(s.topics, topicRule{table, strings.TrimSpace(topic)})
@@ -80,20 +111,19 @@ func (d *definition) readKafka(k *keys) {
 		}
 	}
 	s.connect(k)
-	k.finish()
 }
 
 func (s *kafkaSink) readFormats(k *keys) {
 	format := formats.Debezium.Name
 	if s.canal {
 		format = formats.Canal.Name
-		k.ignore("value.format is canal-json", "debezium-json.*")
+		k.ignoreAll("debezium-json.", "value.format is canal-json")
 	} else {
-		s.withSchema = k.flag("debezium-json.include-schema.enabled")
+		s.withSchema = k.Bool("debezium-json.include-schema.enabled")
 	}
 	s.values = readJSONOptions(k, format+".")
-	if k.choice("key.format", "", "json", "csv") == "csv" {
-		k.ignore("as in Flink CDC, keys have the defaults of the format", "csv.*")
+	if k.String("key.format") == "csv" {
+		k.ignoreAll("csv.", "as in Flink CDC, keys have the defaults of the format")
 		s.keys = formats.CSV(formats.CSVDefaults())
 	} else {
 		s.keys = formats.JSON(readJSONOptions(k, "json."))
@@ -101,22 +131,20 @@ func (s *kafkaSink) readFormats(k *keys) {
 }
 
 func readJSONOptions(k *keys, prefix string) formats.JSONOptions {
-	k.ignore("it is for reading", prefix+"ignore-parse-errors", prefix+"fail-on-missing-field")
 	return formats.JSONOptions{
-		ISO8601:          k.choice(prefix+"timestamp-format.standard", "", "SQL", "ISO-8601") != "SQL",
-		MapNullKey:       k.choice(prefix+"map-null-key.mode", "", "FAIL", "DROP", "LITERAL"),
-		MapNullLiteral:   k.text(prefix+"map-null-key.literal", "null"),
-		IgnoreNullFields: k.flag(prefix + "encode.ignore-null-fields"), PlainDecimals: k.flag(prefix + "encode.decimal-as-plain-number"),
+		ISO8601:          k.String(prefix+"timestamp-format.standard") != "SQL",
+		MapNullKey:       k.String(prefix + "map-null-key.mode"),
+		MapNullLiteral:   k.String(prefix + "map-null-key.literal"),
+		IgnoreNullFields: k.Bool(prefix + "encode.ignore-null-fields"), PlainDecimals: k.Bool(prefix + "encode.decimal-as-plain-number"),
 	}
 }
 
 // connect reads the properties of the client.
 func (s *kafkaSink) connect(k *keys) {
 	const prefix, timeoutKey = "properties.", "transaction.timeout.ms"
-	k.required(prefix + "bootstrap.servers")
-	properties := k.withPrefix(prefix)
+	properties := k.WithPrefix(prefix)
 	config := kafka.SinkConfig[kafka.Message]{
-		ExactlyOnce: s.exactlyOnce, TransactionalID: k.text("sink.transactional-id-prefix", ""),
+		ExactlyOnce: s.exactlyOnce, TransactionalID: k.String("sink.transactional-id-prefix"),
 		Encode: func(v *kafka.Message, _ flow.Time, m *kafka.Message) error { *m = *v; return nil },
 	}
 	if properties["bootstrap.servers"] == "" || !s.checkProperties(k, properties) {
@@ -148,7 +176,7 @@ func (s *kafkaSink) checkProperties(k *keys, properties map[string]string) bool 
 	}
 	_, err = connector.New([]string{"t"}, table, connector.Env{Ignored: func(keys []string, reason string) {
 		for _, key := range keys {
-			k.ignoreNow(key, reason)
+			k.Ignore(key, reason)
 		}
 	}})
 	k.report(err, func(option string) string { return option })
@@ -159,7 +187,10 @@ func (s *kafkaSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 	in.To(s, replica.Single, stream.UID(o.UID+"kafka"), stream.Name(o.Name))
 }
 
-func (*kafkaSink) wantsOldRows() bool { return true }
+// copiesRenamed spares a table without a key, which a new copy would stop.
+func (s *kafkaSink) copiesRenamed(t *replica.Table, before []replica.Name) bool {
+	return len(t.Key) > 0 && !slices.EqualFunc(before, t.Targets, s.sameTopic)
+}
 
 func (s *kafkaSink) topicOf(name replica.Name) (string, error) {
 	for _, rule := range s.topics {

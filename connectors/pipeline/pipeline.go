@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/secretref"
 	"github.com/weirstream/weir/jobgraph"
@@ -86,6 +87,7 @@ type definition struct {
 	router
 	transforms []transformRule
 	sink       sink
+	kind       target.Kind // of the sink
 	options    replica.Options
 	renames    renames
 	resync     string
@@ -93,27 +95,25 @@ type definition struct {
 
 func (p *Pipeline) define(resolve func(reference string) (string, error)) (*definition, error) {
 	var m mistakes
-	keysOf := func(s section) *keys {
-		return &keys{section: s, mistakes: &m, expand: func(key, value string) (string, error) {
-			return secretref.Expand(key, value, func(reference string) (string, error) {
-				if !slices.Contains(p.references, reference) { // a cluster has authorized only those
-					return "", fmt.Errorf("write the reference %s without escapes", reference)
-				}
-				return resolve(reference)
-			})
-		}}
-	}
+	r := sectionReader{&m, func(key, value string) (string, error) {
+		return secretref.Expand(key, value, func(reference string) (string, error) {
+			if !slices.Contains(p.references, reference) { // a cluster has authorized only those
+				return "", fmt.Errorf("write the reference %s without escapes", reference)
+			}
+			return resolve(reference)
+		})
+	}}
 	d := &definition{}
-	d.readPipeline(keysOf(p.file.pipeline))
-	d.readSource(keysOf(p.file.source))
+	r.read(p.file.pipeline, d.readPipeline)
+	r.read(p.file.source, d.readSource)
 	d.options.Bounded = d.capture.SnapshotOnly
-	d.checkRuntimeMode(keysOf(p.file.pipeline))
-	d.readSink(keysOf(p.file.sink))
-	for _, r := range p.file.routes {
-		d.readRoute(keysOf(r))
+	d.checkRuntimeMode(p.file.pipeline)
+	r.read(p.file.sink, d.readSink)
+	for _, rule := range p.file.routes {
+		r.read(rule, d.readRoute)
 	}
-	for _, r := range p.file.transforms {
-		d.readTransform(keysOf(r))
+	for _, rule := range p.file.transforms {
+		r.read(rule, d.readTransform)
 	}
 	d.resync, d.capture.RenewsSlot, d.capture.LostAdvice = p.resync, p.resync != "", resyncAdvice
 	return d, m.err(p.fileName)

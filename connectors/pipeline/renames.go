@@ -40,16 +40,12 @@ func (d *definition) recopy(stop replica.Stop) {
 
 // noteRename asks for a new copy of a table if an EventSchema gives it another target.
 func (c *converter) noteRename(e *database.Event, t *mappedTable) {
-	_, lake := c.sink.(icebergSink)
-	topics, isKafka := c.sink.(*kafkaSink)
-	if !lake && (!isKafka || len(t.Key) == 0) { // the other sinks rename their tables, or keep none; a topic would stop a table without a key
+	copier, copies := c.sink.(renameCopier)
+	if !copies || e.Previous == nil || e.Previous.TableName == e.Table.TableName || !c.options.Snapshots {
 		return
 	}
-	if e.Previous == nil || e.Previous.TableName == e.Table.TableName || !c.options.Snapshots {
-		return
-	}
-	before, err := c.targets(e.Previous.TableName) // without a route it had no target
-	if err == nil && (slices.Equal(before, t.Targets) || isKafka && slices.EqualFunc(before, t.Targets, topics.sameTopic)) {
+	before, _ := c.targets(e.Previous.TableName) // without a route it had no target
+	if !copier.copiesRenamed(t.Table, before) {
 		return
 	}
 	c.ctx.Log.Info("a renamed table is copied into its new targets", "table", t.Source, "targets", t.Targets)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/javaregexp"
+	"github.com/weirstream/weir/sql/connector"
 )
 
 // splitList splits a list of patterns at the commas that are not within brackets.
@@ -89,7 +90,7 @@ func selectorExpression(list string) string {
 // readPattern reads the tables of a route or a transform. Its Regexp is nil after a mistake.
 func (s *source) readPattern(k *keys, isRoute bool) tablePattern {
 	const key = "source-table"
-	p := tablePattern{text: k.required(key)}
+	p := tablePattern{text: k.String(key)}
 	list := splitList(p.text)
 	for i, one := range list {
 		switch parts := splitPattern(one); {
@@ -112,9 +113,17 @@ func (s *source) readPattern(k *keys, isRoute bool) tablePattern {
 	return p
 }
 
+var routeOptions = []connector.Option{
+	{Key: "source-table", Required: true, Description: "List of patterns for `schema.table`, or in MySQL `database.table`."},
+	{Key: "sink-table", Required: true, Description: "The target, as `database.table`. `$1` stands for the first group of the pattern."},
+	{Key: "replace-symbol", Description: "Stands for the source table's name in `sink-table`."},
+	{Key: "description", Description: "A note for readers of the file."},
+}
+
 func (d *definition) readRoute(k *keys) {
-	rule := route{source: d.readPattern(k, true), sink: k.required("sink-table"), symbol: k.text("replace-symbol", "")}
-	k.text("description", "") // it is for readers of the file
+	k.declare(routeOptions)
+	rule := route{source: d.readPattern(k, true), sink: k.String("sink-table"), symbol: k.String("replace-symbol")}
+	k.String("description") // it is for readers of the file
 	groups := groupReference.FindAllString(rule.sink, -1)
 	switch {
 	case rule.source.Regexp == nil || rule.sink == "":
@@ -126,7 +135,6 @@ func (d *definition) readRoute(k *keys) {
 		k.failf("sink-table", "'sink-table' must be database.table")
 	}
 	d.routes = append(d.routes, rule)
-	k.finish()
 }
 
 // tableID is the name that routes match.

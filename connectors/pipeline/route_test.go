@@ -63,10 +63,8 @@ func FuzzPatterns(f *testing.F) {
 		}
 		var m mistakes
 		d := &definition{}
-		d.readRoute(&keys{
-			section:  section{settings: map[string]setting{"source-table": {value: list}, "sink-table": {value: sink}}},
-			mistakes: &m, expand: func(_, value string) (string, error) { return value, nil },
-		})
+		r := sectionReader{&m, func(_, value string) (string, error) { return value, nil }}
+		r.read(section{settings: map[string]setting{"source-table": {value: list}, "sink-table": {value: sink}}}, d.readRoute)
 		if len(m) > 0 {
 			return
 		}

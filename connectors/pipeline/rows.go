@@ -65,7 +65,7 @@ func (c *converter) addUpdate(t *tableRows, e *database.Event) error {
 		moved = moved || e.Before != nil && (e.Before[at] == nil || e.Values[at] == nil || *e.Before[at] != *e.Values[at])
 	}
 	filtered := t.transform != nil && t.transform.filter != nil // the filter may turn it into a delete
-	if e.Before != nil && (moved || filtered || c.sink.wantsOldRows()) {
+	if e.Before != nil && (moved || filtered || !c.keepsTables()) {
 		if err := c.addRow(t, operators.UpdateBefore, e.Before, e); err != nil {
 			return err
 		}

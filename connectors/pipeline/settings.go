@@ -1,12 +1,11 @@
 package pipeline
 
 import (
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
-	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/sql/connector"
 )
 
@@ -18,47 +17,53 @@ type settings struct {
 	findings    *mistakes // of the whole file
 }
 
+const runtimeModeKey, decimalModeKey = "execution.runtime-mode", "transform.decimal.precision.mode"
+
+var pipelineOptions = slices.Concat([]connector.Option{
+	{Key: "name", Default: "Flink CDC Pipeline Job", Description: "The job's name."},
+	{Key: "parallelism", Type: connector.Int, Min: 1, Default: "1", Description: "The job's parallelism. `--parallelism` overrides it."},
+	choice("route-mode", "`FIRST_MATCH` applies only the first route that matches a table.", "ALL_MATCH", "FIRST_MATCH"),
+	choice("schema.change.behavior", "What the sink does with schema changes.", string(replica.Lenient), string(replica.Evolve),
+		string(replica.TryEvolve), string(replica.Exception), string(replica.Ignore)),
+	{Key: "operator.uid.prefix", Description: "Begins the UIDs of the operators."},
+	{Key: "local-time-zone", Default: "systemDefault", Description: "Time zone of the functions in transforms. The default is the node's."},
+	choice(decimalModeKey, "`UP_TO_19` is ignored.", "UP_TO_38", "UP_TO_19"),
+	choice(runtimeModeKey, "`BATCH` needs a source whose `scan.startup.mode` is `snapshot`.", "STREAMING", "BATCH"),
+},
+	connector.IgnoredBecause("each sink decides how it distributes rows", "sink.partitioning.strategy"),
+	connector.IgnoredBecause("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid"),
+	connector.IgnoredBecause("schema changes flow with the rows, and nothing waits for them", "schema-operator.*"),
+	connector.IgnoredBecause("as in Flink CDC, the job's settings are not read from the file; give them to the command, as -D KEY=VALUE",
+		"flink-conf", "execution.*", "state.*", "restart-strategy*"),
+	connector.RefusedBecause("transforms have only the built-in functions of Flink CDC and SQL", "user-defined-function", "model"),
+)
+
 func (d *definition) readPipeline(k *keys) {
+	k.declare(pipelineOptions)
+	k.unknown = "the section has no such key, and Flink CDC passes over those too"
 	d.findings = k.mistakes
-	d.name = k.text("name", "Flink CDC Pipeline Job")
-	var err error
-	if d.parallelism, err = strconv.Atoi(k.text("parallelism", "1")); err != nil || d.parallelism < 1 {
-		k.failf("parallelism", "'parallelism' takes an integer from 1")
-	}
-	d.firstMatch = k.choice("route-mode", "", "ALL_MATCH", "FIRST_MATCH") == "FIRST_MATCH"
-	d.options.Behavior = replica.Behavior(k.choice("schema.change.behavior", "", string(replica.Lenient), string(replica.Evolve),
-		string(replica.TryEvolve), string(replica.Exception), string(replica.Ignore)))
-	if prefix := k.text("operator.uid.prefix", ""); prefix != "" {
+	d.name, d.parallelism = k.String("name"), int(k.Int("parallelism"))
+	d.firstMatch = k.String("route-mode") == "FIRST_MATCH"
+	d.options.Behavior = replica.Behavior(k.String("schema.change.behavior"))
+	if prefix := k.String("operator.uid.prefix"); prefix != "" {
 		d.options.UID = prefix + "-"
 	}
 	d.zone = time.Local
-	if zone := k.text("local-time-zone", "systemDefault"); zone != "systemDefault" {
+	if zone := k.String("local-time-zone"); zone != "systemDefault" {
+		var err error
 		if d.zone, err = connector.ParseZone(zone); err != nil {
 			k.failf("local-time-zone", "'local-time-zone': %v", err)
 		}
 	}
-	if k.choice(decimalModeKey, "", "UP_TO_38", "UP_TO_19") == "UP_TO_19" {
-		k.ignoreNow(decimalModeKey, "computed decimals have up to 38 digits, so that none is lost")
+	if k.String(decimalModeKey) == "UP_TO_19" {
+		k.Ignore(decimalModeKey, "computed decimals have up to 38 digits, so that none is lost")
 	}
-	k.choice(runtimeModeKey, "", "STREAMING", "BATCH")
-	k.ignore("each sink decides how it distributes rows", "sink.partitioning.strategy")
-	k.ignore("the UIDs of a pipeline's operators are fixed, and operator.uid.prefix begins them", "schema.operator.uid")
-	k.ignore("schema changes flow with the rows, and nothing waits for them", "schema-operator.*")
-	k.ignore("as in Flink CDC, the job's settings are not read from the file; give them to the command, as -D KEY=VALUE",
-		"flink-conf", "execution.*", "state.*", "restart-strategy*")
-	for key := range k.settings {
-		if _, length := closest(key, k.ignored); length == 0 && nearest.Hint(key, k.known, "") == "" {
-			k.ignore("the section has no such key, and Flink CDC passes over those too", key)
-		}
-	}
-	k.finish(refusal{[]string{"user-defined-function", "model"}, "transforms have only the built-in functions of Flink CDC and SQL"})
+	k.String(runtimeModeKey) // checkRuntimeMode uses it
 }
 
-const runtimeModeKey, decimalModeKey = "execution.runtime-mode", "transform.decimal.precision.mode"
-
 // checkRuntimeMode is called once the source is read. A pipeline that only takes a snapshot ends in either mode.
-func (d *definition) checkRuntimeMode(k *keys) {
-	if strings.EqualFold(k.settings[runtimeModeKey].value, "BATCH") && !d.capture.SnapshotOnly {
-		k.failf(runtimeModeKey, "'%s' is 'BATCH', which needs a source whose scan.startup.mode is snapshot", runtimeModeKey)
+func (d *definition) checkRuntimeMode(s section) {
+	if mode := s.settings[runtimeModeKey]; strings.EqualFold(mode.value, "BATCH") && !d.capture.SnapshotOnly {
+		d.findings.add(mode.line, "%s: '%s' is 'BATCH', which needs a source whose scan.startup.mode is snapshot", s.name, runtimeModeKey)
 	}
 }

@@ -2,10 +2,12 @@ package pipeline
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/stream"
 )
@@ -13,59 +15,64 @@ import (
 // sink is the parsed section "sink".
 type sink interface {
 	add(in stream.Stream[replica.Batch], o replica.Options)
-	// wantsOldRows reports whether an update is to have its old row also if the key stays the same.
-	wantsOldRows() bool
 	// describe says in a few words what the job would do about a table. It changes nothing.
 	describe(ctx context.Context, name replica.Name) (string, error)
 }
 
-// keepsTables reports whether the targets are tables, whose rows a new copy replaces.
-func (d *definition) keepsTables() bool {
-	_, keeps := d.sink.(replica.TargetReader)
-	return keeps
+// A sink may implement these interfaces too.
+type (
+	// targetChecker adds the problems of all targets to a check.
+	targetChecker interface {
+		checkTargets(ctx context.Context, c *checked, targets []replica.Name)
+	}
+	// tableCreator honours a transform's partition-keys and table-options.
+	tableCreator interface{ usesTableOptions() }
+	// compactor is a log of which some targets keep only the last message of each key.
+	compactor interface {
+		compacts(name replica.Name, log *slog.Logger) (bool, error)
+	}
+	// renameCopier renames no targets. It reports whether a renamed table, which had other targets before, must be copied again.
+	renameCopier interface {
+		copiesRenamed(t *replica.Table, before []replica.Name) bool
+	}
+)
+
+// keepsTables reports whether the targets are tables, whose rows a new copy replaces. Otherwise they are logs, which get the old row of
+// an update also if its key stays the same.
+func (d *definition) keepsTables() bool { return d.kind != target.Log }
+
+// unsupportedSinks has the sinks of Flink CDC that Weir lacks, with the way to reach their systems.
+var unsupportedSinks = map[string]string{
+	"doris": throughCatalog, "starrocks": throughCatalog,
+	"paimon": "write to iceberg instead; or write to kafka, and read that with Paimon's action kafka_sync_database",
+}
+
+const throughCatalog = "write to iceberg, and query that through an external catalog; or write to kafka, and read that with Routine Load"
+
+const includeKey, excludeKey = "include.schema.changes", "exclude.schema.changes"
+
+// sinkOptions belong to every sink, besides type and name.
+var sinkOptions = []connector.Option{
+	{Key: includeKey, Description: "List of the schema changes that are applied. The default is all."},
+	{Key: excludeKey, Description: "List of those that are ignored. With `lenient`, the default is `[truncate.table, drop.table]`."},
 }
 
 func (d *definition) readSink(k *keys) {
-	switch kind := k.required("type"); kind {
-	case "iceberg":
-		d.options.Name = k.text("name", "Iceberg")
-		d.readChanges(k)
-		d.readIceberg(k)
-	case "kafka":
-		d.options.Name = k.text("name", "Kafka")
-		d.readKafka(k)
-	case "jdbc":
-		d.options.Name = k.text("name", "JDBC")
-		d.readChanges(k)
-		d.readJDBC(k)
-	case "clickhouse":
-		d.options.Name = k.text("name", "ClickHouse")
-		d.readChanges(k)
-		d.readClickHouse(k)
-	case "elasticsearch":
-		d.options.Name = k.text("name", "Elasticsearch")
-		d.readChanges(k)
-		d.readElasticsearch(k)
-	case "values":
-		d.options.Name = k.text("name", "Values")
-		d.readValues(k)
-	case "doris", "starrocks":
-		k.failf("type", "the type '%s' is not supported: write to iceberg, and query that through an external catalog; or write to kafka, "+
-			"and read that with Routine Load", kind)
-	case "paimon":
-		k.failf("type", "the type 'paimon' is not supported: write to iceberg instead; or write to kafka, and read that with Paimon's "+
-			"action kafka_sync_database")
-	case "":
-	default:
-		k.failf("type", "the type '%s' is not supported: there are iceberg, kafka, jdbc, clickhouse, elasticsearch and values", kind)
+	spec, found := k.typeAmong(&sinks, unsupportedSinks)
+	if !found {
+		return
 	}
+	k.declare(sinkOptions)
+	d.options.Name, d.kind = k.String("name"), spec.kind
+	d.readChanges(k)
+	spec.read(d, k)
 }
 
 const commentChange = "alter.table.comment"
 
 // changesNamed returns the kinds of changes that the list of a key names. A word such as "drop" stands for all that contain it.
 func changesNamed(k *keys, key string) (all []replica.Change) {
-	for _, word := range connector.Split(k.text(key, ""), ",") {
+	for _, word := range connector.Split(k.String(key), ",") {
 		before := len(all)
 		for _, c := range replica.Changes {
 			if word == "all" || word == string(c) || slices.Contains(strings.Split(string(c), "."), word) || word+".type" == string(c) {
@@ -82,7 +89,6 @@ func changesNamed(k *keys, key string) (all []replica.Change) {
 }
 
 func (d *definition) readChanges(k *keys) {
-	const includeKey, excludeKey = "include.schema.changes", "exclude.schema.changes"
 	included, excluded := changesNamed(k, includeKey), changesNamed(k, excludeKey)
 	if _, given := k.settings[excludeKey]; !given && d.options.Behavior == replica.Lenient {
 		excluded = []replica.Change{replica.TruncateTable, replica.DropTable}

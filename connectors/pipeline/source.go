@@ -3,6 +3,7 @@ package pipeline
 import (
 	"cmp"
 	"context"
+	"math"
 	"net"
 	"regexp"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/dbtypes"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -75,16 +77,18 @@ func (s *source) emitsOnce() bool { return s.capture.Server.URL != "" }
 func (s *source) databaseOf(name database.TableName) string { return cmp.Or(s.database, name.Schema) }
 
 func (d *definition) readSource(k *keys) {
-	switch kind := k.required("type"); kind {
-	case "postgres":
-		d.readPostgres(k)
-	case "mysql":
-		d.readMySQL(k)
-	case "mongodb":
-		d.readMongoDB(k)
-	case "":
-	default:
-		k.failf("type", "the type '%s' is not supported: there are postgres, mysql and mongodb", kind)
+	if spec, found := k.typeAmong(&sources, nil); found {
+		d.sourceName = k.String("name")
+		spec.read(d, k)
+	}
+}
+
+// tableOptions declares the keys that readTables and readMetadata read. form names the parts of a pattern.
+func tableOptions(form string) []connector.Option {
+	return []connector.Option{
+		{Key: "tables", Required: true, Description: "List of `" + form + "`. The last two parts are regular expressions."},
+		{Key: "tables.exclude", Description: "List of the tables that are omitted, in the same form."},
+		{Key: "metadata.list", Description: "List of `op_ts`, `database_name`, `schema_name` and `table_name`, for transforms."},
 	}
 }
 
@@ -112,40 +116,50 @@ func (relational) mark(ctx context.Context, c database.CaptureConfig) (func(spli
 // readSchemaChanges reads the key with which a source of Flink CDC keeps schema changes from the sink.
 func (d *definition) readSchemaChanges(k *keys) {
 	const key = "schema-change.enabled"
-	if k.choice(key, "", "true", "false") == "false" && d.options.Behavior != replica.Ignore {
+	if !k.Bool(key) && d.options.Behavior != replica.Ignore {
 		d.options.Behavior = replica.Ignore
 		k.warnf(key, "'%s' is false, so schema.change.behavior is ignore", key)
 	}
 }
 
-// readRelational reads the keys that PostgreSQL and MySQL share, and decides about Debezium's.
-func readRelational(k *keys) relational {
-	k.ignore("the job's restart strategy bounds the retries", "connect.max-retries")
-	k.ignore("the position advances with each checkpoint, also while the tables are idle",
-		"heartbeat.interval", "heartbeat.interval.ms", "debezium.heartbeat.*")
-	k.ignore("timestamps are copied as they are stored, and instants are read in UTC, so no time zone applies", "server-time-zone")
-	k.ignore("it tunes Debezium, which Weir does not use",
-		"debezium.max.*", "debezium.min.row.count.to.stream.results", "debezium.poll.interval.ms", "debezium.connect.*",
-		"debezium.snapshot.fetch.size", "debezium.snapshot.lock*", "debezium.snapshot.delay.ms", "debezium.snapshot.max.threads",
-		"debezium.query.fetch.size", "debezium.database.history*", "debezium.schema.history.*", "debezium.offset.*",
-		"debezium.database.server.name", "debezium.topic.prefix", "debezium.tombstones.on.delete", "debezium.include.schema.*",
-		"debezium.database.tcpKeepAlive", "debezium.status.update.interval.ms", "debezium.slot.max.retries",
-		"debezium.slot.retry.delay.ms", "debezium.binlog.buffer.size", "debezium.retriable.restart.connector.wait.ms")
-	k.ignore("it tunes a JDBC driver, which Weir does not use", "jdbc.properties.*")
-	return relational{dbtypes.Mapper{Pipeline: true, Decimals: k.choice("debezium.decimal.handling.mode", "", "precise", "string", "double")}}
+// relationalOptions declares the keys that PostgreSQL and MySQL share, and decides about Debezium's.
+func relationalOptions(port string) []connector.Option {
+	return slices.Concat([]connector.Option{
+		{Key: "hostname", Required: true, Description: "The server."},
+		{Key: "port", Type: connector.Int, Min: 1, Max: math.MaxUint16, Default: port, Description: "Its port."},
+		{Key: "username", Required: true, Description: "The user."},
+		{Key: "password", Secret: true, Description: "The user's password."},
+		{Key: "connect.timeout", Type: connector.Duration, Default: "30s", Description: "How long a new connection may take."},
+		flagOption("schema-change.enabled", true, "`false` sets `schema.change.behavior` to `ignore`."),
+		choice("debezium.decimal.handling.mode", "The type of all decimal columns.", "precise", "string", "double"),
+	},
+		connector.IgnoredBecause("the job's restart strategy bounds the retries", "connect.max-retries"),
+		connector.IgnoredBecause("the position advances with each checkpoint, also while the tables are idle",
+			"heartbeat.interval", "heartbeat.interval.ms", "debezium.heartbeat.*"),
+		connector.IgnoredBecause("timestamps are copied as they are stored, and instants are read in UTC, so no time zone applies",
+			"server-time-zone"),
+		connector.IgnoredBecause("it tunes Debezium, which Weir does not use",
+			"debezium.max.*", "debezium.min.row.count.to.stream.results", "debezium.poll.interval.ms", "debezium.connect.*",
+			"debezium.snapshot.fetch.size", "debezium.snapshot.lock*", "debezium.snapshot.delay.ms", "debezium.snapshot.max.threads",
+			"debezium.query.fetch.size", "debezium.database.history*", "debezium.schema.history.*", "debezium.offset.*",
+			"debezium.database.server.name", "debezium.topic.prefix", "debezium.tombstones.on.delete", "debezium.include.schema.*",
+			"debezium.database.tcpKeepAlive", "debezium.status.update.interval.ms", "debezium.slot.max.retries",
+			"debezium.slot.retry.delay.ms", "debezium.binlog.buffer.size", "debezium.retriable.restart.connector.wait.ms"),
+		connector.IgnoredBecause("it tunes a JDBC driver, which Weir does not use", "jdbc.properties.*"),
+		connector.RefusedBecause("Weir does not use Debezium, and the key may change what is copied; select columns and rows with a transform",
+			"debezium.*"),
+		connector.RefusedBecause("Weir uses no JDBC driver, and the key may secure or change the connection; the manual lists the keys for TLS",
+			"jdbc.properties.ssl*", "jdbc.properties.trust*", "jdbc.properties.client*", "jdbc.properties.gss*", "jdbc.properties.tls*",
+			"jdbc.properties.enabled*", "jdbc.properties.channelBinding", "jdbc.properties.options", "jdbc.properties.sessionVariables"),
+	)
 }
 
-// sourceRefusals has the keys that would change what is copied, or how the connection is secured.
-var sourceRefusals = []refusal{
-	{[]string{"debezium.*"}, "Weir does not use Debezium, and the key may change what is copied; select columns and rows with a transform"},
-	{[]string{
-		"jdbc.properties.ssl*", "jdbc.properties.trust*", "jdbc.properties.client*", "jdbc.properties.gss*", "jdbc.properties.tls*",
-		"jdbc.properties.enabled*", "jdbc.properties.channelBinding", "jdbc.properties.options", "jdbc.properties.sessionVariables",
-	}, "Weir uses no JDBC driver, and the key may secure or change the connection; the manual lists the keys for TLS"},
+func readRelational(k *keys) relational {
+	return relational{dbtypes.Mapper{Pipeline: true, Decimals: k.String("debezium.decimal.handling.mode")}}
 }
 
 func (d *definition) readMetadata(k *keys) {
-	d.metadata = splitList(k.text("metadata.list", ""))
+	d.metadata = splitList(k.String("metadata.list"))
 	for _, name := range d.metadata {
 		if !slices.Contains([]string{"op_ts", "database_name", "schema_name", "table_name"}, name) {
 			k.failf("metadata.list", "'metadata.list' has %s, and takes op_ts, database_name, schema_name and table_name", name)
@@ -154,18 +168,14 @@ func (d *definition) readMetadata(k *keys) {
 }
 
 // readAddress returns HOST:PORT.
-func readAddress(k *keys, defaultPort string) string {
-	port := k.text("port", defaultPort)
-	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		k.failf("port", "'port' takes an integer from 1 to 65535")
-	}
-	return net.JoinHostPort(k.required("hostname"), port)
+func readAddress(k *keys) string {
+	return net.JoinHostPort(k.String("hostname"), strconv.FormatInt(k.Int("port"), 10))
 }
 
 func readConnectTimeout(k *keys) time.Duration {
-	timeout, err := types.ParseDuration(k.text("connect.timeout", "30s"))
-	if err != nil || timeout <= 0 {
-		k.failf("connect.timeout", "'connect.timeout' takes a duration, such as 30s")
+	timeout := k.Duration("connect.timeout")
+	if timeout <= 0 {
+		k.failf("connect.timeout", "'connect.timeout' %s", takesDuration)
 	}
 	return timeout
 }
@@ -175,8 +185,8 @@ type selector struct{ schema, table *regexp.Regexp }
 
 // readTables sets the filter. form names the parts of a pattern. If there are three, the first sets the database.
 func (d *definition) readTables(k *keys, form string) {
-	include := d.selectors(k, "tables", k.required("tables"), form)
-	exclude := d.selectors(k, "tables.exclude", k.text("tables.exclude", ""), form)
+	include := d.selectors(k, "tables", k.String("tables"), form)
+	exclude := d.selectors(k, "tables.exclude", k.String("tables.exclude"), form)
 	d.capture.Filter = func(name database.TableName) bool {
 		matches := func(s selector) bool { return s.schema.MatchString(name.Schema) && s.table.MatchString(name.Name) }
 		return slices.ContainsFunc(include, matches) && !slices.ContainsFunc(exclude, matches)

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"context"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,32 +11,46 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/mongodb"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // documents is the system of the source type mongodb. Flink CDC has none, so its keys are those of SQL's mongodb-cdc.
 type documents struct{ mongodb.Capture }
 
+var mongoDBSpec = connectorSpec{
+	name: "mongodb", title: "MongoDB", read: (*definition).readMongoDB,
+	description: "Reads [MongoDB](../connectors/pipeline-sources.md#mongodb).",
+	options: slices.Concat(tableOptions("database.collection"), []connector.Option{
+		{Key: "hosts", Required: true, Description: "List of the servers, each as `HOST:PORT`."},
+		choice("scheme", "The scheme of the connection string.", "mongodb", "mongodb+srv"),
+		{Key: "connection.options", Description: "The parameters of the connection string, also for TLS, separated by `&`."},
+	}, loginOptions, []connector.Option{
+		flagOption("scan.full-changelog", false, "Reads the documents that the server has kept from before and after each change."),
+		{
+			Key: "batch.size", Type: connector.Int, Min: 1, Max: math.MaxInt32, Default: strconv.Itoa(mongodb.DefaultFetchSize),
+			Description: "Most documents in one response.",
+		},
+	}, startOptions("timestamp"), snapshotOptions(),
+		connector.IgnoredBecause("the position advances with each checkpoint, also while the collections are idle",
+			"heartbeat.interval.ms", "poll.*"),
+	),
+}
+
 func (d *definition) readMongoDB(k *keys) {
-	d.sourceName = k.text("name", "MongoDB")
 	var s documents
-	scheme, hosts := k.choice("scheme", "", "mongodb", "mongodb+srv"), strings.Join(splitList(k.required("hosts")), ",")
+	scheme, hosts := k.String("scheme"), strings.Join(splitList(k.String("hosts")), ",")
 	s.Server = mongodb.Server{
-		URI: scheme + "://" + hosts + "/?" + k.text("connection.options", ""), User: k.text("username", ""), Password: k.text("password", ""),
+		URI: scheme + "://" + hosts + "/?" + k.String("connection.options"), User: k.String("username"), Password: k.String("password"),
 	}
 	d.readTables(k, "database.collection")
-	s.Database = onlyDatabase(k.text("tables", ""))
-	_, s.Since = readStartMode(k, "timestamp")
+	s.Database = onlyDatabase(k.String("tables"))
+	_, s.Since = readStartMode(k)
 	d.readSnapshot(k)
 	d.readMetadata(k)
-	s.PostImages = k.flag("scan.full-changelog")
-	size, err := strconv.ParseInt(k.text("batch.size", strconv.Itoa(mongodb.DefaultFetchSize)), 10, 32)
-	if err != nil || size < 1 {
-		k.failf("batch.size", "'batch.size' takes an integer from 1")
-	}
-	s.FetchSize, d.system = int(size), s
-	k.ignore("the position advances with each checkpoint, also while the collections are idle", "heartbeat.interval.ms", "poll.*")
-	k.finish(snapshotRefusals...)
+	s.PostImages = k.Bool("scan.full-changelog")
+	s.FetchSize = int(k.Int("batch.size"))
+	d.system = s
 }
 
 // onlyDatabase returns the database of all patterns of a list, if they name one literally.

@@ -8,7 +8,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 
@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/connectors/tlsconfig"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/stream"
@@ -36,8 +37,6 @@ func (s storeSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 	in.To(s.Sink, replica.Single, stream.UID(o.UID+s.kind), stream.Name(o.Name))
 }
 
-func (storeSink) wantsOldRows() bool { return false }
-
 func (s storeSink) describe(ctx context.Context, name replica.Name) (string, error) {
 	state, err := "exists", s.CheckTarget(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -49,16 +48,51 @@ func (s storeSink) describe(ctx context.Context, name replica.Name) (string, err
 	return state, err
 }
 
+// rightsChecker is a journal.Server that can tell which privileges its user lacks.
+type rightsChecker interface {
+	MissingRights(ctx context.Context, targets []replica.Name) (missing []error, err error)
+}
+
+// checkTargets implements targetChecker.
+func (s storeSink) checkTargets(ctx context.Context, c *checked, targets []replica.Name) {
+	if own, ok := s.Server.(ownServer); ok {
+		s.Server = own.Server
+	}
+	server, ok := s.Server.(rightsChecker)
+	if !ok || ctx.Err() != nil {
+		c.sinkErr = cmp.Or(c.sinkErr, ctx.Err())
+		return
+	}
+	missing, err := server.MissingRights(ctx, targets)
+	for _, problem := range missing {
+		c.report(problem)
+	}
+	c.sinkErr = cmp.Or(c.sinkErr, err)
+}
+
 // setStore reports err at a key, unless that is missing, which has been reported.
 func (d *definition) setStore(k *keys, key string, server journal.Server, err error) {
 	if err != nil && k.settings[key].value != "" {
 		k.failf(key, "'%s': %v", key, err)
 	}
-	d.sink = storeSink{journal.Sink{Server: server}, k.settings["type"].value, strings.HasPrefix(k.text(key, ""), "jdbc:postgresql:")}
+	d.sink = storeSink{journal.Sink{Server: server}, k.settings["type"].value, strings.HasPrefix(k.String(key), "jdbc:postgresql:")}
+}
+
+var jdbcSpec = connectorSpec{
+	name: "jdbc", title: "JDBC", kind: target.Mirror, read: (*definition).readJDBC,
+	description: "Writes [tables of PostgreSQL, MySQL or MariaDB](../connectors/pipeline-sinks.md#jdbc).",
+	options: slices.Concat([]connector.Option{
+		{Key: "url", Required: true, Description: "JDBC URL of the database that gets `weir_pipelines`. It also has the parameters of TLS."},
+	}, loginOptions),
+}
+
+var loginOptions = []connector.Option{
+	{Key: "username", Description: "The user."},
+	{Key: "password", Secret: true, Description: "The user's password."},
 }
 
 func (d *definition) readJDBC(k *keys) {
-	c := jdbc.Config{URL: k.required("url"), User: k.text("username", ""), Password: k.text("password", "")}
+	c := jdbc.Config{URL: k.String("url"), User: k.String("username"), Password: k.String("password")}
 	server, err := jdbc.Tables(c)
 	for _, name := range c.IgnoredParameters() {
 		k.warnf("url", "the parameter %s of 'url' is ignored: it is for the JDBC driver, which Weir does not use", name)
@@ -70,7 +104,6 @@ func (d *definition) readJDBC(k *keys) {
 		}
 	}
 	d.setStore(k, "url", server, err)
-	k.finish()
 }
 
 // isSource reports whether a URL has the address of the source, and for PostgreSQL its database.
@@ -103,24 +136,14 @@ func (s ownServer) CheckName(name replica.Name) error {
 
 // readTLS returns a client for the keys ssl.*, which are those of SQL's connectors, or nil if the section has none.
 func readTLS(k *keys) *http.Client {
-	properties := map[string]string{}
-	for _, o := range connector.TLSOptions {
-		if o.Ignored {
-			k.ignoreNow(o.Key, o.Description)
-			continue
-		}
-		value := k.text(o.Key, "")
-		if _, given := k.settings[o.Key]; given {
-			properties[o.Key] = value
-		}
-	}
-	if len(properties) == 0 {
+	load := target.TLS(k.Options)
+	if load == nil {
 		return nil
 	}
 	return &http.Client{Transport: tlsTransport(sync.OnceValues(func() (http.RoundTripper, error) {
-		config, err := tlsconfig.FromProperties(properties)
-		if err != nil { // not wrapped: a missing file would count as a missing table
-			return nil, connectors.Permanent(errors.New(err.Error()))
+		config, err := load()
+		if err != nil {
+			return nil, err
 		}
 		return tlsconfig.HTTPClient(config).Transport, nil
 	}))}
@@ -140,41 +163,57 @@ func (open tlsTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return transport.RoundTrip(r)
 }
 
+var clickHouseSpec = connectorSpec{
+	name: "clickhouse", title: "ClickHouse", kind: target.Mirror, read: (*definition).readClickHouse,
+	description: "Writes [tables of ClickHouse](../connectors/pipeline-sinks.md#clickhouse).",
+	options: slices.Concat([]connector.Option{
+		{Key: "url", Required: true, Description: "URL of the server's HTTP interface."},
+		{Key: "database-name", Description: "The database that gets `weir_pipelines`. The default is `default`."},
+	}, loginOptions, connector.TLSOptions),
+}
+
 func (d *definition) readClickHouse(k *keys) {
 	server, err := clickhouse.Tables(clickhouse.Server{
-		URL: k.required("url"), Database: k.text("database-name", ""), User: k.text("username", ""), Password: k.text("password", ""),
+		URL: k.String("url"), Database: k.String("database-name"), User: k.String("username"), Password: k.String("password"),
 		Client: readTLS(k),
 	})
 	d.setStore(k, "url", server, err)
-	k.finish()
+}
+
+var elasticsearchSpec = connectorSpec{
+	name: "elasticsearch", title: "Elasticsearch", kind: target.Mirror, read: (*definition).readElasticsearch,
+	description: "Writes [indexes of Elasticsearch or OpenSearch](../connectors/pipeline-sinks.md#elasticsearch).",
+	options: slices.Concat([]connector.Option{
+		{Key: "hosts", Required: true, Description: "List of the URLs of nodes."},
+		{Key: "api-key", Secret: true, Description: "An API key, in place of a user."},
+		advised(choice("version", "The server's major version. All are written alike.", "7", "8", "9"), "the sink writes no mapping types"),
+		{Key: "batch.size.max", Type: connector.Int, Default: "500", Description: "Most documents in one request; 0 for no limit."},
+		{Key: "batch.size.max.bytes", Type: connector.Int, Default: "5242880", Description: "Most bytes in one request; 0 for no limit."},
+		{Key: "record.size.max.bytes", Type: connector.Int, Default: "10485760", Description: "Most bytes in a document; 0 for no limit."},
+	}, loginOptions, connector.TLSOptions,
+		connector.IgnoredBecause("documents are written when their checkpoint completes, one request at a time",
+			"inflight.requests.max", "buffered.requests.max", "buffer.time.max.ms"),
+		connector.IgnoredBecause("no index is sharded", "sharding.suffix.separator"),
+		connector.RefusedBecause("a delete or an update would not find the index of its document", "sharding.suffix.key"),
+	),
 }
 
 func (d *definition) readElasticsearch(k *keys) {
-	cluster := elasticsearch.Cluster{User: k.text("username", ""), Password: k.text("password", ""), APIKey: k.text("api-key", "")}
+	cluster := elasticsearch.Cluster{User: k.String("username"), Password: k.String("password"), APIKey: k.String("api-key")}
 	cluster.Client = readTLS(k)
 	scheme := "http://"
 	if cluster.Client != nil {
 		scheme = "https://"
 	}
-	for _, host := range connector.Split(strings.ReplaceAll(k.required("hosts"), ";", ","), ",") {
+	for _, host := range connector.Split(strings.ReplaceAll(k.String("hosts"), ";", ","), ",") {
 		if !strings.Contains(host, "://") {
 			host = scheme + host
 		}
 		cluster.Hosts = append(cluster.Hosts, host)
 	}
-	limit := func(key string, fallback int) int {
-		n, err := strconv.Atoi(k.text(key, strconv.Itoa(fallback)))
-		if err != nil || n < 0 {
-			k.failf(key, "'%s' takes an integer from 0", key)
-		}
-		return cmp.Or(max(n, 0), math.MaxInt32) // 0 sets no limit
-	}
-	k.choice("version", "the sink writes no mapping types", "7", "8", "9")
-	batching := elasticsearch.Batching{MaxActions: limit("batch.size.max", 500), MaxBytes: limit("batch.size.max.bytes", 5<<20)}
-	server, err := elasticsearch.Tables(cluster, batching, limit("record.size.max.bytes", 10<<20))
+	limit := func(key string) int { return cmp.Or(int(k.Int(key)), math.MaxInt32) }
+	k.String("version") // the declaration checks it
+	batching := elasticsearch.Batching{MaxActions: limit("batch.size.max"), MaxBytes: limit("batch.size.max.bytes")}
+	server, err := elasticsearch.Tables(cluster, batching, limit("record.size.max.bytes"))
 	d.setStore(k, "hosts", server, err)
-	k.ignore("documents are written when their checkpoint completes, one request at a time",
-		"inflight.requests.max", "buffered.requests.max", "buffer.time.max.ms")
-	k.ignore("no index is sharded", "sharding.suffix.separator")
-	k.finish(refusal{[]string{"sharding.suffix.key"}, "a delete or an update would not find the index of its document"})
 }

@@ -23,22 +23,35 @@ type transformRule struct {
 	softDelete        bool
 }
 
+var transformOptions = []connector.Option{
+	{Key: "source-table", Required: true, Description: "List of patterns for the tables. A table gets the first transform that matches."},
+	{Key: "projection", Description: "The columns. The default is all."},
+	{Key: "filter", Description: "A condition on the source's columns and the projected ones."},
+	{Key: "primary-keys", Description: "Another key, of projected columns."},
+	{Key: "partition-keys", Description: "The partitioning of a new table."},
+	{Key: "table-options", Description: "The properties of a new table, as a list of `key=value`."},
+	{Key: "table-options.delimiter", Default: ",", Description: "Separates those."},
+	{Key: "converter-after-transform", Choices: []string{"SOFT_DELETE"}, Description: "Writes a deleted row again instead of deleting it."},
+	{Key: "description", Description: "A note for readers of the file."},
+}
+
 func (d *definition) readTransform(k *keys) {
+	k.declare(transformOptions)
 	const isRoute = false
 	rule := transformRule{
-		source: d.readPattern(k, isRoute), key: connector.Split(k.text("primary-keys", ""), ","),
-		partitioning: partitionTerms(k.text("partition-keys", "")), properties: map[string]string{},
+		source: d.readPattern(k, isRoute), key: connector.Split(k.String("primary-keys"), ","),
+		partitioning: partitionTerms(k.String("partition-keys")), properties: map[string]string{},
 	}
 	var err error
-	if rule.projection, err = parseProjection(cmp.Or(strings.TrimSpace(k.text("projection", "")), "*")); err != nil {
+	if rule.projection, err = parseProjection(cmp.Or(strings.TrimSpace(k.String("projection")), "*")); err != nil {
 		k.failf("projection", "'projection': %v", messageOf(err))
 	}
-	if filter := k.text("filter", ""); strings.TrimSpace(filter) != "" {
+	if filter := k.String("filter"); strings.TrimSpace(filter) != "" {
 		if rule.filter, err = parser.Expr(filter); err != nil {
 			k.failf("filter", "'filter': %v", messageOf(err))
 		}
 	}
-	for _, option := range connector.Split(k.text("table-options", ""), cmp.Or(k.text("table-options.delimiter", ""), ",")) {
+	for _, option := range connector.Split(k.String("table-options"), cmp.Or(k.String("table-options.delimiter"), ",")) {
 		key, value, ok := strings.Cut(option, "=")
 		rule.properties[strings.TrimSpace(key)] = strings.TrimSpace(value)
 		if !ok {
@@ -46,8 +59,8 @@ func (d *definition) readTransform(k *keys) {
 		}
 	}
 	for _, key := range []string{"partition-keys", "table-options"} {
-		if k.settings[key].value != "" && !d.usesTableOption(key) {
-			k.ignoreNow(key, "it is for the tables that a sink creates, and this sink has no use for it")
+		if _, uses := d.sink.(tableCreator); !uses && k.filled(key) {
+			k.Ignore(key, "it is for the tables that a sink creates, and this sink has no use for it")
 		}
 	}
 	for _, key := range []string{"projection", "filter"} {
@@ -58,12 +71,8 @@ func (d *definition) readTransform(k *keys) {
 	if len(slices.Compact(slices.Sorted(slices.Values(rule.key)))) < len(rule.key) {
 		k.failf("primary-keys", "'primary-keys' has a column twice")
 	}
-	if k.text("converter-after-transform", "") != "" {
-		k.choice("converter-after-transform", "", "SOFT_DELETE")
-		rule.softDelete = true
-	}
-	k.text("description", "") // it is for readers of the file
-	k.finish()
+	rule.softDelete = k.unlessEmpty("converter-after-transform") != ""
+	k.String("description") // it is for readers of the file
 	d.transforms = append(d.transforms, rule)
 }
 
@@ -78,15 +87,6 @@ var (
 func hasPercentWithoutEscape(text string) bool {
 	lacksEscape := func(match []string) bool { return match[1] == "" }
 	return slices.ContainsFunc(likePercent.FindAllStringSubmatch(text, -1), lacksEscape)
-}
-
-// usesTableOption reports whether the sink honours the key partition-keys or table-options.
-func (d *definition) usesTableOption(key string) bool {
-	if s, ok := d.sink.(interface{ usesTableOption(key string) bool }); ok {
-		return s.usesTableOption(key)
-	}
-	_, creates := d.sink.(icebergSink)
-	return creates
 }
 
 func parseProjection(text string) ([]ast.SelectItem, error) {

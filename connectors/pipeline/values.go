@@ -14,9 +14,11 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/pipeline/internal/dialect"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/stream"
 )
@@ -27,24 +29,29 @@ type valuesSink struct {
 	options replica.Options
 }
 
+var valuesSpec = connectorSpec{
+	name: "values", title: "Values", kind: target.Log, read: (*definition).readValues,
+	description: "[Prints the events](../connectors/pipeline-kafka.md#the-sink-values), for trying a pipeline.",
+	options: slices.Concat([]connector.Option{
+		flagOption("print.enabled", true, "With `false`, nothing is printed."),
+		advised(choice("error.on.schema.change", "To fail at a schema change, set `schema.change.behavior` to `exception`.", "false"),
+			"to fail at a schema change, set schema.change.behavior to exception"),
+	}, connector.IgnoredBecause("it is for the tests of Flink CDC", "materialized.in.memory", "sink.api")),
+}
+
 func (d *definition) readValues(k *keys) {
-	d.readChanges(k)
 	sink := valuesSink{os.Stdout, d.options}
-	if k.choice("print.enabled", "", "true", "false") == "false" {
+	if !k.Bool("print.enabled") {
 		sink.out = io.Discard
 	}
 	d.sink = sink
-	k.choice("error.on.schema.change", "to fail at a schema change, set schema.change.behavior to exception", "false")
-	k.ignore("it is for the tests of Flink CDC", "materialized.in.memory", "sink.api")
-	k.finish()
 }
 
 func (s valuesSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 	in.To(s, replica.Single, stream.UID(o.UID+"values"), stream.Name(o.Name))
 }
 
-func (valuesSink) wantsOldRows() bool                                     { return true }
-func (valuesSink) usesTableOption(string) bool                            { return true }
+func (valuesSink) usesTableOptions()                                      {}
 func (valuesSink) describe(context.Context, replica.Name) (string, error) { return "printed", nil }
 func (valuesSink) Check() error                                           { return nil }
 

@@ -14,5 +14,5 @@
 //
 // Reading order: registry.go, option.go, options.go and ignored.go; format.go and onerror.go; gather.go and scatter.go;
 // messages.go, payload.go and metadata.go; shared.go (TLS, retries, batches); lookup.go; catalog.go; reference.go
-// and overview.go.
+// and overview.go; section.go (options outside of SQL).
 package connector

@@ -30,6 +30,16 @@ func IgnoredBecause(reason string, keys ...string) []Option {
 	return all
 }
 
+// RefusedBecause declares options that other systems have, and that would change the results if they were ignored. The reason is a
+// clause in lower case, and says what to do instead.
+func RefusedBecause(reason string, keys ...string) []Option {
+	all := make([]Option, len(keys))
+	for i, key := range keys {
+		all[i] = Option{Key: key, Refused: true, Description: reason}
+	}
+	return all
+}
+
 // Ignore warns that an option has no effect, if the table gives it. It is for constructors that decide this from the
 // value, or for keys that a declaration with a * accepts.
 func (o *Options) Ignore(key, reason string) {
@@ -48,7 +58,7 @@ func (o *optionSet) report(to func(keys []string, reason string)) {
 		case reason != "":
 		case d.Ignored:
 			reason = cmp.Or(d.Description, NoEquivalent)
-		case o.wasRead(key), len(d.Choices) == 1: // the only choice needs no reading
+		case d.Refused, o.wasRead(key), len(d.Choices) == 1: // the only choice needs no reading
 			continue
 		case strings.HasSuffix(d.Key, "*"):
 			reason = NoEquivalent

@@ -19,7 +19,7 @@ type Type uint8
 const (
 	String   Type = iota
 	Bool          // true or false
-	Int           // at least Option.Min
+	Int           // from Option.Min to Option.Max
 	Float         //
 	Duration      // as Flink writes it: 500 ms, 1 min
 	Size          // bytes: 128MB, 1 gb, 4096
@@ -44,14 +44,18 @@ type Option struct {
 	Required bool
 	// Choices are the values of a String that has a fixed set. They match regardless of case.
 	Choices []string
-	// Min is the smallest value of an Int.
-	Min int64
+	// Min is the smallest value of an Int or a Size. Max is the largest of an Int, unless it is 0.
+	Min, Max int64
 	// Secret masks the value in SHOW CREATE, the API, logs and errors. Masking goes by the key, in every table.
 	Secret bool
 	// Conditional refuses the option unless the constructor reads it: for one that only applies with certain others.
 	Conditional bool
 	// Ignored accepts any value, which has no effect. Description says why: see IgnoredBecause.
 	Ignored bool
+	// Refused makes any value an error. Description says why: see RefusedBecause.
+	Refused bool
+	// Advice follows the Choices in the error for another value. It is a clause in lower case.
+	Advice string
 	// Description is a sentence or two of Markdown for the reference.
 	Description string
 }
@@ -82,8 +86,10 @@ func (d Option) check() error {
 		return errors.New("a key is a name with at most one *")
 	case d.Type > Pattern:
 		return errors.New("its type is unknown")
-	case d.Required && (d.Default != "" || d.Ignored || d.Conditional || wildcards > 0):
+	case d.Required && (d.Default != "" || d.Ignored || d.Refused || d.Conditional || wildcards > 0):
 		return errors.New("a required option has no default and no *, and is neither ignored nor conditional")
+	case d.Refused && (d.Ignored || d.Description == ""):
+		return errors.New("a refused option has a reason, and is not ignored")
 	case d.Choices != nil && d.Type != String:
 		return errors.New("only strings have choices")
 	case d.Default != "":
@@ -118,7 +124,9 @@ func (d Option) parse(text string) (any, error) {
 		return nil, errors.New(", and takes 'true' or 'false'")
 	case Int:
 		n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
-		if err != nil || n < d.Min {
+		if d.Max != 0 && (err != nil || n < d.Min || n > d.Max) {
+			return nil, fmt.Errorf(", and takes an integer from %d to %d", d.Min, d.Max)
+		} else if err != nil || n < d.Min {
 			return nil, fmt.Errorf(", and takes an integer from %d", d.Min)
 		}
 		return n, nil
@@ -131,7 +139,11 @@ func (d Option) parse(text string) (any, error) {
 	case Duration:
 		return explained(types.ParseDuration(text))
 	case Size:
-		return explained(ParseSize(text))
+		n, err := ParseSize(text)
+		if err == nil && n < d.Min {
+			return nil, fmt.Errorf(", and takes a size from %d", d.Min)
+		}
+		return explained(n, err)
 	case Char:
 		// A lone backslash stands for itself.
 		if unquoted, err := strconv.Unquote(`"` + strings.ReplaceAll(text, `"`, `\"`) + `"`); err == nil {
@@ -152,7 +164,7 @@ func (d Option) parse(text string) (any, error) {
 			return c, nil
 		}
 	}
-	return nil, fmt.Errorf(", and takes %s", strings.Join(d.Choices, ", "))
+	return nil, fmt.Errorf(", and takes %s", strings.TrimSuffix(strings.Join(d.Choices, ", ")+": "+d.Advice, ": "))
 }
 
 func explained[T any](v T, err error) (any, error) {

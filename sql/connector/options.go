@@ -33,6 +33,9 @@ type optionSet struct {
 	ignored  map[string]string // the reasons given to Ignore
 	errs     []error
 	finished bool
+
+	section  *Section        // nil for a WITH clause
+	expanded map[string]bool // what its Expand has reported, by key
 }
 
 func newOptions(owner string, values map[string]string) *Options {
@@ -54,7 +57,7 @@ func (o *Options) Declare(options ...Option) {
 		if d.Required {
 			o.Require(key)
 		}
-		if text, given := o.values[d.Key]; given && !d.Ignored && !d.onlyIfRead() {
+		if text, given := o.values[d.Key]; given && o.section == nil && !d.Ignored && !d.Refused && !d.onlyIfRead() {
 			o.parse(d, d.Key, text)
 		}
 	}
@@ -88,14 +91,15 @@ func (o *Options) use(key string) Option {
 func (o *Options) parse(d Option, key, text string) any {
 	v, err := d.parse(text)
 	if err != nil {
-		o.Failf("the option '%s' is '%s'%w", key, secret.Hide(key, text), err)
+		o.fail(&Finding{InvalidOption, key, d, fmt.Errorf("the option '%s' is '%s'%w", key, secret.Hide(key, text), err)})
 	}
 	return v
 }
 
 // Failf records a mistake in the options. Only a constructor may call it; later there is nobody to tell, and it panics.
-func (o *Options) Failf(format string, args ...any) {
-	err := fmt.Errorf(format, args...)
+func (o *Options) Failf(format string, args ...any) { o.fail(fmt.Errorf(format, args...)) }
+
+func (o *optionSet) fail(err error) {
 	if o.finished {
 		panic(err)
 	}
@@ -116,8 +120,8 @@ func (o *Options) Has(key string) bool {
 
 // Require is String for an option that must be given.
 func (o *Options) Require(key string) string {
-	if !o.Has(key) {
-		o.Failf("the option '%s' is missing: %s needs it", o.Key(key), o.owner)
+	if !o.Has(key) || o.section != nil && o.section.Values[o.Key(key)] == "" {
+		o.fail(&Finding{MissingOption, o.Key(key), o.use(key), fmt.Errorf("the option '%s' is missing: %s needs it", o.Key(key), o.owner)})
 	}
 	return o.String(key)
 }
@@ -130,7 +134,7 @@ func value[T any](o *Options, key string, t Type) T {
 	if d.Type != t {
 		d.Type, d.Choices = t, nil
 	}
-	if text, given := o.values[o.Key(key)]; given {
+	if text, given := o.text(o.Key(key)); given {
 		if v, ok := o.parse(d, o.Key(key), text).(T); ok {
 			return v
 		}
@@ -204,9 +208,9 @@ func (o *Options) WithPrefix(prefix string) map[string]string {
 		o.prefixes = append(o.prefixes, o.Key(prefix))
 	}
 	out := map[string]string{}
-	for key, text := range o.values {
+	for _, key := range slices.Sorted(maps.Keys(o.values)) {
 		if rest, ok := strings.CutPrefix(key, o.Key(prefix)); ok {
-			out[rest] = text
+			out[rest], _ = o.text(key) // a Section has reported a value that it cannot expand
 		}
 	}
 	return out
@@ -217,6 +221,8 @@ func (o *Options) finish() error {
 	for _, key := range slices.Sorted(maps.Keys(o.values)) {
 		if d, found := o.declaration(key); !found || d.onlyIfRead() && !o.read[key] {
 			o.Failf("%s has no option '%s'%s", o.owner, key, o.suggest(key))
+		} else if d.Refused {
+			o.Failf("%s does not support the option '%s': %s", o.owner, key, d.Description)
 		}
 	}
 	o.finished = true
@@ -227,7 +233,7 @@ func (o *Options) finish() error {
 func (o *Options) suggest(key string) string {
 	known := maps.Clone(o.read)
 	for _, d := range o.declared {
-		if !d.onlyIfRead() {
+		if !d.onlyIfRead() && !d.Refused {
 			known[d.Key] = true
 		}
 	}

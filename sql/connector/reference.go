@@ -73,16 +73,9 @@ func (p *page) row(cells ...string) {
 }
 
 func (p *page) options(prefix string, all []Option) {
-	var reasons []string
-	ignored := map[string][]string{}
 	head := "\n| option | type | default | description |\n|---|---|---|---|\n"
 	for _, d := range all {
-		if d.Ignored {
-			reason := cmp.Or(d.Description, NoEquivalent)
-			if ignored[reason] == nil {
-				reasons = append(reasons, reason)
-			}
-			ignored[reason] = append(ignored[reason], prefix+d.Key)
+		if d.Ignored || d.Refused {
 			continue
 		}
 		kind, fallback := d.Type.String(), code(d.Default)
@@ -99,11 +92,29 @@ func (p *page) options(prefix string, all []Option) {
 		head = ""
 		p.row(code(prefix+d.Key), kind, fallback, d.Description)
 	}
+	p.byReason("ignored with a warning", prefix, all, func(d Option) bool { return d.Ignored })
+	p.byReason("refused", prefix, all, func(d Option) bool { return d.Refused })
+}
+
+// byReason lists some options in a table with a row for each reason.
+func (p *page) byReason(title, prefix string, all []Option, selects func(Option) bool) {
+	var reasons []string
+	keys := map[string][]string{}
+	for _, d := range all {
+		if !selects(d) {
+			continue
+		}
+		reason := cmp.Or(d.Description, NoEquivalent)
+		if keys[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		keys[reason] = append(keys[reason], prefix+d.Key)
+	}
 	if len(reasons) > 0 {
-		p.printf("\n| ignored with a warning | reason |\n|---|---|\n")
+		p.printf("\n| %s | reason |\n|---|---|\n", title)
 	}
 	for _, reason := range reasons {
-		p.row(codes(ignored[reason]), reason)
+		p.row(codes(keys[reason]), reason)
 	}
 }
 

@@ -147,4 +147,6 @@ func doubleIfSized(d declared) types.Type {
 	return types.Of(types.Float)
 }
 
-func bytesOfBits(d declared) types.Type { return types.Type{Kind: types.Binary, Length: (d.size + 7) / 8} }
+func bytesOfBits(d declared) types.Type {
+	return types.Type{Kind: types.Binary, Length: (d.size + 7) / 8}
+}
