@@ -271,16 +271,16 @@ func TestMessagesCatchUpOnIgnoredChanges(t *testing.T) {
 			field := types.Field{Name: name, Type: types.Of(types.Int)}
 			table.Columns = append(table.Columns, replica.Column{ID: len(table.Columns) + 1, Field: field})
 		}
-		s, _, err := openSchemas(connectors.WriterContext{Log: slog.New(slog.DiscardHandler)},
+		s, _, err := replica.OpenLog(connectors.WriterContext{Log: slog.New(slog.DiscardHandler)},
 			replica.Options{Policy: replica.Policy{Behavior: behavior}}, states)
 		if err != nil {
 			t.Fatal(err)
 		}
-		announced, _, err := s.announce(table)
+		announced, _, err := s.Announce(table)
 		if err != nil {
 			t.Fatal(err)
 		}
-		states = s.states()
+		states = s.States()
 		for _, c := range announced.Columns {
 			names = append(names, c.Name)
 		}

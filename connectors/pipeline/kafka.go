@@ -31,7 +31,7 @@ import (
 
 // kafkaSink writes a message for each change, from one subtask, so that a partition has them in the order of their tables' changes.
 type kafkaSink struct {
-	connectors.Sink[kafka.Message]
+	replica.LogSink[kafka.Message]
 	cluster                        kafka.Cluster
 	options                        replica.Options
 	topic                          string // of all messages; "" for one for each table
@@ -243,48 +243,20 @@ func (s *kafkaSink) compacts(target replica.Name, log *slog.Logger) (bool, error
 	return false, nil
 }
 
-// CleanUp implements connectors.Cleaner.
-func (s *kafkaSink) CleanUp() connectors.CleanUp {
-	inner := connectors.CleanUpOf(s.Sink)
-	if inner == nil {
-		return nil
-	}
-	return func(ctx context.Context, w connectors.WriterContext, r connectors.Remains) error {
-		r.Checkpoint.States = withoutSchemas(r.Checkpoint.States)
-		return inner(ctx, w, r)
-	}
-}
-
-func (s *kafkaSink) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
-	inner, err := s.Sink.Committer(ctx)
-	if recoverer, ok := inner.(connectors.Recoverer); ok && err == nil {
-		return kafkaCommitter{inner, recoverer}, nil
-	}
-	return inner, err
-}
-
-// kafkaCommitter shows Kafka's committer only the states of its own writer.
-type kafkaCommitter struct {
-	connectors.Committer
-	recoverer connectors.Recoverer
-}
-
-// Recover implements connectors.Recoverer.
-func (c kafkaCommitter) Recover(ctx context.Context, r connectors.Recovery) error {
-	r.States = withoutSchemas(r.States)
-	return c.recoverer.Recover(ctx, r)
-}
-
 func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
-	schemas, states, err := openSchemas(ctx, s.options, states)
+	schemas, states, err := replica.OpenLog(ctx, s.options, states)
 	if err != nil {
 		return nil, err
 	}
-	inner, err := s.Sink.Writer(ctx, states)
+	inner, err := s.Sink.Writer(s.Inner(ctx), states)
 	if err != nil {
 		return nil, err
 	}
-	w := &messageWriter{sink: s, log: ctx.Log, clock: ctx.Clock, schemas: schemas, tables: map[uint64]*messageTable{}}
+	schemas.Noun = "topic"
+	if s.exactlyOnce {
+		schemas.KeylessAdvice = "give it primary-keys, or set sink.delivery-guarantee to at-least-once"
+	}
+	w := &messageWriter{sink: s, clock: ctx.Clock, schemas: schemas, tables: map[uint64]*messageTable{}}
 	w.Writer = inner
 	return w, nil
 }

@@ -41,9 +41,9 @@ func messagesOf(t *testing.T, keys string, steps ...string) (_ []kafka.Message, 
 func messagesOfFile(t *testing.T, file string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
 	d, kept := define(t, file), &keptMessages{}
 	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler)}
-	w := &messageWriter{sink: d.sink.(*kafkaSink), log: ctx.Log, clock: timeservice.NewManual(7000), tables: map[uint64]*messageTable{}}
+	w := &messageWriter{sink: d.sink.(*kafkaSink), clock: timeservice.NewManual(7000), tables: map[uint64]*messageTable{}}
 	w.Writer = kept
-	w.schemas, _, _ = openSchemas(ctx, w.sink.options, nil)
+	w.schemas, _, _ = replica.OpenLog(ctx, w.sink.options, nil)
 	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
 	source := scriptedSource{tables: map[string]*database.TableSchema{}}
 	for _, step := range steps {
@@ -55,7 +55,7 @@ func messagesOfFile(t *testing.T, file string, steps ...string) (_ []kafka.Messa
 			t.Fatal(err)
 		}
 	}
-	return kept.all, last, fmt.Sprintf("%s", w.schemas.States())
+	return kept.all, last, fmt.Sprintf("%s", w.schemas.Stops.States())
 }
 
 func TestMessagesAreReadBack(t *testing.T) {

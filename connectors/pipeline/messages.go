@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,15 +25,14 @@ import (
 type messageWriter struct {
 	connectors.WrappedWriter[kafka.Message]
 	sink    *kafkaSink
-	log     *slog.Logger
 	clock   timeservice.Clock
-	schemas *schemas
+	schemas *replica.Log
 	tables  map[uint64]*messageTable
 }
 
 // messageTable encodes the rows of one table.
 type messageTable struct {
-	*shownTable
+	*replica.Shown
 	row, key formats.Encoder
 	targets  []messageTarget
 	old      change // of the update whose new row comes next, which is in another batch if the old one spares a target
@@ -62,7 +60,7 @@ func quoted(v any) []byte {
 	return text
 }
 
-func (s *kafkaSink) newTable(t *shownTable) (_ *messageTable, err error) {
+func (s *kafkaSink) newTable(t *replica.Shown) (_ *messageTable, err error) {
 	all, key := formats.Schema{}, formats.Schema{Fields: []types.Field{{Name: "TableId", Type: text}}}
 	for _, c := range t.Columns {
 		all.Fields = append(all.Fields, c.Field)
@@ -71,7 +69,7 @@ func (s *kafkaSink) newTable(t *shownTable) (_ *messageTable, err error) {
 	for _, at := range t.Key {
 		key.Fields, keyNames = append(key.Fields, all.Fields[at]), append(keyNames, all.Fields[at].Name)
 	}
-	m := &messageTable{shownTable: t}
+	m := &messageTable{Shown: t}
 	if m.row, err = formats.JSON(s.values).Encoder(all); err != nil {
 		return nil, err
 	}
@@ -113,7 +111,7 @@ var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func (w *messageWriter) Snapshot() ([][]byte, error) {
 	states, err := w.Writer.Snapshot()
-	return slices.Concat(states, w.schemas.states()), err
+	return slices.Concat(states, w.schemas.States()), err
 }
 
 func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
@@ -139,52 +137,21 @@ func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
 
 // changesOf applies a batch to its table, and returns its messages. An error concerns only that table.
 func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
-	id, source := b.Table.ID, b.Table.Source
-	if b.Kind == replica.Drop {
+	id := b.Table.ID
+	shown, err := w.schemas.Follow(b)
+	if shown == nil {
 		delete(w.tables, id)
-		applies, err := w.schemas.drop(b.Table)
-		if applies {
-			w.log.Warn(source + " was dropped, or is no longer selected; no message reports that")
-		}
 		return nil, err
 	}
-	if b.Kind == replica.Schema || b.Kind == replica.Reload || w.tables[id] == nil {
-		if before := w.tables[id]; before != nil && !slices.Equal(before.Targets, b.Table.Targets) {
-			if w.sink.options.Behavior == replica.Exception {
-				return nil, fmt.Errorf("%s was renamed to %s, and schema.change.behavior is 'exception'; route it to its earlier target",
-					before.Source, source)
-			}
-			w.log.Warn(before.Source + " was renamed to " + source + "; its later messages have the new name, and may go to another topic")
-		}
-		shown, _, err := w.schemas.announce(b.Table)
-		if err != nil {
-			return nil, err
-		}
+	if t := w.tables[id]; t == nil || t.Shown != shown {
 		if w.tables[id], err = w.sink.newTable(shown); err != nil {
-			return nil, fmt.Errorf("%s: %w", source, err)
+			return nil, fmt.Errorf("%s: %w", b.Table.Source, err)
 		}
 	}
-	switch b.Kind {
-	case replica.Rows:
-		return w.tables[id].changesOf(&b.Rows, b.Spared)
-	case replica.Truncate:
-		applies, err := w.sink.options.Applies(replica.TruncateTable, source+" was truncated")
-		if applies && w.sink.options.Behavior != replica.TryEvolve {
-			return nil, fmt.Errorf("%s was truncated, which no message can express; delete its rows where the topic is read, or list %s in "+
-				"exclude.schema.changes", source, replica.TruncateTable)
-		}
-		if err == nil {
-			w.log.Warn(source + " was truncated; no message reports that")
-		}
-		return nil, err
-	case replica.Reload:
-		if w.sink.exactlyOnce && len(b.Table.Key) == 0 {
-			return nil, fmt.Errorf("%s must be copied again, and has no key by which its messages would replace the earlier ones; give it "+
-				"primary-keys, or set sink.delivery-guarantee to at-least-once", source)
-		}
-		w.log.Warn(source + " is copied again; its rows are written again, and no message deletes those that it no longer has")
+	if b.Kind != replica.Rows {
+		return nil, nil
 	}
-	return nil, nil
+	return w.tables[id].changesOf(&b.Rows, b.Spared)
 }
 
 // encode returns a row as the value after of a change.
@@ -206,7 +173,7 @@ func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) 
 }
 
 func (t *messageTable) changesOf(rows *column.Batch, spared []replica.Name) (all []change, err error) {
-	b, err := t.arrange(rows)
+	b, err := t.Arrange(rows)
 	if err != nil {
 		return nil, err
 	}

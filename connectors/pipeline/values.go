@@ -58,19 +58,20 @@ func (valuesSink) Check() error                                           { retu
 func (valuesSink) Committer(connectors.WriterContext) (connectors.Committer, error) { return nil, nil }
 
 func (s valuesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
-	schemas, _, err := openSchemas(ctx, s.options, states)
-	return &valuesWriter{Writer: bufio.NewWriter(s.out), silent: s.out == io.Discard, schemas: schemas, tables: map[uint64]*shownTable{}}, err
+	schemas, _, err := replica.OpenLog(ctx, s.options, states)
+	return &valuesWriter{bufio.NewWriter(s.out), s.out == io.Discard, s.options.Policy, schemas, map[uint64]*replica.Shown{}}, err
 }
 
 type valuesWriter struct {
 	*bufio.Writer
 	silent  bool
-	schemas *schemas
-	tables  map[uint64]*shownTable
+	policy  replica.Policy
+	schemas *replica.Log
+	tables  map[uint64]*replica.Shown
 }
 
 func (w *valuesWriter) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.Flush() }
-func (w *valuesWriter) Snapshot() ([][]byte, error)                       { return w.schemas.states(), nil }
+func (w *valuesWriter) Snapshot() ([][]byte, error)                       { return w.schemas.States(), nil }
 func (w *valuesWriter) Close() error                                      { return w.Flush() }
 
 func (w *valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
@@ -86,7 +87,7 @@ func (w *valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
 func (w *valuesWriter) write(b *replica.Batch) error {
 	if b.Kind == replica.Drop {
 		delete(w.tables, b.Table.ID)
-		applies, err := w.schemas.drop(b.Table)
+		applies, err := w.schemas.Drop(b.Table)
 		if applies && b.Gone {
 			w.print(b.Table, "DropTable", "")
 		}
@@ -99,13 +100,13 @@ func (w *valuesWriter) write(b *replica.Batch) error {
 	}
 	switch t := w.tables[b.Table.ID]; b.Kind {
 	case replica.Rows:
-		rows, err := t.arrange(&b.Rows)
+		rows, err := t.Arrange(&b.Rows)
 		if err == nil && !w.silent {
 			w.printRows(&t.Table, &rows)
 		}
 		return err
 	case replica.Truncate:
-		applies, err := w.schemas.policy.Applies(replica.TruncateTable, t.Source+" was truncated")
+		applies, err := w.policy.Applies(replica.TruncateTable, t.Source+" was truncated")
 		if applies {
 			w.print(b.Table, "TruncateTable", "")
 		}
@@ -125,7 +126,7 @@ func (w *valuesWriter) print(t *replica.Table, event, format string, args ...any
 
 // announce prints the changes of the columns, or the whole table if it is new in this attempt or has another key or name.
 func (w *valuesWriter) announce(given *replica.Table) error {
-	t, edits, err := w.schemas.announce(given)
+	t, edits, err := w.schemas.Announce(given)
 	if err != nil {
 		return err
 	}
