@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -420,12 +421,23 @@ func (f *feed) convert(in *column.Batch) (column.Batch, error) {
 	}
 	out, err := f.conversion.apply(&b)
 	if err == nil {
-		err = f.checkTexts(in)
+		err = cmp.Or(f.checkKey(in), f.checkTexts(in))
 	}
 	if err != nil {
 		return out, fmt.Errorf("%s: %w", f.source.Source, err)
 	}
 	return out, nil
+}
+
+// checkKey finds a NULL in a required field of the key before a writer does, which could only fail the whole job.
+func (f *feed) checkKey(in *column.Batch) error {
+	for _, at := range f.source.Key {
+		c, values := &f.source.Columns[at], &in.Columns[at]
+		if c.Type.NotNull && slices.ContainsFunc(in.Selected(), func(row int32) bool { return values.Null(int(row)) }) {
+			return fmt.Errorf("column %s is in the key, and a row has NULL in it", c.Name)
+		}
+	}
+	return nil
 }
 
 // checkTexts finds a string that is not valid UTF-8 before a writer does, which could only fail the whole job.

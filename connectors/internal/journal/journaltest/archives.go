@@ -44,6 +44,9 @@ func (x Target) Archives(t *testing.T) {
 		j.Commit(Event(replica.Reload, next), Rows(next, "+2"), Event(replica.SnapshotEnd, next))
 		x.Has(t, "heir", "id=1", "id=2")
 	})
+	if x.RefusesKeyless {
+		return
+	}
 	t.Run("without a key", func(t *testing.T) {
 		j, table := lenient(t), Table(1, "events", "v:int")
 		j.Commit(Event(replica.SnapshotEnd, table), Event(replica.Reload, table), Rows(table, "+1"))       // it has had no row so far

@@ -10,10 +10,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
-// Verify runs the tests that all servers must pass. It must be the first to use the server.
+// Verify runs the tests that all sinks with tables must pass. It must be the first to use the target.
 func (x Target) Verify(t *testing.T) {
-	t.Run("large checkpoint", x.largeCheckpoint)
-	t.Run("failed attempts", x.failedAttempts)
+	if x.Server != nil { // these concern the journal's entries
+		t.Run("large checkpoint", x.largeCheckpoint)
+		t.Run("failed attempts", x.failedAttempts)
+		t.Run("older checkpoint", x.olderCheckpoint)
+	}
 	t.Run("random", x.Random)
 	t.Run("no copy is left", func(t *testing.T) {
 		if all := x.Tables(t); slices.ContainsFunc(all, func(name string) bool { return strings.Contains(name, "weir") }) {
@@ -30,10 +33,14 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("rows move between merged tables", x.movedRows)
 	t.Run("a delete spares one of two targets", x.sparedTarget)
 	t.Run("existing table", x.existing)
-	t.Run("older checkpoint", x.olderCheckpoint)
-	t.Run("ignored rename", x.ignoredRename)
-	if !x.NeedsKeys {
+	t.Run("a new source begins with a Reload", x.reloadOfNewSource)
+	if !x.KeepsTables {
+		t.Run("ignored rename", x.ignoredRename)
+	}
+	if !x.NeedsKeys && !x.CountsRows {
 		t.Run("no snapshot and no key", x.withoutSnapshot)
+	}
+	if !x.NeedsKeys {
 		t.Run("merged without a key", x.mergedWithoutKey)
 	}
 }
@@ -63,7 +70,7 @@ func (x Target) largeCheckpoint(t *testing.T) {
 
 // failedAttempts stages rows for checkpoints that never complete.
 func (x Target) failedAttempts(t *testing.T) {
-	j, table := x.Start(t, replica.Evolve), Table(1, "attempts", "a:int")
+	j, table := x.Start(t, replica.Evolve), x.appended(1, "attempts")
 	j.Commit(Rows(table, "+1"))
 	older, olderCommittables := j.states, j.committables
 	j.Sink.Budget = -1
@@ -71,7 +78,7 @@ func (x Target) failedAttempts(t *testing.T) {
 		j.Restart()
 		for range 2 {
 			j.check(j.write([]replica.Batch{Rows(table, "+2")}))
-			must(j.writer.Prepare(1, false))
+			must(j.prepare())
 		}
 		if n := x.Staged(t); n != 2 {
 			t.Fatalf("%d steps are staged, and the attempt has 2", n)
@@ -128,14 +135,16 @@ func (x Target) behaviors(t *testing.T) {
 			if evolves {
 				want = nil
 			}
-			if behavior != replica.Ignore {
-				name += "2"
+			if !x.KeepsTables {
+				table = Table(1, name+"2", columns...)
 			}
-			table = Table(1, "b_"+string(behavior)+"2", columns...)
+			if behavior != replica.Ignore {
+				name = table.Targets[0].Table
+			}
 			j.Commit(Event(replica.Schema, table), Event(replica.Truncate, table))
 			x.Has(t, name, want...)
 			j.Commit(Event(replica.Drop, &replica.Table{ID: 1, Source: table.Source}))
-			if all := x.Tables(t); slices.Contains(all, name) == evolves {
+			if all := x.Tables(t); slices.Contains(all, name) == (evolves && !x.KeepsTables) {
 				t.Errorf("after the drop, the tables are %q", all)
 			}
 		})
@@ -174,11 +183,20 @@ func (x Target) Types(t *testing.T) {
 	j.Commit(Rows(table, slices.Concat(rows, rows)...))
 	j.Commit(Rows(table, "-"+rows[0][1:], "-"+rows[1][1:], "-"+rows[2][1:], "-"+rows[2][1:]))
 	j.ReadsBack(Rows(table, rows[:2]...))
-	j.Stops("lacks a row", Rows(table, "-"+strings.Replace(rows[0][1:], "it's", "IT'S", 1)))
+	absent := Rows(table, "-"+strings.Replace(rows[0][1:], "it's", "IT'S", 1))
+	if !x.CountsRows {
+		j.Stops("lacks a row", absent)
+		return
+	}
+	j.Commit(absent)
+	j.ReadsBack(Rows(table, rows[:2]...))
 }
 
 func (x Target) widened(t *testing.T) {
 	j, wider := x.Start(t, replica.Evolve), Table(1, "widened", "id:huge*", "a:double", "b:huge", "c:huge")
+	if x.KeepsScales {
+		wider = Table(1, "widened", "id:bigint*", "a:double", "b:money", "c:bigint")
+	}
 	j.Commit(Rows(Table(1, "widened", "id:int*", "a:float", "b:money", "c:int"), "+10|0.1|1.50|7", "+20|null|null|null", "+30|1|1|1"))
 	j.Commit(Event(replica.Schema, wider), Rows(wider, "-30"))
 	j.ReadsBack(Rows(wider, "+10|0.10000000149011612|1.5|7", "+20|null|null|null"))
@@ -213,12 +231,12 @@ func (x Target) stopAndCopy(t *testing.T) {
 	j, table = x.Start(t, replica.Evolve, replica.AlterColumnType), Table(1, "narrow", "id:int*", "v:int")
 	j.Commit(Rows(table, "+1|1"))
 	table, wider := Table(1, "narrow", "id:int*", "v:bigint"), Table(1, "narrow", "id:int*", "v:bigint", "w:int")
-	j.Stops("4000000000 does not fit column v", Event(replica.Schema, table), Rows(table, "+2|4000000000"), Event(replica.Schema, wider))
+	j.Stops("4000000000", Event(replica.Schema, table), Rows(table, "+2|4000000000"), Event(replica.Schema, wider))
 	j.Restart()
 	j.Stops("src.narrow", Rows(wider, "+3|3|3"))
 	x.Has(t, "narrow", "id=1 v=1")
 	tables := len(x.Tables(t))
-	j.Stops("5000000000 does not fit", Event(replica.Reload, wider), Rows(wider, "+3|5000000000|3"), Event(replica.SnapshotEnd, wider))
+	j.Stops("5000000000", Event(replica.Reload, wider), Rows(wider, "+3|5000000000|3"), Event(replica.SnapshotEnd, wider))
 	x.Has(t, "narrow", "id=1 v=1")
 	if all := x.Tables(t); len(all) != tables {
 		t.Errorf("a copy that has failed is left among %q", all)
@@ -255,17 +273,37 @@ func (x Target) merged(t *testing.T) {
 // existing starts pipelines on the tables of earlier ones.
 func (x Target) existing(t *testing.T) {
 	keyed, keyless := Table(1, "kept", "id:int*", "a:int"), Table(2, "appended", "a:int")
-	x.Start(t, replica.Evolve).Commit(Rows(keyed, "+1|1", "+2|2"), Rows(keyless, "+1"))
-	j := x.Start(t, replica.Evolve)
-	j.Stops("has rows already", Rows(Table(1, "kept", "id:int*", "a:int", "b:int"), "+1|5|5"), Rows(keyless, "+1"))
+	x.Start(t, replica.Evolve).Commit(Rows(keyed, "+1|1", "+2|2"))
+	keyed = Table(1, "kept", "id:int*", "a:int", "b:int")
+	x.Start(t, replica.Evolve).Commit(Rows(keyed, "+1|5|5"))
 	x.Has(t, "kept", "a=5 b=5 id=1", "a=2 id=2")
+	x.Start(t, replica.Evolve, replica.CreateTable).Stops("create.table is excluded", Rows(Table(1, "absent", "id:int*"), "+1"))
+	if x.RefusesKeyless {
+		j, withKey := x.Start(t, replica.Evolve), Table(2, "appended", "a:int*")
+		j.Stops("has no key", Rows(keyless, "+1"))
+		j.Commit(Requested(withKey), Rows(withKey, "+1"), Event(replica.SnapshotEnd, withKey))
+		x.Has(t, "appended", "a=1")
+		return
+	}
+	x.Start(t, replica.Evolve).Commit(Rows(keyless, "+1"))
+	j := x.Start(t, replica.Evolve)
+	j.Stops("has rows already", Rows(keyless, "+1"), Rows(keyed, "+3|3"))
+	x.Has(t, "kept", "a=5 b=5 id=1", "a=2 id=2", "a=3 id=3")
 	j.Commit(Event(replica.Reload, keyless), Rows(keyless, "+1", "+1"), Event(replica.SnapshotEnd, keyless))
 	x.Has(t, "appended", "a=1", "a=1")
-	x.Start(t, replica.Evolve, replica.CreateTable).Stops("create.table is excluded", Rows(Table(1, "absent", "id:int*"), "+1"))
+}
+
+// reloadOfNewSource routes a second source to a target while its snapshot begins again. The rows of the first source must stay.
+func (x Target) reloadOfNewSource(t *testing.T) {
+	j, a, b := x.Start(t, replica.Evolve), Table(1, "joined", "id:int*"), Table(2, "joined", "id:int*")
+	b.Source = "shard.joined"
+	j.Commit(Rows(a, "+1"), Event(replica.SnapshotEnd, a))
+	j.Commit(Event(replica.Reload, b), Rows(b, "+2"), Event(replica.SnapshotEnd, b))
+	x.Has(t, "joined", "id=1", "id=2")
 }
 
 func (x Target) olderCheckpoint(t *testing.T) {
-	j, table := x.Start(t, replica.Evolve), Table(1, "older", "a:int")
+	j, table := x.Start(t, replica.Evolve), x.appended(1, "older")
 	j.Commit(Rows(table, "+1"))
 	states, committables := j.states, j.committables
 	j.Commit(Rows(table, "+2"))

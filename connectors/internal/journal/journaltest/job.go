@@ -23,16 +23,34 @@ import (
 // Database is the database or schema of all targets.
 const Database = "lake"
 
-// Target is a server with a reader that is not the sink's.
+// Target is a sink, with a reader that is not the sink's.
 type Target struct {
+	// Server is set for a journal.Sink. Any other sink has Sink, which returns it for one attempt, and Reader if it keeps tables.
 	Server journal.Server
+	Sink   func(t *testing.T, o replica.Options) connectors.Sink[replica.Batch]
+	Reader replica.TargetReader
 	// Read returns the rows of a table of Database, without the sink's own columns and without NULLs. It fails t if there is no such table.
 	Read func(t *testing.T, table string) []map[string]string
-	// Tables returns the names of the tables of Database, and Staged the number of entries that have rows.
+	// Tables returns the names of the tables of Database, and Staged the number of a Server's entries that have rows.
 	Tables func(t *testing.T) []string
 	Staged func(t *testing.T) int
-	// NeedsKeys says that it deletes no rows of tables without a key.
-	NeedsKeys bool
+	// NeedsKeys says that it deletes no rows of tables without a key. RefusesKeyless says that it takes none of their rows either.
+	NeedsKeys, RefusesKeyless bool
+	// KeepsTables says that it neither renames nor drops a table.
+	KeepsTables bool
+	// KeepsScales says that it converts no integer to a decimal, and no decimal to another scale.
+	KeepsScales bool
+	// CountsRows says that in a table without a key, it applies the deletes of a checkpoint after all its inserts, and only warns of a
+	// delete that finds no row.
+	CountsRows bool
+}
+
+// appended returns a table of integers to which rows are only added. If it can, it has no key, so that a repeated row shows.
+func (x Target) appended(id uint64, name string) *replica.Table {
+	if x.RefusesKeyless {
+		return Table(id, name, "a:int*")
+	}
+	return Table(id, name, "a:int")
 }
 
 // Has fails t unless a table has some rows, in any order. A row is such as "id=1 name=a", with its names sorted.
@@ -102,7 +120,10 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// Rows returns a batch of rows such as "+1|a" and "-2|null", whose values are as in journal.Text.
+var ops = map[byte]operators.Op{'+': operators.Insert, '-': operators.Delete, '<': operators.UpdateBefore, '>': operators.UpdateAfter}
+
+// Rows returns a batch of rows such as "+1|a" and "-2|null", whose values are as in journal.Text. "<" and ">" begin the
+// old and the new row of an update.
 func Rows(t *replica.Table, rows ...string) replica.Batch {
 	b := column.Builder{Types: t.Types()}
 	for _, row := range rows {
@@ -112,7 +133,7 @@ func Rows(t *replica.Table, rows ...string) replica.Batch {
 				values[i] = must(journal.ParseText(b.Types[i], text))
 			}
 		}
-		b.Row(map[byte]operators.Op{'+': operators.Insert, '-': operators.Delete}[row[0]], values...)
+		b.Row(ops[row[0]], values...)
 	}
 	return replica.Batch{Table: t, Rows: b.Take()}
 }
@@ -124,23 +145,26 @@ func Event(kind replica.Kind, t *replica.Table) replica.Batch {
 
 // Job drives a sink.
 type Job struct {
+	// Sink is the sink of a Server. Any other gets its Options. A change takes effect at the next restart.
 	Sink journal.Sink
 	Log  strings.Builder
+	x    Target
 	t    *testing.T
 	ctx  connectors.WriterContext
 	// fuse counts down the requests that change the server. The job is killed after the one that makes it 0.
 	fuse      int
 	writer    connectors.Writer[replica.Batch]
 	committer connectors.Committer
+	barrier   flow.CheckpointID
 	// The last completed checkpoint.
 	states, committables [][]byte
 }
 
 // Start starts a pipeline without a checkpoint.
 func (x Target) Start(t *testing.T, behavior replica.Behavior, excluded ...replica.Change) *Job {
-	j := &Job{t: t, ctx: connectors.WriterContext{Clock: timeservice.Wall{}}}
+	j := &Job{x: x, t: t, ctx: connectors.WriterContext{UID: "sink", Parallelism: 1, Clock: timeservice.Wall{}}}
 	j.ctx.Log = slog.New(slog.NewTextHandler(&j.Log, nil))
-	j.ctx.Run, j.ctx.CheckpointInterval = fmt.Sprint(t.Name(), j.ctx.Clock.Nanos()), time.Second
+	j.ctx.Run, j.ctx.CheckpointInterval = fmt.Sprintf("%x", flow.HashString(fmt.Sprint(t.Name(), j.ctx.Clock.Nanos()))), time.Second
 	j.Sink = journal.Sink{Server: fusedServer{x.Server, &j.fuse}}
 	j.Sink.Options = replica.Options{Policy: replica.Policy{Behavior: behavior, Excluded: excluded}, Snapshots: true}
 	t.Cleanup(j.kill)
@@ -150,7 +174,10 @@ func (x Target) Start(t *testing.T, behavior replica.Behavior, excluded ...repli
 
 func (j *Job) kill() {
 	if j.writer != nil {
-		j.check(errors.Join(j.writer.Close(), j.committer.Close()))
+		j.check(j.writer.Close())
+	}
+	if j.committer != nil {
+		j.check(j.committer.Close())
 	}
 }
 
@@ -170,7 +197,17 @@ func (j *Job) Restart() {
 func (j *Job) restart() error {
 	j.kill()
 	j.ctx.Attempt++
-	j.writer, j.committer = must(j.Sink.Writer(j.ctx, j.states)), must(j.Sink.Committer(j.ctx))
+	j.ctx.Fresh, j.ctx.Restored = j.states == nil, &connectors.Recovery{States: j.states, Committables: j.committables}
+	var sink connectors.Sink[replica.Batch] = j.Sink
+	if j.x.Server == nil {
+		sink = j.x.Sink(j.t, j.Sink.Options)
+	}
+	j.writer, j.committer = must(sink.Writer(j.ctx, j.states)), must(sink.Committer(j.ctx))
+	if recoverer, ok := j.committer.(connectors.Recoverer); ok {
+		if err := recoverer.Recover(j.t.Context(), *j.ctx.Restored); err != nil {
+			return err
+		}
+	}
 	return j.commit()
 }
 
@@ -179,8 +216,8 @@ func (j *Job) commit() error {
 		return nil
 	}
 	err := j.committer.Commit(j.t.Context(), j.committables)
-	if err == nil {
-		j.writer.(connectors.CommitHearer).Committed(j.committables)
+	if hearer, ok := j.writer.(connectors.CommitHearer); ok && err == nil {
+		hearer.Committed(j.committables)
 	}
 	return err
 }
@@ -194,9 +231,21 @@ func (j *Job) write(batches []replica.Batch) error {
 	return nil
 }
 
+// prepare passes a barrier to the writer.
+func (j *Job) prepare() ([][]byte, error) {
+	j.barrier++
+	committables, err := j.writer.Prepare(j.barrier, false)
+	if settler, ok := j.writer.(connectors.Settler); ok && err == nil {
+		if settle := settler.Settle(); settle != nil {
+			err = settle()
+		}
+	}
+	return committables, err
+}
+
 // checkpoint completes a checkpoint, without committing it.
 func (j *Job) checkpoint() error {
-	committables, err := j.writer.Prepare(1, false)
+	committables, err := j.prepare()
 	if err == nil {
 		j.states, j.committables = must(j.writer.Snapshot()), committables
 	}
@@ -245,16 +294,20 @@ func (j *Job) Stopped() (text string) {
 // ReadsBack fails unless the sink reads the inserted rows of a batch from their target, in the columns that it compares.
 func (j *Job) ReadsBack(b replica.Batch) {
 	j.t.Helper()
-	skipped, err := j.Sink.Uncompared(j.t.Context(), b.Table, b.Table.Targets[0])
+	reader := j.x.Reader
+	if reader == nil {
+		reader = j.Sink
+	}
+	skipped, err := reader.Uncompared(j.t.Context(), b.Table, b.Table.Targets[0])
 	j.check(err)
 	part := *b.Table
 	part.Columns = slices.DeleteFunc(slices.Clone(part.Columns), func(c replica.Column) bool { return slices.Contains(skipped, c.Name) })
 	texts := func(t *replica.Table, rows *column.Batch) (all []string) {
-		for i := range rows.N {
+		for _, i := range rows.Selected() {
 			var row []string
 			for at, c := range t.Columns {
 				if !slices.Contains(skipped, c.Name) {
-					row = append(row, fmt.Sprintf("%#v", rows.Columns[at].Value(c.Type, i)))
+					row = append(row, fmt.Sprintf("%#v", rows.Columns[at].Value(c.Type, int(i))))
 				}
 			}
 			all = append(all, strings.Join(row, " "))
@@ -262,7 +315,7 @@ func (j *Job) ReadsBack(b replica.Batch) {
 		return all
 	}
 	var got []string
-	j.check(j.Sink.ReadTarget(j.t.Context(), &part, part.Targets[0], func(rows *column.Batch) error {
+	j.check(reader.ReadTarget(j.t.Context(), &part, part.Targets[0], func(rows *column.Batch) error {
 		got = append(got, texts(&part, rows)...)
 		return nil
 	}))

@@ -33,6 +33,7 @@ type history struct {
 	*rand.Rand
 	prefix  string
 	keyless bool
+	renames bool
 	tables  []*model
 	n       int // for names, IDs and keys
 	batches []replica.Batch
@@ -172,10 +173,10 @@ func (h *history) step() {
 	case choice < 14:
 		m.shown = nil
 		h.emit(replica.SnapshotEnd, m)
-	case choice < 15:
+	case choice < 15 && h.renames:
 		m.name = fmt.Sprint(h.prefix, h.next())
 		h.emit(replica.Schema, m)
-	case choice < 16:
+	case choice < 16 && h.renames:
 		other := h.tables[(at+1)%len(h.tables)]
 		m.name, other.name = other.name, m.name
 		h.emit(replica.Schema, m)
@@ -198,6 +199,7 @@ func (x Target) Random(t *testing.T) {
 
 func (x Target) random(t *testing.T, seed int) {
 	h := &history{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), prefix: fmt.Sprintf("random%d_", seed), keyless: !x.NeedsKeys}
+	h.renames = !x.KeepsTables
 	h.tables = []*model{h.create(h.prefix + "a"), h.create(h.prefix + "b")}
 	j := x.Start(t, replica.Evolve)
 	const checkpoints, steps = 10, 12
@@ -212,7 +214,7 @@ func (x Target) random(t *testing.T, seed int) {
 		j.Sink.Budget = -h.IntN(2)
 		if h.IntN(3) == 0 { // this attempt's checkpoint never completes
 			j.check(j.write(h.batches))
-			must(j.writer.Prepare(1, false))
+			must(j.prepare())
 			j.Restart()
 		}
 		j.check(j.write(h.batches))
@@ -225,6 +227,9 @@ func (x Target) random(t *testing.T, seed int) {
 			j.fuse = 1 + h.IntN(steps)
 		}
 		j.fuse = 0
+		if x.Server == nil && h.IntN(2) == 0 { // it has no fuse, so it is killed after a whole commit
+			j.Restart()
+		}
 		j.Commit()
 		for _, m := range h.tables {
 			if m.shown == nil {
