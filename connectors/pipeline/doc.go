@@ -7,6 +7,8 @@
 // source's events into batches) with rows.go, evaluate.go, order.go and owners.go (the keys of merged tables), the sinks values.go,
 // stores.go, iceberg.go and kafka.go with messages.go and origin.go, check.go.
 //
+// [RegisterSink], in external.go, adds a sink from another module; package target has its types.
+//
 // For a running job: status.go reads its checkpoints, renames.go has renamed tables copied, and verify.go compares the source with the
 // targets, through verify_read.go and checksums.go. resync.go replaces the targets of a job that has lost its position.
 //

@@ -102,5 +102,12 @@ func (d *definition) readChanges(k *keys) {
 			excluded = append(excluded, c)
 		}
 	}
+	if removals := []replica.Change{replica.TruncateTable, replica.DropTable}; d.kind == target.Archive {
+		asked := func(c replica.Change) bool { return slices.Contains(included, c) && !slices.Contains(excluded, c) }
+		if slices.ContainsFunc(removals, asked) {
+			k.warnf(includeKey, "the targets of this sink are archives, so %v are ignored even if they are included", removals)
+		}
+		excluded = append(excluded, removals...)
+	}
 	d.options.Excluded, d.options.Recopy = excluded, d.recopy
 }
