@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -57,6 +58,18 @@ func tokenTime(token bson.Raw) bson.Timestamp {
 		return bson.Timestamp{}
 	}
 	return bson.Timestamp{T: binary.BigEndian.Uint32(b[1:]), I: binary.BigEndian.Uint32(b[5:])}
+}
+
+// reportedTime returns a cluster time that includes all changes up to a resume token. A token that belongs to no change has the time of
+// the next one, which an idle server has not reached, and refuses to read at.
+func reportedTime(token bson.Raw) bson.Timestamp {
+	const versionAt, smallInteger, typeAt, noChange = 18, "2B", 22, "29" // in hexadecimal digits
+	at := tokenTime(token)
+	text, _ := token.Lookup("_data").StringValueOK()
+	if at.I > 0 && len(text) > typeAt && strings.HasPrefix(text[versionAt:], smallInteger) && strings.HasPrefix(text[typeAt:], noChange) {
+		at.I--
+	}
+	return at
 }
 
 // step is what the split emits between two of its positions.
@@ -239,7 +252,7 @@ func (f *captureFollower) drop(name string, gone bool) {
 
 // schedule adds a snapshot, whose reads include all that the stream has reported (I2).
 func (f *captureFollower) schedule(name string) {
-	if at := tokenTime(f.at.Token); at.After(f.at.Start) {
+	if at := reportedTime(f.at.Token); at.After(f.at.Start) {
 		f.at.Start = at
 	}
 	switch slices.Index(f.at.Snapshot, name) {

@@ -17,7 +17,7 @@ var errTurnOver = errors.New("the snapshot's turn is over")
 
 // beginTurn makes the following reads include all that the stream has reported (I2).
 func (f *captureFollower) beginTurn() {
-	if at := tokenTime(f.at.Token); at.After(f.at.Start) {
+	if at := reportedTime(f.at.Token); at.After(f.at.Start) {
 		f.at.Start = at
 	}
 	f.turnEnds = timeservice.Wall{}.Nanos() + int64(f.turnLength)
