@@ -67,7 +67,7 @@ func (k *keys) add(f connector.Finding) {
 	case connector.IgnoredOption:
 		k.warnf(key, "the key '%s' is ignored: %v", key, f.Err)
 	case connector.UnknownOption:
-		if hint := k.hint(key); k.unknown != "" && hint == "" {
+		if hint := k.hint(f); k.unknown != "" && hint == "" {
 			k.warnf(key, "the key '%s' is ignored: %s", key, k.unknown)
 		} else if !k.untyped {
 			k.failf(key, "there is no key '%s'%s", key, hint)
@@ -100,15 +100,15 @@ func (k *keys) invalid(f connector.Finding) string {
 	return strings.TrimPrefix(f.Err.Error(), "the option ")
 }
 
-// hint names the declared key that is like another, if there is one.
-func (k *keys) hint(key string) string {
+// hint names the declared key that is like an unknown one. A conditional key that does not apply gets no other such key as a hint.
+func (k *keys) hint(f connector.Finding) string {
 	var known []string
 	for _, d := range k.declared {
-		if !d.Ignored && !d.Refused && d.Key != key && !strings.Contains(d.Key, "*") {
+		if !d.Ignored && !d.Refused && !(d.Conditional && f.Option.Conditional) && !strings.Contains(d.Key, "*") {
 			known = append(known, d.Key)
 		}
 	}
-	return nearest.Hint(key, known, "")
+	return nearest.Hint(f.Key, known, "")
 }
 
 func (k *keys) failf(key, format string, args ...any) {
