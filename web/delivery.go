@@ -41,6 +41,22 @@ func commitFault(j *Job, now flow.Time) *Finding {
 	return nil
 }
 
+// noteLag replaces a calm answer if the commit lag is far more than the wait for a checkpoint. A sink that commits nothing itself may hang
+// in a checkpoint, or the job may be reading old changes.
+func (d *Diagnosis) noteLag(c *Checkpoints) {
+	j, pause := d.Job, max(c.Settings.Interval, c.Settings.BacklogInterval, c.Settings.MinPause)
+	if d.Answer.Kind != calm || j.State != "RUNNING" || j.Delivery == nil || j.Delivery.CommitLag < pause+int64(slowCommit) {
+		return
+	}
+	d.Answer = Finding{Kind: atLimit, Text: "This job lags.", More: d.throughput(), Page: "checkpoints"}
+	for i := range c.History {
+		if k := &c.History[i]; k.Status == InProgress && d.Now-k.Triggered >= slowCommit {
+			d.Answer.More += fmt.Sprintf(" It has waited %s for checkpoint %d: %s. Check the targets of its sinks, and the checkpoint store.",
+				spanText(int64(d.Now-k.Triggered)), k.ID, awaitedBy(j, k))
+		}
+	}
+}
+
 // commitLagText is a sentence with a leading space, or empty if the lag is no more than the usual wait for a checkpoint.
 func commitLagText(j *Job) string {
 	if j.Delivery == nil || j.Delivery.CommitLag < int64(slowCommit) && j.Delivery.SinkError == "" || j.Delivery.CommitLag == 0 {

@@ -19,3 +19,18 @@ func TestDiagnosisNamesSinksThatDoNotCommit(t *testing.T) {
 		}
 	}
 }
+
+func TestDiagnosisNotesALagBeyondTheInterval(t *testing.T) {
+	const now = 1_000_000
+	hanging := []Checkpoint{{ID: 9, Status: InProgress, Triggered: now - 14_000, Subtasks: 1}}
+	for want, c := range map[string]Checkpoints{
+		"This job has no bottleneck.":  {Settings: CheckpointSettings{Interval: 60_000}},
+		"This job lags.":               {Settings: CheckpointSettings{Interval: 1000}},
+		"waited 14 s for checkpoint 9": {Settings: CheckpointSettings{Interval: 1000}, History: hanging},
+	} {
+		d := Diagnose(&Job{State: "RUNNING", Delivery: &Delivery{CommitLag: 15_000}}, now)
+		if d.noteLag(&c); !strings.Contains(d.Answer.Text+" "+d.Answer.More, want) {
+			t.Errorf("the answer lacks %q: %+v", want, d.Answer)
+		}
+	}
+}

@@ -94,6 +94,7 @@ func (r *request) diagnose(j *Job, c *Checkpoints, now flow.Time) *Diagnosis {
 			d.Answer = *f
 		}
 	}
+	d.noteLag(c)
 	return d
 }
 
