@@ -100,7 +100,7 @@ func (f *follower) run(ctx context.Context) (err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	watching.Go(func() { f.watchRecopies(ctx) })
-	watching.Go(func() { f.watchRetained(ctx) })
+	watching.Go(func() { f.watchRetained(ctx, retainedEvery) })
 	for err = f.announce(ctx); err == nil; {
 		err = f.Server.again(ctx, "capture changes of "+name, func(ctx context.Context) error {
 			f.at, f.unchanged, f.sessionBegan = *f.saved, map[uint64]bool{}, timeservice.Wall{}.Nanos()

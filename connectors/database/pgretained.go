@@ -10,17 +10,17 @@ import (
 // retainedBytes is the size of the log that a row of pg_replication_slots keeps. It is 0 for a slot that the server has invalidated.
 const retainedBytes = "GREATEST(0, " + currentLSN + " - restart_lsn)"
 
-// retainedEvery is how often watchRetained looks. It exceeds the time between two calls of checkSlot. Only tests change it.
-var retainedEvery = 10 * time.Second
+// retainedEvery is how often watchRetained looks. It exceeds the time between two calls of checkSlot.
+const retainedEvery = 10 * time.Second
 
 // watchRetained reports the size of the slot while the follower does not, as during a snapshot or a wait for a lock. The slot grows most
 // at those times. It connects for each measurement, so that a job that follows the log needs no further connection.
-func (f *follower) watchRetained(ctx context.Context) {
+func (f *follower) watchRetained(ctx context.Context, every time.Duration) {
 	if f.Server.isMySQL() || f.snapshotOnly || f.ctx.Retained == nil {
 		return
 	}
 	own := &pgFollower{follower: &follower{changeReader: f.changeReader, watch: newWatchdog(&f.Server)}}
-	for backoff.Sleep(ctx, retainedEvery) {
+	for backoff.Sleep(ctx, every) {
 		if f.measured.Swap(false) {
 			continue
 		}
