@@ -102,11 +102,8 @@ func TestSourceVerifiedAfterAPurgedBinlog(t *testing.T) {
 	s.sql("DELETE FROM shop.items WHERE id = 1; INSERT INTO shop.items VALUES (3); FLUSH BINARY LOGS")
 	s.patiently("the log is purged", func() error {
 		s.sql("FLUSH BINARY LOGS; PURGE BINARY LOGS TO 'log.000002'")
-		var name, size string
-		if err := db.DB.QueryRow("SHOW BINARY LOGS").Scan(&name, &size); err != nil {
-			return err
-		}
-		return unless(name != "log.000001")
+		_, err := db.DB.Exec("SHOW BINLOG EVENTS IN 'log.000001' LIMIT 1")
+		return unless(err != nil)
 	})
 	s.followAdvice("are gone")
 	s.verified()
