@@ -31,7 +31,8 @@ func (s *pipelineScene) writePipeline(source, sink, behavior, more string) {
 }
 
 func (s *pipelineScene) postgresSource() string {
-	return fmt.Sprintf(`type: postgres, hostname: 127.0.0.1, port: %d, username: weir, tables: postgres.public.\.*, slot.name: lake`, s.db.Port)
+	const keys = `type: postgres, hostname: 127.0.0.1, port: %d, username: weir, tables: postgres.public.\.*, slot.name: lake`
+	return fmt.Sprintf(keys, s.db.Port)
 }
 
 // postgresSink creates the database copy.
@@ -57,7 +58,8 @@ func (s *pipelineScene) awaitDelivery(what string, holds func(web.Delivery) bool
 
 func (s *pipelineScene) jobMetric(name string) float64 {
 	s.t.Helper()
-	found := regexp.MustCompile(`(?m)^weir_jobmanager_job_` + name + `\{.*"bank".*\} (\S+)$`).FindStringSubmatch(s.rest("GET", "/metrics", nil))
+	series := regexp.MustCompile(`(?m)^weir_jobmanager_job_` + name + `\{.*"bank".*\} (\S+)$`)
+	found := series.FindStringSubmatch(s.rest("GET", "/metrics", nil))
 	if found == nil {
 		s.t.Fatalf("there is no metric %s", name)
 	}

@@ -32,7 +32,8 @@ func (f *pgFollower) origin(*rowOrigin) *Origin {
 func (f *binlogFollower) origin(of *rowOrigin) *Origin {
 	start := f.gate.start
 	o := &Origin{File: start.File, Position: start.Offset, Row: f.txn.counted[of.schema.ID] - 1, ServerID: f.serverID, GTID: f.txn.gtid()}
-	if o.Transaction = o.GTID; o.GTID == "" {
+	o.Transaction = o.GTID
+	if o.GTID == "" {
 		o.Transaction = fmt.Sprintf("file=%s,pos=%d", start.File, start.Offset)
 	}
 	return o
