@@ -270,13 +270,17 @@ func (c targetCheck) checkColumns(columns []string) error {
 	}
 	lacks := slices.ContainsFunc(want, func(name string) bool { return !slices.Contains(columns, name) })
 	exceeds := slices.ContainsFunc(columns, func(name string) bool {
-		return name == withheldColumn || !c.archive && !slices.Contains(want, name) && !strings.HasPrefix(name, "_weir_")
+		return name == withheldColumn || !c.archive && !slices.Contains(want, name) && !strings.HasPrefix(name, "_weir_") &&
+			(!c.displaces() || !strings.Contains(name, "_"))
 	})
 	if lacks || exceeds {
 		return fmt.Errorf("the target has the columns %v, want %v", columns, want)
 	}
 	return nil
 }
+
+// displaces reports whether the target may keep the values of a column's earlier type in NAME_1.
+func (c targetCheck) displaces() bool { return c.archive || c.behavior == "try_evolve" }
 
 // maxDisplaced bounds how often a history reuses the name of a column, or changes its type.
 const maxDisplaced = 50
@@ -285,8 +289,8 @@ const maxDisplaced = 50
 func (c targetCheck) differs(got, want historyRow, affectedAt map[string]int) bool {
 	return got.version() != want.version() || got["note"] != want["note"] || slices.ContainsFunc(c.copied(), func(name string) bool {
 		value := got[name]
-		for n := 1; c.archive && value == "" && n <= maxDisplaced && want.version() <= c.changedAt[name]; n++ {
-			if older := got[fmt.Sprint(name, "_", n)]; older == want[name] { // an archive keeps values of an earlier type in NAME_1
+		for n := 1; c.displaces() && value == "" && n <= maxDisplaced && want.version() <= c.changedAt[name]; n++ {
+			if older := got[fmt.Sprint(name, "_", n)]; older == want[name] {
 				value = older
 			}
 		}
