@@ -49,7 +49,8 @@ func fitRow(s *TableSchema, row []*string, sameType func(column int) bool) (_ []
 			continue
 		}
 		text, fits := fitValue(*value, s.Columns[i].Type, sameType(i))
-		if row[i] = &text; !fits || value == omitted {
+		row[i] = &text
+		if !fits || value == omitted {
 			row[i], whole = nil, false
 		}
 	}
