@@ -90,3 +90,13 @@ client.outboxes.c.rename("e")`)
 	r = st.Open(t, c.Capture, position)
 	expect("schema d false", "read d false", "end d false", "reload c true", "schema e false", "read e true")
 }
+
+// captureReplacedIntoLog replaces a collection twice while the source is down. The second replacement is the server's last write.
+func captureReplacedIntoLog(t *testing.T, s *testserver.Mongo, c *captured) {
+	s.Python(t, `client.replaced.a.insert_one({"_id": 1})`)
+	c.Log, c.Interleaves = true, true
+	c.expect("schema a", `read a {"_id":1}`, "end a")
+	s.Python(t, `d = client.replaced
+d.a.aggregate([{"$out": "a"}]); d.a.insert_one({"_id": 2}); d.other.insert_one({"_id": 3}); d.other.rename("a", dropTarget=True)`)
+	c.expect("reload a", `read a {"_id":3}`, "end a", "reload a", `read a {"_id":3}`, "end a")
+}
