@@ -59,7 +59,7 @@ func (c *coordinator) describeOpen(ctx context.Context) (all []Transaction, err 
 		if d.State != "Ongoing" { // it has ended since the listing
 			continue
 		}
-		topics := slices.DeleteFunc(d.Topics.Topics(), func(topic string) bool { return topic == "__consumer_offsets" })
+		topics := slices.DeleteFunc(d.Topics.Topics(), func(topic string) bool { return topic == offsetsTopic })
 		slices.Sort(topics)
 		all = append(all, Transaction{
 			ID: id, Run: parseLineage(anyName.FindStringSubmatch(id)[1]).run, Topics: topics,

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
@@ -58,6 +59,27 @@ func testSameSavepoint(t *testing.T, cluster kafka.Cluster) {
 	next.commit(slices.Concat(savepoint.Committables, next.checkpoint("new").Committables))
 	clone.commit(open.Committables)
 	wantCommitted(t, cluster, "same", "saved", "new")
+}
+
+// The same for a sink whose messages choose their topics, as a pipeline's do.
+func testTopicsOfMessages(t *testing.T, cluster kafka.Cluster) {
+	start := func(run, topic string, from *connectors.Recovery) *attempt {
+		encode := func(v *string, _ flow.Time, m *kafka.Message) error {
+			m.Topic, m.Value = topic, []byte(*v)
+			return nil
+		}
+		config := kafka.SinkConfig[string]{Cluster: cluster, Encode: encode}
+		return attemptOf(t, config, connectors.WriterContext{Run: run, UID: "chosen", Restored: from})
+	}
+	saved := start("first", "chosen", nil).checkpoint("saved")
+	start("dead", "chosen", saved).checkpoint("lost")
+	clone := start("clone", "chosen-elsewhere", saved)
+	open := clone.checkpoint("undisturbed")
+	next := start("next", "chosen", saved)
+	next.commit(slices.Concat(saved.Committables, next.checkpoint("new").Committables))
+	clone.commit(open.Committables)
+	wantCommitted(t, cluster, "chosen", "saved", "new")
+	wantCommitted(t, cluster, "chosen-elsewhere", "undisturbed")
 }
 
 // Two INSERTs into one table are two steps with one TransactionalID.

@@ -33,6 +33,8 @@ type committer struct {
 	runs  map[lineage]bool    // earlier runs whose transactions are to be cleaned up
 	keep  map[string]prepared // transactions of the restored checkpoint, by their ids
 	swept int64               // when that was done last
+
+	siblings map[string]sibling // by their ids; see committer_siblings.go
 }
 
 // sweepEvery is how often transactions of lost attempts are looked for: a process that is cut off from the job, but not from the brokers,
@@ -42,6 +44,11 @@ const sweepEvery = 30 * time.Second
 func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 	if err := c.brokers.connect(ctx); err != nil {
 		return err
+	}
+	if len(c.siblings) > 0 && len(committables) > 0 {
+		if err := c.abortReplaced(ctx); err != nil {
+			c.log.Warn("transactions of lost attempts may be open, and will be looked for again", "error", err)
+		}
 	}
 	if err := c.commit(ctx, committables); err != nil || time.Duration(c.clock.Nanos()-c.swept) < sweepEvery {
 		return err
@@ -94,7 +101,7 @@ func (c *committer) Recover(ctx context.Context, r connectors.Recovery) error {
 	if err := c.brokers.checkTimeout(ctx, c.timeout, c.interval); err != nil {
 		return err
 	}
-	c.runs = map[lineage]bool{}
+	c.runs, c.siblings = map[lineage]bool{}, map[string]sibling{}
 	resumed := false
 	for _, b := range r.States {
 		s, err := decodeState(b)
@@ -188,7 +195,7 @@ func (c *committer) sweep(ctx context.Context, siblings bool) error {
 		}
 		lost := c.lost(a)
 		if !lost && siblings && a.run != c.self.run && a.root() == c.self.root() && a.step == c.self.step {
-			if lost, err = c.brokers.writesTo(ctx, id, c.topic); err != nil {
+			if lost, err = c.noteSibling(ctx, id); err != nil {
 				return err
 			}
 		}

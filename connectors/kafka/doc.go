@@ -33,8 +33,8 @@
 //
 // For sources, read source.go (configuration), position.go and enumerator.go (partitions and their offsets), fetcher.go
 // (fetching), pacer.go (when to fetch), reader.go (Poll), lag.go (consumer lag) and drift.go (watermark alignment). For
-// sinks, read sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go,
-// transaction.go and listing.go (the requests to the brokers) and abandoned.go (transactions of a dead job). topicid.go
+// sinks, read sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, committer_siblings.go,
+// timeout.go, transaction.go and listing.go (the requests to the brokers) and abandoned.go (transactions of a dead job). topicid.go
 // detects recreated topics, autocommit.go commits offsets without checkpoints, batchsize.go keeps batches within a
 // topic's limit, and wire.go has the checkpoint formats.
 //

@@ -32,7 +32,10 @@ func newAttempt(t testing.TB, c kafka.SinkConfig[string], run string, n flow.Att
 
 func attemptOf(t testing.TB, c kafka.SinkConfig[string], ctx connectors.WriterContext) *attempt {
 	t.Helper()
-	c.Format, c.ExactlyOnce = format.Text(), true
+	c.ExactlyOnce = true
+	if c.Encode == nil {
+		c.Format = format.Text()
+	}
 	sink := kafka.Sink(c)
 	if err := sink.Check(); err != nil {
 		t.Fatal(err)
@@ -195,6 +198,7 @@ func TestCleanUp(t *testing.T) {
 	each(t, 1, func(t *testing.T, s server) {
 		testCleanUp(t, s)
 		t.Run("same savepoint", func(t *testing.T) { testSameSavepoint(t, s.cluster()) })
+		t.Run("topics of messages", func(t *testing.T) { testTopicsOfMessages(t, s.cluster()) })
 		t.Run("shared prefix", func(t *testing.T) { testSharedPrefix(t, s.cluster()) })
 		t.Run("leftovers", func(t *testing.T) { testLeftovers(t, s.cluster()) })
 		t.Run("ended job", func(t *testing.T) { testEndedJob(t, s.cluster()) })

@@ -227,15 +227,6 @@ func (c *coordinator) usedAgain(ctx context.Context, p prepared) (bool, error) {
 	return c.marked(ctx, p) // before transaction.version 2 a producer keeps its epoch
 }
 
-// writesTo reports whether the open transaction of an id has messages in a topic.
-func (c *coordinator) writesTo(ctx context.Context, id, topic string) (bool, error) {
-	all, err := c.admin().DescribeTransactions(ctx, id)
-	if err != nil {
-		return false, fmt.Errorf("kafka: transaction %s: %w", id, err)
-	}
-	return len(all[id].Topics[topic]) > 0, nil
-}
-
 // abort takes a transactional id away from whoever uses it, and with it aborts its transaction.
 func (c *coordinator) abort(ctx context.Context, id string) error {
 	req := kmsg.NewPtrInitProducerIDRequest()
