@@ -58,17 +58,30 @@ def running(command: list[str], log: Path, user: str | None = None) -> Iterator[
             process.send_signal(signal.SIGINT)
 
 
+def version_of(table: Path) -> int:
+    """Returns the number of commits that an Iceberg table has had."""
+    return max((int(p.name[1:].partition(".")[0]) for p in table.glob("metadata/v*.metadata.json")), default=0)
+
+
 def rows_of(table: Path) -> int:
     """Returns the rows in the data files of an Iceberg table's newest snapshot."""
-    versions = list(table.glob("metadata/v*.metadata.json"))
-    if not versions:
+    version = version_of(table)
+    if version == 0:
         return 0
-    snapshots = json.loads(max(versions, key=lambda p: int(p.name[1:].partition(".")[0])).read_text()).get("snapshots")
+    snapshots = json.loads((table / "metadata" / f"v{version}.metadata.json").read_text()).get("snapshots")
     return int(snapshots[-1]["summary"]["total-records"]) if snapshots else 0
 
 
 def has_rows(table: Path, rows: int) -> bool:
     return rows_of(table) == rows
+
+
+def bytes_in(folder: Path) -> int:
+    total = 0
+    for file in folder.iterdir():
+        with contextlib.suppress(FileNotFoundError):  # it has just expired
+            total += file.stat().st_size
+    return total
 
 
 def peak_memory(pid: int) -> int:
@@ -96,13 +109,20 @@ class Bench:
             c.execute(f"CREATE DATABASE {database}")
         return psycopg.connect(self.url(database), autocommit=True)
 
-    def weir(self, name: str, tables: str, mode: str, sink: str = "iceberg", parallelism: int = 1) -> list[str]:
-        """Returns the command of a pipeline with the slot name, whose tables are written to the folder of that name."""
+    def weir(
+        self, name: str, tables: str, mode: str, sink: str = "iceberg", parallelism: int = 1, retention: int = 0, interval: str = ""
+    ) -> list[str]:
+        """Returns the command of a pipeline with the slot name, whose tables are written to the folder of that name.
+
+        retention is the age in milliseconds at which snapshots expire, or 0 for the default.
+        """
         source = {"type": "postgres", "hostname": "127.0.0.1", "port": self.port, "username": "postgres", "tables": tables}
         sinks = {
             "iceberg": {"catalog.properties.type": "hadoop", "catalog.properties.warehouse": str(self.work / name)},
             "values": {"print.enabled": "false"},
         }
+        if retention:
+            sinks["iceberg"]["table.properties.history.expire.max-snapshot-age-ms"] = str(retention)
         pipeline = {
             "source": source | {"slot.name": name, "scan.startup.mode": mode},
             "sink": {"type": sink, **sinks[sink]},
@@ -115,7 +135,7 @@ class Bench:
             "--checkpoint-dir",
             f"{file}.checkpoints",
             "--checkpoint-interval",
-            f"{10 if mode == 'snapshot' else INTERVAL}s",
+            interval or f"{10 if mode == 'snapshot' else INTERVAL}s",
         ]
         return [str(Path(self.args.weir).resolve()), "run", str(file), *flags]
 
@@ -232,6 +252,53 @@ class Bench:
                     delays.append(time.monotonic() - start)
         self.report.add("from a commit to Iceberg, longest of 10", "Weir", max(delays), "seconds", most=INTERVAL + 1)
 
+    def turns(self) -> None:
+        """Rows are inserted into one table, each after the previous one has become visible, while another is copied."""
+        rows, lake, delays, commits = 5 * self.args.rows, self.work / "turns" / "public", [], []
+        with self.create("turns") as c:
+            c.execute("CREATE TABLE busy (id INT PRIMARY KEY); INSERT INTO busy VALUES (1)")
+            c.execute(f"CREATE TABLE large AS SELECT id, md5(id::text) FROM generate_series(1, {rows}) id")
+            c.execute("ALTER TABLE large ADD PRIMARY KEY (id)")
+            command = [*self.weir("turns", r"turns.public.\.*", "initial"), "-D", "state.backend.type=forst"]
+            with running(command, self.args.data / "turns.log"):
+                until("the large table has begun", lambda: rows_of(lake / "large"))
+                while not has_rows(lake / "large", rows):
+                    c.execute(f"INSERT INTO busy VALUES ({2 + len(delays)})")
+                    start, before = time.monotonic(), version_of(lake / "large")
+                    until("the row is visible", functools.partial(has_rows, lake / "busy", 2 + len(delays)))
+                    delays.append(time.monotonic() - start)
+                    commits.append(version_of(lake / "large") - before)
+        self.report.add(f"the same while {rows:,} rows are copied, longest", "Weir", max(delays), "seconds")
+        self.report.add("commits of that copy meanwhile, most", "Weir", max(commits), "count", most=2)
+
+    def aging(self) -> None:
+        """One of 1,000 rows is updated for each commit, and snapshots expire at once. The commits before each age are measured."""
+        table, ages, cpu, metadata = self.work / "aging" / "public" / "t", (self.args.commits // 10, self.args.commits), [], []
+        span = ages[0] // 2
+        with self.create("aging") as c:
+            c.execute("CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT generate_series(0, 999), 0")
+            command = self.weir("aging", "aging.public.t", "initial", retention=1, interval="10ms")
+
+            def write_until(version: int) -> int:
+                """Returns the mean size of the metadata meanwhile."""
+                sizes, deadline = [], time.monotonic() + 10 * PATIENCE
+                while (now := version_of(table)) < version and time.monotonic() < deadline and weir.poll() is None:
+                    c.execute(f"UPDATE t SET n = n + 1 WHERE id = {now % 1000}")
+                    sizes.append(bytes_in(table / "metadata") if now > 0 and version - now < span else 0)
+                    time.sleep(0.01)
+                if now < version:
+                    raise RuntimeError(f"the table has stayed at commit {now}: see {self.args.data}/aging.log")
+                return int(statistics.mean(size for size in sizes if size > 0))
+
+            with running(command, self.args.data / "aging.log") as weir:
+                for age in ages:
+                    write_until(age - span)
+                    before = harness.cpu_seconds(weir.pid)
+                    metadata.append(write_until(age))
+                    cpu.append(harness.cpu_seconds(weir.pid) - before)
+        for name, (young, old) in ("CPU", cpu), ("metadata", metadata):
+            self.report.add(f"{name} at commit {ages[1]:,} / {ages[0]:,}", "ratio", old / young, "times", most=1.5)
+
     def tables(self) -> None:
         """Each table has 100 rows, and then gets one more."""
         names, lake = [f"t{i}" for i in range(self.args.tables)], self.work / "many" / "public"
@@ -268,11 +335,12 @@ def postgres(log: Path) -> Iterator[int]:
 
 def main() -> None:
     p = harness.parser(__doc__, "out/pipelines")
-    p.add_argument("--scenes", default="snapshots,distant,changes,latency,tables,memory", help="(default: %(default)s)")
+    p.add_argument("--scenes", default="snapshots,distant,changes,latency,turns,aging,tables,memory", help="(default: %(default)s)")
     p.add_argument("--peers", default="dlt", help="also sling, after pip install sling-linux-amd64==1.4.11 (default: %(default)s)")
     p.add_argument("--rows", type=int, default=2_000_000, help="of the snapshot (default: %(default)s)")
     p.add_argument("--rounds", type=int, default=3, help="of each snapshot (default: %(default)s)")
     p.add_argument("--changes", type=int, default=500_000, help=f"a multiple of {TRANSACTION} (default: %(default)s)")
+    p.add_argument("--commits", type=int, default=20_000, help="of the scene aging (default: %(default)s)")
     p.add_argument("--tables", type=int, default=1000, help="(default: %(default)s)")
     p.add_argument("--debezium", type=Path, default=Path("bin/debezium"), help="has its jars and Changes.class (default: %(default)s)")
     args = p.parse_args()
@@ -280,7 +348,8 @@ def main() -> None:
     args.data.mkdir(parents=True, exist_ok=True)
     with postgres(args.data / "postgres.log") as port, tempfile.TemporaryDirectory(dir=args.data.resolve()) as work:
         bench = Bench(args, port, Path(work))
-        scenes = {s.__name__: s for s in (bench.snapshots, bench.distant, bench.changes, bench.latency, bench.tables, bench.memory)}
+        of_snapshots, of_changes = (bench.snapshots, bench.distant, bench.turns, bench.memory), (bench.changes, bench.latency, bench.aging)
+        scenes = {s.__name__: s for s in (*of_snapshots, *of_changes, bench.tables)}
         for scene in args.scenes.split(","):
             scenes[scene]()
     bench.report.publish(args.record)
