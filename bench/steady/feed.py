@@ -13,7 +13,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 PARTITIONS = 12
 WINDOW_MS = 10_000
-# The seconds between two writes to the brokers.
+# The seconds between two writes to the broker.
 STEP = 0.005
 # One event in so many repeats the previous one, in the same partition.
 REPEAT_EVERY = 25
@@ -31,40 +31,35 @@ def fields(event: int) -> tuple[str, int, str, int]:
 
 
 class Feed:
-    """Writes the same events to several brokers, and remembers what each engine must make of them."""
+    """Writes events to a broker, and remembers what an engine must make of them. All feeds have the same sequence of events."""
 
-    def __init__(self, brokers: list[str], prefix: str) -> None:
-        self.prefix = prefix
+    def __init__(self, broker: str, prefix: str) -> None:
+        self.broker, self.prefix = broker, prefix
         stamped = {"message.timestamp.type": "LogAppendTime"}
         topics = [
             NewTopic(f"{prefix}-events", PARTITIONS, 1),
             *(NewTopic(f"{prefix}-{t}", 1, 1, config=stamped) for t in ("clean", "sums")),
         ]
-        for broker in brokers:
-            admin = AdminClient(client(broker))
-            for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
-                created.result()
-        self.producers = [Producer(client(broker) | {"linger.ms": 1, "queue.buffering.max.messages": 0}) for broker in brokers]
+        admin = AdminClient(client(broker))
+        for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
+            created.result()
+        self.producer = Producer(client(broker) | {"linger.ms": 1, "queue.buffering.max.messages": 0})
         self.random, self.count, self.event = random.Random(1), 0, 0
         self.sent: dict[int, int] = {}  # when each event was first written, in milliseconds
         self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
 
     def write(self, events: int, ms: int) -> None:
-        messages = []
+        topic = f"{self.prefix}-events"
         for _ in range(events):
             if self.count % REPEAT_EVERY != 1:
                 self.event = self.random.getrandbits(96)
                 self.sent[self.event] = ms
             key, account, url, cents = fields(self.event)
             self.sums[account, ms - ms % WINDOW_MS] += cents
-            messages.append((f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}', len(self.sent) % PARTITIONS))
+            value = f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}'
+            self.producer.produce(topic, value, partition=len(self.sent) % PARTITIONS)
             self.count += 1
-        self.producers.reverse()  # no engine is always the first
-        topic = f"{self.prefix}-events"
-        for producer in self.producers:
-            for value, partition in messages:
-                producer.produce(topic, value, partition=partition)
-            producer.poll(0)
+        self.producer.poll(0)
 
     def run(self, rate: int, seconds: float) -> range:
         """Writes events at a rate, and returns the milliseconds during which it did."""
@@ -79,12 +74,12 @@ class Feed:
         complete = self.sums.copy()
         self.write(2 * PARTITIONS, int(time.time() * 1000) + 10 * WINDOW_MS)
         self.sums = complete
-        if any(producer.flush(PATIENCE) for producer in self.producers):
-            raise SystemExit("a broker does not take the events")
+        if self.producer.flush(PATIENCE):
+            raise SystemExit("the broker does not take the events")
 
-    def read(self, broker: str, table: str, rows: int) -> Iterator[tuple[dict[str, Any], int]]:
+    def read(self, table: str, rows: int) -> Iterator[tuple[dict[str, Any], int]]:
         """Yields the rows of an output topic with the times at which the broker stored them. Fails unless there are so many."""
-        consumer = Consumer(client(broker) | {"group.id": "check", "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})
+        consumer = Consumer(client(self.broker) | {"group.id": "check", "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})
         partition = TopicPartition(f"{self.prefix}-{table}", 0, 0)
         consumer.assign([partition])
         read, deadline = 0, time.monotonic() + PATIENCE
@@ -99,10 +94,10 @@ class Feed:
         if written != rows:
             raise SystemExit(f"{table} has {written} rows instead of {rows}")
 
-    def check(self, broker: str) -> list[tuple[int, int]]:
+    def check(self) -> list[tuple[int, int]]:
         """Compares an engine's output with the input. Returns when each event was written, and its latency, in milliseconds."""
         missing, latencies = self.sent.copy(), []
-        for row, stored in self.read(broker, "clean", len(self.sent)):
+        for row, stored in self.read("clean", len(self.sent)):
             event = int(row["id"], 16)
             key, account, url, cents = fields(event)
             if event not in missing or row != {"id": key, "account": account, "url": url.lower(), "cents": cents}:
@@ -110,7 +105,7 @@ class Feed:
             sent = missing.pop(event)
             latencies.append((sent, stored - sent))
         sums = dict(self.sums)
-        for row, _ in self.read(broker, "sums", len(sums)):
+        for row, _ in self.read("sums", len(sums)):
             since = datetime.datetime.fromisoformat(row["since"] + "+00:00")
             if sums.pop((row["account"], int(since.timestamp()) * 1000), None) != row["cents"]:
                 raise SystemExit(f"sums has a wrong or repeated row: {row}")

@@ -1,4 +1,4 @@
-"""Measures what a job from Kafka to Kafka costs while it keeps up with its input, on Weir and on Flink at the same time.
+"""Measures what a job from Kafka to Kafka costs while it keeps up with its input, on Weir and on Flink.
 
 The exit status is 1 if an engine fails, or its results are wrong. bench/README.md describes the method.
 """
@@ -103,18 +103,19 @@ def start_weir(stack: contextlib.ExitStack, name: str, binary: str, broker: wind
     return Engine(name, pid, broker)
 
 
-def start_flink(stack: contextlib.ExitStack, args: argparse.Namespace, broker: window.Broker, settings: Settings) -> Engine:
-    """Warms the JVM up with a job of its own, so that the measured job begins without its state."""
+def start_flink(stack: contextlib.ExitStack, args: argparse.Namespace, brokers: dict[str, window.Broker], settings: Settings) -> Engine:
+    """Warms the JVM up with a job of its own, so that the measured job begins without its state. Its input warms up all brokers."""
+    broker = brokers["Flink"]
     settings = settings | FLINK_SETTINGS | {"execution.checkpointing.dir": "file://" + stack.enter_context(tempfile.TemporaryDirectory())}
     os.environ.setdefault("JVM_ARGS", FLINK_HEAP)
     flink = Flink(args.flink, args.flink_jars)
     stack.callback(flink.close)
     if args.warm_up > 0:
-        feed = Feed([broker.address], "warm")
+        feeds = [Feed(each.address, "warm") for each in brokers.values()]
         with ThreadPoolExecutor() as pool:
             cancelled = pool.submit(flink.run, settings, statements(broker, "warm"), args.warm_up)
             while not cancelled.done():
-                feed.run(WARM_UP_RATE, 1)
+                list(pool.map(lambda feed: feed.run(WARM_UP_RATE, 1), feeds))
         if "TimeoutException" not in cancelled.result().error:
             raise SystemExit(f"Flink's warm-up has failed: {cancelled.result().error}")
     if error := flink.run(settings, statements(broker, "job"), 0).error:
@@ -122,18 +123,15 @@ def start_flink(stack: contextlib.ExitStack, args: argparse.Namespace, broker: w
     return Engine("Flink", flink.jvm(), broker)
 
 
-def measure(engines: list[Engine], feed: Feed, rate: int, seconds: float) -> tuple[range, dict[str, Figures]]:
-    """Returns the milliseconds that were measured, and the figures of each engine, without latencies."""
+def measure(engine: Engine, feed: Feed, rate: int, settle: float, seconds: float) -> tuple[range, Figures]:
+    """Returns the milliseconds that were measured, and the engine's figures, without latencies."""
+    feed.run(rate, settle)
     with ThreadPoolExecutor() as pool:  # the feed must not pause while counters are read
-        fed = pool.submit(feed.run, rate, seconds + 2)
-        began = time.time()
-        before = [(time.monotonic(), engine.totals()) for engine in engines]
-        time.sleep(max(0.0, began + seconds - time.time()))
-        figures = {}
-        for engine, (since, old) in zip(engines, before, strict=True):
-            took, new = time.monotonic() - since, engine.totals()
-            figures[engine.name] = {column: (new[column] - old[column]) / took for column in new} | {"memory": engine.memory()}
-        return fed.result(), figures
+        fed = pool.submit(feed.run, rate, seconds + 1)
+        since, old = time.monotonic(), engine.totals()
+        time.sleep(max(0.0, since + seconds - time.monotonic()))
+        took, new = time.monotonic() - since, engine.totals()
+        return fed.result(), {column: (new[column] - old[column]) / took for column in new} | {"memory": engine.memory()}
 
 
 def add_rows(report: harness.Report, rate: int, figures: dict[str, Figures]) -> None:
@@ -155,7 +153,7 @@ def main() -> None:
     p.add_argument("--kafka", type=Path, default=Path("bin/kafka"), help="the jars of Kafka (default: %(default)s)")
     p.add_argument("--rates", default="200,2000,10000", help="rows a second, in ascending order (default: %(default)s)")
     p.add_argument("--seconds", type=float, default=30, help="measured at each rate, in whole checkpoint intervals (default: %(default)s)")
-    p.add_argument("--settle", type=float, default=10, help="seconds before each measurement (default: %(default)s)")
+    p.add_argument("--settle", type=float, default=5, help="seconds before each measurement (default: %(default)s)")
     p.add_argument("--warm-up", type=float, default=90, help="seconds of Flink's first job (default: %(default)s)")
     p.add_argument("--buffer-timeout", help="execution.buffer-timeout.interval of all engines (default: their own, 100 ms)")
     p.add_argument("--record", action="store_true", help="merge the figures into the results file")
@@ -165,26 +163,25 @@ def main() -> None:
     binaries = {"Weir": args.weir} | ({"baseline": args.baseline} if args.baseline else {})
     with contextlib.ExitStack() as stack:
         brokers = {name: stack.enter_context(window.kafka(args.kafka)) for name in [*binaries, *(["Flink"] if args.flink else [])]}
-        feed = Feed([broker.address for broker in brokers.values()], "job")
-        engines = [start_flink(stack, args, brokers["Flink"], settings)] if args.flink else []
+        feeds = {name: Feed(broker.address, "job") for name, broker in brokers.items()}
+        engines = [start_flink(stack, args, brokers, settings)] if args.flink else []
         engines[:0] = [start_weir(stack, name, binary, brokers[name], settings) for name, binary in binaries.items()]
-        feed.run(rates[0], 2 * args.settle)  # the JVM compiles the new job's code
-        measured = {}
-        for rate in rates:
-            feed.run(rate, args.settle)
-            measured[rate] = measure(engines, feed, rate, args.seconds)
-        feed.finish()
-        for engine in engines:
-            print(f"checking the results of {engine.name}", file=sys.stderr)
-            latencies = feed.check(engine.broker.address)
-            for during, figures in measured.values():
+        if args.flink:
+            feeds["Flink"].run(WARM_UP_RATE, 4 * args.settle)  # the JVM compiles the new job's code
+        # The engines take turns, because two of them with their brokers would saturate a small machine.
+        measured = {rate: {e.name: measure(e, feeds[e.name], rate, args.settle, args.seconds) for e in engines} for rate in rates}
+        for name, feed in feeds.items():
+            print(f"checking the results of {name}", file=sys.stderr)
+            feed.finish()
+            latencies = feed.check()
+            for during, figures in (by_engine[name] for by_engine in measured.values()):
                 percentiles = statistics.quantiles([ms / 1000 for sent, ms in latencies if sent in during], n=100)
-                figures[engine.name] |= {"median latency": percentiles[49], "99th percentile": percentiles[98]}
+                figures |= {"median latency": percentiles[49], "99th percentile": percentiles[98]}
     report = harness.Report("steady", f"Each rate was measured for {args.seconds:g} s.")
     if args.flink:
         report.conditions.append(f"Flink was warmed up for {args.warm_up:g} s.")
-    for rate, (_, figures) in measured.items():
-        add_rows(report, rate, figures)
+    for rate, by_engine in measured.items():
+        add_rows(report, rate, {name: figures for name, (_, figures) in by_engine.items()})
     report.publish(args.record)
 
 
