@@ -15,6 +15,8 @@ PARTITIONS = 12
 WINDOW_MS = 10_000
 # The seconds between two writes to the broker.
 STEP = 0.005
+# Each write goes to so many of the partitions. The client sends a request for each, and all of them would overload a broker on two cores.
+SPREAD = 3
 # One event in so many repeats the previous one, in the same partition.
 REPEAT_EVERY = 25
 # The seconds without output after which an engine counts as stuck.
@@ -44,7 +46,7 @@ class Feed:
         for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
             created.result()
         self.producer = Producer(client(broker) | {"linger.ms": 1, "queue.buffering.max.messages": 0})
-        self.random, self.count, self.event = random.Random(1), 0, 0
+        self.random, self.count, self.writes, self.event, self.partition = random.Random(1), 0, 0, 0, 0
         self.sent: dict[int, int] = {}  # when each event was first written, in milliseconds
         self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
 
@@ -54,11 +56,13 @@ class Feed:
             if self.count % REPEAT_EVERY != 1:
                 self.event = self.random.getrandbits(96)
                 self.sent[self.event] = ms
+                self.partition = (SPREAD * self.writes + len(self.sent) % SPREAD) % PARTITIONS
             key, account, url, cents = fields(self.event)
             self.sums[account, ms - ms % WINDOW_MS] += cents
             value = f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}'
-            self.producer.produce(topic, value, partition=len(self.sent) % PARTITIONS)
+            self.producer.produce(topic, value, partition=self.partition)
             self.count += 1
+        self.writes += 1
         self.producer.poll(0)
 
     def run(self, rate: int, seconds: float) -> range:
@@ -72,7 +76,8 @@ class Feed:
     def finish(self) -> None:
         """Closes all windows, with events from the future in each partition."""
         complete = self.sums.copy()
-        self.write(2 * PARTITIONS, int(time.time() * 1000) + 10 * WINDOW_MS)
+        for _ in range(PARTITIONS):
+            self.write(2 * SPREAD, int(time.time() * 1000) + 10 * WINDOW_MS)
         self.sums = complete
         if self.producer.flush(PATIENCE):
             raise SystemExit("the broker does not take the events")
