@@ -16,10 +16,15 @@ const (
 	ExpireProperty = "flink-maintenance.expire-snapshots.enabled"
 )
 
+// fileRowsProperty is the number of rows from which a file is not combined with others. A writer with an index of the keys must index the
+// rows of a compaction again, and takes no input meanwhile.
+const fileRowsProperty = "weir.rewrite.small-file-rows"
+
 // maintenanceSettings are the properties for maintenance that a sink honours.
 type maintenanceSettings struct {
 	rewrite, expire schedule
 	fileSize        int64 // of rewritten files, in bytes
+	fileRows        int64 // see fileRowsProperty
 	minFiles        int   // that are worth combining
 	maxAge          int64 // of a snapshot, in milliseconds
 	maxRefAge       int64 // of the head of a branch or tag, in milliseconds
@@ -46,6 +51,7 @@ func maintenanceSettingsOf(s *settings, fileSize int64) (m maintenanceSettings, 
 	}
 	if m.rewrite = scheduleOf(rewrite, 10*time.Minute); m.rewrite.enabled {
 		m.fileSize, m.minFiles = s.number(rewrite+"target-file-size-bytes", fileSize, 1), int(s.number(rewrite+"min-input-files", 5, 1))
+		m.fileRows = s.number(fileRowsProperty, math.MaxInt64, 1)
 	}
 	if m.expire = scheduleOf(expire, time.Hour); !m.expire.enabled {
 		return m, nil

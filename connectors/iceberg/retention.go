@@ -13,7 +13,7 @@ import (
 // it is compacted, and keeps the snapshots of one hour, at least 10, and 20 older metadata files. It is for package pipeline.
 func BoundedProperties() map[string]string {
 	return map[string]string{
-		RewriteProperty: "true", ExpireProperty: "true",
+		RewriteProperty: "true", fileRowsProperty: "100000", ExpireProperty: "true",
 		"history.expire.max-snapshot-age-ms": "3600000", "history.expire.min-snapshots-to-keep": "10",
 		"write.metadata.delete-after-commit.enabled": "true", "write.metadata.previous-versions-max": "20",
 	}

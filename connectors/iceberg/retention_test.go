@@ -1,6 +1,8 @@
 package iceberg
 
 import (
+	"fmt"
+	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -39,5 +41,22 @@ func TestOnlyNewTablesBoundTheirHistory(t *testing.T) {
 	}
 	if log := j.log.String(); strings.Count(log, "keeps all its snapshots") != 1 || !strings.Contains(log, "table=db.old") {
 		t.Error(log)
+	}
+}
+
+// The files of a large table's snapshot are small in bytes. Combining them would stall the writers for minutes.
+func TestFilesWithManyRowsAreNotCombined(t *testing.T) {
+	s, err := writeSettingsOf(BoundedProperties(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var files []liveFile
+	for i := range 10 {
+		rows := []int64{99_999, 100_000}[i%2]
+		files = append(files, liveFile{entry: &entry{dataFile: dataFile{Path: fmt.Sprint(i), Format: "PARQUET", Size: 1 << 20, Rows: rows}}})
+	}
+	want := map[string]bool{"0": true, "2": true, "4": true, "6": true, "8": true}
+	if got := (&rewrite{maintenanceSettings: s.maintenance}).small(files); !maps.Equal(got, want) {
+		t.Errorf("the files %v are combined", got)
 	}
 }

@@ -181,7 +181,7 @@ func (r *rewrite) writePartition(ctx context.Context, files, equalities []liveFi
 // row is rewritten a few times in all.
 func (r *rewrite) small(files []liveFile) map[string]bool {
 	files = slices.DeleteFunc(slices.Clone(files), func(f liveFile) bool {
-		return f.Size >= r.fileSize/100*smallPercent || readable(&f.dataFile) != nil
+		return f.Size >= r.fileSize/100*smallPercent || f.Rows >= r.fileRows || readable(&f.dataFile) != nil
 	})
 	slices.SortStableFunc(files, func(a, b liveFile) int { return cmp.Compare(a.Size, b.Size) })
 	n, total := 0, int64(0)
