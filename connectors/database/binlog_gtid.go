@@ -117,7 +117,8 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		if f.capture != nil {
 			f.adopt(t)
 			if !f.at.Copied {
-				f.at.schedule(snapshot{Table: f.id(t.tableName), Catalog: t.digest()})
+				id := f.id(t.tableName)
+				f.at.schedule(snapshot{Table: id, Catalog: t.digest(), Overwrites: f.keepsDeleted(f.at.Captured[id].Definition)})
 			}
 			continue
 		}

@@ -74,7 +74,7 @@ func (f *follower) finish(ctx context.Context) error {
 
 // run starts one session after another. The time limit for retries starts over whenever a session has made progress.
 func (f *follower) run(ctx context.Context) (err error) {
-	pg := &pgFollower{follower: f, met: map[uint64]bool{}, shown: map[uint64]*TableSchema{}}
+	pg := &pgFollower{follower: f, met: map[uint64]bool{}, shown: map[uint64]*TableSchema{}, lockedAt: map[uint64]int64{}}
 	session, locate := pg.session, pg.origin
 	if f.Server.isMySQL() {
 		binlog := &binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}
@@ -112,7 +112,6 @@ func (f *follower) run(ctx context.Context) (err error) {
 			if !errors.Is(err, errNewSession) && !errors.Is(err, errFinished) {
 				f.stalled, f.turns.resumeAt = true, binlogPlace{} // the next server may have another log
 				f.queue.setStall(err.Error())
-				f.giveUpOpen()
 			}
 			if ctx.Err() == nil && (errors.Is(err, errNewSession) || passing(err) && !bytes.Equal(before, f.saved.encode())) {
 				return nil

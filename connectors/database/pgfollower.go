@@ -40,6 +40,8 @@ type pgFollower struct {
 
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
 
+	lockedAt map[uint64]int64 // when, on that clock, a look-up has last met a lock, by the OID of its table
+
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
 

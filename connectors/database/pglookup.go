@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,13 +26,20 @@ const longestLookAhead = 10 * time.Second
 // follows in the log, or a snapshot will read the row.
 func (f *pgFollower) fillIn(ctx context.Context, r *pgRelation, logged message, row []*string) (found bool, err error) {
 	t := r.table
+	// A snapshot cannot make up for the order of a log's changes, or for an old row that the consumer needs.
+	defers := f.impatient && !f.logs() && !f.wholeOld && !t.of.capture.needsOldRows(t.schema)
 	for waited := false; ; waited = true {
-		if found, err = f.complete(ctx, t, row); err == nil && !found {
-			found, err = f.generate(ctx, r, logged, row)
+		locked := defers && f.wasLocked(t)
+		if !locked {
+			if found, err = f.complete(ctx, t, row); err == nil && !found {
+				found, err = f.generate(ctx, r, logged, row)
+			}
+			if !f.impatient || !lockTimedOut(err) {
+				return found, err
+			}
+			f.lockedAt[t.OID] = timeservice.Wall{}.Nanos()
 		}
-		if !f.impatient || !lockTimedOut(err) && !errors.Is(err, errLocked) {
-			return found, err
-		} else if !f.logs() {
+		if defers {
 			f.at.repairLater(t.id(), rowKey(row, t.of.keyAt), f.commit)
 			return false, nil
 		}
@@ -41,10 +49,17 @@ func (f *pgFollower) fillIn(ctx context.Context, r *pgRelation, logged message, 
 		}
 		if !backoff.Sleep(ctx, statusEvery) {
 			return false, ctx.Err()
-		} else if err := f.status(ctx); err != nil {
+		} else if err := cmp.Or(f.status(ctx), f.yieldToMigrations(ctx)); err != nil {
 			return false, err
 		}
 	}
+}
+
+// wasLocked reports whether a look-up has given up on a table so recently that another is not worth its wait.
+func (f *pgFollower) wasLocked(t *pgTable) bool {
+	const recently = 5 * time.Second
+	at, locked := f.lockedAt[t.OID]
+	return locked && timeservice.Wall{}.Nanos()-at < int64(recently)
 }
 
 // queuedRepair returns the index of a table's snapshot that repairs rows and has not begun, or -1.
@@ -97,9 +112,6 @@ func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (f
 
 // lookUp returns the current row of a key, or nil.
 func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*string, error) {
-	if f.isLocked(t) {
-		return nil, errLocked
-	}
 	f.lookUps.gathers = true
 	row := f.lookUps.rows[lookUpKey{t, quotedKey(key)}]
 	if row == nil {
@@ -120,11 +132,6 @@ func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*s
 		f.lookAhead()
 	}
 	return row[1:], nil
-}
-
-// isLocked reports whether a look-up has given up on a table, which has not been read since.
-func (f *pgFollower) isLocked(t *pgTable) bool {
-	return f.impatient && !f.logs() && len(f.at.Snapshots) > 0 && f.at.queuedRepair(t.id()) >= 0
 }
 
 // lookUpFrom is selectFrom with a first column for the transaction that has written the row, if the user may read that.

@@ -64,7 +64,7 @@ func (f *pgFollower) lookUpAll(ctx context.Context, messages [][]byte) error {
 		}
 		m := message{b: data[pgDataHeader+1:]}
 		for _, r := range f.relations[m.number(4)] {
-			if key := r.keyToLookUp(m, &f.slab); key != nil && !f.isLocked(r.table) {
+			if key := r.keyToLookUp(m, &f.slab); key != nil && !f.wasLocked(r.table) {
 				keys[r.table] = append(keys[r.table], key)
 			}
 		}

@@ -224,7 +224,7 @@ func (f *pgFollower) adopt(tables []*pgTable, gone map[string]bool, now uint64) 
 	for _, t := range fresh {
 		entry := t.captured()
 		if f.at.Selection == "" && !f.at.Copied {
-			f.schedule(t, snapshot{})
+			f.schedule(t, snapshot{Overwrites: f.keepsDeleted(t.schema)})
 		} else if f.at.Selection != "" && f.scheduleNew(t, 0, now) { // any of its columns may be newer than its first rows
 			entry.History = &pgHistory{Until: now}
 			for i := range t.schema.Columns {

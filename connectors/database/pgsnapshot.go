@@ -205,7 +205,7 @@ func (f *pgFollower) awaitWriters(ctx context.Context, tables ...*pgTable) error
 	relations := oidArray(oids)
 	writers, err := f.listWriters(ctx, relations)
 	for round := 1; err == nil && *writers != ""; round++ {
-		process, table, err := f.awaitWriter(ctx, relations, *writers)
+		process, table, err := f.awaitWriter(ctx, relations, *writers, "0.1")
 		if err != nil || process == "" {
 			return err
 		}
@@ -229,10 +229,10 @@ func (f *pgFollower) listWriters(ctx context.Context, relations string) (*string
 	return rows[0][0], nil
 }
 
-// awaitWriter returns one of writers that has not ended, after a round of waiting. process is empty if all have.
-func (f *pgFollower) awaitWriter(ctx context.Context, relations, writers string) (process, table string, _ error) {
-	rows, err := f.query(ctx, "SELECT pg_sleep(0.1), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+pgWriters+
-		" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, writers)
+// awaitWriter returns one of writers that has not ended, after a pause of some seconds. process is empty, at once, if all have.
+func (f *pgFollower) awaitWriter(ctx context.Context, relations, writers, pause string) (process, table string, _ error) {
+	rows, err := f.query(ctx, "SELECT pg_sleep($3), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+pgWriters+
+		" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, writers, pause)
 	if err != nil || len(rows) == 0 {
 		return "", "", err
 	}

@@ -43,10 +43,22 @@ func (f *pgFollower) forgetSeen(ctx context.Context) error {
 	return err
 }
 
+// awaitLogged keeps acknowledging the log, because a commit may be waiting for the job as its synchronous standby. Without a
+// replication connection it cannot, and soon gives up.
 func (f *pgFollower) awaitLogged(ctx context.Context) (err error) {
-	for err == nil && len(f.at.Unseen) > 0 {
-		if err = f.forgetSeen(ctx); err == nil && len(f.at.Unseen) > 0 {
+	const patience = 20 // rounds
+	for round := 0; err == nil && len(f.at.Unseen) > 0; round++ {
+		switch {
+		case round == 0:
+		case f.keepAlive != nil:
+			err = cmp.Or(f.keepAlive(ctx), f.execute(ctx, "SELECT pg_sleep(0.01)"))
+		case round < patience:
 			err = f.execute(ctx, "SELECT pg_sleep(0.01)")
+		default:
+			return blockedError{"a commit that is in the log, and is waiting for a synchronous standby"}
+		}
+		if err == nil {
+			err = f.forgetSeen(ctx)
 		}
 	}
 	return err
@@ -90,20 +102,38 @@ func (f *pgFollower) obstacle(ctx context.Context, i int) (string, error) {
 			return "", err
 		}
 	}
-	for range 2 { // most transactions end within the first round
-		if *writers == "" {
-			break
-		} else if process, _, err = f.awaitWriter(ctx, relations, *writers); err != nil {
+	if *writers != "" {
+		if process, _, err = f.awaitWriter(ctx, relations, *writers, "0"); err != nil {
 			return "", err
-		} else if process == "" {
-			writers = new("")
 		}
 	}
-	f.at.change(i, func(s *snapshot) { s.wait.writers = writers })
-	if process == "" {
-		return "", nil
+	if process != "" {
+		f.at.change(i, func(s *snapshot) { s.wait.writers = writers })
+		return "an open transaction that has written to the table (process " + process + " of the server): commit or end it", nil
 	}
-	return "an open transaction that has written to the table (process " + process + " of the server): commit or end it", nil
+	// An earlier session than that of the snapshot must decode those transactions: see publishAll.
+	end, err := f.logEnd(ctx)
+	if err == nil {
+		f.at.change(i, func(s *snapshot) { s.wait.writers, s.NotBefore = new(""), max(s.NotBefore, end.Offset) })
+	}
+	return "", err
+}
+
+// yieldToMigrations gives up the open snapshots for which DDL is waiting. The transaction of that DDL may have the lock that the log is
+// waiting for, and the server would not see that deadlock.
+func (f *pgFollower) yieldToMigrations(ctx context.Context) error {
+	for oid, o := range f.open {
+		if o.resume == nil || f.tables[oid] == nil {
+			continue
+		}
+		waiting, err := f.query(ctx, pgLockerQuery, oidArray(f.tables[oid][0].members()))
+		if err != nil {
+			return err
+		} else if len(waiting) > 0 {
+			o.giveUp()
+		}
+	}
+	return nil
 }
 
 func (f *pgFollower) readFirst(ctx context.Context) error {

@@ -99,11 +99,11 @@ func (t *turns) next(p *logPosition, now int64) int {
 	for i := range p.Snapshots {
 		switch s := &p.Snapshots[i]; {
 		case !t.yields(s) || !p.isDue(s) || now < s.wait.retryAt:
-		case chosen >= 0 && (s.Paused || !s.isSmall()):
+		case chosen >= 0 && !s.open && (s.Paused || !s.isSmall()):
 		case slices.ContainsFunc(p.Snapshots[:i], func(earlier snapshot) bool { return earlier.Table == s.Table }):
 		case !s.Paused:
 			return i
-		default:
+		case chosen < 0 || !p.Snapshots[chosen].open: // an open transaction must not wait for the end of another table
 			chosen = i
 		}
 	}

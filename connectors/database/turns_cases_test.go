@@ -103,6 +103,16 @@ var turnCases = map[string]func(c *changeCase){
 		m.converges()
 		m.counted(20000, 0)
 	},
+	"deleted_while_queued": func(c *changeCase) { // a consumer with soft deletes must get the row
+		c.exec("CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT i FROM " + c.numbers(20000))
+		m := c.mirrorOf(database.CaptureConfig{
+			Server: c.config, Slot: c.name, Filter: c.selects, Snapshot: crawling(1),
+			NeedsOldRows: func(*database.TableSchema) bool { return true },
+		})
+		m.await(database.EventRead, 1)
+		c.exec("DELETE FROM t")
+		m.awaitEvent("delete t")
+	},
 	"without_a_key": func(c *changeCase) { // too many changes end the turns, and the log shows whether each is emitted once
 		m := c.halfWithoutKey(true)
 		c.exec("UPDATE u SET n = -n WHERE n = 99; INSERT INTO t VALUES (2, 2, 'b'); CREATE TABLE later (id INT PRIMARY KEY)")
@@ -220,11 +230,17 @@ const largeText = "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 
 
 var pgTurnCases = map[string]func(c *changeCase){
 	"new_table_has_a_writer": func(c *changeCase) {
-		c.exec("CREATE SCHEMA staging; CREATE TABLE staging.u (id INT PRIMARY KEY)")
+		forEach := func(text string) (all string) { // so many that the first is due again while the last is tried
+			for _, name := range strings.Split("uabcdefg", "") {
+				all += strings.ReplaceAll(text, "$t", name)
+			}
+			return all
+		}
+		c.exec("CREATE SCHEMA staging;" + forEach("CREATE TABLE staging.$t (id INT PRIMARY KEY);"))
 		m, other := c.mirrorWith(database.SnapshotConfig{Readers: 1}).started(), c.session()
 		m.stop()
-		c.exec("ALTER TABLE staging.u SET SCHEMA public")
-		other.exec("BEGIN; INSERT INTO u VALUES (1)")
+		c.exec(forEach("ALTER TABLE staging.$t SET SCHEMA public;"))
+		other.exec("BEGIN;" + forEach("INSERT INTO $t VALUES (1);"))
 		m.restore()
 		m.awaitWarning("u waits for an open transaction")
 		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
@@ -271,6 +287,16 @@ var pgTurnCases = map[string]func(c *changeCase){
 		unlock()
 		m.await(database.EventUpdate, 2)
 		m.converges()
+	},
+	"migration_waits_for_an_open_snapshot": func(c *changeCase) { // and has the lock that a look-up of a log is waiting for
+		c.exec("UPDATE t SET note = " + largeText)
+		m, other := c.halfWithoutKey(true), c.session()
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+		var migrating sync.WaitGroup
+		migrating.Go(func() { other.exec("BEGIN; UPDATE t SET n = 5; COMMIT AND CHAIN; LOCK TABLE t; LOCK TABLE u; COMMIT") })
+		m.await(database.EventUpdate, 2)
+		migrating.Wait()
 	},
 	"look_ups_in_batches": func(c *changeCase) {
 		c.exec("CREATE TABLE g (id INT PRIMARY KEY, n INT, twice INT GENERATED ALWAYS AS (2 * n) STORED)")

@@ -10,9 +10,10 @@ import (
 
 // snapshotter is what a database does for the turns of its snapshots.
 type snapshotter interface {
-	// awaitLogged waits until queries see the transactions that the log has shown.
+	// awaitLogged waits until queries see the transactions that the log has shown. It may give up with a blockedError.
 	awaitLogged(context.Context) error
 	// obstacle says what a pending snapshot would have to wait for, without waiting. It is empty for nothing.
+	// It may also make the snapshot due at a later place.
 	obstacle(ctx context.Context, snapshot int) (string, error)
 	// readFirst reads the first pending snapshot. If that takes turns, it may end with errTurnOver or a blockedError.
 	readFirst(context.Context) error
@@ -51,21 +52,29 @@ func (f *follower) readSnapshots(ctx context.Context, db snapshotter, streaming 
 		f.turns.begin(now, time.Duration(now-f.sessionBegan))
 	}
 	f.closeUnscheduled()
-	read := false
-	for i := f.nextSnapshot(); i >= 0; i = f.nextSnapshot() {
-		if s := &f.at.Snapshots[i]; f.turns.yields(s) && f.openOf(s) == nil { // an open one has its lock, for which DDL may be waiting
-			reason, err := db.obstacle(ctx, i)
-			if err != nil {
+	tried, read := false, false
+	// With the time of the start, a snapshot that is blocked during this call is not tried again in it.
+	for i := f.turns.next(&f.at, now); i >= 0; i = f.turns.next(&f.at, now) {
+		yields := f.turns.yields(&f.at.Snapshots[i])
+		if yields && tried {
+			if over, err := f.turnIsOver(ctx, db); err != nil {
 				return err
-			} else if reason != "" {
-				f.block(i, reason, false)
+			} else if over {
+				break
+			}
+		}
+		tried = true
+		if yields {
+			if ready, err := f.prepareTurn(ctx, db, i, read); err != nil {
+				return err
+			} else if !ready {
 				continue
 			}
 		}
-		if s := &f.at.Snapshots[i]; streaming && !(s.begun() && f.turns.yields(s)) {
+		if streaming && (!yields || !f.at.Snapshots[i].begun()) {
 			return f.endSession(ctx)
 		}
-		if err := f.readSnapshot(ctx, db, i, read); err != nil {
+		if err := f.readSnapshot(ctx, db, i); err != nil {
 			return err
 		}
 		read = true
@@ -76,6 +85,25 @@ func (f *follower) readSnapshots(ctx context.Context, db snapshotter, streaming 
 	return f.yieldToLog(ctx, db, read)
 }
 
+// prepareTurn reports whether a pending snapshot can be read now. Otherwise it is blocked, or no longer due. continues says that the log
+// has not been read since the last snapshot.
+func (f *follower) prepareTurn(ctx context.Context, db snapshotter, i int, continues bool) (ready bool, err error) {
+	var reason string
+	if f.openOf(&f.at.Snapshots[i]) == nil { // an open one has its lock, for which DDL may be waiting
+		reason, err = db.obstacle(ctx, i)
+	}
+	if err == nil && reason == "" && !continues {
+		err = db.awaitLogged(ctx)
+	}
+	if blocked, ok := errors.AsType[blockedError](err); ok {
+		reason, err = blocked.reason, nil
+	}
+	if reason != "" {
+		f.block(i, reason, false)
+	}
+	return reason == "" && f.at.isDue(&f.at.Snapshots[i]), err
+}
+
 // endSession keeps what the session has learnt about the snapshots for the next one.
 func (f *follower) endSession(ctx context.Context) error {
 	if err := f.save(ctx); err != nil {
@@ -84,17 +112,12 @@ func (f *follower) endSession(ctx context.Context) error {
 	return errNewSession
 }
 
-// readSnapshot reads a pending snapshot until it ends, is blocked, or has had its turn. continues says that the turn has read another.
-func (f *follower) readSnapshot(ctx context.Context, db snapshotter, i int, continues bool) error {
+// readSnapshot reads a pending snapshot until it ends, is blocked, or has had its turn.
+func (f *follower) readSnapshot(ctx context.Context, db snapshotter, i int) error {
 	if !f.turns.yields(&f.at.Snapshots[i]) {
 		return db.readFirst(ctx)
 	}
 	f.turns.resumeAt = binlogPlace{}
-	if !continues {
-		if err := db.awaitLogged(ctx); err != nil {
-			return err
-		}
-	}
 	f.at.bringForward(i)
 	wait := f.at.Snapshots[0].wait
 	f.at.Snapshots[0].unblock()
@@ -109,8 +132,6 @@ func (f *follower) readSnapshot(ctx context.Context, db snapshotter, i int, cont
 	} else if errors.Is(err, errTurnOver) {
 		f.pause(0)
 		return nil
-	} else if err == nil && len(f.at.Snapshots) > 0 {
-		_, err = f.turnIsOver(ctx, db)
 	}
 	return err
 }
@@ -188,4 +209,9 @@ func (f *follower) turnOf(db snapshotter) func(context.Context) (bool, error) {
 		return nil
 	}
 	return func(ctx context.Context) (bool, error) { return f.turnIsOver(ctx, db) }
+}
+
+// keepsDeleted reports whether the consumer must get the rows that are deleted while the first snapshot of a table is queued.
+func (f *follower) keepsDeleted(table *TableSchema) bool {
+	return f.turns.all && f.selections[0].capture.needsOldRows(table)
 }

@@ -134,7 +134,7 @@ func (f *follower) closeUnscheduled() {
 	}
 }
 
-// giveUpOpen ends all such transactions. A session that has failed may have kept changes that the next one reads again.
+// giveUpOpen ends all such transactions.
 func (f *follower) giveUpOpen() {
 	for _, o := range f.open {
 		o.giveUp()

@@ -21,6 +21,7 @@ func TestNextSnapshot(t *testing.T) {
 		"not past its own table":     {[]snapshot{{Table: "a", wait: blocked}, {Table: "a", Partition: 7}}, turns{all: true}, -1},
 		"a small one goes ahead":     {[]snapshot{{Table: "a", Paused: true}, {Table: "b", Estimate: large}, {Table: "c"}}, turns{all: true}, 2},
 		"a large one does not":       {[]snapshot{{Table: "a", Paused: true}, {Table: "b", Estimate: large}}, turns{all: true}, 0},
+		"an open one goes ahead":     {[]snapshot{{Table: "a", Paused: true}, {Table: "b", Paused: true, open: true}}, turns{all: true}, 1},
 		"the log has its turn":       {[]snapshot{{Table: "a"}}, turns{all: true, resumeAt: binlogPlace{Offset: 101}}, -1},
 		"without turns, only first":  {[]snapshot{{Table: "a", NotBefore: 101}, {Table: "b"}}, turns{}, -1},
 		"without turns, before log":  {[]snapshot{{Table: "a"}}, turns{resumeAt: binlogPlace{Offset: 101}}, 0},
