@@ -254,7 +254,9 @@ class Bench:
 
     def turns(self) -> None:
         """Rows are inserted into one table, each after the previous one has become visible, while another is copied."""
-        rows, lake, delays, commits = 5 * self.args.rows, self.work / "turns" / "public", [], []
+        rows, lake = 5 * self.args.rows, self.work / "turns" / "public"
+        delays: list[float] = []
+        commits: list[int] = []
         with self.create("turns") as c:
             c.execute("CREATE TABLE busy (id INT PRIMARY KEY); INSERT INTO busy VALUES (1)")
             c.execute(f"CREATE TABLE large AS SELECT id, md5(id::text) FROM generate_series(1, {rows}) id")
