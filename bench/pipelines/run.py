@@ -270,7 +270,7 @@ class Bench:
                     until("the row is visible", functools.partial(has_rows, lake / "busy", 2 + len(delays)))
                     delays.append(time.monotonic() - start)
                     commits.append(version_of(lake / "large") - before)
-        self.report.add(f"the same while {rows:,} rows are copied, longest", "Weir", max(delays), "seconds")
+        self.report.add(f"from a commit to Iceberg while {rows:,} rows are copied, longest", "Weir", max(delays), "seconds")
         self.report.add("commits of that copy meanwhile, most", "Weir", max(commits), "count", most=2)
 
     def aging(self) -> None:
