@@ -130,7 +130,7 @@ type ReaderContext struct {
 	Describe func(split string, info SplitInfo)
 	// Pace is what PaceInput calls. It is nil outside of a job.
 	Pace func() Waves
-	// Changed and Retained are what ReportChange and ReportRetained call. They are nil outside of a job.
+	// ReportChange calls Changed, and ReportRetained calls Retained. They are nil outside of a job.
 	Changed  func(committed flow.Time)
 	Retained func(bytes int64)
 }

@@ -135,7 +135,7 @@ type tableRecord struct {
 	movedEarly bool         // it was renamed before that
 }
 
-// record is what the source of a history has been through.
+// record holds the states that the source's tables have had during a history.
 type record struct {
 	tables   map[string]*tableRecord
 	version  int

@@ -38,7 +38,7 @@ type follower struct {
 
 	turns        turns
 	sessionBegan int64 // on the monotonic clock
-	// unchanged has the tables whose snapshots this session has paused, until it emits a change of them. Its keys are TableSchema.IDs.
+	// unchanged has the tables with a paused snapshot and no emitted change, by TableSchema.ID. It is emptied at each reconnect.
 	unchanged map[uint64]bool
 	// See turns_keyless.go. These have the same keys. unpaused has the tables whose snapshots no longer take turns.
 	open      map[uint64]*openSnapshot

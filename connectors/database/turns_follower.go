@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// snapshotter is what a database does for the turns of its snapshots.
+// snapshotter has the database-specific operations of snapshots that take turns.
 type snapshotter interface {
 	// awaitLogged waits until queries see the transactions that the log has shown. It may give up with a blockedError.
 	awaitLogged(context.Context) error

@@ -19,7 +19,7 @@ import (
 // source table, and keeps the stopped tables.
 type Log struct {
 	*Stops
-	// Noun is what the sink calls a target, such as "topic".
+	// Noun names a target in messages, such as "topic".
 	Noun string
 	// KeylessAdvice, unless it is empty, makes a new copy stop a table without a key, and says how to avoid that.
 	KeylessAdvice string
