@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // maxArguments bounds the arguments of a statement: PostgreSQL and MySQL take 65,535.
@@ -264,7 +266,7 @@ func inTransaction(ctx context.Context, db *sql.DB, work func(tx *sql.Conn) erro
 	if err == nil {
 		return nil
 	}
-	if _, failed := tx.ExecContext(ctx, "ROLLBACK"); failed != nil || readOnly(err) {
+	if _, failed := tx.ExecContext(ctx, "ROLLBACK"); failed != nil || dbserver.ReadOnly(err) {
 		// This closes the connection. Its transaction may be open, or the server's address may lead to a new primary by now.
 		_ = tx.Raw(func(any) error { return driver.ErrBadConn })
 	}

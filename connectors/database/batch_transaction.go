@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // WriteIn writes the rows in the caller's transaction, without retries, and empties the Batch.
@@ -46,7 +48,7 @@ func (d *DB) Refuses(err error) bool {
 	var pg *pgconn.PgError
 	var my *mysql.MySQLError
 	switch {
-	case err == nil || passing(err):
+	case err == nil || dbserver.Temporary(err):
 		return false
 	case errors.As(err, &pg):
 		const insufficientPrivilege = "42501"

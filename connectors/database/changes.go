@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -44,16 +45,6 @@ type ChangesConfig struct {
 	Snapshot SnapshotConfig
 }
 
-// BinlogStart is a position in the binary log: a set of GTIDs, a file and an offset, or a time.
-type BinlogStart struct {
-	// GTIDs lists the transactions to skip, in the server's notation.
-	GTIDs  string
-	File   string
-	Offset uint32
-	// Time selects the first transaction of its second or a later one. time.Unix(0, 0) is the oldest that the server has.
-	Time time.Time
-}
-
 // Change is an insert, an update or a delete of the row with one key.
 type Change struct {
 	Deleted bool
@@ -69,14 +60,6 @@ type Change struct {
 	Encodings []Encoding
 	// Schema and Table name the row's table. In MySQL, Schema is the database.
 	Schema, Table string
-}
-
-// Encoding says how the text of a value represents bytes. The zero Encoding means that the text is the value.
-type Encoding struct {
-	// Hex marks \x and hex digits.
-	Hex bool
-	// Bits is the width of a BIT column, whose text is a decimal number.
-	Bits int
 }
 
 // Changes returns an unbounded source that reads a snapshot of a table and then its changes (change data capture).
@@ -115,30 +98,19 @@ func (s *changeSource) Check() error {
 		return errors.New("database: Changes needs Key, and either Table or Tables")
 	case s.SnapshotOnly && s.SkipSnapshot:
 		return errSnapshotSkipped
-	case !s.Server.isMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
+	case !s.Server.endpoint().IsMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
 		return errSlotName(s.Slot)
 	case s.Snapshot.Batches != nil:
 		return errors.New("database: only Capture takes SnapshotConfig.Batches")
 	}
-	_, err := s.Tables.compile()
-	return cmp.Or(s.Start.check(&s.Server), err, s.Snapshot.check(), s.Server.check())
-}
-
-func (s BinlogStart) check(server *Server) error {
-	switch {
-	case s == BinlogStart{}:
-	case !server.isMySQL():
-		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
-	case (s.GTIDs == "" && s.File == "") == s.Time.IsZero():
-		return errors.New("database: a start position needs a set of GTIDs, or a file with its offset, or else a time")
-	}
-	return nil
+	_, err := capture.CompilePattern(s.Tables)
+	return cmp.Or(capture.CheckStart(s.Start, s.Server.endpoint()), err, capture.CheckSnapshot(&s.Snapshot), s.Server.Check())
 }
 
 func (s *changeSource) Bounded() bool { return s.SnapshotOnly }
 
 func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
-	return logEnumerator((&selection{Table: s.Table, Tables: s.Tables}).name(), s.SkipSnapshot), nil
+	return capture.LogEnumerator((&capture.Selection{Table: s.Table, Tables: s.Tables}).Name(), s.SkipSnapshot), nil
 }
 
 func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Change], error) {
@@ -146,21 +118,29 @@ func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[C
 	if err != nil {
 		return nil, err
 	}
-	r := &changeReader{
-		Server: s.Server, Slot: s.Slot, Publication: s.Publication, snapshotOnly: s.SnapshotOnly, selections: []*selection{selected},
-		snapshots: s.Snapshot,
+	r := &capture.Reader{
+		Backend: s.Server.backend(), Server: dbserver.Server(s.Server), Slot: s.Slot, Publication: s.Publication,
+		SnapshotOnly: s.SnapshotOnly, Selections: []*capture.Selection{selected},
+		SnapshotConfig: s.Snapshot,
 	}
-	return newLogReader(ctx, r, toChange), nil
+	return capture.NewLogReader(ctx, r, toChange), nil
 }
 
 // toChange is the converter of Changes.
-func toChange(e *event, restored bool, c *Change) bool {
-	if e.row == nil {
+func toChange(e *capture.Item, restored bool, c *Change) bool {
+	if e.Row == nil {
 		return false
 	}
 	*c = Change{
-		Deleted: e.kind == EventDelete, Replaces: e.kind == EventUpdate || e.kind == EventRead && restored,
-		Values: e.row[:e.from.of.width], Time: e.time, Encodings: e.from.encodings, Schema: e.from.Schema, Table: e.from.Name,
+		Deleted: e.Kind == EventDelete, Replaces: e.Kind == EventUpdate || e.Kind == EventRead && restored,
+		Values: e.Row[:e.From.Of.Width], Time: e.Time, Encodings: e.From.Encodings, Schema: e.From.Schema, Table: e.From.Name,
 	}
 	return true
+}
+
+func newSelection(c *ChangesConfig) (s *capture.Selection, err error) {
+	s = &capture.Selection{Table: c.Table, Tables: c.Tables, SkipSnapshot: c.SkipSnapshot, Start: c.Start}
+	s.Read(c.Columns, c.Key)
+	s.Matcher, err = capture.CompilePattern(c.Tables)
+	return s, err
 }

@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // SharedChange is a record of SharedChanges.
@@ -32,9 +36,6 @@ func SharedChanges(members map[string]ChangesConfig) connectors.Source[SharedCha
 	return s
 }
 
-// sharedSelection is logPosition.Selection for SharedChanges.
-const sharedSelection = "shared"
-
 type sharedSource struct {
 	ids     []string
 	members []*changeSource
@@ -48,10 +49,10 @@ func (s *sharedSource) Check() error {
 		switch first := s.members[0]; {
 		case m.SnapshotOnly:
 			return cmp.Or(m.Check(), errors.New("database: only tables whose changes are read can share a source"))
-		case first.Server.isMySQL() && (m.Server.URL != first.Server.URL || m.Start != first.Start):
+		case first.Server.endpoint().IsMySQL() && (m.Server.URL != first.Server.URL || m.Start != first.Start):
 			return errors.New("database: the tables that share a connection to the binary log must have the same server, user, password, " +
 				"TLS options and start position")
-		case m.Snapshot.numbers() != first.Snapshot.numbers():
+		case capture.SnapshotNumbers(&m.Snapshot) != capture.SnapshotNumbers(&first.Snapshot):
 			return errors.New("database: the tables that share a source must have the same readers and limits for their snapshots")
 		case m.Server.URL != first.Server.URL || m.Slot != first.Slot || m.Publication != first.Publication:
 			return fmt.Errorf("database: the tables that share the slot %s must have the same server, user, password, TLS options "+
@@ -67,28 +68,46 @@ func (s *sharedSource) Check() error {
 func (s *sharedSource) Bounded() bool { return false }
 
 func (s *sharedSource) Enumerator() (connectors.Enumerator, error) {
-	return logEnumerator(cmp.Or(s.members[0].Slot, "log"), false), nil
+	return capture.LogEnumerator(cmp.Or(s.members[0].Slot, "log"), false), nil
 }
 
 func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[SharedChange], error) {
 	first := s.members[0]
-	r := &changeReader{Server: first.Server, Slot: first.Slot, Publication: first.Publication, snapshots: first.Snapshot}
+	r := &capture.Reader{
+		Backend: first.Server.backend(), Server: dbserver.Server(first.Server), Slot: first.Slot, Publication: first.Publication,
+		SnapshotConfig: first.Snapshot,
+	}
 	for i, m := range s.members {
 		selected, err := newSelection(&m.ChangesConfig)
 		if err != nil {
 			return nil, err
 		}
-		selected.member = s.ids[i]
-		r.selections = append(r.selections, selected)
+		selected.Member = s.ids[i]
+		r.Selections = append(r.Selections, selected)
 	}
-	return newLogReader(ctx, r, func(e *event, restored bool, c *SharedChange) bool {
-		if e.gap == nil && !toChange(e, restored, &c.Change) {
+	return capture.NewLogReader(ctx, r, func(e *capture.Item, restored bool, c *SharedChange) bool {
+		if e.Gap == nil && !toChange(e, restored, &c.Change) {
 			return false
 		}
-		if e.gap != nil {
+		if e.Gap != nil {
 			c.Change = Change{}
 		}
-		c.Member, c.Reject = e.from.of.member, e.gap
+		c.Member, c.Reject = e.From.Of.Member, e.Gap
 		return true
 	}), nil
+}
+
+// shareable returns the configuration of a member of MySQL with the database in the table's name instead of the URL, so that the members
+// of one server have the same URL.
+func (c ChangesConfig) shareable() ChangesConfig {
+	u, err := url.Parse(c.Server.URL)
+	if err != nil || !c.Server.endpoint().IsMySQL() { // Check reports a malformed URL
+		return c
+	}
+	if c.Table != "" && !strings.Contains(c.Table, ".") {
+		c.Table = strings.TrimPrefix(u.Path, "/") + "." + c.Table
+	}
+	u.Path, u.RawPath = "/", ""
+	c.Server.URL = u.String()
+	return c
 }

@@ -6,12 +6,6 @@ import (
 	"database/sql"
 )
 
-// TableName identifies a table or view of a database. Schema is empty in MySQL.
-type TableName struct {
-	Schema string `json:"Schema"`
-	Name   string `json:"Name"`
-}
-
 // ColumnInfo describes a column as the server's catalog has it.
 type ColumnInfo struct {
 	Name string

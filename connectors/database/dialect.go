@@ -7,10 +7,8 @@ import (
 	"strings"
 )
 
-// dialect is what differs between the databases in connecting, reading and writing. Two types implement it.
+// dialect is what differs between the databases in reading and writing. Two types implement it.
 type dialect interface {
-	// open returns a pool that connects on first use.
-	open(s *Server) (*sql.DB, error)
 	// identifier quotes one name.
 	identifier(name string) string
 	// holder returns the placeholder of argument n, counted from 1.

@@ -5,24 +5,10 @@ import (
 	"database/sql"
 	"fmt"
 	"strings"
-
-	"github.com/go-sql-driver/mysql"
 )
 
 // mysqlDialect is the dialect of MySQL and MariaDB.
 type mysqlDialect struct{}
-
-func (mysqlDialect) open(s *Server) (*sql.DB, error) {
-	c, err := s.mysqlConfig()
-	if err != nil {
-		return nil, err
-	}
-	connector, err := mysql.NewConnector(c)
-	if err != nil {
-		return nil, fmt.Errorf("database: %v: %w", s, err)
-	}
-	return sql.OpenDB(connector), nil
-}
 
 func (mysqlDialect) identifier(name string) string {
 	return "`" + strings.ReplaceAll(name, "`", "``") + "`"

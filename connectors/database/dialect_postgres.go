@@ -9,30 +9,12 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
 
-	"github.com/weirstream/weir/internal/confine"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // postgresDialect is the dialect of PostgreSQL.
 type postgresDialect struct{}
-
-// checkPostgresFiles covers the options of a URL from which the driver reads files.
-func checkPostgresFiles(s *Server) error {
-	address := strings.ReplaceAll(s.URL+"&", "sslrootcert=system&", "&") // that names the machine's authorities
-	return confine.CheckParameters(address, "sslrootcert", "sslcert", "sslkey", "passfile", "servicefile")
-}
-
-func (postgresDialect) open(s *Server) (*sql.DB, error) {
-	if err := checkPostgresFiles(s); err != nil {
-		return nil, fmt.Errorf("database: %w", err)
-	}
-	db, err := sql.Open("pgx", s.URL)
-	if err != nil {
-		return nil, fmt.Errorf("database: invalid options in the URL of %v", s) // the driver's error would show the password
-	}
-	return db, nil
-}
 
 func (postgresDialect) identifier(name string) string {
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
@@ -83,7 +65,7 @@ func (postgresDialect) uniqueIndexes(ctx context.Context, db *sql.DB, t *table) 
 	for _, name := range t.keyNames() {
 		var folds bool
 		err := db.QueryRowContext(ctx, text, t.syntax.quote(t.name), t.syntax.spelling.names().column(name)).Scan(&folds)
-		if err != nil && (passing(err) || ctx.Err() != nil) {
+		if err != nil && (dbserver.Temporary(err) || ctx.Err() != nil) {
 			return nil, err
 		} else if folds {
 			found.folded = append(found.folded, strings.ToLower(name))

@@ -66,7 +66,7 @@ func keyOf(names []string, types []*sql.ColumnType, cells []any) (key []KeyValue
 	return key
 }
 
-// byKey reports whether the scan resumes after a key. A row count is wrong once earlier rows are added or deleted.
+// ByKey reports whether the scan resumes after a key. A row count is wrong once earlier rows are added or deleted.
 func (p *Position) byKey(names []string) bool {
 	return len(names) > 0 && slices.EqualFunc(p.After, names, func(c KeyValue, name string) bool { return c.Column == name })
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // DB is a connection pool for tables whose columns are known only at run time, as in SQL. It is safe for concurrent
@@ -37,7 +39,7 @@ func (d *DB) Steady(ctx context.Context) (*sql.Conn, error) {
 }
 
 // Check validates the URL without connecting.
-func (s Server) Check() error { return s.check() }
+func (s Server) Check() error { return s.endpoint().Check() }
 
 // Table quotes a table's name, which may be qualified by its schema.
 func (d *DB) Table(name string) string { return d.syntax.quote(name) }
@@ -49,12 +51,12 @@ func (d *DB) Names(columns ...string) string { return d.syntax.names(columns) }
 func (d *DB) Place(n int) string { return d.syntax.holder(n) }
 
 // IsMySQL reports whether the server is MySQL or MariaDB.
-func (d *DB) IsMySQL() bool { return d.server.isMySQL() }
+func (d *DB) IsMySQL() bool { return d.server.endpoint().IsMySQL() }
 
 // Again retries work while its errors are temporary, for up to Server.GiveUp. Other errors are permanent. what
 // describes the work in the error.
 func (d *DB) Again(ctx context.Context, what string, work func(ctx context.Context) error) error {
-	return d.server.again(ctx, what, func(ctx context.Context) error {
+	return d.server.endpoint().Retry(ctx, what, func(ctx context.Context) error {
 		if err := d.InTime(ctx, 0, func(ctx context.Context) error { return d.syntax.spelling.learn(ctx, d.DB) }); err != nil {
 			return err
 		}
@@ -64,7 +66,7 @@ func (d *DB) Again(ctx context.Context, what string, work func(ctx context.Conte
 
 // InTime cancels work if the server does not answer within Server.GiveUp, plus an allowance for each of the rows.
 func (d *DB) InTime(ctx context.Context, rows int, work func(ctx context.Context) error) error {
-	return d.dropIdleAfter(d.server.inTime(ctx, rows, work))
+	return d.dropIdleAfter(d.server.endpoint().InTime(ctx, rows, work))
 }
 
 // Batch buffers rows for a table and writes them in one transaction.
@@ -107,6 +109,16 @@ func (b *Batch) Write(ctx context.Context) error {
 	}
 	if err == nil {
 		b.batch.clear()
+	}
+	return err
+}
+
+// dropIdleAfter closes the idle connections if err is a timeout. What has silenced one connection has usually silenced
+// all.
+func (d *DB) dropIdleAfter(err error) error {
+	if errors.Is(err, dbserver.ErrSilent) || errors.Is(err, context.DeadlineExceeded) {
+		d.SetMaxIdleConns(0)
+		d.SetMaxIdleConns(dbserver.IdleConns)
 	}
 	return err
 }

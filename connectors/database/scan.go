@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 )
@@ -99,14 +100,14 @@ type splitReader[T any] struct {
 func (r *splitReader[T]) fetch(ctx context.Context, from Position) {
 	defer r.ctx.Wake()
 	defer close(r.fetched)
-	watch := newWatchdog(&r.scan.DB.server)
+	watch := dbserver.NewWatchdog(r.scan.DB.server.endpoint())
 	send := func(pieces []piece[T]) error {
 		if len(pieces) == 0 {
 			return nil
 		}
 		from = pieces[len(pieces)-1].after
-		watch.pause()
-		defer watch.heard()
+		watch.Pause()
+		defer watch.Heard()
 		select {
 		case r.fetched <- pieces:
 			r.ctx.Wake()
@@ -119,20 +120,20 @@ func (r *splitReader[T]) fetch(ctx context.Context, from Position) {
 		r.err = r.scan.DB.Again(ctx, "read "+r.scan.Name, func(ctx context.Context) error {
 			before := from.Read
 			var rest []piece[T]
-			err := watch.run(ctx, func(ctx context.Context) error {
+			err := watch.Run(ctx, func(ctx context.Context) error {
 				return kit.Guard(func() (err error) {
 					rest, err = r.scan.query(ctx, watch, from, send)
 					return err
 				})
 			})
 			if err = r.scan.DB.dropIdleAfter(err); err != nil {
-				if errors.Is(err, errSilent) && r.ctx.Log != nil {
+				if errors.Is(err, dbserver.ErrSilent) && r.ctx.Log != nil {
 					r.ctx.Log.Warn("a scan connects again", "table", r.scan.Name, "reason", err)
 				}
-				if from.Read > before && passing(err) { // progress restarts the time allowed for retries
-					watch.doublings = 0
+				if from.Read > before && dbserver.Temporary(err) { // progress restarts the time allowed for retries
+					watch.Doublings = 0
 					return nil
-				} else if watch.morePatient() {
+				} else if watch.MorePatient() {
 					return nil
 				}
 				return err
@@ -176,7 +177,7 @@ func (s *Scan[T]) statement(q Selection, p Position) (text string, args []any) {
 }
 
 // query runs one query. It passes records to send while it reads, and returns the rest. A page is returned whole.
-func (s *Scan[T]) query(ctx context.Context, watch *watchdog, from Position, send func([]piece[T]) error) ([]piece[T], error) {
+func (s *Scan[T]) query(ctx context.Context, watch *dbserver.Watchdog, from Position, send func([]piece[T]) error) ([]piece[T], error) {
 	connect := s.DB.Steady
 	if len(s.Key) > 0 {
 		connect = s.DB.Conn
@@ -191,13 +192,13 @@ func (s *Scan[T]) query(ctx context.Context, watch *watchdog, from Position, sen
 		return nil, err
 	}
 	text, args := s.statement(q, from)
-	rows, err := c.QueryContext(ctx, watch.tag+text, args...)
+	rows, err := c.QueryContext(ctx, watch.Tag+text, args...)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 	for skip := from.Read; skip > 0 && !from.byKey(s.Key) && rows.Next(); {
-		watch.heard()
+		watch.Heard()
 		skip--
 	}
 	if err := rows.Err(); err != nil {
@@ -206,7 +207,7 @@ func (s *Scan[T]) query(ctx context.Context, watch *watchdog, from Position, sen
 	return s.decode(rows, watch, from, send)
 }
 
-func (s *Scan[T]) decode(rows *sql.Rows, watch *watchdog, at Position, send func([]piece[T]) error) (pieces []piece[T], _ error) {
+func (s *Scan[T]) decode(rows *sql.Rows, watch *dbserver.Watchdog, at Position, send func([]piece[T]) error) (pieces []piece[T], _ error) {
 	var (
 		decoder      = s.NewDecoder()
 		width        = len(s.Columns)
@@ -225,7 +226,7 @@ func (s *Scan[T]) decode(rows *sql.Rows, watch *watchdog, at Position, send func
 		pieces, bad, count = append(pieces, piece[T]{decoder.Take(), bad, at}), nil, 0
 	}
 	for rows.Next() {
-		watch.heard()
+		watch.Heard()
 		if types == nil {
 			var err error
 			if types, err = rows.ColumnTypes(); err != nil {

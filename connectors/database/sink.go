@@ -38,7 +38,7 @@ func Sink[T any](c SinkConfig[T]) connectors.Sink[T] { return &sink[T]{c} }
 type sink[T any] struct{ SinkConfig[T] }
 
 func (s *sink[T]) Check() error {
-	if err := s.Server.check(); err != nil {
+	if err := s.Server.Check(); err != nil {
 		return err
 	}
 	_, err := s.rows()

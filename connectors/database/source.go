@@ -10,6 +10,7 @@ import (
 	"reflect"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -47,7 +48,7 @@ func (s *source[T]) Check() error {
 	case s.Splits < 0 || s.Splits > maxSplits:
 		return fmt.Errorf("database: Splits %d must be from 0 to %d", s.Splits, maxSplits)
 	}
-	return s.Server.check()
+	return s.Server.Check()
 }
 
 func (s *source[T]) Bounded() bool { return true }
@@ -87,10 +88,10 @@ func (e *enumerator) Discover(ctx context.Context) ([]connectors.Split, bool, er
 	}
 	var low, high sql.NullInt64
 	var without int64
-	watch := newWatchdog(e.server)
-	err := e.server.again(ctx, "find the bounds of the Range column", func(ctx context.Context) error {
-		return watch.run(ctx, func(ctx context.Context) error {
-			return e.db.QueryRowContext(ctx, watch.tag+e.query).Scan(&low, &high, &without)
+	watch := dbserver.NewWatchdog(e.server.endpoint())
+	err := e.server.endpoint().Retry(ctx, "find the bounds of the Range column", func(ctx context.Context) error {
+		return watch.Run(ctx, func(ctx context.Context) error {
+			return e.db.QueryRowContext(ctx, watch.Tag+e.query).Scan(&low, &high, &without)
 		})
 	})
 	switch {

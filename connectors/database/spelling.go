@@ -6,6 +6,8 @@ import (
 	"database/sql"
 	"strings"
 	"sync/atomic"
+
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // spelling is how PostgreSQL spells a table and its columns. It folds names that are not quoted to lower case, and Flink does not quote:
@@ -35,7 +37,7 @@ func (s *spelling) learn(ctx context.Context, db *sql.DB) error {
 	}
 	names := &catalogNames{columns: map[string]bool{}}
 	err := names.read(ctx, db, s.table)
-	if err != nil && (passing(err) || ctx.Err() != nil) {
+	if err != nil && (dbserver.Temporary(err) || ctx.Err() != nil) {
 		return err
 	}
 	s.known.Store(names)

@@ -54,10 +54,10 @@ var owners = map[string][]string{
 	"github.com/twmb/murmur3":           {"connectors/iceberg"},
 	"software.sslmate.com/src":          {"connectors/tlsconfig"},
 	"github.com/pavlo-v-chernykh":       {"connectors/tlsconfig"},
-	"github.com/go-mysql-org/go-mysql":  {"connectors/database"},
-	"github.com/jackc/pgx":              {"connectors/database", "node/internal/pgwire", "tests"},
+	"github.com/go-mysql-org/go-mysql":  {"connectors/internal/capture"},
+	"github.com/jackc/pgx":              append([]string{"node/internal/pgwire", "tests"}, databaseClients...),
 	"go.mongodb.org/mongo-driver":       {"connectors/mongodb", "tests"},
-	"github.com/go-sql-driver/mysql":    {"connectors/database"},
+	"github.com/go-sql-driver/mysql":    databaseClients,
 	"github.com/cockroachdb/datadriven": forTests,
 	"modernc.org/sqlite":                forTests,
 	"github.com/google/go-cmp":          forTests,
@@ -145,3 +145,6 @@ func checkPure(r *Repo, report func(*File, token.Pos, string, ...any)) {
 		}
 	}
 }
+
+// databaseClients are package database and its internal parts.
+var databaseClients = []string{"connectors/database", "connectors/internal/capture", "connectors/internal/dbserver"}

@@ -1,0 +1,339 @@
+package binlog
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/capture/mysqltype"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// This file has the part of Capture that is about MySQL. The log has DDL in order with the rows, so a change whose effect on
+// existing rows is certain becomes an EventSchema at its place (schema.go). After any other, the table is pending: its
+// rows are skipped until the log has reached the catalog's present, and it is then defined by the catalog and read again. A
+// new table starts as a pending one. Events about tables are held until their transaction's position is saved.
+
+// pending reports whether the rows of a captured table are skipped.
+func (f *follower) pending(id string) bool {
+	t := f.At.Captured[id]
+	return t == nil || t.Definition == nil || t.Stopped || f.Logs() && f.awaitsCopy(id) || !f.Logs() && f.At.Queued(id)
+}
+
+// hold keeps an event about a table until the next position.
+func (f *follower) hold(kind capture.EventKind, schema, previous *capture.TableSchema) {
+	if schema != nil {
+		f.held = append(f.held, capture.Item{Kind: kind, From: &capture.RowOrigin{Definition: schema}, Previous: previous})
+	}
+}
+
+// holdGone holds the EventDrop of a table that the log shows to be dropped.
+func (f *follower) holdGone(schema *capture.TableSchema) {
+	if schema != nil {
+		f.held = append(f.held, capture.Item{Kind: capture.EventDrop, Gone: true, From: &capture.RowOrigin{Definition: schema}})
+	}
+}
+
+// digest identifies the definition of a table, which may be nil.
+func (t *mysqlTable) digest() string {
+	if t == nil {
+		return "none"
+	}
+	if t.problem != nil {
+		return t.problem.Error()
+	}
+	// Positions have digests, so these stay the fields that release 0.5 has printed. The details include the others.
+	type printed struct {
+		Name, Place, Type, Unsigned, Charset, Size, Labels, Scale, ID, Added any
+	}
+	columns := make([]printed, len(t.all))
+	for i, c := range t.all {
+		columns[i] = printed{c.Name, c.Place, c.Type, c.Unsigned, c.Charset, c.Size, c.Labels, c.Scale, 0, nil}
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, columns, t.key, t.details)))
+}
+
+// reload voids the rows of a table, and schedules a snapshot for when the log has reached the present. It stops a table that is unfit.
+func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reason string) error {
+	now, err := f.describe(ctx, name)
+	if err != nil {
+		return err
+	}
+	if now != nil {
+		if err := f.checkFit(ctx, now); err != nil {
+			return f.stop(name, err)
+		}
+	}
+	end, _, err := f.end(ctx)
+	if err != nil {
+		return err
+	}
+	id := f.id(name)
+	if reason == capture.RecopyReason {
+		f.forgetGap(name)
+	}
+	if t := f.At.Captured[id]; t == nil {
+		f.redefine(capture.Table{QualifiedName: name})
+	} else if t.Stopped {
+		resumed := *t
+		resumed.Stopped = false
+		f.redefine(resumed)
+	}
+	if schema := f.At.Captured[id].Definition; schema != nil && f.Logs() {
+		return f.copyAgain(ctx, name, schema, reason)
+	}
+	waits := slices.ContainsFunc(f.At.Snapshots, func(s capture.Snapshot) bool { return s.Table == id && s.After == nil })
+	if schema := f.At.Captured[id].Definition; schema != nil && (!waits || f.Group != "" || slices.Contains(f.At.Read, id)) {
+		f.Context.Log.Info("a table is read again, because "+reason, "table", name.String())
+		f.held = append(f.held, capture.Item{Kind: capture.EventReload, Group: f.Group, From: &capture.RowOrigin{Definition: schema}})
+	}
+	delete(f.decoders, id)
+	f.At.Unschedule(id)
+	distrustPrepared(&f.At, id)
+	f.At.Read = slices.DeleteFunc(slices.Clone(f.At.Read), func(read string) bool { return read == id })
+	overwrites := f.Options.OverwritesTable(f.At.Captured[id].Definition) && f.Group == ""
+	f.At.Schedule(capture.Snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest(), Overwrites: overwrites})
+	return nil
+}
+
+// checkFit fails if a table cannot be captured. Otherwise it prepares the table for reading its columns.
+func (f *follower) checkFit(ctx context.Context, t *mysqlTable) error {
+	if err := f.checkWhole(t); err != nil {
+		return err
+	}
+	return f.checkAccess(ctx, t)
+}
+
+// stop skips the rows of a table, and reports why. The next DDL on it, a change of privileges, a restart or a request to copy it
+// reloads it. A temporary error is returned instead, and so is any error of a job that reads only snapshots, which would end incomplete.
+func (f *follower) stop(name capture.QualifiedName, reason error) error {
+	id := f.id(name)
+	t := *cmp.Or(f.At.Captured[id], &capture.Table{QualifiedName: name})
+	if dbserver.Temporary(reason) || errors.Is(reason, context.Canceled) || f.SnapshotOnly && t.Definition != nil {
+		return reason
+	}
+	if t.Definition == nil {
+		f.Context.Log.Warn("a new table is selected, but cannot be captured yet", "table", name.String(), "reason", reason)
+	} else {
+		f.Context.Log.Warn("a table has stopped, because it can no longer be captured", "table", name.String(), "reason", reason)
+	}
+	if f.At.Scheduled(id) { // the consumer must not wait for that snapshot
+		f.hold(capture.EventDrop, t.Definition, nil)
+		t = capture.Table{QualifiedName: name}
+	}
+	f.At.Unschedule(id)
+	f.At.Read = slices.DeleteFunc(slices.Clone(f.At.Read), func(read string) bool { return read == id })
+	t.MySQLTable, t.Stopped = capture.MySQLTable{}, t.Definition != nil
+	f.redefine(t)
+	f.NoteUnfit(name, reason)
+	return nil
+}
+
+// listNames returns the tables that a pattern or a filter selects.
+func (f *follower) listNames(ctx context.Context) (names []capture.QualifiedName, err error) {
+	err = f.each(ctx, "SELECT table_schema, table_name FROM information_schema.tables "+
+		"WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2", nil, func(row []*string) bool {
+		if name := (capture.QualifiedName{Schema: *row[0], Name: *row[1]}); f.selects(name) {
+			names = append(names, name)
+		}
+		return true
+	})
+	return names, err
+}
+
+// reselect is reconcile for Capture, whose filter may have changed.
+func (f *follower) reselect(ctx context.Context) error {
+	names, err := f.listNames(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range f.At.CapturedIDs() {
+		t := f.At.Captured[id]
+		sequence := t.Layout.Has("next_not_cached_value") && t.Layout.Has("cycle_count") && len(t.Layout) == 8 // from releases up to 0.5
+		if !t.Shadow && !f.selects(t.QualifiedName) || sequence && !slices.Contains(names, t.QualifiedName) {
+			f.hold(capture.EventDrop, t.Definition, nil)
+			f.At.Release(id)
+		}
+	}
+	for i := 0; err == nil && i < len(names); i++ {
+		if f.At.Captured[f.id(names[i])] == nil {
+			err = f.reload(ctx, names[i], "")
+		}
+	}
+	return err
+}
+
+// checkWhole fails for a table that cannot be captured with all its columns. Otherwise it prepares the table for reading them.
+func (f *follower) checkWhole(t *mysqlTable) error {
+	var names []string
+	for _, c := range t.all {
+		names = append(names, c.Name)
+	}
+	columns, err := t.all.Pick(names)
+	if err != nil || t.problem != nil {
+		return fmt.Errorf("cannot capture table %s: %w", t.QualifiedName, cmp.Or(t.problem, err))
+	}
+	of := *f.Selection
+	of.Read(names, t.key)
+	t.Of, t.columns, t.Encodings, t.order = &of, columns, columns.Encodings(), nil
+	for i := range t.key {
+		t.order = append(t.order, i)
+	}
+	return nil
+}
+
+// snapshotWhole reads the first pending snapshot, unless the table has changed since that was scheduled.
+func (f *follower) snapshotWhole(ctx context.Context, s capture.Snapshot) error {
+	old := f.At.Captured[s.Table]
+	t, err := f.describe(ctx, old.QualifiedName)
+	switch {
+	case err != nil:
+		return err
+	case t.digest() != s.Catalog:
+		return f.postpone(ctx, old.QualifiedName)
+	case t == nil: // it is gone, and the log has not said so
+		f.hold(capture.EventDrop, old.Definition, nil)
+		f.At.Release(s.Table)
+		return f.savePosition(ctx)
+	}
+	if unfit := f.checkFit(ctx, t); unfit != nil {
+		if err := f.stop(t.QualifiedName, unfit); err != nil {
+			return err
+		}
+		return f.savePosition(ctx)
+	}
+	if err := f.awaitLastRows(ctx); err != nil {
+		return err
+	}
+	if !slices.Contains(f.At.Read, s.Table) {
+		f.adopt(t)
+		f.At.Read = append(slices.Clip(f.At.Read), s.Table)
+	} else if f.Logs() { // it may have been postponed since
+		f.adopt(t)
+	}
+	if err := f.savePosition(ctx); err != nil {
+		return err
+	}
+	t.Definition = f.At.Captured[s.Table].Definition
+	return f.copyRows(ctx, t, func(ctx context.Context, failure error) error {
+		now, err := f.describe(ctx, t.QualifiedName)
+		if err == nil && now.digest() != s.Catalog {
+			err = cmp.Or(f.postpone(ctx, t.QualifiedName), capture.ErrNewSession)
+		}
+		return cmp.Or(err, failure)
+	})
+}
+
+// postpone is for a table that is ahead of the log.
+func (f *follower) postpone(ctx context.Context, name capture.QualifiedName) error {
+	if f.Logs() && f.At.Captured[f.id(name)].Definition != nil {
+		return f.postponeForLog(ctx, name)
+	}
+	if err := f.reload(ctx, name, "it was altered during its snapshot"); err != nil {
+		return err
+	}
+	return f.savePosition(ctx)
+}
+
+// awaitLastRows waits until queries see the last rows of the log, which has them a moment earlier.
+func (f *follower) awaitLastRows(ctx context.Context) error {
+	for {
+		end, _, err := f.end(ctx)
+		if err != nil || !end.Before(f.lastRows) {
+			return err
+		}
+		if _, err := f.query(ctx, "SELECT SLEEP(0.01)"); err != nil {
+			return err
+		}
+	}
+}
+
+// wholeDecoder returns the decoder for the rows of a table map, or nil if they are skipped.
+func (f *follower) wholeDecoder(ctx context.Context, m *replication.TableMapEvent) (*rowDecoder, error) {
+	name := nameOf(m)
+	id := f.id(name)
+	if f.At.Captured[id] == nil { // it was created without being logged
+		if err := f.reload(ctx, name, ""); err != nil {
+			return nil, err
+		}
+	}
+	if f.pending(id) {
+		f.met(id)
+		return nil, nil
+	}
+	t, names := *f.At.Captured[id], m.ColumnNameString()
+	if f.Logs() && t.Layout == nil {
+		return f.relearn(ctx, m)
+	}
+	hidden := int(m.ColumnCount) - len(t.Layout)
+	explained, err := f.explains(ctx, &t, hidden)
+	if err != nil {
+		return nil, err
+	}
+	if !explained || !t.Layout.Fits(m) || t.Hidden != nil && hidden != *t.Hidden || names != nil &&
+		slices.ContainsFunc(t.Layout, func(c mysqltype.Column) bool { return !strings.EqualFold(names[c.Place], c.Name) }) {
+		if f.Logs() {
+			return f.relearn(ctx, m)
+		}
+		now, err := f.describe(ctx, name)
+		if err != nil {
+			return nil, err
+		} else if now != nil && now.problem == nil && !now.partial && slices.EqualFunc(now.all, t.Layout, sameColumn) {
+			return nil, f.stop(name, errors.New("its logged rows do not have the columns of its definition: copy it again"))
+		}
+		return nil, f.reload(ctx, name, "it was altered by a statement that is not in the log")
+	}
+	if t.Hidden == nil {
+		t.Hidden = &hidden
+		f.At.Capture(id, t)
+	}
+	described := &mysqlTable{
+		RowOrigin: capture.RowOrigin{QualifiedName: name, Definition: t.Definition}, all: t.Layout, key: capture.KeyNames(t.Definition),
+	}
+	if err := f.checkWhole(described); err != nil {
+		return nil, err
+	}
+	return &rowDecoder{described.RowOrigin, id, m.TableID, described.columns}, nil
+}
+
+// sendWhole emits a change of a row.
+func (f *follower) sendWhole(ctx context.Context, d *rowDecoder, e capture.Item) error {
+	if f.Logs() {
+		return f.sendToLog(ctx, d, e)
+	}
+	keyed := len(d.Of.KeyAt) > 0
+	if !keyed && f.countRow(d.Definition.ID) {
+		return nil
+	}
+	for _, row := range [][]*string{e.Before, e.Row} {
+		if row != nil && keyed && f.txn.revocable {
+			f.txn.touch(d.id, capture.RowKey(row, d.Of.KeyAt))
+		}
+	}
+	e.From, e.Whole, e.Undivided = &d.RowOrigin, e.Before != nil, !keyed
+	replayed := f.At.Behind || f.repeats || f.txn.revocable || len(f.At.Prepared) > 0
+	e.Replaces = e.Kind == capture.EventUpdate || e.Kind == capture.EventInsert && keyed && replayed
+	return f.Send(ctx, e)
+}
+
+// repairable returns a table whose rolled-back rows can be read again. Otherwise it reloads the table, and returns nil.
+func (f *follower) repairable(ctx context.Context, id string, keys [][]string) (*mysqlTable, error) {
+	captured := f.At.Captured[id]
+	t, err := f.describe(ctx, captured.QualifiedName)
+	switch {
+	case err != nil:
+		return nil, err
+	case keys == nil || t == nil || len(t.key) == 0 || f.pending(id) || f.checkWhole(t) != nil ||
+		!slices.EqualFunc(t.all, captured.Layout, sameColumn) || !slices.Equal(t.key, capture.KeyNames(captured.Definition)):
+		return nil, f.reload(ctx, captured.QualifiedName, "the log does not tell what a transaction has made of its rows")
+	}
+	t.Definition = captured.Definition
+	return t, nil
+}

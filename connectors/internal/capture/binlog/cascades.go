@@ -1,0 +1,54 @@
+package binlog
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// InnoDB does not log the rows that a cascading foreign key changes, so no reader of the log can follow them. Capture reports such keys
+// with its progress, for as long as they exist.
+
+const cascadingRules = "(delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))"
+
+// foreignKeyWords matches the statements that may add or remove a foreign key.
+var foreignKeyWords = regexp.MustCompile(`(?i)\b(references|foreign|constraint|rename|drop)\b`)
+
+// cascadeWarnings has a warning for each cascading foreign key of a selected table.
+func (f *follower) cascadeWarnings(ctx context.Context) (warnings []string, _ error) {
+	if f.SnapshotOnly {
+		return nil, nil
+	}
+	const query = "SELECT constraint_schema, table_name, constraint_name FROM information_schema.referential_constraints WHERE " +
+		cascadingRules + " ORDER BY 1, 2, 3"
+	err := f.each(ctx, query, nil, func(row []*string) bool {
+		if name := (capture.QualifiedName{Schema: *row[0], Name: *row[1]}); f.selects(name) {
+			warnings = append(warnings, fmt.Sprintf("%s can become stale: its foreign key %s cascades, and InnoDB does not log the rows that "+
+				"this changes; change them with statements of their own, or copy the table again afterwards", name, *row[2]))
+		}
+		return true
+	})
+	return warnings, err
+}
+
+// reportCascades brings the warnings of Capture up to date, and logs the new ones.
+func (f *follower) reportCascades(ctx context.Context) error {
+	if f.Options == nil {
+		return nil
+	}
+	warnings, err := f.cascadeWarnings(ctx)
+	if err != nil {
+		return err
+	}
+	known := f.Queue.Warned()
+	for _, warning := range warnings {
+		if !slices.Contains(known, warning) {
+			f.Context.Log.Warn(warning)
+		}
+	}
+	f.Queue.SetWarnings(warnings)
+	return nil
+}

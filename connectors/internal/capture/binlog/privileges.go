@@ -1,0 +1,281 @@
+package binlog
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/capture/mysqltype"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// The log has all columns of a table, whatever the user may read, and by default it has no names for them. The catalog omits the columns
+// on which the user has no privilege. So the layout of such a table is partial: it has the columns that the user may read, each with its
+// true place in a row, and does not tell how many others follow them. Layouts are compared with the catalog after DDL, when the source
+// starts, and when the user's privileges have changed.
+
+// privilegeWords matches the statements that may change what the user may read.
+var privilegeWords = regexp.MustCompile(`(?i)\b(grant|revoke|privileges|role)\b`)
+
+// The numbers of the server's errors.
+const errTableDenied, errColumnDenied = 1142, 1143
+
+// maySelect takes the column privileges of information_schema.columns.
+func maySelect(privileges *string) bool {
+	return privileges != nil && strings.Contains(*privileges, "select")
+}
+
+// reviewPrivileges reviews all tables, unless the user has the same privileges as at the last review.
+func (f *follower) reviewPrivileges(ctx context.Context) error {
+	for _, pool := range []*sql.DB{f.pool, f.impatientPool} {
+		pool.SetMaxIdleConns(0) // a connection keeps the roles and the global privileges that it has started with
+		pool.SetMaxIdleConns(dbserver.IdleConns)
+	}
+	var grants []string
+	err := f.each(ctx, "SHOW GRANTS", nil, func(row []*string) bool {
+		grants = append(grants, *row[0])
+		return true
+	})
+	if err != nil || slices.Equal(grants, f.grants) {
+		return err
+	}
+	f.grants = grants
+	return f.forEach(func() error {
+		for _, id := range f.At.CapturedIDs() {
+			if t := f.At.Captured[id]; t.Member == f.Member && !t.Shadow {
+				if err := f.review(ctx, t); err != nil {
+					return err
+				}
+			}
+		}
+		if f.Options == nil || f.savedGrants == nil { // at the start, the tables have just been listed
+			return nil
+		}
+		return f.reselect(ctx)
+	})
+}
+
+// review checks that a table's layout has the columns which the user may read.
+func (f *follower) review(ctx context.Context, t *capture.Table) error {
+	if f.Options != nil && (t.Stopped || t.Definition == nil) && !f.At.Scheduled(f.id(t.QualifiedName)) {
+		return f.reload(ctx, t.QualifiedName, "it may have become fit for capture")
+	} else if t.Layout == nil {
+		return nil
+	}
+	// Unlike describe, this query does not wait for a locked table.
+	var readable mysqltype.Layout
+	const query = "SELECT column_name, ordinal_position, privileges FROM information_schema.columns " +
+		"WHERE table_schema = ? AND table_name = ? ORDER BY ordinal_position"
+	err := f.each(ctx, query, []any{t.Schema, t.Name}, func(row []*string) bool {
+		if maySelect(row[2]) {
+			readable = append(readable, mysqltype.Column{Name: *row[0], Place: int(dbserver.ToNumber(row[1])) - 1})
+		}
+		return true
+	})
+	if err != nil || t.Layout.SamePlaces(readable) && !t.Partial && hiddenColumns(t) == 0 {
+		return err
+	}
+	return f.alignWithCatalog(ctx, t.QualifiedName)
+}
+
+func hiddenColumns(t *capture.Table) int {
+	if t.Hidden == nil {
+		return 0
+	}
+	return *t.Hidden
+}
+
+func (f *follower) alignWithCatalog(ctx context.Context, name capture.QualifiedName) error {
+	now, err := f.describe(ctx, name)
+	if err != nil || now == nil { // the log will report what happened to it
+		return err
+	}
+	return f.align(ctx, now)
+}
+
+// align adapts a table's layout to the columns that the user may read now. It is called between two transactions.
+func (f *follower) align(ctx context.Context, now *mysqlTable) error {
+	id := f.id(now.QualifiedName)
+	t := *f.At.Captured[id]
+	same, contradicts := t.Layout.SamePlaces(now.all), t.Layout.Contradicts(now.all)
+	// Releases up to 0.5 have numbered the columns that they saw, and have taken the others for hidden ones at the end of the row.
+	misplaced := !t.Partial && contradicts && (hiddenColumns(&t) > now.hidden ||
+		now.partial && !slices.ContainsFunc(t.Layout, func(c mysqltype.Column) bool { return !now.all.Has(c.Name) }))
+	switch {
+	case now.problem != nil && f.Options != nil:
+		return f.reload(ctx, t.QualifiedName, "it can no longer be captured")
+	case now.problem != nil:
+		return fmt.Errorf("cannot capture table %s: %w", t.QualifiedName, now.problem)
+	case t.Layout == nil, same && t.Partial == now.partial, !t.Partial && !now.partial && !misplaced:
+		return nil
+	case same && now.partial:
+		t.Partial = true
+		f.redefine(t)
+		return nil
+	}
+	if !misplaced || !now.partial {
+		if later, err := f.changesAhead(ctx, t.QualifiedName); err != nil || later != nil { // the table is aligned after those
+			return err
+		}
+	}
+	switch {
+	case same:
+		t.Partial = false
+		f.redefine(t)
+		return nil
+	case f.Options != nil:
+		return f.alignWhole(ctx, t, now)
+	case contradicts && t.Partial:
+		return errUnknownLayout(t.QualifiedName)
+	}
+	for _, column := range f.Columns {
+		if now.partial && t.Layout.Has(column) && !now.all.Has(column) {
+			return fmt.Errorf("the user may not read the column %s of %s: GRANT SELECT on it, or remove it from the job", column, t.QualifiedName)
+		}
+	}
+	if now.all.Within(t.Layout) && !t.Partial { // the complete layout can follow any DDL
+		return nil
+	}
+	f.redefine(now.captured())
+	for _, column := range f.Columns {
+		if at := now.all.Index(column); at >= 0 && !now.all[at:at+1].Within(t.Layout) {
+			f.ScheduleAgain(f.Selection, capture.Snapshot{Table: id}, column)
+			break
+		}
+	}
+	return nil
+}
+
+// alignWhole is the end of align for Capture. A column that the user may no longer read leaves the schema, as if it were dropped.
+func (f *follower) alignWhole(ctx context.Context, t capture.Table, now *mysqlTable) error {
+	const reason = "the columns that the user may read have changed"
+	before := t
+	switch {
+	case t.Layout.Within(now.all):
+		return f.reload(ctx, t.QualifiedName, reason)
+	case now.all.Within(t.Layout) && !f.pending(f.id(t.QualifiedName)):
+		t.Layout = slices.DeleteFunc(slices.Clone(t.Layout), func(c mysqltype.Column) bool { return !now.all.Has(c.Name) })
+		t.Partial, t.Hidden = true, nil
+		f.redefine(t)
+		return f.altered(ctx, t.QualifiedName, &before, "")
+	}
+	t.Layout = nil // no further row may be decoded with it
+	f.redefine(t)
+	return f.reload(ctx, t.QualifiedName, reason)
+}
+
+// changesAhead returns the DDL on a table from the current transaction up to the end of the log. A statement that is no ALTER TABLE has
+// an empty change. If there is none, the catalog describes the table as it is at the current place.
+func (f *follower) changesAhead(ctx context.Context, name capture.QualifiedName) (all []tableChange, _ error) {
+	end, _, err := f.end(ctx)
+	from, after := f.At.Place(), f.gtids
+	switch {
+	case f.txn.open && f.gate.start.File != "": // rows events cannot be read without their table maps
+		from, after = f.gate.start, nil
+	case from.Before(f.here):
+		from, after = f.here, nil
+	case from.File != "":
+		after = nil
+	}
+	if err != nil || !from.Before(end) {
+		return nil, err
+	}
+	err = f.lookout().scan(ctx, from, after, end, func(e *replication.BinlogEvent) error {
+		x, ok := e.Event.(*replication.QueryEvent)
+		if !ok {
+			return nil
+		}
+		s, err := f.statementOf(ctx, x)
+		p := *s.tokens()
+		names, _ := new(p).redefined()
+		if slices.ContainsFunc(names, func(n capture.QualifiedName) bool { return f.covers(n, name) }) {
+			var c tableChange
+			if p.skipPast("ALTER") && p.skipPast("TABLE") {
+				p.conditional()
+				c = p.alterTable(p.table())
+			}
+			all = append(all, c)
+		}
+		return err
+	})
+	return all, err
+}
+
+// covers reports whether a name that redefined has returned stands for a table.
+func (f *follower) covers(n, table capture.QualifiedName) bool {
+	return f.id(n) == f.id(table) || f.id(n) == f.id(capture.QualifiedName{Schema: table.Schema})
+}
+
+// explains reports whether the columns that a logged row has beyond its complete layout can be hidden ones, which come last.
+func (f *follower) explains(ctx context.Context, t *capture.Table, hidden int) (bool, error) {
+	if hidden == 0 || t.Partial || t.Hidden != nil {
+		return true, nil
+	}
+	now, err := f.describe(ctx, t.QualifiedName)
+	if err != nil || now == nil || hidden <= now.hidden {
+		return true, err
+	}
+	if now.problem == nil && !t.Layout.Contradicts(now.all) && (now.partial || f.Options == nil && len(now.all) > len(t.Layout)) {
+		return true, nil
+	}
+	later, err := f.changesAhead(ctx, t.QualifiedName) // it may drop an index
+	return later != nil, err
+}
+
+// checkAssumed fails if a partial layout from the catalog may not be that of the current row. A wrong one would disclose other columns.
+func (f *follower) checkAssumed(ctx context.Context, name capture.QualifiedName) error {
+	later, err := f.changesAhead(ctx, name)
+	if slices.ContainsFunc(later, func(c tableChange) bool { return c.movesColumns() }) {
+		return errUnknownLayout(name)
+	}
+	return err
+}
+
+// movesColumns reports whether a change may give existing columns other places or names.
+func (c *tableChange) movesColumns() bool {
+	return slices.ContainsFunc(c.columns, func(c columnChange) bool {
+		return c.from != "" && !strings.EqualFold(c.from, c.to) || c.first || c.after != ""
+	})
+}
+
+// applyToPart is apply for a partial layout, to which it adds no column. ok is false if the result depends on the other columns.
+func (c tableChange) applyToPart(l mysqltype.Layout, charset string, mariadb bool) (result mysqltype.Layout, ok bool) {
+	const unknown = "\x00" // no name has it
+	var whole mysqltype.Layout
+	fill := func(places int) {
+		for len(whole) < places {
+			whole = append(whole, mysqltype.Column{Name: unknown + strconv.Itoa(len(whole))})
+		}
+	}
+	for _, column := range l {
+		fill(column.Place)
+		whole = append(whole, column)
+	}
+	fill(len(whole) + 1) // this stands for any number of further columns
+	rest := whole[len(whole)-1].Name
+	changes := c.columns
+	c.columns = nil
+	for _, change := range changes {
+		moves := change.first || change.after != ""
+		switch {
+		case l.Has(change.from), change.from == "" && !change.conditional:
+			c.columns = append(c.columns, change)
+		case moves, change.from != "" && !strings.EqualFold(change.from, change.to):
+			return nil, false
+		}
+	}
+	whole, ok = c.apply(whole, charset, mariadb)
+	if !ok {
+		return nil, false
+	}
+	result = slices.DeleteFunc(slices.Clone(whole),
+		func(c mysqltype.Column) bool { return strings.HasPrefix(c.Name, unknown) || c.Added != nil })
+	return result, len(result) > 0 && result[len(result)-1].Place < whole.Index(rest)
+}

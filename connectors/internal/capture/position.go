@@ -1,0 +1,318 @@
+package capture
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/internal/capture/mysqltype"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
+)
+
+// Position is the state of the only split of a source that reads a log.
+//
+// Copies share their maps and slices, so these are replaced and never modified.
+type Position struct {
+	// LSN is where reading resumes: a log sequence number of PostgreSQL, or an offset in File. It is 0 at first.
+	LSN      uint64 `json:"lsn"`
+	File     string `json:"file,omitempty"`
+	ServerID uint32 `json:"server,omitempty"`
+	// Timeline is that of PostgreSQL in which LSN lies. It is zero if that is not known.
+	Timeline Timeline `json:"timeline,omitzero"`
+	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
+	GTIDs *string `json:"gtids,omitempty"`
+	// Within is set if a part of the next transaction was emitted. In MySQL, only for a log or for tables without a key.
+	Within *PartialTransaction `json:"within,omitempty"`
+	// Committed is the time of the last transaction.
+	Committed flow.Time `json:"committed,omitempty"`
+
+	// Selection is the name or pattern by which Captured was listed. It is empty until the first listing.
+	Selection string            `json:"selection,omitempty"`
+	Captured  map[string]*Table `json:"captured,omitempty"`
+	// Members has the IDs of the members of SharedChanges whose tables were listed.
+	Members []string `json:"members,omitempty"`
+	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
+	Catalog string `json:"catalog,omitempty"`
+	// SnapshotOnly is that of the configuration. Such a position does not say which changes were emitted.
+	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
+	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
+	LastID uint64 `json:"lastID,omitempty"`
+	// Ages is for CaptureConfig.Log in PostgreSQL.
+	Ages RelationAges `json:"ages,omitzero"`
+	// Snapshots lists the snapshots still to be read. The first is the one that is being read; see turns.go.
+	Snapshots []Snapshot `json:"snapshots,omitempty"`
+	// Recopies has the IDs of the requests to copy a table again that were taken up.
+	Recopies []string `json:"recopies,omitempty"`
+	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
+	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
+	// Gaps has warnings about the tables of MySQL whose changes the consumer has missed, by TableSchema.ID. See noteGap.
+	Gaps map[uint64]string `json:"gaps,omitempty"`
+	// Prepared has the rows that releases up to 0.5 have emitted for each XA transaction of MySQL whose outcome is still open.
+	Prepared map[string]TouchedRows `json:"prepared,omitempty"`
+	// Deferred has the prepared XA transactions of MySQL whose rows are emitted if they commit, by their IDs.
+	Deferred map[string]DeferredXA `json:"deferred,omitempty"`
+
+	// caughtUp counts how often the log has reached the end of a turn. The tables whose snapshots had ended are then up to date.
+	caughtUp int
+
+	replay
+	SingleTable
+	cdcprogress.State // only in checkpoints
+}
+
+// PartialTransaction counts the messages of a transaction that were emitted, by the OIDs of their relations. In MySQL it counts changes
+// of rows by TableSchema.ID, and has no Commit.
+type PartialTransaction struct {
+	Commit   uint64         `json:"commit"` // the LSN of its commit record
+	Messages map[uint64]int `json:"messages"`
+}
+
+// replay is set while the output is no state that the database has had.
+type replay struct {
+	// Behind says that rows were read from the tables, or found missing there, ahead of the log. That ends when no
+	// snapshot is pending and the log has reached Horizon, which is nil until it is known.
+	Behind  bool   `json:"behind,omitempty"`
+	Horizon *Place `json:"horizon,omitempty"`
+	// Filling says that snapshots are the reason.
+	Filling       bool  `json:"filling,omitempty"`
+	Rows          int64 `json:"rows,omitempty"`
+	EstimatedRows int64 `json:"estimatedRows,omitempty"`
+	// Seen has the transactions that the snapshot of each table without a key has seen, by the table's key in Captured.
+	Seen map[string]*Visibility `json:"seen,omitempty"`
+	// Unseen has the IDs of PostgreSQL's transactions that the log has shown, and that queries may not see yet.
+	Unseen []uint64 `json:"unseen,omitempty"`
+	// Read has the tables of MySQL whose snapshots Capture has begun.
+	Read []string `json:"read,omitempty"`
+	// ReadAt has the place in the log of the snapshot of each such table without a key.
+	ReadAt map[string]Place `json:"readAt,omitempty"`
+	// Copies is for CaptureConfig.Log. It describes the first snapshots of tables with a key, by RangesID.
+	Copies map[string]*CopiedRanges `json:"copies,omitempty"`
+}
+
+func (p *Position) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
+
+// complete reports whether the output is the state of the database after a transaction.
+func (p *Position) complete() bool {
+	return !p.filling() && !p.Behind && p.Within == nil && len(p.Prepared) == 0
+}
+
+// Fill notes that a snapshot is being read.
+func (p *Position) Fill() { p.Behind, p.Filling, p.Horizon = true, true, nil }
+
+// ConsistentAtStart lets a job that takes no snapshot report that with its first position.
+func (p *Position) ConsistentAtStart() {
+	if len(p.Snapshots) == 0 {
+		p.replay = replay{Behind: true, Filling: true, Horizon: &Place{}}
+	}
+}
+
+// Lists reports whether Captured has the tables of a selection.
+func (p *Position) Lists(s *Selection) bool {
+	if s.Member != "" {
+		return slices.Contains(p.Members, s.Member)
+	}
+	return p.Selection == s.Name()
+}
+
+// keepMembers forgets the members that the job no longer has. That must precede its first checkpoint, which has dropped their state
+// downstream, and may be taken before the server answers.
+func (p *Position) keepMembers(selections []*Selection) {
+	gone := func(member string) bool {
+		return member != "" && !slices.ContainsFunc(selections, func(of *Selection) bool { return of.Member == member })
+	}
+	p.Members = slices.DeleteFunc(slices.Clone(p.Members), gone)
+	for _, id := range p.CapturedIDs() {
+		if gone(p.Captured[id].Member) {
+			p.Release(id)
+		}
+	}
+}
+
+// SingleTable is the state in the format that had only one table. A new split also starts in this format.
+type SingleTable struct {
+	// Copied says that the snapshot is complete or skipped. Until then, After is the key of the last row read.
+	Copied bool     `json:"copied,omitempty"`
+	After  []string `json:"after,omitempty"`
+	// Layout is the newest known layout of a MySQL table, and Older has those before it.
+	Layout mysqltype.Layout   `json:"layout,omitempty"`
+	Older  []mysqltype.Layout `json:"older,omitempty"`
+	Hidden int                `json:"hidden,omitempty"`
+}
+
+// QualifiedName is a table with its schema, or in MySQL its database.
+type QualifiedName struct {
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+}
+
+func (n QualifiedName) String() string { return n.Schema + "." + n.Name }
+
+// Quoted encloses both parts in the quotation mark q.
+func (n QualifiedName) Quoted(q string) string {
+	return dbserver.Enclose(q, n.Schema) + "." + dbserver.Enclose(q, n.Name)
+}
+
+// Table is one table's entry in the position.
+type Table struct {
+	QualifiedName
+	PostgresTable
+	MySQLTable
+	// Stopped says that Capture skips the table, because it has failed a check or a query. The other fields are as of before that.
+	Stopped bool   `json:"stopped,omitempty"`
+	Member  string `json:"member,omitempty"`
+	// Definition is the schema that Capture has last emitted.
+	Definition *TableSchema `json:"definition,omitempty"`
+	History    *History     `json:"history,omitempty"`
+	// DroppedBy is an LSN before which a table of PostgreSQL was dropped. See follower.lingers.
+	DroppedBy uint64 `json:"droppedBy,omitempty"`
+}
+
+// Snapshot is a pending read of the rows of a table.
+type Snapshot struct {
+	// Table is a key of Position.Captured.
+	Table string `json:"table"`
+	// After is the key of the last row read, in the declared order of its columns.
+	After []string `json:"after,omitempty"`
+	// Blocks is set once a PostgreSQL table without a key is read by blocks.
+	Blocks *BlockProgress `json:"blocks,omitempty"`
+	// Estimate is for Capture: the server's estimate of the table's rows, or nil until that is asked for.
+	Estimate *int64 `json:"estimate,omitempty"`
+	// Partition limits the snapshot to the PostgreSQL partition with this OID.
+	Partition uint64 `json:"partition,omitempty"`
+	// NotBefore delays the snapshot until this LSN, so that older changes do not overwrite its rows.
+	NotBefore uint64 `json:"notBefore,omitempty"`
+	// First says that the job has emitted no row of the PostgreSQL table. Of the changes before the snapshot, it emits only the keys of
+	// deleted rows, which a sink may have from an earlier job. Old values could fail the job although they have been corrected.
+	First bool `json:"first,omitempty"`
+	// Overwrites is as in CaptureConfig: of the changes before the snapshot, the keys of deleted rows are emitted.
+	Overwrites bool `json:"overwrites,omitempty"`
+	// Yields says that the snapshot takes turns with the log: see turns.go. Paused says that the log has had one since it began.
+	Yields bool `json:"yields,omitempty"`
+	Paused bool `json:"paused,omitempty"`
+	// Repairs says that it reads rows whose changes were left out, and replaces no other change. Keys lists them, or is nil for all.
+	Repairs bool       `json:"repairs,omitempty"`
+	Keys    [][]string `json:"keys,omitempty"`
+	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the
+	// log has probably had the rows from the start, so that this becomes a later snapshot if the log has a change before it.
+	Again   bool `json:"again,omitempty"`
+	Repeats bool `json:"repeats,omitempty"`
+	Born    bool `json:"born,omitempty"`
+	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
+	File    string `json:"file,omitempty"`
+	Catalog string `json:"catalog,omitempty"`
+
+	Wait snapshotWait `json:"-"`
+	Open bool         `json:"-"` // see openSnapshot
+}
+
+func (p *Position) encode() []byte {
+	state, _ := json.Marshal(p) // strings and numbers cannot fail
+	return state
+}
+
+// Capture adds or replaces a table.
+func (p *Position) Capture(id string, t Table) {
+	all := make(map[string]*Table, len(p.Captured)+1)
+	maps.Copy(all, p.Captured)
+	all[id], p.Captured = &t, all
+}
+
+// Release forgets a table and its pending snapshots.
+func (p *Position) Release(id string) {
+	p.Captured = maps.Clone(p.Captured)
+	delete(p.Captured, id)
+	p.Unschedule(id)
+}
+
+// Unschedule forgets the snapshots of a table.
+func (p *Position) Unschedule(id string) {
+	p.Seen, p.ReadAt = maps.Clone(p.Seen), maps.Clone(p.ReadAt)
+	delete(p.Seen, id)
+	delete(p.ReadAt, id)
+	p.forgetRanges(id)
+	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s Snapshot) bool { return s.Table == id })
+}
+
+// CapturedIDs lists the keys of Captured in order.
+func (p *Position) CapturedIDs() []string { return slices.Sorted(maps.Keys(p.Captured)) }
+
+func (p *Position) Schedule(s Snapshot) {
+	p.Snapshots = append(slices.Clip(p.Snapshots), s)
+	p.Fill()
+}
+
+// AwaitsFirst reports whether a table has a pending snapshot that is First.
+func (p *Position) AwaitsFirst(id string) bool {
+	return slices.ContainsFunc(p.Snapshots, func(s Snapshot) bool { return s.First && s.Table == id })
+}
+
+func (p *Position) Place() Place {
+	return Place{p.File, p.LSN}
+}
+
+// CopiedUpTo records the progress of the first snapshot.
+func (p *Position) CopiedUpTo(key []string) {
+	p.Change(0, func(s *Snapshot) { s.After = key })
+}
+
+// Place is an offset in a file of the binary log, or an LSN of PostgreSQL without a file.
+type Place struct {
+	File   string `json:"file"`
+	Offset uint64 `json:"offset"`
+}
+
+func (p Place) Before(q Place) bool {
+	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), strings.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset)) < 0
+}
+
+// Scheduled reports whether a table has a pending snapshot.
+func (p *Position) Scheduled(id string) bool {
+	return slices.ContainsFunc(p.Snapshots, func(s Snapshot) bool { return s.Table == id })
+}
+
+// gapWarnings returns those of the tables that are still captured.
+func (p *Position) gapWarnings() (warnings []string) {
+	if len(p.Gaps) == 0 {
+		return nil
+	}
+	for _, t := range p.Captured {
+		if t.Definition != nil && p.Gaps[t.Definition.ID] != "" {
+			warnings = append(warnings, p.Gaps[t.Definition.ID])
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+// SharedSelection is Position.Selection for SharedChanges.
+const SharedSelection = "shared"
+
+// copiedBlocks records that the old rows before a block were read, or with nil that all were.
+func (p *Position) copiedBlocks(next []string, sum uint64) {
+	p.CopiedUpTo(next)
+	s := &p.Snapshots[0]
+	s.Blocks = &BlockProgress{Cut: s.Blocks.Cut, Sum: s.Blocks.Sum + sum, Done: next == nil}
+}
+
+// queuedRepair returns the index of a table's snapshot that repairs rows and has not begun, or -1.
+func (p *Position) queuedRepair(id string) int {
+	return slices.IndexFunc(p.Snapshots, func(s Snapshot) bool { return s.Repairs && s.Table == id && !s.Begun() })
+}
+
+// RepairLater schedules a row to be read once the log has passed a place. Beyond MostTouched rows, the whole table is.
+func (p *Position) RepairLater(id string, key []string, after uint64) {
+	at := p.queuedRepair(id)
+	if at < 0 {
+		p.Schedule(Snapshot{Table: id, NotBefore: after, Repairs: true, Keys: [][]string{key}})
+		return
+	}
+	if keys := p.Snapshots[at].Keys; len(keys) == MostTouched {
+		p.Change(at, func(s *Snapshot) { s.Keys = nil })
+	} else if keys != nil && !slices.ContainsFunc(keys, func(other []string) bool { return slices.Equal(key, other) }) {
+		p.Change(at, func(s *Snapshot) { s.Keys = append(keys, key) }) // earlier positions do not reach this element
+	}
+}

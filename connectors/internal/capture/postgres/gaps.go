@@ -1,0 +1,106 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// The server decodes each change with the publication as it was then, and skips what that did not have. So a publication that is right
+// today may have left a gap. The position keeps the identities of the catalog's rows that publish each table. Whatever takes a table out,
+// filters it or stops publishing an operation replaces one of these rows, even if it is undone later.
+
+// gapReason is why Capture reads a table again after such a gap.
+const gapReason = "the log may lack some of its changes: its publication was altered, or the table was stopped"
+
+// hasGap reports whether the log may lack changes of a table since the position has recorded it as old.
+func (f *follower) hasGap(old *capture.Table, t *pgTable) bool {
+	if old.Stopped || f.wasRepublished(t) {
+		return true
+	}
+	if was := old.Publishing; was.OID != 0 && was.Version != t.Publishing.Version && !f.SnapshotOnly {
+		f.Context.Log.Warn("the publication has another owner or another publish_generated_columns: if its option publish was also changed "+
+			"and changed back, changes are missing, and the table must be copied again", "table", t.String(), "publication", f.Publication)
+	}
+	return false
+}
+
+// wasRepublished reports whether a table is published by other rows of the catalog than the position has for it.
+func (f *follower) wasRepublished(t *pgTable) bool {
+	if !f.knows(t) || f.SnapshotOnly || t.problem != nil {
+		return false
+	}
+	was, is := f.At.Captured[t.id()].Publishing, t.Publishing
+	if was.Skipped || was.OID != 0 && (was.OID != is.OID || was.Version != is.Version && was.Settings == is.Settings) {
+		return true
+	}
+	for oid, entries := range was.Entries {
+		_, attached := slices.BinarySearch(t.Partitions, oid)
+		if oid != t.OID && !attached {
+			continue
+		}
+		if !slices.ContainsFunc(entries, func(entry string) bool { return slices.Contains(is.Entries[oid], entry) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// whyRepublished says why Capture must read a table again because of its publication. It is empty if it need not.
+func (f *follower) whyRepublished(old *capture.Table, t *pgTable) string {
+	if f.hasGap(old, t) {
+		return gapReason
+	}
+	for _, c := range t.Definition.Columns {
+		emitted := slices.ContainsFunc(old.Definition.Columns, func(o capture.ColumnSchema) bool { return o.ID == c.ID })
+		if !emitted && uint64(c.ID) <= old.Numbers {
+			return "the column " + c.Name + " is now published"
+		}
+	}
+	return ""
+}
+
+// noteSkipped records that the log lacks changes of all tables. The next comparison with the catalog finds their gaps.
+func noteSkipped(p *capture.Position) {
+	captured := make(map[string]*capture.Table, len(p.Captured))
+	for id, old := range p.Captured {
+		t := *old
+		t.Publishing.Skipped, captured[id] = true, &t
+	}
+	p.Captured, p.Catalog = captured, ""
+}
+
+// missingPublication has the routines of the server that fail if the publication did not exist at the place of the log that it decodes.
+var missingPublication = []string{"get_publication_oid", "GetPublicationByName"}
+
+// publicationMissed handles the warning with which PostgreSQL 18 skips changes from a time when the publication did not exist.
+func (f *follower) publicationMissed(ctx context.Context) error {
+	if f.Selections[0].Options == nil {
+		return f.skipUnpublished(ctx)
+	}
+	noteSkipped(&f.At)
+	end, err := f.logEnd(ctx)
+	f.adoptAt = end.Offset
+	return err
+}
+
+// skipUnpublished handles the refusal of earlier versions to decode such changes: the next session begins after them. That is no gap if
+// they precede the first snapshots of all tables.
+func (f *follower) skipUnpublished(ctx context.Context) error {
+	f.inside, f.At.Within = false, nil
+	if f.readsAlone() && len(f.At.Snapshots) > 0 && f.At.Snapshots[0].First {
+		f.warnOfSkipping()
+		f.At.LSN = max(f.At.LSN, f.At.Snapshots[0].NotBefore)
+		return cmp.Or(f.Save(ctx), capture.ErrNewSession)
+	}
+	end, err := f.logEnd(ctx)
+	if err != nil {
+		return err
+	}
+	noteSkipped(&f.At)
+	f.At.Fill()
+	f.At.LSN, f.adopts = max(f.At.LSN, end.Offset), true
+	return cmp.Or(f.Save(ctx), capture.ErrNewSession)
+}

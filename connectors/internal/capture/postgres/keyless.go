@@ -1,0 +1,234 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/big"
+	"strconv"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// The changes of a table without a key cannot be applied twice. So its snapshot must have exactly the rows that one transaction sees:
+// the position records which other transactions that has seen, and the log skips those.
+//
+// If the table is only appended to, most of its rows are read before that transaction, in ranges of blocks. These are the old rows: those
+// written before a chosen transaction ID. The position has a checksum of their places and writers. The transaction computes that again
+// on the server. If it is the same, the rows emitted are those that the transaction sees, and it only reads the newer ones. Otherwise the
+// table is voided, and the transaction reads all of it. Further readers import its snapshot, as those of pg_dump do.
+
+// isOld is the condition for an old row. A frozen row keeps its writer's ID, which may have wrapped around; it then counts as newer.
+func isOld(b *capture.BlockProgress) string {
+	return fmt.Sprintf("((xmin::text::bigint - %d) & 4294967295) >= 1073741824", b.Cut)
+}
+
+// rowHash identifies a version of a row by its place, its writer and its file, in which CLUSTER may have moved it to another's place.
+func (t *pgTable) rowHash() string {
+	return fmt.Sprintf("hashtidextended(ctid, xmin::text::bigint # (SELECT pg_relation_filenode(%d)::bigint << 32))", t.OID)
+}
+
+// leastBlocks is the size of 1 MiB, up to which one transaction reads a whole table.
+const leastBlocks = 128
+
+// pgBlocks describes the file of a table.
+type pgBlocks struct {
+	count, rowsEach uint64
+	cut             uint32 // see BlockProgress
+	// divisible says that ranges of blocks are worth reading. Before version 14, the server would scan the whole table for each.
+	divisible bool
+	// appendOnly says that the server's statistics have no update and no delete.
+	appendOnly bool
+}
+
+const pgBlocksQuery = `SELECT pg_relation_size(oid) / current_setting('block_size')::int,
+		CASE WHEN relpages > 0 AND reltuples > 0 THEN ceil(reltuples / relpages) ELSE 64 END::int, txid_snapshot_xmin(txid_current_snapshot()),
+		current_setting('server_version_num')::int >= 140000 AND relkind = 'r', current_setting('track_counts')::bool
+			AND NOT pg_is_in_recovery() AND pg_stat_get_tuples_updated(oid) + pg_stat_get_tuples_deleted(oid) = 0
+	FROM pg_class WHERE oid = $1`
+
+// blocksOf returns nil if the table is gone.
+func (f *follower) blocksOf(ctx context.Context, t *pgTable) (*pgBlocks, error) {
+	rows, err := f.query(ctx, pgBlocksQuery, fmt.Sprint(t.OID))
+	if err != nil || len(rows) == 0 || rows[0][0] == nil {
+		return nil, err
+	}
+	row := rows[0]
+	return &pgBlocks{
+		count: dbserver.ToNumber(row[0]), rowsEach: dbserver.ToNumber(row[1]), cut: uint32(dbserver.ToNumber(row[2])),
+		divisible: isTrue(row[3]) && dbserver.ToNumber(row[0]) > leastBlocks, appendOnly: isTrue(row[4]),
+	}, nil
+}
+
+// bound is TableScan.Bound.
+func (b *pgBlocks) bound(_ context.Context, after []string, rows int) ([]string, error) {
+	if end := dbserver.ToNumber(&after[0]) + max(1, uint64(rows)/b.rowsEach); end < b.count {
+		return []string{fmt.Sprint(end)}, nil
+	}
+	return nil, nil
+}
+
+// blockRange continues a condition with the blocks of a page.
+func blockRange(p *capture.SnapshotPage) string {
+	text := fmt.Sprintf(" AND ctid >= '(%s,0)'", p.After[0])
+	if p.UpTo != nil {
+		text += fmt.Sprintf(" AND ctid < '(%s,0)'", p.UpTo[0])
+	}
+	return text
+}
+
+// snapshotWithoutKey reads the first pending snapshot, which is of t.
+func (f *follower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
+	if f.At.Seen[t.id()] == nil {
+		if err := f.readOldRows(ctx, t); err != nil {
+			return err
+		}
+	}
+	return f.readInTransaction(ctx, t)
+}
+
+// readOldRows reads a table by blocks, if it has begun to or that is likely to last.
+func (f *follower) readOldRows(ctx context.Context, t *pgTable) error {
+	blocks, err := f.blocksOf(ctx, t)
+	if blocks == nil { // the transaction finds out that the table is gone
+		return err
+	}
+	if f.At.Snapshots[0].Blocks == nil && blocks.divisible && blocks.appendOnly {
+		f.At.CopiedUpTo([]string{"0"})
+		f.At.Snapshots[0].Blocks = &capture.BlockProgress{Cut: blocks.cut}
+	}
+	old := f.At.Snapshots[0].Blocks
+	if old == nil || old.Done {
+		return nil
+	}
+	s := f.scanOf(t, func(reader *follower) capture.PageReader {
+		return func(ctx context.Context, p *capture.SnapshotPage) error { return reader.readBlocks(ctx, t, old, p) }
+	})
+	s.ByBlocks, s.Bound, s.TurnIsOver = true, blocks.bound, f.TurnOf(f)
+	return f.ScanTable(ctx, s)
+}
+
+func (f *follower) readBlocks(ctx context.Context, t *pgTable, old *capture.BlockProgress, p *capture.SnapshotPage) error {
+	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s%s", t.rowHash(), t.selectList(), t.own(), isOld(old), blockRange(p))
+	p.Whole = true
+	return f.eachBytes(ctx, text, nil, func(values [][]byte) bool {
+		hash, _ := strconv.ParseInt(string(values[0]), 10, 64) // the server has printed this number
+		p.Sum += uint64(hash)
+		p.AddBytes(values[1:])
+		return true
+	})
+}
+
+const pgNoIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = 0"
+
+func (t *pgTable) lockStatement() string { return "LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE" }
+
+// readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over.
+func (f *follower) readInTransaction(ctx context.Context, t *pgTable) error {
+	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
+	visible, err := f.beginSnapshot(ctx, pgNoIdleTimeout, t.lockStatement())
+	if err := f.unlessAltered(ctx, t, err); err != nil {
+		return err
+	}
+	condition, voids, err := f.remainingRows(ctx, t)
+	var scan *capture.TableScan
+	if err == nil {
+		scan, err = f.scanInTransaction(ctx, t, t.selectFrom()+condition)
+	}
+	if err != nil {
+		return f.unlessAltered(ctx, t, err)
+	}
+	if voids {
+		f.Push(capture.Item{Kind: capture.EventReload, From: &t.RowOrigin})
+	}
+	seen := map[string]*capture.Visibility{}
+	maps.Copy(seen, f.At.Seen)
+	seen[t.id()], f.At.Seen = visible, seen
+	if err := f.Save(ctx); err != nil {
+		return err
+	}
+	scan.TurnIsOver = f.TurnOfKeyless(f, t.Definition)
+	err = f.CopyTable(ctx, scan)
+	if errors.Is(err, capture.ErrTurnOver) {
+		err = f.keepTransaction(ctx, scan)
+	}
+	if err != nil {
+		return err
+	}
+	return f.execute(ctx, "COMMIT")
+}
+
+// keepTransaction leaves the follower's connection to a scan whose turn is over, and opens another. Without one, it finishes the scan.
+func (f *follower) keepTransaction(ctx context.Context, scan *capture.TableScan) error {
+	own := f.db
+	other, err := f.connect(ctx, false)
+	if err != nil {
+		f.Context.Log.Warn("all changes wait for the snapshot of a table without a key, because the source cannot open another connection",
+			"table", scan.From.String(), "reason", err)
+		scan.TurnIsOver = nil
+		return f.CopyTable(ctx, scan)
+	}
+	f.db = other
+	f.KeepOpen(scan.From.Definition, func(ctx context.Context) error {
+		other, f.db = f.db, own
+		defer func() { f.db = other }()
+		return f.CopyTable(ctx, scan)
+	}, func() { _ = own.Close(ctx) }) // it has only read
+	return capture.ErrTurnOver
+}
+
+// scanInTransaction returns the scan of a query in the open transaction: by blocks if several readers can share it, or else with a cursor.
+func (f *follower) scanInTransaction(ctx context.Context, t *pgTable, query string) (*capture.TableScan, error) {
+	blocks, err := f.blocksOf(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	if f.SnapshotConfig.Readers <= 1 || blocks == nil || !blocks.divisible {
+		return &capture.TableScan{From: &t.RowOrigin, Read: func(ctx context.Context, p *capture.SnapshotPage) error {
+			return f.readAll(ctx, fmt.Sprintf("FETCH %d FROM weir", p.Limit), p)
+		}}, f.execute(ctx, "DECLARE weir NO SCROLL CURSOR FOR "+query)
+	}
+	exported, err := f.query(ctx, "SELECT quote_literal(pg_export_snapshot())")
+	if err != nil {
+		return nil, err
+	}
+	pages := func(reader *follower) capture.PageReader {
+		return func(ctx context.Context, p *capture.SnapshotPage) error {
+			p.Whole = true
+			return reader.readAll(ctx, query+blockRange(p), p)
+		}
+	}
+	// Without NOWAIT, a reader would queue forever behind DDL that waits for this transaction.
+	s := f.scanOf(t, pages, pgBeginSnapshot, "SET TRANSACTION SNAPSHOT "+*exported[0][0], pgNoIdleTimeout, t.lockStatement()+" NOWAIT")
+	s.ByBlocks, s.OneTransaction, s.Bound = true, true, blocks.bound
+	return s, nil
+}
+
+// readAll adds all rows of a query to a page, even if that overflows, because no key could ask for the rest.
+func (f *follower) readAll(ctx context.Context, text string, p *capture.SnapshotPage) error {
+	return f.eachBytes(ctx, text, nil, func(values [][]byte) bool {
+		p.AddBytes(values)
+		return true
+	})
+}
+
+// remainingRows returns the condition for the rows that the open transaction must read, and whether those emitted so far are void.
+func (f *follower) remainingRows(ctx context.Context, t *pgTable) (condition string, voids bool, _ error) {
+	old, interrupted := f.At.Snapshots[0].Blocks, f.At.Seen[t.id()] != nil
+	if old == nil || interrupted {
+		return "TRUE", interrupted, nil
+	}
+	rows, err := f.query(ctx, fmt.Sprintf("SELECT COALESCE(sum(%s), 0) FROM %s WHERE %s", t.rowHash(), t.own(), isOld(old)))
+	if err != nil {
+		return "", false, err
+	}
+	sum, _ := new(big.Int).SetString(*rows[0][0], 10) // the server has printed this number
+	if sum.And(sum, new(big.Int).SetUint64(1<<64-1)).Uint64() == old.Sum {
+		return "NOT " + isOld(old), false, nil
+	}
+	f.Context.Log.Info("a table is read again, because it has no key and rows were updated, deleted or moved during its snapshot",
+		"table", t.String())
+	return "TRUE", true, nil
+}

@@ -1,0 +1,204 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// This file has PostgreSQL's part of log.go: which changes a first copy stands for, and which tables need none.
+
+// birth says whether the log has all rows of a table or a partition that the position does not have yet.
+type birth uint8
+
+const (
+	bornEarlier birth = iota
+	bornPublished
+	bornLogged // it is certain
+)
+
+// pgBirthQuery says for each relation whether it is bornLogged, and whether it was published by the transaction that created it. The rows
+// of its system columns have that transaction. A new file means that it may have been unlogged at first.
+const pgBirthQuery = `SELECT c.oid, puballtables AND relfilenode IN (c.oid, 0), puballtables OR birth.xmin = COALESCE(
+		(SELECT i.xmin FROM pg_inherits i WHERE inhrelid = c.oid AND relispartition),
+		(SELECT r.xmin FROM pg_publication_rel r WHERE prpubid = p.oid AND prrelid = c.oid), birth.xmin)
+	FROM pg_class c JOIN pg_attribute birth ON attrelid = c.oid AND attnum = -1, pg_publication p
+	WHERE c.oid = ANY ($1::oid[]) AND pubname = $2`
+
+// findBirths sets the births of the new relations among tables, which are about to be adopted.
+func (f *follower) findBirths(ctx context.Context, tables []*pgTable) error {
+	var oids []uint64
+	births := map[uint64]birth{}
+	for _, t := range tables {
+		t.births, oids = births, append(append(oids, t.OID), t.Partitions...)
+	}
+	oids = slices.DeleteFunc(oids, func(oid uint64) bool { return !f.At.Ages.IsNew(oid) })
+	if len(oids) == 0 {
+		return nil
+	}
+	err := f.each(ctx, pgBirthQuery, []string{oidArray(oids), f.Publication}, func(row []*string) bool {
+		if isTrue(row[1]) {
+			births[dbserver.ToNumber(row[0])] = bornLogged
+		} else if isTrue(row[2]) {
+			births[dbserver.ToNumber(row[0])] = bornPublished
+		}
+		return true
+	})
+	for _, oid := range oids {
+		f.At.Ages.Know(oid)
+	}
+	return err
+}
+
+// dateRelations notes which relations exist when a job starts to write a log. It must follow the creation of the slot.
+func (f *follower) dateRelations(ctx context.Context) error {
+	if !f.Logs() {
+		f.At.Ages = capture.RelationAges{}
+		return nil
+	} else if f.At.Ages.Newest != 0 {
+		return nil
+	}
+	rows, err := f.query(ctx, "SELECT max(oid::bigint) FROM pg_class")
+	if err == nil {
+		f.At.Ages.Newest = dbserver.ToNumber(rows[0][0])
+	}
+	return err
+}
+
+// scheduleNew schedules the first snapshot of a table or, unless that is 0, of a partition that has appeared, if it needs one.
+// It reports whether changes from before now may be emitted.
+func (f *follower) scheduleNew(t *pgTable, partition, now uint64) (early bool) {
+	born := t.births[cmp.Or(partition, t.OID)]
+	for i := 0; partition == 0 && i < len(t.Partitions); i++ {
+		born = min(born, t.births[t.Partitions[i]])
+	}
+	s := capture.Snapshot{Table: t.id(), Partition: partition, NotBefore: now, Born: born == bornPublished}
+	switch {
+	case born == bornLogged:
+	case partition == 0:
+		f.schedule(t, s)
+	case !f.Logs() || slices.Contains(t.leaves, partition): // the rows of any other are those of its own partitions
+		f.At.Schedule(s)
+	}
+	return born != bornEarlier
+}
+
+// meet handles the description of a relation that is no captured table or known partition. If it may be a new one, the session ends
+// before its first change, and the next adopts the catalog.
+func (f *follower) meet(ctx context.Context, oid uint64, name capture.QualifiedName, isPartition bool) error {
+	selected := f.Selections[0].Matches(name)
+	if (selected || isPartition) && !f.met[oid] {
+		if err := f.awaitVisible(ctx); err != nil {
+			return err
+		}
+		f.met[oid], f.adopts = true, true
+		return capture.ErrNewSession
+	}
+	if selected && !isPartition && f.At.Ages.IsNew(oid) {
+		f.Context.Log.Warn("the log has changes of a new table that has been dropped or renamed since, or cannot be captured: "+
+			"they are not emitted", "table", name.String())
+	}
+	f.At.Ages.Know(oid)
+	return nil
+}
+
+// leftToCopy reports whether a pending first copy stands for the changes of a relation of t. One that is Born gives way to older ones.
+func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
+	if len(f.At.Snapshots) == 0 {
+		return false
+	}
+	for i, id := 0, t.id(); i < len(f.At.Snapshots); i++ {
+		s := &f.At.Snapshots[i]
+		covers, born := s.Partition == 0 || s.Partition == oid, s.Born && f.commit < s.NotBefore
+		switch {
+		case s.Table != id || s.Again || s.Begun() || !covers && oid != t.OID: // the log may name the table instead of the partition
+		case !born && covers:
+			return true
+		case born && len(t.key) == 0:
+			f.At.Snapshots, t.reloading = slices.Delete(slices.Clone(f.At.Snapshots), i, i+1), false
+			i--
+		case born:
+			f.At.Change(i, func(s *capture.Snapshot) { s.Again, s.Repeats = true, true })
+		}
+	}
+	return false
+}
+
+// probe returns the probe of the current transaction for a relation of t. It reports false if no first copy is being replayed over.
+func (f *follower) probe(ctx context.Context, t *pgTable, oid uint64) (capture.CopyProbe, bool) {
+	if len(f.At.Copies) == 0 {
+		return capture.CopyProbe{}, false
+	}
+	id := t.id()
+	if f.At.Copies[capture.RangesID(id, oid)] == nil {
+		oid = 0
+	}
+	c := f.At.Copies[capture.RangesID(id, oid)]
+	return capture.CopyProbe{
+		CopiedRanges: c, Unread: f.At.UnreadAbove(id, oid), Sees: func(p capture.ReadPoint) bool { return p.Seen.Sees(f.xid, f.commit) },
+		AskAbove: func(key, bound []string) (bool, error) { return f.askAbove(ctx, c.Order, key, bound) },
+	}, c != nil
+}
+
+// pgOrderTypes has the types with which the server compares the columns that could be compared locally.
+var pgOrderTypes = map[capture.ColumnOrder]string{capture.IntegerOrder: "bigint", capture.Bytewise: "uuid"}
+
+func (f *follower) askAbove(ctx context.Context, order []capture.ColumnOrder, key, bound []string) (bool, error) {
+	var left, right []string
+	for i, o := range order {
+		typed := cmp.Or(pgOrderTypes[o], string(o))
+		left, right = append(left, fmt.Sprint("$", 1+i, "::", typed)), append(right, fmt.Sprint("$", 1+len(order)+i, "::", typed))
+	}
+	rows, err := f.query(ctx, fmt.Sprintf("SELECT (%s) > (%s)", strings.Join(left, ", "), strings.Join(right, ", ")),
+		slices.Concat(key, bound)...)
+	if err != nil {
+		return false, err
+	}
+	return isTrue(rows[0][0]), nil
+}
+
+// orderOf returns how the server sorts the key of a table.
+func (f *follower) orderOf(ctx context.Context, t *pgTable) (order []capture.ColumnOrder, _ error) {
+	for _, at := range t.Definition.Key {
+		switch c := t.Definition.Columns[at]; {
+		case capture.IsIntegerType(c.Type):
+			order = append(order, capture.IntegerOrder)
+		case c.Type == "uuid":
+			order = append(order, capture.Bytewise)
+		default:
+			defined, err := f.definitions(ctx, t)
+			if err != nil {
+				return nil, err
+			}
+			order = append(order, capture.ColumnOrder(c.Type+defined[c.Name].collation))
+		}
+	}
+	return order, nil
+}
+
+// seeing makes a reader of f's connection record what each of its pages has seen.
+func (f *follower) seeing(read capture.PageReader) capture.PageReader {
+	return func(ctx context.Context, p *capture.SnapshotPage) (err error) {
+		p.Seen.Seen, err = f.beginSnapshot(ctx)
+		if err == nil {
+			err = read(ctx, p)
+		}
+		if err != nil {
+			return err
+		}
+		return f.execute(ctx, "COMMIT")
+	}
+}
+
+// lingers reports whether a dropped table must stay in the position, because the log may still have changes of it. It then returns the
+// entry to keep.
+func (f *follower) lingers(id string, now uint64) (*capture.Table, bool) {
+	entry := *f.At.Captured[id]
+	entry.DroppedBy = cmp.Or(entry.DroppedBy, now)
+	return &entry, f.Logs() && f.At.LSN < entry.DroppedBy && f.At.FirstCopy(id, 0) < 0
+}

@@ -1,0 +1,106 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// The rows in the log may be older than the definition that Capture has adopted. Where converting them would lose something, a mirror
+// reads the table again. A log gets them with the types, the key and the dropped columns that they had, after an EventSchema for those.
+
+// pgTypeNameQuery returns the ColumnSchema.Type of a type with a modifier, or text for a type that is gone.
+const pgTypeNameQuery = `WITH RECURSIVE base (type, modifier, depth) AS (SELECT $1::oid, $2::int, 0
+		UNION ALL SELECT typbasetype, typtypmod, depth + 1 FROM base JOIN pg_type t ON t.oid = type AND typtype = 'd')
+	SELECT COALESCE(NULLIF(format_type(type, modifier), '???'), 'text') FROM base ORDER BY depth DESC LIMIT 1`
+
+// unknownColumns is the first ID for the columns that only the log knows. The number of a column is at most 1,600.
+const unknownColumns = 10_000
+
+// keepAsLogged makes a relation, whose columns have been located, describe its rows as they were logged.
+func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
+	t, schema := r.table, *r.table.Definition
+	schema.Columns = slices.Clone(schema.Columns)
+	history, loggedKey := cmp.Or(t.history, &capture.History{}), !partition && d.identity != 'f'
+	var key []int
+	for i, logged := range d.columns {
+		at, former, inKey := slices.Index(r.places, i), history.Former[d.names[i]], loggedKey && logged.inKey
+		if at < 0 && (t.has(d.names[i]) || !slices.Contains(history.Dropped, former) && !inKey) { // any other column may be withheld
+			continue
+		} else if at < 0 {
+			at, r.places = len(r.places), append(r.places, i)
+			schema.Columns = append(schema.Columns, capture.ColumnSchema{ID: cmp.Or(int(former), unknownColumns+i), Name: d.names[i]})
+		}
+		c := &schema.Columns[at]
+		if is := t.Attributes[c.Name]; is.Type != logged.typ || is.Modifier != logged.modifier {
+			rows, err := f.query(ctx, pgTypeNameQuery, fmt.Sprint(logged.typ), fmt.Sprint(int32(logged.modifier)))
+			if err != nil {
+				return err
+			}
+			c.Type = *rows[0][0]
+		}
+		if inKey {
+			key = append(key, at)
+		}
+	}
+	slices.Sort(key)
+	isNewer := func(at int) bool { return r.places[at] < 0 && !t.Attributes[schema.Columns[at].Name].Generated }
+	if loggedKey && !slices.Equal(key, slices.Sorted(slices.Values(schema.Key))) {
+		schema.Key = key
+	} else if slices.ContainsFunc(schema.Key, isNewer) {
+		schema.Key = nil
+	}
+	for i := range t.Definition.Columns {
+		if isNewer(i) && !slices.Contains(r.added, i) { // a look-up would find a later value
+			r.added = append(r.added, i)
+		}
+	}
+	if slices.Equal(schema.Columns, t.Definition.Columns) && slices.Equal(schema.Key, t.Definition.Key) {
+		return nil
+	}
+	entry := *f.At.Captured[t.id()]
+	entry.Definition = &schema
+	r.table = f.tableOf(&entry)
+	r.table.unreadable = t.unreadable || !capture.SortsAlike(&schema, t.Definition)
+	return nil
+}
+
+// droppedOf returns the numbers of the columns of an earlier schema that the table no longer has.
+func (t *pgTable) droppedOf(earlier *capture.TableSchema) (numbers []uint64) {
+	present := map[uint64]bool{}
+	for _, a := range t.Attributes {
+		present[a.Number] = true
+	}
+	for _, c := range earlier.Columns {
+		if !present[uint64(c.ID)] {
+			numbers = append(numbers, uint64(c.ID))
+		}
+	}
+	return numbers
+}
+
+// show emits the schema of a table, unless its last rows have had that.
+func (f *follower) show(t *pgTable) {
+	if !f.Logs() {
+		return
+	}
+	present := f.tables[t.OID][0].Definition
+	if shown := cmp.Or(f.shown[t.OID], present); shown != t.Definition {
+		f.Push(capture.Item{Kind: capture.EventSchema, From: &t.RowOrigin, Previous: shown})
+		f.shown[t.OID] = t.Definition
+		if t.Definition == present {
+			delete(f.shown, t.OID)
+		}
+	}
+}
+
+// showPresent returns to the definitions of the position, with which each session begins.
+func (f *follower) showPresent() {
+	for _, oid := range slices.Sorted(maps.Keys(f.shown)) {
+		f.show(f.tables[oid][0])
+	}
+}

@@ -1,0 +1,165 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// The log lacks unchanged TOAST values and generated columns, so they are read from the table. If a later transaction has changed the
+// row, they may be newer than the rest of it, until the log reaches that transaction. The checkpoints of Capture wait for that, and
+// those of the other sources are not complete before.
+
+// longestLookAhead bounds that wait, which rows that are updated all the time would extend for as long as the job is behind.
+const longestLookAhead = 10 * time.Second
+
+// fillIn replaces the omitted values of a row whose tuple is logged. It reports false if the change is to be left out, because a delete
+// follows in the log, or a snapshot will read the row.
+func (f *follower) fillIn(ctx context.Context, r *pgRelation, logged message, row []*string) (found bool, err error) {
+	t := r.table
+	// A snapshot cannot make up for the order of a log's changes, or for an old row that the consumer needs.
+	defers := f.Impatient && !f.Logs() && !f.wholeOld && !t.Of.Options.WantsOldRows(t.Definition)
+	for waited := false; ; waited = true {
+		locked := defers && f.wasLocked(t)
+		if !locked {
+			if found, err = f.complete(ctx, t, row); err == nil && !found {
+				found, err = f.generate(ctx, r, logged, row)
+			}
+			if !f.Impatient || !lockTimedOut(err) {
+				return found, err
+			}
+			f.lockedAt[t.OID] = timeservice.Wall{}.Nanos()
+		}
+		if defers {
+			f.At.RepairLater(t.id(), capture.RowKey(row, t.Of.KeyAt), f.commit)
+			return false, nil
+		}
+		if !waited {
+			f.Context.Log.Warn("all changes wait for "+capture.ErrLocked.Reason+", because the log lacks values of a row: "+
+				"with REPLICA IDENTITY FULL it has the large ones", "table", t.String())
+		}
+		if !backoff.Sleep(ctx, capture.StatusEvery) {
+			return false, ctx.Err()
+		} else if err := cmp.Or(f.status(ctx), f.yieldToMigrations(ctx)); err != nil {
+			return false, err
+		}
+	}
+}
+
+// wasLocked reports whether a look-up has given up on a table so recently that another is not worth its wait.
+func (f *follower) wasLocked(t *pgTable) bool {
+	const recently = 5 * time.Second
+	at, locked := f.lockedAt[t.OID]
+	return locked && timeservice.Wall{}.Nanos()-at < int64(recently)
+}
+
+// complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not
+// found, a delete follows in the log.
+func (f *follower) complete(ctx context.Context, t *pgTable, row []*string) (found bool, err error) {
+	for i, v := range row {
+		if v == capture.Omitted && !t.has(t.Of.Columns[i]) {
+			row[i] = nil
+		}
+	}
+	var current []*string
+	for i, v := range row {
+		if v != capture.Omitted {
+			continue
+		}
+		if t.unreadable {
+			return false, nil
+		} else if current == nil {
+			current, err = f.lookUp(ctx, t, capture.RowKey(row, t.Of.KeyAt))
+			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && t.Definition == nil && (pg.Code == "42703" || pg.Code == "42P01") {
+				return false, capture.ErrNewSession // the column or the table is gone
+			}
+			if err != nil || current == nil {
+				return false, err
+			}
+		}
+		row[i] = current[i]
+	}
+	return true, nil
+}
+
+// lookUp returns the current row of a key, or nil.
+func (f *follower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*string, error) {
+	f.lookUps.gathers = true
+	row := f.lookUps.rows[lookUpKey{t, capture.QuotedKey(key)}]
+	if row == nil {
+		if err := f.awaitVisible(ctx); err != nil {
+			return nil, err
+		}
+		columns, params := t.keyLists()
+		rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", t.lookUpFrom(), columns, params), key...)
+		if err := f.unlessAltered(ctx, t, err); err != nil {
+			return nil, err
+		} else if len(rows) == 0 {
+			f.lookAhead()
+			return nil, nil
+		}
+		row = rows[0]
+	}
+	if t.SomeColumns && t.Definition != nil || row[0] != nil && dbserver.ToNumber(row[0]) != uint64(f.xid) {
+		f.lookAhead()
+	}
+	return row[1:], nil
+}
+
+// lookUpFrom is selectFrom with a first column for the transaction that has written the row, if the user may read that.
+func (t *pgTable) lookUpFrom() string {
+	writer := "xmin"
+	if t.SomeColumns {
+		writer = "NULL"
+	}
+	return strings.Replace(t.selectFrom(), "SELECT", "SELECT "+writer+",", 1)
+}
+
+// amongKeys returns the condition for the rows with some keys.
+func (t *pgTable) amongKeys(keys [][]string) string {
+	var alternatives []string
+	for _, key := range keys {
+		var parts []string
+		for i, value := range key {
+			parts = append(parts, "E"+dbserver.Enclose("'", strings.ReplaceAll(value, `\`, `\\`)))
+			if len(key) > 1 { // the server would nest a list of rows as deeply as it is long
+				parts[i] = dbserver.Enclose(`"`, t.Of.Key[i]) + " = " + parts[i]
+			}
+		}
+		alternatives = append(alternatives, strings.Join(parts, " AND "))
+	}
+	if len(t.Of.Key) == 1 {
+		return dbserver.Enclose(`"`, t.Of.Key[0]) + " IN (" + strings.Join(alternatives, ", ") + ")"
+	}
+	return "(" + strings.Join(alternatives, " OR ") + ")"
+}
+
+// lookAhead notes that the table is ahead of the log.
+func (f *follower) lookAhead() {
+	now := timeservice.Wall{}.Nanos()
+	if f.aheadUntil == 0 {
+		f.aheadUntil = now + int64(longestLookAhead)
+	}
+	if now < f.aheadUntil {
+		f.At.Behind, f.At.Horizon = true, nil
+	}
+}
+
+// withholds reports whether the subtask is not to get the present position, so that its checkpoints wait for a later one.
+func (f *follower) withholds() bool {
+	if h := f.At.Horizon; f.aheadUntil == 0 || h == nil || f.At.LSN >= h.Offset {
+		f.aheadUntil = 0
+		return false
+	}
+	return f.Selections[0].Options != nil && timeservice.Wall{}.Nanos() < f.aheadUntil
+}

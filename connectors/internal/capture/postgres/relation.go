@@ -1,0 +1,139 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// pgDescription is a Relation message: a table or a partition as it was at that point of the log.
+type pgDescription struct {
+	capture.QualifiedName
+	identity byte // as in pg_class.relreplident
+	names    []string
+	columns  []pgLoggedColumn
+}
+
+type pgLoggedColumn struct {
+	inKey         bool
+	typ, modifier uint64
+}
+
+// description reads a Relation message after its OID.
+func (m *message) description() (d pgDescription) {
+	d.Schema, d.Name, d.identity = m.name(), m.name(), byte(m.number(1))
+	for n := m.number(2); n > 0 && !m.short; n-- {
+		inKey := m.number(1)&1 != 0
+		d.names = append(d.names, m.name())
+		d.columns = append(d.columns, pgLoggedColumn{inKey, m.number(4), m.number(4)})
+	}
+	return d
+}
+
+// pgRelation says how the rows of a table or a partition in the log become those of a captured table.
+type pgRelation struct {
+	oid    uint64
+	table  *pgTable
+	names  []string // of the values in a tuple
+	places []int    // index of each of the table's selected columns in a tuple, or -1
+	added  []int    // the selected columns that were added after these rows
+	early  bool     // these rows precede the table's first snapshot
+	keyed  bool     // their old rows have the key of the table as it is now
+	logged []pgLoggedColumn
+}
+
+// tuple reads a row.
+func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
+	row := m.tuple(r.places, slab)
+	for _, i := range r.added {
+		row[i] = r.table.Definition.Columns[i].Initial
+	}
+	for _, i := range r.table.unused {
+		row[i] = nil
+	}
+	return row
+}
+
+// describe handles a Relation message.
+func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
+	tables, err := f.tablesOf(ctx, oid)
+	if err == nil && f.Logs() && f.tables[oid] == nil {
+		err = f.meet(ctx, oid, d.QualifiedName, tables != nil)
+	}
+	relations := make([]pgRelation, len(tables))
+	for i := 0; err == nil && i < len(tables); i++ {
+		t := tables[i]
+		relations[i] = pgRelation{oid: oid, table: t, names: d.names, places: tuplePlaces(t.Of.Columns, d.names), early: f.At.AwaitsFirst(t.id())}
+		if f.overwrites(t) {
+			relations[i].locate(d, oid != t.OID) // its columns may have been renamed or added since
+		}
+		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
+		err = f.checkLogged(ctx, t, oid, d.names)
+		if err == nil && t.Definition != nil && (!t.reloading || f.Logs()) {
+			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
+		}
+	}
+	f.relations[oid] = relations
+	return err
+}
+
+// convertOlder handles a description that differs from the schema which Capture has emitted. If it is newer, the session ends
+// and the next adopts the catalog. If it is older, r is made to convert its rows.
+func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
+	t := r.table
+	exact, known := r.locate(d, partition)
+	if exact && known && (partition || d.QualifiedName == t.QualifiedName) {
+		return nil
+	}
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	err := f.unlessAltered(ctx, t, nil)
+	if err == nil && f.Logs() {
+		err = f.keepAsLogged(ctx, r, d, partition)
+	}
+	if err != nil || known {
+		return err
+	}
+	return f.reloadNow(ctx, t, "the log has rows with columns or a key that it had only in between")
+}
+
+// locate finds the table's columns in a description, by their present and former names. exact says that it has the table's
+// definition, and known that its rows can be converted to that. A partition has its own order of columns, and its own key.
+func (r *pgRelation) locate(d pgDescription, partition bool) (exact, known bool) {
+	t, history := r.table, cmp.Or(r.table.history, &capture.History{Columns: r.table.Numbers})
+	exact, known = true, true
+	numbers := make([]uint64, len(d.names))
+	for i, name := range d.names {
+		numbers[i] = cmp.Or(t.Attributes[name].Number, history.Former[name])
+		exact = exact && t.has(name)
+		known = known && numbers[i] != 0 && (partition || i == 0 || numbers[i] > numbers[i-1])
+	}
+	checksKey, keyColumns := !partition && d.identity != 'f', 0
+	for i, c := range t.Definition.Columns {
+		is := t.Attributes[c.Name]
+		r.places[i] = slices.Index(numbers, is.Number)
+		switch {
+		case r.places[i] >= 0:
+			logged := d.columns[r.places[i]]
+			exact = exact && logged.typ == is.Type && logged.modifier == is.Modifier
+			known = known && printsAlike(logged.typ, is.Type) && (!checksKey || logged.inKey == slices.Contains(t.Definition.Key, i))
+			if logged.inKey {
+				keyColumns++
+			}
+		case is.Generated:
+		case is.Number > history.Columns:
+			exact, r.added = false, append(r.added, i)
+		default: // dropped since, or not in the publication's column list
+			exact = false
+		}
+	}
+	for _, logged := range d.columns {
+		if logged.inKey {
+			keyColumns--
+		}
+	}
+	return exact, known && (!checksKey || keyColumns == 0)
+}

@@ -1,0 +1,62 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+const (
+	pgBeginSnapshot   = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+	pgVisibilityQuery = "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())"
+	pgReplayedQuery   = "SELECT pg_last_wal_replay_lsn() - '0/0'"
+)
+
+// beginSnapshot opens a transaction, runs statements that take no snapshot, and returns what the transaction sees.
+func (f *follower) beginSnapshot(ctx context.Context, first ...string) (*capture.Visibility, error) {
+	first = append([]string{pgBeginSnapshot}, first...)
+	if f.db.ParameterStatus("in_hot_standby") == "on" {
+		return f.beginOnStandby(ctx, first)
+	}
+	if err := f.execute(ctx, first...); err != nil {
+		return nil, err
+	}
+	rows, err := f.query(ctx, pgVisibilityQuery)
+	if err != nil {
+		return nil, err
+	}
+	v := &capture.Visibility{Next: uint32(dbserver.ToNumber(rows[0][0]))}
+	for _, row := range rows[1:] {
+		v.Running = append(v.Running, uint32(dbserver.ToNumber(row[0])))
+	}
+	return v, nil
+}
+
+// beginOnStandby tries until the standby has replayed nothing while it took the snapshot. All statements are sent at once, so that this
+// is a fraction of a millisecond.
+func (f *follower) beginOnStandby(ctx context.Context, begin []string) (*capture.Visibility, error) {
+	script := strings.Join(slices.Concat([]string{"BEGIN", pgReplayedQuery, "COMMIT"}, begin, []string{pgReplayedQuery}), "; ")
+	for {
+		var replayed []uint64
+		err := f.Watch.Run(ctx, func(ctx context.Context) error {
+			results, err := f.db.Exec(ctx, f.Watch.Tag+script).ReadAll()
+			for _, r := range results {
+				if len(r.Rows) > 0 {
+					replayed = append(replayed, dbserver.ToNumber(new(string(r.Rows[0][0]))))
+				}
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		} else if replayed[0] == replayed[1] {
+			return &capture.Visibility{Replayed: replayed[0]}, nil
+		}
+		if err := f.execute(ctx, "ROLLBACK"); err != nil {
+			return nil, err
+		}
+	}
+}

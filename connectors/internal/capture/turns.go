@@ -1,0 +1,155 @@
+package capture
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/connectors/internal/chunked"
+)
+
+// The log and the snapshots share one goroutine. This file decides whose turn it is. It does no I/O and
+// reads no clock; turns_follower.go acts on its decisions.
+//
+// Each table with a pending snapshot is in one of these states, which the position records:
+//
+//	queued   No row was read. Its changes are skipped, because the snapshot will see them.
+//	begun    Some rows were read, so its changes are emitted between the turns. For a log, only those of the keys that were read are.
+//	         Those of a table without a key wait for its last row: see turns_keyless.go.
+//	blocked  Either of the above, while a lock or an open transaction is in the way. The other snapshots and the log go ahead.
+//
+// A turn begins by waiting until queries see every transaction that the log has shown, so no page is older than a change before it.
+
+const (
+	// Starting a session takes seconds with thousands of tables. The turn after it lasts setUpShare times as long, up to longestSetUp.
+	setUpShare, longestSetUp = 4, 10 * time.Second
+	// smallTable is the estimate of rows up to which a snapshot goes ahead of one that has already had a turn.
+	smallTable = 100_000
+	// A blocked snapshot is tried again after firstRetry. If trying delays others, the pause doubles up to longestRetry.
+	firstRetry, longestRetry = 500 * time.Millisecond, 30 * time.Second
+	// reportedAfter is how long a snapshot is blocked before that is reported. Shorter waits are normal on a busy table.
+	reportedAfter = 2 * time.Second
+)
+
+// snapshotWait says why a snapshot is blocked. Times are readings of the monotonic clock. It is not stored.
+type snapshotWait struct {
+	reason         string
+	since, retryAt int64
+	reported       bool
+	// Writers lists the open transactions of PostgreSQL that the snapshot must see. It is nil until they are listed, and then
+	// empty once they have ended.
+	Writers *string
+}
+
+// Begun reports whether the snapshot has emitted rows that later changes apply to.
+func (s *Snapshot) Begun() bool { return s.Open || len(s.After) > 0 && s.Blocks == nil }
+
+// voids reports whether the snapshot stands for all earlier changes of its table, so that those are skipped.
+func (s *Snapshot) voids() bool { return s.Partition == 0 && !s.Repairs && !s.Begun() }
+
+func (s *Snapshot) isSmall() bool {
+	return s.Keys != nil || s.Estimate == nil || *s.Estimate <= smallTable
+}
+
+// Queued reports whether the changes of a table are left to a snapshot.
+func (p *Position) Queued(id string) bool {
+	for i := range p.Snapshots {
+		if s := &p.Snapshots[i]; s.Table == id && s.voids() {
+			return true
+		}
+	}
+	return false
+}
+
+// turns is the state of the schedule that is not in the position.
+type turns struct {
+	// All says that every snapshot takes turns, and not only those with Snapshot.Yields.
+	All    bool
+	length time.Duration
+	endsAt int64 // when the current turn is over
+	// ResumeAt is the place that the log must reach before the next turn. It is zero once it has.
+	ResumeAt Place
+}
+
+func newTurns(all bool, checkpointInterval time.Duration) turns {
+	return turns{All: all, length: chunked.TurnLength(checkpointInterval)}
+}
+
+func (t *turns) Yields(s *Snapshot) bool { return t.All || s.Yields }
+
+// begin starts a turn. setUp is how long the session took to get there.
+func (t *turns) begin(now int64, setUp time.Duration) {
+	t.endsAt = now + int64(max(t.length, min(setUpShare*setUp, longestSetUp)))
+}
+
+// next returns the index of the snapshot that is to be read before more of the log, or -1.
+func (t *turns) next(p *Position, now int64) int {
+	if len(p.Snapshots) == 0 || p.Within != nil {
+		return -1
+	}
+	if first := &p.Snapshots[0]; !t.Yields(first) {
+		if p.isDue(first) {
+			return 0
+		}
+		return -1
+	}
+	if p.Place().Before(t.ResumeAt) {
+		return -1
+	}
+	chosen := -1
+	for i := range p.Snapshots {
+		switch s := &p.Snapshots[i]; {
+		case !t.Yields(s) || !p.isDue(s) || now < s.Wait.retryAt:
+		case chosen >= 0 && !s.Open && (s.Paused || !s.isSmall()):
+		case slices.ContainsFunc(p.Snapshots[:i], func(earlier Snapshot) bool { return earlier.Table == s.Table }):
+		case !s.Paused:
+			return i
+		case chosen < 0 || !p.Snapshots[chosen].Open: // an open transaction must not wait for the end of another table
+			chosen = i
+		}
+	}
+	return chosen
+}
+
+func (p *Position) isDue(s *Snapshot) bool {
+	return !p.Place().Before(Place{s.File, s.NotBefore})
+}
+
+// Change modifies a pending snapshot, and leaves the earlier copies of the position as they are.
+func (p *Position) Change(i int, modify func(*Snapshot)) {
+	p.Snapshots = slices.Clone(p.Snapshots)
+	modify(&p.Snapshots[i])
+}
+
+// bringForward makes a snapshot the first, which is the one that is being read.
+func (p *Position) bringForward(i int) {
+	p.Snapshots = slices.Concat(p.Snapshots[i:i+1], p.Snapshots[:i], p.Snapshots[i+1:])
+}
+
+// block postpones a snapshot. costly says that the attempt has delayed the log or the server's other clients. It returns true once for each
+// wait, when that has lasted long enough to be reported.
+func (s *Snapshot) block(reason string, costly bool, now int64) (report bool) {
+	w := &s.Wait
+	if w.reason == "" {
+		w.since = now
+	}
+	waited, pause := time.Duration(now-w.since), firstRetry
+	if costly {
+		pause = min(max(waited, 2*firstRetry), longestRetry)
+	}
+	report = !w.reported && (costly || waited >= reportedAfter)
+	w.reason, w.retryAt, w.reported = reason, now+int64(pause), w.reported || report
+	return report
+}
+
+// unblock ends a wait.
+func (s *Snapshot) unblock() { s.Wait = snapshotWait{Writers: s.Wait.Writers} }
+
+// waits describes the snapshots that have been blocked for a while.
+func (p *Position) waits() (all []string) {
+	for i := range p.Snapshots {
+		if s := &p.Snapshots[i]; s.Wait.reported && p.Captured[s.Table] != nil {
+			all = append(all, "the snapshot of "+p.Captured[s.Table].String()+" waits for "+s.Wait.reason)
+		}
+	}
+	return all
+}
