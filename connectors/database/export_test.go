@@ -16,8 +16,7 @@ func AllowShortSilence(t *testing.T) {
 }
 
 // LowerLimits lowers the size at which slots are reported to 1 MiB, and that of a transaction which a checkpoint waits for to 3,000 rows.
-// About 400 changes may wait for the snapshot of a table without a key, and 4,000 of one transaction.
 // They stay so, since parallel tests read them. A test must call it before t.Parallel.
 func LowerLimits() {
-	postgres.SlotWarning, capture.MostHeldRows, capture.KeptBytes, capture.MostKeptBytes = 1<<20, 3000, 100<<10, 1<<20
+	postgres.SlotWarning, capture.MostHeldRows = 1<<20, 3000
 }

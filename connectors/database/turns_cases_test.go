@@ -113,7 +113,7 @@ var turnCases = map[string]func(c *changeCase){
 		c.exec("DELETE FROM t")
 		m.awaitEvent("delete t")
 	},
-	"without_a_key": func(c *changeCase) { // too many changes end the turns, and the log shows whether each is emitted once
+	"without_a_key": func(c *changeCase) { // the log shows whether each change is emitted once
 		m := c.halfWithoutKey(true)
 		c.exec("UPDATE u SET n = -n WHERE n = 99; INSERT INTO t VALUES (2, 2, 'b'); CREATE TABLE later (id INT PRIMARY KEY)")
 		m.awaitEvent("insert t 2,2,b")
@@ -136,10 +136,11 @@ var turnCases = map[string]func(c *changeCase){
 		m.hurry()
 		m.converges()
 	},
-	"without_a_key_overflows": func(c *changeCase) {
+	"without_a_key_spills": func(c *changeCase) {
 		m := c.halfWithoutKey(false)
 		c.exec("BEGIN; UPDATE u SET n = n + 1; UPDATE u SET n = n + 1; UPDATE u SET n = n + 1; COMMIT")
 		m.converges()
+		m.counted(1+2000, 0)
 	},
 	"without_a_key_altered": func(c *changeCase) { // the DDL waits for the snapshot, which must not wait for it in turn
 		m, other := c.halfWithoutKey(false), c.session()
@@ -148,6 +149,14 @@ var turnCases = map[string]func(c *changeCase){
 		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
 		m.awaitEvent("end u")
 		altering.Wait()
+		m.converges()
+	},
+	"key_of_bits": func(c *changeCase) { // https://github.com/woodlee/sqlserver-cdc-to-kafka/pull/37, with a BOOLEAN
+		c.exec("CREATE TABLE u (b BOOLEAN, id INT, PRIMARY KEY (b, id)); INSERT INTO u SELECT i % 2 = 0, i FROM " + c.numbers(2000))
+		m := c.logOf(crawling(1))
+		m.await(database.EventRead, 12)
+		c.exec("UPDATE u SET b = NOT b WHERE id < 5")
+		m.hurry()
 		m.converges()
 	},
 	"locked_while_read": func(c *changeCase) {
@@ -274,19 +283,17 @@ var pgTurnCases = map[string]func(c *changeCase){
 		m.restore()
 		unlock()
 		m.converges()
-		m.counted(10+3, 0)
+		m.counted(10, 0)
 	},
-	"look_up_of_a_log_is_locked": func(c *changeCase) { // it cannot change the order
-		c.exec("UPDATE t SET note = " + largeText)
+	"log_reports_what_it_lacks": func(c *changeCase) {
+		c.exec("UPDATE t SET note = " + largeText + "; CREATE PUBLICATION " + c.name + " FOR ALL TABLES")
 		m := c.logOf(database.SnapshotConfig{}).started()
 		m.stop()
-		c.exec("UPDATE t SET n = 2; UPDATE t SET n = 3")
-		unlock := c.lock("t")
+		c.exec("UPDATE t SET n = 2; DELETE FROM t; CREATE TABLE brief (id INT PRIMARY KEY); INSERT INTO brief VALUES (1)")
+		c.exec("DROP TABLE brief")
 		m.restore()
-		m.until(func() bool { return m.log.has("all changes wait for a lock") })
-		unlock()
-		m.await(database.EventUpdate, 2)
-		m.converges()
+		m.awaitWarning("the target of public.t lacks changes")
+		m.awaitWarning("the new table public.brief had")
 	},
 	"migration_waits_for_an_open_snapshot": func(c *changeCase) { // and has the lock that a look-up of a log is waiting for
 		c.exec("UPDATE t SET note = " + largeText)

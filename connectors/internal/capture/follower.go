@@ -42,7 +42,7 @@ type Follower struct {
 	// unchanged has the tables with a paused snapshot and no emitted change, by TableSchema.ID. It is emptied at each reconnect.
 	unchanged map[uint64]bool
 	// See turns_keyless.go. These have the same keys. unpaused has the tables whose snapshots no longer take turns.
-	Open      map[uint64]*openSnapshot
+	open      map[uint64]*openSnapshot
 	unpaused  map[uint64]bool
 	Impatient bool // queries give up on locks
 
@@ -92,7 +92,7 @@ func (f *Follower) Run(ctx context.Context, session func(context.Context) error,
 	}
 	c := f.Selections[0].Options
 	f.Turns = newTurns(c != nil && c.Interleaves && !f.SnapshotOnly, f.Context.CheckpointInterval)
-	f.Open, f.unpaused = map[uint64]*openSnapshot{}, map[uint64]bool{}
+	f.open, f.unpaused = map[uint64]*openSnapshot{}, map[uint64]bool{}
 	defer f.giveUpOpen()
 	f.requests.Store(new(f.recopies()))
 	// watching has the goroutine, which ends with ctx.
@@ -143,7 +143,7 @@ func (f *Follower) Push(e Item) {
 	if len(f.unchanged) > 0 && e.Kind != EventRead && e.From != nil && e.From.Definition != nil {
 		delete(f.unchanged, e.From.Definition.ID)
 	}
-	if len(f.Open) == 0 || e.From == nil || e.From.Definition == nil || !f.withholdsChange(&e) {
+	if len(f.open) == 0 || e.From == nil || e.From.Definition == nil || !f.withholdsChange(&e) {
 		f.full = f.Queue.push(e)
 	}
 }
@@ -197,7 +197,7 @@ func (f *Follower) Save(ctx context.Context) error {
 
 // FindHorizon finds out how far the log must be replayed, once no snapshot is pending. logEnd returns the end of the log.
 func (f *Follower) FindHorizon(ctx context.Context, logEnd func(context.Context) (Place, error)) error {
-	if !f.At.Behind || f.At.Horizon != nil || len(f.At.Snapshots) > 0 {
+	if !f.At.Behind || f.At.Horizon != nil || len(f.At.Snapshots) > 0 || len(f.At.Cursors) > 0 {
 		return nil
 	}
 	end, err := logEnd(ctx)

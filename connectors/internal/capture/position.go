@@ -27,6 +27,8 @@ type Position struct {
 	GTIDs *string `json:"gtids,omitempty"`
 	// Within is set if a part of the next transaction was emitted. In MySQL, only for a log or for tables without a key.
 	Within *PartialTransaction `json:"within,omitempty"`
+	// Cursors has the places of the postponed tables, by their keys in Captured.
+	Cursors map[string]*Cursor `json:"cursors,omitempty"`
 	// Committed is the time of the last transaction.
 	Committed flow.Time `json:"committed,omitempty"`
 
@@ -49,8 +51,10 @@ type Position struct {
 	Recopies []string `json:"recopies,omitempty"`
 	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
-	// Gaps has warnings about the tables of MySQL whose changes the consumer has missed, by TableSchema.ID. See noteGap.
+	// Gaps has warnings about the tables whose changes the consumer has missed, by TableSchema.ID. See gaps.go.
 	Gaps map[uint64]string `json:"gaps,omitempty"`
+	// Missed has the last tables whose changes a log has not got at all. See NoteMissed.
+	Missed []missedTable `json:"missed,omitempty"`
 	// Prepared has the rows that releases up to 0.5 have emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]TouchedRows `json:"prepared,omitempty"`
 	// Deferred has the prepared XA transactions of MySQL whose rows are emitted if they commit, by their IDs.
@@ -193,9 +197,6 @@ type Snapshot struct {
 	// Yields says that the snapshot takes turns with the log: see turns.go. Paused says that the log has had one since it began.
 	Yields bool `json:"yields,omitempty"`
 	Paused bool `json:"paused,omitempty"`
-	// Repairs says that it reads rows whose changes were left out, and replaces no other change. Keys lists them, or is nil for all.
-	Repairs bool       `json:"repairs,omitempty"`
-	Keys    [][]string `json:"keys,omitempty"`
 	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the
 	// log has probably had the rows from the start, so that this becomes a later snapshot if the log has a change before it.
 	Again   bool `json:"again,omitempty"`
@@ -214,36 +215,8 @@ func (p *Position) encode() []byte {
 	return state
 }
 
-// Capture adds or replaces a table.
-func (p *Position) Capture(id string, t Table) {
-	all := make(map[string]*Table, len(p.Captured)+1)
-	maps.Copy(all, p.Captured)
-	all[id], p.Captured = &t, all
-}
-
-// Release forgets a table and its pending snapshots.
-func (p *Position) Release(id string) {
-	p.Captured = maps.Clone(p.Captured)
-	delete(p.Captured, id)
-	p.Unschedule(id)
-}
-
-// Unschedule forgets the snapshots of a table.
-func (p *Position) Unschedule(id string) {
-	p.Seen, p.ReadAt = maps.Clone(p.Seen), maps.Clone(p.ReadAt)
-	delete(p.Seen, id)
-	delete(p.ReadAt, id)
-	p.forgetRanges(id)
-	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s Snapshot) bool { return s.Table == id })
-}
-
 // CapturedIDs lists the keys of Captured in order.
 func (p *Position) CapturedIDs() []string { return slices.Sorted(maps.Keys(p.Captured)) }
-
-func (p *Position) Schedule(s Snapshot) {
-	p.Snapshots = append(slices.Clip(p.Snapshots), s)
-	p.Fill()
-}
 
 // AwaitsFirst reports whether a table has a pending snapshot that is First.
 func (p *Position) AwaitsFirst(id string) bool {
@@ -269,25 +242,6 @@ func (p Place) Before(q Place) bool {
 	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), strings.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset)) < 0
 }
 
-// Scheduled reports whether a table has a pending snapshot.
-func (p *Position) Scheduled(id string) bool {
-	return slices.ContainsFunc(p.Snapshots, func(s Snapshot) bool { return s.Table == id })
-}
-
-// gapWarnings returns those of the tables that are still captured.
-func (p *Position) gapWarnings() (warnings []string) {
-	if len(p.Gaps) == 0 {
-		return nil
-	}
-	for _, t := range p.Captured {
-		if t.Definition != nil && p.Gaps[t.Definition.ID] != "" {
-			warnings = append(warnings, p.Gaps[t.Definition.ID])
-		}
-	}
-	slices.Sort(warnings)
-	return warnings
-}
-
 // SharedSelection is Position.Selection for SharedChanges.
 const SharedSelection = "shared"
 
@@ -296,23 +250,4 @@ func (p *Position) copiedBlocks(next []string, sum uint64) {
 	p.CopiedUpTo(next)
 	s := &p.Snapshots[0]
 	s.Blocks = &BlockProgress{Cut: s.Blocks.Cut, Sum: s.Blocks.Sum + sum, Done: next == nil}
-}
-
-// queuedRepair returns the index of a table's snapshot that repairs rows and has not begun, or -1.
-func (p *Position) queuedRepair(id string) int {
-	return slices.IndexFunc(p.Snapshots, func(s Snapshot) bool { return s.Repairs && s.Table == id && !s.Begun() })
-}
-
-// RepairLater schedules a row to be read once the log has passed a place. Beyond MostTouched rows, the whole table is.
-func (p *Position) RepairLater(id string, key []string, after uint64) {
-	at := p.queuedRepair(id)
-	if at < 0 {
-		p.Schedule(Snapshot{Table: id, NotBefore: after, Repairs: true, Keys: [][]string{key}})
-		return
-	}
-	if keys := p.Snapshots[at].Keys; len(keys) == MostTouched {
-		p.Change(at, func(s *Snapshot) { s.Keys = nil })
-	} else if keys != nil && !slices.ContainsFunc(keys, func(other []string) bool { return slices.Equal(key, other) }) {
-		p.Change(at, func(s *Snapshot) { s.Keys = append(keys, key) }) // earlier positions do not reach this element
-	}
 }

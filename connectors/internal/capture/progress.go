@@ -105,6 +105,8 @@ func (p *tableProgress) list(at *Position) (all []cdcprogress.Table) {
 			t.Phase = cdcprogress.Waiting
 		case !pending[id] && at.SnapshotOnly:
 			t.Phase = cdcprogress.Copied
+		case !pending[id] && at.Cursors[id] != nil:
+			t.Phase = cdcprogress.CatchingUp
 		}
 		all = append(all, t)
 	}

@@ -78,7 +78,7 @@ func (f *Follower) takeRecopy(r Recopy, reload func(id string) error) error {
 	for _, name := range names {
 		if ids[name] == "" {
 			f.Context.Log.Warn("a table cannot be copied again, because it is not captured", "table", QualifiedName(name).String())
-		} else if f.At.Captured[ids[name]].Stopped && !f.Server.IsMySQL() { // there, reload checks the table again
+		} else if f.At.StateOf(ids[name]) == Stopped && !f.Server.IsMySQL() { // there, reload checks the table again
 			f.Context.Log.Warn("a stopped table is copied again once the cause is removed", "table", QualifiedName(name).String())
 		} else if err := reload(ids[name]); err != nil {
 			return err

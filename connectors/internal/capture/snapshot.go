@@ -73,7 +73,9 @@ func (f *Follower) CopyTable(ctx context.Context, s *TableScan) error {
 		return err
 	}
 	f.Push(Item{Kind: EventSnapshotEnd, From: s.From})
-	f.releaseChanges(s.From.Definition)
+	if err := f.releaseChanges(ctx, s.From.Definition); err != nil {
+		return err
+	}
 	return f.EndSnapshot(ctx)
 }
 
@@ -125,7 +127,7 @@ func (f *Follower) emitPage(ctx context.Context, s *TableScan, p *SnapshotPage) 
 	if s.Order != nil {
 		f.At.copiedRange(s.Order, ReadRange{p.After, p.Seen})
 	}
-	replaces := pending.Partition != 0 || pending.Again || pending.Repairs || f.overlaps(&pending, s.From)
+	replaces := pending.Partition != 0 || pending.Again || f.overlaps(&pending, s.From)
 	for _, e := range p.events {
 		e.Replaces, e.Repeats, e.Undivided = replaces, pending.Repeats, undivided
 		if undivided {

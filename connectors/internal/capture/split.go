@@ -73,6 +73,7 @@ func NewLogReader[T any](ctx connectors.ReaderContext, r *Reader, convert conver
 func (r *Reader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
 	var at struct {
 		LSN       uint64
+		Cursors   map[string]*Cursor
 		Selection string
 	}
 	if len(splits) == 0 {
@@ -85,7 +86,7 @@ func (r *Reader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
 	if json.Unmarshal(state, &at) != nil {
 		return
 	}
-	r.Durable.Store(at.LSN)
+	r.Durable.Store((&Position{LSN: at.LSN, Cursors: at.Cursors}).OldestLSN())
 	if at.Selection != "" && r.unsaved.Swap(false) {
 		r.Context.Wake()
 	}
@@ -299,7 +300,7 @@ func (s *changeSplit[T]) Position() []byte {
 		p.Tables, p.Recopies, p.Unfit = s.tables.list(&at), at.Recopies, at.unfitTables(s.Server.IsMySQL())
 	}
 	if !s.Server.IsMySQL() {
-		p.LSN = at.LSN
+		p.LSN = at.OldestLSN()
 	}
 	for _, pending := range at.Snapshots {
 		if t := at.Captured[pending.Table]; t != nil {

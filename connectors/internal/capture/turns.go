@@ -10,12 +10,9 @@ import (
 // The log and the snapshots share one goroutine. This file decides whose turn it is. It does no I/O and
 // reads no clock; turns_follower.go acts on its decisions.
 //
-// Each table with a pending snapshot is in one of these states, which the position records:
-//
-//	queued   No row was read. Its changes are skipped, because the snapshot will see them.
-//	begun    Some rows were read, so its changes are emitted between the turns. For a log, only those of the keys that were read are.
-//	         Those of a table without a key wait for its last row: see turns_keyless.go.
-//	blocked  Either of the above, while a lock or an open transaction is in the way. The other snapshots and the log go ahead.
+// Once a snapshot has begun, the changes of its table are emitted between the turns. For a log, only those of the keys that were read
+// are. Those of a table without a key wait for its last row: see turns_keyless.go. A snapshot is blocked while a lock or an open
+// transaction is in its way. The other snapshots and the log then go ahead.
 //
 // A turn begins by waiting until queries see every transaction that the log has shown, so no page is older than a change before it.
 
@@ -44,10 +41,10 @@ type snapshotWait struct {
 func (s *Snapshot) Begun() bool { return s.Open || len(s.After) > 0 && s.Blocks == nil }
 
 // voids reports whether the snapshot stands for all earlier changes of its table, so that those are skipped.
-func (s *Snapshot) voids() bool { return s.Partition == 0 && !s.Repairs && !s.Begun() }
+func (s *Snapshot) voids() bool { return s.Partition == 0 && !s.Begun() }
 
 func (s *Snapshot) isSmall() bool {
-	return s.Keys != nil || s.Estimate == nil || *s.Estimate <= smallTable
+	return s.Estimate == nil || *s.Estimate <= smallTable
 }
 
 // Queued reports whether the changes of a table are left to a snapshot.
@@ -111,7 +108,7 @@ func (t *turns) next(p *Position, now int64) int {
 }
 
 func (p *Position) isDue(s *Snapshot) bool {
-	return !p.Place().Before(Place{s.File, s.NotBefore})
+	return !p.Place().Before(Place{s.File, s.NotBefore}) && p.Cursors[s.Table] == nil
 }
 
 // Change modifies a pending snapshot, and leaves the earlier copies of the position as they are.
@@ -144,8 +141,13 @@ func (s *Snapshot) block(reason string, costly bool, now int64) (report bool) {
 // unblock ends a wait.
 func (s *Snapshot) unblock() { s.Wait = snapshotWait{Writers: s.Wait.Writers} }
 
-// waits describes the snapshots that have been blocked for a while.
+// waits describes the postponed tables, and the snapshots that have been blocked for a while.
 func (p *Position) waits() (all []string) {
+	for id := range p.Cursors {
+		all = append(all, "the changes of "+p.Captured[id].String()+" wait for "+ErrLocked.Reason+
+			", because the log lacks large or generated values of its rows")
+	}
+	slices.Sort(all)
 	for i := range p.Snapshots {
 		if s := &p.Snapshots[i]; s.Wait.reported && p.Captured[s.Table] != nil {
 			all = append(all, "the snapshot of "+p.Captured[s.Table].String()+" waits for "+s.Wait.reason)

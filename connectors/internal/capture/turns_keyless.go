@@ -7,60 +7,43 @@ import (
 )
 
 // One transaction reads a table without a key, and the changes that it does not see can only follow its last row. So between the turns
-// of such a snapshot, its transaction stays open and those changes wait in memory. No checkpoint needs them: after a restore the snapshot
-// starts over, and then sees them.
-
-// Once this many bytes of changes wait, their snapshot is read to its end without a pause. If one transaction of the log takes them beyond
-// MostKeptBytes, it starts over. Only tests change them.
-var KeptBytes, MostKeptBytes = 32 << 20, 256 << 20
-
-// eventBytes is about the memory of a waiting event, without its values.
-const eventBytes = 256
+// of such a snapshot, its transaction stays open and those changes wait in a temporary file. No checkpoint needs them: after a restore the
+// snapshot starts over, and then sees them.
 
 // openSnapshot is a snapshot whose transaction outlasts its turns, and the sessions between them.
 type openSnapshot struct {
 	table string // its key in Position.Captured
-	// Resume reads on, and close ends the transaction. Both are nil once it has been given up: the changes are then discarded until
+	// resume reads on, and close ends the transaction. Both are nil once it has been given up: the changes are then discarded until
 	// the snapshot starts over.
-	Resume  func(context.Context) error
+	resume  func(context.Context) error
 	close   func()
-	changes []Item
-	bytes   int
+	changes waitingChanges
 }
 
-func (o *openSnapshot) GiveUp() {
+func (o *openSnapshot) giveUp() {
 	if o.close != nil {
 		o.close()
 	}
-	o.Resume, o.close, o.changes = nil, nil, nil
-}
-
-// keep takes a change of the table, and reports whether it has. Any other event about the table means that its definition has changed.
-func (o *openSnapshot) keep(e Item) bool {
-	switch e.Kind {
-	case EventRead, EventSnapshotEnd:
-		return false
-	case EventInsert, EventUpdate, EventDelete, EventTruncate:
-		o.bytes += eventBytes + RowBytes(e.Row) + RowBytes(e.Before)
-		if o.bytes > MostKeptBytes {
-			o.GiveUp()
-		} else if o.Resume != nil {
-			e.Undivided = true
-			o.changes = append(o.changes, e)
-		}
-		return true
-	}
-	o.GiveUp()
-	return false
+	o.resume, o.close = nil, nil
+	o.changes.close()
 }
 
 // withholdsChange reports whether an event waits for the end of its table's snapshot.
 func (f *Follower) withholdsChange(e *Item) bool {
-	o := f.Open[e.From.Definition.ID]
-	if o == nil || !o.keep(*e) {
+	o := f.open[e.From.Definition.ID]
+	switch {
+	case o == nil, e.Kind == EventRead, e.Kind == EventSnapshotEnd:
 		return false
+	case e.Kind == EventSchema, e.Kind == EventReload, e.Kind == EventDrop:
+		o.giveUp()
+		return false
+	case o.resume == nil:
+		return true
 	}
-	if o.bytes > KeptBytes {
+	if err := o.changes.add(*e); err != nil {
+		f.Context.Log.Warn("the snapshot of a table without a key starts over, and all changes wait for it, because its changes cannot be "+
+			"written to a temporary file: make room, or set TMPDIR", "table", e.From.String(), "reason", err)
+		o.giveUp()
 		f.Turns.ResumeAt, f.unpaused[e.From.Definition.ID] = Place{}, true
 	}
 	return true
@@ -78,7 +61,7 @@ func (f *Follower) TurnOfKeyless(db snapshotter, table *TableSchema) func(contex
 
 // KeepOpen is called when the first turn of that transaction is over.
 func (f *Follower) KeepOpen(table *TableSchema, resume func(context.Context) error, closeIt func()) {
-	f.Open[table.ID] = &openSnapshot{table: f.At.Snapshots[0].Table, Resume: resume, close: closeIt}
+	f.open[table.ID] = &openSnapshot{table: f.At.Snapshots[0].Table, resume: resume, close: closeIt}
 	f.At.Change(0, func(s *Snapshot) { s.Open = true })
 }
 
@@ -87,7 +70,7 @@ func (f *Follower) openOf(s *Snapshot) *openSnapshot {
 	if !s.Open {
 		return nil
 	}
-	if o := f.Open[f.At.Captured[s.Table].Definition.ID]; o != nil && o.Resume != nil {
+	if o := f.open[f.At.Captured[s.Table].Definition.ID]; o != nil && o.resume != nil {
 		return o
 	}
 	return nil
@@ -97,46 +80,52 @@ func (f *Follower) openOf(s *Snapshot) *openSnapshot {
 func (f *Follower) readOrResume(ctx context.Context, db snapshotter) error {
 	s := &f.At.Snapshots[0]
 	if o := f.openOf(s); o != nil {
-		err := o.Resume(ctx)
+		err := o.resume(ctx)
 		if !errors.Is(err, ErrTurnOver) {
-			o.GiveUp()
+			o.giveUp()
 		}
 		return err
 	}
-	if table := f.At.Captured[s.Table].Definition; table != nil && f.Open[table.ID] != nil {
+	if table := f.At.Captured[s.Table].Definition; table != nil && f.open[table.ID] != nil {
 		f.Context.Log.Info("the snapshot of a table without a key starts over", "table", QualifiedName(table.TableName).String())
-		f.Open[table.ID].GiveUp()
-		delete(f.Open, table.ID)
+		f.open[table.ID].giveUp()
+		delete(f.open, table.ID)
 		f.At.Change(0, func(s *Snapshot) { s.Open = false })
 	}
 	return db.ReadFirst(ctx)
 }
 
 // releaseChanges emits the changes that have waited for the end of a table's snapshot.
-func (f *Follower) releaseChanges(table *TableSchema) {
-	if table == nil || f.Open[table.ID] == nil {
-		return
+func (f *Follower) releaseChanges(ctx context.Context, table *TableSchema) error {
+	if table == nil {
+		return nil
 	}
-	for _, e := range f.Open[table.ID].changes {
-		f.full = f.Queue.push(e)
-	}
-	delete(f.Open, table.ID)
+	o := f.open[table.ID]
+	delete(f.open, table.ID)
 	delete(f.unpaused, table.ID)
+	if o == nil {
+		return nil
+	}
+	return o.changes.each(func(e Item) error {
+		e.Undivided = true
+		f.full = f.Queue.push(e)
+		return f.AwaitRoom(ctx)
+	})
 }
 
 // closeUnscheduled ends the transactions of the snapshots that are no longer pending.
 func (f *Follower) closeUnscheduled() {
-	for id, o := range f.Open {
+	for id, o := range f.open {
 		if !slices.ContainsFunc(f.At.Snapshots, func(s Snapshot) bool { return s.Open && s.Table == o.table }) {
-			o.GiveUp()
-			delete(f.Open, id)
+			o.giveUp()
+			delete(f.open, id)
 		}
 	}
 }
 
 // giveUpOpen ends all such transactions.
 func (f *Follower) giveUpOpen() {
-	for _, o := range f.Open {
-		o.GiveUp()
+	for _, o := range f.open {
+		o.giveUp()
 	}
 }

@@ -77,15 +77,13 @@ func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reaso
 	}
 	id := f.id(name)
 	if reason == capture.RecopyReason {
-		f.forgetGap(name)
+		f.At.ForgetGap(id)
 	}
-	if t := f.At.Captured[id]; t == nil {
+	if f.At.StateOf(id) == capture.Unknown {
 		f.redefine(capture.Table{QualifiedName: name})
-	} else if t.Stopped {
-		resumed := *t
-		resumed.Stopped = false
-		f.redefine(resumed)
 	}
+	f.At.Resume(id)
+	clear(f.labels)
 	if schema := f.At.Captured[id].Definition; schema != nil && f.Logs() {
 		return f.copyAgain(ctx, name, schema, reason)
 	}
@@ -95,11 +93,9 @@ func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reaso
 		f.held = append(f.held, capture.Item{Kind: capture.EventReload, Group: f.Group, From: &capture.RowOrigin{Definition: schema}})
 	}
 	delete(f.decoders, id)
-	f.At.Unschedule(id)
 	distrustPrepared(&f.At, id)
-	f.At.Read = slices.DeleteFunc(slices.Clone(f.At.Read), func(read string) bool { return read == id })
 	overwrites := f.Options.OverwritesTable(f.At.Captured[id].Definition) && f.Group == ""
-	f.At.Schedule(capture.Snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest(), Overwrites: overwrites})
+	f.At.Reload(capture.Snapshot{Table: id, File: end.File, NotBefore: end.Offset, Catalog: now.digest(), Overwrites: overwrites})
 	return nil
 }
 
@@ -128,10 +124,9 @@ func (f *follower) stop(name capture.QualifiedName, reason error) error {
 		f.hold(capture.EventDrop, t.Definition, nil)
 		t = capture.Table{QualifiedName: name}
 	}
-	f.At.Unschedule(id)
-	f.At.Read = slices.DeleteFunc(slices.Clone(f.At.Read), func(read string) bool { return read == id })
-	t.MySQLTable, t.Stopped = capture.MySQLTable{}, t.Definition != nil
+	t.MySQLTable = capture.MySQLTable{}
 	f.redefine(t)
+	f.At.Stop(id)
 	f.NoteUnfit(name, reason)
 	return nil
 }

@@ -64,7 +64,7 @@ func (f *follower) reviewPrivileges(ctx context.Context) error {
 
 // review checks that a table's layout has the columns which the user may read.
 func (f *follower) review(ctx context.Context, t *capture.Table) error {
-	if f.Options != nil && (t.Stopped || t.Definition == nil) && !f.At.Scheduled(f.id(t.QualifiedName)) {
+	if f.Options != nil && f.At.StateOf(f.id(t.QualifiedName)) == capture.Stopped {
 		return f.reload(ctx, t.QualifiedName, "it may have become fit for capture")
 	} else if t.Layout == nil {
 		return nil

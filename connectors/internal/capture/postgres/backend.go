@@ -14,7 +14,7 @@ type Backend struct{}
 
 // Follow implements capture.Backend.
 func (Backend) Follow(ctx context.Context, core *capture.Follower) error {
-	f := &follower{Follower: core, met: map[uint64]bool{}, shown: map[uint64]*capture.TableSchema{}, lockedAt: map[uint64]int64{}}
+	f := &follower{Follower: core, met: map[uint64]bool{}, shown: map[uint64]*capture.TableSchema{}}
 	// watching has the goroutine, which ends with ctx.
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -31,7 +31,7 @@ func (Backend) Mark(ctx context.Context, r *capture.Reader) (func(*capture.Posit
 		end, err = f.logEnd(ctx)
 		return err
 	})
-	return func(at *capture.Position) bool { return !at.Place().Before(end) }, err
+	return func(at *capture.Position) bool { return at.OldestLSN() >= end.Offset }, err
 }
 
 // inspect calls work with a follower that is connected and reads no log. It retries temporary errors.

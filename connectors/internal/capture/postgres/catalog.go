@@ -66,6 +66,7 @@ type pgTable struct {
 	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
 	births     map[uint64]birth
 	unreadable bool
+	gone       bool // a look-up has found that it was dropped
 
 	definitions       map[string]pgDefinition // nil until they are needed
 	warnedOfGenerated bool

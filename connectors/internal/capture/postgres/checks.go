@@ -98,7 +98,7 @@ func (f *follower) checkAccess(t *pgTable, read []string) error {
 // awaitsSnapshot reports whether Capture would begin with a snapshot of a table.
 func (f *follower) awaitsSnapshot(t *pgTable) bool {
 	if f.knows(t) {
-		return f.At.Captured[t.id()].Stopped
+		return f.At.StateOf(t.id()) == capture.Stopped
 	}
 	return f.At.Lists(t.Of) || !t.Of.SkipSnapshot
 }
@@ -261,8 +261,6 @@ func (f *follower) stop(old *capture.Table, t *pgTable) *capture.Table {
 	if !old.Stopped {
 		f.Context.Log.Error("a table is stopped, and is copied again once the cause is removed", "table", t.String(), "reason", t.problem)
 	}
-	f.At.Unschedule(t.id())
-	stopped := *old
-	stopped.Stopped = true
-	return &stopped
+	f.At.Stop(t.id())
+	return f.At.Captured[t.id()]
 }

@@ -6,7 +6,7 @@
 //  2. It finds or creates the slot (slot.go), and verifies that this still has the position (failover.go, gaps.go).
 //  3. It compares the catalog with the position, and emits the differences (schema.go). The log has no DDL.
 //  4. It reads the pending snapshots (snapshot.go, keyless.go) in turns with the log (turns.go).
-//  5. It decodes the log (pgoutput.go), and queries the values that the log lacks (lookup.go).
+//  5. It decodes the log (pgoutput.go), and queries the values that the log lacks (lookup.go, postpone.go).
 //
 // A change of the catalog ends the session, and the next one adopts it.
 //

@@ -64,7 +64,7 @@ func (f *follower) enterSystem(ctx context.Context) error {
 		"and may have missed changes", "slot", f.Slot)
 	noteSkipped(&f.At)
 	f.At.Fill()
-	f.At.LSN, f.At.Within, f.adopts = dbserver.ToNumber(rows[0][0]), nil, true
+	f.At.LSN, f.At.Within, f.At.Cursors, f.adopts = dbserver.ToNumber(rows[0][0]), nil, nil, true
 	return nil
 }
 

@@ -42,7 +42,10 @@ type follower struct {
 
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
 
-	lockedAt map[uint64]int64 // when, on that clock, a look-up has last met a lock, by the OID of its table
+	// See postpone.go.
+	replays  string   // the ID of the table that this session replays, or ""
+	unlocked []string // the postponed tables that are replayed next
+	locksDue bool     // their locks are to be looked at after the current transaction
 
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
@@ -102,6 +105,7 @@ func (f *follower) connect(ctx context.Context, replication bool) (*pgconn.PgCon
 
 // session runs until there is an error.
 func (f *follower) session(ctx context.Context) (err error) {
+	f.replays = ""
 	f.Impatient = false // the first publication must wait for its tables
 	if f.db, err = f.connect(ctx, false); err != nil {
 		return err
@@ -143,9 +147,9 @@ func (f *follower) session(ctx context.Context) (err error) {
 	f.sender, f.quiet = f.log.PID(), 0
 	conn := f.log.Conn()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	f.KeepAlive = f.status
-	err = f.write(&pgproto3.Query{String: fmt.Sprintf(`START_REPLICATION SLOT "%s" LOGICAL %X/%X (proto_version '1', publication_names '%s')`,
-		f.Slot, f.At.LSN>>32, uint32(f.At.LSN), strings.ReplaceAll(dbserver.Enclose(`"`, f.Publication), "'", "''"))})
+	f.KeepAlive, f.replays, f.locksDue = f.status, f.nextReplay(), false
+	err = f.write(&pgproto3.Query{String: fmt.Sprintf(`START_REPLICATION SLOT "%s" LOGICAL %s (proto_version '1', publication_names '%s')`,
+		f.Slot, lsnText(f.cursor().LSN), strings.ReplaceAll(dbserver.Enclose(`"`, f.Publication), "'", "''"))})
 	for err == nil {
 		err = f.receive(ctx)
 	}
@@ -155,6 +159,8 @@ func (f *follower) session(ctx context.Context) (err error) {
 	}
 	return err
 }
+
+func lsnText(lsn uint64) string { return fmt.Sprintf("%X/%X", lsn>>32, uint32(lsn)) }
 
 // endOldSender ends the server's process of the previous session, if that still holds the slot. After a connection has
 // fallen silent it would hold it for wal_sender_timeout, which may be unlimited.
@@ -234,6 +240,7 @@ func (f *follower) write(m pgproto3.FrontendMessage) error {
 // status tells the server how far its log was received, and how much of it may be discarded. It asks a quiet server to
 // reply.
 func (f *follower) status(ctx context.Context) error {
+	f.locksDue = true
 	if f.statuses++; f.statuses%catalogEvery == 0 {
 		f.checkDue = true
 		if err := f.checkSlot(ctx); err != nil {
@@ -245,7 +252,7 @@ func (f *follower) status(ctx context.Context) error {
 
 func (f *follower) sendStatus() error {
 	b, durable := []byte{'r'}, f.Durable.Load()
-	for _, n := range []uint64{f.At.LSN, durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
+	for _, n := range []uint64{f.cursor().LSN, durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	var reply byte
@@ -302,7 +309,7 @@ func (f *follower) receive(ctx context.Context) error {
 				err = f.betweenTransactions(ctx)
 			}
 		case *pgproto3.NoticeResponse:
-			if m.Routine == "LoadPublications" {
+			if m.Routine == "LoadPublications" && f.replays == "" {
 				err = f.publicationMissed(ctx)
 			}
 		case *pgproto3.ErrorResponse:
@@ -320,11 +327,16 @@ func (f *follower) receive(ctx context.Context) error {
 	return err
 }
 
-// betweenTransactions ends the session if the catalog has changed or a copy was requested, and gives the snapshots their turn.
+// betweenTransactions ends the session if the catalog has changed, a copy was requested or a postponed table can be replayed. It also
+// gives the snapshots their turn.
 func (f *follower) betweenTransactions(ctx context.Context) error {
-	switch {
-	case f.inside:
+	if f.inside || f.replays != "" {
 		return nil
+	}
+	if err := f.pollLocks(ctx); err != nil {
+		return err
+	}
+	switch {
 	case f.RecopyDue():
 		return capture.ErrNewSession
 	case f.adoptAt != 0 && f.At.LSN >= f.adoptAt:

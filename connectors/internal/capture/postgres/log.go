@@ -102,6 +102,7 @@ func (f *follower) meet(ctx context.Context, oid uint64, name capture.QualifiedN
 	if selected && !isPartition && f.At.Ages.IsNew(oid) {
 		f.Context.Log.Warn("the log has changes of a new table that has been dropped or renamed since, or cannot be captured: "+
 			"they are not emitted", "table", name.String())
+		f.At.NoteMissed(name, f.committed)
 	}
 	f.At.Ages.Know(oid)
 	return nil
@@ -200,5 +201,5 @@ func (f *follower) seeing(read capture.PageReader) capture.PageReader {
 func (f *follower) lingers(id string, now uint64) (*capture.Table, bool) {
 	entry := *f.At.Captured[id]
 	entry.DroppedBy = cmp.Or(entry.DroppedBy, now)
-	return &entry, f.Logs() && f.At.LSN < entry.DroppedBy && f.At.FirstCopy(id, 0) < 0
+	return &entry, f.Logs() && f.At.CursorOf(id).LSN < entry.DroppedBy && f.At.FirstCopy(id, 0) < 0
 }

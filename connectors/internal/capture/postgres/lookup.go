@@ -12,7 +12,6 @@ import (
 
 	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/internal/dbserver"
-	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -23,44 +22,20 @@ import (
 // longestLookAhead bounds that wait, which rows that are updated all the time would extend for as long as the job is behind.
 const longestLookAhead = 10 * time.Second
 
-// fillIn replaces the omitted values of a row whose tuple is logged. It reports false if the change is to be left out, because a delete
-// follows in the log, or a snapshot will read the row.
+// fillIn replaces the omitted values of a row whose tuple is logged. It reports false if the change is to be left out, because the row is
+// gone. If tables must not wait for each other, it returns capture.ErrLocked for a locked one.
 func (f *follower) fillIn(ctx context.Context, r *pgRelation, logged message, row []*string) (found bool, err error) {
-	t := r.table
-	// A snapshot cannot make up for the order of a log's changes, or for an old row that the consumer needs.
-	defers := f.Impatient && !f.Logs() && !f.wholeOld && !t.Of.Options.WantsOldRows(t.Definition)
-	for waited := false; ; waited = true {
-		locked := defers && f.wasLocked(t)
-		if !locked {
-			if found, err = f.complete(ctx, t, row); err == nil && !found {
-				found, err = f.generate(ctx, r, logged, row)
-			}
-			if !f.Impatient || !lockTimedOut(err) {
-				return found, err
-			}
-			f.lockedAt[t.OID] = timeservice.Wall{}.Nanos()
-		}
-		if defers {
-			f.At.RepairLater(t.id(), capture.RowKey(row, t.Of.KeyAt), f.commit)
-			return false, nil
-		}
-		if !waited {
-			f.Context.Log.Warn("all changes wait for "+capture.ErrLocked.Reason+", because the log lacks values of a row: "+
-				"with REPLICA IDENTITY FULL it has the large ones", "table", t.String())
-		}
-		if !backoff.Sleep(ctx, capture.StatusEvery) {
-			return false, ctx.Err()
-		} else if err := cmp.Or(f.status(ctx), f.yieldToMigrations(ctx)); err != nil {
-			return false, err
-		}
+	if found, err = f.complete(ctx, r.table, row); err == nil && !found {
+		found, err = f.generate(ctx, r, logged, row)
 	}
-}
-
-// wasLocked reports whether a look-up has given up on a table so recently that another is not worth its wait.
-func (f *follower) wasLocked(t *pgTable) bool {
-	const recently = 5 * time.Second
-	at, locked := f.lockedAt[t.OID]
-	return locked && timeservice.Wall{}.Nanos()-at < int64(recently)
+	if f.Impatient && lockTimedOut(err) {
+		return false, capture.ErrLocked
+	}
+	if err == nil && !found && f.Logs() {
+		f.NoteGap(r.table.id(), lsnText(f.change), "the log lacks a large value of an updated row, which was gone when it was looked up "+
+			"(set REPLICA IDENTITY FULL on the table to prevent that)")
+	}
+	return found, err
 }
 
 // complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not
@@ -76,7 +51,7 @@ func (f *follower) complete(ctx context.Context, t *pgTable, row []*string) (fou
 		if v != capture.Omitted {
 			continue
 		}
-		if t.unreadable {
+		if t.unreadable || t.gone {
 			return false, nil
 		} else if current == nil {
 			current, err = f.lookUp(ctx, t, capture.RowKey(row, t.Of.KeyAt))
@@ -102,9 +77,9 @@ func (f *follower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*str
 		}
 		columns, params := t.keyLists()
 		rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", t.lookUpFrom(), columns, params), key...)
-		if err := f.unlessAltered(ctx, t, err); err != nil {
+		if err := f.unlessGone(ctx, t, err); err != nil {
 			return nil, err
-		} else if len(rows) == 0 {
+		} else if len(rows) == 0 || t.gone {
 			f.lookAhead()
 			return nil, nil
 		}
@@ -162,4 +137,19 @@ func (f *follower) withholds() bool {
 		return false
 	}
 	return f.Selections[0].Options != nil && timeservice.Wall{}.Nanos() < f.aheadUntil
+}
+
+// unlessGone is unlessAltered for a look-up. If the table was dropped, it sets t.gone instead of adopting the catalog, because an archive
+// must still get the remaining changes. A log gets them after the adoption: see lingers.
+func (f *follower) unlessGone(ctx context.Context, t *pgTable, failure error) error {
+	altered := f.unlessAltered(ctx, t, failure)
+	if !errors.Is(altered, capture.ErrNewSession) || f.Logs() {
+		return altered
+	}
+	gone, err := f.findGone(ctx)
+	if err != nil || !gone[t.id()] {
+		return cmp.Or(err, altered)
+	}
+	t.gone, f.adopts = true, false
+	return nil
 }

@@ -133,6 +133,9 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 	switch kind := m.number(1); kind {
 	case 'B':
 		f.begin(m)
+		if f.replays != "" && f.commit >= f.At.LSN {
+			return f.advanceReplay(ctx, f.commit)
+		}
 	case 'C':
 		m.take(9) // flags, and the start of the commit record
 		if err := f.FindHorizon(ctx, f.logEnd); err != nil {
@@ -141,7 +144,10 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 		if err := f.noteLogged(ctx); err != nil {
 			return err
 		}
-		f.inside, f.At.Committed = false, f.committed
+		f.inside = false
+		if f.replays == "" {
+			f.At.Committed = f.committed
+		}
 		return f.reach(ctx, m.number(8))
 	case 'R':
 		if oid, d := m.number(4), m.description(); !m.short {
@@ -176,7 +182,7 @@ func (f *follower) begin(m *message) {
 	f.commit, f.committed, f.xid = m.number(8), postgresEpoch+flow.Time(m.number(8)/1000), uint32(m.number(4))
 	f.inside, f.visible, f.messages, f.repeated, f.lookUps.gathers = true, false, 0, nil, false
 	clear(f.emitted)
-	if w := f.At.Within; w != nil && w.Commit == f.commit {
+	if w := f.cursor().Within; w != nil && w.Commit == f.commit {
 		maps.Copy(f.emitted, w.Messages)
 		f.repeated = maps.Clone(w.Messages)
 	}
@@ -194,6 +200,9 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 	}
 	for i := range relations {
 		r := &relations[i]
+		if f.skips(r.table) {
+			continue
+		}
 		if f.ignores(r.table, oid) {
 			if !r.keyed || !f.overwrites(r.table) {
 				continue
@@ -201,7 +210,11 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 			r = new(*r)
 			r.early = true // only its deletes count
 		}
-		if err := handle(r); err != nil {
+		err := handle(r)
+		if err != nil && errors.Is(err, capture.ErrLocked) {
+			err = f.postpone(r.table)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -229,15 +242,21 @@ func (f *follower) ignores(t *pgTable, oid uint64) bool {
 
 // markWithin passes on a position within the current transaction. It does not wait for room.
 func (f *follower) markWithin() {
-	f.At.Within = &capture.PartialTransaction{Commit: f.commit, Messages: maps.Clone(f.emitted)}
+	if f.replays == "" {
+		f.At.Within = f.within()
+	} else {
+		f.At.Postpone(f.replays, capture.Cursor{LSN: f.cursor().LSN, Within: f.within()})
+	}
 	f.Saved = new(f.At)
 	f.Push(capture.Item{At: f.Saved})
 }
 
 // reach advances the position, unless a transaction is open.
 func (f *follower) reach(ctx context.Context, lsn uint64) error {
-	if f.inside || lsn <= f.At.LSN {
+	if f.inside || lsn <= f.cursor().LSN {
 		return nil
+	} else if f.replays != "" {
+		return f.advanceReplay(ctx, lsn)
 	}
 	f.At.LSN = lsn
 	if f.At.Within != nil && lsn > f.At.Within.Commit {

@@ -59,9 +59,10 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 // describe handles a Relation message.
 func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
-	if err == nil && f.Logs() && f.tables[oid] == nil {
+	if err == nil && f.Logs() && f.tables[oid] == nil && f.replays == "" {
 		err = f.meet(ctx, oid, d.QualifiedName, tables != nil)
 	}
+	tables = slices.DeleteFunc(slices.Clone(tables), f.skips)
 	relations := make([]pgRelation, len(tables))
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]

@@ -138,14 +138,14 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		if !f.At.Captured[id].Stopped {
 			tables = append(tables, f.tableAt(id))
 		}
-		if by := f.At.Captured[id].DroppedBy; by != 0 { // the next adoption drops it
+		if by := f.At.Captured[id].DroppedBy; by != 0 && f.At.StateOf(id) != capture.Postponed { // the next adoption drops it
 			f.At.Catalog, f.adoptAt = "", max(f.adoptAt, by)
 		}
 	}
 	f.index(tables)
 	for _, t := range tables {
 		for _, oid := range cmp.Or(t.history, &capture.History{}).Partitions {
-			if f.tables[oid] == nil && f.At.LSN < t.history.Until {
+			if f.tables[oid] == nil && f.At.CursorOf(t.id()).LSN < t.history.Until {
 				f.tables[oid] = []*pgTable{t}
 			}
 		}
@@ -210,7 +210,7 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 			continue
 		}
 		f.Push(capture.Item{Kind: capture.EventDrop, Gone: gone[id], From: &capture.RowOrigin{Definition: f.At.Captured[id].Definition}})
-		f.At.Unschedule(id)
+		f.At.Release(id)
 	}
 	for _, t := range kept {
 		captured[t.id()] = f.alter(captured[t.id()], t, now)
@@ -263,7 +263,7 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 		return f.stop(old, t)
 	}
 	history := capture.History{Columns: old.Numbers}
-	if old.History != nil && old.History.Until > f.At.LSN {
+	if old.History != nil && old.History.Until > f.At.CursorOf(t.id()).LSN {
 		history = *old.History
 	}
 	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
@@ -416,8 +416,8 @@ func (f *follower) reload(t *pgTable, emitted *capture.TableSchema, reason strin
 		}
 	}
 	f.Push(capture.Item{Kind: capture.EventReload, Group: f.Group, From: &capture.RowOrigin{Definition: emitted}})
-	f.At.Unschedule(t.id())
-	f.schedule(t, capture.Snapshot{NotBefore: now, Overwrites: t.Of.Options.OverwritesTable(t.Definition) && f.Group == ""})
+	f.At.EstimatedRows += t.estimate
+	f.At.Reload(capture.Snapshot{Table: t.id(), NotBefore: now, Overwrites: t.Of.Options.OverwritesTable(t.Definition) && f.Group == ""})
 	t.reloading = true
 }
 

@@ -64,7 +64,7 @@ func (f *follower) findSlot(ctx context.Context) (created bool, _ error) {
 	}
 	begins, err := strconv.ParseUint(*rows[0][0], 10, 64)
 	f.At.LSN = cmp.Or(f.At.LSN, begins)
-	if begins > f.At.LSN {
+	if begins > f.At.OldestLSN() {
 		return false, fmt.Errorf("the slot %s has discarded changes that this job has not read: another job uses it, "+
 			"or the job was restored from a checkpoint that is not the latest; if there is no later one, %s", f.Slot,
 			f.LostAdvice(capture.StartOver))

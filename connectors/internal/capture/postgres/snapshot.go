@@ -41,9 +41,7 @@ func (t *pgTable) keyLists() (columns, params string) {
 // snapshot reads the first pending snapshot s, which is of t.
 func (f *follower) snapshot(ctx context.Context, s capture.Snapshot, t *pgTable) error {
 	condition := "TRUE"
-	if s.Keys != nil {
-		condition = t.amongKeys(s.Keys)
-	} else if s.Partition != 0 { // read through the parent, since the user may have no privileges on the partition
+	if s.Partition != 0 { // read through the parent, since the user may have no privileges on the partition
 		rows, err := f.query(ctx, "SELECT COALESCE(pg_get_partition_constraintdef(oid), 'TRUE') FROM pg_class WHERE oid = $1",
 			fmt.Sprint(s.Partition))
 		if err != nil {
@@ -189,6 +187,7 @@ func (f *follower) Recopy(ctx context.Context) error {
 	}
 	_, err = f.TakeRecopies(func(id string) error {
 		t := f.tables[f.At.Captured[id].OID][0]
+		f.At.ForgetGap(id)
 		f.reload(t, t.Definition, capture.RecopyReason, now.Offset)
 		return nil
 	})

@@ -121,23 +121,6 @@ func (f *follower) Obstacle(ctx context.Context, i int) (string, error) {
 	return "", err
 }
 
-// yieldToMigrations gives up the open snapshots for which DDL is waiting. The transaction of that DDL may have the lock that the log is
-// waiting for, and the server would not see that deadlock.
-func (f *follower) yieldToMigrations(ctx context.Context) error {
-	for oid, o := range f.Open {
-		if o.Resume == nil || f.tables[oid] == nil {
-			continue
-		}
-		waiting, err := f.query(ctx, pgLockerQuery, oidArray(f.tables[oid][0].members()))
-		if err != nil {
-			return err
-		} else if len(waiting) > 0 {
-			o.GiveUp()
-		}
-	}
-	return nil
-}
-
 func (f *follower) ReadFirst(ctx context.Context) error {
 	s := f.At.Snapshots[0]
 	t := f.pendingTable(&s)

@@ -1,0 +1,69 @@
+package capture
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// A new snapshot makes up for the changes that a mirror has missed. It does not for a log, or for a consumer that keeps its rows, so the
+// job's status names such a table until a user has it copied again.
+
+// NoteGap records that the consumer does not get some changes of a table, at a place of the log.
+func (f *Follower) NoteGap(id, place, reason string) {
+	t := f.At.Captured[id]
+	if t == nil || t.Definition == nil || f.At.Gaps[t.Definition.ID] != "" {
+		return
+	}
+	effect := "may keep rows that were deleted"
+	if f.Logs() {
+		effect = "lacks changes"
+	} else if !f.Selections[0].Options.OverwritesTable(t.Definition) {
+		return
+	}
+	warning := fmt.Sprintf("the target of %s %s at %s: %s; this warning ends when you copy the table again", t, effect, place, reason)
+	f.At.Gaps = with(f.At.Gaps, t.Definition.ID, warning)
+	f.Context.Log.Warn(warning)
+}
+
+// ForgetGap ends that warning.
+func (p *Position) ForgetGap(id string) {
+	if t := p.Captured[id]; t != nil && t.Definition != nil {
+		p.Gaps = without(p.Gaps, t.Definition.ID)
+	}
+}
+
+// No copy can end the warning about a table that is gone. So the status has at most mostMissed of those, for missedFor of the log's time.
+const mostMissed, missedFor = 10, 7 * 24 * time.Hour
+
+type missedTable struct {
+	QualifiedName
+	Committed flow.Time `json:"committed"`
+}
+
+// NoteMissed records that the changes of a new table were left out, because it was gone or unfit when the log had them.
+func (p *Position) NoteMissed(name QualifiedName, committed flow.Time) {
+	p.Missed = append(slices.Clip(p.Missed[max(0, len(p.Missed)+1-mostMissed):]), missedTable{name, committed})
+}
+
+// gapWarnings returns the warnings that still apply.
+func (p *Position) gapWarnings() (warnings []string) {
+	for _, t := range p.Missed {
+		if p.Committed < t.Committed.Add(flow.Duration(missedFor)) {
+			warnings = append(warnings, fmt.Sprintf("the changes that the new table %s had at %s were left out: when the job read them, "+
+				"it was dropped, renamed or could not be captured", t, t.Committed.Std().UTC().Format(time.RFC3339)))
+		}
+	}
+	if len(p.Gaps) == 0 {
+		return warnings
+	}
+	for _, t := range p.Captured {
+		if t.Definition != nil && p.Gaps[t.Definition.ID] != "" {
+			warnings = append(warnings, p.Gaps[t.Definition.ID])
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
