@@ -7414,7 +7414,7 @@ components:
             $ref: '#/components/schemas/PipelineTable'
           type: array
         warnings:
-          description: warnings name the tables of which the source's log can lack changes.
+          description: warnings name the tables of which the source's log can lack changes, and the targets that had rows before the job.
           items:
             type: string
           type: array
@@ -7458,6 +7458,13 @@ components:
         estimated-rows:
           format: int64
           type: integer
+        kind:
+          description: 'kind says what the targets are: a mirror equals the table, an archive also keeps rows that the table has lost, and a log has its changes.'
+          enum:
+            - mirror
+            - archive
+            - log
+          type: string
         lag:
           format: int64
           type: integer

@@ -53,7 +53,7 @@ type Pipeline struct {
 	// Stalled is the error after which the source is trying to connect again.
 	Stalled string          `json:"stalled,omitempty"`
 	Tables  []PipelineTable `json:"tables"` // by name
-	// Warnings name the tables of which the source's log can lack changes.
+	// Warnings name the tables of which the source's log can lack changes, and the targets that had rows before the job.
 	Warnings []string `json:"warnings,omitempty"`
 	// Leftovers says what remains on the source when the job has ended, and how to remove it.
 	Leftovers string `json:"leftovers,omitempty"`
@@ -65,7 +65,10 @@ type Pipeline struct {
 type PipelineTable struct {
 	Name    string   `json:"name"`
 	Targets []string `json:"targets,omitempty"`
-	Phase   string   `json:"phase" enum:"waiting,copying,catching-up,following,copied,stopped"`
+	// Kind says what the targets are: a mirror equals the table, an archive also keeps rows that the table has lost, and a log has its
+	// changes.
+	Kind  string `json:"kind,omitempty" enum:"mirror,archive,log"`
+	Phase string `json:"phase" enum:"waiting,copying,catching-up,following,copied,stopped"`
 	// Rows counts the rows of its newest snapshot, of about EstimatedRows.
 	Rows          int64 `json:"rows"`
 	EstimatedRows int64 `json:"estimated-rows,omitempty"`

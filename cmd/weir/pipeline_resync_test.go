@@ -59,6 +59,11 @@ func TestOperatePipelineResync(t *testing.T) {
 	s.verified()
 	s.shell("weir cancel bank")
 	dropSlot()
+	s.shows(s.shell("weir run pipeline.yaml --check"), "would stop this table: it has rows from an earlier job")
+	s.shell("weir run pipeline.yaml --detached")
+	s.shows(s.until("weir pipeline status bank", "rows from an earlier job"), "mirror")
+	s.shell("weir cancel bank")
+	dropSlot()
 
 	copied := s.postgresSink()
 	s.writePipeline(s.postgresSource(), copied, "evolve", route)
@@ -82,8 +87,10 @@ func TestOperatePipelineResync(t *testing.T) {
 	s.sql("DROP TABLE events; DELETE FROM items WHERE id = 16; INSERT INTO items VALUES (100)")
 	const items = `psql copy -Atc "SELECT array_agg(id ORDER BY id) FROM items"`
 	s.writePipeline(s.postgresSource(), copied, "lenient", "")
+	s.shows(s.shell("weir run pipeline.yaml --check"), "(exists): archive", "the target has rows")
 	s.shows(s.shell("weir run pipeline.yaml --resync --detached"), "the targets are archives")
 	s.until(items, "{8,9,16,17,100}")
+	s.shows(s.until("weir pipeline status bank", "public.items had rows before this job"), "archive")
 	s.shell("weir cancel bank; weir run pipeline.yaml --resync=all --detached")
 	s.until(items, "{8,9,17,100}")
 }

@@ -172,14 +172,12 @@ func (s *pipelineScene) compare(pgbench *exec.Cmd) {
 	})
 }
 
-// Three nodes copy a database while pgbench writes to it. Each node is killed, another engine compacts, and the schema changes. Then the
-// job stops with a savepoint, and resumes with another parallelism and backend.
-func TestPipelineOnCluster(t *testing.T) {
-	s := newPipelineScene(t)
+// startCluster starts three nodes. restart kills one, calls meanwhile, and starts that node again.
+func (s *pipelineScene) startCluster() (restart func(node int, meanwhile func())) {
 	var envs [3][]string
 	var join, addresses []string
 	for i := range envs {
-		envs[i] = newDeployer(t).env
+		envs[i] = newDeployer(s.t).env
 		for _, v := range envs[i] {
 			if port, ok := strings.CutPrefix(v, "WEIR_GOSSIP_PORT="); ok {
 				join = append(join, "127.0.0.1:"+port)
@@ -209,6 +207,20 @@ func TestPipelineOnCluster(t *testing.T) {
 		start(i)
 	}
 	ready()
+	return func(i int, meanwhile func()) {
+		nodes[i].Process.Kill()
+		nodes[i].Wait()
+		meanwhile()
+		start(i)
+		ready()
+	}
+}
+
+// Three nodes copy a database while pgbench writes to it. Each node is killed, another engine compacts, and the schema changes. Then the
+// job stops with a savepoint, and resumes with another parallelism and backend.
+func TestPipelineOnCluster(t *testing.T) {
+	s := newPipelineScene(t)
+	restart := s.startCluster()
 	if out := s.shell("weir run pipeline.yaml --check"); !strings.Contains(out, "public.typed -> lake.typed (to be created)") {
 		t.Errorf("--check prints:\n%s", out)
 	}
@@ -220,11 +232,7 @@ func TestPipelineOnCluster(t *testing.T) {
 		"ALTER TABLE changing DROP doomed; ALTER TABLE changing RENAME old_name TO new_name",
 		"CREATE TABLE later (id integer PRIMARY KEY); INSERT INTO later VALUES (1), (2); ALTER TABLE changing ALTER counter TYPE bigint",
 	} {
-		nodes[i].Process.Kill()
-		nodes[i].Wait()
-		s.sql(statements)
-		start(i)
-		ready()
+		restart(i, func() { s.sql(statements) })
 		s.catchUp()
 		s.patiently("Java has compacted", func() error { _, err := s.java("notes", "compact"); return err })
 		s.java("notes", "expire")

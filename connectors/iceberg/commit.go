@@ -32,6 +32,7 @@ type committer struct {
 	// previous is the snapshot of its newest commit, or 0.
 	previous int64
 	files    storage // of the table as it was last loaded
+	lacking  string  // the last value that it has given to lackingProperty
 }
 
 func (c *committer) Close() error {
@@ -106,6 +107,7 @@ type commit struct {
 	version     int        // the format version of added
 	schemaID    int        // in the headers of added
 	resolved    []dataFile // the position deletes or deletion vectors that the current attempt adds to the committable's files
+	unmatched   int        // the deletes of a table without a key for which the current attempt has found no row
 	spent       []string   // the files that nothing needs once the commit is made
 	// Once the steps are staged, changes has their schema changes. rewritten means that rows are no longer where their writers put them.
 	changes   []*schemaChange
@@ -169,13 +171,14 @@ func (c *commit) attempt(ctx context.Context) error {
 		return err
 	}
 	change := c.committable.record(t, s.Time)
+	c.recordTally(&change)
 	if update != nil {
 		s.Schema, change.schema = update.schema.ID, update
 	}
 	if err = c.catalog.commit(ctx, t, c.branch, s, change); errors.Is(err, errConflict) {
 		c.refused = written
 	} else if err == nil {
-		c.previous = s.ID
+		c.previous, c.lacking = s.ID, cmp.Or(change.set[lackingProperty], c.lacking)
 		c.noteSpent(t)
 	}
 	return err

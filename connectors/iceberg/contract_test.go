@@ -61,7 +61,9 @@ func (a *attempt) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 }
 
 func (a *attempt) Snapshot() ([][]byte, error) {
-	return append([][]byte{a.state}, a.job.own.life.Stops.States()...), nil
+	d := a.job.own
+	d.EmitDeferred()
+	return slices.Concat([][]byte{a.state}, d.life.Stops.States(), d.life.PrefilledStates()), nil
 }
 
 func (a *attempt) Close() error {
@@ -75,7 +77,7 @@ func TestContractOfPipelineSinks(t *testing.T) {
 	first := newTablesJob(t, replica.Evolve)
 	l, catalog := &lake{sink: first.sink}, first.sink.catalog
 	jt.Target{
-		KeepsTables: true, KeepsScales: true, CountsRows: true, Reader: ReadTables(catalog),
+		KeepsTables: true, KeepsScales: true, Reader: ReadTables(catalog),
 		Sink: func(t *testing.T, o replica.Options) connectors.Sink[replica.Batch] {
 			o.Properties = first.options.Properties
 			return &attempt{lake: l, job: &tablesJob{t: t, sink: l.sink, options: o}}

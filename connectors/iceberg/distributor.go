@@ -83,6 +83,12 @@ func (d *distributor) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	}
 	s.AddBytes(d.ctx.Section(targetsSection, state.Union, jsonFormat), d.encoded)
 	d.life.Stops.Snapshot(d.ctx, s)
+	for _, encoded := range d.life.PrefilledStates() {
+		s.AddBytes(d.ctx.Section(replica.StopsSection, state.Union, replica.StopsFormat), encoded)
+	}
+	for _, t := range d.life.Targets {
+		t.tallied = false
+	}
 	return nil
 }
 
@@ -107,7 +113,7 @@ func (keptTables) Drop(*target) bool { return false }
 func (keptTables) Left(*target) {}
 
 func (d keptTables) Failure(name replica.Name, err error) error { return d.tableOf(name).failure(err) }
-func (d keptTables) Warn(name replica.Name, text string) {
+func (d *distributor) Warn(name replica.Name, text string) {
 	d.ctx.Log.Warn(text, "table", name.String())
 }
 
@@ -174,18 +180,20 @@ func (d keptTables) Write(feeds []*feed, b *replica.Batch) error {
 		if f.target.NoteRows() {
 			d.life.Changed = true
 		}
+		d.advanceTally(f)
 		d.deal(&f.route, &rows, flow.HashString(f.target.UUID))
 	}
 	return nil
 }
 
 func (d keptTables) Truncate(feeds []*feed, t *target) {
+	t.Prefilled = t.Prefilled && t.Copying != nil
 	d.broadcast(&feeds[indexOfFeed(feeds, t)].route, piece{Kind: truncatePiece})
 }
 
 func (d keptTables) Publish(feeds []*feed, t *target, grouped bool) {
 	if f := feeds[indexOfFeed(feeds, t)]; t.Copying != nil && (grouped || *t.Copying == f.source.ID) {
-		t.Copying = nil
+		t.Copying, t.Prefilled = nil, false
 		d.broadcast(&f.route, piece{Kind: endPiece})
 	}
 }
@@ -214,6 +222,10 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	next.Layout, next.Names = *layout, maps.Clone(t.Names)
 	next.Names[source.ID] = source.Source
 	replaces := d.piecesOf(start, &next, source)
+	if replaces != nil {
+		next.Prefilled = next.Prefilled && next.Copying != nil
+		next.Tally, next.tallied = tally{newUUID(), t.Tally.Round, t.Tally.Complete || start == replica.CopiesRows}, false
+	}
 	change, err := next.follow(loaded, source, d.options.Policy, d.life.Warner(t))
 	if err != nil {
 		return replica.Refusal{Err: err}
@@ -300,9 +312,10 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 	case !absent && loaded.UUID == t.UUID:
 		if !t.confirmed {
 			d.warnOfGrowth(loaded, name)
+			err = t.checkTally(loaded, b)
 		}
-		t.confirmed = true
-		return loaded, t, nil
+		t.confirmed = err == nil
+		return loaded, t, err
 	case b.Kind != replica.Reload:
 		return nil, nil, refusef("it was dropped or replaced")
 	default: // only the source that is copied again has its rows in the new table
@@ -321,18 +334,8 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 	}
 	loaded.files.report(d.ctx.Log, to)
 	d.warnOfGrowth(loaded, name)
-	head := loaded.head(mainBranch)
-	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
-	t = &target{Target: replica.Target{Name: name, Names: map[uint64]string{}}, UUID: loaded.UUID, confirmed: true}
-	if head == nil || head.Summary["total-records"] == "0" {
-		t.Archive = replica.NewArchive(d.options)
-	} else if d.options.Snapshots && !replaces {
-		if len(b.Table.Key) == 0 {
-			return nil, nil, refusef("it has rows already, and %s has no key, so its snapshot would add them again", b.Table.Source)
-		}
-		d.ctx.Log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", name.String())
-	}
-	return loaded, t, nil
+	t, err = d.adopt(ctx, b, name, loaded)
+	return loaded, t, err
 }
 
 func (d *distributor) create(ctx context.Context, source *replica.Table, name replica.Name) (*table, error) {
@@ -376,6 +379,7 @@ func isIdentifier(t types.Type) bool { return t.NotNull && t.Comparable() && !t.
 // feed converts the rows of one source table for one target. They get all the fields that are in use there.
 type feed struct {
 	route
+	layout     pieceLayout // of route
 	target     *target
 	source     *replica.Table
 	columns    []int // for each field of the binding, its column in the source, or -1
@@ -402,7 +406,7 @@ func newFeed(t *target, source *replica.Table) (*feed, error) {
 	if f.conversion, err = conversionOf(b.Fields, columns, true, false); err != nil {
 		return nil, refusef("%s: %w; let schema.change.behavior apply %s", source.Source, err, replica.AlterColumnType)
 	}
-	f.route = newRoute(t.UUID, b)
+	f.route, f.layout = newRoute(t.UUID, b), b
 	return f, nil
 }
 

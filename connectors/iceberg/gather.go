@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -22,6 +23,9 @@ var errUnaligned = permanentf("iceberg: the sink needs aligned checkpoints; unse
 type tablesSink struct {
 	catalog Catalog
 	config  SinkConfig // it names a table only for an IndexedSink
+	// lacking has the values of lackingProperty that this process has committed, by the tables' UUIDs. The committer shares a slot with the
+	// distributor, which would otherwise see them only after a restart.
+	lacking sync.Map
 }
 
 func (s *tablesSink) destination(database, name string) *destination {
@@ -116,6 +120,9 @@ func (g gathered) merge() (committable, error) {
 			files, sum.Since, sum.Sequence = append(files, c.Files...), min(sum.Since, c.Since), min(sum.Sequence, c.Sequence)
 			indexed.Marks, deleted = withMarks(indexed.Marks, c.Indexed.Marks...), append(deleted, c.Indexed.Deleted...)
 			indexed.Ambiguous = indexed.Ambiguous || c.Indexed.Ambiguous
+			if c.Indexed.Tally.Round > indexed.Tally.Round {
+				indexed.Tally = c.Indexed.Tally
+			}
 			if c.Indexed.Change != nil {
 				altered++
 			}
@@ -240,6 +247,9 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 		t := c.tables[tables[i]]
 		t.catalog = b
 		_, err := t.commitAll(ctx, byTable[tables[i]])
+		if t.lacking != "" {
+			c.lacking.Store(tables[i], t.lacking)
+		}
 		t.gone = c.config.Table.Name == "" && (errors.Is(err, ErrNotExist) || errors.Is(err, errReplaced))
 		switch {
 		case t.gone && t.SkipLostCommits:

@@ -29,6 +29,8 @@ type indexedTable struct {
 	files map[uint64]*indexedFile // by fileID; nil until the table is first loaded
 	// copying means that the rows are held back (I11). files then has only theirs.
 	copying bool
+	// retracted means that it has had a delete without a key in this attempt.
+	retracted bool
 
 	// Since the last barrier:
 	active    bool
@@ -127,23 +129,20 @@ func (t *indexedTable) bindPieces(loaded *table) error {
 			t.keyColumns = append(t.keyColumns, at)
 		}
 	}
-	t.keys = newLayout(equalityDeletes, t.keyFields, metrics)
+	stored := t.keyFields
+	if t.ordersChanges() {
+		stored = append(slices.Clip(stored), insertedField)
+	}
+	t.keys = newLayout(equalityDeletes, stored, metrics)
 	return nil
 }
 
 // write applies the rows of a batch, which has the types of the binding's fields.
 func (t *indexedTable) write(b column.Batch) error {
 	if t.key == nil {
-		for _, row := range b.Selected() {
-			if b.Op(int(row)).Retracts() {
-				all := t.touch(nil, nil)
-				all.newKeys = append(all.newKeys, row)
-			} else {
-				p := t.partitionOf(&b, int(row))
-				p.newRows = append(p.newRows, row)
-			}
-		}
-	} else if err := t.upsert(&b); err != nil {
+		return t.writeKeyless(b)
+	}
+	if err := t.upsert(&b); err != nil {
 		return err
 	}
 	if err := t.addRows(&b); err != nil || t.deleted.count < maxKeys {
@@ -268,7 +267,7 @@ func (t *indexedTable) seal() error {
 		Files: t.done, Replace: t.truncated,
 		Indexed: &indexedCommit{
 			Database: t.Table.Database, Name: t.Table.Name, Stage: t.stage, Change: t.change, Keyless: t.key == nil, Marks: t.marks,
-			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends,
+			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends, Tally: t.binding.Tally,
 		},
 	}
 	for _, f := range t.keyFields {

@@ -23,6 +23,7 @@ type indexedCommit struct {
 	Key     []int64     `json:"key,omitempty"`
 	Keyless bool        `json:"keyless,omitempty"`
 	Marks   []indexMark `json:"marks,omitempty"`
+	Tally   tally       `json:"tally,omitzero"`
 	// Ambiguous means that a replaced key has several rows, which only a scan of all files finds.
 	Ambiguous bool `json:"ambiguous,omitempty"`
 	// Copy means that the rows belong to a new copy of the table, and Ends that they are its last.

@@ -40,6 +40,9 @@ func (d *distributor) newProperties(source *replica.Table) map[string]string {
 	if refusesExpiry(given) {
 		delete(defaults, ExpireProperty)
 	}
+	if source.Owner != "" {
+		defaults = merged(defaults, map[string]string{ownerProperty: source.Owner})
+	}
 	return merged(defaults, given)
 }
 

@@ -16,7 +16,7 @@ import (
 //
 // in must come from one subtask. Of c it uses the table's catalog, SkipLostCommits and UncertainCommits.
 func WriteTables(in stream.Stream[replica.Batch], c SinkConfig, o replica.Options) {
-	sink := &tablesSink{c.Table.Catalog, SinkConfig{
+	sink := &tablesSink{catalog: c.Table.Catalog, config: SinkConfig{
 		Properties: o.Properties, SkipLostCommits: c.SkipLostCommits, UncertainCommits: c.UncertainCommits,
 	}}
 	pieces := stream.AddOperator[piece]("iceberg-schemas", []stream.OperatorInput{stream.AsOperatorInput(in, nil)}, func(n *jobgraph.Node) {
@@ -45,6 +45,8 @@ type pieceLayout struct {
 	Partial bool `json:"partial,omitempty"`
 	// ValidText says that the sender checks the UTF-8 of the rows.
 	ValidText bool `json:"validText,omitempty"`
+	// Tally is set for the rows of a pipeline's table without a key.
+	Tally tally `json:"tally,omitzero"`
 }
 
 // pieceKind says what a piece has.

@@ -22,8 +22,10 @@ type target struct {
 	Stored []field `json:"stored"`
 	// Copying is the ID of the source whose new copy is held back; nil for none.
 	Copying *uint64 `json:"copying,omitempty"`
+	Tally   tally   `json:"tally,omitzero"`
 
 	confirmed bool // this attempt has loaded the table
+	tallied   bool // Tally has advanced since the last barrier
 }
 
 // schemaChange is a change of a table's top-level fields. It leaves all others as they are, so other engines may add their own.

@@ -369,12 +369,14 @@ func (w *writer) write(in *column.Batch) error {
 }
 
 // addRows passes the new rows and keys of the touched partitions to their outputs.
-func (w *writer) addRows(b *column.Batch) error {
+// The keys get the columns more after their own.
+func (w *writer) addRows(b *column.Batch, more ...column.Column) error {
 	b.Ops, b.Times = nil, nil
 	keys := column.Batch{N: b.N}
 	for _, c := range w.keyColumns {
 		keys.Columns = append(keys.Columns, b.Columns[c])
 	}
+	keys.Columns = append(keys.Columns, more...)
 	width, keyWidth := rowBytes(b), rowBytes(&keys)
 	for _, p := range w.touched {
 		if err := cmp.Or(p.data.add(b, p.newRows, width), p.keys.add(&keys, p.newKeys, keyWidth)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -101,7 +102,10 @@ func (d *definition) listTable(ctx context.Context, w io.Writer, s *database.Tab
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(w, "%s -> %s (%s)\n", t.Source, target, state)
+		fmt.Fprintf(w, "%s -> %s (%s): %s\n", t.Source, target, state, d.kindOf(s.TableName, t.Targets))
+		if w != io.Discard { // an upgrade has state
+			d.previewStart(ctx, w, t.Table, target)
+		}
 	}
 	for i, c := range t.Columns {
 		at, declared := i, "computed"
@@ -118,6 +122,34 @@ func (d *definition) listTable(ctx context.Context, w io.Writer, s *database.Tab
 		fmt.Fprintln(w)
 	}
 	return nil
+}
+
+// previewStart warns of what a job without state would do about a target that exists. That is no problem of the file, whose job may have
+// filled the target.
+func (d *definition) previewStart(ctx context.Context, w io.Writer, t *replica.Table, target replica.Name) {
+	sink, previews := d.sink.(replica.TargetReader)
+	if !previews {
+		return
+	}
+	found, err := sink.Preview(ctx, t, target)
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if err != nil && !errors.As(err, new(replica.Refusal)) {
+		fmt.Fprintln(w, "  warning: cannot tell whether the target has rows:", err)
+		return
+	}
+	prefilled := false
+	if err == nil {
+		_, prefilled, err = found.Adopt(replica.Adoption{Owner: t.Owner, Keyed: len(t.Key) > 0}, d.options)
+	}
+	switch {
+	case err != nil:
+		fmt.Fprintln(w, "  warning: a start without state would stop this table:", err)
+	case prefilled:
+		fmt.Fprintln(w, "  warning: the target has rows, so a start without state would keep those that the source lacks, or stop a mirror "+
+			"that an earlier job has filled; see --resync")
+	}
 }
 
 // report adds a problem, unless another table has had the same.

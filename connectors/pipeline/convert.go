@@ -19,7 +19,7 @@ import (
 const maxHeldBytes = 4 << 20
 
 // converter is the operator that turns the source's events into typed batches, one table in each. It emits what it holds before
-// each barrier, so its only state is the tables that it has stopped, and the owners of merged keys.
+// each barrier, so its only state is the tables that it has stopped, the copies that are due, and the owners of merged keys.
 type converter struct {
 	operators.Stateless
 	*definition
@@ -39,9 +39,10 @@ type converter struct {
 	changed   flow.Time       // the commit time of the first change since the last Flush, which is the timestamp of the batches; or 0
 	origin    *replica.Origin // of the held rows; nil unless the sink asks for it
 	orders    map[keySpace]*keyOrder
-	owners    *owners               // nil if the sink replaces no rows by key, or gets no deletes
-	compacted map[replica.Name]bool // the topics that were looked up in this attempt
-	resyncing string                // the mode of a resync whose snapshots are not complete
+	owners    *owners                  // nil if the sink replaces no rows by key, or gets no deletes
+	compacted map[replica.Name]bool    // the topics that were looked up in this attempt
+	resyncing string                   // the mode of a resync whose snapshots are not complete
+	renamed   map[uint64]renameRequest // by table, until its copy begins
 }
 
 // tableRows collects the rows of one table.
@@ -75,6 +76,9 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 			c.changed = e.Time
 		}
 		c.noteReplay(e)
+		if e.Kind == database.EventReload || e.Kind == database.EventDrop {
+			delete(c.renamed, e.Table.ID)
+		}
 		if kind, changes := changeKind(e.Kind); kind == replica.Reload && e.Repeats {
 			c.warnOfRepeating(e.Table)
 		} else if changes {
@@ -86,7 +90,7 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 			c.take(e)
 		}
 	}
-	if err := c.openResync(); err != nil {
+	if err := cmp.Or(c.openResync(), c.openRenames()); err != nil {
 		return err
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
@@ -133,6 +137,7 @@ func (c *converter) noteReplay(e *database.Event) {
 func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	c.stops.Snapshot(c.ctx, s)
 	c.snapshotResync(s)
+	c.snapshotRenames(s)
 	if c.owners == nil {
 		return nil
 	}

@@ -62,7 +62,7 @@ func (s externalLog) add(in stream.Stream[replica.Batch], o replica.Options) {
 	in.To(adapter.Log(s.changes, o), replica.Single, stream.UID(o.UID+"sink-"+s.kind), stream.Name(o.Name))
 }
 
-func (externalLog) describe(context.Context, replica.Name) (string, error) { return "a log", nil }
+func (externalLog) describe(context.Context, replica.Name) (string, error) { return "not checked", nil }
 
 // copiesRenamed spares a table without a key, which a new copy would stop.
 func (externalLog) copiesRenamed(t *replica.Table, before []replica.Name) bool {

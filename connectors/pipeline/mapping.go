@@ -57,6 +57,7 @@ func (d *definition) tableOf(s, previous *database.TableSchema) (m *mappedTable,
 		}
 	}
 	t.Targets, err = d.targets(s.TableName)
+	t.Owner = d.ownerOf(s.TableName, rule, t.Targets)
 	return m, err
 }
 

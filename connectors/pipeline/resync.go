@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/state"
 )
 
@@ -82,12 +83,10 @@ func (c *converter) snapshotResync(s *state.Snapshot) {
 	}
 }
 
-// replaces reports whether an event announces a table whose snapshot is to replace the rows of its targets. The tables that share a target
-// are not all known yet, so a target counts as an archive if one with soft deletes could be among them.
+// replaces reports whether an event announces a table whose snapshot is to replace the rows of its targets.
 func (c *converter) replaces(e *database.Event, t *replica.Table) bool {
 	if c.resyncing == "" || e.Kind != database.EventSchema || e.Previous != nil {
 		return false
 	}
-	shared := func(target replica.Name) bool { return c.merges(t.Source, target) }
-	return c.resyncing == ResyncAll || !c.archivesAll() && !t.SoftDeletes && !(c.deletesSoftly() && slices.ContainsFunc(t.Targets, shared))
+	return c.resyncing == ResyncAll || c.kindOf(e.Table.TableName, t.Targets) == target.Mirror
 }

@@ -64,3 +64,50 @@ func TestResyncOutlastsARestoreAndEndsWithItsSnapshots(t *testing.T) {
 		t.Errorf("after its snapshots the job replaces %q", got)
 	}
 }
+
+func TestOnlyTheSameMirrorHasTheSameOwner(t *testing.T) {
+	const file = resyncFile + "pipeline: {schema.change.behavior: evolve}\n"
+	owner := func(text string) string {
+		source := &scriptedSource{tables: map[string]*database.TableSchema{}}
+		m, err := define(t, text).tableOf(source.event("a has *id integer").Table, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m.Owner
+	}
+	const stored = "ad792f8043d5b3a998048ed55b6c6a79"
+	for text, same := range map[string]bool{
+		file: true,
+		strings.NewReplacer("username: u", "username: v", "slot.name: s", "slot.name: t").Replace(file): true,
+		strings.Replace(file, "hostname: db", "hostname: shard", 1):                                     false,
+		strings.Replace(file, "app.", "other.", 1):                                                      false,
+		file + "transform: [{source-table: public.a, filter: id > 5}]":                                  false,
+	} {
+		if got := owner(text); got == "" || (got == stored) != same {
+			t.Errorf("the owner is %q for\n%s", got, text)
+		}
+	}
+	if owner(resyncFile) != "" {
+		t.Error("an archive has an owner")
+	}
+}
+
+func TestTheCopyOfARenamedTableIsRequestedUntilItBegins(t *testing.T) {
+	source := &scriptedSource{tables: map[string]*database.TableSchema{}}
+	h := openResyncing(t, resyncFile, "")
+	restoredAfter := func(steps ...string) []database.Recopy {
+		for _, step := range steps {
+			operatortest.Push(h, 0, source.event(step), flow.MinTime)
+		}
+		d, from := define(t, resyncFile), []*operatortest.Snapshot{h.Snapshot()}
+		h = operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }, Restore: from})
+		return d.renames.list()
+	}
+	first, second := restoredAfter("a has *id integer", "a becomes b", "b becomes c"), restoredAfter()
+	if len(first) != 1 || first[0].Table.Name != "c" || len(second) != 1 || second[0].ID != first[0].ID {
+		t.Fatalf("the requests are %v, and then %v", first, second)
+	}
+	if left := restoredAfter("c reload"); len(left) != 0 {
+		t.Errorf("the requests are still %v", left)
+	}
+}

@@ -25,6 +25,7 @@ type source struct {
 	// capture says what is read. MongoDB has no Server, and uses Filter, SkipSnapshot, SnapshotOnly and Recopies.
 	capture      database.CaptureConfig
 	system       system
+	hosts        string   // those of MongoDB
 	database     string   // that of PostgreSQL. In the other systems, the Schema of each table is its database.
 	withDatabase bool     // the ids of tables begin with it
 	metadata     []string // the further names that transforms may use

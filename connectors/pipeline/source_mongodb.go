@@ -50,7 +50,7 @@ func (d *definition) readMongoDB(k *keys) {
 	d.readMetadata(k)
 	s.PostImages = k.Bool("scan.full-changelog")
 	s.FetchSize = int(k.Int("batch.size"))
-	d.system = s
+	d.system, d.hosts = s, hosts
 }
 
 // onlyDatabase returns the database of all patterns of a list, if they name one literally.

@@ -45,7 +45,8 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 		}
 	}
 	d := p.outline()
-	s.Stalled, s.Warnings, s.Reloads, s.Tables = progress.Stalled, progress.Warnings, progress.Recopies, d.tablesOf(progress, stops)
+	s.Warnings = append(s.Warnings, progress.Warnings...)
+	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress, stops)
 	return s, nil
 }
 
@@ -64,6 +65,7 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 			Lag: c.Lag, SchemaChange: c.SchemaChange, SchemaChanged: c.SchemaChanged,
 		}
 		targets, _ := d.targets(name) // the error is the reason of its stop
+		t.Kind = string(d.kindOf(name, targets))
 		for _, target := range targets {
 			t.Targets = append(t.Targets, target.String())
 		}
@@ -85,9 +87,15 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 // The sections in which the engine keeps the states of a sink's writers, and its committables. Both are lists of byte strings.
 const writersSection, pendingSection = "sink.writers", "sink.pending"
 
-// readSinkState adds the stopped tables and the committables of one subtask.
+// readSinkState adds the stopped tables, the warnings and the committables of one subtask.
 func readSinkState(f *state.SnapshotFile, s *cdcreport.Status, stops map[uint64]replica.Stop) error {
 	addStops := func(encoded []byte) error {
+		prefilled, err := replica.DecodePrefilled(encoded)
+		if err != nil {
+			return err
+		} else if prefilled != nil {
+			s.Warnings = append(s.Warnings, prefilledWarning(prefilled))
+		}
 		all, err := replica.DecodeStops(encoded)
 		for _, stop := range all {
 			if old, known := stops[stop.Table]; !known || stop.Since < old.Since {

@@ -21,6 +21,7 @@ type transformRule struct {
 	key, partitioning []string
 	properties        map[string]string
 	softDelete        bool
+	text              []string // of the projection and the filter
 }
 
 var transformOptions = []connector.Option{
@@ -71,6 +72,7 @@ func (d *definition) readTransform(k *keys) {
 	if len(slices.Compact(slices.Sorted(slices.Values(rule.key)))) < len(rule.key) {
 		k.failf("primary-keys", "'primary-keys' has a column twice")
 	}
+	rule.text = []string{k.settings["projection"].value, k.settings["filter"].value}
 	rule.softDelete = k.unlessEmpty("converter-after-transform") != ""
 	k.String("description") // it is for readers of the file
 	d.transforms = append(d.transforms, rule)

@@ -126,6 +126,10 @@ func (l *lake) Uncompared(_ context.Context, _ *replica.Table, name replica.Name
 	return l.lacking, nil
 }
 
+func (*lake) Preview(context.Context, *replica.Table, replica.Name) (replica.Existing, error) {
+	return replica.Existing{}, nil
+}
+
 func (l *lake) ReadTarget(ctx context.Context, t *replica.Table, name replica.Name, each func(*column.Batch) error) error {
 	if _, err := l.Uncompared(ctx, t, name); err != nil {
 		return err

@@ -8,7 +8,7 @@ type Status struct {
 	// Stalled is the error after which the source is trying to connect again.
 	Stalled string
 	Tables  []Table
-	// Warnings name the tables of which the log can lack changes.
+	// Warnings name the tables of which the log can lack changes, and the targets that had rows before the job.
 	Warnings []string
 	// Reloads has the IDs of the requests that the source has taken up.
 	Reloads []string
@@ -24,6 +24,7 @@ const Stopped = "stopped"
 type Table struct {
 	Name          string
 	Targets       []string
+	Kind          string
 	Phase         string
 	Rows          int64
 	EstimatedRows int64

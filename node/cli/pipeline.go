@@ -77,17 +77,18 @@ func pipelineText(j web.Job, p web.Pipeline, width int) string {
 		b.WriteString(deliveryText(p.Delivery))
 	}
 	if len(p.Tables) > 0 {
-		t := newTable("Table", "Target", "Phase", "Copied", "Changes", "Lag", "Last change", "Last schema change")
+		t := newTable("Table", "Target", "Kind", "Phase", "Copied", "Changes", "Lag", "Last change", "Last schema change")
 		for _, x := range p.Tables {
 			lag, change := "", firstLine(printable(x.SchemaChange))
 			if x.Changed != 0 {
 				lag = units.Span(time.Duration(x.Lag) * time.Millisecond)
 			}
-			t.AppendRow(table.Row{printable(x.Name), printable(strings.Join(x.Targets, ", ")), x.Phase, copiedText(x), units.Count(x.Changes),
-				lag, moment(flow.Time(x.Changed)), strings.TrimSpace(moment(flow.Time(x.SchemaChanged)) + " " + change)})
+			t.AppendRow(table.Row{printable(x.Name), printable(strings.Join(x.Targets, ", ")), x.Kind, x.Phase, copiedText(x),
+				units.Count(x.Changes), lag, moment(flow.Time(x.Changed)),
+				strings.TrimSpace(moment(flow.Time(x.SchemaChanged)) + " " + change)})
 		}
-		alignRight(t, 4, 6)
-		b.WriteString(t.fit(width, "Last change", "Target", "Changes"))
+		alignRight(t, 5, 7)
+		b.WriteString(t.fit(width, "Last change", "Target", "Changes", "Kind"))
 	}
 	for _, warning := range p.Warnings {
 		fmt.Fprintln(&b, "warning:", printable(warning))
@@ -156,7 +157,7 @@ func pipelineReloadCommand() *cobra.Command {
 		ValidArgsFunction: completeJobs(liveJob),
 		Long: "Copy a table of a running pipeline again. Readers see its old rows until the new ones are there. TABLE is a name that\n" +
 			"node pipeline status shows. The job restarts from a new checkpoint, as in a rescale, and keeps its id.\n" +
-			"The command returns when the copy has begun. The changes of the other tables wait until it ends.\n" +
+			"The command returns when the copy has begun. It takes turns with the changes of the other tables.\n" +
 			"Tables that share a target are copied together, and the target loses the rows of those that no longer feed it.",
 	}
 	return clusterCommand(c, "", func(s *session, args []string) error {

@@ -30,6 +30,8 @@ type progress struct {
 	Writers []turn `json:"writers"`
 	// Stopped has the targets that have refused a step, by their IDs.
 	Stopped map[uint64]*stop `json:"stopped,omitempty"`
+	// Prefilled is as in replica.Layout, by the targets' IDs.
+	Prefilled map[uint64]bool `json:"prefilled,omitempty"`
 }
 
 type turn struct {
@@ -56,7 +58,7 @@ func (p *stop) miss(s *Step) {
 }
 
 func (p *progress) load(ctx context.Context, s Store, pipeline string) error {
-	*p = progress{Stopped: map[uint64]*stop{}}
+	*p = progress{Stopped: map[uint64]*stop{}, Prefilled: map[uint64]bool{}}
 	encoded, err := s.Load(ctx, "progress/"+pipeline)
 	if err != nil || encoded == nil {
 		return err
@@ -191,12 +193,16 @@ func (c *committer) advance(ctx context.Context, p *progress, next *commit) (don
 			return false, nil, nil
 		}
 		if step := *s; p.admit(&step) {
-			if err := c.apply(ctx, &step); err != nil {
+			err := c.apply(ctx, p, &step)
+			if err == nil {
+				err = c.noteRemoval(ctx, p, &step)
+			}
+			if err != nil {
 				return false, s, err
 			}
 		} else if s.Action == Swap { // no later step knows the copy
 			drop := &Step{Action: Drop, Version: s.Version, Target: s.Target, Table: s.From, Copy: true}
-			if err := c.apply(ctx, drop); err != nil {
+			if err := c.apply(ctx, p, drop); err != nil {
 				return false, drop, err
 			}
 		}
@@ -273,7 +279,7 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 	})
 }
 
-func (c *committer) apply(ctx context.Context, s *Step) error {
+func (c *committer) apply(ctx context.Context, p *progress, s *Step) error {
 	c.applying.Store(&Step{Action: s.Action, Table: s.Table})
 	defer c.applying.Store(nil)
 	if s.Action == Write {
@@ -286,9 +292,13 @@ func (c *committer) apply(ctx context.Context, s *Step) error {
 	switch s.Action {
 	case Create:
 		if stored != nil {
-			return c.adopt(ctx, s, stored)
+			return c.adopt(ctx, p, s, stored)
 		} else if slices.Contains(c.options.Excluded, replica.CreateTable) {
 			return Refusef("it does not exist, and %s is excluded; create it", replica.CreateTable)
+		}
+		err = c.setOwner(ctx, s.Table, s.Owner)
+		if err != nil {
+			return err
 		}
 	case Rename, CreateCopy:
 		from, err := c.store.Describe(ctx, s.From)
@@ -328,40 +338,4 @@ func (c *committer) write(ctx context.Context, s *Step) (err error) {
 		return connectors.Permanent(err)
 	}
 	return c.store.Apply(ctx, s)
-}
-
-// adopt prepares a table that exists for the rows of a Create.
-func (c *committer) adopt(ctx context.Context, s *Step, stored *Stored) error {
-	key := s.KeyNames()
-	if !stored.Schemaless && !slices.Equal(slices.Sorted(slices.Values(key)), slices.Sorted(slices.Values(stored.Key))) {
-		return Refusef("it exists with the key %q, and the source has %q", stored.Key, key)
-	}
-	if stored.Check != nil {
-		if err := stored.Check(ctx, s); err != nil {
-			return err
-		}
-	}
-	switch hasRows, err := c.store.HasRows(ctx, s.Table); {
-	case err != nil:
-		return err
-	case !hasRows || !c.options.Snapshots || s.Replaced:
-	case len(key) == 0:
-		return Refusef("it has rows already, and the source has no key, so its snapshot would add them again; a new copy replaces them")
-	default:
-		c.log.Warn("the table has rows: the snapshot replaces them by key, and those that the source lacks stay", "table", s.Table.String())
-	}
-	for _, f := range s.Fields {
-		if slices.Contains(stored.Columns, f.Name) {
-			continue
-		}
-		if applies, _ := c.options.Applies(replica.AddColumn, ""); !applies && !stored.Schemaless { // the error only says the same
-			return Refusef("it exists without the column %s, and %s is not applied; add the column", f.Name, replica.AddColumn)
-		}
-		add := *s
-		add.Action, add.Edit = Alter, &replica.Edit{Change: replica.AddColumn, Field: replica.Field{Field: f}}
-		if err := c.store.Apply(ctx, &add); err != nil {
-			return err
-		}
-	}
-	return nil
 }

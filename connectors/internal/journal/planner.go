@@ -251,6 +251,7 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 	}
 	t.Layout, p.Targets = *next, append(p.Targets, t)
 	created := p.step(Create, t)
+	created.Owner = source.Owner
 	if start == replica.CopiesRows {
 		created.Replaced = b.Requested()
 		p.beginCopy(t, t.visible(), false)

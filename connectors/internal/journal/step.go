@@ -43,6 +43,8 @@ type Step struct {
 	Reshaped bool `json:"Reshaped,omitempty"`
 	// Replaced says of a Create that a new copy follows at once, so the rows of a table that exists are no obstacle.
 	Replaced bool `json:"Replaced,omitempty"`
+	// Owner is the replica.Table.Owner of the source of a Create.
+	Owner string `json:"Owner,omitempty"`
 	// Shape describes the table after the step. Was describes the target while its new copy is made; it is nil if that is not known.
 	// Renamed has the new names of the columns of Was, by their old ones.
 	Shape
@@ -118,8 +120,7 @@ func (s *Step) Missing() error {
 	if !s.Complete {
 		return nil
 	}
-	return Refusef("the table has no key, and lacks a row that the source has deleted: someone else has changed it, its types do not keep " +
-		"the values, or a computed column does not always give the same result")
+	return Refusef(replica.LacksRow)
 }
 
 // decode sets Rows.

@@ -265,7 +265,7 @@ func (w *writer) Snapshot() (_ [][]byte, err error) {
 	}
 	w.state.Version = w.version
 	encoded, err := json.Marshal(w.state)
-	return append(w.Stops.States(), encoded), err
+	return slices.Concat(w.Stops.States(), w.PrefilledStates(), [][]byte{encoded}), err
 }
 
 // Committed implements connectors.CommitHearer. It stops the sources of the targets that the committer has stopped.
@@ -286,6 +286,9 @@ func (w *writer) Committed([][]byte) {
 		}
 	}
 	for _, t := range w.Targets {
+		if t.Prefilled != p.Prefilled[t.ID] {
+			t.Prefilled, w.Changed = p.Prefilled[t.ID], true
+		}
 		if stop := p.Stopped[t.ID]; stop != nil && !stop.Resumed && stop.Version >= t.Copied {
 			// It returns no error: where the job must fail instead, the committer has stopped no target.
 			_ = w.StopSources(t, errors.New(stop.Reason))

@@ -38,6 +38,8 @@ type Table struct {
 	Properties   map[string]string `json:"Properties"`
 	// SoftDeletes says that its transform keeps the rows that the source deletes.
 	SoftDeletes bool `json:"SoftDeletes,omitempty"`
+	// Owner identifies the source table and its transform across jobs; see Existing. It is empty unless the targets are mirrors.
+	Owner string `json:"Owner,omitempty"`
 }
 
 // Column describes a column of a Table.

@@ -11,6 +11,10 @@ import (
 
 // This file says which row a delete removes from a table without a key.
 
+// LacksRow is the reason to stop a table that has had a snapshot, if a delete finds no row in it.
+const LacksRow = "the table has no key, and lacks a row that the source has deleted: someone else has changed it, its types do not keep " +
+	"the values, or a computed column does not always give the same result"
+
 // AppendRow appends some columns of a row, so that equal rows have equal bytes. Unlike in SQL, -0 differs from 0.
 func AppendRow(buf []byte, b *column.Batch, ts []types.Type, columns []int, row int) []byte {
 	buf = b.AppendKey(buf, ts, columns, row)

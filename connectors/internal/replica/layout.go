@@ -48,6 +48,8 @@ type Layout struct {
 	Merged bool `json:"merged,omitempty"`
 	// Emptied means that no row has followed its last truncation. The sink resets it when one does.
 	Emptied bool `json:"emptied,omitempty"`
+	// Prefilled means that the first snapshot was written over older rows, which nothing has removed since. The sink maintains it.
+	Prefilled bool `json:"prefilled,omitempty"`
 	GroupCopy
 	Archive
 }

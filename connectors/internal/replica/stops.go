@@ -62,7 +62,7 @@ func (s *Stops) Snapshot(ctx *operators.Context, to *state.Snapshot) {
 func WriterStops(ctx connectors.WriterContext, o Options, states [][]byte) (s *Stops, others [][]byte, err error) {
 	s = &Stops{options: o, log: ctx.Log, clock: ctx.Clock, tables: map[uint64]Stop{}}
 	for _, encoded := range states {
-		if !bytes.HasPrefix(encoded, []byte(stopsPrefix)) {
+		if !bytes.HasPrefix(encoded, []byte(stopsPrefix)) && !bytes.HasPrefix(encoded, []byte(prefilledPrefix)) {
 			others = append(others, encoded)
 		} else if err := s.restore(encoded); err != nil {
 			return nil, nil, err

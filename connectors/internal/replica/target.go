@@ -23,6 +23,8 @@ type TargetReader interface {
 	// Uncompared returns the names of the columns of t that ReadTarget cannot give back as they were written: the target lacks them, or
 	// has a type that does not keep their values. Its error wraps fs.ErrNotExist if there is no such target.
 	Uncompared(ctx context.Context, t *Table, target Name) ([]string, error)
+	// Preview returns what a job without state would find. Its error is as that of Uncompared, or a Refusal if the target cannot take t.
+	Preview(ctx context.Context, t *Table, target Name) (Existing, error)
 	// ReadTarget calls each with all rows that a reader of the target sees now, once each, in any order and in flat memory. The batches
 	// are borrowed. They have the columns of t, found by name, in the forms of t.Types(). t has no column that Uncompared has returned.
 	// A decimal with more digits than its type in t is not rounded, and becomes Inexact.

@@ -15,8 +15,8 @@ func (x Target) Verify(t *testing.T) {
 	if x.Server != nil { // these concern the journal's entries
 		t.Run("large checkpoint", x.largeCheckpoint)
 		t.Run("failed attempts", x.failedAttempts)
-		t.Run("older checkpoint", x.olderCheckpoint)
 	}
+	t.Run("older checkpoint", x.olderCheckpoint)
 	t.Run("random", x.Random)
 	t.Run("no copy is left", func(t *testing.T) {
 		if all := x.Tables(t); slices.ContainsFunc(all, func(name string) bool { return strings.Contains(name, "weir") }) {
@@ -34,13 +34,10 @@ func (x Target) Verify(t *testing.T) {
 	t.Run("a delete spares one of two targets", x.sparedTarget)
 	t.Run("existing table", x.existing)
 	t.Run("a new source begins with a Reload", x.reloadOfNewSource)
-	if !x.KeepsTables {
-		t.Run("ignored rename", x.ignoredRename)
-	}
-	if !x.NeedsKeys && !x.CountsRows {
-		t.Run("no snapshot and no key", x.withoutSnapshot)
-	}
+	t.Run("a start without state", x.startWithoutState)
+	t.Run("ignored rename", x.ignoredRename)
 	if !x.NeedsKeys {
+		t.Run("no snapshot and no key", x.withoutSnapshot)
 		t.Run("merged without a key", x.mergedWithoutKey)
 	}
 }
@@ -135,10 +132,17 @@ func (x Target) behaviors(t *testing.T) {
 			if evolves {
 				want = nil
 			}
-			if !x.KeepsTables {
-				table = Table(1, name+"2", columns...)
-			}
-			if behavior != replica.Ignore {
+			table = Table(1, name+"2", columns...)
+			if x.KeepsTables {
+				j.Stops("was renamed", Event(replica.Truncate, Table(1, name, columns...)), Event(replica.Schema, table))
+				j.Commit(Event(replica.Reload, table), Rows(table, "+3"), Event(replica.SnapshotEnd, table))
+				x.Has(t, name, want...)
+				name += "2"
+				x.Has(t, name, "id=3")
+				if !evolves {
+					want = []string{"id=3"}
+				}
+			} else if behavior != replica.Ignore {
 				name = table.Targets[0].Table
 			}
 			j.Commit(Event(replica.Schema, table), Event(replica.Truncate, table))
@@ -184,22 +188,31 @@ func (x Target) Types(t *testing.T) {
 	j.Commit(Rows(table, "-"+rows[0][1:], "-"+rows[1][1:], "-"+rows[2][1:], "-"+rows[2][1:]))
 	j.ReadsBack(Rows(table, rows[:2]...))
 	absent := Rows(table, "-"+strings.Replace(rows[0][1:], "it's", "IT'S", 1))
-	if !x.CountsRows {
-		j.Stops("lacks a row", absent)
-		return
-	}
-	j.Commit(absent)
+	j.Stops("lacks a row", absent)
+	j.Restart()
+	j.Stops("lacks a row", Rows(table, rows[2]))
 	j.ReadsBack(Rows(table, rows[:2]...))
+	j.Commit(Requested(table), Rows(table, rows[2]), Event(replica.SnapshotEnd, table))
+	j.Restart()
+	j.Commit(Rows(table, rows[1]))
+	j.ReadsBack(Rows(table, rows[1:]...))
 }
 
 func (x Target) widened(t *testing.T) {
 	j, wider := x.Start(t, replica.Evolve), Table(1, "widened", "id:huge*", "a:double", "b:huge", "c:huge")
-	if x.KeepsScales {
-		wider = Table(1, "widened", "id:bigint*", "a:double", "b:money", "c:bigint")
-	}
+	j.Sink.Options.Recopy = func(replica.Stop) {}
+	j.Restart()
 	j.Commit(Rows(Table(1, "widened", "id:int*", "a:float", "b:money", "c:int"), "+10|0.1|1.50|7", "+20|null|null|null", "+30|1|1|1"))
+	want := []string{"+10|0.10000000149011612|1.5|7", "+20|null|null|null"}
+	if x.KeepsScales {
+		promoted := Table(1, "widened", "id:bigint*", "a:double", "b:money", "c:bigint")
+		j.Commit(Event(replica.Schema, promoted), Rows(promoted, "-30"))
+		j.ReadsBack(Rows(promoted, want...))
+		j.Stops("the job copies the table again", Event(replica.Schema, wider))
+		j.Commit(Event(replica.Reload, wider), Rows(wider, want...), Rows(wider, "+30|1|1|1"), Event(replica.SnapshotEnd, wider))
+	}
 	j.Commit(Event(replica.Schema, wider), Rows(wider, "-30"))
-	j.ReadsBack(Rows(wider, "+10|0.10000000149011612|1.5|7", "+20|null|null|null"))
+	j.ReadsBack(Rows(wider, want...))
 }
 
 // keys has keys that collations and delimiters confuse, in another order than their columns.
@@ -309,7 +322,10 @@ func (x Target) olderCheckpoint(t *testing.T) {
 	j.Commit(Rows(table, "+2"))
 	j.states, j.committables = states, committables
 	j.Restart()
-	if err := j.Try(Rows(table, "+2")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "after the restored checkpoint") {
+	const reason = "after the restored checkpoint"
+	if x.Server == nil { // it commits each table separately, so the others go on
+		j.Stops(reason, Rows(table, "+2"))
+	} else if err := j.Try(Rows(table, "+2")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), reason) {
 		t.Error(err)
 	}
 	x.Has(t, "older", "a=1", "a=2")
@@ -318,6 +334,15 @@ func (x Target) olderCheckpoint(t *testing.T) {
 func (x Target) ignoredRename(t *testing.T) {
 	j := x.Start(t, replica.Ignore)
 	j.Commit(Rows(Table(1, "first_name", "id:int*"), "+1"))
+	if x.KeepsTables {
+		renamed := Table(1, "second_name", "id:int*")
+		j.Stops("was renamed", Event(replica.Schema, renamed), Rows(renamed, "+2"))
+		j.Restart()
+		j.Commit(Event(replica.Reload, renamed), Rows(renamed, "+1", "+2"), Event(replica.SnapshotEnd, renamed))
+		x.Has(t, "first_name", "id=1")
+		x.Has(t, "second_name", "id=1", "id=2")
+		return
+	}
 	j.Commit(Rows(Table(1, "second_name", "id:int*"), "+2"), Event(replica.Schema, Table(1, "second_name", "id:int*")))
 	wider := Table(1, "second_name", "id:int*", "a:int")
 	j.Commit(Event(replica.Schema, wider))
@@ -337,6 +362,9 @@ func (x Target) withoutSnapshot(t *testing.T) {
 	x.Has(t, "refreshed", "a=1", "a=1")
 	j.Commit(Rows(table, "+5", "-5"))
 	x.Has(t, "refreshed", "a=1", "a=1")
+	j.Restart()
+	j.Commit(Rows(table, "+6"), Rows(table, "-6", "-6", "+6", "+6"), Rows(table, "-6", "-1", "+1"))
+	x.Has(t, "refreshed", "a=1", "a=1", "a=6")
 }
 
 func (x Target) movedRows(t *testing.T) {

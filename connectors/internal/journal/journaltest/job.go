@@ -36,13 +36,10 @@ type Target struct {
 	Staged func(t *testing.T) int
 	// NeedsKeys says that it deletes no rows of tables without a key. RefusesKeyless says that it takes none of their rows either.
 	NeedsKeys, RefusesKeyless bool
-	// KeepsTables says that it neither renames nor drops a table.
+	// KeepsTables says that it neither renames nor drops a table. A renamed source must get a new copy instead.
 	KeepsTables bool
-	// KeepsScales says that it converts no integer to a decimal, and no decimal to another scale.
+	// KeepsScales says that it converts no integer to a decimal, and no decimal to another scale. It must ask for a new copy instead.
 	KeepsScales bool
-	// CountsRows says that in a table without a key, it applies the deletes of a checkpoint after all its inserts, and only warns of a
-	// delete that finds no row.
-	CountsRows bool
 }
 
 // appended returns a table of integers to which rows are only added. If it can, it has no key, so that a repeated row shows.

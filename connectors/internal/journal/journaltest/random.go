@@ -33,7 +33,8 @@ type history struct {
 	*rand.Rand
 	prefix  string
 	keyless bool
-	renames bool
+	// left has the names that renamed tables had, if the sink keeps their targets; otherwise it is nil.
+	left    map[string]bool
 	tables  []*model
 	n       int // for names, IDs and keys
 	batches []replica.Batch
@@ -160,6 +161,24 @@ func (h *history) reload(m *model) {
 	}
 }
 
+// announceRenamed also copies the tables again if the sink renames no targets, as package pipeline does.
+func (h *history) announceRenamed(tables ...*model) {
+	for _, m := range tables {
+		h.emit(replica.Schema, m)
+	}
+	if h.left == nil {
+		return
+	}
+	for _, m := range tables {
+		h.emit(replica.Reload, m)
+		for _, row := range m.rows {
+			h.change("+", m, row)
+		}
+		m.shown = nil
+		h.emit(replica.SnapshotEnd, m)
+	}
+}
+
 func (h *history) step() {
 	at := h.IntN(len(h.tables))
 	switch m, choice := h.tables[at], h.IntN(40); {
@@ -173,14 +192,16 @@ func (h *history) step() {
 	case choice < 14:
 		m.shown = nil
 		h.emit(replica.SnapshotEnd, m)
-	case choice < 15 && h.renames:
+	case choice < 15:
+		if h.left != nil {
+			h.left[m.name] = true
+		}
 		m.name = fmt.Sprint(h.prefix, h.next())
-		h.emit(replica.Schema, m)
-	case choice < 16 && h.renames:
+		h.announceRenamed(m)
+	case choice < 16:
 		other := h.tables[(at+1)%len(h.tables)]
 		m.name, other.name = other.name, m.name
-		h.emit(replica.Schema, m)
-		h.emit(replica.Schema, other)
+		h.announceRenamed(m, other)
 	case choice < 17:
 		h.emit(replica.Drop, m)
 		h.tables[at] = h.create(m.name)
@@ -199,7 +220,9 @@ func (x Target) Random(t *testing.T) {
 
 func (x Target) random(t *testing.T, seed int) {
 	h := &history{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), prefix: fmt.Sprintf("random%d_", seed), keyless: !x.NeedsKeys}
-	h.renames = !x.KeepsTables
+	if x.KeepsTables {
+		h.left = map[string]bool{}
+	}
 	h.tables = []*model{h.create(h.prefix + "a"), h.create(h.prefix + "b")}
 	j := x.Start(t, replica.Evolve)
 	const checkpoints, steps = 10, 12
@@ -240,6 +263,7 @@ func (x Target) random(t *testing.T, seed int) {
 		}
 	}
 	want := map[string]bool{h.tables[0].name: true, h.tables[1].name: true}
+	maps.Copy(want, h.left)
 	got := slices.DeleteFunc(x.Tables(t), func(name string) bool { return !strings.HasPrefix(name, h.prefix) })
 	slices.Sort(got)
 	if !slices.Equal(got, slices.Sorted(maps.Keys(want))) {

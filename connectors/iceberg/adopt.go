@@ -1,0 +1,53 @@
+package iceberg
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// ownerProperty has the replica.Existing.Owner of a table.
+const ownerProperty = "weir.pipeline.owner"
+
+func (t *table) existing() replica.Existing {
+	head := t.head(mainBranch)
+	return replica.Existing{HasRows: head != nil && head.Summary["total-records"] != "0", Owner: t.Properties[ownerProperty]}
+}
+
+func (r targetReader) Preview(ctx context.Context, _ *replica.Table, name replica.Name) (found replica.Existing, _ error) {
+	err := r.with(ctx, name, func(t *table, _ []field) error {
+		found = t.existing()
+		return nil
+	})
+	return found, err
+}
+
+// adopt returns the target for a table that the job has not written yet.
+func (d *distributor) adopt(ctx context.Context, b *replica.Batch, name replica.Name, loaded *table) (*target, error) {
+	found := loaded.existing()
+	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
+	owner, prefilled, err := found.Adopt(replica.Adoption{Owner: b.Table.Owner, Keyed: len(b.Table.Key) > 0, Replaces: replaces}, d.options)
+	if err != nil {
+		return nil, replica.Refusal{Err: err}
+	}
+	t := &target{Target: replica.Target{Name: name, Names: map[uint64]string{}}, UUID: loaded.UUID, confirmed: true}
+	t.Prefilled, t.Tally = prefilled, tally{ID: newUUID(), Complete: d.options.Snapshots}
+	if !found.HasRows {
+		t.Archive = replica.NewArchive(d.options)
+	} else if prefilled {
+		d.Warn(name, "the table has rows: "+replica.PrefilledWarning)
+	}
+	switch owner {
+	case found.Owner:
+	case "":
+		err = d.catalog.setProperties(ctx, loaded, nil, []string{ownerProperty})
+	default:
+		err = d.catalog.setProperties(ctx, loaded, map[string]string{ownerProperty: owner}, nil)
+	}
+	if connectors.IsPermanent(err) { // the job itself does not need the property
+		d.Warn(name, "cannot record which source fills the table: "+err.Error())
+		return t, nil
+	}
+	return t, err
+}

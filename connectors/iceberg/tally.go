@@ -1,0 +1,86 @@
+package iceberg
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// This file stops a pipeline's table without a key when its rows no longer follow from the job's changes. With a key, a repeated change or
+// a delete that finds no row does no harm.
+
+const (
+	// tallyProperty has the ID and the Round of the last commit.
+	tallyProperty = "weir.pipeline.tally"
+	// lackingProperty has the ID of a Complete tally, one of whose deletes has found no row.
+	lackingProperty = "weir.pipeline.lacks-rows"
+)
+
+// tally counts the checkpoints in which a target has got rows. It travels with them to the commit.
+type tally struct {
+	// ID changes with each new copy. The checkpoints of release 0.5 have none.
+	ID    string `json:"id,omitempty"`
+	Round int64  `json:"round,omitempty"`
+	// Complete says that the table has all rows of its source, so a delete must find its row.
+	Complete bool `json:"complete,omitempty"`
+}
+
+var errLacksRow = replica.Refusal{Err: errors.New(replica.LacksRow)}
+
+// advanceTally is called before a feed sends rows.
+func (d *distributor) advanceTally(f *feed) {
+	t := f.target
+	if len(t.Key) > 0 {
+		return
+	}
+	if t.Tally.ID == "" {
+		t.Tally.ID = newUUID()
+	}
+	if !t.tallied {
+		t.Tally.Round, t.tallied, d.life.Changed = t.Tally.Round+1, true, true
+	}
+	if f.layout.Tally != t.Tally {
+		f.layout.Tally = t.Tally
+		f.route = newRoute(t.UUID, f.layout)
+	}
+}
+
+// recordTally adds the properties of a commit.
+func (c *commit) recordTally(change *propertyChange) {
+	indexed := c.committable.Indexed
+	if indexed == nil || indexed.Tally.ID == "" {
+		return
+	}
+	change.set = merged(change.set, map[string]string{tallyProperty: fmt.Sprint(indexed.Tally.ID, " ", indexed.Tally.Round)})
+	if indexed.Tally.Complete && c.unmatched > 0 {
+		change.set[lackingProperty] = indexed.Tally.ID
+	}
+}
+
+// checkTally compares a restored target with its table, before the attempt's first batch changes that.
+func (t *target) checkTally(loaded *table, b *replica.Batch) error {
+	var last tally
+	switch {
+	case t.Tally.ID == "", b.Kind == replica.Reload, len(t.Sources) == 0:
+	case loaded.Properties[lackingProperty] == t.Tally.ID:
+		return errLacksRow
+	case scans(loaded.Properties[tallyProperty], "%s %d", &last.ID, &last.Round) && last.ID == t.Tally.ID && last.Round > t.Tally.Round:
+		return refusef("it has changes from after the restored checkpoint, and without a key they would be applied twice")
+	}
+	return nil
+}
+
+// EmitDeferred implements operators.Deferrer. It stops the sources of the tables in which a commit has missed a row.
+func (d *distributor) EmitDeferred() {
+	for _, t := range d.life.Targets {
+		id, found := d.sink.lacking.Load(t.UUID)
+		if !found || id != t.Tally.ID {
+			continue
+		}
+		err := d.life.StopSources(t, d.tableOf(t.Name).failure(errLacksRow))
+		if err != nil {
+			d.ctx.Fail(err)
+		}
+	}
+}
