@@ -7482,6 +7482,9 @@ components:
         reason:
           description: reason says why it is stopped, and Since from when. Its targets get no changes until it is reloaded. A user who may read neither the job's state nor its traces gets a fixed text, because a reason may quote a row.
           type: string
+        resumes:
+          description: resumes says that a stopped table needs no reload, because the job copies it as soon as it can.
+          type: boolean
         rows:
           description: rows counts the rows of its newest snapshot, of about EstimatedRows.
           format: int64

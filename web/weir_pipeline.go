@@ -83,6 +83,8 @@ type PipelineTable struct {
 	// neither the job's state nor its traces gets a fixed text, because a reason may quote a row.
 	Reason string `json:"reason,omitempty"`
 	Since  int64  `json:"since,omitempty" schema:"time"`
+	// Resumes says that a stopped table needs no reload, because the job copies it as soon as it can.
+	Resumes bool `json:"resumes,omitempty"`
 }
 
 // ReloadRequest is the body of POST /weir/v1/jobs/{jobid}/pipeline/tables/{source}/reload.

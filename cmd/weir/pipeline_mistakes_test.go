@@ -86,6 +86,9 @@ func TestPipelineSurvivesMistakes(t *testing.T) {
 	t.Log("a grant is revoked, and its table must be read again")
 	s.sql("REVOKE SELECT ON salaries FROM copier; ALTER TABLE salaries ALTER total TYPE bigint USING total * 100")
 	s.awaitStatus("public.salaries is stopped")
+	if out, _ := s.try("weir pipeline status bank"); strings.Contains(out, "pipeline reload") {
+		t.Errorf("the status advises a needless reload:\n%s", out)
+	}
 	s.sql("DELETE FROM salaries WHERE id > 900")
 	s.catchUp()
 	s.sql("GRANT SELECT ON salaries TO copier")

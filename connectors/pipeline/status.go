@@ -55,7 +55,7 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 	for _, u := range progress.Unfit {
 		all = append(all, cdcreport.Table{
 			Name: d.tableID(database.TableName{Schema: u.Schema, Name: u.Name}), Phase: cdcreport.Stopped, Since: u.Since,
-			Reason: "its copy begins by itself once this is fixed: " + u.Reason,
+			Reason: "its copy begins by itself once this is fixed: " + u.Reason, Resumes: true,
 		})
 	}
 	for _, c := range progress.Tables {
@@ -70,7 +70,7 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 			t.Targets = append(t.Targets, target.String())
 		}
 		if stop, stopped := stops[c.ID]; stopped {
-			t.Phase, t.Reason, t.Since = cdcreport.Stopped, stop.Reason, int64(stop.Since)
+			t.Phase, t.Reason, t.Since, t.Resumes = cdcreport.Stopped, stop.Reason, int64(stop.Since), stop.Recopies
 			delete(stops, c.ID)
 		}
 		all = append(all, t)

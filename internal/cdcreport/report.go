@@ -35,6 +35,7 @@ type Table struct {
 	SchemaChanged int64
 	Reason        string
 	Since         int64
+	Resumes       bool
 }
 
 // Reload is a request to copy a table again.

@@ -124,8 +124,11 @@ func copiedText(t web.PipelineTable) string {
 func stoppedText(job string, stopped []web.PipelineTable, where []string) string {
 	var b strings.Builder
 	for _, t := range stopped {
-		fmt.Fprintf(&b, "%s is stopped since %s: %s\n  remove the cause, and copy it again with: %s\n", printable(t.Name),
-			moment(flow.Time(t.Since)), printable(t.Reason),
+		fmt.Fprintf(&b, "%s is stopped since %s: %s\n", printable(t.Name), moment(flow.Time(t.Since)), printable(t.Reason))
+		if t.Resumes { // a needless reload would cost an archive its rows
+			continue
+		}
+		fmt.Fprintf(&b, "  remove the cause, and copy it again with: %s\n",
 			hinted(printable(commandLine(slices.Concat([]string{"pipeline", "reload", job, t.Name}, where)...))))
 	}
 	return b.String()
