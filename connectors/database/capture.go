@@ -30,7 +30,11 @@ type CaptureConfig struct {
 	StopsTables bool
 	// Interleaves lets snapshots take turns with the log, so that a table which is being read or is locked does not delay the changes of
 	// the others. A table's own changes may then come between its EventReads, and the snapshots of several tables may overlap.
+	// The changes of a locked table may follow later ones of the others.
 	Interleaves bool
+	// Merges, unless it is nil, reports whether the consumer merges two tables. Their changes then keep their order relative to each
+	// other. Any goroutine may call it.
+	Merges func(a, b TableName) bool
 	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
 	// Start is as in ChangesConfig. A table that was altered since, after changes of its rows, gets a snapshot in place of those.
@@ -96,7 +100,7 @@ func (c *CaptureConfig) check() error {
 func (c *CaptureConfig) reader() *capture.Reader {
 	whole := &capture.Options{
 		Tables: c.Tables, Filter: c.Filter, Reads: c.Reads, Publish: c.Publish, RenewsSlot: c.RenewsSlot, LostAdvice: c.LostAdvice,
-		StopsTables: c.StopsTables, Interleaves: c.Interleaves, Recopies: c.Recopies,
+		StopsTables: c.StopsTables, Interleaves: c.Interleaves, Recopies: c.Recopies, Merges: c.Merges,
 		IgnoresTruncate: c.IgnoresTruncate, Overwrites: c.Overwrites, NeedsOldRows: c.NeedsOldRows, Log: c.Log, Origins: c.Origins,
 	}
 	return &capture.Reader{

@@ -30,7 +30,10 @@ func (c *changeCase) withLargeValues(table string, rows int) {
 // postponed returns a mirror or a log that meets some changes of u while the transaction of migration has locked that.
 func (c *changeCase) postponed(log bool, changes string) (m *mirror, migration func(statements string)) {
 	c.withLargeValues("u", 3)
-	m = c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: c.name, Filter: c.selects, Log: log, Interleaves: true}).started()
+	m = c.mirrorOf(database.CaptureConfig{
+		Server: c.config, Slot: c.name, Filter: c.selects, Log: log, Interleaves: true,
+		Merges: func(a, b database.TableName) bool { return a.Name != "t" && b.Name != "t" },
+	}).started()
 	m.stop()
 	c.exec(changes)
 	conn, err := c.session().db.Conn(c.t.Context()) // the pool would replace a connection that is within a transaction
@@ -107,9 +110,31 @@ var postponeCases = map[string]func(c *changeCase, log bool){
 	},
 	"postponed_and_dropped": func(c *changeCase, log bool) { // an archive must get its last rows
 		m, migration := c.postponed(log, twoUpdates)
-		migration("DROP TABLE u; COMMIT")
+		m.checkpoint()
+		m.stop()
+		migration("DROP TABLE u; ALTER TABLE t ADD a INT; UPDATE t SET a = 1; COMMIT")
+		m.config.Overwrites = !log
+		m.restore()
+		m.awaitWarning("changes of public.u up to")
 		m.converges()
 		st.Equal(c.t, []string{m.changesOf("u")}, "insert u 4,4; insert u 5,5; drop u")
+	},
+	"postponed_together": func(c *changeCase, log bool) { // a row moves to a table with the same target
+		c.withLargeValues("v", 0)
+		m, migration := c.postponed(log, "UPDATE u SET n = 1 WHERE id = 1; DELETE FROM u WHERE id = 2; INSERT INTO v VALUES (2, 2, '')")
+		migration("INSERT INTO v VALUES (3, 3, ''); DELETE FROM u WHERE id = 3; COMMIT")
+		m.converges()
+		var order []string
+		for _, e := range m.events {
+			order = append(order, strings.Join(strings.Fields(e)[:2], " "))
+		}
+		st.Equal(c.t, []string{strings.Join(order, ", ")}, "insert t, update u, delete u, insert v, insert v, delete u")
+	},
+	"rejoins_within_a_transaction": func(c *changeCase, log bool) { // the session ends at the altered table
+		m, migration := c.postponed(log, twoUpdates)
+		migration("INSERT INTO u VALUES (6, 6, ''); ALTER TABLE t ADD a INT; UPDATE t SET a = 1; INSERT INTO u VALUES (7, 7, ''); COMMIT")
+		m.converges()
+		st.Equal(c.t, []string{m.changesOf("u")}, "insert u 4,4; update u 1,1; update u 1,2; insert u 5,5; insert u 6,6; insert u 7,7")
 	},
 	"postponed_at_random": postponedAtRandom,
 

@@ -159,6 +159,27 @@ var turnCases = map[string]func(c *changeCase){
 		m.hurry()
 		m.converges()
 	},
+	"copied_over_and_over": func(c *changeCase) {
+		change, unit := "SET SESSION binlog_row_image = MINIMAL; UPDATE u SET n = n + 1", ""
+		if !c.isMySQL() {
+			unit = "; CREATE UNIQUE INDEX other ON u (n)"
+			change = "ALTER TABLE u REPLICA IDENTITY USING INDEX other; UPDATE u SET n = n + 1; ALTER TABLE u REPLICA IDENTITY DEFAULT"
+		}
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT NOT NULL, a INT); INSERT INTO u VALUES (1, 1, 1)" + unit)
+		m, other := c.mirrorOf(database.CaptureConfig{
+			Server: c.config, Slot: c.name, Filter: c.selects, StopsTables: true,
+		}).started(), c.session()
+		for range 10 {
+			other.exec(change)
+			m.await(database.EventConsistent, 1)
+		}
+		other.exec(change)
+		m.awaitProgress(func(p cdcprogress.Progress) bool {
+			return strings.Contains(fmt.Sprint(p.Unfit), "copied 10 times within an hour")
+		})
+		c.exec("INSERT INTO t VALUES (2, 2, 'b')")
+		m.awaitEvent("insert t 2,2,b")
+	},
 	"locked_while_read": func(c *changeCase) {
 		c.exec("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u SELECT i FROM " + c.numbers(20000))
 		m := c.mirrorWith(crawling(1))
@@ -285,6 +306,20 @@ var pgTurnCases = map[string]func(c *changeCase){
 		m.converges()
 		m.counted(10, 0)
 	},
+	"label_added_and_renamed": func(c *changeCase) {
+		c.exec("CREATE TYPE mood AS ENUM ('calm'); ALTER TABLE t ADD m mood")
+		m := c.mirror().started()
+		c.exec("ALTER TYPE mood ADD VALUE 'sad'")
+		c.exec("UPDATE t SET m = 'sad'")
+		m.converges()
+		m.counted(1, 0)
+		m.checkpoint()
+		m.stop()
+		c.exec("ALTER TYPE mood ADD VALUE 'hapy'")
+		c.exec("UPDATE t SET m = 'hapy'; ALTER TYPE mood RENAME VALUE 'hapy' TO 'happy'")
+		m.restore()
+		m.converges()
+	},
 	"log_reports_what_it_lacks": func(c *changeCase) {
 		c.exec("UPDATE t SET note = " + largeText + "; CREATE PUBLICATION " + c.name + " FOR ALL TABLES")
 		m := c.logOf(database.SnapshotConfig{}).started()
@@ -293,7 +328,7 @@ var pgTurnCases = map[string]func(c *changeCase){
 		c.exec("DROP TABLE brief")
 		m.restore()
 		m.awaitWarning("the target of public.t lacks changes")
-		m.awaitWarning("the new table public.brief had")
+		m.awaitWarning("changes of public.brief up to")
 	},
 	"migration_waits_for_an_open_snapshot": func(c *changeCase) { // and has the lock that a look-up of a log is waiting for
 		c.exec("UPDATE t SET note = " + largeText)

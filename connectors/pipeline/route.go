@@ -145,6 +145,13 @@ func (s *source) tableID(name database.TableName) string {
 	return name.Schema + "." + name.Name
 }
 
+// shareTarget reports whether two tables of the source are routed to one target.
+func (d *definition) shareTarget(a, b database.TableName) bool {
+	ofA, _ := d.targets(a) // a table with an invalid route has no target
+	ofB, _ := d.targets(b) // likewise
+	return slices.ContainsFunc(ofA, func(target replica.Name) bool { return slices.Contains(ofB, target) })
+}
+
 // targets returns the sink's tables for a table of the source.
 func (d *definition) targets(name database.TableName) (all []replica.Name, err error) {
 	id := d.tableID(name)

@@ -83,6 +83,7 @@ func (d *definition) readSnapshot(k *keys) {
 		k.failf(snapshotModeKey, "'%s' cannot be 'never' if '%s' is 'snapshot'", snapshotModeKey, startModeKey)
 	}
 	d.options.Snapshots, d.capture.Interleaves = !d.capture.SkipSnapshot, true
+	d.capture.Merges = d.shareTarget
 
 	s := &d.capture.Snapshot
 	readers, pool := cmp.Or(int(k.Int(readersKey)), d.parallelism), cmp.Or(int(k.Int(poolKey)), math.MaxInt32)

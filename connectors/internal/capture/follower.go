@@ -34,7 +34,7 @@ type Follower struct {
 	// locate returns the Origin of the current change of a table. It is nil without CaptureConfig.Origins.
 	locate func(*RowOrigin) *Origin
 
-	At    Position  // may be ahead of saved within a transaction
+	At    Position  // may be ahead of Saved within a transaction
 	Saved *Position // the last position passed to the subtask; a new session starts from it
 
 	Turns        turns

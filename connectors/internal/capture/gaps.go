@@ -28,8 +28,9 @@ func (f *Follower) NoteGap(id, place, reason string) {
 	f.Context.Log.Warn(warning)
 }
 
-// ForgetGap ends that warning.
+// ForgetGap ends that warning, and the count of repairs, when a user has asked for a copy.
 func (p *Position) ForgetGap(id string) {
+	p.Repairs = without(p.Repairs, id)
 	if t := p.Captured[id]; t != nil && t.Definition != nil {
 		p.Gaps = without(p.Gaps, t.Definition.ID)
 	}
@@ -43,17 +44,22 @@ type missedTable struct {
 	Committed flow.Time `json:"committed"`
 }
 
-// NoteMissed records that the changes of a new table were left out, because it was gone or unfit when the log had them.
-func (p *Position) NoteMissed(name QualifiedName, committed flow.Time) {
-	p.Missed = append(slices.Clip(p.Missed[max(0, len(p.Missed)+1-mostMissed):]), missedTable{name, committed})
+// NoteMissed records that changes of a table were left out, because it was gone or unfit when they were read. A mirror needs none of those.
+// schema is nil for a table that the consumer has never had.
+func (f *Follower) NoteMissed(name QualifiedName, schema *TableSchema, committed flow.Time) {
+	if !f.Logs() && !f.Selections[0].Options.OverwritesTable(schema) {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(f.At.Missed), func(t missedTable) bool { return t.QualifiedName == name })
+	f.At.Missed = append(others[max(0, len(others)+1-mostMissed):], missedTable{name, committed})
 }
 
 // gapWarnings returns the warnings that still apply.
 func (p *Position) gapWarnings() (warnings []string) {
 	for _, t := range p.Missed {
 		if p.Committed < t.Committed.Add(flow.Duration(missedFor)) {
-			warnings = append(warnings, fmt.Sprintf("the changes that the new table %s had at %s were left out: when the job read them, "+
-				"it was dropped, renamed or could not be captured", t, t.Committed.Std().UTC().Format(time.RFC3339)))
+			warnings = append(warnings, fmt.Sprintf("changes of %s up to %s were left out: when the job read them, "+
+				"the table was dropped, renamed or could not be captured", t, t.Committed.Std().UTC().Format(time.RFC3339)))
 		}
 	}
 	if len(p.Gaps) == 0 {

@@ -24,6 +24,7 @@ type Options struct {
 
 	// These describe the consumer.
 	IgnoresTruncate, Overwrites, Log, Origins bool
+	Merges                                    func(a, b TableName) bool
 	NeedsOldRows                              func(*TableSchema) bool
 }
 

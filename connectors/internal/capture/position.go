@@ -29,6 +29,8 @@ type Position struct {
 	Within *PartialTransaction `json:"within,omitempty"`
 	// Cursors has the places of the postponed tables, by their keys in Captured.
 	Cursors map[string]*Cursor `json:"cursors,omitempty"`
+	// WithinReplay says that a part of a transaction of those tables has just been emitted.
+	WithinReplay bool `json:"-"`
 	// Committed is the time of the last transaction.
 	Committed flow.Time `json:"committed,omitempty"`
 
@@ -53,7 +55,9 @@ type Position struct {
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
 	// Gaps has warnings about the tables whose changes the consumer has missed, by TableSchema.ID. See gaps.go.
 	Gaps map[uint64]string `json:"gaps,omitempty"`
-	// Missed has the last tables whose changes a log has not got at all. See NoteMissed.
+	// Repairs has the keys of Captured. See CountRepair.
+	Repairs map[string]repairs `json:"repairs,omitempty"`
+	// Missed has the last tables that are gone, and whose changes the consumer has missed. See NoteMissed.
 	Missed []missedTable `json:"missed,omitempty"`
 	// Prepared has the rows that releases up to 0.5 have emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]TouchedRows `json:"prepared,omitempty"`
@@ -98,6 +102,9 @@ type replay struct {
 }
 
 func (p *Position) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
+
+// divided reports whether the position is within a transaction.
+func (p *Position) divided() bool { return p.Within != nil || p.WithinReplay }
 
 // complete reports whether the output is the state of the database after a transaction.
 func (p *Position) complete() bool {
@@ -171,7 +178,7 @@ type Table struct {
 	// Definition is the schema that Capture has last emitted.
 	Definition *TableSchema `json:"definition,omitempty"`
 	History    *History     `json:"history,omitempty"`
-	// DroppedBy is an LSN before which a table of PostgreSQL was dropped. See follower.lingers.
+	// DroppedBy is an LSN before which a table of PostgreSQL was dropped. See lingers in package postgres.
 	DroppedBy uint64 `json:"droppedBy,omitempty"`
 }
 

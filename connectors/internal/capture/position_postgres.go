@@ -64,7 +64,7 @@ type Publishing struct {
 	Version uint64 `json:"version,omitempty"`
 	// Settings has the parts of that row which decide about no change: the owner, and whether generated columns are published.
 	Settings string `json:"settings,omitempty"`
-	// Entries has pgCover.entries of the table, or else of each partition. It is empty for a publication of all tables.
+	// Entries has pgCover of package postgres.entries of the table, or else of each partition. It is empty for a publication of all tables.
 	Entries map[uint64][]string `json:"entries,omitempty"`
 	// Skipped says that changes are known to be missing.
 	Skipped bool `json:"skipped,omitempty"`

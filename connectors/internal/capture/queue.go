@@ -26,9 +26,9 @@ type Item struct {
 	Repeats  bool      // see Event
 	Gone     bool      // see Event
 	Group    string    // see Event
-	Row      []*string // the selection's columns. Only Capture has a deleted row in before instead.
+	Row      []*string // the selection's columns. Only Capture has a deleted row in Before instead.
 	Before   []*string
-	// batch has several rows of a snapshot, and row then only the key of the last.
+	// batch has several rows of a snapshot, and Row then only the key of the last.
 	batch *rowBatch
 	// Undivided marks an event that must not be emitted twice and that no position describes, so a checkpoint waits for the next position.
 	Undivided bool

@@ -40,8 +40,8 @@ func (f *Follower) RecopyDue() bool {
 	return false
 }
 
-// TakeRecopies handles the requests that the position f.at has not recorded yet, and records them. It calls reload for
-// each table to copy, with the table's key in f.at.Captured. It reports whether there was a new request, in which case
+// TakeRecopies handles the requests that the position f.At has not recorded yet, and records them. It calls reload for
+// each table to copy, with the table's key in f.At.Captured. It reports whether there was a new request, in which case
 // the caller must save the position.
 func (f *Follower) TakeRecopies(reload func(id string) error) (taken bool, _ error) {
 	requests := f.requests.Load()
@@ -70,7 +70,7 @@ func (f *Follower) takeRecopy(r Recopy, reload func(id string) error) error {
 			captured, ids[d.TableName] = append(captured, d.TableName), id
 		}
 	}
-	// reload puts f.group into each EventReload, which marks the tables that are copied together. The field is cleared
+	// reload puts f.Group into each EventReload, which marks the tables that are copied together. The field is cleared
 	// afterwards, so that unrelated reloads do not join the group.
 	var names []TableName
 	names, f.Group = r.Tables(captured)

@@ -32,12 +32,12 @@ type PageReader func(context.Context, *SnapshotPage) error
 // TableScan says how a snapshot reads its table. Its functions are called on the follower's goroutine.
 type TableScan struct {
 	From *RowOrigin
-	// Read uses the follower's connection. connect opens another, and is nil if the table has only one reader.
+	// Read uses the follower's connection. Connect opens another, and is nil if the table has only one reader.
 	Read    PageReader
 	Connect func(context.Context) (_ PageReader, disconnect func(), _ error)
 	// Bound returns the end of the chunk of so many rows that follows a key, or nil if that is the last chunk.
 	Bound func(ctx context.Context, after []string, rows int) ([]string, error)
-	// Check is called after a query, with its error or nil. It fails if the table no longer has the definition of from. It may be nil.
+	// Check is called after a query, with its error or nil. It fails if the table no longer has the definition of From. It may be nil.
 	Check func(ctx context.Context, failure error) error
 	// ByBlocks says that bounds are numbers of PostgreSQL's blocks. Each chunk is then one page, which no checkpoint divides.
 	ByBlocks bool
@@ -238,7 +238,7 @@ func (p *SnapshotPage) continues() bool {
 // pace waits until the limits on the load allow for a page that was read.
 func (f *Follower) pace(ctx context.Context, p *SnapshotPage) {
 	if f.KeepAlive != nil {
-		_ = f.KeepAlive(ctx) // see follower.takeTurn
+		_ = f.KeepAlive(ctx) // a lost connection is noticed after the turn
 	}
 	limits := chunked.Limits{RowsPerSecond: f.SnapshotConfig.RowsPerSecond, BytesPerSecond: f.SnapshotConfig.BytesPerSecond}
 	f.pacer.Wait(ctx, limits.Cost(p.Rows, p.Bytes))
@@ -271,5 +271,5 @@ func (f *Follower) EstimateRows(ask func() (map[string]int64, error)) error {
 	return nil
 }
 
-// awaitWriters warns after this many rounds of 0.1 s, and then at this interval.
+// A wait for open transactions warns after this many rounds of 0.1 s, and then at this interval.
 const FirstWriterWarning, WriterWarningEvery = 30, 600

@@ -241,7 +241,7 @@ func (s *changeSplit[T]) pass(e *Item) {
 	}
 	first := s.at.Selection == "" && s.at.LSN == 0 && s.Context.Acknowledge != nil
 	s.at, s.copied.Row, s.ahead, s.bound = e.At, nil, false, false
-	if s.at.Within == nil {
+	if !s.at.divided() {
 		s.changes = 0
 	}
 	due := s.owed && s.at.complete()
@@ -260,7 +260,7 @@ func (s *changeSplit[T]) yields() bool {
 	if s.Context.HoldCheckpoint == nil {
 		return false
 	}
-	hold := s.ahead || s.at.Within != nil
+	hold := s.ahead || s.at.divided()
 	if hold && (s.overdue || s.changes > MostHeldRows) {
 		hold = s.bound || s.ahead && !s.Server.IsMySQL()
 	}
@@ -275,7 +275,7 @@ func (s *changeSplit[T]) yields() bool {
 
 // nextPoll is when an idle split is polled again. Within a transaction it must notice a checkpoint that has begun to wait.
 func (s *changeSplit[T]) nextPoll() flow.Time {
-	if s.Context.HoldCheckpoint == nil || !s.ahead && s.at.Within == nil {
+	if s.Context.HoldCheckpoint == nil || !s.ahead && !s.at.divided() {
 		return flow.MaxTime
 	}
 	return s.Context.Clock.Now().Add(flow.Duration(StatusEvery))

@@ -1,8 +1,12 @@
 package capture
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"time"
+
+	"github.com/weirstream/weir/flow"
 )
 
 // This file is the state machine of a captured table. It does no I/O and reads no clock. A backend finds out what has happened to a table,
@@ -43,6 +47,31 @@ type Cursor struct {
 	Within *PartialTransaction `json:"within,omitempty"`
 }
 
+// Includes reports whether a message was emitted: that with an index among those of a relation in the transaction with a commit LSN.
+func (c *Cursor) Includes(commit, relation uint64, index int) bool {
+	return commit < c.LSN || c.Within != nil && c.Within.Commit == commit && index < c.Within.Messages[relation]
+}
+
+// merge returns the place that includes the messages of both cursors.
+func (c Cursor) merge(other Cursor) Cursor {
+	c.LSN = max(c.LSN, other.LSN)
+	switch a, b := c.Within, other.Within; {
+	case b == nil:
+	case a == nil || a.Commit < b.Commit:
+		c.Within = b
+	case a.Commit == b.Commit:
+		c.Within = &PartialTransaction{a.Commit, map[uint64]int{}}
+		maps.Copy(c.Within.Messages, a.Messages)
+		for relation, n := range b.Messages {
+			c.Within.Messages[relation] = max(n, a.Messages[relation])
+		}
+	}
+	if c.Within != nil && c.Within.Commit < c.LSN {
+		c.Within = nil
+	}
+	return c
+}
+
 // StateOf returns the state of a table that is captured with its schema.
 func (p *Position) StateOf(id string) State {
 	switch t := p.Captured[id]; {
@@ -72,6 +101,32 @@ func (p *Position) Reload(s Snapshot) {
 	p.Schedule(s)
 }
 
+// mostRepairs is how often within an hour a table is read again because the log lacks its rows. Otherwise each write could cost a copy.
+const mostRepairs = 10
+
+// repairs counts such copies of one table.
+type repairs struct {
+	Since flow.Time `json:"since"`
+	Count int       `json:"count"`
+}
+
+// CountRepair precedes such a Reload. It fails if the table must be stopped instead.
+func (p *Position) CountRepair(id, reason string, now flow.Time) error {
+	if state := p.StateOf(id); state == Unknown || state == Queued { // that costs no further copy
+		return nil
+	}
+	r := p.Repairs[id]
+	if now >= r.Since.Add(flow.Duration(time.Hour)) {
+		r = repairs{Since: now}
+	}
+	if r.Count == mostRepairs {
+		return fmt.Errorf("it was copied %d times within an hour, because %s: remove that cause, and copy it again", r.Count, reason)
+	}
+	r.Count++
+	p.Repairs = with(p.Repairs, id, r)
+	return nil
+}
+
 // Resume ends a stop. The caller must schedule a snapshot, because changes were skipped.
 func (p *Position) Resume(id string) { p.setStopped(id, false) }
 
@@ -95,12 +150,20 @@ func (p *Position) Postpone(id string, at Cursor) {
 	p.Behind, p.Horizon = true, nil
 }
 
+// Replayed moves postponed tables up to a place, except for those that are further.
+func (p *Position) Replayed(ids []string, upTo Cursor) {
+	p.Cursors, p.WithinReplay = maps.Clone(p.Cursors), upTo.Within != nil
+	for _, id := range ids {
+		p.Cursors[id] = new(p.Cursors[id].merge(upTo))
+	}
+}
+
 // CaughtUp lets a postponed table continue with the others.
 func (p *Position) CaughtUp(id string) { p.Cursors = without(p.Cursors, id) }
 
 // Release forgets a table.
 func (p *Position) Release(id string) {
-	p.Captured = without(p.Captured, id)
+	p.Captured, p.Repairs = without(p.Captured, id), without(p.Repairs, id)
 	p.Unschedule(id)
 	p.CaughtUp(id)
 }

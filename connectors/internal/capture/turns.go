@@ -144,8 +144,8 @@ func (s *Snapshot) unblock() { s.Wait = snapshotWait{Writers: s.Wait.Writers} }
 // waits describes the postponed tables, and the snapshots that have been blocked for a while.
 func (p *Position) waits() (all []string) {
 	for id := range p.Cursors {
-		all = append(all, "the changes of "+p.Captured[id].String()+" wait for "+ErrLocked.Reason+
-			", because the log lacks large or generated values of its rows")
+		all = append(all, "the changes of "+p.Captured[id].String()+" wait for a lock on it or on a table with the same target, "+
+			"such as that of a migration, because the log lacks large or generated values")
 	}
 	slices.Sort(all)
 	for i := range p.Snapshots {

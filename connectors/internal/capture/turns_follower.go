@@ -136,7 +136,7 @@ func (f *Follower) readSnapshot(ctx context.Context, db snapshotter, i int) erro
 	return err
 }
 
-// TurnIsOver reports whether the time of the turn is up, and the log has something to read.
+// turnIsOver reports whether the time of the turn is up, and the log has something to read.
 func (f *Follower) turnIsOver(ctx context.Context, db snapshotter) (bool, error) {
 	now := timeservice.Wall{}.Nanos()
 	if now < f.Turns.endsAt {
@@ -156,7 +156,7 @@ func (f *Follower) turnIsOver(ctx context.Context, db snapshotter) (bool, error)
 
 // yieldToLog prepares the position for changes between the pages of its snapshots. read says that the turn has read some.
 func (f *Follower) yieldToLog(ctx context.Context, db snapshotter, read bool) (err error) {
-	if len(f.At.Snapshots) == 0 || !f.Turns.Yields(&f.At.Snapshots[0]) {
+	if len(f.At.Cursors) == 0 && (len(f.At.Snapshots) == 0 || !f.Turns.Yields(&f.At.Snapshots[0])) {
 		return nil
 	}
 	for i := range f.At.Snapshots {

@@ -10,6 +10,9 @@ import (
 // of such a snapshot, its transaction stays open and those changes wait in a temporary file. No checkpoint needs them: after a restore the
 // snapshot starts over, and then sees them.
 
+// mostUnspilledBytes bounds the changes that wait in memory if that file cannot be written. Beyond it, the snapshot starts over.
+const mostUnspilledBytes = 256 << 20
+
 // openSnapshot is a snapshot whose transaction outlasts its turns, and the sessions between them.
 type openSnapshot struct {
 	table string // its key in Position.Captured
@@ -40,11 +43,15 @@ func (f *Follower) withholdsChange(e *Item) bool {
 	case o.resume == nil:
 		return true
 	}
-	if err := o.changes.add(*e); err != nil {
-		f.Context.Log.Warn("the snapshot of a table without a key starts over, and all changes wait for it, because its changes cannot be "+
-			"written to a temporary file: make room, or set TMPDIR", "table", e.From.String(), "reason", err)
+	o.changes.add(*e)
+	// No checkpoint can be taken while the changes are emitted, so they have the limit of a transaction.
+	if id := e.From.Definition.ID; !f.unpaused[id] && (o.changes.failure != nil || o.changes.count > MostHeldRows) {
+		f.Context.Log.Warn("all changes wait for the rest of the snapshot of a table without a key, because it has had too many changes, "+
+			"or those cannot be written to TMPDIR", "table", e.From.String(), "changes", o.changes.count, "error", o.changes.failure)
+		f.Turns.ResumeAt, f.unpaused[id] = Place{}, true
+	}
+	if o.changes.bytes > mostUnspilledBytes {
 		o.giveUp()
-		f.Turns.ResumeAt, f.unpaused[e.From.Definition.ID] = Place{}, true
 	}
 	return true
 }
@@ -109,6 +116,9 @@ func (f *Follower) releaseChanges(ctx context.Context, table *TableSchema) error
 	return o.changes.each(func(e Item) error {
 		e.Undivided = true
 		f.full = f.Queue.push(e)
+		if f.full && f.KeepAlive != nil {
+			_ = f.KeepAlive(ctx) // a lost connection is noticed after the turn
+		}
 		return f.AwaitRoom(ctx)
 	})
 }

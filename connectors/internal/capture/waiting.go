@@ -20,6 +20,8 @@ const itemBytes = 256
 type waitingChanges struct {
 	recent  []Item
 	bytes   int // of recent
+	count   int
+	failure error // of writing the file; the later changes stay in recent
 	space   *scratch.Space
 	blocks  *scratch.Log // each has the earlier contents of recent
 	origins []*RowOrigin // see spilledChange.From
@@ -40,13 +42,12 @@ type spilledValue struct {
 	Text string
 }
 
-// add appends a change. After an error, the list can only be closed.
-func (w *waitingChanges) add(e Item) error {
-	w.recent, w.bytes = append(w.recent, e), w.bytes+itemBytes+RowBytes(e.Row)+RowBytes(e.Before)
-	if w.bytes < waitingBytes {
-		return nil
+// add appends a change.
+func (w *waitingChanges) add(e Item) {
+	w.recent, w.bytes, w.count = append(w.recent, e), w.bytes+itemBytes+RowBytes(e.Row)+RowBytes(e.Before), w.count+1
+	if w.bytes >= waitingBytes && w.failure == nil {
+		w.failure = kit.Guard(w.spill)
 	}
-	return kit.Guard(w.spill)
 }
 
 func (w *waitingChanges) spill() error {

@@ -25,8 +25,9 @@ func TestWaitingChangesSpill(t *testing.T) {
 			e.Kind, e.Row, e.Before, e.Whole, e.origin = EventDelete, nil, []*string{nil}, true, &Origin{File: "log", Row: i}
 		}
 		want = append(want, e)
-		if err := w.add(e); err != nil || len(w.recent)*itemBytes > waitingBytes {
-			t.Fatalf("%d changes are in memory: %v", len(w.recent), err)
+		w.add(e)
+		if w.failure != nil || len(w.recent)*itemBytes > waitingBytes {
+			t.Fatalf("%d changes are in memory: %v", len(w.recent), w.failure)
 		}
 	}
 	if err := w.each(func(e Item) error { got = append(got, e); return nil }); err != nil || !reflect.DeepEqual(got, want) {
@@ -34,7 +35,7 @@ func TestWaitingChangesSpill(t *testing.T) {
 	}
 }
 
-func TestSnapshotStartsOverWithoutTemporaryFiles(t *testing.T) {
+func TestSnapshotStopsYieldingWithoutTemporaryFiles(t *testing.T) {
 	missing := filepath.Join(os.Args[0], "missing") // no directory can be created below a file
 	t.Setenv("TMPDIR", missing)
 	t.Setenv("TMP", missing)
@@ -44,7 +45,7 @@ func TestSnapshotStartsOverWithoutTemporaryFiles(t *testing.T) {
 	table, closed := &TableSchema{ID: 7}, false
 	f.KeepOpen(table, func(context.Context) error { return nil }, func() { closed = true })
 	f.Push(Item{Kind: EventInsert, From: &RowOrigin{Definition: table}, Row: []*string{new(strings.Repeat("x", waitingBytes))}})
-	if !closed || !f.unpaused[table.ID] || !strings.Contains(log.String(), "TMPDIR") {
-		t.Errorf("the snapshot continues without its change; the log has %q", &log)
+	if closed || len(f.open[table.ID].changes.recent) != 1 || !f.unpaused[table.ID] || !strings.Contains(log.String(), "TMPDIR") {
+		t.Errorf("the snapshot has lost its change, or still yields; the log has %q", &log)
 	}
 }

@@ -21,11 +21,11 @@ import (
 // large table or waits for a lock looks the same to its client. So a watchdog asks the server, over a new connection,
 // whether it is working on the query.
 
-// ErrSilent is a temporary error: passing takes it for a timeout of the network.
+// ErrSilent is a temporary error: Temporary takes it for a timeout of the network.
 var ErrSilent = fmt.Errorf("the connection is silent: %w", os.ErrDeadlineExceeded)
 
 const (
-	// SilentChecks is how many checks in a row must find a connection silent. They are a third of Server.silenceLimit
+	// SilentChecks is how many checks in a row must find a connection silent. They are a third of Server.SilenceLimit
 	// apart.
 	SilentChecks = 2
 	// maxDoublings is how often in a row a watchdog doubles its patience, from a minute to about four hours. The server

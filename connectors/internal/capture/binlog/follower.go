@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// binlogHeartbeats is how many heartbeats an idle server sends within Server.silenceLimit, after which it counts as
+	// binlogHeartbeats is how many heartbeats an idle server sends within Server.SilenceLimit, after which it counts as
 	// gone.
 	binlogHeartbeats = 12
 	// binlogAhead is how many decoded events, of about 8 KB each, may wait for the follower.
@@ -49,7 +49,7 @@ type follower struct {
 	hasGTIDs           bool
 	slab               capture.RowSlab
 
-	gtids    protocol.GTIDSet // at.GTIDs, parsed
+	gtids    protocol.GTIDSet // At.GTIDs, parsed
 	here     capture.Place    // the end of the current event
 	decoders map[string]*rowDecoder
 	labels   map[string]*string // see exactLabel

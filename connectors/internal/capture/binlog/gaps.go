@@ -7,6 +7,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/timeservice"
 )
 
 const unknownLayout = "DDL on it was not logged or could not be followed, and it has been altered or dropped since"
@@ -19,6 +20,9 @@ func (f *follower) noteGap(name capture.QualifiedName, reason string) {
 // miss is lose for inserts, updates or deletes that the log lacks.
 func (f *follower) miss(ctx context.Context, name capture.QualifiedName, what string) error {
 	f.noteGap(name, what)
+	if err := f.countRepair(name, what); err != nil {
+		return f.stop(name, err)
+	}
 	return f.lose(ctx, name, what)
 }
 
@@ -28,8 +32,19 @@ func (f *follower) reloadPartial(ctx context.Context, h *replication.EventHeader
 	if f.Logs() {
 		f.noteGap(nameOf(e.Table), reason)
 	}
+	if err := f.countRepair(nameOf(e.Table), reason); err != nil {
+		return f.stop(nameOf(e.Table), err)
+	}
 	if err := f.reload(ctx, nameOf(e.Table), reason); err != nil {
 		return err
 	}
 	return f.sendSkippedDeletes(ctx, h, e)
+}
+
+// countRepair fails if a table has been copied too often for changes that the log lacks.
+func (f *follower) countRepair(name capture.QualifiedName, reason string) error {
+	if f.Options == nil || !f.selects(name) {
+		return nil
+	}
+	return f.At.CountRepair(f.id(name), reason, timeservice.Wall{}.Now())
 }

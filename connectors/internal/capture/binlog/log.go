@@ -81,7 +81,7 @@ func (f *follower) saveCounts() {
 	if f.emitted.after != f.Saved {
 		return
 	}
-	at := *f.Saved // f.at may have changes of tables whose events are still held
+	at := *f.Saved // f.At may have changes of tables whose events are still held
 	at.Within = f.countsWith(f.emitted.counted)
 	f.Saved = &at
 	f.Push(capture.Item{At: f.Saved})

@@ -333,7 +333,7 @@ func (f *follower) postponeForLog(ctx context.Context, name capture.QualifiedNam
 	return f.savePosition(ctx)
 }
 
-// StartOver replaces the first pending snapshot s, which cannot continue, by one from the first row.
+// startOver replaces the first pending snapshot s, which cannot continue, by one from the first row.
 func (f *follower) startOver(s capture.Snapshot) {
 	f.hold(capture.EventReload, f.At.Captured[s.Table].Definition, nil)
 	f.At.Unschedule(s.Table)

@@ -97,7 +97,7 @@ func (d *rowDecoder) hasPartialValues(rows [][]any) bool {
 	return false
 }
 
-// RepairLater has the rows of an event read from the table at the end of its transaction.
+// repairLater has the rows of an event read from the table at the end of its transaction.
 func (f *follower) repairLater(ctx context.Context, d *rowDecoder, e *replication.RowsEvent) error {
 	keys := &rowDecoder{RowOrigin: d.RowOrigin, columns: slices.Clone(d.columns)}
 	for i := range keys.columns {

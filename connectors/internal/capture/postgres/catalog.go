@@ -64,9 +64,10 @@ type pgTable struct {
 	unused    []int // see CaptureConfig.Reads
 	reloading bool  // see Position.Queued
 	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
-	births     map[uint64]birth
-	unreadable bool
-	gone       bool // a look-up has found that it was dropped
+	births       map[uint64]birth
+	unreadable   bool
+	gone         bool // a look-up has found that it was dropped
+	comparedWith int  // how many tables were postponed when it was last found to share no target with them
 
 	definitions       map[string]pgDefinition // nil until they are needed
 	warnedOfGenerated bool

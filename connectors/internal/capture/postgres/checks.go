@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/internal/dbserver"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // Each table is checked before it is published, and again whenever the catalog changes. With CaptureConfig.StopsTables, a captured table
@@ -124,7 +125,15 @@ func (f *follower) reloadUnidentified(ctx context.Context, t *pgTable) error {
 		f.unidentified = map[uint64]bool{}
 	}
 	f.unidentified[t.OID] = true
-	return f.reloadNow(ctx, t, "the log has a change that does not identify its row")
+	return f.repair(ctx, t, "the log has a change that does not identify its row")
+}
+
+// repair reads a table again for changes that cannot be applied, or stops it if that has happened too often.
+func (f *follower) repair(ctx context.Context, t *pgTable, reason string) error {
+	if err := f.At.CountRepair(t.id(), reason, timeservice.Wall{}.Now()); err != nil && f.stopsTables() {
+		return f.tableFailed(ctx, t, err)
+	}
+	return f.reloadNow(ctx, t, reason)
 }
 
 // whyUnidentified says why the log's changes of a table would not say which row they concern. It is empty if they do.

@@ -42,10 +42,7 @@ type follower struct {
 
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
 
-	// See postpone.go.
-	replays  string   // the ID of the table that this session replays, or ""
-	unlocked []string // the postponed tables that are replayed next
-	locksDue bool     // their locks are to be looked at after the current transaction
+	replay replay
 
 	holder  slotHolder
 	oldSlot bool // the job has no state, and reads a slot that has changes from before its start
@@ -91,6 +88,9 @@ func (f *follower) connect(ctx context.Context, replication bool) (*pgconn.PgCon
 	}
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, f.Server.SilenceLimit())
 	conn, err := pgconn.ConnectConfig(ctx, c)
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && strings.HasPrefix(pg.Message, "unsupported startup parameter") {
+		return nil, fmt.Errorf("%v is a connection pooler (%s): give the source the host and the port of PostgreSQL itself", f.Server, pg.Message)
+	}
 	if err != nil || majorVersion(conn.ParameterStatus("server_version")) < pgTransactionTimeoutSince {
 		return conn, err
 	}
@@ -105,27 +105,27 @@ func (f *follower) connect(ctx context.Context, replication bool) (*pgconn.PgCon
 
 // session runs until there is an error.
 func (f *follower) session(ctx context.Context) (err error) {
-	f.replays = ""
 	f.Impatient = false // the first publication must wait for its tables
 	if f.db, err = f.connect(ctx, false); err != nil {
 		return err
 	}
 	defer func() { _ = f.db.Close(ctx) }() // the session has ended, and its error is returned
 	f.log, f.decoding, f.KeepAlive = nil, decoding{relations: map[uint64][]pgRelation{}, emitted: map[uint64]int{}}, nil
+	f.labels = map[pgLabel]bool{}
 	if err := f.endOldSender(ctx); err != nil {
 		return err
 	}
 	if err := f.checkHolder(ctx); err != nil {
 		return err
 	}
-	if err = f.prepare(ctx); err == nil {
+	if err = f.prepare(ctx); err == nil && !f.replaying() {
 		err = f.Recopy(ctx)
 	}
 	f.Impatient = f.Turns.All
 	if err == nil && f.Impatient {
 		err = f.execute(ctx, "SET lock_timeout = '"+pgImpatience+"'")
 	}
-	if err == nil {
+	if err == nil && !f.replaying() {
 		err = f.ReadSnapshots(ctx, f, false)
 	}
 	if err == nil && f.SnapshotOnly {
@@ -147,9 +147,9 @@ func (f *follower) session(ctx context.Context) (err error) {
 	f.sender, f.quiet = f.log.PID(), 0
 	conn := f.log.Conn()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	f.KeepAlive, f.replays, f.locksDue = f.status, f.nextReplay(), false
+	f.KeepAlive = f.status
 	err = f.write(&pgproto3.Query{String: fmt.Sprintf(`START_REPLICATION SLOT "%s" LOGICAL %s (proto_version '1', publication_names '%s')`,
-		f.Slot, lsnText(f.cursor().LSN), strings.ReplaceAll(dbserver.Enclose(`"`, f.Publication), "'", "''"))})
+		f.Slot, lsnText(f.readUpTo()), strings.ReplaceAll(dbserver.Enclose(`"`, f.Publication), "'", "''"))})
 	for err == nil {
 		err = f.receive(ctx)
 	}
@@ -240,7 +240,7 @@ func (f *follower) write(m pgproto3.FrontendMessage) error {
 // status tells the server how far its log was received, and how much of it may be discarded. It asks a quiet server to
 // reply.
 func (f *follower) status(ctx context.Context) error {
-	f.locksDue = true
+	f.replay.pollDue = true
 	if f.statuses++; f.statuses%catalogEvery == 0 {
 		f.checkDue = true
 		if err := f.checkSlot(ctx); err != nil {
@@ -252,7 +252,7 @@ func (f *follower) status(ctx context.Context) error {
 
 func (f *follower) sendStatus() error {
 	b, durable := []byte{'r'}, f.Durable.Load()
-	for _, n := range []uint64{f.cursor().LSN, durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
+	for _, n := range []uint64{f.readUpTo(), durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	var reply byte
@@ -309,7 +309,7 @@ func (f *follower) receive(ctx context.Context) error {
 				err = f.betweenTransactions(ctx)
 			}
 		case *pgproto3.NoticeResponse:
-			if m.Routine == "LoadPublications" && f.replays == "" {
+			if m.Routine == "LoadPublications" && !f.replaying() {
 				err = f.publicationMissed(ctx)
 			}
 		case *pgproto3.ErrorResponse:
@@ -330,7 +330,7 @@ func (f *follower) receive(ctx context.Context) error {
 // betweenTransactions ends the session if the catalog has changed, a copy was requested or a postponed table can be replayed. It also
 // gives the snapshots their turn.
 func (f *follower) betweenTransactions(ctx context.Context) error {
-	if f.inside || f.replays != "" {
+	if f.inside || f.replaying() {
 		return nil
 	}
 	if err := f.pollLocks(ctx); err != nil {

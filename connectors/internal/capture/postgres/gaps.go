@@ -89,7 +89,7 @@ func (f *follower) publicationMissed(ctx context.Context) error {
 // skipUnpublished handles the refusal of earlier versions to decode such changes: the next session begins after them. That is no gap if
 // they precede the first snapshots of all tables.
 func (f *follower) skipUnpublished(ctx context.Context) error {
-	if f.replays != "" { // an earlier session has recorded this gap
+	if f.replaying() { // an earlier session has recorded this gap
 		return f.advanceReplay(ctx, f.At.LSN)
 	}
 	f.inside, f.At.Within = false, nil

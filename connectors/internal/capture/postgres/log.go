@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// This file has PostgreSQL's part of log.go: which changes a first copy stands for, and which tables need none.
+// This file has PostgreSQL's part of capture/log.go: which changes a first copy stands for, and which tables need none.
 
 // birth says whether the log has all rows of a table or a partition that the position does not have yet.
 type birth uint8
@@ -102,7 +102,7 @@ func (f *follower) meet(ctx context.Context, oid uint64, name capture.QualifiedN
 	if selected && !isPartition && f.At.Ages.IsNew(oid) {
 		f.Context.Log.Warn("the log has changes of a new table that has been dropped or renamed since, or cannot be captured: "+
 			"they are not emitted", "table", name.String())
-		f.At.NoteMissed(name, f.committed)
+		f.NoteMissed(name, nil, f.committed)
 	}
 	f.At.Ages.Know(oid)
 	return nil

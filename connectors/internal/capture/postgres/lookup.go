@@ -31,7 +31,11 @@ func (f *follower) fillIn(ctx context.Context, r *pgRelation, logged message, ro
 	if f.Impatient && lockTimedOut(err) {
 		return false, capture.ErrLocked
 	}
-	if err == nil && !found && f.Logs() {
+	switch t := r.table; {
+	case err != nil || found || t.Definition == nil:
+	case t.gone || f.At.Captured[t.id()].DroppedBy != 0:
+		f.NoteMissed(t.QualifiedName, t.Definition, f.committed)
+	case f.Logs():
 		f.NoteGap(r.table.id(), lsnText(f.change), "the log lacks a large value of an updated row, which was gone when it was looked up "+
 			"(set REPLICA IDENTITY FULL on the table to prevent that)")
 	}

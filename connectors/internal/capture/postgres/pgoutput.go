@@ -34,6 +34,7 @@ type decoding struct {
 
 	relations map[uint64][]pgRelation // empty for a relation that is not captured
 	lookUps   lookUpBatch
+	labels    map[pgLabel]bool // those that the catalog has had
 }
 
 // message reads the fields of a message. Reading past its end sets short and returns zeros.
@@ -133,7 +134,7 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 	switch kind := m.number(1); kind {
 	case 'B':
 		f.begin(m)
-		if f.replays != "" && f.commit >= f.At.LSN {
+		if f.replaying() && f.commit >= f.At.LSN {
 			return f.advanceReplay(ctx, f.commit)
 		}
 	case 'C':
@@ -145,7 +146,7 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 			return err
 		}
 		f.inside = false
-		if f.replays == "" {
+		if !f.replaying() {
 			f.At.Committed = f.committed
 		}
 		return f.reach(ctx, m.number(8))
@@ -182,7 +183,7 @@ func (f *follower) begin(m *message) {
 	f.commit, f.committed, f.xid = m.number(8), postgresEpoch+flow.Time(m.number(8)/1000), uint32(m.number(4))
 	f.inside, f.visible, f.messages, f.repeated, f.lookUps.gathers = true, false, 0, nil, false
 	clear(f.emitted)
-	if w := f.cursor().Within; w != nil && w.Commit == f.commit {
+	if w := f.At.Within; w != nil && w.Commit == f.commit {
 		maps.Copy(f.emitted, w.Messages)
 		f.repeated = maps.Clone(w.Messages)
 	}
@@ -200,8 +201,8 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 	}
 	for i := range relations {
 		r := &relations[i]
-		if f.skips(r.table) {
-			continue
+		if len(f.At.Cursors) > 0 && f.passesOver(r) { // only Capture postpones, and it has one table for a relation
+			return nil
 		}
 		if f.ignores(r.table, oid) {
 			if !r.keyed || !f.overwrites(r.table) {
@@ -210,11 +211,9 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 			r = new(*r)
 			r.early = true // only its deletes count
 		}
-		err := handle(r)
-		if err != nil && errors.Is(err, capture.ErrLocked) {
-			err = f.postpone(r.table)
-		}
-		if err != nil {
+		if err := handle(r); errors.Is(err, capture.ErrLocked) {
+			return f.metLock(r.table)
+		} else if err != nil {
 			return err
 		}
 	}
@@ -242,10 +241,10 @@ func (f *follower) ignores(t *pgTable, oid uint64) bool {
 
 // markWithin passes on a position within the current transaction. It does not wait for room.
 func (f *follower) markWithin() {
-	if f.replays == "" {
+	if !f.replaying() {
 		f.At.Within = f.within()
 	} else {
-		f.At.Postpone(f.replays, capture.Cursor{LSN: f.cursor().LSN, Within: f.within()})
+		f.At.Replayed(f.replay.tables, capture.Cursor{LSN: f.replay.lsn, Within: f.within()})
 	}
 	f.Saved = new(f.At)
 	f.Push(capture.Item{At: f.Saved})
@@ -253,9 +252,9 @@ func (f *follower) markWithin() {
 
 // reach advances the position, unless a transaction is open.
 func (f *follower) reach(ctx context.Context, lsn uint64) error {
-	if f.inside || lsn <= f.cursor().LSN {
+	if f.inside || lsn <= f.readUpTo() {
 		return nil
-	} else if f.replays != "" {
+	} else if f.replaying() {
 		return f.advanceReplay(ctx, lsn)
 	}
 	f.At.LSN = lsn
@@ -356,10 +355,15 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	if slices.Contains(row, capture.Omitted) {
 		found, err = f.fillIn(ctx, r, logged, row)
 	}
+	if err == nil && found && r.enums != nil {
+		if err = f.checkLabels(ctx, r, row); t.reloading && !f.Logs() && !f.overwrites(t) {
+			return err
+		}
+	}
 	if err != nil {
 		return err
 	}
-	if moved && (t.Definition == nil || !found) {
+	if moved && (t.Definition == nil || !found && !t.gone) {
 		f.emit(t, capture.EventDelete, nil, old)
 	}
 	switch {

@@ -42,6 +42,7 @@ type pgRelation struct {
 	early  bool     // these rows precede the table's first snapshot
 	keyed  bool     // their old rows have the key of the table as it is now
 	logged []pgLoggedColumn
+	enums  []int // see enumsOf
 }
 
 // tuple reads a row.
@@ -59,14 +60,16 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 // describe handles a Relation message.
 func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
-	if err == nil && f.Logs() && f.tables[oid] == nil && f.replays == "" {
+	if err == nil && f.Logs() && f.tables[oid] == nil && !f.replaying() {
 		err = f.meet(ctx, oid, d.QualifiedName, tables != nil)
 	}
-	tables = slices.DeleteFunc(slices.Clone(tables), f.skips)
 	relations := make([]pgRelation, len(tables))
 	for i := 0; err == nil && i < len(tables); i++ {
 		t := tables[i]
 		relations[i] = pgRelation{oid: oid, table: t, names: d.names, places: tuplePlaces(t.Of.Columns, d.names), early: f.At.AwaitsFirst(t.id())}
+		if f.skips(t) {
+			continue
+		}
 		if f.overwrites(t) {
 			relations[i].locate(d, oid != t.OID) // its columns may have been renamed or added since
 		}
@@ -74,6 +77,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		err = f.checkLogged(ctx, t, oid, d.names)
 		if err == nil && t.Definition != nil && (!t.reloading || f.Logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
+		}
+		if err == nil {
+			relations[i].enums, err = f.enumsOf(ctx, &relations[i])
 		}
 	}
 	f.relations[oid] = relations
@@ -98,7 +104,11 @@ func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescript
 	if err != nil || known {
 		return err
 	}
-	return f.reloadNow(ctx, t, "the log has rows with columns or a key that it had only in between")
+	const reason = "the log has rows with columns or a key that it had only in between"
+	if exact { // no migration has changed its columns
+		return f.repair(ctx, t, reason)
+	}
+	return f.reloadNow(ctx, t, reason)
 }
 
 // locate finds the table's columns in a description, by their present and former names. exact says that it has the table's

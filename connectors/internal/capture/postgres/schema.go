@@ -117,8 +117,14 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 	if err := f.dateRelations(ctx); err != nil {
 		return err
 	}
+	free, err := f.replayable(ctx)
+	if err != nil {
+		return err
+	}
 	switch {
 	case digest == f.At.Catalog:
+	case free != nil && (!f.adopts || !f.replaying()): // the catalog may lack these tables, so only their replay may ask for it
+		clear(f.met)
 	case f.adopts || f.At.Selection == "" || f.SnapshotDue():
 		gone, err := f.findGone(ctx)
 		if err == nil {
@@ -133,6 +139,7 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		f.adoptAt = now
 	}
 	f.adopts = false
+	f.beginReplay(free)
 	tables = nil
 	for _, id := range f.At.CapturedIDs() {
 		if !f.At.Captured[id].Stopped {
@@ -210,6 +217,7 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 			continue
 		}
 		f.Push(capture.Item{Kind: capture.EventDrop, Gone: gone[id], From: &capture.RowOrigin{Definition: f.At.Captured[id].Definition}})
+		f.abandonPostponed(id)
 		f.At.Release(id)
 	}
 	for _, t := range kept {
@@ -285,7 +293,7 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 			f.scheduleNew(t, oid, now)
 		}
 	}
-	if lost := old.PartitionsNotIn(&t.PostgresTable); lost != nil && f.Logs() {
+	if lost := old.PartitionsNotIn(&t.PostgresTable); lost != nil && (f.Logs() || f.At.StateOf(t.id()) == capture.Postponed) {
 		history.Partitions, history.Until = slices.Concat(history.Partitions, lost), now
 	}
 	if reflect.DeepEqual(t.Definition, old.Definition) {

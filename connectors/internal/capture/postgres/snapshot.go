@@ -96,7 +96,7 @@ func (f *follower) snapshot(ctx context.Context, s capture.Snapshot, t *pgTable)
 	return f.CopyTable(ctx, scan)
 }
 
-// keyRange continues a condition with the keys above after, up to and including UpTo, and with their order. Either may be nil.
+// keyRange continues a condition with the keys above after, up to and including upTo, and with their order. Either may be nil.
 func (t *pgTable) keyRange(after, upTo []string) (text string, args []string) {
 	columns, _ := t.keyLists()
 	compare := func(operator string, key []string) {
