@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Limits of committing: how often a commit is tried before the job fails, and the pause between two tries, in
@@ -40,6 +41,7 @@ type Sink struct {
 	in        InputPort
 	start     func(ctx *Context, wc connectors.WriterContext, states [][]byte) (writer, error) // fills in the input
 	commits   func(wc connectors.WriterContext) (connectors.Committer, error)
+	openState func(*keyed.Store) error // nil unless the sink is a statefulSink
 	ctx       *Context
 	writer    writer
 	committer connectors.Committer
@@ -81,9 +83,21 @@ type writer interface {
 	Close() error
 }
 
+// statefulSink is a sink with one subtask that keeps more than fits into the states of a writer.
+type statefulSink[T any] interface {
+	// WithState opens the sink's containers, and returns the sink whose writer uses them.
+	WithState(*keyed.Store) (connectors.Sink[T], error)
+}
+
 // NewSink returns a sink operator.
 func NewSink[T any](sink connectors.Sink[T]) *Sink {
 	in, s := new(Input[T]), new(Sink)
+	if stateful, ok := sink.(statefulSink[T]); ok {
+		s.openState = func(store *keyed.Store) (err error) {
+			sink, err = stateful.WithState(store)
+			return err
+		}
+	}
 	start := func(ctx *Context, wc connectors.WriterContext, states [][]byte) (writer, error) {
 		w, err := sink.Writer(wc, states)
 		if err != nil {
@@ -157,6 +171,11 @@ func (s *Sink) Ports() ([]InputPort, []OutputPort) { return []InputPort{s.in}, n
 
 func (s *Sink) Open(ctx *Context) error {
 	s.ctx, s.retryAt, s.flushAt = ctx, flow.MaxTime, flow.MaxTime
+	if s.openState != nil {
+		if err := s.openState(ctx.State()); err != nil {
+			return err
+		}
+	}
 	return ctx.connect(func() error { return s.noted(s.open(ctx)) })
 }
 
