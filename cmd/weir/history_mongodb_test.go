@@ -151,7 +151,7 @@ func (m *mongoHistory) rename(from, to string) error {
 
 func (m *mongoHistory) change(rng *rand.Rand) (string, error) {
 	ctx, renamed, dropped := context.Background(), m.tables[pickOne(rng, renamedTables...)], m.tables[pickOne(rng, droppedTables...)]
-	replaced := tableState{target: "gaps", name: "gaps_a", ddl: true, recopies: true}
+	replaced := tableState{target: "gaps", name: "gaps_a", ddl: true, recopies: true, unlogged: true}
 	switch n := rng.IntN(30); {
 	case n < 6 && dropped.name == "":
 		return "create " + dropped.target, m.create(dropped.target)
@@ -159,7 +159,7 @@ func (m *mongoHistory) change(rng *rand.Rand) (string, error) {
 		return "drop " + dropped.target, m.done(tableState{target: dropped.target, ddl: true}, m.db.Collection(dropped.name).Drop(ctx))
 	case n <= 2:
 		name := renamed.target + map[byte]string{'a': "_b", 'b': "_a"}[renamed.name[len(renamed.name)-1]]
-		next := tableState{target: renamed.target, name: name, ddl: true, recopies: true}
+		next := tableState{target: renamed.target, name: name, ddl: true, recopies: true, restarts: true}
 		return "rename to " + name, m.done(next, m.rename(renamed.name, name))
 	case n == 3:
 		return "replace gaps_a", m.done(replaced, cmp.Or(m.fill("staging", m.bases["gaps"]+rng.IntN(16)), m.rename("staging", "gaps_a")))

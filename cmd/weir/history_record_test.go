@@ -19,7 +19,7 @@ import (
 type historyException struct {
 	sink     string // "" for all
 	archives bool   // it is only for the behaviors lenient and ignore
-	table    string // "" for any in MongoDB that was renamed before its first comparison
+	table    string
 
 	unselected bool   // the job leaves the table out
 	stop       string // the job may stop the table, with these words
@@ -30,21 +30,12 @@ type historyException struct {
 var historyExceptions = []historyException{
 	// Without a key, an update or a delete stops a table in Elasticsearch.
 	{sink: "elasticsearch", table: "keyless", unselected: true},
-	// An interrupted first snapshot of a table without a key cannot be repeated in a topic.
-	{sink: "kafka", table: "keyless", stop: "has no key by which its messages would replace the earlier ones"},
-	// PostgreSQL does not log a large value that an update leaves unchanged. It is looked up later, when its row may be gone.
-	{sink: "kafka", table: "large", unselected: true},
 	// The table "gaps" is revoked for a while, or replaced as a whole. Its new snapshot takes the place of the changes.
-	{sink: "kafka", table: "gaps", gaps: true},
-	// A collection that is renamed during its first snapshot starts over.
-	{sink: "kafka", gaps: true},
 	{archives: true, table: "gaps", gaps: true, stop: "it was stopped before"},
 }
 
 func (e historyException) applies(j *historyJob, table string) bool {
-	t := j.h.tables[table]
-	early := e.table == "" && t != nil && t.movedEarly && strings.HasPrefix(j.h.name, "mongodb")
-	return (e.table == table || early) && (e.sink == "" || e.sink == j.name) && (!e.archives || j.h.archives())
+	return e.table == table && (e.sink == "" || e.sink == j.name) && (!e.archives || j.h.archives())
 }
 
 // Some tables are renamed, and others are dropped: a target refuses to mix a new table with one that was dropped under another name.
@@ -110,6 +101,8 @@ type tableState struct {
 	recopies  bool   // the statement may make a job copy the table
 	complete  bool   // it is new, and a log is promised all of its changes
 	forgotten bool   // it is dropped, and a job that has not met it cannot tell its changes
+	unlogged  bool   // a job cannot read the changes around it from the log
+	restarts  bool   // it makes a first snapshot start over
 	column    string // the column that the statement has added or converted
 	renamed   string // the new name of a column
 }
@@ -126,13 +119,14 @@ type rowChange struct {
 // tableRecord is the past of the tables that have had one target. They do not share keys.
 type tableRecord struct {
 	tableState
-	past       map[string][]rowChange
-	changedAt  map[string]int // by column: the version at its last DDL
-	renamedAt  map[string]int
-	unsettled  map[int]bool // the rounds in which a copy of it may have been pending
-	followed   bool         // its changes are promised to a log
-	met        bool         // it has been compared
-	movedEarly bool         // it was renamed before that
+	past      map[string][]rowChange
+	changedAt map[string]int // by column: the version at its last DDL
+	renamedAt map[string]int
+	unsettled map[int]bool    // the rounds in which a copy of it may have been pending
+	followed  bool            // its changes are promised to a log
+	met       bool            // it has been compared
+	copiedIn  map[int]bool    // the rounds in which the source could not report all of its changes
+	removed   map[string]bool // the keys that a truncation or a drop has removed, which a log is told to ignore
 }
 
 // record holds the states that the source's tables have had during a history.
@@ -164,12 +158,13 @@ func (r *record) add(states ...tableState) {
 		t := r.tables[s.target]
 		if t == nil {
 			t = &tableRecord{past: map[string][]rowChange{}, changedAt: map[string]int{}, renamedAt: map[string]int{}, unsettled: map[int]bool{}}
+			t.copiedIn, t.removed = map[int]bool{}, map[string]bool{}
 			r.tables[s.target] = t
 		}
 		if t.name == "" {
 			t.followed, t.met, s.recopies = s.complete, false, true
 		}
-		t.movedEarly = t.movedEarly || !t.met && t.name != "" && s.name != "" && s.name != t.name
+		t.copiedIn[r.round] = t.copiedIn[r.round] || s.unlogged || !t.met && t.name != "" && s.restarts
 		if s.recopies { // a comparison may succeed before a copy that changes nothing
 			t.unsettled[r.round], t.unsettled[r.round+1] = true, true
 		}
@@ -181,6 +176,7 @@ func (r *record) add(states ...tableState) {
 			}
 			if after[key] == nil && s.ddl {
 				t.past[key] = append(t.past[key], rowChange{round: r.round})
+				t.removed[key] = t.removed[key] || !s.unlogged
 			} else if after[key] == nil {
 				t.past[key], r.changes = append(t.past[key], rowChange{nil, len(rows), "d", r.round, t.followed}), r.changes+1
 			}
@@ -235,7 +231,7 @@ func (j *historyJob) check(name string) error {
 	}
 	if j.sink.messages != nil {
 		messages, err := j.sink.messages(j.h.name, name)
-		return cmp.Or(err, c.checkLog(messages))
+		return cmp.Or(err, c.checkLog(messages), c.checkSum(messages))
 	}
 	columns, rows, err := j.sink.read(j.h.name, name)
 	switch {
@@ -371,20 +367,24 @@ func describePast(past []rowChange) (text []string) {
 type historyMessage struct {
 	op            string
 	before, after historyRow
+	correction    bool
 }
 
 func (m historyMessage) String() string { return fmt.Sprint(m.op, m.after.version()) }
 
-// repeats reports whether a message is a row of a later copy.
-func (m historyMessage) repeats() bool { return m.op == "u" && maps.Equal(m.before, m.after) }
+// repeats reports whether a message comes from a later copy.
+func (m historyMessage) repeats() bool {
+	return m.correction || m.op == "u" && maps.Equal(m.before, m.after)
+}
 
 // checkLog checks that a topic has the changes of each key once and in order, and the updates of all keys in the source's order.
 func (c targetCheck) checkLog(messages []historyMessage) error {
 	var faults []error
 	changes, last, newest := map[string][]historyMessage{}, map[string]historyRow{}, 0
+	corrected := map[string]bool{}
 	for _, m := range messages {
 		key := cmp.Or(m.after.key(), m.before.key())
-		last[key] = m.after
+		last[key], corrected[key] = m.after, corrected[key] || m.correction
 		existed := func(row historyRow) bool {
 			return slices.ContainsFunc(c.past[key], func(p rowChange) bool { return p.row != nil && p.row.version() == row.version() })
 		}
@@ -403,11 +403,11 @@ func (c targetCheck) checkLog(messages []historyMessage) error {
 	present := byKey(c.rows)
 	for key, past := range c.past {
 		switch {
-		case !c.gaps && !c.explains(past, changes[key]):
+		case !c.explains(past, changes[key]) && !c.explainsWithCopy(past, changes[key], corrected[key]):
 			faults = append(faults, fmt.Errorf("key %s: got %v, want %v; the last row is %.60v", key, changes[key], describePast(past), last[key]))
 		case present[key] != nil && c.target != "keyless" && c.differs(last[key], present[key][0], c.changedAt):
 			faults = append(faults, fmt.Errorf("key %s: the last row is %.60v, want %.60v", key, last[key], present[key][0]))
-		case !c.gaps && past[len(past)-1].op == "d" && last[key] != nil:
+		case past[len(past)-1].op == "d" && last[key] != nil:
 			faults = append(faults, fmt.Errorf("key %s: %.60v follows its delete", key, last[key]))
 		}
 	}
@@ -420,7 +420,7 @@ func (c targetCheck) explains(past []rowChange, messages []historyMessage) bool 
 		var want []historyMessage
 		var row historyRow
 		for i, change := range past {
-			m := historyMessage{change.op, row, change.row}
+			m := historyMessage{op: change.op, before: row, after: change.row}
 			if row = change.row; i == seen-1 && row != nil {
 				m.op, m.before = "c", nil
 			} else if i < seen {
@@ -436,6 +436,68 @@ func (c targetCheck) explains(past []rowChange, messages []historyMessage) bool 
 		}
 	}
 	return false
+}
+
+// explainsWithCopy is explains for a key of which a later copy may stand for some changes: those that were not promised, if it has got a
+// correction, and those that the source could not report. All others must be there, and none twice.
+func (c targetCheck) explainsWithCopy(past []rowChange, messages []historyMessage, corrected bool) bool {
+	var row historyRow
+	for i, change := range past {
+		want := historyMessage{op: change.op, before: row, after: change.row}
+		row = change.row
+		// PostgreSQL does not log a large value that an update leaves unchanged. It is looked up later, when its row may be gone.
+		lost := c.target == "large" && len(row["note"]) > 2000 && slices.ContainsFunc(past[i:], func(p rowChange) bool { return p.row == nil })
+		optional := lost || c.copiedIn[max(change.round, 1)] || !change.promised && (corrected || c.target == "keyless" || c.target == "large")
+		for range change.copies {
+			switch {
+			case len(messages) > 0 && c.sameMessage(messages[0], want),
+				len(messages) > 0 && optional && row != nil && c.sameMessage(messages[0], historyMessage{op: "c", after: row}):
+				messages = messages[1:]
+			case !optional:
+				return false
+			}
+		}
+	}
+	return len(messages) == 0
+}
+
+// checkSum adds the new row and retracts the old row of each message, and compares the result with the table in the columns that every
+// message has. A message without its old values replaces the row of its key.
+func (c targetCheck) checkSum(messages []historyMessage) error {
+	sums := map[string]map[string]int{} // by key and row
+	add := func(row historyRow, n int) {
+		if row == nil {
+			return
+		} else if sums[row.key()] == nil {
+			sums[row.key()] = map[string]int{}
+		}
+		text := row["document"]
+		for _, name := range lastingColumns {
+			if c.target != "keyless" || c.changedAt[name] == 0 { // DDL on a table without a key only leads to a warning
+				text += row[name] + "|"
+			}
+		}
+		sums[row.key()][text] += n
+	}
+	for _, m := range messages {
+		if m.op != "c" && m.before.version() == 0 {
+			delete(sums, cmp.Or(m.after.key(), m.before.key()))
+		} else {
+			add(m.before, -1)
+		}
+		add(m.after, 1)
+	}
+	for _, row := range c.rows {
+		add(row, -1)
+	}
+	var faults []error
+	for key, sum := range sums {
+		maps.DeleteFunc(sum, func(_ string, n int) bool { return n == 0 })
+		if len(sum) > 0 && !c.removed[key] {
+			faults = append(faults, fmt.Errorf("key %s, after %s: the sum is off by %.200s", key, describePast(c.past[key]), fmt.Sprint(sum)))
+		}
+	}
+	return firstFaults(faults)
 }
 
 // sameMessage accepts an old row that has only its key, or is missing in an update.
@@ -456,12 +518,14 @@ func TestHistoryChecks(t *testing.T) {
 	r.add(state(false, row(1, 3), row(2, 1)), state(false, row(1, 3)), state(true), state(false, row(3, 4)))
 	mirror, archive := targetCheck{tableRecord: r.tables["t"]}, targetCheck{tableRecord: r.tables["t"], archive: true}
 	all := []historyMessage{
-		{"c", nil, row(1, 1)}, {"u", row(1, 1), row(1, 2)}, {"c", nil, row(2, 1)}, {"u", nil, row(1, 3)}, {"d", row(2, 1), nil},
-		{"c", nil, row(3, 4)},
+		{"c", nil, row(1, 1), false}, {"u", row(1, 1), row(1, 2), false}, {"c", nil, row(2, 1), false},
+		{"u", nil, row(1, 3), false}, {"d", row(2, 1), nil, false}, {"c", nil, row(3, 4), false},
 	}
 	for name, err := range map[string]error{
 		"a mirror": mirror.checkRows([]historyRow{row(3, 4)}), "an archive": archive.checkRows([]historyRow{row(1, 3), row(3, 4)}),
-		"a log": mirror.checkLog(all), "a later snapshot": mirror.checkLog(slices.Concat([]historyMessage{{"c", nil, row(1, 2)}}, all[2:])),
+		"a sum":            mirror.checkSum(all),
+		"a log":            mirror.checkLog(all),
+		"a later snapshot": mirror.checkLog(slices.Concat([]historyMessage{{"c", nil, row(1, 2), false}}, all[2:])),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -474,9 +538,11 @@ func TestHistoryChecks(t *testing.T) {
 		"an outdated row":   archive.checkRows([]historyRow{row(1, 2), row(3, 4)}),
 		"a missed delete":   archive.checkRows([]historyRow{row(1, 3), row(2, 1), row(3, 4)}),
 		"a withheld column": archive.checkColumns([]string{"id", "v", withheldColumn}),
+		"a doubled row":     mirror.checkSum(append(slices.Clone(all), historyMessage{"c", nil, row(3, 4), true})),
+		"a row too many":    mirror.checkSum(slices.Delete(slices.Clone(all), 4, 5)),
 		"a lost change":     mirror.checkLog(slices.Delete(slices.Clone(all), 1, 2)),
 		"a repeated change": mirror.checkLog(slices.Insert(slices.Clone(all), 3, all[3])),
-		"a skipped backlog": mirror.checkLog([]historyMessage{{"c", nil, row(1, 3)}, all[5]}),
+		"a skipped backlog": mirror.checkLog([]historyMessage{{"c", nil, row(1, 3), false}, all[5]}),
 	} {
 		if err == nil {
 			t.Errorf("%s is not noticed", name)

@@ -126,7 +126,7 @@ func kafkaHistorySink(t *testing.T) historySink {
 			"exclude.schema.changes: [truncate.table]", broker.Address),
 		messages: func(database, table string) (all []historyMessage, _ error) {
 			out, err := exec.CommandContext(t.Context(), "kcat", "-b", broker.Address, "-C", "-e", "-q", "-t", database+"."+table,
-				"-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10").Output()
+				"-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10", "-f", `%h %s\n`).Output()
 			if exit, ok := errors.AsType[*exec.ExitError](err); ok && strings.Contains(string(exit.Stderr), "Unknown topic") {
 				return nil, nil
 			}
@@ -135,8 +135,9 @@ func kafkaHistorySink(t *testing.T) historySink {
 					Op            string
 					Before, After map[string]any
 				}
-				err = cmp.Or(err, decodeJSON(line, &m))
-				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After)})
+				headers, value, _ := strings.Cut(line, " ")
+				err = cmp.Or(err, decodeJSON(value, &m))
+				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After), headers == "weir.correction=true"})
 			}
 			return all, err
 		},

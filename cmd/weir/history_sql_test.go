@@ -369,9 +369,11 @@ func (s *sqlHistory) replace(rng *rand.Rand) error {
 	case n == 5:
 		return s.observe(s.choose("DROP TABLE low; "+addLowPartition+"; ALTER TABLE low OWNER TO "+s.name,
 			"ALTER TABLE parts_a TRUNCATE PARTITION low"), after(s.state("parts"), false))
-	case n == 6 && !s.archives() && s.tables[dropped.target].met: // another key stops an archive, and restarts a first snapshot
+	case n == 6 && !s.archives(): // another key stops an archive
+		next := after(dropped, true)
+		next.restarts = true
 		drop := s.choose("DROP CONSTRAINT "+dropped.name+"_pkey", "DROP PRIMARY KEY")
-		return s.observe("ALTER TABLE "+dropped.name+" "+drop+", ADD PRIMARY KEY ("+pickOne(rng, "id", "k, id")+")", after(dropped, true))
+		return s.observe("ALTER TABLE "+dropped.name+" "+drop+", ADD PRIMARY KEY ("+pickOne(rng, "id", "k, id")+")", next)
 	case n == 7 && !s.postgres: // as gh-ost does it
 		return s.observe(fmt.Sprintf("CREATE TABLE _%s_gho LIKE %[1]s; ALTER TABLE _%[1]s_gho MODIFY v BIGINT; "+
 			"INSERT INTO _%[1]s_gho SELECT * FROM %[1]s; RENAME TABLE %[1]s TO _%[1]s_del, _%[1]s_gho TO %[1]s; DROP TABLE _%[1]s_del",
@@ -396,7 +398,7 @@ func (s *sqlHistory) grant() error {
 }
 
 func (s *sqlHistory) revoke() error {
-	s.revoked = true
+	s.revoked, s.tables["gaps"].copiedIn[s.round] = true, true
 	return s.exec("REVOKE SELECT (" + strings.Join(lastingColumns, ", ") + ") ON " + s.sqlName("gaps_a") + " FROM " + s.reader())
 }
 

@@ -62,8 +62,10 @@ func (s *pipelineScene) loggedMetadata(source, table string, write func()) []met
 	write()
 	ended := time.Now().UnixMilli()
 	await("rccc")
+	// The first message is repeated, so that the copy has something to correct.
+	s.shell(fmt.Sprintf("kcat -b %s -t %s -p 0 -K '|' -C -q -c 1 | kcat -b %[1]s -t %[2]s -p 0 -K '|' -P", broker, table))
 	s.shell("weir pipeline reload bank " + table)
-	await("rcccrrrr")
+	await("rcccrdu")
 	for _, m := range all {
 		logged := m.Op == "c"
 		if m.Source.Snapshot != fmt.Sprint(!logged) || logged && (m.Source.Time < began || m.Source.Time > ended) {

@@ -38,6 +38,8 @@ type captureState struct {
 	// These are for Capture.Log, by collection. Later has the pending snapshots that are not the first, with their Event.Repeats.
 	Copies map[string]firstCopy `json:"copies,omitempty"`
 	Later  map[string]bool      `json:"later,omitempty"`
+	// MayRepeat says that a log may get some changes twice from this server.
+	MayRepeat bool `json:"mayRepeat,omitempty"`
 	// Paused says that the stream has had a turn while snapshots were pending. It lasts as long as Behind.
 	Paused bool `json:"paused,omitempty"`
 
@@ -189,6 +191,7 @@ func (f *captureFollower) announce(ctx context.Context) (err error) {
 // save adds a step with the held events and the state.
 func (f *captureFollower) save() {
 	f.state.changesState = f.at
+	f.state.MayRepeat = f.config.Log && !f.snapshotOnly && (!f.exact || f.sharded)
 	f.page, f.held = append(f.page, step{tables: f.held, state: new(f.state)}), nil
 }
 

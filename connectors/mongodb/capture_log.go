@@ -25,6 +25,9 @@ import (
 // report new collections.
 const exactWire, creationsWire = 14, 17
 
+const repeatWarning = "a log may get a document twice if it moves to another shard or, before MongoDB 5.1, changes during a snapshot; " +
+	"readers that keep documents by _id are not affected, and weir pipeline reload corrects a topic"
+
 // readRange says that the documents from a bound of idRange on, up to the next range, were read at a cluster time.
 type readRange struct {
 	From  []byte         `json:"from,omitempty"`

@@ -225,6 +225,9 @@ func (s *captureSplit) Position() []byte {
 		Filling: len(state.Snapshot) > 0 || state.Behind && !state.SnapshotOnly, InTransaction: !s.transaction.IsZero(),
 		Pending: state.Snapshot, Committed: int64(s.committed), Recopies: state.Recopies,
 	}
+	if state.MayRepeat {
+		p.Warnings = []string{repeatWarning}
+	}
 	for _, name := range slices.Sorted(maps.Keys(state.Tables)) {
 		schema := schemaOf(name, state.Tables[name])
 		t := *cmp.Or(s.tables[schema.ID], &cdcprogress.Table{ID: schema.ID, Schema: schema.Schema, Name: schema.Name})

@@ -43,6 +43,8 @@ type converter struct {
 	compacted map[replica.Name]bool    // the topics that were looked up in this attempt
 	resyncing string                   // the mode of a resync whose snapshots are not complete
 	renamed   map[uint64]renameRequest // by table, until its copy begins
+	copies    map[uint64]*laterCopy    // nil unless the sink corrects its targets
+	copied    bool                     // the held rows are those of a later copy
 }
 
 // tableRows collects the rows of one table.
@@ -63,7 +65,7 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 	next := c.out.Next()
 	c.ctx, c.tables = ctx, map[uint64]*tableRows{}
 	c.emit = func(b *replica.Batch, _ flow.Time) {
-		b.Origin = c.origin
+		b.Origin, b.Copied = c.origin, c.copied
 		next(b, cmp.Or(c.changed, flow.MinTime))
 	}
 	c.orders, c.compacted = map[keySpace]*keyOrder{}, map[replica.Name]bool{}
@@ -71,6 +73,9 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 	c.in.Record = func(e *database.Event, _ flow.Time) {
 		if c.capture.Origins {
 			c.noteOrigin(e)
+		}
+		if c.copies != nil {
+			c.followCopies(e)
 		}
 		if c.changed == 0 {
 			c.changed = e.Time
@@ -90,7 +95,7 @@ func (c *converter) Open(ctx *operators.Context) (err error) {
 			c.take(e)
 		}
 	}
-	if err := cmp.Or(c.openResync(), c.openRenames()); err != nil {
+	if err := cmp.Or(c.openResync(), c.openRenames(), c.openCopies()); err != nil {
 		return err
 	}
 	c.stops, err = replica.OpenStops(ctx, c.options)
@@ -105,6 +110,8 @@ func (c *converter) warnOfRepeating(s *database.TableSchema) {
 	consequence := "its rows are written again, as updates with equal old and new rows, and no message deletes those that it no longer has"
 	if len(s.Key) == 0 {
 		consequence = "it has no key, so its rows are not written again"
+	} else if c.corrects() {
+		consequence = "it is copied again, and its topics get the difference"
 	}
 	c.ctx.Log.Warn(c.tableID(s.TableName) + " may have changed in a way that the database does not log; " + consequence)
 }
@@ -138,6 +145,7 @@ func (c *converter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	c.stops.Snapshot(c.ctx, s)
 	c.snapshotResync(s)
 	c.snapshotRenames(s)
+	c.snapshotCopies(s)
 	if c.owners == nil {
 		return nil
 	}
@@ -278,7 +286,7 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	case err == nil && c.replaces(e, t.Table):
 		c.emit(&replica.Batch{Kind: replica.Reload, Group: resyncGroup, Table: t.Table}, flow.MinTime)
 	case err == nil:
-		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table}, flow.MinTime)
+		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table, ByKey: t.variesByChange()}, flow.MinTime)
 		c.noteRename(e, t.mappedTable)
 	case kind == replica.Drop: // the sink may know it from an earlier attempt
 		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: c.nameOf(e.Table)}, flow.MinTime)

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
 	_ "github.com/weirstream/weir/connectors/kafka/table" // the options of clients
+	"github.com/weirstream/weir/connectors/pipeline/internal/reconcile"
 	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/javaregexp"
@@ -26,6 +27,7 @@ import (
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/state/keyed"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -43,6 +45,7 @@ type kafkaSink struct {
 	connector                      string // the name of the source, if values have the origin of their change
 	values                         formats.JSONOptions
 	keys                           *formats.Format
+	entries                        *reconcile.Entries // nil outside of an operator
 }
 
 type topicRule struct {
@@ -187,9 +190,8 @@ func (s *kafkaSink) add(in stream.Stream[replica.Batch], o replica.Options) {
 	in.To(s, replica.Single, stream.UID(o.UID+"kafka"), stream.Name(o.Name))
 }
 
-// copiesRenamed spares a table without a key, which a new copy would stop.
 func (s *kafkaSink) copiesRenamed(t *replica.Table, before []replica.Name) bool {
-	return len(t.Key) > 0 && !slices.EqualFunc(before, t.Targets, s.sameTopic)
+	return !slices.EqualFunc(before, t.Targets, s.sameTopic)
 }
 
 func (s *kafkaSink) topicOf(name replica.Name) (string, error) {
@@ -243,20 +245,33 @@ func (s *kafkaSink) compacts(target replica.Name, log *slog.Logger) (bool, error
 	return false, nil
 }
 
-func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
-	schemas, states, err := replica.OpenLog(ctx, s.options, states)
+// WithState is called by the sink's operator before Writer.
+func (s *kafkaSink) WithState(store *keyed.Store) (_ connectors.Sink[replica.Batch], err error) {
+	own := *s
+	own.entries, err = reconcile.OpenEntries(store)
+	return &own, err
+}
+
+func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
+	w := &messageWriter{sink: s, clock: ctx.Clock, tables: map[uint64]*messageTable{}}
+	w.repairs, states, err = reconcile.Open(reconcile.Config{
+		Entries: s.entries, Cluster: &s.cluster, Log: cmp.Or(ctx.Log, slog.Default()), Policy: s.options.Policy,
+		Corrector: w.corrector, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },
+	}, states)
 	if err != nil {
 		return nil, err
 	}
-	inner, err := s.Sink.Writer(s.Inner(ctx), states)
+	w.schemas, states, err = replica.OpenLog(ctx, s.options, states)
 	if err != nil {
 		return nil, err
 	}
-	schemas.Noun = "topic"
+	w.schemas.Noun, w.schemas.Corrects = "topic", s.entries != nil && !s.options.Bounded
 	if s.exactlyOnce {
-		schemas.KeylessAdvice = "give it primary-keys, or set sink.delivery-guarantee to at-least-once"
+		w.schemas.KeylessAdvice = "give it primary-keys, or set sink.delivery-guarantee to at-least-once"
 	}
-	w := &messageWriter{sink: s, clock: ctx.Clock, schemas: schemas, tables: map[uint64]*messageTable{}}
-	w.Writer = inner
+	w.Writer, err = s.Sink.Writer(s.Inner(ctx), states)
+	if err != nil {
+		return nil, err
+	}
 	return w, nil
 }

@@ -40,10 +40,12 @@ func messagesOf(t *testing.T, keys string, steps ...string) (_ []kafka.Message, 
 
 func messagesOfFile(t *testing.T, file string, steps ...string) (_ []kafka.Message, last replica.Batch, stops string) {
 	d, kept := define(t, file), &keptMessages{}
-	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler)}
-	w := &messageWriter{sink: d.sink.(*kafkaSink), clock: timeservice.NewManual(7000), tables: map[uint64]*messageTable{}}
+	ctx := connectors.WriterContext{Log: slog.New(slog.DiscardHandler), Clock: timeservice.NewManual(7000)}
+	opened, err := d.sink.(*kafkaSink).Writer(ctx, nil)
+	st.Must(t, err)
+	w := opened.(*messageWriter)
+	st.Must(t, w.Writer.Close())
 	w.Writer = kept
-	w.schemas, _, _ = replica.OpenLog(ctx, w.sink.options, nil)
 	h := operatortest.Open(t, operatortest.Setup{New: func() operators.Operator { return &converter{definition: d} }})
 	source := scriptedSource{tables: map[string]*database.TableSchema{}}
 	for _, step := range steps {

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/connectors/pipeline/internal/reconcile"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -28,6 +29,10 @@ type messageWriter struct {
 	clock   timeservice.Clock
 	schemas *replica.Log
 	tables  map[uint64]*messageTable
+
+	repairs  *reconcile.Reconciler
+	nextTurn int64 // of the repairs, on the monotonic clock
+	ending   bool  // the job may end with the last checkpoint
 }
 
 // messageTable encodes the rows of one table.
@@ -60,8 +65,11 @@ func quoted(v any) []byte {
 	return text
 }
 
+// tableIDField begins each key.
+var tableIDField = types.Field{Name: "TableId", Type: text}
+
 func (s *kafkaSink) newTable(t *replica.Shown) (_ *messageTable, err error) {
-	all, key := formats.Schema{}, formats.Schema{Fields: []types.Field{{Name: "TableId", Type: text}}}
+	all, key := formats.Schema{}, formats.Schema{Fields: []types.Field{tableIDField}}
 	for _, c := range t.Columns {
 		all.Fields = append(all.Fields, c.Field)
 	}
@@ -111,16 +119,35 @@ var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func (w *messageWriter) Snapshot() ([][]byte, error) {
 	states, err := w.Writer.Snapshot()
-	return slices.Concat(states, w.schemas.States()), err
+	return slices.Concat(states, w.schemas.States(), [][]byte{w.repairs.State()}), err
 }
 
 func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
-	if !w.schemas.Admit(b) {
-		return nil
+	switch {
+	case b.Kind == replica.CaughtUp && !w.schemas.Stopped(b.Table.ID):
+		w.repairs.CaughtUp(b.Table.ID)
+	case b.Kind == replica.CaughtUp, b.Kind == replica.Uncopied:
+		w.repairs.Uncopied(b.Table.ID)
+	case w.schemas.Admit(b):
+		if err := w.apply(b); err != nil {
+			return err
+		}
 	}
+	return w.repair()
+}
+
+// apply writes the messages of an admitted batch.
+func (w *messageWriter) apply(b *replica.Batch) error {
 	changes, err := w.changesOf(b)
 	if err != nil {
 		return w.schemas.Stop(b.Table, err)
+	} else if b.Kind != replica.Rows {
+		w.followTable(b)
+		return nil
+	}
+	w.noteChanges(w.tables[b.Table.ID], changes, b.Copied)
+	if b.Copied {
+		return nil
 	}
 	var origin []byte
 	if b.Origin != nil {
@@ -147,6 +174,7 @@ func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
 		if w.tables[id], err = w.sink.newTable(shown); err != nil {
 			return nil, fmt.Errorf("%s: %w", b.Table.Source, err)
 		}
+		w.repairs.Announce(shown)
 	}
 	if b.Kind != replica.Rows {
 		return nil, nil

@@ -44,6 +44,8 @@ func (p *Pipeline) Resync(mode string) (warning string, _ error) {
 	p.resync = mode
 	const kept = ", so the rows that the source has deleted meanwhile stay; --resync=all would remove all rows that only the targets have"
 	switch {
+	case d.corrects():
+		return "", nil
 	case !d.keepsTables():
 		return "the sink is a log: it gets all rows again, and no delete for those that the source has deleted meanwhile", nil
 	case mode == ResyncAll:
@@ -68,7 +70,7 @@ func (d *definition) deletesSoftly() bool {
 
 // openResync takes the mode from the checkpoint if there is one, so that a restored job completes a resync, and does not repeat it.
 func (c *converter) openResync() error {
-	if c.ctx.Restore == nil && c.keepsTables() {
+	if c.ctx.Restore == nil && (c.keepsTables() || c.corrects()) {
 		c.resyncing = c.resync
 	}
 	return c.ctx.Restore.All(c.ctx.UID, resyncSection, resyncFormat, func(mode []byte) error {
@@ -85,7 +87,7 @@ func (c *converter) snapshotResync(s *state.Snapshot) {
 
 // replaces reports whether an event announces a table whose snapshot is to replace the rows of its targets.
 func (c *converter) replaces(e *database.Event, t *replica.Table) bool {
-	if c.resyncing == "" || e.Kind != database.EventSchema || e.Previous != nil {
+	if c.resyncing == "" || c.corrects() || e.Kind != database.EventSchema || e.Previous != nil {
 		return false
 	}
 	return c.resyncing == ResyncAll || c.kindOf(e.Table.TableName, t.Targets) == target.Mirror

@@ -25,7 +25,7 @@ func (c *converter) addChange(t *tableRows, e *database.Event) (err error) {
 		err = c.addRow(t, operators.Delete, e.Before, e)
 	case e.Kind == database.EventUpdate:
 		err = c.addUpdate(t, e)
-	case e.Repeats: // an update that changes nothing corrects the readers that keep rows by key, and adds no row for the others
+	case e.Repeats && !c.copied: // an update that changes nothing corrects the readers that keep rows by key, and adds no row for others
 		repeated := *e
 		repeated.Before, repeated.Whole = e.Values, true
 		err = c.addUpdate(t, &repeated)

@@ -68,8 +68,9 @@ func (s *scriptedSource) event(step string) database.Event {
 	e := database.Event{Table: s.tables[name], Time: 7, Replaces: verb == "reads", Kind: map[string]database.EventKind{
 		"has": database.EventSchema, "becomes": database.EventSchema, "+": database.EventInsert, "reads": database.EventRead,
 		"-": database.EventDelete, "~": database.EventUpdate, "truncate": database.EventTruncate, "reload": database.EventReload,
-		"drop": database.EventDrop, "leaves": database.EventDrop,
-	}[verb], Gone: verb == "drop"}
+		"drop": database.EventDrop, "leaves": database.EventDrop, "rewritten": database.EventReload, "repeats": database.EventRead,
+		"ends": database.EventSnapshotEnd, "consistent": database.EventConsistent,
+	}[verb], Gone: verb == "drop", Repeats: verb == "rewritten" || verb == "repeats"}
 	switch verb {
 	case "has":
 		e.Previous, e.Table = e.Table, s.declare(name, rest)
@@ -77,7 +78,9 @@ func (s *scriptedSource) event(step string) database.Event {
 	case "becomes":
 		e.Previous, e.Table = e.Table, new(*e.Table)
 		e.Table.Name, s.tables[rest] = rest, e.Table
-	case "+", "reads":
+	case "reload":
+		e.Group = rest
+	case "+", "reads", "repeats":
 		e.Values, _ = scriptedRow(rest)
 	case "-":
 		e.Before, e.Whole = scriptedRow(rest)

@@ -27,8 +27,9 @@ func (p *Pipeline) outline() *definition {
 func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 	s := &cdcreport.Status{Checkpoint: int64(c.ID), Completed: int64(c.Completed)}
 	stops := map[uint64]replica.Stop{}
+	var repairs repairStatus
 	for i := range c.Vertices {
-		if err := c.Files(&c.Vertices[i], func(_ int, f *state.SnapshotFile) error { return readSinkState(f, s, stops) }); err != nil {
+		if err := c.Files(&c.Vertices[i], func(_ int, f *state.SnapshotFile) error { return readSinkState(f, s, stops, &repairs) }); err != nil {
 			return nil, err
 		}
 	}
@@ -44,6 +45,7 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 			}
 		}
 	}
+	repairs.addTo(&progress)
 	d := p.outline()
 	s.Warnings = append(s.Warnings, progress.Warnings...)
 	s.Stalled, s.Reloads, s.Tables = progress.Stalled, progress.Recopies, d.tablesOf(progress, stops)
@@ -88,7 +90,7 @@ func (d *definition) tablesOf(progress cdcprogress.Progress, stops map[uint64]re
 const writersSection, pendingSection = "sink.writers", "sink.pending"
 
 // readSinkState adds the stopped tables, the warnings and the committables of one subtask.
-func readSinkState(f *state.SnapshotFile, s *cdcreport.Status, stops map[uint64]replica.Stop) error {
+func readSinkState(f *state.SnapshotFile, s *cdcreport.Status, stops map[uint64]replica.Stop, repairs *repairStatus) error {
 	addStops := func(encoded []byte) error {
 		prefilled, err := replica.DecodePrefilled(encoded)
 		if err != nil {
@@ -111,7 +113,7 @@ func readSinkState(f *state.SnapshotFile, s *cdcreport.Status, stops map[uint64]
 		case replica.StopsSection:
 			read = addStops
 		case writersSection:
-			read = func(body []byte) error { return eachItem(body, addStops) }
+			read = func(body []byte) error { return cmp.Or(eachItem(body, addStops), eachItem(body, repairs.read)) }
 		case pendingSection:
 			read = func(body []byte) error {
 				return eachItem(body, func(item []byte) error {
@@ -157,7 +159,7 @@ func (p *Pipeline) Reload(id, table string) error {
 				continue
 			}
 			r := database.Recopy{ID: id + strings.Repeat("+", len(p.reloads)-before), Table: name}
-			if d.keepsTables() {
+			if d.keepsTables() || d.corrects() {
 				r.Group = func(captured []database.TableName) []database.TableName { return d.sharing(name, captured) }
 			}
 			p.reloads = append(p.reloads, r)

@@ -221,6 +221,7 @@ type LaterCopy struct {
 
 // ScheduleLater schedules a later copy without skipping any change, and returns the EventReload that announces it, if there is one.
 // It reports false if the table must start over after all: if its first copy cannot continue, or it has no key and was asked for.
+// The announcement has Replaces if the rest of the first copy comes before the later one.
 func (f *Follower) ScheduleLater(c LaterCopy) (announcement *Item, ok bool) {
 	keyed := len(c.Present.Key) > 0
 	if at := f.At.FirstCopy(c.Table, 0); at >= 0 {
@@ -249,7 +250,9 @@ func (f *Follower) ScheduleLater(c LaterCopy) (announcement *Item, ok bool) {
 	if keyed { // without a key, repeated rows would tell no reader anything
 		f.At.Schedule(c.Snapshot)
 	}
-	return &Item{Kind: EventReload, Repeats: !c.Asked, Group: f.Group, From: &RowOrigin{Definition: c.Emitted}}, true
+	f.At.Fill() // an EventConsistent follows in either case
+	queued := f.At.FirstCopy(c.Table, 0) >= 0
+	return &Item{Kind: EventReload, Repeats: !c.Asked, Replaces: queued, Group: f.Group, From: &RowOrigin{Definition: c.Emitted}}, true
 }
 
 // SortsAlike reports whether two schemas of a table have the same key, with the same order of its values.

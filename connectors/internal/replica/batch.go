@@ -82,6 +82,13 @@ const (
 	// Halt says that an earlier operator has stopped the table, so no SnapshotEnd will follow. Its Table has only ID and Source. Only a
 	// sink that is a TargetReader gets it.
 	Halt Kind = 6
+
+	// The following kinds are only for a Log that Corrects. Their Table has only its ID.
+
+	// CaughtUp says that the rows since the last Reload, applied by key, give the table as it is at this place of the source's log.
+	CaughtUp Kind = 20
+	// Uncopied says that the table may have changed without a logged change, and that no complete copy follows.
+	Uncopied Kind = 21
 )
 
 // Batch is some rows of a table, or a change of it. The memory of its rows is never modified or reused, so a sink may keep it.
@@ -98,6 +105,9 @@ type Batch struct {
 	Spared []Name
 	// Origin is that of all rows. It is nil unless the sink has asked the source for it.
 	Origin *Origin
+	// These are for a Log that Corrects. Copied marks the rows of a snapshot that follows a Reload. ByKey is set in the Reload of a table
+	// whose old rows never equal the new rows before them, because its transform adds values such as the time.
+	Copied, ByKey bool
 }
 
 // Origin says where rows come from. It is never modified.
@@ -144,6 +154,8 @@ type header struct {
 	*Table
 	Spared []Name  `json:"Spared,omitempty"`
 	Origin *Origin `json:"Origin,omitempty"`
+	Copied bool    `json:"Copied,omitempty"`
+	ByKey  bool    `json:"ByKey,omitempty"`
 }
 
 // Fingerprint implements flow.Codec.
@@ -151,7 +163,7 @@ func (Codec) Fingerprint() string { return "replica.Batch/1" }
 
 // Append implements flow.Codec.
 func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
-	table, err := json.Marshal(header{b.Table, b.Spared, b.Origin})
+	table, err := json.Marshal(header{b.Table, b.Spared, b.Origin, b.Copied, b.ByKey})
 	if err != nil {
 		return buf, err
 	}
@@ -172,7 +184,7 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	if err == nil {
 		var h header
 		err = json.Unmarshal([]byte(table), &h)
-		b.Table, b.Spared, b.Origin = h.Table, h.Spared, h.Origin
+		b.Table, b.Spared, b.Origin, b.Copied, b.ByKey = h.Table, h.Spared, h.Origin, h.Copied, h.ByKey
 	}
 	if err == nil {
 		b.Group, buf, err = ReadText(buf)

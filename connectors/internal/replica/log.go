@@ -23,6 +23,8 @@ type Log struct {
 	Noun string
 	// KeylessAdvice, unless it is empty, makes a new copy stop a table without a key, and says how to avoid that.
 	KeylessAdvice string
+	// Corrects says that the sink writes only the difference between a new copy and its earlier messages.
+	Corrects bool
 
 	tables  map[uint64]*Layout
 	encoded []byte            // tables as a state; nil after a change
@@ -42,6 +44,9 @@ func (anyType) NewField(c types.Field, lastID *int) (Field, error) {
 
 // schemasPrefix tells the encoded columns from the other states of a writer.
 const schemasPrefix = "pipeline.schemas/1\n"
+
+// RepairsPrefix begins the state in which a sink that Corrects keeps its progress.
+const RepairsPrefix = "pipeline.repairs/1\n"
 
 // OpenLog restores from the states of a writer, and returns the other states.
 func OpenLog(ctx connectors.WriterContext, o Options, states [][]byte) (_ *Log, others [][]byte, err error) {
@@ -63,7 +68,8 @@ func OpenLog(ctx connectors.WriterContext, o Options, states [][]byte) (_ *Log, 
 // withoutLog returns the states that OpenLog leaves to another writer.
 func withoutLog(states [][]byte) [][]byte {
 	return slices.DeleteFunc(slices.Clone(states), func(state []byte) bool {
-		return bytes.HasPrefix(state, []byte(schemasPrefix)) || bytes.HasPrefix(state, []byte(StopsFormat))
+		return bytes.HasPrefix(state, []byte(schemasPrefix)) || bytes.HasPrefix(state, []byte(StopsFormat)) ||
+			bytes.HasPrefix(state, []byte(RepairsPrefix))
 	})
 }
 
@@ -155,6 +161,9 @@ func (s *Log) Follow(b *Batch) (*Shown, error) {
 		}
 		s.log.Warn(source + " was truncated; no message reports that")
 	case Reload:
+		if s.Corrects {
+			break
+		}
 		if s.KeylessAdvice != "" && len(b.Table.Key) == 0 {
 			return nil, fmt.Errorf("%s must be copied again, and has no key by which its messages would replace the earlier ones; %s", source,
 				s.KeylessAdvice)
@@ -205,6 +214,16 @@ type Shown struct {
 	Table
 	given *Table
 	from  []int // by column: its index in given, or -1
+}
+
+// Computed returns the names of the columns that a transform has named.
+func (s *Shown) Computed() (names []string) {
+	for i, at := range s.from {
+		if at >= 0 && s.given.Columns[at].ID < 0 {
+			names = append(names, s.Columns[i].Name)
+		}
+	}
+	return names
 }
 
 // Arrange returns rows of the given table with the columns that are shown.

@@ -267,7 +267,6 @@ func (f *follower) copyAgain(ctx context.Context, name capture.QualifiedName, em
 	if err != nil {
 		return err
 	}
-	waits := slices.ContainsFunc(f.At.Snapshots, func(s capture.Snapshot) bool { return s.Table == id && s.Again && s.After == nil })
 	announcement, ok := f.ScheduleLater(capture.LaterCopy{
 		Snapshot: s, Emitted: emitted, Present: f.At.Captured[id].Definition, Asked: reason == capture.RecopyReason,
 	})
@@ -278,7 +277,7 @@ func (f *follower) copyAgain(ctx context.Context, name capture.QualifiedName, em
 		f.At.Unschedule(id)
 		f.At.Schedule(s)
 	}
-	if announcement != nil && (!waits || !announcement.Repeats) {
+	if announcement != nil { // also if a copy is waiting, because that may have been postponed after some of its rows
 		f.Context.Log.Info("a table is read again, because "+reason, "table", name.String())
 		f.held = append(f.held, *announcement)
 	}
@@ -395,6 +394,14 @@ func (f *follower) voidPlaces() {
 	if len(f.At.Copies)+len(f.At.ReadAt) > 0 || f.At.Within != nil {
 		f.Context.Log.Warn("the server has failed over during a snapshot or a transaction, so some changes may be emitted " +
 			"although the consumer has their rows: readers that keep rows by key are not affected")
+	}
+	for id, t := range f.At.Captured {
+		if _, read := f.At.ReadAt[id]; t.Definition != nil && (read || f.At.Copies[id] != nil || f.At.Within != nil) {
+			gaps := map[uint64]string{t.Definition.ID: fmt.Sprintf("the target of %s may have some changes twice, because the server has "+
+				"failed over during a snapshot or a transaction; this warning ends when you copy the table again", t.QualifiedName)}
+			maps.Copy(gaps, f.At.Gaps)
+			f.At.Gaps = gaps
+		}
 	}
 	f.At.Copies, f.At.ReadAt = maps.Clone(f.At.Copies), maps.Clone(f.At.ReadAt)
 	maps.DeleteFunc(f.At.ReadAt, func(id string, _ capture.Place) bool { return !f.At.Scheduled(id) }) // the others start over

@@ -1,0 +1,2 @@
+// Package readback describes how a writer reads what its topics have got.
+package readback

@@ -1,0 +1,155 @@
+package pipeline
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/connectors/pipeline/internal/reconcile"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// This file connects a messageWriter to package reconcile.
+
+// correctionHeader marks the messages that report no change of the source's log.
+var correctionHeader = kafka.Header{Key: "weir.correction", Value: []byte("true")}
+
+// repairTurn is for how long repairs hold up the changes of the log. They then wait for as long.
+const repairTurn = 5 * time.Millisecond
+
+// followTable passes on a batch that reports a change of a table, after the writer has applied it.
+func (w *messageWriter) followTable(b *replica.Batch) {
+	switch t := w.tables[b.Table.ID]; {
+	case b.Kind == replica.Drop:
+		w.repairs.Drop(b.Table.ID)
+	case b.Kind == replica.Truncate:
+		w.repairs.Truncate(b.Table)
+	case b.Kind == replica.Reload && w.schemas.Corrects:
+		for i, to := range t.Targets {
+			w.repairs.Reload(b, t.Shown, to, t.targets[i].topic)
+		}
+	}
+}
+
+// noteChanges passes the changes of a batch to the repairs of its targets.
+func (w *messageWriter) noteChanges(t *messageTable, changes []change, copied bool) {
+	for i := range t.targets {
+		name := t.targets[i].id.Texts[0]
+		if !w.repairs.Repairing(name) {
+			continue
+		}
+		for _, c := range changes {
+			if bytes.Equal(c.before, c.after) {
+				continue
+			}
+			key := ""
+			if len(t.Key) > 0 {
+				key = string(c.keys[i])
+			}
+			rows := reconcile.Change{Before: string(c.before), After: string(c.after), Replaces: c.op == operators.UpdateAfter && c.before == nil}
+			w.repairs.Note(t.ID, name, key, rows, !copied && !slices.Contains(c.spared, t.Targets[i]))
+		}
+	}
+}
+
+// corrector is reconcile.Config.Corrector.
+func (w *messageWriter) corrector(table *replica.Table) (func(string, reconcile.Change) error, error) {
+	t, err := w.sink.newTable(&replica.Shown{Table: *table})
+	if err != nil {
+		return nil, err
+	}
+	to := &t.targets[0]
+	to.headers = append(slices.Clip(to.headers), correctionHeader)
+	var origin []byte
+	if w.sink.connector != "" {
+		origin = w.sink.appendOrigin(nil, &replica.Origin{Snapshot: true}, w.clock.Now())
+	}
+	encode, err := w.sink.keys.Encoder(formats.Schema{Fields: []types.Field{tableIDField}})
+	if err != nil {
+		return nil, err
+	}
+	onlyName, err := encode(nil, &column.Batch{N: 1, Columns: []column.Column{to.id}}, 0)
+	return func(key string, rows reconcile.Change) error {
+		c := change{op: operators.UpdateAfter, keys: [][]byte{onlyName}, before: []byte(rows.Before), after: []byte(rows.After)}
+		c.read = origin != nil
+		if key != "" {
+			c.keys[0] = []byte(key)
+		}
+		if rows.Before == "" {
+			c.op, c.before = operators.Insert, nil
+		} else if rows.After == "" {
+			c.op, c.after = operators.Delete, nil
+		}
+		return w.send(t, c, origin)
+	}, err
+}
+
+// repair gives the repairs a turn, if one is due.
+func (w *messageWriter) repair() (err error) {
+	clock := timeservice.Wall{}
+	if !w.repairs.Busy() || clock.Nanos() < w.nextTurn {
+		return nil
+	}
+	for more, end := true, clock.Nanos()+int64(repairTurn); more && err == nil; more = more && clock.Nanos() < end {
+		more, err = w.repairs.Step()
+	}
+	w.nextTurn = clock.Nanos() + int64(repairTurn)
+	return err
+}
+
+func (w *messageWriter) Flush() error {
+	if !w.ending {
+		if err := w.repair(); err != nil {
+			return err
+		}
+	}
+	return w.Writer.Flush()
+}
+
+// FlushDue implements connectors.Deferrer.
+func (w *messageWriter) FlushDue() flow.Time {
+	if w.repairs.Busy() {
+		return w.clock.Now().Add(flow.Time(repairTurn.Milliseconds()))
+	}
+	return w.WrappedWriter.FlushDue()
+}
+
+func (w *messageWriter) Prepare(id flow.CheckpointID, last bool) ([][]byte, error) {
+	w.ending = last
+	return w.Writer.Prepare(id, last)
+}
+
+func (w *messageWriter) Close() error {
+	w.repairs.Close()
+	return w.Writer.Close()
+}
+
+// repairStatus has the results of reconcile.Status.
+type repairStatus struct {
+	pending  []uint64
+	warnings []string
+}
+
+func (s *repairStatus) read(state []byte) error {
+	pending, warnings, err := reconcile.Status(state)
+	s.pending, s.warnings = append(s.pending, pending...), append(s.warnings, warnings...)
+	return err
+}
+
+// addTo keeps a table from counting as following until its corrections are written.
+func (s *repairStatus) addTo(p *cdcprogress.Progress) {
+	p.Warnings = append(p.Warnings, s.warnings...)
+	for i, t := range p.Tables {
+		if t.Phase == cdcprogress.Following && slices.Contains(s.pending, t.ID) {
+			p.Tables[i].Phase = cdcprogress.CatchingUp
+		}
+	}
+}

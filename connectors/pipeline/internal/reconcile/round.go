@@ -1,0 +1,186 @@
+package reconcile
+
+import (
+	"context"
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state/keyed"
+)
+
+// Busy reports whether Step has work, now or later.
+func (r *Reconciler) Busy() bool { return r.Entries != nil && (r.due || r.Round != nil) }
+
+// Step handles up to about a thousand keys. It reports whether it could continue at once.
+func (r *Reconciler) Step() (more bool, _ error) {
+	if !r.Busy() {
+		return false, nil
+	}
+	r.encoded = nil
+	defer r.Entries.store.Trim()
+	switch {
+	case r.Round == nil:
+		r.due = false
+		return true, r.beginRound()
+	case r.Round.Stage == reading:
+		return r.read()
+	}
+	return true, r.sweep()
+}
+
+// sweeps reports whether the entries of a repair are being turned into corrections.
+func (r *Reconciler) sweeps(p *repair) bool { return p.Round != 0 && r.Round.Stage != reading }
+
+// beginRound notes where the topics of the ready repairs end. Nothing is written meanwhile, so each message is either read back or noted.
+func (r *Reconciler) beginRound() error {
+	ready := map[string][]*repair{} // by topic
+	for _, p := range r.Repairs {
+		if !slices.ContainsFunc(slices.Collect(maps.Values(p.Copies)), func(c *tableCopy) bool { return !c.CaughtUp }) {
+			ready[p.Topic] = append(ready[p.Topic], p)
+		}
+	}
+	if len(ready) == 0 {
+		if r.Garbage {
+			r.Round, r.Garbage = &round{Number: r.nextNumber(), Stage: correcting}, false
+		}
+		return nil
+	}
+	if err := r.Drain(); err != nil {
+		return err
+	}
+	contents, err := r.Cluster.Contents(context.Background(), slices.Collect(maps.Keys(ready))...)
+	if err != nil {
+		return err
+	}
+	r.Round, r.Garbage = &round{Number: r.nextNumber()}, false
+	for topic, repairs := range ready {
+		c := contents[topic]
+		r.Round.Unread = append(r.Round.Unread, c.Extents...)
+		for _, p := range repairs {
+			p.Round, p.Compacted, p.Unknown = r.Round.Number, c.Compacted, c.Incomplete
+			if c.Compacted && len(p.Table.Key) == 0 {
+				p.Unknown = "it is compacted, and the table has no key"
+			}
+		}
+	}
+	return nil
+}
+
+// corrector writes the corrections of one repair.
+type corrector struct {
+	*repair
+	keeps bool // rows that the tables lack stay
+	write func(key string, c Change) error
+}
+
+func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
+	p, t := r.Repairs[name], r.Targets[name]
+	for id := range t.Tables {
+		p.Partial = p.Partial || p.Copies[id] == nil || p.Copies[id].Spent
+	}
+	unrecorded := r.Upgraded && !p.Requested && (r.ignores(replica.TruncateTable) || r.ignores(replica.DropTable))
+	c := &corrector{repair: p, keeps: t.Keeps || p.Table.SoftDeletes || unrecorded}
+	c.write, err = r.Corrector(&p.Table)
+	return c, err
+}
+
+// sweep turns some entries into corrections, and removes them. So it can start over after a restore.
+func (r *Reconciler) sweep() (err error) {
+	names, correctors := map[uint64]string{}, map[string]*corrector{}
+	for name, p := range r.Repairs {
+		names[p.Number] = name
+	}
+	var done bool
+	r.scanAt, done = r.Entries.table.Read(r.scanAt, keyed.BatchKeys, func(id *string, e *entry) bool {
+		name, pending := names[binary.BigEndian.Uint64([]byte((*id)[:numberBytes]))]
+		if pending && r.Repairs[name].Round != 0 {
+			if correctors[name] == nil {
+				correctors[name], err = r.correctorOf(name)
+			}
+			if err == nil {
+				pending, err = correctors[name].visit((*id)[numberBytes:], *e, r.Round.Stage)
+			}
+		}
+		if !pending {
+			r.Entries.table.Delete(flow.HashString(*id), id)
+		}
+		return err == nil
+	})
+	switch {
+	case err != nil || !done:
+	case r.Round.Stage == deleting:
+		r.Round.Stage, r.scanAt = correcting, 0
+	case slices.ContainsFunc(slices.Collect(maps.Values(r.Repairs)), func(p *repair) bool { return p.Round != 0 && p.Entries > 0 }):
+		r.scanAt = 0 // a scan misses the entries that changes bring from the disk into memory
+	default:
+		r.endRound()
+	}
+	return err
+}
+
+// visit writes the corrections of an entry, unless they belong to a later stage.
+func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error) {
+	c.refresh(&e)
+	if s == deleting && len(e.Present) > 0 {
+		return true, nil
+	}
+	c.Entries--
+	key := ""
+	if id[0] == ofKey {
+		key = id[1:]
+	}
+	before := c.Corrections
+	c.correct(e.topic(), e.Present, key != "", func(change Change) {
+		if err == nil {
+			c.Corrections, err = c.Corrections+1, c.write(key, change)
+		}
+	})
+	c.Rekeyed = c.Rekeyed || s == deleting && c.Corrections > before && !hasKeyOf(&c.Table, key)
+	return false, err
+}
+
+// correct emits as much of the difference as is certain.
+func (c *corrector) correct(have tally, want bag, hasKey bool, emit func(Change)) {
+	empty := len(have.Sum) == 0 && have.Last == ""
+	switch {
+	case len(want) == 0 && (c.Partial || c.keeps):
+		c.Kept = c.Kept || !empty
+	case c.Unknown != "" && len(want) == 0:
+		correctLast(have.Last, nil, emit)
+	case c.Unknown != "":
+		repeat(want, emit)
+	case c.Partial && !empty:
+		repeat(want.without(func(row counted) bool { return have.Sum.has(row.Row) }), emit)
+	case !hasKey:
+		correctRow(have.Sum, want, emit)
+	case c.ByKey || c.Compacted:
+		correctLast(have.Last, want, emit)
+	default:
+		if c.Rekeyed && len(want) > 0 { // a reader that still goes by the earlier key may have lost the row
+			have.Last = ""
+		}
+		correctKey(have, want, emit)
+	}
+}
+
+func (r *Reconciler) endRound() {
+	for name, p := range r.Repairs {
+		switch {
+		case p.Round == 0:
+			continue
+		case p.Unknown != "":
+			r.doubt(name, "a new copy could not be compared with the topic "+p.Topic+", because "+p.Unknown+"; its rows were written as "+
+				"updates with equal old and new rows; once the topic can be read from its first message, or has been created again, run")
+		case p.Partial:
+			r.doubt(name, "only some of its tables were copied again, and a message does not tell which it comes from"+reloadCures)
+		case p.Kept && !p.Table.SoftDeletes:
+			r.doubt(name, "they include rows that the source no longer has, because truncate.table or drop.table is not applied"+reloadCures)
+		}
+		r.Log.Info("a new copy has been compared with its topic", "target", name, "topic", p.Topic, "corrections", p.Corrections)
+		delete(r.Repairs, name)
+	}
+	r.Round, r.scanAt, r.due = nil, 0, true
+}

@@ -1,0 +1,125 @@
+package pipeline
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+)
+
+// This file tells a sink that corrects its targets where each later copy of a table begins and ends. The source announces a copy before
+// the log has reached its cause, and the changes in between say nothing about the rows that the copy will find.
+
+const copiesSection, copiesFormat = "later-copies", "pipeline.copies/1"
+
+// laterCopy is the state of a table from the announcement of a copy until the log has passed it.
+type laterCopy struct {
+	// Due says that an announced copy has not begun, and Queued that it follows the rest of the table's first snapshot.
+	Due    bool `json:"due,omitempty"`
+	Queued bool `json:"queued,omitempty"`
+	// Unmarked says that its rows may lack Event.Repeats.
+	Unmarked bool `json:"unmarked,omitempty"`
+	// Optional says that the log may have all rows of the table, which then gets no snapshot.
+	Optional bool   `json:"optional,omitempty"`
+	Group    string `json:"group,omitempty"`
+	// Begun and Ended describe the copy that the sink is collecting.
+	Begun bool `json:"begun,omitempty"`
+	Ended bool `json:"ended,omitempty"`
+}
+
+// corrects reports whether the sink compares later copies with its targets. A job that only takes a snapshot ends before it could.
+func (d *definition) corrects() bool {
+	_, isKafka := d.sink.(*kafkaSink)
+	return isKafka && !d.options.Bounded
+}
+
+func (c *converter) openCopies() error {
+	if !c.corrects() {
+		return nil
+	}
+	c.copies = map[uint64]*laterCopy{}
+	return c.ctx.Restore.All(c.ctx.UID, copiesSection, copiesFormat, func(body []byte) error { return json.Unmarshal(body, &c.copies) })
+}
+
+func (c *converter) snapshotCopies(s *state.Snapshot) {
+	if len(c.copies) > 0 {
+		encoded, _ := json.Marshal(c.copies) // it has only flags and strings
+		s.AddBytes(c.ctx.Section(copiesSection, state.Union, copiesFormat), encoded)
+	}
+}
+
+// variesByChange is replica.Batch.ByKey.
+func (m *mappedTable) variesByChange() bool {
+	if m.transform == nil {
+		return false
+	}
+	columns, _ := m.transform.volatile()
+	return m.SoftDeletes || len(columns) > 0
+}
+
+// followCopies sees each event before the rest of the converter does.
+func (c *converter) followCopies(e *database.Event) {
+	copied := false
+	switch e.Kind {
+	case database.EventSchema:
+		if c.resyncing != "" && e.Previous == nil {
+			c.copies[e.Table.ID] = &laterCopy{Due: true, Unmarked: true, Optional: true, Group: resyncGroup}
+		}
+	case database.EventReload:
+		l := c.copies[e.Table.ID]
+		if l == nil {
+			l = &laterCopy{}
+			c.copies[e.Table.ID] = l
+		}
+		l.Due, l.Queued, l.Optional = true, e.Replaces, false
+		if !e.Repeats { // the sink gets this event, and forgets the copy so far
+			l.Unmarked, l.Begun = true, false
+		}
+	case database.EventRead, database.EventSnapshotEnd:
+		if l := c.copies[e.Table.ID]; l != nil {
+			c.advance(l, e)
+			copied = l.Begun && e.Kind == database.EventRead
+		}
+	case database.EventDrop:
+		delete(c.copies, e.Table.ID)
+	case database.EventConsistent:
+		c.endCopies()
+	}
+	if copied != c.copied {
+		c.Flush()
+		c.copied = copied
+	}
+}
+
+// advance takes a row of a snapshot, or its end.
+func (c *converter) advance(l *laterCopy, e *database.Event) {
+	l.Ended = e.Kind == database.EventSnapshotEnd
+	switch {
+	case !l.Due:
+	case l.Queued && !e.Replaces:
+		l.Queued = !l.Ended
+	case l.Unmarked || e.Repeats || l.Ended:
+		l.Due, l.Begun = false, true
+		c.change(replica.Reload, &database.Event{Kind: database.EventReload, Table: e.Table, Group: l.Group})
+	}
+}
+
+// endCopies is called when no snapshot is pending, and the log has passed them all.
+func (c *converter) endCopies() {
+	c.Flush()
+	for _, id := range slices.Sorted(maps.Keys(c.copies)) {
+		l, table := c.copies[id], &replica.Table{ID: id}
+		complete := l.Begun && l.Ended && !c.stops.Stopped(id)
+		if complete {
+			c.emit(&replica.Batch{Kind: replica.CaughtUp, Table: table}, flow.MinTime)
+		}
+		if l.Due && !l.Optional || l.Begun && !complete {
+			c.emit(&replica.Batch{Kind: replica.Uncopied, Table: table}, flow.MinTime)
+		}
+	}
+	clear(c.copies)
+}
