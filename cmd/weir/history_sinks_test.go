@@ -137,7 +137,7 @@ func kafkaHistorySink(t *testing.T) historySink {
 				}
 				headers, value, _ := strings.Cut(line, " ")
 				err = cmp.Or(err, decodeJSON(value, &m))
-				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After), headers == "weir.correction=true"})
+				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After), strings.Contains(headers, "weir.correction=true")})
 			}
 			return all, err
 		},

@@ -138,7 +138,13 @@ func (c *Cluster) ReadExtents(ctx context.Context, extents []readback.Extent, ea
 func messagesBefore(offset int64, records []*kgo.Record) (all []readback.Message) {
 	for _, r := range records {
 		if r.Offset < offset && !r.Attrs.IsControl() {
-			all = append(all, readback.Message{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Key: r.Key, Value: r.Value})
+			m := readback.Message{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Key: r.Key, Value: r.Value}
+			for _, h := range r.Headers {
+				if h.Key == readback.SourceHeader {
+					m.Source = string(h.Value)
+				}
+			}
+			all = append(all, m)
 		}
 	}
 	return all

@@ -286,7 +286,10 @@ func (c *converter) change(kind replica.Kind, e *database.Event) {
 	case err == nil && c.replaces(e, t.Table):
 		c.emit(&replica.Batch{Kind: replica.Reload, Group: resyncGroup, Table: t.Table}, flow.MinTime)
 	case err == nil:
-		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table, ByKey: t.variesByChange()}, flow.MinTime)
+		c.emit(&replica.Batch{
+			Kind: kind, Gone: e.Gone, Group: e.Group, Table: t.Table, ByKey: t.variesByChange(),
+			Incomplete: kind == replica.Reload && c.corrects() && c.copyLacksRows(t.mappedTable),
+		}, flow.MinTime)
 		c.noteRename(e, t.mappedTable)
 	case kind == replica.Drop: // the sink may know it from an earlier attempt
 		c.emit(&replica.Batch{Kind: kind, Gone: e.Gone, Table: c.nameOf(e.Table)}, flow.MinTime)

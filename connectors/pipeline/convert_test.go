@@ -217,7 +217,10 @@ func consume(t *testing.T, broker *kfake.Cluster, topic string, n int) (lines st
 			if r.Partition == 0 {
 				lines += strings.TrimSuffix(strings.TrimPrefix(string(r.Key), `{"TableId":"public.t","id":`), "}") + " "
 			}
-			for _, h := range r.Headers {
+			if last := r.Headers[len(r.Headers)-1]; last.Key != "weir.source" || len(last.Value) != 8 {
+				t.Errorf("the last header is %s", last)
+			}
+			for _, h := range r.Headers[:len(r.Headers)-1] {
 				lines += fmt.Sprintf("%s=%s ", h.Key, h.Value)
 			}
 			lines += string(r.Value) + "\n"

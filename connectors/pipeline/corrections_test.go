@@ -133,6 +133,14 @@ func (c *correctedTopic) do(step string) {
 		defer client.Close()
 		_, err = kadm.NewClient(client).DeleteRecords(c.t.Context(), kadm.Offsets{"all": {0: {Topic: "all", At: 1}}})
 		st.Must(c.t, err)
+	case "foreign", "unmarked": // the row 9z comes from another database, or from release 0.5
+		m := kafka.Message{Topic: "all", Key: []byte(`{"TableId":"public.t","id":9}`), Value: []byte(`{"after":{"id":9,"v":"z"},"op":"c"}`)}
+		if step == "foreign" {
+			m.Headers = []kafka.Header{{Key: "weir.source", Value: []byte("other")}}
+		}
+		st.Must(c.t, c.writer.Writer.Write(&m, flow.MinTime))
+	case "move":
+		c.d.sink.(*kafkaSink).source = "moved"
 	case "forbid":
 		c.broker.ControlKey(int16(kmsg.Fetch), c.refuseFetch)
 	default:
@@ -175,8 +183,10 @@ func TestCorrections(t *testing.T) {
 		shard  = "u has *id integer, v text; u + 9|z; "
 	)
 	for name, c := range map[string]struct{ keys, steps, want, warning string }{
-		"a second snapshot doubles nothing (MaterializeInc/materialize#14211)": {steps: "t reload 1; t reads 1|a; t reads 2|b; t ends"},
-		"deletes during a lost position (debezium/debezium#7811)":              {steps: "resync; " + table + "t reads 1|a; t ends", want: "2b>"},
+		"a second snapshot doubles nothing (MaterializeInc/materialize#14211)": {
+			steps: "t reload 1; t reads 1|a; t reads 2|b; t ends", want: "1a>1a 2b>2b",
+		},
+		"deletes during a lost position (debezium/debezium#7811)": {steps: "resync; " + table + "t reads 1|a; t ends", want: "1a>1a 2b>"},
 		"changes that the copy has seen (apache/flink-cdc#717)": {
 			steps: "t reload; t reads 1|y; t reads 3|c; t ends; t ~ 1|a -> 1|x; t ~ 1|x -> 1|y; t - 2|b; t + 3|c",
 		},
@@ -209,11 +219,18 @@ func TestCorrections(t *testing.T) {
 		"a stopped table": {
 			keys: "\npipeline: {schema.change.behavior: evolve}", steps: "t truncate; t + 3|c; " + gap, want: "1a>1x 2b> >3c",
 		},
-		"one of two shards": {keys: merged, steps: shard + gap, want: "1x>1x >3c", warning: "only some of its tables"},
-		"both shards":       {keys: merged, steps: shard + "u reload; " + gap + "; u reads 9|z; u ends", want: "1a>1x 2b> >3c"},
-		"compaction":        {steps: "compact; t ~ 3|q -> 3|c; " + gap, want: "1a>1x 2b>"},
-		"retention":         {steps: "expire; " + gap, want: "1x>1x 2b> 3c>3c", warning: "first messages have been deleted"},
-		"no right to read":  {steps: "forbid; " + gap, want: "1x>1x 3c>3c", warning: "TOPIC_AUTHORIZATION_FAILED"},
+		"one of two shards":  {keys: merged, steps: shard + gap, want: "1x>1x >3c", warning: "only some of its tables"},
+		"both shards":        {keys: merged, steps: shard + "u reload; " + gap + "; u reads 9|z; u ends", want: "1a>1x 2b> >3c"},
+		"compaction":         {steps: "compact; t ~ 3|q -> 3|c; " + gap, want: "1a>1x 2b>"},
+		"retention":          {steps: "expire; " + gap, want: "1x>1x 2b> 3c>3c", warning: "first messages have been deleted"},
+		"no right to read":   {steps: "forbid; " + gap, want: "1x>1x 3c>3c", warning: "TOPIC_AUTHORIZATION_FAILED"},
+		"another database":   {steps: "foreign; t reload 1; t reads 1|a; t ends", want: "1a>1a", warning: "another database"},
+		"another address":    {steps: "move; " + gap, want: "1a>1x 2b> >3c"},
+		"an earlier release": {steps: "unmarked; " + gap, want: "1x>1x >3c", warning: "earlier release"},
+		"and a reload":       {steps: "unmarked; t reload 1; t reads 1|a; t ends; finish; t rewritten; t ends", want: "1a>1a 1a> 2b> 9z>"},
+		"a filter on the time": {
+			keys: "\ntransform: [{source-table: public.t, filter: 'YEAR(NOW()) > 1900'}]", steps: gap, want: "1x>1x >3c", warning: "a filter",
+		},
 		"soft deletes": {
 			keys:  "\ntransform: [{source-table: public.t, projection: '*', converter-after-transform: SOFT_DELETE}]",
 			steps: "t - 2|b; " + gap, want: "1a>1x >3c",
@@ -229,7 +246,7 @@ func TestCorrections(t *testing.T) {
 			var got []string
 			slices.SortStableFunc(topic.messages, func(a, b kafka.Message) int { return slices.Compare(a.Key, b.Key) })
 			for _, m := range topic.messages {
-				if len(m.Headers) > 0 {
+				if len(m.Headers) > 1 {
 					before, after := rowsOfMessage(t, m.Value)
 					got = append(got, before+">"+after)
 				}

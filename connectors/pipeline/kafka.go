@@ -45,6 +45,7 @@ type kafkaSink struct {
 	connector                      string // the name of the source, if values have the origin of their change
 	values                         formats.JSONOptions
 	keys                           *formats.Format
+	source                         string             // see readback.SourceHeader
 	entries                        *reconcile.Entries // nil outside of an operator
 }
 
@@ -86,7 +87,8 @@ func jsonOptions(prefix string) []connector.Option {
 
 func (d *definition) readKafka(k *keys) {
 	s := &kafkaSink{
-		topic: k.String("topic"), tableHeaders: k.Bool("sink.add-tableId-to-header-enabled"),
+		source: d.sourceMark(),
+		topic:  k.String("topic"), tableHeaders: k.Bool("sink.add-tableId-to-header-enabled"),
 		canal:       k.String("value.format") == "canal-json",
 		hashesKeys:  k.String("partition.strategy") == "hash-by-key",
 		exactlyOnce: k.String("sink.delivery-guarantee") == "exactly-once",
@@ -256,7 +258,7 @@ func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (_ con
 	w := &messageWriter{sink: s, clock: ctx.Clock, tables: map[uint64]*messageTable{}}
 	w.repairs, states, err = reconcile.Open(reconcile.Config{
 		Entries: s.entries, Cluster: &s.cluster, Log: cmp.Or(ctx.Log, slog.Default()), Policy: s.options.Policy,
-		Corrector: w.corrector, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },
+		Source: s.source, Corrector: w.corrector, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },
 	}, states)
 	if err != nil {
 		return nil, err

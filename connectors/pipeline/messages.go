@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/readback"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/pipeline/internal/reconcile"
@@ -109,6 +110,7 @@ func (s *kafkaSink) newTable(t *replica.Shown) (_ *messageTable, err error) {
 				{Key: "namespace", Value: []byte(namespace)}, {Key: "schemaName", Value: []byte(schema)}, {Key: "tableName", Value: []byte(name.Table)},
 			}, s.headers...)
 		}
+		to.headers = append(slices.Clip(to.headers), kafka.Header{Key: readback.SourceHeader, Value: []byte(s.source)})
 		m.targets = append(m.targets, to)
 	}
 	m.key, err = s.keys.Encoder(key)

@@ -1,7 +1,10 @@
 package pipeline
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -59,6 +62,21 @@ func (m *mappedTable) variesByChange() bool {
 	}
 	columns, _ := m.transform.volatile()
 	return m.SoftDeletes || len(columns) > 0
+}
+
+// copyLacksRows is replica.Batch.Incomplete: a filter passes other rows than it used to, or a stopped table may share a target.
+func (c *converter) copyLacksRows(m *mappedTable) bool {
+	if m.transform != nil && !m.SoftDeletes { // with soft deletes, no copy deletes a row anyway
+		if _, filter := m.transform.volatile(); filter {
+			return true
+		}
+	}
+	return len(c.stops.States()) > 0 && slices.ContainsFunc(m.Targets, func(to replica.Name) bool { return c.merges(m.Source, to) })
+}
+
+// sourceMark is the value of readback.SourceHeader.
+func (d *definition) sourceMark() string {
+	return fmt.Sprintf("%.4x", sha256.Sum256([]byte(cmp.Or(d.hosts, d.capture.Server.String()))))
 }
 
 // followCopies sees each event before the rest of the converter does.

@@ -72,7 +72,12 @@ func (f *Follower) CopyTable(ctx context.Context, s *TableScan) error {
 	if err := f.ScanTable(ctx, s); err != nil {
 		return err
 	}
-	f.Push(Item{Kind: EventSnapshotEnd, From: s.From})
+	// A log would take the end of a partition for that of the later copy which it has been promised.
+	first := &f.At.Snapshots[0]
+	precedesCopy := func(later Snapshot) bool { return later.Table == first.Table && later.Again && later.Partition == 0 }
+	if first.Partition == 0 || !slices.ContainsFunc(f.At.Snapshots, precedesCopy) {
+		f.Push(Item{Kind: EventSnapshotEnd, From: s.From})
+	}
 	if err := f.releaseChanges(ctx, s.From.Definition); err != nil {
 		return err
 	}

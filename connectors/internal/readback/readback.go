@@ -17,7 +17,11 @@ type Message struct {
 	Partition  int32
 	Offset     int64
 	Key, Value []byte
+	Source     string // the value of its SourceHeader, if it has one
 }
+
+// SourceHeader tells the messages of jobs that write the same tables of different databases to one topic.
+const SourceHeader = "weir.source"
 
 // Extent is a range of offsets in a partition. It does not include To.
 type Extent struct {

@@ -107,7 +107,8 @@ type Batch struct {
 	Origin *Origin
 	// These are for a Log that Corrects. Copied marks the rows of a snapshot that follows a Reload. ByKey is set in the Reload of a table
 	// whose old rows never equal the new rows before them, because its transform adds values such as the time.
-	Copied, ByKey bool
+	// Incomplete is set in a Reload if the targets may rightly have rows that no copy will bring.
+	Copied, ByKey, Incomplete bool
 }
 
 // Origin says where rows come from. It is never modified.
@@ -152,10 +153,11 @@ const goneBit = 0x80
 // header is the part of a Batch that is encoded as JSON.
 type header struct {
 	*Table
-	Spared []Name  `json:"Spared,omitempty"`
-	Origin *Origin `json:"Origin,omitempty"`
-	Copied bool    `json:"Copied,omitempty"`
-	ByKey  bool    `json:"ByKey,omitempty"`
+	Spared     []Name  `json:"Spared,omitempty"`
+	Origin     *Origin `json:"Origin,omitempty"`
+	Copied     bool    `json:"Copied,omitempty"`
+	ByKey      bool    `json:"ByKey,omitempty"`
+	Incomplete bool    `json:"Incomplete,omitempty"`
 }
 
 // Fingerprint implements flow.Codec.
@@ -163,7 +165,7 @@ func (Codec) Fingerprint() string { return "replica.Batch/1" }
 
 // Append implements flow.Codec.
 func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
-	table, err := json.Marshal(header{b.Table, b.Spared, b.Origin, b.Copied, b.ByKey})
+	table, err := json.Marshal(header{b.Table, b.Spared, b.Origin, b.Copied, b.ByKey, b.Incomplete})
 	if err != nil {
 		return buf, err
 	}
@@ -184,7 +186,7 @@ func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
 	if err == nil {
 		var h header
 		err = json.Unmarshal([]byte(table), &h)
-		b.Table, b.Spared, b.Origin, b.Copied, b.ByKey = h.Table, h.Spared, h.Origin, h.Copied, h.ByKey
+		b.Table, b.Spared, b.Origin, b.Copied, b.ByKey, b.Incomplete = h.Table, h.Spared, h.Origin, h.Copied, h.ByKey, h.Incomplete
 	}
 	if err == nil {
 		b.Group, buf, err = ReadText(buf)

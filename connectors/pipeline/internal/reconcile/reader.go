@@ -27,8 +27,8 @@ type page struct {
 
 type message struct {
 	Change
-	target, key string
-	problem     string // why it has no Change
+	target, key, source string
+	problem             string // why it has no Change
 }
 
 func (r *Reconciler) startReader() {
@@ -56,7 +56,7 @@ func parseMessages(messages []readback.Message, topics map[string]string) (all [
 			continue
 		}
 		c, err := parseValue(m.Value)
-		parsed := message{Change: c, target: name}
+		parsed := message{Change: c, target: name, source: m.Source}
 		if err != nil {
 			parsed.problem = fmt.Sprintf("the message at offset %d of its partition %d is not a change", m.Offset, m.Partition)
 		} else if columns > 0 {
@@ -102,6 +102,8 @@ func (r *Reconciler) addUp(next page) {
 		case m.problem != "":
 			p.Unknown = m.problem
 		default:
+			p.Foreign = p.Foreign || m.source != "" && !slices.Contains(r.Sources, m.source)
+			p.Unmarked = p.Unmarked || m.source == "" && !r.Targets[m.target].Claimed
 			r.update(p, m.key, m.Change, func(e *entry, c Change) { p.add(&e.Read, m.key, c) })
 		}
 	}

@@ -37,6 +37,7 @@ type Config struct {
 	Cluster readback.Topics
 	Log     *slog.Logger
 	Policy  replica.Policy
+	Source  string // the readback.SourceHeader of the messages
 	// Drain waits until the brokers have all messages that were written.
 	Drain func() error
 	// Corrector returns a function that writes to the only target of a table. The key is empty for a row without one.
@@ -65,6 +66,9 @@ func Open(c Config, states [][]byte) (_ *Reconciler, others [][]byte, _ error) {
 		} else if !own {
 			others = append(others, s)
 		}
+	}
+	if !slices.Contains(r.Sources, c.Source) {
+		r.Sources = append(r.Sources, c.Source)
 	}
 	r.Upgraded = r.Upgraded || len(states) > 0 && len(others) == len(states)
 	for name, t := range r.Targets {
@@ -213,11 +217,12 @@ func (r *Reconciler) Reload(b *replica.Batch, t *replica.Shown, to replica.Name,
 	for _, c := range p.Copies {
 		c.Spent = c.Spent || r.sweeps(p)
 	}
-	p.Copies[t.ID], p.findings = &tableCopy{Number: r.nextNumber()}, findings{Rekeyed: p.Rekeyed}
+	p.Copies[t.ID], p.findings = &tableCopy{Number: r.nextNumber(), Incomplete: b.Incomplete}, findings{Rekeyed: p.Rekeyed}
 	p.Topic, p.Requested, p.ByKey = topic, p.Requested || b.Group != "", p.ByKey || b.ByKey
 	p.describe(t, to)
 	known := r.Targets[to.String()]
 	known.Doubt, known.Keeps = "", known.Keeps && b.Group == ""
+	known.Claimed = known.Claimed || b.Group != ""
 }
 
 // CaughtUp notes that the log has been replayed past the copy of a table.

@@ -16,6 +16,8 @@ type record struct {
 	Targets map[string]*target `json:"targets"` // by name
 	Repairs map[string]*repair `json:"repairs"` // by the name of their target
 	Round   *round             `json:"round,omitempty"`
+	// Sources has each Config.Source that the job has had. A database may get another address.
+	Sources []string `json:"sources,omitempty"`
 	// Last is the newest number of a repair, a copy or a round.
 	Last uint64 `json:"last,omitempty"`
 	// Garbage says that there may be entries of repairs that were given up.
@@ -31,6 +33,8 @@ type target struct {
 	Doubt string `json:"doubt,omitempty"`
 	// Keeps says that it has rows whose removal the sink has been told to ignore.
 	Keeps bool `json:"keeps,omitempty"`
+	// Claimed says that a requested copy has taken the messages without a source for those of this job.
+	Claimed bool `json:"claimed,omitempty"`
 }
 
 // repair is the comparison of one target with new copies of its tables.
@@ -57,6 +61,9 @@ type findings struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Partial says that the target has rows of tables that were not copied.
 	Partial bool `json:"partial,omitempty"`
+	// Foreign says that it has messages of another source, and Unmarked that it has some whose source is not known. Both imply Partial.
+	Foreign  bool `json:"foreign,omitempty"`
+	Unmarked bool `json:"unmarked,omitempty"`
 	// Rekeyed says that rows were deleted under an earlier key, and Kept that rows were spared for target.Keeps.
 	Rekeyed     bool  `json:"rekeyed,omitempty"`
 	Kept        bool  `json:"kept,omitempty"`
@@ -65,8 +72,9 @@ type findings struct {
 
 // tableCopy is the newest copy of a table.
 type tableCopy struct {
-	Number   uint64 `json:"number"`
-	CaughtUp bool   `json:"caughtUp,omitempty"`
+	Number     uint64 `json:"number"`
+	CaughtUp   bool   `json:"caughtUp,omitempty"`
+	Incomplete bool   `json:"incomplete,omitempty"` // as in replica.Batch
 	// Spent says that an interrupted round has removed some of its entries.
 	Spent bool `json:"spent,omitempty"`
 }

@@ -79,7 +79,7 @@ type corrector struct {
 func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 	p, t := r.Repairs[name], r.Targets[name]
 	for id := range t.Tables {
-		p.Partial = p.Partial || p.Copies[id] == nil || p.Copies[id].Spent
+		p.Partial = p.Partial || p.Foreign || p.Unmarked || p.Copies[id] == nil || p.Copies[id].Spent || p.Copies[id].Incomplete
 	}
 	unrecorded := r.Upgraded && !p.Requested && (r.ignores(replica.TruncateTable) || r.ignores(replica.DropTable))
 	c := &corrector{repair: p, keeps: t.Keeps || p.Table.SoftDeletes || unrecorded}
@@ -133,11 +133,15 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 		key = id[1:]
 	}
 	before := c.Corrections
-	c.correct(e.topic(), e.Present, key != "", func(change Change) {
+	emit := func(change Change) {
 		if err == nil {
 			c.Corrections, err = c.Corrections+1, c.write(key, change)
 		}
-	})
+	}
+	c.correct(e.topic(), e.Present, key != "", emit)
+	if c.Requested && key != "" && c.Corrections == before { // the user may want to fill a consumer, or to renew rows before they expire
+		repeat(e.Present, emit)
+	}
 	c.Rekeyed = c.Rekeyed || s == deleting && c.Corrections > before && !hasKeyOf(&c.Table, key)
 	return false, err
 }
@@ -174,8 +178,15 @@ func (r *Reconciler) endRound() {
 		case p.Unknown != "":
 			r.doubt(name, "a new copy could not be compared with the topic "+p.Topic+", because "+p.Unknown+"; its rows were written as "+
 				"updates with equal old and new rows; once the topic can be read from its first message, or has been created again, run")
+		case p.Foreign:
+			r.doubt(name, "a new copy has deleted nothing, because they include those of another database, or of this one under an address "+
+				"that the job has not had; route the table to a name of its own, and run")
+		case p.Unmarked:
+			r.doubt(name, "a new copy has deleted nothing, because some come from an earlier release or another program; if all of them "+
+				"are about this table, run")
 		case p.Partial:
-			r.doubt(name, "only some of its tables were copied again, and a message does not tell which it comes from"+reloadCures)
+			r.doubt(name, "only some of its tables were copied again, or a filter depends on the time, so the copy has deleted nothing"+
+				reloadCures)
 		case p.Kept && !p.Table.SoftDeletes:
 			r.doubt(name, "they include rows that the source no longer has, because truncate.table or drop.table is not applied"+reloadCures)
 		}
