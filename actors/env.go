@@ -138,14 +138,6 @@ func (e *Env) props(make func() actor.Actor) *actor.Props {
 		actor.WithMailbox(func() actor.Mailbox { return newMailbox(0, nil, nil, newMeter(e.Clock)) }))
 }
 
-// dispatcher runs a subtask.
-func (e *Env) dispatcher(slot int, vertex flow.VertexID) actor.Dispatcher {
-	if e.Workers == nil {
-		return e.Dispatcher
-	}
-	return e.Workers.For(slot, vertex)
-}
-
 // later runs f on the goroutine of the actor self when d has passed, unless life is over before.
 func (e *Env) later(self *actor.PID, life *lifetime, d time.Duration, f func()) {
 	life.after(e.Clock, d, func() { e.System.Root.Send(self, async{life.unless(f)}) })

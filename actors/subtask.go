@@ -127,7 +127,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	s.outbox.attend, s.mailbox.nudge = s.attend, s.outbox.nudge
 	s.serve(c.Self())
 	props := actor.PropsFromProducer(func() actor.Actor { return s },
-		actor.WithDispatcher(env.dispatcher(in.place.Slot, id.Vertex)), actor.WithMailbox(func() actor.Mailbox { return s.mailbox }))
+		actor.WithDispatcher(s.dispatcher(in.place.Slot)), actor.WithMailbox(func() actor.Mailbox { return s.mailbox }))
 	return c.SpawnNamed(props, subtaskName(id, d.Attempt))
 }
 

@@ -1,6 +1,8 @@
 package actors
 
 import (
+	"sync/atomic"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/weirstream/weir/actors/internal/workpool"
@@ -23,6 +25,36 @@ func NewWorkers(clock timeservice.Clock) *Workers {
 
 // For returns the dispatcher of a subtask. Consecutive vertices in a slot get different workers, so that even a job of
 // parallelism 1 uses several cores.
-func (ws *Workers) For(slot int, vertex flow.VertexID) actor.Dispatcher {
+func (ws *Workers) For(slot int, vertex flow.VertexID) *workpool.Worker {
 	return ws.pool.Worker(slot + int(vertex))
+}
+
+// leastBurstPeriod is the shortest period of waves at which a burst takes at most half of what they leave of the budget.
+const leastBurstPeriod = 6 * workpool.BurstTime
+
+// dispatcher returns what runs the subtask's mailbox. The chains of a jar wait for their JVM, so they must run side by side.
+func (s *subtask) dispatcher(slot int) actor.Dispatcher {
+	if s.env.Workers == nil {
+		return s.env.Dispatcher
+	}
+	w := s.env.Workers.For(slot, s.id.Vertex)
+	if s.waves.period < leastBurstPeriod || s.graph.Bounded || s.graph.Coordination != nil {
+		return w
+	}
+	return &burstDispatcher{w, &s.outbox.behind}
+}
+
+// burstDispatcher lets the waves of a job run on one core, except while the subtask has a backlog.
+type burstDispatcher struct {
+	*workpool.Worker
+	behind *atomic.Bool
+}
+
+// Schedule implements actor.Dispatcher.
+func (d *burstDispatcher) Schedule(pass func()) {
+	if d.behind.Load() {
+		d.Worker.Schedule(pass)
+	} else {
+		d.ScheduleInBurst(pass)
+	}
 }

@@ -4,7 +4,8 @@
 // its state stays in the caches of one core. An idle worker steals from a worker that has a backlog. A task may block
 // in user code: if others wait for it and no worker is idle, its worker gets a new goroutine.
 //
-// Read pool.go, then timers.go, whose timers share their wake-ups. Any goroutine may schedule a task or set a timer. Invariants:
+// Read pool.go, then timers.go, whose timers share their wake-ups, and burst.go, which keeps little work on one core.
+// Any goroutine may schedule a task or set a timer. Invariants:
 //
 //	I1  Every scheduled task runs exactly once, even if earlier tasks block or call runtime.Goexit.
 //	I2  The tasks of a worker leave its queue in the order in which they were scheduled.

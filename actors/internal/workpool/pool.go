@@ -35,6 +35,7 @@ type Pool struct {
 	throughput int          // see Worker.Throughput
 	idle       atomic.Int32 // workers without a goroutine
 	ticks      ticks
+	bursts     bursts
 	yield      func() // runtime.Gosched, except in tests
 }
 
