@@ -77,8 +77,8 @@ func (c *Cluster) pacedClient(log *slog.Logger, p *pacer, more ...kgo.Opt) (*kgo
 	opts := []kgo.Opt{kgo.SeedBrokers(c.Brokers...), kgo.ClientID(id), kgo.WithLogger(logger{log})}
 	if p != nil {
 		opts = append(opts, kgo.Dialer(p.dialer(c)), kgo.WithHooks(p))
-	} else if c.TLS != nil {
-		opts = append(opts, kgo.DialTLSConfig(c.TLS))
+	} else {
+		opts = append(opts, kgo.Dialer(c.dial))
 	}
 	if c.SASL != nil {
 		m, err := c.SASL.mechanism()

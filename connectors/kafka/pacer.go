@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/binary"
 	"net"
 	"sync"
@@ -96,18 +95,10 @@ func (p *pacer) sendWaiting() {
 	p.waiting = p.waiting[:0]
 }
 
-// dialer returns a function that connects as the client would by itself. The pacer needs to see requests before they are encrypted.
+// dialer wraps the connections of c. The pacer needs to see requests before they are encrypted.
 func (p *pacer) dialer(c *Cluster) func(ctx context.Context, network, address string) (net.Conn, error) {
-	plain := &net.Dialer{Timeout: c.tuning.dialTimeout}
-	if plain.Timeout == 0 {
-		plain.Timeout = defaultDialTimeout
-	}
-	dial := plain.DialContext
-	if c.TLS != nil { // without a ServerName, it verifies the host of the address
-		dial = (&tls.Dialer{NetDialer: plain, Config: c.TLS}).DialContext
-	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
+		conn, err := c.dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}

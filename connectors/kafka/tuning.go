@@ -18,7 +18,7 @@ import (
 type tuning struct {
 	all, reading, writing []kgo.Opt
 	giveUp                time.Duration
-	dialTimeout           time.Duration // for a pacer, which connects by itself; 0 if it was not given
+	dialTimeout           time.Duration // 0 if it was not given
 	maxRequest            int32         // max.request.size, in bytes; 0 if it was not given
 	// codec is not among the options above, because each client that takes the option writes to it. nil is the default
 	// of franz-go.
