@@ -24,7 +24,7 @@ type Drainer interface {
 }
 
 // Drain implements Drainer.
-func (w *writer[T]) Drain() error { return w.out.empty(context.Background()) }
+func (w *writer[T]) Drain() error { return w.drain(context.Background()) }
 
 // Drain implements Drainer. A transaction begins only once the messages of the previous one have arrived.
 func (w *transactional[T]) Drain() error {

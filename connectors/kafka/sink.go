@@ -109,7 +109,7 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.W
 	if err != nil {
 		return nil, err
 	}
-	return &writer[T]{encoder: encoder, out: out}, nil
+	return &writer[T]{encoder: encoder, out: out, sharing: joinWriters(&s.Cluster, s.Topic, &ctx, out)}, nil
 }
 
 // maxPrefix bounds TransactionalID, in bytes, so that the whole names stay short.

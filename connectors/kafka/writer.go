@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,8 @@ const (
 // writer writes a subtask's messages.
 type writer[T any] struct {
 	encoder *encoder[T]
-	out     *outbox
+	out     *outbox  // has all messages that are in flight
+	sharing *sharing // nil if out never changes
 	// settles says that the caller knows connectors.Settler. A writer in front of this one may hide it, and Prepare has to wait then.
 	settles bool
 	earlier []*cohort // of checkpoints, while they are under way
@@ -168,26 +170,31 @@ func (w *writer[T]) Write(v *T, t flow.Time) error {
 	if r == nil || err != nil {
 		return err
 	}
+	if w.sharing != nil {
+		if err := w.route(r); err != nil {
+			return err
+		}
+	}
 	return w.out.write(r)
 }
 
-// Flush has nothing to do: messages leave by themselves, linger after they were written.
-func (w *writer[T]) Flush() error { return w.out.err() }
+// Flush sends nothing: messages leave by themselves, linger after they were written.
+func (w *writer[T]) Flush() error { return cmp.Or(w.out.err(), w.sharing.review()) }
 
 func (w *writer[T]) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
 	if w.settles {
 		return nil, w.out.err()
 	}
-	return nil, w.out.empty(context.Background())
+	return nil, w.drain(context.Background())
 }
 
 // Settle implements connectors.Settler. It waits for the messages before the barrier, and not for those that are written meanwhile.
 func (w *writer[T]) Settle() func() error {
 	w.settles, w.earlier = true, slices.DeleteFunc(append(w.earlier, w.out.now), func(c *cohort) bool { return !c.underWay() })
 	w.out.newCohort()
-	earlier := slices.Clone(w.earlier)
+	out, life, earlier := w.out, w.ownClient().Context(), slices.Clone(w.earlier)
 	return func() error {
-		err := w.out.wait(w.out.client.Context(), func(ctx context.Context) bool {
+		err := out.wait(life, func(ctx context.Context) bool {
 			for slices.ContainsFunc(earlier, (*cohort).underWay) {
 				if !backoff.Sleep(ctx, linger) {
 					return false
@@ -196,7 +203,7 @@ func (w *writer[T]) Settle() func() error {
 			return true
 		})
 		if err != nil {
-			w.out.failed.CompareAndSwap(nil, &err)
+			out.failed.CompareAndSwap(nil, &err)
 		}
 		return err
 	}
@@ -204,7 +211,23 @@ func (w *writer[T]) Settle() func() error {
 
 func (w *writer[T]) Snapshot() ([][]byte, error) { return nil, nil }
 
+func (w *writer[T]) ownClient() *kgo.Client {
+	if w.sharing != nil {
+		return w.sharing.own.client
+	}
+	return w.out.client
+}
+
 func (w *writer[T]) Close() error {
+	if w.shares() {
+		ctx, cancel := context.WithTimeout(context.Background(), leave)
+		_ = w.drain(ctx) // no checkpoint needs these messages; it only spares the other writers a failure
+		cancel()
+	}
+	if w.sharing != nil {
+		w.sharing.leave(w.shares() && w.inFlight())
+		w.out, w.sharing = w.sharing.own, nil
+	}
 	w.out.client.Close()
 	return nil
 }
