@@ -164,6 +164,10 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 			r.expireRows(&v.rows, now)
 		}
 	}
+	if r.keepsOnlyKeys() {
+		r.emitFirstRows(b, rows, values)
+		return
+	}
 	if s.End == 1 && !s.Updating && !r.emitsOnce() && s.TTL == 0 && !r.ctx.State().Budgeted() {
 		// This is deduplication in which each partition keeps one row in memory for ever.
 		r.allocateFromSlab(values)
@@ -176,6 +180,26 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	if r.headLimit < math.MaxInt {
 		r.pageOutLarge(values)
+	}
+	r.table.RemoveEmpty((*topNState).empty)
+	r.emit.Flush()
+}
+
+// keepsOnlyKeys reports whether the first row to arrive is the final result of its partition, so that it need not be stored.
+func (r *topN) keepsOnlyKeys() bool { return r.spec.MarkEmitted && !r.emitsOnce() }
+
+// emitFirstRows emits the first row of each new partition. In the state of release 0.5, a partition has that row instead of the mark.
+func (r *topN) emitFirstRows(b *column.Batch, rows []int32, values []*topNState) {
+	r.layout.Load(&r.input, b, rows)
+	for i, k := range r.batchKeys.KeyOfRow {
+		switch v := values[k]; {
+		case !v.empty():
+		case r.spec.MiniBatch && r.spec.Number: // after a downgrade, release 0.5 would ignore the mark
+			r.insert(&v.rows, r.layout.Row(&r.input, i))
+		default:
+			v.done = true
+			r.emitRow(operators.Insert, r.layout.Row(&r.input, i), 0)
+		}
 	}
 	r.table.RemoveEmpty((*topNState).empty)
 	r.emit.Flush()

@@ -98,3 +98,28 @@ func TestRank(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstRowIsNotStored(t *testing.T) {
+	ts := []types.Type{exectest.Integer, exectest.Text}
+	first := func(marks bool) operators.Operator {
+		return NewTopN(opspec.RankSpec{Types: ts, Partition: []int{0}, End: 1, DueColumn: -1, MarkEmitted: marks, TTL: 800})
+	}
+	exectest.VerifyByKey(t, func() operators.Operator { return first(true) }, ts, ts, ot.Script(
+		exectest.Inserts("1 a", "2 -", "1 b"), ot.Clock(10_500), exectest.Inserts("2 c"), ot.Clock(11_000), exectest.Inserts("1 d", "2 e"),
+	), exectest.RowSet("1 a; 2 -; 1 d"))
+
+	// Release 0.5 has no marks. Each kind of state must be understood by the other kind of operator.
+	setup := func(marks bool) ot.Setup {
+		return ot.Setup{New: func() operators.Operator { return exectest.ByRow(first(marks), ts, ts) }, Start: 10_000}
+	}
+	for _, marks := range []bool{false, true} {
+		h := ot.Open(t, setup(marks))
+		h.Do(exectest.Inserts("1 payload")...)
+		if stored := strings.Contains(string(h.Snapshot().Bytes()), "payload"); stored == marks {
+			t.Errorf("with marks: %v; the row is stored: %v", marks, stored)
+		}
+		h = exectest.Restart(t, h, setup(!marks))
+		h.Do(exectest.Inserts("1 again", "2 new")...)
+		exectest.SameRows(t, ot.Take[exectest.Change](h, 0), []exectest.Change{exectest.Inserted("2 new")})
+	}
+}

@@ -326,7 +326,7 @@ func rankSpec(n *logical.Node, op *logical.RankOp, inBatch bool) opspec.RankSpec
 	spec.ToEpoch, spec.OnlyMovesUp = toEpoch(op.Zone), onlyRises(n, &spec)
 	if n.Kind == logical.KindDeduplicate && !inBatch && !spec.NewestFirst && spec.DueColumn < 0 {
 		// The first row to arrive is final. A later one may have an earlier PROCTIME(), which another subtask has computed.
-		spec.By = nil
+		spec.By, spec.MarkEmitted = nil, true
 	}
 	return spec
 }
