@@ -44,7 +44,14 @@ func (n *Node) elect() {
 	defer n.running.Done()
 	e := elector{Node: n, term: n.raft.CurrentTerm(), campaign: firstCampaign}
 	for last := n.cfg.Clock.Nanos(); ; {
+		was := n.Leader()
 		e.check()
+		if was.IsLeader && n.Leads(was.Term) { // a leader has nobody to check on
+			if _, err := n.wait(n.ctx, func(l Leadership) bool { return l != was }); err != nil {
+				return
+			}
+			last = n.cfg.Clock.Nanos()
+		}
 		if !n.sleep(n.ctx, electLook) {
 			return
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/node/crashguard"
 	"github.com/weirstream/weir/node/internal/peers"
 	"github.com/weirstream/weir/node/internal/proc"
-	"github.com/weirstream/weir/node/memguard"
 )
 
 // crashWatch bans the jobs that keep crashing nodes from this process. Each node does so, and a job fails wherever it runs.
@@ -59,8 +58,6 @@ func (w *crashWatch) judge() {
 // run steps the guard and gossips its count, until the process ends. Gossip must have started.
 func (w *crashWatch) run() {
 	defer w.guard.Close()
-	tick := time.NewTicker(memguard.Interval)
-	defer tick.Stop()
 	for told := (crashguard.Crashes{}); ; {
 		if own := w.guard.Crashes(); own != told {
 			told = own
@@ -70,11 +67,9 @@ func (w *crashWatch) run() {
 			w.judge()
 			w.Go(func() { w.peers.Update(func(m *cluster.Meta) { m.CrashedBy, m.Crashes = own.Job, own.Count }) }) // it may take seconds
 		}
-		select {
-		case <-w.Ctx.Done():
+		if !awaitStep(w.Ctx) {
 			return
-		case <-tick.C:
-			w.guard.Step(time.Now())
 		}
+		w.guard.Step(time.Now())
 	}
 }

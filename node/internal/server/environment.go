@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"time"
 
 	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/internal/secretref"
@@ -103,15 +102,8 @@ func (s *Server) openMemoryGuard() {
 	})
 	s.Go(func() {
 		defer guard.Close()
-		tick := time.NewTicker(memguard.Interval)
-		defer tick.Stop()
-		for {
-			select {
-			case <-s.Ctx.Done():
-				return
-			case <-tick.C:
-				guard.Step()
-			}
+		for awaitStep(s.Ctx) {
+			guard.Step()
 		}
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"os"
 	"runtime"
 	"sync"
-	"time"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
@@ -134,14 +133,7 @@ func guardMemory(ctx context.Context, mover *memguard.Mover) {
 	// such file.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	hard, _ := proc.HardMemoryLimit()
-	tick := time.NewTicker(memguard.Interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for awaitStep(ctx) {
 		mover.Step(min(heapgoal.Limit(), cmp.Or(hard, math.MaxInt64)))
 		if live, share := proc.LiveHeap(), heapgoal.Limit(); live/overdraft > share {
 			fmt.Fprintf(os.Stderr, "fatal error: out of memory: the job's live heap is %s, and its slots on this node have %s: raise "+
