@@ -25,6 +25,18 @@ func (b BufferTimeout) Budget() time.Duration {
 	return b.Interval
 }
 
+// BudgetAtCheckpoints is the budget of a job whose results appear only with its checkpoints. Unless a timeout was given, waves take up to a
+// tenth of the checkpoint interval. Their period divides a second, so that all windows of processing time get equally many.
+func (s *Settings) BudgetAtCheckpoints() time.Duration {
+	given := s.isGiven(jobconfig.BufferTimeout) || !s.BufferTimeout.Enabled
+	for _, period := range []time.Duration{500 * time.Millisecond, 200 * time.Millisecond} {
+		if !given && time.Duration(s.Checkpointing.Interval)*time.Millisecond >= 10*period {
+			return (period * 4 / 3).Round(time.Millisecond) // waves take three quarters of a budget
+		}
+	}
+	return s.BufferTimeout.Budget()
+}
+
 func latencyFields() map[string]field {
 	interval := duration(0, never, func(s *Settings) *time.Duration { return &s.BufferTimeout.Interval })
 	interval.allowed = "a duration such as 100 ms or 0, or -1 for no limit"

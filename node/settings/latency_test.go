@@ -27,3 +27,23 @@ func TestBufferTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestBudgetAtCheckpoints(t *testing.T) {
+	node, err := Read(Sources{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		interval, timeout string
+		millis            int64
+	}{{"1 s", "", 100}, {"2 s", "", 267}, {"5 s", "", 667}, {"1 h", "", 667}, {"1 h", "100 ms", 100}, {"1 h", "0", 0}} {
+		own := map[string]string{jobconfig.CheckpointInterval: c.interval}
+		if c.timeout != "" {
+			own[jobconfig.BufferTimeout] = c.timeout
+		}
+		job, err := node.ForJob(own)
+		if err != nil || job.BudgetAtCheckpoints().Milliseconds() != c.millis {
+			t.Errorf("%v: want %d ms; the error is %v", own, c.millis, err)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		return j, none, err
 	}
 	j.Fingerprint = graph.Fingerprint
-	if j.Options, err = l.newOptions(id, s, graph.Places()); err != nil {
+	if j.Options, err = l.newOptions(id, s, code.Name, graph); err != nil {
 		return j, none, err
 	}
 	for _, v := range graph.Vertices {
@@ -126,7 +126,7 @@ func withFallback(j metadata.Job, cause string) ([]byte, error) {
 }
 
 // newOptions are the options of a job's record.
-func (l *Loader) newOptions(id flow.JobID, s *Submission, places []string) ([]byte, error) {
+func (l *Loader) newOptions(id flow.JobID, s *Submission, name string, graph *jobgraph.JobGraph) ([]byte, error) {
 	set, err := l.Current().ForJob(s.Settings)
 	if err != nil {
 		return nil, err
@@ -135,11 +135,18 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, places []string) ([]by
 	if err != nil {
 		return nil, err
 	}
+	budget := set.BufferTimeout.Budget()
+	if s.Job.Name == registry.SQL && s.Program == "" { // the functions of other jobs may have effects of their own
+		budget, err = sqlBudget(set, name, graph)
+	}
+	if err != nil {
+		return nil, err
+	}
 	return json.Marshal(JobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !l.Set.Chaining, AllowNonRestored: s.AllowNonRestored,
 		SlotTimeout: flow.Duration(l.Set.SlotRequestTimeout), CancelTimeout: flow.Duration(l.Set.CancelTimeout), OnDamage: set.OnDamage,
-		Settings: s.Settings, BufferTimeout: set.BufferTimeout.Budget(),
-		Places: places, Backend: backend, Owner: s.Owner, Files: s.Files,
+		Settings: s.Settings, BufferTimeout: budget,
+		Places: graph.Places(), Backend: backend, Owner: s.Owner, Files: s.Files,
 		Auto: actors.AutoBackend{Enabled: set.Unset.Backend, Incremental: set.Unset.Incremental || set.Checkpointing.Incremental},
 	})
 }
