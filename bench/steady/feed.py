@@ -1,4 +1,4 @@
-"""The input of job.sql, and the check of its output."""
+"""The input of the jobs, and the check of their output."""
 
 import datetime
 import json
@@ -6,7 +6,7 @@ import random
 import time
 from collections import Counter
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -23,6 +23,20 @@ REPEAT_EVERY = 25
 PATIENCE = 60
 
 
+class Job(NamedTuple):
+    """Describes the job in the SQL file of its name. Each writes its events to the topic clean."""
+
+    name: str
+    inputs: tuple[str, ...] = ("events",)  # each of these topics gets every event
+    least_cents: int = 0  # it drops smaller amounts
+    repeats: bool = False  # its input has repeated events
+    sums: bool = False  # it also writes the topic sums
+
+
+DEDUP, FILTER = Job("dedup", repeats=True, sums=True), Job("filter", least_cents=500)
+JOBS = {job.name: job for job in (DEDUP, FILTER, Job("interval-join", inputs=("events", "payments")))}
+
+
 def client(broker: str) -> dict[str, Any]:
     return {"bootstrap.servers": broker, "log_level": 0}
 
@@ -35,11 +49,11 @@ def fields(event: int) -> tuple[str, int, str, int]:
 class Feed:
     """Writes events to a broker, and remembers what an engine must make of them. All feeds have the same sequence of events."""
 
-    def __init__(self, broker: str, prefix: str) -> None:
-        self.broker, self.prefix = broker, prefix
+    def __init__(self, broker: str, prefix: str, job: Job) -> None:
+        self.broker, self.prefix, self.job = broker, prefix, job
         stamped = {"message.timestamp.type": "LogAppendTime"}
         topics = [
-            NewTopic(f"{prefix}-events", PARTITIONS, 1),
+            *(NewTopic(f"{prefix}-{t}", PARTITIONS, 1) for t in job.inputs),
             *(NewTopic(f"{prefix}-{t}", 1, 1, config=stamped) for t in ("clean", "sums")),
         ]
         admin = AdminClient(client(broker))
@@ -51,25 +65,26 @@ class Feed:
         self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
 
     def write(self, events: int, ms: int) -> None:
-        topic = f"{self.prefix}-events"
+        topics = [f"{self.prefix}-{t}" for t in self.job.inputs]
         for _ in range(events):
-            if self.count % REPEAT_EVERY != 1:
+            if self.count % REPEAT_EVERY != 1 or not self.job.repeats:
                 self.event = self.random.getrandbits(96)
                 self.sent[self.event] = ms
                 self.partition = (SPREAD * self.writes + len(self.sent) % SPREAD) % PARTITIONS
             key, account, url, cents = fields(self.event)
             self.sums[account, ms - ms % WINDOW_MS] += cents
             value = f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}'
-            self.producer.produce(topic, value, partition=self.partition)
+            for topic in topics:
+                self.producer.produce(topic, value, partition=self.partition)
             self.count += 1
         self.writes += 1
         self.producer.poll(0)
 
     def run(self, rate: int, seconds: float) -> range:
-        """Writes events at a rate, and returns the milliseconds during which it did."""
+        """Writes so many rows a second to all topics together, and returns the milliseconds during which it did."""
         began, before = time.time(), self.count
         while (now := time.time()) < began + seconds:
-            self.write(int((now - began) * rate) - (self.count - before), int(now * 1000))
+            self.write(int((now - began) * rate / len(self.job.inputs)) - (self.count - before), int(now * 1000))
             time.sleep(STEP)
         return range(int(began * 1000), int(now * 1000))
 
@@ -101,15 +116,16 @@ class Feed:
 
     def check(self) -> list[tuple[int, int]]:
         """Compares an engine's output with the input. Returns when each event was written, and its latency, in milliseconds."""
-        missing, latencies = self.sent.copy(), []
-        for row, stored in self.read("clean", len(self.sent)):
+        missing = {event: ms for event, ms in self.sent.items() if fields(event)[3] >= self.job.least_cents}
+        latencies = []
+        for row, stored in self.read("clean", len(missing)):
             event = int(row["id"], 16)
             key, account, url, cents = fields(event)
             if event not in missing or row != {"id": key, "account": account, "url": url.lower(), "cents": cents}:
                 raise SystemExit(f"clean has a wrong or repeated row: {row}")
             sent = missing.pop(event)
             latencies.append((sent, stored - sent))
-        sums = dict(self.sums)
+        sums = dict(self.sums) if self.job.sums else {}
         for row, _ in self.read("sums", len(sums)):
             since = datetime.datetime.fromisoformat(row["since"] + "+00:00")
             if sums.pop((row["account"], int(since.timestamp()) * 1000), None) != row["cents"]:

@@ -23,7 +23,7 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 import harness
 import window
 from engines import Flink, Settings, script_of
-from feed import Feed
+from feed import DEDUP, FILTER, JOBS, Feed, Job
 
 PARALLELISM = 4
 SETTINGS = {
@@ -91,34 +91,42 @@ def number(pattern: str, text: str) -> int:
     return int(found[1]) if found else 0
 
 
-def statements(broker: window.Broker, prefix: str) -> list[str]:
+def statements(broker: window.Broker, prefix: str, job: Job) -> list[str]:
     kafka = f"'connector' = 'kafka', 'properties.bootstrap.servers' = '{broker.address}', 'format' = 'json'"
-    return string.Template((HERE / "job.sql").read_text()).substitute(kafka=kafka, prefix=prefix).split(";\n\n")
+    return string.Template((HERE / f"{job.name}.sql").read_text()).substitute(kafka=kafka, prefix=prefix).split(";\n\n")
 
 
-def start_weir(stack: contextlib.ExitStack, name: str, binary: str, broker: window.Broker, settings: Settings) -> Engine:
+def start_weir(stack: contextlib.ExitStack, name: str, binary: str, broker: window.Broker, settings: Settings, job: Job) -> Engine:
     pid, port = stack.enter_context(harness.node(binary, stack.enter_context(tempfile.TemporaryDirectory()), {}, PARALLELISM))
-    script = script_of(settings, statements(broker, "job"))
+    script = script_of(settings, statements(broker, "job", job))
     subprocess.run([binary, "sql", "--node", f"127.0.0.1:{port}", "-e", script], check=True, stdout=subprocess.DEVNULL)
     return Engine(name, pid, broker)
 
 
+def start_floor(stack: contextlib.ExitStack, broker: window.Broker) -> Engine:
+    binary = stack.enter_context(tempfile.TemporaryDirectory()) + "/floor"
+    subprocess.run(["go", "build", "-o", binary, "./floor"], cwd=HERE, check=True)
+    process = stack.enter_context(subprocess.Popen([binary, broker.address, "job-events", "job-clean"]))
+    stack.callback(process.kill)
+    return Engine("plain Go", process.pid, broker)
+
+
 def start_flink(stack: contextlib.ExitStack, args: argparse.Namespace, brokers: dict[str, window.Broker], settings: Settings) -> Engine:
     """Warms the JVM up with a job of its own, so that the measured job begins without its state. Its input warms up all brokers."""
-    broker = brokers["Flink"]
+    broker, job = brokers["Flink"], JOBS[args.job]
     settings = settings | FLINK_SETTINGS | {"execution.checkpointing.dir": "file://" + stack.enter_context(tempfile.TemporaryDirectory())}
     os.environ.setdefault("JVM_ARGS", FLINK_HEAP)
     flink = Flink(args.flink, args.flink_jars)
     stack.callback(flink.close)
     if args.warm_up > 0:
-        feeds = [Feed(each.address, "warm") for each in brokers.values()]
+        feeds = [Feed(each.address, "warm", job) for each in brokers.values()]
         with ThreadPoolExecutor() as pool:
-            cancelled = pool.submit(flink.run, settings, statements(broker, "warm"), args.warm_up)
+            cancelled = pool.submit(flink.run, settings, statements(broker, "warm", job), args.warm_up)
             while not cancelled.done():
                 list(pool.map(lambda feed: feed.run(WARM_UP_RATE, 1), feeds))
         if "TimeoutException" not in cancelled.result().error:
             raise SystemExit(f"Flink's warm-up has failed: {cancelled.result().error}")
-    if error := flink.run(settings, statements(broker, "job"), 0).error:
+    if error := flink.run(settings, statements(broker, "job", job), 0).error:
         raise SystemExit(f"Flink has failed: {error}")
     return Engine("Flink", flink.jvm(), broker)
 
@@ -134,19 +142,21 @@ def measure(engine: Engine, feed: Feed, rate: int, settle: float, seconds: float
         return fed.result(), {column: (new[column] - old[column]) / took for column in new} | {"memory": engine.memory()}
 
 
-def add_rows(report: harness.Report, rate: int, figures: dict[str, Figures]) -> None:
+def add_rows(report: harness.Report, job: Job, rate: int, figures: dict[str, Figures]) -> None:
+    title = ("" if job == DEDUP else f"{job.name}, ") + f"{rate:,} rows a second"
     for name, own in figures.items():
         for column, (unit, _) in COLUMNS.items():
-            report.add(f"{rate:,} rows a second: {name}", column, own[column], unit)
+            report.add(f"{title}: {name}", column, own[column], unit)
     if "Flink" in figures:
         for column, (_, goal) in COLUMNS.items():
             ratio = figures["Flink"][column] / figures["Weir"][column]
-            report.add(f"{rate:,} rows a second: Flink / Weir", column, ratio, "times", least=goal)
+            report.add(f"{title}: Flink / Weir", column, ratio, "times", least=goal)
 
 
 def main() -> None:
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
+    p.add_argument("--job", choices=JOBS, default=DEDUP.name, help="what the engines run (default: %(default)s)")
     p.add_argument("--baseline", help="the binary of another build, which runs too")
     p.add_argument("--flink", help="a Python that has PyFlink; without it, Flink does not run")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
@@ -158,14 +168,17 @@ def main() -> None:
     p.add_argument("--buffer-timeout", help="execution.buffer-timeout.interval of all engines (default: their own, 100 ms)")
     p.add_argument("--record", action="store_true", help="merge the figures into the results file")
     args = p.parse_args()
-    rates = [int(rate) for rate in args.rates.split(",")]
+    job, rates = JOBS[args.job], [int(rate) for rate in args.rates.split(",")]
     settings = SETTINGS | ({"execution.buffer-timeout.interval": args.buffer_timeout} if args.buffer_timeout else {})
     binaries = {"Weir": args.weir} | ({"baseline": args.baseline} if args.baseline else {})
+    names = [*binaries, *(["Flink"] if args.flink else []), *(["plain Go"] if job == FILTER else [])]
     with contextlib.ExitStack() as stack:
-        brokers = {name: stack.enter_context(window.kafka(args.kafka)) for name in [*binaries, *(["Flink"] if args.flink else [])]}
-        feeds = {name: Feed(broker.address, "job") for name, broker in brokers.items()}
+        brokers = {name: stack.enter_context(window.kafka(args.kafka)) for name in names}
+        feeds = {name: Feed(broker.address, "job", job) for name, broker in brokers.items()}
         engines = [start_flink(stack, args, brokers, settings)] if args.flink else []
-        engines[:0] = [start_weir(stack, name, binary, brokers[name], settings) for name, binary in binaries.items()]
+        engines[:0] = [start_weir(stack, name, binary, brokers[name], settings, job) for name, binary in binaries.items()]
+        if job == FILTER:
+            engines.append(start_floor(stack, brokers["plain Go"]))
         if args.flink:
             feeds["Flink"].run(WARM_UP_RATE, 4 * args.settle)  # the JVM compiles the new job's code
         # The engines take turns, because two of them with their brokers would saturate a small machine.
@@ -181,7 +194,7 @@ def main() -> None:
     if args.flink:
         report.conditions.append(f"Flink was warmed up for {args.warm_up:g} s.")
     for rate, by_engine in measured.items():
-        add_rows(report, rate, {name: figures for name, (_, figures) in by_engine.items()})
+        add_rows(report, job, rate, {name: figures for name, (_, figures) in by_engine.items()})
     report.publish(args.record)
 
 

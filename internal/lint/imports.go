@@ -47,7 +47,6 @@ var owners = map[string][]string{
 	"github.com/jcmturner/gokrb5":       {"internal/krblogin", "internal/hadooprpc", "security/kerberos", "connectors/kafka"},
 	"github.com/tink-crypto/tink-go":    {"security/encryption"},
 	"github.com/coreos/go-oidc":         {"security/oidc"},
-	"github.com/twmb/franz-go":          {"connectors/kafka", "connectors/pipeline", "bench/connectors", "bench/smalljobs", "tests"},
 	"golang.org/x/oauth2":               {"security/oidc", "connectors/kafka", "connectors/iceberg", "filesystem/gcs"},
 	"github.com/Azure/azure-sdk-for-go": {"filesystem/azure", "tests"},
 	"gonum.org/v1/gonum":                {"ml", "tests"},
@@ -63,6 +62,8 @@ var owners = map[string][]string{
 	"github.com/google/go-cmp":          forTests,
 	"go.uber.org/goleak":                forTests,
 	"pgregory.net/rapid":                forTests,
+
+	"github.com/twmb/franz-go": {"connectors/kafka", "connectors/pipeline", "bench/connectors", "bench/smalljobs", "bench/steady", "tests"},
 }
 
 // forTests are dependencies of tests: any _test.go, and packages whose name ends in "test".

@@ -1,0 +1,9 @@
+// Command floor does the work of filter.sql with one Kafka client and no engine. It shows how little CPU that client, the rate and the
+// latency allow. It takes no checkpoints, and understands only the JSON that feed.py writes.
+//
+//	floor BROKER INPUT OUTPUT
+//
+// Read main.go.
+//
+//	I1  Its output passes the same check as that of the engines.
+package main
