@@ -306,6 +306,18 @@ var pgTurnCases = map[string]func(c *changeCase){
 		m.converges()
 		m.counted(10, 0)
 	},
+	"archive_gets_the_last_changes": func(c *changeCase) { // the altered table makes the job adopt the catalog before it has read them
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT); INSERT INTO u VALUES (1, 1), (2, 2)")
+		m := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: c.name, Filter: c.selects, Overwrites: true}).started()
+		m.stop()
+		c.exec("ALTER TABLE t ADD a INT; UPDATE t SET a = 1; DELETE FROM u WHERE id = 1; INSERT INTO u VALUES (3, 3)")
+		c.exec("ALTER TABLE u ALTER n TYPE TEXT; DELETE FROM u WHERE id = 2; INSERT INTO u VALUES (4, 'x')")
+		c.exec("DROP TABLE u; CREATE TABLE u (k INT PRIMARY KEY); INSERT INTO u VALUES (5)")
+		m.restore()
+		m.converges()
+		st.Equal(c.t, []string{m.changesOf("u")}, "delete u; insert u 3,3; delete u; drop u; schema u k; read u 5; end u")
+		m.awaitWarning("changes of public.u up to")
+	},
 	"label_added_and_renamed": func(c *changeCase) {
 		c.exec("CREATE TYPE mood AS ENUM ('calm'); ALTER TABLE t ADD m mood")
 		m := c.mirror().started()

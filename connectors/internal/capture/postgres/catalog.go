@@ -66,8 +66,7 @@ type pgTable struct {
 	// For CaptureConfig.Log. births is by OID. unreadable says that rows cannot be looked up, since the table or its key is gone.
 	births       map[uint64]birth
 	unreadable   bool
-	gone         bool // a look-up has found that it was dropped
-	comparedWith int  // how many tables were postponed when it was last found to share no target with them
+	comparedWith int // how many tables were postponed when it was last found to share no target with them
 
 	definitions       map[string]pgDefinition // nil until they are needed
 	warnedOfGenerated bool

@@ -130,6 +130,10 @@ func (f *follower) reloadUnidentified(ctx context.Context, t *pgTable) error {
 
 // repair reads a table again for changes that cannot be applied, or stops it if that has happened too often.
 func (f *follower) repair(ctx context.Context, t *pgTable, reason string) error {
+	if f.isDropped(t) {
+		f.NoteMissed(t.QualifiedName, t.Definition, f.committed)
+		return nil
+	}
 	if err := f.At.CountRepair(t.id(), reason, timeservice.Wall{}.Now()); err != nil && f.stopsTables() {
 		return f.tableFailed(ctx, t, err)
 	}

@@ -49,6 +49,8 @@ type follower struct {
 
 	adoptAt uint64 // where in the log Capture adopts a catalog that has changed; 0 for nowhere
 	adopts  bool   // the next session does so at once
+	// adoptsEarly says that the log has not reached adoptAt before this session.
+	adoptsEarly bool
 
 	met   map[uint64]bool                 // see meet
 	shown map[uint64]*capture.TableSchema // see show; it has only the tables whose last rows were older than their definitions

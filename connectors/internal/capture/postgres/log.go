@@ -195,11 +195,3 @@ func (f *follower) seeing(read capture.PageReader) capture.PageReader {
 		return f.execute(ctx, "COMMIT")
 	}
 }
-
-// lingers reports whether a dropped table must stay in the position, because the log may still have changes of it. It then returns the
-// entry to keep.
-func (f *follower) lingers(id string, now uint64) (*capture.Table, bool) {
-	entry := *f.At.Captured[id]
-	entry.DroppedBy = cmp.Or(entry.DroppedBy, now)
-	return &entry, f.Logs() && f.At.CursorOf(id).LSN < entry.DroppedBy && f.At.FirstCopy(id, 0) < 0
-}

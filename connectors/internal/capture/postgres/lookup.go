@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +32,7 @@ func (f *follower) fillIn(ctx context.Context, r *pgRelation, logged message, ro
 	}
 	switch t := r.table; {
 	case err != nil || found || t.Definition == nil:
-	case t.gone || f.At.Captured[t.id()].DroppedBy != 0:
+	case f.isDropped(t):
 		f.NoteMissed(t.QualifiedName, t.Definition, f.committed)
 	case f.Logs():
 		f.NoteGap(r.table.id(), lsnText(f.change), "the log lacks a large value of an updated row, which was gone when it was looked up "+
@@ -55,7 +54,7 @@ func (f *follower) complete(ctx context.Context, t *pgTable, row []*string) (fou
 		if v != capture.Omitted {
 			continue
 		}
-		if t.unreadable || t.gone {
+		if t.unreadable {
 			return false, nil
 		} else if current == nil {
 			current, err = f.lookUp(ctx, t, capture.RowKey(row, t.Of.KeyAt))
@@ -81,9 +80,9 @@ func (f *follower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*str
 		}
 		columns, params := t.keyLists()
 		rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", t.lookUpFrom(), columns, params), key...)
-		if err := f.unlessGone(ctx, t, err); err != nil {
+		if err := f.unlessAltered(ctx, t, err); err != nil {
 			return nil, err
-		} else if len(rows) == 0 || t.gone {
+		} else if len(rows) == 0 {
 			f.lookAhead()
 			return nil, nil
 		}
@@ -141,19 +140,4 @@ func (f *follower) withholds() bool {
 		return false
 	}
 	return f.Selections[0].Options != nil && timeservice.Wall{}.Nanos() < f.aheadUntil
-}
-
-// unlessGone is unlessAltered for a look-up. If the table was dropped, it sets t.gone instead of adopting the catalog, because an archive
-// must still get the remaining changes. A log gets them after the adoption: see lingers.
-func (f *follower) unlessGone(ctx context.Context, t *pgTable, failure error) error {
-	altered := f.unlessAltered(ctx, t, failure)
-	if !errors.Is(altered, capture.ErrNewSession) || f.Logs() {
-		return altered
-	}
-	gone, err := f.findGone(ctx)
-	if err != nil || !gone[t.id()] {
-		return cmp.Or(err, altered)
-	}
-	t.gone, f.adopts = true, false
-	return nil
 }

@@ -80,7 +80,7 @@ func (f *follower) lookUpAll(ctx context.Context, messages [][]byte) error {
 		if errors.As(err, new(*pgconn.PgError)) && !f.db.IsClosed() { // the look-up of a single row meets it again, and handles it
 			err = nil
 		}
-		if err := f.unlessGone(ctx, t, err); err != nil {
+		if err := f.unlessAltered(ctx, t, err); err != nil {
 			return err
 		}
 	}
@@ -90,7 +90,7 @@ func (f *follower) lookUpAll(ctx context.Context, messages [][]byte) error {
 // keyToLookUp returns the key of an insert or an update whose row must be looked up, or nil. The message is after its OID.
 func (r *pgRelation) keyToLookUp(m message, slab *capture.RowSlab) []string {
 	t := r.table
-	if t.unreadable || t.gone || t.reloading || r.early || len(t.Of.KeyAt) == 0 {
+	if t.unreadable || t.reloading || r.early || len(t.Of.KeyAt) == 0 {
 		return nil
 	}
 	var old []*string

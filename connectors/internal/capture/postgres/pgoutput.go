@@ -333,7 +333,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 		}
 	}
 	switch {
-	case r.early && r.keyed && f.overwrites(t):
+	case r.early && r.keyed && (f.overwrites(t) || t.unreadable):
 		f.emitSkipped(r, old, row, letter)
 		return nil
 	case r.early:
@@ -363,7 +363,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	if err != nil {
 		return err
 	}
-	if moved && (t.Definition == nil || !found && !t.gone) {
+	if moved && (t.Definition == nil || !found && !f.isDropped(t)) {
 		f.emit(t, capture.EventDelete, nil, old)
 	}
 	switch {

@@ -105,6 +105,10 @@ func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescript
 		return err
 	}
 	const reason = "the log has rows with columns or a key that it had only in between"
+	if t.unreadable && !f.Logs() { // it was altered and then dropped, so only its deletes can be applied
+		r.early = true
+		return f.repair(ctx, t, reason)
+	}
 	if exact { // no migration has changed its columns
 		return f.repair(ctx, t, reason)
 	}

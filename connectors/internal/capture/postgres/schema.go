@@ -110,7 +110,7 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		seen = fmt.Appendln(seen, t.OID, t.problem == nil)
 	}
 	digest := fmt.Sprintf("%x", sha256.Sum256(seen))
-	f.adoptAt = 0
+	f.adoptsEarly, f.adoptAt = f.adoptAt == 0 || f.At.LSN < f.adoptAt, 0
 	if f.Logs() && slices.ContainsFunc(tables, f.wasRepublished) { // the log may also lack the first rows of new tables
 		f.At.Ages = capture.RelationAges{}
 	}
@@ -211,8 +211,10 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 		if captured[id] != nil {
 			continue
 		}
-		if entry, lingers := f.lingers(id, now); lingers && gone[id] {
+		if entry := f.lingers(id, gone[id], kept, now); entry != nil {
 			captured[id] = entry
+			// The adoption that drops it takes its successor.
+			fresh = slices.DeleteFunc(fresh, func(t *pgTable) bool { return !f.Logs() && f.succeeds(t, entry) })
 			f.At.Snapshots = slices.DeleteFunc(slices.Clone(f.At.Snapshots), func(s capture.Snapshot) bool { return s.Table == id })
 			continue
 		}
@@ -293,7 +295,7 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 			f.scheduleNew(t, oid, now)
 		}
 	}
-	if lost := old.PartitionsNotIn(&t.PostgresTable); lost != nil && (f.Logs() || f.At.StateOf(t.id()) == capture.Postponed) {
+	if lost := old.PartitionsNotIn(&t.PostgresTable); lost != nil && (f.Logs() || t.Of.Options.OverwritesTable(t.Definition)) {
 		history.Partitions, history.Until = slices.Concat(history.Partitions, lost), now
 	}
 	if reflect.DeepEqual(t.Definition, old.Definition) {
