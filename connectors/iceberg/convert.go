@@ -3,6 +3,7 @@ package iceberg
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -163,6 +164,36 @@ func conversionOf(fields []field, columns []types.Field, writing, lenient bool) 
 		c.names, c.from, c.to, c.each = append(c.names, col.Name), append(c.from, from), append(c.to, to), append(c.each, convert)
 	}
 	return c, nil
+}
+
+// feedConversion is conversionOf for a pipeline, whose target may have kept a smaller scale than its source has. As with the other sinks,
+// only a value that would be rounded is refused then.
+func feedConversion(fields []field, columns []types.Field) (*conversion, error) {
+	var finer []int
+	declared := slices.Clone(columns)
+	for i, col := range columns {
+		if to := fields[i].sql(); col.Type.Kind == types.Decimal && to.Kind == types.Decimal && col.Type.Scale > to.Scale {
+			declared[i].Type, finer = to, append(finer, i)
+		}
+	}
+	c, err := conversionOf(fields, declared, true, false)
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range finer {
+		c.from[i], c.each[i] = columns[i].Type, exactRescale(columns[i].Type, c.to[i])
+	}
+	return c, nil
+}
+
+func exactRescale(from, to types.Type) converter {
+	return func(v types.Value) (types.Value, error) {
+		x, fits := v.(types.Int128).Rescale(from.Scale, to.Scale, to.Precision)
+		if back, _ := x.Rescale(to.Scale, from.Scale, from.Precision); !fits || back != v {
+			return nil, fmt.Errorf("%s does not fit %s", v.(types.Int128).Text(from.Scale), to.Nullable())
+		}
+		return x, nil
+	}
 }
 
 // apply returns b with converted columns. Further columns of b are dropped.

@@ -403,7 +403,7 @@ func newFeed(t *target, source *replica.Table) (*feed, error) {
 		b.Key = append(b.Key, pathTo(b.Fields, id)[0])
 	}
 	var err error
-	if f.conversion, err = conversionOf(b.Fields, columns, true, false); err != nil {
+	if f.conversion, err = feedConversion(b.Fields, columns); err != nil {
 		return nil, refusef("%s: %w; let schema.change.behavior apply %s", source.Source, err, replica.AlterColumnType)
 	}
 	f.route, f.layout = newRoute(t.UUID, b), b
