@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +51,7 @@ func (s *pipelineScene) loggedMetadata(source, table string, write func()) []met
 				}
 				all, ops = append(all, m), ops+m.Op
 			}
-			if ops != want {
+			if !regexp.MustCompile("^" + want + "$").MatchString(ops) {
 				return fmt.Errorf("it has\n%s", out)
 			}
 			return nil
@@ -65,7 +66,7 @@ func (s *pipelineScene) loggedMetadata(source, table string, write func()) []met
 	// The first message is repeated, so that the copy has something to correct.
 	s.shell(fmt.Sprintf("kcat -b %s -t %s -p 0 -K '|' -C -q -c 1 | kcat -b %[1]s -t %[2]s -p 0 -K '|' -P", broker, table))
 	s.shell("weir pipeline reload bank " + table)
-	await("rcccrdu")
+	await("rcccr(duuuu|uduuu|uuduu|uuudu)") // the three other rows are repeated, in any order
 	for _, m := range all {
 		logged := m.Op == "c"
 		if m.Source.Snapshot != fmt.Sprint(!logged) || logged && (m.Source.Time < began || m.Source.Time > ended) {
