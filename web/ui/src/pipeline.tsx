@@ -11,7 +11,7 @@ export const isPipeline = (j: Job) => j.config.program === pipelineProgram
 /** The types of web/weir_pipeline.go. */
 interface Table {
   name: string; targets?: string[]; phase: string; rows: number; 'estimated-rows'?: number; changes: number; changed?: number; lag: number
-  'schema-change'?: string; 'schema-changed'?: number; reason?: string; since?: number
+  'schema-change'?: string; 'schema-changed'?: number; reason?: string; since?: number; resumes?: boolean
 }
 interface Delivery { 'commit-lag': number; 'sink-error'?: string; 'retained-log'?: number }
 interface Pipeline {
@@ -86,7 +86,7 @@ function Row({ t, now, reload }: { t: Table; now: number; reload?: () => void })
   return <tr>
     <td class="wrapany">{t.name}{t.targets && <span class="sub">→ {t.targets.join(', ')}</span>}</td>
     <td class="wrapany">{t.reason && <><Mark kind="fail" /> </>}{stateText(t.phase.replace('-', ' '))}{t.since && ` since ${when(t.since, now)}`}
-      {t.reason && <span class="sub">{t.reason}. Remove the cause, and copy the table again.</span>}</td>
+      {t.reason && <span class="sub">{t.reason}. {t.resumes ? 'It resumes once the cause is removed.' : 'Remove the cause, and copy the table again.'}</span>}</td>
     <td class="n">{count(t.rows)}{['waiting', 'copying'].includes(t.phase) && total > t.rows && <span class="sub">{Math.floor(100 * t.rows / total)}% of about {count(total)}</span>}</td>
     <td class="n">{count(t.changes)}{t.changed && <span class="sub">last at {when(t.changed, now)}</span>}</td>
     <td class="n">{t.changed && span(t.lag)}</td>
