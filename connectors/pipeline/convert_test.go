@@ -217,10 +217,11 @@ func consume(t *testing.T, broker *kfake.Cluster, topic string, n int) (lines st
 			if r.Partition == 0 {
 				lines += strings.TrimSuffix(strings.TrimPrefix(string(r.Key), `{"TableId":"public.t","id":`), "}") + " "
 			}
-			if last := r.Headers[len(r.Headers)-1]; last.Key != "weir.source" || len(last.Value) != 8 {
-				t.Errorf("the last header is %s", last)
+			others := slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "weir.source" && len(h.Value) == 8 })
+			if len(others) != len(r.Headers)-1 {
+				t.Errorf("the message %s does not name its source", r.Value)
 			}
-			for _, h := range r.Headers[:len(r.Headers)-1] {
+			for _, h := range others {
 				lines += fmt.Sprintf("%s=%s ", h.Key, h.Value)
 			}
 			lines += string(r.Value) + "\n"
