@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"slices"
 	"strings"
 
@@ -29,6 +30,7 @@ func incompatibleChanges(old, now string) (findings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	undoMoves(before, after)
 	for _, c := range apidiff.ModuleChanges(before, after).Changes {
 		if !c.Compatible && accepted[c.Message] == "" {
 			findings = append(findings, "incompatible API change: "+c.Message)
@@ -36,6 +38,27 @@ func incompatibleChanges(old, now string) (findings []string, err error) {
 	}
 	slices.Sort(findings)
 	return findings, nil
+}
+
+// undoMoves puts each type that has moved behind an alias back into its released package. apidiff would report the move, which no program
+// can notice, and would not compare the type's fields and methods.
+func undoMoves(before, after *apidiff.Module) {
+	for _, now := range after.Packages {
+		at := slices.IndexFunc(before.Packages, func(p *types.Package) bool { return p.Path() == now.Path() })
+		if at < 0 {
+			continue
+		}
+		for _, name := range now.Scope().Names() {
+			old, _ := before.Packages[at].Scope().Lookup(name).(*types.TypeName)
+			alias, _ := now.Scope().Lookup(name).(*types.TypeName)
+			if old == nil || alias == nil || !old.Exported() || old.IsAlias() || !alias.IsAlias() {
+				continue
+			}
+			if moved, ok := types.Unalias(alias.Type()).(*types.Named); ok && strings.Contains(moved.String(), "/internal/") {
+				*moved.Obj() = *types.NewTypeName(alias.Pos(), now, name, moved.Obj().Type())
+			}
+		}
+	}
 }
 
 // load type-checks the declarations of the users' packages. It compiles nothing.
