@@ -18,7 +18,7 @@ func parseKey(key string) (target string, columns int) {
 		return target, len(fields) - 1
 	}
 	fields, err := csv.NewReader(strings.NewReader(key)).Read()
-	if err != nil {
+	if err != nil { // another program has written this key
 		return "", 0
 	}
 	return fields[0], len(fields) - 1
