@@ -142,13 +142,13 @@ func (c *correctedTopic) do(step string) {
 	case "move":
 		c.d.sink.(*kafkaSink).source = "moved"
 	case "forbid":
-		c.broker.ControlKey(int16(kmsg.Fetch), c.refuseFetch)
+		c.broker.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) { return c.refuseFetch(r), nil, true })
 	default:
 		c.push(c.source.event(step))
 	}
 }
 
-func (c *correctedTopic) refuseFetch(r kmsg.Request) (kmsg.Response, error, bool) {
+func (c *correctedTopic) refuseFetch(r kmsg.Request) kmsg.Response {
 	c.broker.KeepControl()
 	reply, p := r.ResponseKind().(*kmsg.FetchResponse), kmsg.NewFetchResponseTopicPartition()
 	p.ErrorCode = kerr.TopicAuthorizationFailed.Code
@@ -156,7 +156,7 @@ func (c *correctedTopic) refuseFetch(r kmsg.Request) (kmsg.Response, error, bool
 		reply.Topics = append(reply.Topics,
 			kmsg.FetchResponseTopic{Topic: t.Topic, TopicID: t.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{p}})
 	}
-	return reply, nil, true
+	return reply
 }
 
 var rowSyntax = regexp.MustCompile(`"\w+":|^null$|[{}\[\]",]`)
