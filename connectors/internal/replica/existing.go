@@ -16,7 +16,7 @@ type Existing struct {
 	Owner string
 }
 
-// Adoption is what the job wants of an Existing table.
+// Adoption describes how the job intends to use an Existing table.
 type Adoption struct {
 	Owner string // as in Table
 	Keyed bool

@@ -49,7 +49,7 @@ type follower struct {
 
 	adoptAt uint64 // where in the log Capture adopts a catalog that has changed; 0 for nowhere
 	adopts  bool   // the next session does so at once
-	// adoptsEarly says that the log has not reached adoptAt before this session.
+	// adoptsEarly says that the log has not reached adoptAt before the session.
 	adoptsEarly bool
 
 	met   map[uint64]bool                 // see meet

@@ -22,7 +22,7 @@ const replayPause = 4
 
 // replay is the state of the follower for postponed tables. Its times are readings of the monotonic clock.
 type replay struct {
-	tables           []string // the IDs of those that this session replays; nil if it follows the others
+	tables           []string // the IDs of those that the session replays; nil if it follows the others
 	lsn              uint64   // up to where it has
 	began, notBefore int64
 	pollDue          bool // the locks are to be looked at after the current transaction
@@ -30,7 +30,7 @@ type replay struct {
 
 func (f *follower) replaying() bool { return f.replay.tables != nil }
 
-// readUpTo is the place up to which this session has read the log.
+// readUpTo is the place up to which the session has read the log.
 func (f *follower) readUpTo() uint64 {
 	if f.replaying() {
 		return f.replay.lsn
@@ -38,7 +38,7 @@ func (f *follower) readUpTo() uint64 {
 	return f.At.LSN
 }
 
-// skips reports whether this session leaves the changes of a table to another.
+// skips reports whether the session leaves the changes of a table to another.
 func (f *follower) skips(t *pgTable) bool {
 	if f.replaying() {
 		return !slices.Contains(f.replay.tables, t.id())
