@@ -46,6 +46,8 @@ type stop struct {
 	// Diverged says that the table has missed a change of its definition. Resumed says that a new copy is under way.
 	Diverged bool `json:"diverged,omitempty"`
 	Resumed  bool `json:"resumed,omitempty"`
+	// Foreign says that the table may be somebody else's, so only a requested copy may replace its rows.
+	Foreign bool `json:"foreign,omitempty"`
 	// Kept is the shape that a Diverged table still has, or nil if that is not known.
 	Kept *Shape `json:"kept,omitempty"`
 }
@@ -55,6 +57,7 @@ func (p *stop) miss(s *Step) {
 	if !p.Diverged && s.changesDefinition() {
 		p.Diverged, p.Kept = true, s.kept()
 	}
+	p.Foreign = p.Foreign || s.Action == Create || s.Action == Rename
 }
 
 func (p *progress) load(ctx context.Context, s Store, pipeline string) error {
@@ -229,6 +232,8 @@ func (p *progress) admit(s *Step) bool {
 		return !stop.Diverged // if it is, the name may be that of somebody else's table
 	case s.Action == Drop, s.Action == Rename && !stop.Diverged:
 		return true
+	case s.Action == CreateCopy && stop.Foreign && !s.Requested:
+		stop.Version, stop.Resumed = s.Version, false // the writer then stops the source again
 	case s.Action == CreateCopy:
 		stop.Resumed = true
 	case s.Action == Swap && stop.Resumed:
@@ -270,7 +275,7 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 		default:
 			now := &stop{Version: s.Version, Reason: why.Error()}
 			if old != nil {
-				now.Diverged, now.Kept = old.Diverged, old.Kept
+				now.Diverged, now.Kept, now.Foreign = old.Diverged, old.Kept, old.Foreign
 			}
 			now.miss(s)
 			p.Stopped[s.Target] = now

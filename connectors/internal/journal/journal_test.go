@@ -259,6 +259,8 @@ func TestRenameOntoAnotherTable(t *testing.T) {
 	x.Start(t, replica.Evolve).Commit(jt.Rows(jt.Table(1, "theirs", "id:int*"), "+1"))
 	j, renamed := x.Start(t, replica.Evolve), jt.Table(1, "theirs", "id:int*")
 	j.Stops("another table has it", jt.Rows(jt.Table(1, "ours", "id:int*"), "+2"), jt.Event(replica.Schema, renamed), jt.Rows(renamed, "+3"))
+	j.Stops("another table has it", jt.Event(replica.Reload, renamed), jt.Rows(renamed, "+3"), jt.Event(replica.SnapshotEnd, renamed))
+	x.Has(t, "theirs", "id=1")
 	j.Commit(jt.Event(replica.Drop, renamed))
 	x.Has(t, "theirs", "id=1")
 }

@@ -21,6 +21,8 @@ type target struct {
 	Copy     replica.Name `json:"copy,omitzero"`
 	Copied   uint64       `json:"copied,omitempty"`
 	Reshaped bool         `json:"reshaped,omitempty"`
+	// Requested says that a user has asked for the last copy, or for an incomplete one that it has replaced.
+	Requested bool `json:"requested,omitempty"`
 	// Shown has the fields of the table itself while a copy is made.
 	Shown *shown `json:"shown,omitempty"`
 }
@@ -199,10 +201,10 @@ func (p *planner) bind(b *replica.Batch, name replica.Name) error {
 	switch {
 	case start == replica.CopiesRows, next.Emptied && t.copying() && reshapes:
 		t.Layout = *next
-		p.beginCopy(t, visible, reshapes)
+		p.beginCopy(b, t, visible, reshapes)
 	case rekeyed, next.Emptied && slices.ContainsFunc(edits, t.replaces):
 		t.Layout = *next
-		p.beginCopy(t, visible, true)
+		p.beginCopy(b, t, visible, true)
 		p.swap(t)
 	default:
 		if start == replica.DeletesRows {
@@ -254,7 +256,7 @@ func (p *planner) create(b *replica.Batch, name replica.Name) error {
 	created.Owner = source.Owner
 	if start == replica.CopiesRows {
 		created.Replaced = b.Requested()
-		p.beginCopy(t, t.visible(), false)
+		p.beginCopy(b, t, t.visible(), false)
 	}
 	return nil
 }
@@ -284,7 +286,8 @@ func (p *planner) abandonCopy(t *target) {
 }
 
 // beginCopy begins a copy with the fields of t. visible has those of the table that it will replace.
-func (p *planner) beginCopy(t *target, visible *shown, reshapes bool) {
+func (p *planner) beginCopy(b *replica.Batch, t *target, visible *shown, reshapes bool) {
+	t.Requested = b.Requested() || t.Requested && t.copying()
 	p.abandonCopy(t)
 	t.Copy, t.Copied, t.Reshaped = p.server.Beside(t.Name, p.version), p.version, t.Reshaped || reshapes
 	s := p.step(CreateCopy, t)

@@ -67,7 +67,7 @@ func (t *target) visible() *shown {
 
 // compare tells a CreateCopy or a Swap how the copy differs from the table.
 func (t *target) compare(s *Step) {
-	s.Reshaped, s.Was = t.Reshaped, t.Shown.shape()
+	s.Reshaped, s.Requested, s.Was = t.Reshaped, t.Requested, t.Shown.shape()
 	for _, f := range t.Fields {
 		if s.Was == nil || s.Was.IndexOf(f.Name) >= 0 {
 			continue

@@ -43,6 +43,8 @@ type Step struct {
 	Reshaped bool `json:"Reshaped,omitempty"`
 	// Replaced says of a Create that a new copy follows at once, so the rows of a table that exists are no obstacle.
 	Replaced bool `json:"Replaced,omitempty"`
+	// Requested says of a CreateCopy or a Swap that a user has asked for the copy.
+	Requested bool `json:"Requested,omitempty"`
 	// Owner is the replica.Table.Owner of the source of a Create.
 	Owner string `json:"Owner,omitempty"`
 	// Shape describes the table after the step. Was describes the target while its new copy is made; it is nil if that is not known.
