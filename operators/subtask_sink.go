@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/partialcommit"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/keyed"
 )
@@ -51,6 +52,7 @@ type Sink struct {
 	completed flow.CheckpointID
 	busy      bool // a commit is under way
 	inherits  bool // pending[0] may be of other subtasks
+	postponed bool // pending[0] is the rest of a partial commit
 	tries     int
 	retryAt   flow.Time
 	flushAt   flow.Time            // of a connectors.Deferrer
@@ -384,6 +386,9 @@ func (s *Sink) ProcessingTime(now flow.Time) bool {
 
 // commit commits the oldest checkpoint that is complete, on another goroutine, and then the next.
 func (s *Sink) commit() {
+	if s.postponed && !s.busy && s.tries == 0 {
+		s.joinCompleted()
+	}
 	if s.busy || s.retryAt != flow.MaxTime || s.Committed() {
 		return
 	}
@@ -401,7 +406,7 @@ func (s *Sink) commit() {
 		return s.committer.Commit(ctx, p.committables)
 	}, func() {
 		s.visible(p)
-		s.pending, s.inherits = s.pending[1:], false
+		s.pending, s.inherits, s.postponed = s.pending[1:], false, false
 		s.settle()
 		if w, ok := s.writer.(connectors.CommitHearer); ok {
 			w.Committed(p.committables)
@@ -426,6 +431,10 @@ func (s *Sink) async(what string, work func(ctx context.Context) error, done fun
 		err = work(connectors.WithRetryReports(stopContext{stop}, s.ctx.Counters.Delivery.noteError))
 	}, func() {
 		s.busy = false
+		if partial, ok := errors.AsType[*partialcommit.Error](err); ok {
+			s.postpone(partial)
+			return
+		}
 		if err != nil {
 			s.failed(what, s.noted(err))
 			return
