@@ -368,6 +368,7 @@ type historyMessage struct {
 	op            string
 	before, after historyRow
 	correction    bool
+	key           string // of the message, which changes with the primary key
 }
 
 func (m historyMessage) String() string { return fmt.Sprint(m.op, m.after.version()) }
@@ -462,7 +463,7 @@ func (c targetCheck) explainsWithCopy(past []rowChange, messages []historyMessag
 }
 
 // checkSum adds the new row and retracts the old row of each message, and compares the result with the table in the columns that every
-// message has. A message without its old values replaces the row of its key.
+// message has. A message without its old values replaces the rows that have come under the key of that message.
 func (c targetCheck) checkSum(messages []historyMessage) error {
 	sums := map[string]map[string]int{} // by key and row
 	add := func(row historyRow, n int) {
@@ -479,13 +480,17 @@ func (c targetCheck) checkSum(messages []historyMessage) error {
 		}
 		sums[row.key()][text] += n
 	}
-	for _, m := range messages {
-		if m.op != "c" && m.before.version() == 0 {
-			delete(sums, cmp.Or(m.after.key(), m.before.key()))
-		} else {
-			add(m.before, -1)
+	replaced := map[[2]string]bool{}
+	for _, m := range slices.Backward(messages) {
+		key := [2]string{m.key, cmp.Or(m.after.key(), m.before.key())}
+		if replaced[key] {
+			continue
 		}
 		add(m.after, 1)
+		replaced[key] = m.op != "c" && m.before.version() == 0
+		if !replaced[key] {
+			add(m.before, -1)
+		}
 	}
 	for _, row := range c.rows {
 		add(row, -1)
@@ -518,14 +523,16 @@ func TestHistoryChecks(t *testing.T) {
 	r.add(state(false, row(1, 3), row(2, 1)), state(false, row(1, 3)), state(true), state(false, row(3, 4)))
 	mirror, archive := targetCheck{tableRecord: r.tables["t"]}, targetCheck{tableRecord: r.tables["t"], archive: true}
 	all := []historyMessage{
-		{"c", nil, row(1, 1), false}, {"u", row(1, 1), row(1, 2), false}, {"c", nil, row(2, 1), false},
-		{"u", nil, row(1, 3), false}, {"d", row(2, 1), nil, false}, {"c", nil, row(3, 4), false},
+		{"c", nil, row(1, 1), false, ""}, {"u", row(1, 1), row(1, 2), false, ""}, {"c", nil, row(2, 1), false, ""},
+		{"u", nil, row(1, 3), false, ""}, {"d", row(2, 1), nil, false, ""}, {"c", nil, row(3, 4), false, ""},
 	}
 	for name, err := range map[string]error{
 		"a mirror": mirror.checkRows([]historyRow{row(3, 4)}), "an archive": archive.checkRows([]historyRow{row(1, 3), row(3, 4)}),
-		"a sum":            mirror.checkSum(all),
+		"a sum": mirror.checkSum(all),
+		"another key": mirror.checkSum(slices.Concat(all[:4], all[5:],
+			[]historyMessage{{"d", historyRow{"id": "2"}, nil, false, "new"}, {"d", row(2, 1), nil, true, ""}})),
 		"a log":            mirror.checkLog(all),
-		"a later snapshot": mirror.checkLog(slices.Concat([]historyMessage{{"c", nil, row(1, 2), false}}, all[2:])),
+		"a later snapshot": mirror.checkLog(slices.Concat([]historyMessage{{"c", nil, row(1, 2), false, ""}}, all[2:])),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -538,11 +545,11 @@ func TestHistoryChecks(t *testing.T) {
 		"an outdated row":   archive.checkRows([]historyRow{row(1, 2), row(3, 4)}),
 		"a missed delete":   archive.checkRows([]historyRow{row(1, 3), row(2, 1), row(3, 4)}),
 		"a withheld column": archive.checkColumns([]string{"id", "v", withheldColumn}),
-		"a doubled row":     mirror.checkSum(append(slices.Clone(all), historyMessage{"c", nil, row(3, 4), true})),
+		"a doubled row":     mirror.checkSum(append(slices.Clone(all), historyMessage{"c", nil, row(3, 4), true, ""})),
 		"a row too many":    mirror.checkSum(slices.Delete(slices.Clone(all), 4, 5)),
 		"a lost change":     mirror.checkLog(slices.Delete(slices.Clone(all), 1, 2)),
 		"a repeated change": mirror.checkLog(slices.Insert(slices.Clone(all), 3, all[3])),
-		"a skipped backlog": mirror.checkLog([]historyMessage{{"c", nil, row(1, 3), false}, all[5]}),
+		"a skipped backlog": mirror.checkLog([]historyMessage{{"c", nil, row(1, 3), false, ""}, all[5]}),
 	} {
 		if err == nil {
 			t.Errorf("%s is not noticed", name)

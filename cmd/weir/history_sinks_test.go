@@ -126,7 +126,7 @@ func kafkaHistorySink(t *testing.T) historySink {
 			"exclude.schema.changes: [truncate.table]", broker.Address),
 		messages: func(database, table string) (all []historyMessage, _ error) {
 			out, err := exec.CommandContext(t.Context(), "kcat", "-b", broker.Address, "-C", "-e", "-q", "-t", database+"."+table,
-				"-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10", "-f", `%h %s\n`).Output()
+				"-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10", "-f", `%h %k\t%s\n`).Output()
 			if exit, ok := errors.AsType[*exec.ExitError](err); ok && strings.Contains(string(exit.Stderr), "Unknown topic") {
 				return nil, nil
 			}
@@ -136,8 +136,9 @@ func kafkaHistorySink(t *testing.T) historySink {
 					Before, After map[string]any
 				}
 				headers, value, _ := strings.Cut(line, " ")
+				key, value, _ := strings.Cut(value, "\t")
 				err = cmp.Or(err, decodeJSON(value, &m))
-				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After), strings.Contains(headers, "weir.correction=true")})
+				all = append(all, historyMessage{m.Op, rowOf(m.Before), rowOf(m.After), strings.Contains(headers, "weir.correction=true"), key})
 			}
 			return all, err
 		},
