@@ -58,13 +58,20 @@ func (w tappedWriter) Write(m *kafka.Message, t flow.Time) error {
 func newCorrectedTopic(t *testing.T, keys string, onDisk bool) *correctedTopic {
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(3, "all"))
 	st.Must(t, err)
-	c := &correctedTopic{t: t, broker: broker, d: define(t, kafkaFile(broker.ListenAddrs()[0], "topic: all\n  "+keys))}
+	t.Cleanup(broker.Close)
+	c := newTopicWriter(t, kafkaFile(broker.ListenAddrs()[0], "topic: all\n  "+keys), onDisk)
+	c.broker = broker
+	return c
+}
+
+func newTopicWriter(t *testing.T, file string, onDisk bool) *correctedTopic {
+	c := &correctedTopic{t: t, d: define(t, file)}
 	c.setup = operatortest.Setup{New: func() operators.Operator {
 		c.converter = &converter{definition: c.d}
 		return c.converter
 	}, Disk: onDisk}
 	c.open(nil)
-	t.Cleanup(func() { c.writer.Close(); broker.Close() })
+	t.Cleanup(func() { c.writer.Close() })
 	return c
 }
 
@@ -119,10 +126,10 @@ func (c *correctedTopic) do(step string) {
 		for c.do("all consistent"); c.writer.repairs.Busy(); {
 			c.advance()
 		}
-	case "resync":
+	case "resync", "start":
 		c.restore()
 		st.Must(c.t, c.writer.Close())
-		c.d.resync, c.setup.Restore = ResyncMirrors, nil
+		c.d.resync, c.setup.Restore = map[string]string{"resync": ResyncMirrors}[step], nil
 		c.open(nil)
 	case "compact":
 		st.Must(c.t, c.writer.sink.cluster.ConfigureTopic(c.t.Context(), "all", map[string]string{"cleanup.policy": "compact"}))
@@ -191,6 +198,10 @@ func TestCorrections(t *testing.T) {
 			steps: "t reload; t reads 1|y; t reads 3|c; t ends; t ~ 1|a -> 1|x; t ~ 1|x -> 1|y; t - 2|b; t + 3|c",
 		},
 		"a copy starts over (apache/flink-cdc#2095)": {steps: "t reload; t reads 4|d; " + gap, want: "1a>1x 2b> >3c"},
+
+		"a start without state":   {steps: "start; " + table + "t reads 1|a; t ends", warning: "had messages before this job"},
+		"and its advice":          {steps: "start; " + table + "t reads 1|a; t ends; t reload 1; t reads 1|a; t ends", want: "1a> 1a>1a 2b>"},
+		"a job for another table": {steps: "start; u has *id integer, v text; u reads 1|a; u ends"},
 
 		"canal and csv": {
 			keys: "value.format: canal-json\n  key.format: csv", steps: "t + 5|e; t - 5|e; " + gap, want: "1a>1x 2b> >3c",

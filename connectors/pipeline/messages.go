@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -146,6 +147,12 @@ func (w *messageWriter) apply(b *replica.Batch) error {
 	} else if b.Kind != replica.Rows {
 		w.followTable(b)
 		return nil
+	}
+	err = w.beginTopics(w.tables[b.Table.ID])
+	if errors.As(err, new(replica.Refusal)) {
+		return w.schemas.Stop(b.Table, err)
+	} else if err != nil {
+		return err
 	}
 	w.noteChanges(w.tables[b.Table.ID], changes, b.Copied)
 	if b.Copied {

@@ -58,7 +58,7 @@ type Reconciler struct {
 // Open restores from the states of a writer, and returns the other states.
 func Open(c Config, states [][]byte) (_ *Reconciler, others [][]byte, _ error) {
 	r := &Reconciler{Config: c, routes: map[uint64][]string{}, due: true}
-	r.Targets, r.Repairs = map[string]*target{}, map[string]*repair{}
+	r.Targets, r.Repairs, r.Topics, r.Written = map[string]*target{}, map[string]*repair{}, map[string]bool{}, map[uint64]bool{}
 	for _, s := range states {
 		own, err := r.decode(s)
 		if err != nil {
@@ -176,6 +176,7 @@ func (r *Reconciler) Drop(table uint64) {
 		r.leave(table, name)
 	}
 	delete(r.routes, table)
+	delete(r.Written, table)
 }
 
 // Truncate notes that a table has lost rows which its targets keep.
