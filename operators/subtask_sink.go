@@ -373,6 +373,8 @@ func (s *Sink) Retry(now flow.Time) {
 	if now >= s.retryAt {
 		s.retryAt = flow.MaxTime
 		s.commit()
+	} else if s.retryAt != flow.MaxTime { // the subtask keeps only its earliest alarm
+		s.ctx.Task.WakeAt(s.retryAt)
 	}
 }
 

@@ -117,6 +117,10 @@ func TestOperatePipelineCommitLag(t *testing.T) {
 	if d := s.awaitDelivery("a commit is open", func(d web.Delivery) bool { return d.CommitDue != 0 }); d.CommitLag < age {
 		t.Errorf("while the target hangs the lag is %d ms, and the change is at least %d ms old", d.CommitLag, age)
 	}
+	s.sql("CREATE TABLE beside (id integer PRIMARY KEY); INSERT INTO beside VALUES (7)")
+	s.until("psql copy -Atc \"SELECT 'has ' || id FROM beside\"", "has 7")
+	s.awaitDelivery("the locked table is reported", refuses)
+	s.shows(s.shell("weir pipeline status bank"), "public.items", "lock timeout", "the other tables continue")
 	s.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
 	s.until(rows, "3 rows")
 	s.awaitDelivery("the lag is gone again", idle)

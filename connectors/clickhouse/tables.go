@@ -156,6 +156,15 @@ func (s *store) Discard(ctx context.Context, from, to string) error {
 	return err
 }
 
+// describe fails for a table that the catalog hides from the user, and that must not be taken for absent.
+func (s *store) describe(ctx context.Context, name replica.Name) (*table, error) {
+	t, err := s.client.describe(ctx, name)
+	if err != nil || t != nil {
+		return t, err
+	}
+	return nil, s.send(ctx, request{text: "EXISTS TABLE " + quoted(name)}, func(io.Reader) error { return nil })
+}
+
 func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Stored, error) {
 	t, err := s.describe(ctx, name)
 	if err != nil || t == nil {
@@ -200,8 +209,8 @@ func (s *store) checkVersions(ctx context.Context, t *table, end uint64) error {
 	}
 	for _, p := range parts {
 		if p.Highest >= end {
-			return journal.Refusef("another writer has given a row the version %d, which the sink cannot replace; stop that writer, and a new "+
-				"copy replaces its rows", p.Highest)
+			return journal.Refusef("another writer has given a row the version %d, which the sink cannot replace; stop that writer, and a "+
+				"reload replaces its rows", p.Highest)
 		}
 		checked = append(checked, p.Part)
 	}
@@ -245,6 +254,19 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) (err error) {
 		return asRefusal(err)
 	}
 	return err
+}
+
+func (*store) Obstacle(err error) journal.Obstacle {
+	const readOnlyTable, tooManyParts, lockTimeout, accessDenied = 242, 252, 473, 497
+	if e, ok := errors.AsType[*serverError](err); ok {
+		switch e.code {
+		case readOnlyTable, tooManyParts, lockTimeout:
+			return journal.Locked
+		case accessDenied:
+			return journal.Forbidden
+		}
+	}
+	return journal.NoObstacle
 }
 
 // asRefusal makes a permanent error one of a single table, unless it is the server's and may concern all tables.

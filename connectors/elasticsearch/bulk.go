@@ -41,6 +41,9 @@ type bulk struct {
 	// dataStreams are the indexes that have turned out to accept only the operation create.
 	dataStreams map[string]bool
 
+	// reportsBlocks says that a blocked index ends a batch with errBlocked, instead of being retried.
+	reportsBlocks bool
+
 	// items are the actions of the current batch that the server has not accepted yet.
 	items []item
 	// refused decides about a document that no retry can help.
@@ -193,6 +196,13 @@ func transient(status int) bool {
 		status >= http.StatusInternalServerError
 }
 
+var errBlocked = connectors.Permanent(errors.New("the index is closed, blocked or forbidden"))
+
+func isBlock(status int, answer []byte) bool {
+	return status == http.StatusForbidden || status == http.StatusBadRequest && bytes.Contains(answer, []byte("index_closed_exception")) ||
+		status == http.StatusTooManyRequests && bytes.Contains(answer, []byte("cluster_block_exception"))
+}
+
 // newRequest returns an authenticated request to the current host.
 func (b *bulk) newRequest(ctx context.Context, method, path string, body []byte) (*http.Request, error) {
 	c := b.cluster
@@ -268,6 +278,8 @@ func (b *bulk) settle(results []result) (again error) {
 		case dataStream: // no document of this sink could be written, so skipping it would lose them all
 			return connectors.Permanent(fmt.Errorf("elasticsearch: %s is a data stream, which is append-only: "+
 				"remove the table's primary key, or in Go use the operation Create", it.Index))
+		case b.reportsBlocks && isBlock(r.Status, r.Error):
+			return fmt.Errorf("%w: %s: %.500s", errBlocked, it.Index, r.Error)
 		case r.Status == http.StatusBadRequest && !bytes.Contains(r.Error, []byte("index_closed_exception")):
 			if err := b.refused(fmt.Errorf("elasticsearch: %w", err)); err != nil {
 				return err

@@ -59,6 +59,7 @@ func (s *tablesServer) Beside(name replica.Name, id uint64) replica.Name {
 
 func (s *tablesServer) Open(ctx connectors.WriterContext) (journal.Store, error) {
 	b := bulk{cluster: &s.Cluster, writer: &ctx, maxActions: s.batching.MaxActions, limit: s.batching.MaxBytes, dataStreams: map[string]bool{}}
+	b.reportsBlocks = true
 	return &store{tablesServer: s, bulk: b}, nil
 }
 
@@ -86,6 +87,13 @@ func (s *store) Do(ctx context.Context, _ string, work func(ctx context.Context)
 			return fmt.Errorf("elasticsearch: %w", err)
 		}
 	}
+}
+
+func (*store) Obstacle(err error) journal.Obstacle {
+	if errors.Is(err, errBlocked) {
+		return journal.Forbidden
+	}
+	return journal.NoObstacle
 }
 
 // object is an object of JSON.
@@ -125,6 +133,8 @@ func (s *store) request(ctx context.Context, method, path string, body, answer a
 	switch {
 	case resp.StatusCode == http.StatusNotFound:
 		return errors.Join(errNotFound, err)
+	case isBlock(resp.StatusCode, text):
+		return fmt.Errorf("%w: %w", errBlocked, err)
 	case transient(resp.StatusCode):
 		return err
 	case resp.StatusCode == http.StatusBadRequest:

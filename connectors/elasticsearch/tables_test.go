@@ -91,6 +91,12 @@ func TestTables(t *testing.T) {
 			t.Errorf("%s: %s", query, got)
 		}
 	}
+	t.Run("a closed or read-only index delays no other", func(t *testing.T) {
+		call := func(method, path, body string) func() { return func() { x.call(t, method, path, body) } }
+		x.Blocked(t, "closed", "index_closed", call("POST", "/lake.closed/_close", ""), call("POST", "/lake.closed/_open", ""))
+		x.Blocked(t, "frozen", "cluster_block", call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":true}`),
+			call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":null}`))
+	})
 	t.Run("a column named _id", func(t *testing.T) {
 		j, rows := x.Start(t, replica.Evolve), jt.Rows(jt.Table(1, "mongo", "_id:text*", "v:int"), "+a_b|1")
 		j.Commit(rows)

@@ -16,7 +16,7 @@
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go, overwrite.go, staging.go, vectors.go.
 //   - Writing with an index of keys: tables.go, distributor.go and target.go (many tables), router.go (one table), dealer.go,
 //     indexedwriter.go, indexedtable.go, index.go and unindexed.go (the index), gather.go, copy.go, resolve.go, keyless.go and alter.go
-//     (commits), adopt.go, tally.go, pace.go, pool.go, readback.go.
+//     (commits), adopt.go, tally.go, pace.go, forbidden.go, pool.go, readback.go.
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go, retention.go.
 //   - Go types: typed.go.
 //

@@ -23,6 +23,8 @@ var errUnaligned = permanentf("iceberg: the sink needs aligned checkpoints; unse
 type tablesSink struct {
 	catalog Catalog
 	config  SinkConfig // it names a table only for an IndexedSink
+	// postpones says that a forbidden table waits, instead of failing the job. The committer must then have one subtask.
+	postpones bool
 	// lacking has the values of lackingProperty that this process has committed, by the tables' UUIDs. The committer shares a slot with the
 	// distributor, which would otherwise see them only after a restart.
 	lacking sync.Map
@@ -197,6 +199,7 @@ type tableCommitter struct {
 	maintenance *maintenanceSettings // nil until its first commit
 	last        bool                 // the job ends or stops
 	gone        bool                 // the table of a pipeline was dropped or replaced
+	denial      *denial              // nil unless its commits are postponed
 }
 
 func (c *tablesCommitter) Close() error {
@@ -214,12 +217,12 @@ func (c *tablesCommitter) Commit(ctx context.Context, encoded [][]byte) error {
 	tables, err := c.commitAll(ctx, encoded)
 	for i := 0; i < len(tables) && err == nil; i++ { // one at a time, which bounds the memory
 		t := c.tables[tables[i]]
-		if !t.gone {
+		if !t.gone && t.denial == nil {
 			t.catalog = c.pool.first()
 			err = t.maintainIfDue(ctx, tables[i])
 		}
 	}
-	return err
+	return cmp.Or(err, c.postponed(tables))
 }
 
 // commitAll returns the UUIDs of the tables.
@@ -246,7 +249,10 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 	return tables, c.pool.each(len(tables), func(i int, b backend) error {
 		t := c.tables[tables[i]]
 		t.catalog = b
-		_, err := t.commitAll(ctx, byTable[tables[i]])
+		err := c.commitOrPostpone(t, byTable[tables[i]], func() error {
+			_, err := t.commitAll(ctx, byTable[tables[i]])
+			return err
+		})
 		if t.lacking != "" {
 			c.lacking.Store(tables[i], t.lacking)
 		}
@@ -257,7 +263,7 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 			return nil
 		case t.gone:
 			return fmt.Errorf("%w; or, to stop only this table, set 'sink.skip-lost-commits' and resume from the last checkpoint", err)
-		case err != nil:
+		case err != nil, t.denial != nil:
 			return err
 		}
 		for _, f := range scratch[tables[i]] {

@@ -50,9 +50,11 @@ func (g *gatherer) Settle() func() error {
 
 // Committed implements connectors.CommitHearer.
 func (g *gatherer) Committed(committables [][]byte) {
-	if len(g.queue) > 0 && bytes.Equal(g.queue[0].first, committables[0]) { // otherwise they are those of an earlier attempt
-		close(g.queue[0].done)
-		g.queue = g.queue[1:]
+	for _, c := range committables {
+		if len(g.queue) > 0 && bytes.Equal(g.queue[0].first, c) { // the first ones may be postponed, or those of an earlier attempt
+			close(g.queue[0].done)
+			g.queue = g.queue[1:]
+		}
 	}
 }
 

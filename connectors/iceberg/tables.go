@@ -16,7 +16,7 @@ import (
 //
 // in must come from one subtask. Of c it uses the table's catalog, SkipLostCommits and UncertainCommits.
 func WriteTables(in stream.Stream[replica.Batch], c SinkConfig, o replica.Options) {
-	sink := &tablesSink{catalog: c.Table.Catalog, config: SinkConfig{
+	sink := &tablesSink{catalog: c.Table.Catalog, postpones: !o.Bounded, config: SinkConfig{
 		Properties: o.Properties, SkipLostCommits: c.SkipLostCommits, UncertainCommits: c.UncertainCommits,
 	}}
 	pieces := stream.AddOperator[piece]("iceberg-schemas", []stream.OperatorInput{stream.AsOperatorInput(in, nil)}, func(n *jobgraph.Node) {

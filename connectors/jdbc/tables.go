@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -67,7 +68,7 @@ func (s *tablesServer) Open(connectors.WriterContext) (journal.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &store{tablesServer: s, db: db, batches: map[batchKey]*batch{}}, nil
+	return &store{tablesServer: s, db: db, batches: map[batchKey]*batch{}, lostWork: map[uint64]time.Duration{}}, nil
 }
 
 // store is a journal.Store.
@@ -80,6 +81,8 @@ type store struct {
 	ready   bool   // the table of entries exists
 	binary  string // MySQL's collation that tells all strings apart
 	batches map[batchKey]*batch
+	// lostWork has for how long the last try of a step has worked before it gave up on a lock, by the step's version.
+	lostWork map[uint64]time.Duration
 }
 
 // batch writes to one table. declared has the types of its columns, by name.
@@ -173,13 +176,13 @@ const mysqlSession = "SET SESSION autocommit = 0, time_zone = '+00:00', sql_mode
 // begin starts a transaction that has a lock. In MySQL the lock is the session's, so that it outlasts the commits of DDL statements.
 func (s *store) begin(ctx context.Context, lock string) error {
 	if !s.db.IsMySQL() {
-		_, err := s.execInTime(ctx, 0, "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL TimeZone = 'UTC'")
+		_, err := s.execInTime(ctx, 0, "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL TimeZone = 'UTC'; SET "+s.lockSettings(lockWait))
 		if err == nil && lock != "" {
 			_, err = s.execInTime(ctx, 0, "SELECT pg_advisory_xact_lock(hashtext('weir'), hashtext($1))", lock)
 		}
 		return err
 	}
-	if _, err := s.execInTime(ctx, 0, mysqlSession); err != nil || lock == "" {
+	if _, err := s.execInTime(ctx, 0, mysqlSession+", "+s.lockSettings(lockWait)); err != nil || lock == "" {
 		return err
 	}
 	var got sql.NullInt64
@@ -257,7 +260,7 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 	}
 	columns, err := s.columns(ctx, name)
 	if err != nil || len(columns) == 0 {
-		return nil, err
+		return nil, cmp.Or(err, s.checkVisible(ctx, name))
 	}
 	stored := &journal.Stored{Key: keyOf(columns)}
 	stored.Check = func(ctx context.Context, _ *journal.Step) error { return s.checkCascades(ctx, name) }
@@ -278,7 +281,7 @@ func (s *store) Apply(ctx context.Context, step *journal.Step) (err error) {
 		err = s.write(ctx, step)
 	} else {
 		clear(s.batches)
-		err = s.define(ctx, step)
+		err = s.definePatiently(ctx, step)
 	}
 	if s.db.Refuses(err) {
 		return journal.Refusef("%w", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
@@ -78,4 +79,22 @@ func (s *store) mysqlLacks(ctx context.Context, name replica.Name) (grant string
 		}
 	}
 	return "", ctx.Err()
+}
+
+// checkVisible returns MySQL's denial of a table that its catalog may hide from the user, and that must not be taken for absent.
+func (s *store) checkVisible(ctx context.Context, name replica.Name) error {
+	if !s.db.IsMySQL() {
+		return nil
+	}
+	err := s.db.InTime(ctx, 0, func(ctx context.Context) error {
+		statement, err := s.db.PrepareContext(ctx, "SELECT 1 FROM "+s.quoted(name))
+		if err != nil {
+			return err
+		}
+		return statement.Close()
+	})
+	if dbserver.LacksPrivilege(err) {
+		return err
+	}
+	return nil
 }

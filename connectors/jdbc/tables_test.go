@@ -77,6 +77,25 @@ func newCopyTarget(t *testing.T, d *servertest.Database, url, quote string) (x c
 	return x
 }
 
+// blocked runs the statements that block and release a table in one session.
+func (x copyTarget) blocked(t *testing.T, table, reason, release string, block ...string) {
+	t.Run("a table that is being "+table+" delays no other", func(t *testing.T) {
+		conn, err := x.db.Conn(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		run := func(statements ...string) {
+			for _, text := range statements {
+				if _, err := conn.ExecContext(t.Context(), text); err != nil {
+					t.Fatal(text, err)
+				}
+			}
+		}
+		x.Blocked(t, table, reason, func() { run(block...) }, func() { run(release) })
+	})
+}
+
 func needsPipelines(t *testing.T) {
 	if os.Getenv("WEIR_TEST_PIPELINES") == "" {
 		t.Skip("make test-pipeline-sinks runs this with PostgreSQL and MariaDB")
@@ -129,17 +148,17 @@ func TestTablesInPostgres(t *testing.T) {
 		j.Commit(jt.Event(replica.Drop, table)) // the view prevents that
 		x.Has(t, "own")
 	})
-	t.Run("a missing privilege fails the job, and loses nothing", func(t *testing.T) {
+	t.Run("a missing privilege postpones a table, and loses nothing", func(t *testing.T) {
 		x.run(t, "CREATE ROLE guest LOGIN; GRANT ALL ON weir_pipelines TO guest")
 		j := newCopyTarget(t, d, "jdbc:postgresql://%s/postgres?user=guest", `"`).Start(t, replica.Evolve)
-		err := j.Try(jt.Rows(jt.Table(1, "granted", "a:int"), "+1"))
-		if !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "permission") {
-			t.Fatal(err)
-		}
+		j.Postpones("permission", jt.Rows(jt.Table(1, "granted", "a:int"), "+1"))
 		x.run(t, "GRANT ALL ON SCHEMA lake TO guest")
-		j.Restart()
+		j.CatchUp()
 		x.Has(t, "granted", "a=1")
 	})
+	x.run(t, "CREATE TABLE lake.migrated (id int PRIMARY KEY DEFAULT 1 + 1); CREATE UNIQUE INDEX ON lake.migrated ((id + 1)) WHERE id > 0")
+	x.blocked(t, "migrated", "lock timeout", "ROLLBACK", "BEGIN", "LOCK lake.migrated")
+	x.blocked(t, "edited", "lock timeout", "ROLLBACK", "BEGIN", "DELETE FROM lake.edited")
 }
 
 func TestTablesInMySQL(t *testing.T) {
@@ -149,6 +168,14 @@ func TestTablesInMySQL(t *testing.T) {
 	x.Verify(t)
 	t.Run("many rows", x.ManyRows)
 	x.reports(t)
+	x.blocked(t, "migrated", "Lock wait timeout", "UNLOCK TABLES", "LOCK TABLES lake.migrated WRITE")
+	x.blocked(t, "edited", "Lock wait timeout", "ROLLBACK", "BEGIN", "DELETE FROM lake.edited")
+	x.run(t, "CREATE USER guest@'127.0.0.1'")
+	for _, table := range []string{"mysql.*", "lake.revoked", "lake.revoked_beside"} {
+		x.run(t, "GRANT ALL ON "+table+" TO guest@'127.0.0.1'")
+	}
+	newCopyTarget(t, d, "jdbc:mysql://%s/mysql?user=guest", "`").blocked(t, "revoked", "denied",
+		"GRANT ALL ON lake.revoked TO guest@'127.0.0.1'", "REVOKE ALL ON lake.revoked FROM guest@'127.0.0.1'")
 	t.Run("a key that ignores case", func(t *testing.T) { x.foldedKey(t, "folds", "varchar(9)", "latin1_swedish_ci") })
 	t.Run("the first and the last day", func(t *testing.T) {
 		j := x.Start(t, replica.Evolve)

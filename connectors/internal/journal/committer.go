@@ -2,7 +2,6 @@ package journal
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,96 +14,8 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// maxWriters is how many attempts a progress record remembers. A checkpoint has the pending commits of a few at most.
-const maxWriters = 100
-
 // longCommit is the time after which a running commit is reported. Checkpoints complete meanwhile, so nothing else shows it.
 const longCommit = time.Minute
-
-// progress is a store's record of one pipeline (I2).
-type progress struct {
-	// N is the last commit that has begun, and Version is that of the last step that is applied.
-	N       uint64 `json:"n"`
-	Version uint64 `json:"version"`
-	// Writers say whose commits were applied: each from its From on, up to the next one's.
-	Writers []turn `json:"writers"`
-	// Stopped has the targets that have refused a step, by their IDs.
-	Stopped map[uint64]*stop `json:"stopped,omitempty"`
-	// Prefilled is as in replica.Layout, by the targets' IDs.
-	Prefilled map[uint64]bool `json:"prefilled,omitempty"`
-}
-
-type turn struct {
-	Writer string `json:"writer"`
-	From   uint64 `json:"from"`
-}
-
-// stop is a step that a target has refused.
-type stop struct {
-	Version uint64 `json:"version"`
-	Reason  string `json:"reason"`
-	// Diverged says that the table has missed a change of its definition. Resumed says that a new copy is under way.
-	Diverged bool `json:"diverged,omitempty"`
-	Resumed  bool `json:"resumed,omitempty"`
-	// Foreign says that the table may be somebody else's, so only a requested copy may replace its rows.
-	Foreign bool `json:"foreign,omitempty"`
-	// Kept is the shape that a Diverged table still has, or nil if that is not known.
-	Kept *Shape `json:"kept,omitempty"`
-}
-
-// miss records that the target does not get a step.
-func (p *stop) miss(s *Step) {
-	if !p.Diverged && s.changesDefinition() {
-		p.Diverged, p.Kept = true, s.kept()
-	}
-	p.Foreign = p.Foreign || s.Action == Create || s.Action == Rename
-}
-
-func (p *progress) load(ctx context.Context, s Store, pipeline string) error {
-	*p = progress{Stopped: map[uint64]*stop{}, Prefilled: map[uint64]bool{}}
-	encoded, err := s.Load(ctx, "progress/"+pipeline)
-	if err != nil || encoded == nil {
-		return err
-	}
-	return json.Unmarshal(encoded, p)
-}
-
-func (p *progress) save(ctx context.Context, s Store, pipeline string) error {
-	encoded, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	return s.Save(ctx, "progress/"+pipeline, encoded)
-}
-
-// writerOf returns the attempt that has made a commit, or the last one for a commit that has not begun.
-func (p *progress) writerOf(n uint64) (writer string) {
-	for _, t := range p.Writers {
-		if t.From <= n {
-			writer = t.Writer
-		}
-	}
-	return writer
-}
-
-var errOlderCheckpoint = connectors.Permanent(errors.New("the target has changes from after the restored checkpoint; resume from the " +
-	"pipeline's latest checkpoint, or start it without one"))
-
-// begin checks that a commit is the next one, or one that has begun before.
-func (p *progress) begin(c *commit) error {
-	switch writer := p.writerOf(c.N); {
-	case c.N > p.N+1:
-		return connectors.Permanent(fmt.Errorf("the target lacks the changes of earlier checkpoints: %s records %d commits of this "+
-			"pipeline, and the job has made %d; it is another server, or it was restored from a backup. Start the pipeline without its "+
-			"checkpoint", Table, p.N, c.N-1))
-	case c.N <= p.N && writer != c.Writer:
-		return errOlderCheckpoint
-	case writer != c.Writer:
-		p.Writers = append(p.Writers[max(0, len(p.Writers)-maxWriters):], turn{c.Writer, c.N})
-	}
-	p.N = max(p.N, c.N)
-	return nil
-}
 
 // committer applies the steps of completed checkpoints.
 type committer struct {
@@ -113,37 +24,42 @@ type committer struct {
 	options replica.Options
 	log     *slog.Logger
 	swept   bool // of the bodies that earlier attempts have staged
+	clock   timeservice.Clock
+	// maxQueued bounds the bytes of all queues. retryAt has the times of their next tries by their IDs, on the monotonic clock.
+	maxQueued int64
+	retryAt   map[uint64]int64
+	queues    []*queue // of the last progress record
 	// applying is the step that the store is at, or nil.
 	applying atomic.Pointer[Step]
 }
 
 func (c *committer) Close() error { return c.store.Close() }
 
-func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
-	for _, encoded := range committables {
-		next, err := decodeCommit(encoded)
+func (c *committer) Commit(ctx context.Context, committables [][]byte) (err error) {
+	var next *commit
+	for i, encoded := range committables {
+		next, err = decodeCommit(encoded)
 		if err != nil {
 			return connectors.Permanent(err)
 		}
-		if err := c.commit(ctx, next); err != nil {
+		err = c.commit(ctx, next)
+		if errors.Is(err, errCannotQueue) {
+			return c.resume(ctx, next, committables[i:])
+		} else if err != nil {
 			return err
 		}
 	}
-	return nil
+	return c.resume(ctx, next, nil)
 }
 
 func (c *committer) commit(ctx context.Context, next *commit) error {
 	defer announceCommit(c.id, next.Written)()
 	defer timeservice.Wall{}.AfterFunc(longCommit, c.reportLongCommit).Stop()
 	for done := false; !done; {
-		var failed *Step
-		err := c.update(ctx, next, func(ctx context.Context, p *progress) (err error) {
+		err := c.try(ctx, next, func(ctx context.Context, p *progress) (failed *Step, err error) {
 			done, failed, err = c.advance(ctx, p, next)
-			return err
+			return failed, err
 		})
-		if refusal := new(Refusal); errors.As(err, &refusal) && failed != nil {
-			err = c.refused(ctx, next, failed, refusal)
-		}
 		if err != nil {
 			return err
 		}
@@ -167,6 +83,26 @@ func (c *committer) reportLongCommit() {
 		"doing", what)
 }
 
+// try is update for work that applies steps. If one fails for a reason that concerns only its target, it stops or postpones that target.
+func (c *committer) try(ctx context.Context, next *commit, work func(context.Context, *progress) (failed *Step, _ error)) error {
+	var failed *Step
+	began := c.clock.Nanos()
+	err := c.update(ctx, next, func(ctx context.Context, p *progress) (err error) {
+		failed, err = work(ctx, p)
+		if failed != nil {
+			return c.classify(err)
+		}
+		return err
+	})
+	if why, ok := errors.AsType[blockage](err); ok {
+		return c.postpone(ctx, next, failed, why, began)
+	}
+	if why, ok := errors.AsType[*Refusal](err); ok && failed != nil {
+		return c.refused(ctx, next, failed, why)
+	}
+	return err
+}
+
 // update saves the progress record after work has changed it.
 func (c *committer) update(ctx context.Context, next *commit, work func(context.Context, *progress) error) error {
 	return c.store.Do(ctx, next.Pipeline, func(ctx context.Context) error {
@@ -177,7 +113,9 @@ func (c *committer) update(ctx context.Context, next *commit, work func(context.
 		if err := p.begin(next); err != nil {
 			return err
 		}
-		if err := work(ctx, &p); err != nil {
+		err := work(ctx, &p)
+		c.queues = p.Queues
+		if err != nil {
 			return err
 		}
 		return p.save(ctx, c.store, next.Pipeline)
@@ -186,28 +124,25 @@ func (c *committer) update(ctx context.Context, next *commit, work func(context.
 
 // advance applies as many steps as may be repeated together. With an error it returns the step that has failed.
 func (c *committer) advance(ctx context.Context, p *progress, next *commit) (done bool, failed *Step, err error) {
-	transactional, first := c.store.Transactional(), true
+	first := true
 	for _, s := range next.Steps {
 		if s.Version <= p.Version {
 			continue
 		}
-		alone := s.Action != Write && (s.Action != Truncate || !transactional) || s.Staged != "" && !transactional
-		if alone && !first {
+		queues, alone := p.queuesOf(s), c.appliesAlone(s)
+		stuck := len(queues) > 1 || queues != nil && p.queuedBytes() > c.maxQueued
+		switch {
+		case (alone || stuck) && !first:
 			return false, nil, nil
+		case stuck:
+			return false, nil, connectors.Permanent(errCannotQueue)
+		case queues != nil:
+			err = c.enqueue(ctx, queues[0], next, s)
+		default:
+			failed, err = c.take(ctx, p, s)
 		}
-		if step := *s; p.admit(&step) {
-			err := c.apply(ctx, p, &step)
-			if err == nil {
-				err = c.noteRemoval(ctx, p, &step)
-			}
-			if err != nil {
-				return false, s, err
-			}
-		} else if s.Action == Swap { // no later step knows the copy
-			drop := &Step{Action: Drop, Version: s.Version, Target: s.Target, Table: s.From, Copy: true}
-			if err := c.apply(ctx, p, drop); err != nil {
-				return false, drop, err
-			}
+		if err != nil {
+			return false, failed, err
 		}
 		p.Version, first = s.Version, false
 		if alone {
@@ -217,35 +152,28 @@ func (c *committer) advance(ctx context.Context, p *progress, next *commit) (don
 	return true, nil, nil
 }
 
-func (s *Step) changesDefinition() bool { return s.Action != Write && s.Action != Truncate }
+// appliesAlone reports whether the progress must be saved directly before and after a step (I2).
+func (c *committer) appliesAlone(s *Step) bool {
+	transactional := c.store.Transactional()
+	return s.Action != Write && (s.Action != Truncate || !transactional) || s.Staged != "" && !transactional
+}
 
-// admit reports whether a step is to be applied, and follows the stop of its target (I3).
-func (p *progress) admit(s *Step) bool {
-	stop := p.Stopped[s.Target]
-	switch {
-	case stop == nil:
-		return true
-	case s.Version <= stop.Version:
-		return false
-	case s.Action == Drop && !s.Copy:
-		delete(p.Stopped, s.Target)
-		return !stop.Diverged // if it is, the name may be that of somebody else's table
-	case s.Action == Drop, s.Action == Rename && !stop.Diverged:
-		return true
-	case s.Action == CreateCopy && stop.Foreign && !s.Requested:
-		stop.Version, stop.Resumed = s.Version, false // the writer then stops the source again
-	case s.Action == CreateCopy:
-		stop.Resumed = true
-	case s.Action == Swap && stop.Resumed:
-		delete(p.Stopped, s.Target)
+// take applies a step, unless its target is stopped. With an error it returns the step that has failed.
+func (c *committer) take(ctx context.Context, p *progress, s *Step) (failed *Step, err error) {
+	switch step := *s; {
+	case p.admit(&step):
+		err = c.apply(ctx, p, &step)
+		if err == nil {
+			err = c.noteRemoval(ctx, p, &step)
+		}
+	case s.Action == Swap: // no later step knows the copy
+		s = &Step{Action: Drop, Version: s.Version, Target: s.Target, Table: s.From, Copy: true}
+		err = c.apply(ctx, p, s)
 	}
-	if stop.Diverged {
-		s.Reshaped, s.Was, s.Renamed = true, stop.Kept, nil
+	if err != nil {
+		return s, err
 	}
-	if !stop.Resumed {
-		stop.miss(s)
-	}
-	return stop.Resumed
+	return nil, nil
 }
 
 // refused stops the target of a step.
@@ -256,12 +184,16 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 	}
 	if s.Action == Drop {
 		c.log.Error("a table stays, and is emptied if possible; drop it by hand", "error", why)
+		began := c.clock.Nanos()
 		err := c.update(ctx, next, func(ctx context.Context, p *progress) error {
-			if p.Version >= s.Version {
+			if *p.cursorOf(s) >= s.Version {
 				return nil
 			}
-			return c.store.Apply(ctx, &Step{Action: Truncate, Version: s.Version, Table: s.Table})
+			return c.classify(c.store.Apply(ctx, &Step{Action: Truncate, Version: s.Version, Table: s.Table}))
 		})
+		if blocked, ok := errors.AsType[blockage](err); ok {
+			return c.postpone(ctx, next, s, blocked, began)
+		}
 		if err != nil && !errors.As(err, new(*Refusal)) {
 			return err
 		}
@@ -269,9 +201,9 @@ func (c *committer) refused(ctx context.Context, next *commit, s *Step, why erro
 	return c.update(ctx, next, func(_ context.Context, p *progress) error {
 		old := p.Stopped[s.Target]
 		switch {
-		case p.Version >= s.Version: // another attempt has been faster
+		case *p.cursorOf(s) >= s.Version: // another attempt has been faster
 		case s.Action == Drop:
-			p.Version = s.Version
+			*p.cursorOf(s) = s.Version
 		default:
 			now := &stop{Version: s.Version, Reason: why.Error()}
 			if old != nil {

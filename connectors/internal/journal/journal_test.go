@@ -46,6 +46,7 @@ func (m *memory) String() string                                       { return 
 func (m *memory) Open(connectors.WriterContext) (journal.Store, error) { return m, nil }
 func (m *memory) Transactional() bool                                  { return true }
 func (m *memory) Keeps(types.Type) bool                                { return true }
+func (m *memory) Obstacle(error) journal.Obstacle                      { return journal.NoObstacle }
 func (m *memory) Close() error                                         { return nil }
 
 func (m *memory) Place(name replica.Name) replica.Name {
@@ -204,6 +205,8 @@ func newTarget() jt.Target {
 }
 
 func TestInMemory(t *testing.T) { newTarget().Verify(t) }
+
+func TestQueues(t *testing.T) { newTarget().Queues(t) }
 
 func TestNarrowRowsFillSeveralSteps(t *testing.T) {
 	x, narrow := newTarget(), jt.Table(1, "narrow", "id:int*")

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -28,6 +29,7 @@ type Sink struct {
 	//   - A negative value stages every step that has rows.
 	Budget int
 	// Backlog is how many bytes may wait behind a running commit before the source is slowed; 64 MB for 0. The job fails at 128 times that.
+	// The queues of postponed tables may have as much again.
 	Backlog int64
 	// Patience is the longest that the source then waits at a time; 10 s for 0.
 	Patience time.Duration
@@ -42,7 +44,10 @@ func (s Sink) Committer(ctx connectors.WriterContext) (connectors.Committer, err
 	if err != nil {
 		return nil, err
 	}
-	return &committer{id: attemptID(ctx), store: store, options: s.Options, log: ctx.Log}, nil
+	return &committer{
+		id: attemptID(ctx), store: store, options: s.Options, log: ctx.Log, clock: ctx.Clock,
+		maxQueued: maxBacklogs * cmp.Or(s.Backlog, defaultBacklog), retryAt: map[uint64]int64{},
+	}, nil
 }
 
 func place(s Server, name replica.Name) (replica.Name, error) {

@@ -46,6 +46,8 @@ type Store interface {
 	// Apply applies a step. Doing so twice in a row must have the same result, except for the rows of a Transactional store. It is not
 	// called for a Create, a Rename or a renamed column whose result Describe shows. An error that concerns only this table wraps a Refusal.
 	Apply(ctx context.Context, s *Step) error
+	// Obstacle classifies an error of those three methods. Within a Do that has a lock, they should wait only briefly for a locked table.
+	Obstacle(err error) Obstacle
 
 	// Keeps reports whether values of a type are read back as they were written.
 	Keeps(t types.Type) bool
@@ -63,6 +65,16 @@ type Stored struct {
 	// outside of a job.
 	Check func(ctx context.Context, create *Step) error
 }
+
+// Obstacle is the cause of an error of one table that somebody else can remove. The table's steps wait for that.
+type Obstacle uint8
+
+// The obstacles.
+const (
+	NoObstacle Obstacle = iota
+	Locked
+	Forbidden
+)
 
 // Refusal is an error of one table that no retry can cure.
 type Refusal struct{ Err error }

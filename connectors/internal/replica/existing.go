@@ -37,7 +37,7 @@ func (e Existing) Adopt(a Adoption, o Options) (owner string, prefilled bool, _ 
 	case !e.HasRows || !o.Snapshots || a.Replaces:
 		return owner, false, nil
 	case !a.Keyed:
-		return "", false, errors.New("it has rows already, and the source has no key, so its snapshot would add them again; a new copy " +
+		return "", false, errors.New("it has rows already, and the source has no key, so its snapshot would add them again; a reload " +
 			"replaces them, and so does a start with --resync=all")
 	case same && owner != "" && !o.Bounded: // a job that only takes a snapshot has no state to resume from, and is meant to be repeated
 		return "", false, errors.New("it has rows from an earlier job of the same source table, and a snapshot would leave those that were " +

@@ -2,6 +2,7 @@ package target
 
 import (
 	"context"
+	"errors"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/journal"
@@ -23,7 +24,7 @@ type Tables interface {
 // Store is a connection to Tables. What a method has written must be durable when it returns, and visible to every Store.
 //
 // An error fails the attempt, and the job resumes from its last checkpoint, unless the error is connectors.Permanent or comes from
-// Refusef. Names that differ must be different tables, even if they differ only in case.
+// Refusef or ErrBlocked. Names that differ must be different tables, even if they differ only in case.
 type Store interface {
 	// Describe returns the names of a table's columns and those of its key. It returns no columns if there is no such table.
 	Describe(ctx context.Context, table Name) (columns, key []string, err error)
@@ -48,6 +49,10 @@ type Store interface {
 // Refusef returns an error of Apply that concerns only one table, and that no retry can cure, such as a value that does not fit. It
 // stops the source table, and the others continue. The message should say what would remove the cause.
 func Refusef(format string, args ...any) error { return journal.Refusef(format, args...) }
+
+// ErrBlocked is wrapped by an error of Apply that concerns only one table, and that ends without a change of the job, such as a lock or a
+// missing privilege. The table's steps wait among the entries and are tried again, and the other tables continue.
+var ErrBlocked = errors.New("the table cannot be written for now")
 
 // Action says what a Step does. A Store returns Refusef for one that it does not know.
 type Action string

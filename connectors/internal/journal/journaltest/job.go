@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/partialcommit"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -150,6 +151,8 @@ type Job struct {
 	ctx  connectors.WriterContext
 	// fuse counts down the requests that change the server. The job is killed after the one that makes it 0.
 	fuse      int
+	locked    map[string]bool      // the tables whose steps fail as if they were locked
+	rest      *partialcommit.Error // of the last commit, or nil
 	writer    connectors.Writer[replica.Batch]
 	committer connectors.Committer
 	barrier   flow.CheckpointID
@@ -162,7 +165,7 @@ func (x Target) Start(t *testing.T, behavior replica.Behavior, excluded ...repli
 	j := &Job{x: x, t: t, ctx: connectors.WriterContext{UID: "sink", Parallelism: 1, Clock: timeservice.Wall{}}}
 	j.ctx.Log = slog.New(slog.NewTextHandler(&j.Log, nil))
 	j.ctx.Run, j.ctx.CheckpointInterval = fmt.Sprintf("%x", flow.HashString(fmt.Sprint(t.Name(), j.ctx.Clock.Nanos()))), time.Second
-	j.Sink = journal.Sink{Server: fusedServer{x.Server, &j.fuse}}
+	j.Sink = journal.Sink{Server: fusedServer{x.Server, j}}
 	j.Sink.Options = replica.Options{Policy: replica.Policy{Behavior: behavior, Excluded: excluded}, Snapshots: true}
 	t.Cleanup(j.kill)
 	j.Restart()
@@ -213,6 +216,10 @@ func (j *Job) commit() error {
 		return nil
 	}
 	err := j.committer.Commit(j.t.Context(), j.committables)
+	j.rest, _ = errors.AsType[*partialcommit.Error](err)
+	if j.rest != nil {
+		err = nil
+	}
 	if hearer, ok := j.writer.(connectors.CommitHearer); ok && err == nil {
 		hearer.Committed(j.committables)
 	}
@@ -243,6 +250,9 @@ func (j *Job) prepare() ([][]byte, error) {
 // checkpoint completes a checkpoint, without committing it.
 func (j *Job) checkpoint() error {
 	committables, err := j.prepare()
+	if j.rest != nil {
+		committables = slices.Concat(j.rest.Rest, committables)
+	}
 	if err == nil {
 		j.states, j.committables = must(j.writer.Snapshot()), committables
 	}
@@ -326,28 +336,31 @@ var errKilled = connectors.Permanent(errors.New("the job is killed"))
 
 type fusedServer struct {
 	journal.Server
-	fuse *int
+	job *Job
 }
 
 func (s fusedServer) Open(ctx connectors.WriterContext) (journal.Store, error) {
 	store, err := s.Server.Open(ctx)
-	return fusedStore{store, s.fuse}, err
+	return fusedStore{store, s.job}, err
 }
 
 type fusedStore struct {
 	journal.Store
-	fuse *int
+	job *Job
 }
 
 func (s fusedStore) burn(err error) error {
-	*s.fuse--
-	if *s.fuse == 0 && err == nil {
+	s.job.fuse--
+	if s.job.fuse == 0 && err == nil {
 		return errKilled
 	}
 	return err
 }
 
 func (s fusedStore) Apply(ctx context.Context, step *journal.Step) error {
+	if s.job.locked[step.Table.Table] || s.job.locked[step.From.Table] {
+		return errLocked
+	}
 	return s.burn(s.Store.Apply(ctx, step))
 }
 

@@ -211,7 +211,7 @@ func (h *history) step() {
 }
 
 // Random follows seeded changes of rows, columns and tables with the behavior evolve. It kills the job before, within and after commits,
-// and compares the tables after each.
+// and locks the tables of a Server at times. It compares the tables after each commit without a lock.
 func (x Target) Random(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { x.random(t, seed) })
@@ -226,13 +226,19 @@ func (x Target) random(t *testing.T, seed int) {
 	h.tables = []*model{h.create(h.prefix + "a"), h.create(h.prefix + "b")}
 	j := x.Start(t, replica.Evolve)
 	const checkpoints, steps = 10, 12
+	locks := rand.New(rand.NewPCG(uint64(seed), 1))
 	for n := range checkpoints {
+		names := []string{h.tables[0].name, h.tables[1].name}
 		for range steps {
 			h.step()
 		}
 		for i := 0; n == checkpoints-1 && i < len(h.tables); i++ {
 			h.tables[i].shown = nil
 			h.emit(replica.SnapshotEnd, h.tables[i])
+		}
+		j.locked = map[string]bool{}
+		for _, name := range names {
+			j.locked[name] = x.Server != nil && n < checkpoints-1 && locks.IntN(3) == 0
 		}
 		j.Sink.Budget = -h.IntN(2)
 		if h.IntN(3) == 0 { // this attempt's checkpoint never completes
@@ -243,16 +249,22 @@ func (x Target) random(t *testing.T, seed int) {
 		j.check(j.write(h.batches))
 		j.check(j.checkpoint())
 		h.batches, j.fuse = nil, 1+h.IntN(steps)
+		kills := 0
 		for err := j.commit(); err != nil; err = j.restart() {
 			if !errors.Is(err, errKilled) {
 				t.Fatal(err)
 			}
-			j.fuse = 1 + h.IntN(steps)
+			kills++ // the steps of a queue may need a longer transaction
+			j.fuse = kills/steps + 1 + h.IntN(steps)
 		}
 		j.fuse = 0
 		if x.Server == nil && h.IntN(2) == 0 { // it has no fuse, so it is killed after a whole commit
 			j.Restart()
 		}
+		if j.locked[names[0]] || j.locked[names[1]] {
+			continue
+		}
+		j.CatchUp()
 		j.Commit()
 		for _, m := range h.tables {
 			if m.shown == nil {

@@ -41,6 +41,13 @@ type store struct {
 func (store) Transactional() bool   { return false }
 func (store) Keeps(types.Type) bool { return true }
 
+func (store) Obstacle(err error) journal.Obstacle {
+	if errors.Is(err, target.ErrBlocked) {
+		return journal.Locked
+	}
+	return journal.NoObstacle
+}
+
 func (store) Do(ctx context.Context, _ string, work func(context.Context) error) error {
 	return work(ctx)
 }

@@ -1,0 +1,62 @@
+package iceberg
+
+import (
+	"errors"
+	"io/fs"
+	"net/http"
+	"time"
+
+	"github.com/weirstream/weir/internal/partialcommit"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// This file postpones the commits to a pipeline's table that the job may not change, so that the other tables continue.
+
+const (
+	// forbiddenPause is long, because each refused commit leaves its manifests behind.
+	forbiddenPause = time.Minute
+	// maxPostponed bounds the postponed commits of a table, which are part of every checkpoint. Beyond it the job fails.
+	maxPostponed = 10_000
+)
+
+func isForbidden(err error) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && status.status == http.StatusForbidden || errors.Is(err, fs.ErrPermission)
+}
+
+// denial is the last refused commit of a table.
+type denial struct {
+	err     error
+	retryAt int64 // on the monotonic clock
+	rest    [][]byte
+}
+
+// commitOrPostpone calls commit unless the table was forbidden recently. While it is, it keeps the committables in t.denial.
+func (c *tablesCommitter) commitOrPostpone(t *tableCommitter, committables [][]byte, commit func() error) error {
+	now := timeservice.Wall{}.Nanos()
+	if t.denial == nil || now >= t.denial.retryAt {
+		err := commit()
+		if !c.postpones || !isForbidden(err) || len(committables) > maxPostponed {
+			t.denial = nil
+			return err
+		}
+		c.ctx.Log.Warn("the commits to a table are postponed until the job may change it", "error", err)
+		t.denial = &denial{err: err, retryAt: now + int64(forbiddenPause)}
+	}
+	t.denial.rest = committables
+	return nil
+}
+
+// postponed returns the result of a commit to some tables.
+func (c *tablesCommitter) postponed(tables []string) error {
+	partial := &partialcommit.Error{Pause: forbiddenPause}
+	for _, uuid := range tables {
+		if d := c.tables[uuid].denial; d != nil {
+			partial.Rest, partial.Reason = append(partial.Rest, d.rest...), d.err.Error()+"; its commits wait, and the other tables continue"
+		}
+	}
+	if partial.Rest == nil {
+		return nil
+	}
+	return partial
+}
