@@ -98,6 +98,9 @@ func (d *definition) readChanges(k *keys) {
 		}
 	}
 	for _, c := range replica.Changes {
+		if slices.Contains(connector.Split(k.String(includeKey), ","), string(c)) {
+			d.options.Explicit = append(d.options.Explicit, c)
+		}
 		if k.settings[includeKey].value != "" && !slices.Contains(included, c) && c != replica.CreateTable {
 			excluded = append(excluded, c)
 		}

@@ -7,6 +7,7 @@ import (
 
 // This file protects archives: targets that are told to keep rows which their source no longer has. Those rows exist nowhere else, so
 // only a copy that a user has requested may replace them. Any other snapshot is written over the rows by key, or stops the table.
+// A truncation or a drop of the source leaves them too, unless the change is in Policy.Explicit.
 
 // Archive tracks whether a target may have rows that exist nowhere else. Its zero value assumes that there are some.
 type Archive struct {
@@ -17,6 +18,8 @@ type Archive struct {
 	Inherited bool `json:"inherited,omitempty"`
 	// Interrupted means that a source was stopped, so the target has missed changes.
 	Interrupted bool `json:"interrupted,omitempty"`
+	// SoftDeletes is that of the source that was announced last. The Table of a Drop may lack it.
+	SoftDeletes bool `json:"soft-deletes,omitempty"`
 }
 
 // NewArchive returns the Archive of a target that a job writes for the first time.
@@ -34,6 +37,21 @@ func (p Policy) Archives(source *Table) bool { return source.SoftDeletes || p.ig
 // archives reports whether a snapshot must spare the rows of the target. It need not while a requested copy is under way.
 func (l *Layout) archives(source *Table, p Policy) bool {
 	return (p.Archives(source) || l.Inherited) && len(l.Awaited) == 0
+}
+
+// spares reports whether the target keeps its rows at a TruncateTable or a DropTable that the policy applies to mirrors.
+func (l *Layout) spares(c Change, source *Table, p Policy) bool {
+	isArchive := p.Archives(source) || c == DropTable && l.SoftDeletes || l.Inherited && p.ignores(DropTable)
+	return isArchive && !slices.Contains(p.Explicit, c)
+}
+
+// keptWarning says that a target keeps the rows that its source has lost. what describes the occasion.
+func (l *Layout) keptWarning(what, reason string) string {
+	text := what + "; the target keeps its rows, because " + reason
+	if len(l.Key) > 0 {
+		text += ". A new row replaces a kept one with the same key, as after RESTART IDENTITY"
+	}
+	return text
 }
 
 // NoteRows records that the target gets rows, and reports whether that has changed l.

@@ -131,7 +131,7 @@ func (l *Layout) Join(source *Table, p Policy, warn func(string)) (bool, error) 
 		return l.empty(Reload, source, source.Source+" is selected and copied again", p, warn)
 	case p.ignores(DropTable) && p.Behavior != Exception:
 		l.Filling, l.Inherited = false, true
-		warn(fmt.Sprintf("%s was dropped and created again; the target keeps its rows, because %s is not applied", source.Source, DropTable))
+		warn(l.keptWarning(source.Source+" was dropped and created again", string(DropTable)+" is not applied"))
 		return false, nil
 	}
 	return l.empty(Truncate, source, source.Source+" was dropped and created again", p, warn)
@@ -173,7 +173,11 @@ func (l *Layout) empty(kind Kind, source *Table, what string, p Policy, warn fun
 		return false, err
 	case kind == Truncate && !applies:
 		l.Filling = false
-		warn(fmt.Sprintf("%s; the target keeps its rows, because %s is not applied", what, TruncateTable))
+		warn(l.keptWarning(what, string(TruncateTable)+" is not applied"))
+		return false, nil
+	case kind == Truncate && l.spares(TruncateTable, source, p):
+		l.Filling = false
+		warn(l.keptWarning(what, "it is an archive"))
 		return false, nil
 	case l.Merged:
 		return false, fmt.Errorf("%s, and its rows cannot be told from those of the other tables that are routed here; a requested copy "+

@@ -156,6 +156,9 @@ func (l *Lifecycle[T, F]) announce(b *Batch) error {
 		}
 	}
 	targets := l.TargetsOf(source.ID)
+	for _, record := range targets {
+		record.target().SoftDeletes = source.SoftDeletes
+	}
 	feed, err := l.Tables.Feed(source, targets)
 	if err != nil {
 		return err
@@ -237,7 +240,7 @@ func (l *Lifecycle[T, F]) drop(b *Batch) error {
 		switch t := record.target(); {
 		case err != nil:
 			return err
-		case applies && b.Gone && !t.Merged && l.Tables.Drop(record):
+		case applies && b.Gone && !t.Merged && !t.spares(DropTable, b.Table, l.Options.Policy) && l.Tables.Drop(record):
 			l.Remove(record)
 		default:
 			l.Tables.Warn(t.Name, fmt.Sprintf("%s; %s keeps its rows", what, t.Name))

@@ -40,6 +40,8 @@ var Changes = []Change{AddColumn, AlterColumnType, CreateTable, DropColumn, Drop
 type Policy struct {
 	Behavior Behavior
 	Excluded []Change
+	// Explicit are the changes that a user has included by their full names. Only these may truncate or drop an archive.
+	Explicit []Change
 }
 
 // Applies reports whether a sink applies a change. It returns an error if the job must fail. what describes the change.

@@ -1,6 +1,7 @@
 package journaltest
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -43,7 +44,10 @@ func (x Target) Archives(t *testing.T) {
 		j.Commit(Rows(old, "+1"), Event(replica.Drop, old), Rows(next, "+2"), Event(replica.SnapshotEnd, next))
 		j.Commit(Event(replica.Reload, next), Rows(next, "+2"), Event(replica.SnapshotEnd, next))
 		x.Has(t, "heir", "id=1", "id=2")
+		j.Commit(Event(replica.Truncate, next))
+		x.Has(t, "heir", "id=1", "id=2")
 	})
+	t.Run("a truncation and a drop", x.removals)
 	if x.RefusesKeyless {
 		return
 	}
@@ -59,4 +63,26 @@ func (x Target) Archives(t *testing.T) {
 			Event(replica.SnapshotEnd, table))
 		x.Has(t, "events", "v=1", "v=2")
 	})
+}
+
+// removals truncates and drops the sources of archives whose policy applies such changes to mirrors.
+func (x Target) removals(t *testing.T) {
+	for name, excluded := range map[string][]replica.Change{"marked": nil, "untruncated": {replica.TruncateTable}} {
+		j, old, next := x.Start(t, replica.Evolve, excluded...), Table(1, name, "id:int*"), Table(2, name, "id:int*")
+		old.SoftDeletes, next.SoftDeletes = excluded == nil, excluded == nil
+		j.Commit(Rows(old, "+1"), Event(replica.SnapshotEnd, old), Event(replica.Truncate, old), Rows(old, "+2"))
+		j.Restart()
+		j.Commit(Event(replica.Drop, &replica.Table{ID: old.ID, Source: old.Source}))
+		j.Commit(Rows(next, "+3"), Event(replica.SnapshotEnd, next))
+		x.Has(t, name, "id=1", "id=2", "id=3")
+
+		j.Sink.Options.Excluded, j.Sink.Options.Explicit = nil, []replica.Change{replica.TruncateTable, replica.DropTable}
+		j.Restart()
+		j.Commit(Event(replica.Truncate, next))
+		x.Has(t, name)
+		j.Commit(Event(replica.Drop, next))
+		if all := x.Tables(t); slices.Contains(all, name) != x.KeepsTables {
+			t.Errorf("after an explicit drop, the tables are %q", all)
+		}
+	}
 }

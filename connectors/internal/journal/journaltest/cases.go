@@ -302,7 +302,10 @@ func (x Target) existing(t *testing.T) {
 	j := x.Start(t, replica.Evolve)
 	j.Stops("has rows already", Rows(keyless, "+1"), Rows(keyed, "+3|3"))
 	x.Has(t, "kept", "a=5 b=5 id=1", "a=2 id=2", "a=3 id=3")
-	j.Commit(Event(replica.Reload, keyless), Rows(keyless, "+1", "+1"), Event(replica.SnapshotEnd, keyless))
+	j.check(j.Try(Event(replica.Reload, keyless), Rows(keyless, "+2"), Event(replica.SnapshotEnd, keyless)))
+	j.Stops("has rows already")
+	x.Has(t, "appended", "a=1")
+	j.Commit(Requested(keyless), Rows(keyless, "+1", "+1"), Event(replica.SnapshotEnd, keyless))
 	x.Has(t, "appended", "a=1", "a=1")
 }
 
