@@ -32,6 +32,8 @@ type table struct {
 	columns []string
 	keys    []int    // of columns; none for rows that are only added
 	indexes *indexes // nil before the first write
+
+	only, overriding bool // see Batch.SetClauses
 }
 
 // row is an upsert, or a delete of its key.
@@ -178,7 +180,11 @@ func statementRows(rows []row, width int) int {
 func (t *table) upsert(rows []row) (string, []any) {
 	var s strings.Builder
 	var args []any
-	fmt.Fprintf(&s, "INSERT INTO %s (%s) VALUES ", t.syntax.quote(t.name), t.syntax.names(t.columns))
+	fmt.Fprintf(&s, "INSERT INTO %s (%s) ", t.syntax.quote(t.name), t.syntax.names(t.columns))
+	if t.overriding {
+		s.WriteString("OVERRIDING SYSTEM VALUE ")
+	}
+	s.WriteString("VALUES ")
 	for i, r := range rows {
 		if i > 0 {
 			s.WriteString(", ")
@@ -219,7 +225,11 @@ func (t *table) remove(rows []row) (string, []any) {
 		}
 		s.WriteString(")")
 	}
-	fmt.Fprintf(&s, "DELETE FROM %s WHERE ", t.syntax.quote(t.name))
+	s.WriteString("DELETE FROM ")
+	if t.only {
+		s.WriteString("ONLY ")
+	}
+	s.WriteString(t.syntax.quote(t.name) + " WHERE ")
 	in(t.syntax.names(t.keyNames()))
 	if exact := t.exactKey(); exact != "" {
 		s.WriteString(" AND ")

@@ -83,6 +83,12 @@ func (d *DB) NewBatch(name string, columns []string, keys []int) *Batch {
 	return &Batch{db: d, batch: batch{table: &table{syntax: d.syntax, name: name, columns: columns, keys: keys}}}
 }
 
+// SetClauses is for PostgreSQL. With only, deletes spare the tables that inherit from this one. With overriding, inserts give values to
+// columns that are GENERATED ALWAYS AS IDENTITY.
+func (b *Batch) SetClauses(only, overriding bool) {
+	b.batch.table.only, b.batch.table.overriding = only, overriding
+}
+
 // Add buffers a row, or a delete of its key. The last change of a key wins. The Batch keeps values.
 func (b *Batch) Add(values []any, deletes bool) { b.batch.add(row{values: values, delete: deletes}) }
 

@@ -14,13 +14,17 @@ import (
 // This file makes a new copy of a table. The copy is filled beside the table, which then gets only the rows that differ. So the table
 // keeps its indexes, privileges, views and triggers, and the values of the columns that others have added.
 
-// checkCascades refuses a table whose deletes would change other rows.
+// checkCascades refuses a table whose deletes or updates would change other rows. The sink never updates a primary key.
 func (s *store) checkCascades(ctx context.Context, table replica.Name) error {
-	text := `SELECT format('%I of %s', conname, conrelid::regclass) FROM pg_constraint
-		WHERE contype = 'f' AND confrelid = to_regclass(format('%I.%I', $1::text, $2::text)) AND confdeltype IN ('c', 'n', 'd') ORDER BY 1`
+	text := `WITH RECURSIVE parts(id) AS (SELECT to_regclass(format('%I.%I', $1::text, $2::text))::oid
+			UNION SELECT inhrelid FROM parts JOIN pg_inherits ON inhparent = id JOIN pg_class c ON c.oid = inhrelid AND relispartition)
+		SELECT format('%I of %s', conname, conrelid::regclass) FROM pg_constraint f JOIN parts ON id = confrelid
+		WHERE contype = 'f' AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd') AND NOT EXISTS (
+			SELECT 1 FROM pg_constraint k WHERE k.conrelid = id AND k.contype = 'p' AND k.conkey @> f.confkey)) ORDER BY 1`
 	if s.db.IsMySQL() {
 		text = `SELECT CONCAT(constraint_name, ' of ', constraint_schema, '.', table_name) FROM information_schema.referential_constraints
-			WHERE unique_constraint_schema = ? AND referenced_table_name = ? AND delete_rule NOT IN ('RESTRICT', 'NO ACTION') ORDER BY 1`
+			WHERE unique_constraint_schema = ? AND referenced_table_name = ? AND (delete_rule NOT IN ('RESTRICT', 'NO ACTION')
+				OR update_rule NOT IN ('RESTRICT', 'NO ACTION') AND unique_constraint_name <> 'PRIMARY') ORDER BY 1`
 	}
 	var key string
 	if err := s.queryValue(ctx, &key, text, table.Database, table.Table); err != nil || key == "" {
@@ -83,13 +87,32 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	if err != nil {
 		return err
 	}
-	if s.db.IsMySQL() && (r.rekeyed || r.voided != nil) {
-		return s.exchange(ctx, step, have, copied, r)
+	w := &swapping{Step: step, have: have, copied: copied}
+	w.table, err = s.relationOf(ctx, s.tx, step.Table)
+	if err == nil {
+		err = s.checkClaimed(ctx, w)
 	}
-	var before, after []string
-	table, matches := s.quoted(step.Table), len(step.Key) > 0 && !r.rekeyed
+	if err != nil {
+		return err
+	}
+	if s.db.IsMySQL() && (r.rekeyed || r.voided != nil) {
+		return s.exchange(ctx, w, r)
+	}
+	return s.replaceRows(ctx, w, r)
+}
+
+// replaceRows reshapes the table of a Swap, gives it the rows of the copy, and drops that.
+func (s *store) replaceRows(ctx context.Context, w *swapping, r reshaping) (err error) {
+	var before, after, foreign []string
+	table, matches := w.table.quoted, len(w.Key) > 0 && !r.rekeyed
+	if !matches {
+		foreign, err = s.keepForeign(ctx, w, false)
+		if err != nil {
+			return err
+		}
+	}
 	if !matches && !s.db.IsMySQL() { // so that the rows need not fit the new columns
-		before = []string{"DELETE FROM " + table}
+		before = []string{"DELETE FROM " + w.table.only()}
 	} else if !matches { // the statements of MySQL commit, so they come first
 		r.statements = append(r.statements, "DELETE FROM "+table)
 	}
@@ -101,10 +124,15 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	if err := s.exec(ctx, append(before, r.statements...)...); err != nil {
 		return err
 	}
-	if err := s.refill(ctx, step, s.copiedValues(step, have, copied, r), matches); err != nil {
+	if values := s.copiedValues(w.Step, w.have, w.copied, r); matches {
+		err = s.refill(ctx, w, values)
+	} else {
+		err = s.exec(ctx, s.insertCopied(w, values, foreign))
+	}
+	if err != nil {
 		return err
 	}
-	return s.exec(ctx, append(after, "DROP TABLE "+s.quoted(step.From))...)
+	return s.exec(ctx, append(after, "DROP TABLE "+s.quoted(w.From))...)
 }
 
 // copiedValues returns an expression for each field of a Swap, over its copy c. The copy has the types of the table, unless release 0.5
@@ -121,18 +149,27 @@ func (s *store) copiedValues(step *journal.Step, have, copied []database.ColumnI
 	return values
 }
 
-// refill gives the table t of a Swap the rows of its copy c. Unless their rows are matched by key, t must be empty.
-func (s *store) refill(ctx context.Context, step *journal.Step, values []string, matches bool) error {
-	table, copied := s.quoted(step.Table), s.quoted(step.From)
-	insert := fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM %s c", table, s.db.Names(step.Names(nil)...), strings.Join(values, ", "), copied)
-	if !matches {
-		return s.exec(ctx, insert)
+// insertCopied returns an INSERT of the rows of the copy c, with values for the fields, and with some foreign columns.
+func (s *store) insertCopied(w *swapping, values, foreign []string) string {
+	values = slices.Clone(values)
+	for _, name := range foreign {
+		values = append(values, "c."+s.db.Names(name))
 	}
-	var joins, equal, sets []string
-	for i, f := range step.Fields {
+	head := w.table.insert(s.db.Names(append(w.Names(nil), foreign...)...))
+	return fmt.Sprintf("%s SELECT %s FROM %s c", head, strings.Join(values, ", "), s.quoted(w.From))
+}
+
+// refill gives the table t of a Swap the rows of its copy c, which has the same key.
+func (s *store) refill(ctx context.Context, w *swapping, values []string) error {
+	table, copied := w.table.only(), s.quoted(w.From)
+	var joins, equal, sets, foreign []string
+	for i, f := range w.Fields {
 		name := s.db.Names(f.Name)
-		if slices.Contains(step.Key, i) {
+		if slices.Contains(w.Key, i) {
 			joins = append(joins, "t."+name+" = "+values[i])
+			if slices.Contains(w.table.identities, w.OldName(f.Name)) { // the server refuses to assign it
+				continue
+			}
 		}
 		if s.db.IsMySQL() { // a collation takes different strings for equal, and the text of a FLOAT is rounded
 			equal = append(equal, fmt.Sprintf("t.%s <=> %s AND CAST(t.%[1]s AS BINARY) <=> CAST(%[2]s AS BINARY)", name, values[i]))
@@ -149,17 +186,26 @@ func (s *store) refill(ctx context.Context, step *journal.Step, values []string,
 		remove = "DELETE t" + strings.TrimPrefix(remove, "DELETE")
 		update = fmt.Sprintf("UPDATE %s t JOIN %s c ON %s SET %s WHERE NOT (%s)", table, copied, join, set, same)
 	}
-	if err := s.exec(ctx, remove+")", "SAVEPOINT weir_refill"); err != nil {
-		return err
+	err := s.exec(ctx, "SAVEPOINT weir_refill", remove+")")
+	if err == nil && set != "" {
+		err = s.exec(ctx, update)
 	}
-	err := s.exec(ctx, update)
 	if s.db.ViolatesUnique(err) { // rows have exchanged the values of another unique index, so they are inserted again
-		err = s.exec(ctx, "ROLLBACK TO SAVEPOINT weir_refill", remove+" AND "+same+")")
+		err = s.exec(ctx, "ROLLBACK TO SAVEPOINT weir_refill")
+		if err == nil {
+			foreign, err = s.foreignColumns(ctx, w)
+		}
+		if err == nil {
+			err = s.carry(ctx, w, foreign, join)
+		}
+		if err == nil {
+			err = s.exec(ctx, remove+" AND "+same+")")
+		}
 	}
 	if err != nil {
 		return err
 	}
-	return s.exec(ctx, fmt.Sprintf("%s WHERE NOT EXISTS (SELECT 1 FROM %s t WHERE %s)", insert, table, join))
+	return s.exec(ctx, fmt.Sprintf("%s WHERE NOT EXISTS (SELECT 1 FROM %s t WHERE %s)", s.insertCopied(w, values, foreign), table, join))
 }
 
 // replaced is the name that exchange gives the old table.
@@ -168,45 +214,22 @@ func (s *store) replaced(step *journal.Step) string {
 }
 
 // exchange puts the copy in the place of a table of MySQL, which cannot change a key or void a column within a transaction.
-func (s *store) exchange(ctx context.Context, step *journal.Step, have, copied []database.ColumnInfo, r reshaping) error {
+func (s *store) exchange(ctx context.Context, w *swapping, r reshaping) error {
 	const attached = `SELECT CONCAT('trigger ', trigger_name) FROM information_schema.triggers
 		WHERE event_object_schema = ? AND event_object_table = ?
 		UNION ALL SELECT CONCAT('foreign key ', constraint_name) FROM information_schema.referential_constraints
 		WHERE constraint_schema = ? AND table_name = ? OR unique_constraint_schema = ? AND referenced_table_name = ?`
 	var lost string
-	name := []any{step.Table.Database, step.Table.Table}
+	name := []any{w.Table.Database, w.Table.Table}
 	if err := s.queryValue(ctx, &lost, attached, slices.Repeat(name, 3)...); err != nil {
 		return err
 	} else if lost != "" {
 		return journal.Refusef("the new copy has another key or type, so it would replace the table, and the %s would be lost; drop that, "+
 			"or alter the table yourself: %s", lost, strings.Join(r.statements, "; "))
 	}
-	table, from := s.quoted(step.Table), s.quoted(step.From)
-	var joins, sets []string
-	for _, name := range step.KeyNames() {
-		joins = append(joins, "c."+s.db.Names(name)+" = t."+s.db.Names(step.OldName(name)))
+	if _, err := s.keepForeign(ctx, w, len(w.Key) > 0 && !r.rekeyed); err != nil {
+		return err
 	}
-	for _, c := range copied {
-		const computed = `SELECT 1 FROM information_schema.columns
-			WHERE table_schema = ? AND table_name = ? AND column_name = ? AND generation_expression <> ''`
-		var generated int
-		if step.IndexOf(c.Name) >= 0 || indexOf(have, c.Name) < 0 {
-			continue
-		} else if err := s.queryValue(ctx, &generated, computed, append(name, c.Name)...); err != nil {
-			return err
-		}
-		if generated == 0 {
-			sets = append(sets, fmt.Sprintf("c.%s = t.%[1]s", s.db.Names(c.Name)))
-		}
-	}
-	var statements []string
-	if sets != nil && joins != nil && !r.rekeyed { // the values of the columns that others have added
-		for _, f := range step.Fields { // the assignment keeps ON UPDATE CURRENT_TIMESTAMP from firing
-			sets = append(sets, fmt.Sprintf("c.%s = c.%[1]s", s.db.Names(f.Name)))
-		}
-		join, set := strings.Join(joins, " AND "), strings.Join(sets, ", ")
-		statements = []string{fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET %s", from, table, join, set)}
-	}
-	rename := fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, s.replaced(step), from)
-	return s.exec(ctx, append(statements, rename, "DROP TABLE "+s.replaced(step))...)
+	rename := fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", w.table.quoted, s.replaced(w.Step), s.quoted(w.From))
+	return s.exec(ctx, rename, "DROP TABLE "+s.replaced(w.Step))
 }

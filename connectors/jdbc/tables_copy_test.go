@@ -39,6 +39,9 @@ func TestCopiesInPostgres(t *testing.T) {
 	x.run(t, "CREATE SCHEMA lake")
 	t.Run("archives", x.Archives)
 	x.copies(t, "integer", "text", "DROP INDEX lake.by_old")
+	x.foreignColumns(t)
+	x.relations(t)
+	t.Run("built-in types", x.builtInTypes)
 	t.Run("prepareThreshold=0 prepares no statement", func(t *testing.T) {
 		x.run(t, `CREATE TABLE lake.pooled (id int PRIMARY KEY, prepared bigint); CREATE FUNCTION prepared() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN NEW.prepared = (SELECT count(*) FROM pg_prepared_statements); RETURN NEW; END';
@@ -112,6 +115,7 @@ func TestCopiesInMySQL(t *testing.T) {
 	x.run(t, "CREATE DATABASE lake")
 	t.Run("archives", x.Archives)
 	x.copies(t, "int", "longtext", "DROP INDEX by_old ON lake.mine")
+	x.foreignColumns(t)
 	t.Run("a trigger is not lost", func(t *testing.T) {
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "fires", "id:int*", "v:int")
 		j.Commit(jt.Rows(table, "+1|1"))
@@ -147,7 +151,7 @@ func (x copyTarget) copies(t *testing.T, integer, text, dropIndex string) {
 		x.run(t, dropIndex)
 
 		j.Commit(copied(other, other, "+1|1|1|x|2|a", "+2|2|2|y|1|b")...) // the rows exchange unique values
-		x.Has(t, "mine", "added=a id=1 mail=2 renamed=1 v=1 w=x", "added=b id=2 mail=1 renamed=2 v=2 w=y")
+		x.Has(t, "mine", "added=a id=1 mail=2 note=seen renamed=1 v=1 w=x", "added=b id=2 mail=1 note=seen renamed=2 v=2 w=y")
 	})
 	t.Run("a widened column keeps its default, and a wider type", func(t *testing.T) {
 		x.run(t, "CREATE TABLE lake.roomy (id int PRIMARY KEY, v int DEFAULT 7, price numeric(30,1))")

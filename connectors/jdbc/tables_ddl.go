@@ -108,7 +108,10 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 			return err
 		}
 	}
-	table := s.quoted(step.Table)
+	table, err := s.relationOf(ctx, s.tx, step.Table)
+	if err != nil {
+		return err
+	}
 	switch step.Action {
 	case journal.Create:
 		return s.create(ctx, step)
@@ -118,15 +121,15 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 		if err := s.checkCascades(ctx, step.Table); err != nil {
 			return err
 		}
-		return s.exec(ctx, "DELETE FROM "+table)
+		return s.exec(ctx, "DELETE FROM "+table.only())
 	case journal.Drop:
-		return s.exec(ctx, "DROP TABLE "+table)
+		return s.exec(ctx, "DROP TABLE "+table.quoted)
 	case journal.Rename:
 		return s.rename(ctx, step.From, step.Table)
 	case journal.Swap:
 		return s.swap(ctx, step)
 	}
-	return s.alter(ctx, step)
+	return s.alter(ctx, step, table)
 }
 
 // createSchema looks first, because even IF NOT EXISTS needs the privilege to create one.
@@ -182,7 +185,7 @@ func indexOf(columns []database.ColumnInfo, name string) int {
 	return slices.IndexFunc(columns, func(c database.ColumnInfo) bool { return c.Name == name })
 }
 
-func (s *store) alter(ctx context.Context, step *journal.Step) error {
+func (s *store) alter(ctx context.Context, step *journal.Step, table relation) error {
 	columns, err := s.columns(ctx, step.Table)
 	if err != nil {
 		return err
@@ -198,7 +201,7 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 	case e.Change == replica.DropColumn && !exists:
 		return nil
 	case e.Change == replica.DropColumn:
-		return s.exec(ctx, alter+" DROP COLUMN "+name)
+		return s.exec(ctx, "ALTER TABLE "+table.only()+" DROP COLUMN "+name)
 	case e.Change == replica.RenameColumn:
 		return s.exec(ctx, alter+" RENAME COLUMN "+s.db.Names(e.OldName)+" TO "+name)
 	case e.Change == replica.AlterColumnType && s.storesText(e.Field.Type) && !wasText:
@@ -221,6 +224,9 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 	case e.Change == replica.AlterColumnType:
 		to := s.typeOf(&step.Shape, at)
 		if e.Field.Native != "" { // the table is empty, and the server has no cast between such types
+			if err := table.checkVoidable(e.Field.Name); err != nil {
+				return err
+			}
 			to += " USING NULL"
 		}
 		return s.exec(ctx, alter+" ALTER COLUMN "+name+" TYPE "+to)
@@ -229,13 +235,30 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 			return err
 		}
 	}
+	return s.withIntervals(ctx, step, func() error { return s.fill(ctx, step, table, stored.Type) })
+}
+
+// fill gives an added column its value in the older rows. declared is its type if the table had it before, and otherwise empty.
+func (s *store) fill(ctx context.Context, step *journal.Step, table relation, declared string) error {
 	initial, err := step.Initial()
 	if err != nil || initial == nil {
 		return err
 	}
-	value, err := s.argument(&e.Field.Field, initial)
+	field := &step.Edit.Field.Field
+	value, err := s.argument(field, initial)
+	if err != nil {
+		return err
+	}
+	name, place := s.db.Names(field.Name), s.place(1, s.typeOf(&step.Shape, step.IndexOf(field.Name)))
+	if declared != "" && !step.Copy {
+		differs, args := s.exactText(name)+" <> "+s.exactText(place+"::"+declared), []any{value}
+		if s.db.IsMySQL() { // JSON equals no string
+			differs, args = name+" <> ? AND "+s.exactText(name)+" <> "+s.exactText("?"), []any{value, value}
+		}
+		err = s.refuseIf(ctx, replica.OverwritesValues(field.Name), "EXISTS (SELECT 1 FROM "+table.only()+" WHERE "+differs+")", args...)
+	}
 	if err == nil {
-		_, err = s.tx.ExecContext(ctx, "UPDATE "+s.quoted(step.Table)+" SET "+name+" = "+s.place(1, s.typeOf(&step.Shape, at)), value)
+		_, err = s.tx.ExecContext(ctx, "UPDATE "+table.only()+" SET "+name+" = "+place, value)
 	}
 	return err
 }

@@ -50,6 +50,10 @@ func (s *store) deleteInPostgres(ctx context.Context, step *journal.Step, rows [
 	if err != nil {
 		return err
 	}
+	table, err := s.relationOf(ctx, s.tx, step.Table)
+	if err != nil {
+		return err
+	}
 	var declared []string
 	for _, name := range step.Names(step.Compared()) {
 		if indexOf(columns, name) < 0 {
@@ -62,7 +66,7 @@ func (s *store) deleteInPostgres(ctx context.Context, step *journal.Step, rows [
 		size := min(most, 1<<bits.Len(uint(len(part)-1))) // there are few sizes, because the connection keeps each statement prepared
 		padding := slices.Concat(part[:size-len(part)]...)
 		args := slices.Concat(slices.Concat(part...), padding, []any{len(part)})
-		if err := s.deleteSome(ctx, step, len(part), s.postgresDelete(step, declared, size), args); err != nil {
+		if err := s.deleteSome(ctx, step, len(part), s.postgresDelete(step, table, declared, size), args); err != nil {
 			return err
 		}
 	}
@@ -70,7 +74,7 @@ func (s *store) deleteInPostgres(ctx context.Context, step *journal.Step, rows [
 }
 
 // postgresDelete takes n rows, and then how many of them to delete. It compares their texts, because not every type has an equality.
-func (s *store) postgresDelete(step *journal.Step, declared []string, n int) string {
+func (s *store) postgresDelete(step *journal.Step, table relation, declared []string, n int) string {
 	var rows, columns []string
 	for i := range n {
 		places := make([]string, len(declared))
@@ -85,7 +89,7 @@ func (s *store) postgresDelete(step *journal.Step, declared []string, n int) str
 	return fmt.Sprintf(`DELETE FROM %s WHERE (tableoid, ctid) IN (SELECT part, place FROM (
 		SELECT t.tableoid AS part, t.ctid AS place, d.n, row_number() OVER (PARTITION BY d.k) AS i FROM %[1]s t
 		JOIN (SELECT k, count(*) AS n FROM (VALUES %s) v(at, k) WHERE at < %s GROUP BY k) d ON d.k = ROW(%s)::text) found WHERE i <= n)`,
-		s.quoted(step.Table), strings.Join(rows, ", "), s.place(n*len(declared)+1, "int"), strings.Join(columns, ", "))
+		table.only(), strings.Join(rows, ", "), s.place(n*len(declared)+1, "int"), strings.Join(columns, ", "))
 }
 
 // deleteInMySQL groups the distinct rows by their NULLs, which IN cannot find, and by how often each is deleted.

@@ -74,19 +74,28 @@ func (s *store) retypes(step *journal.Step, at int, declared string) bool {
 
 var columnCharset = regexp.MustCompile(`(?i)^(?: CHARACTER SET \w+)?(?: COLLATE \w+)?`)
 
-// modification returns the clause of MySQL that gives a column another type. It repeats the column's other attributes, such as its
-// default, which would be lost otherwise.
-func (s *store) modification(ctx context.Context, table replica.Name, c database.ColumnInfo, name, to string) (string, error) {
+// definitionOf returns the type and the attributes of a column of MySQL.
+func (s *store) definitionOf(ctx context.Context, table replica.Name, column string) (string, error) {
 	var shown, definition string
 	if err := s.tx.QueryRowContext(ctx, "SHOW CREATE TABLE "+s.quoted(table)).Scan(&shown, &definition); err != nil {
 		return "", err
 	}
-	_, line, _ := strings.Cut(definition, "\n  "+s.db.Names(c.Name)+" ")
+	_, line, _ := strings.Cut(definition, "\n  "+s.db.Names(column)+" ")
 	line, _, _ = strings.Cut(line, "\n")
+	return strings.TrimSuffix(line, ","), nil
+}
+
+// modification returns the clause of MySQL that gives a column another type. It repeats the column's other attributes, such as its
+// default, which would be lost otherwise.
+func (s *store) modification(ctx context.Context, table replica.Name, c database.ColumnInfo, name, to string) (string, error) {
+	line, err := s.definitionOf(ctx, table, c.Name)
+	if err != nil {
+		return "", err
+	}
 	if len(line) < len(c.Type) || !strings.EqualFold(line[:len(c.Type)], c.Type) {
 		return "", journal.Refusef("cannot find the definition of column %s; give it the type %s", c.Name, to)
 	}
-	attributes := columnCharset.ReplaceAllString(strings.TrimSuffix(line[len(c.Type):], ","), "")
+	attributes := columnCharset.ReplaceAllString(line[len(c.Type):], "")
 	if c.KeyPosition > 0 { // the server adds it again if the column stays in the key
 		attributes = strings.TrimPrefix(attributes, " NOT NULL")
 	}
@@ -106,7 +115,11 @@ func (s *store) reshaping(ctx context.Context, step *journal.Step, have []databa
 	if !step.Reshaped {
 		return r, nil
 	}
-	alter, stored := "ALTER TABLE "+s.quoted(step.Table)+" ", have
+	table, err := s.relationOf(ctx, s.tx, step.Table)
+	if err != nil {
+		return r, err
+	}
+	alter, stored := "ALTER TABLE "+table.quoted+" ", have
 	have = slices.Clone(have)
 	for _, old := range slices.Sorted(maps.Keys(step.Renamed)) {
 		if at, name := indexOf(have, old), step.Renamed[old]; at >= 0 && indexOf(have, name) < 0 {
@@ -153,7 +166,11 @@ func (s *store) reshaping(ctx context.Context, step *journal.Step, have []databa
 		}
 	}
 	for _, name := range step.Dropped() {
-		if indexOf(have, name) >= 0 {
+		switch {
+		case indexOf(have, name) < 0:
+		case table.child != "":
+			r.statements = append(r.statements, "ALTER TABLE "+table.only()+" DROP COLUMN "+s.db.Names(name))
+		default:
 			changes = append(changes, "DROP COLUMN "+s.db.Names(name))
 		}
 	}
@@ -164,6 +181,9 @@ func (s *store) reshaping(ctx context.Context, step *journal.Step, have []databa
 		r.statements = append(r.statements, alter+strings.Join(changes, ", "))
 	}
 	r.rekeyed = r.rekeyed || newKey
+	if r.voided != nil {
+		return r, table.checkVoidable(r.voided[0].Name)
+	}
 	return r, nil
 }
 

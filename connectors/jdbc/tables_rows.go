@@ -3,6 +3,8 @@ package jdbc
 import (
 	"context"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/sql/types"
@@ -37,7 +39,31 @@ func (s *store) place(n int, declared string) string {
 	return s.db.Place(n) + "::" + declared
 }
 
-func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
+// withIntervals calls work while PostgreSQL parses the intervals of a step correctly, whichever IntervalStyle has printed them. Only
+// sql_standard applies the sign of "-1 2:00:00" to the hours too, and the other styles print all signs.
+func (s *store) withIntervals(ctx context.Context, step *journal.Step, work func() error) error {
+	if !slices.ContainsFunc(step.Fields, func(f types.Field) bool { return strings.HasPrefix(step.Native[f.Name], "interval") }) {
+		return work()
+	}
+	if _, err := s.execInTime(ctx, 0, "SET LOCAL IntervalStyle = sql_standard"); err != nil {
+		return err
+	}
+	if err := work(); err != nil {
+		return err
+	}
+	_, err := s.execInTime(ctx, 0, "SET LOCAL IntervalStyle TO DEFAULT")
+	return err
+}
+
+func (s *store) write(ctx context.Context, step *journal.Step) error {
+	return s.withIntervals(ctx, step, func() error { return s.writeRows(ctx, step) })
+}
+
+func (s *store) writeRows(ctx context.Context, step *journal.Step) error {
+	table, err := s.relationOf(ctx, s.tx, step.Table)
+	if err != nil {
+		return err
+	}
 	key := batchKey{step.Target, step.Table}
 	b := s.batches[key]
 	if b == nil {
@@ -54,6 +80,7 @@ func (s *store) write(ctx context.Context, step *journal.Step) (err error) {
 		}
 	}
 	delete(s.batches, key) // after an error it may have rows
+	b.SetClauses(table.child != "", len(table.identities) > 0)
 	if err := step.CheckRounding(b.declared); err != nil {
 		return err
 	}

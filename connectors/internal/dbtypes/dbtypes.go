@@ -106,11 +106,24 @@ func (m Mapper) rounds(table map[string]mapping, d declared) bool {
 	return m.Decimals == "double" && table[d.name].decimal && (d.size < 0 || d.size > doubleDigits)
 }
 
+// nativeTypes are the built-in types of PostgreSQL whose text means the same on each server, unlike that of money or regclass.
+var nativeTypes = []string{
+	"uuid", "json", "jsonb", "jsonpath", "xml", "inet", "cidr", "macaddr", "macaddr8", "time with time zone", "bit varying", "tsvector",
+	"tsquery", "pg_lsn", "point", "line", "lseg", "box", "path", "polygon", "circle",
+	"int4range", "int8range", "numrange", "daterange", "tsrange", "tstzrange",
+	"int4multirange", "int8multirange", "nummultirange", "datemultirange", "tsmultirange", "tstzmultirange",
+}
+
 // Native returns the type of PostgreSQL that a target there keeps although the pipeline carries its values as strings, or "".
+// It has no upper bound of a length or a precision, so that the source can raise those.
 func (m Mapper) Native(text string) string {
 	element, _ := strings.CutSuffix(text, "[]")
 	switch name := parsePostgres(element).name; {
-	case name == "uuid", name == "json", name == "jsonb":
+	case slices.Contains(nativeTypes, name):
+		return name + text[len(element):]
+	case name == "interval", strings.HasPrefix(name, "interval "):
+		return "interval" + text[len(element):]
+	case name == "bit" && parsePostgres(element).size > 1:
 		return text
 	case name == "numeric" && m.Decimals != "string" && m.Postgres(element).IsText(): // without a precision it takes every value
 		return name + text[len(element):]

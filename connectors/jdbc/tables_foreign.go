@@ -1,0 +1,208 @@
+package jdbc
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// This file keeps the values of foreign columns: those that others have added to a target. If a Swap must insert rows again, it first
+// writes those values into the copy. In all statements, t is the table and c is its copy.
+
+// swapping is a Swap with its table, and with the columns that the table and the copy had at its start.
+type swapping struct {
+	*journal.Step
+	table        relation
+	have, copied []database.ColumnInfo
+}
+
+// stored returns the index in have of the column of a field, or -1. In a repeated step the column may have its new name.
+func (w *swapping) stored(field string) int {
+	if at := indexOf(w.have, w.OldName(field)); at >= 0 {
+		return at
+	}
+	return indexOf(w.have, field)
+}
+
+// exactText returns an expression by which values of any type and collation can be compared.
+func (s *store) exactText(value string) string {
+	if s.db.IsMySQL() {
+		return "CAST(" + value + " AS BINARY)"
+	}
+	return value + `::text COLLATE "C"`
+}
+
+// holds evaluates a condition without a time limit, since it may scan a table.
+func (s *store) holds(ctx context.Context, condition string, args ...any) (result bool, err error) {
+	err = s.tx.QueryRowContext(ctx, "SELECT "+condition, args...).Scan(&result)
+	return result, err
+}
+
+// refuseIf returns a refusal if a condition holds.
+func (s *store) refuseIf(ctx context.Context, reason error, condition string, args ...any) error {
+	if holds, err := s.holds(ctx, condition, args...); err != nil || !holds {
+		return err
+	}
+	return journal.Refusef("%w", reason)
+}
+
+// checkClaimed refuses an unrequested Swap that overwrites a foreign column with a new one of the source. A column that was added ahead
+// of the source's passes: all its rows have NULL, or one value that the source has too.
+func (s *store) checkClaimed(ctx context.Context, w *swapping) error {
+	for _, f := range w.Fields {
+		if !w.Claims(f.Name) || indexOf(w.have, f.Name) < 0 || indexOf(w.have, w.OldName(f.Name)) < 0 {
+			continue
+		}
+		condition := fmt.Sprintf(`EXISTS (SELECT 1 FROM (SELECT COUNT(*) AS n, COUNT(%[1]s) AS filled, MIN(%[1]s) AS low, MAX(%[1]s) AS high
+			FROM %[2]s t) v WHERE filled > 0 AND (filled < n OR low <> high OR NOT EXISTS (SELECT 1 FROM %[3]s c WHERE %[4]s = v.low)))
+			AND EXISTS (SELECT 1 FROM %[3]s)`,
+			s.exactText("t."+s.db.Names(f.Name)), w.table.only(), s.quoted(w.From), s.exactText("c."+s.db.Names(f.Name)))
+		if err := s.refuseIf(ctx, replica.OverwritesValues(f.Name), condition); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// foreignColumns returns the foreign columns that are not generated. Afterwards the copy has them all, with their defaults.
+func (s *store) foreignColumns(ctx context.Context, w *swapping) (names []string, _ error) {
+	prepare := s.prepareInPostgres
+	if s.db.IsMySQL() {
+		prepare = s.prepareInMySQL
+	}
+	for _, c := range w.have {
+		if !w.Foreign(c.Name) {
+			continue
+		}
+		generated, err := prepare(ctx, w, c)
+		if err != nil {
+			return nil, err
+		}
+		if !generated {
+			names = append(names, c.Name)
+		}
+	}
+	return names, nil
+}
+
+// prepareInPostgres gives the copy a foreign column that was added meanwhile. An identity gets its numbers from the table's sequence.
+func (s *store) prepareInPostgres(ctx context.Context, w *swapping, c database.ColumnInfo) (generated bool, _ error) {
+	const text = `SELECT is_generated = 'ALWAYS', is_identity = 'YES', CASE is_identity
+			WHEN 'YES' THEN format('nextval(%L)', pg_get_serial_sequence(format('%I.%I', table_schema, table_name), column_name::text))
+			ELSE COALESCE(column_default, 'NULL') END
+		FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2 AND column_name = $3`
+	var isIdentity bool
+	var initial string
+	err := s.tx.QueryRowContext(ctx, text, w.Table.Database, w.Table.Table, c.Name).Scan(&generated, &isIdentity, &initial)
+	if err != nil || generated || !isIdentity && indexOf(w.copied, c.Name) >= 0 {
+		return generated, err
+	}
+	return false, s.exec(ctx, fmt.Sprintf("ALTER TABLE %s DROP COLUMN IF EXISTS %s, ADD COLUMN %[2]s %s DEFAULT %s", s.quoted(w.From),
+		s.db.Names(c.Name), c.Type, initial))
+}
+
+// prepareInMySQL gives the copy a foreign column that was added meanwhile, also a generated one, since the copy may replace the table.
+func (s *store) prepareInMySQL(ctx context.Context, w *swapping, c database.ColumnInfo) (generated bool, _ error) {
+	if indexOf(w.copied, c.Name) < 0 {
+		definition, err := s.definitionOf(ctx, w.Table, c.Name)
+		if err == nil {
+			err = s.exec(ctx, "ALTER TABLE "+s.quoted(w.From)+" ADD COLUMN "+s.db.Names(c.Name)+" "+definition)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return s.holds(ctx, `EXISTS (SELECT 1 FROM information_schema.columns
+		WHERE table_schema = ? AND table_name = ? AND column_name = ? AND generation_expression <> '')`, w.Table.Database, w.Table.Table, c.Name)
+}
+
+// sharedKey returns the fields of the table's key, or else of the copy's, if both tables have them all.
+func (w *swapping) sharedKey() []string {
+	old := slices.DeleteFunc(w.Names(nil), func(name string) bool { return w.stored(name) < 0 || w.have[w.stored(name)].KeyPosition == 0 })
+	switch {
+	case len(old) > 0 && len(old) == len(keyOf(w.have)):
+		return old
+	case slices.ContainsFunc(w.KeyNames(), func(name string) bool { return w.stored(name) < 0 }):
+		return nil
+	}
+	return w.KeyNames()
+}
+
+// sharedJoin returns the condition that joins the table, before it is reshaped, with its copy, and the table's columns in that
+// condition. Both are empty if there is no shared key.
+func (s *store) sharedJoin(w *swapping) (join, columns string) {
+	var joins, names []string
+	for _, name := range w.sharedKey() {
+		at := indexOf(w.copied, name)
+		if at < 0 {
+			return "", ""
+		}
+		old, now := w.have[w.stored(name)], w.copied[at]
+		t, c := "t."+s.db.Names(old.Name), "c."+s.db.Names(name)
+		names = append(names, t)
+		switch {
+		case old.Type == now.Type:
+		case !s.db.IsMySQL():
+			t, c = s.exactText(t), s.exactText(c)
+		case strings.Contains(old.Type, "char"): // one side stays a column, so that its index is used
+			c = "CONVERT(" + c + " USING utf8mb4) COLLATE " + s.binary
+		case strings.Contains(now.Type, "char"):
+			t = "CONVERT(" + t + " USING utf8mb4) COLLATE " + s.binary
+		}
+		joins = append(joins, t+" = "+c)
+	}
+	return strings.Join(joins, " AND "), strings.Join(names, ", ")
+}
+
+// keepForeign precedes a Swap that replaces all rows. It returns the foreign columns whose values are now in the copy. Unless the key
+// stays the same, a row that the copy lacks may just have changed, so only a requested copy may lose its values.
+func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]string, error) {
+	foreign, err := s.foreignColumns(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	join, key := s.sharedJoin(w)
+	for i := 0; i < len(foreign) && !sameKey && !w.Requested; i++ {
+		name, copied := s.db.Names(foreign[i]), s.quoted(w.From)
+		// Each row of the copy has the default. An empty copy has no row for any value.
+		rows := fmt.Sprintf("%s t JOIN (SELECT %s FROM %s LIMIT 1) d ON t.%[2]s IS NOT NULL AND (d.%[2]s IS NULL OR %[4]s <> %[5]s)",
+			w.table.only(), name, copied, s.exactText("t."+name), s.exactText("d."+name))
+		loses := "EXISTS (SELECT 1 FROM " + rows + ")"
+		if join != "" {
+			count := "(SELECT COUNT(*) FROM (SELECT DISTINCT " + key + " FROM " + rows
+			loses = count + ") k) > " + count + " JOIN " + copied + " c ON " + join + ") k)"
+		}
+		if err := s.refuseIf(ctx, replica.LosesValues(foreign[i]), loses); err != nil {
+			return nil, err
+		}
+	}
+	if join == "" {
+		return nil, nil
+	}
+	return foreign, s.carry(ctx, w, foreign, join)
+}
+
+// carry writes the values of foreign columns into the rows of the copy that a condition joins with those of the table.
+func (s *store) carry(ctx context.Context, w *swapping, foreign []string, join string) error {
+	if len(foreign) == 0 {
+		return nil
+	}
+	var sets []string
+	for _, name := range foreign {
+		sets = append(sets, fmt.Sprintf("%s = t.%[1]s", s.db.Names(name)))
+	}
+	if !s.db.IsMySQL() {
+		// A publication of all tables refuses updates of one without a key.
+		return s.exec(ctx, "ALTER TABLE "+s.quoted(w.From)+" REPLICA IDENTITY FULL",
+			fmt.Sprintf("UPDATE %s c SET %s FROM %s t WHERE %s", s.quoted(w.From), strings.Join(sets, ", "), w.table.only(), join))
+	}
+	for _, f := range w.Fields { // the assignment keeps ON UPDATE CURRENT_TIMESTAMP from firing
+		sets = append(sets, fmt.Sprintf("%s = c.%[1]s", s.db.Names(f.Name)))
+	}
+	return s.exec(ctx, fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET c.%s", s.quoted(w.From), w.table.quoted, join, strings.Join(sets, ", c.")))
+}
