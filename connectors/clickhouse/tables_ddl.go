@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -70,18 +71,24 @@ func (s *store) define(ctx context.Context, step *journal.Step) error {
 	case journal.CreateCopy:
 		return s.createCopy(ctx, step)
 	case journal.Truncate:
-		return s.run(ctx, "TRUNCATE TABLE "+table)
+		return s.truncate(ctx, table)
 	case journal.Drop:
-		if step.Copy {
-			return s.discard(ctx, "DROP TABLE "+table)
-		}
-		return s.run(ctx, "DROP TABLE "+table)
+		return s.discard(ctx, "DROP TABLE "+table)
 	case journal.Rename:
 		return s.run(ctx, "RENAME TABLE "+quoted(step.From)+" TO "+table)
 	case journal.Swap:
 		return s.swap(ctx, step)
 	}
 	return s.alter(ctx, step)
+}
+
+// truncate empties a table, however large that is, and waits for its replicas.
+func (s *store) truncate(ctx context.Context, table string) error {
+	settings := url.Values{"alter_sync": {"2"}}
+	if s.server.release >= withDropSize {
+		settings.Set("max_table_size_to_drop", "0")
+	}
+	return s.exec(ctx, request{text: "TRUNCATE TABLE " + table, settings: settings, long: true})
 }
 
 // comment returns the comment of a table, and whether that exists.
@@ -108,6 +115,9 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	case !hasTable:
 		return s.run(ctx, "RENAME TABLE "+copied+" TO "+table, "ALTER TABLE "+table+" MODIFY COMMENT ''")
 	case other == step.From.Table:
+		if err := s.keepForeign(ctx, step); err != nil {
+			return err
+		}
 		if err := s.run(ctx, "EXCHANGE TABLES "+table+" AND "+copied); err != nil {
 			return err
 		}
@@ -165,7 +175,11 @@ func (s *store) alter(ctx context.Context, step *journal.Step) error {
 	if err != nil {
 		return err
 	}
-	return s.run(ctx, add, fmt.Sprintf("%s UPDATE %s = CAST(unhex('%s') AS %s) WHERE 1", alter, name, printed, declared))
+	value := fmt.Sprintf("CAST(unhex('%s') AS %s)", printed, declared)
+	if err := s.checkFill(ctx, step, value); err != nil {
+		return err
+	}
+	return s.run(ctx, add, alter+" UPDATE "+name+" = "+value+" WHERE 1")
 }
 
 // rebuild renames or widens a column of the sorting key, which ALTER TABLE cannot. Readers see the old table until the new one is full.

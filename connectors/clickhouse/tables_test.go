@@ -8,6 +8,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -173,12 +175,13 @@ func TestTables(t *testing.T) {
 // limits puts a proxy before the server, which refuses to drop tables by default, and refuses inserts on demand.
 func limits(t *testing.T, c testserver.ClickHouse) {
 	var code atomic.Int32
+	removal := regexp.MustCompile("^(DROP|TRUNCATE) TABLE `")
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.Address})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
 		switch q := r.URL.Query(); {
-		case strings.HasPrefix(string(body), "DROP TABLE `") && q.Get("max_table_size_to_drop") != "0":
+		case removal.Match(body) && q.Get("max_table_size_to_drop") != "0":
 			http.Error(w, "Code: 359. DB::Exception: Table was not dropped", http.StatusInternalServerError)
 		case strings.Contains(q.Get("query"), "limited") && code.Load() != 0:
 			http.Error(w, fmt.Sprintf("Code: %d. DB::Exception", code.Swap(0)), http.StatusInternalServerError)
@@ -196,6 +199,32 @@ func limits(t *testing.T, c testserver.ClickHouse) {
 	storetest.FailsPermanently(t, j.Try(jt.Rows(table, "+4")), "Code: 12345")
 	j.Restart()
 	x.Has(t, "limited", "id=2", "id=3", "id=4")
+	j.Commit(jt.Event(replica.Truncate, table))
+	x.Has(t, "limited")
+	j.Commit(jt.Event(replica.Drop, table))
+	if slices.Contains(x.Tables(t), "limited") {
+		t.Error("the table is not dropped")
+	}
+}
+
+func TestTablesKeepForeignColumns(t *testing.T) {
+	c := testserver.Current(t)
+	x := newTarget(t, c)
+	x.ForeignColumns(t, func(t *testing.T, table string) {
+		c.Query(t, "ALTER TABLE lake."+table+" ADD COLUMN note Nullable(Int32)")
+		c.Query(t, "ALTER TABLE lake."+table+" UPDATE note = 5 WHERE v = 1 SETTINGS mutations_sync = 2")
+	})
+	t.Run("defaults are computed again", func(t *testing.T) {
+		for name, id := range map[string]string{"derived": "id:int*", "keyless": "id:int"} {
+			j, table := x.Start(t, replica.Evolve), jt.Table(1, name, id, "v:int", "ahead:int=3")
+			j.Commit(jt.Rows(jt.Table(1, name, id, "v:int"), "+1|1"))
+			c.Query(t, "ALTER TABLE lake."+name+" ADD COLUMN mine Int32 DEFAULT 7, ADD COLUMN twice Nullable(Int32) DEFAULT 2 * v, "+
+				"ADD COLUMN ahead Int32, ADD COLUMN tag LowCardinality(String), ADD COLUMN at DateTime64 MATERIALIZED now64()")
+			j.Commit(jt.Event(replica.Schema, table), jt.Event(replica.Reload, table), jt.Rows(table, "+1|2|3"),
+				jt.Event(replica.SnapshotEnd, table))
+			x.Has(t, name, "ahead=3 id=1 mine=7 tag= twice=4 v=2")
+		}
+	})
 }
 
 func TestTablesNeedANewServer(t *testing.T) {

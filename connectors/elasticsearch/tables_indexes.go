@@ -221,10 +221,13 @@ func (s *store) alter(ctx context.Context, step *journal.Step, x *index) error {
 	case e.Change == replica.AlterColumnType && outgrows(mapped, *e.OldType, t) && t.Kind != types.Array:
 		properties[name] = mappingOf(t)
 	case initial != nil:
+		value := journal.AppendJSON(nil, t, initial)
+		if err := s.checkFill(ctx, step, x, value); err != nil {
+			return err
+		}
 		if mapped == nil {
 			properties[name] = mappingOf(t)
 		}
-		value := journal.AppendJSON(nil, t, initial)
 		change = func(d map[string]json.RawMessage) { d[name] = value }
 	default:
 		return s.mapFields(ctx, x.name, []types.Field{e.Field.Field})
@@ -243,14 +246,11 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step, from string, x 
 	}
 	err := s.createIndex(ctx, next, x.definition())
 	if err == nil && change != nil {
-		err = s.scroll(ctx, x.name, object{}, func(hits []hit) error {
+		err = s.scroll(ctx, x.name, object{}, func(hits []hit) (err error) {
 			batch := make([]operation, len(hits))
 			for i, h := range hits {
 				change(h.Source)
-				document, err := json.Marshal(h.Source)
-				if err == nil {
-					batch[i].main, err = newItem(Action{Index: next, ID: h.ID}, document)
-				}
+				batch[i], err = h.indexedIn(next)
 				if err != nil {
 					return err
 				}
@@ -262,6 +262,15 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step, from string, x 
 		return err
 	}
 	return s.point(ctx, step.Table.Table, next, from, x)
+}
+
+// indexedIn returns the operation that writes the document to an index.
+func (h hit) indexedIn(index string) (o operation, _ error) {
+	document, err := json.Marshal(h.Source)
+	if err == nil {
+		o.main, err = newItem(Action{Index: index, ID: h.ID}, document)
+	}
+	return o, err
 }
 
 // removal is the action that frees a name. An index that someone else has put behind an alias stays.
@@ -294,8 +303,12 @@ func (s *store) point(ctx context.Context, name, next, from string, old *index, 
 
 func (s *store) swap(ctx context.Context, step *journal.Step, old *index) error {
 	name := step.Table.Table
-	switch copied, err := s.resolve(ctx, step.From.Table); {
-	case err != nil, copied == nil, old != nil && old.name == copied.name: // the step is repeated
+	copied, err := s.resolve(ctx, step.From.Table)
+	if err != nil || copied == nil || old != nil && old.name == copied.name { // the step is repeated
+		return err
+	}
+	switch err := s.keepForeign(ctx, step, old, copied); {
+	case err != nil:
 		return err
 	case copied.name != step.From.Table: // the copy was rebuilt
 		return s.point(ctx, name, copied.name, name, old, object{"remove": object{"index": copied.name, "alias": step.From.Table}})

@@ -84,6 +84,15 @@ func TestTables(t *testing.T) {
 	x := newSearchTarget(t)
 	x.Verify(t)
 	t.Run("many rows", x.ManyRows)
+	t.Run("foreign fields", func(t *testing.T) {
+		x.ForeignColumns(t, func(t *testing.T, table string) {
+			for _, d := range x.Documents("lake." + table) {
+				if strings.Contains(string(d.Source), `"v":1`) {
+					x.call(t, "POST", "/lake."+table+"/_update/"+d.ID, `{"doc":{"note":5}}`)
+				}
+			}
+		})
+	})
 	finds := func(t *testing.T, index, query string, n int) {
 		t.Helper()
 		x.call(t, "POST", "/"+index+"/_refresh", "")

@@ -1,0 +1,157 @@
+package clickhouse
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// This file keeps the values of foreign columns: those that others have added to a target.
+
+// definedColumn is a column with its default. Kind is empty, DEFAULT, MATERIALIZED, ALIAS or EPHEMERAL.
+type definedColumn struct{ Name, Type, Kind, Expression string }
+
+func (s *store) definedColumns(ctx context.Context, name replica.Name) ([]definedColumn, error) {
+	return query[definedColumn](ctx, s.client, request{
+		text: "SELECT name, type, default_kind AS kind, default_expression AS expression FROM system.columns WHERE database = " +
+			literal(name.Database) + " AND table = " + literal(name.Table),
+	})
+}
+
+func (c definedColumn) writable() bool { return c.Kind == "" || c.Kind == "DEFAULT" }
+
+// differs returns the condition that a row has another value than an expression. The tuples make NULL comparable.
+func (c definedColumn) differs(expression string) string {
+	return fmt.Sprintf("toString(tuple(%s)) != toString(tuple(CAST(%s, %s)))", identifier(c.Name), expression, literal(c.Type))
+}
+
+// isSet returns the condition that a row has another value than the default.
+func (c definedColumn) isSet() string {
+	return c.differs(cmp.Or(c.Expression, "defaultValueOfTypeName("+literal(c.Type)+")"))
+}
+
+// refuseValues returns a refusal if a row that meets a condition has a value in a column, other than NULL and the default.
+func (s *store) refuseValues(ctx context.Context, t *table, c definedColumn, condition string, reason error) error {
+	found, err := s.value(ctx, request{long: true, text: fmt.Sprintf("SELECT '1' AS _weir_value%s AND isNotNull(%s) AND %s AND %s LIMIT 1",
+		t.current(), identifier(c.Name), c.isSet(), condition)})
+	if err != nil || found == "" {
+		return err
+	}
+	return journal.Refusef("%w", reason)
+}
+
+// checkFill refuses to give an added column a value in all rows, if the table has that column already, with other values.
+func (s *store) checkFill(ctx context.Context, step *journal.Step, value string) error {
+	columns, err := s.definedColumns(ctx, step.Table)
+	at := slices.IndexFunc(columns, func(c definedColumn) bool { return c.Name == step.Edit.Field.Name })
+	if err != nil || at < 0 || step.Copy {
+		return err
+	}
+	t, err := s.existing(ctx, step.Table)
+	if err != nil {
+		return err
+	}
+	return s.refuseValues(ctx, t, columns[at], columns[at].differs(value), replica.OverwritesValues(columns[at].Name))
+}
+
+// keyTexts returns an expression by which the rows of two tables are matched, also if their keys have different types.
+func keyTexts(shape *journal.Shape) string {
+	var texts []string
+	for _, at := range shape.Key {
+		texts = append(texts, "toString("+identifier(shape.Fields[at].Name)+")")
+	}
+	return "toString([" + strings.Join(texts, ", ") + "])"
+}
+
+// keepForeign gives the copy of a Swap the foreign columns of its table, with their values. It refuses an unrequested Swap that would
+// lose some.
+func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
+	t, err := s.existing(ctx, step.Table)
+	if err != nil || step.Was == nil { // any column may then have been the pipeline's
+		return err
+	}
+	copied, err := s.existing(ctx, step.From)
+	if err != nil {
+		return err
+	}
+	columns, err := s.definedColumns(ctx, step.Table)
+	if err != nil {
+		return err
+	}
+	var carried []definedColumn
+	for _, c := range columns {
+		var carries bool
+		switch {
+		case slices.Contains([]string{t.version, t.deleted, rowColumn}, c.Name):
+		case step.Claims(c.Name):
+			err = s.refuseValues(ctx, t, c, copied.hasRows(), replica.OverwritesValues(c.Name))
+		case step.Foreign(c.Name):
+			carries, err = s.prepareForeign(ctx, step, t, copied, c)
+		}
+		if err != nil {
+			return err
+		}
+		if carries {
+			carried = append(carried, c)
+		}
+	}
+	if carried == nil {
+		return nil
+	}
+	return s.carry(ctx, step, t, copied, carried)
+}
+
+// hasRows returns the condition that a table is not empty. An empty copy loses no value that a truncation would keep.
+func (t *table) hasRows() string { return "(SELECT count() FROM " + quoted(t.name) + ") > 0" }
+
+// prepareForeign adds a foreign column to a copy that began without it, and reports whether its values can be carried over. Those that
+// decide a row's partition or order cannot, because the row would not replace the one that has the default.
+func (s *store) prepareForeign(ctx context.Context, step *journal.Step, t, copied *table, c definedColumn) (carries bool, err error) {
+	if copied.index(c.Name) < 0 {
+		err = s.run(ctx, fmt.Sprintf("ALTER TABLE %s ADD COLUMN %s %s %s %s", quoted(copied.name), identifier(c.Name), c.Type, c.Kind,
+			c.Expression))
+	}
+	if err != nil || !c.writable() {
+		return false, err
+	}
+	sameColumns, sameValues := step.KeepsKey()
+	places := slices.ContainsFunc(t.columns, func(other column) bool { return other.Name == c.Name && other.Parts+other.Sorts > 0 })
+	carries = sameColumns && !places
+	if step.Requested || carries && sameValues {
+		return carries, nil
+	}
+	unmatched := copied.hasRows()
+	if carries {
+		unmatched += " AND " + keyTexts(step.Was) + " NOT IN (SELECT " + keyTexts(&step.Shape) + copied.current() + ")"
+	}
+	return carries, s.refuseValues(ctx, t, c, unmatched, replica.LosesValues(c.Name))
+}
+
+// carry inserts the rows of the copy again whose foreign columns are set in the table. They get the step's version, so it can be repeated.
+func (s *store) carry(ctx context.Context, step *journal.Step, t, copied *table, foreign []definedColumn) error {
+	names, values := append(step.Names(nil), copied.version), []string{identifiers(step.Names(nil)), fmt.Sprint(step.Version)}
+	var old, anySet []string
+	for i, c := range foreign {
+		old = append(old, fmt.Sprintf("%s AS _weir_old%d, %s AS _weir_set%[2]d", identifier(c.Name), i, c.isSet()))
+		names, values = append(names, c.Name), append(values, fmt.Sprintf("if(_weir_set%d, _weir_old%[1]d, %s)", i, identifier(c.Name)))
+		anySet = append(anySet, fmt.Sprint("_weir_set", i))
+	}
+	text := fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM (SELECT *, %s AS _weir_key%s) AS _weir_copy "+
+		"JOIN (SELECT %s AS _weir_key, %s%s AND (%s)) AS _weir_table USING (_weir_key)",
+		quoted(copied.name), identifiers(names), strings.Join(values, ", "), keyTexts(&step.Shape), copied.current(),
+		keyTexts(step.Was), strings.Join(old, ", "), t.current(), strings.Join(anySet, " OR "))
+	// The join may be larger than the server's memory, so it sorts on disk.
+	return s.exec(ctx, request{text: text, long: true, settings: url.Values{
+		"join_algorithm": {"full_sorting_merge"}, "max_bytes_before_external_sort": {fmt.Sprint(sortBytes)}, "insert_deduplicate": {"0"},
+		anyPartitions: {"0"},
+	}})
+}
+
+// sortBytes is the memory that a sort may use before it spills.
+const sortBytes = 256 << 20

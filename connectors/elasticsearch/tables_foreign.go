@@ -1,0 +1,123 @@
+package elasticsearch
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/journal"
+	"github.com/weirstream/weir/connectors/internal/replica"
+)
+
+// This file keeps the values of foreign fields: those that others have added to the documents of a target.
+
+func isNull(v json.RawMessage) bool { return v == nil || string(v) == "null" }
+
+// mayHave reports whether the documents may have a field whose name passes a test.
+func (x *index) mayHave(test func(name string) bool) bool {
+	hasUnmapped := slices.Contains([]string{"false", "runtime"}, fmt.Sprint(x.Mappings["dynamic"]))
+	return hasUnmapped || slices.ContainsFunc(slices.Collect(maps.Keys(x.properties())), test)
+}
+
+// checkFill refuses to give an added column a value in all documents, if some have that field already, with another value.
+func (s *store) checkFill(ctx context.Context, step *journal.Step, x *index, value []byte) error {
+	f := step.Edit.Field
+	repeated := x.name == s.Beside(step.Table, step.Version).Table
+	if step.Copy || repeated || !x.mayHave(func(name string) bool { return name == f.Name }) {
+		return nil
+	}
+	return s.scroll(ctx, x.name, object{}, func(hits []hit) error {
+		for _, h := range hits {
+			v, err := journal.ParseJSON(f.Type, h.Source[f.Name])
+			if err != nil || v != nil && !bytes.Equal(journal.AppendJSON(nil, f.Type, v), value) {
+				return journal.Refusef("%w", replica.OverwritesValues(f.Name))
+			}
+		}
+		return nil
+	})
+}
+
+// keepForeign gives the copy of a Swap the foreign fields of the old index, which may be nil. It refuses an unrequested Swap that would
+// lose some values.
+func (s *store) keepForeign(ctx context.Context, step *journal.Step, old, copied *index) error {
+	concerns := func(name string) bool { return step.Foreign(name) || step.Claims(name) }
+	if old == nil || step.Was == nil || !old.mayHave(concerns) { // without Was, any field may have been the pipeline's
+		return nil
+	}
+	added := maps.Clone(old.properties()) // since the copy began
+	maps.DeleteFunc(added, func(name string, _ any) bool { return !step.Foreign(name) || copied.properties()[name] != nil })
+	if len(added) > 0 {
+		if err := s.request(ctx, http.MethodPut, pathOf(copied.name)+"/_mapping", object{"properties": added}, nil); err != nil {
+			return err
+		}
+	}
+	if hasRows, err := s.HasRows(ctx, step.From); err != nil || !hasRows {
+		return err
+	}
+	return s.scroll(ctx, old.name, object{}, func(hits []hit) error {
+		var foreign []hit
+		for _, h := range hits {
+			maps.DeleteFunc(h.Source, func(name string, v json.RawMessage) bool { return !concerns(name) || isNull(v) })
+			names := slices.Sorted(maps.Keys(h.Source))
+			if at := slices.IndexFunc(names, step.Claims); at >= 0 {
+				return journal.Refusef("%w", replica.OverwritesValues(names[at]))
+			}
+			if len(names) > 0 {
+				foreign = append(foreign, h)
+			}
+		}
+		return s.carry(ctx, step, copied, foreign)
+	})
+}
+
+// carry adds the fields of some hits to the copy's documents with their IDs. A field that an ingest pipeline has set there stays.
+func (s *store) carry(ctx context.Context, step *journal.Step, copied *index, foreign []hit) (err error) {
+	sameColumns, sameValues := step.KeepsKey()
+	matches := sameColumns && copied.Mappings["_source"] == nil // a restricted document cannot be written again
+	var documents map[string]map[string]json.RawMessage
+	if matches && len(foreign) > 0 {
+		documents, err = s.documents(ctx, copied.name, foreign)
+		if err != nil {
+			return err
+		}
+	}
+	var batch []operation
+	for _, h := range foreign {
+		switch document, found := documents[h.ID]; {
+		case found:
+			maps.Copy(h.Source, document)
+			o, err := h.indexedIn(copied.name)
+			if err != nil {
+				return err
+			}
+			batch = append(batch, o)
+		case step.Requested, matches && sameValues:
+		default:
+			return journal.Refusef("%w", replica.LosesValues(slices.Min(slices.Collect(maps.Keys(h.Source)))))
+		}
+	}
+	if batch == nil {
+		return nil
+	}
+	return s.send(ctx, batch)
+}
+
+// documents returns those of a refreshed index that have the IDs of some hits, by ID.
+func (s *store) documents(ctx context.Context, index string, hits []hit) (map[string]map[string]json.RawMessage, error) {
+	var ids []string
+	for _, h := range hits {
+		ids = append(ids, h.ID)
+	}
+	var answer struct{ Hits struct{ Hits []hit } }
+	search := object{"size": len(ids), "query": object{"ids": object{"values": ids}}}
+	err := s.request(ctx, http.MethodPost, pathOf(index)+"/_search?allow_partial_search_results=false", search, &answer)
+	found := map[string]map[string]json.RawMessage{}
+	for _, h := range answer.Hits.Hits {
+		found[h.ID] = h.Source
+	}
+	return found, err
+}
