@@ -26,10 +26,13 @@ func (r targetReader) Preview(ctx context.Context, _ *replica.Table, name replic
 // adopt returns the target for a table that the job has not written yet.
 func (d *distributor) adopt(ctx context.Context, b *replica.Batch, name replica.Name, loaded *table) (*target, error) {
 	found := loaded.existing()
-	replaces := b.Requested() || b.Kind == replica.Reload && !d.options.Archives(b.Table)
-	owner, prefilled, err := found.Adopt(replica.Adoption{Owner: b.Table.Owner, Keyed: len(b.Table.Key) > 0, Replaces: replaces}, d.options)
+	adoption := replica.Adoption{Owner: b.Table.Owner, Keyed: len(b.Table.Key) > 0, Replaces: b.Requested()}
+	owner, prefilled, err := found.Adopt(adoption, d.options)
 	if err != nil {
 		return nil, replica.Refusal{Err: err}
+	}
+	if found.HasRows && b.Kind == replica.Reload && !b.Requested() && !d.options.Archives(b.Table) {
+		return nil, refusef("it has rows already, which this job has not written; only a requested copy replaces them")
 	}
 	t := &target{Target: replica.Target{Name: name, Names: map[uint64]string{}}, UUID: loaded.UUID, confirmed: true}
 	t.Prefilled, t.Tally = prefilled, tally{ID: newUUID(), Complete: d.options.Snapshots}

@@ -218,6 +218,11 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	if err != nil {
 		return replica.Refusal{Err: err}
 	}
+	if start == replica.CopiesRows && !b.Requested() && len(t.Awaited) == 0 {
+		if err := t.checkForeign(ctx, loaded); err != nil {
+			return err
+		}
+	}
 	next := *t
 	next.Layout, next.Names = *layout, maps.Clone(t.Names)
 	next.Names[source.ID] = source.Source

@@ -23,6 +23,8 @@ type target struct {
 	// Copying is the ID of the source whose new copy is held back; nil for none.
 	Copying *uint64 `json:"copying,omitempty"`
 	Tally   tally   `json:"tally,omitzero"`
+	// Foreign has the IDs of the Fields that others have added, and that no source has fed.
+	Foreign []int `json:"foreign,omitempty"`
 
 	confirmed bool // this attempt has loaded the table
 	tallied   bool // Tally has advanced since the last barrier
@@ -50,6 +52,7 @@ func (t *target) follow(loaded *table, source *replica.Table, policy replica.Pol
 				f.Name = freeName(before, f.Name) // as the commit of the job's own column does
 			}
 			before, t.Fields = append(before, f), append(t.Fields, layoutField(f))
+			t.Foreign = append(slices.Clip(t.Foreign), f.ID)
 		}
 	}
 	t.LastID = max(t.LastID, loaded.lastFieldID())
@@ -58,6 +61,7 @@ func (t *target) follow(loaded *table, source *replica.Table, policy replica.Pol
 	if err != nil {
 		return nil, err
 	}
+	t.Foreign = slices.DeleteFunc(slices.Clone(t.Foreign), t.InUse)
 	c := &schemaChange{LastID: t.LastID, Initial: map[int][]byte{}}
 	for _, e := range edits {
 		if e.Change == replica.AlterColumnType {
