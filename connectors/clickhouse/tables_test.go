@@ -135,7 +135,7 @@ func TestTables(t *testing.T) {
 		c.Query(t, "INSERT INTO lake.ahead VALUES (1, 1, 4611686018427387904, 0)")
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "ahead", "id:int*", "n:int")
 		j.Stops("the version 4611686018427387904", jt.Rows(table, "+1|2"))
-		j.Commit(jt.Event(replica.Reload, table), jt.Rows(table, "+1|2"), jt.Event(replica.SnapshotEnd, table))
+		j.Commit(jt.Requested(table), jt.Rows(table, "+1|2"), jt.Event(replica.SnapshotEnd, table))
 		storetest.Equal(t, c.Query(t, "SELECT id, n FROM lake.ahead FINAL"), "1\t2")
 	})
 	t.Run("a table of a pipeline that has started later", func(t *testing.T) {
