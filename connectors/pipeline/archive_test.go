@@ -93,6 +93,7 @@ func TestArchivesOfPostgres(t *testing.T) {
 		"primary_keys": {byCode, "code", []archiveStage{{create, "", "a b c"}, {changes, "", "c d e"}}},
 		"soft_delete": {softDeleted + "\npipeline: {schema.change.behavior: evolve}", "code, v, op = '-D'", []archiveStage{
 			{create, "", "a1f b2f c3f"}, {changes, "", "a1t c3f d2f e5f"},
+			{"", "TRUNCATE src.t; INSERT INTO src.t VALUES (6, 'f', 6)", "a1t c3f d2f e5f f6f"},
 		}},
 		"retyped_key": {"", "id", []archiveStage{
 			{create, "", "1 2 3"}, {"DELETE FROM src.t WHERE id = 1; ALTER TABLE src.t ALTER id TYPE numeric(19)", "", "2 3"},
@@ -104,6 +105,13 @@ func TestArchivesOfPostgres(t *testing.T) {
 			c.follow(t, db, "type: postgres, username: weir, tables: postgres.src.t, slot.name: "+name,
 				fmt.Sprintf("url: 'jdbc:postgresql://%s/postgres', username: weir", db.Address))
 		})
+	}
+}
+
+func TestArchivesLoseRowsOnlyToFullNames(t *testing.T) {
+	file := strings.Replace(resyncFile, "type: iceberg", "type: iceberg, include.schema.changes: [drop, truncate.table]", 1)
+	if got := fmt.Sprint(define(t, file).options.Explicit); got != "[truncate.table]" {
+		t.Errorf("the explicit changes are %s", got)
 	}
 }
 
