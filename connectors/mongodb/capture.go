@@ -46,6 +46,12 @@ type Capture struct {
 	Recopies                  func() []database.Recopy
 	Log, Origins, Interleaves bool
 	LostAdvice                string
+	// StopsTables keeps the source running if one collection cannot be read, or lacks the images that PostImages requires. That collection
+	// has no events until the cause is removed, except for its deletes without Log, and then an EventReload. Otherwise the source fails.
+	StopsTables bool
+	// Archives may be nil, and reports whether the consumer keeps the documents of a collection after their delete or its drop. With it or
+	// with Log, updates have their post-images where the server keeps them, and the others cause a warning. Any goroutine may call it.
+	Archives func(database.TableName) bool
 }
 
 // workingCollection matches the collections that the server fills for $out and similar commands, and then renames.
@@ -184,6 +190,8 @@ func (c *Capture) Describe(ctx context.Context) (plan database.CapturePlan, err 
 			plan.Problems = append(plan.Problems, c.errRole("readAnyDatabase", "admin"))
 		case hasCode(err, codeUnauthorized):
 			plan.Problems = append(plan.Problems, c.errRole("read", c.Database))
+		case err == nil:
+			return c.checkImages(ctx, conn, &plan)
 		default:
 			return err
 		}

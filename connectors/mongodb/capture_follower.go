@@ -9,11 +9,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/chunked"
 	"github.com/weirstream/weir/connectors/kit"
@@ -42,6 +42,12 @@ type captureState struct {
 	MayRepeat bool `json:"mayRepeat,omitempty"`
 	// Paused says that the stream has had a turn while snapshots were pending. It lasts as long as Behind.
 	Paused bool `json:"paused,omitempty"`
+	// These are by collection. Ranges is described in capture_pending.go. Postponed has the warnings about the snapshots that wait, and
+	// LookedUp the second of a recent update without a post-image.
+	Ranges    map[string]idRange           `json:"ranges,omitempty"`
+	Stopped   map[string]stoppedCollection `json:"stopped,omitempty"`
+	Postponed map[string]string            `json:"postponed,omitempty"`
+	LookedUp  map[string]uint32            `json:"lookedUp,omitempty"`
 
 	cdcprogress.State // only in checkpoints
 }
@@ -110,20 +116,30 @@ type captureFollower struct {
 	turnEnds    int64
 	resumeAt    bson.Timestamp // the stream's turn lasts until then
 	rescheduled bool           // the pending snapshots have changed since the cursor was opened
+
+	// See capture_failures.go. The maps are by collection.
+	probes   map[string]*probe
+	timeouts map[string]int
+	// probing has the goroutines of the probes, which end with run.
+	probing sync.WaitGroup
 }
 
 // errSnapshotDue ends the stream's cursor.
 var errSnapshotDue = errors.New("a snapshot is due")
 
 func (f *captureFollower) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer f.probing.Wait()
+	defer cancel()
 	f.copied = f.inSnapshot
-	f.deliver = func(page []event, _ int64) error { return f.convert(page) }
-	if err := f.prepareLog(ctx); err != nil {
+	f.deliver = func(page []event, _ int64) error { return f.convert(ctx, page) }
+	if err := f.findFeatures(ctx); err != nil {
 		return f.client.failure("find the version", err)
 	}
 	if err := f.announce(ctx); err != nil {
 		return f.client.failure("list the collections", err)
 	}
+	f.restartProbes(ctx)
 	for {
 		if err := f.takeTurn(ctx); err != nil || f.snapshotOnly {
 			return err
@@ -138,11 +154,25 @@ func (f *captureFollower) run(ctx context.Context) error {
 // takeTurn reads the pending snapshots, until they have ended or it is the stream's turn.
 func (f *captureFollower) takeTurn(ctx context.Context) error {
 	for f.beginTurn(); len(f.at.Snapshot) > 0; {
-		name := f.at.Snapshot[0]
-		if err := f.copyFirst(ctx); errors.Is(err, errTurnOver) {
+		next := f.nextReadable()
+		if next < 0 {
 			return f.pause()
-		} else if err != nil {
-			return f.client.failure("snapshot of "+name, err)
+		}
+		if err := f.promote(next); err != nil {
+			return err
+		}
+		name := f.at.Snapshot[0]
+		err := f.copyPatiently(ctx)
+		if err == nil {
+			continue
+		}
+		if !errors.Is(err, errTurnOver) {
+			if err := f.snapshotFailed(ctx, name, err); err != nil {
+				return err
+			}
+		}
+		if err := f.pause(); err != nil || f.turnLength != 0 {
+			return err
 		}
 	}
 	return nil
@@ -190,9 +220,15 @@ func (f *captureFollower) announce(ctx context.Context) (err error) {
 
 // save adds a step with the held events and the state.
 func (f *captureFollower) save() {
+	var s step
+	f.attachState(&s)
+	f.page = append(f.page, s)
+}
+
+func (f *captureFollower) attachState(s *step) {
 	f.state.changesState = f.at
 	f.state.MayRepeat = f.config.Log && !f.snapshotOnly && (!f.exact || f.sharded)
-	f.page, f.held = append(f.page, step{tables: f.held, state: new(f.state)}), nil
+	s.tables, s.state, f.held = f.held, new(f.state), nil
 }
 
 func (f *captureFollower) flush(pending int64) error {
@@ -205,12 +241,16 @@ func (f *captureFollower) hold(kind database.EventKind, name string) {
 	f.held = append(f.held, database.Event{Kind: kind, Table: f.schemas[name]})
 }
 
-func (f *captureFollower) recopy(r database.Recopy) {
+// recopy takes up a request, unless that would interrupt a snapshot.
+func (f *captureFollower) recopy(r database.Recopy) (taken bool) {
 	var captured []database.TableName
 	for _, name := range slices.Sorted(maps.Keys(f.schemas)) {
 		captured = append(captured, f.schemas[name].TableName)
 	}
 	tables, group := r.Tables(captured)
+	if slices.ContainsFunc(tables, func(t database.TableName) bool { return f.unread(t.Schema+"."+t.Name).From != nil }) {
+		return false
+	}
 	for _, table := range tables {
 		if name := table.Schema + "." + table.Name; f.schemas[name] == nil {
 			f.log.Warn("a collection cannot be copied again, because it is not captured", "collection", name)
@@ -219,6 +259,7 @@ func (f *captureFollower) recopy(r database.Recopy) {
 			f.scheduleLater(name, false)
 		}
 	}
+	return true
 }
 
 // define emits a new name: that of a new collection if previous is nil.
@@ -237,13 +278,7 @@ func (f *captureFollower) forget(name string) {
 	f.state.Tables = maps.Clone(f.state.Tables)
 	delete(f.state.Tables, name)
 	delete(f.schemas, name)
-	f.state.Later = without(f.state.Later, name)
-	if at := slices.Index(f.at.Snapshot, name); at >= 0 {
-		f.at.Snapshot, f.rescheduled = slices.Delete(slices.Clone(f.at.Snapshot), at, at+1), true
-		if at == 0 {
-			f.at.Range = idRange{}
-		}
-	}
+	f.unschedule(name)
 }
 
 func (f *captureFollower) drop(name string, gone bool) {
@@ -251,20 +286,6 @@ func (f *captureFollower) drop(name string, gone bool) {
 		f.held = append(f.held, database.Event{Kind: database.EventDrop, Table: f.schemas[name], Gone: gone})
 		f.forget(name)
 	}
-}
-
-// schedule adds a snapshot, whose reads include all that the stream has reported (I2).
-func (f *captureFollower) schedule(name string) {
-	if at := reportedTime(f.at.Token); at.After(f.at.Start) {
-		f.at.Start = at
-	}
-	switch slices.Index(f.at.Snapshot, name) {
-	case -1:
-		f.at.Snapshot, f.state.Behind = append(slices.Clip(f.at.Snapshot), name), true
-	case 0: // it starts over
-		f.at.Range = idRange{}
-	}
-	f.rescheduled = true
 }
 
 // moved handles a drop or a rename. to is empty unless the collection has got a selected name.
@@ -279,7 +300,7 @@ func (f *captureFollower) moved(from, to string, gone bool) {
 	case f.schemas[to] != nil:
 		f.drop(from, true) // its documents are copied again under the other name
 		f.hold(database.EventReload, to)
-	case old != nil && f.config.Log && f.copiedBefore(from) && f.copiedBefore(to):
+	case old != nil && f.config.Log && !f.isStopped(from) && f.copiedBefore(from) && f.copiedBefore(to):
 		f.renamedInLog(from, to)
 		return
 	case old != nil:
@@ -301,8 +322,8 @@ func (f *captureFollower) unlist(name string) {
 }
 
 // convert is follower.deliver.
-func (f *captureFollower) convert(page []event) error {
-	err := f.convertChanges(page)
+func (f *captureFollower) convert(ctx context.Context, page []event) error {
+	err := f.convertChanges(ctx, page)
 	if err != nil && !errors.Is(err, errSnapshotDue) { // the page is read again, or the job fails
 		f.page = nil
 		return err
@@ -316,7 +337,7 @@ func (f *captureFollower) convert(page []event) error {
 var eventKinds = [...]database.EventKind{Inserted: database.EventInsert, Updated: database.EventUpdate, Deleted: database.EventDelete}
 
 // convertChanges stops after a change that needs a snapshot.
-func (f *captureFollower) convertChanges(page []event) error {
+func (f *captureFollower) convertChanges(ctx context.Context, page []event) error {
 	for i := range page {
 		e := &page[i]
 		f.at.Token = e.token
@@ -326,7 +347,7 @@ func (f *captureFollower) convertChanges(page []event) error {
 			f.moved(name, e.to, e.gone)
 		case e.created: // the stream has all of its documents
 			f.unlist(name)
-		case e.doc != nil && f.schemas[name] == nil:
+		case (e.doc != nil || e.problem != nil) && f.schemas[name] == nil:
 			existed := f.listed[name]
 			f.define(name, nil)
 			if existed {
@@ -339,16 +360,43 @@ func (f *captureFollower) convertChanges(page []event) error {
 			f.save()
 			return errSnapshotDue
 		}
-		if f.held != nil { // the position follows the row, so that no checkpoint falls between them
-			f.save()
-		} else {
-			f.page = append(f.page, step{})
-		}
-		if err := f.fill(&f.page[len(f.page)-1], e, f.schemas[name]); err != nil {
-			return connectors.Permanent(fmt.Errorf("%s: %w", name, err))
+		if err := f.addChange(ctx, name, e); err != nil {
+			return err
 		}
 	}
 	return f.afterPage(len(page) == 0 || !page[0].change)
+}
+
+// addChange adds the step of a change, or stops its collection. A table gets the deletes of a stopped collection, because the next copy
+// does not remove the rows of an archive.
+func (f *captureFollower) addChange(ctx context.Context, name string, e *event) error {
+	stopped := f.isStopped(name)
+	if stopped && (f.config.Log || e.op != Deleted) {
+		e.doc, e.lookUpKey = nil, nil
+	}
+	var s step
+	if err := f.fill(&s, e, f.schemas[name]); err != nil {
+		e.problem = fmt.Errorf("%s: %w", name, err)
+	}
+	changed := f.noteLookUp(name, e) || f.held != nil
+	if e.problem != nil {
+		s.row = database.Event{}
+	}
+	if e.problem != nil && !stopped {
+		if err := f.stop(ctx, name, e.problem); err != nil {
+			return err
+		}
+		changed = true
+	}
+	if f.rescheduled { // the stop has ended a snapshot, so parse must see the next changes again
+		f.save()
+		return errSnapshotDue
+	}
+	if changed { // the position follows the row, so that no checkpoint falls between them
+		f.attachState(&s)
+	}
+	f.page = append(f.page, s)
+	return nil
 }
 
 func (f *captureFollower) fill(s *step, e *event, schema *database.TableSchema) error {
@@ -384,12 +432,11 @@ func (f *captureFollower) afterPage(quiet bool) error {
 		}
 	}
 	for _, r := range f.config.recopies() {
-		if slices.Contains(f.state.Recopies, r.ID) || f.at.Range.From != nil { // a request must not interrupt a first snapshot
-			continue
+		if !slices.Contains(f.state.Recopies, r.ID) && f.recopy(r) {
+			f.state.Recopies, changed = append(slices.Clip(f.state.Recopies), r.ID), true
 		}
-		f.state.Recopies, changed = append(slices.Clip(f.state.Recopies), r.ID), true
-		f.recopy(r)
 	}
+	f.resumeStopped()
 	if f.state.Behind && len(f.at.Snapshot) == 0 && f.state.reached(f.state.Horizon) {
 		f.state.Copies, f.state.Paused = nil, false
 		f.state.Behind, f.held = false, append(f.held, database.Event{Kind: database.EventConsistent})

@@ -22,7 +22,7 @@ import (
 // records these times by ranges of _id, and the stream drops the changes that their page has seen. A later snapshot replaces no change.
 
 // The wire versions of MongoDB 5.1, which reads at a cluster time and compares values without a collection, and of 6.0, whose streams
-// report new collections.
+// report new collections and have images.
 const exactWire, creationsWire = 14, 17
 
 const repeatWarning = "a log may get a document twice if it moves to another shard or, before MongoDB 5.1, changes during a snapshot; " +
@@ -55,9 +55,9 @@ func without[V any](all map[string]V, key string) map[string]V {
 	return fewer
 }
 
-// prepareLog finds out what the server can do for a log.
-func (f *captureFollower) prepareLog(ctx context.Context) error {
-	if !f.config.Log || f.snapshotOnly {
+// findFeatures finds out what the server can do for a log or an archive.
+func (f *captureFollower) findFeatures(ctx context.Context) error {
+	if !f.config.Log && f.config.Archives == nil || f.snapshotOnly {
 		return nil
 	}
 	reply, err := f.client.Database("admin").RunCommand(ctx, bson.M{"isMaster": 1}).Raw()
@@ -65,6 +65,10 @@ func (f *captureFollower) prepareLog(ctx context.Context) error {
 		return err
 	}
 	wire, _ := reply.Lookup("maxWireVersion").AsInt64OK()
+	f.looksUp = wire >= creationsWire && !f.postImages
+	if !f.config.Log {
+		return nil
+	}
 	f.exact, f.reportsCreations, f.preImages = wire >= exactWire, wire >= creationsWire, f.postImages
 	if !f.reportsCreations {
 		f.log.Warn("the server is older than MongoDB 6.0, so the first changes of a collection that is created while the job is down " +

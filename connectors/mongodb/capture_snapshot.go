@@ -17,10 +17,12 @@ import (
 // chunkBytes is about the most that a chunk has, so that it fits one reply.
 const chunkBytes = 8 << 20
 
-// copyFirst reads the rest of the first pending snapshot, and ends it.
-func (f *captureFollower) copyFirst(ctx context.Context) error {
+// copyFirst reads the rest of the first pending snapshot, and ends it. It tells reading when it ceases to wait for the server, and
+// when it waits again.
+func (f *captureFollower) copyFirst(ctx context.Context, reading func(bool)) error {
 	db, name, _ := strings.Cut(f.at.Snapshot[0], ".")
-	if err := f.readingAfter(ctx, f.at.Start, db, name, f.copyChunks); err != nil {
+	read := func(ctx context.Context, c *mongo.Collection) error { return f.copyChunks(ctx, c, reading) }
+	if err := f.readingAfter(ctx, f.at.Start, db, name, read); err != nil {
 		return err
 	}
 	now, err := f.client.clusterTime(ctx)
@@ -28,14 +30,14 @@ func (f *captureFollower) copyFirst(ctx context.Context) error {
 		return err
 	}
 	f.hold(database.EventSnapshotEnd, f.at.Snapshot[0])
-	f.state.Later = without(f.state.Later, f.at.Snapshot[0])
-	f.at.Snapshot, f.at.Range, f.state.Horizon = f.at.Snapshot[1:], idRange{}, now
+	f.unschedule(f.at.Snapshot[0])
+	f.state.Horizon = now
 	f.save()
 	return f.flush(-1)
 }
 
 // copyChunks emits the documents after the position. A single reader needs no bounds, so it has one chunk of many pages.
-func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) error {
+func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection, reading func(bool)) error {
 	rows, err := f.chunkRows(ctx, c)
 	if err != nil {
 		return err
@@ -63,6 +65,8 @@ func (f *captureFollower) copyChunks(ctx context.Context, c *mongo.Collection) e
 	}
 	limits := chunked.Limits{RowsPerSecond: config.RowsPerSecond, BytesPerSecond: config.BytesPerSecond}
 	return chunked.Read(ctx, readers, next, func(page []step) error {
+		reading(false)
+		defer reading(true)
 		docs, bytes := page, 0
 		if page[0].seen != nil {
 			f.noteRange(&page[0])

@@ -228,11 +228,16 @@ func (s *captureSplit) Position() []byte {
 	if state.MayRepeat {
 		p.Warnings = []string{repeatWarning}
 	}
+	p.Warnings = slices.Concat(p.Warnings, state.lookUpWarnings(), slices.Sorted(maps.Values(state.Postponed)))
 	for _, name := range slices.Sorted(maps.Keys(state.Tables)) {
 		schema := schemaOf(name, state.Tables[name])
+		if stop, stopped := state.Stopped[name]; stopped {
+			p.Unfit = append(p.Unfit, cdcprogress.Unfit{Schema: schema.Schema, Name: schema.Name, Reason: stop.Reason, Since: stop.Since})
+			continue
+		}
 		t := *cmp.Or(s.tables[schema.ID], &cdcprogress.Table{ID: schema.ID, Schema: schema.Schema, Name: schema.Name})
 		switch at := slices.Index(state.Snapshot, name); {
-		case at == 0 && state.Range.From != nil:
+		case at == 0 && state.Range.From != nil, state.Ranges[name].From != nil:
 			t.Phase = cdcprogress.Copying
 		case at >= 0:
 			t.Phase = cdcprogress.Waiting

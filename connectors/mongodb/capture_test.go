@@ -157,7 +157,8 @@ for d in client.many.a.find().sort("_id"): print(d["n"])`)
 func captureSharded(t *testing.T) {
 	s := testserver.MongoSharded(t)
 	s.Python(t, `db.a.insert_one({"_id": 1})`)
-	r := st.Open(t, &mongodb.Capture{Server: at(s.Address), Database: "shop", Filter: func(database.TableName) bool { return true }}, nil)
+	all := func(database.TableName) bool { return true }
+	r := st.Open(t, &mongodb.Capture{Server: at(s.Address), Database: "shop", Filter: all, Archives: all}, nil)
 	for e := r.Read(1)[0]; e.Kind != database.EventConsistent; {
 		e = r.Read(1)[0]
 	}
@@ -166,6 +167,8 @@ func captureSharded(t *testing.T) {
 	if e := r.Read(1)[0]; e.Kind != database.EventInsert || !e.Replaces {
 		t.Errorf("the event is %+v", e)
 	}
+	s.Python(t, `db.a.update_one({"_id": 1}, {"$inc": {"n": 1}})`)
+	st.Equal(t, []string{*r.Read(1)[0].Values[1]}, `{"_id":1,"n":2}`)
 }
 
 // captureCollections also has the drop and the rename at which Flink CDC failed.

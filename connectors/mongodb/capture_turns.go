@@ -48,7 +48,7 @@ func (f *captureFollower) pause() error {
 
 // snapshotDue reports whether the stream's turn is over. quiet says that its last reply had no change.
 func (f *captureFollower) snapshotDue(quiet bool) bool {
-	return len(f.at.Snapshot) > 0 && (f.rescheduled || quiet || !tokenTime(f.at.Token).Before(f.resumeAt))
+	return f.rescheduled || f.nextReadable() >= 0 && (quiet || !tokenTime(f.at.Token).Before(f.resumeAt))
 }
 
 // inSnapshot is follower.copied: it reports whether a snapshot has seen a change of the document with an _id, or will.
@@ -58,9 +58,9 @@ func (f *captureFollower) inSnapshot(ctx context.Context, e *event, id bson.RawV
 	}
 	name := e.database + "." + e.collection
 	_, later := f.state.Later[name]
-	switch pending, unread := slices.Index(f.at.Snapshot, name), f.at.Range; {
-	case pending < 0 || later:
-	case pending > 0 || unread.From == nil: // a table may have the document from before this snapshot
+	switch pending, unread := slices.Contains(f.at.Snapshot, name), f.unread(name); {
+	case !pending || later:
+	case unread.From == nil: // a table may have the document from before this snapshot
 		return f.config.Log || e.op != Deleted, nil
 	case f.exact:
 		order, err := f.client.compare(ctx, e.database, id, bson.Raw(unread.From).Lookup("_id"), f.state.Copies[name].Collation)

@@ -40,6 +40,9 @@ type event struct {
 	before      bson.Raw       // the old document
 	transaction bson.Timestamp // its cluster time; zero outside of one
 	origin      *database.Origin
+	clusterTime bson.Timestamp
+	lookUpKey   bson.Raw // the documentKey of an update whose document is looked up, and so may be newer or gone
+	problem     error    // why the change cannot be emitted
 }
 
 // follower reads the snapshot and the change stream on the goroutine of its pages.
@@ -55,10 +58,15 @@ type follower struct {
 
 	lostAdvice   string // see Capture
 	origins      bool   // see Capture
-	reportsMoves bool   // drops and renames are events
+	reportsMoves bool   // drops, renames and missing images are events
 	sharded      bool   // the server is a sharded cluster
 
 	preImages, reportsCreations bool // for a Capture whose consumer is a log
+	cannotSplit                 bool // the server lacks $changeStreamSplitLargeEvent
+
+	// See follower_lookup.go. Large documents halve the number of changes that are looked up together.
+	looksUp  bool
+	halvings int
 
 	// copied may be nil, and reports whether a snapshot stands for a change.
 	copied func(_ context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error)
@@ -81,6 +89,10 @@ func (f *follower) fetch(ctx context.Context) error {
 func (f *follower) stream(ctx context.Context) error {
 	for !f.snapshotOnly {
 		err := f.follow(ctx)
+		if token := undividedToken(f.at.Token); token != nil && hasCode(err, codeChangeStreamFatal) {
+			f.at.Token = token
+			continue
+		}
 		if hasCode(err, codeHistoryLost, codeChangeStreamFatal) {
 			err = connectors.Permanent(fmt.Errorf("the oplog no longer has the job's position, so changes are lost (%w): enlarge the oplog; %s",
 				err, cmp.Or(f.lostAdvice, "then start the job without its checkpoint")))
@@ -143,7 +155,7 @@ func (f *follower) pipeline() bson.A {
 
 func (f *follower) watch(ctx context.Context) (*mongo.ChangeStream, error) {
 	o := options.ChangeStream().SetBatchSize(int32(f.fetchSize)).SetMaxAwaitTime(awaitTime).SetFullDocument(options.UpdateLookup)
-	if f.postImages { // the server would require them also of the collections that are not selected
+	if f.postImages || f.looksUp { // the server would require them also of the collections that are not selected
 		o.SetFullDocument(options.WhenAvailable)
 	}
 	if f.preImages {
@@ -157,13 +169,21 @@ func (f *follower) watch(ctx context.Context) (*mongo.ChangeStream, error) {
 	} else {
 		o.SetStartAtOperationTime(&bson.Timestamp{T: f.at.Start.T, I: f.at.Start.I + 1})
 	}
-	switch s := f.selected; {
-	case s.single():
-		return f.client.Database(s.database).Collection(s.collection).Watch(ctx, f.pipeline(), o)
-	case s.database != "":
-		return f.client.Database(s.database).Watch(ctx, f.pipeline(), o)
+	open := f.client.Watch
+	if s := f.selected; s.single() {
+		open = f.client.Database(s.database).Collection(s.collection).Watch
+	} else if s.database != "" {
+		open = f.client.Database(s.database).Watch
 	}
-	return f.client.Watch(ctx, f.pipeline(), o)
+	if f.preImages && !f.cannotSplit { // only a change with two documents can be too large
+		stream, err := open(ctx, append(f.pipeline(), bson.M{"$changeStreamSplitLargeEvent": bson.M{}}), o)
+		f.cannotSplit = hasCode(err, codeUnknownStage)
+		if !f.cannotSplit {
+			return stream, err
+		}
+		f.log.Warn("the server is older than MongoDB 6.0.9, so the job fails if the two images of a change exceed 16 MiB together")
+	}
+	return open(ctx, f.pipeline(), o)
 }
 
 // follow reads one cursor. It returns nil if the server has closed that, as it does after a drop.
@@ -177,19 +197,10 @@ func (f *follower) follow(ctx context.Context) (err error) {
 	}
 	defer closing(stream.Close)
 	var copies arena
+	var parts fragments
 	for {
-		var page []event
-		for more := true; more && stream.TryNext(ctx); more = stream.RemainingBatchLength() > 0 {
-			if page == nil {
-				page = make([]event, 0, stream.RemainingBatchLength()+2)
-			}
-			var e event
-			if e, err = f.parse(ctx, copies.copy(stream.Current)); err != nil {
-				break
-			}
-			page = append(page, e)
-		}
-		if err = cmp.Or(err, stream.Err()); err == nil {
+		page, err := f.readReply(ctx, stream, &copies, &parts)
+		if err == nil && !parts.within {
 			// The reply's own token advances while the collections are idle, and so stays within the oplog.
 			if token := stream.ResumeToken(); len(page) > 0 && token != nil {
 				page[len(page)-1].token = bytes.Clone(token)
@@ -197,8 +208,8 @@ func (f *follower) follow(ctx context.Context) (err error) {
 				page = []event{{token: bytes.Clone(token)}}
 			}
 		}
-		if len(page) > 0 || err == nil {
-			if err := f.send(page); err != nil {
+		if len(page) > 0 || err == nil && !parts.within {
+			if err := f.sendCompleted(ctx, page); err != nil {
 				return err
 			}
 		}
@@ -206,6 +217,30 @@ func (f *follower) follow(ctx context.Context) (err error) {
 			return err
 		}
 	}
+}
+
+// readReply returns the changes that end in the next reply of a stream. With an error, it returns those that precede it.
+func (f *follower) readReply(ctx context.Context, stream *mongo.ChangeStream, copies *arena, parts *fragments) (page []event, err error) {
+	for more := true; more && stream.TryNext(ctx); more = stream.RemainingBatchLength() > 0 {
+		if page == nil {
+			page = make([]event, 0, stream.RemainingBatchLength()+2)
+		}
+		change := stream.Current
+		if f.preImages {
+			change, err = parts.join(change)
+		}
+		if err != nil {
+			return page, err
+		} else if change == nil {
+			continue
+		}
+		e, err := f.parse(ctx, copies.copy(change))
+		if err != nil {
+			return page, err
+		}
+		page = append(page, e)
+	}
+	return page, stream.Err()
 }
 
 func (f *follower) send(page []event) error {
@@ -263,7 +298,7 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 	if wanted && f.origins {
 		e.origin = originOf(raw, at)
 	}
-	e.database, e.collection, e.change = f.database, f.collection, true
+	e.database, e.collection, e.change, e.clusterTime = f.database, f.collection, true, at
 	switch string(kind) {
 	case "insert":
 		e.op = Inserted
@@ -289,21 +324,28 @@ func (f *follower) parse(ctx context.Context, raw bson.Raw) (e event, err error)
 		}
 		wanted = !copied
 	}
-	if wanted && f.postImages && e.op == Updated && len(e.doc) == 0 {
-		return e, connectors.Permanent(fmt.Errorf("an update of %s.%s has no post-image: enable changeStreamPreAndPostImages for the "+
-			"collection, and keep the images long enough", e.database, e.collection))
+	if wanted && string(kind) == "update" && !f.postImages && (!f.looksUp || len(e.doc) == 0) {
+		e.lookUpKey = key
 	}
-	if wanted && f.preImages && e.op != Inserted && len(e.before) == 0 {
-		return e, connectors.Permanent(fmt.Errorf("a change of %s.%s has no pre-image: enable changeStreamPreAndPostImages for the "+
-			"collection, and keep the images long enough", e.database, e.collection))
-	}
-	if wanted && f.sharded {
-		err = f.correctForShardKey(ctx, &e, raw)
+	if wanted {
+		err = f.complete(ctx, &e, raw)
 	}
 	if !wanted || len(e.doc) == 0 {
 		e.doc = nil
 	}
 	return e, err
+}
+
+// complete checks the images of a selected change, and corrects it for a sharded cluster.
+func (f *follower) complete(ctx context.Context, e *event, change bson.Raw) error {
+	e.problem = f.missingImage(e)
+	switch {
+	case e.problem != nil && !f.reportsMoves:
+		return connectors.Permanent(e.problem)
+	case e.problem != nil, !f.sharded, f.looksUp && e.lookUpKey != nil:
+		return nil
+	}
+	return f.correctForShardKey(ctx, e, change)
 }
 
 // originOf describes a change with its cluster time.

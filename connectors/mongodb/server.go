@@ -154,6 +154,7 @@ const (
 	codeDuplicateKey      = 11000
 	codeHistoryLost       = 286
 	codeChangeStreamFatal = 280
+	codeUnknownStage      = 40324
 )
 
 // hopeless are the codes of errors that no retry can fix: BadValue, FailedToParse, Unauthorized, TypeMismatch,

@@ -10,7 +10,9 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/mongodb"
+	"github.com/weirstream/weir/connectors/pipeline/target"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -49,6 +51,11 @@ func (d *definition) readMongoDB(k *keys) {
 	d.readSnapshot(k)
 	d.readMetadata(k)
 	s.PostImages = k.Bool("scan.full-changelog")
+	s.StopsTables = d.options.Behavior != replica.Exception
+	s.Archives = func(name database.TableName) bool {
+		targets, _ := d.targets(name) // the error stops the table
+		return d.kindOf(name, targets) == target.Archive
+	}
 	s.FetchSize = int(k.Int("batch.size"))
 	d.system, d.hosts = s, hosts
 }
