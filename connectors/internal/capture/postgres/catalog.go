@@ -143,7 +143,7 @@ const (
 			indexrelid IS NOT NULL,
 			relkind = 'r' AND relfilenode <> id AND (reltuples < 0 OR relpages = 0 AND current_setting('server_version_num')::int < 140000),
 			relreplident = 'f', CASE relkind WHEN 'r' THEN GREATEST(reltuples, 0) ELSE 0 END::bigint,
-			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0')
+			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0'), reltoastrelid
 		FROM tree JOIN pg_class c ON c.oid = id LEFT JOIN pg_index ON indrelid = id AND indimmediate AND indisvalid
 			AND CASE relreplident WHEN 'i' THEN indisreplident WHEN 'd' THEN indisprimary END ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
@@ -260,6 +260,10 @@ func (t *pgTable) addMember(row []*string) {
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(dbserver.ToNumber(row[12]))
 	name, isLeaf := *row[2], dbserver.ToNumber(row[1]) != t.OID && !isTrue(row[8])
 	t.Files += dbserver.ToNumber(row[3])
+	if t.Storage == nil {
+		t.Storage = map[uint64]capture.Storage{}
+	}
+	t.Storage[dbserver.ToNumber(row[1])] = capture.Storage{File: dbserver.ToNumber(row[3]), Toast: dbserver.ToNumber(row[14])}
 	switch {
 	case isTrue(row[4]):
 		t.child = name

@@ -192,9 +192,9 @@ func (f *follower) warningsOf(tables []*pgTable) (warnings []string) {
 	return warnings
 }
 
-// warnOf passes the warnings to the job's status, and logs the new ones.
-func (f *follower) warnOf(tables []*pgTable) {
-	warnings, before := f.warningsOf(tables), f.Queue.Warned()
+// reportWarnings passes the warnings to the job's status, and logs the new ones.
+func (f *follower) reportWarnings() {
+	warnings, before := slices.Concat(f.warnings, f.serverWarnings()), f.Queue.Warned()
 	for _, warning := range warnings {
 		if !slices.Contains(before, warning) {
 			f.Context.Log.Warn(warning)

@@ -30,7 +30,10 @@ func (Backend) Describe(ctx context.Context, r *capture.Reader) (plan capture.Ca
 				fit = append(fit, t)
 			}
 		}
-		plan.Warnings = f.warningsOf(fit)
+		if err := f.checkSynchronous(ctx); err != nil {
+			return err
+		}
+		plan.Warnings = append(f.warningsOf(fit), f.serverWarnings()...)
 		server, err := f.serverProblems(ctx)
 		if err != nil {
 			return err

@@ -57,11 +57,13 @@ type follower struct {
 
 	failures     map[uint64]pgFailure // by the OIDs of the tables that they have stopped
 	unidentified map[uint64]bool      // see reloadUnidentified
+	truncated    map[uint64]bool      // see unlogged.go
+	warnings     []string             // see warningsOf
 	publishDue   bool                 // a new table was locked, so the next poll of the catalog starts a new session
 	tidyAfter    uint64               // see unpublishUnselected: the LSN that a completed checkpoint must pass; 0 if nothing is due
 
 	partitioned bool // one of the tables is
-	synchronous bool // the server counts the replication connection as a synchronous standby
+	synchronous bool // the server may count the replication connection as a synchronous standby
 }
 
 func (f *follower) connect(ctx context.Context, replication bool) (*pgconn.PgConn, error) {
@@ -113,7 +115,7 @@ func (f *follower) session(ctx context.Context) (err error) {
 	}
 	defer func() { _ = f.db.Close(ctx) }() // the session has ended, and its error is returned
 	f.log, f.decoding, f.KeepAlive = nil, decoding{relations: map[uint64][]pgRelation{}, emitted: map[uint64]int{}}, nil
-	f.labels = map[pgLabel]bool{}
+	f.labels, f.shapes = map[pgLabel]bool{}, map[uint64]*pgShape{}
 	if err := f.endOldSender(ctx); err != nil {
 		return err
 	}
@@ -252,8 +254,8 @@ func (f *follower) status(ctx context.Context) error {
 	return f.sendStatus()
 }
 
-func (f *follower) sendStatus() error {
-	b, durable := []byte{'r'}, f.Durable.Load()
+func (f *follower) sendFlushed(durable uint64) error {
+	b := []byte{'r'}
 	for _, n := range []uint64{f.readUpTo(), durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}

@@ -34,7 +34,8 @@ type decoding struct {
 
 	relations map[uint64][]pgRelation // empty for a relation that is not captured
 	lookUps   lookUpBatch
-	labels    map[pgLabel]bool // those that the catalog has had
+	labels    map[pgLabel]bool    // those that the catalog has had
+	shapes    map[uint64]*pgShape // by the OIDs of types
 }
 
 // message reads the fields of a message. Reading past its end sets short and returns zeros.
@@ -271,6 +272,7 @@ func (f *follower) reach(ctx context.Context, lsn uint64) error {
 // truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
 func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pgTable]bool) error {
 	t := r.table
+	f.noteTruncated(r.oid)
 	switch p, replayed := f.probe(ctx, t, r.oid); {
 	case reported[t], replayed && !slices.ContainsFunc(p.Ranges, func(c capture.ReadRange) bool { return !p.Sees(c.ReadPoint) }):
 	case r.early && f.overwrites(t): // the consumer keeps its rows

@@ -16,6 +16,9 @@ var errReplaced = errors.New("the table was dropped, renamed or replaced by anot
 
 // prepare checks and publishes the tables, finds the slot, and brings the position up to date with the catalog.
 func (f *follower) prepare(ctx context.Context) error {
+	if err := f.checkSynchronous(ctx); err != nil {
+		return err
+	}
 	tables, err := f.publishedTables(ctx)
 	var now capture.Place
 	fresh := f.At.Selection == "" && f.At.LSN == 0
@@ -31,12 +34,13 @@ func (f *follower) prepare(ctx context.Context) error {
 		return err
 	}
 	if f.Selections[0].Options != nil {
-		f.warnOf(tables)
+		f.warnings = f.warningsOf(tables)
 		f.tidyAfter = now.Offset
 	}
 	if fresh {
 		f.At.ConsistentAtStart()
 	}
+	f.reportWarnings()
 	return f.Save(ctx)
 }
 
@@ -200,13 +204,18 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	for _, oid := range t.PartitionsNotIn(&old.PostgresTable) { // it may have been attached with rows
 		f.At.Schedule(capture.Snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 	}
-	altered := t.columnOfAlteredType(old)
+	altered, unlogged := t.columnOfAlteredType(old), f.mayHaveBeenUnlogged(old, t)
 	for _, name := range t.Of.Columns {
 		was, known := old.Attributes[name]
 		if is := t.Attributes[name]; known && (name == altered || is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
 			f.ScheduleAgain(t.Of, capture.Snapshot{Table: t.id(), NotBefore: now}, name)
+			unlogged = false
 			break
 		}
+	}
+	if unlogged {
+		f.Context.Log.Warn("the log may lack changes of a table, because "+unloggedReason+": if it was, empty the sink, and start the job "+
+			"without its state", "table", t.String())
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
 		if t.emptied && t.Partitioned {

@@ -42,7 +42,7 @@ type pgRelation struct {
 	early  bool     // these rows precede the table's first snapshot
 	keyed  bool     // their old rows have the key of the table as it is now
 	logged []pgLoggedColumn
-	enums  []int // see enumsOf
+	enums  []pgEnumColumn
 }
 
 // tuple reads a row.

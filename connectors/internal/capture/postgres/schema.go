@@ -277,6 +277,10 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 		history = *old.History
 	}
 	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
+	if f.mayHaveBeenUnlogged(old, t) && reason == "" {
+		reason = unloggedReason
+		f.NoteGap(t.id(), lsnText(now), reason)
+	}
 	for i := range t.Definition.Columns {
 		c := &t.Definition.Columns[i]
 		if was := slices.IndexFunc(old.Definition.Columns, func(o capture.ColumnSchema) bool { return o.ID == c.ID }); was >= 0 {

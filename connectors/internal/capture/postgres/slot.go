@@ -151,16 +151,14 @@ func (f *follower) checkHolder(ctx context.Context) error {
 // Its query also fails once the server begins to shut down, which ends the session. Otherwise the server would wait
 // for the next checkpoint to confirm the end of its log.
 func (f *follower) checkSlot(ctx context.Context) error {
-	rows, err := f.query(ctx, "SELECT "+retainedBytes+", EXISTS (SELECT FROM pg_stat_replication "+
-		"WHERE pid = active_pid AND sync_priority > 0) FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
+	rows, err := f.query(ctx, "SELECT "+retainedBytes+" FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
-	if isTrue(rows[0][1]) && !f.synchronous {
-		f.Context.Log.Warn("the server counts this job as a synchronous standby, so commits may wait for the job's checkpoints: "+
-			"list the standbys by name in synchronous_standby_names", "slot", f.Slot)
+	if err := f.checkSynchronous(ctx); err != nil {
+		return err
 	}
-	f.synchronous = isTrue(rows[0][1])
+	f.reportWarnings()
 	f.Context.ReportRetained(int64(dbserver.ToNumber(rows[0][0])))
 	f.Measured.Store(true)
 	switch held := dbserver.ToNumber(rows[0][0]); {

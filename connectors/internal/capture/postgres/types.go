@@ -1,8 +1,6 @@
 package postgres
 
 import (
-	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -59,53 +57,4 @@ func (t *pgTable) columnOfAlteredType(old *capture.Table) string {
 		return ""
 	}
 	return t.typeUses[at].column
-}
-
-// pgLabel is a value of an enum.
-type pgLabel struct {
-	typ  uint64
-	text string
-}
-
-// enumsOf returns the selected columns of a relation whose type is an enum.
-func (f *follower) enumsOf(ctx context.Context, r *pgRelation) (columns []int, _ error) {
-	for i, place := range r.places {
-		if place < 0 || r.table.Definition == nil || r.table.Types[r.logged[place].typ].Parts == 0 {
-			continue
-		}
-		labels, err := f.query(ctx, "SELECT enumlabel FROM pg_enum WHERE enumtypid = $1::oid", fmt.Sprint(r.logged[place].typ))
-		if err != nil {
-			return nil, err
-		} else if len(labels) > 0 {
-			columns = append(columns, i)
-		}
-		for _, label := range labels {
-			f.labels[pgLabel{r.logged[place].typ, *label[0]}] = true
-		}
-	}
-	return columns, nil
-}
-
-// checkLabels reads a table again if a row has a label that no longer exists. The catalog cannot tell a label that was added and then
-// renamed from one that was added with its present name.
-func (f *follower) checkLabels(ctx context.Context, r *pgRelation, row []*string) error {
-	for _, i := range r.enums {
-		if row[i] == nil || f.tables[r.table.OID][0].reloading {
-			continue
-		}
-		label := pgLabel{r.logged[r.places[i]].typ, *row[i]}
-		if f.labels[label] {
-			continue
-		}
-		if err := f.awaitVisible(ctx); err != nil {
-			return err
-		}
-		if _, err := f.enumsOf(ctx, r); err != nil {
-			return err
-		} else if !f.labels[label] {
-			return f.reloadNow(ctx, r.table, "a label of the enum of its column "+r.table.Of.Columns[i]+" was renamed")
-		}
-		f.checkDue = true // the position must have the new label, to notice a later rename
-	}
-	return nil
 }

@@ -1,0 +1,75 @@
+package database_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/testing/servertest"
+	st "github.com/weirstream/weir/sql/storetest"
+)
+
+func TestPoolerIsRefused(t *testing.T) {
+	t.Parallel()
+	program, err := exec.LookPath("/usr/sbin/pgbouncer")
+	if err != nil {
+		t.Skip("this needs Debian's package pgbouncer")
+	}
+	c := newChangeCase(t, postgres(t), "pooled")
+	port := servertest.Ports(t)
+	pooler := c.Helper(port)
+	file := filepath.Join(pooler.Dir, "pgbouncer.ini")
+	st.Must(t, os.WriteFile(file, fmt.Appendf(nil, "[databases]\npooled = host=127.0.0.1 port=%d user=weir\n[pgbouncer]\n"+
+		"listen_addr = 127.0.0.1\nlisten_port = %d\nunix_socket_dir =\nauth_type = any\n", c.Port, port), 0o600))
+	pooler.Args = []string{program, file}
+	if os.Getuid() == 0 { // it refuses to run as root
+		pooler.Args = []string{program, "--user", "postgres", file}
+	}
+	pooler.Start()
+	config := c.pipeline()
+	config.Server.URL = strings.Replace(config.Server.URL, c.Address, pooler.Address, 1)
+	_, err = database.DescribeCapture(t.Context(), config)
+	st.Fails(t, err, "is a connection pooler")
+	c.mirrorOf(config).fails("is a connection pooler")
+}
+
+// The job is the first synchronous standby, and waits for the lock of a migration. A second job stands in for a real standby.
+func TestSynchronousJobLetsMigrationCommit(t *testing.T) {
+	t.Parallel()
+	c := newChangeCase(t, postgres(t), "synchronous")
+	c.run("ALTER SYSTEM SET synchronous_commit = local", "ALTER SYSTEM SET synchronous_standby_names = 'job, *'", "SELECT pg_reload_conf()")
+	tables := []database.TableName{{Schema: "public", Name: "t"}}
+	standby := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: "standby", Tables: tables})
+	standby.awaitWarning("synchronous_standby_names")
+	plan, err := database.DescribeCapture(t.Context(), c.pipeline())
+	st.Must(t, err)
+	st.Has(t, fmt.Sprint(plan.Warnings), "synchronous_standby_names")
+
+	c.config.URL += "?application_name=job"
+	m, migration := c.postponed(false, twoUpdates)
+	m.checkpoint()
+	m.awaitProgress(func(p cdcprogress.Progress) bool { // the server has heard of that checkpoint
+		return c.column(fmt.Sprintf("SELECT 1 FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid "+
+			"WHERE slot_name = 'synchronous' AND reply_time IS NOT NULL AND confirmed_flush_lsn - '0/0' = %d", p.LSN)) != nil
+	})
+	committed := make(chan struct{})
+	go func() {
+		defer close(committed)
+		migration("SET synchronous_commit = on; UPDATE t SET n = 7; COMMIT")
+	}()
+	defer func() {
+		c.run("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()")
+		<-committed
+	}()
+	standby.awaitProgress(func(cdcprogress.Progress) bool {
+		standby.checkpoint()
+		return slices.Contains(c.column("SELECT n FROM t"), "7")
+	})
+	m.converges()
+}
