@@ -61,6 +61,23 @@ var privilegeCases = map[string]func(c *changeCase){
 			c.t.Errorf("a secret has arrived: %q", r.history)
 		}
 	},
+	"unused_columns": func(c *changeCase) {
+		c.exec("UPDATE t SET note = 'SECRET'; CREATE TABLE u (n INT, note BLOB); INSERT INTO u VALUES (1, 'SECRET')")
+		config := database.CaptureConfig{Server: c.config, Filter: c.selects, Reads: readsOnly("n")}
+		m := c.mirrorOf(config)
+		m.has("t has id,n,note", "t: 1,0,NULL", "u has n,note", "u: 1,NULL")
+		c.exec("ALTER TABLE t ADD a INT FIRST; UPDATE t SET n = 2, a = 3; UPDATE u SET n = 2")
+		m.has("t has a,id,n,note", "t: NULL,1,2,NULL", "u has n,note", "u: 2,NULL")
+		err := database.ReadRows(c.t.Context(), config, database.TableName{Schema: c.name, Name: "t"}, nil, func(e *database.Event) error {
+			if e.Kind == database.EventRead && e.Values[3] != nil {
+				return fmt.Errorf("ReadRows has read %q", *e.Values[3])
+			}
+			return nil
+		})
+		if err != nil {
+			c.t.Error(err)
+		}
+	},
 	"column_grants_behind": func(c *changeCase) { // neither the catalog nor the statements tell where note is in the updated row
 		c.exec(withSecrets)
 		c.restrict("SELECT (id, n, note) ON t")

@@ -22,8 +22,8 @@ type CaptureConfig struct {
 	// schema of a table lacks the columns that the publication's column list leaves out.
 	Slot, Publication string
 	Publish           PublishMode
-	// Reads says for each column of a table whether the consumer reads it. It may be nil, or return nil, for all. Of PostgreSQL, the other
-	// columns outside of the key need no privilege, are never queried, and are NULL in all rows. Any goroutine may call it.
+	// Reads says for each column of a table whether the consumer reads it. It may be nil, or return nil, for all. The other columns
+	// outside of the key need no privilege, are never queried, and are NULL in new rows. Any goroutine may call it.
 	Reads func(*TableSchema) []bool
 	// StopsTables keeps the source running if a captured table of PostgreSQL can no longer be read or has left the publication. That table
 	// has no events until the cause is removed, and then an EventReload. Otherwise the source fails.

@@ -27,6 +27,7 @@ const DefaultGiveUp = dbserver.DefaultGiveUp
 // Server identifies a database and how to connect to it.
 type Server struct {
 	// URL is postgres://USER:PASSWORD@HOST:PORT/DATABASE, or the same with mysql://. Driver options follow a '?'.
+	// With the option tls, MySQL also takes the keys of package tlsconfig, such as ssl.truststore.location.
 	URL string
 	// GiveUp is how long an unreachable server is retried before the job fails; DefaultGiveUp for 0.
 	GiveUp time.Duration

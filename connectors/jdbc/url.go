@@ -51,21 +51,50 @@ func postgresQuery(jvm url.Values) url.Values {
 // MySQLOptions translates the TLS parameters of a JDBC URL. It asks for at least the protection that the JDBC driver would.
 func MySQLOptions(jvm url.Values) url.Values {
 	is := func(key string) bool { return strings.EqualFold(jvm.Get(key), "true") }
-	switch mode := strings.ToLower(jvm.Get("sslMode")); {
+	q, mode := url.Values{}, strings.ToLower(jvm.Get("sslMode"))
+	unset := mode == "" && !strings.EqualFold(jvm.Get("useSSL"), "false")
+	switch {
 	case strings.HasPrefix(mode, "verify"), is("verifyServerCertificate"):
-		return url.Values{"tls": {"true"}}
+		q.Set("tls", "true")
+		// A server's own certificate seldom has its host name. Without a private authority, only the name identifies the server.
+		if addStore(q, "ssl.truststore", jvm, trustStore) && (mode == "" || strings.HasSuffix(mode, "ca")) {
+			q.Set("ssl.endpoint.identification.algorithm", "")
+		}
 	case mode == "required", mode == "trust", is("requireSSL"):
-		return url.Values{"tls": {"skip-verify"}}
-	case mode == "preferred", is("useSSL"):
-		return url.Values{"tls": {"preferred"}}
+		q.Set("tls", "skip-verify")
+	case mode == "preferred", is("useSSL"), unset && jvm.Get(trustStore+"Url")+jvm.Get(keyStore+"Url") != "":
+		q.Set("tls", "preferred")
+	default:
+		return nil
 	}
-	return nil
+	addStore(q, "ssl.keystore", jvm, keyStore)
+	return q
+}
+
+// The prefixes of Connector/J's parameters for certificates.
+const trustStore, keyStore = "trustCertificateKeyStore", "clientCertificateKeyStore"
+
+// addStore translates the parameters of a store to the keys of package tlsconfig. It reports whether the store is set.
+func addStore(q url.Values, to string, jvm url.Values, from string) bool {
+	location := jvm.Get(from + "Url")
+	if location == "" {
+		return false
+	}
+	if u, err := url.Parse(location); err == nil && u.Scheme == "file" { // anything else is taken for a path
+		location = cmp.Or(u.Opaque, u.Path)
+	}
+	q.Set(to+".location", location)
+	q.Set(to+".password", jvm.Get(from+"Password"))
+	return true
 }
 
 // IsMySQLOption reports whether MySQLOptions reads a parameter.
 func IsMySQLOption(name string) bool { return slices.Contains(mysqlTLS, name) }
 
-var mysqlTLS = []string{"sslMode", "verifyServerCertificate", "requireSSL", "useSSL"}
+var mysqlTLS = []string{
+	"sslMode", "verifyServerCertificate", "requireSSL", "useSSL",
+	trustStore + "Url", trustStore + "Password", trustStore + "Type", keyStore + "Url", keyStore + "Password", keyStore + "Type",
+}
 
 // assignment matches the next NAME=VALUE of sessionVariables. Separators within quotes or parentheses are part of the value.
 var assignment = regexp.MustCompile(`^\s*(?:@@)?([\w.]+)\s*=((?:'[^']*'|"[^"]*"|\([^)]*\)|[^,;'"(])+)(?:[,;]|$)`)

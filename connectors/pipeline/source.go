@@ -155,6 +155,18 @@ func relationalOptions(port string) []connector.Option {
 	)
 }
 
+// columnsRead is CaptureConfig.Reads.
+func (d *definition) columnsRead(s *database.TableSchema) []bool {
+	t, err := d.tableOf(s, nil)
+	switch {
+	case err != nil: // the converter reports it, and takes no rows
+		return make([]bool, len(s.Columns))
+	case t.transform == nil:
+		return nil
+	}
+	return t.transform.reads[:len(s.Columns)]
+}
+
 func readRelational(k *keys) relational {
 	return relational{dbtypes.Mapper{Pipeline: true, Decimals: k.String("debezium.decimal.handling.mode")}}
 }

@@ -38,7 +38,7 @@ var mysqlSpec = connectorSpec{
 		flagOption("jdbc.properties.useSSL", false, "Uses TLS, as in Connector/J."),
 		flagOption("jdbc.properties.requireSSL", false, "Requires TLS, as in Connector/J."),
 		flagOption("jdbc.properties.verifyServerCertificate", false, "Verifies the server's certificate, as in Connector/J."),
-	}, alwaysOnOptions(), startOptions("earliest-offset", "specific-offset", "timestamp"), []connector.Option{
+	}, mysqlStoreOptions(), alwaysOnOptions(), startOptions("earliest-offset", "specific-offset", "timestamp"), []connector.Option{
 		{Key: offsetPrefix + "gtid-set", Description: "For `specific-offset`: the transactions that are skipped."},
 		{Key: offsetPrefix + "file", Description: "For `specific-offset`: the file of the binary log."},
 		{Key: offsetPrefix + "pos", Description: "For `specific-offset`: the position in that file."},
@@ -51,6 +51,20 @@ var mysqlSpec = connectorSpec{
 
 // mysqlTLSModes grow stricter.
 var mysqlTLSModes = []string{"disabled", "preferred", "required", "verify_ca", "verify_identity"}
+
+// mysqlStoreOptions declares the trust store and the key store of Connector/J.
+func mysqlStoreOptions() []connector.Option {
+	const trust, client = "jdbc.properties.trustCertificateKeyStore", "jdbc.properties.clientCertificateKeyStore"
+	const anyType = "Any value: the file's content says whether it is PEM, JKS or PKCS #12."
+	return []connector.Option{
+		{Key: trust + "Url", Description: "`file:PATH` of the authorities that verify the server. The default is those of the system."},
+		{Key: trust + "Password", Secret: true, Description: "Its password."},
+		{Key: trust + "Type", Description: anyType},
+		{Key: client + "Url", Description: "`file:PATH` of the client's certificate and key."},
+		{Key: client + "Password", Secret: true, Description: "Its password."},
+		{Key: client + "Type", Description: anyType},
+	}
+}
 
 // alwaysOn has the keys that cannot be turned off, with the reasons.
 var alwaysOn = map[string]string{
@@ -79,7 +93,7 @@ func (d *definition) readMySQL(k *keys) {
 	}
 	d.system, d.capture.Server.URL = s, mysqlURL(k)
 	d.readTables(k, "database.table")
-	d.capture.Start = readBinlogStart(k)
+	d.capture.Start, d.capture.Reads = readBinlogStart(k), d.columnsRead
 	d.readSnapshot(k)
 	d.readMetadata(k)
 	d.readSchemaChanges(k)
@@ -102,6 +116,13 @@ func mysqlURL(k *keys) string {
 		if mode := k.unlessEmpty(key); slices.Index(mysqlTLSModes, mode) > slices.Index(mysqlTLSModes, driver.Get("sslMode")) {
 			driver.Set("sslMode", mode)
 		}
+	}
+	for _, o := range mysqlStoreOptions() {
+		driver.Set(strings.TrimPrefix(o.Key, "jdbc.properties."), k.String(o.Key))
+	}
+	stores := driver.Get("trustCertificateKeyStoreUrl") + driver.Get("clientCertificateKeyStoreUrl")
+	if stores != "" && !k.Has("jdbc.properties.useSSL") {
+		driver.Del("useSSL") // only an explicit false disables TLS
 	}
 	query := url.Values{"timeout": {readConnectTimeout(k).String()}}
 	maps.Copy(query, jdbc.MySQLOptions(driver))

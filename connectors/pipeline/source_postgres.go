@@ -80,18 +80,6 @@ func (d *definition) readPublishMode(k *keys) {
 	}
 }
 
-// columnsRead is CaptureConfig.Reads.
-func (d *definition) columnsRead(s *database.TableSchema) []bool {
-	t, err := d.tableOf(s, nil)
-	switch {
-	case err != nil: // the converter reports it, and takes no rows
-		return make([]bool, len(s.Columns))
-	case t.transform == nil:
-		return nil
-	}
-	return t.transform.reads[:len(s.Columns)]
-}
-
 func (d *definition) postgresURL(k *keys) string {
 	query := url.Values{}
 	for _, name := range postgresTLS {

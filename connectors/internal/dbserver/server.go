@@ -1,6 +1,7 @@
 package dbserver
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -15,7 +16,10 @@ import (
 )
 
 func (s *Server) openMySQL() (*sql.DB, error) {
-	c, err := s.MySQLConfig()
+	c, stores, err := s.parseMySQL()
+	if err == nil { // a job is also checked on machines that lack its certificates
+		err = c.Apply(mysql.BeforeConnect(func(_ context.Context, c *mysql.Config) error { return s.loadStores(c, stores) }))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -84,18 +88,30 @@ func (s *Server) IsMySQL() bool {
 	return !strings.EqualFold(scheme, "postgres") && !strings.EqualFold(scheme, "postgresql")
 }
 
+// MySQLConfig returns the driver's configuration, and reads the certificates that the URL names.
 func (s *Server) MySQLConfig() (*mysql.Config, error) {
+	c, stores, err := s.parseMySQL()
+	if err != nil {
+		return nil, err
+	}
+	return c, s.loadStores(c, stores)
+}
+
+func (s *Server) parseMySQL() (c *mysql.Config, stores map[string]string, _ error) {
 	u, err := url.Parse(s.URL)
 	if err != nil {
-		return nil, errors.New("database: the server's URL is not mysql://USER:PASSWORD@HOST:PORT/DATABASE")
+		return nil, nil, errors.New("database: the server's URL is not mysql://USER:PASSWORD@HOST:PORT/DATABASE")
 	}
-	c, err := mysql.ParseDSN("tcp(" + u.Host + ")/?" + u.RawQuery) // TLS takes the server's name from there
+	query, stores, err := cutStores(u.RawQuery)
+	if err == nil {
+		c, err = mysql.ParseDSN("tcp(" + u.Host + ")/?" + query) // TLS takes the server's name from there
+	}
 	if err != nil {
-		return nil, fmt.Errorf("database: the options of %v: %w", s, err)
+		return nil, nil, fmt.Errorf("database: the options of %v: %w", s, err)
 	}
 	c.User, c.DBName, c.ParseTime = u.User.Username(), strings.TrimPrefix(u.Path, "/"), true
 	c.Passwd, _ = u.User.Password()
-	return c, nil
+	return c, stores, nil
 }
 
 func (s *Server) Check() error {

@@ -37,7 +37,8 @@ func (f *follower) readTable(ctx context.Context, r *capture.RowReader) error {
 	if err != nil || t == nil {
 		return cmp.Or(err, capture.ErrMissingTable(r.Name.String()))
 	}
-	if err := r.Begin(t.definition(1)); err != nil {
+	t.readAs(t.definition(1))
+	if err := r.Begin(t.Definition); err != nil {
 		return err
 	}
 	if len(t.key) == 0 {

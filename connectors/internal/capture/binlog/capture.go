@@ -184,6 +184,14 @@ func (f *follower) checkWhole(t *mysqlTable) error {
 	return nil
 }
 
+// readAs follows checkWhole. It sets the schema of a table's rows, in which the columns that the consumer does not read are NULL.
+func (t *mysqlTable) readAs(schema *capture.TableSchema) {
+	t.Definition, t.columns = schema, slices.Clone(t.columns)
+	for _, at := range t.Of.Options.Unused(schema) {
+		t.columns[at].Place = -1
+	}
+}
+
 // snapshotWhole reads the first pending snapshot, unless the table has changed since that was scheduled.
 func (f *follower) snapshotWhole(ctx context.Context, s capture.Snapshot) error {
 	old := f.At.Captured[s.Table]
@@ -216,7 +224,7 @@ func (f *follower) snapshotWhole(ctx context.Context, s capture.Snapshot) error 
 	if err := f.savePosition(ctx); err != nil {
 		return err
 	}
-	t.Definition = f.At.Captured[s.Table].Definition
+	t.readAs(f.At.Captured[s.Table].Definition)
 	return f.copyRows(ctx, t, func(ctx context.Context, failure error) error {
 		now, err := f.describe(ctx, t.QualifiedName)
 		if err == nil && now.digest() != s.Catalog {
@@ -289,12 +297,11 @@ func (f *follower) wholeDecoder(ctx context.Context, m *replication.TableMapEven
 		t.Hidden = &hidden
 		f.At.Capture(id, t)
 	}
-	described := &mysqlTable{
-		RowOrigin: capture.RowOrigin{QualifiedName: name, Definition: t.Definition}, all: t.Layout, key: capture.KeyNames(t.Definition),
-	}
+	described := &mysqlTable{RowOrigin: capture.RowOrigin{QualifiedName: name}, all: t.Layout, key: capture.KeyNames(t.Definition)}
 	if err := f.checkWhole(described); err != nil {
 		return nil, err
 	}
+	described.readAs(t.Definition)
 	return &rowDecoder{described.RowOrigin, id, m.TableID, described.columns}, nil
 }
 
@@ -329,6 +336,6 @@ func (f *follower) repairable(ctx context.Context, id string, keys [][]string) (
 		!slices.EqualFunc(t.all, captured.Layout, sameColumn) || !slices.Equal(t.key, capture.KeyNames(captured.Definition)):
 		return nil, f.reload(ctx, captured.QualifiedName, "the log does not tell what a transaction has made of its rows")
 	}
-	t.Definition = captured.Definition
+	t.readAs(captured.Definition)
 	return t, nil
 }
