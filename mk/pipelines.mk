@@ -34,6 +34,7 @@ ON_MYSQL     = WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld
 
 test-pipeline-sources: databases bin/mysql bin/postgresql bin/mongodb ## the sources of pipelines: types, start positions, failovers, pt-online-schema-change. Needs micromamba
 	@which pt-online-schema-change >/dev/null || $(call install,percona-toolkit)
+	@test -x /usr/sbin/pgbouncer || $(call install,pgbouncer)
 	$(SOURCE_TESTS) go test -count=1 -p 1 ./connectors/database ./connectors/mongodb ./connectors/pipeline -run '^TestSource(MySQL|Postgres|OfPipelines)'
 	$(SOURCE_TESTS) $(ON_MYSQL) go test -count=1 -p 1 ./connectors/database ./connectors/pipeline -run '^TestSourceMySQL'
 	$(SOURCE_TESTS) go test -count=1 ./cmd/weir -run '^TestSourceVerified'

@@ -195,6 +195,11 @@ func limits(t *testing.T, c testserver.ClickHouse) {
 	j.Commit(jt.Rows(table, "+1"), jt.Requested(table), jt.Rows(table, "+2"), jt.Event(replica.SnapshotEnd, table))
 	code.Store(745) // the server is overloaded
 	j.Commit(jt.Rows(table, "+3"))
+	code.Store(497) // the user lacks a privilege
+	j.Postpones("Code: 497", jt.Rows(table, "+5"))
+	j.CatchUp()
+	x.Has(t, "limited", "id=2", "id=3", "id=5")
+	j.Commit(jt.Rows(table, "-5"))
 	code.Store(12345)
 	storetest.FailsPermanently(t, j.Try(jt.Rows(table, "+4")), "Code: 12345")
 	j.Restart()

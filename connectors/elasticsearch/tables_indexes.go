@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -37,6 +38,9 @@ func (s *store) resolve(ctx context.Context, name string) (*index, error) {
 		return nil, journal.Refusef("%s is an alias of %d indexes", name, len(found))
 	}
 	name = slices.Collect(maps.Keys(found))[0]
+	if found[name].Settings.Index["verified_before_close"] != nil {
+		return nil, fmt.Errorf("%w: %s is closed", errBlocked, name)
+	}
 	found[name].name = name
 	return found[name], nil
 }

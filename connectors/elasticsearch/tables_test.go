@@ -102,7 +102,7 @@ func TestTables(t *testing.T) {
 	}
 	t.Run("a closed or read-only index delays no other", func(t *testing.T) {
 		call := func(method, path, body string) func() { return func() { x.call(t, method, path, body) } }
-		x.Blocked(t, "closed", "index_closed", call("POST", "/lake.closed/_close", ""), call("POST", "/lake.closed/_open", ""))
+		x.Blocked(t, "closed", "lake.closed is closed", call("POST", "/lake.closed/_close", ""), call("POST", "/lake.closed/_open", ""))
 		x.Blocked(t, "frozen", "cluster_block", call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":true}`),
 			call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":null}`))
 	})

@@ -143,6 +143,9 @@ func (d keptTables) Bind(b *replica.Batch, name replica.Name) error {
 	for try := 1; errors.Is(err, errConflict) && try < editTries; try++ {
 		err = d.bind(b, name)
 	}
+	if isForbidden(err) && d.isNewBesideOthers(b.Table) {
+		return refusef("%w; grant the privilege", err)
+	}
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/partialcommit"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -59,4 +60,9 @@ func (c *tablesCommitter) postponed(tables []string) error {
 		return nil
 	}
 	return partial
+}
+
+// isNewBesideOthers reports whether a forbidden source may be stopped: its snapshot is still to come, and the job's login works elsewhere.
+func (d *distributor) isNewBesideOthers(source *replica.Table) bool {
+	return d.options.Snapshots && len(d.life.Targets) > 0 && d.life.TargetsOf(source.ID) == nil
 }

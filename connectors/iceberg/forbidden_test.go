@@ -64,4 +64,6 @@ func TestForbiddenTableInRESTCatalog(t *testing.T) {
 	if got := server.Do(t, "rest", "db.revoked", "read"); !slices.Equal(got, []string{"1|2"}) {
 		t.Errorf("Java reads %q", got)
 	}
+	j.announce(sourceTable(3, "hidden", "1 id long"))
+	j.wantStop("403 Forbidden")
 }

@@ -272,7 +272,10 @@ func (s *store) Describe(ctx context.Context, name replica.Name) (*journal.Store
 
 func (s *store) HasRows(ctx context.Context, name replica.Name) (bool, error) {
 	var one int
-	err := s.queryValue(ctx, &one, "SELECT 1 FROM "+s.quoted(name)+" LIMIT 1")
+	table, err := s.relationOf(ctx, s.tx, name)
+	if err == nil {
+		err = s.queryValue(ctx, &one, "SELECT 1 FROM "+table.only()+" LIMIT 1")
+	}
 	return one == 1, err
 }
 
@@ -299,7 +302,7 @@ func (s *store) Read(ctx context.Context, name replica.Name, columns []types.Fie
 	defer conn.Close()
 	// Closing the connection ends PostgreSQL's transaction, outside of which a pool may give each statement another session.
 	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
-	session := "BEGIN READ ONLY; SET LOCAL TimeZone = 'UTC'"
+	session := "BEGIN READ ONLY; SET LOCAL TimeZone = 'UTC'; SET LOCAL DateStyle = ISO; SET LOCAL extra_float_digits = 3"
 	if s.db.IsMySQL() {
 		session = "SET time_zone = '+00:00'"
 	}
@@ -320,7 +323,11 @@ func (s *store) readWhere(
 			read[i].Type = types.Type{Kind: types.Varchar, Length: types.MaxLength}
 		}
 	}
-	rows, err := conn.QueryContext(ctx, "SELECT "+selected(s.db, read)+" FROM "+s.quoted(name)+" WHERE "+where, args...)
+	table, err := s.relationOf(ctx, conn, name)
+	if err != nil {
+		return err
+	}
+	rows, err := conn.QueryContext(ctx, "SELECT "+selected(s.db, read)+" FROM "+table.only()+" WHERE "+where, args...)
 	if err != nil {
 		return err
 	}

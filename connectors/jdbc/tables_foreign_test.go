@@ -56,6 +56,7 @@ func (x copyTarget) relations(t *testing.T) {
 			j.Commit(jt.Rows(table, "-1|1"))
 			j.Commit(copied(table, table, "+2|3")...)
 			x.Has(t, name, "id=1 v=1", "id=2 v=2", "id=2 v=3")
+			j.ReadsBack(jt.Rows(table, "+2|3"))
 			j.Commit(jt.Event(replica.Schema, wider), jt.Event(replica.Truncate, wider))
 			j.Stops("which inherits it", copied(wider, jt.Table(1, name, id, "", "w:date"))...)
 			x.Has(t, name+"_heir", "id=1 v=1", "id=2 v=2")

@@ -87,8 +87,9 @@ func (c *committer) resume(ctx context.Context, last *commit, waiting [][]byte) 
 		// A long queue slows the source as a long commit does, or it might never catch up.
 		ended := announceCommit(c.id, last.Written-min(q.Bytes, c.maxQueued/2))
 		err := c.try(ctx, last, func(ctx context.Context, p *progress) (*Step, error) {
-			return c.drain(ctx, p, last.Pipeline, q.ID, end)
+			return c.drain(ctx, p, last.Pipeline, q.ID)
 		})
+		ended()
 		if err != nil {
 			return err
 		}
@@ -118,8 +119,8 @@ func describeQueues(queues []*queue, othersWait bool) string {
 	return text + ", and the other tables continue"
 }
 
-// drain is advance for the steps of a queue. After the time end, it begins no further commit. It removes a queue that is empty.
-func (c *committer) drain(ctx context.Context, p *progress, pipeline string, id uint64, end int64) (failed *Step, _ error) {
+// drain is advance for the oldest commit of a queue, so that a refusal undoes no earlier one. It removes a queue that is empty.
+func (c *committer) drain(ctx context.Context, p *progress, pipeline string, id uint64) (failed *Step, _ error) {
 	at := slices.IndexFunc(p.Queues, func(q *queue) bool { return q.ID == id })
 	if at < 0 {
 		return nil, nil
@@ -136,8 +137,8 @@ func (c *committer) drain(ctx context.Context, p *progress, pipeline string, id 
 		if err != nil {
 			return nil, err
 		}
-		alone := c.appliesAlone(s) || !c.store.Transactional() // a repeated step must not find the rows of a later commit
-		if previous != nil && (alone || s.End != previous.End && c.clock.Nanos() >= end) {
+		alone := c.appliesAlone(s) || !c.store.Transactional() // it may have been staged
+		if previous != nil && (alone || s.End != previous.End) {
 			break
 		}
 		if s.Version > q.Version {

@@ -254,7 +254,7 @@ func (x Target) random(t *testing.T, seed int) {
 			if !errors.Is(err, errKilled) {
 				t.Fatal(err)
 			}
-			kills++ // the steps of a queue may need a longer transaction
+			kills++ // the commit of a queue may need more requests
 			j.fuse = kills/steps + 1 + h.IntN(steps)
 		}
 		j.fuse = 0
