@@ -107,10 +107,10 @@ func (s *pipelineScene) shows(text string, parts ...string) {
 	}
 }
 
-// unlogged runs statements that the pipeline does not learn of, because its publication is silent meanwhile.
+// unlogged runs statements that the pipeline does not learn of. Logical decoding skips a table that is marked as being rewritten.
 func (s *pipelineScene) unlogged(statements string) {
-	s.sql("BEGIN; ALTER PUBLICATION lake SET (publish = ''); " + statements +
-		"; ALTER PUBLICATION lake SET (publish = 'insert, update, delete, truncate'); COMMIT")
+	const mark = "UPDATE pg_class SET relrewrite = %s WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace"
+	s.sql(fmt.Sprintf("BEGIN; "+mark+"; %s; "+mark+"; COMMIT", "oid", statements, "0"))
 }
 
 // differences verifies the pipeline, and returns the keys that differ.
