@@ -85,6 +85,7 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 		return err
 	}
 	var carried []definedColumn
+	kept := step.Names(nil)
 	for _, c := range columns {
 		var carries bool
 		switch {
@@ -93,6 +94,9 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 			err = s.refuseValues(ctx, t, c, copied.hasRows(), replica.OverwritesValues(c.Name))
 		case step.Foreign(c.Name):
 			carries, err = s.prepareForeign(ctx, step, t, copied, c)
+			if !carries && c.writable() { // a default such as today() would move the row to another partition
+				kept = append(kept, c.Name)
+			}
 		}
 		if err != nil {
 			return err
@@ -104,7 +108,7 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 	if carried == nil {
 		return nil
 	}
-	return s.carry(ctx, step, t, copied, carried)
+	return s.carry(ctx, step, t, copied, kept, carried)
 }
 
 // hasRows returns the condition that a table is not empty. An empty copy loses no value that a truncation would keep.
@@ -134,8 +138,9 @@ func (s *store) prepareForeign(ctx context.Context, step *journal.Step, t, copie
 }
 
 // carry inserts the rows of the copy again whose foreign columns are set in the table. They get the step's version, so it can be repeated.
-func (s *store) carry(ctx context.Context, step *journal.Step, t, copied *table, foreign []definedColumn) error {
-	names, values := append(step.Names(nil), copied.version), []string{identifiers(step.Names(nil)), fmt.Sprint(step.Version)}
+// The columns in kept keep the values that they have in the copy.
+func (s *store) carry(ctx context.Context, step *journal.Step, t, copied *table, kept []string, foreign []definedColumn) error {
+	names, values := append(slices.Clip(kept), copied.version), []string{identifiers(kept), fmt.Sprint(step.Version)}
 	var old, anySet []string
 	for i, c := range foreign {
 		old = append(old, fmt.Sprintf("%s AS _weir_old%d, %s AS _weir_set%[2]d", identifier(c.Name), i, c.isSet()))

@@ -90,6 +90,9 @@ func (s *store) carry(ctx context.Context, step *journal.Step, copied *index, fo
 		switch document, found := documents[h.ID]; {
 		case found:
 			maps.Copy(h.Source, document)
+			if len(h.Source) == len(document) {
+				continue
+			}
 			o, err := h.indexedIn(copied.name)
 			if err != nil {
 				return err

@@ -1,6 +1,7 @@
 package elasticsearch
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -268,12 +269,13 @@ func (s *store) rebuild(ctx context.Context, step *journal.Step, from string, x 
 	return s.point(ctx, step.Table.Table, next, from, x)
 }
 
-// indexedIn returns the operation that writes the document to an index.
+// indexedIn returns the operation that writes the document to an index. It has passed the default ingest pipeline already.
 func (h hit) indexedIn(index string) (o operation, _ error) {
 	document, err := json.Marshal(h.Source)
 	if err == nil {
 		o.main, err = newItem(Action{Index: index, ID: h.ID}, document)
 	}
+	o.main.lines = bytes.Replace(o.main.lines, []byte(`{"index":{`), []byte(`{"index":{"pipeline":"_none",`), 1)
 	return o, err
 }
 

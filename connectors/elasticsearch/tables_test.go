@@ -106,6 +106,13 @@ func TestTables(t *testing.T) {
 		x.Blocked(t, "frozen", "cluster_block", call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":true}`),
 			call("PUT", "/lake.frozen/_settings", `{"index.blocks.write":null}`))
 	})
+	t.Run("a document passes the ingest pipeline once", func(t *testing.T) {
+		j := x.Start(t, replica.Evolve)
+		j.Commit(jt.Rows(jt.Table(1, "ingested", "id:int*", "v:int"), "+1|1"))
+		x.call(t, "PUT", "/lake.ingested/_settings", `{"default_pipeline":"absent"}`) // it would refuse any document
+		j.Commit(jt.Event(replica.Schema, jt.Table(1, "ingested", "id:int*", "w:int")))
+		x.Has(t, "ingested", "id=1 w=1")
+	})
 	t.Run("a column named _id", func(t *testing.T) {
 		j, rows := x.Start(t, replica.Evolve), jt.Rows(jt.Table(1, "mongo", "_id:text*", "v:int"), "+a_b|1")
 		j.Commit(rows)

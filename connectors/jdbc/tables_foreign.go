@@ -167,7 +167,8 @@ func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]s
 		return nil, err
 	}
 	join, key := s.sharedJoin(w)
-	for i := 0; i < len(foreign) && !sameKey && !w.Requested; i++ {
+	// Without Was, any column may have been the pipeline's.
+	for i := 0; i < len(foreign) && !sameKey && !w.Requested && w.Was != nil; i++ {
 		name, copied := s.db.Names(foreign[i]), s.quoted(w.From)
 		// Each row of the copy has the default. An empty copy has no row for any value.
 		rows := fmt.Sprintf("%s t JOIN (SELECT %s FROM %s LIMIT 1) d ON t.%[2]s IS NOT NULL AND (d.%[2]s IS NULL OR %[4]s <> %[5]s)",
@@ -176,6 +177,9 @@ func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]s
 		if join != "" {
 			count := "(SELECT COUNT(*) FROM (SELECT DISTINCT " + key + " FROM " + rows
 			loses = count + ") k) > " + count + " JOIN " + copied + " c ON " + join + ") k)"
+			// Several rows of the table may become one.
+			loses += fmt.Sprintf(" OR EXISTS (SELECT 1 FROM %s t GROUP BY %s HAVING COUNT(DISTINCT %s) + MAX(CASE WHEN t.%s IS NULL THEN 1 "+
+				"ELSE 0 END) > 1)", w.table.only(), key, s.exactText("t."+name), name)
 		}
 		if err := s.refuseIf(ctx, replica.LosesValues(foreign[i]), loses); err != nil {
 			return nil, err

@@ -28,6 +28,13 @@ func (x copyTarget) foreignColumns(t *testing.T) {
 			table = next
 		}
 	})
+	t.Run("rows that become one", func(t *testing.T) {
+		j, table := x.Start(t, replica.Evolve), jt.Table(1, "deduplicated", "id:int", "v:int")
+		j.Commit(jt.Rows(table, "+1|1", "+1|2"))
+		x.run(t, "ALTER TABLE lake.deduplicated ADD note int")
+		x.run(t, "UPDATE lake.deduplicated SET note = 5 WHERE v = 2")
+		j.Stops("a new copy would lose", copied(table, jt.Table(1, "deduplicated", "id:int*", "v:int"), "+1|2")...)
+	})
 	t.Run("columns that are added ahead of the source's", func(t *testing.T) {
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "ahead", "id:int*", "a:text=x", "b:int=2")
 		j.Commit(jt.Rows(jt.Table(1, "ahead", "id:int*"), "+1"))
