@@ -9,7 +9,12 @@ import (
 // TestUnseenChanges has changes of rows that are neither in the log nor, when the job next looks, in the catalog.
 func TestUnseenChanges(t *testing.T) {
 	t.Parallel()
-	cases := map[string]func(c *changeCase){"label_renamed_after_its_row": labelRenamedAfterItsRow, "harmless_rewrites": harmlessRewrites}
+	cases := map[string]func(c *changeCase){"label_renamed_after_its_row": labelRenamedAfterItsRow, "rewritten_archive": rewrittenArchive}
+	for name, statement := range map[string]string{
+		"truncate": "TRUNCATE t, u, w", "vacuum": "VACUUM FULL t, u, w", "cluster": "CLUSTER t USING t_pkey; CLUSTER u USING u_pkey",
+	} {
+		cases["harmless_"+name] = func(c *changeCase) { harmlessRewrite(c, statement) }
+	}
 	for name, value := range map[string]struct{ typ, text string }{
 		"array":     {"mood[]", "ARRAY[[m, NULL], [m, m]]"},
 		"domain":    {"feeling", "m"},
@@ -32,9 +37,8 @@ func TestUnseenChanges(t *testing.T) {
 		}
 	}
 	for name, u := range map[string]struct{ setup, relation string }{
-		"partition":     {partitioned, "t1"},
-		"table":         {"CREATE PUBLICATION $p FOR ALL TABLES", "t"},
-		"without_toast": {"DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE PUBLICATION $p FOR ALL TABLES", "t"},
+		"partition": {partitioned, "t1"},
+		"table":     {"CREATE PUBLICATION $p FOR ALL TABLES", "t"},
 	} {
 		cases["unlogged_"+name] = func(c *changeCase) {
 			c.run(u.setup)
@@ -63,11 +67,33 @@ func labelRenamedAfterItsRow(c *changeCase) {
 	m.converges()
 }
 
-func harmlessRewrites(c *changeCase) {
-	c.run("CREATE TABLE u (id INT PRIMARY KEY); CREATE PUBLICATION $p FOR ALL TABLES")
+// harmlessRewrite runs a statement while the job is down, and before a kill. u has no TOAST table, and VACUUM FULL removes that of w.
+func harmlessRewrite(c *changeCase, statement string) {
+	c.run(`CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE w (id INT PRIMARY KEY, v TEXT); ALTER TABLE w DROP v;
+		CREATE PUBLICATION $p FOR ALL TABLES`)
 	m := c.mirrorOf(c.pipeline()).started()
 	m.stop()
-	c.run("VACUUM FULL t", "TRUNCATE t, u", "CREATE TABLE v (id INT PRIMARY KEY)")
+	c.run(statement, "CREATE TABLE v (id INT PRIMARY KEY)")
+	m.restore()
+	m.converges()
+	c.run(statement, "INSERT INTO u VALUES (1)")
+	m.converges()
+	m.checkpoint()
+	m.stop()
+	c.run("CREATE TABLE x (id INT PRIMARY KEY)")
+	m.restore()
+	m.converges()
+	m.neverSaw("reload")
+}
+
+// rewrittenArchive leaves the trace that pg_repack does.
+func rewrittenArchive(c *changeCase) {
+	c.run("CREATE PUBLICATION $p FOR ALL TABLES")
+	config := c.pipeline()
+	config.Overwrites = true
+	m := c.mirrorOf(config).started()
+	m.stop()
+	c.run("ALTER TABLE t SET UNLOGGED; ALTER TABLE t SET LOGGED", "CREATE TABLE v (id INT PRIMARY KEY)")
 	m.restore()
 	m.converges()
 	m.neverSaw("reload")

@@ -18,8 +18,8 @@ type PostgresTable struct {
 	// SomeColumns says that the user may read only some of its columns, and so not xmin.
 	SomeColumns bool       `json:"someColumns,omitempty"`
 	Publishing  Publishing `json:"publishing,omitzero"`
-	// Storage has the table and its partitions by OID, except for those that the publication names.
-	Storage map[uint64]Storage `json:"storage,omitempty"`
+	// Toasts maps the OIDs of the table and its partitions to those of their TOAST tables. It omits those that the publication names.
+	Toasts map[uint64]uint64 `json:"toasts,omitempty"`
 
 	// Only Capture has these: the result of pgSignatureQuery, the number of columns including the dropped ones, and the OID of the
 	// primary key's constraint.
@@ -40,12 +40,6 @@ func (s *PostgresTable) PartitionsNotIn(other *PostgresTable) (oids []uint64) {
 		}
 	}
 	return oids
-}
-
-// Storage has the file number of a relation, and the OID of its TOAST table, or 0.
-type Storage struct {
-	File  uint64 `json:"file"`
-	Toast uint64 `json:"toast,omitempty"`
 }
 
 type Attribute struct {

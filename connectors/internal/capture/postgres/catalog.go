@@ -260,10 +260,7 @@ func (t *pgTable) addMember(row []*string) {
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(dbserver.ToNumber(row[12]))
 	name, isLeaf := *row[2], dbserver.ToNumber(row[1]) != t.OID && !isTrue(row[8])
 	t.Files += dbserver.ToNumber(row[3])
-	if t.Storage == nil {
-		t.Storage = map[uint64]capture.Storage{}
-	}
-	t.Storage[dbserver.ToNumber(row[1])] = capture.Storage{File: dbserver.ToNumber(row[3]), Toast: dbserver.ToNumber(row[14])}
+	t.addToast(dbserver.ToNumber(row[1]), dbserver.ToNumber(row[14]))
 	switch {
 	case isTrue(row[4]):
 		t.child = name

@@ -57,7 +57,6 @@ type follower struct {
 
 	failures     map[uint64]pgFailure // by the OIDs of the tables that they have stopped
 	unidentified map[uint64]bool      // see reloadUnidentified
-	truncated    map[uint64]bool      // see unlogged.go
 	warnings     []string             // see warningsOf
 	publishDue   bool                 // a new table was locked, so the next poll of the catalog starts a new session
 	tidyAfter    uint64               // see unpublishUnselected: the LSN that a completed checkpoint must pass; 0 if nothing is due

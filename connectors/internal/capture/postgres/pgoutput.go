@@ -272,7 +272,6 @@ func (f *follower) reach(ctx context.Context, lsn uint64) error {
 // truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
 func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pgTable]bool) error {
 	t := r.table
-	f.noteTruncated(r.oid)
 	switch p, replayed := f.probe(ctx, t, r.oid); {
 	case reported[t], replayed && !slices.ContainsFunc(p.Ranges, func(c capture.ReadRange) bool { return !p.Sees(c.ReadPoint) }):
 	case r.early && f.overwrites(t): // the consumer keeps its rows

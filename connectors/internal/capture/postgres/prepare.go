@@ -214,8 +214,7 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 		}
 	}
 	if unlogged {
-		f.Context.Log.Warn("the log may lack changes of a table, because "+unloggedReason+": if it was, empty the sink, and start the job "+
-			"without its state", "table", t.String())
+		f.warnOfUnlogged(t, "empty the sink, and start the job without its state")
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
 		if t.emptied && t.Partitioned {

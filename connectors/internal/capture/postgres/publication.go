@@ -161,7 +161,7 @@ func (t *pgTable) cover(p *pgPublication, covers map[uint64][]pgCover, listsGene
 		t.hidesTruncate = t.hidesTruncate || logged && cover.relation != oid
 		for _, cover := range covers[oid] {
 			if cover.named && cover.relation == oid { // the server refuses to make it UNLOGGED
-				delete(t.Storage, oid)
+				delete(t.Toasts, oid)
 			}
 			if cover.entries != nil && (oid == t.OID || entries[t.OID] == nil) { // those of the table cover all its partitions
 				entries[oid] = append(entries[oid], cover.entries...)

@@ -277,9 +277,12 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 		history = *old.History
 	}
 	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
-	if f.mayHaveBeenUnlogged(old, t) && reason == "" {
-		reason = unloggedReason
-		f.NoteGap(t.id(), lsnText(now), reason)
+	if reason == "" && f.mayHaveBeenUnlogged(old, t) {
+		if f.Logs() || len(t.key) == 0 || t.Of.Options.OverwritesTable(t.Definition) { // a needless copy could repeat rows, or stop the table
+			f.warnOfUnlogged(t, "copy the table again")
+		} else {
+			reason = unloggedReason
+		}
 	}
 	for i := range t.Definition.Columns {
 		c := &t.Definition.Columns[i]

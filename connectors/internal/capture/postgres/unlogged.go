@@ -2,31 +2,34 @@ package postgres
 
 import "github.com/weirstream/weir/connectors/internal/capture"
 
-// A table or a partition can be UNLOGGED for a while, unless the publication names it. That leaves two traces: a new file, and a new TOAST
-// table. TRUNCATE, VACUUM FULL and CLUSTER keep the TOAST table. Without one, only a TRUNCATE in the log explains a new file.
+// A table or a partition can be UNLOGGED for a while, unless the publication names it. That replaces its TOAST table, which TRUNCATE,
+// VACUUM FULL and CLUSTER never do. pg_repack does, so the trace proves no loss. A new file is no evidence, because all of these leave one.
 
-const unloggedReason = "it was rewritten, and may have been UNLOGGED for a while"
+const unloggedReason = "it was rewritten, as by pg_repack or SET UNLOGGED"
 
-// mayHaveBeenUnlogged compares a table with its entry in the position, which the caller then replaces.
-func (f *follower) mayHaveBeenUnlogged(old *capture.Table, t *pgTable) (suspect bool) {
-	for oid, is := range t.Storage {
-		was, known := old.Storage[oid]
-		switch {
-		case !known, was.File == is.File:
-		case was.Toast != 0:
-			suspect = suspect || was.Toast != is.Toast
-		default:
-			suspect = suspect || !f.truncated[oid] && !t.hidesTruncate // see whyShrunk
-			delete(f.truncated, oid)
-		}
+// addToast records the TOAST table of the table or of a partition. toast is 0 for none.
+func (t *pgTable) addToast(relation, toast uint64) {
+	if toast == 0 {
+		return
 	}
-	return suspect && !f.SnapshotOnly
+	if t.Toasts == nil {
+		t.Toasts = map[uint64]uint64{}
+	}
+	t.Toasts[relation] = toast
 }
 
-// noteTruncated records a TRUNCATE in the log.
-func (f *follower) noteTruncated(oid uint64) {
-	if f.truncated == nil {
-		f.truncated = map[uint64]bool{}
+// mayHaveBeenUnlogged compares a table with its entry in the position.
+func (f *follower) mayHaveBeenUnlogged(old *capture.Table, t *pgTable) bool {
+	for oid, is := range t.Toasts {
+		was, known := old.Toasts[oid]
+		if known && was != is {
+			return !f.SnapshotOnly
+		}
 	}
-	f.truncated[oid] = true
+	return false
+}
+
+func (f *follower) warnOfUnlogged(t *pgTable, advice string) {
+	f.Context.Log.Warn("a table was rewritten, which is harmless after pg_repack; if it was changed while UNLOGGED, "+advice,
+		"table", t.String())
 }
