@@ -48,6 +48,7 @@ type Capture struct {
 	LostAdvice                string
 	// StopsTables keeps the source running if one collection cannot be read, or lacks the images that PostImages requires. That collection
 	// has no events until the cause is removed, except for its deletes without Log, and then an EventReload. Otherwise the source fails.
+	// After its first snapshot, a missing image costs a log or an archive only that change.
 	StopsTables bool
 	// Archives may be nil, and reports whether the consumer keeps the documents of a collection after their delete or its drop. With it or
 	// with Log, updates have their post-images where the server keeps them, and the others cause a warning. Any goroutine may call it.

@@ -38,6 +38,8 @@ type stoppedCollection struct {
 	Reason      string `json:"reason"`
 	Since       int64  `json:"since"`
 	NeedsImages bool   `json:"needsImages,omitempty"`
+	// Partial says that only the changes without their images are skipped.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // probe waits until a collection can be read.
@@ -103,8 +105,17 @@ func (f *captureFollower) stop(ctx context.Context, name string, cause error) er
 		s.Reason += "; it is tried again when you reload it or the job restarts"
 	}
 	f.log.Error("a collection is stopped, and is copied again once the cause is removed", "collection", name, "reason", s.Reason)
+	_, later := f.state.Later[name]
+	copied := later || !slices.Contains(f.at.Snapshot, name)
+	if f.keepsVersions(name) && (copied || f.unread(name).From != nil) {
+		f.noteGap(name, cause)
+		s.Partial = s.NeedsImages && copied
+	}
 	f.unschedule(name)
-	f.state.Stopped, f.state.Copies = with(f.state.Stopped, name, s), without(f.state.Copies, name)
+	f.state.Stopped = with(f.state.Stopped, name, s)
+	if !s.Partial {
+		f.state.Copies = without(f.state.Copies, name)
+	}
 	if probed {
 		f.startProbe(ctx, name)
 	}
@@ -116,14 +127,25 @@ func (f *captureFollower) isStopped(name string) bool {
 	return stopped
 }
 
-// resumeStopped copies the stopped collections whose probes have passed. It first lets the stream skip the changes that may lack images.
+// skips reports whether a change is left out because its collection is stopped. A table still gets the deletes, because the next copy does
+// not remove the rows of an archive.
+func (f *captureFollower) skips(name string, e *event) bool {
+	s, stopped := f.state.Stopped[name]
+	return stopped && !s.Partial && (f.config.Log || e.op != Deleted)
+}
+
+// resumeStopped copies the stopped collections whose probes have passed. It first lets the stream pass the changes that may lack images.
 func (f *captureFollower) resumeStopped() {
 	for _, name := range slices.Sorted(maps.Keys(f.probes)) {
 		at := f.probes[name].passed.Load()
 		if at != nil && f.isStopped(name) && f.state.reached(*at) {
 			f.log.Info("a stopped collection is copied again", "collection", name)
 			f.hold(database.EventReload, name)
-			f.schedule(name)
+			if f.state.Stopped[name].Partial {
+				f.scheduleLater(name, false)
+			} else {
+				f.schedule(name)
+			}
 		}
 	}
 }

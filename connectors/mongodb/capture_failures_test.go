@@ -137,6 +137,18 @@ d.a.update_one({"_id": 1}, {"$set": {"v": "x" * (9 << 20)}}); update("b")`)
 		c.close()
 		c.expect(`read a {"_id":1}`, "end a")
 	},
+	"stopped_without_lookups": func(c *failureCase) {
+		c.Log = true
+		c.run(`fail(errorCode=13)`)
+		defer c.run(`fail("off")`)
+		c.until("end b")
+		c.close()
+		c.run(`update("a"); update("b"); d.a.drop(); d.a.insert_one({"_id": 2})`)
+		c.until("insert a")
+		st.Equal(c.t, []string{c.status()}, "[] []")
+	},
+	"gap_of_log":          func(c *failureCase) { c.Log = true; c.missesOneImage() },
+	"gap_of_archive":      func(c *failureCase) { c.Archives = func(database.TableName) bool { return true }; c.missesOneImage() },
 	"blocked":             func(c *failureCase) { c.interruptSnapshot(`fail(blockConnection=True, blockTimeMS=3600000)`) },
 	"failing":             func(c *failureCase) { c.interruptSnapshot(`fail(errorCode=1)`) },
 	"versions_of_log":     func(c *failureCase) { c.Log = true; c.keepsVersions() },
@@ -164,6 +176,21 @@ while off.is_alive():
 	events := c.until("read a")
 	c.until("end a")
 	st.Equal(c.t, []string{*events[len(events)-1].Values[1], c.status()}, `{"_id":2,"n":1}`, "[] []")
+}
+
+// missesOneImage has a backlog in which only the first change lacks its images.
+func (c *failureCase) missesOneImage() {
+	c.PostImages = true
+	c.copied()
+	c.run(`update("a"); images("a"); d.a.insert_one({"_id": 2}); update("a", 2); d.a.delete_one({"_id": 2})`)
+	c.expect(`insert a {"_id":2}`, `update a {"_id":2,"n":1}`, "delete a 2")
+	c.expect("reload a", `read a {"_id":1,"n":1}`, "end a")
+	st.Has(c.t, c.status(), "[] [the target of "+c.Database+".a may lack changes")
+	c.Recopies = func() []database.Recopy {
+		return []database.Recopy{{ID: "1", Table: database.TableName{Schema: c.Database, Name: "a"}}}
+	}
+	c.until("end a")
+	st.Equal(c.t, []string{c.status()}, "[] []")
 }
 
 // keepsVersions updates and deletes documents while the source is down.

@@ -48,6 +48,8 @@ type captureState struct {
 	Stopped   map[string]stoppedCollection `json:"stopped,omitempty"`
 	Postponed map[string]string            `json:"postponed,omitempty"`
 	LookedUp  map[string]uint32            `json:"lookedUp,omitempty"`
+	// Gaps is by the IDs of collections. See capture_gaps.go.
+	Gaps map[uint64]string `json:"gaps,omitempty"`
 
 	cdcprogress.State // only in checkpoints
 }
@@ -257,6 +259,7 @@ func (f *captureFollower) recopy(r database.Recopy) (taken bool) {
 		} else {
 			f.held = append(f.held, database.Event{Kind: database.EventReload, Table: f.schemas[name], Group: group})
 			f.scheduleLater(name, false)
+			f.forgetGap(name)
 		}
 	}
 	return true
@@ -284,6 +287,7 @@ func (f *captureFollower) forget(name string) {
 func (f *captureFollower) drop(name string, gone bool) {
 	if f.schemas[name] != nil {
 		f.held = append(f.held, database.Event{Kind: database.EventDrop, Table: f.schemas[name], Gone: gone})
+		f.forgetGap(name)
 		f.forget(name)
 	}
 }
@@ -367,11 +371,10 @@ func (f *captureFollower) convertChanges(ctx context.Context, page []event) erro
 	return f.afterPage(len(page) == 0 || !page[0].change)
 }
 
-// addChange adds the step of a change, or stops its collection. A table gets the deletes of a stopped collection, because the next copy
-// does not remove the rows of an archive.
+// addChange adds the step of a change, or stops its collection.
 func (f *captureFollower) addChange(ctx context.Context, name string, e *event) error {
 	stopped := f.isStopped(name)
-	if stopped && (f.config.Log || e.op != Deleted) {
+	if f.skips(name, e) {
 		e.doc, e.lookUpKey = nil, nil
 	}
 	var s step

@@ -42,14 +42,14 @@ type firstCopy struct {
 }
 
 // with returns a map that has one more entry.
-func with[V any](all map[string]V, key string, value V) map[string]V {
-	more := make(map[string]V, len(all)+1)
+func with[K comparable, V any](all map[K]V, key K, value V) map[K]V {
+	more := make(map[K]V, len(all)+1)
 	maps.Copy(more, all)
 	more[key] = value
 	return more
 }
 
-func without[V any](all map[string]V, key string) map[string]V {
+func without[K comparable, V any](all map[K]V, key K) map[K]V {
 	fewer := maps.Clone(all)
 	delete(fewer, key)
 	return fewer

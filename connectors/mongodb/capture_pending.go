@@ -47,6 +47,7 @@ func (f *captureFollower) unschedule(name string) {
 		f.setPending(slices.Concat(f.at.Snapshot[:at], f.at.Snapshot[at+1:]))
 		f.rescheduled = true
 	}
+	f.rescheduled = f.rescheduled || f.isStopped(name) // parse has skipped the changes of a successor with this name
 	f.state.Later, f.state.Ranges = without(f.state.Later, name), without(f.state.Ranges, name)
 	f.clearFailure(name)
 }

@@ -228,7 +228,7 @@ func (s *captureSplit) Position() []byte {
 	if state.MayRepeat {
 		p.Warnings = []string{repeatWarning}
 	}
-	p.Warnings = slices.Concat(p.Warnings, state.lookUpWarnings(), slices.Sorted(maps.Values(state.Postponed)))
+	p.Warnings = slices.Concat(p.Warnings, state.gapWarnings(), state.lookUpWarnings(), slices.Sorted(maps.Values(state.Postponed)))
 	for _, name := range slices.Sorted(maps.Keys(state.Tables)) {
 		schema := schemaOf(name, state.Tables[name])
 		if stop, stopped := state.Stopped[name]; stopped {

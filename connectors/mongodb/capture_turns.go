@@ -53,6 +53,9 @@ func (f *captureFollower) snapshotDue(quiet bool) bool {
 
 // inSnapshot is follower.copied: it reports whether a snapshot has seen a change of the document with an _id, or will.
 func (f *captureFollower) inSnapshot(ctx context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error) {
+	if len(f.state.Stopped) > 0 && f.skips(e.database+"."+e.collection, e) { // this also prevents a look-up, which could fail
+		return true, nil
+	}
 	if len(f.at.Snapshot) == 0 {
 		return f.inFirstCopy(ctx, e, id, at)
 	}

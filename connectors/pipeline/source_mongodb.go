@@ -18,7 +18,11 @@ import (
 )
 
 // documents is the system of the source type mongodb. Flink CDC has none, so its keys are those of SQL's mongodb-cdc.
-type documents struct{ mongodb.Capture }
+type documents struct {
+	mongodb.Capture
+	// mayArchive is a function, because the sink and the rules are read after the source.
+	mayArchive func() bool
+}
 
 var mongoDBSpec = connectorSpec{
 	name: "mongodb", title: "MongoDB", read: (*definition).readMongoDB,
@@ -52,6 +56,7 @@ func (d *definition) readMongoDB(k *keys) {
 	d.readMetadata(k)
 	s.PostImages = k.Bool("scan.full-changelog")
 	s.StopsTables = d.options.Behavior != replica.Exception
+	s.mayArchive = func() bool { return d.archivesAll() || d.deletesSoftly() }
 	s.Archives = func(name database.TableName) bool {
 		targets, _ := d.targets(name) // the error stops the table
 		return d.kindOf(name, targets) == target.Archive
@@ -76,6 +81,9 @@ func onlyDatabase(list string) string {
 func (s documents) with(c database.CaptureConfig) *mongodb.Capture {
 	s.Filter, s.SkipSnapshot, s.SnapshotOnly, s.Recopies, s.Snapshot = c.Filter, c.SkipSnapshot, c.SnapshotOnly, c.Recopies, c.Snapshot
 	s.Log, s.Origins, s.Interleaves, s.LostAdvice = c.Log, c.Origins, c.Interleaves, c.LostAdvice
+	if !s.mayArchive() { // the server then looks up the documents for mirrors
+		s.Archives = nil
+	}
 	return &s.Capture
 }
 

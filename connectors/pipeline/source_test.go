@@ -153,3 +153,11 @@ func TestSourceMySQLValues(t *testing.T) {
 		st.Must(t, err)
 	}
 }
+
+func TestMongoDBMirrorLeavesLookUpsToTheServer(t *testing.T) {
+	const evolve = "pipeline: {schema.change.behavior: evolve}\n"
+	for rest, archives := range map[string]bool{"": true, evolve: false, evolve + softDeleted: true} {
+		d := define(t, "source: {type: mongodb, hosts: 127.0.0.1, tables: src.t}\nsink: {type: values}\n"+rest)
+		st.Equal(t, []bool{d.system.(documents).with(d.capture).Archives != nil}, archives)
+	}
+}
