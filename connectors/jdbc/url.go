@@ -52,7 +52,6 @@ func postgresQuery(jvm url.Values) url.Values {
 func MySQLOptions(jvm url.Values) url.Values {
 	is := func(key string) bool { return strings.EqualFold(jvm.Get(key), "true") }
 	q, mode := url.Values{}, strings.ToLower(jvm.Get("sslMode"))
-	unset := mode == "" && !strings.EqualFold(jvm.Get("useSSL"), "false")
 	switch {
 	case strings.HasPrefix(mode, "verify"), is("verifyServerCertificate"):
 		q.Set("tls", "true")
@@ -62,7 +61,7 @@ func MySQLOptions(jvm url.Values) url.Values {
 		}
 	case mode == "required", mode == "trust", is("requireSSL"):
 		q.Set("tls", "skip-verify")
-	case mode == "preferred", is("useSSL"), unset && jvm.Get(trustStore+"Url")+jvm.Get(keyStore+"Url") != "":
+	case mode == "preferred", is("useSSL"):
 		q.Set("tls", "preferred")
 	default:
 		return nil
@@ -74,18 +73,37 @@ func MySQLOptions(jvm url.Values) url.Values {
 // The prefixes of Connector/J's parameters for certificates.
 const trustStore, keyStore = "trustCertificateKeyStore", "clientCertificateKeyStore"
 
-// addStore translates the parameters of a store to the keys of package tlsconfig. It reports whether the store is set.
+// addStore translates the parameters of a store to the keys of package tlsconfig. It reports whether the store is a file.
 func addStore(q url.Values, to string, jvm url.Values, from string) bool {
 	location := jvm.Get(from + "Url")
 	if location == "" {
 		return false
 	}
-	if u, err := url.Parse(location); err == nil && u.Scheme == "file" { // anything else is taken for a path
+	u, err := url.Parse(location)
+	if err == nil && u.Scheme != "" { // anything else is taken for a path
+		if u.Scheme != "file" {
+			return false
+		}
 		location = cmp.Or(u.Opaque, u.Path)
 	}
 	q.Set(to+".location", location)
 	q.Set(to+".password", jvm.Get(from+"Password"))
 	return true
+}
+
+// UnusedMySQLStores returns the parameters of the certificate stores that MySQLOptions leaves out, each with the reason.
+func UnusedMySQLStores(jvm url.Values) map[string]string {
+	used, unused := MySQLOptions(jvm), map[string]string{}
+	for _, store := range []struct{ from, to, need string }{
+		{trustStore, "ssl.truststore", "verifies the server"}, {keyStore, "ssl.keystore", "uses TLS"},
+	} {
+		for _, name := range []string{store.from + "Url", store.from + "Password", store.from + "Type"} {
+			if jvm.Get(name) != "" && !used.Has(store.to+".location") {
+				unused[name] = "the store needs a URL of the form file:PATH, and an sslMode that " + store.need
+			}
+		}
+	}
+	return unused
 }
 
 // IsMySQLOption reports whether MySQLOptions reads a parameter.
@@ -151,6 +169,8 @@ func (c *Config) IgnoredParameters() []string {
 	}
 	if !c.isPostgres() {
 		used = append([]string{"user", "password", "sessionVariables", "tinyInt1isBit", "forceConnectionTimeZoneToSession"}, mysqlTLS...)
+		unused := UnusedMySQLStores(q)
+		used = slices.DeleteFunc(used, func(name string) bool { return unused[name] != "" })
 		if forcesZone(q) {
 			used = append(used, "connectionTimeZone", "serverTimezone")
 		}

@@ -120,9 +120,8 @@ func mysqlURL(k *keys) string {
 	for _, o := range mysqlStoreOptions() {
 		driver.Set(strings.TrimPrefix(o.Key, "jdbc.properties."), k.String(o.Key))
 	}
-	stores := driver.Get("trustCertificateKeyStoreUrl") + driver.Get("clientCertificateKeyStoreUrl")
-	if stores != "" && !k.Has("jdbc.properties.useSSL") {
-		driver.Del("useSSL") // only an explicit false disables TLS
+	for name, reason := range jdbc.UnusedMySQLStores(driver) {
+		k.Ignore("jdbc.properties."+name, reason)
 	}
 	query := url.Values{"timeout": {readConnectTimeout(k).String()}}
 	maps.Copy(query, jdbc.MySQLOptions(driver))

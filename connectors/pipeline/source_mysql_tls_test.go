@@ -7,9 +7,30 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/weirstream/weir/connectors/jdbc"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	st "github.com/weirstream/weir/sql/storetest"
 )
+
+func TestSourceMySQLIgnoresUnusedStores(t *testing.T) {
+	c := jdbc.Config{URL: "jdbc:mysql://127.0.0.1/shop?sslMode=VERIFY_CA&trustCertificateKeyStoreUrl=classpath:ca.jks"}
+	st.Equal(t, c.IgnoredParameters(), "trustCertificateKeyStoreUrl")
+
+	s := servertest.MariaDB(t, "--log-bin=log", "--server-id=1", "--binlog-format=ROW", "--skip-ssl")
+	_, err := s.DB.Exec("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY); CREATE USER ann@'127.0.0.1'; " +
+		"GRANT ALL ON *.* TO ann@'127.0.0.1'")
+	st.Must(t, err)
+	plan, err := define(t, fmt.Sprintf(`source:
+  type: mysql
+  hostname: 127.0.0.1
+  port: %d
+  username: ann
+  tables: shop.t
+  jdbc.properties.trustCertificateKeyStoreUrl: file:absent.jks
+sink: {type: values}
+`, s.Port)).describeSource(t.Context()) // it also connects to the log
+	st.Must(t, errors.Join(append(plan.Problems, err)...))
+}
 
 // The server's certificate is its own authority and that of its clients. It has the name 127.0.0.1, but not localhost.
 func TestSourceMySQLWithCertificates(t *testing.T) {
@@ -27,6 +48,7 @@ func TestSourceMySQLWithCertificates(t *testing.T) {
 		{"localhost", "REQUIRED", other, own, ""},
 		{"localhost", "VERIFY_IDENTITY", own, own, "localhost"},
 		{"127.0.0.1", "VERIFY_CA", other, own, "unknown authority"},
+		{"127.0.0.1", "VERIFY_CA", own, "classpath:client.jks", "Access denied"},
 		{"127.0.0.1", "VERIFY_CA", own, "", "Access denied"},
 		{"127.0.0.1", "VERIFY_CA", own + ".absent", own, "no such file"},
 	} {

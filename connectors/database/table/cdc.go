@@ -72,6 +72,9 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	if mode := debezium["database.ssl.mode"]; mode != "" {
 		driver.Set("sslMode", mode)
 	}
+	for name, reason := range jdbc.UnusedMySQLStores(driver) {
+		o.Ignore("jdbc.properties."+name, reason)
+	}
 	at.RawQuery = jdbc.MySQLOptions(driver).Encode()
 	p.config = database.ChangesConfig{
 		Server:       database.Server{URL: at.String()},
