@@ -162,3 +162,10 @@ func TestAbandonedMessagesCloseTheSharedClient(t *testing.T) {
 		t.Error("a writer still uses the closed client")
 	}
 }
+
+func TestAcknowledgementAllocatesNothing(t *testing.T) {
+	o, r := new(outbox), new(kgo.Record)
+	if n := testing.AllocsPerRun(100, func() { o.sent(r, nil) }); n != 0 {
+		t.Errorf("%v allocations for each message", n)
+	}
+}

@@ -110,9 +110,13 @@ func (o *outbox) write(r *kgo.Record) error {
 // sent is called by goroutines of the client.
 func (o *outbox) sent(r *kgo.Record, err error) {
 	o.arrived.Add(1)
-	if err == nil {
-		return
+	if err != nil {
+		o.refused(r, err)
 	}
+}
+
+// refused is not part of sent, where its error would be allocated for every message.
+func (o *outbox) refused(r *kgo.Record, err error) {
 	err = fmt.Errorf("kafka: a message to topic %s with a key of %d and a value of %d bytes was "+
 		"not accepted: %w", r.Topic, len(r.Key), len(r.Value), err)
 	if errors.Is(err, kerr.MessageTooLarge) {
