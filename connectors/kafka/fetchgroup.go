@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/connectors"
@@ -171,14 +172,14 @@ func (f *fetcher) deliverShared(l *lane, id topicID, p kgo.FetchPartition) (evic
 	switch {
 	case !l.shared:
 		return nil
-	case p.Err != nil && errors.As(p.Err, new(*kgo.ErrDataLoss)): // another client would not notice it
+	case p.Err != nil && (errors.As(p.Err, new(*kgo.ErrDataLoss)) || errors.Is(p.Err, kerr.UnknownTopicID)): // another client may not notice it
 		l.troubled, l.err = true, p.Err
 	case p.Err != nil || f.identify(l, id) != nil:
 		l.troubled = true
 	default:
 		l.take(p, f.uncommitted)
 		f.enqueue(l, p.Records)
-		if max(f.recentBytes, f.waiting) <= maxWaiting {
+		if max(f.recentBytes, f.waiting) <= maxWaiting && len(l.queue) <= maxSharedResponses {
 			return nil
 		}
 	}

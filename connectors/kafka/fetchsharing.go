@@ -18,6 +18,8 @@ const (
 	calmFetchTime, calmFetchBytes = 3 * time.Second, maxWaiting / 2
 	// messageBytes is counted for each message, beside its key and value, so that empty messages are limited too.
 	messageBytes = 64
+	// maxSharedResponses may wait in a lane. A single message keeps its whole response in memory, with the messages of other readers.
+	maxSharedResponses = 32
 )
 
 // fetchGroups are those of this process.
@@ -88,7 +90,7 @@ func (f *fetcher) calmLanes() (lanes []*lane) {
 		return nil
 	}
 	for _, l := range f.lanes {
-		if l.troubled || l.behind {
+		if l.troubled || l.behind || len(l.queue) > maxSharedResponses/2 {
 			return nil
 		}
 		if !l.shared {

@@ -125,16 +125,20 @@ func TestReadersShareAClientUntilTheLastIsClosed(t *testing.T) {
 }
 
 func TestBackpressuredReaderIsEvicted(t *testing.T) {
-	const size = 512 << 10
+	t.Run("large messages", func(t *testing.T) { testEviction(t, 900<<10) })
+	t.Run("many responses", func(t *testing.T) { testEviction(t, 1) })
+}
+
+func testEviction(t *testing.T, size int) {
 	r := newReadersRig(t, 0, 1, 2)
 	slow := r.readers[0]
-	for range 2 * maxWaiting / size {
+	for range 2 * maxSharedResponses {
 		r.produce(0, size)
 		r.pass(r.readers[1])
 	}
 	slow.mu.Lock()
-	if slow.waiting > maxWaiting+4*size {
-		t.Errorf("%d bytes wait for a reader that takes none", slow.waiting)
+	if slow.waiting > maxWaiting+4*size || len(slow.lane.queue) > maxSharedResponses+1 {
+		t.Errorf("%d bytes of %d responses wait for a reader that takes none", slow.waiting, len(slow.lane.queue))
 	}
 	slow.mu.Unlock()
 	r.pass(slow)
