@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/rawconn"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -44,7 +45,7 @@ func (c *conn) attach(raw net.Conn) bool {
 		_ = raw.Close()
 		return false
 	}
-	c.raw, c.tls = raw, raw
+	c.raw, c.tls = raw, rawconn.Wrap(raw)
 	return true
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/internal/network"
+	"github.com/weirstream/weir/internal/rawconn"
 )
 
 // Peer is a process that channels lead to.
@@ -226,7 +227,7 @@ func (l *link) hello(raw net.Conn, r *frameReader) error {
 		if err != nil {
 			return fmt.Errorf("TLS: %w", err)
 		}
-		secure := tls.Client(raw, serverName(cfg, l.peer.Address))
+		secure := tls.Client(rawconn.Wrap(raw), serverName(cfg, l.peer.Address))
 		if err := secure.Handshake(); err != nil {
 			return fmt.Errorf("TLS: %w", cluster.HandshakeError(err))
 		}

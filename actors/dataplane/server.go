@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/rawconn"
 )
 
 // Server is the consumers' end: the connections that other processes have dialed.
@@ -175,7 +176,7 @@ func (c *incoming) hello(raw net.Conn, r *frameReader) error {
 		if err != nil {
 			return fmt.Errorf("TLS: %w", err)
 		}
-		secure := tls.Server(raw, cfg)
+		secure := tls.Server(rawconn.Wrap(raw), cfg)
 		if err := secure.Handshake(); err != nil {
 			return fmt.Errorf("TLS: %w", cluster.HandshakeError(err))
 		}

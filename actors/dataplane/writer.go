@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/rawconn"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -178,7 +179,7 @@ func (w *writer) run(dst io.Writer, dead <-chan struct{}) error {
 					all = append(all, b.b)
 				}
 				vector = all
-				n, err := all.WriteTo(dst)
+				n, err := rawconn.WriteBuffers(dst, &all)
 				if err != nil {
 					return err
 				}

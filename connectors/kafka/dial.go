@@ -5,6 +5,8 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+
+	"github.com/weirstream/weir/internal/rawconn"
 )
 
 // dial connects to a broker. The timeout includes the handshake of TLS.
@@ -19,7 +21,7 @@ func (c *Cluster) dial(ctx context.Context, network, address string) (net.Conn, 
 	if err != nil {
 		return nil, err
 	}
-	conn = withRawCalls(conn)
+	conn = rawconn.Wrap(conn)
 	if c.TLS == nil {
 		return conn, nil
 	}

@@ -1,6 +1,6 @@
 //go:build !race
 
-package kafka
+package rawconn
 
 import (
 	"io"
@@ -23,7 +23,8 @@ type rawConn struct {
 	socket syscall.RawConn
 }
 
-func withRawCalls(conn net.Conn) net.Conn {
+// Wrap returns conn itself unless it is a TCP connection.
+func Wrap(conn net.Conn) net.Conn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		return conn
@@ -33,6 +34,14 @@ func withRawCalls(conn net.Conn) net.Conn {
 		return conn
 	}
 	return &rawConn{conn, socket}
+}
+
+// WriteBuffers is all.WriteTo(dst), which would not write several buffers of a wrapped connection in one system call.
+func WriteBuffers(dst io.Writer, all *net.Buffers) (int64, error) {
+	if c, ok := dst.(*rawConn); ok && len(*all) > 1 {
+		dst = c.Conn
+	}
+	return all.WriteTo(dst)
 }
 
 // rawCall reads or writes p, which must not be empty.
@@ -83,7 +92,7 @@ func (c *rawConn) Write(p []byte) (n int, err error) {
 	return n, c.failure("write", err, errno)
 }
 
-// failure returns the error of the poller or of the system call in the form of package net, by which the client decides on a retry.
+// failure returns the error of the poller or of the system call in the form of package net, by which a client decides on a retry.
 func (c *rawConn) failure(op string, poller error, errno syscall.Errno) error {
 	if poller != nil || errno == 0 {
 		return poller

@@ -1,4 +1,4 @@
-package kafka
+package rawconn
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ func dialedPair(t *testing.T) (client net.Conn, server *net.TCPConn) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if client, err = new(Cluster).dial(t.Context(), "tcp", l.Addr().String()); err != nil {
+	if client, err = new(net.Dialer).DialContext(t.Context(), "tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { client.Close() })
@@ -26,7 +26,7 @@ func dialedPair(t *testing.T) (client net.Conn, server *net.TCPConn) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	return client, server
+	return Wrap(client), server
 }
 
 func TestConnectionCarriesMoreThanItsBuffers(t *testing.T) {
@@ -51,7 +51,20 @@ func TestConnectionCarriesMoreThanItsBuffers(t *testing.T) {
 	}
 }
 
-// The client decides by these errors whether it tries again.
+func TestBuffersStayInOrder(t *testing.T) {
+	client, server := dialedPair(t)
+	for _, all := range []net.Buffers{{{'a'}}, {{'b'}, {'c'}}, {{'d'}}} {
+		want := int64(len(all))
+		if n, err := WriteBuffers(client, &all); n != want || err != nil {
+			t.Fatalf("%d of %d bytes were written: %v", n, want, err)
+		}
+	}
+	if got, err := io.ReadAll(io.LimitReader(server, 4)); string(got) != "abcd" || err != nil {
+		t.Errorf("%q has arrived: %v", got, err)
+	}
+}
+
+// Kafka's client decides by these errors whether it tries again.
 func TestConnectionHasTheErrorsOfPackageNet(t *testing.T) {
 	client, server := dialedPair(t)
 	want := func(after string, cause error, ok func(error) bool) {
