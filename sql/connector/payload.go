@@ -265,6 +265,7 @@ type partEncoder struct {
 	from   []int
 	room   []column.Column
 	batch  column.Batch
+	last   int // the bytes of the previous result, from which the next one gets its capacity
 }
 
 func (e *partEncoder) bytes(b *column.Batch, i int) ([]byte, error) {
@@ -273,7 +274,13 @@ func (e *partEncoder) bytes(b *column.Batch, i int) ([]byte, error) {
 	}
 	e.batch = *b
 	Narrow(&e.batch, e.from, e.room)
-	return e.encode(nil, &e.batch, i)
+	const slack = 16 // bytes
+	out, err := e.encode(make([]byte, 0, e.last+e.last/8+slack), &e.batch, i)
+	e.last = len(out)
+	if len(out) == 0 && err == nil { // the format decides between nil, which is a tombstone, and an empty value
+		return e.encode(nil, &e.batch, i)
+	}
+	return out, err
 }
 
 // Encoder makes an encoder of the columns that an INSERT writes. Its keys have the bytes that Flink writes.

@@ -1,0 +1,26 @@
+package connector
+
+import (
+	"testing"
+
+	"github.com/weirstream/weir/sql/column"
+)
+
+func TestPartEncoderAllocatesOnce(t *testing.T) {
+	e := partEncoder{encode: func(buf []byte, _ *column.Batch, length int) ([]byte, error) {
+		for range length {
+			buf = append(buf, 'x')
+		}
+		return buf, nil
+	}}
+	b := new(column.Batch)
+	encode := func(length int) {
+		if out, err := e.bytes(b, length); err != nil || len(out) != length || length == 0 && out != nil {
+			t.Fatalf("a message of %d bytes is %#v, error %v", length, out, err)
+		}
+	}
+	if n := testing.AllocsPerRun(100, func() { encode(200) }); n != 1 {
+		t.Errorf("%v allocations for each message", n)
+	}
+	encode(0)
+}
