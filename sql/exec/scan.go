@@ -101,6 +101,13 @@ func (s *scanSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[col
 			return reject(r)
 		}
 	}
+	var waves connectors.Waves
+	if pace := ctx.Pace; pace != nil {
+		ctx.Pace = func() connectors.Waves {
+			waves = pace()
+			return waves
+		}
+	}
 	r, err := s.Source.Reader(ctx)
 	if err != nil {
 		return nil, err
@@ -112,6 +119,7 @@ func (s *scanSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[col
 	run := opspec.NewRuntime(s.operator)
 	wrapped := &scanReader{
 		Reader: r, clock: ctx.Clock, limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: rowdata.MillisUnit(s.spec.TimeType),
+		waves: waves,
 	}
 	wrapped.open(&s.spec.Calc, run)
 	wrapped.calc = compileCalc(&s.spec.Calc, run)
@@ -176,6 +184,7 @@ func (s *scanSource) firstTraced(b *column.Batch) (int, flow.Trace) {
 type scanReader struct {
 	connectors.Reader[column.Batch]
 	clock      timeservice.Clock
+	waves      connectors.Waves // in which the reader paces its input; zero if it does not
 	calc       func(b *column.Batch) *column.Batch
 	watermark  opspec.Kernel // nil if the scan generates no watermarks
 	timed      opspec.Filter // passes the rows that need an event time; nil for all rows

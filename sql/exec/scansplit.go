@@ -49,7 +49,7 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 		s.emitWithWatermark(nil, emit)
 	}
 	now := r.clock.Now()
-	due := s.emittedAt.Add(WatermarkInterval)
+	due, alarm := nextPeriodic(s.emittedAt, r.waves)
 	switch {
 	case s.emittedAt == 0: // the first period begins
 		s.emittedAt = now
@@ -58,9 +58,26 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 		s.current, s.emittedAt = s.highest, now
 		emit(&column.Batch{Columns: r.piece.Columns}, s.highest) // no rows, but the watermark
 	case status == connectors.Idle: // be polled again in time for the periodic watermark
-		next = min(next, due)
+		next = min(next, alarm)
 	}
 	return status, next, nil
+}
+
+// nextPeriodic returns from when a poll emits the periodic watermark, and when to poll for it if no rows come.
+//
+// A watermark between two waves costs as much as a wave. So the splits of a reader with waves all have their watermarks due at the
+// same times, and the alarm lets the rows of the next wave go first, unless waves are far apart.
+func nextPeriodic(emittedAt flow.Time, waves connectors.Waves) (due, alarm flow.Time) {
+	due = emittedAt.Add(WatermarkInterval)
+	period := flow.Duration(waves.Period)
+	if period == 0 {
+		return due, due
+	}
+	due = (due + WatermarkInterval/2) / WatermarkInterval * WatermarkInterval
+	if period > WatermarkInterval/2 {
+		return due, due
+	}
+	return due, waves.Next(due-1) + period
 }
 
 // process applies the scan's filters, projection and watermark expression to a batch of the split, and emits the
