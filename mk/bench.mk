@@ -78,7 +78,11 @@ bench-everyday: build bin/flink-batch bin/kafka ## everyday SQL over JSON, besid
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
 	bin/duckdb/bin/python bench/everyday/run.py --flink $(FLINK_PYTHON) $(BENCHARGS)
 
-bench-steady: build bin/flink-batch bin/kafka ## CPU and latency of a job that keeps up with Kafka, beside Flink, in 7 minutes: BENCHARGS="--rates 2000". Needs Linux and Java 17
+bin/flink-steady: bench/steady/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DexcludeTransitive -DoutputDirectory=$(CURDIR)/$@
+	touch $@
+
+bench-steady: build bin/flink-steady bin/kafka ## CPU and latency of jobs that keep up with Kafka, beside Flink: BENCHARGS="--jobs dedup --rates 2000". Needs Linux and Java 17
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt -r bench/steady/requirements.txt
 	bin/duckdb/bin/python bench/steady/run.py --flink $(FLINK_PYTHON) $(BENCHARGS)

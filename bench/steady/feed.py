@@ -1,14 +1,15 @@
 """The input of the jobs, and the check of their output."""
 
+import contextlib
 import datetime
 import json
 import random
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 PARTITIONS = 12
@@ -27,14 +28,19 @@ class Job(NamedTuple):
     """Describes the job in the SQL file of its name. Each writes its events to the topic clean."""
 
     name: str
-    inputs: tuple[str, ...] = ("events",)  # each of these topics gets every event
+    inputs: tuple[str, ...] = ("events",)
+    copies: int = 1  # so many of these topics get each event
+    format: str = "json"
     least_cents: int = 0  # it drops smaller amounts
     repeats: bool = False  # its input has repeated events
     sums: bool = False  # it also writes the topic sums
 
 
 DEDUP, FILTER = Job("dedup", repeats=True, sums=True), Job("filter", least_cents=500)
-JOBS = {job.name: job for job in (DEDUP, FILTER, Job("interval-join", inputs=("events", "payments")))}
+INTERVAL_JOIN = Job("interval-join", inputs=("events", "payments"), copies=2)
+CHANGELOGS = Job("changelogs", inputs=("orders", "accounts", "products"), format="debezium-json")
+AVRO, GO = Job("avro", format="avro-confluent"), Job("go", repeats=True)
+JOBS = {job.name: job for job in (DEDUP, FILTER, INTERVAL_JOIN, CHANGELOGS, AVRO, GO)}
 
 
 def client(broker: str) -> dict[str, Any]:
@@ -64,6 +70,16 @@ class Feed:
         self.sent: dict[int, int] = {}  # when each event was first written, in milliseconds
         self.sums: Counter[tuple[int, int]] = Counter()  # by account and start of the window
 
+    def close(self) -> None:
+        """Stops what the feed runs in the background."""
+
+    def encode(self, key: str, account: int, url: str, cents: int, ms: int) -> str | bytes:
+        return f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}'
+
+    def decode(self, message: Any) -> tuple[dict[str, Any], int]:
+        """Returns a row of the output, and the time from which a consumer could read it."""
+        return json.loads(message.value()), message.timestamp()[1]
+
     def write(self, events: int, ms: int) -> None:
         topics = [f"{self.prefix}-{t}" for t in self.job.inputs]
         for _ in range(events):
@@ -73,7 +89,7 @@ class Feed:
                 self.partition = (SPREAD * self.writes + len(self.sent) % SPREAD) % PARTITIONS
             key, account, url, cents = fields(self.event)
             self.sums[account, ms - ms % WINDOW_MS] += cents
-            value = f'{{"id":"{key}","account":{account},"url":"{url}","cents":{cents},"ms":{ms}}}'
+            value = self.encode(key, account, url, cents, ms)
             for topic in topics:
                 self.producer.produce(topic, value, partition=self.partition)
             self.count += 1
@@ -84,7 +100,7 @@ class Feed:
         """Writes so many rows a second to all topics together, and returns the milliseconds during which it did."""
         began, before = time.time(), self.count
         while (now := time.time()) < began + seconds:
-            self.write(int((now - began) * rate / len(self.job.inputs)) - (self.count - before), int(now * 1000))
+            self.write(int((now - began) * rate / self.job.copies) - (self.count - before), int(now * 1000))
             time.sleep(STEP)
         return range(int(began * 1000), int(now * 1000))
 
@@ -97,28 +113,42 @@ class Feed:
         if self.producer.flush(PATIENCE):
             raise SystemExit("the broker does not take the events")
 
-    def read(self, table: str, rows: int) -> Iterator[tuple[dict[str, Any], int]]:
-        """Yields the rows of an output topic with the times at which the broker stored them. Fails unless there are so many."""
-        consumer = Consumer(client(self.broker) | {"group.id": "check", "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})
-        partition = TopicPartition(f"{self.prefix}-{table}", 0, 0)
-        consumer.assign([partition])
-        read, deadline = 0, time.monotonic() + PATIENCE
-        while read < rows and time.monotonic() < deadline:
-            for message in consumer.consume(min(10_000, rows - read), 1):
-                if message.error():
-                    raise SystemExit(f"reading {table}: {message.error()}")
-                read, deadline = read + 1, time.monotonic() + PATIENCE
-                yield json.loads(message.value()), message.timestamp()[1]
-        written = consumer.get_watermark_offsets(partition)[1]
-        consumer.close()
-        if written != rows:
-            raise SystemExit(f"{table} has {written} rows instead of {rows}")
+    def consumer(self) -> Any:
+        settings = {"group.id": "check", "enable.auto.commit": False, "fetch.queue.backoff.ms": 10, "enable.partition.eof": True}
+        return Consumer(client(self.broker) | settings | {"isolation.level": "read_committed"})
+
+    def await_output(self) -> None:
+        """Writes a few events until the job has written a row."""
+        with contextlib.closing(self.consumer()) as consumer:
+            consumer.assign([TopicPartition(f"{self.prefix}-clean", 0, 0)])
+            for _ in range(3 * PATIENCE):
+                self.run(100, 1)
+                if any(not message.error() for message in consumer.consume(10, 0)):
+                    return
+        raise SystemExit(f"the job {self.job.name} writes nothing")
+
+    def read(self, table: str, complete: Callable[[], bool]) -> Iterator[tuple[dict[str, Any], int]]:
+        """Yields the decoded messages of an output topic, until complete() holds at its end."""
+        with contextlib.closing(self.consumer()) as consumer:
+            consumer.assign([TopicPartition(f"{self.prefix}-{table}", 0, 0)])
+            deadline = time.monotonic() + PATIENCE
+            while time.monotonic() < deadline:
+                at_end = False
+                for message in consumer.consume(10_000, 0.2):
+                    at_end, deadline = bool(message.error()), time.monotonic() + PATIENCE
+                    if not at_end:
+                        yield self.decode(message)
+                    elif message.error().code() != KafkaError._PARTITION_EOF:
+                        raise SystemExit(f"reading {table}: {message.error()}")
+                if at_end and complete():
+                    return
+        raise SystemExit(f"{table} of the job {self.job.name} does not have the expected rows")
 
     def check(self) -> list[tuple[int, int]]:
         """Compares an engine's output with the input. Returns when each event was written, and its latency, in milliseconds."""
         missing = {event: ms for event, ms in self.sent.items() if fields(event)[3] >= self.job.least_cents}
         latencies = []
-        for row, stored in self.read("clean", len(missing)):
+        for row, stored in self.read("clean", lambda: not missing):
             event = int(row["id"], 16)
             key, account, url, cents = fields(event)
             if event not in missing or row != {"id": key, "account": account, "url": url.lower(), "cents": cents}:
@@ -126,7 +156,7 @@ class Feed:
             sent = missing.pop(event)
             latencies.append((sent, stored - sent))
         sums = dict(self.sums) if self.job.sums else {}
-        for row, _ in self.read("sums", len(sums)):
+        for row, _ in self.read("sums", lambda: not sums):
             since = datetime.datetime.fromisoformat(row["since"] + "+00:00")
             if sums.pop((row["account"], int(since.timestamp()) * 1000), None) != row["cents"]:
                 raise SystemExit(f"sums has a wrong or repeated row: {row}")

@@ -63,6 +63,9 @@ func repository(t *testing.T) string {
 	err := os.MkdirAll(filepath.Join(root, resultsDir), 0o755)
 	texts := map[string]string{resultsFile: "{}", pages[1]: "before\n<!-- table: t -->\nstale\n<!-- end -->\nafter\n"}
 	for _, name := range append([]string{resultsFile}, pages...) {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755); err != nil {
+			t.Fatal(err)
+		}
 		err = errors.Join(err, os.WriteFile(filepath.Join(root, name), []byte(texts[name]), 0o644))
 	}
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 // pages are the files with generated blocks.
 var pages = []string{
 	"README.md", "bench/README.md", "bench/nexmark.md", "bench/engine.md", "bench/state.md", "bench/connectors.md", "bench/libraries.md",
+	"docs/operate/sizing.md",
 }
 
 // block matches a generated part of a page. Its first line is one of:
@@ -24,7 +25,8 @@ var pages = []string{
 //	<!-- table: NAME -->        a table, and the runs that its figures come from
 //	<!-- curves: NAME -->       the same as line charts
 //	<!-- headline: README -->   the headline figures
-var block = regexp.MustCompile(`(?ms)^(<!-- (table|curves|headline): (\S+) -->)\n.*?^<!-- end -->$`)
+//	<!-- sizing: NAME -->       a part of the manual's page on sizing: see sizing.go
+var block = regexp.MustCompile(`(?ms)^(<!-- (table|curves|headline|sizing): (\S+) -->)\n.*?^<!-- end -->$`)
 
 // headline is the README's table. {TABLE; ROW; COLUMN} is a median, and {TABLE; ROW; COLUMN; range} has its range too.
 const headline = `| | Weir | Flink |
@@ -113,6 +115,8 @@ func (g *generator) block(kind, name string) string {
 	switch {
 	case kind == "headline":
 		return placeholder.ReplaceAllStringFunc(headline, g.quote)
+	case kind == "sizing":
+		return g.sizing(name, figures)
 	case len(figures) == 0:
 		return g.failf("%s has no table %q", resultsFile, name)
 	case kind == "curves":
