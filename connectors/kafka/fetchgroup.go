@@ -33,6 +33,7 @@ type fetchGroup struct {
 	done   chan struct{}
 }
 
+// claim is zero after its reader has left, so that the subtask can be collected.
 type claim struct {
 	fetcher *fetcher
 	lane    *lane
@@ -105,6 +106,9 @@ func (g *fetchGroup) adopt(f *fetcher, lanes []*lane) error {
 // positions returns the shared lanes, and the offsets after their queued messages. The caller holds mu, so they get no more.
 func (g *fetchGroup) positions() (lanes []*lane, offsets map[string]map[int32]kgo.Offset) {
 	for _, c := range g.claims {
+		if c.lane == nil {
+			continue
+		}
 		c.fetcher.mu.Lock()
 		if l := c.lane; l.shared {
 			l.begin, lanes = max(l.begin, l.fetched), append(lanes, l)
@@ -127,6 +131,7 @@ func (g *fetchGroup) run() {
 			for _, f := range woken {
 				f.ctx.Wake()
 			}
+			clear(woken)
 		}
 	})
 	if err == nil {
@@ -147,8 +152,8 @@ func (g *fetchGroup) deliver(fetches kgo.Fetches, woken []*fetcher) []*fetcher {
 	for _, fetch := range fetches {
 		for _, t := range fetch.Topics {
 			for _, p := range t.Partitions {
-				c, ok := g.claims[partition{t.Topic, p.Partition}]
-				if !ok {
+				c := g.claims[partition{t.Topic, p.Partition}]
+				if c.lane == nil {
 					continue
 				}
 				evicted = append(evicted, c.fetcher.deliverShared(c.lane, t.TopicID, p)...)
@@ -202,6 +207,11 @@ func (g *fetchGroup) dismiss(f *fetcher) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.members = slices.DeleteFunc(g.members, func(m *fetcher) bool { return m == f })
+	for p, c := range g.claims {
+		if c.fetcher == f {
+			g.claims[p] = claim{}
+		}
+	}
 	return len(g.members) == 0
 }
 

@@ -29,22 +29,21 @@ var fetchGroups = struct {
 	all map[fetchGroupKey]*fetchGroup
 }{all: map[fetchGroupKey]*fetchGroup{}}
 
-// fetchGroupKey is equal for the readers of one attempt whose clients have the same settings.
+// fetchGroupKey is equal for the readers of one job whose clients have the same settings. Their attempts differ by failover region.
 type fetchGroupKey struct {
 	job                     flow.JobID
-	attempt                 flow.Attempt
 	brokers, clientID, user string
 	properties              propertiesDigest
 	uid                     string // of the source, if its credentials cannot be compared
 	uncommitted             bool
 	period                  time.Duration
-	ordinal                 int // separates sources that read the same partition
+	ordinal                 int // separates sources, or attempts, that read the same partition
 }
 
 func (f *fetcher) groupKey() fetchGroupKey {
 	c := f.cluster
 	key := fetchGroupKey{
-		job: f.ctx.Job, attempt: f.ctx.Attempt, brokers: strings.Join(c.Brokers, ","), clientID: c.ClientID,
+		job: f.ctx.Job, brokers: strings.Join(c.Brokers, ","), clientID: c.ClientID,
 		properties: c.tuning.digest, uncommitted: f.uncommitted, period: f.pacer.waves.Period,
 	}
 	if c.SASL != nil {

@@ -56,7 +56,8 @@ func newReadersRig(t *testing.T, partitions ...int32) *readersRig {
 	waves := connectors.Waves{Period: time.Millisecond, At: func(_ flow.Time, f func()) { r.AfterFunc(time.Millisecond, f) }}
 	for _, n := range partitions {
 		f := newFetcher(c, false, connectors.ReaderContext{
-			Job: flow.JobID(t.Name()), Log: slog.Default(), Clock: r, Wake: func() {}, Pace: func() connectors.Waves { return waves },
+			Attempt: flow.Attempt(n), // as in a job without exchanges
+			Job:     flow.JobID(t.Name()), Log: slog.Default(), Clock: r, Wake: func() {}, Pace: func() connectors.Waves { return waves },
 		})
 		t.Cleanup(f.close)
 		r.readers = append(r.readers, &rigReader{fetcher: f, lane: f.open(partition{"in", n}, 0, topicID{})})

@@ -34,10 +34,9 @@ var writerGroups = struct {
 	all map[writerGroupKey]*writerGroup
 }{all: map[writerGroupKey]*writerGroup{}}
 
-// writerGroupKey names one attempt of a sink. It has the destination, because one operator may wrap several sinks.
+// writerGroupKey names a sink, in all failover regions. It has the destination, because one operator may wrap several sinks.
 type writerGroupKey struct {
 	job                                flow.JobID
-	attempt                            flow.Attempt
 	run, uid, brokers, clientID, topic string
 }
 
@@ -68,7 +67,7 @@ func joinWriters(c *Cluster, topic string, ctx *connectors.WriterContext, own *o
 	if ctx.Parallelism < 2 || ctx.Run == "" || ctx.Clock == nil || topic == "" || own.client.OptValue(kgo.RequiredAcks) == kgo.NoAck() {
 		return nil
 	}
-	key := writerGroupKey{ctx.Job, ctx.Attempt, ctx.Run, ctx.UID, strings.Join(c.Brokers, ","), c.ClientID, topic}
+	key := writerGroupKey{ctx.Job, ctx.Run, ctx.UID, strings.Join(c.Brokers, ","), c.ClientID, topic}
 	writerGroups.Lock()
 	defer writerGroups.Unlock()
 	g := writerGroups.all[key]
@@ -137,7 +136,7 @@ func (s *sharing) leave(abandons bool) {
 	writerGroups.Lock()
 	s.group.members--
 	first, last := s.group.first, s.group.members == 0
-	if last {
+	if (last || abandons) && writerGroups.all[s.key] == s.group { // later writers form a new group
 		delete(writerGroups.all, s.key)
 	}
 	writerGroups.Unlock()

@@ -42,6 +42,7 @@ func newSharingRig(t *testing.T, change func(*Cluster, *connectors.WriterContext
 		c := Cluster{Brokers: []string{b.Address()}}
 		c.tuning.writing = []kgo.Opt{kgo.ProducerLinger(maxLinger)}
 		ctx := connectors.WriterContext{Run: t.Name(), Subtask: i, Parallelism: len(r.writers), Clock: r.clock}
+		ctx.Attempt = flow.Attempt(i) // as in a job without exchanges
 		if change != nil {
 			change(&c, &ctx)
 		}
@@ -142,7 +143,7 @@ func TestWritersShareAClientWhileTheyAreCalm(t *testing.T) {
 }
 
 func TestWritersThatCannotShare(t *testing.T) {
-	newSharingRig(t, func(_ *Cluster, w *connectors.WriterContext) { w.Attempt = flow.Attempt(w.Subtask) }).wantClients(3)
+	newSharingRig(t, func(_ *Cluster, w *connectors.WriterContext) { w.Run += fmt.Sprint(w.Subtask) }).wantClients(3)
 	newSharingRig(t, func(_ *Cluster, w *connectors.WriterContext) { w.UID = fmt.Sprint(w.Subtask) }).wantClients(3)
 	newSharingRig(t, func(c *Cluster, _ *connectors.WriterContext) { _ = acks(&c.tuning, "0") }).wantClients(3) // the value is valid
 }

@@ -60,12 +60,10 @@ func TestPagesAreCurrent(t *testing.T) {
 // repository makes a directory with empty results, and with a page that shows the table "t".
 func repository(t *testing.T) string {
 	root := t.TempDir()
-	err := os.MkdirAll(filepath.Join(root, resultsDir), 0o755)
+	var err error
 	texts := map[string]string{resultsFile: "{}", pages[1]: "before\n<!-- table: t -->\nstale\n<!-- end -->\nafter\n"}
 	for _, name := range append([]string{resultsFile}, pages...) {
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
 		err = errors.Join(err, os.WriteFile(filepath.Join(root, name), []byte(texts[name]), 0o644))
 	}
 	if err != nil {
