@@ -177,7 +177,7 @@ func (f *fetcher) deliverShared(l *lane, id topicID, p kgo.FetchPartition) (evic
 	switch {
 	case !l.shared:
 		return nil
-	case p.Err != nil && (errors.As(p.Err, new(*kgo.ErrDataLoss)) || errors.Is(p.Err, kerr.UnknownTopicID)): // another client may not notice it
+	case p.Err != nil && (errors.As(p.Err, new(*kgo.ErrDataLoss)) || errors.Is(p.Err, kerr.UnknownTopicID)): // another client may miss it
 		l.troubled, l.err = true, p.Err
 	case p.Err != nil || f.identify(l, id) != nil:
 		l.troubled = true
