@@ -72,7 +72,8 @@ func (b *batch) compacted() [][]row {
 	for i, r := range b.rows {
 		last[r.key] = i
 	}
-	var sets, deletes []row
+	var deletes []row
+	sets := make([]row, 0, len(last))
 	for i, r := range b.rows {
 		switch {
 		case last[r.key] != i:
@@ -150,6 +151,9 @@ func (b *batch) commit(ctx context.Context, db *sql.DB, begin func(tx *sql.Conn)
 
 // keyText is equal for values that the driver sends alike, wherever they point to and whatever their zone is.
 func keyText(v any) string {
+	if n, ok := v.(int64); ok {
+		return "int64 " + strconv.FormatInt(n, 10)
+	}
 	// A type that only the driver knows is printed as it is.
 	if plain, err := driver.DefaultParameterConverter.ConvertValue(v); err == nil {
 		v = plain
@@ -179,7 +183,9 @@ func statementRows(rows []row, width int) int {
 // upsert is a statement that writes rows, in place of those with the same key.
 func (t *table) upsert(rows []row) (string, []any) {
 	var s strings.Builder
-	var args []any
+	const placeBytes = len("$12345, ")
+	args := make([]any, 0, len(rows)*len(t.columns))
+	s.Grow(cap(args) * placeBytes)
 	fmt.Fprintf(&s, "INSERT INTO %s (%s) ", t.syntax.quote(t.name), t.syntax.names(t.columns))
 	if t.overriding {
 		s.WriteString("OVERRIDING SYSTEM VALUE ")

@@ -42,6 +42,7 @@ type messageTable struct {
 	*replica.Shown
 	row, key formats.Encoder
 	targets  []messageTarget
+	scratch  []byte // so that each text is allocated once, at its final size
 	old      change // of the update whose new row comes next, which is in another batch if the old one spares a target
 }
 
@@ -194,9 +195,11 @@ func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
 // encode returns a row as the value after of a change.
 func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) {
 	c.op = b.Op(int(row))
-	if c.after, err = t.row(nil, b, int(row)); err != nil {
+	t.scratch, err = t.row(t.scratch[:0], b, int(row))
+	if err != nil {
 		return c, err
 	}
+	c.after = bytes.Clone(t.scratch)
 	key := column.Batch{N: 1, Columns: make([]column.Column, 1+len(t.Key))}
 	for i, at := range t.Key {
 		key.Columns[1+i].Gather(t.Columns[at].Type.Physical(), 0, &b.Columns[at], []int32{row})
@@ -204,7 +207,8 @@ func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) 
 	c.keys = make([][]byte, len(t.targets))
 	for i := 0; i < len(t.targets) && err == nil; i++ {
 		key.Columns[0] = t.targets[i].id
-		c.keys[i], err = t.key(nil, &key, 0)
+		t.scratch, err = t.key(t.scratch[:0], &key, 0)
+		c.keys[i] = bytes.Clone(t.scratch)
 	}
 	return c, err
 }
@@ -214,6 +218,7 @@ func (t *messageTable) changesOf(rows *column.Batch, spared []replica.Name) (all
 	if err != nil {
 		return nil, err
 	}
+	all = make([]change, 0, b.RowCount())
 	for _, i := range b.Selected() {
 		c, err := t.encode(&b, i)
 		c.spared = spared
@@ -240,39 +245,40 @@ var (
 	canalOps    = map[operators.Op]string{operators.Insert: "INSERT", operators.UpdateAfter: "UPDATE", operators.Delete: "DELETE"}
 )
 
-// envelope returns the value of a message up to the names of its table. A row may be nil.
-func (s *kafkaSink) envelope(c change) []byte {
-	op, before, after := c.op, c.before, c.after
-	if s.canal && op == operators.Delete {
-		before, after = nil, before
+// appendEnvelope appends the value of a message up to the names of its table.
+func (s *kafkaSink) appendEnvelope(to []byte, c change) []byte {
+	members, op := [3]string{`{"before":`, `,"after":`, `,"op":"`}, debeziumOps[c.op]
+	if s.canal {
+		members, op = [3]string{`{"old":`, `,"data":`, `,"type":"`}, canalOps[c.op]
+	} else if c.read && c.op == operators.Insert {
+		op = "r"
 	}
-	rows := [2]string{"null", "null"}
-	for i, row := range [][]byte{before, after} {
-		if row != nil && s.canal {
-			rows[i] = "[" + string(row) + "]"
-		} else if row != nil {
-			rows[i] = string(row)
+	if s.canal && c.op == operators.Delete {
+		c.before, c.after = nil, c.before
+	}
+	for i, row := range [2][]byte{c.before, c.after} {
+		to = append(to, members[i]...)
+		switch {
+		case row == nil:
+			to = append(to, "null"...)
+		case s.canal:
+			to = append(append(append(to, '['), row...), ']')
+		default:
+			to = append(to, row...)
 		}
 	}
-	if s.canal {
-		return fmt.Appendf(nil, `{"old":%s,"data":%s,"type":"%s"`, rows[0], rows[1], canalOps[op])
-	}
-	letter := debeziumOps[op]
-	if c.read && op == operators.Insert {
-		letter = "r"
-	}
-	return fmt.Appendf(nil, `{"before":%s,"after":%s,"op":"%s"`, rows[0], rows[1], letter)
+	return append(append(append(to, members[2]...), op...), '"')
 }
 
 // send writes a change to each target. origin is the result of appendOrigin, or nil.
 func (w *messageWriter) send(t *messageTable, c change, origin []byte) error {
-	value := w.sink.envelope(c)
+	t.scratch = w.sink.appendEnvelope(t.scratch[:0], c)
 	for i, to := range t.targets {
 		if slices.Contains(c.spared, t.Targets[i]) {
 			continue
 		}
 		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers, Key: c.keys[i]}
-		m.Value = slices.Concat([]byte(to.valueStart), value, []byte(to.valueEnd), origin)
+		m.Value = slices.Concat([]byte(to.valueStart), t.scratch, []byte(to.valueEnd), origin)
 		if w.sink.hashesKeys {
 			m.Partition = -1
 		}
