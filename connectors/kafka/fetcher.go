@@ -53,9 +53,6 @@ type fetcher struct {
 
 	ignoreTopicID bool
 
-	group    *fetchGroup // nil until the reader has been calm
-	reviewed int64       // the start of the current calmFetchTime, in Clock.Nanos
-
 	// mu guards what is below, and the queues of the lanes.
 	mu sync.Mutex
 	// room says that less is waiting; it is used with mu.
@@ -66,9 +63,6 @@ type fetcher struct {
 	closed  bool
 	asking  bool  // somebody asks where the partitions end
 	asked   int64 // when that was done last, by the clock of contact; 0 for never
-
-	recentBytes int     // fetched in the current calmFetchTime
-	evicted     []*lane // by the group, and not yet known to the reader's own client
 }
 
 // lane is what waits of one partition.
@@ -85,9 +79,6 @@ type lane struct {
 	// behind says that the broker had more messages than its last response, which ended before fetched.
 	behind  bool
 	fetched int64
-
-	shared   bool // the group's client fetches for it
-	troubled bool // it has had an error, so its reader does not share again
 
 	paused bool // the client fetches nothing; the subtask's
 
@@ -115,50 +106,20 @@ func (f *fetcher) open(p partition, offset int64, id topicID) *lane {
 	return l
 }
 
-// offsetsOf returns where a client begins with lanes.
-func offsetsOf(lanes []*lane) map[string]map[int32]kgo.Offset {
+// begin tells the client of new partitions.
+func (f *fetcher) begin() error {
 	offsets := map[string]map[int32]kgo.Offset{}
-	for _, l := range lanes {
+	for _, l := range f.fresh {
 		if offsets[l.part.topic] == nil {
 			offsets[l.part.topic] = map[int32]kgo.Offset{}
 		}
 		offsets[l.part.topic][l.part.n] = kgo.NewOffset().At(l.begin)
 	}
-	return offsets
-}
-
-func partitionsOf(lanes []*lane) map[string][]int32 {
-	partitions := map[string][]int32{}
-	for _, l := range lanes {
-		partitions[l.part.topic] = append(partitions[l.part.topic], l.part.n)
-	}
-	return partitions
-}
-
-// begin tells the client of new partitions.
-func (f *fetcher) begin() error {
-	offsets := offsetsOf(f.fresh)
 	f.fresh = nil
-	if f.group != nil { // a client without partitions does not notice that the brokers are back
-		f.contact.reset()
-	}
 	if f.client != nil {
 		f.client.AddConsumePartitions(offsets)
 		return nil
 	}
-	client, err := f.connect(offsets, f.contact, f.pacer)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	f.client, f.stop, f.done = client, cancel, make(chan struct{})
-	// Ended by close.
-	go f.guard(func() { f.run(ctx) })
-	return nil
-}
-
-// connect makes a client with the reader's settings. p may be nil.
-func (f *fetcher) connect(offsets map[string]map[int32]kgo.Offset, c *contact, p *pacer) (*kgo.Client, error) {
 	isolation := kgo.ReadCommitted()
 	if f.uncommitted {
 		isolation = kgo.ReadUncommitted()
@@ -169,10 +130,18 @@ func (f *fetcher) connect(offsets map[string]map[int32]kgo.Offset, c *contact, p
 	}
 	opts := []kgo.Opt{
 		kgo.ConsumePartitions(offsets), kgo.FetchMaxWait(wait), kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxBytes(maxWaiting), kgo.MetadataMinAge(knownFor), kgo.WithHooks(c),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxBytes(maxWaiting), kgo.MetadataMinAge(knownFor), kgo.WithHooks(f.contact),
 		kgo.WithPools(new(recordPool)),
 	}
-	return f.cluster.pacedClient(f.ctx.Log, p, append(opts, f.cluster.tuning.reading...)...)
+	client, err := f.cluster.pacedClient(f.ctx.Log, f.pacer, append(opts, f.cluster.tuning.reading...)...)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	f.client, f.stop, f.done = client, cancel, make(chan struct{})
+	// Ended by close.
+	go f.guard(func() { f.run(ctx) })
+	return nil
 }
 
 // guard runs a goroutine of the fetcher. Its panic becomes the error of take. work must not hold mu when it panics.
@@ -182,16 +151,11 @@ func (f *fetcher) guard(work func()) {
 		return nil
 	})
 	if err != nil {
-		f.fail(err)
+		f.mu.Lock()
+		f.broken = err
+		f.mu.Unlock()
+		f.ctx.Wake()
 	}
-}
-
-// fail makes err the error of take.
-func (f *fetcher) fail(err error) {
-	f.mu.Lock()
-	f.broken = err
-	f.mu.Unlock()
-	f.ctx.Wake()
 }
 
 func (f *fetcher) run(ctx context.Context) {
@@ -223,14 +187,14 @@ func (f *fetcher) deliver(fetches kgo.Fetches) (recreated map[*lane]*recreatedEr
 		for _, t := range fetch.Topics {
 			for _, p := range t.Partitions {
 				l := f.lanes[partition{t.Topic, p.Partition}]
-				if l == nil || l.shared {
+				if l == nil {
 					continue
 				}
 				if err := f.identify(l, t.TopicID); err != nil {
 					if recreated == nil {
 						recreated = map[*lane]*recreatedError{}
 					}
-					recreated[l], l.troubled = err, true
+					recreated[l] = err
 					continue
 				}
 				l.take(p, f.uncommitted)
@@ -238,14 +202,14 @@ func (f *fetcher) deliver(fetches kgo.Fetches) (recreated map[*lane]*recreatedEr
 			}
 		}
 	}
-	f.pacer.setUrgent(f.closed || f.behind(false))
+	f.pacer.setUrgent(f.closed || f.behind())
 	return recreated
 }
 
-// behind reports whether the brokers have a backlog for any partition of the shared client, or of the other. The caller holds mu.
-func (f *fetcher) behind(shared bool) bool {
+// behind reports whether the brokers have a backlog for any partition. The caller holds mu.
+func (f *fetcher) behind() bool {
 	for _, l := range f.lanes {
-		if l.behind && l.shared == shared {
+		if l.behind {
 			return true
 		}
 	}
@@ -263,7 +227,6 @@ func (f *fetcher) enqueue(l *lane, records []*kgo.Record) {
 	}
 	l.queue = append(l.queue, records)
 	l.size += size
-	f.recentBytes += size + messageBytes*len(records)
 	if !l.held {
 		f.waiting += size
 	}
@@ -272,7 +235,7 @@ func (f *fetcher) enqueue(l *lane, records []*kgo.Record) {
 // take notes what else an answer says.
 func (l *lane) take(p kgo.FetchPartition, uncommitted bool) {
 	if l.err == nil && p.Err != nil && !errors.Is(p.Err, context.Canceled) {
-		l.err, l.troubled = p.Err, true
+		l.err = p.Err
 	}
 	if l.end = p.LastStableOffset; uncommitted || l.end < 0 {
 		l.end = p.HighWatermark
@@ -285,9 +248,6 @@ func (l *lane) take(p kgo.FetchPartition, uncommitted bool) {
 
 // take returns messages that wait, oldest first, and nil if there are none.
 func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
-	if err := f.reviewSharing(); err != nil {
-		return nil, err
-	}
 	if len(f.fresh) > 0 {
 		if err := f.begin(); err != nil {
 			return nil, err
@@ -305,7 +265,7 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 		if l.err != nil {
 			return nil, fmt.Errorf("kafka: %v: %w", l.part, l.err)
 		}
-		return nil, f.contactOf(l).lost(f.cluster.giveUp())
+		return nil, f.contact.lost(f.cluster.giveUp())
 	}
 	records := l.queue[0]
 	l.queue = l.queue[1:]
@@ -318,13 +278,6 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 		f.room.Signal()
 	}
 	return records, nil
-}
-
-// unreachable reports whether no broker has answered the client of a lane for unreachableAfter.
-func (f *fetcher) unreachable(l *lane) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.contactOf(l).lost(unreachableAfter) != nil
 }
 
 // skip returns the offset up to which a partition has nothing to read behind next, as far as is known, and asks anew. A client only
@@ -401,13 +354,10 @@ func (f *fetcher) drop(l *lane) {
 	if !l.held {
 		f.waiting -= l.size
 	}
-	shared := l.shared
-	l.queue, l.size, l.shared = nil, 0, false
+	l.queue, l.size = nil, 0
 	f.room.Signal()
 	f.mu.Unlock()
-	if shared {
-		f.group.remove(l)
-	} else if f.client != nil {
+	if f.client != nil {
 		f.client.RemoveConsumePartitions(map[string][]int32{l.part.topic: {l.part.n}})
 	}
 }
@@ -416,7 +366,6 @@ func (f *fetcher) close() {
 	if f.client == nil {
 		return
 	}
-	f.leaveGroup()
 	f.mu.Lock()
 	f.closed = true
 	f.pacer.setUrgent(true)
@@ -456,20 +405,10 @@ func (c *contact) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.C
 // OnBrokerRead implements kgo.HookBrokerRead.
 func (c *contact) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, _ int, _, _ time.Duration, err error) {
 	if err == nil {
-		c.reset()
+		c.mu.Lock()
+		c.since, c.why = 0, nil
+		c.mu.Unlock()
 	}
-}
-
-func (c *contact) reset() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.since, c.why = 0, nil
-}
-
-func (c *contact) failing() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.since != 0
 }
 
 var errSilent = errors.New("they are reachable, but report no error")

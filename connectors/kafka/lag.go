@@ -16,9 +16,7 @@ const askEnds = 5 * time.Second
 func (f *fetcher) pending(l *lane, s splitState) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !l.shared || l.end < 0 { // the shared client never pauses, so its responses are current
-		f.askEnds()
-	}
+	f.askEnds()
 	if l.end < 0 {
 		return -1
 	}

@@ -63,7 +63,6 @@ func ClusterOf(properties map[string]string) (Cluster, error) {
 			}
 		}
 	}
-	c.tuning.digest, c.tuning.tls, c.tuning.sasl = digestOf(properties), c.TLS, c.SASL
 	return c, nil
 }
 

@@ -216,7 +216,7 @@ func (r *splitReader[T]) Position() []byte { return r.state.encode() }
 func (r *splitReader[T]) progress() connectors.Progress {
 	p := r.read
 	p.Pending = r.reader.fetcher.pending(r.lane, r.state)
-	if r.reader.fetcher.unreachable(r.lane) {
+	if r.reader.fetcher.contact.lost(unreachableAfter) != nil {
 		p.Pending = connectors.Unreachable
 	}
 	return p

@@ -1,8 +1,6 @@
 package kafka
 
 import (
-	"crypto/sha256"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -27,19 +25,6 @@ type tuning struct {
 	codec *kgo.CompressionCodec
 	// ignored are settings without an equal.
 	ignored []string
-	// digest identifies the properties, and tls and sasl are what ClusterOf has made of them.
-	digest propertiesDigest
-	tls    *tls.Config
-	sasl   *SASL
-}
-
-type propertiesDigest [sha256.Size]byte
-
-// digestOf ignores the consumer group, which has no effect on fetches.
-func digestOf(properties map[string]string) propertiesDigest {
-	properties = maps.Clone(properties)
-	delete(properties, "group.id")
-	return sha256.Sum256(fmt.Appendf(nil, "%q", properties)) // with sorted keys
 }
 
 // The limits of franz-go. Kafka's own clients take values beyond them, which become the nearest possible one.

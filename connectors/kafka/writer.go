@@ -229,7 +229,7 @@ func (w *writer[T]) Close() error {
 		cancel()
 	}
 	if w.sharing != nil {
-		w.sharing.leave(w.shares() && w.inFlight())
+		w.sharing.leave(w.shares() && (w.inFlight() || w.out.err() != nil)) // the error may be the client's, and last
 		w.out, w.sharing = w.sharing.own, nil
 	}
 	w.out.client.Close()
