@@ -51,7 +51,10 @@ func (d *DB) Names(columns ...string) string { return d.syntax.names(columns) }
 func (d *DB) Place(n int) string { return d.syntax.holder(n) }
 
 // IsMySQL reports whether the server is MySQL or MariaDB.
-func (d *DB) IsMySQL() bool { return d.server.endpoint().IsMySQL() }
+func (d *DB) IsMySQL() bool {
+	_, is := d.syntax.dialect.(mysqlDialect)
+	return is
+}
 
 // Again retries work while its errors are temporary, for up to Server.GiveUp. Other errors are permanent. what
 // describes the work in the error.

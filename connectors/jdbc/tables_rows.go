@@ -12,10 +12,10 @@ import (
 
 // argument converts a value of a pipeline for the driver.
 func (s *store) argument(f *types.Field, v types.Value) (any, error) {
-	t := f.Type
-	if v == nil {
-		return nil, nil
+	if v == nil || f.Type.Kind == types.Varchar || f.Type.IsWhole() {
+		return v, nil
 	}
+	t := f.Type
 	x, isFloat := v.(float64)
 	switch infinite := journal.Infinity(t, v) != 0; {
 	case s.storesText(t):

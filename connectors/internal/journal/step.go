@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -206,8 +207,13 @@ const commitFormat = "journal.commit/1"
 func (c *commit) encode() ([]byte, error) {
 	header, err := json.Marshal(c)
 	encoded := replica.AppendText(replica.AppendText(nil, commitFormat), string(header))
+	size := 0
 	for _, s := range c.Steps {
-		encoded = replica.AppendText(encoded, string(s.body))
+		size += binary.MaxVarintLen64 + len(s.body)
+	}
+	encoded = slices.Grow(encoded, size)
+	for _, s := range c.Steps {
+		encoded = append(binary.AppendUvarint(encoded, uint64(len(s.body))), s.body...)
 	}
 	return encoded, err
 }
