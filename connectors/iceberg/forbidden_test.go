@@ -25,7 +25,8 @@ func TestForbiddenTableInRESTCatalog(t *testing.T) {
 	var forbids atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server.Address})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if forbids.Load() && r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/revoked") || strings.HasSuffix(r.URL.Path, "/hidden") {
+		if forbids.Load() && r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/revoked") ||
+			strings.HasSuffix(r.URL.Path, "/hidden") {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
