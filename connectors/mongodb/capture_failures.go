@@ -33,15 +33,6 @@ const (
 
 var errBlocked = errors.New("the server has not answered a read in time; look for a lock with db.currentOp()")
 
-// stoppedCollection says why the changes of a collection are skipped, and since when, in milliseconds since 1970.
-type stoppedCollection struct {
-	Reason      string `json:"reason"`
-	Since       int64  `json:"since"`
-	NeedsImages bool   `json:"needsImages,omitempty"`
-	// Partial says that only the changes without their images are skipped.
-	Partial bool `json:"partial,omitempty"`
-}
-
 // probe waits until a collection can be read.
 type probe struct {
 	cancel context.CancelFunc
@@ -89,7 +80,7 @@ func (f *captureFollower) snapshotFailed(ctx context.Context, name string, cause
 	}
 	warning := fmt.Sprintf("the snapshot of %s waits, while the other collections continue: %v", name, cause)
 	f.log.Warn(warning)
-	f.state.Postponed = with(f.state.Postponed, name, warning)
+	f.states().postpone(name, warning)
 	f.startProbe(ctx, name)
 	return nil
 }
@@ -107,15 +98,12 @@ func (f *captureFollower) stop(ctx context.Context, name string, cause error) er
 	f.log.Error("a collection is stopped, and is copied again once the cause is removed", "collection", name, "reason", s.Reason)
 	_, later := f.state.Later[name]
 	copied := later || !slices.Contains(f.at.Snapshot, name)
-	if f.keepsVersions(name) && (copied || f.unread(name).From != nil) {
+	if f.keepsVersions(name) && (copied || f.states().unread(name).From != nil) {
 		f.noteGap(name, cause)
 		s.Partial = s.NeedsImages && copied
 	}
 	f.unschedule(name)
-	f.state.Stopped = with(f.state.Stopped, name, s)
-	if !s.Partial {
-		f.state.Copies = without(f.state.Copies, name)
-	}
+	f.states().stop(name, s)
 	if probed {
 		f.startProbe(ctx, name)
 	}
@@ -150,9 +138,8 @@ func (f *captureFollower) resumeStopped() {
 	}
 }
 
-// clearFailure ends the stop or the postponement of a collection.
-func (f *captureFollower) clearFailure(name string) {
-	f.state.Stopped, f.state.Postponed = without(f.state.Stopped, name), without(f.state.Postponed, name)
+// endProbe is called when a collection is no longer stopped or postponed.
+func (f *captureFollower) endProbe(name string) {
 	if p := f.probes[name]; p != nil {
 		p.cancel()
 	}
@@ -189,7 +176,7 @@ func (f *captureFollower) startProbe(ctx context.Context, name string) {
 
 // trialRead returns a function that runs each kind of query of a collection's snapshot. Any goroutine may call that.
 func (f *captureFollower) trialRead(name string) func(context.Context, *mongo.Collection) error {
-	needsImages, readsOptions, rest := f.state.Stopped[name].NeedsImages && f.postImages, f.exact, f.unread(name)
+	needsImages, readsOptions, rest := f.state.Stopped[name].NeedsImages && f.postImages, f.exact, f.states().unread(name)
 	return func(ctx context.Context, c *mongo.Collection) error {
 		if needsImages || readsOptions {
 			enabled, err := f.client.hasImages(ctx, c.Database().Name(), c.Name())

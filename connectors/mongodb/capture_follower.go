@@ -250,7 +250,7 @@ func (f *captureFollower) recopy(r database.Recopy) (taken bool) {
 		captured = append(captured, f.schemas[name].TableName)
 	}
 	tables, group := r.Tables(captured)
-	if slices.ContainsFunc(tables, func(t database.TableName) bool { return f.unread(t.Schema+"."+t.Name).From != nil }) {
+	if slices.ContainsFunc(tables, func(t database.TableName) bool { return f.states().unread(t.Schema+"."+t.Name).From != nil }) {
 		return false
 	}
 	for _, table := range tables {

@@ -61,7 +61,7 @@ func (f *captureFollower) inSnapshot(ctx context.Context, e *event, id bson.RawV
 	}
 	name := e.database + "." + e.collection
 	_, later := f.state.Later[name]
-	switch pending, unread := slices.Contains(f.at.Snapshot, name), f.unread(name); {
+	switch pending, unread := slices.Contains(f.at.Snapshot, name), f.states().unread(name); {
 	case !pending || later:
 	case unread.From == nil: // a table may have the document from before this snapshot
 		return f.config.Log || e.op != Deleted, nil
