@@ -97,4 +97,5 @@ func rewrittenArchive(c *changeCase) {
 	m.restore()
 	m.converges()
 	m.neverSaw("reload")
+	m.awaitWarning("changed while UNLOGGED")
 }

@@ -23,7 +23,15 @@ func (f *Follower) NoteGap(id, place, reason string) {
 	} else if !f.Selections[0].Options.OverwritesTable(t.Definition) {
 		return
 	}
-	warning := fmt.Sprintf("the target of %s %s at %s: %s; this warning ends when you copy the table again", t, effect, place, reason)
+	f.WarnUntilCopied(t, fmt.Sprintf("the target of %s %s at %s: %s", t, effect, place, reason))
+}
+
+// WarnUntilCopied adds a warning about a table to the status, unless it has one.
+func (f *Follower) WarnUntilCopied(t *Table, warning string) {
+	if t.Definition == nil || f.At.Gaps[t.Definition.ID] != "" {
+		return
+	}
+	warning += "; this warning ends when you copy the table again"
 	f.At.Gaps = with(f.At.Gaps, t.Definition.ID, warning)
 	f.Context.Log.Warn(warning)
 }

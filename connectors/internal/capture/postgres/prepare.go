@@ -214,7 +214,7 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 		}
 	}
 	if unlogged {
-		f.warnOfUnlogged(t, "empty the sink, and start the job without its state")
+		f.warnOfUnlogged(t)
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
 		if t.emptied && t.Partitioned {

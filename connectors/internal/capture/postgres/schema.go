@@ -279,7 +279,8 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
 	if reason == "" && f.mayHaveBeenUnlogged(old, t) {
 		if f.Logs() || len(t.key) == 0 || t.Of.Options.OverwritesTable(t.Definition) { // a needless copy could repeat rows, or stop the table
-			f.warnOfUnlogged(t, "copy the table again")
+			f.WarnUntilCopied(old, t.String()+" was rewritten, which is harmless after pg_repack; if it was changed while UNLOGGED, its "+
+				"target lacks those changes")
 		} else {
 			reason = unloggedReason
 		}

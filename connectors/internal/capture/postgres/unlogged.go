@@ -29,7 +29,7 @@ func (f *follower) mayHaveBeenUnlogged(old *capture.Table, t *pgTable) bool {
 	return false
 }
 
-func (f *follower) warnOfUnlogged(t *pgTable, advice string) {
-	f.Context.Log.Warn("a table was rewritten, which is harmless after pg_repack; if it was changed while UNLOGGED, "+advice,
-		"table", t.String())
+func (f *follower) warnOfUnlogged(t *pgTable) {
+	f.Context.Log.Warn("a table was rewritten, which is harmless after pg_repack; if it was changed while UNLOGGED, empty the sink, "+
+		"and start the job without its state", "table", t.String())
 }
