@@ -222,6 +222,8 @@ func TestCorrections(t *testing.T) {
 		"no key": {
 			steps: "u has v text; u + a; u + a; u + b; u reload; u reads a; u reads b; u ends; u - b", want: "a>",
 		},
+		"a delete before the corrections": {steps: "u has v text; u reload; u reads a; u ends; u - a", want: ">a"},
+
 		"no key and no copy":    {steps: "u has v text; u + a; u rewritten", warning: "has no key"},
 		"an unfinished copy":    {steps: "t reload; t reads 1|x", warning: "is stopped"},
 		"a reload in a round":   {steps: "t reload; t ends; all consistent; advance; advance; " + gap, want: "1a>1x 2b> >3c"},
