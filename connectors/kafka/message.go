@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -76,9 +77,13 @@ func (m *Message) set(r *kgo.Record) {
 	}
 }
 
+// writtenRecords are those whose messages have arrived. A record is often larger than its message.
+var writtenRecords = sync.Pool{New: func() any { return new(kgo.Record) }}
+
 // record is what the client writes. The client keeps its slices until the message is out.
 func (m *Message) record() *kgo.Record {
-	r := &kgo.Record{Topic: m.Topic, Partition: m.Partition, Key: m.Key, Value: m.Value}
+	r := writtenRecords.Get().(*kgo.Record)
+	r.Topic, r.Partition, r.Key, r.Value = m.Topic, m.Partition, m.Key, m.Value
 	if m.Time >= 0 {
 		r.Timestamp = m.Time.Std()
 	}

@@ -90,6 +90,7 @@ func (c *Cluster) outbox(log *slog.Logger, failed *atomic.Pointer[error], limits
 // looks is how many messages are written between two looks at how many are under way.
 const looks = 64
 
+// write takes r over.
 func (o *outbox) write(r *kgo.Record) error {
 	if o.put++; o.put%looks == 0 && o.client.BufferedProduceBytes() > maxUnsent {
 		err := o.wait(context.Background(), func(ctx context.Context) bool {
@@ -112,7 +113,10 @@ func (o *outbox) sent(r *kgo.Record, err error) {
 	o.arrived.Add(1)
 	if err != nil {
 		o.refused(r, err)
+		return
 	}
+	*r = kgo.Record{}
+	writtenRecords.Put(r)
 }
 
 // refused is not part of sent, where its error would be allocated for every message.

@@ -265,8 +265,12 @@ type partEncoder struct {
 	from   []int
 	room   []column.Column
 	batch  column.Batch
-	last   int // the bytes of the previous result, from which the next one gets its capacity
+	last   int    // the bytes of the previous result, from which the next one gets its capacity
+	free   []byte // the unused end of the chunk that small results share
 }
+
+// A result of up to smallPart bytes is cut from a chunk. Formats are fastest with room to spare, which the next result then uses.
+const smallPart, partChunk = 512, 8 << 10
 
 func (e *partEncoder) bytes(b *column.Batch, i int) ([]byte, error) {
 	if e.encode == nil {
@@ -274,13 +278,20 @@ func (e *partEncoder) bytes(b *column.Batch, i int) ([]byte, error) {
 	}
 	e.batch = *b
 	Narrow(&e.batch, e.from, e.room)
-	const slack = 16 // bytes
-	out, err := e.encode(make([]byte, 0, e.last+e.last/8+slack), &e.batch, i)
-	e.last = len(out)
+	if e.last > smallPart {
+		e.free = make([]byte, 0, e.last+e.last/8)
+	} else if cap(e.free) < 2*e.last+smallPart/4 {
+		e.free = make([]byte, 0, partChunk)
+	}
+	out, err := e.encode(e.free, &e.batch, i)
+	e.last, e.free = len(out), out[len(out):]
+	if e.last > smallPart { // it must not stay in memory
+		e.free = nil
+	}
 	if len(out) == 0 && err == nil { // the format decides between nil, which is a tombstone, and an empty value
 		return e.encode(nil, &e.batch, i)
 	}
-	return out, err
+	return slices.Clip(out), err
 }
 
 // Encoder makes an encoder of the columns that an INSERT writes. Its keys have the bytes that Flink writes.
