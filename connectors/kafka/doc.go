@@ -36,8 +36,8 @@
 // sinks, read sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, committer_siblings.go,
 // timeout.go, transaction.go and listing.go (the requests to the brokers) and abandoned.go (transactions of a dead job). topicid.go
 // detects recreated topics, autocommit.go commits offsets without checkpoints, batchsize.go keeps batches within a
-// topic's limit, and wire.go has the checkpoint formats. sharing.go lets writers share a client. dial.go has
-// the connections.
+// topic's limit, and wire.go has the checkpoint formats. sharing.go lets writers share a client, and fetchsharing.go and
+// fetchgroup.go let readers share requests. dial.go has the connections, and contact.go notices that they fail.
 //
 // The job master calls the enumerator, subtasks call readers and writers, and a helper goroutine of the subtask calls
 // the committer. A reader has one goroutine that waits for messages, which Close stops. The franz-go clients have their

@@ -219,7 +219,7 @@ func (f *fetcher) hold(l *lane, on bool) {
 		return
 	}
 	l.paused = pause
-	if part := map[string][]int32{l.part.topic: {l.part.n}}; pause {
+	if part := l.part.asSet(); pause {
 		f.client.PauseFetchPartitions(part)
 	} else {
 		f.client.ResumeFetchPartitions(part)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kit"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // maxWaiting is how many bytes of messages may wait for their subtask, and in the client before them: a fraction of a second
@@ -63,6 +61,8 @@ type fetcher struct {
 	closed  bool
 	asking  bool  // somebody asks where the partitions end
 	asked   int64 // when that was done last, by the clock of contact; 0 for never
+
+	returned []*loan // have ended, and wait for reclaim
 }
 
 // lane is what waits of one partition.
@@ -79,6 +79,9 @@ type lane struct {
 	// behind says that the broker had more messages than its last response, which ended before fetched.
 	behind  bool
 	fetched int64
+	epoch   int32 // the leader epoch of the last fetched message; negative if there is none
+
+	lending
 
 	paused bool // the client fetches nothing; the subtask's
 
@@ -98,7 +101,7 @@ func newFetcher(c *Cluster, uncommitted bool, ctx connectors.ReaderContext) *fet
 
 // open begins with a partition at the next call of take.
 func (f *fetcher) open(p partition, offset int64, id topicID) *lane {
-	l := &lane{part: p, id: id, begin: offset, end: -1, moved: -1}
+	l := &lane{part: p, id: id, begin: offset, end: -1, moved: -1, epoch: -1}
 	f.mu.Lock()
 	f.lanes[p] = l
 	f.mu.Unlock()
@@ -106,24 +109,21 @@ func (f *fetcher) open(p partition, offset int64, id topicID) *lane {
 	return l
 }
 
-// begin tells the client of new partitions.
+// begin tells the client of new partitions. The caller holds mu.
 func (f *fetcher) begin() error {
 	offsets := map[string]map[int32]kgo.Offset{}
 	for _, l := range f.fresh {
 		if offsets[l.part.topic] == nil {
 			offsets[l.part.topic] = map[int32]kgo.Offset{}
 		}
-		offsets[l.part.topic][l.part.n] = kgo.NewOffset().At(l.begin)
+		offsets[l.part.topic][l.part.n] = kgo.NewOffset().At(l.begin).WithEpoch(l.epoch)
 	}
 	f.fresh = nil
 	if f.client != nil {
 		f.client.AddConsumePartitions(offsets)
 		return nil
 	}
-	isolation := kgo.ReadCommitted()
-	if f.uncommitted {
-		isolation = kgo.ReadUncommitted()
-	}
+	isolation, _ := isolationOf(f.uncommitted)
 	wait := fetchWait
 	if f.drift {
 		wait = fetchWaitDrift
@@ -142,6 +142,14 @@ func (f *fetcher) begin() error {
 	// Ended by close.
 	go f.guard(func() { f.run(ctx) })
 	return nil
+}
+
+// isolationOf returns the isolation level for the client, and its number in requests.
+func isolationOf(uncommitted bool) (kgo.IsolationLevel, int8) {
+	if uncommitted {
+		return kgo.ReadUncommitted(), 0
+	}
+	return kgo.ReadCommitted(), 1
 }
 
 // guard runs a goroutine of the fetcher. Its panic becomes the error of take. work must not hold mu when it panics.
@@ -195,10 +203,11 @@ func (f *fetcher) deliver(fetches kgo.Fetches) (recreated map[*lane]*recreatedEr
 						recreated = map[*lane]*recreatedError{}
 					}
 					recreated[l] = err
+					f.endLoan(l)
 					continue
 				}
 				l.take(p, f.uncommitted)
-				f.enqueue(l, p.Records)
+				f.considerLoan(l, f.enqueue(l, p.Records))
 			}
 		}
 	}
@@ -216,12 +225,11 @@ func (f *fetcher) behind() bool {
 	return false
 }
 
-// enqueue adds messages to a lane. The caller holds mu.
-func (f *fetcher) enqueue(l *lane, records []*kgo.Record) {
+// enqueue adds messages to a lane, and returns their bytes. The caller holds mu.
+func (f *fetcher) enqueue(l *lane, records []*kgo.Record) (size int) {
 	if len(records) == 0 {
-		return
+		return 0
 	}
-	size := 0
 	for _, r := range records {
 		size += len(r.Key) + len(r.Value)
 	}
@@ -230,6 +238,7 @@ func (f *fetcher) enqueue(l *lane, records []*kgo.Record) {
 	if !l.held {
 		f.waiting += size
 	}
+	return size
 }
 
 // take notes what else an answer says.
@@ -241,20 +250,21 @@ func (l *lane) take(p kgo.FetchPartition, uncommitted bool) {
 		l.end = p.HighWatermark
 	}
 	if n := len(p.Records); n > 0 {
-		l.fetched = p.Records[n-1].Offset + 1
+		l.fetched, l.epoch = p.Records[n-1].Offset+1, p.Records[n-1].LeaderEpoch
 	}
 	l.behind = l.end > max(l.fetched, l.begin)
 }
 
 // take returns messages that wait, oldest first, and nil if there are none.
 func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.reclaim()
 	if len(f.fresh) > 0 {
 		if err := f.begin(); err != nil {
 			return nil, err
 		}
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	if f.broken != nil {
 		return nil, fmt.Errorf("kafka: reading %v: %w", l.part, f.broken)
 	}
@@ -322,12 +332,9 @@ func (f *fetcher) probe(p partition, from int64) (int64, error) {
 	if at < 0 {
 		return from, kerr.UnknownTopicOrPartition
 	}
-	isolation := kgo.ReadCommitted()
+	isolation, level := isolationOf(f.uncommitted)
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxBytes, req.SessionEpoch, req.IsolationLevel = maxProbe, -1, 1
-	if f.uncommitted {
-		isolation, req.IsolationLevel = kgo.ReadUncommitted(), 0
-	}
+	req.MaxBytes, req.SessionEpoch, req.IsolationLevel = maxProbe, -1, level
 	ft, fp := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
 	fp.Partition, fp.FetchOffset, fp.PartitionMaxBytes = p.n, from, maxProbe
 	ft.Topic, ft.TopicID, ft.Partitions = p.topic, about.Topics[0].TopicID, append(ft.Partitions, fp)
@@ -350,15 +357,15 @@ func (f *fetcher) probe(p partition, from int64) (int64, error) {
 
 func (f *fetcher) drop(l *lane) {
 	f.mu.Lock()
+	defer f.mu.Unlock()
 	delete(f.lanes, l.part)
 	if !l.held {
 		f.waiting -= l.size
 	}
 	l.queue, l.size = nil, 0
 	f.room.Signal()
-	f.mu.Unlock()
 	if f.client != nil {
-		f.client.RemoveConsumePartitions(map[string][]int32{l.part.topic: {l.part.n}})
+		f.forget(l)
 	}
 }
 
@@ -368,76 +375,13 @@ func (f *fetcher) close() {
 	}
 	f.mu.Lock()
 	f.closed = true
+	for _, l := range f.lanes {
+		f.endLoan(l)
+	}
 	f.pacer.setUrgent(true)
 	f.room.Signal()
 	f.mu.Unlock()
 	f.stop()
 	<-f.done
 	f.client.Close()
-}
-
-// contact knows since when no broker has answered. The client calls its hooks from goroutines of its own.
-type contact struct {
-	clock timeservice.Clock
-	// mu guards what is below.
-	mu    sync.Mutex
-	since int64 // reading of the clock at the first failure after the last answer; 0 for none
-	why   error
-}
-
-func newContact() *contact { return &contact{clock: timeservice.Wall{}} }
-
-func (c *contact) failed(err error) {
-	c.mu.Lock()
-	if c.why = err; c.since == 0 {
-		c.since = max(c.clock.Nanos(), 1)
-	}
-	c.mu.Unlock()
-}
-
-// OnBrokerConnect implements kgo.HookBrokerConnect.
-func (c *contact) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
-	if err != nil && !errors.Is(err, context.Canceled) {
-		c.failed(err)
-	}
-}
-
-// OnBrokerRead implements kgo.HookBrokerRead.
-func (c *contact) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, _ int, _, _ time.Duration, err error) {
-	if err == nil {
-		c.mu.Lock()
-		c.since, c.why = 0, nil
-		c.mu.Unlock()
-	}
-}
-
-var errSilent = errors.New("they are reachable, but report no error")
-
-// reason is what was wrong last, if nothing has been right since.
-func (c *contact) reason() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.why == nil {
-		return errSilent
-	}
-	return c.why
-}
-
-// refused reports whether a broker has turned the client's login down.
-func refused(err error) bool {
-	return errors.Is(err, errKerberos) || errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnsupportedSaslMechanism) ||
-		errors.Is(err, kerr.IllegalSaslState)
-}
-
-// lost is an error when no broker has answered for so long.
-func (c *contact) lost(after time.Duration) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if refused(c.why) {
-		return fmt.Errorf("kafka: the brokers refuse the client: %w", c.why)
-	}
-	if c.since == 0 || time.Duration(c.clock.Nanos()-c.since) < after {
-		return nil
-	}
-	return fmt.Errorf("kafka: no broker has answered for %v: %w", after, c.why)
 }

@@ -16,7 +16,9 @@ const askEnds = 5 * time.Second
 func (f *fetcher) pending(l *lane, s splitState) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.askEnds()
+	if l.loan == nil { // a group never stops fetching, so its responses are current
+		f.askEnds()
+	}
 	if l.end < 0 {
 		return -1
 	}

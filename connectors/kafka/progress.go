@@ -83,8 +83,8 @@ func (f *fetcher) moved(l *lane) (offset int64, ok bool) {
 	if offset = l.moved; offset < 0 {
 		return 0, false
 	}
-	l.moved, l.begin = -1, offset
-	f.client.RemoveConsumePartitions(map[string][]int32{l.part.topic: {l.part.n}})
+	l.moved, l.begin, l.fetched, l.epoch = -1, offset, offset, -1
+	f.forget(l)
 	f.fresh = append(f.fresh, l)
 	return offset, true
 }
