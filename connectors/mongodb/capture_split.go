@@ -33,7 +33,7 @@ func (c *Capture) Reader(ctx connectors.ReaderContext) (connectors.Reader[databa
 		return nil, err
 	}
 	ctx.Log = cmp.Or(ctx.Log, slog.New(slog.DiscardHandler)).With("connector", "mongodb-cdc")
-	r := &captureReader{config: c, ctx: ctx, client: conn}
+	r := &captureReader{config: c, ctx: ctx, client: conn, pacer: newReplyPacer(&ctx)}
 	if ctx.Acknowledge != nil {
 		ctx.Acknowledge(r)
 	}
@@ -44,6 +44,7 @@ type captureReader struct {
 	config *Capture
 	ctx    connectors.ReaderContext
 	client *client
+	pacer  replyPacer
 	// unsaved is set until a completed checkpoint has the start. A restart would otherwise begin later, and miss the deletes of documents
 	// that a sink without transactions has already written.
 	unsaved atomic.Bool
@@ -77,7 +78,7 @@ func (r *captureReader) Open(split connectors.Split) (connectors.SplitReader[dat
 	s.asks = s.state.Fresh && !c.SnapshotOnly && r.ctx.Acknowledge != nil && r.ctx.RequestCheckpoint != nil
 	s.Pages = kit.NewPages[step](&r.ctx, split.ID, c.Server.giveUp())
 	f := &captureFollower{config: c, state: s.state, steps: s.Pages, follower: follower{
-		client: r.client, selected: c.selection(), at: s.state.changesState, log: r.ctx.Log,
+		client: r.client, selected: c.selection(), at: s.state.changesState, log: r.ctx.Log, pacer: r.pacer,
 		fetchSize: cmp.Or(c.FetchSize, DefaultFetchSize), snapshotOnly: c.SnapshotOnly, postImages: c.PostImages, reportsMoves: true,
 		lostAdvice: c.LostAdvice, origins: c.Origins,
 	}}

@@ -203,13 +203,14 @@ func (s *changes[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[Cha
 	if ctx.Log != nil {
 		ctx.Log = ctx.Log.With("connector", "mongodb-cdc") // so marked, local SQL jobs print it
 	}
-	return &changesReader[T]{s, ctx, c}, nil
+	return &changesReader[T]{s, ctx, c, newReplyPacer(&ctx)}, nil
 }
 
 type changesReader[T any] struct {
 	source *changes[T]
 	ctx    connectors.ReaderContext
 	client *client
+	pacer  replyPacer
 }
 
 func (r *changesReader[T]) Close() error { return r.client.close() }
@@ -235,7 +236,7 @@ func (r *changesReader[T]) Open(split connectors.Split) (connectors.SplitReader[
 	}
 	s.Pages = kit.NewPages[event](&r.ctx, split.ID, c.Server.giveUp())
 	f := &follower{
-		client: r.client, selected: selected, at: s.state, deliver: s.Send, log: r.ctx.Log,
+		client: r.client, selected: selected, at: s.state, deliver: s.Send, log: r.ctx.Log, pacer: r.pacer,
 		fetchSize: c.FetchSize, snapshotOnly: c.SnapshotOnly, postImages: c.PostImages, ignoreDrops: c.IgnoreDrops,
 	}
 	if s.state.Unmatched && s.state.Token == nil && r.ctx.Log != nil {

@@ -52,6 +52,7 @@ type follower struct {
 	at       changesState                            // after the last page that was sent
 	deliver  func(page []event, pending int64) error // as kit.Pages.Send; it may move at back to an event of the page
 	log      *slog.Logger
+	pacer    replyPacer
 
 	fetchSize                             int
 	snapshotOnly, postImages, ignoreDrops bool
@@ -216,6 +217,7 @@ func (f *follower) follow(ctx context.Context) (err error) {
 		if err != nil || stream.ID() == 0 {
 			return err
 		}
+		f.pacer.await(ctx, f.fetchSize)
 	}
 }
 
@@ -226,6 +228,7 @@ func (f *follower) readReply(ctx context.Context, stream *mongo.ChangeStream, co
 			page = make([]event, 0, stream.RemainingBatchLength()+2)
 		}
 		change := stream.Current
+		f.pacer.count(change)
 		if f.preImages {
 			change, err = parts.join(change)
 		}

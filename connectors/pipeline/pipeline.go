@@ -27,7 +27,11 @@ type Pipeline struct {
 	references []string // to secrets, as the text spells them
 	reloads    []database.Recopy
 	resync     string // the mode of Resync, or empty
+	deferred   bool
 }
+
+// CommitsAtCheckpoints reports whether changes appear in the targets only with checkpoints.
+func (p *Pipeline) CommitsAtCheckpoints() bool { return p.deferred }
 
 // Parse reads and validates a pipeline file, without connecting to anything. name is for errors, which have line numbers.
 func Parse(name, text string) (*Pipeline, error) {
@@ -41,6 +45,8 @@ func Parse(name, text string) (*Pipeline, error) {
 		return nil, err
 	}
 	p.Name, p.Parallelism = d.name, d.parallelism
+	topic, isKafka := d.sink.(*kafkaSink)
+	p.deferred = d.keepsTables() || isKafka && topic.exactlyOnce
 	return p, nil
 }
 

@@ -15,7 +15,7 @@ const queueEvents, queueBytes = 8192, 16 << 20
 
 // While changes come more slowly than it reads them, Capture lets them gather, because waking for each would cost more than decoding it.
 // The subtask waits for GatherTime or gatherEvents after it has emptied the queue, and the follower of PostgreSQL for GatherTime after it
-// has emptied the socket.
+// has emptied the socket. With waves, all sources gather in the queue, and a PacedConn does the waiting at the socket.
 const GatherTime, gatherEvents = 4 * time.Millisecond, 1024
 
 // Item holds the data of an Event, a gap or a new position. The first two may also carry the position that follows them.

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/rawconn"
 )
 
 // A checkpoint waits for the end of a transaction until that has this many rows, or for this long. The time keeps the
@@ -43,6 +44,7 @@ type Reader struct {
 	SnapshotConfig SnapshotConfig
 	Selections     []*Selection
 	Context        connectors.ReaderContext
+	waves          connectors.Waves // see pace.go
 	// Durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
 	Durable atomic.Uint64
 	// unsaved is set from when the first position is known until a completed checkpoint has it.
@@ -63,6 +65,9 @@ type logReader[T any] struct {
 func NewLogReader[T any](ctx connectors.ReaderContext, r *Reader, convert converter[T]) connectors.Reader[T] {
 	ctx.Log = cmp.Or(ctx.Log, slog.New(slog.DiscardHandler)).With("connector", "cdc") // so marked, local SQL jobs print it
 	r.Context = ctx
+	if rawconn.Awaits {
+		r.waves = ctx.PaceInput()
+	}
 	if ctx.Acknowledge != nil {
 		ctx.Acknowledge(r)
 	}
@@ -156,7 +161,7 @@ type changeSplit[T any] struct {
 	record  T
 	records int64
 	tables  *tableProgress // nil except for Capture
-	now     flow.Time      // when the current Poll began; only set for tables
+	now     flow.Time      // when the current Poll began; only set if it gathers
 
 	committed, lag int64 // as in the progress of the last checkpoint
 
@@ -174,7 +179,8 @@ type changeSplit[T any] struct {
 
 func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.Status, flow.Time, error) {
 	s.overdue = s.deadline != 0 && s.Context.Clock.Now() >= s.deadline
-	if s.tables != nil {
+	gathers := s.tables != nil || s.paces()
+	if gathers {
 		s.now = s.Context.Clock.Now()
 	}
 	for reported := false; most > 0; {
@@ -186,7 +192,7 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 		}
 		if s.next == len(s.batch) {
 			var err error
-			gather := s.tables != nil && len(s.batch) > 0
+			gather := gathers && len(s.batch) > 0
 			s.batch, err = s.queue.take(s.batch, gather)
 			s.next = 0
 			if len(s.batch) == 0 && errors.Is(err, errFinished) {

@@ -132,7 +132,7 @@ func (f *follower) session(ctx context.Context) (err error) {
 		return err
 	}
 	defer f.saveCounts()
-	return f.read(ctx, f.here, f.gtids, f.admit)
+	return f.readPaced(ctx, f.here, f.gtids, f.admit, true)
 }
 
 // each calls row with the values of each row of a query, until it returns false. NULL is nil.
@@ -261,9 +261,18 @@ type eventHandler func(context.Context, *replication.BinlogEvent) error
 
 // read passes events to handle until there is an error. It starts after a set of GTIDs, or at a place if that is nil.
 func (f *follower) read(ctx context.Context, from capture.Place, after protocol.GTIDSet, handle eventHandler) error {
+	return f.readPaced(ctx, from, after, handle, false)
+}
+
+// readPaced is read, for which new events may wait until the job's next wave.
+func (f *follower) readPaced(ctx context.Context, from capture.Place, after protocol.GTIDSet, handle eventHandler, paces bool) error {
 	conn, err := (&net.Dialer{Timeout: f.Server.SilenceLimit()}).DialContext(ctx, "tcp", f.config.Addr)
 	if err != nil {
 		return err
+	}
+	paced := f.Pace(conn)
+	if paces && paced != nil {
+		conn = paced
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	syncer := replication.NewBinlogSyncer(f.replica(conn))
@@ -277,6 +286,7 @@ func (f *follower) read(ctx context.Context, from capture.Place, after protocol.
 	} else {
 		stream, err = syncer.StartSync(protocol.Position{Name: from.File, Pos: uint32(from.Offset)})
 	}
+	paced.Start()
 	for err == nil {
 		var e *replication.BinlogEvent
 		if e, err = stream.GetEvent(ctx); err != nil {

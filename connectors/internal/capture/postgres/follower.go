@@ -40,6 +40,8 @@ type follower struct {
 	quiet  time.Duration // how long the replication connection has been waited for since its last message
 	sender uint32        // the server's process of the last replication connection; 0 before the first
 
+	paced *capture.PacedConn // the socket of that connection; nil without waves
+
 	aheadUntil int64 // see lookAhead: when, on the monotonic clock, checkpoints stop waiting; 0 if they do not wait
 
 	replay replay
@@ -86,8 +88,8 @@ func (f *follower) connect(ctx context.Context, replication bool) (*pgconn.PgCon
 	if f.Impatient && !replication {
 		c.RuntimeParams["lock_timeout"], c.RuntimeParams["jit"] = pgImpatience, "off" // see stableCatalog
 	}
-	if replication && f.Selections[0].Options != nil {
-		c.DialFunc = gathering(c.DialFunc)
+	if replication {
+		c.DialFunc = f.gathering(c.DialFunc)
 	}
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, f.Server.SilenceLimit())
 	conn, err := pgconn.ConnectConfig(ctx, c)
@@ -151,6 +153,7 @@ func (f *follower) session(ctx context.Context) (err error) {
 	conn := f.log.Conn()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	f.KeepAlive = f.status
+	f.paced.Start()
 	err = f.write(&pgproto3.Query{String: fmt.Sprintf(`START_REPLICATION SLOT "%s" LOGICAL %s (proto_version '1', publication_names '%s')`,
 		f.Slot, lsnText(f.readUpTo()), strings.ReplaceAll(dbserver.Enclose(`"`, f.Publication), "'", "''"))})
 	for err == nil {

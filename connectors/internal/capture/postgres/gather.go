@@ -20,12 +20,19 @@ type gatheringConn struct {
 	caughtUp       bool
 }
 
-// gathering wraps the connections of dial, below TLS.
-func gathering(dial pgconn.DialFunc) pgconn.DialFunc {
+// gathering wraps the replication connections of dial, below TLS.
+func (f *follower) gathering(dial pgconn.DialFunc) pgconn.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
+		}
+		f.paced = f.Pace(conn)
+		if f.paced != nil {
+			return f.paced, nil
+		}
+		if f.Selections[0].Options == nil {
+			return conn, nil
 		}
 		return &gatheringConn{Conn: conn, buffer: make([]byte, gatherBuffer)}, nil
 	}

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package rawconn
+
+import "net"
+
+// Awaits says whether AwaitBytes waits on this system.
+const Awaits = false
+
+// AwaitBytes returns at once here.
+func AwaitBytes(*net.TCPConn, int) error { return nil }
