@@ -25,6 +25,7 @@ type PipelineFile struct {
 
 type pipelineMethods interface {
 	JSON() string
+	CommitsAtCheckpoints() bool
 	CheckUpgrade(context.Context) (cdcreport.Findings, error)
 	Ignored() []string
 	Leftovers() string

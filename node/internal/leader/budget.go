@@ -6,9 +6,25 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/web"
 )
+
+// latencyBudget is larger for a job whose results wait for checkpoints. Those of a program may not, as its functions may have effects.
+func latencyBudget(set *settings.Settings, s *Submission, name string, graph *jobgraph.JobGraph) (time.Duration, error) {
+	switch {
+	case s.Program != "":
+	case s.Job.Name == registry.SQL:
+		return sqlBudget(set, name, graph)
+	case s.Job.Name == registry.Pipeline:
+		p, err := registry.ParsePipeline(name, s.Params[registry.PipelineDefinition])
+		if err != nil || p.CommitsAtCheckpoints() {
+			return set.BudgetAtCheckpoints(), err
+		}
+	}
+	return set.BufferTimeout.Budget(), nil
+}
 
 // sqlBudget returns the latency budget of a SQL job with the given name.
 func sqlBudget(set *settings.Settings, name string, graph *jobgraph.JobGraph) (time.Duration, error) {

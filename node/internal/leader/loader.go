@@ -135,10 +135,7 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, name string, graph *jo
 	if err != nil {
 		return nil, err
 	}
-	budget := set.BufferTimeout.Budget()
-	if s.Job.Name == registry.SQL && s.Program == "" { // the functions of other jobs may have effects of their own
-		budget, err = sqlBudget(set, name, graph)
-	}
+	budget, err := latencyBudget(set, s, name, graph)
 	if err != nil {
 		return nil, err
 	}
