@@ -14,6 +14,8 @@ const (
 	hugePage = 2 << 20 // bytes
 	// A heap also grows between collections. So passes follow each collection, at intervals that double from firstPass until idleAfter.
 	firstPass = 250 * time.Millisecond
+	// A process that works for less than leastWork in firstPass would spend more on collapsing than huge pages save it.
+	leastWork = firstPass / 3
 	// A collapse stalls the threads that use its memory. The pause after it is collapsePause times as long.
 	collapsePause = 4
 	// The pause after a pass is passPause times as long as its work, up to longestPause.
@@ -25,7 +27,8 @@ type collapser struct {
 	heap func() (from, to uintptr)
 	// collapse converts the huge page at an address, if that pays.
 	collapse  func(address uintptr) error
-	collected chan struct{} // has an element after a collection
+	collected chan struct{}        // has an element after a collection
+	cpuTime   func() time.Duration // of the process so far
 }
 
 // wake never blocks.
@@ -40,8 +43,11 @@ func (c *collapser) wake() {
 func (c *collapser) run() {
 	for range c.collected {
 		for wait := firstPass; wait < idleAfter; wait *= 2 {
+			before := c.cpuTime()
 			time.Sleep(firstPass)
-			time.Sleep(min(passPause*c.pass(), longestPause))
+			if c.cpuTime()-before >= leastWork {
+				time.Sleep(min(passPause*c.pass(), longestPause))
+			}
 			select {
 			case _, open := <-c.collected:
 				if !open {

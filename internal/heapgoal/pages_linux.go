@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -36,12 +37,18 @@ const smallPage = 4 << 10 // bytes; with another size, that of a huge page diffe
 
 // startCollapser returns the function to call after each collection.
 var startCollapser = sync.OnceValue(func() func() {
-	c := &collapser{heap: heapRegion, collapse: collapse, collected: make(chan struct{}, 1)}
+	c := &collapser{heap: heapRegion, collapse: collapse, collected: make(chan struct{}, 1), cpuTime: cpuTime}
 	if takesAdvice() && os.Getpagesize() == smallPage {
 		go c.run() // ends with the process
 	}
 	return c.wake
 })
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // only speed depends on it
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
 
 // collapse is collapser.collapse. Linux refuses it before version 6.1, and where the advice was withdrawn.
 func collapse(address uintptr) error {

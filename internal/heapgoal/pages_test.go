@@ -65,6 +65,7 @@ func TestCollapserRestsUntilTheNextCollection(t *testing.T) {
 				heap:      func() (from, to uintptr) { return 1, floor + 1 },
 				collapse:  func(uintptr) error { calls.Add(1); return answer },
 				collected: make(chan struct{}, 1),
+				cpuTime:   cpuAt(1),
 			}
 			go c.run()
 			defer close(c.collected)
@@ -77,4 +78,24 @@ func TestCollapserRestsUntilTheNextCollection(t *testing.T) {
 			}
 		})
 	}
+}
+
+func cpuAt(cores float64) func() time.Duration {
+	start := time.Now()
+	return func() time.Duration { return time.Duration(cores * float64(time.Since(start))) }
+}
+
+func TestCollapserSparesAMostlyIdleProcess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &collapser{
+			heap:      func() (from, to uintptr) { return 1, floor + 1 },
+			collapse:  func(uintptr) error { t.Error("a page is collapsed"); return syscall.ENOMEM },
+			collected: make(chan struct{}, 1),
+			cpuTime:   cpuAt(0.1),
+		}
+		go c.run()
+		defer close(c.collected)
+		c.wake()
+		wait.Elapse(time.Hour) // far beyond the last pass
+	})
 }
