@@ -69,7 +69,6 @@ type fetcher struct {
 type lane struct {
 	part  partition
 	id    topicID
-	begin int64
 	queue [][]*kgo.Record
 	size  int // bytes in queue
 	err   error
@@ -101,7 +100,7 @@ func newFetcher(c *Cluster, uncommitted bool, ctx connectors.ReaderContext) *fet
 
 // open begins with a partition at the next call of take.
 func (f *fetcher) open(p partition, offset int64, id topicID) *lane {
-	l := &lane{part: p, id: id, begin: offset, end: -1, moved: -1, epoch: -1}
+	l := &lane{part: p, id: id, fetched: offset, end: -1, moved: -1, epoch: -1}
 	f.mu.Lock()
 	f.lanes[p] = l
 	f.mu.Unlock()
@@ -109,15 +108,17 @@ func (f *fetcher) open(p partition, offset int64, id topicID) *lane {
 	return l
 }
 
-// begin tells the client of new partitions. The caller holds mu.
+// begin tells the client of new partitions.
 func (f *fetcher) begin() error {
 	offsets := map[string]map[int32]kgo.Offset{}
+	f.mu.Lock()
 	for _, l := range f.fresh {
 		if offsets[l.part.topic] == nil {
 			offsets[l.part.topic] = map[int32]kgo.Offset{}
 		}
-		offsets[l.part.topic][l.part.n] = kgo.NewOffset().At(l.begin).WithEpoch(l.epoch)
+		offsets[l.part.topic][l.part.n] = kgo.NewOffset().At(l.fetched).WithEpoch(l.epoch)
 	}
+	f.mu.Unlock()
 	f.fresh = nil
 	if f.client != nil {
 		f.client.AddConsumePartitions(offsets)
@@ -252,19 +253,19 @@ func (l *lane) take(p kgo.FetchPartition, uncommitted bool) {
 	if n := len(p.Records); n > 0 {
 		l.fetched, l.epoch = p.Records[n-1].Offset+1, p.Records[n-1].LeaderEpoch
 	}
-	l.behind = l.end > max(l.fetched, l.begin)
+	l.behind = l.end > l.fetched
 }
 
 // take returns messages that wait, oldest first, and nil if there are none.
 func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	f.reclaim()
 	if len(f.fresh) > 0 {
 		if err := f.begin(); err != nil {
 			return nil, err
 		}
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if f.broken != nil {
 		return nil, fmt.Errorf("kafka: reading %v: %w", l.part, f.broken)
 	}
@@ -357,13 +358,14 @@ func (f *fetcher) probe(p partition, from int64) (int64, error) {
 
 func (f *fetcher) drop(l *lane) {
 	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.endLoan(l)
 	delete(f.lanes, l.part)
 	if !l.held {
 		f.waiting -= l.size
 	}
 	l.queue, l.size = nil, 0
 	f.room.Signal()
+	f.mu.Unlock()
 	if f.client != nil {
 		f.forget(l)
 	}

@@ -24,6 +24,8 @@ import (
 const (
 	// A shared response has at most so many bytes for one partition, and for all. A partition with more has a backlog.
 	sharedPartitionBytes, sharedResponseBytes = 1 << 20, 8 << 20
+	// The partitions of a response above maxPinnedBytes get copies, because one waiting message would keep all of it in memory.
+	maxPinnedBytes = 512 << 10
 	// sharedWait is for how long a broker keeps a shared request that finds nothing.
 	sharedWait = time.Second
 )
@@ -172,6 +174,7 @@ func (s *sharedFetch) fetch(ctx context.Context, loans []*loan) (bool, error) {
 			f.ctx.Wake()
 		}
 	}()
+	unpin(resp)
 	answered := 0
 	for _, t := range resp.Topics {
 		for j := range t.Partitions {
@@ -197,6 +200,23 @@ func (s *sharedFetch) fetch(ctx context.Context, loans []*loan) (bool, error) {
 		return false, cmp.Or(kerr.ErrorForCode(resp.ErrorCode), errUnexpectedResponse)
 	}
 	return len(woken) > 0, nil
+}
+
+func unpin(resp *kmsg.FetchResponse) {
+	bytes := 0
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			bytes += len(t.Partitions[i].RecordBatches)
+		}
+	}
+	if bytes <= maxPinnedBytes {
+		return
+	}
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			t.Partitions[i].RecordBatches = slices.Clone(t.Partitions[i].RecordBatches)
+		}
+	}
 }
 
 // request also returns the part of each loan.

@@ -16,11 +16,11 @@ import (
 const (
 	// A partition is lent after calmResponses in a row that have at most calmResponseBytes, and are at most calmGap apart.
 	calmResponses, calmResponseBytes, calmGap = 8, sharedPartitionBytes / 4, 2 * time.Second
-	// After a failure, it needs so many more.
-	failurePenalty = 400
+	// After a failure, and after a backlog or backpressure, it needs so many more.
+	failurePenalty, backlogPenalty = 400, 40
 	// A partition returns after quietAfter without a message, so that its next one does not wait for the waves of other partitions.
 	quietAfter = 10 * time.Second
-	// maxSharedResponses may wait in a lane. One message keeps its whole response in memory, with the messages of other readers.
+	// maxSharedResponses may wait in a lane. Each may keep up to maxPinnedBytes in memory, however few of them are its own.
 	maxSharedResponses = 32
 )
 
@@ -67,6 +67,9 @@ func (f *fetcher) considerLoan(l *lane, bytes int) {
 		return
 	}
 	l.calm = 0
+	if f.behind() { // a return makes the client discard what it has fetched of the other partitions' backlog
+		return
+	}
 	// A message of the current epoch shows that the client has checked the position against this leader's log.
 	leader, epoch, err := f.client.PartitionLeader(l.part.topic, l.part.n)
 	if err == nil && leader >= 0 && (l.epoch == epoch || l.epoch < 0) {
@@ -79,7 +82,7 @@ func (f *fetcher) considerLoan(l *lane, bytes int) {
 func (n *loan) position() int64 {
 	n.fetcher.mu.Lock()
 	defer n.fetcher.mu.Unlock()
-	return max(n.lane.fetched, n.lane.begin)
+	return n.lane.fetched
 }
 
 // deliver takes the group's response for the partition, which ends before the offset next. It reports whether to wake the subtask.
@@ -107,7 +110,10 @@ func (n *loan) deliver(p kgo.FetchPartition, next int64) bool {
 	if len(p.Records) > 0 {
 		l.heardAt = now
 	}
-	if !f.keepsUp(l) || time.Duration(now-l.heardAt) > quietAfter {
+	if !f.keepsUp(l) {
+		l.calm = -backlogPenalty
+		f.endLoan(l)
+	} else if time.Duration(now-l.heardAt) > quietAfter {
 		f.endLoan(l)
 	}
 	return len(p.Records) > 0 || l.loan == nil
@@ -125,55 +131,71 @@ func (f *fetcher) endLoan(l *lane) {
 	l.loan = nil
 }
 
-// reclaim lets the reader's own client continue with the partitions whose loans have ended. The caller is the subtask, and holds mu.
+// returnedLoan has the position at which the reader's own client must continue.
+type returnedLoan struct {
+	*loan
+	at kgo.EpochOffset
+}
+
+// takeReturned omits the lanes that are, or will be, forgotten.
+func (f *fetcher) takeReturned() (all []returnedLoan) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, n := range f.returned {
+		if l := n.lane; l.err == nil && l.moved < 0 && l.idle {
+			all = append(all, returnedLoan{n, kgo.EpochOffset{Epoch: l.epoch, Offset: l.fetched}})
+		}
+	}
+	f.returned = nil
+	if len(all) > 0 {
+		f.pacer.setUrgent(f.closed || f.behind())
+	}
+	return all
+}
+
+// reclaim lets the reader's own client continue with the partitions whose loans have ended. The subtask calls it, and resume and forget,
+// without mu: the client may wait for a broker, and a group that waited for mu would delay other readers.
 func (f *fetcher) reclaim() {
-	if len(f.returned) == 0 {
+	returned := f.takeReturned()
+	if len(returned) == 0 {
 		return
 	}
 	offsets := map[string]map[int32]kgo.EpochOffset{}
-	var healthy []*loan
-	for _, n := range f.returned {
-		l := n.lane
-		if l.err != nil || l.moved >= 0 || !l.idle { // it is, or will be, forgotten
+	for _, n := range returned {
+		p := n.lane.part
+		if offsets[p.topic] == nil {
+			offsets[p.topic] = map[int32]kgo.EpochOffset{}
+		}
+		offsets[p.topic][p.n] = n.at
+	}
+	f.client.SetOffsets(offsets)
+	for _, n := range returned {
+		_, epoch, err := f.client.PartitionLeader(n.lane.part.topic, n.lane.part.n)
+		if err == nil && epoch == n.leaderEpoch {
+			f.resume(n.lane)
 			continue
 		}
-		if offsets[l.part.topic] == nil {
-			offsets[l.part.topic] = map[int32]kgo.EpochOffset{}
-		}
-		offsets[l.part.topic][l.part.n] = kgo.EpochOffset{Epoch: l.epoch, Offset: l.fetched}
-		healthy = append(healthy, n)
-	}
-	f.returned = nil
-	if len(healthy) == 0 {
-		return
-	}
-	f.pacer.setUrgent(f.closed || f.behind())
-	f.client.SetOffsets(offsets)
-	for _, n := range healthy {
-		l := n.lane
-		_, epoch, err := f.client.PartitionLeader(l.part.topic, l.part.n)
-		if err != nil || epoch != n.leaderEpoch { // the client has checked only its old position against the new leader's log
-			f.forget(l)
-			l.begin, f.fresh = l.fetched, append(f.fresh, l)
-		}
-		f.resume(l)
+		// The client has checked only its old position against the new leader's log.
+		f.forget(n.lane)
+		f.fresh = append(f.fresh, n.lane)
 	}
 	// The resumed partitions would wait for the request that their broker keeps for quiet ones. The client abandons that request
 	// whenever an offset is set, even that of a partition that does not exist.
-	f.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{healthy[0].lane.part.topic: {-1: {}}})
+	f.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{returned[0].lane.part.topic: {-1: {}}})
 }
 
-// resume undoes the pause of a loan. The caller holds mu.
+// resume undoes the pause of a loan that has ended.
 func (f *fetcher) resume(l *lane) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if l.idle {
 		l.idle = false
 		f.client.ResumeFetchPartitions(l.part.asSet())
 	}
 }
 
-// forget ends all fetching for a lane. The caller holds mu.
+// forget ends the fetching for a lane that has no loan.
 func (f *fetcher) forget(l *lane) {
-	f.endLoan(l)
 	f.client.RemoveConsumePartitions(l.part.asSet())
 	f.resume(l)
 }

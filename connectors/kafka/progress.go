@@ -79,12 +79,15 @@ func (f *fetcher) relocate(l *lane, to Position) bool {
 // moved takes the answer of relocate, if there is one, and goes on from there.
 func (f *fetcher) moved(l *lane) (offset int64, ok bool) {
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	if offset = l.moved; offset < 0 {
+	offset = l.moved
+	f.mu.Unlock()
+	if offset < 0 {
 		return 0, false
 	}
-	l.moved, l.begin, l.fetched, l.epoch = -1, offset, offset, -1
 	f.forget(l)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	l.moved, l.fetched, l.epoch = -1, offset, -1
 	f.fresh = append(f.fresh, l)
 	return offset, true
 }

@@ -217,7 +217,9 @@ func (f *follower) follow(ctx context.Context) (err error) {
 		if err != nil || stream.ID() == 0 {
 			return err
 		}
-		f.pacer.await(ctx, f.fetchSize)
+		if !f.sharded { // a sharded cluster may send a backlog in small replies
+			f.pacer.await(ctx, f.fetchSize)
+		}
 	}
 }
 

@@ -10,8 +10,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// A reply of backlogBytes, or one that begins with a change of backlogAge, suggests that the server has more. A sharded cluster may send
-// a backlog in small replies.
+// A reply of backlogBytes, or one that begins with a change of backlogAge, suggests that the server has more.
 const backlogBytes, backlogAge = 1 << 20, 3 * time.Second
 
 // replyPacer makes a follower that has caught up ask for changes once in each of the job's waves. The server replies as soon as it has

@@ -3,7 +3,10 @@ package rawconn
 import (
 	"cmp"
 	"net"
-	"syscall"
+	"os"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // Awaits says whether AwaitBytes waits on this system.
@@ -11,7 +14,7 @@ const Awaits = true
 
 // AwaitBytes waits until n bytes can be read, the connection has ended, or its read deadline has come. Fewer bytes do not wake the
 // process, as they would even if it only slept. It may return early, and may miss bytes that were there before the call.
-func AwaitBytes(conn *net.TCPConn, n int) error {
+func AwaitBytes(conn *net.TCPConn, n int32) error {
 	socket, err := conn.SyscallConn()
 	if err != nil {
 		return err
@@ -31,6 +34,12 @@ func AwaitBytes(conn *net.TCPConn, n int) error {
 	return cmp.Or(closed, err, waited)
 }
 
-func setLowWaterMark(fd uintptr, bytes int) error {
-	return syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVLOWAT, bytes)
+// setLowWaterMark makes a raw system call, for the same reason as the reads of a wrapped connection.
+func setLowWaterMark(fd uintptr, bytes int32) error {
+	_, _, errno := unix.RawSyscall6(unix.SYS_SETSOCKOPT, fd, unix.SOL_SOCKET, unix.SO_RCVLOWAT,
+		uintptr(unsafe.Pointer(&bytes)), unsafe.Sizeof(bytes), 0)
+	if errno != 0 {
+		return os.NewSyscallError("setsockopt", errno)
+	}
+	return nil
 }

@@ -8,4 +8,4 @@ import "net"
 const Awaits = false
 
 // AwaitBytes returns at once here.
-func AwaitBytes(*net.TCPConn, int) error { return nil }
+func AwaitBytes(*net.TCPConn, int32) error { return nil }

@@ -278,16 +278,17 @@ func (e *partEncoder) bytes(b *column.Batch, i int) ([]byte, error) {
 	}
 	e.batch = *b
 	Narrow(&e.batch, e.from, e.room)
+	buf := e.free
 	if e.last > smallPart {
-		e.free = make([]byte, 0, e.last+e.last/8)
-	} else if cap(e.free) < 2*e.last+smallPart/4 {
-		e.free = make([]byte, 0, partChunk)
+		buf = make([]byte, 0, e.last+e.last/8)
+	} else if cap(buf) < 2*e.last+smallPart/4 {
+		buf = make([]byte, 0, partChunk)
 	}
-	out, err := e.encode(e.free, &e.batch, i)
-	e.last, e.free = len(out), out[len(out):]
-	if e.last > smallPart { // it must not stay in memory
-		e.free = nil
+	out, err := e.encode(buf, &e.batch, i)
+	if e.last <= smallPart {
+		e.free = buf[min(len(out), cap(buf)):cap(buf)][:0]
 	}
+	e.last = len(out)
 	if len(out) == 0 && err == nil { // the format decides between nil, which is a tombstone, and an empty value
 		return e.encode(nil, &e.batch, i)
 	}

@@ -67,6 +67,7 @@ func NewLogReader[T any](ctx connectors.ReaderContext, r *Reader, convert conver
 	r.Context = ctx
 	if rawconn.Awaits {
 		r.waves = ctx.PaceInput()
+		r.waves.Period = min(r.waves.Period, StatusEvery/2) // a longer wait would look like a silent server
 	}
 	if ctx.Acknowledge != nil {
 		ctx.Acknowledge(r)
