@@ -12,7 +12,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harness"))
 import harness
-from run import Bench, fill, postgres, rows_of, running, until
+from run import Bench, fill, rows_of
+from servers import postgres, running, until
 
 
 def messages_in(broker: str, topic: str) -> int:

@@ -8,7 +8,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import statistics
 import subprocess
 import sys
@@ -23,9 +22,9 @@ import psycopg
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harness"))
 import harness
 import relay
+from servers import PATIENCE, postgres, running, until
 
 HERE = Path(__file__).resolve().parent
-PATIENCE = 600  # seconds
 INTERVAL = 1  # seconds between checkpoints
 TRANSACTION = 100  # rows
 LINK = 10_000_000  # bytes a second of each connection to a distant server
@@ -38,24 +37,6 @@ ROWS = """SELECT i, hashint8(i) & 1048575, hashint8(i + 1) & 16383, 1 + i % 9, (
     CASE WHEN i % 4 > 0 THEN md5(i::text) END, DATE '2025-01-01' + (i % 700)::int, TIMESTAMP '2025-01-01' + i * INTERVAL '1.7 s',
     TIMESTAMPTZ '2025-01-01 00:00+00' + i * INTERVAL '1.700123 s' FROM generate_series(({})::bigint, {}) i"""
 DIGEST = "SELECT count(*), sum(id), sum(price), count(note), sum(length(email)) FROM {}"
-
-
-def until(what: str, done: Callable[[], object], pause: float = 0.05) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not done():
-        if time.monotonic() > deadline:
-            raise TimeoutError(what)
-        time.sleep(pause)
-
-
-@contextlib.contextmanager
-def running(command: list[str], log: Path, user: str | None = None) -> Iterator[subprocess.Popen[bytes]]:
-    with log.open("w") as out, subprocess.Popen(command, stdout=out, stderr=out, user=user, cwd="/") as process:
-        try:
-            yield process
-        finally:
-            process.send_signal(signal.SIGCONT)
-            process.send_signal(signal.SIGINT)
 
 
 def version_of(table: Path) -> int:
@@ -317,22 +298,6 @@ class Bench:
                     raise AssertionError("an idle table was committed")
                 peak = peak_memory(weir.pid)
         self.report.add(f"peak memory with {len(names):,} tables", "Weir", peak, "bytes", most=500e6)
-
-
-@contextlib.contextmanager
-def postgres(log: Path) -> Iterator[int]:
-    """Runs a server, and yields its port."""
-    programs, user = max(Path("/usr/lib/postgresql").glob("*/bin")), "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
-    with socket.create_server(("127.0.0.1", 0)) as s:
-        port = int(s.getsockname()[1])
-    with tempfile.TemporaryDirectory() as data:
-        if user:
-            shutil.chown(data, user)
-        subprocess.check_output([programs / "initdb", "-D", data, "-U", "postgres", "--auth=trust", "--no-sync"], user=user, cwd="/")
-        command = [str(programs / "postgres"), "-D", data, "-k", data, "-h", "127.0.0.1", "-p", str(port), "-F", "-B", "1GB"]
-        with running([*command, "--wal_level=logical", "--wal_sender_timeout=0", "--autovacuum=off"], log, user):
-            until("the server answers", lambda: subprocess.call([programs / "pg_isready", "-qh", "127.0.0.1", "-p", str(port)]) == 0)
-            yield port
 
 
 def main() -> None:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import harness
 from engines import Flink, Settings, script_of
-from feed import CHANGELOGS, PATIENCE, Feed
+from feed import CHANGELOGS, PARTITIONS, PATIENCE, Feed
 
 HERE = Path(__file__).resolve().parent
 PARALLELISM = 4
@@ -83,6 +83,13 @@ def built(program: str) -> str:
 
 
 @contextlib.contextmanager
+def floor(feed: Feed, processes: int) -> Iterator[list[int]]:
+    command = [built("floor"), feed.broker, f"{feed.prefix}-events", f"{feed.prefix}-clean"]
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(process(*command, *map(str, range(i, PARTITIONS, processes))))[0] for i in range(processes)]
+
+
+@contextlib.contextmanager
 def go_job(feed: Feed, budget: int | None) -> Iterator[list[int]]:
     flags = ["-broker", feed.broker, "-prefix", feed.prefix, "-parallelism", str(PARALLELISM)]
     flags += [] if budget is None else ["-buffer-timeout", f"{budget or -1}ms"]
@@ -92,6 +99,7 @@ def go_job(feed: Feed, budget: int | None) -> Iterator[list[int]]:
 
 def flink_jvm(python: str, jars: Path) -> Flink:
     os.environ.setdefault("JVM_ARGS", JVM_ARGS)
+    os.environ["PYTHONPATH"] = str(HERE)  # PyFlink's own process imports functions.py
     return Flink(python, jars)
 
 

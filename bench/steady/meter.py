@@ -21,6 +21,15 @@ def cpu_seconds(pid: int) -> float:
     return time.clock_gettime(~pid << 3 | 2)
 
 
+def family(pid: int) -> list[int]:
+    """Returns a process with its descendants, such as the JVM of a jar or the workers of Python functions."""
+    found = [pid]
+    for file in Path(f"/proc/{pid}/task").glob("*/children"):
+        with contextlib.suppress(OSError):  # the thread has ended
+            found += [member for child in file.read_text().split() for member in family(int(child))]
+    return found
+
+
 def counters(pids: list[int], broker: Broker) -> dict[tuple[str, str], float]:
     """Returns counters by their column and by their process, thread or connection."""
     found = {("CPU", str(pid)): cpu_seconds(pid) for pid in pids} | {("broker's CPU", ""): cpu_seconds(broker.pid)}

@@ -58,7 +58,7 @@ class Rig:
         if self.jvm and engine in (FLINK, TUNED):
             return launch.flink(self.jvm, settings, statements)
         if engine == FLOOR:
-            return launch.process(launch.built("floor"), feed.broker, f"{feed.prefix}-events", f"{feed.prefix}-clean")
+            return launch.floor(feed, nodes)
         if feed.job == GO:
             return launch.go_job(feed, budget)
         return launch.weir(self.binary(engine), settings, statements, nodes)

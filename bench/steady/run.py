@@ -13,12 +13,13 @@ HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness")]
 
 import harness
-from feed import DEDUP, JOBS
+import kinds
+from feed import DEDUP, FILTER, JOBS
 from meter import Figures
-from rig import BASELINE, FLINK, TUNED, WEIR, Rig
+from rig import BASELINE, FLINK, FLOOR, TUNED, WEIR, Rig
 
 RATES = [200, 2000, 20_000]
-# The rows a second of the scenes budgets and nodes, and the milliseconds of the former.
+# The rows a second of the other scenes, and the milliseconds of the scene budgets.
 SCENE_RATE, BUDGETS = 2000, [0, 20, 100, 500]
 # Each column has a unit, and a goal for Flink / Weir, which is 0 for none.
 COLUMNS = {
@@ -80,9 +81,23 @@ def compare_nodes(rig: Rig, report: harness.Report) -> None:
             report.add(f"{title}: {engine}", column, cores[-1], "cores")
             add_row(report, f"{title}: {engine}", figures)
         report.add(f"four nodes / one subtask: {engine}", column, cores[1] / cores[0], "times", most=MOST_SCALED)
+    one, four = (rig.run(FLOOR, FILTER, [SCENE_RATE], None, processes)[SCENE_RATE]["CPU"] for processes in (1, 4))
+    report.add(f"filter in one process: {FLOOR}", column, one, "cores")
+    report.add(f"filter in four processes, without an exchange: {FLOOR}", column, four, "cores")
+    report.add(f"four processes / one: {FLOOR}", column, four / one, "times")
 
 
-SCENES = {"jobs": compare_jobs, "budgets": compare_budgets, "nodes": compare_nodes}
+def compare_kinds(rig: Rig, report: harness.Report) -> None:
+    report.table = "steady/kinds"
+    for kind in rig.args.kinds:
+        measured = kinds.measure(rig, kind, SCENE_RATE)
+        for engine, figures in measured.items():
+            add_row(report, f"{kind}: {engine}", figures)
+            if engine != WEIR:
+                report.add(f"{kind}: {engine} / Weir", "CPU", figures["CPU"] / measured[WEIR]["CPU"], "times")
+
+
+SCENES = {"jobs": compare_jobs, "budgets": compare_budgets, "nodes": compare_nodes, "kinds": compare_kinds}
 
 
 def main() -> None:
@@ -91,6 +106,7 @@ def main() -> None:
     p.add_argument("--scenes", nargs="+", choices=SCENES, default=["jobs"], help="what is compared (default: jobs)")
     p.add_argument("--jobs", nargs="+", choices=JOBS, default=list(JOBS), help="those of the scene jobs (default: all)")
     p.add_argument("--rates", nargs="+", type=int, default=RATES, help="its rows a second, in ascending order (default: %(default)s)")
+    p.add_argument("--kinds", nargs="+", choices=kinds.KINDS, default=list(kinds.KINDS), help="those of the scene kinds (default: all)")
     p.add_argument("--baseline", help="the binary of another build, which runs the SQL jobs too")
     p.add_argument("--flink", help="a Python that has PyFlink; without it, Flink does not run")
     p.add_argument("--tuned", action="store_true", help="also run Flink with Kafka clients that wait as long as Weir's")

@@ -18,15 +18,26 @@ const (
 )
 
 func main() {
-	if len(os.Args) != 4 {
-		log.Fatal("usage: floor BROKER INPUT OUTPUT")
+	if len(os.Args) < 4 {
+		log.Fatal("usage: floor BROKER INPUT OUTPUT [PARTITION...]")
 	}
-	log.Fatal(filter(context.Background(), os.Args[1], os.Args[2], os.Args[3]))
+	input, offsets := kgo.ConsumeTopics(os.Args[2]), map[int32]kgo.Offset{}
+	for _, arg := range os.Args[4:] {
+		n, err := strconv.ParseInt(arg, 10, 32)
+		if err != nil {
+			log.Fatal(err)
+		}
+		offsets[int32(n)] = kgo.NewOffset().AtStart()
+	}
+	if len(offsets) > 0 {
+		input = kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{os.Args[2]: offsets})
+	}
+	log.Fatal(filter(context.Background(), os.Args[1], input, os.Args[3]))
 }
 
 // filter returns only with an error.
-func filter(ctx context.Context, broker, input, output string) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.ConsumeTopics(input), kgo.FetchMaxWait(period), kgo.FetchMinBytes(fullFetch),
+func filter(ctx context.Context, broker string, input kgo.Opt, output string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker), input, kgo.FetchMaxWait(period), kgo.FetchMinBytes(fullFetch),
 		kgo.DefaultProduceTopic(output), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
 		return err
