@@ -36,6 +36,9 @@ func (d *distributor) adopt(ctx context.Context, b *replica.Batch, name replica.
 	}
 	t := &target{Target: replica.Target{Name: name, Names: map[uint64]string{}}, UUID: loaded.UUID, confirmed: true}
 	t.Prefilled, t.Tally = prefilled, tally{ID: newUUID(), Complete: d.options.Snapshots}
+	if f, ended := d.sink.faults.ending(t.UUID, 0); ended { // the job has written it under another name
+		t.Epoch = f.Epoch + 1
+	}
 	if !found.HasRows {
 		t.Archive = replica.NewArchive(d.options)
 	} else if prefilled {

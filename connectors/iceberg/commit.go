@@ -33,6 +33,7 @@ type committer struct {
 	previous int64
 	files    storage // of the table as it was last loaded
 	lacking  string  // the last value that it has given to lackingProperty
+	shared   bool    // the commits of other tables wait for its retries
 }
 
 func (c *committer) Close() error {
@@ -117,14 +118,17 @@ type commit struct {
 	refused []string
 }
 
+// unreadableTries bounds the attempts of a shared committer at a file that it cannot read. They help if the file has just expired.
+const unreadableTries = 4
+
 func (c *commit) run(ctx context.Context) error {
 	retry := kit.Retry{GiveUp: cmp.Or(c.Table.Catalog.RetryTimeout, DefaultRetryTimeout)}
-	for {
+	for try := 1; ; try++ {
 		err := c.attempt(ctx)
 		if err == nil && c.previous == c.snapshotID {
 			c.files.discard(c.spent...)
 		}
-		if err == nil || errors.Is(err, ErrNotExist) {
+		if err == nil || errors.Is(err, ErrNotExist) || c.shared && try >= unreadableTries && isUnreadable(err) {
 			return err
 		}
 		if err = retry.Failed(ctx, err); err != nil {

@@ -86,7 +86,7 @@ func (h *heldCopy) add(c committable) {
 
 // whole returns the committable that replaces the table's rows. last is the one that was added last.
 func (h *heldCopy) whole(last committable) committable {
-	last.Indexed = &indexedCommit{Database: last.Indexed.Database, Name: last.Indexed.Name, Truncated: h.Void}
+	last.Indexed = &indexedCommit{Database: last.Indexed.Database, Name: last.Indexed.Name, Epoch: last.Indexed.Epoch, Truncated: h.Void}
 	for _, step := range h.Steps {
 		last.Indexed.Truncated = append(last.Indexed.Truncated, step.Indexed.Deleted...)
 	}

@@ -75,7 +75,9 @@ func nodeWithID(nodes []parquet.Node, id int) *parquet.Node {
 func (t *table) openData(path string) (filesystem.File, int64, error) {
 	file, size, err := t.files.open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, permanentf("%w; its snapshot may have expired while it was read", err)
+		return nil, 0, missingFile(path, permanentf("%w; its snapshot may have expired while it was read", err))
+	} else if isForbidden(err) {
+		return nil, 0, &fileError{path, "forbidden", err}
 	}
 	return file, size, err
 }
@@ -129,7 +131,7 @@ func (r *fileReader) failure(err error) error {
 	if r.source.err != nil {
 		return r.source.err
 	}
-	return connectors.Permanent(fmt.Errorf("%s: %w", r.path, err))
+	return damagedFile(r.path, connectors.Permanent(fmt.Errorf("%s: %w", r.path, err)))
 }
 
 func (r *fileReader) close() error { return errors.Join(r.Close(), r.source.Close()) }

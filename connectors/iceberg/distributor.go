@@ -65,6 +65,7 @@ func (d *distributor) Open(ctx *operators.Context) (err error) {
 	err = ctx.Restore.All(ctx.UID, targetsSection, jsonFormat, func(body []byte) error { return json.Unmarshal(body, &byName) })
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		d.life.Targets = append(d.life.Targets, byName[name])
+		d.sink.used.Store(byName[name].Name, nil)
 	}
 	return err
 }
@@ -146,7 +147,7 @@ func (d keptTables) Bind(b *replica.Batch, name replica.Name) error {
 	if isForbidden(err) && d.isNewBesideOthers(b.Table) {
 		return refusef("%w; grant the privilege", err)
 	}
-	return err
+	return d.refuseBroken(name, err)
 }
 
 func (d keptTables) Feed(source *replica.Table, targets []*target) (feeds []*feed, _ error) {
@@ -160,7 +161,7 @@ func (d keptTables) Feed(source *replica.Table, targets []*target) (feeds []*fee
 	return feeds, nil
 }
 
-// Confirm loads a restored target before the writers do, which cannot stop a table if it was dropped meanwhile.
+// Confirm loads a restored target before the writers get its rows.
 func (d keptTables) Confirm(t *target, b *replica.Batch) error {
 	if t.confirmed {
 		return nil
@@ -168,7 +169,7 @@ func (d keptTables) Confirm(t *target, b *replica.Batch) error {
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
 	_, _, err := d.load(ctx, b, t.Name)
-	return err
+	return d.refuseBroken(t.Name, err)
 }
 
 func (d keptTables) Write(feeds []*feed, b *replica.Batch) error {
@@ -238,6 +239,12 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	if err != nil {
 		return replica.Refusal{Err: err}
 	}
+	if next.Fault != "" {
+		change, err = next.resume(loaded, start)
+		if err != nil {
+			return err
+		}
+	}
 	f, err := newFeed(&next, source)
 	if err == nil && change != nil && len(change.Add) > 0 {
 		err = d.reserve(ctx, loaded, &next)
@@ -248,6 +255,7 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	*t = next
 	if _, known := d.life.Named(name); !known {
 		d.life.Targets = append(d.life.Targets, t)
+		d.sink.used.Store(name, nil)
 	}
 	for _, kind := range replaces {
 		d.broadcast(&f.route, piece{Kind: kind})
@@ -324,6 +332,8 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		}
 		t.confirmed = err == nil
 		return loaded, t, err
+	case absent && !b.Requested() && d.lacksAllTables(ctx, to):
+		return nil, nil, err
 	case b.Kind != replica.Reload:
 		return nil, nil, refusef("it was dropped or replaced")
 	default: // only the source that is copied again has its rows in the new table
@@ -395,7 +405,7 @@ type feed struct {
 }
 
 func newFeed(t *target, source *replica.Table) (*feed, error) {
-	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table, ValidText: true}
+	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table, ValidText: true, Epoch: t.Epoch}
 	var columns []types.Field
 	for _, field := range t.Stored {
 		if !t.InUse(field.ID) {

@@ -16,7 +16,7 @@
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go, overwrite.go, staging.go, vectors.go.
 //   - Writing with an index of keys: tables.go, distributor.go and target.go (many tables), router.go (one table), dealer.go,
 //     indexedwriter.go, indexedtable.go, index.go and unindexed.go (the index), gather.go, copy.go, resolve.go, keyless.go and alter.go
-//     (commits), adopt.go, tally.go, pace.go, forbidden.go, pool.go, readback.go.
+//     (commits), adopt.go, tally.go, pace.go, forbidden.go, diagnosis.go, faults.go, pool.go, readback.go.
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go, retention.go.
 //   - Go types: typed.go.
 //
@@ -43,4 +43,6 @@
 //	    position delete files, and the commit merges them into the vectors of the snapshot that it builds on.
 //	I11 The rows of an overwrite, or of a new copy of a table, stay in checkpoints as steps until the last has come. The steps are
 //	    committed to a private table, whose files and schema then replace those of the real one in one commit.
+//	I12 A fault ends an epoch of a pipeline's table. No commit of that epoch is begun afterwards, and a checkpoint that lacks one has the
+//	    fault. The distributor stops the table's sources at its next barrier, and the next epoch begins with a new copy.
 package iceberg

@@ -21,6 +21,10 @@ const (
 )
 
 func isForbidden(err error) bool {
+	var ofStorage interface{ HTTPStatusCode() int }
+	if errors.As(err, &ofStorage) {
+		return ofStorage.HTTPStatusCode() == http.StatusForbidden
+	}
 	status, ok := errors.AsType[*statusError](err)
 	return ok && status.status == http.StatusForbidden || errors.Is(err, fs.ErrPermission)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +24,11 @@ type tablesSink struct {
 	config  SinkConfig // it names a table only for an IndexedSink
 	// postpones says that a forbidden table waits, instead of failing the job. The committer must then have one subtask.
 	postpones bool
+	// isolates says that a broken table is stopped, instead of failing the job. That needs one subtask too.
+	isolates bool
+	faults   faultList
+	// used has the replica.Name of each table that the operators of this process have used.
+	used sync.Map
 	// lacking has the values of lackingProperty that this process has committed, by the tables' UUIDs. The committer shares a slot with the
 	// distributor, which would otherwise see them only after a restart.
 	lacking sync.Map
@@ -43,7 +47,7 @@ func (s *tablesSink) Check() error {
 func (s *tablesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[commitPart], error) {
 	g := &gatherer{
 		only: s.config.Table, writer: writerID(ctx), tables: map[stage]gathered{}, opened: map[string]bool{}, copies: map[string]*heldCopy{},
-		clock: ctx.Clock,
+		clock: ctx.Clock, faults: &s.faults,
 	}
 	info := connectors.WriterInfo{Destination: "Iceberg tables"}
 	if g.only.Name != "" {
@@ -51,7 +55,7 @@ func (s *tablesSink) Writer(ctx connectors.WriterContext, states [][]byte) (conn
 	}
 	ctx.DescribeWriter(info)
 	for _, encoded := range states {
-		if err := json.Unmarshal(encoded, &g.copies); err != nil {
+		if !s.faults.restore(encoded) && json.Unmarshal(encoded, &g.copies) != nil {
 			return nil, permanentf("iceberg: the checkpoint belongs to another sink")
 		}
 	}
@@ -69,6 +73,7 @@ type gatherer struct {
 	tables map[stage]gathered
 	opened map[string]bool      // the tables that it has prepared a commit for
 	copies map[string]*heldCopy // by UUID; they are its state
+	faults *faultList           // so are these
 
 	barrier flow.CheckpointID // the last one
 
@@ -93,6 +98,10 @@ func (g *gatherer) Write(p *commitPart, _ flow.Time) error {
 	var c committable
 	if err := json.Unmarshal(p.Committable, &c); err != nil {
 		return err
+	}
+	if c.Indexed.Fault != "" {
+		g.faults.add(c.Table, fault{c.Indexed.Epoch, c.Indexed.Fault})
+		return nil
 	}
 	of := stage{c.Table, c.Indexed.Stage}
 	if g.tables[of] == nil {
@@ -146,10 +155,13 @@ func (g gathered) merge() (committable, error) {
 }
 
 func (g *gatherer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err error) {
+	maps.DeleteFunc(g.copies, func(_ string, held *heldCopy) bool { return g.faults.voids(&held.Steps[0]) })
 	inOrder := func(a, b stage) int { return cmp.Or(cmp.Compare(a.table, b.table), cmp.Compare(a.number, b.number)) }
 	for _, s := range slices.SortedFunc(maps.Keys(g.tables), inOrder) {
 		c, err := g.tables[s].merge()
-		if err != nil {
+		if g.faults.voids(&c) { // it may lack the parts of some writers
+			continue
+		} else if err != nil {
 			return nil, err
 		}
 		if c.Indexed.Copy {
@@ -177,12 +189,12 @@ func (g *gatherer) Prepare(id flow.CheckpointID, last bool) (out [][]byte, err e
 	return out, nil
 }
 
-// Snapshot returns at most one state, which a rescale gives to the first subtask. Only that one gets parts.
+// Snapshot returns the copies as one state, which a rescale gives to the first subtask. Only that one gets parts.
 func (g *gatherer) Snapshot() ([][]byte, error) {
 	if len(g.copies) == 0 {
-		return nil, nil
+		return g.faults.states(), nil
 	}
-	return [][]byte{mustJSON(g.copies)}, nil
+	return append([][]byte{mustJSON(g.copies)}, g.faults.states()...), nil
 }
 
 func (g *gatherer) Flush() error { return nil }
@@ -198,7 +210,8 @@ type tableCommitter struct {
 	committer
 	maintenance *maintenanceSettings // nil until its first commit
 	last        bool                 // the job ends or stops
-	gone        bool                 // the table of a pipeline was dropped or replaced
+	gone        bool                 // the table of a pipeline was dropped, replaced or abandoned
+	epoch       int                  // of its last committable
 	denial      *denial              // nil unless its commits are postponed
 }
 
@@ -233,9 +246,14 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 		if err := json.Unmarshal(data, &one); err != nil || one.Indexed == nil {
 			return nil, permanentf("iceberg: the checkpoint belongs to another sink")
 		}
-		if c.tables[one.Table] == nil {
+		if c.faults.voids(&one) {
+			continue
+		}
+		if t := c.tables[one.Table]; t == nil || t.epoch != one.Indexed.Epoch {
 			to := c.destination(one.Indexed.Database, one.Indexed.Name)
-			c.tables[one.Table] = &tableCommitter{committer: committer{destination: to, ctx: c.ctx, writer: writerID(c.ctx)}}
+			c.tables[one.Table] = &tableCommitter{
+				committer: committer{destination: to, ctx: c.ctx, writer: writerID(c.ctx), shared: c.isolates}, epoch: one.Indexed.Epoch,
+			}
 		}
 		c.tables[one.Table].last = one.Tasks.Last
 		if one.Tasks.Last {
@@ -256,13 +274,16 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 		if t.lacking != "" {
 			c.lacking.Store(tables[i], t.lacking)
 		}
-		t.gone = c.config.Table.Name == "" && (errors.Is(err, ErrNotExist) || errors.Is(err, errReplaced))
+		t.gone = c.config.Table.Name == "" && isGone(err)
 		switch {
+		case c.abandon(ctx, tables[i], byTable[tables[i]], err):
+			t.gone = true
+			return nil
 		case t.gone && t.SkipLostCommits:
 			c.ctx.Log.Warn("skipping the commits to a table that was dropped or replaced", "table", t.Table.String())
 			return nil
 		case t.gone:
-			return fmt.Errorf("%w; or, to stop only this table, set 'sink.skip-lost-commits' and resume from the last checkpoint", err)
+			return fmt.Errorf("%w; if it is gone for good, set 'sink.skip-lost-commits' and resume from the last checkpoint", err)
 		case err != nil, t.denial != nil:
 			return err
 		}

@@ -171,9 +171,10 @@ func (c *commit) checkFilesExist(t *table) (skip bool, err error) {
 			c.ctx.Log.Warn("skipping a commit whose files no longer exist", "checkpoint", c.committable.Checkpoint, "file", path)
 			return true, nil
 		} else if errors.Is(err, fs.ErrNotExist) {
-			return false, permanentf("%s of checkpoint %d no longer exists. Either it was committed, compacted and expired since, or it was "+
+			lost := permanentf("%s of checkpoint %d no longer exists. Either it was committed, compacted and expired since, or it was "+
 				"removed as an orphan and its rows are lost. To continue without it, set 'sink.skip-lost-commits' (in Go, SkipLostCommits)",
 				path, c.committable.Checkpoint)
+			return false, missingFile(path, lost)
 		} else if err != nil {
 			return false, err
 		}

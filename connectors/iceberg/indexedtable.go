@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -31,6 +32,8 @@ type indexedTable struct {
 	copying bool
 	// retracted means that it has had a delete without a key in this attempt.
 	retracted bool
+	// abandoned means that it has reported a fault, and ignores the pieces before the next copy.
+	abandoned bool
 
 	// Since the last barrier:
 	active    bool
@@ -59,6 +62,7 @@ func (t *indexedTable) begin(ctx context.Context, text string) error {
 		}
 		t.Table.Database, t.Table.Name = t.binding.Database, t.binding.Name
 		t.tables.name = t.Table
+		t.operator.sink.used.LoadOrStore(replica.Name{Database: t.Table.Database, Table: t.Table.Name}, nil)
 	}
 	if t.active {
 		if t.files == nil { // a table without a key may get one, once it is truncated
@@ -267,7 +271,7 @@ func (t *indexedTable) seal() error {
 		Files: t.done, Replace: t.truncated,
 		Indexed: &indexedCommit{
 			Database: t.Table.Database, Name: t.Table.Name, Stage: t.stage, Change: t.change, Keyless: t.key == nil, Marks: t.marks,
-			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends, Tally: t.binding.Tally,
+			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends, Tally: t.binding.Tally, Epoch: t.binding.Epoch,
 		},
 	}
 	for _, f := range t.keyFields {

@@ -150,8 +150,14 @@ func (o *indexedWriter) take(p *piece) {
 		o.ctx.Fail(errUnaligned)
 	}
 	t := o.tableOf(p.Table)
-	if err := o.write(t, p); err != nil {
-		o.ctx.Fail(t.Table.failure(err))
+	t.abandoned = t.abandoned && p.Kind != copyPiece
+	if !t.abandoned {
+		if err := o.write(t, p); err != nil {
+			o.failed(t, err)
+		}
+	}
+	if p.Kind == schemaPiece || p.Kind == copyPiece { // all writers must count alike
+		t.stage++
 	}
 }
 
@@ -176,10 +182,8 @@ func (o *indexedWriter) write(t *indexedTable, p *piece) error {
 	}
 	switch p.Kind {
 	case schemaPiece:
-		t.stage++
 		return json.Unmarshal([]byte(p.Change), &t.change)
 	case copyPiece:
-		t.stage++
 		t.truncate()
 		return nil
 	case truncatePiece, endPiece:
@@ -233,18 +237,22 @@ func (o *indexedWriter) EmitDeferred() {
 		if err == nil { // for the next rows, which would otherwise wait for one table after another
 			_, err = t.tables.reload(ctx)
 		}
-		return t.Table.failure(err)
+		return t.abandon(ctx, err)
 	}); err != nil {
 		o.ctx.Fail(err)
 	}
 	for _, t := range o.active {
-		for _, c := range t.sealed {
-			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, cmp.Or(o.changed, flow.MinTime))
-		}
-		t.active, t.sealed, t.table = false, nil, nil
+		o.emitSealed(t, cmp.Or(o.changed, flow.MinTime))
 	}
 	o.recent, o.active, o.usage, o.changed = o.active, nil, usage{}, 0
 	o.sweep()
+}
+
+func (o *indexedWriter) emitSealed(t *indexedTable, changed flow.Time) {
+	for _, c := range t.sealed {
+		o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, changed)
+	}
+	t.active, t.sealed, t.table = false, nil, nil
 }
 
 // sweep removes some of the entries that truncations have left in the index.

@@ -74,16 +74,17 @@ func (t *table) readVector(f deleteFile, to *rowSet) error {
 	defer func() { _ = file.Close() }()
 	at := f.vector
 	if at.offset < 0 || at.size < 0 || at.size > size-at.offset {
-		return permanentf("%s is cut short: it lacks the deletion vector at byte %d", f.path, at.offset)
+		return damagedFile(f.path, permanentf("%s is cut short: it lacks the deletion vector at byte %d", f.path, at.offset))
 	}
 	data := make([]byte, at.size)
 	if _, err := io.ReadFull(io.NewSectionReader(file, at.offset, at.size), data); err != nil {
 		return err
 	}
 	if n, err := decodeVector(data, to.add); err != nil {
-		return permanentf("%s: the deletion vector at byte %d is damaged: %w", f.path, at.offset, err)
+		return damagedFile(f.path, permanentf("%s: the deletion vector at byte %d is damaged: %w", f.path, at.offset, err))
 	} else if n != f.rows {
-		return permanentf("%s: the deletion vector at byte %d has %d rows, and its manifest says %d", f.path, at.offset, n, f.rows)
+		return damagedFile(f.path, permanentf("%s: the deletion vector at byte %d has %d rows, and its manifest says %d",
+			f.path, at.offset, n, f.rows))
 	}
 	return nil
 }

@@ -24,6 +24,9 @@ type indexedCommit struct {
 	Keyless bool        `json:"keyless,omitempty"`
 	Marks   []indexMark `json:"marks,omitempty"`
 	Tally   tally       `json:"tally,omitzero"`
+	// Epoch is that of the target. Fault is set in place of all other fields, if a writer ends that epoch (I12).
+	Epoch int    `json:"epoch,omitempty"`
+	Fault string `json:"fault,omitempty"`
 	// Ambiguous means that a replaced key has several rows, which only a scan of all files finds.
 	Ambiguous bool `json:"ambiguous,omitempty"`
 	// Copy means that the rows belong to a new copy of the table, and Ends that they are its last.

@@ -19,6 +19,7 @@ func WriteTables(in stream.Stream[replica.Batch], c SinkConfig, o replica.Option
 	sink := &tablesSink{catalog: c.Table.Catalog, postpones: !o.Bounded, config: SinkConfig{
 		Properties: o.Properties, SkipLostCommits: c.SkipLostCommits, UncertainCommits: c.UncertainCommits,
 	}}
+	sink.isolates = !o.Bounded && o.Behavior != replica.Exception
 	pieces := stream.AddOperator[piece]("iceberg-schemas", []stream.OperatorInput{stream.AsOperatorInput(in, nil)}, func(n *jobgraph.Node) {
 		n.New, n.Format = func() operators.Operator { return &distributor{sink: sink, options: o} }, "iceberg.targets/1"
 	}, replica.Single, stream.UID(o.UID+"schemas"), stream.Name("Iceberg schemas"))
@@ -47,6 +48,8 @@ type pieceLayout struct {
 	ValidText bool `json:"validText,omitempty"`
 	// Tally is set for the rows of a pipeline's table without a key.
 	Tally tally `json:"tally,omitzero"`
+	// Epoch is that of a pipeline's target.
+	Epoch int `json:"epoch,omitempty"`
 }
 
 // pieceKind says what a piece has.

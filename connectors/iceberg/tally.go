@@ -71,9 +71,12 @@ func (t *target) checkTally(loaded *table, b *replica.Batch) error {
 	return nil
 }
 
-// EmitDeferred implements operators.Deferrer. It stops the sources of the tables in which a commit has missed a row.
+// EmitDeferred implements operators.Deferrer. It stops the sources of the tables that have a fault, or in which a commit has missed a row.
 func (d *distributor) EmitDeferred() {
 	for _, t := range d.life.Targets {
+		if err := d.stopAtFault(t); err != nil {
+			d.ctx.Fail(err)
+		}
 		id, found := d.sink.lacking.Load(t.UUID)
 		if !found || id != t.Tally.ID {
 			continue

@@ -20,6 +20,9 @@ type target struct {
 	UUID string `json:"uuid"`
 	// Stored are the Fields as Iceberg has them.
 	Stored []field `json:"stored"`
+	// Epoch counts the table's faults. Fault is the reason of the last one, until a new copy begins (I12).
+	Epoch int    `json:"epoch,omitempty"`
+	Fault string `json:"fault,omitempty"`
 	// Copying is the ID of the source whose new copy is held back; nil for none.
 	Copying *uint64 `json:"copying,omitempty"`
 	Tally   tally   `json:"tally,omitzero"`

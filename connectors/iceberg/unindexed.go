@@ -3,6 +3,7 @@ package iceberg
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -121,7 +122,11 @@ func (s *keyScan) each(ctx context.Context, f liveFile, visit func(b *column.Bat
 		})
 	}
 	if err != nil { // not permanent: if another engine has compacted and expired the file, the next attempt reads its successor
-		return fmt.Errorf("reading the keys of the table's rows: %v", err)
+		temporary := fmt.Errorf("reading the keys of the table's rows: %v", err)
+		if file, ok := errors.AsType[*fileError](err); ok {
+			return &fileError{file.path, file.state, temporary}
+		}
+		return temporary
 	}
 	return nil
 }

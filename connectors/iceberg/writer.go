@@ -429,11 +429,19 @@ func (u *usage) spill(partitions iter.Seq[*partition]) error {
 	slices.SortStableFunc(all, func(a, b *output) int { return b.bytes - a.bytes })
 	for i := 0; u.waiting > maxWaiting/2; i++ {
 		if err := all[i].finish(); err != nil {
-			return err
+			return &spillError{err, all[i].writer}
 		}
 	}
 	return nil
 }
+
+// spillError says which of the writers that share a usage has failed.
+type spillError struct {
+	error
+	writer *writer
+}
+
+func (e *spillError) Unwrap() error { return e.error }
 
 func (w *writer) newCommittable() committable {
 	return committable{

@@ -100,6 +100,9 @@ type Refusal struct {
 	Means error
 }
 
+// HTTPStatusCode returns Status, as the errors of the S3 client do.
+func (r *Refusal) HTTPStatusCode() int { return r.Status }
+
 func (r *Refusal) Error() string {
 	if r.Status == 0 {
 		return r.Text

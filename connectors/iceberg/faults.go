@@ -1,0 +1,184 @@
+package iceberg
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/flow"
+)
+
+// This file stops a pipeline's table that a writer or the committer finds broken, and lets a new copy resume it (I12).
+
+// fault ends an epoch of a table.
+type fault struct {
+	Epoch  int    `json:"epoch"`
+	Reason string `json:"reason"`
+}
+
+// faultsPrefix tells the faults from the other state of the gatherer.
+const faultsPrefix = "iceberg.faults/1\n"
+
+// faultList has the last fault of each table, by UUID. The gatherer keeps it in its state.
+type faultList struct {
+	// Guards tables: the distributor, the gatherer and the committer share a slot, but no goroutine.
+	mu     sync.Mutex
+	tables map[string]fault
+}
+
+func (l *faultList) add(uuid string, f fault) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.tables == nil {
+		l.tables = map[string]fault{}
+	}
+	if old, known := l.tables[uuid]; !known || old.Epoch < f.Epoch {
+		l.tables[uuid] = f
+	}
+}
+
+// ending returns the fault that has ended an epoch.
+func (l *faultList) ending(uuid string, epoch int) (_ fault, ended bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f, known := l.tables[uuid]
+	return f, known && f.Epoch >= epoch
+}
+
+// voids reports whether a committable belongs to an epoch that has ended.
+func (l *faultList) voids(c *committable) bool {
+	_, ended := l.ending(c.Table, c.Indexed.Epoch)
+	return ended
+}
+
+func (l *faultList) states() [][]byte {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.tables) == 0 {
+		return nil
+	}
+	return [][]byte{append([]byte(faultsPrefix), mustJSON(l.tables)...)}
+}
+
+// restore reports false for another state.
+func (l *faultList) restore(state []byte) bool {
+	var all map[string]fault
+	encoded, ok := bytes.CutPrefix(state, []byte(faultsPrefix))
+	if !ok || json.Unmarshal(encoded, &all) != nil {
+		return false
+	}
+	for uuid, f := range all {
+		l.add(uuid, f)
+	}
+	return true
+}
+
+// abandon replaces the table's part of the next commit by a fault, or returns the error if that is not the table's own.
+func (t *indexedTable) abandon(ctx context.Context, err error) error {
+	reason := diagnosis{sink: t.operator.sink, catalog: t.tables.catalog, table: t.Table, uuid: t.uuid}.reason(ctx, err)
+	if reason == "" {
+		return t.Table.failure(err)
+	}
+	t.ctx.Log.Warn("a table cannot be written", "table", t.Table.String(), "error", err)
+	t.discard()
+	t.sealed = []committable{{Table: t.uuid, Indexed: &indexedCommit{Epoch: t.binding.Epoch, Fault: reason}}}
+	t.abandoned, t.files, t.tables.table = true, nil, nil
+	t.copying, t.truncated, t.ambiguous, t.ends, t.change = false, false, false, false, nil
+	return nil
+}
+
+// failed handles the error of a piece for a table.
+func (o *indexedWriter) failed(t *indexedTable, err error) {
+	if spilled, ok := errors.AsType[*spillError](err); ok {
+		t = o.active[slices.IndexFunc(o.active, func(t *indexedTable) bool { return &t.writer == spilled.writer })]
+	}
+	ctx, cancel := stopping(o.ctx)
+	defer cancel()
+	if err := t.abandon(ctx, err); err != nil {
+		o.ctx.Fail(err)
+	}
+	o.emitSealed(t, flow.MinTime)
+	o.active = slices.DeleteFunc(o.active, func(other *indexedTable) bool { return other == t })
+}
+
+// abandon records a fault, and reports true, if the error of some committables is their table's own.
+func (c *tablesCommitter) abandon(ctx context.Context, uuid string, committables [][]byte, err error) bool {
+	t := c.tables[uuid]
+	pending := func(path string) bool {
+		return slices.ContainsFunc(committables, func(encoded []byte) bool { return bytes.Contains(encoded, mustJSON(path)) })
+	}
+	reason := diagnosis{c.tablesSink, t.catalog, t.Table, uuid, pending}.reason(ctx, err)
+	if reason != "" {
+		c.ctx.Log.Warn("the commits to a table are dropped", "error", err)
+		c.faults.add(uuid, fault{t.epoch, reason})
+	}
+	return reason != ""
+}
+
+// stopAtFault stops the sources of a target whose epoch has ended.
+func (d *distributor) stopAtFault(t *target) error {
+	f, ended := d.sink.faults.ending(t.UUID, t.Epoch)
+	if !ended {
+		return nil
+	}
+	t.Epoch, t.Fault, d.life.Changed = f.Epoch+1, f.Reason, true
+	return d.life.StopSources(t, d.tableOf(t.Name).failure(errors.New(f.Reason)))
+}
+
+// refuseBroken makes a refusal of an error that is a table's own.
+func (d *distributor) refuseBroken(name replica.Name, err error) error {
+	if err == nil || errors.As(err, new(replica.Refusal)) {
+		return err
+	}
+	ctx, cancel := stopping(d.ctx)
+	defer cancel()
+	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: d.tableOf(name)}
+	if t, known := d.life.Named(name); known {
+		examined.uuid = t.UUID
+	} else if _, loadErr := d.catalog.load(ctx, name.Database, name.Table); errors.Is(loadErr, ErrNotExist) { // its creation has failed
+		return err
+	}
+	if reason := examined.reason(ctx, err); reason != "" {
+		return refusef("%s", reason)
+	}
+	return err
+}
+
+// lacksAllTables reports whether the absence of a table is that of the whole warehouse, which may return.
+func (d *distributor) lacksAllTables(ctx context.Context, absent Table) bool {
+	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: absent}
+	return d.sink.isolates && !d.sink.config.SkipLostCommits && examined.reason(ctx, ErrNotExist) == ""
+}
+
+// resume ends the fault of a target that is copied again. It returns the change from the table's schema to the target's, because the
+// dropped commits may have had schema changes.
+func (t *target) resume(loaded *table, start replica.Start) (*schemaChange, error) {
+	if start != replica.CopiesRows {
+		return nil, refusef("%s", t.Fault)
+	}
+	if _, err := loaded.currentFiles(); err != nil { // the commit of the copy would fail
+		return nil, err
+	}
+	c, current := &schemaChange{LastID: t.LastID, Key: append([]int{}, t.Key...)}, loaded.schema(loaded.CurrentSchema).Fields
+	for _, f := range t.Stored {
+		switch was := fieldWithID(current, f.ID); {
+		case slices.Contains(t.Foreign, f.ID):
+		case was == nil:
+			c.Add = append(c.Add, f)
+		case !reflect.DeepEqual(*was, f):
+			c.Alter = append(c.Alter, f)
+		}
+	}
+	for _, f := range current {
+		if t.IndexOf(f.ID) < 0 {
+			c.Drop = append(c.Drop, f.ID)
+		}
+	}
+	t.Fault = ""
+	return c, nil
+}
