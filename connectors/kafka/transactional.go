@@ -43,6 +43,8 @@ type transactional[T any] struct {
 	sent    []*transaction    // prepared, and not known to be whole yet
 	free    []slot
 	slots   int
+	resting []restingSlot
+	barrier flow.CheckpointID // the last one
 	stop    context.CancelFunc
 	stopped context.Context
 }
@@ -51,6 +53,12 @@ type transactional[T any] struct {
 type slot struct {
 	n   int
 	use int64
+}
+
+// restingSlot is the slot of a committed transaction that the checkpoints up to last may have.
+type restingSlot struct {
+	slot
+	last flow.CheckpointID
 }
 
 // transaction is one under way.
@@ -206,6 +214,7 @@ func (w *transactional[T]) Prepare(id flow.CheckpointID, last bool) ([][]byte, e
 	if err := w.err(); err != nil {
 		return nil, err
 	}
+	w.barrier = id
 	t := w.now
 	if t == nil {
 		return nil, nil
@@ -256,12 +265,16 @@ func (t *transaction) settle(ctx context.Context, brokers *coordinator) error {
 	return brokers.mark(ctx, t.prepared)
 }
 
-// Committed frees the ids of transactions that are through.
+// Committed frees the ids of transactions that are through. The mark of a transaction is lost with its first topic. So a writer of several
+// topics keeps an id unused while the latest checkpoint has its transaction, whose commit can then be repeated without the mark.
 func (w *transactional[T]) Committed(committables [][]byte) {
 	for _, b := range committables {
 		p, err := decodePrepared(b)
 		if a, n, ours := parseName(w.self.prefix, p.id); err == nil && ours && a == w.self {
-			w.free = append(w.free, slot{n, p.use})
+			w.resting = append(w.resting, restingSlot{slot{n, p.use}, w.barrier})
+			for len(w.resting) > 0 && (w.config.Topic != "" || int64(w.resting[0].last) < p.checkpoint) {
+				w.free, w.resting = append(w.free, w.resting[0].slot), w.resting[1:]
+			}
 		}
 	}
 }
