@@ -408,7 +408,6 @@ func (c targetCheck) checkLog(messages []historyMessage) error {
 			faults = append(faults, fmt.Errorf("key %s: got %v, want %v; the last row is %.60v", key, changes[key], describePast(past), last[key]))
 		case present[key] != nil && c.target != "keyless" && c.differs(last[key], present[key][0], c.changedAt):
 			faults = append(faults, fmt.Errorf("key %s: the last row is %.60v, want %.60v", key, last[key], present[key][0]))
-		case c.target == "keyless" && corrected[key]: // a correction may add a row after its logged delete; checkSum counts both
 		case past[len(past)-1].op == "d" && last[key] != nil:
 			faults = append(faults, fmt.Errorf("key %s: %.60v follows its delete", key, last[key]))
 		}

@@ -60,11 +60,15 @@ func (l *topicLimits) of(topic string) (topicLimit, bool) {
 
 // clientLimit is the client's limit for a topic: max.request.size, or else about 1 MB.
 func (o *outbox) clientLimit(topic string) int32 {
-	if o.maxRequest > 0 {
-		return o.maxRequest
-	}
 	limit, _ := o.limits.of(topic)
-	return int32(min(max(limit.bytes, oldTopicLimit), defaultTopicLimit))
+	return producerLimit(o.maxRequest, limit.bytes)
+}
+
+func producerLimit(maxRequest int32, ofTopic int) int32 {
+	if maxRequest > 0 {
+		return maxRequest
+	}
+	return int32(min(max(ofTopic, oldTopicLimit), defaultTopicLimit))
 }
 
 // describe returns the limit of a topic, or Kafka's default if the brokers do not answer in time.

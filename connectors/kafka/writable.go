@@ -1,31 +1,47 @@
 package kafka
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/connectors/internal/readback"
 )
 
-// WriteProblem says why the brokers would refuse messages for a topic. It is empty if they would not, or do not tell. It creates no topic.
-// It is for package pipeline.
-func (c *Cluster) WriteProblem(ctx context.Context, topic string) (problem string, err error) {
+// This file tells package pipeline in advance which messages the brokers would refuse. It creates no topic.
+
+// WriteAccess describes what a topic takes. It is for package pipeline. A transaction needs the right Read too, for its mark.
+func (c *Cluster) WriteAccess(ctx context.Context, topic string, transactional bool) (a readback.Access, err error) {
 	err = c.administer(ctx, "describing the topic "+topic, func(ctx context.Context, admin *kadm.Client) error {
 		m, err := admin.Metadata(kadm.WithAuthorizedOps(ctx), topic)
 		found := m.Topics[topic]
+		a.Identity = identityOf(m.Cluster, topicID(found.ID), found.Err)
 		switch rights := found.AuthorizedOperations; {
 		case errors.Is(err, kerr.TopicAuthorizationFailed), len(rights) > 0 && !slices.Contains(rights, kadm.OpWrite):
-			problem = "the user may not write the topic " + topic + "; grant the right Write"
+			a.Problem = "the user may not write the topic " + topic + "; grant the right Write"
 		case err != nil:
 			return err
-		case errors.Is(found.Err, kerr.UnknownTopicOrPartition) && len(m.Brokers) > 0 && createsNoTopics(ctx, admin, m.Brokers[0].NodeID):
-			problem = "the topic " + topic + " does not exist, and the brokers create no topics; create it"
+		case transactional && len(rights) > 0 && !slices.Contains(rights, kadm.OpRead):
+			a.Problem = "the user may not read the topic " + topic + ", which exactly-once needs; grant the right Read"
+		case !a.Identity.Absent:
+			configs, _ := admin.DescribeTopicConfigs(ctx, topic) // a producer need not have the right
+			if len(configs) > 0 && !limitIn(configs[0]).withheld {
+				a.MaxBytes = limitIn(configs[0]).bytes
+			}
+		case len(m.Brokers) > 0 && createsNoTopics(ctx, admin, m.Brokers[0].NodeID):
+			a.Problem = "the topic " + topic + " does not exist, and the brokers create no topics; create it"
 		}
 		return nil
 	})
-	return problem, err
+	return a, err
 }
 
 func createsNoTopics(ctx context.Context, admin *kadm.Client, broker int32) bool {
@@ -33,4 +49,62 @@ func createsNoTopics(ctx context.Context, admin *kadm.Client, broker int32) bool
 	return len(all) > 0 && slices.ContainsFunc(all[0].Configs, func(c kadm.Config) bool {
 		return c.Key == "auto.create.topics.enable" && c.MaybeValue() == "false"
 	})
+}
+
+func identityOf(cluster string, id topicID, err error) readback.Identity {
+	found := readback.Identity{Cluster: cluster, Absent: errors.Is(err, kerr.UnknownTopicOrPartition)}
+	if id != (topicID{}) {
+		found.ID = id.String()
+	}
+	return found
+}
+
+// Identities identifies some topics with one request. It is for package pipeline.
+func (c *Cluster) Identities(ctx context.Context, topics []string) (map[string]readback.Identity, error) {
+	client, err := c.client(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	request := kmsg.NewPtrMetadataRequest() // package kadm fails if one of the topics is forbidden
+	for _, topic := range topics {
+		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil {
+		return nil, fmt.Errorf("kafka: describing topics: %w", err)
+	}
+	all := map[string]readback.Identity{}
+	for _, t := range response.Topics {
+		if t.Topic != nil && response.ClusterID != nil {
+			all[*t.Topic] = identityOf(*response.ClusterID, t.TopicID, kerr.ErrorForCode(t.ErrorCode))
+		}
+	}
+	return all, nil
+}
+
+// SizeProblem says why a message is too large for the producer, or for a topic whose limit is maxBytes. It is empty if the message fits.
+// It is for package pipeline.
+func (c *Cluster) SizeProblem(m *Message, maxBytes int) string {
+	size := batchOverhead + recordOverhead + len(m.Key) + len(m.Value)
+	for _, h := range m.Headers {
+		size += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	const tooLarge = "a message of %d bytes for the topic %s exceeds the %s limit of %d; raise %s, or leave the large column out"
+	switch limit := int(producerLimit(c.tuning.maxRequest, cmp.Or(maxBytes, defaultTopicLimit))); {
+	case size > limit:
+		return fmt.Sprintf(tooLarge, size, m.Topic, "producer's", limit, "properties.max.request.size and the topic's max.message.bytes")
+	case maxBytes > 0 && size > maxBytes && size-c.savedByCompression(m.Value) > maxBytes:
+		return fmt.Sprintf(tooLarge, size, m.Topic, "topic's", maxBytes, "its max.message.bytes")
+	}
+	return ""
+}
+
+func (c *Cluster) savedByCompression(value []byte) int {
+	compressor, _ := kgo.DefaultCompressor(*cmp.Or(c.tuning.codec, new(kgo.SnappyCompression()))) // the codec has been checked
+	if compressor == nil {
+		return 0
+	}
+	compressed, _ := compressor.Compress(new(bytes.Buffer), value)
+	return len(value) - len(compressed)
 }

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"bytes"
 	"slices"
 	"time"
 
@@ -34,30 +33,44 @@ func (w *messageWriter) followTable(b *replica.Batch) {
 		w.repairs.Truncate(b.Table)
 	case b.Kind == replica.Reload && w.schemas.Corrects:
 		for i, to := range t.Targets {
+			delete(w.topics.access, t.targets[i].topic)
 			w.repairs.Reload(b, t.Shown, to, t.targets[i].topic)
 		}
 	}
 }
 
-// noteChanges passes the changes of a batch to the repairs of its targets.
-func (w *messageWriter) noteChanges(t *messageTable, changes []change, copied bool) {
-	for i := range t.targets {
-		name := t.targets[i].id.Texts[0]
-		if !w.repairs.Repairing(name) {
-			continue
-		}
-		for _, c := range changes {
-			if bytes.Equal(c.before, c.after) {
-				continue
-			}
-			key := ""
-			if len(t.Key) > 0 {
-				key = string(c.keys[i])
-			}
-			rows := reconcile.Change{Before: string(c.before), After: string(c.after), Replaces: c.op == operators.UpdateAfter && c.before == nil}
-			w.repairs.Note(t.ID, name, key, rows, !copied && !slices.Contains(c.spared, t.Targets[i]))
+// noteChange passes a change to the repair of the target with an index. written says that its message follows.
+func (w *messageWriter) noteChange(t *messageTable, target int, c change, written bool) error {
+	to, key := &t.targets[target], ""
+	rows := reconcile.Change{Before: string(c.before), After: string(c.after), Replaces: c.op == operators.UpdateAfter && c.before == nil}
+	if len(t.Key) > 0 {
+		key = string(c.keys[target])
+	} else if written && c.before != nil && w.repairs.Advance(t.ID, to.name, rows.Before) {
+		if err := w.sendCorrection(to, c.keys[target], reconcile.Change{After: rows.Before}, w.correctionOrigin()); err != nil {
+			return err
 		}
 	}
+	if rows.Before != rows.After {
+		w.repairs.Note(t.ID, to.name, key, rows, written)
+	}
+	return nil
+}
+
+func (w *messageWriter) correctionOrigin() []byte {
+	if w.sink.connector == "" {
+		return nil
+	}
+	return w.sink.appendOrigin(nil, &replica.Origin{Snapshot: true}, w.clock.Now())
+}
+
+func (w *messageWriter) sendCorrection(to *messageTarget, key []byte, rows reconcile.Change, origin []byte) error {
+	c := change{op: operators.UpdateAfter, before: []byte(rows.Before), after: []byte(rows.After), read: origin != nil, correction: true}
+	if rows.Before == "" {
+		c.op, c.before = operators.Insert, nil
+	} else if rows.After == "" {
+		c.op, c.after = operators.Delete, nil
+	}
+	return w.send(to, key, c, origin)
 }
 
 // corrector is reconcile.Config.Corrector.
@@ -66,29 +79,20 @@ func (w *messageWriter) corrector(table *replica.Table) (func(string, reconcile.
 	if err != nil {
 		return nil, err
 	}
-	to := &t.targets[0]
-	to.headers = append(slices.Clip(to.headers), correctionHeader)
-	var origin []byte
-	if w.sink.connector != "" {
-		origin = w.sink.appendOrigin(nil, &replica.Origin{Snapshot: true}, w.clock.Now())
+	if err := w.checkTopics(t); err != nil {
+		return nil, err
 	}
+	to, origin := &t.targets[0], w.correctionOrigin()
 	encode, err := w.sink.keys.Encoder(formats.Schema{Fields: []types.Field{tableIDField}})
 	if err != nil {
 		return nil, err
 	}
-	onlyName, err := encode(nil, &column.Batch{N: 1, Columns: []column.Column{to.id}}, 0)
+	onlyName, err := encode(nil, &column.Batch{N: 1, Columns: []column.Column{{Texts: []string{to.name}}}}, 0)
 	return func(key string, rows reconcile.Change) error {
-		c := change{op: operators.UpdateAfter, keys: [][]byte{onlyName}, before: []byte(rows.Before), after: []byte(rows.After)}
-		c.read = origin != nil
-		if key != "" {
-			c.keys[0] = []byte(key)
+		if key == "" {
+			return w.sendCorrection(to, onlyName, rows, origin)
 		}
-		if rows.Before == "" {
-			c.op, c.before = operators.Insert, nil
-		} else if rows.After == "" {
-			c.op, c.after = operators.Delete, nil
-		}
-		return w.send(t, c, origin)
+		return w.sendCorrection(to, []byte(key), rows, origin)
 	}, err
 }
 
@@ -108,10 +112,10 @@ func (w *messageWriter) repair() (err error) {
 func (w *messageWriter) Flush() error {
 	if !w.ending {
 		if err := w.repair(); err != nil {
-			return err
+			return w.restartable(err)
 		}
 	}
-	return w.Writer.Flush()
+	return w.restartable(w.Writer.Flush())
 }
 
 // FlushDue implements connectors.Deferrer.
@@ -124,7 +128,11 @@ func (w *messageWriter) FlushDue() flow.Time {
 
 func (w *messageWriter) Prepare(id flow.CheckpointID, last bool) ([][]byte, error) {
 	w.ending = last
-	return w.Writer.Prepare(id, last)
+	if err := w.reviewTopics(); err != nil {
+		return nil, err
+	}
+	committables, err := w.Writer.Prepare(id, last)
+	return committables, w.restartable(err)
 }
 
 func (w *messageWriter) Close() error {

@@ -146,6 +146,16 @@ func (c *correctedTopic) do(step string) {
 			m.Headers = []kafka.Header{{Key: "weir.source", Value: []byte("other")}}
 		}
 		st.Must(c.t, c.writer.Writer.Write(&m, flow.MinTime))
+	case "restore":
+		c.restore()
+	case "review":
+		st.Must(c.t, c.writer.reviewTopics())
+	case "limit 2000", "limit 9000":
+		st.Must(c.t, c.writer.sink.cluster.ConfigureTopic(c.t.Context(), "all", map[string]string{"max.message.bytes": step[len("limit "):]}))
+	case "recreate":
+		st.Must(c.t, c.writer.repairs.Drain())
+		st.Must(c.t, c.writer.sink.cluster.DeleteTopic(c.t.Context(), "all"))
+		st.Must(c.t, c.writer.sink.cluster.CreateTopic(c.t.Context(), kafka.Topic{Name: "all"}))
 	case "move":
 		c.d.sink.(*kafkaSink).source = "moved"
 	case "forbid":
@@ -220,9 +230,11 @@ func TestCorrections(t *testing.T) {
 		"a doubled topic": {steps: "t + 1|a; t reload; t reads 1|a; t reads 2|b; t ends", want: "1a> 1a>1a"},
 		"another key":     {steps: "t rewritten; t has *id integer, *v text; t repeats 1|a; t ends", want: ">1a 1a> 2b>"},
 		"no key": {
-			steps: "u has v text; u + a; u + a; u + b; u reload; u reads a; u reads b; u ends; u - b", want: "a>",
+			steps: "u has v text; u + a; u + a; u + b; u reload; u reads a; u reads b; u ends; u + c; u - c", want: "a>",
 		},
 		"a delete before the corrections": {steps: "u has v text; u reload; u reads a; u ends; u - a", want: ">a"},
+		"of a row that the topic has":     {steps: "u has v text; u + a; u reload; u reads a; u ends; u - a", want: ">a a>"},
+		"in a topic that keeps rows":      {steps: "u has v text; u truncate; u + a; u reload; u reads a; u ends; u - a", want: ">a a>"},
 
 		"no key and no copy":    {steps: "u has v text; u + a; u rewritten", warning: "has no key"},
 		"an unfinished copy":    {steps: "t reload; t reads 1|x", warning: "is stopped"},
@@ -314,6 +326,9 @@ func TestCorrectionsAmongChanges(t *testing.T) {
 		for _, m := range topic.messages {
 			before, after := rowsOfMessage(t, m.Value)
 			sum[before]--
+			if key == "" && before != "" && sum[before] < 0 {
+				t.Fatalf("seed %d: %s is retracted before it is added", seed, before)
+			}
 			sum[after]++
 			last[string(m.Key)] = after
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	_ "github.com/weirstream/weir/connectors/format/table" // for checkProperties
+	"github.com/weirstream/weir/connectors/internal/readback"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
 	_ "github.com/weirstream/weir/connectors/kafka/table" // the options of clients
@@ -256,9 +257,10 @@ func (s *kafkaSink) WithState(store *keyed.Store) (_ connectors.Sink[replica.Bat
 
 func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
 	w := &messageWriter{sink: s, clock: ctx.Clock, tables: map[uint64]*messageTable{}}
+	w.topics.access = map[string]*readback.Access{}
 	w.repairs, states, err = reconcile.Open(reconcile.Config{
 		Entries: s.entries, Cluster: &s.cluster, Log: cmp.Or(ctx.Log, slog.Default()), Policy: s.options.Policy,
-		Source: s.source, Corrector: w.corrector, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },
+		Source: s.source, Corrector: w.corrector, Failed: w.stopAtRefusal, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },
 	}, states)
 	if err != nil {
 		return nil, err

@@ -1,10 +1,8 @@
 package pipeline
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,7 +16,6 @@ import (
 	"github.com/weirstream/weir/connectors/pipeline/internal/reconcile"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
@@ -31,6 +28,11 @@ type messageWriter struct {
 	clock   timeservice.Clock
 	schemas *replica.Log
 	tables  map[uint64]*messageTable
+	topics  topicChecks
+
+	buffer  changeBuffer
+	message kafka.Message // the one that is being written
+	chunk   []byte        // has the keys and values of messages, which the client keeps until they have arrived
 
 	repairs  *reconcile.Reconciler
 	nextTurn int64 // of the repairs, on the monotonic clock
@@ -42,25 +44,16 @@ type messageTable struct {
 	*replica.Shown
 	row, key formats.Encoder
 	targets  []messageTarget
-	scratch  []byte // so that each text is allocated once, at its final size
 	old      change // of the update whose new row comes next, which is in another batch if the old one spares a target
 }
 
 // messageTarget has what all messages for one target have in common.
 type messageTarget struct {
-	topic                string
-	headers              []kafka.Header
-	id                   column.Column // the first field of its keys
-	valueStart, valueEnd string        // with an origin, the latter ends within the object source
-}
-
-// change is a message before the parts of a target are added. before and after may be nil.
-type change struct {
-	op            operators.Op
-	keys          [][]byte // by target
-	before, after []byte
-	spared        []replica.Name // see replica.Batch
-	read          bool           // the row is marked as that of a snapshot
+	topic                      string
+	headers, correctionHeaders []kafka.Header
+	name                       string           // the first field of its keys
+	access                     *readback.Access // nil until the topic is checked
+	valueStart, valueEnd       string           // with an origin, the latter ends within the object source
 }
 
 func quoted(v any) []byte {
@@ -89,7 +82,7 @@ func (s *kafkaSink) newTable(t *replica.Shown) (_ *messageTable, err error) {
 		if i := strings.LastIndexByte(schema, '.'); i >= 0 {
 			namespace, schema = schema[:i], schema[i+1:]
 		}
-		to := messageTarget{headers: s.headers, id: column.Column{Texts: []string{name.String()}}}
+		to := messageTarget{headers: s.headers, name: name.String()}
 		if to.topic, err = s.topicOf(name); err != nil {
 			return nil, err
 		}
@@ -113,6 +106,7 @@ func (s *kafkaSink) newTable(t *replica.Shown) (_ *messageTable, err error) {
 			}, s.headers...)
 		}
 		to.headers = append(slices.Clip(to.headers), kafka.Header{Key: readback.SourceHeader, Value: []byte(s.source)})
+		to.correctionHeaders = append(slices.Clip(to.headers), correctionHeader)
 		m.targets = append(m.targets, to)
 	}
 	m.key, err = s.keys.Encoder(key)
@@ -134,10 +128,10 @@ func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
 		w.repairs.Uncopied(b.Table.ID)
 	case w.schemas.Admit(b):
 		if err := w.apply(b); err != nil {
-			return err
+			return w.restartable(err)
 		}
 	}
-	return w.repair()
+	return w.restartable(w.repair())
 }
 
 // apply writes the messages of an admitted batch.
@@ -149,15 +143,12 @@ func (w *messageWriter) apply(b *replica.Batch) error {
 		w.followTable(b)
 		return nil
 	}
-	err = w.beginTopics(w.tables[b.Table.ID])
-	if errors.As(err, new(replica.Refusal)) {
-		return w.schemas.Stop(b.Table, err)
-	} else if err != nil {
+	return w.stopAtRefusal(b.Table, w.writeChanges(w.tables[b.Table.ID], changes, b))
+}
+
+func (w *messageWriter) writeChanges(t *messageTable, changes []change, b *replica.Batch) error {
+	if err := w.checkTopics(t); err != nil {
 		return err
-	}
-	w.noteChanges(w.tables[b.Table.ID], changes, b.Copied)
-	if b.Copied {
-		return nil
 	}
 	var origin []byte
 	if b.Origin != nil {
@@ -165,8 +156,18 @@ func (w *messageWriter) apply(b *replica.Batch) error {
 	}
 	for _, c := range changes {
 		c.read = b.Origin != nil && b.Origin.Snapshot
-		if err := w.send(w.tables[b.Table.ID], c, origin); err != nil {
-			return err
+		for i := range t.targets {
+			var err error
+			written := !b.Copied && !slices.Contains(c.spared, t.Targets[i])
+			if w.repairs.Repairing(t.targets[i].name) {
+				err = w.noteChange(t, i, c, written)
+			}
+			if written && err == nil {
+				err = w.send(&t.targets[i], c.keys[i], c, origin)
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -189,60 +190,12 @@ func (w *messageWriter) changesOf(b *replica.Batch) ([]change, error) {
 	if b.Kind != replica.Rows {
 		return nil, nil
 	}
-	return w.tables[id].changesOf(&b.Rows, b.Spared)
-}
-
-// encode returns a row as the value after of a change.
-func (t *messageTable) encode(b *column.Batch, row int32) (c change, err error) {
-	c.op = b.Op(int(row))
-	t.scratch, err = t.row(t.scratch[:0], b, int(row))
-	if err != nil {
-		return c, err
-	}
-	c.after = bytes.Clone(t.scratch)
-	key := column.Batch{N: 1, Columns: make([]column.Column, 1+len(t.Key))}
-	for i, at := range t.Key {
-		key.Columns[1+i].Gather(t.Columns[at].Type.Physical(), 0, &b.Columns[at], []int32{row})
-	}
-	c.keys = make([][]byte, len(t.targets))
-	for i := 0; i < len(t.targets) && err == nil; i++ {
-		key.Columns[0] = t.targets[i].id
-		t.scratch, err = t.key(t.scratch[:0], &key, 0)
-		c.keys[i] = bytes.Clone(t.scratch)
-	}
-	return c, err
-}
-
-func (t *messageTable) changesOf(rows *column.Batch, spared []replica.Name) (all []change, err error) {
-	b, err := t.Arrange(rows)
-	if err != nil {
-		return nil, err
-	}
-	all = make([]change, 0, b.RowCount())
-	for _, i := range b.Selected() {
-		c, err := t.encode(&b, i)
-		c.spared = spared
-		switch old := &t.old; {
-		case err != nil:
-			return nil, fmt.Errorf("%s: %w", t.Source, err)
-		case c.op == operators.UpdateBefore:
-			*old = c
-			continue
-		case c.op == operators.Delete:
-			c.before, c.after = c.after, nil
-		case old.keys != nil && !bytes.Equal(old.keys[0], c.keys[0]): // each key has messages of its own
-			all, c.op = append(all, change{op: operators.Delete, keys: old.keys, before: old.after, spared: old.spared}), operators.Insert
-		default:
-			c.before = old.after
-		}
-		all, t.old = append(all, c), change{}
-	}
-	return all, nil
+	return w.buffer.changesOf(w.tables[id], b)
 }
 
 var (
-	debeziumOps = map[operators.Op]string{operators.Insert: "c", operators.UpdateAfter: "u", operators.Delete: "d"}
-	canalOps    = map[operators.Op]string{operators.Insert: "INSERT", operators.UpdateAfter: "UPDATE", operators.Delete: "DELETE"}
+	debeziumOps = [...]string{operators.Insert: "c", operators.UpdateAfter: "u", operators.Delete: "d"}
+	canalOps    = [...]string{operators.Insert: "INSERT", operators.UpdateAfter: "UPDATE", operators.Delete: "DELETE"}
 )
 
 // appendEnvelope appends the value of a message up to the names of its table.
@@ -270,23 +223,31 @@ func (s *kafkaSink) appendEnvelope(to []byte, c change) []byte {
 	return append(append(append(to, members[2]...), op...), '"')
 }
 
-// send writes a change to each target. origin is the result of appendOrigin, or nil.
-func (w *messageWriter) send(t *messageTable, c change, origin []byte) error {
-	t.scratch = w.sink.appendEnvelope(t.scratch[:0], c)
-	for i, to := range t.targets {
-		if slices.Contains(c.spared, t.Targets[i]) {
-			continue
-		}
-		m := kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers, Key: c.keys[i]}
-		m.Value = slices.Concat([]byte(to.valueStart), t.scratch, []byte(to.valueEnd), origin)
-		if w.sink.hashesKeys {
-			m.Partition = -1
-		}
-		if err := w.Writer.Write(&m, flow.MinTime); err != nil {
-			return err
-		}
+// chunkBytes is how many bytes are allocated at once for messages. envelopeBytes is the most that appendEnvelope adds to the rows.
+const chunkBytes, envelopeBytes = 16 << 10, 48
+
+// send writes a change to a target. origin is the result of appendOrigin, or nil.
+func (w *messageWriter) send(to *messageTarget, key []byte, c change, origin []byte) error {
+	size := len(key) + len(to.valueStart) + envelopeBytes + len(c.before) + len(c.after) + len(to.valueEnd) + len(origin)
+	if cap(w.chunk) < size {
+		w.chunk = make([]byte, 0, max(size, chunkBytes))
 	}
-	return nil
+	both := w.sink.appendEnvelope(append(append(w.chunk, key...), to.valueStart...), c)
+	both = append(append(both, to.valueEnd...), origin...)
+	w.chunk = both[len(both):]
+	m := &w.message
+	*m = kafka.Message{Topic: to.topic, Time: flow.MinTime, Headers: to.headers}
+	m.Key, m.Value = slices.Clip(both[:len(key)]), slices.Clip(both[len(key):])
+	if c.correction {
+		m.Headers = to.correctionHeaders
+	}
+	if w.sink.hashesKeys {
+		m.Partition = -1
+	}
+	if err := w.checkSize(to, m); err != nil {
+		return err
+	}
+	return w.Writer.Write(m, flow.MinTime)
 }
 
 var connectTypes = map[types.Kind]string{

@@ -16,16 +16,6 @@ const searchTime = 3 * time.Second
 // Uses reports whether Begin has been called for a topic.
 func (r *Reconciler) Uses(topic string) bool { return r.Topics[topic] }
 
-// MayHaveWritten reports false for a table whose first rows are still to come.
-func (r *Reconciler) MayHaveWritten(table uint64) bool { return r.Written[table] || r.Upgraded }
-
-// NoteRows records that a table has had rows.
-func (r *Reconciler) NoteRows(table uint64) {
-	if !r.Written[table] {
-		r.Written[table], r.encoded = true, nil
-	}
-}
-
 // Begin is called before the job's first message to a topic. targets names those that will write a first snapshot to it.
 func (r *Reconciler) Begin(topic string, targets []string) error {
 	targets = slices.DeleteFunc(targets, r.Repairing)

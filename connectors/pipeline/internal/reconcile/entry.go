@@ -80,6 +80,9 @@ type entry struct {
 	// Read has the messages before the offsets at which the round with the number Round began, and Written those after them.
 	Round         uint64
 	Read, Written tally
+	// Without a key, the topic has the row at least Certain times. Advanced has the inserts of Reconciler.Advance.
+	Certain  int64
+	Advanced bag
 }
 
 // topic returns the effect of all messages.

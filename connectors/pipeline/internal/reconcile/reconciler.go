@@ -42,6 +42,8 @@ type Config struct {
 	Drain func() error
 	// Corrector returns a function that writes to the only target of a table. The key is empty for a row without one.
 	Corrector func(t *replica.Table) (func(key string, c Change) error, error)
+	// Failed gets the errors of Corrector. It returns them, or stops the table and calls Abandon.
+	Failed func(t *replica.Table, err error) error
 }
 
 // Reconciler follows the tables and the messages of one writer, on its goroutine.
@@ -58,7 +60,8 @@ type Reconciler struct {
 // Open restores from the states of a writer, and returns the other states.
 func Open(c Config, states [][]byte) (_ *Reconciler, others [][]byte, _ error) {
 	r := &Reconciler{Config: c, routes: map[uint64][]string{}, due: true}
-	r.Targets, r.Repairs, r.Topics, r.Written = map[string]*target{}, map[string]*repair{}, map[string]bool{}, map[uint64]bool{}
+	r.Targets, r.Repairs, r.Topics = map[string]*target{}, map[string]*repair{}, map[string]bool{}
+	r.Identities = map[uint64]map[string]readback.Identity{}
 	for _, s := range states {
 		own, err := r.decode(s)
 		if err != nil {
@@ -176,7 +179,7 @@ func (r *Reconciler) Drop(table uint64) {
 		r.leave(table, name)
 	}
 	delete(r.routes, table)
-	delete(r.Written, table)
+	delete(r.Identities, table)
 }
 
 // Truncate notes that a table has lost rows which its targets keep.
@@ -210,6 +213,7 @@ func (r *Reconciler) copyOf(table uint64, name string) *tableCopy {
 // Reload begins a new copy of an announced table for one of its targets.
 func (r *Reconciler) Reload(b *replica.Batch, t *replica.Shown, to replica.Name, topic string) {
 	r.changed()
+	delete(r.Identities[t.ID], topic)
 	p := r.Repairs[to.String()]
 	if p == nil {
 		p = &repair{Number: r.nextNumber(), Copies: map[uint64]*tableCopy{}}
@@ -252,8 +256,8 @@ func (r *Reconciler) Note(table uint64, name, key string, c Change, written bool
 			}
 			e.Present = e.Present.plus(counted{c.After, 1, own.Number})
 		}
-		if written && p.Round != 0 {
-			p.add(&e.Written, key, c)
+		if written {
+			p.noteWritten(e, key, c)
 		}
 	})
 }
@@ -294,7 +298,7 @@ func (r *Reconciler) update(p *repair, key string, c Change, apply func(*entry, 
 		}
 		p.refresh(e)
 		apply(e, c)
-		if len(e.Present)+len(e.Read.Sum) == 0 && e.Read.Last == "" && !e.Written.Any {
+		if len(e.Present)+len(e.Read.Sum)+len(e.Advanced) == 0 && e.Read.Last == "" && !e.Written.Any {
 			r.Entries.table.Delete(hash, &id)
 			p.Entries--
 		}
@@ -314,7 +318,7 @@ func (r *Reconciler) update(p *repair, key string, c Change, apply func(*entry, 
 // refresh removes what earlier copies and rounds have left in an entry.
 func (p *repair) refresh(e *entry) {
 	if e.Round != p.Round {
-		*e = entry{Present: e.Present, Round: p.Round}
+		e.Round, e.Read, e.Written = p.Round, tally{}, tally{}
 	}
 	e.Present = e.Present.without(func(row counted) bool {
 		for _, c := range p.Copies {

@@ -18,9 +18,10 @@ type record struct {
 	Round   *round             `json:"round,omitempty"`
 	// Sources has each Config.Source that the job has had. A database may get another address.
 	Sources []string `json:"sources,omitempty"`
-	// Topics has those that the job has begun to write, and Written the tables that have had rows.
-	Topics  map[string]bool `json:"topics,omitempty"`
-	Written map[uint64]bool `json:"written,omitempty"`
+	// Topics has those that the job has begun to write.
+	Topics map[string]bool `json:"topics,omitempty"`
+	// Identities has the topics with the messages of each table, by name.
+	Identities map[uint64]map[string]readback.Identity `json:"identities,omitempty"`
 	// Last is the newest number of a repair, a copy or a round.
 	Last uint64 `json:"last,omitempty"`
 	// Garbage says that there may be entries of repairs that were given up.

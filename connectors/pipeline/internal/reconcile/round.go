@@ -94,9 +94,11 @@ func (r *Reconciler) sweep() (err error) {
 		names[p.Number] = name
 	}
 	var done bool
+	var last string // the target that was visited last
 	r.scanAt, done = r.Entries.table.Read(r.scanAt, keyed.BatchKeys, func(id *string, e *entry) bool {
 		name, pending := names[binary.BigEndian.Uint64([]byte((*id)[:numberBytes]))]
 		if pending && r.Repairs[name].Round != 0 {
+			last = name
 			if correctors[name] == nil {
 				correctors[name], err = r.correctorOf(name)
 			}
@@ -110,7 +112,10 @@ func (r *Reconciler) sweep() (err error) {
 		return err == nil
 	})
 	switch {
-	case err != nil || !done:
+	case err != nil:
+		r.scanAt = 0
+		return r.failed(last, err)
+	case !done:
 	case r.Round.Stage == deleting:
 		r.Round.Stage, r.scanAt = correcting, 0
 	case slices.ContainsFunc(slices.Collect(maps.Values(r.Repairs)), func(p *repair) bool { return p.Round != 0 && p.Entries > 0 }):
@@ -118,7 +123,7 @@ func (r *Reconciler) sweep() (err error) {
 	default:
 		r.endRound()
 	}
-	return err
+	return nil
 }
 
 // visit writes the corrections of an entry, unless they belong to a later stage.
@@ -138,7 +143,7 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 			c.Corrections, err = c.Corrections+1, c.write(key, change)
 		}
 	}
-	c.correct(e.topic(), e.Present, key != "", emit)
+	c.correct(c.retractAdvances(&e, emit), e.Present, key != "", emit)
 	if c.Requested && key != "" && c.Corrections == before { // the user may want to fill a consumer, or to renew rows before they expire
 		repeat(e.Present, emit)
 	}

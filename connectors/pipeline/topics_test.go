@@ -23,8 +23,8 @@ func TestMissingOrForbiddenTopicStopsOnlyItsTable(t *testing.T) {
 	create := func(topic string) {
 		wait.Until(t, topic+" exists", func() bool {
 			admin.CreateTopic(t.Context(), 1, 1, nil, topic)
-			problem, err := c.writer.sink.cluster.WriteProblem(t.Context(), topic)
-			return problem == "" && err == nil
+			access, err := c.writer.sink.cluster.WriteAccess(t.Context(), topic, false)
+			return access.Problem == "" && err == nil
 		})
 	}
 	create("public.readable")
@@ -55,5 +55,42 @@ func TestMissingOrForbiddenTopicStopsOnlyItsTable(t *testing.T) {
 	st.Must(t, c.writer.repairs.Drain())
 	if len(c.messages) != 2 || c.messages[0].Topic != "public.good" || c.messages[1].Topic != "public.missing" {
 		t.Errorf("the messages are %+v", c.messages)
+	}
+}
+
+func TestTopicStopsTable(t *testing.T) {
+	large := strings.Repeat("x", 3000)
+	for name, c := range map[string]struct{ keys, steps, reason string }{
+		"a large message":        {steps: "limit 2000; restore; t + 2|" + large, reason: "the topic's limit of 2000"},
+		"a raised limit":         {steps: "limit 2000; restore; t + 3|c; limit 9000; t + 2|" + large},
+		"compression":            {keys: "properties.compression.type: gzip", steps: "limit 2000; restore; t + 2|" + large},
+		"the producer's limit":   {keys: "properties.max.request.size: 2000", steps: "t + 2|" + large, reason: "the producer's limit of 2000"},
+		"a large correction":     {steps: "limit 2000; t reload; t reads 1|" + large + "; t ends; finish", reason: "the topic's limit"},
+		"created again":          {steps: "recreate; review", reason: "was deleted"},
+		"while the job was down": {steps: "recreate; restore; t + 2|b", reason: "was deleted"},
+		"while it is read back": {
+			steps: "t reload; t reads 1|x; t ends; all consistent; advance; recreate; restore; review; finish", reason: "was deleted",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			topic := newCorrectedTopic(t, c.keys, false)
+			run := func(steps string) (stops string) {
+				for step := range strings.SplitSeq(steps, "; ") {
+					topic.do(step)
+				}
+				topic.restore()
+				return fmt.Sprintf("%s", topic.writer.schemas.Stops.States())
+			}
+			stops := run("t has *id integer, v text; t reads 1|a; t ends; " + c.steps)
+			if !strings.Contains(stops, c.reason) || strings.Contains(stops, "not logged from here on") != (c.reason != "") {
+				t.Fatalf("the stops are %s", stops)
+			} else if c.reason == "" {
+				return
+			}
+			stops = run("t reload 1; t reads 1|z; t ends; finish; review")
+			if _, last := rowsOfMessage(t, topic.messages[len(topic.messages)-1].Value); stops != "[]" || last != "1z" {
+				t.Errorf("after a new copy the stops are %s, and the last row is %s", stops, last)
+			}
+		})
 	}
 }

@@ -1,0 +1,21 @@
+package readback
+
+// Access describes what a topic takes from a writer.
+type Access struct {
+	// Problem says why the brokers would refuse all messages. It is empty if they would not, or do not tell.
+	Problem  string
+	Identity Identity
+	MaxBytes int // its max.message.bytes; 0 if that is not known
+}
+
+// Identity tells a topic from an earlier one of the same name.
+type Identity struct {
+	Cluster string `json:"cluster"`
+	ID      string `json:"id"` // empty if the brokers do not tell
+	Absent  bool   `json:"absent,omitempty"`
+}
+
+// Succeeds reports whether an earlier topic has been deleted. A topic of another cluster may be its replica.
+func (i Identity) Succeeds(earlier Identity) bool {
+	return earlier.ID != "" && i.Cluster == earlier.Cluster && (i.Absent || i.ID != "" && i.ID != earlier.ID)
+}

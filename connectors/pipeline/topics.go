@@ -1,0 +1,174 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/weirstream/weir/connectors/internal/readback"
+	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// This file stops a table whose topic does not take its messages. A message that the brokers refuse fails the transaction of all tables,
+// so each attempt checks a topic before its first message, and each size. The attempt after a refusal finds its cause.
+
+// Brokers may create a deleted topic again without refusing any message. So a checkpoint looks for deleted topics if reviewInterval has
+// passed, and waits at most reviewTimeout for the answer.
+const reviewInterval, reviewTimeout = 10 * time.Second, 2 * time.Second
+
+// topicChecks is what one attempt knows of its topics.
+type topicChecks struct {
+	access     map[string]*readback.Access
+	unreviewed bool  // there were messages since the last review
+	nextReview int64 // on the monotonic clock
+}
+
+func topicRefusal(problem string) error {
+	return replica.Refusal{Err: errors.New(problem + ". The table's changes are not logged from here on, and a new copy corrects the topic")}
+}
+
+func deletedTopic(topic string) error {
+	return topicRefusal("the topic " + topic + " was deleted with its messages; make sure that it exists again")
+}
+
+// stopAtRefusal stops a table if err is a replica.Refusal, and returns any other error.
+func (w *messageWriter) stopAtRefusal(t *replica.Table, err error) error {
+	if _, refused := errors.AsType[replica.Refusal](err); !refused {
+		return err
+	}
+	w.repairs.Abandon(t.ID)
+	return w.schemas.Stop(t, err)
+}
+
+// checkTopics is called before the messages of a table.
+func (w *messageWriter) checkTopics(t *messageTable) error {
+	if !w.schemas.Corrects {
+		return nil
+	}
+	w.topics.unreviewed = true
+	for i := range t.targets {
+		to := &t.targets[i]
+		if to.access != nil {
+			continue
+		}
+		access, err := w.accessTo(to.topic)
+		switch {
+		case err != nil:
+			return err
+		case w.repairs.Deleted(t.ID, to.topic, access.Identity):
+			return deletedTopic(to.topic)
+		case access.Problem != "":
+			return topicRefusal(access.Problem)
+		case w.sink.options.Snapshots && !w.repairs.Uses(to.topic):
+			if err := w.repairs.Begin(to.topic, w.targetsIn(to.topic)); err != nil {
+				return err
+			}
+		}
+		to.access = access
+	}
+	return nil
+}
+
+func (w *messageWriter) accessTo(topic string) (*readback.Access, error) {
+	if known := w.topics.access[topic]; known != nil && known.Problem == "" && !known.Identity.Absent {
+		return known, nil
+	}
+	access, err := w.sink.cluster.WriteAccess(context.Background(), topic, w.sink.exactlyOnce)
+	if err != nil {
+		return nil, err
+	}
+	if access.Identity.Absent { // the first message creates it, and the next checkpoint records its ID
+		w.topics.nextReview = 0
+	}
+	w.topics.access[topic] = &access
+	return &access, nil
+}
+
+// targetsIn returns the names of the announced targets that share a topic.
+func (w *messageWriter) targetsIn(topic string) (names []string) {
+	for _, t := range w.tables {
+		for i := 0; t != nil && i < len(t.targets); i++ {
+			if t.targets[i].topic == topic {
+				names = append(names, t.Targets[i].String())
+			}
+		}
+	}
+	return names
+}
+
+func (w *messageWriter) checkSize(to *messageTarget, m *kafka.Message) (err error) {
+	if to.access == nil || w.sink.cluster.SizeProblem(m, to.access.MaxBytes) == "" {
+		return nil
+	}
+	delete(w.topics.access, to.topic) // its limit may have been raised
+	to.access, err = w.accessTo(to.topic)
+	if err != nil {
+		return err
+	}
+	if problem := w.sink.cluster.SizeProblem(m, to.access.MaxBytes); problem != "" {
+		return topicRefusal(problem)
+	}
+	return nil
+}
+
+// reviewTopics stops the tables whose topics have been deleted, if a review is due.
+func (w *messageWriter) reviewTopics() error {
+	now := timeservice.Wall{}.Nanos()
+	if now < w.topics.nextReview || !w.topics.unreviewed && !w.repairs.Busy() {
+		return nil
+	}
+	writers := map[string][]*messageTable{}
+	for _, id := range slices.Sorted(maps.Keys(w.tables)) {
+		for i, t := 0, w.tables[id]; !w.schemas.Stopped(id) && i < len(t.targets); i++ {
+			if topic := t.targets[i].topic; w.repairs.Writes(id, topic) {
+				writers[topic] = append(writers[topic], t)
+			}
+		}
+	}
+	if len(writers) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), reviewTimeout)
+	defer cancel()
+	topics := slices.Sorted(maps.Keys(writers))
+	found, err := w.sink.cluster.Identities(ctx, topics)
+	w.topics.nextReview, w.topics.unreviewed = now+int64(reviewInterval), err != nil // the producer reports an outage
+	for _, topic := range topics {
+		if known := w.topics.access[topic]; known != nil && found[topic].Succeeds(known.Identity) {
+			delete(w.topics.access, topic)
+		}
+		for _, t := range writers[topic] {
+			if !w.repairs.Deleted(t.ID, topic, found[topic]) {
+				continue
+			}
+			if err := w.stopAtRefusal(&t.Table, deletedTopic(topic)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// restartable lets the job restart after a refusal that the producer takes for permanent.
+func (w *messageWriter) restartable(err error) error {
+	if err != nil && w.schemas.Corrects && (errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.MessageTooLarge)) {
+		return fmt.Errorf("%s; the next attempt checks the topic", err.Error())
+	}
+	return err
+}
+
+// Settle implements connectors.Settler.
+func (w *messageWriter) Settle() func() error {
+	wait := w.WrappedWriter.Settle()
+	if wait == nil {
+		return nil
+	}
+	return func() error { return w.restartable(wait()) }
+}
