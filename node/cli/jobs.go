@@ -251,7 +251,7 @@ func stopCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		at, forFlink, err := conversion.take(s, j.ID, stop.Directory, func() (string, error) { return s.Stop(s.ctx, j.ID, stop) })
+		at, forFlink, err := conversion.take(s, j.ID, stop.Directory, func() (string, error) { return s.stopJob(j.ID, stop) })
 		if err != nil {
 			return err
 		}

@@ -133,7 +133,7 @@ func submittedAs(j web.Job) web.Submission {
 // handOver stops a job with a savepoint and has its new version go on from there. If that does not reach its first checkpoint in time, the
 // old one goes on. It also does if approve, which may be nil, refuses the submission with the savepoint.
 func (s *session) handOver(old web.Job, was, next web.Submission, limit time.Duration, approve func(context.Context, web.Submission) error) error {
-	at, err := s.Stop(s.ctx, old.ID, web.Stop{})
+	at, err := s.stopJob(old.ID, web.Stop{})
 	if err != nil {
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}

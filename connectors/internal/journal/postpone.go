@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/partialcommit"
 )
 
@@ -111,7 +112,11 @@ func (c *committer) resume(ctx context.Context, last *commit, waiting [][]byte) 
 func describeQueues(queues []*queue, othersWait bool) string {
 	text := queues[0].Reason + "; its changes wait in " + Table
 	if len(queues) > 1 {
-		text += fmt.Sprintf(", which has those of %d postponed tables", len(queues))
+		var tables []replica.Name
+		for _, q := range queues {
+			tables = append(tables, q.Tables...)
+		}
+		text += fmt.Sprintf(", which has those of %d postponed tables %v", len(queues), tables)
 	}
 	if othersWait {
 		return text + ", and all other tables wait for them"
