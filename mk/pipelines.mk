@@ -1,7 +1,8 @@
 # The suites and the benchmark of pipeline files.
 
-test-pipelines: bin/iceberg databases ## a pipeline file from PostgreSQL into Iceberg, with pgbench and killed nodes; PyIceberg and DuckDB compare the tables. Needs the same as test-all
-	WEIR_TEST_PIPELINES=$(CURDIR)/$< WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestPipeline' -count=1 -v -timeout=45m
+test-pipelines: bin/iceberg bin/kafka databases ## a pipeline file from PostgreSQL into Iceberg, with pgbench and killed nodes; PyIceberg and DuckDB compare the tables. Needs the same as test-all
+	WEIR_TEST_PIPELINES=$(CURDIR)/$< WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 \
+		go test ./cmd/weir -run '^TestPipeline' -count=1 -v -timeout=45m
 
 test-pipeline-commands: databases ## the recipe of pipelines, and their status, reload, verification, upgrade and submission. Needs PostgreSQL, pgbench and MariaDB
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./cmd/weir -run '^TestOperatePipeline' -count=1 -v -timeout=20m

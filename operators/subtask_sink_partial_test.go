@@ -77,3 +77,22 @@ func TestPartialCommitDelaysNoLaterCheckpoint(t *testing.T) {
 	want("a", "b", "c")
 	wantDelivery(t, h, "at the end", operators.DeliveryReading{})
 }
+
+// A subtask keeps only its earliest alarm, which is here that of a retry that a later checkpoint has brought forward.
+func TestRetryOutlastsEarlierAlarm(t *testing.T) {
+	collector := memory.Collect[string]()
+	sink := &postponing{Sink: collector, locked: true}
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return operators.NewSink[string](sink) }, CheckpointInterval: time.Second})
+	for _, now := range []flow.Time{1000, 1500} {
+		h.Clock(now)
+		ot.Push(h, 0, "a", 1)
+		h.Complete(h.Snapshot())
+	}
+	sink.locked = false
+	for i, now := range []flow.Time{2000, 2500} {
+		h.Clock(now)
+		if got := len(collector.Values()); got != i+1 {
+			t.Fatalf("at %d, %d values are committed, want %d", now, got, i+1)
+		}
+	}
+}
