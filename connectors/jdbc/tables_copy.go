@@ -69,12 +69,16 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	if err != nil {
 		return err
 	}
+	refilled, err := s.Load(ctx, refilledKey(step))
+	if err != nil {
+		return err
+	}
 	have, err := s.columns(ctx, step.Table)
 	switch {
 	case err != nil:
 		return err
-	case len(copied) == 0 && s.db.IsMySQL(): // it is repeated
-		return s.exec(ctx, "DROP TABLE IF EXISTS "+s.replaced(step))
+	case len(copied) == 0 && s.db.IsMySQL(), refilled != nil: // it is repeated
+		return s.dropLeftovers(ctx, step)
 	case len(copied) == 0:
 		return journal.Refusef("its new copy %s does not exist", step.From)
 	case len(have) == 0:
@@ -132,7 +136,28 @@ func (s *store) replaceRows(ctx context.Context, w *swapping, r reshaping) (err 
 	if err != nil {
 		return err
 	}
-	return s.exec(ctx, append(after, "DROP TABLE "+s.quoted(w.From))...)
+	if !s.db.IsMySQL() {
+		return s.exec(ctx, append(after, "DROP TABLE "+s.quoted(w.From))...)
+	}
+	if err := s.Save(ctx, refilledKey(w.Step), []byte{1}); err != nil {
+		return err
+	}
+	return s.dropLeftovers(ctx, w.Step)
+}
+
+// refilledKey is the key of an entry that says that a table has the rows of its copy. MySQL commits those before it drops the copy, and a
+// repeated Swap would take their values for a user's.
+func refilledKey(step *journal.Step) string {
+	return fmt.Sprintf("refilled/%s/%x/", step.From.Table, step.Version)
+}
+
+// dropLeftovers ends a Swap in MySQL.
+func (s *store) dropLeftovers(ctx context.Context, step *journal.Step) error {
+	if err := s.exec(ctx, "DROP TABLE IF EXISTS "+s.quoted(step.From)+", "+s.replaced(step)); err != nil {
+		return err
+	}
+	_, err := s.execInTime(ctx, 0, "DELETE FROM "+s.entries()+" WHERE id = ?", refilledKey(step))
+	return err
 }
 
 // copiedValues returns an expression for each field of a Swap, over its copy c. The copy has the types of the table, unless release 0.5
@@ -228,6 +253,9 @@ func (s *store) exchange(ctx context.Context, w *swapping, r reshaping) error {
 			"or alter the table yourself: %s", lost, strings.Join(r.statements, "; "))
 	}
 	if _, err := s.keepForeign(ctx, w, len(w.Key) > 0 && !r.rekeyed); err != nil {
+		return err
+	}
+	if err := s.continueNumbers(ctx, w); err != nil {
 		return err
 	}
 	rename := fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", w.table.quoted, s.replaced(w.Step), s.quoted(w.From))

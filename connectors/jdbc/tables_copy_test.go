@@ -11,6 +11,7 @@ import (
 	jt "github.com/weirstream/weir/connectors/internal/journal/journaltest"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 // copied returns the batches of a new copy that the source makes because a table has changed.
@@ -41,6 +42,7 @@ func TestCopiesInPostgres(t *testing.T) {
 	x.copies(t, "integer", "text", "DROP INDEX lake.by_old")
 	x.foreignColumns(t)
 	x.relations(t)
+	t.Run("a step that has lost its work waits longer", x.secondWait)
 	t.Run("built-in types", x.builtInTypes)
 	t.Run("prepareThreshold=0 prepares no statement", func(t *testing.T) {
 		x.run(t, `CREATE TABLE lake.pooled (id int PRIMARY KEY, prepared bigint); CREATE FUNCTION prepared() RETURNS trigger LANGUAGE plpgsql AS
@@ -116,6 +118,8 @@ func TestCopiesInMySQL(t *testing.T) {
 	t.Run("archives", x.Archives)
 	x.copies(t, "int", "longtext", "DROP INDEX by_old ON lake.mine")
 	x.foreignColumns(t)
+	t.Run("AUTO_INCREMENT", x.autoIncrement)
+	t.Run("repeated swaps", x.repeatedSwaps)
 	t.Run("a trigger is not lost", func(t *testing.T) {
 		j, table := x.Start(t, replica.Evolve), jt.Table(1, "fires", "id:int*", "v:int")
 		j.Commit(jt.Rows(table, "+1|1"))
@@ -192,4 +196,41 @@ func (x copyTarget) copies(t *testing.T, integer, text, dropIndex string) {
 		}
 		x.Has(t, "child", "id=1")
 	})
+}
+
+// secondWait has a step of PostgreSQL that works for three seconds, and then needs the lock of a row.
+func (x copyTarget) secondWait(t *testing.T) {
+	x.run(t, `CREATE TABLE lake.slow AS SELECT 1 AS id; CREATE TABLE lake.waits (longer boolean);
+		CREATE FUNCTION work() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM pg_sleep(3) FROM lake.slow;
+			INSERT INTO lake.waits VALUES (current_setting('lock_timeout')::interval >= '3s'); RETURN NULL; END$$;
+		CREATE TRIGGER work BEFORE DELETE ON lake.slow EXECUTE FUNCTION work()`)
+	store, err := x.Server.Open(connectors.WriterContext{})
+	storetest.Must(t, err)
+	defer store.Close()
+	step := &journal.Step{Action: journal.Truncate, Table: replica.Name{Database: "lake", Table: "slow"}}
+	try := func() (failure error) {
+		storetest.Must(t, store.Do(t.Context(), "", func(ctx context.Context) error {
+			failure = store.Apply(ctx, step)
+			return nil
+		}))
+		return failure
+	}
+	release := x.hold(t, "SELECT FROM lake.slow FOR UPDATE")
+	if err := try(); store.Obstacle(err) != journal.Locked {
+		t.Fatal(err)
+	}
+	release()
+	storetest.Must(t, try())
+	x.Has(t, "waits", "longer=true")
+	storetest.Must(t, try())
+	x.Has(t, "waits", "longer=true", "longer=false")
+}
+
+// hold keeps the locks of a statement until release is called.
+func (x copyTarget) hold(t *testing.T, statement string) (release func()) {
+	tx, err := x.db.BeginTx(t.Context(), nil)
+	storetest.Must(t, err)
+	_, err = tx.Exec(statement)
+	storetest.Must(t, err)
+	return func() { storetest.Must(t, tx.Rollback()) }
 }

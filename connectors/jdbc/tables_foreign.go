@@ -19,6 +19,7 @@ type swapping struct {
 	*journal.Step
 	table        relation
 	have, copied []database.ColumnInfo
+	numbered     string // the foreign column with AUTO_INCREMENT, once foreignColumns has found one
 }
 
 // stored returns the index in have of the column of a field, or -1. In a repeated step the column may have its new name.
@@ -52,7 +53,7 @@ func (s *store) refuseIf(ctx context.Context, reason error, condition string, ar
 }
 
 // checkClaimed refuses an unrequested Swap that overwrites a foreign column with a new one of the source. A column that was added ahead
-// of the source's passes: all its rows have NULL, or one value that the source has too.
+// of the source's passes: each row has NULL or the value of its key in the copy, or all have one value that the source has too.
 func (s *store) checkClaimed(ctx context.Context, w *swapping) error {
 	for _, f := range w.Fields {
 		if !w.Claims(f.Name) || indexOf(w.have, f.Name) < 0 || indexOf(w.have, w.OldName(f.Name)) < 0 {
@@ -62,11 +63,27 @@ func (s *store) checkClaimed(ctx context.Context, w *swapping) error {
 			FROM %[2]s t) v WHERE filled > 0 AND (filled < n OR low <> high OR NOT EXISTS (SELECT 1 FROM %[3]s c WHERE %[4]s = v.low)))
 			AND EXISTS (SELECT 1 FROM %[3]s)`,
 			s.exactText("t."+s.db.Names(f.Name)), w.table.only(), s.quoted(w.From), s.exactText("c."+s.db.Names(f.Name)))
-		if err := s.refuseIf(ctx, replica.OverwritesValues(f.Name), condition); err != nil {
+		if err := s.refuseIf(ctx, replica.OverwritesValues(f.Name), condition+" AND "+s.differsByKey(w, f.Name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// differsByKey returns the condition that a row has a value in a column which the copy lacks for it. A row that is known to be deleted
+// does not count.
+func (s *store) differsByKey(w *swapping, column string) string {
+	join, _ := s.sharedJoin(w)
+	if join == "" {
+		return "TRUE"
+	}
+	kind, name := "LEFT JOIN", s.db.Names(column)
+	_, sameValues := w.KeepsKey()
+	if sameValues {
+		kind = "JOIN"
+	}
+	return fmt.Sprintf("EXISTS (SELECT 1 FROM %s t %s %s c ON %s WHERE t.%s IS NOT NULL AND (c.%[5]s IS NULL OR %s <> %s))",
+		w.table.only(), kind, s.quoted(w.From), join, name, s.exactText("t."+name), s.exactText("c."+name))
 }
 
 // foreignColumns returns the foreign columns that are not generated. Afterwards the copy has them all, with their defaults.
@@ -107,18 +124,39 @@ func (s *store) prepareInPostgres(ctx context.Context, w *swapping, c database.C
 }
 
 // prepareInMySQL gives the copy a foreign column that was added meanwhile, also a generated one, since the copy may replace the table.
+// Any other gets its default again, because an interrupted Swap may have committed the values of carry.
 func (s *store) prepareInMySQL(ctx context.Context, w *swapping, c database.ColumnInfo) (generated bool, _ error) {
-	if indexOf(w.copied, c.Name) < 0 {
+	const text = `SELECT COALESCE(generation_expression, '') <> '', extra LIKE '%auto_increment%',
+			is_nullable = 'YES' OR column_default IS NOT NULL
+		FROM information_schema.columns WHERE table_schema = ? AND table_name = ? AND column_name = ?`
+	var numbered, hasDefault bool
+	if err := s.tx.QueryRowContext(ctx, text, w.Table.Database, w.Table.Table, c.Name).Scan(&generated, &numbered, &hasDefault); err != nil {
+		return false, err
+	}
+	name, key := s.db.Names(c.Name), ""
+	if numbered { // the server requires an index
+		w.numbered, key = c.Name, ", ADD UNIQUE ("+name+")"
+	}
+	switch {
+	case indexOf(w.copied, c.Name) < 0:
 		definition, err := s.definitionOf(ctx, w.Table, c.Name)
-		if err == nil {
-			err = s.exec(ctx, "ALTER TABLE "+s.quoted(w.From)+" ADD COLUMN "+s.db.Names(c.Name)+" "+definition)
-		}
 		if err != nil {
 			return false, err
 		}
+		return generated, s.exec(ctx, "ALTER TABLE "+s.quoted(w.From)+" ADD COLUMN "+name+" "+definition+key)
+	case generated, numbered, !hasDefault:
+		return generated, nil
 	}
-	return s.holds(ctx, `EXISTS (SELECT 1 FROM information_schema.columns
-		WHERE table_schema = ? AND table_name = ? AND column_name = ? AND generation_expression <> '')`, w.Table.Database, w.Table.Table, c.Name)
+	return false, s.exec(ctx, "UPDATE "+s.quoted(w.From)+" c SET "+s.onlySetting(w, name+" = DEFAULT"))
+}
+
+// onlySetting joins assignments to columns of the copy for MySQL. It assigns the fields too, so that ON UPDATE CURRENT_TIMESTAMP does not
+// fire.
+func (s *store) onlySetting(w *swapping, sets ...string) string {
+	for _, f := range w.Fields {
+		sets = append(sets, fmt.Sprintf("%s = c.%[1]s", s.db.Names(f.Name)))
+	}
+	return "c." + strings.Join(sets, ", c.")
 }
 
 // sharedKey returns the fields of the table's key, or else of the copy's, if both tables have them all.
@@ -205,8 +243,9 @@ func (s *store) carry(ctx context.Context, w *swapping, foreign []string, join s
 		return s.exec(ctx, "ALTER TABLE "+s.quoted(w.From)+" REPLICA IDENTITY FULL",
 			fmt.Sprintf("UPDATE %s c SET %s FROM %s t WHERE %s", s.quoted(w.From), strings.Join(sets, ", "), w.table.only(), join))
 	}
-	for _, f := range w.Fields { // the assignment keeps ON UPDATE CURRENT_TIMESTAMP from firing
-		sets = append(sets, fmt.Sprintf("%s = c.%[1]s", s.db.Names(f.Name)))
+	update := fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET %s", s.quoted(w.From), w.table.quoted, join, s.onlySetting(w, sets...))
+	if w.numbered != "" {
+		return s.carryNumbers(ctx, w, update)
 	}
-	return s.exec(ctx, fmt.Sprintf("UPDATE %s c JOIN %s t ON %s SET c.%s", s.quoted(w.From), w.table.quoted, join, strings.Join(sets, ", c.")))
+	return s.exec(ctx, update)
 }

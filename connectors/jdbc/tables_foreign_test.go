@@ -2,6 +2,7 @@ package jdbc_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,6 +52,50 @@ func (x copyTarget) foreignColumns(t *testing.T) {
 		x.run(t, "ALTER TABLE lake.uses ADD CONSTRAINT by_code FOREIGN KEY (code) REFERENCES lake.coded (code) ON UPDATE SET NULL")
 		j.Stops("the foreign key by_code", copied(table, table, "+1|2")...)
 	})
+}
+
+func (x copyTarget) autoIncrement(t *testing.T) {
+	x.run(t, "CREATE TABLE lake.counted (id int PRIMARY KEY, v int UNIQUE, n int unsigned NOT NULL AUTO_INCREMENT UNIQUE)")
+	j, table, text := x.Start(t, replica.Evolve), jt.Table(1, "counted", "id:int*", "v:int"), jt.Table(1, "counted", "id:text*", "v:int")
+	for _, row := range []string{"+6|6", "+5|5", "+9|9", "-9|9"} {
+		j.Commit(jt.Rows(table, row))
+	}
+	j.Commit(copied(table, table, "+4|4", "+5|6", "+6|5")...) // the rows exchange unique values
+	x.Has(t, "counted", "id=6 n=1 v=5", "id=5 n=2 v=6", "id=4 n=4 v=4")
+	j.Commit(copied(table, text, "+3|3", "+4|4", "+5|5", "+6|6")...)
+	j.Commit(jt.Rows(text, "+a|1"))
+	x.Has(t, "counted", "id=6 n=1 v=6", "id=5 n=2 v=5", "id=4 n=4 v=4", "id=3 n=5 v=3", "id=a n=6 v=1")
+
+	table, text = jt.Table(2, "counted_late", "id:int*"), jt.Table(2, "counted_late", "id:text*")
+	j.Commit(jt.Rows(table, "+2"), jt.Event(replica.Reload, text), jt.Rows(text, "+1", "+2"))
+	x.run(t, "ALTER TABLE lake.counted_late ADD n int NOT NULL AUTO_INCREMENT UNIQUE")
+	j.Commit(jt.Event(replica.SnapshotEnd, text))
+	x.Has(t, "counted_late", "id=2 n=1", "id=1 n=2")
+}
+
+// repeatedSwaps has MySQL commit the rows of a Swap, and then fail to drop or to rename the copy. A crash leaves the same state.
+func (x copyTarget) repeatedSwaps(t *testing.T) {
+	j := x.Start(t, replica.Evolve)
+	interrupted := func(next *replica.Table, rows ...string) {
+		others := x.Tables(t)
+		j.Commit(jt.Event(replica.Reload, next), jt.Rows(next, rows...))
+		copies := slices.DeleteFunc(x.Tables(t), func(name string) bool { return slices.Contains(others, name) })
+		release := x.hold(t, "SELECT 1 FROM lake."+copies[0])
+		j.Postpones("Lock wait", jt.Event(replica.SnapshotEnd, next))
+		release()
+		j.CatchUp()
+		j.Commit()
+	}
+	j.Commit(jt.Rows(jt.Table(1, "refilled", "id:int"), "+1"), jt.Rows(jt.Table(2, "exchanged", "id:int*"), "+1", "+2"))
+	interrupted(jt.Table(1, "refilled", "id:int", "v:int"), "+1|1", "+2|2")
+	x.Has(t, "refilled", "id=1 v=1", "id=2 v=2")
+	x.run(t, "ALTER TABLE lake.exchanged ADD note int DEFAULT 7")
+	x.run(t, "UPDATE lake.exchanged SET note = 5 WHERE id = 1")
+	interrupted(jt.Table(2, "exchanged", "id:text*"), "+1", "+a")
+	x.Has(t, "exchanged", "id=1 note=5", "id=a note=7")
+	if len(x.query(t, "SELECT id FROM weir_pipelines WHERE id LIKE 'refilled/%'")) > 0 {
+		t.Error("an entry of a swap is left")
+	}
 }
 
 // relations writes to tables of PostgreSQL that have children, partitions or identities.

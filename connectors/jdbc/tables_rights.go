@@ -59,7 +59,7 @@ func (s *store) postgresLacks(ctx context.Context, name replica.Name) (grant str
 // The server checks privileges before it looks for the table, so other errors than a denial say nothing.
 func (s *store) mysqlLacks(ctx context.Context, name replica.Name) (grant string, err error) {
 	stored, err := s.Describe(ctx, name)
-	if err != nil && !s.db.Denies(err) {
+	if err != nil && !dbserver.LacksPrivilege(err) {
 		return "", err
 	}
 	table, privileges := s.quoted(name), "SELECT, INSERT, UPDATE, DELETE"
@@ -71,7 +71,7 @@ func (s *store) mysqlLacks(ctx context.Context, name replica.Name) (grant string
 		statement, err := s.db.PrepareContext(ctx, text)
 		if err == nil {
 			_ = statement.Close() // the connection is closed next
-		} else if s.db.Denies(err) {
+		} else if dbserver.LacksPrivilege(err) && !dbserver.IsMySQLError(err, dbserver.ColumnDenied) { // the probes' columns are arbitrary
 			var user string
 			err := s.db.QueryRowContext(ctx, "SELECT CONCAT(QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', 1)), '@', "+
 				"QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)))").Scan(&user)

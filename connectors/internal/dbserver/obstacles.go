@@ -16,9 +16,9 @@ func TimedOutOnLock(err error) bool {
 
 // LacksPrivilege reports whether the user may not run a statement on its schema, table or columns.
 func LacksPrivilege(err error) bool {
-	const tableDenied, columnDenied = 1142, 1143
+	const tableDenied = 1142
 	if my, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return slices.Contains([]uint16{DatabaseDenied, tableDenied, columnDenied}, my.Number)
+		return slices.Contains([]uint16{DatabaseDenied, tableDenied, ColumnDenied}, my.Number)
 	}
 	pg, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && pg.Code == "42501"

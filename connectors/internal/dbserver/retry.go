@@ -94,7 +94,7 @@ func (s *Server) Retry(ctx context.Context, what string, work func(ctx context.C
 }
 
 // The numbers of the server's errors.
-const DatabaseDenied, LockTimeout, DefinitionChanged = 1044, 1205, 1412
+const DatabaseDenied, ColumnDenied, LockTimeout, DefinitionChanged = 1044, 1143, 1205, 1412
 
 func IsMySQLError(err error, number uint16) bool {
 	my, ok := errors.AsType[*mysql.MySQLError](err)
