@@ -91,7 +91,7 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 		switch {
 		case slices.Contains([]string{t.version, t.deleted, rowColumn}, c.Name):
 		case step.Claims(c.Name):
-			err = s.refuseValues(ctx, t, c, copied.hasRows(), replica.OverwritesValues(c.Name))
+			err = s.checkClaimed(ctx, step, t, copied, c)
 		case step.Foreign(c.Name):
 			carries, err = s.prepareForeign(ctx, step, t, copied, c)
 			if !carries && c.writable() { // a default such as today() would move the row to another partition
@@ -109,6 +109,23 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 		return nil
 	}
 	return s.carry(ctx, step, t, copied, kept, carried)
+}
+
+// checkClaimed refuses a Swap that overwrites a foreign column with a new one of the source. A column that was filled ahead of the source's
+// passes: each row has the value of its key in the copy, or all have one value that the source has too.
+func (s *store) checkClaimed(ctx context.Context, step *journal.Step, t, copied *table, c definedColumn) error {
+	value := "toString(tuple(" + identifier(c.Name) + "))"
+	condition := fmt.Sprintf("%s AND ((SELECT min(%s) != max(%[2]s)%s) OR %[2]s NOT IN (SELECT %[2]s%[4]s))",
+		copied.hasRows(), value, t.current(), copied.current())
+	sameColumns, sameValues := step.KeepsKey()
+	old, now := keyTexts(step.Was), keyTexts(&step.Shape)
+	if sameColumns {
+		condition += fmt.Sprintf(" AND (%s, %s) NOT IN (SELECT %s, %[2]s%[4]s)", old, value, now, copied.current())
+	}
+	if sameValues { // any other row was deleted
+		condition += " AND " + old + " IN (SELECT " + now + copied.current() + ")"
+	}
+	return s.refuseValues(ctx, t, c, condition, replica.OverwritesValues(c.Name))
 }
 
 // hasRows returns the condition that a table is not empty. An empty copy loses no value that a truncation would keep.

@@ -212,6 +212,29 @@ func limits(t *testing.T, c testserver.ClickHouse) {
 	}
 }
 
+// The tests' engine has no users, so a proxy answers as a server does for a table without grants: the catalog lacks it, and each
+// statement on it is denied.
+func TestTablesWaitForAHiddenTable(t *testing.T) {
+	c := testserver.Current(t)
+	var hides atomic.Bool
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.Address})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the server rejects a truncated one
+		text := string(body)
+		if hides.Load() && strings.Contains(r.URL.Query().Get("query")+text, "`lake`.`hidden`") {
+			http.Error(w, "Code: 497. DB::Exception: Not enough privileges", http.StatusInternalServerError)
+			return
+		} else if hides.Load() {
+			text = strings.ReplaceAll(text, "'hidden'", "'absent'")
+		}
+		r.Body = io.NopCloser(strings.NewReader(text))
+		forward.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	x := newTarget(t, testserver.ClickHouse{Server: c.Server, URL: proxy.URL})
+	x.Blocked(t, "hidden", "Code: 497", func() { hides.Store(true) }, func() { hides.Store(false) })
+}
+
 func TestTablesKeepForeignColumns(t *testing.T) {
 	c := testserver.Current(t)
 	x := newTarget(t, c)

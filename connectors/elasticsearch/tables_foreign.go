@@ -2,6 +2,7 @@ package elasticsearch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/internal/journal"
 	"github.com/weirstream/weir/connectors/internal/replica"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // This file keeps the values of foreign fields: those that others have added to the documents of a target.
@@ -58,20 +60,69 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step, old, copied
 	if hasRows, err := s.HasRows(ctx, step.From); err != nil || !hasRows {
 		return err
 	}
+	for _, f := range step.Fields {
+		if !step.Claims(f.Name) || !old.mayHave(func(name string) bool { return name == f.Name }) {
+			continue
+		}
+		if err := s.checkClaimed(ctx, step, old, copied, f); err != nil {
+			return err
+		}
+	}
 	return s.scroll(ctx, old.name, object{}, func(hits []hit) error {
 		var foreign []hit
 		for _, h := range hits {
-			maps.DeleteFunc(h.Source, func(name string, v json.RawMessage) bool { return !concerns(name) || isNull(v) })
-			names := slices.Sorted(maps.Keys(h.Source))
-			if at := slices.IndexFunc(names, step.Claims); at >= 0 {
-				return journal.Refusef("%w", replica.OverwritesValues(names[at]))
-			}
-			if len(names) > 0 {
+			maps.DeleteFunc(h.Source, func(name string, v json.RawMessage) bool { return !step.Foreign(name) || isNull(v) })
+			if len(h.Source) > 0 {
 				foreign = append(foreign, h)
 			}
 		}
 		return s.carry(ctx, step, copied, foreign)
 	})
+}
+
+// spelling returns the value of a field as the sink would write it, or else as it is. It is empty for NULL.
+func spelling(f types.Field, document map[string]json.RawMessage) string {
+	raw := document[f.Name]
+	if isNull(raw) {
+		return ""
+	}
+	v, err := journal.ParseJSON(f.Type, raw)
+	if err != nil || v == nil || v == replica.Inexact(f.Type) {
+		return string(raw)
+	}
+	return string(journal.AppendJSON(nil, f.Type, v))
+}
+
+// checkClaimed refuses a Swap that overwrites a foreign field with a new column of the source. A field that was filled ahead of the
+// source's passes: each document has the value of its ID in the copy, or all have one value that the source has too.
+func (s *store) checkClaimed(ctx context.Context, step *journal.Step, old, copied *index, f types.Field) error {
+	sameColumns, sameValues := step.KeepsKey()
+	var first *string
+	uniform, overwrites := true, false
+	err := s.scroll(ctx, old.name, object{}, func(hits []hit) (err error) {
+		var documents map[string]map[string]json.RawMessage
+		if sameColumns && !overwrites && len(hits) > 0 {
+			documents, err = s.documents(ctx, copied.name, hits)
+		}
+		for _, h := range hits {
+			value := spelling(f, h.Source)
+			document, found := documents[h.ID]
+			deleted := sameValues && !found
+			first = cmp.Or(first, &value)
+			uniform, overwrites = uniform && value == *first, overwrites || value != "" && !deleted && value != spelling(f, document)
+		}
+		return err
+	})
+	if err == nil && overwrites && uniform {
+		err = s.scroll(ctx, copied.name, object{}, func(hits []hit) error {
+			overwrites = overwrites && !slices.ContainsFunc(hits, func(h hit) bool { return spelling(f, h.Source) == *first })
+			return nil
+		})
+	}
+	if err != nil || !overwrites {
+		return err
+	}
+	return journal.Refusef("%w", replica.OverwritesValues(f.Name))
 }
 
 // carry adds the fields of some hits to the copy's documents with their IDs. A field that an ingest pipeline has set there stays.

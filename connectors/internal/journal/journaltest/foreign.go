@@ -36,6 +36,22 @@ func (x Target) ForeignColumns(t *testing.T, annotate func(t *testing.T, table s
 		j.Commit(copied(table, "+3")...)
 		x.Has(t, "noted_log", "v=3")
 	})
+	t.Run("a user has filled a column ahead of the source", func(t *testing.T) {
+		for name, c := range map[string]struct {
+			v                   string
+			before, after, want []string
+		}{
+			"backfilled":      {"v:int*", []string{"+1", "+2"}, []string{"+1|5", "+2|6"}, []string{"note=5 v=1", "note=6 v=2"}},
+			"backfilled_gone": {"v:int*", []string{"+1", "+2"}, []string{"+2|6"}, []string{"note=6 v=2"}},
+			"backfilled_log":  {"v:int", []string{"+1"}, []string{"+1|5", "+2|6"}, []string{"note=5 v=1", "note=6 v=2"}},
+		} {
+			j := x.Start(t, replica.Evolve)
+			j.Commit(Rows(Table(1, name, c.v), c.before...))
+			annotate(t, name)
+			j.Commit(copied(Table(1, name, c.v, "note:int"), c.after...)...)
+			x.Has(t, name, c.want...)
+		}
+	})
 	t.Run("the source adds a column that a user has", func(t *testing.T) {
 		j, wider := x.Start(t, replica.Evolve), Table(1, "claimed", "v:int*", "note:int=9")
 		j.Commit(Rows(Table(1, "claimed", "v:int*"), "+1", "+2"))
