@@ -8,12 +8,26 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
+// foreignFields returns Foreign. If the state lacks that, a field counts as foreign unless a source is known to have fed it.
+func (t *target) foreignFields() (ids []int) {
+	if t.ListsForeign {
+		return t.Foreign
+	}
+	formerlyFed := slices.Concat(t.Retired, t.Vacated, t.Orphaned)
+	for _, f := range t.Fields {
+		if !t.InUse(f.ID) && !slices.Contains(formerlyFed, f.ID) {
+			ids = append(ids, f.ID)
+		}
+	}
+	return ids
+}
+
 // checkForeign refuses a new copy if a column that another engine has added has values, which the files of the copy would lack.
 func (t *target) checkForeign(ctx context.Context, loaded *table) error {
-	scan := keyScan{table: loaded}
+	scan, foreign := keyScan{table: loaded}, t.foreignFields()
 	defer scan.deletes.close()
 	for _, f := range loaded.schema(loaded.CurrentSchema).Fields {
-		if f.ID > t.LastID || slices.Contains(t.Foreign, f.ID) {
+		if f.ID > t.LastID || slices.Contains(foreign, f.ID) {
 			f.Initial, f.Required = nil, false // a file without the column then gives NULL
 			scan.key = append(scan.key, f)
 		}

@@ -45,3 +45,16 @@ func TestRefusedTableKeepsItsRows(t *testing.T) {
 	j.wantStop("only a requested copy replaces them")
 	j.want("t", "id, note", "[1 5]")
 }
+
+func TestForeignColumnInReleasedState(t *testing.T) {
+	for _, next := range []*replica.Table{sourceTable(1, "t", "1 id int"), sourceTable(1, "t", "1 id int", "2 added int")} {
+		j := afterOtherWriter(t)
+		j.snapshotOf(sourceTable(1, "t", "1 id int"), 2)
+		restored := j.own.life.Targets[0]
+		restored.Foreign, restored.ListsForeign = nil, false // release 0.5 has stored neither
+		j.announce(next)
+		j.send(replica.Reload, next, column.Batch{})
+		j.snapshotOf(next)
+		j.wantStop("its column note is not the pipeline's")
+	}
+}

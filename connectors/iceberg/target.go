@@ -28,6 +28,8 @@ type target struct {
 	Tally   tally   `json:"tally,omitzero"`
 	// Foreign has the IDs of the Fields that others have added, and that no source has fed.
 	Foreign []int `json:"foreign,omitempty"`
+	// ListsForeign is false in the state of release 0.5, which lacks Foreign.
+	ListsForeign bool `json:"lists-foreign,omitempty"`
 
 	confirmed bool // this attempt has loaded the table
 	tallied   bool // Tally has advanced since the last barrier
@@ -49,6 +51,7 @@ type schemaChange struct {
 // shares with a copy of it whose Layout was cloned.
 func (t *target) follow(loaded *table, source *replica.Table, policy replica.Policy, warn func(string)) (*schemaChange, error) {
 	first, oldKey, before := t.Sources == nil, t.Key, slices.Clone(t.Stored)
+	t.Foreign, t.ListsForeign = t.foreignFields(), true
 	for _, f := range loaded.schema(loaded.CurrentSchema).Fields {
 		if f.ID > t.LastID { // another engine has added it
 			if indexByName(before, f.Name) >= 0 && !first {
