@@ -91,7 +91,8 @@ func (f *captureFollower) stop(ctx context.Context, name string, cause error) er
 		return connectors.Permanent(cause)
 	}
 	s := stoppedCollection{Reason: cause.Error(), Since: int64(timeservice.Wall{}.Now()), NeedsImages: errors.Is(cause, errNoImages)}
-	probed := s.NeedsImages || hasCode(cause, codeUnauthorized) // only another whole copy could tell whether other causes are gone
+	lacksDocument := s.NeedsImages || errors.Is(cause, errLookUpFailed)
+	probed := lacksDocument || hasCode(cause, codeUnauthorized) // only another whole copy could tell whether other causes are gone
 	if !probed {
 		s.Reason += "; it is tried again when you reload it or the job restarts"
 	}
@@ -100,7 +101,7 @@ func (f *captureFollower) stop(ctx context.Context, name string, cause error) er
 	copied := later || !slices.Contains(f.at.Snapshot, name)
 	if f.keepsVersions(name) && (copied || f.states().unread(name).From != nil) {
 		f.noteGap(name, cause)
-		s.Partial = s.NeedsImages && copied
+		s.Partial = lacksDocument && copied
 	}
 	f.unschedule(name)
 	f.states().stop(name, s)

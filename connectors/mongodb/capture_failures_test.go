@@ -150,6 +150,10 @@ d.a.update_one({"_id": 1}, {"$set": {"v": "x" * (9 << 20)}}); update("b")`)
 	"gap_of_log":          func(c *failureCase) { c.Log = true; c.missesOneImage() },
 	"gap_of_archive":      func(c *failureCase) { c.Archives = func(database.TableName) bool { return true }; c.missesOneImage() },
 	"blocked":             func(c *failureCase) { c.interruptSnapshot(`fail(blockConnection=True, blockTimeMS=3600000)`) },
+	"blocked_lookup":      func(c *failureCase) { c.interruptLookUps(`fail(blockConnection=True, blockTimeMS=3600000)`) },
+	"forbidden_lookup":    func(c *failureCase) { c.interruptLookUps(`fail(errorCode=13)`) },
+	"prepared_lookup":     (*failureCase).readsBesidePrepared,
+	"locked_lookup":       (*failureCase).readsBesideLock,
 	"failing":             func(c *failureCase) { c.interruptSnapshot(`fail(errorCode=1)`) },
 	"versions_of_log":     func(c *failureCase) { c.Log = true; c.keepsVersions() },
 	"versions_of_archive": func(c *failureCase) { c.Archives = func(database.TableName) bool { return true }; c.keepsVersions() },
@@ -167,15 +171,58 @@ func (c *failureCase) interruptSnapshot(failure string) {
 	c.until("update a")
 	st.Equal(c.t, []int{len(c.until("update b"))}, 1)
 	st.Has(c.t, c.status(), ".a waits")
+	c.endFailure()
+	events := c.until("read a")
+	c.until("end a")
+	st.Equal(c.t, []string{*events[len(events)-1].Values[1], c.status()}, `{"_id":2,"n":1}`, "[] []")
+}
+
+func (c *failureCase) endFailure() {
 	// A fail point cannot be turned off while it blocks a read.
 	c.run(`import threading
 off = threading.Thread(target=fail, args=["off"]); off.start()
 while off.is_alive():
 	for op in client.admin.aggregate([{"$currentOp": {}}, {"$match": {"command.find": "a"}}]): client.admin.command("killOp", op=op["opid"])
 	off.join(0.1)`)
-	events := c.until("read a")
-	c.until("end a")
-	st.Equal(c.t, []string{*events[len(events)-1].Values[1], c.status()}, `{"_id":2,"n":1}`, "[] []")
+}
+
+// interruptLookUps lets the look-ups of a fail. A log must get all other changes meanwhile, and then the present documents.
+func (c *failureCase) interruptLookUps(failure string) {
+	c.Log, c.Interleaves = true, true
+	c.copied()
+	c.run(failure + `; update("a"); update("b")`)
+	c.expect(`update b {"_id":1,"n":1}`)
+	st.Has(c.t, c.status(), "cannot look up an updated document of "+c.Database+".a")
+	c.run(`update("a"); d.a.insert_one({"_id": 2}); d.a.delete_one({"_id": 2})`)
+	c.expect(`insert a {"_id":2}`, "delete a 2")
+	c.endFailure()
+	c.expect("reload a", `read a {"_id":1,"n":2}`, "end a")
+}
+
+// readsBesideLock has the server look up a document for a mirror, while its collection is locked exclusively.
+func (c *failureCase) readsBesideLock() {
+	const sleepers = `list(client.admin.aggregate([{"$currentOp": {}}, {"$match": {"command.sleep": 1, "locks.Collection": "W"}}]))`
+	c.copied()
+	c.run(`update("a"); update("b")
+import os, threading
+threading.Thread(target=lambda: client.admin.command("sleep", lock="w", lockTarget=d.name + ".a", secs=600), daemon=True).start()
+while not ` + sleepers + `: pass
+os._exit(0)`)
+	defer c.run(`client.admin.command("killOp", op=` + sleepers + `[0]["opid"])`)
+	c.expect(`update a {"_id":1,"n":1}`, `update b {"_id":1,"n":1}`)
+}
+
+// readsBesidePrepared shows, without the source, that the server's own look-up does not wait for a prepared transaction either.
+func (c *failureCase) readsBesidePrepared() {
+	c.run(`start = d.watch().resume_token
+update("a"); update("b")
+with client.start_session() as session, pymongo.timeout(60):
+	session.start_transaction()
+	d.a.delete_one({"_id": 1}, session=session)
+	client.admin.command("prepareTransaction", session=session, writeConcern={"w": "majority"})
+	d.other.insert_one({})
+	stream = d.watch(full_document="updateLookup", resume_after=start)
+	assert [stream.next()["fullDocument"]["n"] for _ in "ab"] == [1, 1]`)
 }
 
 // missesOneImage has a backlog in which only the first change lacks its images.

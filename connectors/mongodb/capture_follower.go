@@ -120,8 +120,9 @@ type captureFollower struct {
 	rescheduled bool           // the pending snapshots have changed since the cursor was opened
 
 	// See capture_failures.go. The maps are by collection.
-	probes   map[string]*probe
-	timeouts map[string]int
+	probes         map[string]*probe
+	timeouts       map[string]int
+	blockedLookUps map[string]int
 	// probing has the goroutines of the probes, which end with run.
 	probing sync.WaitGroup
 }
@@ -134,6 +135,9 @@ func (f *captureFollower) run(ctx context.Context) error {
 	defer f.probing.Wait()
 	defer cancel()
 	f.copied = f.inSnapshot
+	if f.config.StopsTables {
+		f.guardLookUp = f.lookUpPatiently
+	}
 	f.deliver = func(page []event, _ int64) error { return f.convert(ctx, page) }
 	if err := f.findFeatures(ctx); err != nil {
 		return f.client.failure("find the version", err)

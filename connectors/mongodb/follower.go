@@ -68,6 +68,8 @@ type follower struct {
 	// See follower_lookup.go. Large documents halve the number of changes that are looked up together.
 	looksUp  bool
 	halvings int
+	// guardLookUp may be nil. It runs the look-up of a collection, and returns errLookUpFailed if only that collection is to fail.
+	guardLookUp func(_ context.Context, name string, read func(context.Context) error) error
 
 	// copied may be nil, and reports whether a snapshot stands for a change.
 	copied func(_ context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error)

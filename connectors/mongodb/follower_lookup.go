@@ -75,16 +75,32 @@ func (f *follower) lookUp(ctx context.Context, page []event) (size int, _ error)
 			}
 			return nil
 		}
-		err := f.readingAfter(ctx, latest, name[0], name[1], func(ctx context.Context, c *mongo.Collection) error {
+		err := f.findDocuments(ctx, latest, name, ids, assign)
+		if err != nil && !errors.Is(err, errLookUpFailed) {
+			return 0, err
+		}
+		for _, events := range byKey {
+			for _, e := range events {
+				e.problem = err
+			}
+		}
+	}
+	return size, nil
+}
+
+// findDocuments passes the documents with some IDs to each, as they are after a cluster time. name has a database and a collection.
+func (f *follower) findDocuments(ctx context.Context, after bson.Timestamp, name [2]string, ids bson.A, each func([]bson.Raw) error) error {
+	read := func(ctx context.Context) error {
+		return f.readingAfter(ctx, after, name[0], name[1], func(ctx context.Context, c *mongo.Collection) error {
 			cursor, err := c.Find(ctx, bson.M{"_id": bson.M{"$in": ids}})
 			if err != nil {
 				return err
 			}
-			return eachPage(ctx, cursor, assign)
+			return eachPage(ctx, cursor, each)
 		})
-		if err != nil {
-			return 0, err
-		}
 	}
-	return size, nil
+	if f.guardLookUp == nil {
+		return read(ctx)
+	}
+	return f.guardLookUp(ctx, name[0]+"."+name[1], read)
 }
