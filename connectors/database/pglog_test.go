@@ -146,6 +146,8 @@ var postgresLogCases = map[string]func(c *changeCase){
 		m.lists([]string{"CREATE TABLE outbox (id INT PRIMARY KEY); INSERT INTO outbox VALUES (1), (2); DELETE FROM outbox WHERE id = 1"},
 			"insert outbox 1", "insert outbox 2", "delete outbox 1")
 	},
+	"log_of_transient_tables":             func(c *changeCase) { transientTables(c, "ALL TABLES") },
+	"log_of_transient_tables_in_a_schema": func(c *changeCase) { transientTables(c, "TABLES IN SCHEMA public") },
 	"log_without_withheld_columns": func(c *changeCase) { // the older rows in the log have the column that is then withheld and renamed
 		m := c.startedLog("")
 		m.lists([]string{
@@ -203,6 +205,33 @@ var postgresLogCases = map[string]func(c *changeCase){
 			c.t.Errorf("%d changes were emitted, want %d; log: %s", len(m.events), changes, m.log.text)
 		}
 	},
+}
+
+// transientTables creates and drops tables while the source is down.
+func transientTables(c *changeCase, published string) {
+	m := c.startedLog("CREATE TABLE p (k INT PRIMARY KEY, v TEXT) PARTITION BY RANGE (k); CREATE PUBLICATION " + c.name + " FOR " + published)
+	m.lists([]string{
+		"CREATE TABLE brief (id INT PRIMARY KEY, n INT); INSERT INTO brief VALUES (1, 1); UPDATE brief SET n = 2",
+		"ALTER TABLE brief DROP n, ADD s TEXT; INSERT INTO brief VALUES (2, 'b'); DELETE FROM brief WHERE id = 1", "DROP TABLE brief",
+		"CREATE TABLE brief (n INT); ALTER TABLE brief REPLICA IDENTITY FULL; INSERT INTO brief VALUES (NULL); DELETE FROM brief",
+		"DROP TABLE brief",
+	}, "insert brief 1,1", "update brief 1,2", "insert brief 2,b", "delete brief 1,NULL", "insert brief NULL", "delete brief NULL",
+		"drop brief", "drop brief")
+	st.Equal(c.t, m.progress().Warnings)
+
+	m.stop()
+	m.events = nil
+	c.run("CREATE TABLE u (id INT PRIMARY KEY)", "INSERT INTO u VALUES (1)", "INSERT INTO u VALUES (2)", "DROP TABLE u")
+	m.restore()
+	m.await(database.EventInsert, 1)
+	m.checkpoint()
+	m.restore()
+	m.catchUp()
+	m.saw("insert u 1", "insert u 2", "drop u")
+	m.checkpoint()
+
+	m.lists([]string{"CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1, 'a')", "DROP TABLE p1; ALTER TABLE p RENAME v TO w"})
+	m.awaitWarning("changes of public.p1 up to")
 }
 
 // writesDuringSnapshot changes random rows of a table while its snapshot is read and interrupted. key is the expression of row i's key.

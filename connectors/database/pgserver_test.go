@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
@@ -43,10 +44,7 @@ func TestPoolerIsRefused(t *testing.T) {
 func TestSynchronousJobLetsMigrationCommit(t *testing.T) {
 	t.Parallel()
 	c := newChangeCase(t, postgres(t), "synchronous")
-	c.run("ALTER SYSTEM SET synchronous_commit = local", "ALTER SYSTEM SET synchronous_standby_names = 'job, *'", "SELECT pg_reload_conf()")
-	tables := []database.TableName{{Schema: "public", Name: "t"}}
-	standby := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: "standby", Tables: tables})
-	standby.awaitWarning("synchronous_standby_names")
+	standby := c.synchronousStandby()
 	plan, err := database.DescribeCapture(t.Context(), c.pipeline())
 	st.Must(t, err)
 	st.Has(t, fmt.Sprint(plan.Warnings), "synchronous_standby_names")
@@ -58,18 +56,60 @@ func TestSynchronousJobLetsMigrationCommit(t *testing.T) {
 		return c.column(fmt.Sprintf("SELECT 1 FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid "+
 			"WHERE slot_name = 'synchronous' AND reply_time IS NOT NULL AND confirmed_flush_lsn - '0/0' = %d", p.LSN)) != nil
 	})
+	standby.confirms(func() { migration("SET synchronous_commit = on; UPDATE t SET n = 7; COMMIT") })
+	m.converges()
+}
+
+// The job must see a migration in the catalog before it can pass its commit.
+func TestSynchronousJobAwaitsNoCommit(t *testing.T) {
+	t.Parallel()
+	c := newChangeCase(t, postgres(t), "synchronous")
+	standby := c.synchronousStandby()
+	c.config.URL += "?application_name=job"
+	c.run("CREATE TABLE u (id INT PRIMARY KEY)")
+	m, other := c.mirrorOf(c.pipeline()).started(), c.session()
+	c.run("INSERT INTO u VALUES (0)")
+	m.converges()
+	confirmed := fmt.Sprint("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'synchronous' AND confirmed_flush_lsn - '0/0' = ",
+		m.checkpoint().LSN)
+	m.until(func() bool { return c.column(confirmed) != nil })
+	standby.confirms(func() {
+		other.exec("SET synchronous_commit = on; ALTER TABLE u ADD a INT; INSERT INTO u VALUES (1, 1); UPDATE t SET n = 7")
+	})
+	m.converges()
+}
+
+func TestSynchronousJobAloneIsRefused(t *testing.T) {
+	t.Parallel()
+	c := newChangeCase(t, postgres(t), "alone")
+	c.synchronousStandby().stop()
+	wait.Until(t, "the standby is gone", func() bool { return c.column("SELECT pid FROM pg_stat_replication") == nil })
+	c.refuses(c.pipeline(), "only synchronous standby")
+	st.Equal(t, c.column("SELECT pubname FROM pg_publication UNION SELECT slot_name FROM pg_replication_slots"), "standby")
+}
+
+// synchronousStandby returns a job for the table t that is second in synchronous_standby_names, after the application "job".
+func (c *changeCase) synchronousStandby() *mirror {
+	tables := []database.TableName{{Schema: "public", Name: "t"}}
+	standby := c.mirrorOf(database.CaptureConfig{Server: c.config, Slot: "standby", Tables: tables}).started()
+	c.run("ALTER SYSTEM SET synchronous_commit = local", "ALTER SYSTEM SET synchronous_standby_names = 'job, *'", "SELECT pg_reload_conf()")
+	standby.awaitWarning("synchronous_standby_names")
+	return standby
+}
+
+// confirms takes checkpoints until a transaction that sets t.n to 7 has committed.
+func (m *mirror) confirms(transaction func()) {
 	committed := make(chan struct{})
 	go func() {
 		defer close(committed)
-		migration("SET synchronous_commit = on; UPDATE t SET n = 7; COMMIT")
+		transaction()
 	}()
 	defer func() {
-		c.run("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()")
+		m.run("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()")
 		<-committed
 	}()
-	standby.awaitProgress(func(cdcprogress.Progress) bool {
-		standby.checkpoint()
-		return slices.Contains(c.column("SELECT n FROM t"), "7")
+	m.awaitProgress(func(cdcprogress.Progress) bool {
+		m.checkpoint()
+		return slices.Contains(m.column("SELECT n FROM t"), "7")
 	})
-	m.converges()
 }

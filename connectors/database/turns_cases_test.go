@@ -337,7 +337,7 @@ var pgTurnCases = map[string]func(c *changeCase){
 		m := c.logOf(database.SnapshotConfig{}).started()
 		m.stop()
 		c.exec("UPDATE t SET n = 2; DELETE FROM t; CREATE TABLE brief (id INT PRIMARY KEY); INSERT INTO brief VALUES (1)")
-		c.exec("DROP TABLE brief")
+		c.exec("CREATE SCHEMA attic; ALTER TABLE brief SET SCHEMA attic")
 		m.restore()
 		m.awaitWarning("the target of public.t lacks changes")
 		m.awaitWarning("changes of public.brief up to")

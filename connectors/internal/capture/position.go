@@ -41,6 +41,8 @@ type Position struct {
 	Members []string `json:"members,omitempty"`
 	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
 	Catalog string `json:"catalog,omitempty"`
+	// Reading is for PostgreSQL.
+	Reading CatalogReading `json:"reading,omitzero"`
 	// SnapshotOnly is that of the configuration. Such a position does not say which changes were emitted.
 	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
 	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
@@ -180,6 +182,9 @@ type Table struct {
 	History    *History     `json:"history,omitempty"`
 	// DroppedBy is an LSN before which a table of PostgreSQL was dropped. See lingers in package postgres.
 	DroppedBy uint64 `json:"droppedBy,omitempty"`
+	// Transient says that the job has never found that table in the catalog, so that the log defines it.
+	Transient bool     `json:"transient,omitempty"`
+	Rewrites  Rewrites `json:"rewrites,omitzero"`
 }
 
 // Snapshot is a pending read of the rows of a table.

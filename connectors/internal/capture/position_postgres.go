@@ -1,6 +1,9 @@
 package capture
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // PostgresTable is the part of a table's catalog entry that the position keeps, to notice changes across restarts.
 type PostgresTable struct {
@@ -18,8 +21,8 @@ type PostgresTable struct {
 	// SomeColumns says that the user may read only some of its columns, and so not xmin.
 	SomeColumns bool       `json:"someColumns,omitempty"`
 	Publishing  Publishing `json:"publishing,omitzero"`
-	// Toasts maps the OIDs of the table and its partitions to those of their TOAST tables. It omits those that the publication names.
-	Toasts map[uint64]uint64 `json:"toasts,omitempty"`
+	// Storage has the table and its partitions by OID, except for those that the publication names, which cannot become UNLOGGED.
+	Storage map[uint64]Storage `json:"storage,omitempty"`
 
 	// Only Capture has these: the result of pgSignatureQuery, the number of columns including the dropped ones, and the OID of the
 	// primary key's constraint.
@@ -40,6 +43,64 @@ func (s *PostgresTable) PartitionsNotIn(other *PostgresTable) (oids []uint64) {
 		}
 	}
 	return oids
+}
+
+// Storage has the file number of a relation, and the OID of its TOAST table or 0.
+type Storage struct {
+	File  uint64 `json:"file"`
+	Toast uint64 `json:"toast,omitempty"`
+}
+
+// Rewrites matches the new files of a table with the TRUNCATEs in the log. Both maps have IDs of transactions, by the OIDs of relations.
+type Rewrites struct {
+	// Unexplained has the transactions that have made new files before the LSN By. The ID is 0 if no TRUNCATE can explain the file.
+	Unexplained map[uint64]uint32 `json:"unexplained,omitempty"`
+	By          uint64            `json:"by,omitempty"`
+	// Truncated has the last TRUNCATE of each relation that the log has shown.
+	Truncated map[uint64]uint32 `json:"truncated,omitempty"`
+}
+
+// Found records a new file.
+func (r *Rewrites) Found(relation uint64, xid uint32, by uint64) {
+	if xid != 0 && r.Truncated[relation] == xid {
+		r.Unexplained = without(r.Unexplained, relation)
+		return
+	}
+	r.Unexplained, r.By = with(r.Unexplained, relation, xid), by
+}
+
+// Logged records a TRUNCATE.
+func (r *Rewrites) Logged(relation uint64, xid uint32) {
+	r.Truncated = with(r.Truncated, relation, xid)
+	if r.Unexplained[relation] == xid {
+		r.Unexplained = without(r.Unexplained, relation)
+	}
+}
+
+// Retain forgets all but some relations.
+func (r *Rewrites) Retain(relations map[uint64]Storage) {
+	gone := func(oid uint64, _ uint32) bool { return relations[oid] == Storage{} }
+	r.Unexplained, r.Truncated = maps.Clone(r.Unexplained), maps.Clone(r.Truncated)
+	maps.DeleteFunc(r.Unexplained, gone)
+	maps.DeleteFunc(r.Truncated, gone)
+}
+
+// CatalogReading describes the last reading of the catalog that has agreed with the position. It is zero in those of earlier releases.
+type CatalogReading struct {
+	// Oldest is the 64-bit ID of the oldest transaction that the reading may not have seen.
+	Oldest uint64 `json:"oldest"`
+	// Entries is the number of rows of pg_publication_rel, and Newest the highest OID that they have had.
+	Entries int64  `json:"entries,omitempty"`
+	Newest  uint64 `json:"newest,omitempty"`
+	// Counted is from the server's statistics of that table. Expected is what they reach by the changes that the job has seen.
+	Counted  RowCounts `json:"counted,omitzero"`
+	Expected RowCounts `json:"expected,omitzero"`
+}
+
+// RowCounts are cumulative numbers of rows.
+type RowCounts struct {
+	Inserted int64 `json:"inserted"`
+	Deleted  int64 `json:"deleted"`
 }
 
 type Attribute struct {
@@ -66,7 +127,7 @@ type Publishing struct {
 	Version uint64 `json:"version,omitempty"`
 	// Settings has the parts of that row which decide about no change: the owner, and whether generated columns are published.
 	Settings string `json:"settings,omitempty"`
-	// Entries has pgCover of package postgres.entries of the table, or else of each partition. It is empty for a publication of all tables.
+	// Entries has the pgCover.entries of the table, or else of each partition. It is empty for a publication of all tables.
 	Entries map[uint64][]string `json:"entries,omitempty"`
 	// Skipped says that changes are known to be missing.
 	Skipped bool `json:"skipped,omitempty"`

@@ -55,6 +55,9 @@ type pgTable struct {
 	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
 	emptied bool
 
+	filterable bool             // see hidesFilter
+	rewrites   capture.Rewrites // see findRewrites
+
 	order    []int // see KeyOrder
 	typeUses []pgTypeUse
 
@@ -119,6 +122,7 @@ func (t *pgTable) captured() *capture.Table {
 type pgCatalog struct {
 	tables      []*pgTable
 	publication pgPublication
+	reading     pgReading
 }
 
 func (c *pgCatalog) fingerprint() string {
@@ -174,7 +178,7 @@ func (f *follower) listTables(ctx context.Context, of *capture.Selection) (table
 	err := f.each(ctx, text, args, func(row []*string) bool {
 		if name := (capture.QualifiedName{Schema: *row[1], Name: *row[2]}); !of.ByPattern() || of.Matches(name) {
 			t := &pgTable{pgTableFacts: pgTableFacts{readable: isTrue(row[3]), secured: isTrue(row[5]), generated: map[string]string{}}}
-			t.SomeColumns = !isTrue(row[4])
+			t.SomeColumns, t.Storage = !isTrue(row[4]), map[uint64]capture.Storage{}
 			t.QualifiedName, t.Of, t.OID, t.Attributes = name, of, dbserver.ToNumber(row[0]), map[string]capture.Attribute{}
 			for _, column := range of.Columns {
 				t.Attributes[column] = capture.Attribute{}
@@ -188,6 +192,10 @@ func (f *follower) listTables(ctx context.Context, of *capture.Selection) (table
 
 // readCatalog returns an entry for each table of each selection.
 func (f *follower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
+	c.reading, err = f.beginReading(ctx)
+	if err != nil {
+		return c, err
+	}
 	byOID := map[uint64][]*pgTable{}
 	for _, of := range f.Selections {
 		tables, err := f.listTables(ctx, of)
@@ -260,7 +268,7 @@ func (t *pgTable) addMember(row []*string) {
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(dbserver.ToNumber(row[12]))
 	name, isLeaf := *row[2], dbserver.ToNumber(row[1]) != t.OID && !isTrue(row[8])
 	t.Files += dbserver.ToNumber(row[3])
-	t.addToast(dbserver.ToNumber(row[1]), dbserver.ToNumber(row[14]))
+	t.Storage[dbserver.ToNumber(row[1])] = capture.Storage{File: dbserver.ToNumber(row[3]), Toast: dbserver.ToNumber(row[14])}
 	switch {
 	case isTrue(row[4]):
 		t.child = name

@@ -82,7 +82,11 @@ func (f *follower) serverProblems(ctx context.Context) (problems []error, _ erro
 	case row[5] != nil:
 		problems = append(problems, capture.SlotInUseError(slotInUse(f.Slot, *row[5])))
 	}
-	return problems, nil
+	problem, err := f.standbyProblem(ctx)
+	if problem != nil {
+		problems = append(problems, problem)
+	}
+	return problems, err
 }
 
 // pgRightsQuery says for each table whether the user may publish it in $2.

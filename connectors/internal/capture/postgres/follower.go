@@ -33,6 +33,7 @@ type follower struct {
 
 	tables   map[uint64][]*pgTable // the captured tables of all selections, by their OIDs and those of their partitions
 	catalog  string                // the fingerprint of the catalog when the session began
+	reading  pgReading             // of that catalog
 	statuses int                   // how many status updates were sent
 	checkDue bool                  // the catalog is to be compared at the end of the current transaction
 	warnedAt uint64                // how many bytes of log the slot retained at the last warning
@@ -199,7 +200,13 @@ func (f *follower) query(ctx context.Context, text string, args ...string) (rows
 // awaitVisible waits until queries see the current transaction. It appears in the log a moment earlier, and holds the
 // lock on its ID until then.
 func (f *follower) awaitVisible(ctx context.Context) error {
-	for !f.visible {
+	const checkEvery = 100 // rounds, of 10 ms each
+	for round := 1; !f.visible; round++ {
+		if round%checkEvery == 0 && f.log != nil { // the commit may be waiting for the job, if that has just become a synchronous standby
+			if err := cmp.Or(f.checkSynchronous(ctx), f.sendStatus()); err != nil {
+				return err
+			}
+		}
 		held, err := f.query(ctx, "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1::xid AND mode = 'ExclusiveLock'",
 			fmt.Sprint(f.xid))
 		if err != nil {
@@ -256,7 +263,7 @@ func (f *follower) status(ctx context.Context) error {
 	return f.sendStatus()
 }
 
-func (f *follower) sendFlushed(durable uint64) error {
+func (f *follower) statusUpdate(durable uint64) *pgproto3.CopyData {
 	b := []byte{'r'}
 	for _, n := range []uint64{f.readUpTo(), durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
 		b = binary.BigEndian.AppendUint64(b, n)
@@ -265,7 +272,7 @@ func (f *follower) sendFlushed(durable uint64) error {
 	if f.quiet > 0 {
 		reply = 1
 	}
-	return f.write(&pgproto3.CopyData{Data: append(b, reply)})
+	return &pgproto3.CopyData{Data: append(b, reply)}
 }
 
 // checkSilence fails if the server has long ignored the requests for a reply. It may do so while it decodes a large
@@ -366,7 +373,8 @@ func (f *follower) checkCatalog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if now.fingerprint() == f.catalog && !f.publishDue {
+	if now.fingerprint() == f.catalog && !f.publishDue && !now.reading.mayHideFilter(now.tables...) {
+		f.At.Reading = now.reading.CatalogReading
 		return f.unpublishUnselected(ctx, &now)
 	}
 	if f.Selections[0].Options == nil {

@@ -59,6 +59,9 @@ func (f *follower) whyRepublished(old *capture.Table, t *pgTable) string {
 			return "the column " + c.Name + " is now published"
 		}
 	}
+	if f.reading.mayHideFilter(t) {
+		return filterReason
+	}
 	return ""
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 
 	"github.com/weirstream/weir/connectors/internal/dbserver"
@@ -17,8 +18,8 @@ import (
 const firstUserOID = 16384
 
 // pgShapeQuery returns the kind of a type, as in pg_type.typtype, with each type that it consists of.
-const pgShapeQuery = `SELECT typtype, COALESCE(atttypid, rngsubtype, NULLIF(typbasetype, 0), typelem) FROM pg_type t
-	LEFT JOIN pg_range ON rngtypid = t.oid LEFT JOIN pg_attribute ON attrelid = typrelid AND attnum > 0 AND NOT attisdropped
+const pgShapeQuery = `SELECT typtype, COALESCE(atttypid, rngsubtype, NULLIF(typbasetype, 0), (` + pgRangeOfMultirange + `), typelem)
+	FROM pg_type t LEFT JOIN pg_range ON rngtypid = t.oid LEFT JOIN pg_attribute ON attrelid = typrelid AND attnum > 0 AND NOT attisdropped
 	WHERE t.oid = $1::oid ORDER BY attnum`
 
 // pgShape says where the text of a value has labels. It is nil for a type without enums.
@@ -63,6 +64,9 @@ func (f *follower) shapeOf(ctx context.Context, oid uint64) (*pgShape, error) {
 	return f.shapes[oid], nil
 }
 
+// printedRange matches a range within a multirange. A bound with a bracket is in quotes, and a quote within it is doubled.
+var printedRange = regexp.MustCompile(`[\[(](?:"[^"]*"|[^"\])])*[\])]`)
+
 // eachLabel visits the labels in the text of a value.
 func (s *pgShape) eachLabel(text string, visit func(enum uint64, label string)) {
 	switch {
@@ -71,6 +75,10 @@ func (s *pgShape) eachLabel(text string, visit func(enum uint64, label string)) 
 		visit(s.oid, text)
 	case s.kind == "d":
 		s.parts[0].eachLabel(text, visit)
+	case s.kind == "m":
+		for _, member := range printedRange.FindAllString(text, -1) {
+			s.parts[0].eachLabel(member, visit)
+		}
 	default:
 		members := splitMembers(text, s.kind == "b")
 		if s.kind == "c" && len(members) != len(s.parts) { // the type was altered, which types.go notices

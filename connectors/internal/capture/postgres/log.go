@@ -90,8 +90,8 @@ func (f *follower) scheduleNew(t *pgTable, partition, now uint64) (early bool) {
 
 // meet handles the description of a relation that is no captured table or known partition. If it may be a new one, the session ends
 // before its first change, and the next adopts the catalog.
-func (f *follower) meet(ctx context.Context, oid uint64, name capture.QualifiedName, isPartition bool) error {
-	selected := f.Selections[0].Matches(name)
+func (f *follower) meet(ctx context.Context, oid uint64, d pgDescription, isPartition bool) error {
+	selected := f.Selections[0].Matches(d.QualifiedName)
 	if (selected || isPartition) && !f.met[oid] {
 		if err := f.awaitVisible(ctx); err != nil {
 			return err
@@ -100,9 +100,15 @@ func (f *follower) meet(ctx context.Context, oid uint64, name capture.QualifiedN
 		return capture.ErrNewSession
 	}
 	if selected && !isPartition && f.At.Ages.IsNew(oid) {
-		f.Context.Log.Warn("the log has changes of a new table that has been dropped or renamed since, or cannot be captured: "+
-			"they are not emitted", "table", name.String())
-		f.NoteMissed(name, nil, f.committed)
+		admitted, err := f.admitTransient(ctx, oid, d)
+		if err != nil {
+			return err
+		}
+		if !admitted {
+			f.Context.Log.Warn("the log has changes of a new table that has been renamed since, cannot be captured, or may be a dropped "+
+				"partition: they are not emitted", "table", d.String())
+			f.NoteMissed(d.QualifiedName, nil, f.committed)
+		}
 	}
 	f.At.Ages.Know(oid)
 	return nil

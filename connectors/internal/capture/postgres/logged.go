@@ -18,6 +18,14 @@ const pgTypeNameQuery = `WITH RECURSIVE base (type, modifier, depth) AS (SELECT 
 		UNION ALL SELECT typbasetype, typtypmod, depth + 1 FROM base JOIN pg_type t ON t.oid = type AND typtype = 'd')
 	SELECT COALESCE(NULLIF(format_type(type, modifier), '???'), 'text') FROM base ORDER BY depth DESC LIMIT 1`
 
+func (f *follower) typeName(ctx context.Context, c pgLoggedColumn) (string, error) {
+	rows, err := f.query(ctx, pgTypeNameQuery, fmt.Sprint(c.typ), fmt.Sprint(int32(c.modifier)))
+	if err != nil {
+		return "", err
+	}
+	return *rows[0][0], nil
+}
+
 // unknownColumns is the first ID for the columns that only the log knows. The number of a column is at most 1,600.
 const unknownColumns = 10_000
 
@@ -37,11 +45,11 @@ func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescript
 		}
 		c := &schema.Columns[at]
 		if is := t.Attributes[c.Name]; is.Type != logged.typ || is.Modifier != logged.modifier {
-			rows, err := f.query(ctx, pgTypeNameQuery, fmt.Sprint(logged.typ), fmt.Sprint(int32(logged.modifier)))
+			declared, err := f.typeName(ctx, logged)
 			if err != nil {
 				return err
 			}
-			c.Type = *rows[0][0]
+			c.Type = declared
 		}
 		if inKey {
 			key = append(key, at)

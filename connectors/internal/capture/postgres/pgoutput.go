@@ -168,7 +168,9 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 	case 'T':
 		m.take(5) // the number of tables, and options
 		for reported := map[*pgTable]bool{}; len(m.b) > 0; {
-			if err := f.once(m.number(4), func(r *pgRelation) error { return f.truncate(ctx, r, reported) }); err != nil {
+			oid := m.number(4)
+			f.noteTruncate(oid)
+			if err := f.once(oid, func(r *pgRelation) error { return f.truncate(ctx, r, reported) }); err != nil {
 				return err
 			}
 		}

@@ -19,6 +19,12 @@ func (f *follower) prepare(ctx context.Context) error {
 	if err := f.checkSynchronous(ctx); err != nil {
 		return err
 	}
+	if f.At.LSN == 0 {
+		problem, err := f.standbyProblem(ctx)
+		if err != nil || problem != nil {
+			return cmp.Or(err, problem)
+		}
+	}
 	tables, err := f.publishedTables(ctx)
 	var now capture.Place
 	fresh := f.At.Selection == "" && f.At.LSN == 0
@@ -29,7 +35,11 @@ func (f *follower) prepare(ctx context.Context) error {
 		return err
 	}
 	if f.Selections[0].Options == nil {
+		if err := f.findRewrites(ctx, tables); err != nil {
+			return err
+		}
 		f.reconcile(tables, now.Offset)
+		f.At.Reading = f.reading.CatalogReading
 	} else if err := f.follow(ctx, tables, now.Offset); err != nil {
 		return err
 	}
@@ -52,7 +62,7 @@ func (f *follower) publishedTables(ctx context.Context) ([]*pgTable, error) {
 			return nil, err
 		}
 		var tables []*pgTable
-		f.At.Unfit, f.catalog, f.publishDue = nil, c.fingerprint(), false
+		f.At.Unfit, f.catalog, f.reading, f.publishDue = nil, c.fingerprint(), c.reading, false
 		for _, of := range f.Selections {
 			usable, err := f.usable(&c, of)
 			if err != nil {
@@ -204,7 +214,7 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	for _, oid := range t.PartitionsNotIn(&old.PostgresTable) { // it may have been attached with rows
 		f.At.Schedule(capture.Snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 	}
-	altered, unlogged := t.columnOfAlteredType(old), f.mayHaveBeenUnlogged(old, t)
+	altered, unlogged := t.columnOfAlteredType(old), len(t.rewrites.Unexplained) > 0
 	for _, name := range t.Of.Columns {
 		was, known := old.Attributes[name]
 		if is := t.Attributes[name]; known && (name == altered || is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
@@ -215,6 +225,9 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	}
 	if unlogged {
 		f.warnOfUnlogged(t)
+	}
+	if f.reading.mayHideFilter(t) {
+		f.warnOfFilter(t)
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
 		if t.emptied && t.Partitioned {

@@ -42,6 +42,7 @@ type pgCover struct {
 	// entries identify the catalog's rows that publish the relation, by name or by schema.
 	entries  []string
 	named    bool // one of them has its name
+	bySchema bool // one of them has its schema
 	filtered bool
 	listed   bool     // it has a column list
 	withheld []string // the columns that this list leaves out
@@ -98,6 +99,8 @@ func (f *follower) readPublication(ctx context.Context, c *pgCatalog) error {
 	}
 	for _, t := range c.tables {
 		t.cover(p, covers, f.major() >= pgGeneratedSince)
+		t.filterable = f.major() >= pgListsSince && !f.SnapshotOnly &&
+			slices.ContainsFunc(t.members(), func(oid uint64) bool { return p.hidesFilter(covers[oid]) })
 	}
 	return nil
 }
@@ -118,7 +121,7 @@ func (f *follower) readCovers(ctx context.Context, c *pgCatalog) (map[uint64][]p
 	for _, row := range rows {
 		// An entry for the schema overrides a row filter.
 		cover := pgCover{relation: dbserver.ToNumber(row[1]), filtered: isTrue(row[4]) && row[3] == nil, listed: row[5] != nil}
-		cover.named = row[2] != nil
+		cover.named, cover.bySchema = row[2] != nil, row[3] != nil
 		for _, entry := range row[2:4] {
 			if entry != nil {
 				cover.entries = append(cover.entries, *entry)
@@ -161,7 +164,7 @@ func (t *pgTable) cover(p *pgPublication, covers map[uint64][]pgCover, listsGene
 		t.hidesTruncate = t.hidesTruncate || logged && cover.relation != oid
 		for _, cover := range covers[oid] {
 			if cover.named && cover.relation == oid { // the server refuses to make it UNLOGGED
-				delete(t.Toasts, oid)
+				delete(t.Storage, oid)
 			}
 			if cover.entries != nil && (oid == t.OID || entries[t.OID] == nil) { // those of the table cover all its partitions
 				entries[oid] = append(entries[oid], cover.entries...)

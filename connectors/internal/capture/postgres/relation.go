@@ -61,7 +61,10 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
 	if err == nil && f.Logs() && f.tables[oid] == nil && !f.replaying() {
-		err = f.meet(ctx, oid, d.QualifiedName, tables != nil)
+		err = f.meet(ctx, oid, d, tables != nil)
+	}
+	if err == nil && f.isTransient(oid) {
+		return f.describeTransient(ctx, oid, d)
 	}
 	relations := make([]pgRelation, len(tables))
 	for i := 0; err == nil && i < len(tables); i++ {

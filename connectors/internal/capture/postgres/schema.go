@@ -122,7 +122,7 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		return err
 	}
 	switch {
-	case digest == f.At.Catalog:
+	case digest == f.At.Catalog && !f.reading.mayHideFilter(tables...):
 	case free != nil && (!f.adopts || !f.replaying()): // the catalog may lack these tables, so only their replay may ask for it
 		clear(f.met)
 	case f.adopts || f.At.Selection == "" || f.SnapshotDue():
@@ -130,10 +130,14 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		if err == nil {
 			err = f.findBirths(ctx, tables)
 		}
+		if err == nil {
+			err = f.findRewrites(ctx, tables)
+		}
 		if err != nil {
 			return err
 		}
 		f.adopt(tables, gone, now)
+		f.At.Reading = f.reading.CatalogReading
 		f.At.Catalog, f.At.Selection, f.At.SingleTable = digest, f.Selections[0].Name(), capture.SingleTable{}
 	default:
 		f.adoptAt = now
@@ -145,9 +149,7 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		if !f.At.Captured[id].Stopped {
 			tables = append(tables, f.tableAt(id))
 		}
-		if by := f.At.Captured[id].DroppedBy; by != 0 && f.At.StateOf(id) != capture.Postponed { // the next adoption drops it
-			f.At.Catalog, f.adoptAt = "", max(f.adoptAt, by)
-		}
+		f.planAdoption(id)
 	}
 	f.index(tables)
 	for _, t := range tables {
@@ -158,6 +160,16 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		}
 	}
 	return nil
+}
+
+// planAdoption makes the session adopt the catalog again once the log has passed the drop of a table, or its unexplained new files.
+func (f *follower) planAdoption(id string) {
+	switch t := f.At.Captured[id]; {
+	case t.DroppedBy != 0 && f.At.StateOf(id) != capture.Postponed:
+		f.At.Catalog, f.adoptAt = "", max(f.adoptAt, t.DroppedBy)
+	case t.DroppedBy == 0 && !t.Stopped && len(t.Rewrites.Unexplained) > 0:
+		f.At.Catalog, f.adoptAt = "", max(f.adoptAt, t.Rewrites.By)
+	}
 }
 
 // findGone returns the IDs of the position's tables that were dropped while their names are selected.
@@ -277,13 +289,8 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 		history = *old.History
 	}
 	reason := cmp.Or(f.whyRepublished(old, t), t.whyReload(old, history.Former))
-	if reason == "" && f.mayHaveBeenUnlogged(old, t) {
-		if f.Logs() || len(t.key) == 0 || t.Of.Options.OverwritesTable(t.Definition) { // a needless copy could repeat rows, or stop the table
-			f.WarnUntilCopied(old, t.String()+" was rewritten, which is harmless after pg_repack; if it was changed while UNLOGGED, its "+
-				"target lacks those changes")
-		} else {
-			reason = unloggedReason
-		}
+	if reason == "" {
+		reason = f.whyUnlogged(old, t)
 	}
 	for i := range t.Definition.Columns {
 		c := &t.Definition.Columns[i]
@@ -322,6 +329,10 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 		}
 	}
 	entry := t.captured()
+	entry.Rewrites = t.rewrites
+	if reason != "" {
+		entry.Rewrites.Unexplained = nil
+	}
 	if (reason == "" || f.Logs()) && history.Until != 0 {
 		entry.History = &history
 	}
@@ -421,7 +432,9 @@ func (f *follower) reload(t *pgTable, emitted *capture.TableSchema, reason strin
 	}
 	f.Context.Log.Info("a table is read again, because "+reason, "table", t.String())
 	if f.Logs() {
-		asked := reason == capture.RecopyReason || reason == gapReason
+		// After a possible gap, a table without a key would otherwise get no copy.
+		asked := reason == capture.RecopyReason || reason == gapReason ||
+			len(t.key) == 0 && (reason == unloggedReason || reason == filterReason)
 		later := capture.LaterCopy{
 			Snapshot: capture.Snapshot{Table: t.id(), NotBefore: now}, Emitted: emitted, Present: t.Definition, Asked: asked,
 		}

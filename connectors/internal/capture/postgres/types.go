@@ -12,12 +12,16 @@ import (
 // ALTER TYPE can change the text of stored values without touching a table: it renames a label of an enum, or adds or drops an
 // attribute of a composite type. The log has no row for that, so the follower compares the definitions of these types.
 
-// pgTypesQuery returns the enums and composite types that each column contains, also within arrays, domains, ranges and other
-// composite types. The parts of an enum are the versions of its labels, oldest first, and a composite type has one part.
+// pgRangeOfMultirange returns the range of a type t that is a multirange. Before PostgreSQL 14, pg_range lacks the column.
+const pgRangeOfMultirange = `SELECT r.rngtypid FROM pg_range r WHERE t.typtype = 'm' AND to_jsonb(r) ->> 'rngmultitypid' = t.oid::text`
+
+// pgTypesQuery returns the enums and composite types that each column contains, also within arrays, domains, ranges, multiranges and
+// other composite types. The parts of an enum are the versions of its labels, oldest first, and a composite type has one part.
 const pgTypesQuery = `WITH RECURSIVE used (relation, name, type) AS (
 		SELECT attrelid, attname, atttypid FROM pg_attribute WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND atttypid >= 16384
 		UNION SELECT relation, name, part FROM used JOIN pg_type t ON t.oid = type, LATERAL (SELECT typelem UNION ALL SELECT typbasetype
 			UNION ALL SELECT rngsubtype FROM pg_range WHERE rngtypid = t.oid
+			UNION ALL ` + pgRangeOfMultirange + `
 			UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0) p (part) WHERE part >= 16384)
 	SELECT relation, name, type, COALESCE((SELECT string_agg(xmin::text, ' ' ORDER BY e.oid) FROM pg_enum e WHERE enumtypid = type),
 		(SELECT string_agg(attnum::text, ',' ORDER BY attnum) FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0

@@ -1,32 +1,129 @@
 package postgres
 
-import "github.com/weirstream/weir/connectors/internal/capture"
+import (
+	"context"
+	"errors"
+	"fmt"
 
-// A table or a partition can be UNLOGGED for a while, unless the publication names it. That replaces its TOAST table, which TRUNCATE,
-// VACUUM FULL and CLUSTER never do. pg_repack does, so the trace proves no loss. A new file is no evidence, because all of these leave one.
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// A table or a partition can be UNLOGGED for a while, unless the publication names it. The only trace is a new file, which TRUNCATE,
+// VACUUM FULL and CLUSTER leave too. So a new file counts as a gap, unless one of these proves it harmless:
+//
+//   - The relation has kept its TOAST table. SET LOGGED replaces that.
+//   - It has a row that is older than the last reading of the catalog. SET LOGGED inserts all rows again.
+//   - The log has a TRUNCATE by the transaction that has made the file, and no row precedes the file within that transaction.
 
 const unloggedReason = "it was rewritten, as by pg_repack or SET UNLOGGED"
 
-// addToast records the TOAST table of the table or of a partition. toast is 0 for none.
-func (t *pgTable) addToast(relation, toast uint64) {
-	if toast == 0 {
-		return
-	}
-	if t.Toasts == nil {
-		t.Toasts = map[uint64]uint64{}
-	}
-	t.Toasts[relation] = toast
-}
+const (
+	// pgRewriterQuery returns the name of a relation, and the transaction and the command that have made its file, or later ones. A
+	// rewrite updates the rows of the relation and of all its indexes, and most other DDL only some of them.
+	pgRewriterQuery = `SELECT $1::oid::regclass, xmin, cmin FROM pg_class
+		WHERE oid = ANY ($1::oid || ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid = $1::oid))
+		ORDER BY age(xmin) DESC, cmin::text::bigint LIMIT 1`
+	// pgRowAgesQuery says whether one of a relation's first rows is older than the 64-bit transaction $1, and whether one was written by
+	// the transaction $2 up to its command $3.
+	pgRowAgesQuery = `SELECT bool_or((next - writer) & 4294967295 > next - $1::bigint), bool_or(writer = $2::bigint AND command <= $3::bigint)
+		FROM (SELECT xmin::text::bigint, cmin::text::bigint FROM ONLY %s LIMIT 10000) r (writer, command),
+			txid_snapshot_xmax(txid_current_snapshot()) s (next)`
+)
 
-// mayHaveBeenUnlogged compares a table with its entry in the position.
-func (f *follower) mayHaveBeenUnlogged(old *capture.Table, t *pgTable) bool {
-	for oid, is := range t.Toasts {
-		was, known := old.Toasts[oid]
-		if known && was != is {
-			return !f.SnapshotOnly
+// findRewrites sets the rewrites of tables that are about to be compared with the position.
+func (f *follower) findRewrites(ctx context.Context, tables []*pgTable) error {
+	for _, t := range tables {
+		if !f.knows(t) || t.problem != nil || f.SnapshotOnly {
+			continue
+		}
+		if err := f.findRewritesOf(ctx, f.At.Captured[t.id()], t); err != nil {
+			return err
 		}
 	}
-	return false
+	return nil
+}
+
+func (f *follower) findRewritesOf(ctx context.Context, old *capture.Table, t *pgTable) error {
+	t.rewrites = old.Rewrites
+	t.rewrites.Retain(t.Storage)
+	if f.mayHaveBeenUnlogged(t) {
+		return nil
+	}
+	for oid, is := range t.Storage {
+		was, known := old.Storage[oid]
+		if !known || was.File == is.File || was.Toast != 0 && was.Toast == is.Toast {
+			continue
+		}
+		xid, harmless, err := f.examineFile(ctx, oid)
+		switch {
+		case err != nil:
+			return err
+		case harmless:
+			continue
+		case xid == 0 || was.Toast != 0:
+			t.rewrites.Found(oid, 0, 0)
+			return nil
+		}
+		end, err := f.logEnd(ctx)
+		if err != nil {
+			return err
+		}
+		t.rewrites.Found(oid, xid, end.Offset)
+	}
+	return nil
+}
+
+// examineFile reports whether the rows of a relation prove its new file harmless. Otherwise it returns the transaction whose TRUNCATE
+// would, or 0 for none.
+func (f *follower) examineFile(ctx context.Context, oid uint64) (xid uint32, harmless bool, _ error) {
+	rows, err := f.query(ctx, pgRewriterQuery, fmt.Sprint(oid))
+	if err != nil || len(rows) == 0 {
+		return 0, true, err // the next reading of the catalog finds it dropped
+	}
+	if err := f.execute(ctx, "BEGIN", pgLockTimeout); err != nil {
+		return 0, false, err
+	}
+	file := rows[0]
+	ages, err := f.query(ctx, fmt.Sprintf(pgRowAgesQuery, *file[0]), fmt.Sprint(f.At.Reading.Oldest), *file[1], *file[2])
+	switch {
+	case errors.As(err, new(*pgconn.PgError)) && !f.db.IsClosed(): // a lock or a missing privilege leaves the doubt
+	case err != nil:
+		return 0, false, err
+	case !isTrue(ages[0][1]):
+		xid, harmless = uint32(dbserver.ToNumber(file[1])), isTrue(ages[0][0])
+	}
+	return xid, harmless, f.endTransaction(ctx)
+}
+
+// noteTruncate records that the current transaction truncates a relation.
+func (f *follower) noteTruncate(oid uint64) {
+	for _, t := range f.tables[oid] {
+		if t.Storage[oid].File != 0 && !f.replaying() {
+			entry := *f.At.Captured[t.id()]
+			entry.Rewrites.Logged(oid, f.xid)
+			f.At.Capture(t.id(), entry)
+		}
+	}
+}
+
+// mayHaveBeenUnlogged reports whether the log has passed a new file of a table without explaining it.
+func (f *follower) mayHaveBeenUnlogged(t *pgTable) bool {
+	return len(t.rewrites.Unexplained) > 0 && f.At.LSN >= t.rewrites.By
+}
+
+// whyUnlogged says why Capture must read a table again because of a new file. It is empty if it need not.
+func (f *follower) whyUnlogged(old *capture.Table, t *pgTable) string {
+	if !f.mayHaveBeenUnlogged(t) {
+		return ""
+	}
+	if f.Logs() || t.Of.Options.OverwritesTable(t.Definition) {
+		f.WarnUntilCopied(old, t.String()+" was rewritten, and is read again; if it was changed while UNLOGGED, a topic gets only the "+
+			"result of those changes, and an archive keeps the deleted rows")
+	}
+	return unloggedReason
 }
 
 func (f *follower) warnOfUnlogged(t *pgTable) {

@@ -1,0 +1,79 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/connectors/internal/dbserver"
+)
+
+// A partition that is published through its table can get an entry of its own with a row filter, and lose it again. Neither the catalog nor
+// the log shows that afterwards, but the server's statistics count the inserts and deletes of pg_publication_rel. If both exceed those that
+// the job has seen, an entry has come and gone. It may have been any, so all tables with such partitions are read again.
+
+const filterReason = "a publication has had an entry for a while, which may have filtered the changes of one of its partitions"
+
+// pgReadingQuery returns the fields of a CatalogReading, and the number of entries above the OID $1.
+const pgReadingQuery = `SELECT txid_snapshot_xmin(txid_current_snapshot()), count(*), GREATEST(max(oid::bigint), $1::bigint),
+		pg_stat_get_tuples_inserted('pg_publication_rel'::regclass), pg_stat_get_tuples_deleted('pg_publication_rel'::regclass),
+		count(*) FILTER (WHERE oid::bigint > $1::bigint)
+	FROM pg_publication_rel`
+
+// pgReading is a reading of the catalog, compared with that of the position.
+type pgReading struct {
+	capture.CatalogReading
+	missedEntry bool
+}
+
+// beginReading must precede the other queries of a reading.
+func (f *follower) beginReading(ctx context.Context) (pgReading, error) {
+	rows, err := f.query(ctx, pgReadingQuery, fmt.Sprint(f.At.Reading.Newest))
+	if err != nil {
+		return pgReading{}, err
+	}
+	row := rows[0]
+	count := func(i int) int64 { return int64(dbserver.ToNumber(row[i])) }
+	return compareReadings(f.At.Reading, capture.CatalogReading{
+		Oldest: dbserver.ToNumber(row[0]), Entries: count(1), Newest: dbserver.ToNumber(row[2]),
+		Counted: capture.RowCounts{Inserted: count(3), Deleted: count(4)},
+	}, count(5)), nil
+}
+
+// compareReadings completes a reading that has found a number of new entries. The statistics lag behind the catalog by some seconds.
+func compareReadings(was, is capture.CatalogReading, added int64) pgReading {
+	counted, seen := is.Counted, capture.RowCounts{Inserted: added, Deleted: was.Entries + added - is.Entries}
+	switch {
+	case was.Oldest == 0:
+		is.Expected = counted
+	case counted.Inserted < was.Counted.Inserted || counted.Deleted < was.Counted.Deleted: // they were reset, as by a crash
+		is.Expected = capture.RowCounts{Inserted: min(seen.Inserted, counted.Inserted), Deleted: min(seen.Deleted, counted.Deleted)}
+	default:
+		is.Expected = capture.RowCounts{Inserted: was.Expected.Inserted + seen.Inserted, Deleted: was.Expected.Deleted + seen.Deleted}
+	}
+	missed := counted.Inserted > is.Expected.Inserted && counted.Deleted > is.Expected.Deleted
+	if missed {
+		is.Expected = counted
+	}
+	return pgReading{is, missed}
+}
+
+// mayHideFilter reports whether one of some tables may have had a row filter since the reading of the position.
+func (r *pgReading) mayHideFilter(tables ...*pgTable) bool {
+	return r.missedEntry && slices.ContainsFunc(tables, func(t *pgTable) bool { return t.filterable })
+}
+
+// hidesFilter reports whether a row filter on the partition chain[0] would apply, and need not replace an entry that the position has.
+// The others of chain are its ancestors.
+func (p *pgPublication) hidesFilter(chain []pgCover) bool {
+	if p.allTables || p.viaRoot || len(chain) == 0 || chain[0].bySchema {
+		return false
+	}
+	return slices.ContainsFunc(chain[1:], func(c pgCover) bool { return c.entries != nil })
+}
+
+func (f *follower) warnOfFilter(t *pgTable) {
+	f.Context.Log.Warn("a publication has had an entry for a while; if that was a row filter on a partition of this table, empty the sink, "+
+		"and start the job without its state", "table", t.String(), "publication", f.Publication)
+}
