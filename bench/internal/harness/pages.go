@@ -31,7 +31,9 @@ var block = regexp.MustCompile(`(?ms)^(<!-- (table|curves|headline|sizing): (\S+
 // headline is the README's table. {TABLE; ROW; COLUMN} is a median, and {TABLE; ROW; COLUMN; range} has its range too.
 const headline = `| | Weir | Flink |
 |---|---|---|
-| CPU of a job that keeps up with 2,000 rows a second in Kafka | {` + steadyRow + `Weir; CPU} | {` + steadyRow + `Flink; CPU} |
+| CPU of six jobs that keep up with Kafka, at three rates, geometric mean | 1× | {steady; geometric mean: Flink / Weir; CPU} |
+| The same with Flink's Kafka clients tuned to wait as long as Weir's | 1× | {steady; geometric mean: tuned Flink / Weir; CPU} |
+| CPU of one of them, which deduplicates and sums 2,000 rows a second | {` + steadyRow + `Weir; CPU} | {` + steadyRow + `Flink; CPU} |
 | Its latency, 99th percentile | {` + steadyRow + `Weir; 99th percentile} | {` + steadyRow + `Flink; 99th percentile} |
 | Rows per CPU-second on eight everyday queries over JSON files, geometric mean | ` + everydayMean + ` | 1× |
 | The same on nine queries over wide and nested rows | {everyday; geometric mean of wide rows; Flink / Weir, from files} | 1× |
