@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/internal/testing/servertest"
@@ -45,6 +47,7 @@ func TestSynchronousJobLetsMigrationCommit(t *testing.T) {
 	t.Parallel()
 	c := newChangeCase(t, postgres(t), "synchronous")
 	standby := c.synchronousStandby()
+	c.connectPhysically()
 	plan, err := database.DescribeCapture(t.Context(), c.pipeline())
 	st.Must(t, err)
 	st.Has(t, fmt.Sprint(plan.Warnings), "synchronous_standby_names")
@@ -65,6 +68,7 @@ func TestSynchronousJobAwaitsNoCommit(t *testing.T) {
 	t.Parallel()
 	c := newChangeCase(t, postgres(t), "synchronous")
 	standby := c.synchronousStandby()
+	c.connectPhysically()
 	c.config.URL += "?application_name=job"
 	c.run("CREATE TABLE u (id INT PRIMARY KEY)")
 	m, other := c.mirrorOf(c.pipeline()).started(), c.session()
@@ -82,10 +86,20 @@ func TestSynchronousJobAwaitsNoCommit(t *testing.T) {
 func TestSynchronousJobAloneIsRefused(t *testing.T) {
 	t.Parallel()
 	c := newChangeCase(t, postgres(t), "alone")
-	c.synchronousStandby().stop()
+	other := c.synchronousStandby()
+	other.awaitWarning("release commits that no real standby has")
+	c.refuses(c.pipeline(), "only synchronous standby")
+	other.stop()
 	wait.Until(t, "the standby is gone", func() bool { return c.column("SELECT pid FROM pg_stat_replication") == nil })
 	c.refuses(c.pipeline(), "only synchronous standby")
 	st.Equal(t, c.column("SELECT pubname FROM pg_publication UNION SELECT slot_name FROM pg_replication_slots"), "standby")
+}
+
+// connectPhysically opens the connection of a physical standby, which confirms nothing.
+func (c *changeCase) connectPhysically() {
+	conn, err := pgconn.Connect(c.t.Context(), c.config.URL+"?replication=true")
+	st.Must(c.t, err)
+	c.t.Cleanup(func() { _ = conn.Close(c.t.Context()) }) // the server stops next
 }
 
 // synchronousStandby returns a job for the table t that is second in synchronous_standby_names, after the application "job".

@@ -42,9 +42,8 @@ func TestUnseenChanges(t *testing.T) {
 		}
 	}
 	for name, u := range map[string]struct{ setup, relation string }{
-		"partition": {partitioned, "t1"},
-		"table":     {"CREATE PUBLICATION $p FOR ALL TABLES", "t"},
-		"narrow":    {narrow, "t"},
+		"table":  {"CREATE PUBLICATION $p FOR ALL TABLES", "t"},
+		"narrow": {narrow, "t"},
 	} {
 		cases["unlogged_"+name] = func(c *changeCase) {
 			c.run(u.setup)
@@ -63,6 +62,8 @@ func TestUnseenChanges(t *testing.T) {
 // narrow leaves t without a TOAST table.
 const narrow = "DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0); CREATE PUBLICATION $p FOR ALL TABLES"
 
+const narrowKeyless = narrow + "; ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL"
+
 const flushStatistics = "SELECT pg_stat_force_next_flush()"
 
 // hiddenGapCases hide the insert of a row from the log. A mirror and a log must read the table again, and only once.
@@ -74,12 +75,12 @@ func hiddenGapCases() map[string]func(c *changeCase) {
 		"after_truncate": {narrow, "TRUNCATE t", unlogged},
 		"with_truncate":  {narrow, "TRUNCATE t; " + unlogged},
 		"before_vacuum":  {narrow, unlogged, "VACUUM FULL t"},
-		"keyless":        {narrow + "; ALTER TABLE t DROP CONSTRAINT t_pkey, REPLICA IDENTITY FULL", unlogged},
-		"filter": {
-			partitioned, "ALTER PUBLICATION $p ADD TABLE t1 WHERE (id > 5)", insert, "ALTER PUBLICATION $p DROP TABLE t1", flushStatistics,
-		},
+		"keyless":        {narrowKeyless, unlogged},
 	} {
 		for _, log := range []bool{false, true} {
+			if log && name == "keyless" { // see TestPossibleGaps
+				continue
+			}
 			cases[fmt.Sprint("hidden_", name, "_", log)] = func(c *changeCase) {
 				c.run(statements[0])
 				config := c.pipeline()
@@ -123,6 +124,7 @@ func harmlessEntries(c *changeCase) {
 		c.run(statement, flushStatistics)
 		m.awaitReading()
 	}
+	st.Equal(c.t, m.progress().Warnings)
 	m.neverSaw("reload")
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // A new snapshot makes up for the changes that a mirror has missed. It does not for a log, or for a consumer that keeps its rows, so the
@@ -36,11 +37,19 @@ func (f *Follower) WarnUntilCopied(t *Table, warning string) {
 	f.Context.Log.Warn(warning)
 }
 
-// ForgetGap ends that warning, and the count of repairs, when a user has asked for a copy.
+// NoteDoubt warns of a trace that both a gap and routine work leave. It replaces the table's previous doubt, and hides no known gap.
+func (f *Follower) NoteDoubt(t *Table, trace string) {
+	warning := fmt.Sprintf("the target of %s may lack changes from before %s: %s; check it with `weir verify`, unless it is a topic; "+
+		"this warning ends when you copy the table again", t, timeservice.Wall{}.Now().Std().UTC().Format(time.RFC3339), trace)
+	f.At.Doubts = with(f.At.Doubts, t.Definition.ID, warning)
+	f.Context.Log.Warn(warning)
+}
+
+// ForgetGap ends those warnings, and the count of repairs, when a user has asked for a copy.
 func (p *Position) ForgetGap(id string) {
 	p.Repairs = without(p.Repairs, id)
 	if t := p.Captured[id]; t != nil && t.Definition != nil {
-		p.Gaps = without(p.Gaps, t.Definition.ID)
+		p.Gaps, p.Doubts = without(p.Gaps, t.Definition.ID), without(p.Doubts, t.Definition.ID)
 	}
 }
 
@@ -70,12 +79,14 @@ func (p *Position) gapWarnings() (warnings []string) {
 				"the table was dropped, renamed or could not be captured", t, t.Committed.Std().UTC().Format(time.RFC3339)))
 		}
 	}
-	if len(p.Gaps) == 0 {
+	if len(p.Gaps)+len(p.Doubts) == 0 {
 		return warnings
 	}
 	for _, t := range p.Captured {
-		if t.Definition != nil && p.Gaps[t.Definition.ID] != "" {
-			warnings = append(warnings, p.Gaps[t.Definition.ID])
+		for _, byID := range []map[uint64]string{p.Gaps, p.Doubts} {
+			if t.Definition != nil && byID[t.Definition.ID] != "" {
+				warnings = append(warnings, byID[t.Definition.ID])
+			}
 		}
 	}
 	slices.Sort(warnings)

@@ -57,6 +57,8 @@ type Position struct {
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
 	// Gaps has warnings about the tables whose changes the consumer has missed, by TableSchema.ID. See gaps.go.
 	Gaps map[uint64]string `json:"gaps,omitempty"`
+	// Doubts is like Gaps, for changes that it may have missed. See NoteDoubt.
+	Doubts map[uint64]string `json:"doubts,omitempty"`
 	// Repairs has the keys of Captured. See CountRepair.
 	Repairs map[string]repairs `json:"repairs,omitempty"`
 	// Missed has the last tables that are gone, and whose changes the consumer has missed. See NoteMissed.

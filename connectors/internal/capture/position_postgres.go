@@ -95,6 +95,8 @@ type CatalogReading struct {
 	// Counted is from the server's statistics of that table. Expected is what they reach by the changes that the job has seen.
 	Counted  RowCounts `json:"counted,omitzero"`
 	Expected RowCounts `json:"expected,omitzero"`
+	// Since is when the entries or their statistics were last seen to change, in Unix seconds of the server.
+	Since int64 `json:"since,omitempty"`
 }
 
 // RowCounts are cumulative numbers of rows.

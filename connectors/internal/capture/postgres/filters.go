@@ -11,14 +11,15 @@ import (
 
 // A partition that is published through its table can get an entry of its own with a row filter, and lose it again. Neither the catalog nor
 // the log shows that afterwards, but the server's statistics count the inserts and deletes of pg_publication_rel. If both exceed those that
-// the job has seen, an entry has come and gone. It may have been any, so all tables with such partitions are read again.
+// the job has seen, an entry has come and gone. It may have been any, so the tables with such partitions only get a warning.
 
-const filterReason = "a publication has had an entry for a while, which may have filtered the changes of one of its partitions"
+// settleSeconds is how long the statistics may lag. A difference that lasts longer has another cause, such as a rollback.
+const settleSeconds = 60
 
 // pgReadingQuery returns the fields of a CatalogReading, and the number of entries above the OID $1.
 const pgReadingQuery = `SELECT txid_snapshot_xmin(txid_current_snapshot()), count(*), GREATEST(max(oid::bigint), $1::bigint),
 		pg_stat_get_tuples_inserted('pg_publication_rel'::regclass), pg_stat_get_tuples_deleted('pg_publication_rel'::regclass),
-		count(*) FILTER (WHERE oid::bigint > $1::bigint)
+		count(*) FILTER (WHERE oid::bigint > $1::bigint), extract(epoch FROM now())::bigint
 	FROM pg_publication_rel`
 
 // pgReading is a reading of the catalog, compared with that of the position.
@@ -37,18 +38,25 @@ func (f *follower) beginReading(ctx context.Context) (pgReading, error) {
 	count := func(i int) int64 { return int64(dbserver.ToNumber(row[i])) }
 	return compareReadings(f.At.Reading, capture.CatalogReading{
 		Oldest: dbserver.ToNumber(row[0]), Entries: count(1), Newest: dbserver.ToNumber(row[2]),
-		Counted: capture.RowCounts{Inserted: count(3), Deleted: count(4)},
+		Counted: capture.RowCounts{Inserted: count(3), Deleted: count(4)}, Since: count(6),
 	}, count(5)), nil
 }
 
 // compareReadings completes a reading that has found a number of new entries. The statistics lag behind the catalog by some seconds.
 func compareReadings(was, is capture.CatalogReading, added int64) pgReading {
+	added = max(added, is.Entries-was.Entries) // OIDs wrap around
 	counted, seen := is.Counted, capture.RowCounts{Inserted: added, Deleted: was.Entries + added - is.Entries}
 	switch {
 	case was.Oldest == 0:
 		is.Expected = counted
 	case counted.Inserted < was.Counted.Inserted || counted.Deleted < was.Counted.Deleted: // they were reset, as by a crash
 		is.Expected = capture.RowCounts{Inserted: min(seen.Inserted, counted.Inserted), Deleted: min(seen.Deleted, counted.Deleted)}
+	case counted == was.Counted && seen == capture.RowCounts{}:
+		is.Expected = was.Expected
+		if is.Since-was.Since > settleSeconds {
+			is.Expected = counted
+		}
+		is.Since = was.Since
 	default:
 		is.Expected = capture.RowCounts{Inserted: was.Expected.Inserted + seen.Inserted, Deleted: was.Expected.Deleted + seen.Deleted}
 	}
@@ -59,9 +67,14 @@ func compareReadings(was, is capture.CatalogReading, added int64) pgReading {
 	return pgReading{is, missed}
 }
 
-// mayHideFilter reports whether one of some tables may have had a row filter since the reading of the position.
-func (r *pgReading) mayHideFilter(tables ...*pgTable) bool {
-	return r.missedEntry && slices.ContainsFunc(tables, func(t *pgTable) bool { return t.filterable })
+// takeReading stores a reading in the position, and warns of the tables that may have had a row filter since the previous one.
+func (f *follower) takeReading(r pgReading, tables []*pgTable) {
+	f.At.Reading = r.CatalogReading
+	for _, t := range tables {
+		if r.missedEntry && t.filterable && f.knows(t) && !f.wasRepublished(t) {
+			f.warnOfFilter(t)
+		}
+	}
 }
 
 // hidesFilter reports whether a row filter on the partition chain[0] would apply, and need not replace an entry that the position has.
@@ -74,6 +87,11 @@ func (p *pgPublication) hidesFilter(chain []pgCover) bool {
 }
 
 func (f *follower) warnOfFilter(t *pgTable) {
+	if t.Of.Options != nil {
+		f.NoteDoubt(f.At.Captured[t.id()], "a table was added to some publication and removed again, which is harmless unless it was a "+
+			"partition of this table with a row filter in the publication "+f.Publication)
+		return
+	}
 	f.Context.Log.Warn("a publication has had an entry for a while; if that was a row filter on a partition of this table, empty the sink, "+
 		"and start the job without its state", "table", t.String(), "publication", f.Publication)
 }

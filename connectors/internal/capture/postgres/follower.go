@@ -373,8 +373,11 @@ func (f *follower) checkCatalog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if now.fingerprint() == f.catalog && !f.publishDue && !now.reading.mayHideFilter(now.tables...) {
-		f.At.Reading = now.reading.CatalogReading
+	if now.fingerprint() == f.catalog && !f.publishDue {
+		f.takeReading(now.reading, now.tables)
+		if now.reading.missedEntry { // the status shows the warnings even if the log is idle
+			return f.Save(ctx)
+		}
 		return f.unpublishUnselected(ctx, &now)
 	}
 	if f.Selections[0].Options == nil {

@@ -59,9 +59,6 @@ func (f *follower) whyRepublished(old *capture.Table, t *pgTable) string {
 			return "the column " + c.Name + " is now published"
 		}
 	}
-	if f.reading.mayHideFilter(t) {
-		return filterReason
-	}
 	return ""
 }
 

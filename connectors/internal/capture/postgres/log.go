@@ -105,8 +105,8 @@ func (f *follower) meet(ctx context.Context, oid uint64, d pgDescription, isPart
 			return err
 		}
 		if !admitted {
-			f.Context.Log.Warn("the log has changes of a new table that has been renamed since, cannot be captured, or may be a dropped "+
-				"partition: they are not emitted", "table", d.String())
+			f.Context.Log.Warn("the log has changes of a new table that has been renamed since, cannot be captured, may be forbidden to "+
+				"the user, or may be a dropped partition: they are not emitted", "table", d.String())
 			f.NoteMissed(d.QualifiedName, nil, f.committed)
 		}
 	}

@@ -38,8 +38,8 @@ func (f *follower) prepare(ctx context.Context) error {
 		if err := f.findRewrites(ctx, tables); err != nil {
 			return err
 		}
+		f.takeReading(f.reading, tables)
 		f.reconcile(tables, now.Offset)
-		f.At.Reading = f.reading.CatalogReading
 	} else if err := f.follow(ctx, tables, now.Offset); err != nil {
 		return err
 	}
@@ -225,9 +225,6 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	}
 	if unlogged {
 		f.warnOfUnlogged(t)
-	}
-	if f.reading.mayHideFilter(t) {
-		f.warnOfFilter(t)
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
 		if t.emptied && t.Partitioned {

@@ -134,6 +134,7 @@ func (f *follower) createPublication(ctx context.Context, c *pgCatalog, tables [
 	if err != nil {
 		return err
 	}
+	f.At.Reading = c.reading.CatalogReading // the next reading finds the new entries before the statistics count them
 	comment := madePublication
 	if len(slots) == 0 {
 		comment = madeWithSlot + f.Slot

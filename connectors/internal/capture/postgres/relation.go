@@ -63,6 +63,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 	if err == nil && f.Logs() && f.tables[oid] == nil && !f.replaying() {
 		err = f.meet(ctx, oid, d, tables != nil)
 	}
+	if err == nil && !f.Logs() && tables == nil && !f.replaying() {
+		err = f.warnOfTransient(ctx, oid, d)
+	}
 	if err == nil && f.isTransient(oid) {
 		return f.describeTransient(ctx, oid, d)
 	}

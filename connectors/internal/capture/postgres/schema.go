@@ -122,7 +122,8 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		return err
 	}
 	switch {
-	case digest == f.At.Catalog && !f.reading.mayHideFilter(tables...):
+	case digest == f.At.Catalog:
+		f.takeReading(f.reading, tables)
 	case free != nil && (!f.adopts || !f.replaying()): // the catalog may lack these tables, so only their replay may ask for it
 		clear(f.met)
 	case f.adopts || f.At.Selection == "" || f.SnapshotDue():
@@ -136,8 +137,8 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 		if err != nil {
 			return err
 		}
+		f.takeReading(f.reading, tables)
 		f.adopt(tables, gone, now)
-		f.At.Reading = f.reading.CatalogReading
 		f.At.Catalog, f.At.Selection, f.At.SingleTable = digest, f.Selections[0].Name(), capture.SingleTable{}
 	default:
 		f.adoptAt = now
@@ -432,9 +433,7 @@ func (f *follower) reload(t *pgTable, emitted *capture.TableSchema, reason strin
 	}
 	f.Context.Log.Info("a table is read again, because "+reason, "table", t.String())
 	if f.Logs() {
-		// After a possible gap, a table without a key would otherwise get no copy.
-		asked := reason == capture.RecopyReason || reason == gapReason ||
-			len(t.key) == 0 && (reason == unloggedReason || reason == filterReason)
+		asked := reason == capture.RecopyReason || reason == gapReason
 		later := capture.LaterCopy{
 			Snapshot: capture.Snapshot{Table: t.id(), NotBefore: now}, Emitted: emitted, Present: t.Definition, Asked: asked,
 		}

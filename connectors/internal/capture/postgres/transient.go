@@ -15,21 +15,34 @@ import (
 //
 // Those messages do not tell a partition from a table. Under its own name, a partition would escape the selection, the routes and the
 // transforms of its table. So a relation is left out if it has the columns of a partitioned table.
+//
+// The log ignores privileges, and the grants of the table are gone. So it is also left out unless the user may read new tables by default.
+
+// repackSchema has the copies that pg_repack makes of any table, whether that is selected or not.
+const repackSchema = "repack"
 
 const (
 	// pgTransientQuery has a row if the relation $1 is gone, and no partitioned table can have had the columns $2. A column of such a table
 	// that was added, altered or dropped since its creation may stand for any. The publication $3 must have had the relation from the start.
-	pgTransientQuery = `SELECT FROM pg_publication p WHERE pubname = $3 AND (puballtables OR %s)
+	// $4 is its schema.
+	pgTransientQuery = `SELECT FROM pg_publication p LEFT JOIN pg_namespace n ON nspname = $4
+		WHERE pubname = $3 AND (puballtables OR %s) AND (` + pgReadsNewTables + `)
 		AND NOT EXISTS (SELECT FROM pg_class WHERE oid = $1::oid)
 		AND NOT EXISTS (SELECT FROM pg_partitioned_table JOIN pg_attribute birth ON birth.attrelid = partrelid AND birth.attnum = -1
 			JOIN pg_attribute a ON a.attrelid = partrelid AND a.attnum > 0 GROUP BY partrelid HAVING count(*) >= jsonb_array_length($2::jsonb)
 			AND bool_and($2::jsonb ? a.attname::text OR a.attgenerated <> '' OR NOT a.xmin = birth.xmin))`
-	pgPublishesSchemas = "EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid)"
+	pgPublishesSchemas = "EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = n.oid)"
+	// pgReadsNewTables says whether the user may read the new tables of the schema n. The grantee 0 is PUBLIC.
+	pgReadsNewTables = `EXISTS (SELECT FROM pg_roles r
+			WHERE rolname = current_user AND rolsuper OR rolname = 'pg_read_all_data' AND pg_has_role(r.oid, 'USAGE'))
+		OR has_schema_privilege(n.oid, 'USAGE') AND EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
+			WHERE defaclnamespace IN (0, n.oid) AND defaclobjtype = 'r' AND privilege_type = 'SELECT' AND grantee <> defaclrole
+			AND (grantee = 0 OR pg_has_role(grantee, 'USAGE')))`
 )
 
 // admitTransient adds a new relation to the position if it is a transient table, and reports whether it is.
 func (f *follower) admitTransient(ctx context.Context, oid uint64, d pgDescription) (bool, error) {
-	if len(d.names) == 0 || f.fitsDroppedParent(d) {
+	if len(d.names) == 0 || d.Schema == repackSchema || f.fitsDroppedParent(d) {
 		return false, nil
 	}
 	schemas := "false"
@@ -37,7 +50,7 @@ func (f *follower) admitTransient(ctx context.Context, oid uint64, d pgDescripti
 		schemas = pgPublishesSchemas
 	}
 	names, _ := json.Marshal(d.names) // strings cannot fail
-	rows, err := f.query(ctx, fmt.Sprintf(pgTransientQuery, schemas), fmt.Sprint(oid), string(names), f.Publication)
+	rows, err := f.query(ctx, fmt.Sprintf(pgTransientQuery, schemas), fmt.Sprint(oid), string(names), f.Publication, d.Schema)
 	if err != nil || len(rows) == 0 {
 		return false, err
 	}
@@ -46,6 +59,28 @@ func (f *follower) admitTransient(ctx context.Context, oid uint64, d pgDescripti
 		return false, err
 	}
 	return true, f.defineTransient(ctx, capture.Table{PostgresTable: capture.PostgresTable{OID: oid}, DroppedBy: end.Offset}, d)
+}
+
+// warnOfTransient warns if a relation that is not captured is a transient table, whose rows an archive would have kept.
+func (f *follower) warnOfTransient(ctx context.Context, oid uint64, d pgDescription) error {
+	of, schema := f.Selections[0], &capture.TableSchema{TableName: capture.TableName(d.QualifiedName), ID: oid}
+	for i, logged := range d.columns {
+		schema.Columns = append(schema.Columns, capture.ColumnSchema{ID: i + 1, Name: d.names[i]})
+		if logged.inKey {
+			schema.Key = append(schema.Key, i)
+		}
+	}
+	if of.Options == nil || !of.Matches(d.QualifiedName) || !of.Options.OverwritesTable(schema) {
+		return nil
+	}
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	rows, err := f.query(ctx, "SELECT FROM pg_class WHERE oid = $1::oid", fmt.Sprint(oid))
+	if err == nil && len(rows) == 0 {
+		f.NoteMissed(d.QualifiedName, schema, f.committed)
+	}
+	return err
 }
 
 // fitsDroppedParent reports whether a captured partitioned table that is gone has had most of the columns of a description.

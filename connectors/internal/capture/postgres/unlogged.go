@@ -12,13 +12,16 @@ import (
 )
 
 // A table or a partition can be UNLOGGED for a while, unless the publication names it. The only trace is a new file, which TRUNCATE,
-// VACUUM FULL and CLUSTER leave too. So a new file counts as a gap, unless one of these proves it harmless:
+// VACUUM FULL and CLUSTER leave too. So a new file may hide a gap, unless one of these proves it harmless:
 //
 //   - The relation has kept its TOAST table. SET LOGGED replaces that.
 //   - It has a row that is older than the last reading of the catalog. SET LOGGED inserts all rows again.
 //   - The log has a TRUNCATE by the transaction that has made the file, and no row precedes the file within that transaction.
 
 const unloggedReason = "it was rewritten, as by pg_repack or SET UNLOGGED"
+
+// mostRowsInDoubt is the estimated size up to which a table is read again because of a new file.
+const mostRowsInDoubt = 1_000_000
 
 const (
 	// pgRewriterQuery returns the name of a relation, and the transaction and the command that have made its file, or later ones. A
@@ -57,7 +60,7 @@ func (f *follower) findRewritesOf(ctx context.Context, old *capture.Table, t *pg
 		if !known || was.File == is.File || was.Toast != 0 && was.Toast == is.Toast {
 			continue
 		}
-		xid, harmless, err := f.examineFile(ctx, oid)
+		xid, harmless, err := f.examineFile(ctx, t, oid)
 		switch {
 		case err != nil:
 			return err
@@ -78,18 +81,20 @@ func (f *follower) findRewritesOf(ctx context.Context, old *capture.Table, t *pg
 
 // examineFile reports whether the rows of a relation prove its new file harmless. Otherwise it returns the transaction whose TRUNCATE
 // would, or 0 for none.
-func (f *follower) examineFile(ctx context.Context, oid uint64) (xid uint32, harmless bool, _ error) {
+func (f *follower) examineFile(ctx context.Context, t *pgTable, oid uint64) (xid uint32, harmless bool, _ error) {
 	rows, err := f.query(ctx, pgRewriterQuery, fmt.Sprint(oid))
 	if err != nil || len(rows) == 0 {
 		return 0, true, err // the next reading of the catalog finds it dropped
 	}
-	if err := f.execute(ctx, "BEGIN", pgLockTimeout); err != nil {
+	timeout := fmt.Sprint("SET LOCAL lock_timeout = ", max(1, 1000/len(t.Storage))) // all partitions share one second
+	if err := f.execute(ctx, "BEGIN", timeout); err != nil {
 		return 0, false, err
 	}
 	file := rows[0]
 	ages, err := f.query(ctx, fmt.Sprintf(pgRowAgesQuery, *file[0]), fmt.Sprint(f.At.Reading.Oldest), *file[1], *file[2])
 	switch {
-	case errors.As(err, new(*pgconn.PgError)) && !f.db.IsClosed(): // a lock or a missing privilege leaves the doubt
+	case errors.As(err, new(*pgconn.PgError)) && !f.db.IsClosed(): // after a lock or a missing privilege, only the log can tell
+		xid = uint32(dbserver.ToNumber(file[1]))
 	case err != nil:
 		return 0, false, err
 	case !isTrue(ages[0][1]):
@@ -114,12 +119,20 @@ func (f *follower) mayHaveBeenUnlogged(t *pgTable) bool {
 	return len(t.rewrites.Unexplained) > 0 && f.At.LSN >= t.rewrites.By
 }
 
-// whyUnlogged says why Capture must read a table again because of a new file. It is empty if it need not.
+// whyUnlogged says why Capture must read a table again because of a new file. It is empty if it need not. Routine work may have
+// made the file, so a warning replaces a copy that would be large, stop an archive or repeat the rows of a log.
 func (f *follower) whyUnlogged(old *capture.Table, t *pgTable) string {
 	if !f.mayHaveBeenUnlogged(t) {
 		return ""
 	}
-	if f.Logs() || t.Of.Options.OverwritesTable(t.Definition) {
+	keepsRows := f.Logs() || t.Of.Options.OverwritesTable(t.Definition)
+	if t.Partitioned || t.estimate > mostRowsInDoubt || keepsRows && len(t.key) == 0 {
+		f.NoteDoubt(old, "the table or a partition was rewritten, as by pg_repack or VACUUM FULL, which is harmless unless it was changed "+
+			"while UNLOGGED")
+		t.rewrites.Unexplained = nil
+		return ""
+	}
+	if keepsRows {
 		f.WarnUntilCopied(old, t.String()+" was rewritten, and is read again; if it was changed while UNLOGGED, a topic gets only the "+
 			"result of those changes, and an archive keeps the deleted rows")
 	}
