@@ -104,7 +104,9 @@ class Run:
         subprocess.run(["jar", "--update", "--file", jar, "-C", classes, "."], check=True)
         args = [self.broker, self.prefix, str(launch.PARALLELISM)]
         if self.engine == FLINK:
-            [self.pid] = self.stack.enter_context(launch.process("java", *launch.JVM_ARGS.split(), "-cp", f"{lib}/*:{jar}", "Filter", *args))
+            [self.pid] = self.stack.enter_context(
+                launch.process("java", *launch.JVM_ARGS.split(), "-cp", f"{lib}/*:{jar}", "Filter", *args)
+            )
         else:
             os.environ["FLINK_LIB_DIR"] = str(lib)
             options = ["-Dweir.jar.flink-version=2.3", f"-Denv.java.opts.taskmanager={launch.JVM_ARGS}"]
