@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"context"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/replica"
@@ -38,6 +39,10 @@ func (d *distributor) adopt(ctx context.Context, b *replica.Batch, name replica.
 	t.Prefilled, t.Tally = prefilled, tally{ID: newUUID(), Complete: d.options.Snapshots}
 	if f, ended := d.sink.faults.ending(t.UUID, 0); ended { // the job has written it under another name
 		t.Epoch = f.Epoch + 1
+		resumed := func(old *target) bool { return old.UUID == t.UUID && old.Epoch == t.Epoch && old.Fault == "" }
+		if !slices.ContainsFunc(d.life.Targets, resumed) {
+			t.Fault = f.Reason
+		}
 	}
 	if !found.HasRows {
 		t.Archive = replica.NewArchive(d.options)

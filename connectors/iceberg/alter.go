@@ -90,8 +90,8 @@ func (c *schemaChange) applyTo(current schema) (schema, error) {
 		}
 	}
 	for _, f := range current.Fields {
-		if altered := fieldWithID(c.Alter, f.ID); altered != nil {
-			f = *altered
+		if altered := fieldWithID(c.Alter, f.ID); altered != nil { // its comment and defaults may be a user's
+			f.Name, f.Required, f.Type.kind = altered.Name, altered.Required, altered.Type.kind
 		}
 		if !slices.Contains(c.Drop, f.ID) {
 			next.Fields = append(next.Fields, f)

@@ -86,7 +86,8 @@ func (h *heldCopy) add(c committable) {
 
 // whole returns the committable that replaces the table's rows. last is the one that was added last.
 func (h *heldCopy) whole(last committable) committable {
-	last.Indexed = &indexedCommit{Database: last.Indexed.Database, Name: last.Indexed.Name, Epoch: last.Indexed.Epoch, Truncated: h.Void}
+	of := last.Indexed
+	last.Indexed = &indexedCommit{Database: of.Database, Name: of.Name, Epoch: of.Epoch, Mirror: of.Mirror, Truncated: h.Void}
 	for _, step := range h.Steps {
 		last.Indexed.Truncated = append(last.Indexed.Truncated, step.Indexed.Deleted...)
 	}

@@ -51,6 +51,8 @@ type diagnosis struct {
 	catalog backend
 	table   Table
 	uuid    string // "" if the job has not written the table yet
+	// mirror says that a new copy restores all rows. Any other table is stopped only if it is gone, because that copy would erase it.
+	mirror bool
 	// pending reports whether a file belongs to a commit that is due. It may be nil.
 	pending func(path string) bool
 }
@@ -69,12 +71,14 @@ func (d diagnosis) reason(ctx context.Context, err error) string {
 	switch file, ok := errors.AsType[*fileError](found); {
 	case !mayLast(found) || ctx.Err() != nil:
 		return ""
+	case !ok && (errors.Is(found, errReplaced) || isGone(found) && !d.isListed(ctx)):
+		return "it was dropped or replaced"
+	case !d.mirror:
+		return ""
 	case ok && file.state == "forbidden":
 		return "its file " + file.path + " is forbidden; grant the privilege"
 	case ok:
 		return "its file " + file.path + " is " + file.state + "; a new copy replaces all files"
-	case errors.Is(found, errReplaced), isGone(found) && !d.isListed(ctx):
-		return "it was dropped or replaced"
 	case isForbidden(found):
 		return found.Error() + "; grant the privilege"
 	}

@@ -144,15 +144,16 @@ func (d keptTables) Bind(b *replica.Batch, name replica.Name) error {
 	for try := 1; errors.Is(err, errConflict) && try < editTries; try++ {
 		err = d.bind(b, name)
 	}
-	if isForbidden(err) && d.isNewBesideOthers(b.Table) {
+	t, known := d.life.Named(name)
+	if isForbidden(err) && d.isNewBesideOthers(b.Table) && (!known || d.isMirror(t, b.Table)) {
 		return refusef("%w; grant the privilege", err)
 	}
-	return d.refuseBroken(name, err)
+	return d.refuseBroken(b, name, err)
 }
 
 func (d keptTables) Feed(source *replica.Table, targets []*target) (feeds []*feed, _ error) {
 	for _, t := range targets {
-		f, err := newFeed(t, source)
+		f, err := d.newFeed(t, source)
 		if err != nil {
 			return nil, d.Failure(t.Name, err)
 		}
@@ -169,7 +170,7 @@ func (d keptTables) Confirm(t *target, b *replica.Batch) error {
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
 	_, _, err := d.load(ctx, b, t.Name)
-	return d.refuseBroken(t.Name, err)
+	return d.refuseBroken(b, t.Name, err)
 }
 
 func (d keptTables) Write(feeds []*feed, b *replica.Batch) error {
@@ -230,6 +231,9 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	next := *t
 	next.Layout, next.Names = *layout, maps.Clone(t.Names)
 	next.Names[source.ID] = source.Source
+	if f, ended := d.sink.faults.ending(t.UUID, t.Epoch); ended && start == replica.CopiesRows { // no barrier has come since the fault
+		next.Epoch, next.Fault = f.Epoch+1, f.Reason
+	}
 	replaces := d.piecesOf(start, &next, source)
 	if replaces != nil {
 		next.Prefilled = next.Prefilled && next.Copying != nil
@@ -245,7 +249,7 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 			return err
 		}
 	}
-	f, err := newFeed(&next, source)
+	f, err := d.newFeed(&next, source)
 	if err == nil && change != nil && len(change.Add) > 0 {
 		err = d.reserve(ctx, loaded, &next)
 	}
@@ -266,7 +270,7 @@ func (d *distributor) bind(b *replica.Batch, name replica.Name) error {
 	for _, id := range slices.Sorted(maps.Keys(t.Sources)) { // the other sources of the target
 		feeds := d.life.FeedOf(id)
 		if at := indexOfFeed(feeds, t); at >= 0 && !slices.Contains(t.Due, id) {
-			renewed, err := newFeed(t, feeds[at].source)
+			renewed, err := d.newFeed(t, feeds[at].source)
 			if err != nil {
 				return err
 			}
@@ -332,7 +336,7 @@ func (d *distributor) load(ctx context.Context, b *replica.Batch, name replica.N
 		}
 		t.confirmed = err == nil
 		return loaded, t, err
-	case absent && !b.Requested() && d.lacksAllTables(ctx, to):
+	case absent && !b.Requested() && d.mayReturn(ctx, t, b.Table):
 		return nil, nil, err
 	case b.Kind != replica.Reload:
 		return nil, nil, refusef("it was dropped or replaced")
@@ -404,8 +408,9 @@ type feed struct {
 	conversion *conversion
 }
 
-func newFeed(t *target, source *replica.Table) (*feed, error) {
+func (d *distributor) newFeed(t *target, source *replica.Table) (*feed, error) {
 	f, b := &feed{target: t, source: source}, pieceLayout{Database: t.Name.Database, Name: t.Name.Table, ValidText: true, Epoch: t.Epoch}
+	b.Mirror = d.isMirror(t, source)
 	var columns []types.Field
 	for _, field := range t.Stored {
 		if !t.InUse(field.ID) {

@@ -78,11 +78,31 @@ func (l *faultList) restore(state []byte) bool {
 	return true
 }
 
+func (t *indexedTable) diagnose(ctx context.Context, err error, mirror bool) string {
+	return diagnosis{sink: t.operator.sink, catalog: t.tables.catalog, table: t.Table, uuid: t.uuid, mirror: mirror}.reason(ctx, err)
+}
+
+// prefetch loads a sealed table for its next rows, which would otherwise wait for one table after another. It returns an error only if
+// the sealed files may be lost: the table is gone, or there is an outage, as when the warehouse is unmounted.
+func (t *indexedTable) prefetch(ctx context.Context) error {
+	_, err := t.tables.reload(ctx)
+	switch {
+	case err == nil:
+		return nil
+	case isGone(err):
+		return t.abandon(ctx, err)
+	case t.diagnose(ctx, err, true) == "":
+		return t.Table.failure(t.operator.sink.restartable(err))
+	}
+	t.tables.table = nil // the next rows load it again
+	return nil
+}
+
 // abandon replaces the table's part of the next commit by a fault, or returns the error if that is not the table's own.
 func (t *indexedTable) abandon(ctx context.Context, err error) error {
-	reason := diagnosis{sink: t.operator.sink, catalog: t.tables.catalog, table: t.Table, uuid: t.uuid}.reason(ctx, err)
+	reason := t.diagnose(ctx, err, t.binding.Mirror)
 	if reason == "" {
-		return t.Table.failure(err)
+		return t.Table.failure(t.operator.sink.restartable(err))
 	}
 	t.ctx.Log.Warn("a table cannot be written", "table", t.Table.String(), "error", err)
 	t.discard()
@@ -112,7 +132,7 @@ func (c *tablesCommitter) abandon(ctx context.Context, uuid string, committables
 	pending := func(path string) bool {
 		return slices.ContainsFunc(committables, func(encoded []byte) bool { return bytes.Contains(encoded, mustJSON(path)) })
 	}
-	reason := diagnosis{c.tablesSink, t.catalog, t.Table, uuid, pending}.reason(ctx, err)
+	reason := diagnosis{c.tablesSink, t.catalog, t.Table, uuid, t.mirror, pending}.reason(ctx, err)
 	if reason != "" {
 		c.ctx.Log.Warn("the commits to a table are dropped", "error", err)
 		c.faults.add(uuid, fault{t.epoch, reason})
@@ -130,28 +150,36 @@ func (d *distributor) stopAtFault(t *target) error {
 	return d.life.StopSources(t, d.tableOf(t.Name).failure(errors.New(f.Reason)))
 }
 
+// isMirror reports whether a target has only rows that its sources have. t is nil for a new one.
+func (d *distributor) isMirror(t *target, source *replica.Table) bool {
+	return !d.options.Archives(source) && (t == nil || !t.Inherited && !t.SoftDeletes)
+}
+
 // refuseBroken makes a refusal of an error that is a table's own.
-func (d *distributor) refuseBroken(name replica.Name, err error) error {
+func (d *distributor) refuseBroken(b *replica.Batch, name replica.Name, err error) error {
 	if err == nil || errors.As(err, new(replica.Refusal)) {
 		return err
 	}
 	ctx, cancel := stopping(d.ctx)
 	defer cancel()
-	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: d.tableOf(name)}
-	if t, known := d.life.Named(name); known {
+	t, known := d.life.Named(name)
+	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: d.tableOf(name), mirror: b.Requested() || d.isMirror(t, b.Table)}
+	if known {
 		examined.uuid = t.UUID
 	} else if _, loadErr := d.catalog.load(ctx, name.Database, name.Table); errors.Is(loadErr, ErrNotExist) { // its creation has failed
 		return err
 	}
 	if reason := examined.reason(ctx, err); reason != "" {
 		return refusef("%s", reason)
+	} else if known {
+		return d.sink.restartable(err)
 	}
 	return err
 }
 
-// lacksAllTables reports whether the absence of a table is that of the whole warehouse, which may return.
-func (d *distributor) lacksAllTables(ctx context.Context, absent Table) bool {
-	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: absent}
+// mayReturn reports whether the absence of a table may end, as that of a whole warehouse does.
+func (d *distributor) mayReturn(ctx context.Context, absent *target, source *replica.Table) bool {
+	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: d.tableOf(absent.Name), mirror: d.isMirror(absent, source)}
 	return d.sink.isolates && !d.sink.config.SkipLostCommits && examined.reason(ctx, ErrNotExist) == ""
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/iceberg/internal/testserver"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/filesystem"
@@ -88,7 +89,7 @@ func (c *faultCase) wantNoStop() {
 }
 
 // breakFiles empties or deletes files, and returns a function that restores them.
-func breakFiles(t *testing.T, pattern string, deletes bool) (restore func()) {
+func breakFiles(t testing.TB, pattern string, deletes bool) (restore func()) {
 	paths, _ := filepath.Glob(pattern)
 	away := t.TempDir()
 	for i, path := range paths {
@@ -188,6 +189,112 @@ func (c *faultCase) wantOutage(begin func() (end func())) {
 	c.want("beside", "id", "[1]", "[2]")
 }
 
+// wantArchiveKept makes an archive of t, and checks that no operator stops it while it cannot be loaded.
+func (c *faultCase) wantArchiveKept(begin func() (end func())) {
+	c.t.Helper()
+	c.source.SoftDeletes = true
+	c.restart()
+	c.row(c.source, operators.Insert, int64(2), int64(2))
+	c.barrier(false)
+	end := begin()
+	if c.committer.Commit(c.t.Context(), c.pending[0]) == nil {
+		c.t.Error("the commit is dropped")
+	}
+	c.start(1, false)
+	ofDistributor := c.distributor.Fails(func() { c.row(c.source, operators.Insert, int64(3), int64(3)) })
+	c.wantNoStop()
+	end()
+	c.start(1, false)
+	c.send(replica.SnapshotEnd, c.source, column.Batch{})
+	end = begin()
+	ofWriter := c.writers[0].Fails(func() { c.row(c.source, operators.Insert, int64(3), int64(3)) })
+	for _, err := range []error{ofDistributor, ofWriter} {
+		if err == nil || c.sink.catalog.URI != "" && connectors.IsPermanent(err) {
+			c.t.Errorf("the job does not restart: %v", err)
+		}
+	}
+	end()
+	c.start(1, false)
+	c.commitAll()
+	c.wantNoStop()
+	c.want("t", "id, old", "[1 1]", "[2 2]")
+}
+
+func (c *faultCase) damageMetadata() (restore func()) {
+	return breakFiles(c.t, c.sink.catalog.Warehouse+"/db/t/metadata/*.json", false)
+}
+
+func TestArchiveStopsOnlyIfDropped(t *testing.T) {
+	c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
+	c.wantArchiveKept(c.damageMetadata)
+	c.row(c.source, operators.Insert, int64(3), int64(3))
+	c.row(c.beside, operators.Insert, int64(2))
+	breakFiles(t, c.sink.catalog.Warehouse+"/db/t", true)
+	c.wantOnlyStop("it was dropped")
+}
+
+func TestFailedPrefetchIsNoFault(t *testing.T) {
+	c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
+	c.change()
+	restore := c.damageMetadata()
+	c.barrier(false)
+	restore()
+	c.commitAll()
+	c.wantNoStop()
+	c.want("t", "id, v", "[2 lost]")
+}
+
+func TestCopyRightAfterFault(t *testing.T) {
+	c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
+	c.change()
+	restore := c.damageMetadata()
+	c.commitAll()
+	restore()
+	c.row(c.source, operators.Insert, int64(5), "after the gap")
+	c.wantRecovery()
+}
+
+func TestFaultKeepsCommentsAndDefaults(t *testing.T) {
+	c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
+	loaded := c.load("t")
+	edited := *loaded.schema(loaded.CurrentSchema)
+	edited.Fields = slices.Clone(edited.Fields)
+	edited.Fields[0].Doc, edited.Fields[0].Initial, edited.Fields[0].Default = "a user's", []byte("7"), []byte("8")
+	check(t, c.sink.catalog.connect().setSchema(t.Context(), loaded, loaded.updateTo(edited, 0)))
+	c.change()
+	restore := c.damageMetadata()
+	c.wantOnlyStop("damaged")
+	restore()
+	c.wantRecovery()
+	loaded = c.load("t")
+	if got := mustJSON(loaded.schema(loaded.CurrentSchema).Fields[0]); !slices.Equal(got, mustJSON(edited.Fields[0])) {
+		t.Errorf("the column is %s", got)
+	}
+}
+
+// A user renames an Iceberg table, and then its source. A link keeps the paths of the files valid.
+func TestFaultFollowsRenamedTable(t *testing.T) {
+	for _, resumed := range []bool{false, true} {
+		c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
+		c.change()
+		restore := breakFiles(t, c.sink.catalog.Warehouse+"/db/t", true)
+		c.wantOnlyStop("it was dropped")
+		restore()
+		if resumed {
+			c.wantRecovery()
+		}
+		check(t, os.Symlink("t", c.sink.catalog.Warehouse+"/db/renamed"))
+		c.source = sourceTable(1, "renamed", "1 id long", "3 v string")
+		c.source.SoftDeletes = true
+		c.send(replica.Reload, c.source, column.Batch{})
+		if resumed {
+			c.wantNoStop()
+		} else {
+			c.wantStop("table db.renamed: it was dropped")
+		}
+	}
+}
+
 func TestUnmountedWarehouseStopsNoTable(t *testing.T) {
 	c := newFaultCase(t, Catalog{Warehouse: t.TempDir()}, "1 id long")
 	c.wantOutage(func() func() { return breakFiles(t, c.sink.catalog.Warehouse, true) })
@@ -284,12 +391,23 @@ func TestBrokenTablesInRESTCatalog(t *testing.T) {
 		})
 		drop("t", "beside")
 	}
+	for _, status := range []int64{403, 500} {
+		newFaultCase(t, catalog, "1 id long").wantArchiveKept(func() func() {
+			ofOne.Store(status)
+			return func() { ofOne.Store(0) }
+		})
+		drop("t", "beside")
+	}
 	for status, reason := range map[int64]string{0: "it was dropped", 403: "grant the privilege", 500: "repair the table"} {
 		c := newFaultCase(t, catalog, "1 id long")
 		c.change()
 		ofOne.Store(status)
 		if status == 0 {
 			drop("t")
+		}
+		if status == http.StatusForbidden { // the commit only waits, and the next row needs the table
+			c.barrier(false)
+			c.row(c.source, operators.Insert, int64(4), "lost")
 		}
 		c.wantOnlyStop(reason)
 		ofOne.Store(0)

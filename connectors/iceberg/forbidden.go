@@ -29,6 +29,14 @@ func isForbidden(err error) bool {
 	return ok && status.status == http.StatusForbidden || errors.Is(err, fs.ErrPermission)
 }
 
+// restartable lets a pipeline restart while a table that it has written is forbidden, since the privilege may return.
+func (s *tablesSink) restartable(err error) error {
+	if s.isolates && isForbidden(err) {
+		return errors.New(err.Error() + "; grant the privilege")
+	}
+	return err
+}
+
 // denial is the last refused commit of a table.
 type denial struct {
 	err     error

@@ -212,6 +212,7 @@ type tableCommitter struct {
 	last        bool                 // the job ends or stops
 	gone        bool                 // the table of a pipeline was dropped, replaced or abandoned
 	epoch       int                  // of its last committable
+	mirror      bool                 // likewise
 	denial      *denial              // nil unless its commits are postponed
 }
 
@@ -255,7 +256,7 @@ func (c *tablesCommitter) commitAll(ctx context.Context, encoded [][]byte) ([]st
 				committer: committer{destination: to, ctx: c.ctx, writer: writerID(c.ctx), shared: c.isolates}, epoch: one.Indexed.Epoch,
 			}
 		}
-		c.tables[one.Table].last = one.Tasks.Last
+		c.tables[one.Table].last, c.tables[one.Table].mirror = one.Tasks.Last, one.Indexed.Mirror
 		if one.Tasks.Last {
 			byTable[one.Table] = slices.Clip(byTable[one.Table]) // it is maintained also without a commit
 			continue

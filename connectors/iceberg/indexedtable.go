@@ -272,6 +272,7 @@ func (t *indexedTable) seal() error {
 		Indexed: &indexedCommit{
 			Database: t.Table.Database, Name: t.Table.Name, Stage: t.stage, Change: t.change, Keyless: t.key == nil, Marks: t.marks,
 			Ambiguous: t.ambiguous, Deleted: t.doneKeys, Copy: t.copying || t.ends, Ends: t.ends, Tally: t.binding.Tally, Epoch: t.binding.Epoch,
+			Mirror: t.binding.Mirror,
 		},
 	}
 	for _, f := range t.keyFields {

@@ -150,6 +150,11 @@ func (o *indexedWriter) take(p *piece) {
 		o.ctx.Fail(errUnaligned)
 	}
 	t := o.tableOf(p.Table)
+	if t.active && (p.Kind == schemaPiece || p.Kind == copyPiece) { // before the binding changes, and with it perhaps the epoch
+		if err := t.seal(); err != nil {
+			o.failed(t, err)
+		}
+	}
 	t.abandoned = t.abandoned && p.Kind != copyPiece
 	if !t.abandoned {
 		if err := o.write(t, p); err != nil {
@@ -162,11 +167,6 @@ func (o *indexedWriter) take(p *piece) {
 }
 
 func (o *indexedWriter) write(t *indexedTable, p *piece) error {
-	if t.active && (p.Kind == schemaPiece || p.Kind == copyPiece) { // before the binding changes
-		if err := t.seal(); err != nil {
-			return err
-		}
-	}
 	if p.Kind == copyPiece { // before begin, which would index the old rows
 		t.resumeCopy(nil)
 	}
@@ -233,11 +233,10 @@ func (o *indexedWriter) EmitDeferred() {
 		t := o.active[i]
 		t.usage, t.tables.catalog = &usage{}, b
 		defer func() { t.usage, t.tables.catalog = &o.usage, own }()
-		err := t.seal()
-		if err == nil { // for the next rows, which would otherwise wait for one table after another
-			_, err = t.tables.reload(ctx)
+		if err := t.seal(); err != nil {
+			return t.abandon(ctx, err)
 		}
-		return t.abandon(ctx, err)
+		return t.prefetch(ctx)
 	}); err != nil {
 		o.ctx.Fail(err)
 	}

@@ -27,6 +27,8 @@ type indexedCommit struct {
 	// Epoch is that of the target. Fault is set in place of all other fields, if a writer ends that epoch (I12).
 	Epoch int    `json:"epoch,omitempty"`
 	Fault string `json:"fault,omitempty"`
+	// Mirror is as in pieceLayout.
+	Mirror bool `json:"mirror,omitempty"`
 	// Ambiguous means that a replaced key has several rows, which only a scan of all files finds.
 	Ambiguous bool `json:"ambiguous,omitempty"`
 	// Copy means that the rows belong to a new copy of the table, and Ends that they are its last.

@@ -50,6 +50,8 @@ type pieceLayout struct {
 	Tally tally `json:"tally,omitzero"`
 	// Epoch is that of a pipeline's target.
 	Epoch int `json:"epoch,omitempty"`
+	// Mirror says that the target is no archive.
+	Mirror bool `json:"mirror,omitempty"`
 }
 
 // pieceKind says what a piece has.
