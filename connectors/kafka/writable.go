@@ -24,11 +24,14 @@ func (c *Cluster) WriteAccess(ctx context.Context, topic string, transactional b
 		m, err := admin.Metadata(kadm.WithAuthorizedOps(ctx), topic)
 		found := m.Topics[topic]
 		a.Identity = identityOf(m.Cluster, topicID(found.ID), found.Err)
+		a.Granted = slices.Contains(found.AuthorizedOperations, kadm.OpWrite)
 		switch rights := found.AuthorizedOperations; {
-		case errors.Is(err, kerr.TopicAuthorizationFailed), len(rights) > 0 && !slices.Contains(rights, kadm.OpWrite):
+		case errors.Is(err, kerr.TopicAuthorizationFailed), len(rights) > 0 && !a.Granted:
 			a.Problem = "the user may not write the topic " + topic + "; grant the right Write"
 		case err != nil:
 			return err
+		case len(m.Brokers) == 0: // the broker has no metadata yet
+			return kerr.BrokerNotAvailable
 		case transactional && len(rights) > 0 && !slices.Contains(rights, kadm.OpRead):
 			a.Problem = "the user may not read the topic " + topic + ", which exactly-once needs; grant the right Read"
 		case !a.Identity.Absent:
@@ -36,12 +39,42 @@ func (c *Cluster) WriteAccess(ctx context.Context, topic string, transactional b
 			if len(configs) > 0 && !limitIn(configs[0]).withheld {
 				a.MaxBytes = limitIn(configs[0]).bytes
 			}
-		case len(m.Brokers) > 0 && createsNoTopics(ctx, admin, m.Brokers[0].NodeID):
+		case createsNoTopics(ctx, admin, m.Brokers[0].NodeID):
 			a.Problem = "the topic " + topic + " does not exist, and the brokers create no topics; create it"
 		}
 		return nil
 	})
 	return a, err
+}
+
+// refusedRecord is the error of a message that was not accepted.
+type refusedRecord struct {
+	record *kgo.Record
+	err    error
+}
+
+func (e *refusedRecord) Error() string { return e.err.Error() }
+func (e *refusedRecord) Unwrap() error { return e.err }
+
+// HidesCause reports whether a message was refused for a size or a right that WriteAccess and SizeProblem do not show. It is for package
+// pipeline.
+func (c *Cluster) HidesCause(ctx context.Context, refusal error, transactional bool) bool {
+	e, ok := errors.AsType[*refusedRecord](refusal)
+	if !ok {
+		return false
+	}
+	a, err := c.WriteAccess(ctx, e.record.Topic, transactional)
+	if err != nil || a.Problem != "" {
+		return false
+	}
+	if !errors.Is(refusal, kerr.MessageTooLarge) {
+		return a.Identity.Absent || !a.Granted // otherwise the right has returned
+	}
+	m := Message{Key: e.record.Key, Value: e.record.Value}
+	for _, h := range e.record.Headers {
+		m.Headers = append(m.Headers, Header{Key: h.Key, Value: h.Value})
+	}
+	return c.SizeProblem(&m, a.MaxBytes) == ""
 }
 
 func createsNoTopics(ctx context.Context, admin *kadm.Client, broker int32) bool {

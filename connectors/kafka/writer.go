@@ -134,6 +134,7 @@ func (o *outbox) refused(r *kgo.Record, err error) {
 			err = connectors.Permanent(err)
 		}
 	}
+	err = &refusedRecord{r, err}
 	o.failed.CompareAndSwap(nil, &err)
 }
 

@@ -20,6 +20,7 @@ type change struct {
 	spared        []replica.Name // see replica.Batch
 	read          bool           // the row is marked as that of a snapshot
 	correction    bool
+	moves         bool // it deletes the old key of an update, and the next change inserts the new one
 }
 
 // maxKeptText is how many bytes a changeBuffer keeps for the next batch. Only very large rows need more.
@@ -85,7 +86,7 @@ func (b *changeBuffer) changesOf(t *messageTable, batch *replica.Batch) ([]chang
 		case c.op == operators.Delete:
 			c.before, c.after = c.after, nil
 		case old.keys != nil && !bytes.Equal(old.keys[0], c.keys[0]): // each key has messages of its own
-			b.changes = append(b.changes, change{op: operators.Delete, keys: old.keys, before: old.after, spared: old.spared})
+			b.changes = append(b.changes, change{op: operators.Delete, keys: old.keys, before: old.after, spared: old.spared, moves: true})
 			c.op = operators.Insert
 		default:
 			c.before = old.after

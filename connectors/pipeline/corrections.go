@@ -40,13 +40,21 @@ func (w *messageWriter) followTable(b *replica.Batch) {
 }
 
 // noteChange passes a change to the repair of the target with an index. written says that its message follows.
-func (w *messageWriter) noteChange(t *messageTable, target int, c change, written bool) error {
+func (w *messageWriter) noteChange(t *messageTable, target int, c change, origin []byte, written bool) error {
 	to, key := &t.targets[target], ""
+	if written { // the repair may outlast the table, so it must not count a refused message
+		if err := w.checkSize(to, w.compose(to, c.keys[target], c, origin)); err != nil {
+			return err
+		}
+	}
 	rows := reconcile.Change{Before: string(c.before), After: string(c.after), Replaces: c.op == operators.UpdateAfter && c.before == nil}
 	if len(t.Key) > 0 {
 		key = string(c.keys[target])
-	} else if written && c.before != nil && w.repairs.Advance(t.ID, to.name, rows.Before) {
-		if err := w.sendCorrection(to, c.keys[target], reconcile.Change{After: rows.Before}, w.correctionOrigin()); err != nil {
+	} else if written && c.before != nil {
+		insert := func(row reconcile.Change) error {
+			return w.sendCorrection(to, c.keys[target], row, w.correctionOrigin())
+		}
+		if err := w.repairs.Advance(t.ID, to.name, rows.Before, insert); err != nil {
 			return err
 		}
 	}

@@ -41,6 +41,7 @@ type correctedTopic struct {
 	converter *converter
 	writer    *messageWriter
 	messages  []kafka.Message
+	failure   *error // gets the first error of Write, unless it is nil
 }
 
 // tappedWriter keeps the messages that it passes on.
@@ -95,7 +96,11 @@ func (c *correctedTopic) push(e database.Event) {
 	operatortest.Push(c.harness, 0, e, flow.MinTime)
 	c.harness.Flush()
 	for _, b := range operatortest.Take[replica.Batch](c.harness, 0) {
-		st.Must(c.t, c.writer.Write(&b, flow.MinTime))
+		if c.failure == nil {
+			st.Must(c.t, c.writer.Write(&b, flow.MinTime))
+		} else if *c.failure == nil {
+			*c.failure = c.writer.Write(&b, flow.MinTime)
+		}
 	}
 }
 
@@ -162,6 +167,9 @@ func (c *correctedTopic) do(step string) {
 		c.broker.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) { return c.refuseFetch(r), nil, true })
 	default:
 		c.push(c.source.event(step))
+		if name, dropped := strings.CutSuffix(step, " drop"); dropped {
+			delete(c.source.tables, name)
+		}
 	}
 }
 
@@ -194,11 +202,13 @@ func rowsOfMessage(t *testing.T, value []byte) (before, after string) {
 // Each case begins with the rows 1a and 2b in the table t. want has the corrections, by key.
 func TestCorrections(t *testing.T) {
 	const (
-		table  = "t has *id integer, v text; "
-		gap    = "t reload; t reads 1|x; t reads 3|c; t ends"
-		merged = "\nroute: [{source-table: 'public.\\.*', sink-table: public.all}]"
-		shard  = "u has *id integer, v text; u + 9|z; "
+		table    = "t has *id integer, v text; "
+		gap      = "t reload; t reads 1|x; t reads 3|c; t ends"
+		merged   = "\nroute: [{source-table: 'public.\\.*', sink-table: public.all}]"
+		shard    = "u has *id integer, v text; u + 9|z; "
+		advanced = "u has v text; u + a; u + b; u reload; u reads a; u - a"
 	)
+	large := strings.Repeat("x", 3000)
 	for name, c := range map[string]struct{ keys, steps, want, warning string }{
 		"a second snapshot doubles nothing (MaterializeInc/materialize#14211)": {
 			steps: "t reload 1; t reads 1|a; t reads 2|b; t ends", want: "1a>1a 2b>2b",
@@ -235,6 +245,15 @@ func TestCorrections(t *testing.T) {
 		"a delete before the corrections": {steps: "u has v text; u reload; u reads a; u ends; u - a", want: ">a"},
 		"of a row that the topic has":     {steps: "u has v text; u + a; u reload; u reads a; u ends; u - a", want: ">a a>"},
 		"in a topic that keeps rows":      {steps: "u has v text; u truncate; u + a; u reload; u reads a; u ends; u - a", want: ">a a>"},
+
+		"an advance of an unfinished copy": {steps: advanced, want: ">a a>", warning: "is stopped"},
+		"an advance that was needed":       {steps: "u has v text; u reload; u reads a; u - a", want: ">a", warning: "is stopped"},
+		"an advance of a dropped table":    {steps: advanced + "; u drop", want: ">a a>"},
+		"an advance of a refused table":    {steps: "limit 2000; " + advanced + "; u + " + large, want: ">a a>", warning: "stopped"},
+		"an advance in a deleted topic":    {steps: advanced + "; recreate; review", want: ">a", warning: "stopped"},
+		"a refused shard": {
+			keys: merged, steps: "limit 2000; " + shard + "u reload; " + gap + "; u + 8|" + large, want: "1x>1x >3c", warning: "only some",
+		},
 
 		"no key and no copy":    {steps: "u has v text; u + a; u rewritten", warning: "has no key"},
 		"an unfinished copy":    {steps: "t reload; t reads 1|x", warning: "is stopped"},

@@ -5,7 +5,7 @@
 // Reading order: pipeline.go, file.go (the YAML), keys.go and registry.go (declared keys, and the types of sources and sinks),
 // settings.go, source.go, snapshot.go and sink.go, route.go, transform.go, types.go, mapping.go, convert.go (the operator that turns the
 // source's events into batches) with rows.go, evaluate.go, order.go and owners.go (the keys of merged tables), the sinks values.go,
-// stores.go, iceberg.go and kafka.go with messages.go, changes.go, topics.go and origin.go, check.go.
+// stores.go, iceberg.go and kafka.go with messages.go, changes.go, topics.go, outages.go and origin.go, check.go.
 //
 // [RegisterSink], in external.go, adds a sink from another module; package target has its types.
 //

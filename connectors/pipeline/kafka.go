@@ -257,7 +257,7 @@ func (s *kafkaSink) WithState(store *keyed.Store) (_ connectors.Sink[replica.Bat
 
 func (s *kafkaSink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connectors.Writer[replica.Batch], err error) {
 	w := &messageWriter{sink: s, clock: ctx.Clock, tables: map[uint64]*messageTable{}}
-	w.topics.access = map[string]*readback.Access{}
+	w.topics.access, w.topics.troubled = map[string]*readback.Access{}, map[string]int64{}
 	w.repairs, states, err = reconcile.Open(reconcile.Config{
 		Entries: s.entries, Cluster: &s.cluster, Log: cmp.Or(ctx.Log, slog.Default()), Policy: s.options.Policy,
 		Source: s.source, Corrector: w.corrector, Failed: w.stopAtRefusal, Drain: func() error { return w.Writer.(kafka.Drainer).Drain() },

@@ -154,13 +154,18 @@ func (w *messageWriter) writeChanges(t *messageTable, changes []change, b *repli
 	if b.Origin != nil {
 		origin = w.sink.appendOrigin(nil, b.Origin, w.clock.Now())
 	}
-	for _, c := range changes {
+	for n, c := range changes {
+		if c.moves && !b.Copied {
+			if err := w.checkSizes(t, changes[n+1], origin); err != nil {
+				return err
+			}
+		}
 		c.read = b.Origin != nil && b.Origin.Snapshot
 		for i := range t.targets {
 			var err error
 			written := !b.Copied && !slices.Contains(c.spared, t.Targets[i])
 			if w.repairs.Repairing(t.targets[i].name) {
-				err = w.noteChange(t, i, c, written)
+				err = w.noteChange(t, i, c, origin, written)
 			}
 			if written && err == nil {
 				err = w.send(&t.targets[i], c.keys[i], c, origin)
@@ -228,6 +233,15 @@ const chunkBytes, envelopeBytes = 16 << 10, 48
 
 // send writes a change to a target. origin is the result of appendOrigin, or nil.
 func (w *messageWriter) send(to *messageTarget, key []byte, c change, origin []byte) error {
+	m := w.compose(to, key, c, origin)
+	if err := w.checkSize(to, m); err != nil {
+		return err
+	}
+	return w.Writer.Write(m, flow.MinTime)
+}
+
+// compose returns the message of a change, which is valid until the next call.
+func (w *messageWriter) compose(to *messageTarget, key []byte, c change, origin []byte) *kafka.Message {
 	size := len(key) + len(to.valueStart) + envelopeBytes + len(c.before) + len(c.after) + len(to.valueEnd) + len(origin)
 	if cap(w.chunk) < size {
 		w.chunk = make([]byte, 0, max(size, chunkBytes))
@@ -244,10 +258,7 @@ func (w *messageWriter) send(to *messageTarget, key []byte, c change, origin []b
 	if w.sink.hashesKeys {
 		m.Partition = -1
 	}
-	if err := w.checkSize(to, m); err != nil {
-		return err
-	}
-	return w.Writer.Write(m, flow.MinTime)
+	return m
 }
 
 var connectTypes = map[types.Kind]string{

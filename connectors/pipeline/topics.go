@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/internal/readback"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/connectors/kafka"
@@ -26,16 +27,13 @@ const reviewInterval, reviewTimeout = 10 * time.Second, 2 * time.Second
 // topicChecks is what one attempt knows of its topics.
 type topicChecks struct {
 	access     map[string]*readback.Access
-	unreviewed bool  // there were messages since the last review
-	nextReview int64 // on the monotonic clock
+	troubled   map[string]int64 // since when each answer about a topic has shown a problem, on the monotonic clock
+	unreviewed bool             // there were messages since the last review
+	nextReview int64            // on the monotonic clock
 }
 
 func topicRefusal(problem string) error {
 	return replica.Refusal{Err: errors.New(problem + ". The table's changes are not logged from here on, and a new copy corrects the topic")}
-}
-
-func deletedTopic(topic string) error {
-	return topicRefusal("the topic " + topic + " was deleted with its messages; make sure that it exists again")
 }
 
 // stopAtRefusal stops a table if err is a replica.Refusal, and returns any other error.
@@ -53,25 +51,23 @@ func (w *messageWriter) checkTopics(t *messageTable) error {
 		return nil
 	}
 	w.topics.unreviewed = true
+	if !slices.ContainsFunc(t.targets, func(to messageTarget) bool { return to.access == nil }) {
+		return nil
+	}
+	for _, to := range t.targets {
+		if err := w.examine(t.ID, to.topic); err != nil {
+			return err
+		}
+	}
 	for i := range t.targets {
 		to := &t.targets[i]
-		if to.access != nil {
-			continue
-		}
-		access, err := w.accessTo(to.topic)
-		switch {
-		case err != nil:
-			return err
-		case w.repairs.Deleted(t.ID, to.topic, access.Identity):
-			return deletedTopic(to.topic)
-		case access.Problem != "":
-			return topicRefusal(access.Problem)
-		case w.sink.options.Snapshots && !w.repairs.Uses(to.topic):
+		if w.sink.options.Snapshots && !w.repairs.Uses(to.topic) {
 			if err := w.repairs.Begin(to.topic, w.targetsIn(to.topic)); err != nil {
 				return err
 			}
 		}
-		to.access = access
+		to.access = w.topics.access[to.topic]
+		w.repairs.Identify(t.ID, to.topic, to.access.Identity)
 	}
 	return nil
 }
@@ -86,6 +82,9 @@ func (w *messageWriter) accessTo(topic string) (*readback.Access, error) {
 	}
 	if access.Identity.Absent { // the first message creates it, and the next checkpoint records its ID
 		w.topics.nextReview = 0
+	}
+	if access.Problem == "" && !access.Identity.Absent {
+		delete(w.topics.troubled, topic)
 	}
 	w.topics.access[topic] = &access
 	return &access, nil
@@ -118,6 +117,19 @@ func (w *messageWriter) checkSize(to *messageTarget, m *kafka.Message) (err erro
 	return nil
 }
 
+// checkSizes checks the messages of a change for all targets, and writes none.
+func (w *messageWriter) checkSizes(t *messageTable, c change, origin []byte) error {
+	for i := range t.targets {
+		if slices.Contains(c.spared, t.Targets[i]) {
+			continue
+		}
+		if err := w.checkSize(&t.targets[i], w.compose(&t.targets[i], c.keys[i], c, origin)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // reviewTopics stops the tables whose topics have been deleted, if a review is due.
 func (w *messageWriter) reviewTopics() error {
 	now := timeservice.Wall{}.Nanos()
@@ -146,9 +158,10 @@ func (w *messageWriter) reviewTopics() error {
 		}
 		for _, t := range writers[topic] {
 			if !w.repairs.Deleted(t.ID, topic, found[topic]) {
+				w.repairs.Identify(t.ID, topic, found[topic])
 				continue
 			}
-			if err := w.stopAtRefusal(&t.Table, deletedTopic(topic)); err != nil {
+			if err := w.stopAtRefusal(&t.Table, w.examine(t.ID, topic)); err != nil {
 				return err
 			}
 		}
@@ -156,12 +169,17 @@ func (w *messageWriter) reviewTopics() error {
 	return nil
 }
 
-// restartable lets the job restart after a refusal that the producer takes for permanent.
+// restartable lets the job restart after a refusal that the producer takes for permanent, unless the next attempt would not find the
+// cause. Each restart would then repeat the messages of other tables. Any goroutine may call it.
 func (w *messageWriter) restartable(err error) error {
-	if err != nil && w.schemas.Corrects && (errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.MessageTooLarge)) {
-		return fmt.Errorf("%s; the next attempt checks the topic", err.Error())
+	if err == nil || !w.schemas.Corrects || !connectors.IsPermanent(err) {
+		return err
 	}
-	return err
+	refused := errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.MessageTooLarge)
+	if !refused || w.sink.cluster.HidesCause(context.Background(), err, w.sink.exactlyOnce) {
+		return err
+	}
+	return fmt.Errorf("%s; the next attempt checks the topic", err.Error())
 }
 
 // Settle implements connectors.Settler.

@@ -56,6 +56,13 @@ func TestMissingOrForbiddenTopicStopsOnlyItsTable(t *testing.T) {
 	if len(c.messages) != 2 || c.messages[0].Topic != "public.good" || c.messages[1].Topic != "public.missing" {
 		t.Errorf("the messages are %+v", c.messages)
 	}
+
+	for _, snapshots := range []bool{true, false} {
+		c = newTopicWriter(t, kafkaFile(broker.Address, ""), false)
+		c.writer.sink.options.Snapshots = snapshots
+		arrives := map[bool]string{true: "good becomes next", false: "next has *id integer, v text"}[snapshots]
+		c.wantRestart("good has *id integer, v text; good + 1|a; "+arrives+"; next + 2|b", "public.next does not exist")
+	}
 }
 
 func TestTopicStopsTable(t *testing.T) {
@@ -92,5 +99,13 @@ func TestTopicStopsTable(t *testing.T) {
 				t.Errorf("after a new copy the stops are %s, and the last row is %s", stops, last)
 			}
 		})
+	}
+}
+
+func TestLargeUpdateOfKeyDeletesNothing(t *testing.T) {
+	c := newCorrectedTopic(t, "properties.max.request.size: 2000", false)
+	st.Must(t, c.try("t has *id integer, v text; t + 1|a; t ~ 1|a -> 2|"+strings.Repeat("x", 3000)))
+	if len(c.messages) != 1 || !strings.Contains(c.stops(), "limit of 2000") {
+		t.Errorf("there are %d messages, and the stops are %s", len(c.messages), c.stops())
 	}
 }

@@ -6,6 +6,8 @@ type Access struct {
 	Problem  string
 	Identity Identity
 	MaxBytes int // its max.message.bytes; 0 if that is not known
+	// Granted says that the brokers have listed the right Write. Those before Kafka 2.3 list no rights.
+	Granted bool
 }
 
 // Identity tells a topic from an earlier one of the same name.
@@ -15,7 +17,8 @@ type Identity struct {
 	Absent  bool   `json:"absent,omitempty"`
 }
 
-// Succeeds reports whether an earlier topic has been deleted. A topic of another cluster may be its replica.
+// Succeeds reports whether an earlier topic seems deleted. A topic of another cluster may be its replica. The caller must confirm an
+// absence, because a broker that lags or has just started does not know all topics.
 func (i Identity) Succeeds(earlier Identity) bool {
 	return earlier.ID != "" && i.Cluster == earlier.Cluster && (i.Absent || i.ID != "" && i.ID != earlier.ID)
 }

@@ -3,22 +3,25 @@ package reconcile
 // This file keeps the count of a row without a key from falling below zero. Until the topic has been read back, it may lack the old row
 // of a logged change. A correction then inserts that row in advance, and a later one deletes it if the topic turns out to have had it.
 
-// Advance is called before a message retracts a row of a table without a key, while its target is Repairing. It reports whether the caller
-// must first write a correction that inserts the row.
-func (r *Reconciler) Advance(table uint64, name, row string) (inserts bool) {
+// Advance is called before a message retracts a row of a table without a key, while its target is Repairing. It calls insert if a
+// correction must first insert the row.
+func (r *Reconciler) Advance(table uint64, name, row string, insert func(Change) error) (err error) {
 	p := r.Repairs[name]
 	if p.Copies[table] == nil || p.ByKey || p.Unknown != "" {
-		return false
+		return nil
 	}
 	r.update(p, "", Change{After: row}, func(e *entry, c Change) {
-		inserts = e.Certain <= 0 && (!r.sweeps(p) || !e.topic().Sum.has(row))
-		if inserts {
-			e.Advanced = e.Advanced.plus(counted{Row: row, N: 1})
+		if e.Certain > 0 || r.sweeps(p) && e.topic().Sum.has(row) {
+			return
+		}
+		err = insert(c)
+		if err == nil {
+			e.Advanced, p.Advanced = e.Advanced.plus(counted{Row: row, N: 1}), true
 			p.noteWritten(e, "", c)
 			p.Corrections++
 		}
 	})
-	return inserts
+	return err
 }
 
 // noteWritten records a message that the topic gets during a repair.

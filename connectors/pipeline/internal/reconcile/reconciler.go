@@ -163,13 +163,21 @@ func (r *Reconciler) leave(table uint64, name string) {
 
 // giveUp forgets the copy of a table for one target.
 func (r *Reconciler) giveUp(table uint64, name string) {
-	if p := r.Repairs[name]; p != nil {
-		delete(p.Copies, table)
-		if len(p.Copies) == 0 {
-			delete(r.Repairs, name)
-			r.Garbage = true
-		}
+	p := r.Repairs[name]
+	if p == nil {
+		return
 	}
+	delete(p.Copies, table)
+	p.Requested = p.Requested && len(p.Copies) > 0
+	if len(p.Copies) == 0 && !p.Advanced {
+		r.discard(name)
+	}
+}
+
+// discard ends a repair without further corrections.
+func (r *Reconciler) discard(name string) {
+	delete(r.Repairs, name)
+	r.Garbage = true
 }
 
 // Drop forgets a table.
@@ -213,7 +221,9 @@ func (r *Reconciler) copyOf(table uint64, name string) *tableCopy {
 // Reload begins a new copy of an announced table for one of its targets.
 func (r *Reconciler) Reload(b *replica.Batch, t *replica.Shown, to replica.Name, topic string) {
 	r.changed()
-	delete(r.Identities[t.ID], topic)
+	if r.Writes(t.ID, topic) { // the copy also fills a topic that was created again
+		r.Identities[t.ID][topic] = readback.Identity{}
+	}
 	p := r.Repairs[to.String()]
 	if p == nil {
 		p = &repair{Number: r.nextNumber(), Copies: map[uint64]*tableCopy{}}

@@ -53,6 +53,8 @@ type repair struct {
 	// Requested and ByKey are as in replica.Batch.
 	Requested bool `json:"requested,omitempty"`
 	ByKey     bool `json:"byKey,omitempty"`
+	// Advanced says that Reconciler.Advance has inserted rows. The repair then outlasts its last copy, to retract them.
+	Advanced bool `json:"advanced,omitempty"`
 
 	findings
 }

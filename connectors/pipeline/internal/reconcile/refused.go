@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -10,34 +11,50 @@ import (
 
 // This file notices a topic that was deleted, and ends the repairs of tables whose messages are refused.
 
-// Writes reports whether Deleted has been called for a table and a topic since the table's last copy began.
+// Writes reports whether Identify has been called for a table and a topic.
 func (r *Reconciler) Writes(table uint64, topic string) bool {
 	_, known := r.Identities[table][topic]
 	return known
 }
 
-// Deleted reports whether the topic that has the messages of a table is gone. Otherwise it records the topic's present identity.
-func (r *Reconciler) Deleted(table uint64, topic string, now readback.Identity) bool {
-	earlier, known := r.Identities[table][topic]
-	if now.Succeeds(earlier) {
-		return true
+// MayHaveWritten reports false for a table whose first rows are still to come.
+func (r *Reconciler) MayHaveWritten(table uint64) bool {
+	return len(r.Identities[table]) > 0 || r.Upgraded
+}
+
+// Written returns the topics of all tables that have had rows, in any order and with repetitions.
+func (r *Reconciler) Written() (topics []string) {
+	for _, ofTable := range r.Identities {
+		topics = slices.AppendSeq(topics, maps.Keys(ofTable))
 	}
+	return topics
+}
+
+// Deleted reports whether the topic that has the messages of a table seems gone; see readback.Identity.Succeeds.
+func (r *Reconciler) Deleted(table uint64, topic string, now readback.Identity) bool {
+	return now.Succeeds(r.Identities[table][topic])
+}
+
+// Identify records the present identity of a topic that takes the messages of a table.
+func (r *Reconciler) Identify(table uint64, topic string, now readback.Identity) {
+	earlier, known := r.Identities[table][topic]
 	if r.Identities[table] == nil {
 		r.Identities[table] = map[string]readback.Identity{}
 	}
 	if !known || now.ID != "" && now != earlier {
 		r.Identities[table][topic], r.encoded = now, nil
 	}
-	return false
 }
 
-// Abandon ends the repairs of a table's targets, because a topic has refused its messages.
+// Abandon gives up the copies of a table, because a topic has refused its messages.
 func (r *Reconciler) Abandon(table uint64) {
 	r.changed()
 	for _, name := range r.routes[table] {
-		if r.Repairing(name) {
-			delete(r.Repairs, name)
-			r.Garbage = true
+		if p := r.Repairs[name]; p != nil && !r.sweeps(p) { // the next round finds out what is left of the topic
+			p.findings = findings{Rekeyed: p.Rekeyed}
+		}
+		if r.copyOf(table, name) != nil {
+			r.giveUp(table, name)
 			r.doubt(name, r.Targets[name].Tables[table]+" was stopped before a new copy had corrected them"+reloadCures)
 		}
 	}
@@ -52,6 +69,13 @@ func (r *Reconciler) Abandon(table uint64) {
 
 // failed passes the error of a target's corrections on for each of its copies.
 func (r *Reconciler) failed(name string, cause error) error {
+	if len(r.Repairs[name].Copies) == 0 {
+		if !errors.As(cause, new(replica.Refusal)) {
+			return cause
+		}
+		r.discard(name) // the topic does not take the retractions either
+		return nil
+	}
 	for _, id := range slices.Sorted(maps.Keys(r.Repairs[name].Copies)) {
 		if err := r.Failed(&replica.Table{ID: id, Source: r.Targets[name].Tables[id]}, cause); err != nil {
 			return err

@@ -78,6 +78,7 @@ type corrector struct {
 
 func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 	p, t := r.Repairs[name], r.Targets[name]
+	p.Partial = p.Partial || len(p.Copies) == 0
 	for id := range t.Tables {
 		p.Partial = p.Partial || p.Foreign || p.Unmarked || p.Copies[id] == nil || p.Copies[id].Spent || p.Copies[id].Incomplete
 	}
@@ -180,6 +181,7 @@ func (r *Reconciler) endRound() {
 		switch {
 		case p.Round == 0:
 			continue
+		case len(p.Copies) == 0: // the target keeps the doubt about the copy that was given up
 		case p.Unknown != "":
 			r.doubt(name, "a new copy could not be compared with the topic "+p.Topic+", because "+p.Unknown+"; its rows were written as "+
 				"updates with equal old and new rows; once the topic can be read from its first message, or has been created again, run")
