@@ -1,12 +1,13 @@
+//go:build amd64 || arm64
+
 package rawconn
 
 import (
 	"cmp"
 	"net"
 	"os"
+	"syscall"
 	"unsafe"
-
-	"golang.org/x/sys/unix"
 )
 
 // Awaits says whether AwaitBytes waits on this system.
@@ -36,7 +37,7 @@ func AwaitBytes(conn *net.TCPConn, n int32) error {
 
 // setLowWaterMark makes a raw system call, for the same reason as the reads of a wrapped connection.
 func setLowWaterMark(fd uintptr, bytes int32) error {
-	_, _, errno := unix.RawSyscall6(unix.SYS_SETSOCKOPT, fd, unix.SOL_SOCKET, unix.SO_RCVLOWAT,
+	_, _, errno := syscall.RawSyscall6(syscall.SYS_SETSOCKOPT, fd, syscall.SOL_SOCKET, syscall.SO_RCVLOWAT,
 		uintptr(unsafe.Pointer(&bytes)), unsafe.Sizeof(bytes), 0)
 	if errno != 0 {
 		return os.NewSyscallError("setsockopt", errno)
