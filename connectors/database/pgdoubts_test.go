@@ -106,16 +106,14 @@ func TestTransientTables(t *testing.T) {
 		grant, schema, published, then string
 		archive, softDelete, arrives   bool
 	}{
-		"forbidden":      {grant: usage},
-		"reads_all":      {grant: "GRANT pg_read_all_data TO $p", arrives: true},
-		"default_grant":  {grant: usage + defaults, arrives: true},
-		"public_grant":   {grant: usage + "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC", arrives: true},
-		"no_usage":       {grant: defaults},
-		"other_defaults": {grant: usage + defaults, schema: "public"},
-		"repacked":       {schema: "repack"},
-		"other_schema":   {published: "TABLES IN SCHEMA public", then: "ALTER PUBLICATION $p ADD TABLE s.brief"},
-		"archive":        {archive: true},
-		"soft_delete":    {softDelete: true},
+		"forbidden":     {grant: usage},
+		"reads_all":     {grant: "GRANT pg_read_all_data TO $p", arrives: true},
+		"default_grant": {grant: usage + defaults},
+		"public_grant":  {grant: usage + "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC"},
+		"repacked":      {schema: "repack"},
+		"other_schema":  {published: "TABLES IN SCHEMA public", then: "ALTER PUBLICATION $p ADD TABLE s.brief"},
+		"archive":       {archive: true},
+		"soft_delete":   {softDelete: true},
 	} {
 		cases[name] = func(c *changeCase) {
 			c.run("CREATE SCHEMA s; CREATE SCHEMA repack; CREATE PUBLICATION $p FOR " + cmp.Or(g.published, "ALL TABLES"))

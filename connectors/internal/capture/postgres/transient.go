@@ -32,12 +32,9 @@ const (
 			JOIN pg_attribute a ON a.attrelid = partrelid AND a.attnum > 0 GROUP BY partrelid HAVING count(*) >= jsonb_array_length($2::jsonb)
 			AND bool_and($2::jsonb ? a.attname::text OR a.attgenerated <> '' OR NOT a.xmin = birth.xmin))`
 	pgPublishesSchemas = "EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = n.oid)"
-	// pgReadsNewTables says whether the user may read the new tables of the schema n. The grantee 0 is PUBLIC.
+	// pgReadsNewTables says whether the user may read any table. Default privileges depend on a table's owner, who is no longer known.
 	pgReadsNewTables = `EXISTS (SELECT FROM pg_roles r
-			WHERE rolname = current_user AND rolsuper OR rolname = 'pg_read_all_data' AND pg_has_role(r.oid, 'USAGE'))
-		OR has_schema_privilege(n.oid, 'USAGE') AND EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
-			WHERE defaclnamespace IN (0, n.oid) AND defaclobjtype = 'r' AND privilege_type = 'SELECT' AND grantee <> defaclrole
-			AND (grantee = 0 OR pg_has_role(grantee, 'USAGE')))`
+			WHERE rolname = current_user AND rolsuper OR rolname = 'pg_read_all_data' AND pg_has_role(r.oid, 'USAGE'))`
 )
 
 // admitTransient adds a new relation to the position if it is a transient table, and reports whether it is.
