@@ -87,7 +87,7 @@ func spelling(f types.Field, document map[string]json.RawMessage) string {
 		return ""
 	}
 	v, err := journal.ParseJSON(f.Type, raw)
-	if err != nil || v == nil || v == replica.Inexact(f.Type) {
+	if err != nil || v == nil || v == replica.Inexact(f.Type) { // a value that cannot be parsed is compared as it is
 		return string(raw)
 	}
 	return string(journal.AppendJSON(nil, f.Type, v))
