@@ -16,7 +16,11 @@ func TestSourceMySQLIgnoresUnusedStores(t *testing.T) {
 	c := jdbc.Config{URL: "jdbc:mysql://127.0.0.1/shop?sslMode=VERIFY_CA&trustCertificateKeyStoreUrl=classpath:ca.jks"}
 	st.Equal(t, c.IgnoredParameters(), "trustCertificateKeyStoreUrl")
 
-	s := servertest.MariaDB(t, "--log-bin=log", "--server-id=1", "--binlog-format=ROW", "--skip-ssl")
+	withoutTLS := "--skip-ssl"
+	if os.Getenv("WEIR_TEST_MYSQLD") != "" { // MySQL 8.4 has removed that option
+		withoutTLS = "--tls-version="
+	}
+	s := servertest.MariaDB(t, "--log-bin=log", "--server-id=1", "--binlog-format=ROW", withoutTLS)
 	_, err := s.DB.Exec("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY); CREATE USER ann@'127.0.0.1'; " +
 		"GRANT ALL ON *.* TO ann@'127.0.0.1'")
 	st.Must(t, err)
