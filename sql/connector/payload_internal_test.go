@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-func TestPartEncoderAllocatesOnce(t *testing.T) {
+func TestPartEncoderAllocatesAtMostOnce(t *testing.T) {
 	e := partEncoder{encode: func(buf []byte, _ *column.Batch, length int) ([]byte, error) {
 		for range length {
 			buf = append(buf, 'x')
@@ -19,8 +19,10 @@ func TestPartEncoderAllocatesOnce(t *testing.T) {
 			t.Fatalf("a message of %d bytes is %#v, error %v", length, out, err)
 		}
 	}
-	if n := testing.AllocsPerRun(100, func() { encode(200) }); n != 1 {
-		t.Errorf("%v allocations for each message", n)
+	for length, want := range map[int]float64{200: 0, 2000: 1} { // small ones share a chunk
+		if n := testing.AllocsPerRun(100, func() { encode(length) }); n != want {
+			t.Errorf("%v allocations for each message of %d bytes, want %v", n, length, want)
+		}
 	}
 	encode(0)
 }
