@@ -67,7 +67,7 @@ def compare_budgets(rig: Rig, report: harness.Report) -> None:
     report.table = "steady/budgets"
     for budget in BUDGETS:
         for engine in rig.engines(DEDUP):
-            if budget or engine != TUNED:
+            if engine != (BASELINE if budget else TUNED):  # the baseline may have no budget
                 add_row(report, f"{budget} ms: {engine}", rig.run(engine, DEDUP, [SCENE_RATE], budget)[SCENE_RATE])
 
 
