@@ -165,8 +165,8 @@ func TestAbandonedMessagesCloseTheSharedClient(t *testing.T) {
 }
 
 func TestAcknowledgementAllocatesNothing(t *testing.T) {
-	o, r := new(outbox), new(kgo.Record)
-	if n := testing.AllocsPerRun(100, func() { o.sent(r, nil) }); n != 0 {
+	o, records := new(outbox), make([]kgo.Record, 101) // sent takes each one over
+	if n := testing.AllocsPerRun(100, func() { o.sent(&records[0], nil); records = records[1:] }); n != 0 {
 		t.Errorf("%v allocations for each message", n)
 	}
 }
