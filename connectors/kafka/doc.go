@@ -41,7 +41,7 @@
 //
 // The job master calls the enumerator, subtasks call readers and writers, and a helper goroutine of the subtask calls
 // the committer. A reader has one goroutine that waits for messages, which Close stops. The franz-go clients have their
-// own goroutines, which end when the clients are closed.
+// own goroutines, which end when the clients are closed. A fetch group has one, which ends with its last partition.
 //
 // Invariants:
 //

@@ -3,7 +3,7 @@
 // the driver's bson package, so struct fields take its tags.
 //
 // Reading order: server.go (connections and errors), silence.go, scan.go (reading a range of the _id index), source.go,
-// changes.go, follower.go (the snapshot and the change stream), shardkey.go, sink.go, lookup.go. [Capture], the source of
+// changes.go, follower.go (the snapshot and the change stream), pacer.go, shardkey.go, sink.go, lookup.go. [Capture], the source of
 // pipelines, is in capture.go, capture_rows.go, capture_states.go, capture_pending.go, capture_snapshot.go,
 // capture_turns.go, capture_failures.go, capture_gaps.go, capture_follower.go, capture_log.go and capture_split.go.
 //

@@ -17,6 +17,7 @@
 // Read in this order: event.go and options.go (the contract), position.go, follower.go, queue.go and split.go (the flow above),
 // table.go (the state machine of a table), snapshot.go (pages and their readers), and turns.go (when the snapshots and the log are
 // read). log.go and overwrite.go serve the consumers that keep a log or an archive instead of a mirror.
+// pace.go lets changes gather in the socket until the job's next wave.
 //
 //	I1  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
 //	I2  No row is emitted before a completed checkpoint has a position in the log.
