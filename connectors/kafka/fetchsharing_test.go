@@ -62,7 +62,8 @@ func fakeLoanRig(t *testing.T, partitions ...int32) *loanRig {
 
 func (r *loanRig) client(opts ...kgo.Opt) *kgo.Client {
 	opts = append(opts, kgo.AllowAutoTopicCreation(), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.DefaultProduceTopic(r.topic), kgo.MetadataMinAge(10*time.Millisecond))
+		kgo.DefaultProduceTopic(r.topic), kgo.MetadataMinAge(10*time.Millisecond),
+		kgo.UnknownTopicRetries(-1)) // at that pace, the default ones are over before a broker has created the topic
 	c, err := r.cluster.client(nil, opts...)
 	r.must(err)
 	r.t.Cleanup(c.Close)
