@@ -59,6 +59,8 @@ type Env struct {
 	// Lost is told of a job that holds slots although the JobManager of term has not loaded it. It may block, and is called
 	// again after an error. nil for nobody.
 	Lost func(term flow.Term, job flow.JobID) error
+	// Reserved lists the slots that are kept for the next versions of jobs. It must not block. nil for none.
+	Reserved func() []scheduler.Reservation
 	// Build is what this process runs: a job has slots of one build only.
 	Build scheduler.Build
 	// Placement says how slots are chosen.

@@ -298,7 +298,7 @@ func (j *job) refuseWhileWaiting(msg any) {
 	case RescaleJob:
 		request = m.Request
 	}
-	j.env.Jobs.answer(j.id, Answer{Request: request, Err: "the job does not run: it is " + j.startup.waitsFor})
+	j.env.Jobs.answer(j.id, Answer{Request: request, Err: "the job does not run: it is " + j.startup.waitsFor, NoMaster: true})
 }
 
 func (j *job) replayRequests() {

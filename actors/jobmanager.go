@@ -176,13 +176,16 @@ func (m *jobManager) Receive(c actor.Context) {
 	case CancelJob:
 		m.toJob(c, msg.Job, msg)
 	case requestSlots:
+		m.followReservations(c)
 		if m.programOf(msg.Job) != "" {
 			m.pool.OfAnyBuild(msg.Job, true)
 		}
 		m.replies(c, m.pool.Request(msg.Job, msg.Wants))
 	case freeSlots:
+		m.followReservations(c)
 		m.replies(c, m.pool.Release(msg.Job, msg.Places))
 	case jobEnded:
+		m.followReservations(c)
 		if pid := m.jobs[msg.Job]; pid != nil {
 			delete(m.jobs, msg.Job)
 			m.pool.OfAnyBuild(msg.Job, false)
@@ -200,6 +203,13 @@ func (m *jobManager) Receive(c actor.Context) {
 
 type continueRecovery struct{}
 
+// followReservations is called before slots are freed or granted. A reservation is recorded before its job is told to end.
+func (m *jobManager) followReservations(c actor.Context) {
+	if m.env.Reserved != nil {
+		m.replies(c, m.pool.SetReservations(m.env.Reserved()))
+	}
+}
+
 // ending reports whether the JobManager is being stopped or restarted. A job that it made now would keep it from that.
 func (m *jobManager) ending() bool { return m.life.ended() }
 
@@ -212,7 +222,7 @@ func (m *jobManager) toJob(c actor.Context, id flow.JobID, msg any) {
 // ask passes a request on to a job, or refuses it where there is nobody to ask.
 func (m *jobManager) ask(c actor.Context, id flow.JobID, request string, msg any) {
 	if m.jobs[id] == nil {
-		m.env.Jobs.answer(id, Answer{Request: request, Err: "the job does not run, or is being recovered: ask again later"})
+		m.env.Jobs.answer(id, Answer{Request: request, Err: "the job does not run, or is being recovered: ask again later", NoMaster: true})
 		return
 	}
 	m.env.Jobs.expect(id, request)
@@ -260,6 +270,7 @@ func (m *jobManager) recovered(c actor.Context) {
 	if len(m.awaited) > 0 {
 		return
 	}
+	m.followReservations(c)
 	jobs := m.recovering
 	m.recovering = nil
 	for _, id := range jobs {
@@ -397,6 +408,7 @@ func (m *jobManager) watchMembers(c actor.Context) {
 			m.lose(c, id, cause)
 		}
 	}
+	m.followReservations(c)
 	m.publish()
 	known := map[Ref]bool{}
 	for _, tm := range m.members {

@@ -195,6 +195,8 @@ type Answer struct {
 	Checkpoint flow.CheckpointID
 	Savepoint  string
 	Err        string
+	// NoMaster says that Err is not a master's decision: there was none that ran the job, or it has ended without an answer.
+	NoMaster bool
 }
 
 // Checkpoints is what is known of a job's checkpoints since its leader was elected.
@@ -306,7 +308,7 @@ func (j *Jobs) failRequests(id flow.JobID, why string) {
 	var open []string
 	j.update(id, func(r *jobRecord) { open, r.requests = r.requests, nil })
 	for _, request := range open {
-		j.answer(id, Answer{Request: request, Err: why})
+		j.answer(id, Answer{Request: request, Err: why, NoMaster: true})
 	}
 }
 

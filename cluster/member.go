@@ -60,6 +60,8 @@ type Meta struct {
 	Bootstrapped bool
 	// Retiring asks the leader to take this jobmanager's seat for good.
 	Retiring bool
+	// KnowsChanges says that this jobmanager can replicate the changes of jobs. Releases up to 0.5 cannot.
+	KnowsChanges bool
 	// Control, Data, HTTP and Raft are where the node is reached.
 	Control, Data, HTTP, Raft string
 	// Version is the release of the binary.
@@ -75,6 +77,7 @@ type Meta struct {
 const (
 	bootstrappedFlag = 1 << iota
 	retiringFlag
+	changesFlag
 )
 
 // Append writes m behind buf. It fails when m is larger than MaxMeta.
@@ -92,6 +95,9 @@ func (m *Meta) Append(buf []byte) ([]byte, error) {
 	}
 	if m.Retiring {
 		flags |= retiringFlag
+	}
+	if m.KnowsChanges {
+		flags |= changesFlag
 	}
 	out = binary.AppendUvarint(out, flags)
 	for _, s := range []string{m.Control, m.Data, m.HTTP, m.Raft, m.Version, m.Jobs} {
@@ -126,7 +132,7 @@ func ReadMeta(b []byte) (Meta, error) {
 	m.Slots = int(r.number(maxSlots))
 	m.Started = flow.Time(r.number(1 << 62))
 	flags := r.number(1 << 62)
-	m.Bootstrapped, m.Retiring = flags&bootstrappedFlag != 0, flags&retiringFlag != 0
+	m.Bootstrapped, m.Retiring, m.KnowsChanges = flags&bootstrappedFlag != 0, flags&retiringFlag != 0, flags&changesFlag != 0
 	m.Control, m.Data, m.HTTP, m.Raft = r.string(), r.string(), r.string(), r.string()
 	m.Version, m.Jobs = r.string(), r.string()
 	if more := r; len(more.rest) > 0 { // releases up to 0.4 end here, and so does a node that has not crashed

@@ -116,6 +116,41 @@ func TestBackupsRestoreDataflows(t *testing.T) {
 	s.expect("ALTER MATERIALIZED TABLE ratio RESUME; TABLE ratio", "-2")
 }
 
+// Tables resume from a job that their backup does not know, unless a query has changed. The input is gone, as from a slot.
+func TestBackupsResumeFromSuccessors(t *testing.T) {
+	for statement, want := range map[string]string{
+		"CREATE INDEX ON sums (n); CREATE MATERIALIZED TABLE more AS TABLE sums":          "a|111",
+		"ALTER MATERIALIZED TABLE sums AS SELECT g, SUM(n) + 0 AS n FROM feed GROUP BY g": "a|101",
+	} {
+		bubble.Run(t, statement[:5], func(t *testing.T) {
+			store, port := sharedStore(t), portblock.For(t)
+			old := startNode(t, nil, store, fmt.Sprint("weir.postgres.port=", port)).leads(1)
+			s := pgConnect(t, port, "")
+			feed := createFeed(s)
+			addInput(t, feed, "1", "a,1\n")
+			s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g", "")
+			s.await("TABLE sums", "a|1")
+			backup, dir := filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "data")
+			old.command(0, "", "backup", backup)
+			s.expect(statement, "")
+			addInput(t, feed, "2", "a,10\n")
+			s.await("TABLE sums", "a|11")
+			old.p.Close()
+
+			code, _, errOut := node(t, nil, "restore", backup, "--data-dir", dir)
+			if err := os.Remove(filepath.Join(feed, "2")); code != 0 || err != nil {
+				t.Fatal(errOut, err)
+			}
+			startNode(t, nil, store, "weir.node.data-dir="+dir, fmt.Sprint("weir.postgres.port=", port)).leads(1)
+			s = pgConnect(t, port, "")
+			awaitState(s, "sums", "SUSPENDED")
+			s.expect("ALTER MATERIALIZED TABLE sums RESUME", "")
+			addInput(t, feed, "3", "a,100\n")
+			s.await("TABLE sums", want)
+		})
+	}
+}
+
 // A new select list or HAVING is computed from the stored groups, so it needs no input that is gone.
 func TestChangedQueriesKeepTheirGroups(t *testing.T) {
 	bubble.Test(t, testChangedQueriesKeepTheirGroups)

@@ -120,9 +120,15 @@ func testEveryNodeServesReads(t *testing.T) {
 		t.Errorf("the leader has sent rows: %v\n%s", err, audit)
 	}
 	audit, err := os.ReadFile(filepath.Join(other.dir, "audit.log"))
-	for _, request := range []string{"SQL scan", "POST /weir/v1/catalog", `POST /weir/v1/jobs"`, "/cancel"} {
+	for _, request := range []string{"SQL scan", "POST /weir/v1/catalog", `POST /weir/v1/changes"`} {
 		if !regexp.MustCompile(`"ann".*` + request).Match(audit) {
 			t.Errorf("%s is not audited: %v\n%s", request, err, audit)
+		}
+	}
+	audit, err = os.ReadFile(filepath.Join(lead.dir, "audit.log"))
+	for _, action := range []string{"alter", "control"} {
+		if !regexp.MustCompile(`"ann".*("change .*"` + action + `"|"` + action + `".*"change )`).Match(audit) {
+			t.Errorf("the leader has not audited the action %s of a change: %v\n%s", action, err, audit)
 		}
 	}
 }

@@ -122,7 +122,8 @@ func (j *Job) RegionsAt(tm TaskManagerID) int {
 // Reserve grants more places to a job at once, or none. Unlike Request it never waits.
 func (p *SlotPool) Reserve(job flow.JobID, wants []Want) ([]Grant, error) {
 	of := p.buildsFor(job, len(wants))
-	if free := of.free(); free < len(wants) {
+	free := min(of.free(), p.available(job))
+	if free < len(wants) {
 		return nil, fmt.Errorf("it needs %d more slots, and %d are free", len(wants), free)
 	}
 	return p.grant(request{job: job, wants: wants}, of), nil

@@ -89,6 +89,8 @@ type SlotPool struct {
 	requests  []request // oldest first
 	builds    builds
 	avoided   int // counts the Wants with an Avoid
+
+	reservations []Reservation
 }
 
 type member struct {
@@ -305,7 +307,7 @@ func (p *SlotPool) serve() []Reply {
 	var out []Reply
 	var left []request
 	for _, r := range p.requests {
-		if p.free >= len(r.wants) {
+		if p.available(r.job) >= len(r.wants) {
 			if of := p.buildsFor(r.job, len(r.wants)); of.free() >= len(r.wants) {
 				out = append(out, Reply{r.job, SlotsGranted{p.grant(r, of)}})
 				continue
@@ -318,6 +320,7 @@ func (p *SlotPool) serve() []Reply {
 		r := &p.requests[i]
 		of := p.buildsFor(r.job, len(r.wants))
 		now := p.lacking(of)
+		now.Free = min(now.Free, p.available(r.job))
 		if r.lacked == now {
 			continue
 		}

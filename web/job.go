@@ -22,6 +22,11 @@ type Job struct {
 	State   JobState `json:"state"`
 	// Owner is the user who submitted the job; "" on a cluster without users.
 	Owner string `json:"owner,omitempty"`
+	// Author has submitted this version of the job, if that was not its owner.
+	Author string `json:"author,omitempty"`
+	// Origin is the id of the job's first version, and Version the number of this one. The first has neither.
+	Origin  string `json:"origin,omitempty"`
+	Version int    `json:"version,omitempty"`
 	// Reason says why the job waits, restarts or has failed; "" otherwise.
 	Reason string `json:"reason,omitempty"`
 	// Lost marks a job that has failed only because the metadata lost its record. It can be resumed from its checkpoints.

@@ -99,6 +99,7 @@ type param struct {
 
 // pathParams are the parameters that a route's path may have.
 var pathParams = []param{
+	{name: "change", kind: "string", doc: "The id of a change."},
 	{name: "checkpointid", kind: "integer", doc: "A checkpoint of the job, from 1."},
 	{name: "digest", kind: "string", doc: "The SHA-256 of a program's file, 64 lower-case hex digits."},
 	{name: "file", kind: "string", doc: "A log file. The only one is node.log."},

@@ -149,33 +149,38 @@ func submitPermission(r *request) security.Permission {
 	return security.Permission{Action: security.Submit, Kind: security.Program, Name: cmp.Or(s.Executable, s.Program)}
 }
 
+func (r *request) checkSubmission(s Submission) error {
+	switch {
+	case s.Program == "" && s.Executable == "":
+		return Invalidf(`program is missing: name one of GET /weir/v1/programs`)
+	case len(s.Program) > maxID:
+		return Invalidf("program: a name of %d bytes, the limit is %d", len(s.Program), maxID)
+	case s.Key != "" && !isHexID(s.Key):
+		return Invalidf("key %.64q: it must be %d lower-case hex digits", s.Key, hexDigits)
+	case s.Parallelism < 0 || s.Parallelism > MaxParallelism:
+		return Invalidf("parallelism %d: it must be from 1 to %d, or 0 for the job's own", s.Parallelism, MaxParallelism)
+	case len(s.Params) > maxParams:
+		return Invalidf("%d params, the limit is %d", len(s.Params), maxParams)
+	case len(s.Settings) > maxParams:
+		return Invalidf("%d settings, the limit is %d", len(s.Settings), maxParams)
+	case len(s.FromSavepoint) > maxDirectory:
+		return Invalidf("from-savepoint has %d bytes, the limit is %d", len(s.FromSavepoint), maxDirectory)
+	case s.Executable == "":
+		return r.sameEverywhere(s)
+	}
+	return nil
+}
+
 func postJob(r *request) (reply, error) {
 	var s Submission
 	if err := r.decode(&s, true); err != nil {
 		return reply{}, err
 	}
-	switch {
-	case s.Program == "" && s.Executable == "":
-		return reply{}, Invalidf(`program is missing: name one of GET /weir/v1/programs`)
-	case len(s.Program) > maxID:
-		return reply{}, Invalidf("program: a name of %d bytes, the limit is %d", len(s.Program), maxID)
-	case s.Key != "" && !isHexID(s.Key):
-		return reply{}, Invalidf("key %.64q: it must be %d lower-case hex digits", s.Key, hexDigits)
-	case s.Parallelism < 0 || s.Parallelism > MaxParallelism:
-		return reply{}, Invalidf("parallelism %d: it must be from 1 to %d, or 0 for the job's own", s.Parallelism, MaxParallelism)
-	case len(s.Params) > maxParams:
-		return reply{}, Invalidf("%d params, the limit is %d", len(s.Params), maxParams)
-	case len(s.Settings) > maxParams:
-		return reply{}, Invalidf("%d settings, the limit is %d", len(s.Settings), maxParams)
-	case len(s.FromSavepoint) > maxDirectory:
-		return reply{}, Invalidf("from-savepoint has %d bytes, the limit is %d", len(s.FromSavepoint), maxDirectory)
-	case s.AllowNonRestored && s.FromSavepoint == "":
+	if s.AllowNonRestored && s.FromSavepoint == "" {
 		return reply{}, Invalidf("allow-non-restored-state without from-savepoint: there is no state to drop")
 	}
-	if s.Executable == "" {
-		if err := r.sameEverywhere(s); err != nil {
-			return reply{}, err
-		}
+	if err := r.checkSubmission(s); err != nil {
+		return reply{}, err
 	}
 	id, err := r.cluster().Submit(r.Context(), s)
 	if err != nil {

@@ -97,6 +97,17 @@ type PutObject struct {
 	Text string `msgpack:"Text"`
 }
 
+// PutChange records the next step of a change, together with its job and its objects, or does nothing. It fails with
+// ErrChanged unless it follows the step that is recorded, so also when it comes again.
+type PutChange struct {
+	Change Change `msgpack:"Change"`
+	// Expect has the Digest that each of some objects must have, in the first step.
+	Expect []Setting `msgpack:"Expect"`
+	// Add is a job to register, or nil. Write has the new texts of objects, and "" for those to remove.
+	Add   *Job      `msgpack:"Add"`
+	Write []Setting `msgpack:"Write"`
+}
+
 // The kinds of commands. Numbers are never given twice.
 const (
 	kindLead          = 1
@@ -113,6 +124,7 @@ const (
 	kindPutObject     = 12
 	// kindAddLargeJob is an AddJob that earlier releases would refuse, and so end up with a different state.
 	kindAddLargeJob = 13
+	kindPutChange   = 14
 )
 
 func (*Lead) kind() byte          { return kindLead }
@@ -126,6 +138,7 @@ func (*AddSavepoint) kind() byte  { return kindAddSavepoint }
 func (*RemoveJob) kind() byte     { return kindRemoveJob }
 func (*Rescale) kind() byte       { return kindRescale }
 func (*PutObject) kind() byte     { return kindPutObject }
+func (*PutChange) kind() byte     { return kindPutChange }
 
 func (c *AddJob) kind() byte {
 	if c.Job.argBytes() > smallArgs {
@@ -154,6 +167,7 @@ var wires = map[byte]wire{
 	kindRemoveJob:     wireOf[RemoveJob](),
 	kindRescale:       wireOf[Rescale](),
 	kindPutObject:     wireOf[PutObject](),
+	kindPutChange:     wireOf[PutChange](),
 }
 
 func wireOf[T any, P interface {

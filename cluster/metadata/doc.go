@@ -2,7 +2,7 @@
 // checkpoints and their outcomes.
 //
 // Reading order: job.go (the records), command.go (the commands and their encoding), state.go (the effect of each
-// command), store.go (Store: Apply, Snapshot, and reads), selection.go.
+// command), store.go (Store: Apply, Snapshot, and reads), selection.go, change.go (the replacement of a job).
 //
 // Package consensus calls Apply, Snapshot and Restore from one goroutine; any goroutine may read. The leader proposes
 // commands with Do. The package reads no clock: commands carry their own times. Invariants:

@@ -32,6 +32,16 @@ type state struct {
 	Settings  []Setting `msgpack:"Settings"`          // ascending by key
 	Jobs      []*Job    `msgpack:"Jobs"`              // in the order they were added
 	Objects   []Setting `msgpack:"Objects,omitempty"` // of the SQL catalog, ascending by key; their values are texts
+	Changes   []*Change `msgpack:"Changes,omitempty"` // in the order in which they began
+}
+
+// object is the text of one; "" for none.
+func (s *state) object(key string) string {
+	i, found := slices.BinarySearchFunc(s.Objects, key, func(x Setting, key string) int { return cmp.Compare(x.Key, key) })
+	if !found {
+		return ""
+	}
+	return s.Objects[i].Value
 }
 
 func (s *state) job(id flow.JobID) *Job {
@@ -114,7 +124,7 @@ func (c *PutObject) apply(s *state) error {
 	}
 	switch {
 	case old == c.Text: // as it is wanted: the command has come before (I3)
-	case old != c.Old:
+	case old != c.Old || s.isClaimed(c.Key):
 		return fmt.Errorf("object %.80q: %w", c.Key, ErrChanged)
 	case c.Text == "":
 		s.Objects = slices.Delete(s.Objects, i, i+1)
@@ -187,12 +197,12 @@ func (c *SetState) apply(s *state) error {
 	return nil
 }
 
-// forgetOld removes the job that ended first while there are too many, or they are too large.
+// forgetOld removes the job that ended first while there are too many, or they are too large. Those of open changes stay.
 func (s *state) forgetOld() {
-	ended, size := 0, 0
+	ended, size, changing := 0, 0, s.changing()
 	var oldest *Job
 	for _, j := range s.Jobs {
-		if j.Ended != 0 {
+		if j.Ended != 0 && !slices.Contains(changing, j.ID) {
 			ended++
 			size += j.argBytes()
 			if oldest == nil || j.Ended < oldest.Ended {

@@ -12,8 +12,16 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// snapshotFormat is the first byte of a snapshot.
-const snapshotFormat = 1
+// The first byte of a snapshot is snapshotFormat, or changingFormat while a change is open. Earlier releases refuse that, where
+// they would otherwise drop the change.
+const snapshotFormat, changingFormat = 1, 2
+
+func (s *state) format() byte {
+	if len(s.openChanges()) > 0 {
+		return changingFormat
+	}
+	return snapshotFormat
+}
 
 var snapshots = codec.Msgpack[state]()
 
@@ -58,7 +66,7 @@ func (s *Store) tell() {
 func (s *Store) Snapshot() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return snapshots.Append([]byte{snapshotFormat}, &s.state)
+	return snapshots.Append([]byte{s.state.format()}, &s.state)
 }
 
 // SnapshotFor is like Snapshot, for a new cluster that takes over this state.
@@ -67,7 +75,7 @@ func (s *Store) SnapshotFor(clusterID string) ([]byte, error) {
 	defer s.mu.Unlock()
 	st := s.state
 	st.ClusterID = clusterID
-	return snapshots.Append([]byte{snapshotFormat}, &st)
+	return snapshots.Append([]byte{st.format()}, &st)
 }
 
 // Restore replaces the whole state by a snapshot.
@@ -75,8 +83,8 @@ func (s *Store) Restore(b []byte) error {
 	if len(b) == 0 {
 		return fmt.Errorf("a snapshot of 0 bytes")
 	}
-	if b[0] != snapshotFormat {
-		return fmt.Errorf("a snapshot of format %d, this release reads %d: %w", b[0], snapshotFormat, cluster.ErrNewer)
+	if b[0] != snapshotFormat && b[0] != changingFormat {
+		return fmt.Errorf("a snapshot of format %d, this release reads up to %d: %w", b[0], changingFormat, cluster.ErrNewer)
 	}
 	var st state
 	rest, err := snapshots.Read(b[1:], &st)
@@ -99,7 +107,10 @@ func (s *Store) Restore(b []byte) error {
 
 // check holds what Apply relies on.
 func (s *state) check() error {
-	if len(s.Jobs) > MaxRunning+MaxEnded || len(s.Settings) > MaxSettings {
+	if slices.Contains(s.Changes, nil) {
+		return fmt.Errorf("a change that is nil")
+	}
+	if len(s.Jobs) > MaxRunning+MaxEnded+len(s.changing()) || len(s.Settings) > MaxSettings {
 		return fmt.Errorf("%d jobs and %d settings", len(s.Jobs), len(s.Settings))
 	}
 	seen := map[flow.JobID]bool{}
@@ -190,6 +201,13 @@ func (s *Store) Objects() []Setting {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.state.Objects)
+}
+
+// Object is the text of one object of the SQL catalog; "" for none.
+func (s *Store) Object(key string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state.object(key)
 }
 
 // ObjectsUnder returns the object with a key, and those whose keys begin with it and a NUL; all for "".

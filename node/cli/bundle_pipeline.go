@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/connectors/pipeline"
 	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
 
@@ -70,7 +71,7 @@ func (f *runFlags) runPipeline(c *cobra.Command, path string) error {
 	}
 	return f.connect.with(c, func(s *session) error {
 		if f.replace != "" {
-			return f.replacePipeline(s, job)
+			return f.replacePipeline(s, job, c.Flags().Changed("parallelism"))
 		}
 		return f.runOnCluster(s, []registry.Job{job}, job.Name, true)
 	})
@@ -116,7 +117,7 @@ func (f *runFlags) reloads(p *pipeline.Pipeline) (string, error) {
 }
 
 // replacePipeline upgrades a running pipeline to another file. It keeps the job's settings, unless the flags change them.
-func (f *runFlags) replacePipeline(s *session, job registry.Job) error {
+func (f *runFlags) replacePipeline(s *session, job registry.Job, rescales bool) error {
 	if f.fromSavepoint != "" {
 		return usageError{errors.New("--replace takes a savepoint of its own: omit --from-savepoint")}
 	}
@@ -149,7 +150,7 @@ func (f *runFlags) replacePipeline(s *session, job registry.Job) error {
 	if err != nil {
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}
-	return s.handOver(old, was, next, f.replaceTime, nil)
+	return s.upgrade(old, web.ChangeRequest{Next: &next, Rescales: rescales}, f.replaceTime, nil)
 }
 
 func pipelineDropSlotCommand() *cobra.Command {

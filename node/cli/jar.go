@@ -286,7 +286,7 @@ func (f *jarFlags) replaceJar(s *session, program jars.Program) error {
 	if err != nil {
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}
-	return s.handOver(old, was, next, f.replaceTime, nil)
+	return s.upgrade(old, web.ChangeRequest{Next: &next, Rescales: true}, f.replaceTime, nil)
 }
 
 // runLocally returns when the program and all its jobs have ended. If the program fails, its jobs are cancelled.

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,8 +17,7 @@ import (
 // replaceTime is how long a new version has by default until its first checkpoint is complete.
 const replaceTime = time.Minute
 
-// replaceJob puts a program in the place of a running job: it looks at what becomes of the state, stops the job with a savepoint, starts the
-// new version from there, and goes back to the old one if that does not reach its first checkpoint in time.
+// replaceJob puts a program in the place of a running job, after it has checked what becomes of the state.
 func (f *runFlags) replaceJob(s *session, path, name string, parallelism bool) error {
 	running, err := s.job(f.replace, liveJob)
 	if err != nil {
@@ -46,22 +44,18 @@ func (f *runFlags) replaceJob(s *session, path, name string, parallelism bool) e
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}
 	preview, err := s.previewLastCheckpoint(old.ID, next, f.replaceTime)
-	if err == nil {
-		err = refuseDrops(preview, f.allowNonRestored)
+	if err == nil && !f.allowNonRestored {
+		err = preview.RefuseDrops()
 	}
 	if err != nil {
 		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
 	}
 	// The savepoint decides: it may have state that the last checkpoint did not have.
-	return s.handOver(old, was, next, f.replaceTime, func(ctx context.Context, next web.Submission) error {
-		g, err := s.Graph(ctx, next)
-		if err == nil {
-			err = refuseDrops(g.Restore, f.allowNonRestored)
-		}
-		if err == nil {
-			s.say("%s", change.report(g.Restore))
-		}
-		return err
+	r := web.ChangeRequest{Next: &next, Rescales: parallelism, RefusesDrops: !f.allowNonRestored}
+	return s.upgrade(old, r, f.replaceTime, func(savepoint string) {
+		next.FromSavepoint = savepoint
+		g, _ := s.Graph(s.ctx, next) // without a preview, the report says that the types could not be compared
+		s.say("%s", change.report(g.Restore))
 	})
 }
 
@@ -84,40 +78,13 @@ func (s *session) previewLastCheckpoint(id string, next web.Submission, limit ti
 	return g.Restore, err
 }
 
-// refuseDrops returns an error if a restore would discard fields of the state, unless that is allowed.
-func refuseDrops(preview *web.RestorePreview, allowed bool) error {
-	lines := dropsOf(preview)
-	if len(lines) == 0 || allowed {
-		return nil
-	}
-	return fmt.Errorf("the new version would drop state:\n  %s\nkeep a renamed field with a tag that has its old name (`weir:\"OldName\"`), "+
-		"or drop the values with --allow-non-restored-state", strings.Join(lines, "\n  "))
-}
-
-// dropsOf has a line for each state that loses data.
-func dropsOf(preview *web.RestorePreview) (lines []string) {
-	if preview == nil {
-		return nil
-	}
-	for _, c := range preview.Changed {
-		if len(c.Dropped) > 0 {
-			lines = append(lines, changeLine(c))
-		}
-	}
-	return lines
-}
-
-func changeLine(c web.ChangedState) string {
-	return fmt.Sprintf("%s, %s: %s", c.Operator, c.Name, strings.Join(c.Changes, "; "))
-}
-
 // warnOfDrops prints the state that a job loses when it starts from a savepoint. A failure is left to the submission to report.
 func (s *session) warnOfDrops(sub web.Submission) {
 	if sub.FromSavepoint == "" {
 		return
 	}
 	if g, err := s.Graph(s.ctx, sub); err == nil { // the submission reports the error
-		for _, line := range dropsOf(g.Restore) {
+		for _, line := range g.Restore.Drops() {
 			s.say("warning: state lost: %s", line)
 		}
 	}
@@ -128,45 +95,6 @@ func submittedAs(j web.Job) web.Submission {
 	return web.Submission{
 		Program: cmp.Or(j.Config.Program, j.Name), Executable: j.Config.Executable, Params: j.Config.Params, Parallelism: j.Parallelism, Settings: j.Config.Settings,
 	}
-}
-
-// handOver stops a job with a savepoint and has its new version go on from there. If that does not reach its first checkpoint in time, the
-// old one goes on. It also does if approve, which may be nil, refuses the submission with the savepoint.
-func (s *session) handOver(old web.Job, was, next web.Submission, limit time.Duration, approve func(context.Context, web.Submission) error) error {
-	at, err := s.stopJob(old.ID, web.Stop{})
-	if err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
-	}
-	s.say("job %s has stopped; savepoint %s", old.ID, at)
-	was.FromSavepoint, next.FromSavepoint = at, at
-	// From here on something has to run again, whoever presses Ctrl-C.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), 2*limit+replaceTime)
-	defer cancel()
-	var id string
-	if approve != nil {
-		err = approve(ctx, next)
-	}
-	if err == nil {
-		id, err = s.Submit(ctx, next)
-	}
-	if err == nil {
-		if err = s.firstCheckpoint(ctx, id, limit); err == nil {
-			return s.print(web.Submitted{ID: id, FlinkID: web.FlinkJobID(id)}, func() string { return "job " + id + " runs in its place\n" })
-		}
-		if gone := s.Cancel(ctx, id); gone != nil {
-			return fmt.Errorf("the new version, %s, failed (%w) and cannot be cancelled: %w; resume the old "+
-				"version with: %s", id, err, gone, s.resumeLine(old, at))
-		}
-		if _, gone := s.Await(ctx, id, nil); gone != nil {
-			err = errors.Join(err, gone)
-		}
-	}
-	back, failed := s.Submit(ctx, was)
-	if failed != nil {
-		return fmt.Errorf("the new version failed (%w), and the old one does not start: %w; "+
-			"resume it with: %s", err, failed, s.resumeLine(old, at))
-	}
-	return fmt.Errorf("the new version failed, and the old one is running again as %s: %w", back, err)
 }
 
 // say tells people how it goes on.
@@ -246,10 +174,10 @@ func (c stateChange) report(preview *web.RestorePreview) string {
 	notKept := slices.Clone(preview.Unchecked)
 	for _, changed := range preview.Changed {
 		if len(changed.Dropped) == 0 {
-			lines = append(lines, "changed: "+changeLine(changed))
+			lines = append(lines, "changed: "+changed.String())
 			continue
 		}
-		lines, notKept = append(lines, "state lost: "+changeLine(changed)), append(notKept, changed.Operator)
+		lines, notKept = append(lines, "state lost: "+changed.String()), append(notKept, changed.Operator)
 	}
 	for _, line := range c.changed {
 		if !slices.ContainsFunc(preview.Changed, func(s web.ChangedState) bool { return isOperator(line, s.Operator) }) {
@@ -329,43 +257,4 @@ func stateOr(state string) string {
 		return "no state"
 	}
 	return state
-}
-
-// firstCheckpoint waits until a job has completed a checkpoint, or all its work.
-func (s *session) firstCheckpoint(ctx context.Context, id string, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	tick := time.NewTicker(newsEvery)
-	defer tick.Stop()
-	var last string
-	for {
-		j, err := s.Job(ctx, id)
-		switch {
-		case err != nil:
-			last = err.Error()
-		case j.State == "FINISHED":
-			return nil
-		case j.State.Terminal():
-			return fmt.Errorf("job %s is %s: %s", id, j.State, j.Reason)
-		default:
-			last = fmt.Sprintf("it is %s %s", j.State, j.Reason)
-			if s.hasCheckpoint(ctx, j) {
-				return nil
-			}
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("job %s has no checkpoint after %v (--replace-timeout): %s", id, limit, strings.TrimSpace(last))
-		}
-	}
-}
-
-// hasCheckpoint asks a job without periodic checkpoints for one.
-func (s *session) hasCheckpoint(ctx context.Context, j web.Job) bool {
-	c, err := s.Checkpoints(ctx, j.ID)
-	if err != nil { // the caller asks again until its timeout
-		return false
-	}
-	return c.Counts.Completed > 0 || c.Settings.Interval == 0 && j.State == "RUNNING" && s.Checkpoint(ctx, j.ID) == nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
 )
 
 func init() { addClusterCommands(resumeCommand) }
@@ -57,12 +58,15 @@ func (s *session) resume(name string, changes web.Submission) error {
 	if j, err = s.Job(s.ctx, j.ID); err != nil {
 		return err
 	}
+	if err := web.RefuseTableJob(j.ID, j.Name, true); err != nil {
+		return err
+	}
 	sub := submittedAs(j)
 	sub.FromSavepoint, sub.Parallelism, sub.Detached = changes.FromSavepoint, cmp.Or(changes.Parallelism, sub.Parallelism), true
 	sub.Settings = map[string]string{}
 	maps.Copy(sub.Settings, j.Config.Settings)
 	maps.Copy(sub.Settings, changes.Settings)
-	id, err := s.Submit(s.ctx, sub)
+	id, err := s.resumeAs(j, sub, changes.Parallelism)
 	if err != nil {
 		return err
 	}
@@ -75,6 +79,9 @@ const maxParamText = 400
 // resumeLine is the command that starts a job from a savepoint as it was. It is node run if that is short, because
 // node run does not depend on the cluster remembering the job.
 func (s *session) resumeLine(j web.Job, savepoint string) string {
+	if web.ResumeStatement(j.Name) != "" {
+		return commandLine(slices.Concat([]string{"sql", "-e", web.ResumeStatement(j.Name)}, s.where)...)
+	}
 	program := cmp.Or(j.Config.Program, j.Name)
 	params := paramWords(j.Config.Params, s.defaultParams(j.Config.Executable, program))
 	for _, key := range slices.Sorted(maps.Keys(j.Config.Settings)) {
@@ -103,4 +110,17 @@ func (s *session) defaultParams(executable, program string) (defaults []registry
 		}
 	}
 	return defaults
+}
+
+// resumeAs starts sub as the continuation of a job. parallelism is 0 unless the user has given one.
+func (s *session) resumeAs(j web.Job, sub web.Submission, parallelism int) (id string, _ error) {
+	next := sub
+	next.Parallelism = parallelism
+	c, err := s.BeginChange(s.ctx, web.ChangeRequest{Job: j.ID, Next: &next, Rescales: true})
+	if errors.Is(err, client.ErrOldCluster) { // a submission is one step, which they can do
+		return s.Submit(s.ctx, sub)
+	} else if err == nil {
+		c, err = s.watchChange(c)
+	}
+	return c.Job, err
 }

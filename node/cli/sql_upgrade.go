@@ -47,6 +47,9 @@ func succeed(s *session, running string, next sql.Job) (*sqlSuccessor, error) {
 	if u.old, err = s.Job(s.ctx, found.ID); err != nil {
 		return nil, err
 	}
+	if err := web.RefuseTableJob(u.old.ID, u.old.Name, false); err != nil {
+		return nil, err
+	}
 	u.was = submittedAs(u.old)
 	if u.was.Program != registry.SQL || u.was.Executable != "" {
 		return nil, usageError{fmt.Errorf("job %s is not a SQL job: upgrade it with node run PROGRAM --replace %[1]s", u.old.ID)}
@@ -166,13 +169,9 @@ func (f *sqlFlags) change(c *cobra.Command) error {
 				"--allow-non-restored-state", u.old.ID, listed(lost))
 		}
 		u.next.AllowNonRestored = f.allowNonRestored
-		if err := s.handOver(u.old, u.was, u.next, f.upgradeTime, nil); err != nil {
-			return err
-		}
-		if err := tables.Commit(); err != nil {
-			return fmt.Errorf("the new version runs, but the catalog still has old tables: %w", err)
-		}
-		return nil
+		r := web.ChangeRequest{Next: &u.next}
+		tables.Changes(func(key, old, text string) { r.Objects = append(r.Objects, sqlengine.ChangedObject(key, old, text)) })
+		return s.upgrade(u.old, r, f.upgradeTime, nil)
 	})
 }
 

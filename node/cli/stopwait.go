@@ -13,17 +13,23 @@ const sinkPollEvery = 2 * time.Second
 
 // stopJob stops a job with a savepoint. A job cannot stop before its sinks have committed, so it reports meanwhile why one cannot.
 func (s *session) stopJob(id string, stop web.Stop) (savepoint string, _ error) {
+	defer s.watchSinks(id)()
+	return s.Stop(s.ctx, id, stop)
+}
+
+// watchSinks reports why the sinks of a job cannot commit, until the result is called.
+func (s *session) watchSinks(id string) (end func()) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	ended := make(chan struct{})
-	// Ends with ctx, before this function returns.
+	// Ends with ctx, before end returns.
 	go func() {
 		defer close(ended)
 		s.reportSinkErrors(ctx, id)
 	}()
-	savepoint, err := s.Stop(s.ctx, id, stop)
-	cancel()
-	<-ended
-	return savepoint, err
+	return func() {
+		cancel()
+		<-ended
+	}
 }
 
 func (s *session) reportSinkErrors(ctx context.Context, id string) {

@@ -21,8 +21,8 @@ type Dataflow struct {
 	Frozen bool `json:"frozen,omitempty"`
 	// Released says that the last freeze has ended before that. The members that were being filled have kept their Previous rows.
 	Released bool `json:"released,omitempty"`
-	// Locked is set in the entry of the first member while a statement changes the dataflow. It is when the lock expires.
-	// Locker is random, so that no two statements write the same lock.
+	// Locked is set in the entry of the first member while a client of release 0.5 changes the dataflow, or the leader switches
+	// to new rows. It is when the lock expires. Locker is random, so that no two statements write the same lock.
 	Locked time.Time `json:"locked,omitzero"`
 	Locker string    `json:"locker,omitempty"`
 }
@@ -65,6 +65,11 @@ func (d *Dataflow) Member(name string) *Member {
 	return nil
 }
 
+// Attached are the members that the job refreshes.
+func (d *Dataflow) Attached() []Member {
+	return slices.DeleteFunc(slices.Clone(d.Members), func(m Member) bool { return m.Detached })
+}
+
 // LockedUntil returns until when a statement may be changing d, by the objects of a Store. It is zero if none is, or d is nil.
 func (d *Dataflow) LockedUntil(objects map[string]string) (until time.Time) {
 	for key, text := range objects {
@@ -81,6 +86,9 @@ func (d *Dataflow) LockedUntil(objects map[string]string) (until time.Time) {
 
 // Name is catalog.database.table.
 func (e *Entry) Name() string { return strings.Join(e.Path, ".") }
+
+// Key is that of e in a Store.
+func (e *Entry) Key() string { return keyOf(ofTable, e.Path...) }
 
 // With returns the materialized table e with another description, as PutMaterialized stores it.
 func (e *Entry) With(m Materialized) *Entry {

@@ -1,6 +1,9 @@
 package catalog
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Draft is a Store whose changes stay here until Commit.
 type Draft struct {
@@ -18,22 +21,28 @@ func NewDraft(base Store) (*Draft, error) {
 	return &Draft{memoryOf(maps.Clone(was)), base, was}, nil
 }
 
-// Commit makes the changes. After an error some are made.
-func (d *Draft) Commit() error {
-	now, err := d.Load("")
-	if err != nil {
-		return err
-	}
+// Changes calls changed for each key whose text differs from that of the base, in order. Empty texts stand for none.
+func (d *Draft) Changes(changed func(key, old, text string)) {
+	now, _ := d.Load("") // a Memory does not fail
 	for key := range d.was {
 		now[key] += "" // what is gone has no text
 	}
-	for key, text := range now {
-		if old := d.was[key]; old != text {
-			if err := d.base.Put(key, old, text); err != nil {
-				return err
-			}
-			d.was[key] = text
+	for _, key := range slices.Sorted(maps.Keys(now)) {
+		if d.was[key] != now[key] {
+			changed(key, d.was[key], now[key])
 		}
 	}
-	return nil
+}
+
+// Commit makes the changes. After an error some are made.
+func (d *Draft) Commit() (err error) {
+	d.Changes(func(key, old, text string) {
+		if err == nil {
+			err = d.base.Put(key, old, text)
+		}
+		if err == nil {
+			d.was[key] = text
+		}
+	})
+	return err
 }

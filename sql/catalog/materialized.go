@@ -346,15 +346,28 @@ func MaterializedJobs(objects map[string]string) map[string][]string {
 	return all
 }
 
-// readMaterialized returns nil unless an object of a Store is a materialized table.
-func readMaterialized(key, text string) *Entry {
-	if path := strings.Split(key, "\x00"); len(path) == 4 && path[0] == ofTable && text != "" {
-		// A statement that uses an unreadable entry reports it.
-		if e, err := readEntry(path[1:], text); err == nil && e.Materialized != nil && len(e.Materialized.Jobs) > 0 {
-			return e
+// ReadMaterialized reads a materialized table by its key in a Store. It need not have a job. An empty text gives nil.
+func ReadMaterialized(key, text string) (*Entry, error) {
+	if text == "" {
+		return nil, nil
+	}
+	path := strings.Split(key, "\x00")
+	if len(path) == 4 && path[0] == ofTable {
+		e, err := readEntry(path[1:], text)
+		if err == nil && e.Materialized != nil { // the error could quote a password
+			return e, nil
 		}
 	}
-	return nil
+	return nil, fmt.Errorf("%.256s is not a materialized table", strings.Join(path[1:], "."))
+}
+
+// readMaterialized returns nil unless an object of a Store is a materialized table.
+func readMaterialized(key, text string) *Entry {
+	e, _ := ReadMaterialized(key, text) // a statement that uses an unreadable entry reports it
+	if e == nil || len(e.Materialized.Jobs) == 0 {
+		return nil
+	}
+	return e
 }
 
 // Scheduled returns nil unless an object of a Store is a materialized table with REFRESH_MODE = FULL.
@@ -390,19 +403,6 @@ func (e *Entry) SameRefresh(other *Entry) bool {
 // PutMaterialized stores e with m as its description. old is the text that it replaces, and empty for a new table.
 func (s *Session) PutMaterialized(e *Entry, old string, m Materialized) error {
 	return s.putText(keyOf(ofTable, e.Path...), old, e.With(m).Text)
-}
-
-// RewriteMaterialized is PutMaterialized, and returns the entry with the text that a further change must name.
-func (s *Session) RewriteMaterialized(e *Entry, old string, m Materialized) (*Entry, error) {
-	key, written := keyOf(ofTable, e.Path...), e.With(m)
-	if err := s.putText(key, old, written.Text); err != nil {
-		return nil, err
-	}
-	// The leader may have signed the text. If it cannot be read, the next write of this entry reports that.
-	if now, _ := s.stored(key); strings.HasSuffix(now, written.Text) {
-		written.Text = now
-	}
-	return written, nil
 }
 
 func (s *Session) putText(key, old, text string) error {

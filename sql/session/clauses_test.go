@@ -23,6 +23,7 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/sql/tablechange"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -193,14 +194,15 @@ type outcome struct {
 	engine
 	strings.Builder
 	fields []types.Field
+	store  catalog.Store
 	notes  string
 	err    error
 }
 
 func runClauses(t *testing.T, setup, script string) *outcome {
-	o := &outcome{engine: engine{t}}
+	o := &outcome{engine: engine{t}, store: catalog.NewMemory()}
 	s := session.New(session.Config{
-		Store: catalog.NewMemory(), Engine: o, Out: o, Notes: func(text string) { o.notes += text + "\n" },
+		Store: o.store, Engine: o, Out: o, Notes: func(text string) { o.notes += text + "\n" },
 		Output: func(session.Settings, bool) (results.Output, error) { return o, nil },
 	})
 	if err := s.Run(t.Context(), setup); err != nil {
@@ -256,6 +258,23 @@ func (o *outcome) Stop(_ context.Context, id string, savepoint, drain bool) (str
 
 func (o *outcome) Changes(_ context.Context, against string, _ session.Job) (string, error) {
 	return "changes against " + against, nil
+}
+
+// ChangeTables is a fake of the leader, whose jobs never run.
+func (o *outcome) ChangeTables(_ context.Context, c session.TableChange) (job string, _ []string, _ error) {
+	for _, t := range c.Ends {
+		fmt.Fprintln(o, "suspend", t.Table)
+	}
+	if c.Job != nil {
+		fmt.Fprintln(o, "start", c.Job.Name, c.Job.Script)
+		job = (&planOnly{}).ID()
+	}
+	none := func(*catalog.Entry) (tablechange.Rows, error) { return tablechange.Rows{}, nil }
+	texts, _, err := c.Commit(c.Entries, tablechange.Outcome{Job: job, Rows: none})
+	for _, object := range c.Objects() {
+		err = errors.Join(err, o.store.Put(object.Key, object.Stored, texts[object.Key]))
+	}
+	return job, nil, err
 }
 
 func (o *outcome) SuspendTable(_ context.Context, t session.TableJob) error {

@@ -23,6 +23,7 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 	if st.Table.Options != nil && old.Materialized.External {
 		s.warn(IgnoredText("clause", "the table exists, and keeps its properties", []string{"WITH"}))
 	}
+	defer s.rescaling()()
 	old = s.withErrorPolicy(old)
 	start, err := catalog.StartOf(st, time.Now())
 	if err != nil {
@@ -70,7 +71,7 @@ func (s *Session) keepingState(ctx context.Context, engine Materializer, old, e 
 		next.Table, m.Freshness, m.Selected, m.Options = e.Table, e.Materialized.Freshness, e.Materialized.Selected, e.Materialized.Options
 		return next.With(m)
 	}
-	if changed(old).Text == old.With(*old.Materialized).Text {
+	if changed(old).Text == old.With(*old.Materialized).Text && !s.changesParallelism(old.Materialized.Settings) {
 		return "is unchanged", nil
 	}
 	return "is changed, and keeps its rows", s.changeStorage(ctx, engine, old, func(stored *catalog.Entry) (*catalog.Entry, error) {
@@ -110,14 +111,10 @@ func (s *Session) changeAlone(ctx context.Context, engine Materializer, old, nex
 	}
 	was, m := old.Materialized, next.Materialized
 	reindexes := len(m.Indexes) != len(was.Indexes)
-	changesJob := reindexes || m.Freshness != was.Freshness || !maps.Equal(m.Options, was.Options)
+	changesJob := reindexes || m.Freshness != was.Freshness || !maps.Equal(m.Options, was.Options) || s.changesParallelism(m.Settings)
 	if restarts := status.Running && changesJob || status.Finished && reindexes; m.Full || !restarts {
 		return s.Catalog.PutMaterialized(next, old.Text, *next.Materialized)
 	}
-	if err := suspendMaterialized(ctx, engine, old); err != nil {
-		return err
-	}
-	next.Text = old.Text // which resumeAlone replaces
-	_, err = s.resumeAlone(ctx, engine, next)
+	_, err = s.restartAlone(ctx, engine, old, next, status.Location)
 	return err
 }

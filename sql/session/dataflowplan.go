@@ -149,7 +149,7 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 	if _, err := planner.Catalog.Freeze(); err != nil { // the session ends with this call
 		return Job{}, err
 	}
-	members := d.attached()
+	members := d.Attached()
 	head := d.tables[members[0].Name]
 	name := TableJob{Table: head.Name()}.JobName()
 	flow := materialized.NewDataflow(name)

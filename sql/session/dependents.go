@@ -102,6 +102,10 @@ func (s *Session) dropLast(ctx context.Context, engine Materializer, tables []*c
 
 // dropAlone drops a table that has a job of its own.
 func (s *Session) dropAlone(ctx context.Context, engine Materializer, e *catalog.Entry) error {
+	if !e.Materialized.External && !e.Materialized.Full {
+		_, err := s.changeTables(ctx, engine, ownJobChange(e, nil, nil))
+		return err
+	}
 	if err := suspendMaterialized(ctx, engine, e); err != nil {
 		return err
 	}

@@ -22,6 +22,8 @@ type Materializer interface {
 	// MayMaterialize returns nil if the engine really starts the jobs that it is given.
 	MayMaterialize() error
 	TableReader
+	// ChangeTables carries out a change, or undoes it, and waits for that. It returns the id of the new job, if there is one.
+	ChangeTables(ctx context.Context, c TableChange) (job string, warnings []string, err error)
 	// CheckpointTable has the job complete a checkpoint now.
 	CheckpointTable(ctx context.Context, t TableJob) error
 	// SuspendTable ends the job, if it runs, and waits for that. Its checkpoints stay.
@@ -173,7 +175,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	}
 	id, err := s.startNew(ctx, engine, e)
 	switch {
-	case err != nil && m.External:
+	case err != nil && m.External && !errors.Is(err, ErrPending):
 		return errors.Join(err, s.Catalog.DropStorage(e))
 	case err == nil && m.Full:
 		s.config.Notes(fmt.Sprintf("%s; it is computed again every %v", madeNote(true, name), m.Freshness))
@@ -196,8 +198,10 @@ func (s *Session) startNew(ctx context.Context, engine Materializer, e *catalog.
 	job, err := s.ownJob(analyzed)
 	if err != nil {
 		return "", err
+	} else if e.Materialized.Full {
+		return s.runRefresh(ctx, engine, analyzed, "", job)
 	}
-	return s.startRefresh(ctx, engine, analyzed, "", job)
+	return s.changeTables(ctx, engine, ownJobChange(nil, analyzed, &job))
 }
 
 // ownJob plans the first job of a table that is in no dataflow.
@@ -256,14 +260,8 @@ func uninterrupted(statement context.Context) (context.Context, context.CancelFu
 	return ctx, func() { stop(); cancel() }
 }
 
-// jobsHolding returns those of some jobs whose directory has a checkpoint.
-func jobsHolding(jobs []string, checkpoint string) []string {
-	return slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return !strings.Contains(checkpoint, job+"/") })
-}
-
-// startRefresh starts a job, and stores e with it in place of the text old. A bounded job that computes a table again
-// must finish first, so readers see the old rows until then.
-func (s *Session) startRefresh(statement context.Context, engine Materializer, e *catalog.Entry, old string, job Job) (string, error) {
+// runRefresh runs a bounded job to its end, and then stores e with it in place of the text old. Readers see the old rows until then.
+func (s *Session) runRefresh(statement context.Context, engine Materializer, e *catalog.Entry, old string, job Job) (string, error) {
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
 	m := *e.Materialized
@@ -272,15 +270,15 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 	if err != nil {
 		return "", err
 	}
-	t, checkpoint := TableJob{strings.Join(e.Path, "."), x.ID()}, job.Settings[jobconfig.RestorePath]
+	t := TableJob{e.Name(), x.ID()}
 	if m.Full && m.External { // a statement that has claimed the table since it was read may have missed this job
 		err = s.Catalog.MayAlter(e.Path, old)
 	}
-	if err == nil && (m.Full || old != "" && checkpoint == "" && job.Bounded) {
+	if err == nil {
 		m.Previous, err = nil, x.Wait(statement)
 	}
 	if err == nil {
-		m.Jobs = append(jobsHolding(m.Jobs, checkpoint), t.Job)
+		m.Jobs = []string{t.Job}
 		err = s.Catalog.PutMaterialized(e, old, m)
 	}
 	if err != nil {
@@ -383,6 +381,7 @@ func awaitEnd(ctx context.Context, engine Materializer, e *catalog.Entry, patien
 }
 
 func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry) (note string, err error) {
+	defer s.rescaling()()
 	resume := s.resumeAlone
 	if e.Materialized.Dataflow != nil {
 		resume = s.resumeMember
@@ -402,6 +401,11 @@ func (s *Session) resumeAlone(ctx context.Context, engine Materializer, e *catal
 	} else if status.Running {
 		return "", fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", e.Name(), status.Job)
 	}
+	return s.restartAlone(ctx, engine, e, e, status.Location)
+}
+
+// restartAlone replaces old, which is in no dataflow, by a definition e with the same state. checkpoint is its latest.
+func (s *Session) restartAlone(ctx context.Context, engine Materializer, old, e *catalog.Entry, checkpoint string) (id string, err error) {
 	if m := *e.Materialized; m.Inputs == nil { // from now on it keeps its definitions
 		if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
 			return "", err
@@ -413,18 +417,19 @@ func (s *Session) resumeAlone(ctx context.Context, engine Materializer, e *catal
 		e = new(*e)
 		e.Materialized = &m
 	}
-	job, err := s.resumedJob(e, status.Location, nil)
+	job, err := s.resumedJob(e, checkpoint, nil)
 	if err != nil { // release 0.4 may have accepted a query that is now refused
 		m, refused := *e.Materialized, err
 		m.Settings = map[string]string{keyLegacyPlan: "true"}
 		maps.Copy(m.Settings, e.Materialized.Settings)
 		older := *e
 		older.Materialized = &m
-		if job, err = s.resumedJob(&older, status.Location, nil); err != nil {
+		job, err = s.resumedJob(&older, checkpoint, nil)
+		if err != nil {
 			return "", refused
 		}
 	}
-	return s.startRefresh(ctx, engine, e, e.Text, job)
+	return s.changeTables(ctx, engine, ownJobChange(old, e, &job))
 }
 
 // refreshMaterialized computes a table of bounded input again. The job of another table takes a checkpoint.
@@ -526,6 +531,11 @@ func (s *Session) redefineAlone(ctx context.Context, engine Materializer, old, e
 	if err != nil {
 		return "", err
 	}
+	if !job.Bounded {
+		c := ownJobChange(old, e, &job)
+		c.FromScratch = true
+		return s.changeTables(ctx, engine, c)
+	}
 	err = s.withoutSchedule(ctx, old, t, func(text string) (err error) { id, err = s.recompute(ctx, engine, e, text, t, job); return err })
 	return id, err
 }
@@ -576,21 +586,12 @@ func (s *Session) awaitRefreshes(ctx context.Context, t TableJob) error {
 	}
 }
 
-// recompute replaces the job t by one without state.
+// recompute replaces the job t by a bounded one without state.
 func (s *Session) recompute(ctx context.Context, engine Materializer, e *catalog.Entry, old string, t TableJob, job Job) (string, error) {
 	if err := engine.SuspendTable(ctx, t); err != nil {
 		return "", err
 	}
-	if !job.Bounded {
-		stored, err := s.Catalog.Materialized(e.Path)
-		if err != nil || stored == nil {
-			return "", fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, cmp.Or(err, catalog.ErrChanged))
-		}
-		m := *e.Materialized
-		m.Previous = lastRows(ctx, engine, stored)
-		e = e.With(m)
-	}
-	id, err := s.startRefresh(ctx, engine, e, old, job)
+	id, err := s.runRefresh(ctx, engine, e, old, job)
 	if err != nil && !e.Materialized.Full {
 		err = fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
 	}

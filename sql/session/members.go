@@ -216,17 +216,26 @@ func (s *Session) changeMember(ctx context.Context, engine Materializer, name st
 // errLeftOver is about a table that the others of its dataflow no longer list.
 var errLeftOver = errors.New("a DROP of this materialized table was interrupted: drop it again")
 
+// errNoEffect ends a change that would only restart the job.
+var errNoEffect = errors.New("the statement changes nothing")
+
 // suspendMember stops the job if nothing else needs it. Otherwise the job goes on without the table and its readers.
 func (s *Session) suspendMember(ctx context.Context, engine Materializer, name string) error {
 	_, err := s.changeMember(ctx, engine, name, func(d *dataflow) error {
+		if d.Member(name).Suspended {
+			return errNoEffect
+		}
 		stopped := d.downstream(name)
-		if !slices.ContainsFunc(d.attached(), func(m catalog.Member) bool { return !slices.Contains(stopped, m.Name) }) {
+		if !slices.ContainsFunc(d.Attached(), func(m catalog.Member) bool { return !slices.Contains(stopped, m.Name) }) {
 			d.start = false
 			return nil
 		}
 		d.Member(name).Suspended = true
 		return d.refuseRefill(stopped)
 	})
+	if errors.Is(err, errNoEffect) {
+		return nil
+	}
 	return err
 }
 

@@ -135,6 +135,7 @@ type Session struct {
 	pins          map[string]*pin        // of the current statement, by dataflow or table
 	unpinned      map[string]bool        // the names of the other tables of the last query
 	flow          *materialized.Dataflow // that the job which is being planned is a part of; nil for none
+	rescales      bool                   // the statement may change the parallelism of the job of a materialized table
 	refreshes     bool                   // the job that is being planned may be that of a materialized table
 	reading       reading
 	readable      []string                                    // in Replay: the materialized tables that the job may read

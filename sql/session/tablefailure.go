@@ -22,7 +22,7 @@ func (s *Session) DetachFailed(ctx context.Context, table, job, task, cause stri
 		return err
 	}
 	_, err = s.changeMember(ctx, engine, table, func(d *dataflow) error {
-		members := d.attached()
+		members := d.Attached()
 		i := slices.IndexFunc(members, func(m catalog.Member) bool { return materialized.IsTaskOf(task, m.Name) })
 		if i < 0 && task != "" || !d.status.Failed || d.status.Job != job {
 			return fmt.Errorf("%w: it has been replaced, or no table's query has failed", ErrNotDetachable)
@@ -52,7 +52,7 @@ func (s *Session) DetachSlow(ctx context.Context, table, job, cause string) erro
 // detach suspends a member, and gives it and its readers a failure. why completes "its".
 func (d *dataflow) detach(table, why string) error {
 	failed := d.downstream(table)
-	if !slices.ContainsFunc(d.attached(), func(m catalog.Member) bool { return !slices.Contains(failed, m.Name) }) {
+	if !slices.ContainsFunc(d.Attached(), func(m catalog.Member) bool { return !slices.Contains(failed, m.Name) }) {
 		return fmt.Errorf("%w: all others read it", ErrNotDetachable)
 	} else if err := d.refuseRefill(failed); err != nil {
 		return fmt.Errorf("%w: %w", ErrNotDetachable, err)

@@ -39,11 +39,7 @@ func (c *Client) Submit(ctx context.Context, s web.Submission) (string, error) {
 	s.Key = cmp.Or(s.Key, NewKey())
 	var out web.Submitted
 	err := c.insist(ctx, Request{Method: "POST", Path: root + "/jobs", Body: s}, &out)
-	if err == nil && c.warn != nil {
-		for _, w := range out.Warnings {
-			c.warn(w)
-		}
-	}
+	c.Warn(out.Warnings)
 	return out.ID, err
 }
 

@@ -150,21 +150,32 @@ func (a *Access) authorizeSecrets(ctx context.Context, program string, params ma
 
 // authorizeTables checks the materialized tables that a job reads, and records each decision.
 func (a *Access) authorizeTables(ctx context.Context, names []string) error {
+	for _, name := range names {
+		if err := a.require(ctx, "job sql", security.Permission{Action: security.Use, Kind: security.Table, Name: name}, ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// require checks a permission of the user of ctx, and records the decision. owner is that of the job, if it is about one.
+func (a *Access) require(ctx context.Context, request string, p security.Permission, owner string) error {
 	u, ok := security.UserOf(ctx)
 	if !ok {
 		return nil
 	}
-	for _, name := range names {
-		e := security.Event{User: u.Name, Method: u.Method, From: a.Address, Request: "job sql", Status: http.StatusOK}
-		e.Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: name}
-		if err := a.Guard.Authorize(u, e.Permission, nil); err != nil {
-			e.Status, e.Reason = http.StatusForbidden, err.Error()
-			a.Guard.Record(e)
-			return &web.Forbidden{Text: err.Error()}
-		}
-		a.Guard.Record(e)
+	e := security.Event{User: u.Name, Method: u.Method, From: a.Address, Request: request, Status: http.StatusOK, Permission: p}
+	var ownerOf func() (string, error)
+	if p.Kind == security.Job {
+		ownerOf = func() (string, error) { return owner, nil }
 	}
-	return nil
+	err := a.Guard.Authorize(u, p, ownerOf)
+	if err != nil {
+		e.Status, e.Reason = http.StatusForbidden, err.Error()
+		err = &web.Forbidden{Text: e.Reason}
+	}
+	a.Guard.Record(e)
+	return err
 }
 
 // AuthorizeFunction decides whether the user of ctx may run own code in a function worker. That takes the right to

@@ -32,6 +32,7 @@ type Parts struct {
 	Metadata   *leader.Metadata
 	Loader     *leader.Loader
 	Dispatcher *leader.Dispatcher
+	Changes    *leader.Changes
 	Autoscaler *leader.Autoscaler
 	Sweeper    *leader.Sweeper
 	Owners     *leader.Owners
@@ -51,6 +52,7 @@ type API struct {
 	*members
 	*jobs
 	*commands
+	*changes
 	*submissions
 	*stored
 	*pipelines
@@ -65,6 +67,7 @@ var _ interface {
 	web.Cluster
 	web.Backups
 	web.Catalog
+	web.Changer
 	web.CheckpointVerifier
 	web.DiskWatcher
 	web.ElectionWatcher
@@ -98,6 +101,8 @@ func New(scope *proc.Scope, p Parts) *API {
 		},
 		stored: &stored{Scope: scope, meta: meta, storage: p.Storage, owners: p.Owners},
 	}
+	a.changes = &changes{api: a, meta: meta, runner: p.Changes}
+	p.Changes.Tables = func() leader.TableChanger { return a.tableChanger() }
 	a.pipelines = newPipelines(scope, a.commands)
 	a.jobs.pipelines = a.pipelines
 	if scope.Set.Roles.Has(cluster.JobManager) {

@@ -70,7 +70,7 @@ func (a *jobs) job(j metadata.Job) web.Job {
 		ID: string(j.ID), Name: registry.ShownName(j), State: web.JobState(j.State), Reason: j.Reason, Started: j.Submitted, Ended: j.Ended,
 		Lost:        leader.IsLost(j),
 		Parallelism: j.Parallelism, MaxParallelism: j.MaxParallelism, Attempt: int64(j.Attempt), Restarts: j.Restarts, Fingerprint: j.Fingerprint,
-		Owner: o.Owner,
+		Owner: o.Owner, Author: o.Author, Origin: string(o.Origin), Version: o.Version,
 	}
 	if f := o.Fallback; f.Time != 0 {
 		w.Fallback = &web.Fallback{Time: f.Time, Cause: f.Cause}

@@ -159,13 +159,25 @@ func (a *submissions) codeFor(ctx context.Context, s web.Submission) (actors.Cod
 }
 
 // Submit implements web.Commands.
-func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string, error) {
+func (a *submissions) Submit(ctx context.Context, asked web.Submission) (id string, err error) {
+	err = a.withSubmission(ctx, asked, func(_ web.Submission, s leader.Submission) error {
+		job, err := a.dispatcher.Submit(s)
+		if err == nil {
+			id = string(job)
+		}
+		return a.submitError(err)
+	})
+	return id, err
+}
+
+// withSubmission resolves a submission, checks the user's rights for it, and calls use while its program cannot be removed.
+func (a *submissions) withSubmission(ctx context.Context, asked web.Submission, use func(web.Submission, leader.Submission) error) error {
 	s, err := a.resolveJar(ctx, asked)
 	if err == nil {
 		s, err = withPipelineFile(s)
 	}
 	if err != nil {
-		return "", err
+		return err
 	}
 	if s.Executable != "" {
 		a.host.Removing.RLock()
@@ -173,7 +185,7 @@ func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string,
 	}
 	job, params, err := a.given(ctx, s)
 	if err != nil {
-		return "", err
+		return err
 	}
 	var files []string
 	if job.Name == registry.SQL {
@@ -181,30 +193,34 @@ func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string,
 	} else if job.Name == registry.Jar {
 		files = registry.JarFiles(params)
 	}
-	id, err := a.dispatcher.Submit(leader.Submission{
+	return use(s, leader.Submission{
 		Key: s.Key, Job: job, Program: s.Executable, Params: params, Parallelism: s.Parallelism, Restore: s.FromSavepoint,
 		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files, PlannedFrom: plannedFrom(asked, s),
 		MayRestore: func(m *checkpoint.Manifest) error { return a.access.AuthorizeRestore(ctx, m) },
 	})
+}
+
+// submitError gives an error of the leader its HTTP status.
+func (a *submissions) submitError(err error) error {
 	switch {
 	case errors.Is(err, leader.ErrNotLeading):
-		return "", a.meta.NotLeader()
+		return a.meta.NotLeader()
 	case errors.As(err, new(*web.Forbidden)):
-		return "", err
+		return err
 	case errors.Is(err, leader.ErrUncertain):
-		return "", web.Unavailablef("%v: submit it again with the same key", err)
+		return web.Unavailablef("%v: submit it again with the same key", err)
 	case errors.Is(err, vault.ErrUnavailable), leader.IsStoreOutage(err):
-		return "", web.Unavailablef("%v: submit the job again", err)
+		return web.Unavailablef("%v: submit the job again", err)
 	case errors.Is(err, host.ErrFetch):
-		return "", host.ProgramError(err)
+		return host.ProgramError(err)
 	case errors.Is(err, metadata.ErrExists):
-		return "", web.Conflictf("%v", err)
+		return web.Conflictf("%v", err)
 	case errors.Is(err, context.Canceled), err != nil && a.Ctx.Err() != nil: // not a fault of the job
-		return "", web.Unavailablef("this node is shutting down (%v): submit the job again", err)
+		return web.Unavailablef("this node is shutting down (%v): submit the job again", err)
 	case err != nil:
-		return "", web.Invalidf("%v", err)
+		return web.Invalidf("%v", err)
 	}
-	return string(id), nil
+	return nil
 }
 
 // Committers names the sinks that would commit their output with checkpoints if s were submitted.

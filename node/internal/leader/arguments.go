@@ -65,13 +65,20 @@ func expandArg(stored string) (string, error) {
 	return string(value), err
 }
 
+// sealed compresses and encrypts a text.
+func (m *Metadata) sealed(text string) (string, error) {
+	text, err := compressArg(text)
+	if err != nil {
+		return "", err
+	}
+	return m.keys.Seal(text)
+}
+
 // sealedArg returns a parameter as the record of a job stores it. The name of a SQL job stays readable, for lists of
 // jobs.
 func (m *Metadata) sealedArg(program, name, value string) (_ string, err error) {
 	if !registry.IsPlanned(program) || name != "name" {
-		if value, err = compressArg(value); err == nil {
-			value, err = m.keys.Seal(value)
-		}
+		value, err = m.sealed(value)
 		if err != nil {
 			return "", fmt.Errorf("parameter %s: %w", name, err)
 		}

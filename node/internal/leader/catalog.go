@@ -71,9 +71,14 @@ func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
 func (m *Metadata) unsealObject(key, stored string) (string, error) {
 	text, err := m.keys.Unseal(stored)
 	if err != nil {
-		return "", fmt.Errorf("the catalog's %s is encrypted: %w", strings.ReplaceAll(strings.Replace(key, "\x00", " ", 1), "\x00", "."), err)
+		return "", fmt.Errorf("the catalog's %s is encrypted: %w", objectName(key), err)
 	}
 	return text, nil
+}
+
+// objectName is the kind and the name of an object, for messages.
+func objectName(key string) string {
+	return strings.ReplaceAll(strings.Replace(key, "\x00", " ", 1), "\x00", ".")
 }
 
 // sealedChange returns the command for a change of the catalog, whose texts are encrypted in the metadata.

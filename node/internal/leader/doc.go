@@ -6,6 +6,7 @@
 //   - metadata.go and journal.go: the replicated records, which only the leader of a term can change.
 //   - terms.go: the loop that begins and ends terms. It is not supervised, so a panic in it ends the process.
 //   - loader.go, dispatcher.go and submit.go: from a submission to a running job, and the commands for one.
+//   - changes*.go and predecessor.go: how a job is replaced by its next version, and what that inherits.
 //   - recovery.go, autoscaler.go and sweeper.go: supervised services of the root actor, on each jobmanager.
 //   - owners.go and owners_*.go: who needs which directory of the checkpoint store. Every deletion asks there.
 //   - settings.go: settings that change while the cluster runs.

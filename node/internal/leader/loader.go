@@ -45,7 +45,7 @@ func NewLoader(meta *Metadata, storage *proc.Storage, h *host.Host) *Loader {
 func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job, actors.JobSpec, error) {
 	var none actors.JobSpec
 	j := metadata.Job{
-		ID: id, Name: s.Job.Name, Parallelism: cmp.Or(s.Parallelism, l.Set.Parallelism, 1), Run: run,
+		ID: id, Name: s.Job.Name, Parallelism: cmp.Or(s.predecessor.parallelism(s.Parallelism), l.Set.Parallelism, 1), Run: run,
 		Restore: s.Restore, Submitted: l.Clock.Now(), State: scheduler.Created.String(), Started: true,
 	}
 	err := checkParamSize(s.Params)
@@ -104,7 +104,7 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		if err := l.assign(&spec, found); err != nil {
 			return j, none, err
 		}
-		if err := l.checkRestore(&spec); err != nil {
+		if err := l.checkRestore(&spec, s.refusesDrops); err != nil {
 			return j, none, err
 		}
 		j.Restore = spec.Restore.At
@@ -127,7 +127,8 @@ func withFallback(j metadata.Job, cause string) ([]byte, error) {
 
 // newOptions are the options of a job's record.
 func (l *Loader) newOptions(id flow.JobID, s *Submission, name string, graph *jobgraph.JobGraph) ([]byte, error) {
-	set, err := l.Current().ForJob(s.Settings)
+	own, asked := s.predecessor.settings(s.Settings)
+	set, err := l.Current().ForJob(own)
 	if err != nil {
 		return nil, err
 	}
@@ -139,13 +140,15 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, name string, graph *jo
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(JobOptions{
+	o := JobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !l.Set.Chaining, AllowNonRestored: s.AllowNonRestored,
 		SlotTimeout: flow.Duration(l.Set.SlotRequestTimeout), CancelTimeout: flow.Duration(l.Set.CancelTimeout), OnDamage: set.OnDamage,
-		Settings: s.Settings, BufferTimeout: budget,
-		Places: graph.Places(), Backend: backend, Owner: s.Owner, Files: s.Files,
+		Settings: own, AskedSettings: asked, AskedParallelism: s.Parallelism, BufferTimeout: budget,
+		Places: graph.Places(), Backend: backend, Owner: s.Owner, Author: s.Author, Files: s.Files,
 		Auto: actors.AutoBackend{Enabled: set.Unset.Backend, Incremental: set.Unset.Incremental || set.Checkpointing.Incremental},
-	})
+	}
+	s.predecessor.bequeath(&o, s, graph)
+	return json.Marshal(o)
 }
 
 // recordOf makes what the actors need of a replicated record.
@@ -337,12 +340,15 @@ func passing(err error) bool {
 }
 
 // checkRestore refuses a job that cannot read the state of spec.Restore.
-func (l *Loader) checkRestore(spec *actors.JobSpec) error {
+func (l *Loader) checkRestore(spec *actors.JobSpec, refusesDrops bool) error {
 	check, err := actors.NewRestoreCheck(l.storage.Store, spec)
 	if err != nil {
 		return fromStore(spec.Restore.At, err)
 	}
 	report, err := l.host.RunRestoreCheck(spec, check)
+	if err == nil && refusesDrops {
+		err = previewOf(report).RefuseDrops()
+	}
 	if err == nil && report != nil {
 		for _, w := range report.Warnings() {
 			l.Log.Warn(w, "job", spec.ID)

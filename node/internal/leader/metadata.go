@@ -144,6 +144,15 @@ type JobOptions struct {
 	Params       map[string]string     `json:"Params,omitempty"`       // changed while the job ran; they have no secrets
 
 	BufferTimeout time.Duration `json:"BufferTimeout,omitempty"` // 0 for the jobs of earlier releases
+
+	// Origin is the id of the job's first version, and Version the number of this one. Both are zero in the first.
+	Origin  flow.JobID `json:"Origin,omitempty"`
+	Version int        `json:"Version,omitempty"`
+	// Author has submitted this version; "" for the Owner.
+	Author string `json:"Author,omitempty"`
+	// AskedParallelism is that of the submission. AskedSettings has its values of the Settings that were changed since.
+	AskedParallelism int               `json:"AskedParallelism,omitempty"`
+	AskedSettings    map[string]string `json:"AskedSettings,omitempty"`
 }
 
 // OptionsOf are those of a job's record. What cannot be read was refused when the job was submitted.

@@ -162,13 +162,33 @@ func (o *Owners) Remove(ctx context.Context, place string) error {
 
 // Uses lists what jobs, tables and backups need.
 func (o *Owners) Uses(ctx context.Context) (Uses, error) {
+	changing := o.changeUses() // a change passes what it needs on to a job, so it is read first
 	objects, err := o.meta.Objects(ctx)
 	if err != nil {
 		return nil, err
 	}
 	uses, unresolved := o.usesOf(o.meta.Records.JobsIf(unended), objects)
 	backups, err := o.backupUses()
-	return append(uses, backups...), errors.Join(unresolved, err)
+	return slices.Concat(uses, backups, changing), errors.Join(unresolved, err)
+}
+
+// changeUses lists what the open changes may still start a version from.
+func (o *Owners) changeUses() (all Uses) {
+	for _, c := range o.meta.Records.OpenChanges() {
+		if c.Phase == metadata.PhaseFinishing {
+			continue
+		}
+		why := fmt.Sprintf("a change of %s is in progress, and may resume from there: try again when it has ended", c.Subject)
+		for _, id := range c.Jobs() {
+			all = append(all, Use{JobDir(id), why})
+			j, _ := o.meta.Records.Job(id)
+			if stoppedAt(j) != "" {
+				place, _ := canonical(o.Set.CheckpointDir, stoppedAt(j)) // a deletion cannot resolve that path either
+				all = append(all, Use{place, why})
+			}
+		}
+	}
+	return all
 }
 
 // usesOf lists what running jobs and a catalog need. With an error, the list is incomplete.

@@ -22,8 +22,15 @@ func programUses(jobs []metadata.Job) (all Uses) {
 // neededBy reports whether a job may need its program again: while it runs, and as long as there are savepoints to resume from.
 func neededBy(j *metadata.Job) bool { return j.Ended == 0 || len(j.Savepoints) > 0 }
 
-// programs lists the uploads that backups and the jobs that match need. With an error, the list is incomplete.
+// programs lists the uploads that backups, open changes and the jobs that match need. With an error, the list is incomplete.
 func (o *Owners) programs(match func(*metadata.Job) bool) (Uses, error) {
-	backups, err := o.backupUses()
-	return append(programUses(o.meta.Records.JobsIf(match)), backups...), err
+	others, err := o.backupUses()
+	for _, c := range o.meta.Records.OpenChanges() {
+		for _, digest := range c.Programs {
+			if digest != "" {
+				others = append(others, Use{programs.Dir(digest), fmt.Sprintf("a change of %s needs this program: wait for its end", c.Subject)})
+			}
+		}
+	}
+	return append(programUses(o.meta.Records.JobsIf(match)), others...), err
 }

@@ -279,7 +279,12 @@ func (l *LiveSettings) retune(id flow.JobID, own map[string]string, keys []strin
 	if err := json.Unmarshal(j.Options, &o); err != nil || !running || j.Ended != 0 {
 		return nil, &unfitError{web.Conflictf("job %s is not running", id)}
 	}
-	o.Settings = overridden(o.Settings, own)
+	asked := map[string]string{}
+	for key := range own {
+		asked[key] = o.Settings[key]
+	}
+	maps.Copy(asked, o.AskedSettings)
+	o.Settings, o.AskedSettings = overridden(o.Settings, own), asked
 	want, err := l.Current().ForJob(o.Settings)
 	if err != nil {
 		return nil, &unfitError{web.Invalidf("%v", err)}

@@ -32,12 +32,16 @@ type Submission struct {
 	AllowNonRestored bool
 	Settings         map[string]string // of this job alone, by key
 	Owner            string
+	Author           string   // JobOptions.Author
 	Files            []string // the digests of the uploaded files that the job's functions need
 	// PlannedFrom is the request for an uploaded jar that the other fields were planned from; nil for other jobs. It
 	// identifies the submission in their place, because no two plans of a jar are equal.
 	PlannedFrom *web.Submission
 	// MayRestore decides whether the submitter may have the state of a checkpoint.
 	MayRestore func(*checkpoint.Manifest) error
+
+	predecessor  *predecessor // nil for the first version of a job
+	refusesDrops bool         // web.ChangeRequest.RefusesDrops
 }
 
 // TailBytes of a digest follow a job's id in the name of its run.

@@ -109,6 +109,7 @@ func (t *Terms) lead(term flow.Term) error {
 	t.recovery.postponed.Store(waiting)
 	t.meta.term.Store(int64(term))
 	t.root.Lead(term)
+	t.root.Wake(changeService)
 	if t.meta.keys != nil {
 		t.Go(func() { t.meta.resealCatalog(term) })
 	}

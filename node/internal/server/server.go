@@ -194,7 +194,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	s.owners = leader.NewOwners(s.Metadata, s.Storage, api.TableJobs)
 	s.Sweeper = leader.NewSweeper(s.owners, s.Host)
 	env.Programs, env.Fetch, env.Journal = s.Host, s.Host.Library.Copy, leader.NewJournal(s.Metadata, s.Sweeper, nodeID)
-	env.Lost = s.Metadata.RecordLost
+	env.Lost, env.Reserved = s.Metadata.RecordLost, s.Metadata.Reservations
 	return s.Engine.Start()
 }
 
@@ -214,9 +214,9 @@ func (s *Server) assemble(httpAt string, ring *logring.Ring) {
 	recovery := leader.NewRecovery(e, loader)
 	s.terms, s.live = leader.NewTerms(e, meta, recovery, s.Dir), leader.NewLiveSettings(e, meta, s.Monitor)
 	dispatcher := leader.NewDispatcher(e, recovery, s.Sweeper, s.live, s.Monitor.Events)
-	autoscaler := leader.NewAutoscaler(dispatcher)
+	autoscaler, changes := leader.NewAutoscaler(dispatcher), leader.NewChanges(dispatcher)
 	if s.Set.Roles.Has(cluster.JobManager) {
-		s.services = []actors.Service{autoscaler.Service(), recovery.Service(), s.Sweeper.Service()}
+		s.services = []actors.Service{autoscaler.Service(), recovery.Service(), s.Sweeper.Service(), changes.Service()}
 	}
 	s.API = api.New(s.Scope, api.Parts{
 		Engine: e, Storage: s.Storage, Dir: s.Dir, Ring: ring, Peers: s.Peers, Host: s.Host,
@@ -224,7 +224,7 @@ func (s *Server) assemble(httpAt string, ring *logring.Ring) {
 		Monitor: s.Monitor, Actors: observe.NewActorTree(s.Scope, e.Env, s.workers, meta.Term),
 		Recorder: observe.NewRecorder(s.Monitor, disks, meta.Records, meta.Term), Disks: disks,
 		Metadata: meta, Loader: loader, Dispatcher: dispatcher, Autoscaler: autoscaler, Sweeper: s.Sweeper, Live: s.live, Retired: s.Retired,
-		Owners: s.owners,
+		Owners: s.owners, Changes: changes,
 	})
 }
 
@@ -234,6 +234,7 @@ func (s *Server) join() error {
 	if err := s.Metadata.Seat.Open(meta.Control); err != nil {
 		return err
 	}
+	meta.KnowsChanges = true
 	s.Metadata.Seat.Describe(&meta)
 	if err := s.Peers.Join(meta, s.Engine.Root); err != nil {
 		return err

@@ -220,7 +220,7 @@ func (a *Cluster) restartWithout(g group, j web.Job) error {
 	return s.DetachFailed(ctx, g[0].table.Name(), j.ID, failure.Task, cause)
 }
 
-// ownersSession returns a session that can restart the job of a group, with the rights of its owner.
+// ownersSession returns a session that can restart the job of a group, with the rights of the user who has started it.
 func (a *Cluster) ownersSession(g group, j web.Job) (context.Context, *session.Session, error) {
 	own, err := a.self()
 	if err != nil {
@@ -234,7 +234,7 @@ func (a *Cluster) ownersSession(g group, j web.Job) (context.Context, *session.S
 		}
 		u, _ := authorOf(append(others, token), g[0].key, g[0].text) // check refuses a text that is not signed
 		ctx, check = security.WithUser(ctx, u), func(key, text string) error {
-			if author, ok := authorOf(append(others, token), key, text); !ok || author.Name != u.Name || u.Name != j.Owner {
+			if author, ok := authorOf(append(others, token), key, text); !ok || author.Name != u.Name || u.Name != cmp.Or(j.Author, j.Owner) {
 				return errors.Join(session.ErrNotDetachable, errors.New("its owner has not written the definitions of all its tables"))
 			}
 			return nil
@@ -258,12 +258,12 @@ type repeatingEngine struct {
 	script string // with its secrets hidden
 }
 
-// Start implements session.Engine.
-func (e repeatingEngine) Start(ctx context.Context, j session.Job) (session.Execution, error) {
-	if !repeats(j.Script, e.script) {
-		return nil, errors.Join(session.ErrNotDetachable, errors.New("one of its inputs has been altered since its owner started it"))
+// ChangeTables implements session.Materializer.
+func (e repeatingEngine) ChangeTables(ctx context.Context, c session.TableChange) (job string, warnings []string, _ error) {
+	if c.Job != nil && !repeats(c.Job.Script, e.script) {
+		return "", nil, errors.Join(session.ErrNotDetachable, errors.New("one of its inputs has been altered since its owner started it"))
 	}
-	return e.Cluster.Start(ctx, j)
+	return e.Cluster.ChangeTables(ctx, c)
 }
 
 // repeats reports whether all statements of a script are in an earlier one, apart from the secrets that are written in them.
@@ -299,8 +299,17 @@ func (c checkedStore) Load(under string) (map[string]string, error) {
 	return all, nil
 }
 
-// rewrite stores a table with another description, and returns it as stored. It keeps its author, if it has one.
+// rewrite stores a table with another description, and returns it as stored.
 func (a *Cluster) rewrite(ctx context.Context, e keptEntry, m catalog.Materialized) (keptEntry, error) {
+	next, err := a.rewritten(e, m)
+	if err != nil {
+		return next, err
+	}
+	return next, a.API.PutObject(ctx, web.ObjectChange{Key: e.key, Old: e.text, Text: next.text})
+}
+
+// rewritten returns a table with another description. It keeps its author, if it has one.
+func (a *Cluster) rewritten(e keptEntry, m catalog.Materialized) (keptEntry, error) {
 	next := keptEntry{key: e.key, table: e.table.With(m)}
 	next.text = next.table.Text
 	if strings.HasPrefix(e.text, authorPrefix) {
@@ -311,5 +320,5 @@ func (a *Cluster) rewrite(ctx context.Context, e keptEntry, m catalog.Materializ
 			next.text = sign(token, u, e.key, next.text)
 		}
 	}
-	return next, a.API.PutObject(ctx, web.ObjectChange{Key: e.key, Old: e.text, Text: next.text})
+	return next, nil
 }

@@ -52,23 +52,34 @@ func authorOf(tokens []string, key, signed string) (u security.User, ok bool) {
 	return u, slices.ContainsFunc(tokens, func(token string) bool { return hmac.Equal([]byte(sign(token, u, key, text)), []byte(signed)) })
 }
 
-// PutObject implements web.Catalog. It signs the definitions of scheduled tables, and of those in a dataflow.
-func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) error {
-	u, known := security.UserOf(ctx)
-	if !known || c.Text == c.Old { // an equal text only checks the right to alter
-		return a.API.PutObject(ctx, c)
-	}
-	if e := catalog.Scheduled(c.Key, c.Text); e != nil || inDataflow(c.Key, c.Text) {
-		token, others, err := a.Access.Credentials.HTTPTokens()
-		if err != nil {
-			return err
-		}
-		if author, ok := authorOf(append(others, token), c.Key, c.Old); ok && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
-			u = author // an administrator's REFRESH or RESUME lends the table no rights
-		}
-		c.Text = sign(token, u, c.Key, c.Text)
+// PutObject implements web.Catalog.
+func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) (err error) {
+	c.Text, err = a.Signed(ctx, c)
+	if err != nil {
+		return err
 	}
 	return a.API.PutObject(ctx, c)
+}
+
+// Signed implements api.TableChanger. It signs the definitions of scheduled tables, and of those in a dataflow.
+func (a *Cluster) Signed(ctx context.Context, c web.ObjectChange) (string, error) {
+	u, known := security.UserOf(ctx)
+	if !known || c.Text == c.Old { // an equal text only checks the right to alter
+		return c.Text, nil
+	}
+	e := catalog.Scheduled(c.Key, c.Text)
+	if e == nil && !inDataflow(c.Key, c.Text) {
+		return c.Text, nil
+	}
+	token, others, err := a.Access.Credentials.HTTPTokens()
+	if err != nil {
+		return "", err
+	}
+	author, ok := authorOf(append(others, token), c.Key, c.Old)
+	if ok && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
+		u = author // an administrator's REFRESH or RESUME lends the table no rights
+	}
+	return sign(token, u, c.Key, c.Text), nil
 }
 
 func inDataflow(key, text string) bool {

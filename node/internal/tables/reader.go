@@ -21,6 +21,8 @@ type Records interface {
 	ConfirmRecords(ctx context.Context) (index uint64, err error)
 	Objects(ctx context.Context) (map[string]string, error)
 	LatestCheckpoint(job string) (place string, state web.JobState, err error)
+	// ReplacedSince returns when a change has begun that will replace a job; zero if there is none.
+	ReplacedSince(job string) time.Time
 	HoldCheckpoint(ctx context.Context, place, why string) (release func(), _ error)
 }
 

@@ -200,7 +200,10 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 		v.deadlines = []deadline{{why: m.Failure}}
 	case v.State == "FINISHED" || v.State == "" && final:
 	case v.State == "" || v.State.Terminal():
-		if e.IsAttached() {
+		since := l.records.ReplacedSince(v.Job)
+		if e.IsAttached() && !since.IsZero() {
+			v.locked = since.Add(refreshGrace)
+		} else if e.IsAttached() {
 			v.locked = m.Dataflow.LockedUntil(l.objects)
 		}
 		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}

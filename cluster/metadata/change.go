@@ -1,0 +1,298 @@
+package metadata
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// Limits of changes.
+const (
+	MaxEndedChanges = 200      // the one that began first goes
+	maxReplaced     = 2        // jobs of one change
+	maxAllPlans     = 24 << 20 // bytes of the plans of all open changes
+)
+
+// Change is the replacement of a job by its next version. docs/internals/changes.md has the design. While it is open, no other
+// command changes the objects that it claims, and the records of its jobs are kept.
+type Change struct {
+	ID string `msgpack:"ID"`
+	// Step counts the commands that have written it.
+	Step  int         `msgpack:"Step"`
+	Kind  ChangeKind  `msgpack:"Kind"`
+	Phase ChangePhase `msgpack:"Phase"`
+	// Subject names the job or the table, and User who has asked. Request is a digest of what was asked for.
+	Subject string `msgpack:"Subject"`
+	User    string `msgpack:"User"`
+	Request string `msgpack:"Request"`
+	// Origin is the first version of the job, and Version the number of the one that the change starts.
+	Origin  flow.JobID `msgpack:"Origin"`
+	Version int        `msgpack:"Version"`
+
+	// Old are the jobs that end. Next resumes from the first of them, and is "" if no job takes their place.
+	Old  []Replaced `msgpack:"Old"`
+	Next flow.JobID `msgpack:"Next"`
+	// Again is the id that Next gets if it completes a checkpoint while it is being cancelled, and so must run after all.
+	Again flow.JobID `msgpack:"Again"`
+	// Started are the jobs that it has added, in order.
+	Started []flow.JobID `msgpack:"Started"`
+	// Timeout is how long the new version of an upgrade may take until its first checkpoint.
+	Timeout flow.Time `msgpack:"Timeout"`
+	// Slots is how many are reserved for its jobs.
+	Slots int `msgpack:"Slots"`
+	// From is the savepoint or checkpoint between the versions, once that is known.
+	From string `msgpack:"From"`
+
+	// Reason says why the change is undone; "" if it is not.
+	Reason   string    `msgpack:"Reason"`
+	Warnings []string  `msgpack:"Warnings"`
+	Began    flow.Time `msgpack:"Began"`
+	Ended    flow.Time `msgpack:"Ended"` // 0 while it is open
+
+	// The remaining fields are dropped when it ends. Claims are keys of the catalog, and other names that it needs for itself.
+	Claims []string `msgpack:"Claims"`
+	// Programs are the digests of the uploads that its versions need.
+	Programs []string `msgpack:"Programs"`
+	// Unused pairs the jobs whose checkpoints are to be deleted with the tables that they have kept.
+	Unused []Setting `msgpack:"Unused"`
+	// Plan is the new version, in a form that only the leader reads. Only the first step sets it.
+	Plan string `msgpack:"Plan"`
+}
+
+// Replaced is a job that a change ends.
+type Replaced struct {
+	Job flow.JobID `msgpack:"Job"`
+	// Restart is its id after a rollback; "" if it had ended before the change.
+	Restart flow.JobID `msgpack:"Restart"`
+}
+
+// ChangeKind says how the old version ends, and when the new one is final.
+type ChangeKind string
+
+// The kinds of changes.
+const (
+	ChangeUpgrade ChangeKind = "upgrade" // stops with a savepoint; final at the new version's first checkpoint
+	ChangeTables  ChangeKind = "tables"  // cancels; final when the catalog names the new version
+	ChangeResume  ChangeKind = "resume"  // the old version has ended already; final at once
+)
+
+// ChangePhase is how far a change is.
+type ChangePhase string
+
+// The phases of an open change, and then the outcomes.
+const (
+	PhaseStopping    ChangePhase = "stopping"     // the old version is ending
+	PhaseVerifying   ChangePhase = "verifying"    // the new version has no checkpoint yet
+	PhaseRollingBack ChangePhase = "rolling-back" // the new version is ending, or the old one is about to start
+	PhaseFinishing   ChangePhase = "finishing"    // the version that stays is taking its slots
+
+	PhaseDone       ChangePhase = "done"
+	PhaseRolledBack ChangePhase = "rolled-back" // all is as before
+	PhaseFailed     ChangePhase = "failed"      // no version runs
+)
+
+// Jobs are the ids that its versions have, or would get.
+func (c *Change) Jobs() []flow.JobID {
+	ids := []flow.JobID{c.Next, c.Again}
+	for _, o := range c.Old {
+		ids = append(ids, o.Job, o.Restart)
+	}
+	return slices.DeleteFunc(ids, func(id flow.JobID) bool { return id == "" })
+}
+
+// Overlaps reports whether two changes have a job or a claim in common.
+func (c *Change) Overlaps(other *Change) bool {
+	return intersect(c.Jobs(), other.Jobs()) || intersect(c.Claims, other.Claims)
+}
+
+func intersect[T comparable](a, b []T) bool {
+	return slices.ContainsFunc(a, func(x T) bool { return slices.Contains(b, x) })
+}
+
+func (c *Change) clone() Change {
+	x := *c
+	x.Old, x.Warnings, x.Unused = slices.Clone(c.Old), slices.Clone(c.Warnings), slices.Clone(c.Unused)
+	x.Claims, x.Programs, x.Started = slices.Clone(c.Claims), slices.Clone(c.Programs), slices.Clone(c.Started)
+	return x
+}
+
+// Digest stands for the text of an object. It is "" for none.
+func Digest(text string) string {
+	if text == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:])
+}
+
+func (s *state) change(id string) *Change {
+	for _, c := range s.Changes {
+		if c.ID == id {
+			return c
+		}
+	}
+	return nil
+}
+
+func (s *state) openChanges() (open []*Change) {
+	for _, c := range s.Changes {
+		if c.Ended == 0 {
+			open = append(open, c)
+		}
+	}
+	return open
+}
+
+// changing are the jobs of the open changes.
+func (s *state) changing() (ids []flow.JobID) {
+	for _, c := range s.openChanges() {
+		ids = append(ids, c.Jobs()...)
+	}
+	return ids
+}
+
+func (s *state) isClaimed(key string) bool {
+	return slices.ContainsFunc(s.openChanges(), func(c *Change) bool { return slices.Contains(c.Claims, key) })
+}
+
+// admit checks the first step of a change.
+func (s *state) admit(c *PutChange) error {
+	open, size := s.openChanges(), len(c.Change.Plan)
+	for _, other := range open {
+		if other.Overlaps(&c.Change) {
+			return fmt.Errorf("change %s of %s is in progress: %w", other.ID, other.Subject, ErrChanged)
+		}
+		size += len(other.Plan)
+	}
+	if len(open) >= MaxRunning || size > maxAllPlans {
+		return fmt.Errorf("%d changes with %d bytes would be in progress, and the limits are %d and %d: wait for one to end", len(open)+1,
+			size, MaxRunning, maxAllPlans)
+	}
+	for _, o := range c.Expect {
+		if Digest(s.object(o.Key)) != o.Value {
+			return fmt.Errorf("object %.80q: %w", o.Key, ErrChanged)
+		}
+	}
+	return nil
+}
+
+func (c *PutChange) apply(s *state) error {
+	next, stored := c.Change.clone(), s.change(c.Change.ID)
+	switch {
+	case next.ID == "" || len(next.ID) > maxName || len(next.Old) > maxReplaced:
+		return fmt.Errorf("change %.80q of %d jobs: an id has 1 to %d bytes, and the limit of jobs is %d", next.ID, len(next.Old), maxName,
+			maxReplaced)
+	case stored == nil && next.Step == 1:
+		if err := s.admit(c); err != nil {
+			return err
+		}
+	case stored == nil || stored.Ended != 0 || stored.Step+1 != next.Step:
+		return fmt.Errorf("step %d of change %s: %w", next.Step, next.ID, ErrChanged)
+	default:
+		next.Plan = stored.Plan
+	}
+	objects, err := s.objectsAfter(c.Write)
+	if err == nil && c.Add != nil {
+		next.Started = append(next.Started, c.Add.ID)
+		err = (&AddJob{*c.Add}).apply(s)
+	}
+	if err != nil {
+		return err
+	}
+	s.Objects, next.Reason, next.Subject = objects, cut(next.Reason, maxReason), cut(next.Subject, maxName)
+	if stored == nil {
+		stored = new(Change)
+		s.Changes = append(s.Changes, stored)
+	}
+	*stored = next
+	if next.Ended != 0 {
+		s.closeChange(stored)
+	}
+	return nil
+}
+
+// objectsAfter returns the catalog with some writes, and leaves s as it is.
+func (s *state) objectsAfter(writes []Setting) ([]Setting, error) {
+	draft := state{Objects: slices.Clone(s.Objects)}
+	for _, o := range writes {
+		put := PutObject{Key: o.Key, Old: draft.object(o.Key), Text: o.Value}
+		if err := put.apply(&draft); err != nil {
+			return nil, err
+		}
+	}
+	return draft.Objects, nil
+}
+
+// closeChange frees what a change has held, and forgets the oldest other one if there are too many.
+func (s *state) closeChange(c *Change) {
+	c.Claims, c.Programs, c.Unused, c.Plan = nil, nil, nil, ""
+	s.forgetOld()
+	if len(s.Changes)-len(s.openChanges()) > MaxEndedChanges {
+		i := slices.IndexFunc(s.Changes, func(other *Change) bool { return other.Ended != 0 && other != c })
+		s.Changes = slices.Delete(s.Changes, i, i+1)
+	}
+}
+
+// Change is one change. The copy is the caller's.
+func (s *Store) Change(id string) (Change, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.state.change(id)
+	if c == nil {
+		return Change{}, false
+	}
+	return c.clone(), true
+}
+
+// Changes are all changes, in the order in which they began. The copies are the caller's.
+func (s *Store) Changes() []Change {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cloneChanges(s.state.Changes)
+}
+
+// OpenChanges is Changes without those that have ended.
+func (s *Store) OpenChanges() []Change {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cloneChanges(s.state.openChanges())
+}
+
+// ChangeOf finds the open change that a job is a part of.
+func (s *Store) ChangeOf(job flow.JobID) (Change, bool) {
+	for _, c := range s.OpenChanges() {
+		if slices.Contains(c.Jobs(), job) {
+			return c, true
+		}
+	}
+	return Change{}, false
+}
+
+func cloneChanges(all []*Change) (copies []Change) {
+	for _, c := range all {
+		copies = append(copies, c.clone())
+	}
+	return copies
+}
+
+// CheckWrites fails if the catalog could not take some writes. See CheckRoom.
+func (s *Store) CheckWrites(writes []Setting) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	after, err := s.state.objectsAfter(writes)
+	size := sizeOf(after)
+	if size > maxCatalog && size > sizeOf(s.state.Objects) {
+		return fmt.Errorf("the catalog would have %d bytes, and the limit is %d: drop tables or views that are not needed", size, maxCatalog)
+	}
+	return err
+}
+
+func sizeOf(objects []Setting) (size int) {
+	for _, o := range objects {
+		size += len(o.Key) + len(o.Value)
+	}
+	return size
+}

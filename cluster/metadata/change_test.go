@@ -1,0 +1,48 @@
+package metadata
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/flow"
+)
+
+func TestAChangeHoldsItsObjectsAndJobs(t *testing.T) {
+	var s state
+	expect := func(want error, c Command) {
+		t.Helper()
+		if err := s.do(1, c); !errors.Is(err, want) {
+			t.Fatalf("%+v: %v, want %v", c, err, want)
+		}
+	}
+	c := Change{ID: "c", Step: 1, Old: []Replaced{{Job: "0"}}, Claims: []string{"a", "b"}, Plan: "plan"}
+	expect(nil, &PutObject{Key: "a", Text: "old"})
+	expect(ErrChanged, &PutChange{Change: c, Expect: []Setting{{"a", Digest("older")}}})
+	expect(nil, &PutChange{Change: c, Expect: []Setting{{"a", Digest("old")}, {"b", ""}}})
+	expect(ErrChanged, &PutObject{Key: "b", Text: "another"})
+	expect(ErrChanged, &PutChange{Change: Change{ID: "same job", Step: 1, Old: c.Old}})
+	expect(ErrChanged, &PutChange{Change: Change{ID: "same object", Step: 1, Claims: []string{"b"}}})
+	for i := range MaxEndedChanges + 5 {
+		id := fmt.Sprint(i)
+		expect(nil, &AddJob{Job{ID: flow.JobID(id)}})
+		expect(nil, &SetState{ID: flow.JobID(id), Ended: flow.Time(i + 1)})
+		expect(nil, &PutChange{Change: Change{ID: id, Step: 1, Ended: 1}})
+	}
+	if s.job("0") == nil || s.job("1") != nil || s.format() != changingFormat || s.check() != nil {
+		t.Errorf("%d jobs in format %d: %v", len(s.Jobs), s.format(), s.check())
+	}
+
+	c.Step, c.Ended = 2, 1
+	tooLarge := &PutChange{Change: c, Add: &Job{ID: "next"}, Write: []Setting{{"a", "new"}, {"b", strings.Repeat("x", maxObject+1)}}}
+	expect(ErrExists, &PutChange{Change: c, Add: &Job{ID: "0", Run: "other"}, Write: []Setting{{"a", "new"}}})
+	if s.do(1, tooLarge) == nil || s.object("a") != "old" || s.job("next") != nil {
+		t.Error("a refused step has had an effect")
+	}
+	expect(nil, &PutChange{Change: c, Add: &Job{ID: "next"}, Write: []Setting{{"a", ""}, {"b", "new"}}})
+	expect(nil, &PutObject{Key: "b", Old: "new", Text: "newer"})
+	if s.job("0") != nil || len(s.Objects) != 1 || len(s.Changes) != MaxEndedChanges || s.change("c").Plan != "" || s.format() != 1 {
+		t.Errorf("%d jobs, %d objects and %d changes are left", len(s.Jobs), len(s.Objects), len(s.Changes))
+	}
+}

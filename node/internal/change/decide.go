@@ -1,0 +1,223 @@
+package change
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/scheduler"
+)
+
+const (
+	// stopAttempts is how often a job's master may fail to stop it. One failure may be that of a worker.
+	stopAttempts = 2
+	// startPatience is how long an outage may keep the new version from starting, and restartPatience the same for a rollback.
+	startPatience, restartPatience = time.Minute, time.Hour
+	// placePatience is how long slots stay reserved for a version that does not ask for them.
+	placePatience = time.Minute
+	// probation is how long a new version with rare checkpoints may run into its faults before it is asked for one.
+	probation = 10 * time.Second
+)
+
+// Job is what the leader sees of one version.
+type Job struct {
+	// Recorded is false for a version that has not been started, or that the cluster has forgotten.
+	Recorded bool
+	// Loaded says that this leader runs it, or is recovering it.
+	Loaded bool
+	// Ended says that its end is recorded. State may be terminal before that.
+	Ended  bool
+	State  scheduler.State
+	Reason string
+	// Checkpointed says that it has completed a checkpoint of its own, and may have committed output.
+	Checkpointed bool
+	// StoppedAt is the savepoint or checkpoint after which it has read no input; "" if there is none.
+	StoppedAt string
+	// Interval is that of its checkpoints; 0 for none.
+	Interval time.Duration
+	// Placed says that the slot pool has served or queued its request.
+	Placed bool
+}
+
+func (j Job) live() bool { return j.Recorded && !j.Ended }
+
+func (j Job) status() string { return strings.TrimSuffix(j.State.String()+": "+j.Reason, ": ") }
+
+// Failure describes the attempts at the latest action. It is zero unless they have failed.
+type Failure struct {
+	Op    Op
+	Cause string
+	// Refusals counts those that no outage explains. For is the time since the first attempt.
+	Refusals int
+	For      time.Duration
+}
+
+func (f Failure) outlasts(op Op, patience time.Duration) bool {
+	return f.Op == op && (f.Refusals > 0 || f.For >= patience)
+}
+
+// Observation is what the leader knows beside the record. A new leader begins with no Elapsed time and no Failure.
+type Observation struct {
+	Jobs map[flow.JobID]Job
+	Now  flow.Time
+	// Elapsed is how long this leader has seen the phase.
+	Elapsed time.Duration
+	Failure Failure
+}
+
+// Op is a kind of action. All may be repeated.
+type Op uint8
+
+// The actions. Those from Record on write Action.To, in one command with all their other changes of the metadata.
+const (
+	Wait       Op = iota
+	Stop          // stop Job with a savepoint
+	Cancel        // cancel Job
+	Checkpoint    // trigger a checkpoint of Job
+	Record        // nothing else
+	Start         // add the new version, if there is one
+	Restart       // add the version Job again, with the id As
+	Finish        // first delete the checkpoints that no table needs
+)
+
+// Action is the next thing to do for a change.
+type Action struct {
+	Op      Op
+	Job, As flow.JobID
+	To      metadata.Change
+	// Commits says that the new version becomes final, so the same command writes the catalog.
+	Commits bool
+}
+
+// Decide returns the next action for a change.
+func Decide(c metadata.Change, o Observation) Action {
+	switch c.Phase {
+	case metadata.PhaseStopping:
+		return stopping(c, o)
+	case metadata.PhaseVerifying:
+		return verifying(c, o)
+	case metadata.PhaseRollingBack:
+		return rollingBack(c, o)
+	case metadata.PhaseFinishing:
+		return finishing(c, o)
+	default:
+		return Action{}
+	}
+}
+
+// Cancelled returns the record of a change that is to be undone. It reports false if the new version is final.
+func Cancelled(c metadata.Change, reason string) (metadata.Change, bool) {
+	final := c.Reason == "" && c.Phase != metadata.PhaseStopping && c.Phase != metadata.PhaseVerifying
+	c.Reason = cmp.Or(c.Reason, reason)
+	return step(c, c.Phase), !final
+}
+
+func step(c metadata.Change, phase metadata.ChangePhase) metadata.Change {
+	c.Step, c.Phase = c.Step+1, phase
+	return c
+}
+
+func rollBack(c metadata.Change, reason string) Action {
+	c.Reason = cmp.Or(c.Reason, reason)
+	return Action{Op: Record, To: step(c, metadata.PhaseRollingBack)}
+}
+
+func end(c metadata.Change, o Observation, outcome metadata.ChangePhase, reason string) Action {
+	c.Reason, c.Ended = reason, o.Now
+	return Action{Op: Finish, To: step(c, outcome)}
+}
+
+// stopping goes on even if the change is cancelled, because a request to stop cannot be withdrawn.
+func stopping(c metadata.Change, o Observation) Action {
+	for _, old := range c.Old {
+		j := o.Jobs[old.Job]
+		switch {
+		case c.Kind == metadata.ChangeTables && j.live():
+			return Action{Op: Cancel, Job: old.Job}
+		case c.Kind == metadata.ChangeTables:
+		case j.live() && j.StoppedAt != "":
+			return Action{}
+		case j.live() && j.State < scheduler.Draining && o.Failure.Op == Stop && o.Failure.Refusals >= stopAttempts:
+			return end(c, o, metadata.PhaseRolledBack, o.Failure.Cause)
+		case j.live():
+			return Action{Op: Stop, Job: old.Job}
+		case j.StoppedAt == "" || j.State != scheduler.Stopped && j.State != scheduler.Finished:
+			c.From = j.StoppedAt
+			return end(c, o, metadata.PhaseFailed, fmt.Sprintf("job %s has ended before it could be stopped: it is %s", old.Job, j.status()))
+		default:
+			c.From = j.StoppedAt
+		}
+	}
+	switch {
+	case c.Reason != "" || o.Failure.outlasts(Start, startPatience):
+		return rollBack(c, o.Failure.Cause)
+	case c.Kind == metadata.ChangeTables:
+		return Action{Op: Start, To: step(c, metadata.PhaseFinishing), Commits: true}
+	}
+	return Action{Op: Start, To: step(c, metadata.PhaseVerifying)}
+}
+
+func verifying(c metadata.Change, o Observation) Action {
+	j, timeout := o.Jobs[c.Next], time.Duration(c.Timeout)*time.Millisecond
+	switch {
+	case j.Checkpointed || j.Ended && j.State == scheduler.Finished:
+		return keep(c, Action{Op: Record})
+	case c.Reason != "" || !j.live():
+		return rollBack(c, fmt.Sprintf("job %s is %s", c.Next, j.status()))
+	case o.Elapsed >= timeout:
+		return rollBack(c, fmt.Sprintf("job %s has no checkpoint after %v (--replace-timeout): it is %s", c.Next, timeout, j.status()))
+	case j.State == scheduler.Running && (j.Interval == 0 || o.Elapsed >= timeout/2 || j.Interval > timeout/2 && o.Elapsed >= probation):
+		return Action{Op: Checkpoint, Job: c.Next}
+	}
+	return Action{}
+}
+
+// keep completes an action that makes the new version of an upgrade final.
+func keep(c metadata.Change, a Action) Action {
+	if c.Reason != "" {
+		c.Warnings = append(slices.Clone(c.Warnings), "the new version stays, because it has completed a checkpoint, and the old one would "+
+			"repeat its output. It was about to be rolled back: "+c.Reason)
+	}
+	c.Reason = ""
+	a.To, a.Commits = step(c, metadata.PhaseFinishing), true
+	return a
+}
+
+func rollingBack(c metadata.Change, o Observation) Action {
+	next := o.Jobs[c.Next]
+	switch {
+	case next.live():
+		return Action{Op: Cancel, Job: c.Next}
+	case o.Failure.outlasts(Restart, restartPatience):
+		if next.Checkpointed {
+			c.From = "" // nobody may resume from there
+		}
+		return end(c, o, metadata.PhaseFailed, c.Reason+"; and the job cannot be restarted: "+o.Failure.Cause)
+	case next.Checkpointed && next.State == scheduler.Cancelled: // I2
+		return keep(c, Action{Op: Restart, Job: c.Next, As: c.Again})
+	case next.Checkpointed || next.State == scheduler.Finished:
+		return keep(c, Action{Op: Record})
+	}
+	for _, old := range c.Old {
+		if old.Restart != "" && !o.Jobs[old.Restart].Recorded {
+			return Action{Op: Restart, Job: old.Job, As: old.Restart, To: step(c, c.Phase)}
+		}
+	}
+	return Action{Op: Record, To: step(c, metadata.PhaseFinishing)}
+}
+
+func finishing(c metadata.Change, o Observation) Action {
+	unplaced := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Placed })
+	unloaded := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Loaded })
+	switch {
+	case unloaded, unplaced && c.Slots > 0 && o.Elapsed < placePatience:
+		return Action{}
+	case c.Reason != "":
+		return end(c, o, metadata.PhaseRolledBack, c.Reason)
+	}
+	return end(c, o, metadata.PhaseDone, "")
+}

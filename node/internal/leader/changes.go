@@ -1,0 +1,305 @@
+package leader
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/cluster/consensus"
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/longlock"
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/node/internal/change"
+	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/web"
+)
+
+// This file checks and records the changes that clients ask for. changes_run.go carries them out.
+
+// turnPatience is how long a request waits for another change of its job or its tables.
+const turnPatience = 10 * time.Second
+
+// ErrOldJobManager is wrapped by the refusal of a change during a rolling upgrade.
+var ErrOldJobManager = errors.New("a jobmanager runs an earlier release")
+
+// Changes replaces jobs by their next versions. Any goroutine may use it.
+type Changes struct {
+	*Dispatcher
+	// Tables is set before the node leads. It returns nil in a binary without SQL.
+	Tables func() TableChanger
+
+	admitting longlock.Mutex // is held from the last check of a new change until it is recorded
+
+	mu   sync.Mutex // guards runs, and their fields busy and waitsFor
+	runs map[string]*changeRun
+}
+
+// NewChanges returns the Changes of a node. None advances until its Service runs.
+func NewChanges(d *Dispatcher) *Changes {
+	return &Changes{Dispatcher: d, runs: map[string]*changeRun{}}
+}
+
+// ChangeRequest is a change whose user has the rights for it.
+type ChangeRequest struct {
+	// Change has its ID, Kind, Subject, User, Request, Timeout, the ids in Old, and the Claims beside its objects.
+	Change metadata.Change
+	Plan   ChangePlan
+	// Next is nil if no job takes the place of the old ones.
+	Next *Submission
+}
+
+// Begin checks a change and records it. It has touched no job if it fails. The error is a web.Conflict if the request was
+// planned for a job or a catalog that has changed since.
+func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
+	term := c.meta.Term()
+	if term == 0 {
+		return ErrNotLeading
+	}
+	if err := c.checkReleases(); err != nil {
+		return err
+	}
+	first := &metadata.PutChange{Change: c.newRecord(&r)}
+	c.awaitTurn(ctx, &first.Change)
+	if err := c.checkCurrent(first, &r.Plan); err != nil { // it spares planning an outdated request
+		return err
+	}
+	if r.Next != nil {
+		release, err := c.holdRestore(r.Next.Restore, first.Change.Next)
+		if err != nil {
+			return err
+		}
+		defer release()
+		if err := c.checkVersion(first, r.Next); err != nil {
+			return err
+		}
+	}
+	if err := c.checkWrites(ctx, &first.Change, &r.Plan); err != nil {
+		return err
+	}
+	defer c.root.Wake(changeService) // also if the outcome is unknown
+	return c.admit(term, first, &r.Plan)
+}
+
+// checkReleases refuses a change that would stop a jobmanager, which exits at a command that it does not know.
+func (c *Changes) checkReleases() error {
+	for _, m := range c.meta.peers.Members() {
+		if m.Roles.Has(cluster.JobManager) && !m.KnowsChanges {
+			return fmt.Errorf("%w: %s", ErrOldJobManager, m.Name)
+		}
+	}
+	return nil
+}
+
+// newRecord returns the first step of a change, and completes the request with the names of its new version.
+func (c *Changes) newRecord(r *ChangeRequest) metadata.Change {
+	x := r.Change
+	x.Step, x.Phase, x.Began = 1, metadata.PhaseStopping, c.Clock.Now()
+	for _, o := range r.Plan.Objects {
+		x.Claims = append(x.Claims, o.Key)
+	}
+	for i, old := range x.Old {
+		j, known := c.meta.Records.Job(old.Job)
+		if i == 0 {
+			x.Origin = cmp.Or(OptionsOf(j).Origin, old.Job)
+		}
+		if known && j.Ended == 0 {
+			x.Old[i].Restart = flow.JobID(web.JobID(j.Name, restartKey(&x, j.ID)))
+			x.Slots += c.slotsOf(j.ID)
+			x.Programs = append(append(x.Programs, j.Program), OptionsOf(j).Files...)
+		}
+	}
+	s := r.Next
+	if s == nil {
+		return x
+	}
+	s.Key, s.predecessor = x.ID, c.predecessorOf(&x, &r.Plan)
+	x.Next, _ = s.names()
+	x.Again = flow.JobID(web.JobID(s.Job.Name, restartKey(&x, x.Next)))
+	x.Origin, x.Programs = cmp.Or(x.Origin, x.Next), append(append(x.Programs, s.Program), s.Files...)
+	r.Plan.Next = versionOf(s)
+	return x
+}
+
+// restartKey is the key of the submission that starts a job of a change again.
+func restartKey(c *metadata.Change, job flow.JobID) string { return c.ID + "/" + string(job) }
+
+// slotsOf counts the slots that a job has. The JobManager publishes them only with each heartbeat.
+func (c *Changes) slotsOf(id flow.JobID) int {
+	spec, loaded := c.env.Jobs.Spec(id)
+	state := c.env.Jobs.Status(id).State
+	if loaded && !spec.Graph.Staged && (state == scheduler.Deploying || state == scheduler.Running) {
+		return len(scheduler.NewPlan(spec.Graph).Shares())
+	}
+	slots, _ := c.env.Jobs.SlotsOf(id)
+	return slots.Held
+}
+
+func (c *Changes) overlapping(x *metadata.Change) (metadata.Change, bool) {
+	for _, other := range c.meta.Records.OpenChanges() {
+		if other.ID != x.ID && other.Overlaps(x) {
+			return other, true
+		}
+	}
+	return metadata.Change{}, false
+}
+
+// awaitTurn waits some time until no other change has the jobs or the objects of x.
+func (c *Changes) awaitTurn(ctx context.Context, x *metadata.Change) {
+	ctx, cancel := context.WithTimeout(ctx, turnPatience)
+	defer cancel()
+	_ = c.Poll(ctx, func() (bool, error) { _, busy := c.overlapping(x); return !busy, nil }) // checkCurrent names the other change
+}
+
+// checkCurrent refuses a request that was planned for other jobs or objects than there are. It sets first.Expect.
+func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
+	other, busy := c.overlapping(&first.Change)
+	if busy {
+		return web.Conflictf("another change of %s is %s: wait for it, or see node changes", other.Subject, other.Phase)
+	}
+	if first.Change.Kind == metadata.ChangeUpgrade {
+		if _, err := c.meta.FindLive(string(first.Change.Old[0].Job)); err != nil {
+			return err
+		}
+	}
+	first.Expect = nil
+	for _, o := range p.Objects {
+		stored := c.meta.Records.Object(o.Key)
+		text, err := c.meta.unsealObject(o.Key, stored)
+		if err != nil {
+			return err
+		} else if metadata.Digest(text) != o.Digest {
+			return web.Conflictf("another session has just changed the %s; try again", objectName(o.Key))
+		}
+		first.Expect = append(first.Expect, metadata.Setting{Key: o.Key, Value: metadata.Digest(stored)})
+	}
+	return nil
+}
+
+// checkVersion makes the record of the new version, as far as that is possible while the old one runs. A job that is resumed
+// waits for nothing, so the first step adds it.
+func (c *Changes) checkVersion(first *metadata.PutChange, s *Submission) error {
+	c.live.followRecorded() // a new leader may not have looked yet
+	id, run := s.names()
+	j, _, err := c.loader.newJob(s, id, run)
+	if err != nil {
+		return err
+	}
+	x := &first.Change
+	x.Subject, x.Version = cmp.Or(x.Subject, registry.ShownName(j)), max(OptionsOf(j).Version, 1)
+	if x.Kind != metadata.ChangeResume {
+		return nil
+	}
+	first.Add, x.Phase, x.From, x.Warnings = &j, metadata.PhaseFinishing, j.Restore, s.predecessor.notes()
+	return c.sweeper.ClaimPrograms(j)
+}
+
+// checkWrites refuses a change whose objects the catalog, or one command, could not take.
+func (c *Changes) checkWrites(ctx context.Context, x *metadata.Change, p *ChangePlan) (err error) {
+	texts := p.texts()
+	if x.Kind == metadata.ChangeTables {
+		texts, err = c.Tables().PreviewTables(ctx, p, string(x.Next))
+	}
+	if err == nil {
+		_, err = c.sealedWrites(texts)
+	}
+	return err
+}
+
+// maxWrites, in bytes, leaves room for a job's record in the same command.
+const maxWrites = consensus.MaxCommand - 1<<20
+
+// sealedWrites returns new texts of objects as the metadata stores them.
+func (c *Changes) sealedWrites(texts map[string]string) (writes []metadata.Setting, _ error) {
+	size := 0
+	for _, key := range slices.Sorted(maps.Keys(texts)) {
+		sealed, err := c.meta.keys.Seal(texts[key])
+		if err != nil {
+			return nil, err
+		}
+		writes, size = append(writes, metadata.Setting{Key: key, Value: sealed}), size+len(key)+len(sealed)
+	}
+	if size > maxWrites {
+		return nil, fmt.Errorf("the definitions of the job's %d tables would have %d bytes, and the limit is %d: divide them among several "+
+			"jobs", len(writes), size, maxWrites)
+	}
+	return writes, c.meta.Records.CheckWrites(writes)
+}
+
+func (c *Changes) admit(term flow.Term, first *metadata.PutChange, p *ChangePlan) error {
+	text, err := json.Marshal(p)
+	if err == nil && first.Add == nil {
+		first.Change.Plan, err = c.meta.sealed(string(text))
+	}
+	if err != nil {
+		return err
+	}
+	c.admitting.Lock()
+	defer c.admitting.Unlock()
+	if err := c.checkCurrent(first, p); err != nil {
+		return err
+	}
+	if first.Change.Kind == metadata.ChangeTables {
+		if err := c.Tables().CheckTables(c.Ctx, p); err != nil {
+			return err
+		}
+	}
+	return c.put(term, first)
+}
+
+// put replicates a step.
+func (c *Changes) put(term flow.Term, step *metadata.PutChange) error {
+	x := &step.Change
+	x.Reason = secret.Scrub(x.Reason)
+	if x.Step > 1 {
+		x.Plan = ""
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, proposeTimeout)
+	defer cancel()
+	err := metadata.Do(ctx, c.meta.Adds, term, step)
+	switch {
+	case err == nil:
+		c.Log.Info("a change has advanced", "change", x.ID, "of", x.Subject, "phase", x.Phase, "reason", x.Reason)
+	case errors.As(err, new(*consensus.NotLeaderError)), errors.Is(err, metadata.ErrFenced), errors.Is(err, consensus.ErrClosed):
+		return ErrNotLeading
+	case errors.Is(err, consensus.ErrUncertain), ctx.Err() != nil:
+		return fmt.Errorf("change of %s: %w: %w", x.Subject, ErrUncertain, err)
+	}
+	return err
+}
+
+// CancelChange has the open change of a job undone, and returns its id. reason is shown to whoever waits for it.
+func (c *Changes) CancelChange(job flow.JobID, reason string) (string, error) {
+	for {
+		x, open := c.meta.Records.ChangeOf(job)
+		if !open {
+			return "", web.Conflictf("job %s is not being changed", job)
+		}
+		cancelled, possible := change.Cancelled(x, reason)
+		if !possible {
+			return "", web.Conflictf("the change of %s can no longer be cancelled: its new version is final", x.Subject)
+		}
+		err := c.put(c.meta.Term(), &metadata.PutChange{Change: cancelled})
+		if !errors.Is(err, metadata.ErrChanged) {
+			return x.ID, err
+		}
+	}
+}
+
+// Reservations is actors.Env.Reserved.
+func (m *Metadata) Reservations() (all []scheduler.Reservation) {
+	for _, c := range m.Records.OpenChanges() {
+		if c.Next != "" {
+			all = append(all, scheduler.Reservation{Jobs: c.Jobs(), Slots: c.Slots})
+		}
+	}
+	return all
+}

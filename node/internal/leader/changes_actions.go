@@ -1,0 +1,203 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/node/internal/change"
+	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/web"
+)
+
+// askPatience is how long an action waits for a job's master before the change is looked at again.
+const askPatience = 5 * time.Second
+
+func (r *changeRun) perform(a change.Action) (err error) {
+	if a.Op >= change.Record {
+		return r.advance(a)
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, askPatience)
+	defer cancel()
+	switch a.Op {
+	case change.Stop:
+		err = r.stop(ctx, a.Job)
+	case change.Cancel:
+		err = r.Cancel(ctx, string(a.Job))
+	default:
+		request := cluster.NewIncarnation()
+		_, err = r.Ask(ctx, a.Job, request, actors.SavepointJob{Job: a.Job, Request: request})
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+	return err
+}
+
+// stop asks a job to stop, and waits for the answer. A request may be lost, so it is repeated until it has one.
+func (r *changeRun) stop(ctx context.Context, id flow.JobID) error {
+	if r.stopRequest == "" {
+		r.stopRequest = cluster.NewIncarnation()
+	}
+	answer, answered := r.env.Jobs.Answer(id, r.stopRequest)
+	if !answered && r.env.Jobs.Status(id).State < scheduler.Stopping {
+		target, err := r.loader.storage.SavepointTarget("")
+		if err != nil {
+			return err
+		}
+		r.root.Ask(actors.StopJob{Job: id, Savepoint: target, Request: r.stopRequest})
+	}
+	err := r.Poll(ctx, func() (bool, error) {
+		answer, answered = r.env.Jobs.Answer(id, r.stopRequest)
+		return answered || r.env.Jobs.Status(id).State.Terminal(), nil
+	})
+	if err != nil || answer.Err == "" {
+		return err
+	}
+	r.stopRequest = ""
+	if answer.NoMaster { // the next master may find that the job has stopped
+		return web.Unavailablef("job %s: %s", id, answer.Err)
+	}
+	return errors.New(answer.Err)
+}
+
+// pendingStep is the command of an action, and the job that it adds.
+type pendingStep struct {
+	metadata.PutChange
+	spec actors.JobSpec
+}
+
+// advance records the next step of the change.
+func (r *changeRun) advance(a change.Action) (err error) {
+	s := &pendingStep{PutChange: metadata.PutChange{Change: a.To}}
+	switch a.Op {
+	case change.Start:
+		err = r.start(s)
+	case change.Restart:
+		err = r.restart(s, a.Job)
+	case change.Finish:
+		r.deleteUnused(&s.Change)
+	default:
+	}
+	if err == nil && a.Commits && s.Change.Kind == metadata.ChangeUpgrade {
+		err = r.commitObjects(s)
+	}
+	if err == nil {
+		err = r.put(r.term, &s.PutChange)
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.Add != nil:
+		return r.begin(s.spec)
+	case a.Op == change.Finish:
+		for _, digest := range slices.DeleteFunc(s.Change.Programs, func(digest string) bool { return digest == "" }) {
+			r.sweeper.FreeProgram(digest)
+		}
+	}
+	return nil
+}
+
+// start adds the new version to a step, and the entries of its tables.
+func (r *changeRun) start(s *pendingStep) error {
+	c := &s.Change
+	p, err := r.meta.planOf(c)
+	if err == nil && c.Kind == metadata.ChangeTables && p.Next != nil && !p.FromScratch && len(c.Old) > 0 {
+		c.From, err = r.lastCheckpoint(c.Old[0].Job)
+		if err == nil {
+			c.From, err = r.Tables().ResumePoint(r.Ctx, p, c.From)
+		}
+	}
+	if err == nil && p.Next != nil {
+		next := p.Next.submission(c.ID, c.From, r.predecessorOf(c, p))
+		next.refusesDrops = p.RefusesDrops
+		err = r.add(s, next)
+	}
+	if err != nil || c.Kind != metadata.ChangeTables {
+		return err
+	}
+	texts, unused, err := r.Tables().CommitTables(r.Ctx, p, string(c.Next), c.From)
+	if err == nil {
+		c.Unused = unused
+		s.Write, err = r.sealedWrites(texts)
+	}
+	return err
+}
+
+// restart adds a version that has ended to a step again, and the entries of its tables.
+func (r *changeRun) restart(s *pendingStep, id flow.JobID) error {
+	j, _ := r.meta.Records.Job(id) // the change keeps its record
+	v, err := r.meta.recordedVersion(j)
+	from := stoppedAt(j)
+	if err == nil && (from == "" || s.Change.Kind == metadata.ChangeTables) {
+		from, err = r.lastCheckpoint(id)
+	}
+	if err == nil {
+		err = r.add(s, v.submission(restartKey(&s.Change, id), from, &predecessor{Job: j, options: OptionsOf(j), restarted: true}))
+	}
+	if err != nil || s.Change.Kind != metadata.ChangeTables {
+		return err
+	}
+	texts, err := r.Tables().RevertTables(r.Ctx, s.Change.Claims, string(id), string(s.Add.ID))
+	if err == nil {
+		s.Write, err = r.sealedWrites(texts)
+	}
+	return err
+}
+
+func (r *changeRun) lastCheckpoint(id flow.JobID) (string, error) {
+	place, _, err := r.meta.LatestCheckpoint(r.loader.storage, string(id))
+	return place, err
+}
+
+func (r *changeRun) add(s *pendingStep, next *Submission) error {
+	r.live.followRecorded() // a new leader may not have looked yet
+	id, run := next.names()
+	j, spec, err := r.loader.newJob(next, id, run)
+	if err != nil {
+		return err
+	}
+	s.Add, s.spec = &j, spec
+	s.Change.Warnings = append(s.Change.Warnings, next.predecessor.notes()...)
+	return r.sweeper.ClaimPrograms(j)
+}
+
+// commitObjects adds the objects of an upgrade to a step. Its new version stays even if the catalog has become too full.
+func (r *changeRun) commitObjects(s *pendingStep) error {
+	p, err := r.meta.planOf(&s.Change)
+	if err == nil {
+		s.Write, err = r.sealedWrites(p.texts())
+	}
+	if err == nil || isOutage(err) {
+		return err
+	}
+	s.Write, s.Change.Warnings = nil, append(s.Change.Warnings, "the new version runs, but the catalog still has old tables: "+err.Error())
+	return nil
+}
+
+// deleteUnused deletes the checkpoints that no table needs any more. A failure only wastes their space.
+func (r *changeRun) deleteUnused(c *metadata.Change) {
+	if r.failure.Op == change.Finish && r.failure.Refusals > 0 { // it has panicked
+		return
+	}
+	failed := map[string]error{} // by job; nil once it is deleted
+	for _, u := range c.Unused {
+		err, tried := failed[u.Key]
+		if !tried || err != nil {
+			failed[u.Key] = r.Tables().DeleteTable(r.Ctx, u.Key, u.Value)
+		}
+	}
+	for _, job := range slices.Sorted(maps.Keys(failed)) {
+		if failed[job] != nil {
+			c.Warnings = append(c.Warnings, secret.Scrub(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, failed[job])))
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package sqlapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/node/internal/api"
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/sql/tablechange"
+	"github.com/weirstream/weir/web"
+)
+
+// This file connects package tablechange to the leader, which carries out the statements on materialized tables.
+
+var _ api.TableChanger = (*Cluster)(nil)
+
+// readChange decodes a statement's change, with the entries that it was planned for.
+func (a *Cluster) readChange(ctx context.Context, p *leader.ChangePlan) (c tablechange.Change, all tablechange.Entries, _ error) {
+	stored, err := a.Objects(ctx)
+	if err == nil {
+		err = json.Unmarshal([]byte(p.Tables), &c)
+	}
+	if err != nil {
+		return c, all, err
+	}
+	var objects []tablechange.Object
+	for _, o := range p.Objects {
+		if metadata.Digest(stored[o.Key]) != o.Digest {
+			return c, all, web.Conflictf("another session has just changed the table %s; try again", o.Name())
+		}
+		objects = append(objects, tablechange.Object{Key: o.Key, Stored: stored[o.Key], Draft: o.Text})
+	}
+	all, err = c.Decode(objects)
+	return c, all, err
+}
+
+// DescribeTables implements api.TableChanger.
+func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) error {
+	c, all, err := a.readChange(ctx, &r.Plan)
+	if err != nil {
+		return err
+	}
+	r.Change.Subject, r.Plan.FromScratch = c.Subject, c.FromScratch
+	jobs, err := a.Jobs(ctx)
+	for _, t := range c.Ends {
+		foreign := func(j web.Job) bool { return j.ID == t.Job && j.Ended == 0 && j.Name != session.TableJob(t).JobName() }
+		if slices.ContainsFunc(jobs, foreign) { // whoever may alter the catalog can write any id there
+			return fmt.Errorf("job %s, which the catalog names, does not refresh the materialized table %s", t.Job, t.Table)
+		}
+		r.Change.Old = append(r.Change.Old, metadata.Replaced{Job: flow.JobID(t.Job)})
+	}
+	for _, slot := range all.NewSlots() {
+		r.Change.Claims = append(r.Change.Claims, "slot\x00"+metadata.Digest(slot.Database+"\x00"+slot.Name))
+	}
+	return err
+}
+
+// CheckTables implements leader.TableChanger.
+func (a *Cluster) CheckTables(ctx context.Context, p *leader.ChangePlan) error {
+	_, all, err := a.readChange(ctx, p)
+	needed := all.NewSlots()
+	if err != nil || len(needed) == 0 {
+		return err
+	}
+	objects, err := a.Objects(ctx)
+	for key, text := range objects {
+		e := catalog.Continuous(key, text)
+		for _, slot := range needed {
+			if e != nil && slices.Contains(tablechange.SlotsOf(e), slot) {
+				return web.Conflictf("the job of another materialized table reads the replication slot %s: set another 'slot.name'", slot.Name)
+			}
+		}
+	}
+	return err
+}
+
+// PreviewTables implements leader.TableChanger.
+func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job string) (texts map[string]string, _ error) {
+	c, all, err := a.readChange(ctx, p)
+	if err == nil {
+		none := func(*catalog.Entry) (tablechange.Rows, error) { return tablechange.Rows{}, nil }
+		texts, _, err = c.Commit(all, tablechange.Outcome{Job: job, Rows: none})
+	}
+	return texts, err
+}
+
+// CommitTables implements leader.TableChanger.
+func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, from string) (
+	_ map[string]string, unused []metadata.Setting, _ error) {
+	c, all, err := a.readChange(ctx, p)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := a.markSuccessor(&c, job); err != nil {
+		a.Log.Warn("the store cannot list a job of materialized tables, so an earlier backup may not find it", "job", job, "error", err)
+	}
+	texts, jobs, err := c.Commit(all, tablechange.Outcome{Job: job, From: from, Rows: a.lastRows})
+	for _, t := range jobs {
+		unused = append(unused, metadata.Setting{Key: t.Job, Value: t.Table})
+	}
+	for key, text := range texts {
+		if err == nil && p.User != nil {
+			texts[key], err = a.Signed(security.WithUser(ctx, *p.User), web.ObjectChange{Key: key, Text: text})
+		}
+	}
+	return texts, unused, err
+}
+
+func (a *Cluster) lastRows(e *catalog.Entry) (tablechange.Rows, error) {
+	at, err := a.ownCheckpoint(e)
+	if errors.As(err, new(*web.Unavailable)) || errors.As(err, new(*web.NotLeader)) || a.Ctx.Err() != nil {
+		return tablechange.Rows{}, errors.Join(err, a.Ctx.Err())
+	}
+	return tablechange.Rows{Location: at.Location, Filling: at.Filling != "", Lost: err}, nil
+}
+
+// RevertTables implements leader.TableChanger.
+func (a *Cluster) RevertTables(ctx context.Context, keys []string, old, job string) (map[string]string, error) {
+	objects, err := a.Objects(ctx)
+	texts := map[string]string{}
+	for _, key := range keys {
+		e := keptEntry{key, objects[key], catalog.Continuous(key, objects[key])}
+		if e.table == nil || err != nil {
+			continue
+		}
+		m, changed := tablechange.Revert(e.table, old, job)
+		if changed {
+			e, err = a.rewritten(e, m)
+			texts[key] = e.text
+		}
+	}
+	return texts, err
+}

@@ -1,0 +1,105 @@
+package sqlapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/tablechange"
+)
+
+// A catalog from a backup may name a job that later statements have replaced. Its successors have advanced the replication
+// slots, so the tables can only resume from one of their checkpoints. The store lists them, as empty files:
+//
+//	dataflows/<dataflow>/<job>
+const dataflowsDir = "dataflows"
+
+// markedJobs lists the jobs of a dataflow that the store knows.
+func (a *Cluster) markedJobs(d *catalog.Dataflow) (dir string, jobs []string, _ error) {
+	dir = dataflowsDir + "/" + d.ID
+	if err := checkpoint.CheckName(dir); err != nil {
+		return "", nil, err
+	}
+	marks, err := a.Storage.Store.List(dir)
+	for _, f := range marks {
+		jobs = append(jobs, path.Base(f.Name))
+	}
+	return dir, jobs, err
+}
+
+// markSuccessor adds the next job of a dataflow to the store's list, and removes those without checkpoints.
+func (a *Cluster) markSuccessor(c *tablechange.Change, job string) error {
+	if c.Next == nil || len(c.Was.Members) == 0 {
+		return nil
+	}
+	store := a.Storage.Store
+	dir, marked, err := a.markedJobs(c.Next)
+	if err == nil && job != "" && !slices.Contains(marked, job) {
+		err = store.CreateIfAbsent(path.Join(dir, job), nil)
+	}
+	for _, other := range marked {
+		ids, unknown := checkpoint.Latest(store, other)
+		if len(c.Next.Members) == 0 || unknown == nil && len(ids) == 0 && other != job {
+			err = errors.Join(err, store.Delete(path.Join(dir, other)))
+		}
+	}
+	return err
+}
+
+// ResumePoint implements leader.TableChanger.
+func (a *Cluster) ResumePoint(ctx context.Context, p *leader.ChangePlan, own string) (string, error) {
+	var c tablechange.Change
+	err := json.Unmarshal([]byte(p.Tables), &c)
+	if err != nil || c.Was == nil || own == "" {
+		return own, err
+	}
+	_, jobs, err := a.markedJobs(c.Was)
+	jobs = slices.DeleteFunc(jobs, func(job string) bool { return slices.Contains(c.Was.Jobs, job) })
+	if err != nil || len(jobs) == 0 {
+		return own, err
+	}
+	known, err := checkpoint.LoadAt(a.Storage.Store, own)
+	if err != nil {
+		return "", err
+	}
+	place, newest := own, known
+	for _, job := range jobs {
+		at, state, err := a.LatestCheckpoint(job)
+		if err != nil || state != "" { // its checkpoints have been deleted, or it is not from after the backup
+			continue
+		}
+		m, err := checkpoint.LoadAt(a.Storage.Store, at)
+		if err == nil && m.ID > newest.ID && m.Completed > newest.Completed && continues(m, known, c.Was) { // else own is still right
+			place, newest = at, m
+		}
+	}
+	if newest != known && p.User != nil {
+		err = a.Access.AuthorizeRestore(security.WithUser(ctx, *p.User), newest)
+	}
+	return place, err
+}
+
+// continues reports whether a later checkpoint has all state of an earlier one, and the tables of d with the same queries. A new
+// query gives the operator with a table's rows another UID.
+func continues(later, earlier *checkpoint.Manifest, d *catalog.Dataflow) bool {
+	storesMember := func(uid string) bool {
+		return slices.ContainsFunc(d.Members, func(m catalog.Member) bool { return strings.HasSuffix(uid, matview.StoreUID(m.Name)) })
+	}
+	return len(onlyIn(earlier, later)) == 0 && !slices.ContainsFunc(onlyIn(later, earlier), storesMember)
+}
+
+// onlyIn lists the UIDs that m has, and other has not.
+func onlyIn(m, other *checkpoint.Manifest) (uids []string) {
+	for _, v := range m.Vertices {
+		uids = append(uids, v.UIDs...)
+	}
+	return slices.DeleteFunc(uids, func(uid string) bool { return other.Operator(uid) != nil })
+}

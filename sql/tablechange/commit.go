@@ -1,0 +1,191 @@
+package tablechange
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/sql/catalog"
+)
+
+// Rows describes a stored table by the last checkpoint of its job, which has ended.
+type Rows struct {
+	// Location is that of the checkpoint; "" if there is none.
+	Location string
+	// Filling says that the table is incomplete in it, and Lost why it cannot be read at all.
+	Filling bool
+	Lost    error
+}
+
+// Outcome is what has become of the jobs of a Change.
+type Outcome struct {
+	// Job is the id of the new one, and From its checkpoint. Either may be "".
+	Job, From string
+	// Rows fails if it cannot tell now.
+	Rows func(stored *catalog.Entry) (Rows, error)
+}
+
+// commit is the state of Change.Commit.
+type commit struct {
+	*Change
+	Outcome
+	stored map[string]*catalog.Entry
+	tables map[string]*catalog.Materialized // as they will be
+	flow   catalog.Dataflow                 // likewise
+	err    error
+}
+
+// Commit returns the next texts of the entries by their keys, with "" for a dropped table. unused are the jobs whose checkpoints
+// no table needs then, each with every table that it may have kept.
+func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused []Job, _ error) {
+	x := &commit{Change: c, Outcome: o, stored: all.Stored, tables: map[string]*catalog.Materialized{}}
+	for name, e := range all.Drafts {
+		x.tables[name] = new(*e.Materialized)
+	}
+	if c.Next == nil {
+		x.ownJob()
+	} else {
+		x.sharedJob()
+	}
+	texts, held := map[string]string{}, map[string]bool{}
+	for name, m := range x.tables {
+		texts[all.Drafts[name].Key()] = all.Drafts[name].With(*m).Text
+		for _, job := range m.Held() {
+			held[job] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(all.Stored)) {
+		e := all.Stored[name]
+		if x.tables[name] == nil {
+			texts[e.Key()] = ""
+		}
+		for _, job := range e.Materialized.Held() {
+			if !held[job] {
+				unused = append(unused, Job{name, job})
+			}
+		}
+	}
+	return texts, unused, x.err
+}
+
+func (x *commit) ownJob() {
+	for name, m := range x.tables {
+		if x.FromScratch && x.stored[name] != nil {
+			m.Previous = x.lastRows(name)
+		}
+		m.Jobs = append(holding(m.Jobs, x.From), x.Job)
+	}
+}
+
+func (x *commit) sharedJob() {
+	x.flow = *x.Next
+	x.flow.Members, x.flow.Generation = slices.Clone(x.flow.Members), x.Was.Generation+1
+	attached := x.flow.Attached()
+	if len(attached) == 0 {
+		x.flow.Jobs = nil
+	} else if x.Job != "" {
+		x.flow.Jobs, x.flow.Head = append(holding(x.Was.Jobs, x.From), x.Job), attached[0].Name
+	}
+	x.keepRows()
+	for i := range x.flow.Members { // each follows those that it reads
+		member := &x.flow.Members[i]
+		m, was := x.tables[member.Name], x.Was.Member(member.Name)
+		m.Dataflow = &x.flow
+		if !member.Detached || len(m.Jobs) == 0 {
+			m.Jobs = x.jobsOf(m)
+		}
+		switch {
+		case !member.Detached:
+			m.Failure = ""
+			if x.Captures && x.From != "" && was != nil && was.Scope == member.Scope {
+				member.Filled = !x.isFilling(member.Name)
+			}
+		case was != nil && !was.Detached:
+			x.detach(member, m)
+		}
+	}
+}
+
+// detach makes a member that leaves the job name the one with its checkpoint. The stopped job may have completed none, and its
+// record, which says where it has started, is not kept for ever. It also notes whether the member is incomplete: that depends
+// on its inputs, which may change from now on.
+func (x *commit) detach(member *catalog.Member, m *catalog.Materialized) {
+	member.Partial = x.isFilling(member.Name)
+	jobs := holding(m.Jobs, x.From)
+	if len(jobs) > 0 {
+		m.Jobs = jobs
+	}
+}
+
+// jobsOf is Materialized.Jobs for a member. One that is detached from its creation on gets those of its input.
+func (x *commit) jobsOf(m *catalog.Materialized) []string {
+	for _, in := range m.Inputs {
+		if len(x.flow.Jobs) == 0 && in.Capture == "" && x.tables[in.From] != nil {
+			return x.tables[in.From].Jobs
+		}
+	}
+	return x.flow.Jobs
+}
+
+// keepRows gives the members that are filled again their previous rows. If those are from the stopped job, the other members
+// are read from the same checkpoint, so that a query of several still sees one cut.
+func (x *commit) keepRows() {
+	var others []string
+	x.flow.Frozen = false
+	for _, m := range x.flow.Attached() {
+		old, was := x.stored[m.Name], x.Was.Member(m.Name)
+		if old == nil {
+			continue
+		}
+		p := old.Materialized.Previous
+		if was == nil || was.RowsScope() != m.RowsScope() {
+			p = x.lastRows(m.Name)
+			if p != nil {
+				p.Apart = p.Apart || was == nil || was.Detached
+			}
+		} else if p == nil {
+			others = append(others, m.Name)
+		}
+		if x.Was.Frozen && old.Materialized.Previous == nil && was != nil && !was.Detached {
+			p = nil // it is newer than the checkpoint that is served, and no query has seen it
+		}
+		x.tables[m.Name].Previous = p
+		x.flow.Frozen = x.flow.Frozen || p != nil && !p.Apart
+	}
+	if x.flow.Frozen && !x.Was.Frozen {
+		for _, name := range others {
+			x.tables[name].Previous = x.lastRows(name)
+		}
+	}
+}
+
+// lastRows returns the rows that queries get of a stored table; nil if it has no complete ones.
+func (x *commit) lastRows(name string) *catalog.Previous {
+	e := x.stored[name]
+	if e.Materialized.External {
+		return nil
+	}
+	rows, previous := x.rows(name), e.Materialized.Previous
+	switch {
+	case rows.Lost != nil: // previous rows that are lost would keep the leader from switching
+		return nil
+	case previous != nil:
+		return new(*previous)
+	case rows.Location == "" || rows.Filling: // queries then wait for the new rows
+		return nil
+	}
+	return e.RowsAt(rows.Location)
+}
+
+func (x *commit) isFilling(name string) bool {
+	rows := x.rows(name)
+	x.err = cmp.Or(x.err, rows.Lost)
+	return rows.Filling
+}
+
+// rows also asks after an error, because the damage of each table is believed only when it has lasted.
+func (x *commit) rows(name string) Rows {
+	rows, err := x.Rows(x.stored[name])
+	x.err = cmp.Or(x.err, err)
+	return rows
+}

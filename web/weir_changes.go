@@ -1,0 +1,252 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/security"
+)
+
+func init() {
+	declare(
+		route{
+			method: post, path: "/weir/v1/changes", leader: true, answer: postChange, needs: changePermission, in: ChangeRequest{},
+			status: http.StatusAccepted, out: Change{},
+			doc: "Replace a job by its next version. The leader completes or undoes the change without the client. It also takes the " +
+				"rights to control the job, to read its state, and to alter the objects. 404 while a jobmanager has an earlier release.",
+		},
+		route{
+			method: get, path: "/weir/v1/changes", leader: true, answer: getChanges, out: ChangeList{},
+			doc: "The changes that are in progress, and the last 200 that have ended, the newest first.",
+		},
+		route{
+			method: get, path: "/weir/v1/changes/{change}", leader: true, answer: getChange, out: Change{}, doc: "One change.",
+			query: []param{{name: "after", kind: "integer", doc: "Waits a few seconds for a later step than this one."}},
+		},
+		route{
+			method: del, path: "/weir/v1/jobs/{jobid}/change", leader: true, answer: deleteChange, needs: onJob(security.Control),
+			status: http.StatusAccepted, out: Change{}, doc: "Cancel the change of a job that is in progress, so that its old version resumes.",
+		},
+	)
+}
+
+// Changer is a Cluster whose leader replaces jobs by their next versions. Leader only.
+type Changer interface {
+	// BeginChange checks and records a change. Conflict if its job or its objects are no longer those that it was planned for.
+	BeginChange(ctx context.Context, r ChangeRequest) (Change, error)
+	// Changes lists them, the newest first.
+	Changes(ctx context.Context) ([]Change, error)
+	// Change returns one. It waits some time for a Step above after.
+	Change(ctx context.Context, id string, after int) (Change, error)
+	// CancelChange has the change of a job undone.
+	CancelChange(ctx context.Context, job string) (Change, error)
+}
+
+var optionalChanger = declareOptional[Changer]("this node cannot change jobs")
+
+// ChangeRequest is the body of POST /weir/v1/changes.
+type ChangeRequest struct {
+	// Key, 32 hex digits of the client's own, becomes the id of the change. It makes the request safe to repeat.
+	Key string `json:"key" schema:"hexID"`
+	// Job is upgraded if it runs. One that has ended is resumed from the savepoint that Next names.
+	Job string `json:"job,omitempty"`
+	// Tables takes the place of Job in a statement on materialized tables. Only Weir's SQL sessions write it.
+	Tables string `json:"tables,omitempty"`
+	// Next is the new version. Only a statement on tables may have none.
+	Next *Submission `json:"next,omitempty"`
+	// Rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
+	Rescales bool `json:"rescales,omitempty"`
+	// RefusesDrops rolls an upgrade back if it would drop fields of the state.
+	RefusesDrops bool `json:"refuses-drops,omitempty"`
+	// Timeout is how long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
+	Timeout int64 `json:"timeout,omitempty"`
+	// Objects of the catalog change when the new version becomes final.
+	Objects []ChangedObject `json:"objects,omitempty"`
+}
+
+// ChangedObject is an object of the catalog in a ChangeRequest.
+type ChangedObject struct {
+	Key string `json:"key"`
+	// Digest is the SHA-256 of the text that it must still have, in hex; "" for none.
+	Digest string `json:"digest"`
+	// Text is its next definition; "" drops it.
+	Text string `json:"text"`
+}
+
+// Name is that of the object, with dots.
+func (o ChangedObject) Name() string {
+	_, name := objectName(o.Key)
+	return name
+}
+
+// Change is the replacement of a job by its next version.
+type Change struct {
+	ID string `json:"id" schema:"hexID"`
+	// Step grows as it advances.
+	Step  int    `json:"step"`
+	Kind  string `json:"kind" enum:"upgrade,tables,resume"`
+	Phase string `json:"phase" enum:"stopping,verifying,rolling-back,finishing,done,rolled-back,failed"`
+	// Subject is the name of the job or the table.
+	Subject string `json:"subject"`
+	User    string `json:"user,omitempty"`
+	// Origin is the id of the job's first version, and Version the number of the new one.
+	Origin  string `json:"origin,omitempty"`
+	Version int    `json:"version,omitempty"`
+	// Old is the job that it replaces, and Job the last one that it has started: the old version again after a rollback.
+	Old string `json:"old,omitempty"`
+	Job string `json:"job,omitempty"`
+	// From is the savepoint or checkpoint between the versions.
+	From string `json:"from,omitempty"`
+	// Reason says why it is undone or has failed, and WaitsFor which error holds it up.
+	Reason   string `json:"reason,omitempty"`
+	WaitsFor string `json:"waits-for,omitempty"`
+	// Warnings are about the change. JobWarnings are those of Submitted, and are not in lists.
+	Warnings    []string  `json:"warnings,omitempty"`
+	JobWarnings []string  `json:"job-warnings,omitempty"`
+	Began       flow.Time `json:"began"`
+	Ended       flow.Time `json:"ended,omitempty"`
+}
+
+// The phases of a Change that has ended. After ChangeFailed, no version runs.
+const ChangeDone, ChangeRolledBack, ChangeFailed = "done", "rolled-back", "failed"
+
+// ChangeList is the answer to GET /weir/v1/changes.
+type ChangeList struct {
+	Changes []Change `json:"changes"`
+}
+
+// ResumeStatement returns the statement that resumes the job of materialized tables with a name; "" for another job.
+func ResumeStatement(name string) string {
+	table, ofTables := strings.CutPrefix(name, TableJobPrefix)
+	if !ofTables {
+		return ""
+	}
+	return "ALTER MATERIALIZED TABLE `" + strings.ReplaceAll(table, ".", "`.`") + "` RESUME"
+}
+
+// RefuseTableJob returns an error for a job of materialized tables. They would not follow a version that no statement has started.
+func RefuseTableJob(id, name string, ended bool) error {
+	switch {
+	case ResumeStatement(name) == "":
+		return nil
+	case ended:
+		return Invalidf("job %s has refreshed materialized tables: resume them with the statement %s", id, ResumeStatement(name))
+	}
+	return Invalidf("job %s refreshes materialized tables: change one with the statement CREATE OR ALTER MATERIALIZED TABLE", id)
+}
+
+// String says what a restore does to the state.
+func (c ChangedState) String() string {
+	return fmt.Sprintf("%s, %s: %s", c.Operator, c.Name, strings.Join(c.Changes, "; "))
+}
+
+// Drops has a line for each state that loses data. p may be nil.
+func (p *RestorePreview) Drops() (lines []string) {
+	if p == nil {
+		return nil
+	}
+	for _, c := range p.Changed {
+		if len(c.Dropped) > 0 {
+			lines = append(lines, c.String())
+		}
+	}
+	return lines
+}
+
+// RefuseDrops returns an error if the restore would discard fields of the state. p may be nil.
+func (p *RestorePreview) RefuseDrops() error {
+	if len(p.Drops()) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the new version would drop state:\n  %s\nkeep a renamed field with a tag that has its old name (`weir:\"OldName\"`), "+
+		"or drop the values with --allow-non-restored-state", strings.Join(p.Drops(), "\n  "))
+}
+
+// changePermission is to submit the new version, or without one to alter the first object. The Changer checks the others.
+func changePermission(r *request) security.Permission {
+	var c ChangeRequest
+	_ = json.Unmarshal(r.body, &c) // the handler refuses a malformed body
+	if c.Next == nil && len(c.Objects) > 0 {
+		return security.Permission{Action: security.Alter, Kind: security.Table, Name: c.Objects[0].Name()}
+	}
+	s := cmp.Or(c.Next, &Submission{})
+	return security.Permission{Action: security.Submit, Kind: security.Program, Name: cmp.Or(s.Executable, s.Program)}
+}
+
+func postChange(r *request) (reply, error) {
+	changer, err := optionalChanger.require(r)
+	if err != nil {
+		return reply{}, err
+	}
+	var c ChangeRequest
+	err = r.decode(&c, true)
+	switch {
+	case err != nil:
+	case !isHexID(c.Key):
+		err = Invalidf("key %.64q: it must be %d lower-case hex digits", c.Key, hexDigits)
+	case (c.Job == "") == (c.Tables == ""), c.Job != "" && c.Next == nil:
+		err = Invalidf("a change needs a job and its next version")
+	case c.Timeout < 0:
+		err = Invalidf("timeout %d: it must not be negative", c.Timeout)
+	case c.Next != nil:
+		err = r.checkSubmission(*c.Next)
+	}
+	if err != nil {
+		return reply{}, err
+	}
+	begun, err := changer.BeginChange(r.Context(), c)
+	if err != nil {
+		return reply{}, err
+	}
+	return accepted(begun)
+}
+
+func getChanges(r *request) (reply, error) {
+	changer, err := optionalChanger.require(r)
+	if err != nil {
+		return reply{}, err
+	}
+	all, err := changer.Changes(r.Context())
+	if err != nil {
+		return reply{}, err
+	}
+	return ok(ChangeList{append([]Change{}, all...)})
+}
+
+func getChange(r *request) (reply, error) {
+	changer, err := optionalChanger.require(r)
+	if err != nil {
+		return reply{}, err
+	}
+	after, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("after"), "0"))
+	if err != nil {
+		return reply{}, Invalidf("after: it must be the number of a step")
+	}
+	c, err := changer.Change(r.Context(), r.PathValue("change"), after)
+	if err != nil {
+		return reply{}, err
+	}
+	return ok(c)
+}
+
+func deleteChange(r *request) (reply, error) {
+	changer, err := optionalChanger.require(r)
+	if err != nil {
+		return reply{}, err
+	}
+	id, err := r.jobID()
+	if err != nil {
+		return reply{}, err
+	}
+	c, err := changer.CancelChange(r.Context(), id)
+	if err != nil {
+		return reply{}, err
+	}
+	return accepted(c)
+}
