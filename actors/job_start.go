@@ -154,6 +154,9 @@ func (j *job) searched(record jobRecord, found history, err error) {
 	}
 }
 
+// EndedBefore begins the reason of a job whose record was older than its end.
+const EndedBefore = "the job had ended as "
+
 // endAsBefore ends a job whose record is from before its end. Another job may have continued its output since.
 func (j *job) endAsBefore(ended string) {
 	state := scheduler.Failed
@@ -162,8 +165,8 @@ func (j *job) endAsBefore(ended string) {
 			state = s
 		}
 	}
-	why := fmt.Sprintf("the job had ended as %s after this metadata was copied, so it is not resumed: if no other job has taken its "+
-		"place, submit it again with --from-savepoint %s", ended, j.dir)
+	why := fmt.Sprintf("%s%s after this metadata was copied, so it is not resumed: if no other job has taken its "+
+		"place, submit it again with --from-savepoint %s", EndedBefore, ended, j.dir)
 	j.env.Log.Warn("the metadata is older than the end of a job", "job", j.id, "cause", why)
 	j.endUnstarted(state, why)
 }

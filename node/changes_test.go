@@ -117,8 +117,8 @@ func (r *changeRig) settled() (j metadata.Job, c metadata.Change) {
 		if len(records.OpenChanges()) > 0 {
 			return false
 		}
-		for _, c = range records.Changes() {
-			r.t.Log(c.Kind, c.Phase, c.Reason)
+		for _, later := range records.Changes() {
+			c = later
 		}
 		live := records.JobsIf(func(j *metadata.Job) bool { return j.Ended == 0 })
 		if len(live) != 1 {

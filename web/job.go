@@ -27,6 +27,8 @@ type Job struct {
 	// Origin is the id of the job's first version, and Version the number of this one. The first has neither.
 	Origin  string `json:"origin,omitempty"`
 	Version int    `json:"version,omitempty"`
+	// Change is the id of the change in progress that ends or has started this version.
+	Change string `json:"change,omitempty"`
 	// Reason says why the job waits, restarts or has failed; "" otherwise.
 	Reason string `json:"reason,omitempty"`
 	// Lost marks a job that has failed only because the metadata lost its record. It can be resumed from its checkpoints.

@@ -236,6 +236,24 @@ func (s *state) closeChange(c *Change) {
 	}
 }
 
+// Outdated is the Reason of a change that a later history has continued. Doing so again would repeat that one's output.
+func (c *Change) Outdated() string {
+	return fmt.Sprintf("the metadata is from a copy that was taken during this change, which may have gone on since: if no version runs, "+
+		"resume the job from the newest checkpoint that node checkpoints lists for it, which may be of one of the jobs %v", c.Jobs())
+}
+
+// abandonChanges ends the open changes in a shallow copy of a state, and leaves the original as it is.
+func (s *state) abandonChanges() {
+	s.Jobs, s.Changes = slices.Clone(s.Jobs), slices.Clone(s.Changes)
+	for i, c := range s.Changes {
+		s.Changes[i] = new(c.clone())
+	}
+	for _, c := range s.openChanges() {
+		c.Step, c.Phase, c.Reason, c.From, c.Ended = c.Step+1, PhaseFailed, c.Outdated(), "", max(c.Began, 1)
+		s.closeChange(c)
+	}
+}
+
 // Change is one change. The copy is the caller's.
 func (s *Store) Change(id string) (Change, bool) {
 	s.mu.Lock()
@@ -263,9 +281,11 @@ func (s *Store) OpenChanges() []Change {
 
 // ChangeOf finds the open change that a job is a part of.
 func (s *Store) ChangeOf(job flow.JobID) (Change, bool) {
-	for _, c := range s.OpenChanges() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.state.openChanges() {
 		if slices.Contains(c.Jobs(), job) {
-			return c, true
+			return c.clone(), true
 		}
 	}
 	return Change{}, false

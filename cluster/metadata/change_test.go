@@ -46,3 +46,15 @@ func TestAChangeHoldsItsObjectsAndJobs(t *testing.T) {
 		t.Errorf("%d jobs, %d objects and %d changes are left", len(s.Jobs), len(s.Objects), len(s.Changes))
 	}
 }
+
+// The cluster of a backup has gone on with the change, so the same steps would start a version from an old savepoint.
+func TestARestoredClusterContinuesNoChange(t *testing.T) {
+	old, restored := NewStore(), NewStore()
+	begun := old.state.do(1, &PutChange{Change: Change{ID: "c", Step: 1, Next: "next", Claims: []string{"a"}}})
+	snapshot, err := old.SnapshotFor("other")
+	err = errors.Join(begun, err, restored.Restore(snapshot), restored.state.do(1, &PutObject{Key: "a", Text: "free"}))
+	c, _ := restored.Change("c")
+	if err != nil || c.Phase != PhaseFailed || !strings.Contains(c.Reason, "[next]") || len(old.OpenChanges()) != 1 {
+		t.Errorf("%+v: %v", c, err)
+	}
+}

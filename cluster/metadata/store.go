@@ -69,12 +69,13 @@ func (s *Store) Snapshot() ([]byte, error) {
 	return snapshots.Append([]byte{s.state.format()}, &s.state)
 }
 
-// SnapshotFor is like Snapshot, for a new cluster that takes over this state.
+// SnapshotFor is like Snapshot, for a new cluster that takes over this state. It does not continue open changes.
 func (s *Store) SnapshotFor(clusterID string) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.state
 	st.ClusterID = clusterID
+	st.abandonChanges()
 	return snapshots.Append([]byte{st.format()}, &st)
 }
 

@@ -122,5 +122,8 @@ func (s *session) resumeAs(j web.Job, sub web.Submission, parallelism int) (id s
 	} else if err == nil {
 		c, err = s.watchChange(c)
 	}
+	if err == nil && c.Phase != web.ChangeDone {
+		err = errors.New(c.Reason)
+	}
 	return c.Job, err
 }

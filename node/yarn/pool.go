@@ -168,7 +168,8 @@ type ending struct {
 
 // outcome returns the final status, or 0 while the application goes on. The job that started last decides.
 func (e *ending) outcome(now time.Time, jobs []web.Job) (final int64, diagnostics string) {
-	if e.active.IsZero() || len(jobs) != e.jobs || slices.ContainsFunc(jobs, func(j web.Job) bool { return !j.State.Terminal() }) {
+	unfinished := func(j web.Job) bool { return !j.State.Terminal() || j.Change != "" }
+	if e.active.IsZero() || len(jobs) != e.jobs || slices.ContainsFunc(jobs, unfinished) {
 		e.jobs, e.active = len(jobs), now
 	}
 	if len(jobs) == 0 && now.Sub(e.active) > firstJobTimeout {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 )
@@ -71,7 +72,8 @@ func (s *Session) keepingState(ctx context.Context, engine Materializer, old, e 
 		next.Table, m.Freshness, m.Selected, m.Options = e.Table, e.Materialized.Freshness, e.Materialized.Selected, e.Materialized.Options
 		return next.With(m)
 	}
-	if changed(old).Text == old.With(*old.Materialized).Text && !s.changesParallelism(old.Materialized.Settings) {
+	rescales := s.rescalesNow(ctx, engine, old)
+	if changed(old).Text == old.With(*old.Materialized).Text && !rescales {
 		return "is unchanged", nil
 	}
 	return "is changed, and keeps its rows", s.changeStorage(ctx, engine, old, func(stored *catalog.Entry) (*catalog.Entry, error) {
@@ -80,6 +82,19 @@ func (s *Session) keepingState(ctx context.Context, engine Materializer, old, e 
 		}
 		return changed(stored), nil
 	})
+}
+
+// rescalesNow reports whether the statement gives the job of a table another parallelism. It warns if that does not run.
+func (s *Session) rescalesNow(ctx context.Context, engine Materializer, e *catalog.Entry) bool {
+	if !s.changesParallelism(e.Materialized.Settings) {
+		return false
+	}
+	status, _ := engine.TableStatus(ctx, e.Name(), e.Materialized.ID) // a table that cannot be read is not being refreshed
+	if !status.Running && !status.Replacing {
+		s.warn(IgnoredText("setting", "no job of the table runs: set it for RESUME", []string{jobconfig.Parallelism}))
+		s.rescales = false
+	}
+	return s.rescales
 }
 
 // changeStorage replaces the entry of a table by one with the same rows, and restarts its job from the last checkpoint.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/catalog"
 )
@@ -84,7 +85,7 @@ func (x *commit) sharedJob() {
 	if len(attached) == 0 {
 		x.flow.Jobs = nil
 	} else if x.Job != "" {
-		x.flow.Jobs, x.flow.Head = append(holding(x.Was.Jobs, x.From), x.Job), attached[0].Name
+		x.flow.Jobs, x.flow.Head = append(holding(x.ancestors(), x.From), x.Job), attached[0].Name
 	}
 	x.keepRows()
 	for i := range x.flow.Members { // each follows those that it reads
@@ -104,6 +105,15 @@ func (x *commit) sharedJob() {
 			x.detach(member, m)
 		}
 	}
+}
+
+// ancestors are the jobs that may have the checkpoint of the new one. After a restore, the catalog may not have named it.
+func (x *commit) ancestors() []string {
+	job, rest, _ := strings.Cut(x.From, "/")
+	if strings.HasPrefix(rest, "chk-") && !slices.Contains(x.Was.Jobs, job) {
+		return []string{job}
+	}
+	return x.Was.Jobs
 }
 
 // detach makes a member that leaves the job name the one with its checkpoint. The stopped job may have completed none, and its

@@ -72,6 +72,8 @@ func (a *jobs) job(j metadata.Job) web.Job {
 		Parallelism: j.Parallelism, MaxParallelism: j.MaxParallelism, Attempt: int64(j.Attempt), Restarts: j.Restarts, Fingerprint: j.Fingerprint,
 		Owner: o.Owner, Author: o.Author, Origin: string(o.Origin), Version: o.Version,
 	}
+	change, _ := a.meta.Records.ChangeOf(j.ID)
+	w.Change = change.ID
 	if f := o.Fallback; f.Time != 0 {
 		w.Fallback = &web.Fallback{Time: f.Time, Cause: f.Cause}
 	}

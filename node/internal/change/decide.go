@@ -15,6 +15,8 @@ import (
 const (
 	// stopAttempts is how often a job's master may fail to stop it. One failure may be that of a worker.
 	stopAttempts = 2
+	// restartAttempts is how often the last version that could run may be refused.
+	restartAttempts = 20
 	// startPatience is how long an outage may keep the new version from starting, and restartPatience the same for a rollback.
 	startPatience, restartPatience = time.Minute, time.Hour
 	// placePatience is how long slots stay reserved for a version that does not ask for them.
@@ -33,6 +35,8 @@ type Job struct {
 	Ended  bool
 	State  scheduler.State
 	Reason string
+	// Outdated says that it had ended in a history which the metadata lacks.
+	Outdated bool
 	// Checkpointed says that it has completed a checkpoint of its own, and may have committed output.
 	Checkpointed bool
 	// StoppedAt is the savepoint or checkpoint after which it has read no input; "" if there is none.
@@ -56,8 +60,8 @@ type Failure struct {
 	For      time.Duration
 }
 
-func (f Failure) outlasts(op Op, patience time.Duration) bool {
-	return f.Op == op && (f.Refusals > 0 || f.For >= patience)
+func (f Failure) outlasts(op Op, attempts int, patience time.Duration) bool {
+	return f.Op == op && (f.Refusals >= attempts || f.For >= patience)
 }
 
 // Observation is what the leader knows beside the record. A new leader begins with no Elapsed time and no Failure.
@@ -95,6 +99,10 @@ type Action struct {
 
 // Decide returns the next action for a change.
 func Decide(c metadata.Change, o Observation) Action {
+	if c.Ended == 0 && isOutdated(c, o) {
+		c.From, c.Unused = "", nil
+		return end(c, o, metadata.PhaseFailed, c.Outdated())
+	}
 	switch c.Phase {
 	case metadata.PhaseStopping:
 		return stopping(c, o)
@@ -107,6 +115,13 @@ func Decide(c metadata.Change, o Observation) Action {
 	default:
 		return Action{}
 	}
+}
+
+// isOutdated ignores a job that had ended before the change began, because that is what a restored cluster resumes.
+func isOutdated(c metadata.Change, o Observation) bool {
+	return slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool {
+		return o.Jobs[id].Outdated && !slices.Contains(c.Old, metadata.Replaced{Job: id})
+	})
 }
 
 // Cancelled returns the record of a change that is to be undone. It reports false if the new version is final.
@@ -153,7 +168,7 @@ func stopping(c metadata.Change, o Observation) Action {
 		}
 	}
 	switch {
-	case c.Reason != "" || o.Failure.outlasts(Start, startPatience):
+	case c.Reason != "" || o.Failure.outlasts(Start, 1, startPatience):
 		return rollBack(c, o.Failure.Cause)
 	case c.Kind == metadata.ChangeTables:
 		return Action{Op: Start, To: step(c, metadata.PhaseFinishing), Commits: true}
@@ -192,7 +207,7 @@ func rollingBack(c metadata.Change, o Observation) Action {
 	switch {
 	case next.live():
 		return Action{Op: Cancel, Job: c.Next}
-	case o.Failure.outlasts(Restart, restartPatience):
+	case o.Failure.outlasts(Restart, restartAttempts, restartPatience):
 		if next.Checkpointed {
 			c.From = "" // nobody may resume from there
 		}
@@ -213,7 +228,16 @@ func rollingBack(c metadata.Change, o Observation) Action {
 func finishing(c metadata.Change, o Observation) Action {
 	unplaced := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Placed })
 	unloaded := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Loaded })
-	switch {
+	var last flow.JobID
+	if len(c.Started) > 0 {
+		last = c.Started[len(c.Started)-1]
+	}
+	switch j := o.Jobs[last]; {
+	case j.State == scheduler.Failed && c.Kind != metadata.ChangeTables: // tables have a status of their own, and may be detached
+		if j.Checkpointed || last == c.Again {
+			c.From = "" // nobody may resume from there
+		}
+		return end(c, o, metadata.PhaseFailed, strings.TrimPrefix(fmt.Sprintf("%s; job %s is %s", c.Reason, last, j.status()), "; "))
 	case unloaded, unplaced && c.Slots > 0 && o.Elapsed < placePatience:
 		return Action{}
 	case c.Reason != "":

@@ -34,8 +34,10 @@ func TestDecide(t *testing.T) {
 			from: "stopping", old: stopped, failure: Failure{Op: Start, For: time.Minute}, op: Record, to: "rolling-back",
 		},
 		"no version starts": {
-			from: "rolling-back", old: stopped, failure: Failure{Op: Restart, Refusals: 1}, op: Finish, to: "failed",
+			from: "rolling-back", old: stopped, failure: Failure{Op: Restart, Refusals: restartAttempts}, op: Finish, to: "failed",
 		},
+		"an old data directory":     {from: "verifying", next: Job{Recorded: true, Ended: true, Outdated: true}, op: Finish, to: "failed"},
+		"the final version fails":   {from: "finishing", next: ended(scheduler.Failed, ""), op: Finish, to: "failed"},
 		"the new version finishes":  {from: "verifying", next: ended(scheduler.Finished, ""), op: Record, to: "finishing"},
 		"no periodic checkpoints":   {from: "verifying", next: running(0), op: Checkpoint},
 		"rare checkpoints at first": {from: "verifying", next: running(time.Hour), elapsed: time.Second},
@@ -43,7 +45,10 @@ func TestDecide(t *testing.T) {
 		"a checkpoint is due soon":  {from: "verifying", next: running(20 * time.Second), elapsed: probation},
 	} {
 		a := Decide(
-			metadata.Change{Kind: metadata.ChangeUpgrade, Phase: c.from, Old: []metadata.Replaced{{Job: "a"}}, Next: "b", Timeout: 60_000},
+			metadata.Change{
+				Kind: metadata.ChangeUpgrade, Phase: c.from, Old: []metadata.Replaced{{Job: "a"}}, Next: "b", Timeout: 60_000,
+				Started: []flow.JobID{"b"},
+			},
 			Observation{Jobs: map[flow.JobID]Job{"a": c.old, "b": c.next}, Elapsed: c.elapsed, Failure: c.failure})
 		if a.Op != c.op || a.To.Phase != c.to {
 			t.Errorf("%s: action %d to %q, want %d to %q", name, a.Op, a.To.Phase, c.op, c.to)

@@ -127,7 +127,7 @@ func (m *Metadata) resealObject(term flow.Term, key, stored string) error {
 		return err
 	}
 	if err = m.Do(term, &metadata.PutObject{Key: key, Old: stored, Text: text}); errors.Is(err, metadata.ErrChanged) {
-		return nil // a user has replaced it
+		return nil // a user has replaced it, or a change holds it and calls resealCatalog at its end
 	}
 	return err
 }

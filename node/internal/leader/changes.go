@@ -81,6 +81,7 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 		if err := c.checkVersion(first, r.Next); err != nil {
 			return err
 		}
+		r.Plan.planned = r.Next.planned
 	}
 	if err := c.checkWrites(ctx, &first.Change, &r.Plan); err != nil {
 		return err
@@ -166,7 +167,7 @@ func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
 		return web.Conflictf("another change of %s is %s: wait for it, or see node changes", other.Subject, other.Phase)
 	}
 	if first.Change.Kind == metadata.ChangeUpgrade {
-		if _, err := c.meta.FindLive(string(first.Change.Old[0].Job)); err != nil {
+		if err := c.checkStoppable(first.Change.Old[0].Job); err != nil {
 			return err
 		}
 	}
@@ -182,6 +183,16 @@ func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
 		first.Expect = append(first.Expect, metadata.Setting{Key: o.Key, Value: metadata.Digest(stored)})
 	}
 	return nil
+}
+
+// checkStoppable refuses a job that has no master to take a savepoint.
+func (c *Changes) checkStoppable(id flow.JobID) error {
+	j, err := c.meta.FindLive(string(id))
+	status := c.env.Jobs.Status(id)
+	if err == nil && (c.recovery.waits(id) || status.FirstAttempt == 0 && status.Reason != "") {
+		return web.Conflictf("job %s cannot take a savepoint now: try again when it runs, or cancel it: %s", id, cmp.Or(status.Reason, j.Reason))
+	}
+	return err
 }
 
 // checkVersion makes the record of the new version, as far as that is possible while the old one runs. A job that is resumed
@@ -252,7 +263,11 @@ func (c *Changes) admit(term flow.Term, first *metadata.PutChange, p *ChangePlan
 			return err
 		}
 	}
-	return c.put(term, first)
+	err = c.put(term, first)
+	if err == nil && first.Change.Kind == metadata.ChangeTables {
+		c.keepPlan(term, first.Change.ID, p)
+	}
+	return err
 }
 
 // put replicates a step.

@@ -84,7 +84,7 @@ func (r *changeRun) advance(a change.Action) (err error) {
 	case change.Restart:
 		err = r.restart(s, a.Job)
 	case change.Finish:
-		r.deleteUnused(&s.Change)
+		s.Change.Warnings = append(s.Change.Warnings, r.awaitDeletions(s.Change.Unused)...)
 	default:
 	}
 	if err == nil && a.Commits && s.Change.Kind == metadata.ChangeUpgrade {
@@ -99,9 +99,7 @@ func (r *changeRun) advance(a change.Action) (err error) {
 	case s.Add != nil:
 		return r.begin(s.spec)
 	case a.Op == change.Finish:
-		for _, digest := range slices.DeleteFunc(s.Change.Programs, func(digest string) bool { return digest == "" }) {
-			r.sweeper.FreeProgram(digest)
-		}
+		r.release(&s.Change)
 	}
 	return nil
 }
@@ -109,16 +107,13 @@ func (r *changeRun) advance(a change.Action) (err error) {
 // start adds the new version to a step, and the entries of its tables.
 func (r *changeRun) start(s *pendingStep) error {
 	c := &s.Change
-	p, err := r.meta.planOf(c)
+	p, err := r.planOf(c)
 	if err == nil && c.Kind == metadata.ChangeTables && p.Next != nil && !p.FromScratch && len(c.Old) > 0 {
-		c.From, err = r.lastCheckpoint(c.Old[0].Job)
-		if err == nil {
-			c.From, err = r.Tables().ResumePoint(r.Ctx, p, c.From)
-		}
+		c.From, err = r.resumePoint(c.Old[0].Job, p)
 	}
 	if err == nil && p.Next != nil {
 		next := p.Next.submission(c.ID, c.From, r.predecessorOf(c, p))
-		next.refusesDrops = p.RefusesDrops
+		next.refusesDrops, next.planned = p.RefusesDrops, p.planned
 		err = r.add(s, next)
 	}
 	if err != nil || c.Kind != metadata.ChangeTables {
@@ -153,6 +148,18 @@ func (r *changeRun) restart(s *pendingStep, id flow.JobID) error {
 	return err
 }
 
+// resumePoint is the checkpoint from which the next job of some tables starts.
+func (r *changeRun) resumePoint(old flow.JobID, p *ChangePlan) (string, error) {
+	place, err := r.lastCheckpoint(old)
+	if err == nil {
+		place, err = r.Tables().ResumePoint(r.Ctx, p, place)
+	}
+	if err != nil && !errors.As(err, new(*web.NotFound)) && !errors.As(err, new(*web.Forbidden)) {
+		err = fromStore(JobDir(old), err)
+	}
+	return place, err
+}
+
 func (r *changeRun) lastCheckpoint(id flow.JobID) (string, error) {
 	place, _, err := r.meta.LatestCheckpoint(r.loader.storage, string(id))
 	return place, err
@@ -172,7 +179,7 @@ func (r *changeRun) add(s *pendingStep, next *Submission) error {
 
 // commitObjects adds the objects of an upgrade to a step. Its new version stays even if the catalog has become too full.
 func (r *changeRun) commitObjects(s *pendingStep) error {
-	p, err := r.meta.planOf(&s.Change)
+	p, err := r.planOf(&s.Change)
 	if err == nil {
 		s.Write, err = r.sealedWrites(p.texts())
 	}
@@ -183,21 +190,43 @@ func (r *changeRun) commitObjects(s *pendingStep) error {
 	return nil
 }
 
-// deleteUnused deletes the checkpoints that no table needs any more. A failure only wastes their space.
-func (r *changeRun) deleteUnused(c *metadata.Change) {
-	if r.failure.Op == change.Finish && r.failure.Refusals > 0 { // it has panicked
-		return
+// awaitDeletions deletes the checkpoints that no table needs any more, and returns warnings. It leaves a slow store to itself,
+// because the next statement waits for this one.
+func (r *changeRun) awaitDeletions(unused []metadata.Setting) []string {
+	done := make(chan []string, 1)
+	r.spawn(func() { done <- r.deleteUnused(unused) })
+	select {
+	case warnings := <-done:
+		return warnings
+	case <-time.After(askPatience):
+		return nil
 	}
+}
+
+func (c *Changes) deleteUnused(unused []metadata.Setting) (warnings []string) {
 	failed := map[string]error{} // by job; nil once it is deleted
-	for _, u := range c.Unused {
+	for _, u := range unused {
 		err, tried := failed[u.Key]
 		if !tried || err != nil {
-			failed[u.Key] = r.Tables().DeleteTable(r.Ctx, u.Key, u.Value)
+			failed[u.Key] = c.Tables().DeleteTable(c.Ctx, u.Key, u.Value)
 		}
 	}
 	for _, job := range slices.Sorted(maps.Keys(failed)) {
 		if failed[job] != nil {
-			c.Warnings = append(c.Warnings, secret.Scrub(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, failed[job])))
+			warnings = append(warnings, secret.Scrub(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, failed[job])))
 		}
+	}
+	return warnings
+}
+
+// release catches up on what had to wait for the end of a change.
+func (r *changeRun) release(c *metadata.Change) {
+	for _, digest := range c.Programs {
+		if digest != "" {
+			r.sweeper.FreeProgram(digest)
+		}
+	}
+	if r.meta.keys != nil && len(c.Claims) > 0 {
+		r.meta.resealCatalog(r.term)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/web"
@@ -26,6 +27,11 @@ type ChangePlan struct {
 	Tables       string              `json:"tables,omitempty"`
 	Rescales     bool                `json:"rescales,omitempty"`
 	RefusesDrops bool                `json:"refuses-drops,omitempty"`
+
+	// Decoded is for the TableChanger, and planned is Submission.planned. With them, the leader that has checked a statement does not
+	// repeat that work while its tables are paused.
+	Decoded any `json:"-"`
+	planned *jobgraph.JobGraph
 }
 
 // Version is the part of a Submission that is stored.
@@ -66,8 +72,11 @@ func (p *ChangePlan) texts() map[string]string {
 	return texts
 }
 
-func (m *Metadata) planOf(c *metadata.Change) (*ChangePlan, error) {
-	text, err := m.keys.Unseal(c.Plan)
+func (r *changeRun) planOf(c *metadata.Change) (*ChangePlan, error) {
+	if r.plan != nil {
+		return r.plan, nil
+	}
+	text, err := r.meta.keys.Unseal(c.Plan)
 	if err == nil {
 		text, err = expandArg(text)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/actors"
@@ -34,10 +35,12 @@ type changeRun struct {
 	*Changes
 	id   string
 	term flow.Term
+	plan *ChangePlan // nil if it must be read from the record
 
 	busy     bool   // a goroutine runs it, and owns the fields below waitsFor
 	waitsFor string // failure.Cause
 
+	spawn           func(work func())
 	phase           metadata.ChangePhase
 	since, failedAt time.Time
 	failure         change.Failure
@@ -49,6 +52,7 @@ func (c *Changes) Service() actors.Service {
 	return actors.Service{Name: changeService, Every: findChanges, Start: func(spawn func(func())) func() {
 		return func() {
 			for _, r := range c.claimRuns() {
+				r.spawn = spawn
 				spawn(r.run)
 			}
 		}
@@ -57,9 +61,9 @@ func (c *Changes) Service() actors.Service {
 
 // claimRuns returns the runs that need a goroutine, and marks them busy.
 func (c *Changes) claimRuns() (idle []*changeRun) {
-	term, open := c.meta.Term(), c.meta.Records.OpenChanges()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	term, open := c.meta.Term(), c.meta.Records.OpenChanges()
 	maps.DeleteFunc(c.runs, func(id string, r *changeRun) bool {
 		return r.term != term || !slices.ContainsFunc(open, func(x metadata.Change) bool { return x.ID == id })
 	})
@@ -76,6 +80,15 @@ func (c *Changes) claimRuns() (idle []*changeRun) {
 		}
 	}
 	return idle
+}
+
+// keepPlan gives the run of a new change the plan that has been checked, unless it has begun without.
+func (c *Changes) keepPlan(term flow.Term, id string, p *ChangePlan) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.runs[id] == nil {
+		c.runs[id] = &changeRun{Changes: c, id: id, term: term, plan: p}
+	}
 }
 
 // WaitsFor is the error that holds a change up; "" for none.
@@ -183,7 +196,7 @@ func (r *changeRun) observeJob(j metadata.Job) change.Job {
 	_, loaded := r.env.Jobs.Spec(j.ID)
 	seen := change.Job{
 		Recorded: true, Loaded: loaded || r.recovery.waits(j.ID), Ended: j.Ended != 0, State: status.State, Reason: status.Reason,
-		Checkpointed: len(j.Checkpoints) > 0, StoppedAt: stoppedAt(j),
+		Checkpointed: len(j.Checkpoints) > 0, StoppedAt: stoppedAt(j), Outdated: strings.HasPrefix(j.Reason, actors.EndedBefore),
 		Interval: time.Duration(OptionsOf(j).Checkpointing.Interval) * time.Millisecond,
 		Placed:   status.State == scheduler.Deploying || status.State == scheduler.Running || slots.Held+slots.Waiting > 0,
 	}

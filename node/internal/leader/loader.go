@@ -71,9 +71,11 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 	if err != nil {
 		return j, none, err
 	}
-	graph, err := l.host.GraphFor(id, code, j.Wiring)
+	graph, err := l.graphFor(j, code, s.planned)
 	if err != nil {
 		return j, none, err
+	} else if j.Name == registry.SQL && j.Program == "" {
+		s.planned = graph
 	}
 	j.Fingerprint = graph.Fingerprint
 	if j.Options, err = l.newOptions(id, s, code.Name, graph); err != nil {
@@ -82,7 +84,7 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 	for _, v := range graph.Vertices {
 		j.MaxParallelism = max(j.MaxParallelism, v.MaxParallelism)
 	}
-	spec, err := l.SpecOf(j)
+	spec, err := l.specOf(j, s.planned)
 	if err != nil {
 		return j, none, err
 	}
@@ -95,6 +97,7 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 			return j, none, err
 		}
 		older := *s
+		older.planned = nil
 		if older.Params, err = olderParams(code, found.Manifest); err != nil {
 			return j, none, err
 		}
@@ -179,7 +182,17 @@ func (l *Loader) recordOf(j metadata.Job) (actors.JobRecord, error) {
 }
 
 // SpecOf builds the graph of a recorded job.
-func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
+func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) { return l.specOf(j, nil) }
+
+// graphFor builds the graph of a job, or gives planned the job's parallelism if that is not nil.
+func (l *Loader) graphFor(j metadata.Job, code actors.Code, planned *jobgraph.JobGraph) (*jobgraph.JobGraph, error) {
+	if planned != nil {
+		return code.Rescaled(planned)
+	}
+	return l.host.GraphFor(j.ID, code, j.Wiring)
+}
+
+func (l *Loader) specOf(j metadata.Job, planned *jobgraph.JobGraph) (actors.JobSpec, error) {
 	if IsLost(j) {
 		return actors.JobSpec{}, whyLost(j.ID)
 	}
@@ -204,7 +217,7 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 	code.Program = j.Program
 	code = code.WithModes(settings.Modes(o.Settings))
 	code = code.With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
-	graph, err := l.host.GraphFor(j.ID, code, j.Wiring)
+	graph, err := l.graphFor(j, code, planned)
 	if err != nil {
 		return actors.JobSpec{}, err
 	}

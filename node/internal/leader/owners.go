@@ -141,7 +141,22 @@ func (o *Owners) unlessNeeded(place string, owners func() (Uses, error), remove 
 // DeleteUnused is actors.DeletionGuard, for the retention of a running job. Tables and backups need only a job's newest
 // checkpoint, which retention keeps, so it does not read the catalog or the store.
 func (o *Owners) DeleteUnused(place string, remove func() error) error {
-	return o.unlessNeeded(place, func() (Uses, error) { return o.borrowed(o.borrowers.Jobs()) }, remove)
+	return o.unlessNeeded(place, func() (Uses, error) {
+		cancelled := o.cancelledVersions() // a change passes what it needs on to a job, so it is read first
+		uses, err := o.borrowed(o.borrowers.Jobs())
+		return append(uses, cancelled...), err
+	}, remove)
+}
+
+// cancelledVersions lists the last checkpoints of the versions that are being rolled back. One that has any must run again.
+func (o *Owners) cancelledVersions() (all Uses) {
+	for _, c := range o.meta.Records.OpenChanges() {
+		j, _ := o.meta.Records.Job(c.Next)
+		if c.Phase == metadata.PhaseRollingBack && len(j.Checkpoints) > 0 {
+			all = append(all, Use{j.Checkpoints[len(j.Checkpoints)-1].Path, "a change of " + c.Subject + " resumes from there"})
+		}
+	}
+	return all
 }
 
 // Remove deletes the directory of a job that has ended, or a savepoint. The error is a Use if somebody needs it.

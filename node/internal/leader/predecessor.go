@@ -123,6 +123,10 @@ func (p *predecessor) explain(o *JobOptions, s *Submission) {
 		p.warnings = append(p.warnings, fmt.Sprintf("the job keeps the parallelism %d to which it was rescaled, not %d: change it with "+
 			"node rescale", p.Parallelism, s.Parallelism))
 	}
+	if p.options.Override && !p.rescales && p.parallelism(s.Parallelism) != p.Parallelism {
+		p.warnings = append(p.warnings, fmt.Sprintf("the job was rescaled to %d, and now has the parallelism %d of its new version",
+			p.Parallelism, s.Parallelism))
+	}
 	for _, key := range slices.Sorted(maps.Keys(o.AskedSettings)) {
 		if s.Settings[key] != "" && s.Settings[key] != o.Settings[key] {
 			p.warnings = append(p.warnings, fmt.Sprintf("the job keeps the %s that it got while it ran: change it with node config set", key))

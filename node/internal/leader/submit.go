@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/web"
 )
@@ -40,8 +41,9 @@ type Submission struct {
 	// MayRestore decides whether the submitter may have the state of a checkpoint.
 	MayRestore func(*checkpoint.Manifest) error
 
-	predecessor  *predecessor // nil for the first version of a job
-	refusesDrops bool         // web.ChangeRequest.RefusesDrops
+	predecessor  *predecessor       // nil for the first version of a job
+	refusesDrops bool               // web.ChangeRequest.RefusesDrops
+	planned      *jobgraph.JobGraph // of a SQL job, once it has been planned; that takes long for many tables
 }
 
 // TailBytes of a digest follow a job's id in the name of its run.

@@ -22,8 +22,18 @@ import (
 
 var _ api.TableChanger = (*Cluster)(nil)
 
+// decodedChange is leader.ChangePlan.Decoded.
+type decodedChange struct {
+	change  tablechange.Change
+	entries tablechange.Entries
+}
+
 // readChange decodes a statement's change, with the entries that it was planned for.
 func (a *Cluster) readChange(ctx context.Context, p *leader.ChangePlan) (c tablechange.Change, all tablechange.Entries, _ error) {
+	known, decoded := p.Decoded.(decodedChange)
+	if decoded {
+		return known.change, known.entries, nil
+	}
 	stored, err := a.Objects(ctx)
 	if err == nil {
 		err = json.Unmarshal([]byte(p.Tables), &c)
@@ -39,6 +49,9 @@ func (a *Cluster) readChange(ctx context.Context, p *leader.ChangePlan) (c table
 		objects = append(objects, tablechange.Object{Key: o.Key, Stored: stored[o.Key], Draft: o.Text})
 	}
 	all, err = c.Decode(objects)
+	if err == nil {
+		p.Decoded = decodedChange{c, all}
+	}
 	return c, all, err
 }
 
@@ -99,8 +112,8 @@ func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, f
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := a.markSuccessor(&c, job); err != nil {
-		a.Log.Warn("the store cannot list a job of materialized tables, so an earlier backup may not find it", "job", job, "error", err)
+	if c.Next != nil && len(c.Was.Members) > 0 {
+		a.markSuccessor(c.Next, job)
 	}
 	texts, jobs, err := c.Commit(all, tablechange.Outcome{Job: job, From: from, Rows: a.lastRows})
 	for _, t := range jobs {
@@ -132,6 +145,9 @@ func (a *Cluster) RevertTables(ctx context.Context, keys []string, old, job stri
 			continue
 		}
 		m, changed := tablechange.Revert(e.table, old, job)
+		if changed && m.Dataflow != nil && len(texts) == 0 {
+			a.markSuccessor(m.Dataflow, job)
+		}
 		if changed {
 			e, err = a.rewritten(e, m)
 			texts[key] = e.text

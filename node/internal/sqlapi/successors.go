@@ -36,22 +36,21 @@ func (a *Cluster) markedJobs(d *catalog.Dataflow) (dir string, jobs []string, _ 
 }
 
 // markSuccessor adds the next job of a dataflow to the store's list, and removes those without checkpoints.
-func (a *Cluster) markSuccessor(c *tablechange.Change, job string) error {
-	if c.Next == nil || len(c.Was.Members) == 0 {
-		return nil
-	}
+func (a *Cluster) markSuccessor(d *catalog.Dataflow, job string) {
 	store := a.Storage.Store
-	dir, marked, err := a.markedJobs(c.Next)
+	dir, marked, err := a.markedJobs(d)
 	if err == nil && job != "" && !slices.Contains(marked, job) {
 		err = store.CreateIfAbsent(path.Join(dir, job), nil)
 	}
 	for _, other := range marked {
 		ids, unknown := checkpoint.Latest(store, other)
-		if len(c.Next.Members) == 0 || unknown == nil && len(ids) == 0 && other != job {
+		if len(d.Members) == 0 || unknown == nil && len(ids) == 0 && other != job {
 			err = errors.Join(err, store.Delete(path.Join(dir, other)))
 		}
 	}
-	return err
+	if err != nil {
+		a.Log.Warn("the store cannot list a job of materialized tables, so an earlier backup may not find it", "job", job, "error", err)
+	}
 }
 
 // ResumePoint implements leader.TableChanger.
