@@ -227,7 +227,7 @@ func testUpgradeKills(t *testing.T, steps, version int, outcome metadata.ChangeP
 			r.t.Fatalf("the change is %s after %d steps: %s", c.Phase, c.Step, c.Reason)
 		}
 		r.session().expect("TABLE version", inCatalog)
-		r.advances("SELECT COUNT(*) FROM copied HAVING MAX(n) = COUNT(*)")
+		r.advances(copiedOnce)
 	})
 }
 
@@ -332,5 +332,5 @@ func testUpgradesKeepTheirTuning(t *testing.T) {
 	r.cli(0, "is resumed as", "resume", id, "--from-savepoint", id)
 	isTuned(2)
 	r.cli(0, "", "sql", "-e", strings.Replace(copyScript(out, 4), "'2s'", "'1s'", 1), "--upgrade", "copy")
-	r.advances("SELECT COUNT(*) FROM copied HAVING MAX(n) = COUNT(*)")
+	r.advances(copiedOnce)
 }

@@ -1620,6 +1620,54 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Define, change or drop a catalog object, provided that it has not changed since the client read it.
+  /weir/v1/changes:
+    get:
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ChangeList'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: The changes that are in progress, and the last 200 that have ended, the newest first.
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ChangeRequest'
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Change'
+          description: Started.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Replace a job by its next version. The leader completes or undoes the change without the client. It also takes the rights to control the job, to read its state, and to alter the objects. 404 while a jobmanager has an earlier release.
+  /weir/v1/changes/{change}:
+    get:
+      parameters:
+        - description: Waits a few seconds for a later step than this one.
+          in: query
+          name: after
+          schema:
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Change'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: One change.
+    parameters:
+      - $ref: '#/components/parameters/change'
   /weir/v1/checkpoints:
     get:
       responses:
@@ -1888,6 +1936,20 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Cancel a job.
+  /weir/v1/jobs/{jobid}/change:
+    delete:
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Change'
+          description: Started.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Cancel the change of a job that is in progress, so that its old version resumes.
+    parameters:
+      - $ref: '#/components/parameters/jobid'
   /weir/v1/jobs/{jobid}/checkpoints:
     get:
       responses:
@@ -2692,6 +2754,13 @@ paths:
       summary: 'A summary of the cluster: jobs, nodes and current problems.'
 components:
   parameters:
+    change:
+      description: The id of a change.
+      in: path
+      name: change
+      required: true
+      schema:
+        type: string
     checkpointid:
       description: A checkpoint of the job, from 1.
       in: path
@@ -3094,6 +3163,144 @@ components:
         - taken
         - metadata
         - sha256
+      type: object
+    Change:
+      additionalProperties: false
+      description: The replacement of a job by its next version.
+      properties:
+        began:
+          format: int64
+          type: integer
+        ended:
+          format: int64
+          type: integer
+        from:
+          description: The savepoint or checkpoint between the versions.
+          type: string
+        id:
+          pattern: ^[0-9a-f]{32}$
+          type: string
+        job:
+          type: string
+        job-warnings:
+          items:
+            type: string
+          type: array
+        kind:
+          enum:
+            - upgrade
+            - tables
+            - resume
+          type: string
+        old:
+          description: 'The job that it replaces, and Job the last one that it has started: the old version again after a rollback.'
+          type: string
+        origin:
+          description: The id of the job's first version, and Version the number of the new one.
+          type: string
+        phase:
+          enum:
+            - stopping
+            - verifying
+            - rolling-back
+            - finishing
+            - done
+            - rolled-back
+            - failed
+          type: string
+        reason:
+          description: reason says why it is undone or has failed, and WaitsFor which error holds it up.
+          type: string
+        step:
+          description: step grows as it advances.
+          format: int64
+          type: integer
+        subject:
+          description: The name of the job or the table.
+          type: string
+        user:
+          type: string
+        version:
+          format: int64
+          type: integer
+        waits-for:
+          type: string
+        warnings:
+          description: About the change. JobWarnings are those of Submitted, and are not in lists.
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - step
+        - kind
+        - phase
+        - subject
+        - began
+      type: object
+    ChangeList:
+      additionalProperties: false
+      description: The answer to GET /weir/v1/changes.
+      properties:
+        changes:
+          items:
+            $ref: '#/components/schemas/Change'
+          type: array
+      required:
+        - changes
+      type: object
+    ChangeRequest:
+      additionalProperties: false
+      description: The body of POST /weir/v1/changes.
+      properties:
+        job:
+          description: Upgraded if it runs. One that has ended is resumed from the savepoint that Next names.
+          type: string
+        key:
+          description: key, 32 hex digits of the client's own, becomes the id of the change. It makes the request safe to repeat.
+          pattern: ^[0-9a-f]{32}$
+          type: string
+        next:
+          allOf:
+            - $ref: '#/components/schemas/Submission'
+          description: The new version. Only a statement on tables may have none.
+        objects:
+          description: objects of the catalog change when the new version becomes final.
+          items:
+            $ref: '#/components/schemas/ChangedObject'
+          type: array
+        refuses-drops:
+          description: refuses-drops rolls an upgrade back if it would drop fields of the state.
+          type: boolean
+        rescales:
+          description: rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
+          type: boolean
+        tables:
+          description: tables takes the place of Job in a statement on materialized tables. Only Weir's SQL sessions write it.
+          type: string
+        timeout:
+          description: How long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
+          format: int64
+          type: integer
+      required:
+        - key
+      type: object
+    ChangedObject:
+      additionalProperties: false
+      description: An object of the catalog in a ChangeRequest.
+      properties:
+        digest:
+          description: The SHA-256 of the text that it must still have, in hex; "" for none.
+          type: string
+        key:
+          type: string
+        text:
+          description: Its next definition; "" drops it.
+          type: string
+      required:
+        - key
+        - digest
+        - text
       type: object
     ChangedState:
       additionalProperties: false
@@ -6608,6 +6815,12 @@ components:
           description: The highest of any region, Restarts how often a region was restored after a failure.
           format: int64
           type: integer
+        author:
+          description: author has submitted this version of the job, if that was not its owner.
+          type: string
+        change:
+          description: The id of the change in progress that ends or has started this version.
+          type: string
         changed:
           description: The last change of State (milliseconds since the epoch)
           format: int64
@@ -6661,6 +6874,9 @@ components:
           type: integer
         name:
           type: string
+        origin:
+          description: The id of the job's first version, and Version the number of this one. The first has neither.
+          type: string
         owner:
           description: The user who submitted the job; "" on a cluster without users.
           type: string
@@ -6702,6 +6918,9 @@ components:
           allOf:
             - $ref: '#/components/schemas/TaskCounts'
           description: tasks counts subtasks by state.
+        version:
+          format: int64
+          type: integer
         vertices:
           description: In topological order
           items:

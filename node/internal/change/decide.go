@@ -160,6 +160,9 @@ func stopping(c metadata.Change, o Observation) Action {
 			return end(c, o, metadata.PhaseRolledBack, o.Failure.Cause)
 		case j.live():
 			return Action{Op: Stop, Job: old.Job}
+		case j.StoppedAt != "" && j.State == scheduler.Failed: // only the old version surely has the sinks that must still commit
+			c.From = j.StoppedAt
+			return rollBack(c, fmt.Sprintf("job %s has its savepoint, but is %s", old.Job, j.status()))
 		case j.StoppedAt == "" || j.State != scheduler.Stopped && j.State != scheduler.Finished:
 			c.From = j.StoppedAt
 			return end(c, o, metadata.PhaseFailed, fmt.Sprintf("job %s has ended before it could be stopped: it is %s", old.Job, j.status()))

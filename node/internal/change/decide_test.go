@@ -29,6 +29,7 @@ func TestDecide(t *testing.T) {
 		"a user cancels the job":        {from: "stopping", old: ended(scheduler.Cancelled, ""), op: Finish, to: "failed"},
 		"before its sink has committed": {from: "stopping", old: ended(scheduler.Cancelled, "savepoint"), op: Finish, to: "failed"},
 		"a backup lacks its savepoint":  {from: "stopping", old: ended(scheduler.Stopped, ""), op: Finish, to: "failed"},
+		"it fails after its savepoint":  {from: "stopping", old: ended(scheduler.Failed, "savepoint"), op: Record, to: "rolling-back"},
 		"a short outage":                {from: "stopping", old: stopped, failure: Failure{Op: Start}, op: Start, to: "verifying"},
 		"a long outage": {
 			from: "stopping", old: stopped, failure: Failure{Op: Start, For: time.Minute}, op: Record, to: "rolling-back",

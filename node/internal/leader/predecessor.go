@@ -102,7 +102,9 @@ func (p *predecessor) bequeath(o *JobOptions, s *Submission, graph *jobgraph.Job
 func (p *predecessor) keepScaling(o *JobOptions, graph *jobgraph.JobGraph, uids []string) {
 	single := maps.Clone(p.options.Scaling.Operators)
 	maps.DeleteFunc(single, func(uid string, _ int) bool { return !slices.Contains(uids, uid) })
-	if len(single) < len(p.options.Scaling.Operators) {
+	// Operators without state often get new UIDs, and then follow those that they were rescaled with.
+	values := func(m map[string]int) []int { return slices.Compact(slices.Sorted(maps.Values(m))) }
+	if !slices.Equal(values(single), values(p.options.Scaling.Operators)) {
 		p.warnings = append(p.warnings, "some operators that had their own parallelism are not in the new version: check it with node info")
 	}
 	graph, err := graph.Rescale(p.Parallelism, p.options.Override)
