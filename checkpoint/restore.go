@@ -35,6 +35,8 @@ type Expect struct {
 	// Newest is known to have completed in the directory that is searched; 0 if nothing is known. If it is gone, that is damage.
 	// The same holds for the one that MarkCompleted has noted there.
 	Newest flow.CheckpointID
+	// Trusted spares reading the state files of a checkpoint in a job's directory. As in a restart, the subtasks then find any damage.
+	Trusted bool
 	// Sleep is that of Reread.
 	Sleep func(time.Duration)
 }
@@ -213,6 +215,9 @@ func try(s Store, dir string, id flow.CheckpointID, want Expect) (*Manifest, err
 	}
 	if err := want.check(Directory(dir, id), m); err != nil {
 		return nil, err
+	}
+	if want.Trusted {
+		return m, nil
 	}
 	return m, verifyAt(s, Directory(dir, id), m, want.Sleep)
 }

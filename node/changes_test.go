@@ -334,3 +334,32 @@ func testUpgradesKeepTheirTuning(t *testing.T) {
 	r.cli(0, "", "sql", "-e", strings.Replace(copyScript(out, 4), "'2s'", "'1s'", 1), "--upgrade", "copy")
 	r.advances(copiedOnce)
 }
+
+// The next job builds on the files of a large table. They outlive the directories of the earlier jobs.
+func TestStatementsDoNotRewriteState(t *testing.T) { bubble.Test(t, testStatementsDoNotRewriteState) }
+
+func testStatementsDoNotRewriteState(t *testing.T) {
+	r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=2")
+	s := r.session()
+	s.expect(`CREATE TABLE texts (n INT, g STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '100000', 'fields.g.length' = '4000',
+		'fields.n.kind' = 'sequence', 'fields.n.start' = '1001', 'fields.n.end' = '13000');
+		CREATE MATERIALIZED TABLE big (PRIMARY KEY (n) NOT ENFORCED)`+eachSecond+"SELECT n, g FROM texts UNION ALL SELECT n, g FROM feed", "")
+	s.await("SELECT COUNT(*) FROM big", "12001")
+	const digest = "SELECT COUNT(*), MIN(MD5(g)), MAX(MD5(g)) FROM big WHERE n > 1000"
+	want := s.run(digest)
+	for _, statement := range []string{
+		"CREATE MATERIALIZED TABLE total AS SELECT COUNT(*) AS n FROM big", "CREATE INDEX ON big (n DESC)", "DROP MATERIALIZED TABLE total",
+		"SET 'parallelism.default' = '2'; ALTER MATERIALIZED TABLE big SUSPEND; ALTER MATERIALIZED TABLE big RESUME",
+	} {
+		s.expect(statement, "")
+		r.advances("SELECT COUNT(*) FROM big WHERE n < 1000")
+		j, _ := r.settled()
+		all, err := r.last().Checkpoints(t.Context(), string(j.ID))
+		rewrites := func(c web.Checkpoint) bool { return c.Size > 8<<20 }
+		if err != nil || len(all.History) == 0 || j.Parallelism == 1 && slices.ContainsFunc(all.History, rewrites) {
+			t.Errorf("%s: the job starts from %s, and has written %+v: %v", statement, j.Restore, all.History, err)
+		}
+		s.expect(digest, want)
+		r.cli(0, "", "checkpoints", "verify", "big")
+	}
+}

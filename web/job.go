@@ -95,6 +95,8 @@ type JobConfig struct {
 	Executable string `json:"executable,omitempty"`
 	// Settings are those of this job alone.
 	Settings map[string]string `json:"settings,omitempty"`
+	// RescaledSingly says that some operators have been given a parallelism of their own, which no submission can ask for.
+	RescaledSingly bool `json:"rescaled-singly,omitempty"`
 	// FromSavepoint is where it was restored from at its submission.
 	FromSavepoint string `json:"from-savepoint,omitempty"`
 }

@@ -96,6 +96,8 @@ func pythonCommands() []*cobra.Command {
 	return []*cobra.Command{runPythonCommand(), pythonEngineCommand()}
 }
 
+const pythonUpgrade = "a Python program cannot be upgraded in place: run node stop JOB, and then the new version with --from-savepoint"
+
 func runPythonCommand() *cobra.Command {
 	var f pythonFlags
 	c := &cobra.Command{
@@ -116,6 +118,12 @@ func runPythonCommand() *cobra.Command {
 		fl.String(w[0], "", "sets "+w[1])
 	}
 	fl.StringArrayP("jarfile", "j", nil, "an option of Flink that has no effect")
+	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		if strings.HasSuffix(err.Error(), " --replace") {
+			return usageError{errors.New(pythonUpgrade)}
+		}
+		return c.Parent().FlagErrorFunc()(c, err)
+	})
 	f.addEngineFlags(c)
 	return c
 }
@@ -135,6 +143,9 @@ func (f *pythonFlags) run(c *cobra.Command, args []string) error {
 	}
 	if err := checkPlace(c.Flags(), f.local); err != nil {
 		return err
+	}
+	if slices.Contains(args, "--replace") { // it may be one of the program's own options
+		fmt.Fprintln(c.ErrOrStderr(), hinted("warning: --replace is passed to the program, and replaces no job: "+pythonUpgrade))
 	}
 	if f.module != "" {
 		args = append([]string{"-m", f.module}, args...)

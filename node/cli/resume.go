@@ -90,7 +90,7 @@ func (s *session) resumeLine(j web.Job, savepoint string) string {
 	text := strings.Join(params, " ")
 	words := []string{"resume", j.ID}
 	planned := registry.IsPlanned(program)
-	if !planned && len(text) <= maxParamText && !strings.Contains(text, "\n") {
+	if !planned && !j.Config.RescaledSingly && len(text) <= maxParamText && !strings.Contains(text, "\n") {
 		words = slices.DeleteFunc([]string{"run", j.Config.Executable, program}, func(w string) bool { return w == "" })
 		words = slices.Concat(words, []string{"--parallelism", strconv.Itoa(j.Parallelism)}, params)
 	}

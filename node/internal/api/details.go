@@ -76,7 +76,7 @@ func (a *jobs) jobConfig(j metadata.Job) web.JobConfig {
 	}
 	var o leader.JobOptions
 	if json.Unmarshal(j.Options, &o) == nil { // what cannot be read was refused when the job was submitted
-		c.RestartStrategy, c.Settings = restartStrategy(o.Restart), o.Settings
+		c.RestartStrategy, c.Settings, c.RescaledSingly = restartStrategy(o.Restart), o.Settings, len(o.Scaling.Operators) > 0
 	}
 	return c
 }

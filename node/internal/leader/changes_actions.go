@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
@@ -114,6 +115,9 @@ func (r *changeRun) start(s *pendingStep) error {
 	if err == nil && p.Next != nil {
 		next := p.Next.submission(c.ID, c.From, r.predecessorOf(c, p))
 		next.refusesDrops, next.planned = p.RefusesDrops, p.planned
+		if c.Kind == metadata.ChangeTables && c.From != "" {
+			r.takeOverFiles(c, next)
+		}
 		err = r.add(s, next)
 	}
 	if err != nil || c.Kind != metadata.ChangeTables {
@@ -125,6 +129,20 @@ func (r *changeRun) start(s *pendingStep) error {
 		s.Write, err = r.sealedWrites(texts)
 	}
 	return err
+}
+
+// linkFrom is the size of state, in bytes, that takes longer to write again than to link.
+const linkFrom = 32 << 20
+
+// takeOverFiles keeps the pause of some tables from growing with their state: their next job neither reads nor writes all of it.
+func (r *changeRun) takeOverFiles(c *metadata.Change, next *Submission) {
+	next.trusted = c.Old[0].Restart != ""
+	linked, err := checkpoint.Link(r.loader.storage.Store, c.From, JobDir(c.Next), linkFrom)
+	if err != nil {
+		r.Log.Info("the first checkpoint of a job will write all of its state again", "job", c.Next, "cause", err)
+	} else if linked != c.From {
+		next.Restore, next.linkedFrom = linked, c.From
+	}
 }
 
 // restart adds a version that has ended to a step again, and the entries of its tables.
@@ -224,6 +242,11 @@ func (r *changeRun) release(c *metadata.Change) {
 	for _, digest := range c.Programs {
 		if digest != "" {
 			r.sweeper.FreeProgram(digest)
+		}
+	}
+	if c.Kind == metadata.ChangeTables && c.Phase == metadata.PhaseRolledBack && c.Next != "" { // it may have links
+		if err := r.sweeper.owners.Discard(r.Ctx, JobDir(c.Next)); err != nil {
+			r.Log.Warn("the files of a job that was not started remain in the store", "job", c.Next, "error", err)
 		}
 	}
 	if r.meta.keys != nil && len(c.Claims) > 0 {

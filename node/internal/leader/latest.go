@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -21,7 +22,7 @@ func (m *Metadata) LatestCheckpoint(storage *proc.Storage, job string) (place st
 	case n > 0:
 		return j.Checkpoints[n-1].Path, web.JobState(j.State), nil
 	case known && j.Restore != "":
-		place, err = storage.RestorePlace(j.Restore)
+		place, err = storage.RestorePlace(cmp.Or(OptionsOf(j).LinkedFrom, j.Restore))
 		return place, web.JobState(j.State), err
 	case known && !IsLost(j):
 		return "", web.JobState(j.State), nil

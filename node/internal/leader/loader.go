@@ -89,7 +89,7 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		return j, none, err
 	}
 	if s.Restore != "" {
-		found, err := l.find(&spec, s.Restore)
+		found, err := l.find(&spec, s.Restore, s.trusted)
 		if err != nil {
 			return j, none, err
 		}
@@ -147,7 +147,7 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, name string, graph *jo
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !l.Set.Chaining, AllowNonRestored: s.AllowNonRestored,
 		SlotTimeout: flow.Duration(l.Set.SlotRequestTimeout), CancelTimeout: flow.Duration(l.Set.CancelTimeout), OnDamage: set.OnDamage,
 		Settings: own, AskedSettings: asked, AskedParallelism: s.Parallelism, BufferTimeout: budget,
-		Places: graph.Places(), Backend: backend, Owner: s.Owner, Author: s.Author, Files: s.Files,
+		Places: graph.Places(), Backend: backend, Owner: s.Owner, Author: s.Author, Files: s.Files, LinkedFrom: s.linkedFrom,
 		Auto: actors.AutoBackend{Enabled: set.Unset.Backend, Incremental: set.Unset.Incremental || set.Checkpointing.Incremental},
 	}
 	s.predecessor.bequeath(&o, s, graph)
@@ -239,19 +239,20 @@ func (l *Loader) specOf(j metadata.Job, planned *jobgraph.JobGraph) (actors.JobS
 
 // restoreFrom finds the checkpoint or savepoint that a job begins with, and checks that the job can take it.
 func (l *Loader) restoreFrom(spec *actors.JobSpec, ref string) error {
-	found, err := l.find(spec, ref)
+	found, err := l.find(spec, ref, false)
 	if err != nil {
 		return err
 	}
 	return l.assign(spec, found)
 }
 
-func (l *Loader) find(spec *actors.JobSpec, ref string) (*checkpoint.Found, error) {
+func (l *Loader) find(spec *actors.JobSpec, ref string, trusted bool) (*checkpoint.Found, error) {
 	ref, err := l.storage.RestorePlace(ref)
 	if err != nil {
 		return nil, err
 	}
 	want := checkpoint.Expect{Job: spec.Graph.Name, Dir: spec.Dir, NewestOnly: spec.OnDamage == scheduler.FailOnDamage, Sleep: time.Sleep}
+	want.Trusted = trusted
 	if j, known := l.meta.Records.Job(flow.JobID(strings.TrimPrefix(ref, "./"))); known && len(j.Checkpoints) > 0 {
 		want.Newest = j.Checkpoints[len(j.Checkpoints)-1].ID
 	}

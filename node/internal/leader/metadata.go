@@ -148,11 +148,14 @@ type JobOptions struct {
 	// Origin is the id of the job's first version, and Version the number of this one. Both are zero in the first.
 	Origin  flow.JobID `json:"Origin,omitempty"`
 	Version int        `json:"Version,omitempty"`
+	// LinkedFrom is the checkpoint of another job that its Restore is a copy of; "" for none. Queries read that one.
+	LinkedFrom string `json:"LinkedFrom,omitempty"`
 	// Author has submitted this version; "" for the Owner.
 	Author string `json:"Author,omitempty"`
-	// AskedParallelism is that of the submission. AskedSettings has its values of the Settings that were changed since.
+	// AskedParallelism is that of the submission. AskedSettings has its values of the Settings that were changed since, and is nil
+	// for the jobs of earlier releases.
 	AskedParallelism int               `json:"AskedParallelism,omitempty"`
-	AskedSettings    map[string]string `json:"AskedSettings,omitempty"`
+	AskedSettings    map[string]string `json:"AskedSettings,omitzero"`
 }
 
 // OptionsOf are those of a job's record. What cannot be read was refused when the job was submitted.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/web"
 )
 
@@ -51,14 +52,28 @@ func (p *predecessor) parallelism(asked int) int {
 	return asked
 }
 
+// askedSettings is AskedSettings. In a job of an earlier release, any live setting may have been added while it ran.
+func (o *JobOptions) askedSettings() map[string]string {
+	if o.AskedSettings != nil {
+		return o.AskedSettings
+	}
+	asked := map[string]string{}
+	for key := range o.Settings {
+		if settings.LiveOfJob(key) {
+			asked[key] = ""
+		}
+	}
+	return asked
+}
+
 // settings returns those of a new job, and its JobOptions.AskedSettings.
 func (p *predecessor) settings(asked map[string]string) (all, replaced map[string]string) {
-	if p == nil || len(p.options.AskedSettings) == 0 {
-		return asked, nil
+	if p == nil || len(p.options.askedSettings()) == 0 {
+		return asked, map[string]string{}
 	}
 	live := map[string]string{}
-	replaced = maps.Clone(p.options.AskedSettings)
-	for key, before := range p.options.AskedSettings {
+	replaced = maps.Clone(p.options.askedSettings())
+	for key, before := range p.options.askedSettings() {
 		unchanged := asked[key] == before || asked[key] == ""
 		if p.restarted { // it repeats the values that the job had at its end
 			unchanged = asked[key] == p.options.Settings[key]
@@ -130,8 +145,8 @@ func (p *predecessor) explain(o *JobOptions, s *Submission) {
 			p.Parallelism, s.Parallelism))
 	}
 	for _, key := range slices.Sorted(maps.Keys(o.AskedSettings)) {
-		if s.Settings[key] != "" && s.Settings[key] != o.Settings[key] {
-			p.warnings = append(p.warnings, fmt.Sprintf("the job keeps the %s that it got while it ran: change it with node config set", key))
+		if s.Settings[key] != o.Settings[key] {
+			p.warnings = append(p.warnings, fmt.Sprintf("the job keeps the %s of its previous version: change it with node config set", key))
 		}
 	}
 }

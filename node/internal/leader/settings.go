@@ -283,7 +283,7 @@ func (l *LiveSettings) retune(id flow.JobID, own map[string]string, keys []strin
 	for key := range own {
 		asked[key] = o.Settings[key]
 	}
-	maps.Copy(asked, o.AskedSettings)
+	maps.Copy(asked, o.askedSettings())
 	o.Settings, o.AskedSettings = overridden(o.Settings, own), asked
 	want, err := l.Current().ForJob(o.Settings)
 	if err != nil {

@@ -44,6 +44,9 @@ type Submission struct {
 	predecessor  *predecessor       // nil for the first version of a job
 	refusesDrops bool               // web.ChangeRequest.RefusesDrops
 	planned      *jobgraph.JobGraph // of a SQL job, once it has been planned; that takes long for many tables
+	// trusted is checkpoint.Expect.Trusted, and linkedFrom JobOptions.LinkedFrom.
+	trusted    bool
+	linkedFrom string
 }
 
 // TailBytes of a digest follow a job's id in the name of its run.
