@@ -63,7 +63,7 @@ func testTablesAdvanceDuringBackfills(t *testing.T) {
 	s.expect("ALTER MATERIALIZED TABLE above RESUME; TABLE above", "1100")
 
 	// The others wait only some time for a new query.
-	s.expect("ALTER MATERIALIZED TABLE slow AS SELECT SUM(delayed(-n, 90)) AS n FROM sums", "")
+	s.expect("ALTER MATERIALIZED TABLE slow AS SELECT SUM(delayed(-n, 180)) AS n FROM sums", "")
 	addInput(t, dir, "4", numberedRows(1))
 	const all = "SELECT (SELECT SUM(n) FROM sums), s.n, a.n FROM slow s, above a"
 	s.expect(all, "1100|1100|1100")
