@@ -52,7 +52,7 @@ func (s *Session) AlterTable(a *ast.AlterTable, script string) error {
 			return err
 		}
 	}
-	return s.replace(e, path, tableText(path, &def, texts))
+	return s.replace(a.Name, e, path, tableText(path, &def, texts))
 }
 
 func alterParts(t *ast.CreateTable, texts map[string]string, a *ast.AlterTable) error {
@@ -194,6 +194,9 @@ func (s *Session) rename(e *Entry, to ast.Name) error {
 	if there != nil {
 		return alreadyThere(to, path, false)
 	}
+	if err := s.refuseEntryRemoval(to, e); err != nil {
+		return err
+	}
 	text := ""
 	if e.View != nil {
 		text = viewText(path, e.View)
@@ -207,9 +210,12 @@ func (s *Session) rename(e *Entry, to ast.Name) error {
 }
 
 // replace gives an object another definition.
-func (s *Session) replace(e *Entry, path []string, text string) error {
+func (s *Session) replace(n ast.Node, e *Entry, path []string, text string) error {
 	key := keyOf(ofTable, path...)
 	if s.temporary[key] != e {
+		if err := s.checkReplacement(n, e, text); err != nil {
+			return err
+		}
 		return s.store.Put(key, e.Text, text)
 	}
 	fresh, err := readEntry(path, text)
@@ -251,7 +257,7 @@ func (s *Session) AlterView(a *ast.AlterView, script string) error {
 	}
 	def := *e.View
 	def.Text = s.qualified(a.As, script)
-	return s.replace(e, path, viewText(path, &def))
+	return s.replace(a.Name, e, path, viewText(path, &def))
 }
 
 // Drop removes what d names.
@@ -307,6 +313,9 @@ func (s *Session) dropTable(d *ast.Drop) error {
 			return nil
 		}
 		return ast.Errorf(d.Name, "%s is a %s; write DROP %s", d.Name.Last(), strings.ToLower(kind), kind)
+	}
+	if err := s.refuseEntryRemoval(d.Name, e); err != nil {
+		return err
 	}
 	return s.drop(d.Name, e)
 }

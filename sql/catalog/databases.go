@@ -149,6 +149,9 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 	if err := s.refuseOrphans(d.Name, path...); err != nil {
 		return err
 	}
+	if err := s.refuseRemoval(d.Name, ofDatabase, path...); err != nil {
+		return err
+	}
 	if err := s.dropModelsOf(d, path); err != nil {
 		return err
 	}
@@ -200,6 +203,9 @@ func (s *Session) dropCatalog(d *ast.Drop) error {
 		return ast.Errorf(d.Name, "%s is in use; write USE CATALOG %s first", name, DefaultCatalog)
 	}
 	if err := s.refuseOrphans(d.Name, name); err != nil {
+		return err
+	}
+	if err := s.refuseRemoval(d.Name, ofCatalog, name); err != nil {
 		return err
 	}
 	databases, err := s.named(ofDatabase, []string{name}) // an external catalog has none here, and keeps its own

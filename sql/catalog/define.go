@@ -100,7 +100,8 @@ func (s *Session) add(n ast.Node, path []string, text string, temporary, mayBeTh
 	if err != nil {
 		return false, err
 	}
-	if e, _ := s.permanent(key, old, path); e != nil && !mayBeThere { // an entry that cannot be read may be replaced
+	e, _ := s.permanent(key, old, path) // an entry that cannot be read may be replaced
+	if e != nil && !mayBeThere {
 		if err := refuseMaterialized(n, e, "write DROP MATERIALIZED TABLE first"); err != nil {
 			return false, err
 		}
@@ -109,6 +110,9 @@ func (s *Session) add(n ast.Node, path []string, text string, temporary, mayBeTh
 	}
 	if old != "" && !replace {
 		return s.createAgain(n, path, old, text, mayBeThere)
+	}
+	if err := s.checkReplacement(n, e, text); err != nil {
+		return false, err
 	}
 	if err := s.put(key, old, text); err != nil {
 		return false, err

@@ -79,7 +79,7 @@ func inputKeys(objects map[string]string, e *Entry) map[string]bool {
 
 // addNamed adds the keys of the objects that a stored query reads, also through views. Its names are complete.
 func addNamed(keys map[string]bool, objects map[string]string, q *ast.Query) {
-	w := walker{own: map[string]bool{}}
+	var w walker
 	w.walk(reflect.ValueOf(q))
 	for _, name := range w.tables {
 		key := keyOf(ofTable, name.Parts...)

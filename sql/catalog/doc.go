@@ -5,6 +5,6 @@
 //
 // Read session.go first, then entry.go, define.go, like.go, alter.go, model.go and materialized.go; inputs.go,
 // dependents.go and dataflow.go say how materialized tables are connected. serving.go has their indexes, and start.go their START_MODE.
-// external.go and editable.go have registered types of catalogs.
+// needed.go protects the definitions that they read. external.go and editable.go have registered types of catalogs.
 // One goroutine uses a Session at a time; a Store may serve many.
 package catalog

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -129,8 +130,10 @@ type columnEditor interface {
 }
 
 func (s *Session) alterExternal(c connector.EditableCatalog, a *ast.AlterTable, path []string) error {
-	if err := s.refuseOrphans(a.Name, path...); err != nil && a.RenameTo != nil {
-		return err
+	if a.RenameTo != nil {
+		if err := cmp.Or(s.refuseOrphans(a.Name, path...), s.refuseRemoval(a.Name, ofTable, path...)); err != nil {
+			return err
+		}
 	}
 	return s.editTable(a.Name, path, a.RenameTo != nil, func() error {
 		if a.RenameTo == nil {

@@ -95,12 +95,9 @@ func (s *Session) Inputs(e *Entry) ([]Input, error) {
 }
 
 func (s *Session) addInputs(all map[string]*Input, q *ast.Query) error {
-	w := walker{own: map[string]bool{}}
+	var w walker
 	w.walk(reflect.ValueOf(q))
 	for _, ref := range w.refs {
-		if len(ref.Name.Parts) == 1 && w.own[ref.Name.Parts[0]] {
-			continue
-		}
 		path, err := s.Path(ref.Name)
 		if err != nil {
 			return err

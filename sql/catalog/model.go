@@ -218,6 +218,11 @@ func (s *Session) AlterModel(a *ast.AlterModel) error {
 	if err := s.checkPlace(to, m.Path); err != nil {
 		return err
 	}
+	if !own {
+		if err := s.refuseRemoval(a.Name, ofModel, path...); err != nil {
+			return err
+		}
+	}
 	if err := s.putModel(m.Path, own, "", m.Text()); err != nil {
 		return err
 	}
@@ -232,7 +237,11 @@ func (s *Session) dropModel(d *ast.Drop) error {
 	case temporary && !d.Temporary:
 		return ast.Errorf(d.Name, "%s is temporary; write DROP TEMPORARY MODEL", d.Name.Last())
 	case text != "" && temporary == d.Temporary:
-		if own && !temporary {
+		if !own {
+			if err := s.refuseRemoval(d.Name, ofModel, path...); err != nil {
+				return err
+			}
+		} else if !temporary {
 			s.warn("this session's definition of the model %s is dropped; the stored one remains until you DROP it too", path[2])
 		}
 		return s.putModel(path, own, text, "")

@@ -11,7 +11,7 @@ import (
 
 // qualified is the text of a view's query with the whole names of its tables, so that it means the same in any database.
 func (s *Session) qualified(q *ast.Query, script string) string {
-	w := walker{own: map[string]bool{}}
+	var w walker
 	w.walk(reflect.ValueOf(q))
 	w.tables = append(w.tables, w.models...)
 	slices.SortFunc(w.tables, func(a, b ast.Name) int { return int(a.Start - b.Start) })
@@ -19,8 +19,7 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 	start, end := q.Span()
 	var b strings.Builder
 	for _, n := range w.tables {
-		isModel := slices.ContainsFunc(w.models, func(m ast.Name) bool { return m.Start == n.Start })
-		if len(n.Parts) >= 3 || len(n.Parts) == 1 && w.own[n.Parts[0]] && !isModel {
+		if len(n.Parts) >= 3 {
 			continue
 		}
 		path, err := s.Path(n)
@@ -35,12 +34,12 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 	return b.String()
 }
 
-// walker finds the tables that a query names, and the names that its WITH clauses make.
+// walker finds the tables that a query names. It omits the names that refer to a WITH query.
 type walker struct {
 	tables []ast.Name
 	refs   []ast.TableRef // those of tables that are read
 	models []ast.Name
-	own    map[string]bool
+	with   []string // the WITH queries in scope
 	hints
 }
 
@@ -62,24 +61,34 @@ func (w *walker) walk(v reflect.Value) {
 		case ast.Name:
 			return
 		case ast.TableRef:
-			w.tables, w.onTable = append(w.tables, n.Name), append(w.onTable, n.Hints...)
-			w.refs = append(w.refs, n)
+			w.onTable = append(w.onTable, n.Hints...)
+			w.read(n)
 		case ast.Select:
 			w.onSelect = append(w.onSelect, n.Hints...)
 		case ast.Insert:
 			w.tables, w.onTable = append(w.tables, n.Table), append(w.onTable, n.Hints...)
 		case ast.TableArg:
 			if len(n.Table.Parts) > 0 {
-				w.tables, w.refs = append(w.tables, n.Table), append(w.refs, ast.TableRef{Name: n.Table})
+				w.read(ast.TableRef{Name: n.Table})
 			}
 		case ast.ModelArg:
 			w.models = append(w.models, n.Model)
-		case ast.CTE:
-			w.own[n.Name] = true
+		case ast.Query: // With precedes its other fields
+			defer func(outer []string) { w.with = outer }(w.with)
+		case ast.CTE: // its name is in scope only after its own query
+			w.walk(reflect.ValueOf(n.Query))
+			w.with = append(w.with, n.Name)
+			return
 		}
 		for i := range v.NumField() {
 			w.walk(v.Field(i))
 		}
+	}
+}
+
+func (w *walker) read(ref ast.TableRef) {
+	if len(ref.Name.Parts) != 1 || !slices.Contains(w.with, ref.Name.Parts[0]) {
+		w.tables, w.refs = append(w.tables, ref.Name), append(w.refs, ref)
 	}
 }
 
@@ -145,13 +154,10 @@ type replay struct {
 }
 
 func (r *replay) add(n ast.Node) error {
-	w := walker{own: map[string]bool{}}
+	var w walker
 	w.walk(reflect.ValueOf(n))
 	r.onSelect, r.onTable = append(r.onSelect, w.onSelect...), append(r.onTable, w.onTable...)
 	for _, name := range w.tables {
-		if len(name.Parts) == 1 && w.own[name.Parts[0]] {
-			continue
-		}
 		path, err := r.session.Path(name)
 		if err != nil {
 			return err

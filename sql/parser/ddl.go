@@ -358,7 +358,7 @@ func (p *parser) drop() ast.Statement {
 		d.Name = p.name("a " + strings.ToLower(d.Kind) + "'s")
 	}
 	if p.isWord("RESTRICT") && d.Kind != "DATABASE" && d.Kind != ast.MaterializedTable {
-		p.ignore("RESTRICT", "Weir does not check what depends on it")
+		p.ignore("RESTRICT", "Weir does not check what depends on it, apart from materialized tables")
 	}
 	d.Cascade = p.acceptOne("CASCADE", "RESTRICT") == "CASCADE"
 	d.At = p.at(start)

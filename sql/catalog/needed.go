@@ -1,0 +1,166 @@
+package catalog
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+)
+
+// This file protects the stored definitions that the next job of a materialized table is planned from. Other jobs have all their
+// definitions in their scripts, and functions belong to a session.
+
+// needs returns the keys of the tables, views and models without which e cannot be planned again. The value is the digest that the object
+// must keep, or "" if any definition will do.
+func (all Tables) needs(e *Entry) map[string]string {
+	needed, seen := map[string]string{}, map[string]bool{}
+	current := e.Materialized.Inputs == nil || e.Materialized.Full // it is planned by the current definitions
+	kept := map[string]Input{}
+	for _, in := range e.Materialized.Inputs {
+		if !current {
+			kept[keyOf(ofTable, in.Path...)] = in
+		}
+	}
+	for queries := []*ast.Query{e.Table.As}; len(queries) > 0; queries = queries[1:] {
+		var w walker
+		w.walk(reflect.ValueOf(queries[0]))
+		for _, name := range w.models {
+			needed[keyOf(ofModel, name.Parts...)] = ""
+		}
+		for _, name := range w.tables {
+			key := keyOf(ofTable, name.Parts...)
+			if seen[key] {
+				continue
+			}
+			seen[key] = true
+			in, text := kept[key], all.objects[key]
+			if in.Kind == InputView && in.Text != "" {
+				text = in.Text
+			} else {
+				needed[key] = in.Digest
+			}
+			if text == "" || all.ByName[strings.Join(name.Parts, ".")] != nil {
+				continue
+			}
+			// A statement that uses an unreadable entry reports it.
+			if read, err := readEntry(name.Parts, text); err == nil && read.View != nil {
+				queries = append(queries, read.View.Query)
+			}
+		}
+	}
+	return needed
+}
+
+// needing returns the tables that need an object which matches, in the order of their names.
+func (all Tables) needing(matches func(key, digest string) bool) (readers []*Entry) {
+	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
+		for key, digest := range all.needs(all.ByName[name]) {
+			if matches(key, digest) {
+				readers = append(readers, all.ByName[name])
+				break
+			}
+		}
+	}
+	return readers
+}
+
+// refuseRemoval returns an error if a materialized table needs a stored object that is about to be dropped or renamed. For a catalog or a
+// database that includes its content.
+func (s *Session) refuseRemoval(n ast.Node, kind string, path ...string) error {
+	all, err := s.MaterializedTables()
+	if err != nil {
+		return err
+	}
+	readers := all.needing(func(key, _ string) bool {
+		parts := strings.Split(key, "\x00")
+		contains := (kind == ofCatalog || kind == ofDatabase) && len(parts) == 4 && slices.Equal(parts[1:1+len(path)], path)
+		return contains || key == keyOf(kind, path...)
+	})
+	if readers == nil {
+		return nil
+	}
+	return ast.Errorf(n, "%s is read by %s: first drop each reader, or give it another query with ALTER MATERIALIZED TABLE … AS. "+
+		"ALTER and CREATE OR REPLACE change a definition in place", path[len(path)-1], readerNames(readers))
+}
+
+// refuseEntryRemoval is refuseRemoval for a table or a view, which may be the session's own.
+func (s *Session) refuseEntryRemoval(n ast.Node, e *Entry) error {
+	if s.temporary[keyOf(ofTable, e.Path...)] == e {
+		return nil
+	}
+	return s.refuseRemoval(n, ofTable, e.Path...)
+}
+
+// checkReplacement is called before a stored table or view gets the definition text. If its readers cannot resume from that, they must be
+// computed again, which is the way to move them to another source. It is refused if independent tables would be blocked until then.
+func (s *Session) checkReplacement(n ast.Node, old *Entry, text string) error {
+	if old == nil || old.Text == text {
+		return nil
+	}
+	all, err := s.MaterializedTables()
+	if err != nil {
+		return err
+	}
+	own, was := keyOf(ofTable, old.Path...), digestOf(old)
+	readers := all.needing(func(key, digest string) bool { return key == own && digest == was })
+	if readers == nil {
+		return nil
+	}
+	next, err := readEntry(old.Path, text)
+	if err != nil {
+		return err
+	}
+	name, sharing := old.Path[2], slices.DeleteFunc(slices.Clone(readers), all.runsAlone)
+	if digestOf(next) == was {
+		return s.checkOptions(n, old, next, sharing)
+	}
+	if len(sharing) > 0 {
+		return ast.Errorf(n, "%s would select other data, but is read by %s in a job with other tables: SUSPEND each reader, change %[1]s, "+
+			"and then compute each reader again with ALTER MATERIALIZED TABLE … AS", name, readerNames(sharing))
+	}
+	s.warn("%s now selects other data, so %s cannot be resumed or changed: compute each reader again with ALTER MATERIALIZED TABLE … AS",
+		name, readerNames(readers))
+	return nil
+}
+
+// checkOptions refuses new options of a table that its connector does not accept, if it has readers. They keep the old columns.
+func (s *Session) checkOptions(n ast.Node, old, next *Entry, readers []*Entry) error {
+	if len(readers) == 0 || old.Table == nil || next.Table == nil {
+		return nil
+	}
+	def := *old.Table
+	def.Options = next.Table.Options
+	_, refusal := s.connect(old.Path, &def)
+	if refusal == nil {
+		return nil
+	}
+	if _, before := s.connect(old.Path, old.Table); before == nil { // otherwise this may be one step of a repair
+		return ast.Errorf(n, "%s is read by %s, whose job could not start with these options: %s", old.Path[2], readerNames(readers), refusal)
+	}
+	return nil
+}
+
+// runsAlone reports whether no job has both e and a table that does not depend on it.
+func (all Tables) runsAlone(e *Entry) bool {
+	d := e.Materialized.Dataflow
+	if own := d.Member(e.Name()); own == nil || own.Detached {
+		return true
+	}
+	dependent := all.Downstream(e)
+	return !slices.ContainsFunc(d.Members, func(m Member) bool {
+		return !m.Detached && !slices.ContainsFunc(dependent, func(other *Entry) bool { return other.Name() == m.Name })
+	})
+}
+
+func readerNames(readers []*Entry) string {
+	var names []string
+	for _, e := range readers {
+		names = append(names, e.Path[2])
+	}
+	if len(names) == 1 {
+		return "the materialized table " + names[0]
+	}
+	return "the materialized tables " + strings.Join(names, ", ")
+}
