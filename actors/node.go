@@ -148,6 +148,11 @@ func (n *node) Receive(c actor.Context) {
 		}
 	case *actor.Stopping:
 		n.stopping = true
+	case *actor.Restarting:
+		if len(n.services) > 0 && n.env.Fence != nil { // the next incarnation would not know them
+			n.stopping = true
+			n.env.Fence("its root actor has failed, and its services have stopped")
+		}
 	case lead:
 		n.lead(c, m.term)
 	case submitJob, recoverJob, StopJob, SavepointJob, RescaleJob, CancelJob, retuneJob, memberJoined, memberLost, memberSilent:
@@ -155,13 +160,13 @@ func (n *node) Receive(c actor.Context) {
 			c.Send(n.jobManager, m)
 		}
 	case *supervised:
-		if !n.stopping {
-			n.services = append(n.services, m)
-			n.spawnService(c, m)
-		}
+		n.services = append(n.services, m)
+		n.spawnServices(c)
+	case removeService:
+		n.removeService(c, m.supervised)
 	case wakeService:
 		for _, s := range n.services {
-			if s.Name == m.name {
+			if s.Name == m.name && s.pid != nil {
 				c.Send(s.pid, m)
 			}
 		}
@@ -204,10 +209,11 @@ func (n *node) terminated(c actor.Context, who *actor.PID) {
 		}
 	}
 	for _, s := range n.services {
-		if who.Equal(s.pid) {
-			n.spawnService(c, s)
+		if s.pid != nil && who.Equal(s.pid) {
+			s.pid = nil
 		}
 	}
+	n.spawnServices(c)
 }
 
 func (n *node) spawnJobManager(c actor.Context) {

@@ -3,6 +3,8 @@ package actors
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -14,7 +16,7 @@ import (
 const servicePrefix = "service/"
 
 // Service is periodic background work of a process, such as the autoscaler. It runs as a child of the root actor, which restarts it
-// after a panic or a stop, and restarts nothing else.
+// after a panic or a stop, and restarts nothing else. Node.RunLoop is for work that does its own waiting.
 type Service struct {
 	// Name is unique in the process.
 	Name string
@@ -28,7 +30,9 @@ type Service struct {
 
 // Supervise starts a service. No step begins after ctx has ended.
 func (n *Node) Supervise(ctx context.Context, s Service) {
-	n.env.System.Root.Send(n.root, &supervised{Service: s, done: ctx.Done()})
+	shared := &supervised{Service: s, done: ctx.Done()}
+	shared.incarnate = func() actor.Actor { return &service{supervised: shared, env: n.env, life: newLifetime()} }
+	n.env.System.Root.Send(n.root, shared)
 }
 
 // Wake runs the next step of a service without waiting for its pause. It does nothing if the node has no such service.
@@ -37,17 +41,55 @@ func (n *Node) Wake(service string) { n.env.System.Root.Send(n.root, wakeService
 // supervised is what all incarnations of a service share.
 type supervised struct {
 	Service
-	done     <-chan struct{}
-	stepping longlock.Mutex // is held during a step
-	pid      *actor.PID     // only the root uses it
+	done         <-chan struct{}
+	incarnate    func() actor.Actor
+	incarnations atomic.Int64
+	stepping     longlock.Mutex // is held during a step, or a run of a loop
+
+	// Only the root uses these.
+	pid     *actor.PID // nil while an earlier service has the name
+	removed bool
+}
+
+// logRestart is called when an incarnation begins its work.
+func (s *supervised) logRestart(env *Env) {
+	if n := s.incarnations.Load(); n > 1 {
+		env.Log.Info("a service runs again", "service", s.Name, "incarnation", n)
+	}
 }
 
 // wakeService asks for a step.
 type wakeService struct{ name string }
 
+// removeService takes a service that has ended out of the tree.
+type removeService struct{ *supervised }
+
+func (n *node) removeService(c actor.Context, s *supervised) {
+	s.removed = true
+	if s.pid != nil {
+		c.Stop(s.pid)
+	}
+	n.spawnServices(c)
+}
+
+// spawnServices forgets the removed services whose actors have stopped, and gives an actor to the first service of each name.
+func (n *node) spawnServices(c actor.Context) {
+	n.services = slices.DeleteFunc(n.services, func(s *supervised) bool { return s.removed && s.pid == nil })
+	taken := map[string]bool{}
+	for _, s := range n.services {
+		if s.pid == nil && !taken[s.Name] && !n.stopping {
+			n.spawnService(c, s)
+		}
+		taken[s.Name] = true
+	}
+}
+
 func (n *node) spawnService(c actor.Context, s *supervised) {
-	pid, err := c.SpawnNamed(n.env.props(func() actor.Actor { return &service{supervised: s, env: n.env, life: newLifetime()} }),
-		servicePrefix+s.Name)
+	props := n.env.props(func() actor.Actor {
+		s.incarnations.Add(1)
+		return s.incarnate()
+	})
+	pid, err := c.SpawnNamed(props, servicePrefix+s.Name)
 	if err != nil {
 		panic(&Failure{Cause: fmt.Errorf("spawn of service %s: %w", s.Name, err)})
 	}
@@ -117,6 +159,7 @@ func (s *service) runStep() {
 	case <-s.life.over:
 	default:
 		if s.step == nil {
+			s.logRestart(s.env)
 			s.step = s.Start(s.spawn)
 		}
 		s.step()

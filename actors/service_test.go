@@ -1,6 +1,9 @@
 package actors
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync/atomic"
@@ -13,7 +16,8 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-func TestServiceRestartsAfterItsStep(t *testing.T) {
+// startBareNode starts a root without TaskManagers.
+func startBareNode(t *testing.T) (*Env, *Node) {
 	quiet := slog.New(slog.DiscardHandler)
 	env := &Env{
 		System:     actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet })),
@@ -23,6 +27,11 @@ func TestServiceRestartsAfterItsStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return env, root
+}
+
+func TestServiceRestartsAfterItsStep(t *testing.T) {
+	env, root := startBareNode(t)
 	defer root.Shutdown()
 	var starts atomic.Int64
 	var returned atomic.Bool
@@ -48,5 +57,58 @@ func TestServiceRestartsAfterItsStep(t *testing.T) {
 	}
 	if v, ok := env.View("n/service/s"); !ok || v.Kind != ServiceActor {
 		t.Errorf("view: %+v", v)
+	}
+}
+
+func TestLoopRestartsWithGrowingPauses(t *testing.T) {
+	env, root := startBareNode(t)
+	defer root.Shutdown()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	runs, began := 0, time.Now()
+	root.RunLoop(ctx, "s", func(context.Context) {
+		runs++
+		switch runs {
+		case 1:
+			panic("in the loop")
+		case 3:
+			stop()
+		}
+	})
+	if took := time.Since(began); runs != 3 || took < 3*minLoopPause {
+		t.Errorf("%d runs in %v", runs, took)
+	}
+	all := env.Incidents("n/service/s")
+	if text := fmt.Sprint(all); !strings.Contains(text, "in the loop") || !strings.Contains(text, "was not stopped") {
+		t.Errorf("incidents: %+v", all)
+	}
+}
+
+func TestEndedLoopFreesItsName(t *testing.T) {
+	env, root := startBareNode(t)
+	defer root.Shutdown()
+	for i := range 100 {
+		ctx, stop := context.WithCancel(t.Context())
+		if i%3 == 0 {
+			stop() // before it has an actor
+		}
+		root.RunLoop(ctx, "s", func(context.Context) { stop() })
+		stop()
+	}
+	wait.Until(t, "only the root is left", func() bool { return len(env.Views("n")) == 1 })
+}
+
+func TestRootThatLosesItsServicesEndsTheProcess(t *testing.T) {
+	env, root := startBareNode(t)
+	defer root.Shutdown()
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	env.Fence = func(string) { stop() }
+	root.RunLoop(ctx, "s", func(ctx context.Context) {
+		env.System.Root.Send(root.root, Inject{})
+		<-ctx.Done()
+	})
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		t.Error("the process continues without its services")
 	}
 }

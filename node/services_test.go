@@ -2,20 +2,25 @@ package node
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
+	"net/http"
+	"path"
+	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/stream"
 )
-
-// services are the supervised services of a jobmanager.
-var services = []string{"autoscaler", "copies-sweeper", "recovery", "store-sweeper", "table-refresher"}
 
 // restartedActors are the names of the actors that have failed, with how often they have.
 func (n *testNode) restartedActors() map[string]int64 {
@@ -35,14 +40,15 @@ func (n *testNode) restartedActors() map[string]int64 {
 
 // reactiveJob starts a node with one slot, and a job that the autoscaler looks after. grow adds a node, and waits until the
 // autoscaler has given its slot to the job.
-func reactiveJob(t *testing.T, clock *testClock) (n *testNode, grow func()) {
+func reactiveJob(t *testing.T, clock *testClock, define ...string) (n *testNode, grow func() *testNode) {
 	jobs, shared := []Job{talliedJob()}, sharedStore(t)
-	n = startNodeBy(t, clock, jobs, shared, "scheduler-mode=reactive", settleQuickly).leads(1)
+	n = startNodeBy(t, clock, jobs, append(define, shared, "scheduler-mode=reactive", settleQuickly)...).leads(1)
 	id := n.submit("tallied", 1, map[string]string{"output": t.TempDir()})
 	n.runsAs(id, "made → seen×1, work×1, count → out×1")
-	return n, func() {
-		startNode(t, jobs, shared, "weir.join="+n.gossip(), "weir.node.roles=taskmanager")
+	return n, func() *testNode {
+		added := startNode(t, jobs, shared, "weir.join="+n.gossip(), "weir.node.roles=taskmanager")
 		n.runsAs(id, "made → seen×2, work×2, count → out×2")
+		return added
 	}
 }
 
@@ -69,29 +75,84 @@ func testAPanicInTheAutoscalerRestartsOnlyTheAutoscaler(t *testing.T) {
 
 func TestEachServiceCanBeKilled(t *testing.T) { bubble.Test(t, testEachServiceCanBeKilled) }
 
-func testEachServiceCanBeKilled(t *testing.T) {
-	n, grow := reactiveJob(t, &testClock{})
-	want := map[string]int64{}
-	for _, name := range services {
-		id := n.p.Name + "/service/" + name
-		n.command(0, "service "+name, "actors")
-		n.command(0, "told to stop", "actors", "kill", id, "--stop")
-		n.await(name+" is back after its stop", func() bool {
-			if len(n.p.Engine.Env.Incidents(id)) == 0 {
-				return false
-			}
-			_, alive := n.p.Engine.Env.View(id)
-			return alive
-		})
-		n.command(0, "made to hang", "actors", "kill", id, "--hang", "10ms")
-		n.command(0, "told to panic", "actors", "kill", id)
-		n.await(name+" is restarted", func() bool { return n.restartedActors()[name] > 0 })
-		want[name] = 1
-		if got := n.restartedActors(); !maps.Equal(got, want) {
-			t.Errorf("restarted: %v, want %v", got, want)
+// services lists those in the live tree.
+func (n *testNode) services() (names []string) {
+	for _, v := range n.p.Engine.Env.Views(n.p.Name) {
+		if v.Kind == actors.ServiceActor {
+			names = append(names, path.Base(v.ID))
 		}
 	}
-	grow()
+	return names
+}
+
+// killServices stops each service in the tree, makes it hang, and makes it panic. Only that service may restart, and its work must begin
+// again. The tree must have the expected ones.
+func (n *testNode) killServices(kill func(id string, flags ...string), expected ...string) {
+	for _, name := range expected {
+		n.await(name+" is in the tree", func() bool { return slices.Contains(n.services(), name) })
+	}
+	want := map[string]int64{}
+	for _, name := range n.services() {
+		id := n.p.Name + "/service/" + name
+		runsAgain := func(incarnation string) {
+			n.await(name+" runs again", func() bool {
+				n.p.Engine.Root.Wake(name)
+				return n.log.has("a service runs again", "service="+name+" ", "incarnation="+incarnation)
+			})
+		}
+		kill(id, "--stop")
+		runsAgain("2")
+		kill(id, "--hang", "10ms")
+		kill(id)
+		runsAgain("3")
+		want[name] = 1
+		if got := n.restartedActors(); !maps.Equal(got, want) {
+			n.t.Errorf("restarted: %v, want %v", got, want)
+		}
+	}
+}
+
+func testEachServiceCanBeKilled(t *testing.T) {
+	postgres, gateway, scrapes := portblock.For(t), portblock.For(t), portblock.For(t)
+	n, grow := reactiveJob(t, &testClock{}, fmt.Sprint("weir.postgres.port=", postgres),
+		fmt.Sprint("sql-gateway.endpoint.rest.port=", gateway),
+		"metrics.reporter.prom.factory.class=prometheus", fmt.Sprint("metrics.reporter.prom.port=", scrapes))
+	kill := func(id string, flags ...string) {
+		n.command(0, "service "+path.Base(id), "actors")
+		n.command(0, " to ", append([]string{"actors", "kill", id}, flags...)...)
+	}
+	pgConnect(t, postgres, "") // an open connection must not delay the restart
+	n.killServices(kill, "autoscaler", "copies-sweeper", "crash-guard", "history", "http", "member-addresses", "memory-guard", "metrics-prom",
+		"pipeline-status", "postgres", "recovery", "settings", "sql-gateway", "store-mark", "store-sweeper", "table-files", "table-refresher")
+	worker := grow()
+	worker.killServices(kill, "settings")
+
+	pgConnect(t, postgres, "").expect("SELECT 1", "1")
+	for _, port := range []int{gateway, scrapes} {
+		answer, err := httpClient(t, nil).Get(fmt.Sprintf("http://127.0.0.1:%d/v1/info", port))
+		if err != nil || answer.Body.Close() != nil || answer.StatusCode != http.StatusOK {
+			t.Errorf("port %d: %v, %v", port, answer, err)
+		}
+	}
+	n.command(0, "", "config", "set", "weir.trace.every=7")
+	worker.says("settings have changed", "weir.trace.every")
+	n.await("the new member's address is stored", func() bool {
+		known, err := n.p.Dir.KnownMembers()
+		return err == nil && strings.Contains(fmt.Sprint(known), worker.gossip())
+	})
+}
+
+func TestAccessServicesCanBeKilled(t *testing.T) { bubble.Test(t, testAccessServicesCanBeKilled) }
+
+func testAccessServicesCanBeKilled(t *testing.T) {
+	access, secret := nodetest.Put(t, filepath.Join(t.TempDir(), "access.yaml"), "roles: {viewer: {users: [ann]}}\n"), newSecret(t)
+	n := startNode(t, nil, secret.setting(), "weir.access.file="+access).leads(1)
+	_, file, _ := strings.Cut(secret.setting(), "=")
+	n.killServices(func(id string, flags ...string) {
+		n.command(0, " to ", append([]string{"actors", "kill", id, "--secret-file", file}, flags...)...)
+	}, "access-file", "access-policies")
+	nodetest.Put(t, access, "roles: {viewer: {users: [bob]}}\n")
+	n.says("the access file was reloaded")
 }
 
 func TestAJobThatPanicsInRecoveryDelaysOnlyItself(t *testing.T) {

@@ -67,25 +67,23 @@ func New(o Options) (*Guard, error) {
 // reloadEvery is how soon a change of the access file takes effect.
 const reloadEvery = time.Second
 
-// Run follows the access file and Ranger's policies until ctx ends.
-func (g *Guard) Run(ctx context.Context) {
-	every := func(work func()) {
-		tick := make(chan struct{}, 1)
-		for ctx.Err() == nil {
-			work()
-			alarm := g.Clock.AfterFunc(reloadEvery, func() { tick <- struct{}{} })
-			select {
-			case <-tick:
-			case <-ctx.Done():
-				alarm.Stop()
-			}
+// FollowFile applies changes of the access file until ctx ends.
+func (g *Guard) FollowFile(ctx context.Context) { g.repeat(ctx, g.Reload) }
+
+// FollowPolicies polls Ranger until ctx ends. It is separate from FollowFile, because a slow policy server must not delay a revocation.
+func (g *Guard) FollowPolicies(ctx context.Context) { g.repeat(ctx, func() { g.Poll(ctx) }) }
+
+func (g *Guard) repeat(ctx context.Context, work func()) {
+	tick := make(chan struct{}, 1)
+	for ctx.Err() == nil {
+		work()
+		alarm := g.Clock.AfterFunc(reloadEvery, func() { tick <- struct{}{} })
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			alarm.Stop()
 		}
 	}
-	// Polling has its own goroutine, which ends with ctx: a slow policy server must not delay a revocation.
-	var polling sync.WaitGroup
-	polling.Go(func() { every(func() { g.Poll(ctx) }) })
-	every(g.Reload)
-	polling.Wait()
 }
 
 // Reload applies the access file if it has changed. If it is invalid, the previous rules stay, and the error is logged once.

@@ -111,6 +111,14 @@ func TestRules(t *testing.T) {
 		{"mutex without a word", "connectors/files/doc.go", head + "import \"sync\"\n\nvar wg sync.WaitGroup\n", "connectors/files/doc.go:6: [concurrency] sync.WaitGroup without a comment"},
 		{"once", "state/doc.go", head + "import \"sync\"\n\nvar o sync.Once\n", ""},
 
+		{"loop in a node", "node/a.go", head + "func f() { s.Go(w.watch) }\n\nfunc (w W) watch() {\n\tfor {\n\t}\n}\n",
+			"node/a.go:4: [goroutines] w.watch loops"},
+		{"literal loop", "node/a.go", head + "func f() { go func() { for ok() {} }() } // ends\n", "node/a.go:4: [goroutines] f loops"},
+		{"listener", "node/a.go", head + "func f() { go func() { h.Serve(l) }() } // ends\n", "node/a.go:4: [goroutines] h.Serve loops"},
+		{"task without an end", "node/a.go", head + "func f() { go g() }\n", "node/a.go:4: [goroutines] a goroutine without"},
+		{"task", "node/a.go", head + "func f() { go g() } // ends with the answer\n", ""},
+		{"stale exemption", "node/logging/outlet.go", head, "node/logging/outlet.go:1: [goroutines] the exemption"},
+
 		{"now", "state/doc.go", head + "import \"time\"\n\nvar t = time.Now()\n", "state/doc.go:6: [clocks] time.Now below actors"},
 		{"timer", "connectors/doc.go", head + "import \"time\"\n\nvar t = time.NewTimer(0)\n", "connectors/doc.go:6: [clocks] time.NewTimer"},
 		{"the clock", "timeservice/clock.go", head + "import \"time\"\n\nvar t = time.Now()\n", "timeservice/clock.go:2: [doc]"},

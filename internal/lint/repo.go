@@ -62,6 +62,7 @@ func Rules() []Rule {
 		{"rooms", checkRooms},
 		{"seam", checkSeam},
 		{"concurrency", checkConcurrency},
+		{"goroutines", checkGoroutines},
 		{"clocks", checkClocks},
 		{"sleep", checkWaiting},
 		{"seeds", checkSeeds},

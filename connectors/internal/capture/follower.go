@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -95,12 +94,8 @@ func (f *Follower) Run(ctx context.Context, session func(context.Context) error,
 	f.open, f.unpaused = map[uint64]*openSnapshot{}, map[uint64]bool{}
 	defer f.giveUpOpen()
 	f.requests.Store(new(f.recopies()))
-	// watching has the goroutine, which ends with ctx.
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	watching.Go(func() { f.watchRecopies(ctx) })
+	ctx, stopWatching := f.startRecopyWatch(ctx)
+	defer func() { err = cmp.Or(stopWatching(), err) }()
 	for err = f.announce(ctx); err == nil; {
 		err = f.Server.Retry(ctx, "capture changes of "+name, func(ctx context.Context) error {
 			f.At, f.unchanged, f.sessionBegan = *f.Saved, map[uint64]bool{}, timeservice.Wall{}.Nanos()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/internal/backoff"
 )
 
@@ -15,6 +16,25 @@ func (r *Reader) recopies() []Recopy {
 		return c.Recopies()
 	}
 	return nil
+}
+
+// startRecopyWatch runs watchRecopies until stop is called. A panic in it ends the returned context, and is the error of stop. So it
+// fails the subtask, and not the process.
+func (f *Follower) startRecopyWatch(ctx context.Context) (_ context.Context, stop func() error) {
+	ctx, cancel := context.WithCancel(ctx)
+	result := make(chan error, 1)
+	// stop ends the goroutine, and waits for it.
+	go func() {
+		err := kit.Guard(func() error { f.watchRecopies(ctx); return nil })
+		if err != nil {
+			cancel()
+		}
+		result <- err
+	}()
+	return ctx, func() error {
+		cancel()
+		return <-result
+	}
 }
 
 // watchRecopies passes the requests to the follower until ctx ends.

@@ -75,7 +75,8 @@ func (a *Access) OpenGuard(cfg *web.Config, dir string) error {
 			return nil, nil
 		}
 	}
-	a.Go(func() { a.Guard.Run(a.Ctx) })
+	a.StartLoop(proc.Loop{Name: "access-file", Run: a.Guard.FollowFile})
+	a.StartLoop(proc.Loop{Name: "access-policies", Run: a.Guard.FollowPolicies})
 	return nil
 }
 

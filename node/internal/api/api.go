@@ -106,7 +106,7 @@ func New(scope *proc.Scope, p Parts) *API {
 	a.pipelines = newPipelines(scope, a.commands)
 	a.jobs.pipelines = a.pipelines
 	if scope.Set.Roles.Has(cluster.JobManager) {
-		scope.Go(a.watchPipelines)
+		scope.StartLoop(proc.Loop{Name: "pipeline-status", Run: a.watchPipelines})
 	}
 	a.telemetry = &telemetry{
 		Scope: scope, ActorTree: p.Actors, Monitor: p.Monitor, Recorder: p.Recorder, DiskWatch: p.Disks, meta: meta, ring: p.Ring,

@@ -32,6 +32,8 @@ const (
 	// A request that waits for checkpoints takes one after a twentieth of the time that it has run, within these bounds. So a short one is
 	// quick, and a long one does not flood the targets with commits.
 	minCheckpointWait, maxCheckpointWait = 200 * time.Millisecond, time.Minute
+	// panicPause keeps a job whose status cannot be read from restarting the service at each checkpoint.
+	panicPause = time.Minute
 )
 
 // pipelines answers about the jobs of pipeline files, from their checkpoints.
@@ -42,6 +44,8 @@ type pipelines struct {
 	commands *commands
 
 	reloading, comparing chan struct{} // semaphores
+
+	unfinished map[flow.JobID]time.Time // the reads that have not returned; only watchPipelines uses it
 
 	mu   sync.Mutex
 	live map[flow.JobID]statusAt // of the running jobs, on the leader
@@ -55,22 +59,22 @@ type statusAt struct {
 
 func newPipelines(scope *proc.Scope, c *commands) *pipelines {
 	return &pipelines{
-		Scope: scope, meta: c.meta, storage: c.storage, commands: c, live: map[flow.JobID]statusAt{},
+		Scope: scope, meta: c.meta, storage: c.storage, commands: c, live: map[flow.JobID]statusAt{}, unfinished: map[flow.JobID]time.Time{},
 		reloading: make(chan struct{}, 1), comparing: make(chan struct{}, maxComparisons),
 	}
 }
 
 func isPipeline(j *metadata.Job) bool { return j.Name == registry.Pipeline && j.Program == "" }
 
-// watchPipelines reads each checkpoint of each pipeline until the node ends, so that lists of jobs and metrics never wait for the store.
-func (a *pipelines) watchPipelines() {
+// watchPipelines reads each checkpoint of each pipeline until ctx ends, so that lists of jobs and metrics never wait for the store.
+func (a *pipelines) watchPipelines(ctx context.Context) {
 	for {
 		changed, live := a.meta.Records.Changed(), map[flow.JobID]statusAt{}
 		for _, j := range a.meta.Records.JobsIf(func(j *metadata.Job) bool { return isPipeline(j) && j.Ended == 0 }) {
 			if a.meta.Term() == 0 {
 				break
 			}
-			at, err := a.statusOf(j)
+			at, err := a.watchedStatus(j)
 			if err != nil { // a newer checkpoint may have replaced it
 				a.Log.Debug("the status of a pipeline cannot be read", "job", j.ID, "error", err)
 				at = a.known(j.ID)
@@ -86,10 +90,22 @@ func (a *pipelines) watchPipelines() {
 		}
 		select {
 		case <-changed:
-		case <-a.Ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// watchedStatus is statusOf, but skips a job for panicPause after its read has panicked. So the restarted service reaches the other jobs.
+func (a *pipelines) watchedStatus(j metadata.Job) (statusAt, error) {
+	maps.DeleteFunc(a.unfinished, func(_ flow.JobID, began time.Time) bool { return time.Since(began) > panicPause })
+	if _, panicked := a.unfinished[j.ID]; panicked {
+		return statusAt{}, errors.New("the previous read has panicked")
+	}
+	a.unfinished[j.ID] = time.Now()
+	at, err := a.statusOf(j)
+	delete(a.unfinished, j.ID)
+	return at, err
 }
 
 // warnOfLeftovers logs what a job leaves on its source if it was cancelled or has failed.

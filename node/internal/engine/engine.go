@@ -171,6 +171,7 @@ func (e *Engine) Start() (err error) {
 		}
 		e.finishErrands()
 	})
+	e.SetSupervisor(e.Root)
 	e.Root.Supervise(e.Ctx, e.Cold.copiesSweeper(e.Log))
 	return nil
 }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -41,32 +42,29 @@ func (a *Admission) Mark() {
 		return
 	}
 	name := path.Join(MembersDir, a.Name)
-	done := make(chan struct{})
-	go func() { // ends with the process
-		defer close(done)
-		for first := true; ; {
-			pause := renewMark
-			if err := a.storage.Store.CreateIfAbsent(name, []byte(a.Name)); err != nil && !errors.Is(err, checkpoint.ErrExists) {
-				if first {
-					pause = markAgain
-					a.Log.Warn("the checkpoint store cannot be written: this node offers "+
-						"no slots to jobs", "store", a.Set.CheckpointDir, "error", err)
-				}
-			} else if first {
-				first = false
-				a.RemoveOwnOldMarks()
+	a.StartLoop(proc.Loop{Name: "store-mark", Run: func(ctx context.Context) { a.keepMark(ctx, name) }})
+	a.Closing(func() { _ = a.storage.Store.Delete(name) }) // the next start, or the leader, removes what is left
+}
+
+func (a *Admission) keepMark(ctx context.Context, name string) {
+	for first := true; ; {
+		pause := renewMark
+		if err := a.storage.Store.CreateIfAbsent(name, []byte(a.Name)); err != nil && !errors.Is(err, checkpoint.ErrExists) {
+			if first {
+				pause = markAgain
+				a.Log.Warn("the checkpoint store cannot be written: this node offers "+
+					"no slots to jobs", "store", a.Set.CheckpointDir, "error", err)
 			}
-			select {
-			case <-time.After(pause):
-			case <-a.Ctx.Done():
-				return
-			}
+		} else if first {
+			first = false
+			a.RemoveOwnOldMarks()
 		}
-	}()
-	a.Closing(func() {
-		<-done
-		_ = a.storage.Store.Delete(name) // the next start, or the leader, removes what is left
-	})
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // RemoveOwnOldMarks removes the marks of this node's earlier processes. They have ended, because this one has the data

@@ -93,7 +93,7 @@ func (j *Journal) Save(term flow.Term, job flow.JobID, s actors.Status, savepoin
 	err := j.meta.Do(term, c)
 	if err == nil && s.State.Terminal() {
 		r.State = c.State
-		j.Errands.Go(func() { j.ended(r) }) // looks into the store a few times
+		j.Errands.Go(func() { j.ended(r) }) // ends after a few requests to the store
 	}
 	return err
 }

@@ -103,7 +103,7 @@ func (o *Owners) ReleaseBackups(before flow.Time) error {
 		return web.Conflictf("the store has no list of what the new backup needs, so that is not protected from deletion")
 	}
 	err = o.deleteNotes(before-1, "")
-	o.Errands.Go(func() { o.RemoveDiscarded(o.Ctx) })
+	o.Errands.Go(func() { o.RemoveDiscarded(o.Ctx) }) // ends after one pass
 	return err
 }
 
@@ -247,7 +247,7 @@ func (o *Owners) markCompleted(term flow.Term, job flow.JobID, id flow.Checkpoin
 	if err := checkpoint.MarkCompleted(store, JobDir(job), done); err != nil {
 		return err
 	}
-	o.Errands.Go(func() { _ = checkpoint.UnmarkBefore(store, JobDir(job), done) }) // the next checkpoint tries again
+	o.Errands.Go(func() { _ = checkpoint.UnmarkBefore(store, JobDir(job), done) }) // ends after one try; the next checkpoint tries again
 	return nil
 }
 

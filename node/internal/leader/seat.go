@@ -90,7 +90,7 @@ func (v *Voter) Open(control string) error {
 			v.Log.Warn("consensus has not stopped cleanly", "error", err)
 		}
 	})
-	v.Go(func() {
+	v.Go(func() { // only waits for the end of Raft
 		select {
 		case <-v.Done():
 			v.MustEnd("its part in the consensus has stopped: " + v.Err().Error())

@@ -51,13 +51,13 @@ func NewLiveSettings(e *engine.Engine, meta *Metadata, monitor *observe.Monitor)
 	return &LiveSettings{Scope: e.Scope, meta: meta, monitor: monitor, env: e.Env, root: e.Root, file: e.Set}
 }
 
-// FollowRecords applies the values of config set on a jobmanager, until the process ends.
-func (l *LiveSettings) FollowRecords() {
+// FollowRecords applies the values of config set on a jobmanager, until ctx ends.
+func (l *LiveSettings) FollowRecords(ctx context.Context) {
 	for {
 		changed := l.meta.Records.Changed()
 		l.followRecorded()
 		select {
-		case <-l.Ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-changed:
 		}
@@ -65,19 +65,17 @@ func (l *LiveSettings) FollowRecords() {
 }
 
 // FollowLeader is FollowRecords for a node without the records. ask fetches the values from the leader's URL.
-func (l *LiveSettings) FollowLeader(ask func(ctx context.Context, url string) (map[string]string, error)) {
+func (l *LiveSettings) FollowLeader(ctx context.Context, ask func(ctx context.Context, url string) (map[string]string, error)) {
 	tick := time.NewTicker(askOverrides)
 	defer tick.Stop()
 	for {
 		if url := l.meta.LeaderURL(); url != "" {
-			if values, err := ask(l.Ctx, url); err == nil { // a leader may be new, or of an earlier release
-				l.mu.Lock()
-				l.follows(values)
-				l.mu.Unlock()
+			if values, err := ask(ctx, url); err == nil { // a leader may be new, or of an earlier release
+				l.followAsked(values)
 			}
 		}
 		select {
-		case <-l.Ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
@@ -89,6 +87,12 @@ func (l *LiveSettings) recordedOverrides() map[string]string {
 	values := map[string]string{}
 	_ = json.Unmarshal([]byte(l.meta.Records.Setting(overridesKey)), &values) // there may be none
 	return values
+}
+
+func (l *LiveSettings) followAsked(values map[string]string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.follows(values)
 }
 
 func (l *LiveSettings) followRecorded() {

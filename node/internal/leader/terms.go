@@ -111,7 +111,7 @@ func (t *Terms) lead(term flow.Term) error {
 	t.root.Lead(term)
 	t.root.Wake(changeService)
 	if t.meta.keys != nil {
-		t.Go(func() { t.meta.resealCatalog(term) })
+		t.GoGuarded("encrypting the catalog", func() { t.meta.resealCatalog(term) }) // ends after one pass
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -41,8 +42,8 @@ func NewRecorder(monitor *Monitor, disks *DiskWatch, records *metadata.Store, te
 	return &Recorder{Scope: monitor.Scope, monitor: monitor, disks: disks, records: records, term: term}
 }
 
-// Run feeds the history until the process is closed.
-func (r *Recorder) Run() {
+// Run feeds the history until ctx ends.
+func (r *Recorder) Run(ctx context.Context) {
 	tick := time.NewTicker(measureEvery)
 	defer tick.Stop()
 	for {
@@ -51,7 +52,7 @@ func (r *Recorder) Run() {
 		case <-tick.C:
 			r.Remember(r.Clock.Now())
 			r.warnOfFutureWatermarks(r.Clock.Now())
-		case <-r.Ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 	}

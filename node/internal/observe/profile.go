@@ -24,9 +24,9 @@ var profiling = make(chan struct{}, 1)
 // Profile implements web.Watching. The node and its worker processes are measured at the same time, and added up.
 func (m *Monitor) Profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
 	workers := make(chan []web.Profile, 1)
-	go func() {
+	go func() { // ends by its limit
 		workers <- host.AskWorkersFor[web.Profile](ctx, m.workers, host.CallProfile, q, q.For+2*host.WorkerTime)
-	}() // ends by its limit
+	}()
 	out, err := ownProfile(ctx, q)
 	if err != nil {
 		return out, err

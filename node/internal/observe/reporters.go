@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/url"
 	"os"
 	"reflect"
 	"slices"
@@ -58,8 +59,8 @@ func (o *outage) note(err error, n int64) {
 type Reporters struct {
 	*proc.Scope
 	tracer *Tracer
-	// open returns what a reporter does until its context ends, or nil if the process goes without that reporter.
-	open func(r settings.Reporter, said *outage) (run func(context.Context), _ error)
+	// open returns the service of a reporter, without its name, or nil if the process goes without that reporter.
+	open func(r settings.Reporter, said *outage) (*proc.Loop, error)
 
 	mu      sync.Mutex // guards running
 	running []*reporter
@@ -70,7 +71,7 @@ type Gatherer func(context.Context) ([]*metrics.Family, error)
 
 // StartForNode starts the reporters of a node. serve answers the scrapes at a port.
 func (all *Reporters) StartForNode(gather Gatherer, serve func(net.Listener) error) error {
-	all.open = func(r settings.Reporter, said *outage) (func(context.Context), error) {
+	all.open = func(r settings.Reporter, said *outage) (*proc.Loop, error) {
 		switch {
 		case r.Kind == report.Scraped:
 			return all.openScrapePort(r, serve), nil
@@ -84,16 +85,16 @@ func (all *Reporters) StartForNode(gather Gatherer, serve func(net.Listener) err
 
 // StartForWorker starts the reporters of a worker process. It sends only traces, because its node reports its metrics.
 func (all *Reporters) StartForWorker() error {
-	all.open = func(r settings.Reporter, said *outage) (func(context.Context), error) {
+	all.open = func(r settings.Reporter, said *outage) (*proc.Loop, error) {
 		if !r.Traces {
 			return nil, nil
 		}
-		run, err := all.openTraces(r, said)
+		loop, err := all.openTraces(r, said)
 		if errors.Is(err, report.ErrNotLinked) { // a program without the exporters must run on any node
 			said.log.Warn("this process sends no traces", "error", err)
 			return nil, nil
 		}
-		return run, err
+		return loop, err
 	}
 	return all.reopen(all.Set)
 }
@@ -101,9 +102,8 @@ func (all *Reporters) StartForWorker() error {
 // reporter sends metrics or traces to one place, until stop is called or the process ends.
 type reporter struct {
 	settings.Reporter
-	said  *outage
-	stop  context.CancelFunc
-	ended chan struct{}
+	said *outage
+	stop func()
 }
 
 // reopen stops the reporters that set does not have, and starts those that do not run. Calls must not overlap.
@@ -113,8 +113,7 @@ func (all *Reporters) reopen(set *settings.Settings) error {
 		if slices.ContainsFunc(set.Reporters, old.is) {
 			kept = append(kept, old)
 		} else {
-			old.stop()
-			<-old.ended // its port may be needed again
+			old.stop() // it waits, because the port may be needed again
 		}
 	}
 	var errs []error
@@ -147,25 +146,20 @@ func (all *Reporters) start(r settings.Reporter) (*reporter, error) {
 	if r.Traces {
 		said.what = "traces"
 	}
-	run, err := all.open(r, said)
+	loop, err := all.open(r, said)
 	switch {
 	case err != nil && r.FromEnv(): // a node must start in any environment
 		said.log.Warn("this process sends no "+said.what, "error", err)
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("%s.reporter.%s: %w", said.what, r.Name, err)
-	case run == nil:
+	case loop == nil:
 		return nil, nil
 	case r.FromEnv():
 		said.log.Info("the OTEL_* variables send "+said.what+" to a collector", "endpoint", secret.Hide("", r.Options["exporter.endpoint"]))
 	}
-	ctx, stop := context.WithCancel(all.Ctx)
-	started := &reporter{Reporter: r, said: said, stop: stop, ended: make(chan struct{})}
-	all.Go(func() {
-		defer close(started.ended)
-		run(ctx)
-	})
-	return started, nil
+	loop.Name = said.what + "-" + url.PathEscape(r.Name)
+	return &reporter{Reporter: r, said: said, stop: all.StartLoop(*loop)}, nil
 }
 
 // closeReporter bounds what a reporter may still do when it is stopped: send its last spans, and close.
@@ -177,49 +171,48 @@ func closeCollector(c report.Collector) {
 	_ = c.Close(ctx) // it has nothing left to send
 }
 
-func (all *Reporters) openTraces(r settings.Reporter, said *outage) (run func(context.Context), _ error) {
+func (all *Reporters) openTraces(r settings.Reporter, said *outage) (*proc.Loop, error) {
 	to, err := report.NewCollector(r.Options, r.Signal())
 	if err != nil {
 		return nil, err
 	}
 	queue := all.tracer.newQueue(said)
-	return func(ctx context.Context) {
-		all.tracer.export(ctx, queue, to, r.Timeout)
-		closeCollector(to)
+	return &proc.Loop{
+		Run: func(ctx context.Context) { all.tracer.export(ctx, queue, to, r.Timeout) },
+		Close: func() {
+			all.tracer.dropQueue(queue)
+			closeCollector(to)
+		},
 	}, nil
 }
 
-func openMetrics(r settings.Reporter, gather Gatherer, said *outage) (run func(context.Context), _ error) {
+func openMetrics(r settings.Reporter, gather Gatherer, said *outage) (*proc.Loop, error) {
 	if r.Kind == report.OTel {
 		to, err := report.NewCollector(r.Options, r.Signal())
-		return func(ctx context.Context) {
-			sendMetrics(ctx, r, gather, to, said)
-			closeCollector(to)
-		}, err
+		return &proc.Loop{Run: func(ctx context.Context) { sendMetrics(ctx, r, gather, to, said) }, Close: func() { closeCollector(to) }}, err
 	}
 	password, err := passwordOf(r)
 	if err != nil {
 		return nil, err
 	}
 	to, err := report.New(r.Options, password)
-	return func(ctx context.Context) { sendMetrics(ctx, r, gather, to, said) }, err
+	return &proc.Loop{Run: func(ctx context.Context) { sendMetrics(ctx, r, gather, to, said) }}, err
 }
 
-// openScrapePort opens the first free port of a Prometheus reporter, and returns the function that serves it. Without
+// openScrapePort opens the first free port of a Prometheus reporter, and returns its service. Without
 // a free port it returns nil, and the node goes on, as Flink's do.
-func (all *Reporters) openScrapePort(r settings.Reporter, serve func(net.Listener) error) (run func(ctx context.Context)) {
+func (all *Reporters) openScrapePort(r settings.Reporter, serve func(net.Listener) error) *proc.Loop {
 	host, _, _ := net.SplitHostPort(all.Set.HTTP.Bind) // the settings have checked it
 	ports, err := r.Options.Ports()
 	for _, port := range ports {
 		var l net.Listener
 		if l, err = all.Network.Listen(net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
 			all.Log.Info("metrics for Prometheus", "reporter", r.Name, "address", l.Addr().String())
-			return func(ctx context.Context) {
-				defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+			return new(proc.PortLoop("", l, func(ctx context.Context, l net.Listener) {
 				if err := serve(l); err != nil && ctx.Err() == nil {
 					all.Log.Warn("the port for Prometheus has failed", "reporter", r.Name, "error", err)
 				}
-			}
+			}))
 		}
 	}
 	all.Log.Warn("no port for Prometheus: set a range such as 9249-9259, or scrape /metrics "+

@@ -205,7 +205,6 @@ func (t *Tracer) dropQueue(q *spanQueue) {
 // export sends what is queued until ctx ends, and then once more. A collector that is away costs its spans, and one
 // line in the log.
 func (t *Tracer) export(ctx context.Context, q *spanQueue, to report.Collector, timeout time.Duration) {
-	defer t.dropQueue(q)
 	sending, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeReporter, abort) })()

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -80,12 +81,12 @@ func (p *Peers) Join(meta cluster.Meta, root *actors.Node) error {
 	p.gossip.Store(gossip)
 	p.Closing(func() { gossip.Close() }) // the process is ending
 	p.OnChange()                         // Members was empty during the first events
-	p.Go(p.remember)
+	p.StartLoop(proc.Loop{Name: "member-addresses", Run: p.remember})
 	return nil
 }
 
 // remember keeps the members' addresses in the data directory, so that the node finds them without weir.join.
-func (p *Peers) remember() {
+func (p *Peers) remember(ctx context.Context) {
 	for warned := false; ; {
 		err := p.dir.RememberMembers(p.Members())
 		if err != nil && !warned {
@@ -94,7 +95,7 @@ func (p *Peers) remember() {
 		warned = err != nil
 		select {
 		case <-p.unsaved:
-		case <-p.Ctx.Done():
+		case <-ctx.Done():
 			return
 		}
 	}

@@ -61,6 +61,8 @@ func Serve(ctx context.Context, l net.Listener, gate Gate, log *slog.Logger) {
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // Accept then fails
 	var all sync.WaitGroup
 	defer all.Wait()
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect() // or a panic would wait for the clients
 	places := make(chan struct{}, maxConnections)
 	for ctx.Err() == nil {
 		socket, err := l.Accept()

@@ -35,6 +35,8 @@ type Scope struct {
 	current   atomic.Pointer[settings.Settings]
 	stop      context.CancelFunc
 	running   sync.WaitGroup
+	root      Supervisor // is set before rooted is closed
+	rooted    chan struct{}
 	closers   []func()
 	fence     sync.Once
 	fenced    chan struct{}
@@ -45,6 +47,7 @@ type Scope struct {
 func NewScope(name, clusterID string, set *settings.Settings, log *slog.Logger, clock timeservice.Clock) *Scope {
 	s := &Scope{Name: name, Set: set, Log: log, Clock: clock, Network: network.System{}, Started: clock.Now(), fenced: make(chan struct{})}
 	s.Ctx, s.stop = context.WithCancel(context.Background())
+	s.rooted = make(chan struct{})
 	s.clusterID.Store(clusterID)
 	s.current.Store(set)
 	return s
@@ -80,8 +83,7 @@ func (s *Scope) SetCurrent(set *settings.Settings) {
 	logging.SetLevels(s.Log, set.LogLevel, set.LogLevels)
 }
 
-// Go runs work, which must return when Ctx ends. A panic in it ends the process: see actors.Service for supervised
-// work.
+// Go runs work, which must return when Ctx ends. A panic in it ends the process: see StartLoop and GoGuarded.
 func (s *Scope) Go(work func()) { s.running.Go(work) }
 
 // Closing notes how to close a part that has just been opened.
@@ -90,7 +92,7 @@ func (s *Scope) Closing(f func()) { s.closers = append(s.closers, f) }
 // ClosingLast is Closing for something that must outlast all parts.
 func (s *Scope) ClosingLast(f func()) { s.closers = slices.Insert(s.closers, 0, f) }
 
-// Close ends Ctx, waits for the goroutines of Go, and closes the parts in reverse order.
+// Close ends Ctx, waits for the loops and the goroutines of Go, and closes the parts in reverse order.
 func (s *Scope) Close() {
 	s.stop()
 	s.running.Wait()

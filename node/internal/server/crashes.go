@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -55,9 +56,8 @@ func (w *crashWatch) judge() {
 	w.heap.Ban(crashguard.Verdicts(members, w.own))
 }
 
-// run steps the guard and gossips its count, until the process ends. Gossip must have started.
-func (w *crashWatch) run() {
-	defer w.guard.Close()
+// run steps the guard and gossips its count, until ctx ends. Gossip must have started.
+func (w *crashWatch) run(ctx context.Context) {
 	for told := (crashguard.Crashes{}); ; {
 		if own := w.guard.Crashes(); own != told {
 			told = own
@@ -65,9 +65,9 @@ func (w *crashWatch) run() {
 			w.own = own
 			w.mu.Unlock()
 			w.judge()
-			w.Go(func() { w.peers.Update(func(m *cluster.Meta) { m.CrashedBy, m.Crashes = own.Job, own.Count }) }) // it may take seconds
+			w.Go(func() { w.peers.Update(func(m *cluster.Meta) { m.CrashedBy, m.Crashes = own.Job, own.Count }) }) // ends within seconds
 		}
-		if !awaitStep(w.Ctx) {
+		if !awaitStep(ctx) {
 			return
 		}
 		w.guard.Step(time.Now())

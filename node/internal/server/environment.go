@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -100,10 +101,9 @@ func (s *Server) openMemoryGuard() {
 		Live: proc.LiveHeap, Collect: debug.FreeOSMemory,
 		File: filepath.Join(s.Dir.Path(), suspectFile), Accounts: &s.Engine.Env.Heap, Log: s.Log,
 	})
-	s.Go(func() {
-		defer guard.Close()
-		for awaitStep(s.Ctx) {
+	s.StartLoop(proc.Loop{Name: "memory-guard", Close: guard.Close, Run: func(ctx context.Context) {
+		for awaitStep(ctx) {
 			guard.Step()
 		}
-	})
+	}})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/web"
 )
 
@@ -55,14 +56,14 @@ func (s *Server) ownHosts(at string) []string {
 	return all
 }
 
-// serveHTTP answers on ln until the process is closed.
+// serveHTTP answers on ln until the process is closed. Open connections outlive a restart of the service.
 func (s *Server) serveHTTP(ln net.Listener) {
-	s.Go(func() {
-		if err := s.http.Serve(ln); err != nil && s.Ctx.Err() == nil {
+	s.StartLoop(proc.PortLoop("http", ln, func(ctx context.Context, ln net.Listener) {
+		if err := s.http.Serve(ln); err != nil && ctx.Err() == nil && s.Ctx.Err() == nil {
 			s.MustEnd("its HTTP server has failed: " + err.Error())
 		}
-	})
-	s.Go(func() {
+	}))
+	s.Go(func() { // only waits for the end. It is not the loop's Close, because at the limit of connections only Shutdown ends Serve
 		<-s.Ctx.Done()
 		ctx, cancel := context.WithTimeout(context.Background(), httpGrace)
 		defer cancel()

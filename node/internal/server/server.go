@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -113,7 +114,7 @@ func (s *Server) open(jobs []registry.Job, ring *logring.Ring) error {
 	if err != nil {
 		return err
 	}
-	s.Closing(func() { _ = ln.Close() }) // Shutdown has done so, if it was served
+	s.Closing(func() { _ = ln.Close() }) // its service has done so, if it was served
 	s.assemble(at, ring)
 	for _, step := range []func() error{s.openHTTP, s.confineFiles, s.join} {
 		if err := step(); err != nil {
@@ -122,9 +123,9 @@ func (s *Server) open(jobs []registry.Job, ring *logring.Ring) error {
 	}
 	s.serveHTTP(ln)
 	if s.Set.Roles.Has(cluster.JobManager) {
-		s.Go(s.live.FollowRecords)
+		s.StartLoop(proc.Loop{Name: "settings", Run: s.live.FollowRecords})
 	} else {
-		s.Go(func() { s.live.FollowLeader(s.http.OverridesAt) })
+		s.StartLoop(proc.Loop{Name: "settings", Run: func(ctx context.Context) { s.live.FollowLeader(ctx, s.http.OverridesAt) }})
 	}
 	if err := s.announce(); err != nil {
 		return err
@@ -243,8 +244,8 @@ func (s *Server) join() error {
 		s.Engine.Root.Supervise(s.Ctx, service)
 	}
 	s.Go(s.terms.Run)
-	s.Go(s.crashes.run)
-	s.Go(s.API.Recorder.Run)
+	s.StartLoop(proc.Loop{Name: "crash-guard", Run: s.crashes.run, Close: s.crashes.guard.Close})
+	s.StartLoop(proc.Loop{Name: "history", Run: s.API.Recorder.Run})
 	return s.Monitor.Reporters.StartForNode(s.API.Gather, s.http.ServeMetrics)
 }
 

@@ -83,9 +83,8 @@ func startWorker(in host.WorkerSettings, jobs []registry.Job) (_ *worker, err er
 		return nil, err
 	}
 	env := &actors.Env{Worker: &in.Worker, Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return host.Graph(jobs, c) }}
-	go guardMemory(scope.Ctx, memguard.NewMover(memguard.Config{
-		Warn: in.Set.MemoryGuard.Warn, Live: proc.LiveHeap, Collect: runtime.GC, Accounts: &env.Heap,
-	}))
+	mover := memguard.NewMover(memguard.Config{Warn: in.Set.MemoryGuard.Warn, Live: proc.LiveHeap, Collect: runtime.GC, Accounts: &env.Heap})
+	scope.StartLoop(proc.Loop{Name: "memory-guard", Run: func(ctx context.Context) { guardMemory(ctx, mover) }})
 	none := new(host.Workers)
 	w := &worker{
 		monitor: observe.NewMonitor(scope, env, none),

@@ -1,10 +1,12 @@
 package sqlapi
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strconv"
 
+	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
@@ -29,15 +31,17 @@ func (a *Cluster) openGateway() error {
 		return fmt.Errorf("sql-gateway.endpoint.rest.port: %w", err)
 	}
 	a.Log.Info("SQL gateway", "address", "http://"+l.Addr().String())
-	serve := func() error { return sqlengine.ServeWithTokens(a.Ctx, l, a.sqlSession(a.Ctx, own), tokens) }
-	if a.Access.Guard != nil {
-		sessionOf := func(u security.User) session.Config { return a.sqlSession(security.WithUser(a.Ctx, u), own) }
-		serve = func() error { return sqlengine.ServeUsers(a.Ctx, l, a.Access.Guard, sessionOf) }
-	}
-	a.Go(func() {
-		if err := serve(); err != nil {
+	a.StartLoop(proc.PortLoop("sql-gateway", l, func(ctx context.Context, l net.Listener) {
+		var err error
+		if a.Access.Guard == nil {
+			err = sqlengine.ServeWithTokens(ctx, l, a.sqlSession(a.Ctx, own), tokens)
+		} else {
+			sessionOf := func(u security.User) session.Config { return a.sqlSession(security.WithUser(a.Ctx, u), own) }
+			err = sqlengine.ServeUsers(ctx, l, a.Access.Guard, sessionOf)
+		}
+		if err != nil && ctx.Err() == nil {
 			a.Log.Error("the SQL gateway has failed", "error", err)
 		}
-	})
+	}))
 	return nil
 }

@@ -43,7 +43,7 @@ func (a *Cluster) readLatency(job, location string) *latencyRead {
 	}
 	read := &latencyRead{location: location, done: make(chan struct{})}
 	a.keeper.latencies.Store(job, read)
-	a.Go(func() {
+	a.GoGuarded("reading the latency of "+job, func() { // ends when the store has answered
 		defer close(read.done)
 		read.latency, _ = a.tables.Latency(location) // the job then keeps that of its barriers
 	})

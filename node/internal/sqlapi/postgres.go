@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/pgwire"
+	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
@@ -53,7 +54,8 @@ func (a *Cluster) openPostgres() error {
 		return fmt.Errorf("weir.postgres.port: %w", err)
 	}
 	a.Log.Info("PostgreSQL's protocol", "address", l.Addr().String())
-	a.Go(func() { pgwire.Serve(a.Ctx, l, &postgresGate{a, own, tokens}, a.Log) })
+	gate := &postgresGate{a, own, tokens}
+	a.StartLoop(proc.PortLoop("postgres", l, func(ctx context.Context, l net.Listener) { pgwire.Serve(ctx, l, gate, a.Log) }))
 	return nil
 }
 

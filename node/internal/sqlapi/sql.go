@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
+	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
@@ -64,7 +65,7 @@ func newCluster(a *api.API) *Cluster {
 	c.self = sync.OnceValues(func() (*client.Client, error) {
 		return client.New(client.Config{Addresses: []string{a.Access.Address}, Transport: a.Access.HTTP.InProcess()})
 	})
-	a.Go(func() { c.tables.Run(a.Ctx) })
+	a.StartLoop(proc.Loop{Name: "table-files", Run: c.tables.Run})
 	return c
 }
 

@@ -3,6 +3,7 @@ package tables
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -35,6 +36,16 @@ func (read ReadFunc) Checkpoint(ctx context.Context, q web.TableQuery) (at web.T
 	return at, err
 }
 
+// guardedCheckpoint is Checkpoint on a goroutine that works for requests. A panic fails only these, as it would on their own goroutines.
+func (read ReadFunc) guardedCheckpoint(ctx context.Context, q web.TableQuery) (_ web.TableCheckpoint, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("the request for a checkpoint of %s has panicked, which is a bug: %v", q.Table, r)
+		}
+	}()
+	return read.Checkpoint(ctx, q)
+}
+
 // Renew keeps the checkpoint q.At, which is held, from being deleted until ctx ends.
 func (read ReadFunc) Renew(ctx context.Context, q web.TableQuery) {
 	for {
@@ -42,7 +53,7 @@ func (read ReadFunc) Renew(ctx context.Context, q web.TableQuery) {
 		case <-ctx.Done():
 			return
 		case <-time.After(renewTime):
-			_, _ = read.Checkpoint(ctx, q) // if the checkpoint is lost, the next read says so
+			_, _ = read.guardedCheckpoint(ctx, q) // if the checkpoint is lost, the next read says so
 		}
 	}
 }

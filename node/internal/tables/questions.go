@@ -57,7 +57,7 @@ func (s *questions) ask(ctx context.Context, leader Leader, q question) (web.Tab
 func (s *questions) serve(leader Leader, q question) {
 	for a := s.take(q); a != nil; a = s.take(q) {
 		ctx, cancel := context.WithTimeout(context.Background(), answerTime)
-		a.at, a.err = leader.Read.Checkpoint(ctx, web.TableQuery{Table: q.table, ID: q.id, At: q.at, LSN: q.lsn, Hold: q.hold})
+		a.at, a.err = leader.Read.guardedCheckpoint(ctx, web.TableQuery{Table: q.table, ID: q.id, At: q.at, LSN: q.lsn, Hold: q.hold})
 		cancel()
 		close(a.done)
 	}
