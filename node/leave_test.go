@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
+	"github.com/weirstream/weir/web"
 )
 
 // leaveLimit is what a leader with running jobs may take to end: half of what Kubernetes waits before it kills.
@@ -58,4 +59,45 @@ func voters(n *testNode) (votes int) {
 		}
 	}
 	return votes
+}
+
+func TestLeavingNeedsRoom(t *testing.T) { bubble.Test(t, testLeavingNeedsRoom) }
+
+func testLeavingNeedsRoom(t *testing.T) {
+	jobs, shared := []Job{talliedJob()}, sharedStore(t)
+	a := startNode(t, jobs, shared).leads(1)
+	worker := []string{shared, "weir.join=" + a.gossip(), "weir.node.roles=taskmanager"}
+	b := startNode(t, jobs, worker...).leadsWith(a, 2)
+	id := a.submit("tallied", 2, map[string]string{"output": t.TempDir()})
+	a.await("it runs", func() bool { return a.state(id) == "RUNNING" })
+	a.command(1, "lack 1 slot for its jobs: "+id, "members", "leave", b.p.Name)
+	if len(b.p.Retired) > 0 {
+		t.Fatal("the node leaves despite the refusal")
+	}
+	a.command(0, "has left", "members", "leave", b.p.Name, "--force")
+	<-b.p.Retired // only a real process acts on it
+
+	for status, lower := range []int{1, 2} {
+		j, err := a.Job(a.ctx, id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		bounds := map[string]web.Bounds{}
+		for _, v := range j.Vertices {
+			bounds[v.ID] = web.Bounds{Lower: lower, Upper: 2}
+		}
+		if err := a.Require(a.ctx, id, bounds); err != nil {
+			t.Fatal(err)
+		}
+		a.command(status, "", "members", "leave", b.p.Name)
+	}
+	startNode(t, jobs, worker...)
+	a.leads(1).command(0, "has left", "members", "leave", b.p.Name)
+}
+
+func TestAReactiveJobNeedsNoRoom(t *testing.T) { bubble.Test(t, testAReactiveJobNeedsNoRoom) }
+
+func testAReactiveJobNeedsNoRoom(t *testing.T) {
+	n, grow := reactiveJob(t, &testClock{})
+	n.command(0, "has left", "members", "leave", grow().p.Name)
 }

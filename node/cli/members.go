@@ -34,9 +34,16 @@ func leaveCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "leave MEMBER", Short: "Make a running node leave the cluster for good, and shut down", Args: takes(1, 1),
 		Long: "Make a running node leave the cluster for good. It gives up its vote, moves its jobs and exits. A node that is\n" +
-			"merely stopped keeps its vote. If the node is started again, for example by systemd, it joins again.",
+			"merely stopped keeps its vote. If the node is started again, for example by systemd, it joins again.\n\n" +
+			"The command is refused if the other nodes have too few slots for its jobs.",
 	}
+	force := c.Flags().Bool("force", false, "leave even if jobs must then wait for slots")
 	return clusterCommand(c, "", func(s *session, args []string) error {
+		if !*force {
+			if err := s.checkRoom(args[0]); err != nil {
+				return err
+			}
+		}
 		if err := s.LeaveCluster(s.ctx, args[0]); err != nil {
 			return err
 		}
