@@ -336,8 +336,8 @@ func (c *Cluster) up() (up, all int) {
 	return up, len(c.regular())
 }
 
-// client calls the nodes that can be expected to answer, beginning with any of them.
-func (c *Cluster) client(first uint64) (*client.Client, error) {
+// answering returns the addresses of the nodes that can be expected to answer, beginning with any of them.
+func (c *Cluster) answering(first uint64) []string {
 	c.mu.Lock()
 	var at []string
 	for _, n := range c.regular() {
@@ -346,11 +346,16 @@ func (c *Cluster) client(first uint64) (*client.Client, error) {
 		}
 	}
 	c.mu.Unlock()
+	k := int(first % uint64(max(1, len(at))))
+	return append(at[k:], at[:k]...)
+}
+
+// client calls those nodes.
+func (c *Cluster) client(first uint64) (*client.Client, error) {
+	at := c.answering(first)
 	if len(at) == 0 {
 		return nil, passed("no node can answer now") // as during a restore from a backup
 	}
-	k := int(first % uint64(len(at)))
-	at = append(at[k:], at[:k]...)
 	return c.connect(at...)
 }
 

@@ -4,7 +4,7 @@
 // Reading order: plan.go (the fault schedule), faults.go (the kinds of faults), strikes.go, disasters.go, damage.go,
 // datadir.go and commands.go (their implementation), run.go (a whole run), round.go (one job of a run), cluster.go and process.go
 // (nodes), network.go, netns.go and proxy.go (the network between nodes), jar.go (the job as a Flink jar), leader.go, verdict.go,
-// report.go.
+// report.go. tables.go, tables_check.go and sql.go add statements on materialized tables, and queries.
 //
 // sinks_test.go kills nodes at chosen points of a commit to Apache Kafka and to S3. pipeline_test.go checks that tables
 // and topics stay equal to queries over a database under such faults, and pipeline_cases_test.go covers individual
@@ -24,4 +24,6 @@
 //	I5  A run fails if a majority of the nodes that can lead is free of faults for leaderLimit without a leader.
 //	I6  With Options.Damage, a job may fail or repeat output, but only if it names a file that was damaged in its
 //	    round. A job that finishes has lost no output.
+//	I7  With Options.Tables, a statement or a query may fail. Nothing repairs the tables: in the end one job runs, each table
+//	    is in a state that its statements allow, and the running ones have exactly the rows of their queries.
 package chaos

@@ -26,8 +26,9 @@ type Report struct {
 	// Done, Passed and Skipped are by kind: faults that happened, that found nothing to hit, and why a kind was left out.
 	Done, Passed map[string]int
 	Skipped      map[string]string
-	Actors       map[string]int // faults of actors, by mode and level
-	Files        map[string]int // damaged files, by harm and kind
+	Actors       map[string]int      // faults of actors, by mode and kind of actor
+	Statements   map[string]Outcomes // of Options.Tables, by kind
+	Files        map[string]int      // damaged files, by harm and kind
 	Problems     []string
 	Rounds       int
 	// WentBack and FailedByName count further rounds, whose job has named a damaged file, and has repeated output or failed.
@@ -45,6 +46,20 @@ type Report struct {
 	last web.Job
 	// inFlight has the completed checkpoints with in-flight data that were seen, and whether each was seen to be restored.
 	inFlight map[checkpointOf]bool
+}
+
+// Outcomes counts statements. A fault may make one fail.
+type Outcomes struct{ Succeeded, Failed int }
+
+func (r *Report) statement(kind string, ok bool) {
+	defer r.lock()()
+	o := r.Statements[kind]
+	if ok {
+		o.Succeeded++
+	} else {
+		o.Failed++
+	}
+	r.Statements[kind] = o
 }
 
 type checkpointOf struct {
@@ -74,7 +89,7 @@ func (r *Report) seeCheckpoints(job string, c web.Checkpoints) {
 func newReport(o *Options) *Report {
 	return &Report{
 		options: o, Done: map[string]int{}, Passed: map[string]int{}, Skipped: map[string]string{}, Actors: map[string]int{},
-		Files: map[string]int{}, jobs: map[string]int64{},
+		Files: map[string]int{}, jobs: map[string]int64{}, Statements: map[string]Outcomes{},
 	}
 }
 
@@ -193,6 +208,21 @@ func (r *Report) Total() int {
 	return n
 }
 
+// writeActors writes a line for each kind of actor that was hit.
+func (r *Report) writeActors(w *strings.Builder) {
+	kinds := map[string]bool{}
+	for key := range r.Actors {
+		_, kind, _ := strings.Cut(key, " ")
+		kinds[kind] = true
+	}
+	if len(kinds) > 0 {
+		w.WriteString("faults by kind of actor:  panic  stop  hang\n")
+	}
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+		fmt.Fprintf(w, "  %-24s %4d  %4d  %4d\n", kind, r.Actors["panic "+kind], r.Actors["stop "+kind], r.Actors["hang "+kind])
+	}
+}
+
 // Write writes it for people.
 func (r *Report) Write(w io.Writer) error {
 	right, total := r.Right(), r.Total()
@@ -212,11 +242,12 @@ func (r *Report) Write(w io.Writer) error {
 			fmt.Fprintf(&b, "  %-24s skipped: %s\n", k.Name, why)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Actors)) {
-		fmt.Fprintf(&b, "    %-22s %4d\n", name, r.Actors[name])
-	}
 	for _, name := range slices.Sorted(maps.Keys(r.Files)) {
 		fmt.Fprintf(&b, "    %-36s %4d\n", name, r.Files[name])
+	}
+	r.writeActors(&b)
+	for _, kind := range slices.Sorted(maps.Keys(r.Statements)) {
+		fmt.Fprintf(&b, "%-26s %4d succeeded, %d failed\n", kind+":", r.Statements[kind].Succeeded, r.Statements[kind].Failed)
 	}
 	fmt.Fprintf(&b, "restarts of regions: %d; nodes that ended by themselves: %d; late: %d\n", r.Restarts, r.SelfEnded, r.Late)
 	fmt.Fprintf(&b, "rounds: %d, records: %d, results: %d\n", r.Rounds, r.Records, r.Entries)
@@ -240,8 +271,12 @@ func (r *Report) Write(w io.Writer) error {
 	case right:
 		b.WriteString("right: every result exactly once\n")
 	default:
-		fmt.Fprintf(&b, "WRONG: to run it again: -seed %d -faults %d -duration %v -nodes %d; logs, data and output: %s\n",
-			r.options.Seed, r.options.Faults, r.options.Duration, r.options.Nodes, r.options.Dir)
+		tables := ""
+		if r.options.Tables {
+			tables = fmt.Sprint(" -tables -slots ", r.options.Slots)
+		}
+		fmt.Fprintf(&b, "WRONG: to run it again: -seed %d -faults %d -duration %v -nodes %d%s; logs, data and output: %s\n",
+			r.options.Seed, r.options.Faults, r.options.Duration, r.options.Nodes, tables, r.options.Dir)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

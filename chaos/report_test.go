@@ -27,6 +27,7 @@ func TestReport(t *testing.T) {
 	r.did(all[0])
 	r.did(all[0])
 	r.actor("panic", "slot")
+	r.statement("DROP", true)
 	r.pass(all[1])
 	r.skip(all[2], "not here")
 	r.see(web.Job{ID: "a", Restarts: 3})
@@ -40,7 +41,8 @@ func TestReport(t *testing.T) {
 	}
 	got := text(t, r)
 	for _, want := range []string{
-		"seed 42", "faults: 2\n", "actor-panic                 2\n", "(1 passed over)", "skipped: not here", "panic slot                1\n",
+		"seed 42", "faults: 2\n", "actor-panic                 2\n", "(1 passed over)", "skipped: not here",
+		"  slot                        1     0     0\n", "1 succeeded, 0 failed",
 		"restarts of regions: 8; nodes that ended by themselves: 1", "records: 100, results: 90", "losses: 0, duplicates: 0, wrong: 0", "right: every result exactly once",
 	} {
 		if !strings.Contains(got, want) {

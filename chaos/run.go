@@ -36,6 +36,7 @@ type Options struct {
 	Unaligned bool          // two thirds of the jobs have a slow sink and unaligned checkpoints
 	Secure    bool          // nodes have a cluster secret, users, and encryption at rest
 	Damage    bool          // also damage files, clone nodes, block logs, and run an operator's commands
+	Tables    bool          // also run statements on materialized tables, and queries
 	Out       io.Writer     // progress and report
 
 	defaultHeartbeats bool // nodes detect failures as they do without settings
@@ -54,13 +55,15 @@ func (o *Options) check() error {
 	case o.Nodes < 2 || o.Nodes > maxNodes:
 		return fmt.Errorf("%d nodes are not from 2 to %d", o.Nodes, maxNodes)
 	case o.Slots < 1 || o.maxParallelism() < startParallelism:
-		return fmt.Errorf("%d slots of each of %d nodes: with a node down there must be %d", o.Slots, o.Nodes, startParallelism)
+		return fmt.Errorf("%d slots of each of %d nodes: with a node down there must be %d", o.Slots, o.Nodes, startParallelism+o.tableSlots())
 	case o.Faults < 0 || o.Faults > maxFaults:
 		return fmt.Errorf("%d faults are not from 0 to %d", o.Faults, maxFaults)
 	case o.Duration < time.Second || o.Duration > maxDuration:
 		return fmt.Errorf("a duration of %v is not from 1s to %v", o.Duration, maxDuration)
 	case o.Jar != "" && o.Unaligned:
 		return errors.New("a jar takes no unaligned checkpoints: leave out one of the two options")
+	case o.Tables && o.Damage:
+		return errors.New("the check of materialized tables does not allow for damaged files: leave out one of the two options")
 	case o.Rate < 1 || o.Keys < 1 || o.Round < minRound:
 		return fmt.Errorf("rate %d and keys %d must be 1 or more, and a round of %v at least %v", o.Rate, o.Keys, o.Round, minRound)
 	}
@@ -71,7 +74,15 @@ func (o *Options) check() error {
 func (o *Options) maxClaimed() int { return max(1, o.Nodes-2) }
 
 // maxParallelism is what fits when one node is away.
-func (o *Options) maxParallelism() int { return min(6, (o.Nodes-1)*o.Slots) }
+func (o *Options) maxParallelism() int { return min(6, (o.Nodes-1)*o.Slots-o.tableSlots()) }
+
+// tableSlots is the parallelism of the job of the materialized tables.
+func (o *Options) tableSlots() int {
+	if o.Tables {
+		return 2
+	}
+	return 0
+}
 
 // calmLimit is how long a job may make no progress after the last fault. The time that it needs in all depends on the machine.
 func (o *Options) calmLimit() time.Duration { return 2*o.Round + 90*time.Second }
@@ -94,6 +105,7 @@ type Run struct {
 	job     job
 	damage  roundDamage
 	plan    []Planned
+	tables  *tableLoad // nil without Options.Tables
 
 	changing  sync.Mutex // held by whoever changes the job
 	replacing sync.Mutex // held while a node has lost its disk
@@ -139,6 +151,12 @@ func Do(ctx context.Context, o Options) (report *Report, err error) {
 	defer r.cluster.close()
 	if err := r.boot(ctx); err != nil {
 		return nil, err
+	}
+	if o.Tables {
+		r.tables = &tableLoad{Run: r}
+		if err := r.tables.prepare(ctx); err != nil {
+			return nil, fmt.Errorf("the materialized tables cannot be created: %w", err)
+		}
 	}
 	r.disturb(ctx)
 	r.report.end(outer.Err(), time.Since(r.start), r.cluster.selfEnded())
@@ -203,7 +221,10 @@ func (r *Run) boot(ctx context.Context) error {
 
 // disturb runs jobs and strikes until both are over, or something is wrong.
 func (r *Run) disturb(ctx context.Context) {
-	var all sync.WaitGroup
+	var all, tables sync.WaitGroup
+	if r.tables != nil {
+		tables.Go(func() { r.tables.work(ctx) }) // ends after its checks
+	}
 	ended := make(chan struct{})
 	// Ended by r.halt, or when the last round is over.
 	all.Go(func() { defer close(ended); r.rounds(ctx) })
@@ -221,6 +242,7 @@ func (r *Run) disturb(ctx context.Context) {
 	r.mu.Unlock()
 	r.print("no more faults")
 	<-ended
+	tables.Wait()
 	if !r.report.Right() {
 		r.describe()
 		r.cluster.dump()

@@ -128,20 +128,10 @@ func actorFault(mode string) func(context.Context, *strike) error {
 			if err != nil {
 				return passed("the actors are not known: %v", err)
 			}
-			levels := map[string][]web.Actor{}
-			for _, a := range list.Actors {
-				levels[a.Kind] = append(levels[a.Kind], a)
-			}
-			if kill.Mode != web.Hang {
-				delete(levels, "node") // the root: its end is that of the process, which is a fault of its own
-			}
-			names := slices.Sorted(maps.Keys(levels))
-			if len(names) == 0 {
+			a, found := victim(list.Actors, kill.Mode, draw, pick)
+			if !found {
 				return passed("there are no actors")
 			}
-			level := levels[names[draw%uint64(len(names))]]
-			slices.SortFunc(level, func(a, b web.Actor) int { return cmp.Compare(a.PID, b.PID) })
-			a := level[pick%uint64(len(level))]
 			s.said("%s %s (%s)%s", a.Kind, a.PID, a.Name, more)
 			if err := cl.KillActor(ctx, a.PID, kill); err != nil {
 				return passed("%s: %v", a.PID, err)
@@ -150,6 +140,24 @@ func actorFault(mode string) func(context.Context, *strike) error {
 			return nil
 		})
 	}
+}
+
+// victim draws a kind among those in the tree, and then an actor of it. So a rare kind is hit as often as the subtasks.
+func victim(tree []web.Actor, mode web.KillMode, draw, pick uint64) (_ web.Actor, found bool) {
+	byKind := map[string][]web.Actor{}
+	for _, a := range tree {
+		byKind[a.Kind] = append(byKind[a.Kind], a)
+	}
+	if mode != web.Hang {
+		delete(byKind, "node") // the root: its end is that of the process, which is a fault of its own
+	}
+	kinds := slices.Sorted(maps.Keys(byKind))
+	if len(kinds) == 0 {
+		return web.Actor{}, false
+	}
+	actors := byKind[kinds[draw%uint64(len(kinds))]]
+	slices.SortFunc(actors, func(a, b web.Actor) int { return cmp.Compare(a.PID, b.PID) })
+	return actors[pick%uint64(len(actors))], true
 }
 
 func killNode(leader bool) func(context.Context, *strike) error {

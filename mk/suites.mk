@@ -51,6 +51,10 @@ chaos: build ## a job in one process while KILLS=200 of its actors are killed, t
 chaos-damage: build ## the same cluster with damaged files, cloned nodes, blocked logs and an operator's commands: CHAOSARGS
 	go run ./chaos/cmd -node bin/node -damage $(CHAOSARGS)
 
+chaos-tables: build ## statements on materialized tables and queries on three nodes, under FAULTS=100 faults of actors and nodes: CHAOSARGS
+	go run ./chaos/cmd -node bin/node -tables -nodes 3 -slots 4 -network plain -rate 500 -round 20s \
+		-kinds actor,kill-leader,kill-taskmanager,leave -faults $(or $(FAULTS),100) -duration $$((3 * $(or $(FAULTS),100)))s $(CHAOSARGS)
+
 test-limits: build bin/s3server ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python 3.10 and 6 GB
 	python3 tools/limits/run.py --node bin/node $(LIMITSARGS); cases=$$?; $(if $(LIMITSARGS),,$(LIMIT_TESTS) &&) exit $$cases
 LIMIT_TESTS = WEIR_TEST_LIMITS=1 WEIR_S3_SERVER=$(CURDIR)/bin/s3server go test -p 1 ./cep ./ml ./local ./connectors/files -run '^TestLimit'

@@ -93,6 +93,7 @@ func options(args []string) (o *chaos.Options, keep bool, err error) {
 	f.BoolVar(&o.Unaligned, "unaligned", false, "give two thirds of the jobs a slow sink and unaligned checkpoints")
 	f.BoolVar(&o.Secure, "secure", false, "give the cluster a secret and encryption at rest, and call it as a user with a named token")
 	f.BoolVar(&o.Damage, "damage", false, "also damage stored files, clone nodes, block logs, and run an operator's commands")
+	f.BoolVar(&o.Tables, "tables", false, "also run statements on materialized tables and queries, and check the tables at the end")
 	short := f.Bool("short", false, fmt.Sprintf("%d faults over %v, rounds of %v", shortFaults, shortDuration, shortRound))
 	f.BoolVar(&keep, "keep", false, "keep the directory even when all went right")
 	list := f.Bool("list", false, "list the kinds of faults")
