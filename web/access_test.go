@@ -164,6 +164,7 @@ func TestPartOfTheCatalog(t *testing.T) {
 	for under, want := range map[string]string{
 		"catalog%00c":             `{"catalog\u0000c":"CREATE CATALOG c"}`,
 		"withheld-table%00c%00hr": `{"withheld-table\u0000c\u0000hr\u0000pay":"pay"}`,
+		"materialized-":           `{"withheld-table\u0000c\u0000hr\u0000pay":"pay"}`,
 		"table%00c%00h":           `{}`,
 	} {
 		_, text := u.do(t, s, "owner", "GET", "/weir/v1/catalog?under="+under, "", SecretsHeader, "include")

@@ -1583,7 +1583,7 @@ paths:
   /weir/v1/catalog:
     get:
       parameters:
-        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts.
+        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts. The prefix `materialized-` selects only the materialized tables among them.
           in: query
           name: under
           schema:
@@ -1600,7 +1600,7 @@ paths:
       summary: 'The tables, views and databases of SQL. Secrets are asterisks, unless a SQL client asks: it sends the header `Weir-Secrets: include`.'
     post:
       parameters:
-        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts.
+        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts. The prefix `materialized-` selects only the materialized tables among them.
           in: query
           name: under
           schema:

@@ -26,7 +26,7 @@ func init() {
 }
 
 var underParam = param{name: "under", kind: "string", doc: "Limits the answer to the object with this key, and those whose keys extend " +
-	"it by further parts. NUL separates the parts."}
+	"it by further parts. NUL separates the parts. The prefix `materialized-` selects only the materialized tables among them."}
 
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
 // only. A Cluster may have it.
@@ -57,9 +57,13 @@ func (r *request) objects(under string, action security.Action) (map[string]stri
 	if err != nil {
 		return nil, err
 	}
+	under, onlyMaterialized := strings.CutPrefix(under, "materialized-")
 	all, err := c.ObjectsUnder(r.Context(), strings.TrimPrefix(under, withheldPrefix))
 	if err != nil {
 		return nil, err
+	}
+	if onlyMaterialized {
+		maps.DeleteFunc(all, func(_, text string) bool { return !isMaterialized(text) })
 	}
 	permitted := r.permitted(all, action)
 	if action == security.Use {
@@ -69,6 +73,8 @@ func (r *request) objects(under string, action security.Action) (map[string]stri
 	}
 	return permitted, nil
 }
+
+func isMaterialized(text string) bool { return strings.Contains(text, "'connector' = 'materialized'") }
 
 func withoutSecrets(objects map[string]string) map[string]string {
 	shown := map[string]string{}
@@ -117,7 +123,7 @@ const withheldPrefix = "withheld-"
 // kind of its own, which earlier clients ignore.
 func (r *request) markWithheld(c Catalog, permitted, all map[string]string) error {
 	for key, text := range all {
-		if permitted[key] != "" || !strings.Contains(text, "'connector' = 'materialized'") || !strings.Contains(text, "'external' = 'true'") {
+		if permitted[key] != "" || !isMaterialized(text) || !strings.Contains(text, "'external' = 'true'") {
 			continue
 		}
 		path := strings.Split(key, "\x00")

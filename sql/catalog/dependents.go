@@ -16,8 +16,10 @@ type Tables struct {
 }
 
 // MaterializedTables reads them from the Store.
-func (s *Session) MaterializedTables() (Tables, error) {
-	objects, err := s.unguarded().Load(ofTable)
+func (s *Session) MaterializedTables() (Tables, error) { return s.loadTables(ofTable) }
+
+func (s *Session) loadTables(under string) (Tables, error) {
+	objects, err := s.unguarded().Load(under)
 	all := Tables{ByName: map[string]*Entry{}, objects: objects}
 	for key, text := range objects {
 		if !strings.Contains(text, quoteText(materializedConnector)) { // it spares parsing the others

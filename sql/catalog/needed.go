@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -13,8 +14,8 @@ import (
 // definitions in their scripts, and functions belong to a session.
 
 // needs returns the keys of the tables, views and models without which e cannot be planned again. The value is the digest that the object
-// must keep, or "" if any definition will do.
-func (all Tables) needs(e *Entry) map[string]string {
+// must keep, or "" if any definition will do. It adds the objects that it loads to all.
+func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 	needed, seen := map[string]string{}, map[string]bool{}
 	current := e.Materialized.Inputs == nil || e.Materialized.Full // it is planned by the current definitions
 	kept := map[string]Input{}
@@ -35,13 +36,23 @@ func (all Tables) needs(e *Entry) map[string]string {
 				continue
 			}
 			seen[key] = true
-			in, text := kept[key], all.objects[key]
-			if in.Kind == InputView && in.Text != "" {
-				text = in.Text
-			} else {
+			in := kept[key]
+			text := in.Text
+			if in.Kind != InputView || text == "" {
 				needed[key] = in.Digest
 			}
-			if text == "" || all.ByName[strings.Join(name.Parts, ".")] != nil {
+			if in.Kind != InputView && !current {
+				continue
+			}
+			if text == "" && all.objects[key] == "" {
+				loaded, err := s.stored(key)
+				if err != nil {
+					return nil, err
+				}
+				all.objects[key] = loaded
+			}
+			text = cmp.Or(text, all.objects[key])
+			if text == "" {
 				continue
 			}
 			// A statement that uses an unreadable entry reports it.
@@ -50,36 +61,40 @@ func (all Tables) needs(e *Entry) map[string]string {
 			}
 		}
 	}
-	return needed
+	return needed, nil
 }
 
-// needing returns the tables that need an object which matches, in the order of their names.
-func (all Tables) needing(matches func(key, digest string) bool) (readers []*Entry) {
+// needing returns the tables that need an object which matches, in the order of their names. It does not load the whole catalog.
+func (s *Session) needing(matches func(key, digest string) bool) (readers []*Entry, all Tables, err error) {
+	all, err = s.loadTables(materializedPrefix + ofTable)
+	if err != nil {
+		return nil, all, err
+	}
 	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
-		for key, digest := range all.needs(all.ByName[name]) {
+		needed, err := s.needs(all, all.ByName[name])
+		if err != nil {
+			return nil, all, err
+		}
+		for key, digest := range needed {
 			if matches(key, digest) {
 				readers = append(readers, all.ByName[name])
 				break
 			}
 		}
 	}
-	return readers
+	return readers, all, nil
 }
 
 // refuseRemoval returns an error if a materialized table needs a stored object that is about to be dropped or renamed. For a catalog or a
 // database that includes its content.
 func (s *Session) refuseRemoval(n ast.Node, kind string, path ...string) error {
-	all, err := s.MaterializedTables()
-	if err != nil {
-		return err
-	}
-	readers := all.needing(func(key, _ string) bool {
+	readers, _, err := s.needing(func(key, _ string) bool {
 		parts := strings.Split(key, "\x00")
 		contains := (kind == ofCatalog || kind == ofDatabase) && len(parts) == 4 && slices.Equal(parts[1:1+len(path)], path)
 		return contains || key == keyOf(kind, path...)
 	})
 	if readers == nil {
-		return nil
+		return err
 	}
 	return ast.Errorf(n, "%s is read by %s: first drop each reader, or give it another query with ALTER MATERIALIZED TABLE … AS. "+
 		"ALTER and CREATE OR REPLACE change a definition in place", path[len(path)-1], readerNames(readers))
@@ -99,14 +114,10 @@ func (s *Session) checkReplacement(n ast.Node, old *Entry, text string) error {
 	if old == nil || old.Text == text {
 		return nil
 	}
-	all, err := s.MaterializedTables()
-	if err != nil {
-		return err
-	}
 	own, was := keyOf(ofTable, old.Path...), digestOf(old)
-	readers := all.needing(func(key, digest string) bool { return key == own && digest == was })
+	readers, all, err := s.needing(func(key, digest string) bool { return key == own && digest == was })
 	if readers == nil {
-		return nil
+		return err
 	}
 	next, err := readEntry(old.Path, text)
 	if err != nil {

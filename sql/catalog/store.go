@@ -11,12 +11,15 @@ import (
 // Store keeps the permanent objects of all sessions as texts, by a key that the Session makes. NUL separates the parts of a key.
 type Store interface {
 	// Load returns the entry of a key, and all whose keys extend it by further parts; all entries for "". It may return others too,
-	// as a cluster of an earlier release does. The map is the caller's.
+	// as a cluster of an earlier release does. The map is the caller's. under may begin with materializedPrefix.
 	Load(under string) (map[string]string, error)
 	// Put replaces the text of key, which must still be old; an empty text stands for none. It returns ErrChanged if somebody
 	// else was faster.
 	Put(key, old, text string) error
 }
+
+// materializedPrefix asks Load for only the materialized tables under a key. A cluster of release 0.5 returns nothing for it.
+const materializedPrefix = "materialized-"
 
 // ErrChanged says that another session has changed an object in between.
 var ErrChanged = errors.New("another session has just changed it; try again")
@@ -41,12 +44,15 @@ func (m *Memory) Load(under string) (map[string]string, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	found := map[string]string{}
+	under, onlyMaterialized := strings.CutPrefix(under, materializedPrefix)
 	first, _ := slices.BinarySearch(m.keys, under)
 	for _, key := range m.keys[first:] {
 		if under != "" && key != under && !strings.HasPrefix(key, under+"\x00") {
 			break
 		}
-		found[key] = m.entries[key]
+		if !onlyMaterialized || strings.Contains(m.entries[key], quoteText(materializedConnector)) {
+			found[key] = m.entries[key]
+		}
 	}
 	return found, nil
 }
