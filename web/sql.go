@@ -152,5 +152,10 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		send(SQLMessage{Error: secret.Scrub(err.Error())})
 	}
+	if r.Context().Err() != nil { // send has dropped messages, and a client that is still there must not take the result for whole
+		mu.Lock()
+		defer mu.Unlock()
+		_ = json.NewEncoder(w).Encode(SQLMessage{Error: "the node is shutting down, and has interrupted the script"}) // or the client has gone
+	}
 	return nil
 }
