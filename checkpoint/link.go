@@ -1,11 +1,16 @@
 package checkpoint
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/weirstream/weir/flow"
+)
 
 // Link copies the incremental checkpoint in directory at into the directory dir of another job, without reading its files. A job
 // that starts from the copy builds its checkpoints on them, where it would otherwise write all of its state again. Link returns
-// the directory of the copy, or at if the checkpoint has less than least bytes of shared files. It may be repeated.
-func Link(s Store, at, dir string, least int64) (string, error) {
+// the directory of the copy, or at if the checkpoint has less than least bytes of shared files, or if a job of term could not delete
+// them. It may be repeated.
+func Link(s Store, at, dir string, term flow.Term, least int64) (string, error) {
 	m, err := LoadAt(s, at)
 	if err != nil {
 		return "", err
@@ -17,10 +22,14 @@ func Link(s Store, at, dir string, least int64) (string, error) {
 		}
 	}
 	copier, copies := s.(Copier)
-	if !copies || size < least {
+	if !copies || size < least || m.Term > term {
 		return at, nil
 	}
 	to := Directory(dir, m.ID)
+	done, _ := LoadAt(s, to) // otherwise it is copied
+	if done != nil && done.Run == m.Run {
+		return to, nil
+	}
 	for _, f := range files {
 		if err := copier.Copy(Locate(at, f.File), Locate(to, f.File)); err != nil {
 			return "", err

@@ -341,15 +341,16 @@ func TestStatementsDoNotRewriteState(t *testing.T) { bubble.Test(t, testStatemen
 func testStatementsDoNotRewriteState(t *testing.T) {
 	r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=2")
 	s := r.session()
+	const big = "MATERIALIZED TABLE big (PRIMARY KEY (n) NOT ENFORCED)" + eachSecond + "SELECT * FROM texts UNION ALL SELECT n, g FROM feed"
 	s.expect(`CREATE TABLE texts (n INT, g STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '100000', 'fields.g.length' = '4000',
 		'fields.n.kind' = 'sequence', 'fields.n.start' = '1001', 'fields.n.end' = '13000');
-		CREATE MATERIALIZED TABLE big (PRIMARY KEY (n) NOT ENFORCED)`+eachSecond+"SELECT n, g FROM texts UNION ALL SELECT n, g FROM feed", "")
+		CREATE `+big, "")
 	s.await("SELECT COUNT(*) FROM big", "12001")
 	const digest = "SELECT COUNT(*), MIN(MD5(g)), MAX(MD5(g)) FROM big WHERE n > 1000"
 	want := s.run(digest)
 	for _, statement := range []string{
 		"CREATE MATERIALIZED TABLE total AS SELECT COUNT(*) AS n FROM big", "CREATE INDEX ON big (n DESC)", "DROP MATERIALIZED TABLE total",
-		"SET 'parallelism.default' = '2'; ALTER MATERIALIZED TABLE big SUSPEND; ALTER MATERIALIZED TABLE big RESUME",
+		"SET 'parallelism.default' = '2'; CREATE OR ALTER " + big,
 	} {
 		s.expect(statement, "")
 		r.advances("SELECT COUNT(*) FROM big WHERE n < 1000")

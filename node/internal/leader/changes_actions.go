@@ -136,12 +136,14 @@ const linkFrom = 32 << 20
 
 // takeOverFiles keeps the pause of some tables from growing with their state: their next job neither reads nor writes all of it.
 func (r *changeRun) takeOverFiles(c *metadata.Change, next *Submission) {
-	next.trusted = c.Old[0].Restart != ""
-	linked, err := checkpoint.Link(r.loader.storage.Store, c.From, JobDir(c.Next), linkFrom)
+	if c.Old[0].Restart == "" { // nothing is paused, and RESUME is how users get all files written with a new key
+		return
+	}
+	linked, err := checkpoint.Link(r.loader.storage.Store, c.From, JobDir(c.Next), r.term, linkFrom)
 	if err != nil {
 		r.Log.Info("the first checkpoint of a job will write all of its state again", "job", c.Next, "cause", err)
 	} else if linked != c.From {
-		next.Restore, next.linkedFrom = linked, c.From
+		next.Restore, next.linkedFrom, next.trusted = linked, c.From, true
 	}
 }
 
@@ -244,7 +246,8 @@ func (r *changeRun) release(c *metadata.Change) {
 			r.sweeper.FreeProgram(digest)
 		}
 	}
-	if c.Kind == metadata.ChangeTables && c.Phase == metadata.PhaseRolledBack && c.Next != "" { // it may have links
+	neverRan := c.Next != "" && !slices.Contains(c.Started, c.Next) && c.Reason != c.Outdated()
+	if c.Kind == metadata.ChangeTables && neverRan { // it may have links
 		if err := r.sweeper.owners.Discard(r.Ctx, JobDir(c.Next)); err != nil {
 			r.Log.Warn("the files of a job that was not started remain in the store", "job", c.Next, "error", err)
 		}
