@@ -165,6 +165,25 @@ type Run struct {
 	Suspended  bool   `json:"suspended,omitempty"`
 	// From is the state that the new version of a blue/green upgrade began with.
 	From *Restore `json:"from,omitempty"`
+	// Settings is the digest of those that the operator has submitted it with. It is empty for a version of a user.
+	Settings string `json:"settings,omitempty"`
+	// Change is its replacement by the leader, until that has ended. Declined is a version that the leader is not asked for again.
+	Change   *Change `json:"change,omitempty"`
+	Declined string  `json:"declined,omitempty"`
+	// Heirs are the jobs that a lost change may have started, the last first. Their state is newer than this job's.
+	Heirs []Run `json:"heirs,omitempty"`
+}
+
+// Change is the replacement of a job by the leader of its cluster.
+type Change struct {
+	ID string `json:"id"`
+	// Phase is the leader's. It is empty until the leader has confirmed the request.
+	Phase string `json:"phase,omitempty"`
+	// Own says that the operator has asked for the change, and Withdrawn that it has asked to undo it.
+	Own       bool `json:"own,omitempty"`
+	Withdrawn bool `json:"withdrawn,omitempty"`
+	// Next is the new version.
+	Next Run `json:"next"`
 }
 
 // Restore is state to start a job from. Without a Path, the job starts empty.
@@ -184,8 +203,14 @@ type Retry struct {
 	Message string `json:"message"`
 }
 
-// Ended reports whether the job certainly does not run. It is true for no job at all.
-func (r *Run) Ended() bool {
+// Changing reports whether the leader may be replacing the job.
+func (r *Run) Changing() bool { return r != nil && r.Change != nil }
+
+// Ended reports whether the job certainly does not run, and no change starts another version. It is true for no job at all.
+func (r *Run) Ended() bool { return r.Terminal() && !r.Changing() }
+
+// Terminal is Ended for this version alone.
+func (r *Run) Terminal() bool {
 	if r == nil {
 		return true
 	}

@@ -43,7 +43,7 @@ func (d *deployment) provideBudget(c *api.Cluster, plan *spec.Cluster) {
 }
 
 func (d *deployment) manages(job string) bool {
-	is := func(r *api.Run) bool { return r != nil && r.ID == job }
+	is := func(r *api.Run) bool { return r != nil && r.ID == job || r.Changing() && r.Change.Next.ID == job }
 	return slices.ContainsFunc(d.jobs, func(j api.WeirSessionJob) bool { return is(j.Status.Operator.Run) || is(j.Status.Operator.Other) })
 }
 

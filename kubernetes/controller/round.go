@@ -88,7 +88,7 @@ func (o *operator) reconcile(ctx context.Context, key memoryKey, object client.O
 	r := &round{operator: o, ctx: ctx, key: key, object: object, memory: m, saved: api.JSON(status)}
 	r.Pass = &lifecycle.Pass{
 		Name: key.Name, Generation: object.GetGeneration(), Deleting: object.GetDeletionTimestamp() != nil, Now: time.Now(),
-		Status: status, Save: r.save, Event: r.event, Tasks: m.tasks,
+		Status: status, Save: r.save, Event: r.event, Tasks: m.tasks, UID: string(object.GetUID()),
 	}
 	if err == nil && !slices.Contains(object.GetFinalizers(), finalizer) {
 		if r.Deleting {
@@ -160,6 +160,9 @@ func progress(s *api.Status) string {
 	for _, run := range []*api.Run{s.Operator.Run, s.Operator.Other} {
 		if run != nil {
 			text += run.ID + run.State + run.Ending
+		}
+		if run.Changing() {
+			text += run.Change.Phase + run.Change.Next.State
 		}
 	}
 	return text

@@ -22,6 +22,7 @@ func (d *deployment) provideTaskManagers(c *api.Cluster, plan *spec.Cluster) err
 		return nil
 	}
 	required, known := d.required(c)
+	reported := required
 	if c.ID == d.Fleet.Target { // it gets the slots of a job before the job, which keeps the pause short
 		if d.Plan.Job != nil && d.Starts() {
 			required = max(required, d.Plan.Job.Source.Submission.Parallelism, 1)
@@ -37,6 +38,9 @@ func (d *deployment) provideTaskManagers(c *api.Cluster, plan *spec.Cluster) err
 	wanted := min(max(plan.PodsFor(required), plan.MinTaskManagers), plan.MaxTaskManagers)
 	moving := len(d.Fleet.Clusters) > 1 // the demand is changing, and a drain would move a job twice
 	if len(live) > wanted && known && !moving {
+		if d.betweenVersions(c, reported) {
+			return nil
+		}
 		return d.shrink(c, live, wanted*plan.Slots)
 	}
 	c.SurplusSince = 0
@@ -62,6 +66,27 @@ func (d *deployment) required(c *api.Cluster) (slots int, known bool) {
 	}
 	all, err := weir.Slots(d.ctx)
 	return all.Required, err == nil
+}
+
+// betweenVersions reports whether the demand that a cluster has reported may lack the slots of a job's next version.
+func (d *deployment) betweenVersions(c *api.Cluster, reported int) bool {
+	weir, err := d.dial(c.ID)
+	if err != nil || slices.ContainsFunc(d.jobs, awaitsVersion) {
+		return true
+	}
+	changes, err := lifecycle.Changes(d.ctx, weir)
+	if err != nil || slices.ContainsFunc(changes, func(c web.Change) bool { return c.Ended == 0 }) {
+		return true
+	}
+	required, known := d.required(c) // a change may have ended since
+	return !known || required > reported
+}
+
+// awaitsVersion reports whether the operator is ending a session job, or starting its next version.
+func awaitsVersion(j api.WeirSessionJob) bool {
+	run, state := j.Status.Operator.Run, j.Status.LifecycleState
+	replacing := j.Status.Error == "" && (state == api.Upgrading || state == api.RollingBack)
+	return replacing && (run.Ended() || run.Ending != "" || run.State == "")
 }
 
 // shrink removes the TaskManager with the fewest used slots, if the others have at least keep slots. A node that gets SIGTERM drains

@@ -39,6 +39,10 @@ func TestOperatorKilled(t *testing.T) {
 	if err != nil || len(jobs) != 3 || jobs[0].Started < jobs[1].Ended || jobs[1].Started < jobs[2].Ended {
 		t.Errorf("three jobs should have run one after the other: %+v, %v", jobs, err)
 	}
+	changes, err := weir.Changes(s.ctx)
+	if err != nil || len(changes) != 1 {
+		t.Errorf("the leader should have made the first upgrade, once: %+v, %v", changes, err)
+	}
 	d.patch(`image: "weir:2", job: {upgradeMode: savepoint}`).resumed(now)
 	plane.proxy.victim.Store(nil)
 	t.Logf("the operator was killed %d times", plane.proxy.kills.Load())

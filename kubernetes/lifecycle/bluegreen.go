@@ -65,7 +65,7 @@ func (p *Pass) refuseOverlap(sink, job string) error {
 // overlap takes the next step while there are two jobs. blue is the view of the record's Run.
 func (p *Pass) overlap(ctx context.Context, blue *view) error {
 	r := p.record()
-	green, err := p.observe(ctx, r.Other)
+	green, err := p.track(ctx, &r.Other)
 	if err != nil {
 		return err
 	}

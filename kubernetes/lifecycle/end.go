@@ -40,7 +40,8 @@ func (p *Pass) replace(ctx context.Context, old *view) error {
 	case old.newest.ID > 0 || !p.rollingBack():
 		from = &api.Restore{Path: old.newest.Location, Graph: old.Graph}
 	}
-	if _, _, err := p.prepare(c, from, overlaps); err != nil {
+	prepared, _, err := p.prepare(c, from, overlaps)
+	if err != nil {
 		return err
 	}
 	if overlaps {
@@ -54,6 +55,9 @@ func (p *Pass) replace(ctx context.Context, old *view) error {
 		if needed := max(1, p.Plan.Job.Source.Submission.Parallelism); slots.Total < needed {
 			return Waiting("WaitingForSlots", "the new version needs %d slots, and there are %d", needed, slots.Total)
 		}
+	}
+	if p.delegates(ctx, old, prepared.Submission) {
+		return p.delegate(old, prepared)
 	}
 	return p.end(old)
 }

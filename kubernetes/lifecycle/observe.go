@@ -27,7 +27,7 @@ type view struct {
 
 // observe brings run up to date. The view is nil if the job had ended before, is lost, or has not been submitted.
 func (p *Pass) observe(ctx context.Context, run *api.Run) (*view, error) {
-	if run.Ended() {
+	if run.Terminal() {
 		return nil, nil
 	}
 	home := p.Fleet.Cluster(run.Cluster)
@@ -36,8 +36,7 @@ func (p *Pass) observe(ctx context.Context, run *api.Run) (*view, error) {
 		p.ended(run, api.Lost, "its cluster "+run.Cluster+" is gone")
 		return nil, nil
 	case home.Phase == api.Stopping:
-		return nil, Failure("ClusterLost", "cluster %s is given up: %s; job %s resumes when all its pods have terminated",
-			home.ID, cmp.Or(home.Lost, "it is replaced"), run.ID)
+		return nil, givenUp(home, run)
 	}
 	c, err := p.Connect(run.Cluster)
 	if err != nil {
@@ -67,7 +66,7 @@ func (p *Pass) observe(ctx context.Context, run *api.Run) (*view, error) {
 		}
 	}
 	run.State, run.Reason = string(v.job.State), shorten(v.job.Reason)
-	if run.Ended() {
+	if run.Terminal() {
 		if v.newest.ID == run.Checkpoint {
 			run.Final = v.newest.Location
 		}
@@ -76,10 +75,18 @@ func (p *Pass) observe(ctx context.Context, run *api.Run) (*view, error) {
 	return v, nil
 }
 
+func givenUp(home *api.Cluster, run *api.Run) error {
+	return Failure("ClusterLost", "cluster %s is given up: %s; job %s resumes when all its pods have terminated",
+		home.ID, cmp.Or(home.Lost, "it is replaced"), run.ID)
+}
+
+// restartTimeout lets the readiness timeout count from now.
+func (p *Pass) restartTimeout() { p.Status.ReconciliationStatus.ReconciliationTimestamp = p.now() }
+
 func (p *Pass) ended(run *api.Run, state, reason string) {
 	run.State, run.Reason = state, reason
 	if run.Version != p.Plan.Version { // a long savepoint does not count against the new version
-		p.Status.ReconciliationStatus.ReconciliationTimestamp = p.now()
+		p.restartTimeout()
 	}
 	text := strings.TrimSuffix(fmt.Sprintf("job %s is %s: %s", run.ID, state, reason), ": ")
 	if run.Final != "" {
@@ -102,8 +109,12 @@ func (p *Pass) show(v *view) {
 	if r.Run == nil {
 		return
 	}
-	s.JobID, s.State = r.Run.ID, web.FlinkJobState(web.JobState(r.Run.State))
-	if r.Run.State == "" || r.Run.State == api.Lost {
+	run := r.Run
+	if run.Changing() && run.Change.Next.State != "" {
+		run = &run.Change.Next
+	}
+	s.JobID, s.State = run.ID, web.FlinkJobState(web.JobState(run.State))
+	if run.State == "" || run.State == api.Lost {
 		s.State = unknownState
 	}
 	if r.Run.Final != "" && r.Run.Ending != api.Stateless {

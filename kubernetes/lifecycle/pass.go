@@ -24,11 +24,16 @@ type Cluster interface {
 	Stop(ctx context.Context, id string, s web.Stop) (string, error)
 	Savepoint(ctx context.Context, id, directory string) (string, error)
 	Checkpoint(ctx context.Context, id string) error
+	Scaling(ctx context.Context, id string) (web.Scaling, error)
+	Settings(ctx context.Context) ([]web.Setting, error)
+	BeginChange(ctx context.Context, r web.ChangeRequest) (web.Change, error)
+	Changes(ctx context.Context) ([]web.Change, error)
+	CancelChange(ctx context.Context, job string) (web.Change, error)
 }
 
 // Pass is one reconciliation of one resource. Call Adopt, then Job or Session, then Report.
 type Pass struct {
-	Name       string
+	Name, UID  string
 	Generation int64
 	Deleting   bool
 	Now        time.Time
@@ -124,15 +129,18 @@ func (p *Pass) Starts() bool {
 	if run.Ended() {
 		return p.resumes(run)
 	}
-	return !p.Halted() && (!p.wanted(run) || run.State == "" || run.Ending != "")
+	return !p.Halted() && (!p.wanted(run) || run.State == "" || run.Ending != "" || run.Changing())
 }
 
 // Job takes the next steps for a resource with a job. trouble is that of its pods, and the result says why it is not ready.
 func (p *Pass) Job(ctx context.Context, trouble error) error {
-	err := Worst(p.step(ctx), trouble)
+	stepped := p.step(ctx)
+	err := Worst(stepped, trouble)
 	r := p.record()
 	run, version := r.Run, p.Plan.Version
 	switch {
+	case run.Changing() && (run.Version == version || postpones(run.Change, stepped)):
+		// The outcome of the change decides.
 	case run != nil && run.Version == version && (run.Checkpoint > 0 || run.State == "FINISHED"):
 		p.settle()
 	case p.Halted(), !run.Ended() && run.Version != version && run.Ending != "" && !run.StopFailed:
@@ -155,9 +163,11 @@ func (p *Pass) Session(trouble error) error {
 
 func (p *Pass) step(ctx context.Context) error {
 	r := p.record()
-	seen, err := p.observe(ctx, r.Run)
+	if r.Run != nil {
+		p.Status.JobStatus.State = unknownState // unless it is seen
+	}
+	seen, err := p.track(ctx, &r.Run)
 	if err != nil {
-		p.Status.JobStatus.State = unknownState
 		return err
 	}
 	p.show(seen)

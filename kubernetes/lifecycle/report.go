@@ -79,6 +79,10 @@ func (p *Pass) lifecycleState(problem *Problem) string {
 		return api.Suspended
 	case p.rollingBack():
 		return state
+	case run.Changing() && run.Change.Phase == phaseRollingBack:
+		return api.RollingBack
+	case run.Changing() && run.Change.Next.State != "" && p.wanted(&run.Change.Next):
+		return api.Deployed
 	case p.Plan.Job == nil && state == api.Deployed:
 		return api.Stable
 	case p.Plan.Job == nil:

@@ -66,13 +66,11 @@ func (p *Pass) inherit(ctx context.Context) error {
 			r.Restore = empty
 		}
 	default:
-		path, err := p.newestState(ctx, run)
+		newest, err := p.newestRestore(ctx, run)
 		if err != nil {
 			return err
 		}
-		if path != "" {
-			r.Restore = &api.Restore{Path: path, Version: run.Version, Graph: run.Graph}
-		}
+		r.Restore = cmp.Or(newest, r.Restore)
 	}
 	if run != nil && run.State == "FAILED" && run.Version == p.Plan.Version {
 		p.retryLater("JobFailed", fmt.Sprintf("job %s has failed, and will be resumed: %s", run.ID, run.Reason))
@@ -201,7 +199,7 @@ func (p *Pass) submit(slot **api.Run, from *api.Restore) error {
 	}
 	s.AllowNonRestored, s.Detached = s.AllowNonRestored && s.FromSavepoint != "", true
 	if *slot == nil {
-		*slot = p.newRun(target, prepared)
+		*slot = p.newRun(target, prepared, client.NewKey())
 		if slot == &p.record().Other {
 			(*slot).From = from
 		}
@@ -242,10 +240,13 @@ func (p *Pass) submit(slot **api.Run, from *api.Restore) error {
 	return Failure("SubmitFailed", "job %s may not have been submitted, which is tried again: %v", run.ID, err)
 }
 
-func (p *Pass) newRun(target *api.Cluster, prepared web.Prepared) *api.Run {
-	run := &api.Run{Key: client.NewKey(), Cluster: target.ID, Version: p.Plan.Version, Sent: p.now(), Graph: pack(prepared.Description)}
-	run.ID = web.JobID(prepared.Submission.Program, run.Key)
-	run.StopDirectory = absolute(target, cmp.Or(target.Savepoints, "savepoints")) + "/" + run.ID + "-stop"
+// stopSuffix follows the id of a job in its StopDirectory.
+const stopSuffix = "-stop"
+
+func (p *Pass) newRun(target *api.Cluster, prepared web.Prepared, key string) *api.Run {
+	run := &api.Run{Key: key, Cluster: target.ID, Version: p.Plan.Version, Sent: p.now(), Graph: pack(prepared.Description)}
+	run.ID, run.Settings = web.JobID(prepared.Submission.Program, run.Key), digest(prepared.Submission.Settings)
+	run.StopDirectory = absolute(target, cmp.Or(target.Savepoints, "savepoints")) + "/" + run.ID + stopSuffix
 	if target.Store != "" {
 		run.Directory = absolute(target, run.ID)
 	}

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 // A job counts: each tick adds one to its state and takes a checkpoint. The world fails the test if two jobs run at once.
 type world struct {
 	*testing.T
+	fakeLeader
 	now    time.Time
 	began  time.Time // of the operator's process
 	spec   spec.Spec
@@ -78,6 +80,7 @@ func (w *world) apply(fields string) {
 // replaceCluster loses the cluster with all that it knows.
 func (w *world) replaceCluster() {
 	id := w.fleet.Target + "c"
+	w.changes = nil
 	w.fleet = api.Record{Target: id, Clusters: []api.Cluster{{ID: id, Phase: api.Running, Store: "/" + id}}}
 	for _, j := range w.running() {
 		j.State = api.Lost
@@ -107,6 +110,9 @@ func (w *world) tick() {
 				w.store(j, "/"+j.cluster+"/"+j.ID, false, false)
 			}
 		}
+	}
+	for _, c := range w.changes {
+		w.advance(c)
 	}
 }
 
@@ -206,8 +212,9 @@ func (w *world) Job(_ context.Context, id string) (web.Job, error) {
 		return web.Job{}, refusal(http.StatusNotFound, "no such job")
 	}
 	j.Vertices = []web.Vertex{{
-		Operators: []web.Operator{{Name: "out", Sink: &web.SinkInfo{Commits: w.commits || strings.HasPrefix(j.version, "commits")}}},
-		Subtasks:  []web.Subtask{{Idle: true, Splits: []web.Split{{Lag: &web.Lag{Pending: j.pending}}}}},
+		Parallelism: j.Parallelism,
+		Operators:   []web.Operator{{Name: "out", Sink: &web.SinkInfo{Commits: w.commits || strings.HasPrefix(j.version, "commits")}}},
+		Subtasks:    []web.Subtask{{Idle: true, Splits: []web.Split{{Lag: &web.Lag{Pending: j.pending}}}}},
 	}}
 	return j.Job, nil
 }
@@ -241,32 +248,34 @@ func (w *world) NewestCheckpoint(_ context.Context, directories []string) (newes
 }
 
 func (w *world) Submit(_ context.Context, s web.Submission) (id string, err error) {
-	id = web.JobID(s.Program, s.Key)
-	return id, w.effect(func() error {
-		from, found := w.files[s.FromSavepoint]
-		switch {
-		case w.loseSubmission:
-			return errors.New("timeout")
-		case w.find(id) != nil:
-			return nil
-		case !found && s.FromSavepoint != "", s.Params["version"] == "refused":
-			return refusal(http.StatusBadRequest, "cannot restore")
-		case len(w.running()) > 0 && !w.overlapAllowed:
-			w.Errorf("job %s is submitted while %s runs", id, w.running()[0].ID)
-		}
-		j := &fakeJob{cluster: w.fleet.Target, from: s.FromSavepoint, version: s.Params["version"], began: from.count, count: from.count}
-		j.ID, j.State = id, "RUNNING"
-		switch j.version {
-		case "restarts":
-			j.State = "RESTARTING"
-		case "fails":
-			j.State = "FAILED"
-		case "slow":
-			j.pending = 1e6
-		}
-		w.jobs = append(w.jobs, j)
+	return web.JobID(s.Program, s.Key), w.effect(func() error { return w.launch(s) })
+}
+
+func (w *world) launch(s web.Submission) error {
+	id := web.JobID(s.Program, s.Key)
+	from, found := w.files[s.FromSavepoint]
+	switch {
+	case w.loseSubmission:
+		return errors.New("timeout")
+	case w.find(id) != nil:
 		return nil
-	})
+	case !found && s.FromSavepoint != "", s.Params["version"] == "refused":
+		return refusal(http.StatusBadRequest, "cannot restore")
+	case len(w.running()) > 0 && !w.overlapAllowed:
+		w.Errorf("job %s is submitted while %s runs", id, w.running()[0].ID)
+	}
+	j := &fakeJob{cluster: w.fleet.Target, from: s.FromSavepoint, version: s.Params["version"], began: from.count, count: from.count}
+	j.ID, j.State, j.Parallelism, j.Config.FromSavepoint = id, "RUNNING", cmp.Or(s.Parallelism, 1), s.FromSavepoint
+	switch j.version {
+	case "restarts":
+		j.State = "RESTARTING"
+	case "fails":
+		j.State = "FAILED"
+	case "slow":
+		j.pending = 1e6
+	}
+	w.jobs = append(w.jobs, j)
+	return nil
 }
 
 func (w *world) Cancel(_ context.Context, id string) error {

@@ -1,0 +1,214 @@
+package lifecycle
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/kubernetes/api"
+	"github.com/weirstream/weir/web/client"
+)
+
+func leaderWorld(t *testing.T) *world {
+	w := stableWorld(t, `upgradeMode: savepoint`)
+	w.knowsChanges = true
+	return w
+}
+
+// beginChange applies a version, and returns when the leader has recorded its change.
+func (w *world) beginChange(version string) {
+	w.Helper()
+	w.apply(`job: {args: [version=` + version + `]}`)
+	w.pass()
+	w.pass() // the first may have been killed
+	if len(w.changes) != 1 {
+		w.Fatalf("the leader has %d changes: %s", len(w.changes), api.JSON(w.status))
+	}
+}
+
+// absent lets time pass without an operator.
+func (w *world) absent(seconds int) {
+	for range seconds {
+		w.tick()
+	}
+	w.restart()
+}
+
+// expectLast is expect for any versions before the last.
+func (w *world) expectLast(version string) {
+	w.Helper()
+	var all []string
+	for _, j := range w.jobs[:len(w.jobs)-1] {
+		all = append(all, j.version)
+	}
+	w.expect(strings.Join(append(all, version), " "))
+}
+
+// Each disturbance comes after each step of the leader, seen by the operator or not, with a crash of the operator at each moment.
+func TestDisturbedChange(t *testing.T) {
+	disturbances := map[string]func(*world) (version string){
+		"none":         func(*world) string { return "" },
+		"cluster lost": func(w *world) string { w.replaceCluster(); return "" },
+		"forgotten":    func(w *world) string { w.absent(9); w.changes = nil; return "" },
+		"reverted":     func(w *world) string { w.apply(`job: {args: [version=1]}`); return "1" },
+		"overtaken":    func(w *world) string { w.apply(`job: {args: [version=3]}`); return "3" },
+		"suspended": func(w *world) string {
+			w.apply(`job: {state: suspended}`)
+			w.await("Suspended")
+			w.absent(9)
+			if len(w.running()) > 0 {
+				w.Error("a job runs")
+			}
+			w.apply(`job: {state: running}`)
+			return ""
+		},
+	}
+	for name, disturb := range disturbances {
+		for _, version := range []string{"2", "fails"} {
+			for moment := range 12 {
+				for at, reached := 1, true; reached && !t.Failed(); at++ {
+					t.Run(fmt.Sprint(name, "/", version, "/", moment, "/", at), func(t *testing.T) {
+						w := leaderWorld(t)
+						w.crashAt = w.effects + at
+						w.beginChange(version)
+						[]func(int){w.idle, w.absent}[moment%2](moment / 2)
+						reason, last := "Stable", disturb(w)
+						if last == "" && version == "fails" {
+							reason, last = "RolledBack", "1"
+						} else if last == "" {
+							last = version
+						}
+						w.await(reason)
+						w.expectLast(last)
+						if name == "none" && (len(w.changes) != 1 || w.stops != 0) {
+							t.Errorf("%d changes, and %d stops by the operator", len(w.changes), w.stops)
+						}
+						reached = w.effects >= w.crashAt && moment < 5 // later steps are also reached from these moments
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestRollbackByTheLeaderIsReported(t *testing.T) {
+	w := leaderWorld(t)
+	w.beginChange("fails")
+	w.await("RollingBack")
+	if w.status.LifecycleState != api.RollingBack {
+		t.Error(w.status.LifecycleState)
+	}
+	w.await("RolledBack")
+	w.idle(100)
+	w.expect("1 fails 1")
+	if !strings.Contains(w.status.Error, "it is broken") || !slices.Contains(w.events, "Rollback") || !w.changes[0].request.RefusesDrops {
+		t.Errorf("%s, %v", w.status.Error, w.events)
+	}
+}
+
+func TestReadinessTimeoutOfAChange(t *testing.T) {
+	w := leaderWorld(t)
+	w.stopBlocks = true
+	w.beginChange("restarts")
+	w.idle(400) // a long savepoint does not count
+	w.stopBlocks = false
+	w.idle(200)
+	w.apply(`flinkConfiguration: {kubernetes.operator.deployment.readiness.timeout: 10 min}`)
+	w.idle(200)
+	w.expect("1 restarts")
+	w.await("RolledBack")
+	w.expect("1 restarts 1")
+	if !strings.Contains(w.status.Error, "not stable after 10m") {
+		t.Error(w.status.Error)
+	}
+}
+
+func TestUpgradesThatTheLeaderDoesNotGet(t *testing.T) {
+	for name, arrange := range map[string]func(*world){
+		"last-state": func(w *world) { w.apply(`job: {upgradeMode: last-state}`) },
+		"no rollback": func(w *world) {
+			w.apply(`flinkConfiguration: {kubernetes.operator.deployment.rollback.enabled: false}`)
+		},
+		"rescaled":      func(w *world) { w.last().Parallelism = 2 },
+		"autoscaler":    func(w *world) { w.scaling = "autoscaler" },
+		"live settings": func(w *world) { w.last().Config.Settings = map[string]string{"execution.checkpointing.interval": "9s"} },
+		"old node":      func(w *world) { w.refusal = client.ErrOldCluster },
+		"conflict":      func(w *world) { w.refusal = refusal(http.StatusConflict, "no savepoint now") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := leaderWorld(t)
+			arrange(w)
+			w.apply(`job: {args: [version=2]}`)
+			w.await("Stable")
+			w.expect("1 2")
+			if len(w.changes) > 0 {
+				t.Error("the leader has changed the job")
+			}
+		})
+	}
+}
+
+func TestChangeThatCannotBeginLeavesTheJob(t *testing.T) {
+	for _, arrange := range []func(*world){
+		func(w *world) { w.refusal = refusal(http.StatusBadRequest, "cannot restore") },
+		func(w *world) { w.refusal = errNoAnswer },
+		func(w *world) { w.stopFails = true },
+	} {
+		w := leaderWorld(t)
+		arrange(w)
+		w.apply(`job: {args: [version=2]}`)
+		w.await("RolledBack")
+		w.expect("1")
+	}
+}
+
+func TestLastStateEndsABlockedChange(t *testing.T) {
+	w := leaderWorld(t)
+	w.stopBlocks = true
+	w.beginChange("2")
+	w.apply(`job: {upgradeMode: last-state}`)
+	w.await("Stable")
+	w.expect("1 2")
+}
+
+func TestDeletionDuringAChangeLeavesNoJob(t *testing.T) {
+	for _, begin := range []func(*world, string){(*world).beginChange, (*world).changeByHand} {
+		for steps := range 5 {
+			w := leaderWorld(t)
+			begin(w, "2")
+			w.absent(steps)
+			w.deleting = true
+			for i := 0; i < 20 && !w.status.Operator.Run.Ended(); i++ {
+				w.pass()
+				w.tick()
+			}
+			w.absent(9)
+			if len(w.running()) > 0 || !w.status.Operator.Run.Ended() {
+				t.Errorf("after %d steps: %s", steps, api.JSON(w.status))
+			}
+		}
+	}
+}
+
+func TestResourceFollowsChangesByHand(t *testing.T) {
+	w := leaderWorld(t)
+	w.changeByHand("a")
+	w.await("JobChanging")
+	w.await("Stable")
+	for _, version := range []string{"fails", "b"} {
+		w.changeByHand(version)
+		w.absent(9)
+	}
+	w.await("Stable")
+	w.expect("1 a fails a b")
+	w.last().State = "STOPPED"
+	w.await("JobEnded")
+	w.changeByHand("b")
+	w.await("Stable")
+	w.changeByHand("c")
+	w.apply(`job: {args: [version=2]}`)
+	w.await("Stable")
+	w.expect("1 a fails a b b c 2")
+}

@@ -1,0 +1,213 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/kubernetes/api"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+// This file follows a job through the changes that its leader carries out, for the operator or for a user (I5).
+
+const changeEvent = "JobChange"
+
+// Phases of a web.Change in progress.
+const phaseStopping, phaseVerifying, phaseRollingBack = "stopping", "verifying", "rolling-back"
+
+// Changes lists those of a cluster, the newest first. A cluster of release 0.5 has none.
+func Changes(ctx context.Context, c Cluster) ([]web.Change, error) {
+	all, err := c.Changes(ctx)
+	if err != nil && client.StatusOf(err) != http.StatusNotFound {
+		return nil, Failure("ClusterUnreachable", "the cluster does not list the changes of its jobs: %v", err)
+	}
+	return all, nil
+}
+
+// track is observe for a job that may be replaced by its leader. It puts the successor in *slot, and fails while there is a change.
+func (p *Pass) track(ctx context.Context, slot **api.Run) (*view, error) {
+	for {
+		seen, err := p.observe(ctx, *slot)
+		if err == nil && !(*slot).Changing() {
+			err = p.noticeChange(ctx, *slot, seen)
+		}
+		if err != nil || !(*slot).Changing() {
+			return seen, err
+		}
+		if err := p.follow(ctx, slot, seen); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// noticeChange records a change that a user has made. That includes resuming a job that has ended.
+func (p *Pass) noticeChange(ctx context.Context, run *api.Run, seen *view) error {
+	if run == nil || !run.Ended() && (seen == nil || seen.job.Change == "") {
+		return nil
+	}
+	home := p.Fleet.Cluster(run.Cluster)
+	if home == nil || home.Phase != api.Running {
+		return nil
+	}
+	_, all, err := p.changesOf(ctx, home.ID)
+	if err != nil && (seen != nil || p.resumes(run)) { // a job that stays ended does not need its cluster
+		return err
+	}
+	at := slices.IndexFunc(all, func(c web.Change) bool { return c.Old == run.ID && (c.Ended == 0 || c.Job != "") })
+	if at < 0 {
+		return nil
+	}
+	id := all[at].ID
+	run.Change = &api.Change{ID: id, Next: renamed(run, web.JobID(programOf(run), id))}
+	run.Change.Next.Settings = ""
+	p.Event(true, "ChangedOutside", fmt.Sprintf("job %s is changed outside the operator, in change %s: the resource follows it, and "+
+		"the next upgrade returns to the spec", run.ID, id))
+	return nil
+}
+
+func (p *Pass) changesOf(ctx context.Context, cluster string) (Cluster, []web.Change, error) {
+	c, err := p.Connect(cluster)
+	if err != nil {
+		return nil, nil, err
+	}
+	all, err := Changes(ctx, c)
+	return c, all, err
+}
+
+// follow takes the next step for the change of *slot. It returns nil once that has none. old is nil if the old version had ended before.
+func (p *Pass) follow(ctx context.Context, slot **api.Run, old *view) error {
+	run := *slot
+	home := p.Fleet.Cluster(run.Cluster)
+	switch {
+	case home == nil:
+		loseChange(run)
+		return nil
+	case home.Phase == api.Stopping:
+		return givenUp(home, run)
+	}
+	c, all, err := p.changesOf(ctx, home.ID)
+	if err != nil {
+		return err
+	}
+	if run.Terminal() {
+		old = nil
+	}
+	at := slices.IndexFunc(all, func(c web.Change) bool { return c.ID == run.Change.ID })
+	switch {
+	case at < 0 && old == nil:
+		return p.findHeir(ctx, c, slot)
+	case at < 0 && run.Change.Own && run.Change.Phase == "":
+		p.show(old)
+		return p.request(old)
+	case at < 0:
+		run.Declined, run.Change = run.Change.Next.Version, nil
+		return nil
+	}
+	p.notePhase(run, all[at])
+	if all[at].Ended != 0 {
+		return p.conclude(ctx, c, slot, all[at])
+	}
+	return p.attend(ctx, c, run, old, all[at])
+}
+
+func describe(c web.Change) string {
+	return shorten(strings.TrimSuffix(fmt.Sprintf("change %s of job %s is in phase %s: %s", c.ID, c.Old, c.Phase, c.Reason), ": "))
+}
+
+// notePhase copies the leader's record of a change to the status.
+func (p *Pass) notePhase(run *api.Run, seen web.Change) {
+	change := run.Change
+	if !change.Own && seen.Job != "" && change.Next.State == "" && !slices.ContainsFunc(heirsOf(run), hasID(seen.Job)) {
+		change.Next = renamed(&change.Next, seen.Job) // its program has another name
+	}
+	if change.Phase != seen.Phase {
+		change.Phase = seen.Phase
+		p.Event(seen.Reason != "", changeEvent, describe(seen))
+	}
+}
+
+// attend looks after a change in progress. The result is never nil.
+func (p *Pass) attend(ctx context.Context, c Cluster, run *api.Run, old *view, seen web.Change) error {
+	change, current := run.Change, old
+	if seen.Job == change.Next.ID {
+		var err error
+		current, err = p.observe(ctx, &change.Next)
+		if err != nil {
+			return err
+		}
+	}
+	if run == p.record().Run {
+		p.show(current)
+	}
+	if p.withdraws(change) && seen.Reason == "" && (seen.Phase == phaseStopping || seen.Phase == phaseVerifying) {
+		return p.withdraw(ctx, c, run)
+	}
+	switch {
+	case old != nil && (change.Own || p.Deleting) && p.endMode(old) != api.Savepoint: // the leader would wait for a savepoint
+		return p.end(old)
+	case seen.WaitsFor != "":
+		return Failure("ChangeBlocked", "%s, and waits: %s", describe(seen), seen.WaitsFor)
+	case change.Own && seen.Reason != "":
+		return Waiting("RollingBack", "%s", describe(seen))
+	case change.Own && seen.Phase == phaseStopping:
+		return Waiting("JobStopping", "job %s is stopping with a savepoint", run.ID)
+	case change.Own && seen.Phase == phaseVerifying && current != nil:
+		if err := p.serve(current); err != nil {
+			return err
+		}
+	}
+	return Waiting("JobChanging", "%s", describe(seen))
+}
+
+// withdraw asks the leader to undo a change (I3).
+func (p *Pass) withdraw(ctx context.Context, c Cluster, run *api.Run) error {
+	run.Change.Withdrawn = true
+	if err := p.Save(); err != nil {
+		return err
+	}
+	_, err := c.CancelChange(ctx, run.ID)
+	if err != nil && client.StatusOf(err) != http.StatusConflict { // a version that has become final is replaced afterwards
+		return Failure("CancelFailed", "cannot cancel change %s: %v", run.Change.ID, err)
+	}
+	return Waiting("JobChanging", "change %s is being cancelled", run.Change.ID)
+}
+
+// conclude puts the job that a change has left in *slot.
+func (p *Pass) conclude(ctx context.Context, c Cluster, slot **api.Run, seen web.Change) error {
+	run := *slot
+	change := run.Change
+	switch {
+	case seen.Job != "":
+		if err := p.succeed(ctx, c, slot, seen.Job); err != nil {
+			return err
+		}
+	case change.Own:
+		if seen.Phase == web.ChangeFailed {
+			run.Ending = cmp.Or(run.Ending, api.Savepoint) // so it is resumed even if the spec has been reverted
+		}
+		return p.decline(run, seen.Reason)
+	}
+	run.Change = nil
+	p.restartTimeout()
+	for _, warning := range seen.Warnings {
+		p.Event(true, changeEvent, shorten(warning))
+	}
+	if !change.Own || change.Withdrawn || seen.Phase == web.ChangeDone || !p.wanted(&change.Next) {
+		return nil
+	}
+	p.retryLater("JobFailed", seen.Reason)
+	return p.delayed()
+}
+
+// postpones reports whether a change keeps the version of the spec from having its chance. trouble is that of the change.
+func postpones(change *api.Change, trouble error) bool {
+	if change.Own && change.Phase == phaseVerifying {
+		return change.Next.Checkpoint > 0
+	}
+	return !change.Own || trouble == nil || ProblemOf(trouble).Waiting
+}

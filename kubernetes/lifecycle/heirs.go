@@ -1,0 +1,103 @@
+package lifecycle
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/kubernetes/api"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+// This file finds the job and the state that a change has left, also without the leader's record of it (I4).
+
+func hasID(id string) func(api.Run) bool { return func(run api.Run) bool { return run.ID == id } }
+
+// programOf is the inverse of web.JobID.
+func programOf(run *api.Run) string { return run.ID[:max(0, strings.LastIndex(run.ID, "-"))] }
+
+// renamed returns the record of another job of the same version, on the same cluster.
+func renamed(run *api.Run, id string) api.Run {
+	next := api.Run{
+		ID: id, Key: id, Cluster: run.Cluster, Version: run.Version, Graph: run.Graph, Settings: run.Settings,
+		StopDirectory: strings.TrimSuffix(run.StopDirectory, run.ID+stopSuffix) + id + stopSuffix,
+	}
+	if run.Directory != "" {
+		next.Directory = strings.TrimSuffix(run.Directory, run.ID) + id
+	}
+	return next
+}
+
+// heirsOf lists the jobs that the change of run may start, the last first. The leader derives their ids from that of the change.
+func heirsOf(run *api.Run) []api.Run {
+	restarted := func(r *api.Run) api.Run { return renamed(r, web.JobID(programOf(r), run.Change.ID+"/"+r.ID)) }
+	return []api.Run{restarted(run), restarted(&run.Change.Next), run.Change.Next}
+}
+
+// succeed replaces *slot by a job that its change has started.
+func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string) error {
+	run := *slot
+	job, err := c.Job(ctx, id)
+	if err != nil && client.StatusOf(err) != http.StatusNotFound {
+		return Failure("ClusterUnreachable", "cluster %s does not report on job %s: %v", run.Cluster, id, err)
+	}
+	heirs, writer := heirsOf(run), run
+	next := renamed(&run.Change.Next, id)
+	at := slices.IndexFunc(heirs, hasID(id))
+	if at >= 0 {
+		next = heirs[at]
+	}
+	if next.Version != run.Version && id != run.Change.Next.ID { // the new version was restarted from its own checkpoint
+		writer = &next
+	}
+	next.State = "CREATED"
+	from := &api.Restore{Path: absolute(p.Fleet.Cluster(run.Cluster), job.Config.FromSavepoint), Version: writer.Version, Graph: writer.Graph}
+	if from.Path == "" { // its start is unknown, so only a checkpoint of its own can be resumed from
+		next.Checkpoint = max(next.Checkpoint, 1)
+	}
+	*slot = &next
+	if slot == &p.record().Other {
+		next.From, next.Ending = from, run.Ending
+		return nil
+	}
+	p.record().Restore, p.Status.JobStatus.UpgradeSavepointPath = from, from.Path
+	p.show(nil)
+	return nil
+}
+
+// findHeir handles a job that has ended, and whose change the leader has forgotten or has never recorded.
+func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
+	for _, heir := range heirsOf(*slot) {
+		_, err := c.Job(ctx, heir.ID)
+		if err == nil {
+			return p.succeed(ctx, c, slot, heir.ID)
+		} else if client.StatusOf(err) != http.StatusNotFound {
+			return Failure("ClusterUnreachable", "cluster %s does not report on job %s: %v", heir.Cluster, heir.ID, err)
+		}
+	}
+	loseChange(*slot)
+	return nil
+}
+
+// loseChange ends a change whose outcome is unknown, and none of whose jobs runs.
+func loseChange(run *api.Run) {
+	run.Heirs = heirsOf(run)
+	run.Change, run.State = nil, api.Lost
+}
+
+// newestRestore returns the newest state of a job and of its heirs, or nil if none has completed a checkpoint.
+func (p *Pass) newestRestore(ctx context.Context, run *api.Run) (newest *api.Restore, _ error) {
+	for _, candidate := range append(slices.Clone(run.Heirs), *run) {
+		path, err := p.newestState(ctx, &candidate)
+		if err != nil {
+			return nil, err
+		}
+		if path != "" {
+			newest = &api.Restore{Path: path, Version: candidate.Version, Graph: candidate.Graph}
+			break
+		}
+	}
+	return newest, nil
+}
