@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -22,7 +23,6 @@ func (d *deployment) provideTaskManagers(c *api.Cluster, plan *spec.Cluster) err
 		return nil
 	}
 	required, known := d.required(c)
-	reported := required
 	if c.ID == d.Fleet.Target { // it gets the slots of a job before the job, which keeps the pause short
 		if d.Plan.Job != nil && d.Starts() {
 			required = max(required, d.Plan.Job.Source.Submission.Parallelism, 1)
@@ -38,7 +38,7 @@ func (d *deployment) provideTaskManagers(c *api.Cluster, plan *spec.Cluster) err
 	wanted := min(max(plan.PodsFor(required), plan.MinTaskManagers), plan.MaxTaskManagers)
 	moving := len(d.Fleet.Clusters) > 1 // the demand is changing, and a drain would move a job twice
 	if len(live) > wanted && known && !moving {
-		if d.betweenVersions(c, reported) {
+		if d.betweenVersions(c) {
 			return nil
 		}
 		return d.shrink(c, live, wanted*plan.Slots)
@@ -68,25 +68,28 @@ func (d *deployment) required(c *api.Cluster) (slots int, known bool) {
 	return all.Required, err == nil
 }
 
-// betweenVersions reports whether the demand that a cluster has reported may lack the slots of a job's next version.
-func (d *deployment) betweenVersions(c *api.Cluster, reported int) bool {
+// demandDelay is how long a cluster may take to report the slots of a new job. Its leader publishes them with each heartbeat.
+const demandDelay = 10 * time.Second
+
+// betweenVersions reports whether the demand of a cluster may lack the slots of a job's next version.
+func (d *deployment) betweenVersions(c *api.Cluster) bool {
 	weir, err := d.dial(c.ID)
-	if err != nil || slices.ContainsFunc(d.jobs, awaitsVersion) {
+	if err != nil || d.isNew(d.Fleet.Run) || slices.ContainsFunc(d.jobs, d.awaitsVersion) {
 		return true
 	}
 	changes, err := lifecycle.Changes(d.ctx, weir)
-	if err != nil || slices.ContainsFunc(changes, func(c web.Change) bool { return c.Ended == 0 }) {
-		return true
-	}
-	required, known := d.required(c) // a change may have ended since
-	return !known || required > reported
+	return err != nil || slices.ContainsFunc(changes, func(c web.Change) bool { return !d.Elapsed(int64(c.Ended), demandDelay) })
+}
+
+func (d *deployment) isNew(run *api.Run) bool {
+	return !run.Ended() && run.Sent != 0 && !d.Elapsed(run.Sent, demandDelay)
 }
 
 // awaitsVersion reports whether the operator is ending a session job, or starting its next version.
-func awaitsVersion(j api.WeirSessionJob) bool {
+func (d *deployment) awaitsVersion(j api.WeirSessionJob) bool {
 	run, state := j.Status.Operator.Run, j.Status.LifecycleState
 	replacing := j.Status.Error == "" && (state == api.Upgrading || state == api.RollingBack)
-	return replacing && (run.Ended() || run.Ending != "" || run.State == "")
+	return d.isNew(run) || replacing && (run.Ended() || run.Ending != "" || run.State == "")
 }
 
 // shrink removes the TaskManager with the fewest used slots, if the others have at least keep slots. A node that gets SIGTERM drains

@@ -19,7 +19,8 @@ import (
 func TestChangesByTheLeader(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	d := s.deployment("session", `state.savepoints.dir: $SHARED/savepoints, resourcemanager.taskmanager-timeout: 1 ms`, ``)
+	d := s.deployment("session", `state.savepoints.dir: $SHARED/savepoints, resourcemanager.taskmanager-timeout: 1 ms`,
+		`taskManager: {maxReplicas: 1}`)
 	job := s.sessionJob("job", "session", `upgradeMode: savepoint, `+numbers("out", "id"))
 	now := job.stable()
 	weir := d.weir()
@@ -39,7 +40,7 @@ func TestChangesByTheLeader(t *testing.T) {
 		t.Errorf("the job has resumed from %q", now.JobStatus.UpgradeSavepointPath)
 	}
 
-	job.patch(`flinkConfiguration: {restart-strategy.type: none}, job: {` + numbers("out", failsAtRunTime) + `}`)
+	job.patch(`job: {` + numbers("out", failsAtRunTime) + `}`)
 	now = job.awaitReason("RolledBack", "FAILED")
 	back := lastChange(2, web.ChangeRolledBack)
 	j, err := weir.Job(s.ctx, back.Job)
@@ -47,11 +48,12 @@ func TestChangesByTheLeader(t *testing.T) {
 		t.Fatalf("the operator would not find the checkpoints of job %s without its cluster: %v", back.Job, err)
 	}
 
-	job.patch(`flinkConfiguration: {restart-strategy.type: null, kubernetes.operator.deployment.readiness.timeout: 10 s}`)
+	withoutSlots := `job: {parallelism: 2, ` + numbers("out", "id") + `}`
+	job.patch(`flinkConfiguration: {kubernetes.operator.deployment.readiness.timeout: 10 s}, ` + withoutSlots)
 	now = job.awaitReason("RolledBack", "not stable after 10s")
 	lastChange(3, web.ChangeRolledBack)
 
-	now = job.patch(`flinkConfiguration: null, job: {` + numbers("out", "id + 0 * id") + `}`).stable()
+	now = job.patch(`flinkConfiguration: null, job: {parallelism: null, ` + numbers("out", "id + 0 * id") + `}`).stable()
 	next := web.Submission{Program: j.Config.Program, Params: j.Config.Params, Settings: j.Config.Settings}
 	_, err = weir.BeginChange(s.ctx, web.ChangeRequest{Job: now.JobStatus.JobID, Next: &next})
 	s.must(err)
@@ -63,12 +65,12 @@ func TestChangesByTheLeader(t *testing.T) {
 		t.Error(d.events(), job.events())
 	}
 
-	job.patch(`job: {`+numbers("out", failsAtRunTime)+`}`).await("verifying", func(status *api.Status) bool {
+	job.patch(withoutSlots).await("verifying", func(status *api.Status) bool {
 		return status.Operator.Run.Changing() && status.Operator.Run.Change.Phase == "verifying"
 	})
 	s.must(plane.client.DeleteAllOf(s.ctx, &corev1.Pod{}, client.InNamespace(s.namespace)))
 	d.awaitReason("ClusterLost", "")
-	job.patch(`job: {` + numbers("out", "id") + `}`).stable()
+	job.patch(`job: {parallelism: null}`).stable()
 	s.checkNumbers("out")
 	t.Log(job.events())
 }
