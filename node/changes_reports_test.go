@@ -56,6 +56,7 @@ var changeReports = map[string]func(t *testing.T){
 		old, _ := r.settled()
 		j, err := r.last().Job(t.Context(), string(old.ID))
 		request := web.ChangeRequest{Key: client.NewKey(), Job: j.ID, Next: &web.Submission{Program: "sql", Params: maps.Clone(j.Config.Params)}}
+		request.Directory = "upgrades"
 		var clients sync.WaitGroup
 		for range 3 {
 			clients.Go(func() {
@@ -69,7 +70,8 @@ var changeReports = map[string]func(t *testing.T){
 		again, repeated := r.last().BeginChange(t.Context(), request)
 		request.Key = client.NewKey()
 		_, outdated := r.last().BeginChange(t.Context(), request)
-		if errors.Join(err, repeated) != nil || again.Version != 2 || !strings.Contains(fmt.Sprint(outdated), "has ended") {
+		if errors.Join(err, repeated) != nil || again.Version != 2 || !strings.HasPrefix(again.From, "upgrades/") ||
+			!strings.Contains(fmt.Sprint(outdated), "has ended") {
 			t.Errorf("%+v: %v, %v, %v", again, err, repeated, outdated)
 		}
 	},

@@ -285,6 +285,13 @@ func testTablesKeepTheirTuning(t *testing.T) {
 	r.cli(0, "", "rescale", string(j.ID), "--parallelism", "3")
 	r.cli(0, "", "config", "set", "--job", string(j.ID), timeout+"=77s")
 	r.cli(0, "", "sql", "-e", copyScript(t.TempDir(), 1)) // it waits for a slot
+	r.at(2, func(propose func() (any, error)) (any, error) {
+		slots, err := r.last().Slots(t.Context())
+		if err != nil || slots.Required < 3 {
+			t.Errorf("between two versions, an elastic cluster sees %+v: %v", slots, err)
+		}
+		return propose()
+	})
 	s.expect("CREATE INDEX ON bag (n)", "")
 	r.advances("SELECT COUNT(*) FROM bag")
 	r.cli(0, "", "cancel", "copy")

@@ -66,6 +66,8 @@ type ChangeRequest struct {
 	RefusesDrops bool `json:"refuses-drops,omitempty"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
 	Timeout int64 `json:"timeout,omitempty"`
+	// Directory is that of the savepoint of an upgrade; "" is the configured one.
+	Directory string `json:"savepoint-directory,omitempty"`
 	// Objects of the catalog change when the new version becomes final.
 	Objects []ChangedObject `json:"objects,omitempty"`
 }
@@ -120,6 +122,9 @@ const ChangeDone, ChangeRolledBack, ChangeFailed = "done", "rolled-back", "faile
 type ChangeList struct {
 	Changes []Change `json:"changes"`
 }
+
+// RestartKey is the key for JobID with which a change starts one of its jobs again. The new version has the id of the change as its key.
+func RestartKey(change, job string) string { return change + "/" + job }
 
 // ResumeStatement returns the statement that resumes the job of materialized tables with a name; "" for another job.
 func ResumeStatement(name string) string {
@@ -192,6 +197,8 @@ func postChange(r *request) (reply, error) {
 		err = Invalidf("key %.64q: it must be %d lower-case hex digits", c.Key, hexDigits)
 	case (c.Job == "") == (c.Tables == ""), c.Job != "" && c.Next == nil:
 		err = Invalidf("a change needs a job and its next version")
+	case len(c.Directory) > maxDirectory:
+		err = Invalidf("savepoint-directory has %d bytes, the limit is %d", len(c.Directory), maxDirectory)
 	case c.Timeout < 0:
 		err = Invalidf("timeout %d: it must not be negative", c.Timeout)
 	case c.Next != nil:

@@ -41,6 +41,8 @@ type Change struct {
 	Started []flow.JobID `msgpack:"Started"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint.
 	Timeout flow.Time `msgpack:"Timeout"`
+	// Directory is where its old version writes the savepoint; "" for the configured one.
+	Directory string `msgpack:"Directory"`
 	// Slots is how many are reserved for its jobs.
 	Slots int `msgpack:"Slots"`
 	// From is the savepoint or checkpoint between the versions, once that is known.

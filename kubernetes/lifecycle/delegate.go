@@ -107,6 +107,7 @@ func (p *Pass) request(old *view) error {
 	s.FromSavepoint, s.Detached = "", true
 	r := web.ChangeRequest{
 		Key: change.ID, Job: old.ID, Next: &s, Rescales: true, RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(),
+		Directory: old.StopDirectory,
 	}
 	begun, err := Do(p.Tasks, p.Now, changeTask(change), func(ctx context.Context) (web.Change, error) { return c.BeginChange(ctx, r) })
 	switch status := client.StatusOf(err); {

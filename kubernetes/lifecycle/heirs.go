@@ -32,7 +32,9 @@ func renamed(run *api.Run, id string) api.Run {
 
 // heirsOf lists the jobs that the change of run may start, the last first. The leader derives their ids from that of the change.
 func heirsOf(run *api.Run) []api.Run {
-	restarted := func(r *api.Run) api.Run { return renamed(r, web.JobID(programOf(r), run.Change.ID+"/"+r.ID)) }
+	restarted := func(r *api.Run) api.Run {
+		return renamed(r, web.JobID(programOf(r), web.RestartKey(run.Change.ID, r.ID)))
+	}
 	return []api.Run{restarted(run), restarted(&run.Change.Next), run.Change.Next}
 }
 
@@ -51,6 +53,14 @@ func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string
 	}
 	if next.Version != run.Version && id != run.Change.Next.ID { // the new version was restarted from its own checkpoint
 		writer = &next
+	}
+	if !run.Change.Own && len(run.Graph) > 0 && job.Config.Program != "" { // a user's version may have other queries than the spec
+		s := web.Submission{Program: job.Config.Program, Executable: job.Config.Executable, Params: job.Config.Params}
+		g, err := c.Graph(ctx, s)
+		if err != nil {
+			return Failure("ClusterUnreachable", "cluster %s does not describe job %s: %v", run.Cluster, id, err)
+		}
+		next.Graph = pack(g.Description)
 	}
 	next.State = "CREATED"
 	from := &api.Restore{Path: absolute(p.Fleet.Cluster(run.Cluster), job.Config.FromSavepoint), Version: writer.Version, Graph: writer.Graph}

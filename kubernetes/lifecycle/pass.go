@@ -26,6 +26,7 @@ type Cluster interface {
 	Checkpoint(ctx context.Context, id string) error
 	Scaling(ctx context.Context, id string) (web.Scaling, error)
 	Settings(ctx context.Context) ([]web.Setting, error)
+	Graph(ctx context.Context, s web.Submission) (web.Graph, error)
 	BeginChange(ctx context.Context, r web.ChangeRequest) (web.Change, error)
 	Changes(ctx context.Context) ([]web.Change, error)
 	CancelChange(ctx context.Context, job string) (web.Change, error)

@@ -316,3 +316,6 @@ func (w *world) Savepoint(_ context.Context, id, _ string) (location string, err
 func (w *world) Checkpoint(_ context.Context, id string) error {
 	return w.effect(func() error { j := w.find(id); w.store(j, "/"+j.cluster+"/"+id, false, false); return nil })
 }
+
+// Graph implements Cluster. The fake jobs are not SQL jobs.
+func (*world) Graph(context.Context, web.Submission) (web.Graph, error) { return web.Graph{}, nil }

@@ -83,7 +83,7 @@ func (a *changes) refusal(err error) error {
 
 func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest string) (err error) {
 	r := leader.ChangeRequest{
-		Change: metadata.Change{ID: asked.Key, User: submitter(ctx), Request: digest},
+		Change: metadata.Change{ID: asked.Key, User: submitter(ctx), Request: digest, Directory: asked.Directory},
 		Plan:   leader.ChangePlan{Objects: asked.Objects, Tables: asked.Tables, Rescales: asked.Rescales, RefusesDrops: asked.RefusesDrops},
 	}
 	u, known := security.UserOf(ctx)

@@ -102,6 +102,7 @@ func (s *Autoscaler) require(id flow.JobID, bounds map[string]web.Bounds) error 
 // Slots is the supply of slots, and the demand for them.
 func (s *Autoscaler) Slots(context.Context) (out web.Slots, _ error) {
 	out.Free, out.Total, _ = s.env.Jobs.Slots()
+	reserved := s.meta.Reservations()
 	for _, j := range s.meta.Records.Jobs() {
 		slots, ok := s.env.Jobs.SlotsOf(j.ID)
 		if !ok || j.Ended != 0 {
@@ -111,9 +112,17 @@ func (s *Autoscaler) Slots(context.Context) (out web.Slots, _ error) {
 		if spec, ok := s.env.Jobs.Spec(j.ID); ok && s.env.Jobs.Status(j.ID).State == scheduler.Running {
 			required = max(required, len(scheduler.NewPlan(spec.Graph).Shares())) // some may be on a TaskManager that leaves
 		}
+		for i, r := range reserved {
+			if slices.Contains(r.Jobs, j.ID) {
+				reserved[i].Slots -= required
+			}
+		}
 		if out.Required += required; required > slots.Held {
 			out.Jobs = append(out.Jobs, web.JobSlots{Job: string(j.ID), Held: slots.Held, Required: required})
 		}
+	}
+	for _, r := range reserved { // for the jobs that are between two versions
+		out.Required += max(0, r.Slots)
 	}
 	slices.SortFunc(out.Jobs, func(a, b web.JobSlots) int { return cmp.Compare(a.Job, b.Job) })
 	out.Missing = max(0, out.Required-out.Total)

@@ -50,7 +50,7 @@ func NewChanges(d *Dispatcher) *Changes {
 
 // ChangeRequest is a change whose user has the rights for it.
 type ChangeRequest struct {
-	// Change has its ID, Kind, Subject, User, Request, Timeout, the ids in Old, and the Claims beside its objects.
+	// Change has its ID, Kind, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims beside its objects.
 	Change metadata.Change
 	Plan   ChangePlan
 	// Next is nil if no job takes the place of the old ones.
@@ -131,7 +131,7 @@ func (c *Changes) newRecord(r *ChangeRequest) metadata.Change {
 }
 
 // restartKey is the key of the submission that starts a job of a change again.
-func restartKey(c *metadata.Change, job flow.JobID) string { return c.ID + "/" + string(job) }
+func restartKey(c *metadata.Change, job flow.JobID) string { return web.RestartKey(c.ID, string(job)) }
 
 // slotsOf counts the slots that a job has. The JobManager publishes them only with each heartbeat.
 func (c *Changes) slotsOf(id flow.JobID) int {

@@ -50,7 +50,8 @@ func (r *changeRun) stop(ctx context.Context, id flow.JobID) error {
 	}
 	answer, answered := r.env.Jobs.Answer(id, r.stopRequest)
 	if !answered && r.env.Jobs.Status(id).State < scheduler.Stopping {
-		target, err := r.loader.storage.SavepointTarget("")
+		c, _ := r.meta.Records.Change(r.id)
+		target, err := r.loader.storage.SavepointTarget(c.Directory)
 		if err != nil {
 			return err
 		}

@@ -138,10 +138,13 @@ func (a *Cluster) lastRows(e *catalog.Entry) (tablechange.Rows, error) {
 // RevertTables implements leader.TableChanger.
 func (a *Cluster) RevertTables(ctx context.Context, keys []string, old, job string) (map[string]string, error) {
 	objects, err := a.Objects(ctx)
+	if err != nil {
+		return nil, err
+	}
 	texts := map[string]string{}
 	for _, key := range keys {
 		e := keptEntry{key, objects[key], catalog.Continuous(key, objects[key])}
-		if e.table == nil || err != nil {
+		if e.table == nil {
 			continue
 		}
 		m, changed := tablechange.Revert(e.table, old, job)
@@ -152,6 +155,9 @@ func (a *Cluster) RevertTables(ctx context.Context, keys []string, old, job stri
 			e, err = a.rewritten(e, m)
 			texts[key] = e.text
 		}
+		if err != nil {
+			return nil, err
+		}
 	}
-	return texts, err
+	return texts, nil
 }
