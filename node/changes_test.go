@@ -261,6 +261,9 @@ func testStatementsAreUndone(t *testing.T) {
 	r.last().p.Peers.Update(func(m *cluster.Meta) { m.KnowsChanges = false })
 	wait.Until(t, "gossip has it", func() bool { return !r.last().p.Peers.Members()[0].KnowsChanges })
 	s.expect("CREATE INDEX ON bag (n)", "!upgrade all nodes")
+	r.last().p.Peers.Update(func(m *cluster.Meta) { m.Roles = cluster.TaskManager })
+	wait.Until(t, "gossip has it", func() bool { return r.last().p.Peers.Members()[0].Roles == cluster.TaskManager })
+	s.expect("ALTER MATERIALIZED TABLE total RESUME", "!cannot plan the job of these tables")
 	if r.last().state(string(before.ID)) != "RUNNING" {
 		t.Error("a statement without an effect has ended the job")
 	}

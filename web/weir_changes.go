@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -203,6 +204,9 @@ func postChange(r *request) (reply, error) {
 		err = Invalidf("timeout %d: it must not be negative", c.Timeout)
 	case c.Next != nil:
 		err = r.checkSubmission(*c.Next)
+	}
+	if c.Tables != "" && errors.As(err, new(*Conflict)) { // the nodes differ, so the session must not plan again
+		err = Invalidf("%v", err)
 	}
 	if err != nil {
 		return reply{}, err

@@ -5,11 +5,15 @@ package registry
 import (
 	_ "github.com/weirstream/weir/jars/tablebridge" // plans the SQL in the jobs of jars
 	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/stream"
 )
 
-// What plans the job of a script.
+func replay(name, script, parts string, names map[string]string) (*stream.Job, error) {
+	return session.ReplayParts(nil, name, script, parts, names)
+}
+
+// These choose the plan of an earlier release.
 var (
-	replay      = session.Replay
 	olderScript = session.OlderScript
 	needsOlder  = session.NeedsOlder
 )

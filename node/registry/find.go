@@ -43,7 +43,7 @@ func (j Job) Values(given []string) (map[string]string, error) {
 		if !ok {
 			return nil, wrong("--param %s: write it as name=value", g)
 		}
-		if !slices.Contains(names, k) {
+		if !slices.Contains(names, k) && !slices.Contains(j.unlisted, k) {
 			has := "it has none"
 			if len(names) > 0 {
 				has = "it has " + strings.Join(names, ", ")

@@ -17,6 +17,9 @@ type Job struct {
 	// Prints declares that the job writes to the terminal. The command then sends its own messages to standard error
 	// and draws no live view over the job's output.
 	Prints bool
+
+	// unlisted are further parameters, which have a value only if one is given. Nodes of earlier releases can run the job without them.
+	unlisted []string
 }
 
 // Param describes a parameter of a job.

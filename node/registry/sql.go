@@ -17,22 +17,40 @@ const SQL = "sql"
 type Planner func(name, script string, names map[string]string) (*stream.Job, error)
 
 // WithPlanner returns jobs with a built-in SQL job that uses plan. A job of that name in jobs still takes precedence.
-func WithPlanner(jobs []Job, plan Planner) []Job { return append(slices.Clip(jobs), sqlJob(plan)) }
+// The job refuses the parameter Parts.
+func WithPlanner(jobs []Job, plan Planner) []Job {
+	job := sqlJob(func(name, script, _ string, names map[string]string) (*stream.Job, error) {
+		return plan(name, script, names)
+	})
+	job.unlisted = nil
+	return append(slices.Clip(jobs), job)
+}
+
+// PartsPlanner is a Planner that also takes the parameter Parts.
+type PartsPlanner func(name, script, parts string, names map[string]string) (*stream.Job, error)
+
+// WithPartsPlanner is WithPlanner for a node, which also runs the jobs that materialized tables share.
+func WithPartsPlanner(jobs []Job, plan PartsPlanner) []Job {
+	return append(slices.Clip(jobs), sqlJob(plan))
+}
 
 // sqlJob makes the job that every node has.
-func sqlJob(plan Planner) Job {
+func sqlJob(plan PartsPlanner) Job {
 	return Job{
 		Name: SQL, Doc: "the INSERT statements of a script",
 		Params: []Param{{Name: "script", Doc: "tables and statements"}, {Name: "name", Default: SQL, Doc: "the job's name"},
 			{Name: Steps, Doc: "UIDs of operators that take over the state of others, as JSON: --upgrade writes them"}},
-		Build: plan.build,
+		Build: plan.build, unlisted: []string{Parts},
 	}
 }
 
 // Steps is the parameter of the SQL job that holds plan.Changes.Names.
 const Steps = "steps"
 
-func (plan Planner) build(p map[string]string) (*stream.Job, error) {
+// Parts is the parameter of the SQL job that holds session.Job.Parts as JSON. A job without parts lacks it.
+const Parts = "parts"
+
+func (plan PartsPlanner) build(p map[string]string) (*stream.Job, error) {
 	var names map[string]string
 	if text := p[Steps]; text != "" {
 		if err := json.Unmarshal([]byte(text), &names); err != nil {
@@ -40,7 +58,7 @@ func (plan Planner) build(p map[string]string) (*stream.Job, error) {
 		}
 	}
 	// The graph's name is in savepoints, which a version of another name must be able to take.
-	return plan(SQL, p["script"], names)
+	return plan(SQL, p["script"], p[Parts], names)
 }
 
 // IsPlanned reports whether a name is that of a built-in job whose parameters hold its whole plan, and its display name.

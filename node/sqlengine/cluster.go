@@ -3,6 +3,7 @@ package sqlengine
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -86,6 +87,10 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 	}
 	script := sql.WithWarnings(j.Script, IgnoredSettings(j, false))
 	params := map[string]string{"script": script, "name": cmp.Or(j.Settings[jobconfig.Name], j.Name)}
+	if len(j.Parts) > 0 {
+		parts, _ := json.Marshal(j.Parts) // strings and numbers always encode
+		params[registry.Parts] = string(parts)
+	}
 	s := web.Submission{Program: registry.SQL, Params: params, Parallelism: parallelism}
 	s.Settings, _ = jobSettings(j.Settings)
 	if j.Jar != nil {

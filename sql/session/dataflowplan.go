@@ -1,7 +1,6 @@
 package session
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,88 +15,20 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/session/internal/materialized"
-	"github.com/weirstream/weir/stream"
 )
 
-// The script of a dataflow is a sequence of parts. Each is the script of an ordinary job, after a statement that sets its
-// scope. The first parts copy captured tables, one for each replication slot, and begin with keyCapture. They end with
-// keyCopy for each copy, whose value is its quoted name, a space and the table's name. Then comes a part for each member,
-// which begins with keyPart, and keyRevision if it has one. A lone member without a scope has the script of an ordinary job.
-const (
-	dataflowKeys = "weir.dataflow."
-	keyCapture   = dataflowKeys + "capture"
-	keyCopy      = dataflowKeys + "copy"
-	keyPart      = dataflowKeys + "part"
-	keyRevision  = dataflowKeys + "revision"
-)
-
-func setStatement(key, value string) string {
-	return fmt.Sprintf("SET '%s' = '%s';\n", key, strings.ReplaceAll(value, "'", "''"))
-}
-
-func isDataflowScript(script string) bool { return strings.HasPrefix(script, "SET '"+dataflowKeys) }
+// This file plans the job of a dataflow. Its first parts copy captured tables, one for each replication slot. Then comes a part for
+// each member. A lone member without a scope has an ordinary job, without parts.
 
 // pinnedPlan are the settings that keep the plan of a part the same in later releases.
 var pinnedPlan = Settings{keyStreamingVersion: strconv.Itoa(plan.NewestStreaming), keyLegacyPlan: "false"}
 
 // copyPlan is pinnedPlan for the copies of captured tables, which do not store it.
-var copyPlan = setStatement(keyStreamingVersion, strconv.Itoa(plan.StreamingV1)) + setStatement(keyLegacyPlan, "false")
-
-// addParts plans the parts of a script into a dataflow. open returns the session for one of them.
-func addParts(flow *materialized.Dataflow, script string, open func() *Session) error {
-	statements, err := parser.ParseTolerant(script)
-	if err != nil {
-		return err
-	}
-	var s *Session
-	for _, p := range statements {
-		switch set, _ := p.Statement.(*ast.Set); {
-		case set != nil && (set.Key == keyPart || set.Key == keyCapture):
-			s, flow.Scope, flow.Revision = open(), set.Value, 0
-			s.flow, flow.Captures = flow, set.Key == keyCapture
-		case s == nil:
-			return errors.New("the script of a dataflow must begin with a part")
-		case set != nil && set.Key == keyCopy:
-			err = hideCopy(flow, set.Value)
-		case set != nil && set.Key == keyRevision:
-			flow.Revision, err = parseRevision(set.Value)
-		default:
-			if err = s.Execute(context.Background(), p, script); err != nil {
-				err = s.withOutage(err)
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func hideCopy(flow *materialized.Dataflow, value string) error {
-	quoted, err := strconv.QuotedPrefix(value)
-	name, _ := strconv.Unquote(quoted) // after an error it is empty, and no table has that name
-	if _, missing := flow.Changes(name); err != nil || missing != nil {
-		return fmt.Errorf("%s: %w", keyCopy, errors.Join(err, missing))
-	}
-	source := catalog.DefaultCatalog + "." + catalog.DefaultDatabase + "." + catalog.CopySource(name)
-	flow.HideCopy(name, source, strings.TrimPrefix(value, quoted+" "))
-	return nil
-}
-
-// replayDataflow is replayScript for the script of a dataflow.
-func replayDataflow(name, script string, cfg Config, readable []string) (*stream.Job, error) {
-	flow := materialized.NewDataflow(JobName(name))
-	if err := addParts(flow, script, func() *Session { return replaySession(name, cfg, readable, &capture{}) }); err != nil {
-		return nil, err
-	}
-	graph := flow.Job.Graph()
-	graph.Warnings = append(graph.Warnings, warningsOf(script)...)
-	return flow.Job, nil
-}
+var copyPlan = fmt.Sprintf("SET '%s' = '%d';\nSET '%s' = 'false';\n", keyStreamingVersion, plan.StreamingV1, keyLegacyPlan)
 
 // copyParts returns the parts that copy the captured tables of a dataflow. Those of detached members stay, so that their
 // slots go on advancing.
-func (s *Session) copyParts(d *dataflow) (script string, _ error) {
+func (s *Session) copyParts(d *dataflow) (parts []Part, script string, _ error) {
 	copies := map[string]map[string]catalog.Input{} // by scope and name
 	for _, m := range d.Members {
 		for _, in := range d.tables[m.Name].Materialized.Inputs {
@@ -111,19 +42,21 @@ func (s *Session) copyParts(d *dataflow) (script string, _ error) {
 		}
 	}
 	for _, scope := range slices.Sorted(maps.Keys(copies)) {
-		var definitions, inserts, names string
+		part := Part{Scope: scope}
+		var definitions, inserts string
 		for _, name := range slices.Sorted(maps.Keys(copies[scope])) {
 			in := copies[scope][name]
 			definition, insert, err := s.Catalog.CopyScript(in)
 			if err != nil {
-				return "", err
+				return nil, "", err
 			}
 			definitions, inserts = definitions+definition, inserts+insert
-			names += setStatement(keyCopy, strconv.Quote(name)+" "+in.Name())
+			part.Copies = append(part.Copies, CapturedCopy{Alias: name, Table: in.Name()})
 		}
-		script += setStatement(keyCapture, scope) + copyPlan + definitions + "EXECUTE STATEMENT SET BEGIN\n" + inserts + "END;\n" + names
+		parts = append(parts, part)
+		script += copyPlan + definitions + "EXECUTE STATEMENT SET BEGIN\n" + inserts + "END;\n"
 	}
-	return script, nil
+	return parts, script, nil
 }
 
 // quietSession has the rights and the catalog of s, but none of its temporary objects. It reports no warnings.
@@ -134,9 +67,12 @@ func (s *Session) quietSession() *Session {
 }
 
 // addCopies plans the result of copyParts.
-func (s *Session) addCopies(flow *materialized.Dataflow, script string) error {
+func (s *Session) addCopies(flow *materialized.Dataflow, parts []Part, script string) error {
 	cfg := Config{Connect: s.config.Connect, AllowSecret: s.config.AllowSecret}
-	err := addParts(flow, script, func() *Session { return replaySession("", cfg, nil, &capture{}) })
+	statements, err := parser.ParseTolerant(script)
+	if err == nil {
+		err = addParts(flow, parts, statements, script, func() *Session { return replaySession("", cfg, nil, &capture{}) })
+	}
 	if located, ok := errors.AsType[*ast.Error](err); ok {
 		return errors.New(located.Message) // its excerpt of the script could show a password
 	}
@@ -153,15 +89,15 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 	head := d.tables[members[0].Name]
 	name := TableJob{Table: head.Name()}.JobName()
 	flow := materialized.NewDataflow(name)
-	script, err := planner.copyParts(d)
+	parts, copyScript, err := planner.copyParts(d)
 	if err == nil {
-		err = s.addCopies(flow, script)
+		err = s.addCopies(flow, parts, copyScript)
 	}
 	if err != nil {
 		return Job{}, err
 	}
 	planner.flow, flow.Captures = flow, false
-	common := *head.Materialized
+	common, scripts := *head.Materialized, []string{copyScript}
 	for _, m := range members {
 		e := d.tables[m.Name]
 		flow.Scope, flow.Revision = m.Scope, m.Revision
@@ -179,15 +115,13 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 		} else if err != nil {
 			return Job{}, err
 		}
-		if script != "" || m.RowsScope() != "" || len(members) > 1 {
-			script += setStatement(keyPart, m.Scope)
-		}
-		if m.Revision > 0 {
-			script += setStatement(keyRevision, strconv.Itoa(m.Revision))
-		}
-		script, common.Freshness = script+job.Script, min(common.Freshness, e.Materialized.Freshness)
+		parts, scripts = append(parts, Part{Scope: m.Scope, Revision: m.Revision}), append(scripts, job.Script)
+		common.Freshness = min(common.Freshness, e.Materialized.Freshness)
 	}
-	job.Name, job.Script, job.Settings, job.Unused = name, script, settingsOf(&common, name), s.warn
+	if len(parts) > 1 || members[0].RowsScope() != "" {
+		job.Parts = parts
+	}
+	job.Name, job.Script, job.Settings, job.Unused = name, strings.Join(scripts, ""), settingsOf(&common, name), s.warn
 	return job, nil
 }
 

@@ -68,7 +68,8 @@ func isCopied(in catalog.Input) bool { return in.Plain && in.Slots != nil }
 func (s *Session) canCopy(in catalog.Input) bool {
 	in.From = "copy"
 	definitions, insert, err := s.Catalog.CopyScript(in)
-	return err == nil && s.addCopies(materialized.NewDataflow(""), setStatement(keyCapture, "")+definitions+insert) == nil
+	parts := []Part{{Copies: []CapturedCopy{{Alias: in.From, Table: in.Name()}}}}
+	return err == nil && s.addCopies(materialized.NewDataflow(""), parts, definitions+insert) == nil
 }
 
 // homeOf returns a table of the dataflow that e should join, or nil. needed says that it must, because of a slot.

@@ -407,14 +407,11 @@ func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 
 // ReplayWith is Replay for the node that runs the job, which reads materialized tables through tables.
 func ReplayWith(tables TableReader, name, script string, names map[string]string) (*stream.Job, error) {
-	return replayScript(name, script, Config{Names: names, AllowSecret: writtenIn(script), tables: tables}, TablesRead(script))
+	return ReplayParts(tables, name, script, "", names)
 }
 
 // replayScript completes cfg. readable are the materialized tables that the job may read.
 func replayScript(name, script string, cfg Config, readable []string) (*stream.Job, error) {
-	if isDataflowScript(script) {
-		return replayDataflow(name, script, cfg, readable)
-	}
 	var c capture
 	s := replaySession(name, cfg, readable, &c)
 	if err := s.Run(context.Background(), script); err != nil {

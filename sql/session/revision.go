@@ -3,9 +3,7 @@ package session
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
@@ -21,14 +19,6 @@ import (
 
 // maxRevision bounds the revisions of one state. Each adds a UID to the job's checkpoints.
 const maxRevision = 1000
-
-func parseRevision(text string) (int, error) {
-	revision, err := strconv.Atoi(text)
-	if err != nil || revision < 0 || revision > maxRevision {
-		return 0, fmt.Errorf("'%s' takes an integer up to %d", keyRevision, maxRevision)
-	}
-	return revision, nil
-}
 
 // errOtherState says that a new query cannot use the state of the previous one.
 var errOtherState = errors.New("the new query needs other state")

@@ -52,6 +52,8 @@ type Job struct {
 	Oldest []*stream.Job
 	// Script are statements that plan the same job in another process; empty for a Query.
 	Script string
+	// Parts divide the Script of a job that materialized tables share, which ReplayParts plans. Other jobs have none.
+	Parts []Part
 	// Settings are those of the session.
 	Settings Settings
 	// Used are the keys of those that only some jobs read, and this one does.

@@ -28,7 +28,7 @@ type SQL struct {
 	// store takes the files of these jobs.
 	PlanTables func(ctx context.Context, a *Access, p *jars.Program, store FileStore, plan func() error) ([]web.Submission, error)
 	// Planner plans the SQL jobs that run on a node. It is nil in a binary without SQL.
-	Planner func(*API) registry.Planner
+	Planner func(*API) registry.PartsPlanner
 	// RunsWorkers reports whether a script creates functions that run code of the user.
 	RunsWorkers func(script string) bool
 	// TablesRead lists the materialized tables that a script reads.
@@ -87,7 +87,7 @@ func (a *API) Runnable(jobs []registry.Job) []registry.Job {
 	if sql.Planner == nil {
 		return jobs
 	}
-	return registry.WithPlanner(jobs, sql.Planner(a))
+	return registry.WithPartsPlanner(jobs, sql.Planner(a))
 }
 
 // OpenGateway starts the SQL gateway and PostgreSQL's protocol, if the settings ask for them, and the schedule of

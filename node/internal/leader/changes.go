@@ -64,7 +64,7 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 	if term == 0 {
 		return ErrNotLeading
 	}
-	if err := c.checkReleases(); err != nil {
+	if err := c.checkReleases(r.Next); err != nil {
 		return err
 	}
 	first := &metadata.PutChange{Change: c.newRecord(&r)}
@@ -91,10 +91,15 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 }
 
 // checkReleases refuses a change that would stop a jobmanager, which exits at a command that it does not know.
-func (c *Changes) checkReleases() error {
+// It also refuses a job with parts, unless all taskmanagers can plan it. next may be nil.
+func (c *Changes) checkReleases(next *Submission) error {
+	hasParts := next != nil && next.Job.Name == registry.SQL && next.Params[registry.Parts] != ""
 	for _, m := range c.meta.peers.Members() {
 		if m.Roles.Has(cluster.JobManager) && !m.KnowsChanges {
 			return fmt.Errorf("%w: %s", ErrOldJobManager, m.Name)
+		}
+		if hasParts && !m.KnowsChanges {
+			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot plan the job of these tables: upgrade all nodes", m.Name)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/catalog"
@@ -246,30 +248,35 @@ func (a *Cluster) ownersSession(g group, j web.Job) (context.Context, *session.S
 	cfg := a.sqlSession(ctx, own)
 	cfg.Store = checkedStore{cfg.Store, g.flow(), check}
 	if a.Access.Guard != nil {
-		cfg.Engine = repeatingEngine{cfg.Engine.(*sqlengine.Cluster), j.Config.Params["script"]}
+		cfg.Engine = repeatingEngine{cfg.Engine.(*sqlengine.Cluster), j.Config.Params}
 	}
 	return ctx, session.New(cfg), nil
 }
 
-// repeatingEngine starts only jobs whose statements are all in a script. A restart takes the current options of its inputs,
+// repeatingEngine starts only jobs that repeat some of an earlier one. A restart takes the current options of its inputs,
 // such as a host that gets a password, and others than the job's owner may have changed those.
 type repeatingEngine struct {
 	*sqlengine.Cluster
-	script string // with its secrets hidden
+	params map[string]string // of the earlier job, with its secrets hidden
 }
 
 // ChangeTables implements session.Materializer.
 func (e repeatingEngine) ChangeTables(ctx context.Context, c session.TableChange) (job string, warnings []string, _ error) {
-	if c.Job != nil && !repeats(c.Job.Script, e.script) {
+	if c.Job != nil && !repeats(c.Job, e.params) {
 		return "", nil, errors.Join(session.ErrNotDetachable, errors.New("one of its inputs has been altered since its owner started it"))
 	}
 	return e.Cluster.ChangeTables(ctx, c)
 }
 
-// repeats reports whether all statements of a script are in an earlier one, apart from the secrets that are written in them.
-func repeats(script, earlier string) bool {
-	before, err := parser.ParseTolerant(earlier)
-	now, bad := parser.ParseTolerant(script)
+// repeats reports whether the parameters of an earlier job have all parts and statements of a job, apart from the secrets in them.
+func repeats(job *session.Job, earlier map[string]string) bool {
+	before, parts, err := session.ParseJob(earlier["script"], earlier[registry.Parts])
+	for _, part := range job.Parts {
+		if !slices.ContainsFunc(parts, func(p session.Part) bool { return reflect.DeepEqual(p, part) }) {
+			return false
+		}
+	}
+	now, bad := parser.ParseTolerant(job.Script)
 	known := map[string]bool{}
 	for _, p := range before {
 		known[secret.Hide("", p.Text)] = true

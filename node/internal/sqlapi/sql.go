@@ -39,7 +39,7 @@ func init() {
 			a.Supervise(a.Ctx, c.keeperService())
 		},
 		PlanTables:   planTables,
-		Planner:      func(a *api.API) registry.Planner { return a.Cluster().(*Cluster).planJob },
+		Planner:      func(a *api.API) registry.PartsPlanner { return a.Cluster().(*Cluster).planJob },
 		RunsWorkers:  session.RunsWorkers,
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,

@@ -58,9 +58,9 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 	})
 }
 
-// planJob is the registry.Planner of this node. The right of a job to read its tables was checked when it was submitted.
-func (a *Cluster) planJob(name, script string, names map[string]string) (*stream.Job, error) {
-	return session.ReplayWith(&sqlengine.Cluster{Read: a.tableReader(a.Ctx, security.Use)}, name, script, names)
+// planJob is the registry.PartsPlanner of this node. The right of a job to read its tables was checked when it was submitted.
+func (a *Cluster) planJob(name, script, parts string, names map[string]string) (*stream.Job, error) {
+	return session.ReplayParts(&sqlengine.Cluster{Read: a.tableReader(a.Ctx, security.Use)}, name, script, parts, names)
 }
 
 // DeleteTable implements web.TableReader. It deletes no checkpoints of other jobs, which only an administrator may.
