@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -99,10 +98,10 @@ type Materialized struct {
 // Serves reports whether a reader that knows the table by an ID can read it.
 func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[id] > 0 }
 
-// structured are the options whose values are JSON.
+// structured are the options whose values are JSON, apart from optionDataflow.
 func (m *Materialized) structured() map[string]any {
 	return map[string]any{
-		optionInputs: &m.Inputs, optionDataflow: &m.Dataflow, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
+		optionInputs: &m.Inputs, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
 		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options, optionStart: &m.Start,
 	}
 }
@@ -128,9 +127,17 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 		return m, nil
 	}
 	for key, value := range m.structured() {
-		if err := json.Unmarshal([]byte(cmp.Or(optionOf(def.Options, key), "null")), value); err != nil {
+		text := optionOf(def.Options, key)
+		if text == "" {
+			continue
+		}
+		if err := json.Unmarshal([]byte(text), value); err != nil {
 			return nil, fmt.Errorf("the option '%s': %w", key, err)
 		}
+	}
+	m.Dataflow, err = dataflowJSON.decode(optionOf(def.Options, optionDataflow))
+	if err != nil {
+		return nil, fmt.Errorf("the option '%s': %w", optionDataflow, err)
 	}
 	for key, flag := range m.flags() {
 		*flag = optionOf(def.Options, key) == "true"
@@ -174,6 +181,9 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 		if value != "" {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: value})
 		}
+	}
+	if m.Dataflow != nil {
+		def.Options = append(def.Options, ast.Option{Key: optionDataflow, Value: dataflowJSON.encode(m.Dataflow)})
 	}
 	if m.Full {
 		def.Options = append(def.Options, ast.Option{Key: optionRefreshed, Value: m.Refreshed.UTC().Format(time.RFC3339Nano)})
