@@ -3,6 +3,7 @@ package metadata
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,5 +57,24 @@ func TestARestoredClusterContinuesNoChange(t *testing.T) {
 	c, _ := restored.Change("c")
 	if err != nil || c.Phase != PhaseFailed || !strings.Contains(c.Reason, "[next]") || len(old.OpenChanges()) != 1 {
 		t.Errorf("%+v: %v", c, err)
+	}
+}
+
+func TestTheEntriesOfManyTablesAreCompressed(t *testing.T) {
+	var members strings.Builder
+	for i := range 300 {
+		fmt.Fprintf(&members, `{"name":"default_catalog.default_database.m%d","scope":"%.10s/"},`, i, Digest(fmt.Sprint(i)))
+	}
+	c := &PutChange{}
+	for i := range 300 {
+		c.Write = append(c.Write, Setting{fmt.Sprint(i), members.String()})
+	}
+	b, err := Encode(1, c)
+	_, read, failed := Decode(b)
+	if errors.Join(err, failed) != nil || len(b) > 300*members.Len()/10 || !slices.Equal(read.(*PutChange).Write, c.Write) {
+		t.Errorf("%d bytes: %v, %v", len(b), err, failed)
+	}
+	if _, _, err := Decode(b[:len(b)/2]); err == nil {
+		t.Error("half of a command is read")
 	}
 }

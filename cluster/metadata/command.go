@@ -167,7 +167,7 @@ var wires = map[byte]wire{
 	kindRemoveJob:     wireOf[RemoveJob](),
 	kindRescale:       wireOf[Rescale](),
 	kindPutObject:     wireOf[PutObject](),
-	kindPutChange:     wireOf[PutChange](),
+	kindPutChange:     compressed(wireOf[PutChange]()),
 }
 
 func wireOf[T any, P interface {
