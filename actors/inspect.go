@@ -80,6 +80,7 @@ const (
 	WorkerActor      ActorKind = "worker"
 	FunctionActor    ActorKind = "function"
 	ServiceActor     ActorKind = "service"
+	QueryActor       ActorKind = "query"
 )
 
 // kindOfActor reads the name of an actor: see the tree in docs/internals/actors.md.
@@ -94,6 +95,8 @@ func kindOfActor(id string) ActorKind {
 		return JobActor
 	case parts[1]+"/" == servicePrefix:
 		return ServiceActor
+	case parts[1]+"/" == queryPrefix:
+		return QueryActor
 	case len(parts) == 2:
 		return TaskManagerActor
 	case parts[2]+"/" == workerPrefix:

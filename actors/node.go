@@ -170,6 +170,10 @@ func (n *node) Receive(c actor.Context) {
 				c.Send(s.pid, m)
 			}
 		}
+	case Query:
+		n.spawnQuery(c, m)
+	case endQuery:
+		n.stopQuery(c, m.name)
 	case *actor.Terminated:
 		n.terminated(c, m.Who)
 	case Inject:
@@ -192,7 +196,7 @@ func (n *node) lead(c actor.Context, term flow.Term) {
 }
 
 func (n *node) terminated(c actor.Context, who *actor.PID) {
-	if n.stopping {
+	if n.stopping || QueryName(who.Id) != "" {
 		return
 	}
 	n.env.note(who.Id, "its actor has ended")

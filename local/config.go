@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/scheduler"
 )
@@ -54,6 +55,8 @@ type Config struct {
 	// SpillDir is the directory to which batch operators spill once they exceed StateMemory bytes. The default is StateDir, or
 	// else the system's temporary directory.
 	SpillDir string
+	// Scratch replaces SpillDir and its budget, unless it is nil. A node sets it for the queries that it runs.
+	Scratch *scratch.Pool
 	// StateBackend is the backend that uses StateDir: "runs", which is the default, or "pebble" (state.backend.type).
 	StateBackend string
 	// EncryptionKeyFile encrypts the checkpoints in CheckpointDir, decrypts Restore, and implies EncryptTemporaryFiles. The command

@@ -231,6 +231,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	if encrypt {
 		x.env.Scratch.Encrypt()
 	}
+	x.env.Scratch = cmp.Or(cfg.Scratch, x.env.Scratch)
 	var err error
 	if cfg.StateDir != "" {
 		backend := cmp.Or(cfg.StateBackend, disk.Runs)
@@ -369,6 +370,9 @@ func (x *Execution) Checkpoints() []checkpoint.Stats { return x.env.Jobs.Checkpo
 
 // Subtasks returns the metrics of all subtasks.
 func (x *Execution) Subtasks() []actors.Reading { return x.env.Stats.Read(x.id) }
+
+// Heap measures the memory of the job's operators.
+func (x *Execution) Heap() *actors.Heap { return &x.env.Heap }
 
 // DeadLetters is how many of the rejected rows a SQL job has kept as dead letters.
 func (x *Execution) DeadLetters() int64 { return x.env.Stats.DeadLetters(x.id) }

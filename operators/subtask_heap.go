@@ -51,3 +51,11 @@ func (r *TaskRunner) MeasureHeap() {
 		}
 	}
 }
+
+// HeapBytes estimates the memory of a part of an operator, by the rules of MeasureHeap.
+func HeapBytes(part any) int64 {
+	meter := heapMeters.Get().(*heapsize.Meter)
+	defer heapMeters.Put(meter)
+	defer meter.Reset()
+	return meter.Of(part)
+}

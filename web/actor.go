@@ -34,6 +34,8 @@ type Actor struct {
 	Last     string    `json:"last,omitempty"`
 	LastTime flow.Time `json:"last-time" schema:"time"`
 	Restarts int64     `json:"restarts"`
+	// Query is set for the kind query.
+	Query *RunningQuery `json:"query,omitempty"`
 }
 
 // ActorDetail is an Actor with what there is behind it.

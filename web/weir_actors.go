@@ -24,8 +24,8 @@ func init() {
 		},
 		route{
 			method: post, path: "/weir/v1/actors/{pid}/kill", answer: postKill, in: KillRequest{}, status: http.StatusAccepted,
-			out: empty{},
-			doc: "Inject a fault into an actor.",
+			out: empty{}, needs: killPermission,
+			doc: "Inject a fault into an actor. That ends a query, which its own user may do too.",
 		},
 	)
 }
@@ -62,6 +62,7 @@ func getActors(r *request) (reply, error) {
 	keep := r.actorFilter()
 	for _, a := range own {
 		a.Member = self
+		r.hideQuery(&a)
 		if keep(&a) {
 			out.Actors = append(out.Actors, a)
 		}
@@ -78,6 +79,7 @@ func getActors(r *request) (reply, error) {
 		out.Errors = noteError(out.Errors, p.member.Name, p.err)
 		for _, a := range p.value.Actors {
 			a.Member = p.member.Name
+			r.hideQuery(&a)
 			if keep(&a) {
 				out.Actors = append(out.Actors, a)
 			}
@@ -103,6 +105,7 @@ func getActor(r *request) (reply, error) {
 		return reply{}, r.ownerOf(err)
 	}
 	a.Member = r.cluster().Self().Member
+	r.hideQuery(&a.Actor)
 	a.Inputs, a.Channels = append([]Lane{}, a.Inputs...), append([]Output{}, a.Channels...)
 	a.Events, a.History, a.Notes = append([]ActorEvent{}, a.Events...), append([]ActorRestart{}, a.History...), append([]string{}, a.Notes...)
 	return ok(a)
@@ -142,6 +145,9 @@ func postKill(r *request) (reply, error) {
 		return reply{}, err
 	}
 	k, err := b.kill()
+	if err == nil {
+		err = r.authorizeKill(k)
+	}
 	if err != nil {
 		return reply{}, err
 	}

@@ -274,7 +274,8 @@ var CheckpointGroup = []Setting{
 	},
 	{
 		Key: ManagedMemory, Type: Size, Default: "512 mb", Scope: Node, Older: []string{"taskmanager.memory.size"},
-		Doc: "Memory budget for batch operators, and for pebble or runs state. The rest spills to disk, under weir.node.data-dir.",
+		Doc: "Memory budget for batch operators, and for pebble or runs state. The rest spills to disk, under weir.node.data-dir. " +
+			"The default is at most 40 % of the node's memory limit.",
 	},
 	{
 		Key: "taskmanager.memory.managed.fraction", Type: Fraction, Default: "0", Scope: Node,

@@ -2,7 +2,7 @@
 // The data is in no checkpoint.
 //
 // Reading order: pool.go (the budget of a process, and each operator's part of it), log.go (blocks that spill to a file),
-// sorter.go (external merge sort), records.go (sorting by binary keys). Invariants:
+// sorter.go (external merge sort), records.go (sorting by binary keys), share.go (the part of one query). Invariants:
 //
 //	I1  A Pool may be used by any goroutine. A Space, and everything made from it, belongs to one.
 //	I2  A file loses its name as soon as it is open, so not even a killed process leaves it behind. Where the operating

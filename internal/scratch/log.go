@@ -106,6 +106,7 @@ func (s *Space) write(data []byte) block {
 	b := block{offset: s.end, size: len(data), sum: crc32.Checksum(data, castagnoli)}
 	s.end += int64(len(data))
 	s.stored++
+	s.pool.addOnDisk(int64(len(data)))
 	s.pool.spilled.Add(int64(len(data)))
 	return b
 }

@@ -36,6 +36,12 @@ type Pool struct {
 	peak    atomic.Int64
 	spaces  atomic.Int64
 	spilled atomic.Int64
+	onDisk  atomic.Int64
+
+	// Only a pool from Share has these.
+	parent  *Pool
+	watch   func(unallocated int64) error
+	buffers atomic.Int64 // the part of used that holders have
 }
 
 // NewPool returns a pool with a budget in bytes. It creates dir when it first spills; "" is the system's temporary directory.
@@ -126,24 +132,28 @@ func (p *Pool) Open(fail func(err error), stop <-chan struct{}) *Space {
 	if p == nil {
 		p = NewPool("", math.MaxInt64)
 	}
-	p.spaces.Add(1)
+	p.addSpaces(1)
 	return &Space{pool: p, fail: fail, stop: stop}
 }
 
-// Check fails if the subtask is being stopped. Long loops call it about once for each batch.
+// Check fails if the subtask is being stopped, or its query must end. Long loops call it about once for each batch.
 func (s *Space) Check() {
 	select {
 	case <-s.stop:
 		s.fail(ErrInterrupted)
 	default:
+		s.checkShare()
 	}
 }
 
 // available returns the bytes that s may add while the pool stays within 1/part of its budget, or s within its minimum.
 func (s *Space) available(part int64) int64 {
-	p := s.pool
-	budget := p.budget.Load()
-	return max(budget/part-p.used.Load(), budget/minimumPart/max(1, p.spaces.Load())-s.held)
+	bytes := int64(math.MaxInt64)
+	for p := s.pool; p != nil; p = p.parent {
+		budget := p.budget.Load()
+		bytes = min(bytes, max(budget/part-p.used.Load(), budget/minimumPart/max(1, p.spaces.Load())-s.held))
+	}
+	return bytes
 }
 
 // Reserve asks for memory, and spills the logs of s if that makes enough room. It reports whether the memory was granted.
@@ -168,12 +178,12 @@ func (s *Space) Reserve(bytes int64) bool {
 	return true
 }
 
-// Take counts memory without which the operator cannot make progress, whatever the budget says.
+// Take counts memory without which the operator cannot make progress, whatever the budget says. It may fail a query.
 func (s *Space) Take(bytes int64) {
 	s.held += bytes
-	used := s.pool.used.Add(bytes)
-	for peak := s.pool.peak.Load(); used > peak && !s.pool.peak.CompareAndSwap(peak, used); {
-		peak = s.pool.peak.Load()
+	s.pool.addUsed(bytes)
+	if bytes > 0 {
+		s.checkShare()
 	}
 }
 
@@ -187,12 +197,13 @@ func (s *Space) Close() error {
 	}
 	s.closed, s.logs = true, nil
 	s.Release(s.held)
-	s.pool.spaces.Add(-1)
+	s.pool.addSpaces(-1)
 	return s.closeFile()
 }
 
 func (s *Space) closeFile() error {
 	f := s.file
+	s.pool.addOnDisk(-s.end)
 	if s.file, s.end = nil, 0; f == nil {
 		return nil
 	}

@@ -48,7 +48,7 @@ func actorsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "actors", Short: "Show the actors of all nodes as a tree", Args: noSubcommand,
 		Long: "Show the actors of all nodes as a tree: kind, PID, state, attempt, mailbox depth, held lanes, credit, busy\n" +
-			"share and last message.\n" +
+			"share and last message. A second table lists the running queries.\n" +
 			"Each PID is shortened to a unique suffix, which node actors show and node actors kill accept. --json prints\n" +
 			"every field in full.",
 	}
@@ -107,7 +107,7 @@ func actorTable(all []web.Actor, now time.Time, width int) string {
 	}
 	draw("", "")
 	alignRight(t, 4, 10)
-	return t.fit(width, "Last message", "Attempt", "Restarts", "Backpress.", "Credit", "Held", "PID")
+	return t.fit(width, "Last message", "Attempt", "Restarts", "Backpress.", "Credit", "Held", "PID") + queryTable(all, names, now, width)
 }
 
 func actorRow(branch string, a web.Actor, pid string, now time.Time) table.Row {
@@ -143,7 +143,7 @@ func shortPIDs(all []web.Actor) map[string]string {
 	short := map[string]string{}
 	for _, a := range all {
 		least := 1
-		if a.Kind == "subtask" {
+		if a.Kind == "subtask" || a.Kind == "query" {
 			least = 2
 		}
 		short[a.PID] = a.PID
@@ -276,6 +276,7 @@ func actorText(a web.ActorDetail, now time.Time) string {
 	if last := lastMessage(a.Actor, now); last != "" {
 		fmt.Fprintf(&b, "  last message: %s\n", last)
 	}
+	b.WriteString(queryDetails(a.Query, now))
 	for _, n := range a.Notes {
 		fmt.Fprintf(&b, "  %s\n", n)
 	}
@@ -348,8 +349,8 @@ func (f *killFlags) kill(hangs bool) (web.Kill, error) {
 func killCommand() *cobra.Command {
 	var f killFlags
 	c := &cobra.Command{
-		Use: "kill PID", Short: "Make an actor fail, to test recovery", Args: takes(1, 1), ValidArgsFunction: completeActors,
-		Long: "Make an actor fail, to test recovery. PID is a full PID or a suffix of one. By default the actor panics.",
+		Use: "kill PID", Short: "End a query, or make an actor fail to test recovery", Args: takes(1, 1), ValidArgsFunction: completeActors,
+		Long: "End a query, or make an actor fail to test recovery. PID is a full PID or a suffix of one. By default the actor panics.",
 	}
 	fl := c.Flags()
 	fl.BoolVar(&f.panics, "panic", false, "make the actor panic on its next message")

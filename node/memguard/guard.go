@@ -57,7 +57,9 @@ type Config struct {
 	// File is where the suspect is recorded.
 	File     string
 	Accounts Accounts
-	Log      *slog.Logger
+	// Queries may be nil.
+	Queries Queries
+	Log     *slog.Logger
 }
 
 // Guard watches the memory of one process. One goroutine may use it at a time.
@@ -72,6 +74,7 @@ type Guard struct {
 	settling int // the step until which the memory of a failed job is waited for
 	suspect  suspect
 	moving   move
+	shedding shedding
 }
 
 type failure struct{ ran, onDisk bool }
@@ -80,6 +83,9 @@ type failure struct{ ran, onDisk bool }
 func New(cfg Config) *Guard {
 	g := &Guard{cfg: cfg, failed: map[flow.JobID]*failure{}, measured: -measureCalm, warned: -warnEvery}
 	g.recall()
+	if cfg.Queries != nil {
+		cfg.Queries.Resume() // a previous Guard may have ended while they were paused
+	}
 	return g
 }
 
@@ -112,7 +118,7 @@ func (g *Guard) measureAll() {
 // Step looks at the heap once.
 func (g *Guard) Step() {
 	live := g.measure()
-	if len(g.failed) > 0 && g.releasing() {
+	if len(g.failed) > 0 && g.releasing() || g.shedQueries(live) {
 		return
 	}
 	if !g.above(live, g.cfg.Warn) && !g.full(live) {

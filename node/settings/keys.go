@@ -74,6 +74,7 @@ var rows = sync.OnceValue(func() []row {
 		{"Liveness", livenessRows()},
 		{"Slots and scheduling", slotRows()},
 		{"Memory guard", memoryGuardRows()},
+		{"Queries", queryRows()},
 		{"Latency", jobRows(jobconfig.LatencyGroup, latencyFields())},
 		{"Data in flight", debloatRows()},
 		{"Rescaling and autoscaling", jobRows(jobconfig.ScalingGroup, scalingFields())},

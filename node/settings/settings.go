@@ -43,6 +43,7 @@ type Settings struct {
 	// Memory, in bytes, is the soft limit of the process; 0 for none.
 	Memory      int64
 	MemoryGuard MemoryGuard
+	Queries     Queries
 
 	// Gossip, Control, Raft, Data and HTTP are where the node listens and is reached.
 	Gossip, Control, Raft, Data, HTTP Endpoint
@@ -266,6 +267,7 @@ func defaults() *Settings {
 		BufferTimeout:      BufferTimeout{Enabled: true, Interval: defaultBufferTimeout},
 		Debloat:            defaultDebloat(),
 		MemoryGuard:        defaultMemoryGuard(),
+		Queries:            Queries{QueueTime: 5 * time.Minute},
 		Scaling:            defaultScaling(),
 		StateBackend:       Heap,
 		ManagedMemory:      defaultManaged,

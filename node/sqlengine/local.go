@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/internal/localconfig"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	sql "github.com/weirstream/weir/sql/session"
@@ -102,7 +103,7 @@ func (l *Local) config(j sql.Job) (local.Config, error) {
 }
 
 // Start implements sql.Engine.
-func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
+func (l *Local) Start(ctx context.Context, j sql.Job) (sql.Execution, error) {
 	cfg, err := l.config(j)
 	if err != nil {
 		return nil, err
@@ -112,13 +113,13 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 		j.Graph.Graph().Name = registry.SQL // a cluster makes the savepoints of all SQL jobs under this name
 	}
 	warnOfSettings(j, true)
-	x, err := local.Start(j.Graph, cfg)
+	x, err := startRun(queries.Of(ctx), j.Graph, cfg)
 	if err != nil {
 		return nil, err
 	}
 	job := &localJob{Execution: x, begun: time.Now(), query: j.Query, bounded: j.Bounded, engine: l}
 	job.note, job.dropped = j.Dropped, sync.OnceFunc(job.reportDropped)
-	l.add(job, j.Name)
+	l.add(job, j.Name, queries.Of(ctx) == nil)
 	return job, nil
 }
 
@@ -141,13 +142,16 @@ func planFor(j sql.Job, savepoint string) *stream.Job {
 	return best
 }
 
-// add remembers a job under a name of its own, and forgets the oldest of those that have ended.
-func (l *Local) add(job *localJob, name string) {
+// add gives a job a name of its own, and forgets the oldest of those that have ended. A node's queries are not listed, since
+// their plans would stay in memory.
+func (l *Local) add(job *localJob, name string, listed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.number++
 	job.name = fmt.Sprintf("%s-%d", name, l.number)
-	l.jobs = append(l.jobs, job)
+	if listed {
+		l.jobs = append(l.jobs, job)
+	}
 	over := -maxEnded
 	for _, j := range l.jobs {
 		if j.ended() {

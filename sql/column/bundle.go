@@ -38,3 +38,13 @@ func (b *Batch) NextCut(row int) int {
 	}
 	return row
 }
+
+// TextBytes returns the length of all strings of a row.
+func (b *Batch) TextBytes(row int32) (bytes int) {
+	for k := range b.Columns {
+		if texts := b.Columns[k].Texts; int(row) < len(texts) {
+			bytes += len(texts[row])
+		}
+	}
+	return bytes
+}

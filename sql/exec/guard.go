@@ -54,7 +54,7 @@ type Guard struct {
 // NewGuard returns a Guard for the kernels that are compiled with run from now on: they draw on its memory budget.
 func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 	ctx := run.Operator
-	g := &Guard{policy: policy, ctx: ctx, budget: &expr.Budget{}, failed: -1}
+	g := &Guard{policy: policy, ctx: ctx, budget: expr.NewBudget(ctx.Scratch), failed: -1}
 	run.Budget = g.budget
 	if policy.Skip && policy.Letters != nil {
 		g.letters = deadletter.NewQueue(policy.Letters, connectors.WriterContext{
@@ -67,6 +67,9 @@ func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 
 // Run computes and emits the rows of b, in order.
 func (g *Guard) Run(b *column.Batch) {
+	if err := g.ctx.Scratch.Check(); err != nil {
+		g.ctx.Fail(err)
+	}
 	if f := g.Try(b); f != nil {
 		g.runInParts(b, f)
 		return

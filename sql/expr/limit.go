@@ -1,11 +1,13 @@
 package expr
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
@@ -38,20 +40,37 @@ type Budget struct {
 	alarm        int64 // the next value of spent that needs a check
 	held         int64 // spent in earlier batches, since the results were last released
 	results      []*column.Column
+
+	// In a node's query, hold counts a row that is larger than partBytes, and partBytes replaces maxBatchBytes.
+	hold      func(bytes int64) error
+	partBytes int64
 }
+
+// NewBudget returns a Budget that also stays within pool, if that is the share of a node's query.
+func NewBudget(pool *scratch.Pool) *Budget {
+	const partsPerBudget = 128 // many operators of many queries each have a part that nothing counts
+	shared := pool.SharedBudget()
+	if shared == 0 {
+		return &Budget{}
+	}
+	return &Budget{hold: pool.Holder(), partBytes: min(max(shared/partsPerBudget, maxBuffer), maxBatchBytes)}
+}
+
+// checkedEvery is checkedBytes, or less in a query of a small node.
+func (b *Budget) checkedEvery() int64 { return min(checkedBytes, cmp.Or(b.partBytes, checkedBytes)) }
 
 // Begin starts a batch of so many rows. It invalidates the previous results of the kernels.
 func (b *Budget) Begin(rows int) {
 	b.held += b.spent
-	if b.held >= checkedBytes { // a row's value would stay until a later batch has a row at its index
+	if b.held >= b.checkedEvery() { // a row's value would stay until a later batch has a row at its index
 		for _, c := range b.results {
 			clear(c.Texts[:cap(c.Texts)])
 		}
 		b.held = 0
 	}
-	b.limit, b.spent, b.alarm = MaxRowBytes, 0, checkedBytes
+	b.limit, b.spent, b.alarm = MaxRowBytes, 0, b.checkedEvery()
 	if rows > 1 {
-		b.limit = maxBatchBytes
+		b.limit = cmp.Or(b.partBytes, maxBatchBytes)
 	}
 }
 
@@ -110,10 +129,22 @@ func (r *row) checkBudget(n, unallocated int64) {
 	default:
 		r.call.fail("", "the results for one row would have %d bytes in all, and the limit is %d", b.spent+n, MaxRowBytes)
 	}
+	const copies = 3 // a function's buffer, its result, and the copy of the next operator
+	r.holdInQuery(copies * (b.spent + n))
 	if !heapgoal.Fits(unallocated) {
 		panic(&operators.Failed{Err: &Failure{Expr: r.call, Cause: NoMemory, Msg: NoMemoryText(n)}})
 	}
-	b.alarm = min(b.limit, b.spent+n+checkedBytes)
+	b.alarm = min(b.limit, b.spent+n+b.checkedEvery())
+}
+
+// holdInQuery fails a node's query unless it may hold so many bytes for this row.
+func (r *row) holdInQuery(bytes int64) {
+	if b := r.budget; b.hold == nil || bytes <= b.checkedEvery() {
+		return
+	}
+	if err := r.budget.hold(bytes); err != nil {
+		panic(&operators.Failed{Err: &Failure{Expr: r.call, Cause: NoMemory, Msg: err.Error()}})
+	}
 }
 
 // NoMemoryText is the error for a result of n bytes that does not fit into the heap.
@@ -140,6 +171,7 @@ func (r *row) checkElements(n int) {
 	if n > MaxElements {
 		r.call.fail("", "a value would have %d elements, and the limit is %d", n, MaxElements)
 	}
+	r.holdInQuery(int64(n) * (MaxRowBytes / MaxElements))
 }
 
 // checkNested is checkElements for a value in its packed form.

@@ -26,9 +26,9 @@ import (
 func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	shown := &shown{}
 	clear(s.unpinned)
-	job, planned, err := s.queryJob(q, shown, inQuery)
+	job, planned, err := s.queryJob(ctx, q, shown, inQuery)
 	if err == nil && !job.Bounded && len(s.snapshots) > 0 && !strings.EqualFold(s.Settings[keyMode], "batch") {
-		job, planned, err = s.queryJob(q, shown, inStream)
+		job, planned, err = s.queryJob(ctx, q, shown, inStream)
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	if job.Bounded {
 		s.noteUnpinned()
 	}
-	if shown.out, err = s.config.Output(s.Settings, job.Bounded); err != nil {
+	if shown.out, err = s.output(ctx, job.Bounded); err != nil {
 		return err
 	}
 	shown.fields = fieldsOf(planned.Columns)
@@ -55,8 +55,9 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	return errors.Join(err, shown.out.End(err))
 }
 
-func (s *Session) queryJob(q *ast.Query, to *shown, r reading) (Job, *plan.Query, error) {
+func (s *Session) queryJob(ctx context.Context, q *ast.Query, to *shown, r reading) (Job, *plan.Query, error) {
 	defer s.readAs(r)()
+	defer s.planWithin(ctx)()
 	set, err := s.planning()
 	if err != nil {
 		return Job{}, nil, err
@@ -328,6 +329,7 @@ func (s *Session) changes(ctx context.Context, e *ast.Explain, script string) er
 }
 
 func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) error {
+	defer s.planWithin(ctx)()
 	if slices.Contains(e.Details, "CHANGES") {
 		return s.changes(ctx, e, script)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/parser"
@@ -112,6 +113,8 @@ type Config struct {
 	AllowFunction func() error
 	// Jars makes what runs the connectors and catalogs of a session's jars. If it is nil, jars serve only functions.
 	Jars func(JarEnv) Jars
+	// Supervise is called before a query, an EXPLAIN or a SUBSCRIBE is planned, and may wait. It is nil outside a node.
+	Supervise func(ctx context.Context, text string, subscription bool) (Supervision, error)
 	// Settings to begin with.
 	Settings Settings
 
@@ -132,6 +135,8 @@ type Session struct {
 	ignored  []string // the warnings of the job that is being planned
 
 	unresolved error // about the first secret that the current statement could not resolve
+
+	pool *scratch.Pool // of the supervised statement that is being planned, or nil
 
 	snapshots     snapshots              // of the current statement
 	pins          map[string]*pin        // of the current statement, by dataflow or table
@@ -176,6 +181,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.Functions, set.ParameterType = s.function, s.parameterType
 	set.StreamingVersion = cmp.Or(set.StreamingVersion, s.defaultStreamingVersion())
 	set.SharedCapture = s.flow != nil && s.flow.Captures
+	set.Pool = s.pool
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
 }
@@ -230,7 +236,7 @@ func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) e
 		s.warn(IgnoredText("clause", c.Reason, []string{c.Clause}))
 	}
 	s.checkClauses(p.Statement)
-	err := s.execute(ctx, p.Statement, script)
+	err := s.supervise(ctx, p, func(ctx context.Context) error { return s.execute(ctx, p.Statement, script) })
 	return ast.Locate(script, err)
 }
 

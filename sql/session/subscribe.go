@@ -42,7 +42,7 @@ func (s *Session) subscribe(ctx context.Context, st *ast.Subscribe) error {
 			return ast.Errorf(st.After, "%s", err)
 		}
 	}
-	out, err := s.config.Output(s.Settings, false)
+	out, err := s.output(ctx, false)
 	if err == nil {
 		err = out.Begin(sub.Fields(), false)
 	}

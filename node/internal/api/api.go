@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/node/internal/observe"
 	"github.com/weirstream/weir/node/internal/peers"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/logring"
 	"github.com/weirstream/weir/web"
 )
@@ -46,6 +47,7 @@ type API struct {
 	*proc.Scope
 	Access  *Access
 	Storage *proc.Storage
+	Queries *queries.Supervisor
 	// Supervise starts a service of the node.
 	Supervise func(context.Context, actors.Service)
 
@@ -88,7 +90,7 @@ var _ interface {
 func New(scope *proc.Scope, p Parts) *API {
 	env, meta := p.Engine.Env, p.Metadata
 	a := &API{
-		Scope: scope, Access: p.Access, Storage: p.Storage, Supervise: p.Engine.Root.Supervise,
+		Scope: scope, Access: p.Access, Storage: p.Storage, Supervise: p.Engine.Root.Supervise, Queries: p.Engine.Queries,
 		members: &members{
 			Scope: scope, meta: meta, peers: p.Peers, credentials: p.Access.Credentials, dir: p.Dir, env: env, retired: p.Retired,
 		},

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/actors/dataplane"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/tlsfiles"
 	"github.com/weirstream/weir/scheduler"
@@ -30,6 +31,8 @@ type Engine struct {
 	Pool *dataplane.Pool   // from OpenData on
 	Data *dataplane.Server // likewise
 	Root *actors.Node      // from Start on
+
+	Queries *queries.Supervisor
 
 	tls     *tlsfiles.Files // nil without certificates
 	peers   Directory
@@ -80,8 +83,11 @@ func New(scope *proc.Scope, env *actors.Env, storage *proc.Storage, files *tlsfi
 	env.Join(e, at)
 	receiver := control.NewServer(ln, o, env.Deliver)
 	e.Closing(func() { receiver.Close() }) // the process is ending
-	e.Cold, err = openColdState(scope, env, storage.Keys)
-	return e, err
+	if e.Cold, err = openColdState(scope, env, storage.Keys); err != nil {
+		return e, err
+	}
+	e.Queries = e.newQueries(storage.Keys != nil)
+	return e, nil
 }
 
 func placement(set *settings.Settings) scheduler.Placement {

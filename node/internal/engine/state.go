@@ -73,6 +73,7 @@ func openColdState(scope *proc.Scope, env *actors.Env, keys *encryption.Keys) (*
 		scratch: scratch.NewPool(filepath.Join(set.DataDir, StateDir), managed),
 		copies:  checkpoint.NewLocalCopies(filepath.Join(set.DataDir, CopiesDir)),
 	}
+	c.scratch.SetBudget(c.stateMemory())
 	if keys != nil {
 		c.scratch.Encrypt()
 		c.copies.Encrypt(keys)
@@ -127,7 +128,7 @@ func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.store == nil {
-		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, StateDir), c.memory); err != nil {
+		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, StateDir), c.stateMemory()); err != nil {
 			return nil, fmt.Errorf("state.backend.type %s: %w", on, err)
 		}
 		c.store.SetEagerRestore(c.set.EagerRestore)
@@ -146,9 +147,10 @@ func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 const movedPercent = 40
 
 // stateMemory is the budget of the store. The default size would be more than a small process has, and a sliver of what
-// a job had on the heap of a large one. So after a move the budget follows the memory limit. The caller holds mu.
+// a job had on the heap of a large one. So the memory limit caps the default, and replaces it after a move. The caller
+// holds mu.
 func (c *ColdState) stateMemory() int64 {
-	if !c.moved {
+	if !c.set.Unset.ManagedMemory {
 		return c.memory
 	}
 	hard, _ := proc.HardMemoryLimit() // the processes of a node share it, as they share managed
@@ -156,7 +158,11 @@ func (c *ColdState) stateMemory() int64 {
 	if hard > 0 {
 		limit = min(limit, int64(float64(hard)*float64(c.memory)/float64(c.managed)))
 	}
-	return cmp.Or(limit/100*movedPercent, c.memory)
+	derived := max(cmp.Or(limit/100*movedPercent, c.memory), disk.MinBudget)
+	if c.moved {
+		return derived
+	}
+	return min(derived, c.memory)
 }
 
 // HoldSlots gives the process the share of the node's budget that so many slots have. The node's own process has those
@@ -165,7 +171,7 @@ func (c *ColdState) HoldSlots(slots int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.memory = max(c.managed*int64(max(slots, 1))/int64(max(c.set.Slots, 1)), disk.MinBudget)
-	c.scratch.SetBudget(c.memory)
+	c.scratch.SetBudget(min(c.memory, c.stateMemory()))
 	if limit := c.set.DiskLimit; limit > 0 {
 		c.disk = max(limit/int64(max(c.set.Slots, 1))*int64(max(slots, 1)), 1)
 	}
@@ -209,5 +215,8 @@ func (c *ColdState) Memory() (used, budget, managed int64) {
 		used = c.store.Budget().Used() - c.aside
 	}
 	budget = c.stateMemory()
+	if budget < c.memory { // capped by the memory limit
+		return used, budget, c.managed - c.memory + budget
+	}
 	return used, budget, max(c.managed, budget)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/node/internal/engine"
 	"github.com/weirstream/weir/node/internal/host"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/web"
@@ -22,6 +23,9 @@ import (
 // their PIDs begin with that actor's.
 type ActorTree struct {
 	*proc.Scope
+	// Queries is nil in a worker process.
+	Queries *queries.Supervisor
+
 	env     *actors.Env
 	workers *host.Workers
 	term    func() flow.Term
@@ -125,6 +129,8 @@ func (a *ActorTree) actor(t *family, v actors.View) web.Actor {
 		w.State, w.Attempt = slotState(t, v.ID)
 	case actors.SubtaskActor:
 		subtaskActor(v, &w)
+	case actors.QueryActor:
+		a.queryActor(v, &w)
 	}
 	switch {
 	case v.Failed:

@@ -96,6 +96,7 @@ func (m *Metrics) Gather(ctx context.Context) ([]*metrics.Family, error) {
 		Add(float64(logging.Dropped()), node)
 	m.monitor.Reporters.addOutages(&set, node)
 	m.addDisks(&set, node)
+	m.addQueries(&set, node)
 	if m.cluster.Leading() == nil {
 		if err := m.addCluster(ctx, &set, node); err != nil {
 			return nil, err
@@ -219,7 +220,7 @@ func addNumbers[T any](set *metrics.Set, scope string, numbers []web.Number[T], 
 // counters are the engine's metrics that only grow, by scope. Where Flink has the metric its type holds, so that a
 // dashboard finds the same series: it reports restarts, checkpoints and times as gauges.
 var counters = map[string][]string{
-	"": {"dropped_log_lines", "dropped_metrics", "dropped_traces"},
+	"": {"dropped_log_lines", "dropped_metrics", "dropped_traces", "queries_started", "queries_over_budget"},
 	taskScope: {
 		"numRecordsIn", "numRecordsOut", "numBytesIn", "numBytesOut", "numBytesInRemote", "numLateRecordsDropped", "numRecordsRejected",
 		"fired",

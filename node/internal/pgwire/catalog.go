@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -13,11 +12,13 @@ import (
 )
 
 // querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
-func (c *conn) querySystem(p *portal) ([]row, error) {
+func (c *conn) querySystem(p *portal) (_ []row, err error) {
+	q := &systemQuery{conn: c, portal: p}
+	defer func() { err = q.end(err) }()
 	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Initial: c.initial, Load: c.tables}
 	db.OnlyReads = c.onlyReads()
 	_, db.Schema = c.session.Catalog.Current()
-	db.ProcessID = int(binary.BigEndian.Uint32([]byte(c.key)))
+	db.ProcessID, db.Backends, db.Signal, db.Grow = c.pid(), c.backends, c.signal, q.grow
 	db.Set = func(name, value string, local bool) (string, error) {
 		err := c.set(name, value, local)
 		return c.settings[name], err

@@ -34,7 +34,10 @@ var (
 // dialectSample has a line for each query, followed by one with PostgreSQL's answer.
 const dialectSample = "testdata/dialect.txt"
 
-type localEngine struct{ sqlengine.Local }
+type localEngine struct {
+	sqlengine.Local
+	Activity
+}
 
 func (*localEngine) MayRun(ast.Statement) error         { return nil }
 func (*localEngine) RepeatReads(context.Context) func() { return func() {} }

@@ -5,6 +5,7 @@
 // Reading order: server.go, login.go, messages.go, statement.go, portal.go. commands.go and settings.go are the
 // statements that concern the connection, and copy.go and cursor.go those that wrap a query. snapshot.go is REPEATABLE
 // READ. catalog.go and names.go show the tables, and input.go, arrays.go and output.go convert values.
+// activity.go shows and ends the statements of other connections, and hangup.go notices a client that has gone.
 //
 // Each connection has one goroutine, and one more for each query that runs as a job. Invariants:
 //

@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session"
 )
@@ -106,8 +107,8 @@ func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls
 		}
 	}
 	key := make([]byte, 8)
-	_, _ = rand.Read(key) // it never fails
-	key[0] &= 0x7f        // clients take the first half for a process id
+	_, _ = rand.Read(key)               // it never fails
+	key[0] = key[0]&0x7f | firstPID>>24 // clients take the first half for a process id
 	c.config, c.admit, c.key, c.user, c.database = cfg, admit, string(key), shown.User, cmp.Or(m.Parameters["database"], shown.User)
 	c.status, c.statements, c.portals, c.codecs = idle, map[string]*statement{}, map[string]*portal{}, pgtype.NewMap()
 	if err := c.configure(m.Parameters); err != nil {
@@ -115,6 +116,10 @@ func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls
 		return false
 	}
 	c.backend.SetMaxBodyLen(maxMessage)
+	c.activity.row = pgcatalog.Backend{
+		PID: c.pid(), Database: c.database, User: c.user, Type: "client backend", State: "idle", Client: shown.From, Start: time.Now(),
+	}
+	c.conns.Store(c.key, c)
 	err = c.queue(&pgproto3.AuthenticationOk{}, &pgproto3.BackendKeyData{ProcessID: binary.BigEndian.Uint32(key), SecretKey: key[4:]})
 	return err == nil && c.ready() == nil && c.socket.SetReadDeadline(time.Time{}) == nil
 }

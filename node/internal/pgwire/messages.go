@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/sql/ast"
 )
 
@@ -31,6 +32,12 @@ func sqlState(err error) string {
 		return coded.Code
 	}
 	switch located, ok := errors.AsType[*ast.Error](err); {
+	case errors.Is(err, queries.ErrCanceled):
+		return "57014"
+	case errors.Is(err, queries.ErrMemory):
+		return "53200"
+	case errors.Is(err, queries.ErrDisk):
+		return "53100"
 	case !ok:
 		return "XX000"
 	case strings.HasPrefix(located.Message, "there is no table"):
@@ -80,6 +87,7 @@ func (c *conn) ready() error {
 	if c.status == idle {
 		c.closePortals()
 	}
+	c.showIdle()
 	c.reportSettings()
 	return c.send(&pgproto3.ReadyForQuery{TxStatus: c.status})
 }
@@ -103,6 +111,7 @@ func (c *conn) audit(err error, over bool) {
 }
 
 func (c *conn) handle(ctx context.Context, m pgproto3.FrontendMessage) error {
+	defer c.input.unwatch()
 	switch m := m.(type) {
 	case *pgproto3.Sync:
 		return nil

@@ -96,6 +96,8 @@ func (c *conn) execute(ctx context.Context, p *portal, limit int) (err error) {
 	}
 	c.running.Store(&p.cancel)
 	defer c.running.Store(nil)
+	defer c.input.unwatch()
+	c.showActive(p.statement)
 	if p.copy != nil || p.tag == "MOVE" {
 		limit = 0
 	}
@@ -155,6 +157,7 @@ func (c *conn) eachRow(p *portal, limit int, emit func(row) error) (sent int, _ 
 	var recheck <-chan time.Time
 	if p.job != nil {
 		recheck = time.Tick(recheckTime)
+		c.input.watch(c.hangUp)
 	}
 	for p.failed == nil && (limit == 0 || sent < limit) {
 		switch {
@@ -245,7 +248,7 @@ func (c *conn) lookupOf(s *statement) *session.Lookup {
 
 func (c *conn) openTemplate(p *portal, out *output) error {
 	if p.types == nil && len(p.template.Slots) > 0 {
-		if err := c.infer(p.statement); err != nil {
+		if err := c.infer(p.ctx, p.statement); err != nil {
 			return err
 		}
 	}
@@ -280,7 +283,7 @@ func (c *conn) openTemplate(p *portal, out *output) error {
 	}
 	c.wrote = c.wrote || writes(parsed[0].Statement)
 	defer c.readSession()
-	return c.session.Execute(p.ctx, parsed[0], text)
+	return c.session.Execute(c.supervised(p.ctx, p.statement), parsed[0], text)
 }
 
 // startQuery returns when the job of a query runs. The session is then free for other statements.
@@ -288,6 +291,7 @@ func (c *conn) startQuery(p *portal, query parser.Parsed, text string) error {
 	out := c.output
 	out.ctx, out.batches, out.started, out.done = p.ctx, make(chan []row), make(chan struct{}), make(chan struct{})
 	p.job = out
+	ctx := c.supervised(p.ctx, p.statement)
 	go func() { // portal.close ends it
 		defer close(out.done)
 		defer func() {
@@ -296,7 +300,7 @@ func (c *conn) startQuery(p *portal, query parser.Parsed, text string) error {
 				out.err = fmt.Errorf("this is a bug: %v", r)
 			}
 		}()
-		out.err = c.session.Execute(out.ctx, query, text)
+		out.err = c.session.Execute(ctx, query, text)
 	}()
 	select {
 	case <-out.started:

@@ -95,6 +95,8 @@ type conn struct {
 	user, database string
 	key            string                             // for cancellation
 	running        atomic.Pointer[context.CancelFunc] // ends the current statement
+	hangUp         func()                             // closes the connection, and ends its statements
+	activity       activity
 
 	config   session.Config
 	session  *session.Session
@@ -112,6 +114,7 @@ type conn struct {
 	quiet   atomic.Bool // the client wants no notices
 	writing sync.Mutex  // guards what is sent: the goroutines of a query send notices
 	socket  net.Conn
+	input   clientReader
 	backend *pgproto3.Backend
 	buffer  *bufio.Writer
 }
@@ -122,7 +125,8 @@ const writeBuffer = 32 << 10
 // use makes socket the connection. What was read ahead before is dropped, so it cannot pass as encrypted.
 func (c *conn) use(socket net.Conn) {
 	c.buffer = bufio.NewWriterSize(timedWriter{socket}, writeBuffer)
-	c.socket, c.backend = socket, pgproto3.NewBackend(socket, c.buffer)
+	c.input.socket = socket
+	c.socket, c.backend = socket, pgproto3.NewBackend(&c.input, c.buffer)
 	c.backend.SetMaxBodyLen(maxPassword)
 }
 
@@ -141,6 +145,7 @@ func (w timedWriter) Write(b []byte) (n int, err error) {
 
 func (c *conn) serve(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
+	c.hangUp = cancel
 	plain := c.socket
 	context.AfterFunc(ctx, func() { _ = plain.Close() }) // the client learns of the end by it
 	defer cancel()
@@ -149,9 +154,8 @@ func (c *conn) serve(ctx context.Context) {
 			c.log.Error("a PostgreSQL connection has ended with a panic: this is a bug", "panic", r, "stack", string(debug.Stack()))
 		}
 	}()
+	defer func() { c.conns.Delete(c.key) }()
 	if c.start(ctx) {
-		c.conns.Store(c.key, c)
-		defer c.conns.Delete(c.key)
 		c.answer(ctx)
 	}
 }

@@ -11,6 +11,7 @@ import (
 // Engine is what the Engine of a Gate's session must be.
 type Engine interface {
 	session.Engine
+	Activity
 	// MayRun returns nil if the user may run a statement of this kind.
 	MayRun(st ast.Statement) error
 	// RepeatReads makes all queries read a table, and the tables connected with it, at one checkpoint until end is

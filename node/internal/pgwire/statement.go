@@ -25,6 +25,7 @@ type statement struct {
 	copy     *copyFormat
 	declares *declaration
 
+	text       string // as the client has sent it
 	tag        string // for CommandComplete
 	size       int    // in bytes
 	parameters []uint32
@@ -144,6 +145,7 @@ func (c *conn) split(text string, declared []uint32, simple bool) (all []*statem
 		if simple && len(s.parameters) > 0 {
 			return nil, errorf("42P02", "there is no parameter $%d: a simple query has no parameters", len(s.parameters))
 		}
+		s.text = text[:len(text)-len(rest)]
 		all, text = append(all, s), rest
 	}
 	if all == nil {
@@ -203,7 +205,7 @@ func (c *conn) prepare(ctx context.Context, s *statement) error {
 	if err := c.mayRun(s); err != nil || s.template == nil {
 		return err
 	}
-	if err := c.infer(s); err != nil {
+	if err := c.infer(ctx, s); err != nil {
 		return err
 	}
 	switch st := s.template.Statement.(type) {
@@ -222,7 +224,7 @@ func (c *conn) prepare(ctx context.Context, s *statement) error {
 }
 
 // infer gives each slot a type: the declared one, or else that of its context. It also finds the columns of a query.
-func (c *conn) infer(s *statement) (err error) {
+func (c *conn) infer(ctx context.Context, s *statement) (err error) {
 	s.types = map[*ast.Parameter]types.Type{}
 	alike := map[ast.Parameter]types.Type{} // the planner binds an expression of GROUP BY only once
 	typeOf := func(p *ast.Parameter, suggested types.Type) types.Type {
@@ -251,7 +253,7 @@ func (c *conn) infer(s *statement) (err error) {
 	var fields []types.Field
 	if lookup := c.lookupOf(s); lookup != nil {
 		fields = lookup.Describe(typeOf)
-	} else if fields, err = c.session.Describe(s.template.Statement, typeOf); err != nil {
+	} else if fields, err = c.plan(ctx, s, typeOf); err != nil {
 		return ast.Locate(s.template.Text, err)
 	}
 	s.columns = columnsOf(fields, c.hasDialect())
@@ -266,4 +268,18 @@ func (c *conn) infer(s *statement) (err error) {
 		s.parameters[i] = cmp.Or(oid, pgtype.TextOID)
 	}
 	return nil
+}
+
+// plan finds the columns of a statement. It may wait for memory, so it can be canceled as if the statement ran.
+func (c *conn) plan(ctx context.Context, s *statement, typeOf func(*ast.Parameter, types.Type) types.Type) ([]types.Field, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.timeout, statementTime))
+	defer cancel()
+	previous := c.running.Swap(&cancel)
+	defer c.running.Store(previous)
+	c.showActive(s)
+	fields, err := c.session.DescribeSupervised(c.supervised(ctx, s), parser.Parsed{Statement: s.template.Statement}, typeOf)
+	if ctx.Err() != nil {
+		return nil, errorf("57014", "the statement was canceled, or has reached its timeout")
+	}
+	return fields, err
 }

@@ -98,7 +98,7 @@ func (s *Server) openMemoryGuard() {
 	limit, from := proc.MemoryLimit()
 	guard := memguard.New(memguard.Config{
 		Limit: limit, LimitFrom: from, Warn: s.Set.MemoryGuard.Warn, Fail: s.Set.MemoryGuard.Fail,
-		Live: proc.LiveHeap, Collect: debug.FreeOSMemory,
+		Live: proc.LiveHeap, Collect: debug.FreeOSMemory, Queries: s.Engine.Queries,
 		File: filepath.Join(s.Dir.Path(), suspectFile), Accounts: &s.Engine.Env.Heap, Log: s.Log,
 	})
 	s.StartLoop(proc.Loop{Name: "memory-guard", Close: guard.Close, Run: func(ctx context.Context) {

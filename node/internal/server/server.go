@@ -219,10 +219,12 @@ func (s *Server) assemble(httpAt string, ring *logring.Ring) {
 	if s.Set.Roles.Has(cluster.JobManager) {
 		s.services = []actors.Service{autoscaler.Service(), recovery.Service(), s.Sweeper.Service(), changes.Service()}
 	}
+	tree := observe.NewActorTree(s.Scope, e.Env, s.workers, meta.Term)
+	tree.Queries, e.Queries.FreeDisk = e.Queries, disks.FreeInDataDir
 	s.API = api.New(s.Scope, api.Parts{
 		Engine: e, Storage: s.Storage, Dir: s.Dir, Ring: ring, Peers: s.Peers, Host: s.Host,
 		Access:  api.NewAccess(s.Credentials, meta, httpAt),
-		Monitor: s.Monitor, Actors: observe.NewActorTree(s.Scope, e.Env, s.workers, meta.Term),
+		Monitor: s.Monitor, Actors: tree,
 		Recorder: observe.NewRecorder(s.Monitor, disks, meta.Records, meta.Term), Disks: disks,
 		Metadata: meta, Loader: loader, Dispatcher: dispatcher, Autoscaler: autoscaler, Sweeper: s.Sweeper, Live: s.live, Retired: s.Retired,
 		Owners: s.owners, Changes: changes,

@@ -21,6 +21,7 @@ import (
 // postgresEngine is the engine of one connection to PostgreSQL's port: pgwire.Engine.
 type postgresEngine struct {
 	*sqlengine.Cluster
+	queryAccess
 	read     tables.ReadFunc // with the rights of the cluster
 	reader   bool            // the user may only query
 	snapshot atomic.Pointer[snapshot]

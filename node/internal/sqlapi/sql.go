@@ -2,6 +2,7 @@ package sqlapi
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
@@ -87,6 +89,7 @@ func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Co
 	cfg.Store = sessionCatalog{cfg.Store, ctx, a}
 	engine := cfg.Engine.(*sqlengine.Cluster)
 	engine.EncryptTemporaryFiles, engine.Read, engine.Job = a.Storage.Keys != nil, a.tableReader(ctx, security.Use), a.jobReader(ctx)
+	cfg.Supervise = a.queryAccess(ctx).supervise
 	cfg.AllowFunction = func() error { return a.Access.AuthorizeFunction(ctx, "SQL session") }
 	cfg.Jars = tablebridge.InOwnJVM(func() error { return a.Access.AuthorizeJar(ctx) }, nil)
 	if known {
@@ -139,14 +142,19 @@ func (a *Cluster) runScript(ctx context.Context, script string, reader bool, sen
 			send(web.SQLMessage{Job: id})
 		}
 	}
+	var sending sync.WaitGroup
+	defer sending.Wait()
 	cfg.Output = func(s session.Settings, _ bool) (results.Output, error) {
-		return &sqlOutput{send: send, zone: s.Zone(), plan: explaining}, nil
+		return &sqlOutput{send: send, zone: s.Zone(), plan: explaining, query: ctx, sending: &sending}, nil
 	}
 	s := session.New(cfg)
 	for _, p := range statements {
 		if q, ok := p.Statement.(*ast.QueryStatement); ok && !reader { // a plan shows the definitions of views
 			explaining = true
-			_ = s.Execute(ctx, parser.Parsed{Statement: &ast.Explain{At: q.At, Statement: q}}, script) // the query reports its mistakes itself
+			err := s.Execute(ctx, parser.Parsed{Statement: &ast.Explain{At: q.At, Statement: q}, Text: p.Text}, script)
+			if errors.Is(err, queries.ErrCanceled) || errors.Is(err, queries.ErrMemory) { // the query reports its mistakes itself
+				return err
+			}
 			explaining = false
 		}
 		if err := s.Execute(ctx, p, script); err != nil || ctx.Err() != nil {
@@ -162,6 +170,9 @@ type sqlOutput struct {
 	zone  *time.Location
 	plan  bool // the result is that of EXPLAIN
 	types []types.Type
+
+	query   context.Context
+	sending *sync.WaitGroup // see sendRows
 }
 
 func (o *sqlOutput) Begin(fields []types.Field, _ bool) error {
@@ -190,8 +201,7 @@ func (o *sqlOutput) Rows(b *column.Batch) error {
 			m.Plan += *text + "\n"
 		}
 	}
-	o.send(m)
-	return nil
+	return sendRows(o.query, o.sending, func() { o.send(m) })
 }
 
 func (o *sqlOutput) End(error) error { return nil }

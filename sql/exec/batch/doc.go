@@ -17,6 +17,7 @@
 //
 // hashaggregate.go is GROUP BY, over the hash table of grouptable.go. When memory is full, the groups in its table
 // continue, and the rows of all other groups are partitioned and aggregated afterwards. setop.go is built on it.
+// collected.go measures the accumulators of a node's queries.
 //
 // sort.go, topn.go, singlevalue.go and over.go (with overframe.go and overchunk.go) use the external merge sort of
 // internal/scratch, and embed the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk, and

@@ -38,6 +38,7 @@ type hashAggregate struct {
 	reserved, collected  int64       // bytes reserved for the table; estimated bytes of collected values
 	depth                int         // the level of partitioning of the current rows; 0 for the input
 	overflow             *partitions // the rows of groups that did not fit; nil while the table accepts new groups
+	meter                collectionMeter
 
 	// Scratch memory for the current batch.
 	accs            []unsafe.Pointer
@@ -65,6 +66,7 @@ func (g *hashAggregate) Ports() ([]operators.InputPort, []operators.OutputPort) 
 func (g *hashAggregate) Open(ctx *operators.Context) error {
 	g.space.Space = ctx.OpenScratch()
 	g.emit = g.out.Emitter()
+	g.meter.every = ctx.Scratch.SharedBudget() / measuresPerBudget
 	g.aggs = accum.Open(ctx, g.spec.Aggregates)
 	const slotBytes, keyBytes = 24, 16 // including the spare capacity of growing tables and slices
 	g.groupBytes = int64(g.aggs.GroupType.Size()) + slotBytes + keyBytes*int64(len(g.spec.Keys))
@@ -101,6 +103,7 @@ func collects(t reflect.Type) bool {
 func (g *hashAggregate) reset(depth int) {
 	g.space.Release(g.reserved)
 	g.reserved, g.collected = 0, 0
+	g.meter.input, g.meter.after = 0, 0
 	g.depth = depth
 	g.overflow = nil
 	g.table = groupTable{form: rowdata.Project(g.form, g.spec.Keys), columns: g.spec.Keys, groupType: g.aggs.GroupType}
@@ -133,6 +136,7 @@ func (g *hashAggregate) processBatch(b *column.Batch) {
 			g.accs = g.table.accumulators(g.accs, groups)
 			g.aggs.Add(g.accs, b, rows, nil) // no ops: all rows are inserts
 			g.collected += g.rowBytes * int64(len(rows))
+			g.measureCollected(b, len(rows))
 		}
 	})
 }

@@ -78,9 +78,17 @@ func rowRanges(n int, visit func(rows []int32)) {
 	}
 }
 
-// rowChunks calls visit with the rows of b, at most column.BatchRows at a time.
+// copiedBytes is about the most bytes of strings that are copied in one step. The rows of a join may share one large string.
+const copiedBytes = 1 << 20
+
+// chunkRows returns how many rows of b are copied in one step.
+func chunkRows(b *column.Batch) int {
+	return min(1+copiedBytes/(1+b.TextBytesPerRow()), column.BatchRows)
+}
+
+// rowChunks calls visit with the rows of b, at most chunkRows at a time.
 func rowChunks(b *column.Batch, visit func(rows []int32)) {
-	for rows := range slices.Chunk(rowdata.RowsOf(b), column.BatchRows) {
+	for rows := range slices.Chunk(rowdata.RowsOf(b), chunkRows(b)) {
 		visit(rows)
 	}
 }

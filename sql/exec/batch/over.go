@@ -47,6 +47,8 @@ type sortOver struct {
 	deletes []operators.Op  // a batch's worth of Delete, for retracting rows from the frame
 	value   []column.Column // the aggregates of the frame
 	result  column.Batch
+	// resultBytes is the size of the strings in result, of which countedBytes are counted in the scratch space.
+	resultBytes, countedBytes int64
 }
 
 // NewOver returns a batch OVER aggregation. Of the spec it uses Types, Partition, By, Aggregates, Rows, Span and
@@ -187,6 +189,7 @@ func (o *sortOver) evaluatePartition(from, to int) {
 			}
 			o.accs = append(o.accs[:0], accs)
 			o.aggs.Results(o.accs, o.value)
+			o.countValue()
 		}
 		for a := range o.value {
 			rowdata.AppendValue(&o.result.Columns[width+a], o.aggs.Forms[a], r, &o.value[a], 0)
@@ -198,7 +201,18 @@ func (o *sortOver) evaluatePartition(from, to int) {
 			o.emit(&o.result)
 			clear(o.result.Columns[:width])
 			rowdata.Reset(&o.result)
+			o.resultBytes = 0
 		}
+	}
+}
+
+// countValue counts the memory of the frame's aggregates, which stay until their batch is emitted.
+func (o *sortOver) countValue() {
+	value := column.Batch{Columns: o.value}
+	o.resultBytes += int64(value.TextBytes(0))
+	if more := o.resultBytes - o.countedBytes; more >= copiedBytes {
+		o.countedBytes += more
+		o.space.Take(more)
 	}
 }
 

@@ -52,7 +52,7 @@ func (w *workspace) newRowLog(form rowdata.Form) *rowLog {
 // add appends rows of b.
 func (l *rowLog) add(b *column.Batch, rows []int32) {
 	for len(rows) > 0 {
-		n := min(len(rows), column.BatchRows-l.pending.N)
+		n := min(len(rows), chunkRows(b), column.BatchRows-l.pending.N)
 		for k, p := range l.form {
 			c := &l.pending.Columns[k]
 			c.Gather(p, l.pending.N, &b.Columns[k], rows[:n])

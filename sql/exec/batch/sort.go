@@ -53,13 +53,18 @@ func (o *externalSort) Open(ctx *operators.Context) error {
 func (o *externalSort) emitSorted() {
 	out := rowdata.NewBuilder(o.spec.Types, o.emit)
 	sorted := o.sorter.Sorted()
-	skip := o.spec.Skip
+	skip, bytes := o.spec.Skip, 0
 	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
 		if skip > 0 {
 			skip--
 			continue
 		}
 		out.Packed(operators.Insert, r.Value())
+		bytes += len(r.Value())
+		if bytes >= copiedBytes {
+			out.Flush()
+			bytes = 0
+		}
 	}
 	out.Flush()
 	o.sorter = scratch.RecordSorter{}

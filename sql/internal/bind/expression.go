@@ -199,7 +199,7 @@ func (p *pass) evaluate(b logical.Bound, one *column.Batch, e ast.Expr) (c *colu
 	}()
 	defer expr.Recover(&err)
 	if p.constants == nil {
-		p.constants = &expr.Budget{}
+		p.constants = expr.NewBudget(p.Settings.Pool)
 		p.constants.Begin(1)
 	}
 	env := p.Env()

@@ -49,6 +49,9 @@ func (p *pass) query(q *ast.Query, outer *scope, top bool) (*result, error) {
 	if p.givenUp != nil {
 		return nil, p.givenUp
 	}
+	if err := p.Settings.Pool.Check(); err != nil {
+		return nil, err
+	}
 	r, err := p.attempt(q, outer, top)
 	if err != nil {
 		p.failures[q]++

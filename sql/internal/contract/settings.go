@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -21,6 +22,8 @@ type Settings struct {
 	LegacyPlan bool
 	// SharedCapture sets SharedScan.Always for all tables. No key sets it.
 	SharedCapture bool
+	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
+	Pool *scratch.Pool
 	// MultiJoins and NoMultiJoins are table.optimizer.multi-join.enabled = true and false. With neither, the planner chooses.
 	MultiJoins, NoMultiJoins bool
 	// Disabled is table.optimizer.disabled-rules.

@@ -27,27 +27,31 @@ type operation struct {
 	planned chan struct{} // closed when the session is free for the next statement
 	release func()        // makes it so; only the first call counts
 
-	mu       sync.Mutex // guards all below
-	fields   []types.Field
-	forms    []types.Physical
-	query    bool
-	single   bool // the text is one statement
-	display  results.Options
-	content  bool // the statement has a result of its own
-	jobID    string
-	warnings []string
-	waiting  []column.Batch
-	rows     int // in waiting
-	room     chan struct{}
-	next     int64 // the token of the next page
-	last     *page // the one before, which may be asked for again
-	err      error
-	ended    bool
+	mu          sync.Mutex // guards all below
+	fields      []types.Field
+	forms       []types.Physical
+	query       bool
+	single      bool // the text is one statement
+	display     results.Options
+	content     bool // the statement has a result of its own
+	jobID       string
+	warnings    []string
+	waiting     []column.Batch
+	rows        int             // in waiting
+	bytes       int             // of the strings in waiting
+	interrupted <-chan struct{} // closed when the node ends the query; nil outside a node
+	room        chan struct{}
+	next        int64 // the token of the next page
+	last        *page // the one before, which may be asked for again
+	err         error
+	ended       bool
 }
 
 const (
 	// maxWaiting is how many rows are kept for a client that does not read: then the query waits.
 	maxWaiting = 50_000
+	// maxWaitingBytes is the same for the strings of these rows.
+	maxWaitingBytes = 2 << 20
 	// pageRows is how many rows one answer has, about.
 	pageRows = 5_000
 )
@@ -160,6 +164,9 @@ func (o *operation) run(body statement, before *operation) {
 	if o.err == nil && !errors.Is(err, session.ErrQuit) {
 		o.err = unfinished(script, err)
 	}
+	if o.err != nil {
+		o.waiting = nil // page returns only the error
+	}
 	if o.fields == nil { // nothing to show: Flink says OK
 		o.fields = []types.Field{{Name: "result", Type: types.Type{Kind: types.Varchar, Length: types.MaxLength}}}
 		if o.err == nil {
@@ -217,7 +224,7 @@ func (o *operation) status() string {
 func (o *operation) Begin(columns []types.Field, _ bool) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.fields, o.waiting, o.rows = columns, nil, 0
+	o.fields, o.waiting, o.rows, o.bytes = columns, nil, 0, 0
 	ts := make([]types.Type, len(columns))
 	for i, c := range columns {
 		ts[i] = c.Type
@@ -230,12 +237,15 @@ func (o *operation) Begin(columns []types.Field, _ bool) error {
 func (o *operation) Rows(b *column.Batch) error {
 	for {
 		o.mu.Lock()
-		if o.rows < maxWaiting {
+		if o.rows < maxWaiting && o.bytes < maxWaitingBytes {
 			break
 		}
+		interrupted := o.interrupted
 		o.mu.Unlock()
 		select {
 		case <-o.room:
+		case <-interrupted:
+			return context.Canceled
 		case <-o.ctx.Done():
 			return nil // nobody reads any more
 		}
@@ -245,7 +255,22 @@ func (o *operation) Rows(b *column.Batch) error {
 	kept.Gather(o.forms, b, b.Selected())
 	o.waiting = append(o.waiting, kept)
 	o.rows += kept.N
+	o.bytes += textBytes(&kept)
 	return nil
+}
+
+func textBytes(b *column.Batch) (bytes int) {
+	for _, row := range b.Selected() {
+		bytes += b.TextBytes(row)
+	}
+	return bytes
+}
+
+// InterruptBy implements session.Interruptible.
+func (o *operation) InterruptBy(ctx context.Context) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.interrupted = ctx.Done()
 }
 
 // End implements results.Output.
@@ -280,9 +305,10 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 	if !o.content && o.jobID == "" {
 		p.ResultKind = "SUCCESS"
 	}
-	n, rows := 0, 0
+	n, rows, bytes := 0, 0, 0
 	for n < len(o.waiting) && rows < pageRows {
 		rows += len(o.waiting[n].Selected())
+		bytes += textBytes(&o.waiting[n])
 		n++
 	}
 	var err error
@@ -291,6 +317,7 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 	}
 	o.waiting = append([]column.Batch(nil), o.waiting[n:]...)
 	o.rows -= rows
+	o.bytes -= bytes
 	select {
 	case o.room <- struct{}{}:
 	default:

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { type Actor, type Finding, post, useLive } from './api'
 import { nodeName, plural, span } from './format'
 import { Answer, Cells, Choice, Empty, Icon, Load } from './parts'
+import { Queries } from './queries'
 import { choose, route } from './route'
 
 interface Answered { actors: Actor[]; errors?: Record<string, string> }
@@ -25,6 +26,7 @@ export function Actors({ job }: { job?: string }) {
   return <>
     <Answer of={answer(all)} />
     {data.errors && <p class="q">No answer from {Object.keys(data.errors).join(', ')}.</p>}
+    <Queries among={all} />
     <section>
       <div class="h"><h2>Tree</h2><div class="end"><Choice name="Actors" of={filters} value={filter} onChoose={(v) => choose('show', v)} /></div></div>
       <div class="scroll"><table class="tree"><thead><tr><th>Actor</th><th>State</th><th class="n">Mailbox</th><th class="n">Held</th><th class="n">Credit</th><th>Busy or backpressured</th><th class="n">Restarts</th><th>Last message</th></tr></thead>

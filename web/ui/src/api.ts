@@ -82,6 +82,7 @@ export interface Executable { digest: string; name: string; size: number; upload
 export interface Actor {
   pid: string; parent?: string; kind: string; name: string; state: string; attempt: number; job?: string; member: string; mailbox: number; lanes: number
   'held-lanes': number; credit: number; outputs: number; busy: number; backpressured: number; last?: string; 'last-time': number; restarts: number
+  query?: { user?: string; text?: string; started: number; memory: number; disk: number }
 }
 
 // The token stays in this tab: it goes into a header, never into an address.

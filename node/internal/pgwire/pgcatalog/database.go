@@ -22,6 +22,11 @@ type Database struct {
 	Set func(name, value string, local bool) (string, error)
 	// Load lists what the user may see. It is called at most once.
 	Load func() (schemas []string, tables []Table, err error)
+	// Backends lists the connections and queries that the user may see. Signal cancels the statement of one, or terminates it.
+	Backends func() []Backend
+	Signal   func(pid int, terminate bool) (found bool, err error)
+	// Grow is told about how many bytes a large query holds. Its error ends the query. It may be nil.
+	Grow func(bytes int64) error
 }
 
 // Table is a table, or a view if it has a Query.
@@ -102,6 +107,9 @@ func newObjects(db *Database) *objects {
 }
 
 func (r *run) rowsOf(catalog string) [][]any {
+	if catalog == activityView {
+		return r.activityRows()
+	}
 	if r.objects == nil { // drivers read the types when they connect, which should not plan all views
 		if rows := newObjects(r.db).rows[catalog]; rows != nil {
 			return rows

@@ -5,7 +5,7 @@
 //
 // Reading order: lexer.go, parser.go and parseexpr.go read a query. query.go, from.go, select.go and expression.go
 // compile it to closures, with value.go and functions.go. database.go, schema.go, types.go and information.go are the
-// catalogs.
+// catalogs. activity.go and times.go are pg_stat_activity.
 //
 // Inside the package an error is a panic with an *Error. One goroutine uses a Query at a time. Invariants:
 //

@@ -153,6 +153,10 @@ func (s *scope) function(x *node) expression {
 			args[i] = s.compileAs(arg, commonType(args))
 		}
 	}
+	s.checkSignal(x.name)
+	if onTimes, ok := timeArithmetic(x.name, args); ok {
+		f = onTimes
+	}
 	return expression{resultType(f.oid, args), func() any { return f.apply(s.run, s.evalAll(args)) }}
 }
 

@@ -70,6 +70,8 @@ func init() {
 	defineTextFunctions()
 	defineArrayFunctions()
 	defineCatalogFunctions()
+	defineTimeFunctions()
+	defineSignals()
 }
 
 func defineOperators() {
@@ -174,7 +176,7 @@ func defineTextFunctions() {
 	define("trim btrim", text, 1, 2, func(_ *run, a []any) any { return strings.Trim(toText(a[0]), toText(append(a, " ")[1])) })
 	define("parse_ident", pgtype.TextArrayOID, 1, 1, func(_ *run, a []any) any { return arrayFrom(parseName(a[0])) })
 	define("replace", text, 3, 3, func(r *run, a []any) any {
-		r.spend(len(toText(a[0])) * len(toText(a[2])) / 16)
+		r.allocate(len(toText(a[0])) * len(toText(a[2])) / 16)
 		return strings.ReplaceAll(toText(a[0]), toText(a[1]), toText(a[2]))
 	})
 	define("substring substr", text, 2, 3, func(_ *run, a []any) any {
@@ -215,7 +217,7 @@ func format(r *run, a []any) any {
 
 func (r *run) series(from, to int64) (all []any) {
 	for n := from; n <= to; n++ {
-		r.spend(8)
+		r.allocate(8)
 		all = append(all, n)
 	}
 	return all
@@ -234,11 +236,11 @@ func defineArrayFunctions() {
 		return nil
 	})
 	define("array_to_string", text, 2, 2, func(r *run, a []any) any {
-		r.spend(len(toArray(a[0])) * len(toText(a[1])) / 16)
+		r.allocate(len(toArray(a[0])) * len(toText(a[1])) / 16)
 		return joined(toArray(a[0]), toText(a[1]))
 	})
 	define("string_to_array", pgtype.TextArrayOID, 2, 2, func(r *run, a []any) any {
-		r.spend(len(toText(a[0])))
+		r.allocate(len(toText(a[0])))
 		return arrayFrom(strings.Split(toText(a[0]), toText(a[1])))
 	})
 	define("unnest", elementType, 1, 1, func(_ *run, a []any) any { return a[0] })
@@ -247,7 +249,7 @@ func defineArrayFunctions() {
 	define("_pg_expandarray", pgtype.RecordOID, 1, 1, func(r *run, a []any) any {
 		var rows []any
 		for i, v := range toArray(a[0]) {
-			r.spend(16)
+			r.allocate(16)
 			rows = append(rows, record{"x": toInt(v), "n": int64(i + 1)})
 		}
 		return rows

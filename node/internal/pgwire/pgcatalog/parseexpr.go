@@ -152,6 +152,10 @@ func (p *parser) primary() *node {
 		return x
 	case p.accept("*"):
 		return &node{op: "star"}
+	case t.Is("interval") && p.ahead(1).Kind == String:
+		return &node{op: "cast", name: p.next().Text, args: []*node{constant(p.next().Text)}}
+	case p.accept("current_timestamp"):
+		return call("now")
 	case p.accept("null"):
 		return constant(nil)
 	case p.accept("true"), p.accept("false"):

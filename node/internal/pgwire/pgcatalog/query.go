@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
@@ -106,6 +107,7 @@ func Prepare(tokens []Token, declared []uint32) (_ *Query, err error) {
 func (q *Query) Run(ctx context.Context, db *Database, arguments [][]byte) (rows [][][]byte, err error) {
 	defer catch(&err)
 	r := &run{ctx: ctx, db: db, types: slices.Clone(q.Parameters), arguments: make([]any, len(q.Parameters))}
+	r.now = time.Now().Truncate(time.Microsecond)
 	for i, text := range arguments {
 		if text != nil {
 			r.arguments[i] = r.cast(string(text), r.types[i])
@@ -130,6 +132,10 @@ type run struct {
 	types     []uint32 // of the parameters
 	arguments []any
 	work      int
+	kept      int // the steps that stand for memory
+	limited   int // the queries with a LIMIT or an OFFSET around what is being compiled
+	now       time.Time
+	activity  [][]any // nil until the query reads pg_stat_activity
 
 	objects *objects // nil until a table needs them
 	pattern *regexp.Regexp
@@ -145,11 +151,26 @@ func (r *run) spend(steps int) {
 	}
 }
 
+// allocate counts steps that each keep 16 bytes.
+func (r *run) allocate(steps int) {
+	r.spend(steps)
+	r.hold(steps)
+}
+
+// hold counts only the memory of such steps.
+func (r *run) hold(steps int) {
+	const stepBytes, reportEvery = 16, 1 << 17
+	r.kept += steps
+	if r.kept%reportEvery < steps && r.db != nil && r.db.Grow != nil {
+		check(r.db.Grow(int64(r.kept) * stepBytes))
+	}
+}
+
 // sized counts the memory of a value.
 func (r *run) sized(v any) any {
 	switch v := v.(type) {
 	case string:
-		r.spend(len(v) / 16)
+		r.allocate(len(v) / 16)
 	case []any:
 		for _, element := range v {
 			if _, nested := element.([]any); nested {

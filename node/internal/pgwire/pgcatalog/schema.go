@@ -40,6 +40,10 @@ var definitions = map[string]string{
 	"pg_stat_user_tables": "oid: relid name: schemaname relname int8: n_live_tup n_dead_tup",
 	"pg_am":               "oid: oid=405 name: amname=hash char: amtype=i",
 
+	activityView: `oid: datid=5 name: datname int4: pid int8: leader_pid oid: usesysid=10 name: usename text: application_name client_addr
+		client_hostname int4: client_port timestamptz: backend_start xact_start query_start state_change text: wait_event_type wait_event
+		state backend_xid backend_xmin int8: query_id text: query backend_type int8: memory_bytes temp_bytes`,
+
 	"pg_matviews":          "name: schemaname matviewname matviewowner text: definition",
 	"pg_attrdef":           "oid: oid adrelid int2: adnum text: adbin",
 	"pg_auth_members":      "oid: roleid member grantor bool: admin_option",

@@ -17,6 +17,10 @@ type computed struct {
 
 func (s *scope) query(q *query) relation {
 	s = &scope{run: s.run, outer: s, with: map[string]relation{}}
+	if q.limit != nil || q.offset != nil {
+		s.limited++
+		defer func() { s.limited-- }()
+	}
 	for _, named := range q.with {
 		if q.recursive && len(named.query.selects) > 1 {
 			s.with[named.alias] = s.recursion(named)
@@ -184,12 +188,13 @@ func (s *scope) selection(q *selection, order []ordering) relation {
 
 // keep copies the current row.
 func (s *scope) keep() []any {
-	s.spend(2 + len(s.row))
+	s.allocate(2 + len(s.row))
 	return slices.Clone(s.row)
 }
 
 func (s *scope) project(rows [][]any, values []expression) [][]any {
 	out := make([][]any, len(rows))
+	s.hold(len(rows) * (2 + len(values))) // evalAll counts the steps
 	for i, row := range rows {
 		copy(s.row, row)
 		out[i] = s.evalAll(values)
@@ -230,7 +235,7 @@ func (s *scope) group(rows [][]any, keys, having []expression) (out [][]any) {
 			for _, row := range args {
 				values, second = append(values, row[0]), row[len(row)-1]
 			}
-			s.spend(len(values) * len(toText(second)) / 16) // a separator
+			s.allocate(len(values) * len(toText(second)) / 16) // a separator
 			result[a.slot] = a.aggregate(values, second)
 		}
 		if copy(s.row, result); holds(having) {

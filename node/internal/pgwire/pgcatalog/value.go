@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// A value is nil, a bool, an int64, a string, an array ([]any), or one of the following types.
+// A value is nil, a bool, an int64, a string, a time (times.go), an array ([]any), or one of the following types.
 type (
 	// vector is an int2vector or an oidvector. Its subscripts begin at 0.
 	vector []any
@@ -84,6 +85,10 @@ func toText(v any) string {
 		return strconv.FormatBool(v)[:1]
 	case objectName:
 		return v.name
+	case time.Time:
+		return v.UTC().Format(timeLayout)
+	case time.Duration:
+		return intervalText(v)
 	case vector:
 		return joined(v, " ")
 	case record:
@@ -202,6 +207,10 @@ func compare(a, b any) int {
 			return cmp.Compare(toInt(a), toInt(b))
 		case bool:
 			return int(toInt(isTrue(a)) - toInt(isTrue(b)))
+		case time.Time:
+			return toTime(a).Compare(toTime(b))
+		case time.Duration:
+			return cmp.Compare(toInterval(a), toInterval(b))
 		case []any, vector:
 			return slices.CompareFunc(toArray(a), toArray(b), compare)
 		}
@@ -232,6 +241,8 @@ func (r *run) cast(v any, oid uint32) any {
 		return isTrue(v)
 	case oid == pgtype.Int2OID || oid == integer || oid == bigint || oid == pgtype.OIDOID:
 		return toInt(v)
+	case oid == pgtype.IntervalOID:
+		return toInterval(v)
 	case isObjectName(oid):
 		found := r.object(v, oid)
 		if found == nil {

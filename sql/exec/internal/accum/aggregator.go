@@ -45,6 +45,8 @@ type Aggregator struct {
 	ValueTTL valueExpiry    // expires single values within a group
 	// partialWidth is the number of columns of a batch of pre-aggregated rows, or 0 if the input has none.
 	partialWidth int
+	// query is nil unless the operator belongs to a node's query.
+	query *operators.Context
 
 	// Scratch memory of filtered, Scan and AddOrRetractRow.
 	accs     []unsafe.Pointer
@@ -62,7 +64,11 @@ func Open(ctx *operators.Context, specs []opspec.Aggregate) Aggregator {
 			specs[i].Func = s.Func.Open(ctx)
 		}
 	}
-	return New(specs)
+	a := New(specs)
+	if ctx != nil && ctx.Scratch.SharedBudget() > 0 {
+		a.query = ctx
+	}
+	return a
 }
 
 // New returns an Aggregator for these aggregates.
@@ -270,6 +276,20 @@ func (a *Aggregator) Results(accs []unsafe.Pointer, out []column.Column) {
 		for k, p := range accs {
 			(*a.ordered(p, i)).Result(c, k)
 		}
+	}
+	if a.query != nil {
+		a.checkQuery(out[:len(a.Specs)])
+	}
+}
+
+// checkQuery lets the node end its query after a large result. An operator may collect a thousand of them before it emits one.
+func (a *Aggregator) checkQuery(results []column.Column) {
+	const largeBytes = 4 << 10
+	if b := (column.Batch{Columns: results}); b.TextBytes(0) < largeBytes {
+		return
+	}
+	if err := a.query.Scratch.Check(); err != nil {
+		a.query.Fail(err)
 	}
 }
 

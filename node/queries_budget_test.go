@@ -1,0 +1,89 @@
+package node
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/wait"
+)
+
+const notesTable = `CREATE TABLE notes (id BIGINT, s STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '1000000',
+	'fields.id.kind' = 'sequence', 'fields.id.start' = '1', 'fields.id.end' = '2000', 'fields.s.length' = '500')`
+
+// carelessQueries each need gigabytes, or hundreds of megabytes at once. The second string is the SQLSTATE with which they fail.
+var carelessQueries = [][2]string{
+	{"SELECT COUNT(*) FROM (SELECT DISTINCT a.s, b.s FROM notes a, notes b)", "53100"},
+	{"SELECT a.s, b.s FROM notes a, notes b ORDER BY 1, 2", "53100"},
+	{"SET 'taskmanager.memory.managed.size' = '100gb'; SELECT a.s, RANK() OVER (ORDER BY b.s) FROM notes a, notes b", "53100"},
+	{"SELECT DISTINCT a.id, b.s FROM notes a, (SELECT REPEAT(MAX(s), 2000) AS s FROM notes) b", "53100"},
+	{"SELECT CHAR_LENGTH(LISTAGG(a.s || b.s)) FROM notes a, notes b", "53200"},
+	{"SELECT CARDINALITY(ARRAY_AGG(a.s || b.s)) FROM notes a, notes b GROUP BY a.id % 3", "53200"},
+	{"SELECT LISTAGG(s) OVER (ORDER BY id) FROM notes", "53200"},
+	{"SELECT CARDINALITY(SPLIT(REPEAT(',', 2000000 + CAST(id AS INT)), ',')) FROM notes", "53200"},
+	{"SELECT REPEAT(s, 400000) FROM notes", "53200"},
+	{"SELECT * FROM (VALUES (REPEAT('x', 200000000)))", "53200"},
+	{"SET 'parallelism.default' = '1000'; SELECT s, COUNT(*) FROM notes GROUP BY s", "53200"},
+	{"WITH RECURSIVE r (s) AS (SELECT typname::text FROM pg_type UNION ALL SELECT s || s FROM r) SELECT count(*) FROM r", "53200"},
+	{`SET 'execution.runtime-mode' = 'streaming';
+		CREATE TEMPORARY TABLE endless (s STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '20000');
+		SELECT 1 FROM endless a JOIN endless b ON REPEAT(a.s, 40) = b.s`, "53200"},
+}
+
+func TestQueriesSpillOrFailWithinTheBudget(t *testing.T) {
+	t.Parallel()
+	port := portblock.For(t)
+	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port), "weir.query.memory.size=32mb", "weir.query.disk.size=64mb").leads(1)
+	c := newQueryClient(t, port, "")
+	c.ask(notesTable)
+	for _, q := range carelessQueries {
+		if got := c.ask(q[0]); !strings.Contains(got, q[1]) || !strings.Contains(got, "raise weir.query.") {
+			t.Errorf("%s: got %.300s, want %s", q[0], got, q[1])
+		}
+		c.ask("DISCARD ALL")
+	}
+	// It fits only if it spills, and if the others have returned their memory and their files.
+	expectText(t, c.ask("SELECT COUNT(*) FROM (SELECT DISTINCT a.s, b.s FROM notes a, notes b WHERE b.id <= 20)"), "40000|")
+	if got := n.Queries.Totals(); got.OverBudget != int64(len(carelessQueries)) || got.Running != 0 {
+		t.Errorf("the totals are %+v", got)
+	}
+}
+
+func TestTwentyCarelessQueriesRestartNoJob(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills the memory of a node process")
+	}
+	t.Parallel()
+	port := portblock.For(t)
+	n := startNodeProcess(t, nil, "weir.memory.size=500mb", "weir.query.disk.size=100mb", fmt.Sprint("weir.postgres.port=", port))
+	info := func() string {
+		_, out, _ := node(t, nil, "info", "bystander", "--data-dir", n.dir)
+		return out
+	}
+	if code, out, errOut := node(t, nil, "sql", "--data-dir", n.dir, "-e", notesTable+`; SET 'pipeline.name' = 'bystander';
+		CREATE TABLE few (s STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '1');
+		CREATE TABLE nowhere (s STRING, n BIGINT) WITH ('connector' = 'blackhole');
+		INSERT INTO nowhere SELECT s, COUNT(*) FROM (SELECT REPEAT(s, 80) AS s FROM notes UNION ALL SELECT * FROM few) GROUP BY s`); code != 0 {
+		t.Fatal(out, errOut)
+	}
+	filled := regexp.MustCompile(`GroupAggregate.* 2\d{3} `)
+	wait.Until(t, "the job has its state", func() bool { return filled.MatchString(info()) })
+	api := newClient(t, n.at.HTTP)
+	before, err := api.Jobs(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var answers []<-chan string
+	for i := range 20 {
+		answers = append(answers, newQueryClient(t, port, "").askLater(carelessQueries[i%len(carelessQueries)][0]))
+	}
+	for _, answer := range answers {
+		expectText(t, <-answer, "SQLSTATE 53")
+	}
+	after, err := api.Job(t.Context(), before[0].ID)
+	if err != nil || after.State != "RUNNING" || after.Attempt != before[0].Attempt {
+		t.Errorf("the job has suffered: %v\n%s", err, info())
+	}
+}

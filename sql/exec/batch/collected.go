@@ -1,0 +1,68 @@
+package batch
+
+import (
+	"reflect"
+	"unsafe"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+)
+
+// This file measures the accumulators of a node's query. Those of LISTAGG or COUNT(DISTINCT) grow with their rows and cannot spill,
+// so the node must know their size to end the query in time.
+
+const (
+	// measuresPerBudget is how often the accumulators are measured while as many bytes arrive as all queries may hold.
+	measuresPerBudget = 32
+	// sampledGroups is the most groups that are measured.
+	sampledGroups = 1024
+	// growthPerByte bounds the memory of an accumulator by its input, in case the sample has hit a hot key.
+	growthPerByte = 4
+)
+
+// collectionMeter decides when to measure. Its fields are bytes of input.
+type collectionMeter struct {
+	every        int64 // 0 in a job, which is never measured
+	input, after int64 // all that the table has got, and the value of that at the last measurement
+}
+
+// groupSample shows some groups to the heap meter.
+type groupSample struct {
+	groupType func() reflect.Type
+	groups    []sampledGroup
+}
+
+type sampledGroup struct {
+	accumulators unsafe.Pointer `heap:"typed"`
+}
+
+// HeapType implements heapsize.Typed.
+func (s *groupSample) HeapType() reflect.Type { return s.groupType() }
+
+// measureCollected is called after n rows of b were aggregated. From time to time it counts what the accumulators really hold.
+func (g *hashAggregate) measureCollected(b *column.Batch, n int) {
+	m, t := &g.meter, &g.table
+	if m.every == 0 {
+		return
+	}
+	m.input += int64(n) * (g.rowBytes + int64(b.TextBytesPerRow()*len(g.spec.Aggregates)))
+	if m.input-m.after < m.every {
+		return
+	}
+	m.after = m.input
+	groups := make([]int32, min(t.n, sampledGroups))
+	for i := range groups {
+		groups[i] = int32(int64(i) * int64(t.n) / int64(len(groups)))
+	}
+	sample := &groupSample{groupType: func() reflect.Type { return t.groupType }}
+	for _, a := range t.accumulators(nil, groups) {
+		sample.groups = append(sample.groups, sampledGroup{a})
+	}
+	perGroup := operators.HeapBytes(sample)/int64(len(groups)) - int64(t.groupType.Size()+unsafe.Sizeof(sampledGroup{}))
+	collected := min(perGroup*int64(t.n), growthPerByte*m.input)
+	g.collected = max(g.collected, collected)
+	if missing := int64(t.n)*g.groupBytes + t.textBytes + collected - g.reserved; missing > 0 {
+		g.reserved += missing
+		g.space.Take(missing)
+	}
+}

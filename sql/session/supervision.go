@@ -1,0 +1,115 @@
+package session
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/scratch"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/results"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Supervision is the control of a node over one query, from before it is planned until its last row.
+type Supervision interface {
+	// Context ends when the query must.
+	Context() context.Context
+	// Pool is the query's share of the node's memory.
+	Pool() *scratch.Pool
+	// End takes the outcome of the query, and returns the error for the client.
+	End(err error) error
+}
+
+// Interruptible is a results.Output whose Rows may wait for a client.
+type Interruptible interface {
+	// InterruptBy is called before Begin. Rows must not wait once ctx has ended.
+	InterruptBy(ctx context.Context)
+}
+
+type poolKey struct{}
+
+// poolOf returns nil unless ctx is that of a supervised statement.
+func poolOf(ctx context.Context) *scratch.Pool {
+	p, _ := ctx.Value(poolKey{}).(*scratch.Pool)
+	return p
+}
+
+// supervise calls run, under Config.Supervise if the statement is a query, an EXPLAIN or a SUBSCRIBE.
+func (s *Session) supervise(ctx context.Context, p parser.Parsed, run func(context.Context) error) (err error) {
+	_, subscribes := p.Statement.(*ast.Subscribe)
+	_, explains := p.Statement.(*ast.Explain)
+	_, queries := p.Statement.(*ast.QueryStatement)
+	if s.config.Supervise == nil || !subscribes && !explains && !queries {
+		return run(ctx)
+	}
+	q, err := s.config.Supervise(ctx, p.Text, subscribes)
+	if err != nil {
+		return err
+	}
+	defer func() { err = q.End(err) }()
+	return run(context.WithValue(q.Context(), poolKey{}, q.Pool()))
+}
+
+// planWithin makes the planner use the memory of the statement of ctx, until done is called.
+func (s *Session) planWithin(ctx context.Context) (done func()) {
+	s.pool = poolOf(ctx)
+	return func() { s.pool = nil }
+}
+
+// DescribeSupervised is Describe under Config.Supervise.
+func (s *Session) DescribeSupervised(ctx context.Context, p parser.Parsed,
+	parameterType func(*ast.Parameter, types.Type) types.Type) (fields []types.Field, err error) {
+	err = s.supervise(ctx, p, func(ctx context.Context) (err error) {
+		defer s.planWithin(ctx)()
+		fields, err = s.Describe(p.Statement, parameterType)
+		return err
+	})
+	return fields, err
+}
+
+// output makes the Output of the query that runs in ctx.
+func (s *Session) output(ctx context.Context, bounded bool) (results.Output, error) {
+	out, err := s.config.Output(s.Settings, bounded)
+	pool := poolOf(ctx)
+	if err != nil || pool == nil {
+		return out, err
+	}
+	if o, ok := out.(Interruptible); ok {
+		o.InterruptBy(ctx)
+	}
+	return boundedOutput{out, pool.Holder()}, nil
+}
+
+// boundedOutput passes wide rows on a few at a time. The rows of a batch may share one large string, and an Output copies each.
+type boundedOutput struct {
+	results.Output
+	hold func(bytes int64) error
+}
+
+const (
+	// outputBytes is the size of the strings at which a part of a batch is full.
+	outputBytes = 256 << 10
+	// outputCopies is how often a row is in memory while it is encoded and sent.
+	outputCopies = 4
+)
+
+func (o boundedOutput) Rows(b *column.Batch) error {
+	part := *b
+	for rows := b.Selected(); len(rows) > 0; {
+		n, bytes := 0, 0
+		for ; n < len(rows) && bytes < outputBytes; n++ {
+			bytes += b.TextBytes(rows[n])
+		}
+		if bytes > 2*outputBytes {
+			if err := o.hold(outputCopies * int64(bytes)); err != nil {
+				return err
+			}
+		}
+		part.Rows, rows = rows[:n:n], rows[n:]
+		if err := o.Output.Rows(&part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
