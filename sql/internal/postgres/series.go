@@ -51,9 +51,6 @@ func generate(v types.Value, last int64, step types.Value, k types.Kind, zone *t
 		return nil, errors.New("step size cannot equal zero")
 	}
 	all := []types.Value{}
-	if isNumber { // growing the slice would take five times its size
-		all = make([]types.Value, 0, int(min(max((float64(last)-float64(v.(int64)))/float64(size), 0), maxSeries))+1)
-	}
 	for cmp.Compare(v.(int64), last) != cmp.Compare(size, 0) {
 		all = append(all, v)
 		if len(all) > maxSeries {
