@@ -44,9 +44,11 @@ func TestQueriesSpillOrFailWithinTheBudget(t *testing.T) {
 		}
 		c.ask("DISCARD ALL")
 	}
+	series := newQueryClient(t, port, "dbname=postgres").ask("SELECT count(*) FROM generate_series(1, 1000000)")
+	expectText(t, series, "53200")
 	// It fits only if it spills, and if the others have returned their memory and their files.
 	expectText(t, c.ask("SELECT COUNT(*) FROM (SELECT DISTINCT a.s, b.s FROM notes a, notes b WHERE b.id <= 20)"), "40000|")
-	if got := n.Queries.Totals(); got.OverBudget != int64(len(carelessQueries)) || got.Running != 0 {
+	if got := n.Queries.Totals(); got.OverBudget != int64(len(carelessQueries))+1 || got.Running != 0 {
 		t.Errorf("the totals are %+v", got)
 	}
 }

@@ -133,6 +133,14 @@ func Evaluate(e Expr, env *Env) (v types.Value, err error) {
 	return evaluateWithin(budget, e, env)
 }
 
+// EvaluateCall is Evaluate for a call that may also be left for the rows. With Env.SmallConstants a large result is an error.
+func EvaluateCall(c *Call, env *Env) (types.Value, error) {
+	if env != nil && env.SmallConstants {
+		return evaluateWithin(foldingBudget(c), c, env)
+	}
+	return Evaluate(c, env)
+}
+
 func evaluateWithin(budget *Budget, e Expr, env *Env) (v types.Value, err error) {
 	defer Recover(&err)
 	bounded := *cmp.Or(env, noEnv)

@@ -205,7 +205,7 @@ func strToMap(*Call, *Env) any {
 		if r.text(0) == "" {
 			return r.packArray(nil)
 		}
-		if len(r.text(0)) > MaxElements/2 && p.re.Literal() != "" { // find bounds the matches of other patterns
+		if len(r.text(0)) > r.uncountedBytes()/2 && p.re.Literal() != "" { // find bounds the matches of other patterns
 			r.checkElements(2 * strings.Count(r.text(0), p.re.Literal()))
 		}
 		r.parts, entries = p.split(r.parts[:0], r.text(0), -1), entries[:0]

@@ -158,7 +158,7 @@ func defineParts() {
 		return part(r, r.text(0), string(rune(r.int(1))), r.int(2))
 	}))
 	define("SPLIT(text, text) texts", textFunc(func(r *row) string {
-		if len(r.text(0)) >= MaxElements {
+		if len(r.text(0)) > r.uncountedBytes() {
 			r.checkElements(strings.Count(r.text(0), r.text(1)) + 1)
 			r.reserve(int64(len(r.text(0))))
 		}

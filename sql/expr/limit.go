@@ -166,6 +166,14 @@ func (r *row) argumentBytes() (n int64) {
 	return n
 }
 
+// uncountedBytes is the length up to which a string cannot have too many elements, so that they need not be counted.
+func (r *row) uncountedBytes() int {
+	if r.budget.hold != nil {
+		return maxBuffer
+	}
+	return MaxElements - 1
+}
+
 // checkElements fails the row if n elements are too many.
 func (r *row) checkElements(n int) {
 	if n > MaxElements {
@@ -219,7 +227,7 @@ func countElements(t *types.Type, u *types.Unpacker) (n int) {
 // document returns argument 0 for a function that parses all of it as JSON.
 func (r *row) document() string {
 	s := r.text(0)
-	if len(s) > MaxElements {
+	if len(s) > r.uncountedBytes() {
 		r.checkElements(jsontext.CountValues(s))
 	}
 	return s

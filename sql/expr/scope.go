@@ -36,6 +36,8 @@ type Name struct {
 
 // Env is what functions read beside their arguments. All of it may be left out.
 type Env struct {
+	// SmallConstants leaves large values to the operators, where the budget of a node's query counts them.
+	SmallConstants bool
 	// Zone is the session's; nil is UTC.
 	Zone *time.Location
 	// Now is the clock. Without it, it is 1970.

@@ -38,7 +38,7 @@ type Query struct {
 
 	// Supervisor.mu guards these.
 	waits     bool
-	runsSince time.Time
+	runsSince time.Time // zero while it is planned
 }
 
 type queryKey struct{}
@@ -63,7 +63,12 @@ func (q *Query) Context() context.Context { return q.ctx }
 func (q *Query) Pool() *scratch.Pool { return q.pool }
 
 // Measure makes the query's actor sample the operators of its job.
-func (q *Query) Measure(h *actors.Heap) { q.heap.Store(h) }
+func (q *Query) Measure(h *actors.Heap) {
+	q.heap.Store(h)
+	q.supervisor.mu.Lock()
+	defer q.supervisor.mu.Unlock()
+	q.runsSince = time.Now()
+}
 
 // StateDir returns a directory for a state backend on disk. Its files count against the budget, and End deletes it.
 func (q *Query) StateDir() string {
@@ -72,8 +77,8 @@ func (q *Query) StateDir() string {
 	return dir
 }
 
-func (q *Query) run(now time.Time) {
-	q.waits, q.runsSince = false, now
+func (q *Query) admit() {
+	q.waits = false
 	close(q.admitted)
 }
 

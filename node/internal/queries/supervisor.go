@@ -104,7 +104,7 @@ func (s *Supervisor) Begin(ctx context.Context, st Statement) (*Query, error) {
 
 // Estimates of the memory that no operator counts, in bytes.
 const (
-	// startBytes stands for a query until it has run for startTime: its plan, and its first batches.
+	// startBytes stands for a query until its job has run for startTime: its plan, and its first batches.
 	startBytes, startTime = 16 << 20, time.Second
 	// idleBytes is added to a query afterwards, for the batches between its operators.
 	idleBytes = 2 << 20
@@ -118,14 +118,14 @@ func (s *Supervisor) admit() {
 	for _, q := range s.all { // those that run come first
 		switch {
 		case !q.waits && q.statement.Subscription:
-		case !q.waits && now.Sub(q.runsSince) < startTime:
+		case !q.waits && (q.runsSince.IsZero() || now.Sub(q.runsSince) < startTime):
 			used += max(q.memory(), start)
 		case !q.waits:
 			used += q.memory() + idleBytes
 		case q.statement.Subscription:
-			q.run(now)
+			q.admit()
 		case !s.paused && used+start <= s.cfg.Memory:
-			q.run(now)
+			q.admit()
 			used += start
 		}
 	}

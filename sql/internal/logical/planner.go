@@ -60,7 +60,7 @@ func (p *Planner) Env() *expr.Env {
 	s := &p.Settings
 	return &expr.Env{
 		Zone: p.zone(), Now: s.Now, Catalog: s.Catalog, Database: s.Database, LegacyCasts: s.LegacyCasts, Remote: p.remote,
-		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern,
+		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern, SmallConstants: s.Pool != nil,
 	}
 }
 

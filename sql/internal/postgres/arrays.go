@@ -179,10 +179,14 @@ func split(a []types.Value) (types.Value, error) {
 	case a[1] == "":
 		return []types.Value{a[0]}, nil
 	}
-	var list []types.Value
+	text := a[0].(string)
 	separator, _ := a[1].(string)
-	for part := range strings.SplitSeq(a[0].(string), separator) {
-		list = append(list, part)
-	}
-	return list, nil
+	n := strings.Count(text, separator) + 1
+	return expr.LargeArray{Elements: n, Build: func() (types.Value, error) {
+		list := make([]types.Value, 0, n)
+		for part := range strings.SplitSeq(text, separator) {
+			list = append(list, part)
+		}
+		return list, nil
+	}}, nil
 }

@@ -276,7 +276,7 @@ func (b *binder) open(name string, t types.Type, strict bool, open func(*time.Lo
 	if slices.ContainsFunc(args, func(a expr.Expr) bool { _, ok := a.(*expr.Literal); return !ok }) {
 		return c
 	}
-	v, err := expr.Evaluate(c, b.Scope.Env)
+	v, err := expr.EvaluateCall(c, b.Scope.Env)
 	if err != nil { // it is left for the rows: a CASE may guard it
 		return c
 	}

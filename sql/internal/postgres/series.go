@@ -42,7 +42,7 @@ func (b *binder) series(args []value) value {
 	}, b.convert(args[0], k).x, b.convert(args[1], k).x, b.convert(step, stepKind).x))
 }
 
-func generate(v types.Value, last int64, step types.Value, k types.Kind, zone *time.Location) (_ types.Value, err error) {
+func generate(v types.Value, last int64, step types.Value, k types.Kind, zone *time.Location) (types.Value, error) {
 	size, isNumber := step.(int64)
 	if !isNumber {
 		size = intervalOf(step).span()
@@ -50,17 +50,33 @@ func generate(v types.Value, last int64, step types.Value, k types.Kind, zone *t
 	if size == 0 {
 		return nil, errors.New("step size cannot equal zero")
 	}
-	all := []types.Value{}
-	for cmp.Compare(v.(int64), last) != cmp.Compare(size, 0) {
+	first, stride := float64(v.(int64)), float64(size)
+	if !isNumber {
+		// fillSeries reports the error.
+		if next, err := shift(v, k, intervalOf(step), zone); err == nil {
+			stride = cmp.Or(float64(next.(int64))-first, stride)
+		}
+	}
+	n := int(min(max((float64(last)-first)/stride, 0), maxSeries)) + 1
+	return expr.LargeArray{Elements: n, Build: func() (types.Value, error) {
+		return fillSeries(make([]types.Value, 0, n), v, last, cmp.Compare(size, 0), func(v types.Value) (types.Value, error) {
+			if isNumber {
+				return wholeArithmetic("+", v.(int64), size, types.BigInt)
+			}
+			return shift(v, k, intervalOf(step), zone)
+		})
+	}}, nil
+}
+
+// fillSeries appends the values from v to last. direction is the sign of the step.
+func fillSeries(all []types.Value, v types.Value, last int64, direction int,
+	next func(types.Value) (types.Value, error)) (_ types.Value, err error) {
+	for cmp.Compare(v.(int64), last) != direction {
 		all = append(all, v)
 		if len(all) > maxSeries {
 			return nil, fmt.Errorf("generate_series may have %d rows", maxSeries)
 		}
-		if isNumber {
-			v, err = wholeArithmetic("+", v.(int64), size, types.BigInt)
-		} else {
-			v, err = shift(v, k, intervalOf(step), zone)
-		}
+		v, err = next(v)
 		if err != nil {
 			return nil, err
 		}
