@@ -1544,7 +1544,7 @@ paths:
           description: Started.
         default:
           $ref: '#/components/responses/Error'
-      summary: Inject a fault into an actor.
+      summary: Inject a fault into an actor. That ends a query, which its own user may do too.
   /weir/v1/backup:
     delete:
       parameters:
@@ -2953,6 +2953,10 @@ components:
         pid:
           description: Address/name, unique in the cluster.
           type: string
+        query:
+          allOf:
+            - $ref: '#/components/schemas/RunningQuery'
+          description: Set for the kind query.
         restarts:
           format: int64
           type: integer
@@ -3058,6 +3062,10 @@ components:
         pid:
           description: Address/name, unique in the cluster.
           type: string
+        query:
+          allOf:
+            - $ref: '#/components/schemas/RunningQuery'
+          description: Set for the kind query.
         restarts:
           format: int64
           type: integer
@@ -7978,6 +7986,32 @@ components:
           items:
             type: string
           type: array
+      type: object
+    RunningQuery:
+      additionalProperties: false
+      description: What the actor of a query shows.
+      properties:
+        disk:
+          format: int64
+          type: integer
+        memory:
+          description: memory and Disk are the bytes that it holds.
+          format: int64
+          type: integer
+        started:
+          description: (milliseconds since the epoch)
+          format: int64
+          type: integer
+        text:
+          description: text has no secrets. It is empty for all but the query's user and admins.
+          type: string
+        user:
+          description: Empty in a cluster without users.
+          type: string
+      required:
+        - started
+        - memory
+        - disk
       type: object
     SQLRequest:
       additionalProperties: false
