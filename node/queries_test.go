@@ -114,7 +114,7 @@ func testAQueryCanBeSeenAndEnded(t *testing.T) {
 	n.awaitQueries(1)
 	_ = socket.Close()
 	<-answer
-	wait.Elapse(2 * time.Second)
+	wait.Elapse(2 * time.Second) // far less than the time limit of a statement, which would end it too
 	if left := n.Queries.Totals().Running; left != 0 {
 		t.Errorf("%d queries outlive their connection", left)
 	}
