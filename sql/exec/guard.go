@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/connectors/deadletter"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/preview"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -33,6 +34,7 @@ type Guard struct {
 	policy opspec.ErrorPolicy
 	ctx    *operators.Context
 	budget *expr.Budget
+	pool   *scratch.Pool // may be nil
 
 	// Compute evaluates the rows of a batch. It may be called again for the same rows, so it must change nothing but its
 	// own results.
@@ -54,7 +56,11 @@ type Guard struct {
 // NewGuard returns a Guard for the kernels that are compiled with run from now on: they draw on its memory budget.
 func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 	ctx := run.Operator
-	g := &Guard{policy: policy, ctx: ctx, budget: expr.NewBudget(ctx.Scratch), failed: -1}
+	g := &Guard{policy: policy, ctx: ctx, failed: -1}
+	if ctx != nil {
+		g.pool = ctx.Scratch
+	}
+	g.budget = expr.NewBudget(g.pool)
 	run.Budget = g.budget
 	if policy.Skip && policy.Letters != nil {
 		g.letters = deadletter.NewQueue(policy.Letters, connectors.WriterContext{
@@ -67,7 +73,7 @@ func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 
 // Run computes and emits the rows of b, in order.
 func (g *Guard) Run(b *column.Batch) {
-	if err := g.ctx.Scratch.Check(); err != nil {
+	if err := g.pool.Check(); err != nil {
 		g.ctx.Fail(err)
 	}
 	if f := g.Try(b); f != nil {
