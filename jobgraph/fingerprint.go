@@ -1,6 +1,7 @@
 package jobgraph
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -63,7 +64,7 @@ func describe(name string, nodes []Node, edges []Edge) *Description {
 		}
 		d.Edges = append(d.Edges, &EdgeDescription{
 			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: strategy,
-			Record: e.Record.Layout, Codec: e.Record.Format,
+			Record: e.Record.Layout, Codec: cmp.Or(e.Record.Released, e.Record.Format),
 		})
 	}
 	return d

@@ -109,6 +109,8 @@ type Record struct {
 	// Batches writes and reads the records between processes; Format is its fingerprint.
 	Batches codec.BatchCodec
 	Format  string
+	// Released takes the place of Format in the fingerprint of a built-in job, unless it is "". See Revision.
+	Released string
 	// Changes says that the records take away earlier ones: their order counts.
 	Changes bool
 }

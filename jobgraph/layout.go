@@ -88,6 +88,10 @@ func LayoutOf(t reflect.Type) Layout {
 	return p.layout
 }
 
+// addedTag marks a field that a release has added to one of Weir's own records, as in `weiradded:"0.6"`. It is in no layout, so that
+// running jobs keep their fingerprints. The record's codec must read the earlier form, or have another fingerprint.
+const addedTag = "weiradded"
+
 // painter walks a type. It ends although types may be made of themselves, because each named type is walked once.
 type painter struct {
 	layout Layout
@@ -143,7 +147,7 @@ func (p *painter) fields(t reflect.Type) []Field {
 	var fields []Field
 	for i := range t.NumField() {
 		f := t.Field(i)
-		if f.Name == "_" {
+		if f.Name == "_" || f.Tag.Get(addedTag) != "" {
 			continue
 		}
 		tag, _, _ := strings.Cut(f.Tag.Get("msgpack"), ",")

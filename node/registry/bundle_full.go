@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"github.com/weirstream/weir/connectors/pipeline"
 	"github.com/weirstream/weir/internal/cdcreport"
@@ -46,5 +47,13 @@ func buildPipeline(params map[string]string) (*stream.Job, error) {
 			return nil, fmt.Errorf("%s: %w", PipelineResync, err)
 		}
 	}
-	return p.Job()
+	job, err := p.Job()
+	if err == nil {
+		events := &job.Graph().Edges[0].Record
+		events.Released = addedToEvents.ReplaceAllString(events.Format, "")
+	}
+	return job, err
 }
+
+// addedToEvents are the fields that the codec of database.Event lacked in release 0.5, whose pipelines must keep their fingerprints.
+var addedToEvents = regexp.MustCompile(`;Repeats bool|;Origin \*struct\{[^}]*\}`)

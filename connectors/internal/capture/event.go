@@ -113,7 +113,7 @@ type Event struct {
 	Replaces bool
 	// Repeats is only set with CaptureConfig.Log, for a snapshot that was not requested and whose rows the consumer already has, perhaps
 	// with older values. Its EventReload voids nothing, and its EventReads add no row. A table without a key gets only the EventReload.
-	Repeats bool
+	Repeats bool `weiradded:"0.6"`
 	// Gone is set in an EventDrop if it is certain that the table was dropped. Otherwise it may still exist, outside of the selection.
 	Gone bool
 	// Group is the ID of the request in the EventReloads of a Recopy with a Group. They follow each other directly.
@@ -121,7 +121,7 @@ type Event struct {
 	// Time is the commit time of a change that the log reports, and otherwise 0.
 	Time flow.Time
 	// Origin is set for such a change with CaptureConfig.Origins.
-	Origin *Origin
+	Origin *Origin `weiradded:"0.6"`
 }
 
 // ToEvent is the converter of Capture.

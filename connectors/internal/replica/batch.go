@@ -37,9 +37,9 @@ type Table struct {
 	Partitioning []string          `json:"Partitioning"`
 	Properties   map[string]string `json:"Properties"`
 	// SoftDeletes says that its transform keeps the rows that the source deletes.
-	SoftDeletes bool `json:"SoftDeletes,omitempty"`
+	SoftDeletes bool `json:"SoftDeletes,omitempty" weiradded:"0.6"`
 	// Owner identifies the source table and its transform across jobs; see Existing. It is empty unless the targets are mirrors.
-	Owner string `json:"Owner,omitempty"`
+	Owner string `json:"Owner,omitempty" weiradded:"0.6"`
 }
 
 // Column describes a column of a Table.
@@ -48,7 +48,7 @@ type Column struct {
 	ID int `json:"ID"`
 	types.Field
 	// Native is the source's own type for a string, or for an array of them, if the target has that type too. It is empty otherwise.
-	Native string `json:"Native,omitempty"`
+	Native string `json:"Native,omitempty" weiradded:"0.6"`
 	// Initial is for an added column: one row with the value that it has in older rows, encoded by column.Codec. It is nil for NULL.
 	Initial []byte `json:"Initial"`
 }
@@ -104,11 +104,11 @@ type Batch struct {
 	// Spared are the targets that must not apply the rows. These are then deletes of keys whose rows there come from other tables.
 	Spared []Name
 	// Origin is that of all rows. It is nil unless the sink has asked the source for it.
-	Origin *Origin
+	Origin *Origin `weiradded:"0.6"`
 	// These are for a Log that Corrects. Copied marks the rows of a snapshot that follows a Reload. ByKey is set in the Reload of a table
 	// whose old rows never equal the new rows before them, because its transform adds values such as the time.
 	// Incomplete is set in a Reload if the targets may rightly have rows that no copy will bring.
-	Copied, ByKey, Incomplete bool
+	Copied, ByKey, Incomplete bool `weiradded:"0.6"`
 }
 
 // Origin says where rows come from. It is never modified.
