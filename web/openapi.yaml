@@ -3283,6 +3283,9 @@ components:
         rescales:
           description: rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
           type: boolean
+        savepoint-directory:
+          description: That of the savepoint of an upgrade; "" is the configured one.
+          type: string
         tables:
           description: tables takes the place of Job in a statement on materialized tables. Only Weir's SQL sessions write it.
           type: string
@@ -6967,6 +6970,9 @@ components:
         program:
           description: The job's name in its program; Job.Name may be another one.
           type: string
+        rescaled-singly:
+          description: rescaled-singly says that some operators have been given a parallelism of their own, which no submission can ask for.
+          type: boolean
         restart-strategy:
           type: string
         settings:

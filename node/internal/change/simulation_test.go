@@ -104,7 +104,7 @@ func (w *world) work() {
 	j := w.newest()
 	flaw := w.flaws[j.version]
 	if w.kind == metadata.ChangeTables || j.position > 0 && w.store.Object(tableKey) == j.version {
-		flaw = "" // a final version has its own restart strategy
+		flaw = "" // failures of a final version are not part of the change
 	}
 	switch {
 	case !j.live() || !j.Loaded:
