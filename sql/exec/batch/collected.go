@@ -2,6 +2,7 @@ package batch
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/operators"
@@ -14,16 +15,19 @@ import (
 const (
 	// measuresPerBudget is how often the accumulators are measured while as many bytes arrive as all queries may hold.
 	measuresPerBudget = 32
-	// sampledGroups is the most groups that are measured.
+	// sampledGroups is the most groups that are measured together.
 	sampledGroups = 1024
-	// growthPerByte bounds the memory of an accumulator by its input, in case the sample has hit a hot key.
+	// trustedGrowth is the most growth that a sample alone may claim, as a multiple of collectionMeter.every.
+	trustedGrowth = 4
+	// growthPerByte bounds the memory of an accumulator by its input.
 	growthPerByte = 4
 )
 
-// collectionMeter decides when to measure. Its fields are bytes of input.
+// collectionMeter decides when to measure. Its fields are bytes.
 type collectionMeter struct {
 	every        int64 // 0 in a job, which is never measured
-	input, after int64 // all that the table has got, and the value of that at the last measurement
+	input, after int64 // all input that the table has got, and the value of that at the last measurement
+	total, least int64 // the last measurement of all groups, and the least result of a sample since then
 }
 
 // groupSample shows some groups to the heap meter.
@@ -50,19 +54,39 @@ func (g *hashAggregate) measureCollected(b *column.Batch, n int) {
 		return
 	}
 	m.after = m.input
-	groups := make([]int32, min(t.n, sampledGroups))
-	for i := range groups {
-		groups[i] = int32(int64(i) * int64(t.n) / int64(len(groups)))
-	}
-	sample := &groupSample{groupType: func() reflect.Type { return t.groupType }}
-	for _, a := range t.accumulators(nil, groups) {
-		sample.groups = append(sample.groups, sampledGroup{a})
-	}
-	perGroup := operators.HeapBytes(sample)/int64(len(groups)) - int64(t.groupType.Size()+unsafe.Sizeof(sampledGroup{}))
-	collected := min(perGroup*int64(t.n), growthPerByte*m.input)
+	collected := min(m.estimate(t), growthPerByte*m.input)
 	g.collected = max(g.collected, collected)
 	if missing := int64(t.n)*g.groupBytes + t.textBytes + collected - g.reserved; missing > 0 {
 		g.reserved += missing
 		g.space.Take(missing)
 	}
+}
+
+// estimate returns the bytes that the accumulators of t refer to. A sample multiplies any hot key that it hits, so all groups are
+// measured when it shows much growth.
+func (m *collectionMeter) estimate(t *groupTable) int64 {
+	groups := make([]int32, min(t.n, sampledGroups))
+	for i := range groups {
+		groups[i] = int32(int64(i) * int64(t.n) / int64(len(groups)))
+	}
+	sampled := collectedBy(t, groups) * int64(t.n) / int64(len(groups))
+	m.least = min(m.least, sampled)
+	if sampled-m.least > trustedGrowth*m.every {
+		m.total, m.least = 0, sampled
+		rowRanges(t.n, func(groups []int32) {
+			for some := range slices.Chunk(groups, sampledGroups) {
+				m.total += collectedBy(t, some)
+			}
+		})
+	}
+	return m.total + sampled - m.least
+}
+
+// collectedBy measures the bytes that the accumulators of some groups refer to.
+func collectedBy(t *groupTable, groups []int32) int64 {
+	sample := &groupSample{groupType: func() reflect.Type { return t.groupType }, groups: make([]sampledGroup, len(groups))}
+	for i, a := range t.accumulators(nil, groups) {
+		sample.groups[i].accumulators = a
+	}
+	return max(operators.HeapBytes(sample)-int64(len(groups))*int64(t.groupType.Size()+unsafe.Sizeof(sampledGroup{})), 0)
 }

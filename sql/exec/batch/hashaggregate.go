@@ -103,7 +103,7 @@ func collects(t reflect.Type) bool {
 func (g *hashAggregate) reset(depth int) {
 	g.space.Release(g.reserved)
 	g.reserved, g.collected = 0, 0
-	g.meter.input, g.meter.after = 0, 0
+	g.meter = collectionMeter{every: g.meter.every}
 	g.depth = depth
 	g.overflow = nil
 	g.table = groupTable{form: rowdata.Project(g.form, g.spec.Keys), columns: g.spec.Keys, groupType: g.aggs.GroupType}
