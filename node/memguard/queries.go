@@ -55,8 +55,15 @@ func (g *Guard) shedQueries(live int64) bool {
 }
 
 // threatensJob reports whether the node is full, or a job would be asked to move. That restarts it. A job that has been asked
-// already cannot be spared any more.
+// already cannot be spared any more, nor can one that would move even without the queries.
 func (g *Guard) threatensJob(live int64) bool {
 	asked := g.moving.job != "" && g.step-g.moving.step < settleSteps
-	return g.full(live) || !asked && g.above(live, g.cfg.Warn) && len(g.movable(live)) > 0
+	return g.full(live) || !asked && g.above(live, g.cfg.Warn) && len(g.movable(live)) > 0 && !g.above(g.heldByJobs(), g.cfg.Warn)
+}
+
+func (g *Guard) heldByJobs() (bytes int64) {
+	for _, j := range g.cfg.Accounts.Jobs() {
+		bytes += j.Bytes
+	}
+	return bytes
 }

@@ -46,3 +46,14 @@ func TestQueriesThatDoNotEndCannotShieldAJob(t *testing.T) {
 		t.Errorf("queries: %+v", q)
 	}
 }
+
+func TestQueriesSurviveAMoveThatTheyCannotPrevent(t *testing.T) {
+	n, q := &fakeNode{live: 750 * mib, jobs: []actors.JobHeap{job("a", 500), job("b", 220)}}, &fakeQueries{}
+	n.jobs[0].Movable = true
+	g := n.start(t)
+	g.cfg.Queries = q
+	g.Step()
+	if len(q.shed) > 0 || len(n.moved) != 1 {
+		t.Errorf("queries: %+v; moved: %v", q, n.moved)
+	}
+}
