@@ -52,9 +52,13 @@ func defineSignals() {
 	}
 }
 
-// checkSignal refuses a call that would also be evaluated for the rows that a LIMIT drops.
+// checkSignal refuses a call that would also be evaluated for the rows that a condition or a LIMIT drops.
 func (r *run) checkSignal(name string) {
-	if _, is := signals[name]; is && r.limited > 0 {
+	_, is := signals[name]
+	if is && r.filtering > 0 {
+		fail("0A000", "%s is not supported in WHERE, ON or HAVING, where it may run before other conditions: call it in the SELECT list", name)
+	}
+	if is && r.limited > 0 {
 		fail("0A000", "%s is not supported in a query with LIMIT or OFFSET: choose the processes in a subquery", name)
 	}
 }

@@ -115,6 +115,13 @@ func conjuncts(x *node) []*node {
 	return []*node{x}
 }
 
+// condition compiles a conjunct of WHERE, ON or HAVING.
+func (s *scope) condition(x *node) expression {
+	s.filtering++
+	defer func() { s.filtering-- }()
+	return s.compile(x)
+}
+
 // from compiles the sources, after one with a single empty row. It tests each condition as early as possible.
 func (s *scope) from(sources []source, where *node) []*join {
 	joins := []*join{{relation: relation{rows: func() [][]any { return [][]any{nil} }}}}
@@ -138,14 +145,14 @@ func (s *scope) from(sources []source, where *node) []*join {
 			on = append(on, call("=", &node{op: "column", name: name}, &node{op: "column", table: from.alias, name: name}))
 		}
 		for _, x := range on {
-			j.on = append(j.on, s.compile(x))
+			j.on = append(j.on, s.condition(x))
 			s.chooseIndex(j, len(joins), x)
 		}
 		joins = append(joins, j)
 	}
 	for _, x := range conjuncts(where) {
 		s.needs = 0
-		condition := s.compile(x)
+		condition := s.condition(x)
 		j := joins[s.needs]
 		if j.where = append(j.where, condition); !j.left {
 			s.chooseIndex(j, s.needs, x)

@@ -134,6 +134,7 @@ type run struct {
 	work      int
 	kept      int // the steps that stand for memory
 	limited   int // the queries with a LIMIT or an OFFSET around what is being compiled
+	filtering int // the conditions around what is being compiled
 	now       time.Time
 	activity  [][]any // nil until the query reads pg_stat_activity
 

@@ -61,6 +61,19 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
+func TestASignalIsRefusedInACondition(t *testing.T) {
+	for _, rest := range []string{
+		"WHERE pg_terminate_backend(pid) AND usename = 'ann'",
+		"WHERE (SELECT pg_cancel_backend(pid)) AND usename = 'ann'",
+		"JOIN pg_type ON pg_terminate_backend(pid) WHERE typname = 'x'",
+		"GROUP BY pid HAVING pg_terminate_backend(pid) AND pid = 7",
+	} {
+		if got := answer(t.Context(), "SELECT pid FROM pg_stat_activity "+rest); got != "0A000" {
+			t.Errorf("%s: got %q", rest, got)
+		}
+	}
+}
+
 func TestOwns(t *testing.T) {
 	for text, want := range map[string]bool{
 		"select version()": true, "SELECT current_user": true, `SELECT 1 FROM "pg_catalog".x`: true, "SELECT 1 FROM pg_type": true,

@@ -166,7 +166,10 @@ func (s *scope) selection(q *selection, order []ordering) relation {
 	for _, o := range order {
 		orderKeys = append(orderKeys, output(o.x))
 	}
-	having := s.compileAll(conjuncts(q.having))
+	var having []expression
+	for _, x := range conjuncts(q.having) {
+		having = append(having, s.condition(x))
+	}
 	return relation{columns, func() (rows [][]any) {
 		s.each(joins, func() { rows = append(rows, s.keep()) })
 		if q.group != nil || s.aggregates != nil || q.having != nil {
