@@ -228,9 +228,9 @@ func testRightsOnQueries(t *testing.T) {
 func TestAWaitingQueryCanBeSeenAndEnded(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		port := portblock.For(t)
-		n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port), "weir.query.memory.size=2mb").leads(1)
+		n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port), "weir.query.memory.size=16mb").leads(1)
 		first, second, admin := newQueryClient(t, port, ""), newQueryClient(t, port, ""), newQueryClient(t, port, "")
-		first.ask(slowTicks + "; BEGIN; DECLARE unread CURSOR FOR " + silentQuery)
+		first.ask(slowTicks + "; BEGIN; DECLARE unread CURSOR FOR SELECT REPEAT('x', 1800000 + n % 2) FROM ticks")
 		n.awaitQueries(1)
 		answer := second.askLater("SELECT 1")
 		n.awaitQueries(2)
@@ -244,6 +244,7 @@ func TestAWaitingQueryCanBeSeenAndEnded(t *testing.T) {
 		if waiting != 1 {
 			t.Errorf("%v queries wait: %v", waiting, err)
 		}
+		expectText(t, admin.ask("SELECT count(*) FROM pg_stat_activity, generate_series(1, 1500)"), "4500|") // large enough for an actor
 		expectText(t, admin.ask("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'QueryMemory'"), "t|t")
 		expectText(t, <-answer, "57014")
 		answer = second.askLater("SELECT 1")

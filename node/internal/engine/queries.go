@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"path/filepath"
 	"runtime"
-	"sync"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/node/internal/proc"
@@ -17,8 +16,6 @@ const (
 	queryPercent, minQueryPercent = 25, 5
 	// budgetPercent is for state and queries together. The rest is for data in flight and for garbage.
 	budgetPercent = 70
-	// A query that finds the heap above collectPercent collects the garbage, and fails if more than fullPercent is left.
-	collectPercent, fullPercent = 90, 80
 )
 
 const (
@@ -40,28 +37,9 @@ func (e *Engine) newQueries(encrypt bool) *queries.Supervisor {
 	limit, _ := proc.MemoryLimit()
 	_, state, _ := e.Cold.Memory()
 	memory, disk := queryBudget(e.Set.Queries, limit, state)
+	room := newHeapRoom(limit, e.Set.MemoryGuard.Fail, proc.HeapObjects, runtime.GC)
 	return queries.New(queries.Config{
 		Memory: memory, Disk: disk, QueueTime: e.Set.Queries.QueueTime, Dir: filepath.Join(e.Set.DataDir, StateDir), Encrypt: encrypt,
-		Fits: heapRoom(limit), Spawn: func(q actors.Query) func() { return e.Root.StartQuery(q) }, Log: e.Log,
+		Fits: room.fits, Spawn: func(q actors.Query) func() { return e.Root.StartQuery(q) }, Log: e.Log,
 	})
-}
-
-// heapRoom returns queries.Config.Fits. Queries stand still during its collection, so they cannot outrun the collector.
-func heapRoom(limit int64) func(bytes int64) bool {
-	var collecting sync.Mutex
-	within := func(bytes, percent int64) bool { return limit == 0 || proc.HeapObjects()+bytes <= limit/100*percent }
-	return func(bytes int64) bool {
-		if within(bytes, collectPercent) {
-			return true
-		}
-		collecting.Lock()
-		defer collecting.Unlock()
-		for range 2 { // what is allocated during a collection survives it
-			if within(bytes, fullPercent) {
-				return true
-			}
-			runtime.GC()
-		}
-		return within(bytes, fullPercent)
-	}
 }

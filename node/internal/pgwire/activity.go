@@ -157,7 +157,7 @@ func (c *conn) terminate() {
 // InterruptBy implements session.Interruptible.
 func (o *output) InterruptBy(ctx context.Context) { o.ctx = ctx }
 
-// systemQuery puts a query of the system catalogs under supervision once it has grown. A small one never waits, so
+// systemQuery puts a query of the system catalogs under supervision once it has grown. It never waits, so
 // pg_stat_activity and pg_cancel_backend work on a node whose budget is exhausted.
 type systemQuery struct {
 	conn        *conn
@@ -173,7 +173,8 @@ func (q *systemQuery) grow(bytes int64) (err error) {
 		return nil
 	}
 	if q.supervision == nil {
-		if q.supervision, err = c.config.Supervise(c.supervised(p.ctx, p.statement), "", false); err != nil {
+		q.supervision, err = c.config.Supervise(queries.AsSystem(c.supervised(p.ctx, p.statement)), "", false)
+		if err != nil {
 			return errorf(sqlState(err), "%v", err)
 		}
 		q.hold = q.supervision.Pool().Holder()

@@ -14,22 +14,34 @@ const (
 	nodeIsShort  = "the node's memory is nearly full, and its jobs come first. Narrow the query, or raise weir.memory.size"
 )
 
+// A small query runs even if the heap is full. Its work is limited too, because it may hold memory that nothing counts.
+const smallBytes, smallChecks = 4 << 20, 16
+
 // check is called by the query's operators between batches, and before they allocate a large buffer.
 func (q *Query) check(unallocated int64) error {
 	s := q.supervisor
 	overMemory := s.pool.Used() > s.cfg.Memory
 	switch {
 	case q.ctx.Err() != nil:
-	case overMemory && unallocated > 0: // another query would release its memory too late
+	case overMemory && unallocated > 0 && s.mustYield(q):
 		q.fail(ErrMemory, fmt.Sprintf("it needs %s more, and the node's queries may hold %s together. %s",
 			units.Size(unallocated), units.Size(s.cfg.Memory), memoryAdvice))
 	case overMemory || s.pool.OnDisk() > s.diskLimit.Load():
 		s.enforce()
 	}
-	if q.ctx.Err() == nil && !s.cfg.Fits(unallocated) {
+	small := q.checks.Add(1) <= smallChecks && q.memory() <= smallBytes
+	if q.ctx.Err() == nil && !small && !s.cfg.Fits(unallocated) {
 		q.fail(ErrMemory, nodeIsShort)
 	}
 	return context.Cause(q.ctx)
+}
+
+// mustYield reports whether the queries that have not been canceled exceed the budget, and none of them is larger than q.
+func (s *Supervisor) mustYield(q *Query) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all, total := s.ranked((*Query).memory)
+	return total > s.cfg.Memory && q.memory() >= all[0].bytes
 }
 
 // use is the bytes that a query holds.

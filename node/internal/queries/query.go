@@ -35,6 +35,7 @@ type Query struct {
 	stateDir    atomic.Pointer[string]      // nil unless it has a state backend on disk
 	state       atomic.Int64                // bytes of its operators, as last sampled
 	stateOnDisk atomic.Int64
+	checks      atomic.Int64 // calls of check
 
 	// Supervisor.mu guards these.
 	waits     bool
@@ -208,6 +209,13 @@ type connectionKey struct{}
 // without the values of its parameters.
 func WithConnection(ctx context.Context, pid int, text string) context.Context {
 	return context.WithValue(ctx, connectionKey{}, Statement{Connection: pid, Text: text})
+}
+
+// AsSystem marks the statement of WithConnection as a query of the system catalogs.
+func AsSystem(ctx context.Context) context.Context {
+	st := StatementOf(ctx, "")
+	st.System = true
+	return context.WithValue(ctx, connectionKey{}, st)
 }
 
 // StatementOf describes the statement that runs in ctx. text counts unless WithConnection has given one.

@@ -72,6 +72,8 @@ type Statement struct {
 	Connection int
 	// Subscription says that the statement has no operators, and so need not wait for memory.
 	Subscription bool
+	// System says that it reads the system catalogs. It does not wait, because users need it to find and end other queries.
+	System bool
 }
 
 // watchEvery is the time between two samples of a query's state, which grows by some tens of megabytes in it at most.
@@ -106,7 +108,7 @@ func (s *Supervisor) Begin(ctx context.Context, st Statement) (*Query, error) {
 const (
 	// startBytes stands for a query until its job has run for startTime: its plan, and its first batches.
 	startBytes, startTime = 16 << 20, time.Second
-	// idleBytes is added to a query afterwards, for the batches between its operators.
+	// idleBytes is added to a query afterwards, for the batches between its operators. The sum is at most half of the budget.
 	idleBytes = 2 << 20
 	// minStarts is how many queries may start at once, however small the budget.
 	minStarts = 4
@@ -114,15 +116,22 @@ const (
 
 // admit lets the first waiting queries run, as far as there is room. The caller holds mu.
 func (s *Supervisor) admit() {
-	start, used, now := min(startBytes, s.cfg.Memory/minStarts), int64(0), time.Now()
-	for _, q := range s.all { // those that run come first
+	start, now := min(startBytes, s.cfg.Memory/minStarts), time.Now()
+	var used, idle int64
+	for _, q := range s.all {
 		switch {
-		case !q.waits && q.statement.Subscription:
-		case !q.waits && (q.runsSince.IsZero() || now.Sub(q.runsSince) < startTime):
+		case q.waits || q.statement.Subscription:
+		case q.runsSince.IsZero() || now.Sub(q.runsSince) < startTime:
 			used += max(q.memory(), start)
+		default:
+			used, idle = used+q.memory(), idle+idleBytes
+		}
+	}
+	used += min(idle, s.cfg.Memory/2)
+	for _, q := range s.all {
+		switch {
 		case !q.waits:
-			used += q.memory() + idleBytes
-		case q.statement.Subscription:
+		case q.statement.Subscription || q.statement.System:
 			q.admit()
 		case !s.paused && used+start <= s.cfg.Memory:
 			q.admit()

@@ -71,7 +71,9 @@ func TestMemoryThatNothingCountsEndsAQuery(t *testing.T) {
 	s := newSupervisor(t)
 	q, space := holding(t, s, 0)
 	s.cfg.Fits = func(int64) bool { return false }
-	space.Check()
+	for range smallChecks + 1 {
+		space.Check()
+	}
 	expectEnd(t, q, ErrMemory)
 }
 
@@ -131,4 +133,48 @@ func TestASecretIsMaskedWhereTheTextIsCut(t *testing.T) {
 	if strings.Contains(text, "made") {
 		t.Errorf("the text ends in %s", text[maxShown-20:])
 	}
+}
+
+func TestASmallQueryRunsOnAFullHeap(t *testing.T) {
+	s := newSupervisor(t)
+	s.cfg.Fits = func(int64) bool { return false }
+	small, _ := holding(t, s, mib)
+	large, _ := holding(t, s, 5*mib)
+	expectEnd(t, small, nil)
+	expectEnd(t, large, ErrMemory)
+}
+
+func TestABufferOfASmallerQueryEndsTheLargest(t *testing.T) {
+	s := newSupervisor(t)
+	small, _ := holding(t, s, 0)
+	large, _ := holding(t, s, 60*mib)
+	hold := small.Pool().Holder()
+	if err := errors.Join(hold(8*mib), hold(9*mib)); err != nil { // the second finds the large query canceled
+		t.Error(err)
+	}
+	expectEnd(t, large, ErrMemory)
+	expectEnd(t, small, nil)
+}
+
+func TestIdleQueriesBlockNoOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSupervisor(t)
+		for range 100 {
+			q, _ := holding(t, s, 0)
+			q.Measure(nil)
+			time.Sleep(startTime)
+		}
+	})
+}
+
+func TestASystemQueryDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSupervisor(t)
+		holding(t, s, 60*mib)
+		ctx := AsSystem(WithConnection(t.Context(), 7, "SELECT * FROM pg_stat_activity"))
+		q, err := s.Begin(ctx, StatementOf(ctx, ""))
+		if err != nil || q.Info().Connection != 7 {
+			t.Errorf("got %v, %v", q, err)
+		}
+	})
 }
