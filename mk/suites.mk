@@ -78,6 +78,22 @@ test-tables: databases ## stacked materialized tables and random graphs of them 
 		-count=1 -v -timeout=1h \
 		-transfers.kills=$(or $(FAULTS),10) -transfers.seed=$(or $(SEED),1)
 
+# The binary of the last release, from the git history. RELEASED_NODE names one that exists already.
+RELEASED_NODE ?= bin/weir-$(RELEASE)
+bin/weir-$(RELEASE):
+	mkdir -p bin && tree=$$(mktemp -d) && trap 'rm -rf "$$tree"' EXIT && git archive $(RELEASE) | tar -x -C "$$tree" && \
+		cd "$$tree" && $(BUILD) -o $(CURDIR)/$@ ./cmd/weir
+
+MATRIX = WEIR_TEST_NODE=$(CURDIR)/bin/node WEIR_TEST_DATABASES=1 WEIR_TEST_JAR=$(CURDIR)/bin/jars/flink2/test.jar \
+	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go test -C chaos/matrix -count=1 -timeout=2h -matrix.kinds='$(KINDS)' -matrix.operations='$(ONLY)'
+
+test-matrix: build databases $(SAMPLE_JAR) $(RELEASED_NODE) ## every kind of job with every operation, as a table: KINDS="sql jar" ONLY=upgrade. Needs the same as test-all
+	WEIR_TEST_RELEASED_NODE=$(abspath $(RELEASED_NODE)) $(MATRIX) -matrix.seed=$(or $(SEED),1)
+
+# CI runs this one. Each commit gets another sample, of the operations that need no earlier release.
+test-matrix-sample: build databases $(SAMPLE_JAR)
+	$(MATRIX) -matrix.sample=2 -matrix.seed=$(or $(SEED),0x$$(git rev-parse --short=8 HEAD))
+
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux
 	go run ./chaos/soak/cmd -node bin/node $(SOAKARGS)
 

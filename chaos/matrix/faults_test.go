@@ -1,0 +1,182 @@
+//go:build linux
+
+package matrix
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+type actor struct {
+	PID, Parent, Kind, Member string
+	Restarts                  int
+}
+
+func (c *cluster) actors(t *testing.T, flags string) []actor {
+	return ask[struct{ Actors []actor }](t, c, "weir actors "+flags).Actors
+}
+
+// awaitActors returns at least one.
+func (c *cluster) awaitActors(t *testing.T, flags string) (all []actor) {
+	eventually(t, "weir actors "+flags+" lists an actor", func() error {
+		all = c.actors(t, flags)
+		if len(all) == 0 {
+			return errors.New("it lists none")
+		}
+		return nil
+	})
+	return all
+}
+
+// kill makes an actor panic, and waits until it has been restarted or replaced.
+func (c *cluster) kill(t *testing.T, victim actor) {
+	c.do(t, "weir actors kill '"+victim.PID+"'")
+	eventually(t, "the actor has failed", func() error {
+		if slices.Contains(c.actors(t, "--kind "+victim.Kind), victim) {
+			return fmt.Errorf("it is unchanged: %+v", victim)
+		}
+		return nil
+	})
+}
+
+// killOwn kills an actor of the job, which the seed chooses.
+func killOwn(kind string) func(*job) {
+	return func(j *job) {
+		all := j.c.awaitActors(j.t, "--job "+j.id+" --kind "+kind)
+		j.c.kill(j.t, all[*seed%uint64(len(all))])
+	}
+}
+
+func hasNo(kind string) func(*job) {
+	return func(j *job) {
+		j.outcome = absent
+		if all := j.c.actors(j.t, "--job "+j.id+" --kind "+kind); len(all) > 0 {
+			j.t.Errorf("the job has actors that the matrix does not kill: %+v", all)
+		}
+	}
+}
+
+func (r *round) leader(t *testing.T) string { return r.awaitActors(t, "--kind jobmanager")[0].Member }
+
+func (r *round) nodeOf(t *testing.T, member string) *node {
+	type listed struct{ Name, Gossip string }
+	members := ask[struct{ Members []listed }](t, r.cluster, "weir members").Members
+	at := slices.IndexFunc(r.nodes, func(n *node) bool { return slices.Contains(members, listed{member, n.gossip()}) })
+	if at < 0 {
+		t.Fatalf("%s is not among the members %v", member, members)
+	}
+	return r.nodes[at]
+}
+
+// actorsOf returns a member's actors of one kind, without those in its worker processes.
+func (r *round) actorsOf(t *testing.T, member, kind string) []actor {
+	all := slices.DeleteFunc(r.actors(t, "--kind "+kind), func(a actor) bool {
+		return a.Member != member || strings.Contains(a.PID, "/worker/")
+	})
+	if len(all) == 0 {
+		t.Fatalf("%s has no actor of the kind %s", member, kind)
+	}
+	return all
+}
+
+// strikeHosts strikes the leader, and then further members until each job has had subtasks on a struck one.
+func (r *round) strikeHosts(t *testing.T, strike func(member string)) {
+	subtasks := func(j *job) []actor { return r.awaitActors(t, "--kind subtask --job "+j.id) }
+	spared, member := r.healthy(), r.leader(t)
+	for {
+		spared = slices.DeleteFunc(spared, func(j *job) bool {
+			return slices.ContainsFunc(subtasks(j), func(a actor) bool { return a.Member == member })
+		})
+		strike(member)
+		r.awaitNodes(t)
+		if len(spared) == 0 {
+			return
+		}
+		member = subtasks(spared[0])[0].Member
+	}
+}
+
+func killOnLeader(kind string) func(*testing.T, *round) {
+	return func(t *testing.T, r *round) {
+		for _, victim := range r.actorsOf(t, r.leader(t), kind) {
+			r.kill(t, victim)
+		}
+	}
+}
+
+func killTaskManagers(t *testing.T, r *round) {
+	r.strikeHosts(t, func(member string) { r.kill(t, r.actorsOf(t, member, "taskmanager")[0]) })
+}
+
+func killNodes(t *testing.T, r *round) {
+	r.strikeHosts(t, func(member string) {
+		_, err := r.try(current, "weir actors kill '"+r.actorsOf(t, member, "node")[0].PID+"'")
+		if err == nil || !strings.Contains(err.Error(), "end the process instead") {
+			t.Fatalf("killing the root actor gives %v, want the advice to end the process", err)
+		}
+		n := r.nodeOf(t, member)
+		n.Kill()
+		r.start(t, n, current)
+	})
+}
+
+func drainNodes(t *testing.T, r *round) {
+	r.strikeHosts(t, func(member string) {
+		n := r.nodeOf(t, member)
+		r.do(t, "weir members leave "+member)
+		n.awaitExit(t)
+		r.each(t, "moved", func(j *job) { j.awaitRunning() })
+		r.start(t, n, current)
+	})
+}
+
+func (n *node) awaitExit(t *testing.T) {
+	eventually(t, n.Name+" has shut down", func() error {
+		if how, _ := n.Ended(); how != "exit status 0" {
+			return fmt.Errorf("its exit is %q:\n%s", how, n.Tail())
+		}
+		return nil
+	})
+}
+
+// backUpAndRestore restores a backup that is older than the jobs' committed output.
+func backUpAndRestore(t *testing.T, r *round) {
+	r.do(t, "weir backup weir.backup")
+	r.each(t, "advanced", advance)
+	r.destroy(t)
+	r.do(t, "weir restore weir.backup --data-dir "+r.nodes[0].dir)
+	for _, n := range r.nodes {
+		r.start(t, n, current)
+	}
+	r.awaitNodes(t)
+}
+
+// advance checks the output in the middle of an operation.
+func advance(j *job) {
+	j.awaitRunning()
+	if !j.bounded {
+		j.verify()
+		j.feed()
+	}
+}
+
+func upgradeNodes(t *testing.T, r *round) {
+	for i, n := range r.nodes {
+		must(t, n.Signal(syscall.SIGTERM))
+		n.awaitExit(t)
+		r.start(t, n, current)
+		r.awaitNodes(t)
+		r.each(t, n.Name, func(j *job) {
+			j.client = current
+			advance(j)
+			if i < len(r.nodes)-1 && !j.bounded && j.title != "python" { // those two are never upgraded in place
+				refuseEarlyUpgrade(j)
+			}
+		})
+	}
+	r.build = current
+}
