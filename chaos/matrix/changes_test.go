@@ -62,13 +62,23 @@ func drain(j *job) {
 	}
 }
 
-func drainWindows(j *job) {
-	out := j.stopWith("weir stop $ID --drain")
-	checkDrained(j)
-	j.ended = !strings.Contains(out, resumeAdvice)
-	if !j.ended {
-		j.resumeAsAdvised(out)
+// drainForGood drains a job that then emits its final results. Any advice to resume it must still give exact output.
+func drainForGood(check func(*job)) func(*job) {
+	return func(j *job) {
+		out := j.stopWith("weir stop $ID --drain")
+		check(j)
+		j.ended = !strings.Contains(out, resumeAdvice)
+		if !j.ended {
+			j.resumeAsAdvised(out)
+		}
 	}
+}
+
+// checkDrainedBatch expects the result of the rows that the job has read.
+func checkDrainedBatch(j *job) {
+	lines := committed(j.t, j.dir+"/out")
+	read := numbers{added: min(len(lines), j.added), wanted: j.wanted}
+	must(j.t, read.compareCounted(lines))
 }
 
 // savepoint also deletes the savepoint, on which the job must not depend. Stopping and upgrading restore from one.
@@ -127,7 +137,7 @@ func upgradePython(j *job) {
 
 func upgradeTables(j *job) {
 	j.refuses(`weir sql --upgrade $ID -e "CREATE TEMPORARY TABLE nowhere (n BIGINT, edition INT, copies BIGINT) `+
-		`WITH ('connector' = 'blackhole'); INSERT INTO nowhere `+tableQuery+`"`, "ALTER MATERIALIZED TABLE")
+		`WITH ('connector' = 'blackhole'); INSERT INTO nowhere `+tableQuery+`"`, "CREATE OR ALTER MATERIALIZED TABLE")
 	alterTables(j)
 }
 
@@ -146,13 +156,13 @@ func alterTables(j *job) {
 }
 
 // withReleasedClient makes a change as release 0.5 does: the client cancels the job and submits another. It does not
-// pass on live settings, or the parallelism of tables, so those are set again.
+// pass on live settings, or the parallelism of pipelines and tables, so those are set again.
 func withReleasedClient(change func(*job)) func(*job) {
 	return func(j *job) {
 		j.client = released
 		change(j)
 		j.configure()
-		if j.title == "tables" {
+		if j.title == "pipeline" || j.title == "tables" {
 			j.do(fmt.Sprint("weir rescale $ID --parallelism ", j.parallelism))
 		}
 	}

@@ -32,12 +32,20 @@ func (c *cluster) awaitActors(t *testing.T, flags string) (all []actor) {
 	return all
 }
 
-// kill makes an actor panic, and waits until it has been restarted or replaced.
+// kill makes an actor panic, and waits until it has been restarted or replaced. A new worker has the PID of the old
+// one, and only the actors in its process tell them apart.
 func (c *cluster) kill(t *testing.T, victim actor) {
+	witness := victim
+	if victim.Kind == "worker" {
+		all := c.actors(t, "")
+		if at := slices.IndexFunc(all, func(a actor) bool { return a.Parent == victim.PID }); at >= 0 {
+			witness = all[at]
+		}
+	}
 	c.do(t, "weir actors kill '"+victim.PID+"'")
 	eventually(t, "the actor has failed", func() error {
-		if slices.Contains(c.actors(t, "--kind "+victim.Kind), victim) {
-			return fmt.Errorf("it is unchanged: %+v", victim)
+		if slices.Contains(c.actors(t, "--kind "+witness.Kind), witness) {
+			return fmt.Errorf("it is unchanged: %+v", witness)
 		}
 		return nil
 	})

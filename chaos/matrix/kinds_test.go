@@ -63,7 +63,7 @@ var kinds = []*kind{
 	},
 	{
 		title: "tables", program: "SQL", file: "tables.sql", input: addFile, exact: exactTables,
-		submit: "weir sql -f $FILE", upgrade: "weir sql -e 'ALTER MATERIALIZED TABLE $NAME AS " + tableQuery + "'",
+		submit: "weir sql -f $FILE", upgrade: "weir sql -e 'CREATE OR ALTER MATERIALIZED TABLE $NAME AS " + tableQuery + "'",
 	},
 }
 

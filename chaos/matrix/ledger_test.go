@@ -84,8 +84,8 @@ func exactLedger(j *job) {
 	}
 }
 
-// checkDrained checks that all timers and windows have fired: each of the three kinds has counted every event.
-func checkDrained(j *job) {
+// checkDrainedLedger checks that all timers and windows have fired: each of the three kinds has counted every event.
+func checkDrainedLedger(j *job) {
 	all, events := j.readLedger("out*"), map[string]int64{}
 	for s, entries := range all {
 		for _, e := range entries {

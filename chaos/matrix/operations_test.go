@@ -62,8 +62,8 @@ var operations = []operation{
 	}},
 	{name: "drain-job", commands: "stop", entries: entries{
 		"sql jar python pipeline tables": drain,
-		"go":                             drainWindows,
-		"batch":                          letFinish("weir stop $ID --drain"),
+		"go":                             drainForGood(checkDrainedLedger),
+		"batch":                          drainForGood(checkDrainedBatch),
 	}},
 	{name: "drain-node", cluster: drainNodes, entries: entries{"go sql batch jar python pipeline tables": unaided}},
 	{name: "backup-restore", cluster: backUpAndRestore, entries: entries{"go sql batch jar python pipeline tables": unaided}},
