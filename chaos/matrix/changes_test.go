@@ -171,7 +171,7 @@ func withReleasedClient(change func(*job)) func(*job) {
 // refuseEarlyUpgrade runs while a jobmanager still has release 0.5.
 func refuseEarlyUpgrade(j *job) {
 	j.edit(j.version + 1)
-	j.refuses(j.upgrade, `(?i)(^|\s)upgrade`)
+	j.refuses(j.upgrade, "upgrade all nodes first")
 	j.edit(j.version - 1)
 	j.outcome = exact
 }

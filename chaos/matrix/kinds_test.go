@@ -30,7 +30,7 @@ const (
 	// The JVM's options make it start quickly.
 	jarArguments = `-D 'env.java.opts.all=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m' -D weir.jar.flink-version=2.3 ` +
 		`-c Numbered "$WEIR_TEST_JAR" $NAME $DIR $VERSION`
-	upgradeSQL = "weir sql -f $FILE --upgrade $ID"
+	upgradeSQL = "weir sql -f $FILE --upgrade $ID --replace-timeout 5m"
 	tableQuery = "SELECT n, $VERSION AS edition, COUNT(*) AS copies FROM $NAME_in GROUP BY n"
 )
 
@@ -39,7 +39,7 @@ var kinds = []*kind{
 		// The binary of weir is a program too, so a released client uploads a program of its release.
 		title: "go", prepare: prepareLedger, exact: exactLedger,
 		submit:  "weir run $PROGRAM ledger --detached --param rate=500 --param output=$DIR/out$VERSION " + ledgerEvents,
-		upgrade: "weir run $PROGRAM ledger --replace $ID --param output=$DIR/out$VERSION",
+		upgrade: "weir run $PROGRAM ledger --replace $ID --replace-timeout 5m --param output=$DIR/out$VERSION",
 	},
 	{
 		title: "sql", program: "SQL", file: "numbered.sql", input: addFile, exact: exactFiles,
@@ -51,7 +51,7 @@ var kinds = []*kind{
 	},
 	{
 		title: "jar", program: "Jar", input: addFile, exact: exactFiles,
-		submit: "weir run --detached " + jarArguments, upgrade: "weir run --replace $ID " + jarArguments,
+		submit: "weir run --detached " + jarArguments, upgrade: "weir run --replace $ID --replace-timeout 5m " + jarArguments,
 	},
 	{
 		title: "python", program: "SQL", file: "numbered.py", input: addFile, exact: exactFiles,
@@ -59,7 +59,7 @@ var kinds = []*kind{
 	},
 	{
 		title: "pipeline", program: "Pipeline", file: "pipeline.yaml", prepare: preparePipeline, input: addRows, exact: exactPipeline,
-		submit: "weir run $FILE --detached", upgrade: "weir run $FILE --replace $ID",
+		submit: "weir run $FILE --detached", upgrade: "weir run $FILE --replace $ID --replace-timeout 5m",
 	},
 	{
 		title: "tables", program: "SQL", file: "tables.sql", input: addFile, exact: exactTables,
