@@ -47,6 +47,7 @@ type node struct {
 
 func (n *node) http() string   { return portblock.Address(n.port) }
 func (n *node) gossip() string { return portblock.Address(n.port + 1) }
+func (n *node) sqlPort() int   { return n.port + 5 }
 
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{db: servertest.Postgres(t), launcher: launch.New()}
@@ -112,7 +113,7 @@ func (c *cluster) start(t *testing.T, n *node, b build, more ...string) {
 		args = append(args, "-D", fmt.Sprint(key, "=", n.port+i))
 	}
 	args = append(args, "-D", "execution.checkpointing.dir="+c.store, "-D", "execution.checkpointing.interval=1s",
-		"-D", "restart-strategy.exponential-delay.max-backoff=2s")
+		"-D", "restart-strategy.exponential-delay.max-backoff=2s", "-D", fmt.Sprint("weir.postgres.port=", n.sqlPort()))
 	var err error
 	n.Process, err = c.launcher.Start(filepath.Base(n.dir), launch.Command{Args: args, Env: []string{"TMPDIR=" + c.dir}}, n.dir+".log")
 	must(t, err)

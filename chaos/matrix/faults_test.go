@@ -3,6 +3,8 @@
 package matrix
 
 import (
+	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -118,6 +120,27 @@ func killOnLeader(kind string) func(*testing.T, *round) {
 
 func killTaskManagers(t *testing.T, r *round) {
 	r.strikeHosts(t, func(member string) { r.kill(t, r.actorsOf(t, member, "taskmanager")[0]) })
+}
+
+// killQuery needs PostgreSQL's protocol, because weir sql runs its queries in its own process.
+func killQuery(t *testing.T, r *round) {
+	r.do(t, `weir sql -e "CREATE TABLE IF NOT EXISTS slow (n INT) `+
+		`WITH ('connector' = 'datagen', 'rows-per-second' = '1', 'number-of-rows' = '100000')"`)
+	db, err := sql.Open("pgx", fmt.Sprintf("postgres://weir@127.0.0.1:%d/weir?sslmode=disable", r.nodeOf(t, r.leader(t)).sqlPort()))
+	must(t, err)
+	defer db.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), *patience)
+	defer cancel()
+	result := make(chan error, 1)
+	// Ends with ctx.
+	go func() {
+		_, err := db.ExecContext(ctx, "SELECT MAX(n) FROM slow")
+		result <- err
+	}()
+	r.kill(t, r.awaitActors(t, "--kind query")[0])
+	if err := <-result; err == nil || !strings.Contains(err.Error(), "killed") {
+		t.Fatalf("the query's client gets %v, want an error that names the kill", err)
+	}
 }
 
 func killNodes(t *testing.T, r *round) {

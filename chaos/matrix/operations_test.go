@@ -77,6 +77,7 @@ var operations = []operation{
 	{name: "kill-service", actor: "service", cluster: killOnLeader("service"), entries: entries{
 		"go sql batch jar python pipeline tables": unaided,
 	}},
+	{name: "kill-query", actor: "query", cluster: killQuery, entries: entries{"go sql batch jar python pipeline tables": unaided}},
 	{name: "kill-job", actor: "job", entries: entries{"go sql batch jar python pipeline tables": killOwn("job")}},
 	{name: "kill-slot", actor: "slot", entries: entries{"go sql batch jar python pipeline tables": killOwn("slot")}},
 	{name: "kill-subtask", actor: "subtask", entries: entries{"go sql batch jar python pipeline tables": killOwn("subtask")}},
