@@ -91,7 +91,7 @@ test-matrix: build databases $(SAMPLE_JAR) $(RELEASED_NODE) ## every kind of job
 	WEIR_TEST_RELEASED_NODE=$(abspath $(RELEASED_NODE)) $(MATRIX) -matrix.seed=$(or $(SEED),1)
 
 # CI runs this one. Each commit gets another sample, of the operations that need no earlier release.
-test-matrix-sample: build databases $(SAMPLE_JAR)
+test-matrix-sample: build databases $(SAMPLE_JAR) ## two kinds of jobs with two operations: SEED=1. Needs the same as test-all
 	$(MATRIX) -matrix.sample=2 -matrix.seed=$(or $(SEED),0x$$(git rev-parse --short=8 HEAD))
 
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux

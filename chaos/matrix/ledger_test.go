@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// ledgerEvents last for ten minutes.
-const ledgerEvents = "--param count=300000 --param keys=16"
+// ledgerEvents last for twenty minutes.
+const ledgerEvents = "--param count=600000 --param keys=16"
 
 // series identifies the entries of examples/ledger that the job writes in a fixed order.
 type series struct {
