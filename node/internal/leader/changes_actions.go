@@ -187,7 +187,10 @@ func (r *changeRun) lastCheckpoint(id flow.JobID) (string, error) {
 }
 
 func (r *changeRun) add(s *pendingStep, next *Submission) error {
-	r.live.followRecorded() // a new leader may not have looked yet
+	r.live.followRecorded()                // a new leader may not have looked yet
+	for name, value := range next.Params { // an error may quote them, and others can read why a change was rolled back
+		secret.Learn(name, value)
+	}
 	id, run := next.names()
 	j, spec, err := r.loader.newJob(next, id, run)
 	if err != nil {
