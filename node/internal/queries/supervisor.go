@@ -150,7 +150,7 @@ func (s *Supervisor) List() []*Query {
 // OfActor returns the query of the actor with this id, or nil. s may be nil.
 func (s *Supervisor) OfActor(id string) *Query {
 	number, err := strconv.ParseInt(actors.QueryName(id), 10, 64)
-	if s == nil || err != nil {
+	if s == nil || err != nil { // another kind of actor has no number
 		return nil
 	}
 	for _, q := range s.List() {

@@ -41,7 +41,7 @@ func toTime(v any) time.Time {
 		return t
 	}
 	for _, layout := range []string{timeLayout, "2006-01-02 15:04:05Z07:00", time.RFC3339} {
-		if t, err := time.Parse(layout, toText(v)); err == nil {
+		if t, err := time.Parse(layout, toText(v)); err == nil { // else the next layout may fit
 			return t
 		}
 	}
@@ -62,7 +62,7 @@ func toInterval(v any) time.Duration {
 		return d
 	}
 	text := strings.ToLower(strings.TrimSpace(toText(v)))
-	if d, err := time.ParseDuration(clockInterval.ReplaceAllString(text, "${1}h${2}m${3}s")); err == nil {
+	if d, err := time.ParseDuration(clockInterval.ReplaceAllString(text, "${1}h${2}m${3}s")); err == nil { // else it has units
 		return d
 	}
 	if m := unitInterval.FindStringSubmatch(text); m != nil && intervalUnits[m[2]] != 0 {
