@@ -63,6 +63,7 @@ type fetcher struct {
 	asked   int64 // when that was done last, by the clock of contact; 0 for never
 
 	returned []*loan // have ended, and wait for reclaim
+	nudgedAt int64   // by the clock of contact
 }
 
 // lane is what waits of one partition.
@@ -276,6 +277,7 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 		if l.err != nil {
 			return nil, fmt.Errorf("kafka: %v: %w", l.part, l.err)
 		}
+		f.nudge(l)
 		return nil, f.contact.lost(f.cluster.giveUp())
 	}
 	records := l.queue[0]
@@ -289,6 +291,19 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 		f.room.Signal()
 	}
 	return records, nil
+}
+
+// nudge restarts the client's fetch loops, if they have ended. franz-go can lose one when offsets or partitions are changed twice in
+// a row: a loop that starts late finds its session cancelled, and exits after the next session has counted on it. The caller holds mu.
+func (f *fetcher) nudge(empty *lane) {
+	if empty.idle || f.client == nil {
+		return
+	}
+	now := f.contact.clock.Nanos()
+	if time.Duration(now-f.nudgedAt) >= lookAgain {
+		f.nudgedAt = now
+		f.client.ResumeFetchPartitions(nil)
+	}
 }
 
 // skip returns the offset up to which a partition has nothing to read behind next, as far as is known, and asks anew. A client only
