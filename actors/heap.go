@@ -91,7 +91,7 @@ func (h *Heap) askSome(atOnce int) {
 		if a := h.subtasks[s]; !a.asked.Swap(true) {
 			a.busy = s.busyNanos()
 			a.send(func() {
-				a.asked.Store(false)
+				defer a.asked.Store(false) // not earlier: requests overtake frames, so slow measurements would follow each other for ever
 				s.work.measured.Store(s.runner.Source() == nil && !s.work.worked)
 				s.runner.MeasureHeap()
 			})

@@ -206,7 +206,7 @@ func postChange(r *request) (reply, error) {
 		err = r.checkSubmission(*c.Next)
 	}
 	if c.Tables != "" && errors.As(err, new(*Conflict)) { // the nodes differ, so the session must not plan again
-		err = Invalidf("%v", err)
+		err = Invalidf("upgrade all nodes first: %v", err)
 	}
 	if err != nil {
 		return reply{}, err

@@ -96,9 +96,6 @@ func (f *runFlags) submission(jobs []registry.Job, name string, parallelism bool
 	i := slices.IndexFunc(jobs, func(j registry.Job) bool { return j.Name == name })
 	if i >= 0 {
 		params, err := f.arguments(jobs[i])
-		if name == registry.Pipeline && params[registry.PipelineResync] == "" { // release 0.5 refuses that parameter
-			delete(params, registry.PipelineResync)
-		}
 		s.Params = params
 		return s, &jobs[i], err
 	}

@@ -42,8 +42,7 @@ func pipelineJob() Job {
 			{Name: PipelineDefinition, Doc: "the file's text"},
 			{Name: "name", Default: Pipeline, Doc: "the job's name"},
 			{Name: PipelineReloads, Doc: "requests to copy tables again, as JSON: --reload writes them"},
-			{Name: PipelineResync, Doc: "mirrors or all: the targets that a job without state replaces, as with --resync"},
 		},
-		Build: buildPipeline,
+		Build: buildPipeline, unlisted: []string{PipelineResync},
 	}
 }
