@@ -46,7 +46,12 @@ func (c *Changes) ParallelismOf(r *ChangeRequest) int {
 
 // parallelism returns that of a new job which was submitted with asked, or with 0 for none.
 func (p *predecessor) parallelism(asked int) int {
-	if p != nil && (asked == 0 || p.keepsParallelism || !p.rescales && asked == p.options.AskedParallelism) {
+	if p == nil {
+		return asked
+	}
+	// An earlier release has recorded only that the job was rescaled.
+	unchanged := asked == p.options.AskedParallelism || p.options.AskedSettings == nil && p.options.Override
+	if asked == 0 || p.keepsParallelism || unchanged && !p.rescales {
 		return p.Parallelism
 	}
 	return asked
