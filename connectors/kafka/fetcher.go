@@ -63,7 +63,7 @@ type fetcher struct {
 	asked   int64 // when that was done last, by the clock of contact; 0 for never
 
 	returned []*loan // have ended, and wait for reclaim
-	nudgedAt int64   // by the clock of contact
+	nudgedAt int64   // a reading of contact.clock
 }
 
 // lane is what waits of one partition.
