@@ -30,7 +30,7 @@ const (
 // The states of a table that statements lead to.
 const absent, running, suspended = "", "RUNNING", "SUSPENDED"
 
-// tableModel is what the statements on one table allow. Names are never reused.
+// tableModel holds the possible states of one table. Names are never reused.
 type tableModel struct {
 	name    string
 	modulus int      // of its groups

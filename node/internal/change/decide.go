@@ -25,7 +25,7 @@ const (
 	probation = 10 * time.Second
 )
 
-// Job is what the leader sees of one version.
+// Job is the observed status of one version.
 type Job struct {
 	// Recorded is false for a version that has not been started, or that the cluster has forgotten.
 	Recorded bool
@@ -64,7 +64,7 @@ func (f Failure) outlasts(op Op, attempts int, patience time.Duration) bool {
 	return f.Op == op && (f.Refusals >= attempts || f.For >= patience)
 }
 
-// Observation is what the leader knows beside the record. A new leader begins with no Elapsed time and no Failure.
+// Observation is the input of Decide that is not replicated. A new leader begins with no Elapsed time and no Failure.
 type Observation struct {
 	Jobs map[flow.JobID]Job
 	Now  flow.Time
@@ -117,7 +117,7 @@ func Decide(c metadata.Change, o Observation) Action {
 	}
 }
 
-// isOutdated ignores a job that had ended before the change began, because that is what a restored cluster resumes.
+// isOutdated ignores a job that had ended before the change began, because a restored cluster resumes such jobs.
 func isOutdated(c metadata.Change, o Observation) bool {
 	return slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool {
 		return o.Jobs[id].Outdated && !slices.Contains(c.Old, metadata.Replaced{Job: id})

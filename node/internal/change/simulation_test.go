@@ -72,7 +72,7 @@ func (w *world) job(id flow.JobID) *modelJob {
 
 func (w *world) newest() *modelJob { return w.jobs[len(w.jobs)-1] }
 
-// entry is what the catalog should say while a job runs.
+// entry is the expected text in the catalog while a job runs.
 func (w *world) entry(j *modelJob) string {
 	if w.kind == metadata.ChangeTables {
 		return j.version + " in " + string(j.id)

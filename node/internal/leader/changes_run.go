@@ -30,7 +30,7 @@ const (
 	observeEvery, actAgain = 50 * time.Millisecond, 500 * time.Millisecond
 )
 
-// changeRun is what the leader of one term remembers of a change. It outlives a restart of the service.
+// changeRun is the in-memory state of a change during one term. It outlives a restart of the service.
 type changeRun struct {
 	*Changes
 	id   string

@@ -29,7 +29,7 @@ const firstPID = 1 << 30
 
 func (c *conn) pid() int { return int(binary.BigEndian.Uint32([]byte(c.key))) }
 
-// activity is what a connection shows to the others.
+// activity is the status of a connection in pg_stat_activity.
 type activity struct {
 	mu sync.Mutex // guards row
 	// row has the text of the statement with its secrets. Masking them here would slow look-ups.

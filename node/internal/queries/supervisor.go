@@ -23,7 +23,7 @@ var (
 	ErrDisk     = errors.New("out of temporary disk space")
 )
 
-// Config is what a Supervisor needs.
+// Config configures a Supervisor.
 type Config struct {
 	// Memory and Disk are the bytes that all queries may hold together.
 	Memory, Disk int64

@@ -42,7 +42,7 @@ type operation struct {
 	interrupted <-chan struct{} // closed when the node ends the query; nil outside a node
 	room        chan struct{}
 	next        int64 // the token of the next page
-	last        *page // the one before, which may be asked for again
+	last        *page // the previous page, which a client may request again
 	err         error
 	ended       bool
 }
