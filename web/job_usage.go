@@ -12,11 +12,11 @@ type JobUsage struct {
 	// Memory is an estimate of what its operators hold.
 	Memory int64 `json:"memory-bytes"`
 	// Nodes are those that run its subtasks, ordered by name.
-	Nodes []NodeUsage `json:"nodes"`
+	Nodes []JobNodeUsage `json:"nodes"`
 }
 
-// NodeUsage is the part of a JobUsage on one node.
-type NodeUsage struct {
+// JobNodeUsage is the part of a JobUsage on one node.
+type JobNodeUsage struct {
 	TaskManager string  `json:"taskmanager"`
 	Cores       float64 `json:"cores"`
 	Waiting     float64 `json:"waiting"`
