@@ -19,10 +19,10 @@ test-released-pipelines: databases bin/opensearch bin/chdb bin/mongodb ## the ch
 test-pipeline-operator: databases kubernetes-binaries ## the Kubernetes operator starts, suspends and resumes a pipeline file. Needs Linux and micromamba
 	cd kubernetes && WEIR_TEST_KUBERNETES=$(CURDIR)/bin WEIR_TEST_DATABASES=1 go test -count=1 -v ./e2e -run '^TestPipeline$$'
 
-test-pipeline-ui: databases ## a pipeline file is submitted and operated in chromium. Needs Node.js
+test-pipeline-ui: databases ## a pipeline file and materialized tables in chromium. Needs Node.js
 	@which chromium >/dev/null || $(call install,chromium)
 	$(BUILD) -o bin/e2e-node ./cmd/e2e-node
-	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec pipeline.test.js
+	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec pipeline.test.js tables.test.js
 
 bin/mysql:
 	$(CONDA) mysql-server=8.4

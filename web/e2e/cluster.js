@@ -109,6 +109,17 @@ export class Cluster {
     return page
   }
 
+  /** Takes pictures on a phone and in both themes. A page that is wider than its window is an error. */
+  async shoot(page, name) {
+    for (const [look, width, colorScheme] of [['phone', 390, 'light'], ['dark', 1360, 'dark'], ['light', 1360, 'light']]) {
+      await page.setViewportSize({ width, height: 700 })
+      await page.emulateMedia({ colorScheme })
+      await page.evaluate(() => new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r))))
+      await page.screenshot({ path: `${this.dir}/${name}-${look}.png`, fullPage: true })
+      if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) this.errors.push(`${name}-${look} is too wide`)
+    }
+  }
+
   async close() {
     await this.browser?.close()
     this.children.forEach((c) => c.kill('SIGKILL'))

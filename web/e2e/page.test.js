@@ -7,25 +7,14 @@ import { Cluster, until } from './cluster.js'
 const cluster = new Cluster('page', 'a-token-for-this-test')
 const jobs = {}
 const addresses = []
-const tooWide = []
 let page
 
 const open = (at) => page.goto(`${cluster.url}/#/${at}`)
 const see = (text, within = 'body') => page.locator(within).filter({ hasText: text }).first().waitFor()
 const press = (name) => page.getByRole('button', { name, exact: true }).first().click()
+const shoot = (name) => cluster.shoot(page, name)
 const cancel = (id) => cluster.api(`/weir/v1/jobs/${id}/cancel`, {})
 const processorTime = async (devtools) => Math.round((await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value * 1000)
-
-/** Takes pictures on a phone and in both themes. */
-async function shoot(name) {
-  for (const [look, width, colorScheme] of [['phone', 390, 'light'], ['dark', 1360, 'dark'], ['light', 1360, 'light']]) {
-    await page.setViewportSize({ width, height: 700 })
-    await page.emulateMedia({ colorScheme })
-    await page.evaluate(() => new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r))))
-    await page.screenshot({ path: `${cluster.dir}/${name}-${look}.png`, fullPage: true })
-    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) tooWide.push(`${name}-${look}`)
-  }
-}
 
 before(async () => {
   await cluster.start(8)
@@ -39,7 +28,7 @@ before(async () => {
   await page.getByLabel('This cluster requires a token.').fill(cluster.token)
   await page.keyboard.press('Enter')
 })
-afterEach(() => assert.deepEqual([...cluster.errors.splice(0), ...tooWide.splice(0)], []))
+afterEach(() => assert.deepEqual(cluster.errors.splice(0), []))
 after(() => cluster.close())
 
 test('the first view is small', async (t) => {
@@ -207,7 +196,7 @@ test('the script, the lineage and the edges of SQL jobs', async () => {
     CREATE TABLE totals (city STRING, n BIGINT) WITH ('connector' = 'blackhole');
     INSERT INTO totals SELECT s.city, COUNT(*) FROM big_sales b JOIN sales s ON b.n = s.n GROUP BY s.city` })
   await open(`jobs/${second}`)
-  await see(/join on n = n.*aggregate by city.*write totals/, '.graph')
+  await see(/join of big_sales and sales.*aggregate by city.*write totals/, '.graph')
   await page.getByLabel('Sample edge 2').press('Enter')
   await see('"city":"<b>Oslo"', '.sample')
   await shoot('sample')
@@ -230,9 +219,9 @@ test('the rows and the freshness of a materialized table', async () => {
   const name = '`by ``city```'
   await sql(`CREATE TABLE visits (n INT, city AS '<b>Oslo') WITH ('connector' = 'datagen', 'rows-per-second' = '20');
     CREATE MATERIALIZED TABLE ${name} FRESHNESS = INTERVAL '1' SECOND AS SELECT city, COUNT(*) AS visits FROM visits GROUP BY city`)
-  await open('lineage')
+  await open('tables')
   await page.locator('table').getByRole('link', { name: 'by `city`' }).click()
-  await see(/Freshness1 sRows as of.*\d.*Jobrunning.*<b>Oslo\d/is, '.materialized')
+  await see(/Freshness1\.0\ssRows as of.*\d.*Jobrunning.*<b>Oslo\d/is, '.materialized')
   await see(/<b>Oslo\d{3}/, '.materialized')
   await sql(`CREATE MATERIALIZED TABLE visits_of_all_cities_since_the_start AS SELECT SUM(visits) AS n FROM ${name}`)
   await see(/visits_of_all_cities_since_the_start/, '.graph') // it is downstream of the selected table, and has its whole name
@@ -249,7 +238,7 @@ test('a bounded job whose filter drops everything, and one that fails on a recor
     CREATE TABLE dice (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '100', 'number-of-rows' = '30000', 'fields.n.min' = '1', 'fields.n.max' = '6');
     INSERT INTO sink SELECT n FROM dice WHERE n > 6` })
   await open(`jobs/${id}/why`)
-  await see(/Calc has received records but emitted none/, '.answer')
+  await see(/filter on n has received records but emitted none/, '.answer')
   await see(/\d% read, about .* left/, '.jobhead .progress')
   await shoot('dead-end')
   await open('')

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { type Actor, type Finding, post, useLive } from './api'
+import { type Actor, type Finding, type Glance, post, titleOf, useLive } from './api'
 import { nodeName, plural, span } from './format'
 import { Answer, Cells, Choice, Empty, Icon, Load } from './parts'
 import { Queries } from './queries'
@@ -9,7 +9,7 @@ interface Answered { actors: Actor[]; errors?: Record<string, string> }
 
 const filters: [string, string][] = [['', 'All'], ['busy', 'Busy or backpressured'], ['restarted', 'Restarted']]
 
-export function Actors({ job }: { job?: string }) {
+export function Actors({ job, jobs }: { job?: string; jobs?: Glance[] }) {
   const { data, error } = useLive<Answered>('weir/v1/actors')
   const [folded, fold] = useState(new Set<string>())
   const picked = route.value.query.get('actor')
@@ -23,6 +23,11 @@ export function Actors({ job }: { job?: string }) {
   const hidden = (a: Actor): boolean => { const p = a.parent ? parents.get(a.parent) : undefined; return !!p && (folded.has(p.pid) || hidden(p)) }
   const shown = all.filter((a) => (filter === 'busy' ? Math.max(a.busy, a.backpressured) > 0.5 : filter === 'restarted' ? a.restarts > 0 : !hidden(a)))
   const now = Date.now()
+  const about = (a: Actor) => {
+    if (job) return depth(a) === 0 && `${a.kind} on ${nodeName(a.member)}`
+    const of = a.kind !== 'subtask' && jobs?.find((j) => j.id === a.job)
+    return of && `${a.kind} of ${titleOf(of)}`
+  }
   return <>
     <Answer of={answer(all)} />
     {data.errors && <p class="q">No answer from {Object.keys(data.errors).join(', ')}.</p>}
@@ -33,11 +38,12 @@ export function Actors({ job }: { job?: string }) {
         <tbody>{shown.map((a) => {
           const children = withChildren.has(a.pid)
           return <><tr key={a.pid} class={a.pid === picked ? 'pick' : ''} onClick={() => pick(a.pid === picked ? '' : a.pid)}>
-            <td><span style={{ display: 'inline-block', width: (filter ? 0 : depth(a)) * 18 + 'px' }} />
+            <td><div class="branch" style={{ '--depth': filter ? 0 : depth(a) }}>
               {children && !filter ? <button type="button" class="tw" aria-label={folded.has(a.pid) ? 'Unfold' : 'Fold'} aria-expanded={!folded.has(a.pid)} onClick={(e) => {
                 e.stopPropagation(); const f = new Set(folded); if (!f.delete(a.pid)) f.add(a.pid); fold(f)
               }}><Icon path={folded.has(a.pid) ? 'M3 1l4 4-4 4' : 'M1 3l4 4 4-4'} size={9} /></button> : <span class="tw" />}
-              <button type="button" class="plain" aria-expanded={a.pid === picked}>{a.parent ? a.name : <b>{a.name}</b>}</button>{job && depth(a) === 0 && <span class="q wide"> {a.kind} on {nodeName(a.member)}</span>}</td>
+              <button type="button" class="plain" aria-expanded={a.pid === picked}>{a.parent ? a.name : <b>{a.name}</b>}
+                <span class="q"> {about(a)}</span></button></div></td>
             <td>{a.state.charAt(0) + a.state.slice(1).toLowerCase()}</td><td class={'n' + (a.mailbox ? '' : ' o0')}>{a.mailbox}</td>
             <td class="n">{a['held-lanes'] > 0 && `${a['held-lanes']}/${a.lanes}`}</td><td class="n">{a.outputs > 0 && a.credit}</td>
             <td style={{ width: '130px' }}>{a.kind === 'subtask' && <Load busy={a.busy} blocked={a.backpressured} />}</td>

@@ -16,19 +16,20 @@ export interface Subtask {
   'inbox-frames': number; 'inbox-limit': number; splits?: Split[]; 'hot-keys'?: { key: string; share: number }[]
 }
 
-export interface Operator { name: string; last?: boolean; received?: number; emitted?: number; share?: number; sink?: { destination?: string } }
+export interface Operator { name: string; title?: string; last?: boolean; received?: number; emitted?: number; share?: number; sink?: { destination?: string } }
 export interface Progress { done: number; left: number }
 export interface Latency { millis: number; at: number; committed?: number }
 
 export interface Vertex {
   id: string; name: string; parallelism: number; 'max-parallelism': number; 'slot-sharing-group': string; subtasks: Subtask[]; operators?: Operator[]
-  titles?: string[]
+  title?: string; titles?: string[]
 }
 export interface Edge { from: string; to: string; ship: string; input?: number }
-interface Tables { 'tables-read'?: string[]; 'tables-written'?: string[] }
-export interface Failure { time: number; cause: string; stack?: string; region: number; attempt: number; task?: string; taskmanager?: string; host?: string }
+export interface Usage { cores: number; waiting: number; 'memory-bytes': number }
+interface About { owner?: string; usage?: Usage; 'tables-read'?: string[]; 'tables-written'?: string[] }
+export interface Failure { time: number; cause: string; stack?: string; region: number; attempt: number; task?: string; 'task-title'?: string; taskmanager?: string; host?: string }
 
-export interface Job extends Tables {
+export interface Job extends About {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; changed: number; parallelism: number
   'max-parallelism': number; attempt: number; restarts: number; fingerprint?: string
   config: { 'restart-strategy': string; params?: Record<string, string>; 'from-savepoint'?: string; program?: string; executable?: string; settings?: Record<string, string> }
@@ -38,24 +39,46 @@ export interface Job extends Tables {
 export type Kind = 'limit' | 'held' | 'time' | 'fail' | 'none'
 
 /** Something that people should know, in words: "SUBJECT text". */
-export interface Finding { kind: Kind; job?: string; vertex?: string; subject: string; text: string; more?: string; since?: number; page?: string }
+export interface Finding {
+  kind: Kind; job?: string; table?: string; vertex?: string; subject: string; text: string; more?: string; since?: number; page?: string
+  help?: string
+}
+
+/** The types of web/health.go. */
+export interface Health { status: string; lag: number; causes?: Finding[] }
+export interface TableHealth extends Health {
+  name: string; job?: string; state: string; freshness: number; refreshed?: number; size?: number; answer: Finding
+}
+
+/** Job.Titled of web/titles.go: the job with the names that people read. */
+export function titled(j: Job): Job {
+  const named = <T extends { name: string; title?: string }>(x: T) => ({ ...x, name: x.title ?? x.name })
+  return {
+    ...j, vertices: j.vertices?.map((v) => ({ ...named(v), operators: v.operators?.map(named) })),
+    failures: j.failures?.map((f) => ({ ...f, task: f['task-title'] ?? f.task })),
+  }
+}
 
 export interface Holder { vertex: string; name: string; subtask: number; taskmanager?: string; split?: string; since?: number; why: string; release: string[] }
 export interface Wait { vertex: string; step: string; kind: string; next?: number; waiting?: number; 'event-time': number; behind: number; holder?: Holder }
 
-export interface Diagnosis { now: number; job: Job; holds?: Finding; answer: Finding; waits: Wait[]; 'dead-ends'?: Finding[]; outputs?: Finding[]; faults?: Finding[] }
+export interface Diagnosis { now: number; job: Job; health?: Health; holds?: Finding; answer: Finding; waits: Wait[]; 'dead-ends'?: Finding[]; outputs?: Finding[]; faults?: Finding[] }
 
-export interface Glance extends Tables {
+export interface Glance extends About {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; parallelism: number; reads: number; behind: number
   holds?: Finding; 'checkpoint-at'?: number; 'checkpoint-took'?: number; restarts: number; pending?: number
-  'commit-lag'?: number
+  title?: string; program?: string; 'replaced-by'?: string; health?: Health
   progress?: Progress; latency?: Latency
 }
 export interface Node {
   name: string; roles: string; leader: boolean; http: string; slots: number; free: number; started: number
   usage?: { cores: number; load: number; memory: number; 'memory-limit': number; heap: number; goroutines: number }
 }
-export interface Watch { now: number; version: string; answer: Finding; wrong: Finding[]; jobs: Glance[]; nodes: Node[] }
+export interface Watch { now: number; version: string; answer: Finding; wrong: Finding[]; jobs: Glance[]; nodes: Node[]; tables?: TableHealth[] }
+
+export const titleOf = (j: { name: string; title?: string }) => j.title ?? j.name
+/** Whether lists leave a job out: it is a replaced version, and has not failed. */
+export const isReplaced = (j: Glance) => !!j['replaced-by'] && j.state !== 'FAILED'
 
 export interface Series { id: string; name?: string; in: number[]; out: number[]; busy: number[]; blocked: number[]; behind: number[] }
 export interface History { to: number; step: number; series: Series[]; full?: boolean }

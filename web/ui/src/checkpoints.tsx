@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { Checkpoint, Checkpoints as All, Diagnosis, Finding, Job } from './api'
 import { call, newKey, post, useLive } from './api'
-import { count, label, percent, size, span, when } from './format'
+import { count, percent, size, span, when } from './format'
 import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Choice, Empty, Mark } from './parts'
 import { choose, jobPage, route } from './route'
@@ -103,7 +103,7 @@ function One({ k, d }: { k: Checkpoint; d: Diagnosis }) {
       <thead><tr><th>Vertex</th><th>Slowest subtask</th><th style={{ width: '32%' }}>0 s to {span(total)}</th><th class="n">Barrier delay</th><th class="n">Alignment</th><th class="n">Upload</th><th class="n">State</th></tr></thead>
       <tbody>{k.vertices!.map((v) => {
         const p = [...(v.parts ?? [])].sort((a, b) => b.acked - a.acked)[0]
-        return <tr key={v.id}><td class="all"><b>{label(d.job.vertices?.find((x) => x.id === v.id)?.name ?? v.id)}</b></td>
+        return <tr key={v.id}><td class="all"><b>{d.job.vertices?.find((x) => x.id === v.id)?.name ?? v.id}</b></td>
           <td data-l="Slowest subtask">{p && `${p.index + 1} of ${v.subtasks}`}</td>
           <td class="all">{p && <div class="gantt"><i class="k" style={{ left: 0, width: percent(p.barrier / total) }} /><i style={{ left: percent(p.barrier / total), width: percent((p.acked - p.barrier) / total) }} /></div>}</td>
           <td class="n" data-l="Barrier delay">{p && span(p.barrier)}</td><td class="n" data-l="Alignment">{p && span(Math.max(...v.parts!.map((x) => x.aligned)))}</td><td class="n" data-l="Upload">{p && span(p.wrote)}</td><td class="n" data-l="State">{size(v.size)}</td></tr>

@@ -1,6 +1,6 @@
 import type { Diagnosis, Event, Failure, Finding, LogLine } from './api'
 import { useLive } from './api'
-import { label, nodeName, plural, span, unqualified, when } from './format'
+import { nodeName, plural, span, unqualified, when } from './format'
 import { Lines } from './logs'
 import { Answer, Empty, Mark } from './parts'
 import { choose, jobPage, route } from './route'
@@ -18,7 +18,7 @@ export function Failures({ d }: { d: Diagnosis }) {
     <div class="cols list">
       <nav class="pickl" aria-label="Failures">{all.map((f) => <a href={jobPage(d.job.id, 'failures', { at: String(f.time) })} aria-current={f === picked ? 'true' : undefined}
         onClick={(e) => { e.preventDefault(); choose('at', String(f.time)) }}>
-        <b class="clamp"><Mark kind="fail" /> {brief(f.cause)}</b><span class="q">{when(f.time, d.now)}{f.task && ', ' + task(f.task)}</span><span class="q">{down(f, events)}</span></a>)}</nav>
+        <b class="clamp"><Mark kind="fail" /> {brief(f.cause)}</b><span class="q">{when(f.time, d.now)}{f.task && ', ' + f.task}</span><span class="q">{down(f, events)}</span></a>)}</nav>
       <One f={picked} d={d} events={events} />
     </div>
   </>
@@ -29,9 +29,6 @@ function brief(cause: string): string {
   const peer = /data connection (?:from|to) (\S+) at /.exec(cause)
   return peer ? `the connection to ${nodeName(peer[1])} was lost` : unqualified(cause).replace(/\.$/, '')
 }
-
-/** A subtask's title, such as "a → b (1/2)", with short names. */
-const task = (title: string) => title.replace(/^(.*)( \(\d+\/\d+\))$/s, (_, name, index) => label(name) + index)
 
 function recovered(f: Failure, events: Event[]): Event | undefined {
   return events.find((e) => e.time >= f.time && e.kind === 'region-running')

@@ -101,7 +101,7 @@ export function nodeName(member: string): string {
 /** A name or a plan of SQL without the default catalog and database. */
 export const unqualified = (text: string) => text.replaceAll('default_catalog.default_database.', '')
 
-/** The steps of a chain. Of SQL, tables go by their names and other steps by their kinds. */
-export function label(name: string): string {
-  return unqualified(name).split(' → ').map((step) => step.replace(/^(?:TableSourceScan|Sink)\(([^)]*)\)?/, '$1').replace(/^([A-Z]\w+)\(.*/, '$1')).join(' → ')
+/** Breaks a text into lines of at most n characters, between words where it can. */
+export function wrap(text: string, n: number): string[] {
+  return text.match(new RegExp(`\\S(?:.{0,${n - 1}}(?=\\s|$)|.{${n - 1}})`, 'gsu')) ?? []
 }

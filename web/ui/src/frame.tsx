@@ -1,10 +1,10 @@
 import { computed, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Watch, hasToken, heard, loginAt, paused, retry, setToken, silent, tokenNeeded } from './api'
-import { when } from './format'
+import { type Watch, hasToken, heard, isReplaced, loginAt, paused, retry, setToken, silent, titleOf, tokenNeeded } from './api'
+import { unqualified, when } from './format'
 import { Icon, Mark } from './parts'
-import { jobPage, route, to } from './route'
+import { jobPage, route, tablePage, to } from './route'
 
 const root = document.documentElement
 
@@ -22,7 +22,8 @@ function turn() {
 }
 
 const pages: [string, string][] = [
-  ['', 'Overview'], ['sql', 'SQL'], ['lineage', 'Lineage'], ['actors', 'Actors'], ['logs', 'Logs'], ['start', 'Start a job'],
+  ['', 'Overview'], ['tables', 'Tables'], ['sql', 'SQL'], ['lineage', 'Lineage'], ['actors', 'Actors'], ['logs', 'Logs'],
+  ['start', 'Start a job'],
 ]
 const page = computed(() => route.value.parts[0] ?? '')
 
@@ -44,7 +45,7 @@ export function Frame({ watch, children }: { watch?: Watch; children: ComponentC
         {pages.map(([p, name]) => <a href={to(...(p ? [p] : []))} aria-current={page.value === p ? 'page' : undefined}>{name}</a>)}
       </nav>
       <div class="right">
-        <button type="button" class="btn find" onClick={() => find(true)}>Find a job or a page <kbd>/</kbd></button>
+        <button type="button" class="btn find" onClick={() => find(true)}>Find a job, table or page <kbd>/</kbd></button>
         <Live />
         <button type="button" class="btn icon" aria-pressed={paused.value} aria-label={paused.value ? 'Resume updates' : 'Pause updates'} title={paused.value ? 'Resume updates' : 'Pause updates'} onClick={() => { paused.value = !paused.value }}>
           {paused.value ? <Icon path="M2.5 1l6 4-6 4z" /> : <Icon path="M3 1v8M7 1v8" />}
@@ -85,9 +86,10 @@ function Find({ watch, close }: { watch?: Watch; close: () => void }) {
   const box = useRef<HTMLDialogElement>(null)
   useEffect(() => box.current?.showModal(), [])
   const places: [string, string, string][] = pages.map(([p, name]) => [name, '', to(...(p ? [p] : []))])
-  for (const j of watch?.jobs ?? []) {
-    places.push([j.name, j.id, jobPage(j.id)])
-    for (const [p, name] of jobPages.slice(1)) places.push([`${j.name}: ${name}`, j.id, jobPage(j.id, p)])
+  for (const t of watch?.tables ?? []) places.push([unqualified(t.name), 'materialized table', tablePage(t.name)])
+  for (const j of watch?.jobs.filter((j) => !isReplaced(j)) ?? []) {
+    places.push([titleOf(j), j.id, jobPage(j.id)])
+    for (const [p, name] of jobPages.slice(1)) places.push([`${titleOf(j)}: ${name}`, j.id, jobPage(j.id, p)])
   }
   for (const n of watch?.nodes ?? []) places.push([n.name, 'history and profile', '#/?node=' + encodeURIComponent(n.name)])
   const words = text.toLowerCase().split(/\s+/)
@@ -102,7 +104,7 @@ function Find({ watch, close }: { watch?: Watch; close: () => void }) {
   }
   return <dialog ref={box} class="panel findbox" onKeyDown={step} onClose={close} onClick={(e) => e.target === box.current && close()}>
     <form onSubmit={(e) => { e.preventDefault(); if (found[0]) go(found[0][2]) }}>
-      <input aria-label="Find" placeholder="A job or a page" value={text} onInput={(e) => type(e.currentTarget.value)} />
+      <input aria-label="Find" placeholder="A job, a table or a page" value={text} onInput={(e) => type(e.currentTarget.value)} />
     </form>
     <nav class="pickl">{found.map(([name, id, at]) => <a href={at} onClick={close}><b>{name}</b>{id && <span class="q">{id}</span>}</a>)}</nav>
     {found.length === 0 && <p class="q">Nothing matches.</p>}

@@ -1,28 +1,42 @@
 import dagre from '@dagrejs/dagre'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Edge, Vertex } from './api'
-import { label, percent, rate } from './format'
+import { percent, rate, wrap } from './format'
 import type { Work } from './job'
 import { choose, jobPage, route } from './route'
 import { inputOf } from './sample'
 
-export const width = 184
-export const height = 78
+const width = 208
+/** The characters in a line of a vertex's name, and the most lines. */
+const [lineLength, maxLines] = [27, 5]
+const lineHeight = 17
+/** A graph of up to manyVertices is never shrunk below this scale unless the user asks, so that its text can be read. */
+const [readable, manyVertices] = [0.92, 100]
+
+/** The name of a vertex, with each operator on a line of its own. */
+function linesOf(v: Vertex): string[] {
+  const lines = v.name.split(/ (?=→ )/).flatMap((operator) => wrap(operator, lineLength))
+  return lines.length > maxLines ? [...lines.slice(0, maxLines - 2), '…', lines.at(-1)!] : lines
+}
+
+const heightOf = (v: Vertex) => 50 + lineHeight * linesOf(v).length
 
 interface Box { x: number; y: number }
 interface Layout { w: number; h: number; boxes: Map<string, Box>; lines: { d: string; x: number; y: number }[] }
 
 /** The places do not change while the job runs: only a new graph, or a turned phone, is laid out anew. */
-export function layout(vertices: { id: string; width?: number }[], edges: Pick<Edge, 'from' | 'to'>[], down: boolean): Layout {
+export function layout(vertices: { id: string; width: number; height: number }[], edges: Pick<Edge, 'from' | 'to'>[], down: boolean): Layout {
   const g = new dagre.graphlib.Graph({ multigraph: true })
-  g.setGraph({ rankdir: down ? 'TB' : 'LR', nodesep: 40, ranksep: down ? 46 : 86, marginx: 8, marginy: 8 })
+  g.setGraph({ rankdir: down ? 'TB' : 'LR', nodesep: 20, ranksep: down ? 44 : 76, marginx: 8, marginy: 8 })
   g.setDefaultEdgeLabel(() => ({}))
-  for (const v of vertices) g.setNode(v.id, { width: v.width ?? width, height })
+  for (const v of vertices) g.setNode(v.id, { width: v.width, height: v.height })
   edges.forEach((e, i) => g.setEdge(e.from, e.to, {}, String(i)))
   dagre.layout(g)
-  const boxes = new Map(vertices.map((v) => { const n = g.node(v.id); return [v.id, { x: n.x - n.width / 2, y: n.y - height / 2 }] }))
+  const boxes = new Map(vertices.map((v) => { const n = g.node(v.id); return [v.id, { x: n.x - n.width / 2, y: n.y - n.height / 2 }] }))
   const lines = edges.map((e, i) => {
     const p = (g.edge(e.from, e.to, String(i)) as { points: Box[] }).points
+    p[0] = port(g.node(e.from), p[1], down)
+    p[p.length - 1] = port(g.node(e.to), p.at(-2)!, down)
     let d = `M${r(p[0].x)} ${r(p[0].y)}`
     for (let k = 1; k < p.length; k++) {
       const [a, b] = [p[k - 1], p[k]]
@@ -33,7 +47,13 @@ export function layout(vertices: { id: string; width?: number }[], edges: Pick<E
     return { d, ...(p.length % 2 ? p[m] : { x: (p[m - 1].x + p[m].x) / 2, y: (p[m - 1].y + p[m].y) / 2 }) }
   })
   const size = g.graph()
-  return { w: size.width ?? width, h: size.height ?? height, boxes, lines }
+  return { w: size.width ?? width, h: size.height ?? 0, boxes, lines }
+}
+
+/** The middle of the side of a node that faces a point of another rank. */
+function port(n: dagre.Node, towards: Box, down: boolean): Box {
+  if (down) return { x: n.x, y: n.y + Math.sign(towards.y - n.y) * n.height / 2 }
+  return { x: n.x + Math.sign(towards.x - n.x) * n.width / 2, y: n.y }
 }
 
 const r = (n: number) => Math.round(n * 10) / 10
@@ -67,22 +87,27 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
     o.observe(box.current!)
     return () => o.disconnect()
   }, [])
-  const down = innerWidth <= 720
-  const shape = vertices.map((v) => v.id).join() + '|' + edges.map((e) => e.from + '>' + e.to).join() + down
-  const l = useMemo(() => layout(vertices, edges, down), [shape])
+  const shape = vertices.map((v) => v.id + v.name).join() + '|' + edges.map((e) => e.from + '>' + e.to).join()
+  const laidOut = (down: boolean) => layout(vertices.map((v) => ({ id: v.id, width, height: heightOf(v) })), edges, down)
+  // A graph that is too wide runs downwards if it is narrower so. The window decides, so that opening a panel does not turn it.
+  const across = useMemo(() => laidOut(false), [shape])
+  const tooWide = across.w * readable > Math.min(innerWidth, 1720) - 48
+  const downwards = useMemo(() => (tooWide ? laidOut(true) : across), [shape, tooWide])
+  const l = downwards.w < across.w ? downwards : across
   const fit = Math.min(1, room / l.w, 0.7 * innerHeight / l.h)
-  const scale = Math.min(1.5, Math.max(0.08, zoom || Math.min(1.25, Math.max(room / l.w, vertices.length > 40 ? 0.08 : 0.55))))
+  const natural = Math.min(l === across ? 1.25 : 1, Math.max(room / l.w, vertices.length > manyVertices ? 0.08 : readable))
+  const scale = Math.min(1.5, Math.max(0.08, zoom || natural))
   const far = scale < 0.5
   const rates = edgeRates(edges, work)
   useEffect(() => {
     const [at, view] = [picked && l.boxes.get(picked), box.current!]
-    if (at) view.scrollTo((at.x + width / 2) * scale - view.clientWidth / 2, (at.y + height / 2) * scale - view.clientHeight / 2)
+    if (at) view.scrollTo((at.x + width / 2) * scale - view.clientWidth / 2, at.y * scale - view.clientHeight / 2)
   }, [picked, scale])
   return <>
-    {(room / l.w < 0.95 || zoom > 0) && <div class="acts zoom"><button type="button" class="btn" aria-label="Zoom out" onClick={() => setZoom(scale / 1.4)}>−</button>
+    {(fit < 0.95 || zoom > 0) && <div class="acts zoom"><button type="button" class="btn" aria-label="Zoom out" onClick={() => setZoom(scale / 1.4)}>−</button>
       <button type="button" class="btn" aria-label="Zoom in" onClick={() => setZoom(scale * 1.4)}>+</button><button type="button" class="btn" onClick={() => setZoom(fit)}>Fit</button></div>}
     <svg class="defs" aria-hidden="true"><defs><pattern id="hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="5" height="5" style={{ fill: 'var(--held-b)' }} /><rect width="1.5" height="5" style={{ fill: 'var(--held-f)' }} /></pattern></defs></svg>
-    <div class="scroll graphbox" ref={box}>
+    <div class={vertices.length > manyVertices ? 'scroll graphbox' : 'scroll'} ref={box}>
       <svg class={'graph' + (far ? ' far' : '')} style={{ width: l.w * scale, height: l.h * scale }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
         {edges.map((e, i) => {
           const n = rates.get(e)
@@ -112,18 +137,19 @@ const track = width - 24 - 40
 function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Work; picked: boolean; far: boolean; onPick: (id: string) => void }) {
   const kind = w.kind === 'none' ? '' : ' v-' + w.kind
   const { x, y } = at
-  const title = v.titles?.join(' → ')
+  const height = heightOf(v)
+  const bottom = y + height
   return <a href={jobPage(route.peek().parts[1], '', { vertex: v.id })} class={(picked ? 'pick' : '') + kind} aria-label={`${v.name}, ${w.says}`} onClick={(e) => { e.preventDefault(); onPick(v.id) }}>
-    <title>{title ?? v.name}</title>
+    <title>{v.name}</title>
     <rect class="box" x={x} y={y} width={width} height={height} rx="4" />
     {w.kind === 'limit' && <rect class="gate" x={x - 5} y={y - 6} width="6" height={height + 12} rx="1" />}
-    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(title ?? label(v.name), far ? 10 : title ? 22 : 18)}</text>
-    {!far && <>
-      <text class="st" x={x + 12} y={y + 42}>{w.says}</text><text x={x + width - 10} y={y + 42} text-anchor="end">× {v.parallelism}</text>
-      <rect class="trk" x={x + 12} y={y + 54} width={track} height="9" rx="2" />
-      <rect class="bz" x={x + 12} y={y + 54} width={track * Math.min(1, w.busy)} height="9" rx="2" />
-      {w.blocked > 0.005 && <rect class="bk" x={x + 12 + track * w.busy} y={y + 54} width={track * Math.min(1 - w.busy, w.blocked)} height="9" />}
-      <text x={x + width - 10} y={y + 63} text-anchor="end">{percent(Math.max(w.busy, w.blocked))}</text>
+    {far ? <text class="nm" x={x + 12} y={y + height / 2 + 9}>{cut(v.name, 12)}</text> : <>
+      <text class="nm" y={y + 3}>{linesOf(v).map((line) => <tspan x={x + 12} dy={lineHeight}>{line} </tspan>)}</text>
+      <text class="st" x={x + 12} y={bottom - 28}>{w.says}</text><text x={x + width - 10} y={bottom - 28} text-anchor="end">× {v.parallelism}</text>
+      <rect class="trk" x={x + 12} y={bottom - 19} width={track} height="9" rx="2" />
+      <rect class="bz" x={x + 12} y={bottom - 19} width={track * Math.min(1, w.busy)} height="9" rx="2" />
+      {w.blocked > 0.005 && <rect class="bk" x={x + 12 + track * w.busy} y={bottom - 19} width={track * Math.min(1 - w.busy, w.blocked)} height="9" />}
+      <text x={x + width - 10} y={bottom - 10} text-anchor="end">{percent(Math.max(w.busy, w.blocked))}</text>
     </>}
   </a>
 }

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import { type Edge, type History, type Job, type Kind, type Vertex, useLive } from './api'
-import { label, percent, rate, size, span, when } from './format'
+import { percent, rate, size, span, when } from './format'
 import { isDark } from './frame'
 import { Choice } from './parts'
 import { choose, route } from './route'
@@ -40,6 +40,13 @@ export function useHistory(job?: Job, now = 0): History | undefined {
 /** A time on an axis, with seconds if the axis is short. */
 const tick = (ms: number, length: number) => when(ms, Date.now()).slice(-8, length < 600_000 ? undefined : -3)
 
+/** The labels of a time axis, without those that an edge of the chart would cut off. */
+function timeLabels(u: uPlot, seconds: number[]): string[] {
+  const [min, max] = [u.scales.x.min!, u.scales.x.max!]
+  const margin = (28 * (max - min)) / u.width
+  return seconds.map((t) => (t - min < margin || max - t < margin ? '' : tick(t * 1000, (max - min) * 1000)))
+}
+
 /** The page's colours as the canvas needs them. */
 function colour(name: string): string {
   const probe = document.createElement('i')
@@ -69,7 +76,7 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
       width: el.clientWidth, height: 128, legend: { show: false }, padding: [18, 0, 0, 0],
       cursor: { y: false, sync: { key: 'past' }, points: { show: false } },
       scales: { x: { time: true }, y: { range: (_u, _min, max) => [0, nice(max || 2, unit)] } },
-      axes: [{ stroke: ink2, font, size: 22, space: 80, grid: { show: false }, ticks: { show: false }, values: ({ scales: { x } }, at) => at.map((t) => tick(t * 1000, (x.max! - x.min!) * 1000)) }, { show: false }],
+      axes: [{ stroke: ink2, font, size: 22, space: 80, grid: { show: false }, ticks: { show: false }, values: timeLabels }, { show: false }],
       series: [{}, { stroke: colour(limit ? '--limit-f' : '--ink'), width: 1.5, points: { show: (u) => u.data[0].length <= 12, size: 4 }, spanGaps: false }],
       hooks: {
         drawAxes: [(u) => {
@@ -127,7 +134,7 @@ export function Ribbons({ past, vertices, edges }: { past: History; vertices: Ve
   const first = past.to - past.step * ((past.series[0]?.in.length ?? 1) - 1)
   if (shown.length === 0) return <p class="q">No backpressure in this period.</p>
   return <div class="ribbons">
-    {shown.map(({ v, parts }) => <><span class="cut" title={v.name}>{label(v.name)}</span><div class="ribbon">
+    {shown.map(({ v, parts }) => <><span class="cut" title={v.name}>{v.name}</span><div class="ribbon">
       {parts.map((p) => <i class={p.kind} style={{ left: p.from + '%', width: p.to - p.from + '%' }} title={when(first + (past.to - first) * (p.from / 100), Date.now())} />)}</div></>)}
     <span class="wide" /><div class="ticks">{[0, 0.25, 0.5, 0.75].map((f) => <span>{tick(first + f * (past.to - first), past.to - first)}</span>)}<span>now</span></div>
   </div>

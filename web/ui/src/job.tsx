@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Diagnosis, type Edge, type History, type Job, type Kind, type Subtask, type Vertex, finished, post, useLive } from './api'
+import { type Diagnosis, type Edge, type Glance, type History, type Job, type Kind, type Subtask, type Vertex, finished, post, titled, useLive } from './api'
 import { Actors } from './actors'
 import { Checkpoints } from './checkpoints'
 import { Failures } from './failures'
-import { count, eventTime, label, nodeName, percent, plural, size, span, stateText, unqualified, when } from './format'
+import { count, eventTime, nodeName, percent, plural, size, span, stateText, unqualified, when } from './format'
 import { jobPages } from './frame'
 import { Graph } from './graph'
 import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './history'
@@ -18,13 +18,16 @@ import { type RescaleRequest, RescaleQuestion, Scaling } from './scaling'
 import { Trace } from './trace'
 import { Why } from './why'
 
-export function JobPage({ id, page }: { id: string; page: string }) {
-  const { data: d, error } = useLive<Diagnosis>(`weir/v1/jobs/${encodeURIComponent(id)}/diagnosis`)
-  if (!d) return <main id="main" tabIndex={-1}>{error && <Empty title={error.message}><a href="#/">Back to the overview</a></Empty>}</main>
-  const j = d.job
+export function JobPage({ id, page, glance }: { id: string; page: string; glance?: Glance }) {
+  const { data, error } = useLive<Diagnosis>(`weir/v1/jobs/${encodeURIComponent(id)}/diagnosis`)
+  if (!data) return <main id="main" tabIndex={-1}>{error && <Empty title={error.message}><a href="#/">Back to the overview</a></Empty>}</main>
+  const j = { ...titled(data.job), name: glance?.title ?? data.job.name }
+  const d = { ...data, job: j }
   return <>
     <Head d={d} page={page} />
     <main id="main" tabIndex={-1}>
+      {glance?.['replaced-by'] && <div class="banner calm"><span>This version of the job has been replaced.</span>
+        <a class="btn" href={jobPage(glance['replaced-by'], page)}>Show the current version</a></div>}
       {page === '' && <GraphPage d={d} />}
       {page === 'why' && <Why d={d} />}
       {page === 'checkpoints' && <Checkpoints d={d} />}
@@ -54,6 +57,8 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
       <h1>{unqualified(j.name)}</h1>
       <div class="facts"><span><b>{stateText(j.state)}</b></span><span>for {span((j.ended || d.now) - j.started)}</span>
         <span>parallelism {j.parallelism}</span>
+        {j.owner && <span>owner {j.owner}</span>}
+        {j.usage && <span>{j.usage.cores.toFixed(2)} cores, {size(j.usage['memory-bytes'])}</span>}
         {j.latency && !j.ended && <span title={j.latency.committed
           ? `From the source's last commit, ${span(d.now - j.latency.committed)} ago, until queries saw it`
           : `From the sources to the sinks, measured ${span(d.now - j.latency.at)} ago`}>latency {span(j.latency.millis)}</span>}
@@ -158,7 +163,7 @@ function GraphPage({ d }: { d: Diagnosis }) {
       <div class="cols">
         <Plot title="Records read per second" past={past} values={reads} unit="rate" onPoint={point} />
         <Plot title="Watermark lag" past={past} values={behind} unit="span" onPoint={point} limit={d.holds?.kind === 'limit'} />
-        <Plot title={picked ? `Busy time of ${label(picked.name)}` : 'Busy time of the busiest vertex'} past={past} values={greatest(past, (s) => (!picked || s.id === picked.id ? s.busy : null))} unit="percent" onPoint={point} />
+        <Plot title={picked ? `Busy time of ${picked.name}` : 'Busy time of the busiest vertex'} past={past} values={greatest(past, (s) => (!picked || s.id === picked.id ? s.busy : null))} unit="percent" onPoint={point} />
       </div>
     </section>
   </>
@@ -195,7 +200,7 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
   const written = v.subtasks.reduce((n, s) => n + (s.written ?? 0), 0)
   const source = !(job.edges ?? []).some((e: Edge) => e.to === v.id)
   return <aside class="panel" aria-label="Vertex" tabIndex={-1} onKeyDown={(e) => e.key === 'Escape' && closeVertex()}>
-    <div class="title"><Mark kind={w.kind} /><h2>{v.titles?.join(' → ') ?? unqualified(v.name)}</h2><span class="q">× {v.parallelism}</span>
+    <div class="title"><Mark kind={w.kind} /><h2>{v.name}</h2><span class="q">× {v.parallelism}</span>
       <button type="button" class="btn icon" aria-label="Close" onClick={closeVertex}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
     <p>{v.parallelism > 1 && skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} arrived late.`}{rejected > 0 && ` ${plural(rejected, 'malformed record')} rejected.`}</p>
     <div class="scroll"><table><thead><tr><th>#</th><th>Node</th><th class="n">{source ? 'Read' : 'In'}</th><th>Busy, backpressured</th><th class="n">{source ? 'Watermark' : 'Inbox'}</th></tr></thead>
@@ -232,7 +237,7 @@ function Operators({ v, now }: { v: Vertex; now: number }) {
   const timed = v.operators.some((o) => o.share)
   const ago = (at?: number) => (!at ? 'none yet' : now - at < 5000 ? 'now' : span(now - at) + ' ago')
   return <table class="result"><thead><tr><th style={{ width: '50%' }}>Operator</th><th class="n">Busy time</th><th class="n">Last output</th></tr></thead>
-    <tbody>{v.operators.map((o) => <tr><td title={o.name}>{label(o.name)}{o.sink?.destination && <span class="sub">{o.sink.destination}</span>}</td>
+    <tbody>{v.operators.map((o) => <tr><td>{o.name}{o.sink?.destination && <span class="sub">{o.sink.destination}</span>}</td>
       <td class="n">{timed && percent(o.share ?? 0)}</td><td class="n">{ago(o.last ? o.received : o.emitted)}</td></tr>)}</tbody></table>
 }
 

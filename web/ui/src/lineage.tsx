@@ -1,17 +1,25 @@
 import { useMemo } from 'preact/hooks'
-import type { Glance, Job } from './api'
+import { type Job, type Kind, type Watch, titleOf } from './api'
+import { type Definition, useDefinitions } from './catalog'
 import { plural, stateText, unqualified } from './format'
-import { height, layout, width } from './graph'
-import { Materialized, MaterializedList, type Table, useMaterialized } from './materialized'
+import { layout } from './graph'
+import { kindOf } from './health'
 import { Answer, Empty } from './parts'
-import { jobPage, route, tablePage } from './route'
+import { type Pipeline, usePipelines } from './pipeline'
+import { jobPage, lineagePage, route, tablePage } from './route'
 
 interface Link { from: string; to: string }
+/** A job or a table, with the two lines of its box. tables is how many tables it stands for. */
+interface Box { first: string; second: string; href: string; kind: Kind; tables: number }
 
-const tableID = (name: string) => 'table ' + name
+const height = 52
+/** A pipeline with more sources or targets gets one box for them. */
+const maxPipelineTables = 8
+
+export const tableID = (name: string) => 'table ' + name
 
 /** The links upstream and downstream of a node. They may form cycles. */
-function around(id: string, links: Link[]): Link[] {
+export function around(id: string, links: Link[]): Link[] {
   const reach = (near: keyof Link, far: keyof Link) => {
     const found = new Set([id])
     for (const at of found) for (const l of links) if (l[near] === at) found.add(l[far])
@@ -21,60 +29,80 @@ function around(id: string, links: Link[]): Link[] {
   return links.filter((l) => down.has(l.from) || up.has(l.to))
 }
 
-export function Lineage({ jobs, now }: { jobs: Glance[]; now: number }) {
+/** The links of SQL. A materialized table follows its inputs directly, because the job that it shares would hide which those are. */
+export function tableLinks(watch: Watch, definitions: Definition[]): Link[] {
+  const direct = definitions.filter((d) => d.inputs.length > 0)
+  const jobs = watch.jobs.filter((j) => !j['tables-written']?.some((t) => direct.some((d) => d.name === t)))
+  return [
+    ...direct.flatMap((d) => d.inputs.map((input) => ({ from: tableID(input), to: tableID(d.name) }))),
+    ...jobs.flatMap((j) => (j['tables-read'] ?? []).map((t) => ({ from: tableID(t), to: j.id }))),
+    ...jobs.flatMap((j) => (j['tables-written'] ?? []).map((t) => ({ from: j.id, to: tableID(t) }))),
+  ]
+}
+
+/** The links of pipelines, and the boxes of their tables. Those are in no catalog, so equal names need not mean the same table. */
+function pipelineLinks(pipelines: Map<string, Pipeline>) {
+  const [links, boxes] = [[] as Link[], new Map<string, Box>()]
+  for (const [job, { tables }] of pipelines) for (const side of ['source', 'target']) {
+    const namesOf = (of: typeof tables) => [...new Set(of.flatMap((t) => (side === 'source' ? [t.name] : t.targets ?? [])))]
+    const [names, stopped] = [namesOf(tables), namesOf(tables.filter((t) => t.phase === 'stopped'))]
+    for (const group of names.length > maxPipelineTables ? [names] : names.map((name) => [name])) {
+      const [id, failed] = [`${side} ${job} ${group[0]}`, stopped.filter((name) => group.includes(name)).length]
+      const [first, failure] = group.length > 1 ? [plural(group.length, 'table'), `, ${failed} stopped`] : [group[0], ', stopped']
+      const second = side + (failed ? failure : '')
+      boxes.set(id, { first, second, href: jobPage(job, 'tables'), kind: failed ? 'fail' : 'none', tables: group.length })
+      links.push(side === 'source' ? { from: id, to: job } : { from: job, to: id })
+    }
+  }
+  return { links, boxes }
+}
+
+function boxOf(id: string, watch: Watch): Box {
+  const job = watch.jobs.find((j) => j.id === id)
+  if (job) {
+    const second = `${job.program === 'sql' ? 'job' : 'pipeline'}, ${job.health?.status ?? stateText(job.state)}`
+    return { first: titleOf(job), second, href: jobPage(id), kind: kindOf(job.health), tables: 0 }
+  }
+  const name = id.slice(tableID('').length)
+  const table = watch.tables?.find((t) => t.name === name)
+  const [second, href] = table ? ['materialized, ' + table.status, tablePage(name)] : ['table', lineagePage(name)]
+  return { first: unqualified(name), second, href, kind: kindOf(table), tables: 1 }
+}
+
+const nodesOf = (links: Link[], watch: Watch, boxes?: Map<string, Box>) =>
+  [...new Set(links.flatMap((l) => [l.from, l.to]))].map((id) => ({ id, ...boxes?.get(id) ?? boxOf(id, watch) }))
+
+export function Lineage({ watch }: { watch: Watch }) {
   const picked = route.value.query.get('table')
-  const tables = useMaterialized()
-  const table = tables.find((t) => t.name === picked)
+  const ofSql = tableLinks(watch, useDefinitions())
+  const { links: ofPipelines, boxes } = pipelineLinks(usePipelines(watch.jobs))
+  const links = picked ? around(tableID(picked), ofSql) : [...ofSql, ...ofPipelines]
+  if (links.length === 0) return <Empty title={`No running job uses ${picked ? unqualified(picked) : 'a table'}.`} />
+  const nodes = nodesOf(links, watch, boxes)
+  const [jobs, tables] = [nodes.filter((n) => !n.tables).length, nodes.reduce((sum, n) => sum + n.tables, 0)]
+  const more = picked ? `They are upstream or downstream of ${picked}.` : 'Select a table to see only what feeds it and what depends on it.'
   return <>
-    <Drawing jobs={jobs} materialized={tables} picked={picked} />
-    {table && <Materialized key={table.name} table={table} now={now} />}
-    {!picked && tables.length > 0 && <MaterializedList tables={tables} />}
+    <Answer of={{ kind: 'none', subject: '', text: `${jobs ? plural(jobs, 'job') + ' and ' : ''}${plural(tables, 'table')}.`, more }}>
+      {picked && <a class="btn" href="#/lineage">Show all</a>}</Answer>
+    <Drawing watch={watch} links={links} boxes={boxes} picked={picked} />
   </>
 }
 
-/** A job or a table, in a box that is wide enough for its name. */
-function boxOf(id: string, job?: Glance) {
-  const name = job?.name ?? id.slice(tableID('').length)
-  const place = unqualified(name).split('.')
-  const [first, second] = job ? [unqualified(name), 'job, ' + stateText(job.state)] : [place.pop()!, place.join('.') || 'table']
-  return { id, job, name, first, second, width: Math.max(width, 28 + Math.max(9 * first.length, 7 * second.length)) }
-}
-
-/** What feeds a table that a job writes: the tables beneath it in that job, and the job itself for all other inputs. */
-function feeders(job: Glance, table?: Table): string[] {
-  const all = table?.inputs.map((i) => (i.from && !i.capture ? tableID(i.from) : job.id))
-  return all?.length ? [...new Set(all)] : [job.id]
-}
-
-/** The tables that the running SQL jobs read and write. */
-function Drawing({ jobs, materialized, picked }: { jobs: Glance[]; materialized: Table[]; picked: string | null }) {
-  const all = jobs.flatMap((j) => [
-    ...(j['tables-read'] ?? []).map((t) => ({ from: tableID(t), to: j.id })),
-    ...(j['tables-written'] ?? []).flatMap((t) => feeders(j, materialized.find((m) => m.name === t))
-      .map((from) => ({ from, to: tableID(t) }))),
-  ])
-  const links = picked ? around(tableID(picked), all) : all
-  const nodes = [...new Set(links.flatMap((l) => [l.from, l.to]))].map((id) => boxOf(id, jobs.find((j) => j.id === id)))
+export function Drawing({ watch, links, boxes, picked }: { watch: Watch; links: Link[]; boxes?: Map<string, Box>; picked: string | null }) {
+  const nodes = nodesOf(links, watch, boxes).map((n) => ({ ...n, height, width: Math.max(172, 28 + 8 * n.first.length) }))
   const down = innerWidth <= 720
   const l = useMemo(() => layout(nodes, links, down), [JSON.stringify(links), down])
-  const tables = nodes.filter((n) => !n.job).length
-  const more = picked ? `They are upstream or downstream of ${picked}.` : 'Select a table to see only what feeds it and what depends on it.'
-  if (links.length === 0) return <Empty title={`No running job uses ${picked ? unqualified(picked) : 'a SQL table'}.`} />
-  return <>
-    <Answer of={{ kind: 'none', subject: '', text: `${plural(nodes.length - tables, 'job')} and ${plural(tables, 'table')}.`, more }}>
-      {picked && <a class="btn" href="#/lineage">Show all</a>}</Answer>
-    <div class="scroll graphbox"><svg class="graph" style={{ width: l.w, height: l.h }} role="group" aria-label="Lineage">
-      <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
-        <path class="bz" d="M0 0l8 4l-8 4z" /></marker>
-      {l.lines.map((line) => <path class="flow" stroke-width="1.5" marker-end="url(#arrow)" d={line.d} />)}
-      {nodes.map(({ id, job, name, first, second, width }) => {
-        const { x, y } = l.boxes.get(id)!
-        return <a key={id} href={job ? jobPage(id) : tablePage(name)} class={name === picked ? 'pick' : ''} aria-label={`${first}, ${second}`}>
-          <title>{name}</title><rect class="box" x={x} y={y} width={width} height={height} rx={job ? 24 : 2} />
-          <text class="nm" x={x + 14} y={y + 34}>{first}</text><text x={x + 14} y={y + 54}>{second}</text></a>
-      })}
-    </svg></div>
-  </>
+  return <div class="scroll"><svg class="graph" style={{ width: l.w, height: l.h }} role="group" aria-label="Lineage">
+    <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+      <path class="bz" d="M0 0l8 4l-8 4z" /></marker>
+    {l.lines.map((line) => <path class="flow" stroke-width="1.5" marker-end="url(#arrow)" d={line.d} />)}
+    {nodes.map(({ id, first, second, href, kind, tables, width }) => {
+      const { x, y } = l.boxes.get(id)!
+      return <a key={id} href={href} class={`v-${kind} ${picked && id === tableID(picked) ? 'pick' : ''}`} aria-label={`${first}, ${second}`}>
+        <rect class="box" x={x} y={y} width={width} height={height} rx={tables ? 2 : 20} />
+        <text class="nm" x={x + 14} y={y + 22}>{first}</text><text class="st" x={x + 14} y={y + 40}>{second}</text></a>
+    })}
+  </svg></div>
 }
 
 /** The script of a SQL job, in which the node has masked the secrets; undefined for another job. */
@@ -82,7 +110,7 @@ export const scriptOf = (j: Job) => (j.config.program === 'sql' ? j.config.param
 
 export function JobSql({ job }: { job: Job }) {
   const list = (title: string, names?: string[]) => names && <><dt>{title}</dt>
-    <dd>{names.map((t, i) => <>{i > 0 && ', '}<a href={tablePage(t)}>{unqualified(t)}</a></>)}</dd></>
+    <dd>{names.map((t, i) => <>{i > 0 && ', '}<a href={lineagePage(t)}>{unqualified(t)}</a></>)}</dd></>
   if (!scriptOf(job)) return <Empty title="This job was not submitted as a SQL script." />
   return <>
     <section><dl class="kv">{list('Reads', job['tables-read'])}{list('Writes', job['tables-written'])}</dl></section>

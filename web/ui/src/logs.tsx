@@ -1,5 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { type Glance, type Job, type LogLine, useLive } from './api'
+import { type Glance, type Job, type LogLine, isReplaced, titleOf, useLive } from './api'
 import { nodeName, when } from './format'
 import { Choice, Empty } from './parts'
 import { choose, jobPage, route } from './route'
@@ -19,7 +19,8 @@ export function Logs({ job, jobs }: { job?: Job; jobs?: Glance[] }) {
   useEffect(() => { if (follows.current && box.current) box.current.scrollTop = box.current.scrollHeight }, [data])
   return <section>
     <div class="h"><h2>{job ? 'Log of the job, from all nodes' : 'Logs of all nodes'}</h2><div class="end">
-      {jobs && <select aria-label="Job" onChange={(e) => { location.hash = jobPage(e.currentTarget.value, 'logs', { level, text }) }}><option>All jobs</option>{jobs.map((j) => <option key={j.id}>{j.id}</option>)}</select>}
+      {jobs && <select aria-label="Job" onChange={(e) => { location.hash = jobPage(e.currentTarget.value, 'logs', { level, text }) }}><option>All jobs</option>
+        {jobs.filter((j) => !isReplaced(j)).map((j) => <option key={j.id} value={j.id}>{titleOf(j)} ({j.id})</option>)}</select>}
       {job && <select aria-label="Actor" value={actor} onChange={(e) => choose('actor', e.currentTarget.value)}><option value="">All actors</option>
         {job.vertices?.map((v) => <><option value={v.id}>{v.name}</option>{v.parallelism > 1 && v.subtasks.map((s) => <option value={`${v.id}.${s.index}`}>{v.name} ({s.index + 1}/{v.parallelism})</option>)}</>)}</select>}
       <input type="search" aria-label="Filter by text" placeholder="Filter by text" value={text} onInput={(e) => choose('text', e.currentTarget.value)} />

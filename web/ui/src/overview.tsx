@@ -1,9 +1,10 @@
-import { type Finding, type Glance, type History, type Node, type Watch, useLive } from './api'
-import { label, nodeName, percent, plural, size, span, stateText, unqualified } from './format'
+import { type Finding, type Glance, type History, type Node, type Watch, isReplaced, titleOf, useLive } from './api'
+import { nodeName, percent, plural, size, span, stateText, unqualified } from './format'
+import { Status, kindOf, lagText, lagTitle } from './health'
 import { Plot, SpanChoice, historyIsFull, spanFor, useHistory } from './history'
-import { Answer, Cells, Empty, Mark, ProgressBar, Rate, Spark } from './parts'
+import { Answer, Cells, Empty, Help, Mark, ProgressBar, Rate, Spark } from './parts'
 import { Profile } from './profile'
-import { jobPage, route, to } from './route'
+import { choose, jobPage, route, tablePage, to } from './route'
 
 export function Overview({ watch }: { watch?: Watch }) {
   const oldest = Math.min(...watch?.nodes.map((n) => n.started) ?? [])
@@ -13,11 +14,13 @@ export function Overview({ watch }: { watch?: Watch }) {
   const node = route.value.query.get('node')
   if (node) return <main id="main" tabIndex={-1}><NodeHistory name={node} /><Profile key={node} /></main>
   const running = watch.jobs.filter((j) => !j.ended)
-  const ended = watch.jobs.filter((j) => j.ended)
+  const versions = route.value.query.has('versions')
+  const replaced = watch.jobs.filter(isReplaced).length
+  const ended = watch.jobs.filter((j) => j.ended && (versions || !isReplaced(j)))
   return <main id="main" tabIndex={-1}>
     <Answer of={watch.answer} />
     {watch.wrong.length > 0 && <section aria-label="Current problems">
-      <ul class="wrong">{watch.wrong.map((f) => <Wrong key={(f.job ?? f.subject) + f.page} of={f} now={watch.now} />)}</ul>
+      <ul class="wrong">{watch.wrong.map((f) => <Wrong of={f} now={watch.now} />)}</ul>
     </section>}
     <section>
       <div class="h"><h2>Jobs</h2><div class="end"><a class="btn" href={to('start')}>Start a job</a></div></div>
@@ -28,7 +31,10 @@ export function Overview({ watch }: { watch?: Watch }) {
     </section>
     <div class="cols">
       <section><div class="h"><h2>Nodes</h2></div><Nodes of={watch.nodes} now={watch.now} history={history} /></section>
-      {ended.length > 0 && <section><div class="h"><h2>Completed jobs</h2></div><Ended of={ended} now={watch.now} /></section>}
+      {ended.length + replaced > 0 && <section><div class="h"><h2>Completed jobs</h2>
+        {replaced > 0 && <div class="end"><button type="button" class="btn" onClick={() => choose('versions', versions ? null : 'all')}>
+          {versions ? 'Hide' : 'Show'} {plural(replaced, 'replaced version')}</button></div>}</div>
+        {ended.length > 0 ? <Ended of={ended} now={watch.now} /> : <p class="q">None, apart from replaced versions.</p>}</section>}
     </div>
   </main>
 }
@@ -36,37 +42,39 @@ export function Overview({ watch }: { watch?: Watch }) {
 const pageText: Record<string, string> = { why: 'Why no result?', checkpoints: 'Checkpoints', failures: 'What failed?', '': 'Show the bottleneck' }
 
 function Wrong({ of: f, now }: { of: Finding; now: number }) {
-  return <li><Mark kind={f.kind} /><span><b>{unqualified(f.subject)}</b> {unqualified(f.text)}</span><span class="q nb">{f.since ? span(now - f.since) : ''}</span>
-    {f.job ? <a class="btn" href={jobPage(f.job, f.page)}>{pageText[f.page ?? '']}</a> : <a class="btn" href={to('logs') + '?level=WARN'}>Logs</a>}</li>
+  return <li><Mark kind={f.kind} /><span><b>{unqualified(f.subject)}</b> {unqualified(f.text)} <Help of={f} /></span>
+    <span class="q nb">{f.since ? span(now - f.since) : ''}</span>
+    {f.table ? <a class="btn" href={tablePage(f.table)}>Show the table</a>
+      : f.job ? <a class="btn" href={jobPage(f.job, f.page)}>{pageText[f.page ?? ''] ?? 'Show the job'}</a>
+        : <a class="btn" href={to('logs') + '?level=WARN'}>Logs</a>}</li>
 }
 
 function Jobs({ of, now, history }: { of: Glance[]; now: number; history?: History }) {
   return <div class="scroll"><table class="stack">
-    <thead><tr><th style={{ width: '15%' }}>Job</th><th style={{ width: '19%' }}>Bottleneck</th><th class="n">Reads</th><th>Trend</th><th class="n">Lag</th><th>Trend</th><th class="n">Latency</th><th class="n">Last checkpoint</th><th>Trend</th><th class="n">Restarts</th></tr></thead>
+    <thead><tr><th style={{ width: '18%' }}>Job</th><th style={{ width: '19%' }}>Health</th><th class="n" title={lagTitle}>Lag</th>
+      <th class="n">CPU, memory</th><th class="n">Reads</th><th>Trend</th><th>Watermark lag</th>
+      <th class="n">Latency</th><th class="n">Last checkpoint</th><th>Trend</th><th class="n">Restarts</th></tr></thead>
     <tbody>{of.map((j) => {
       const past = history?.series.find((s) => s.id === j.id)
-      const kind = j.holds?.kind ?? 'none'
+      const kind = j.holds?.kind ?? kindOf(j.health)
       return <tr key={j.id}>
-        <td class="all"><a class="row" href={jobPage(j.id)}>{unqualified(j.name)}</a><span class="sub">× {j.parallelism}, for {span(now - j.started)}</span>
+        <td class="all wrapany"><a class="row" href={jobPage(j.id)}>{titleOf(j)}</a>
+          <span class="sub">× {j.parallelism}, for {span(now - j.started)}{j.owner && `, owner ${j.owner}`}</span>
           {j.progress && <ProgressBar of={j.progress} />}</td>
-        <td class="all" data-l="Bottleneck"><Holds of={j} now={now} /></td>
+        <td class="all" data-l="Health">{j.health && <Status of={j.health} otherwise={j.holds} />}
+          {j.state !== 'RUNNING' && <span class="sub">{stateText(j.state)}</span>}</td>
+        <td class="n" data-l="Lag">{lagText(j.health)}{!!j.pending && <span class="sub">{plural(j.pending, 'record')}</span>}</td>
+        <td class="n" data-l="CPU, memory">
+          {j.usage && <>{j.usage.cores.toFixed(2)} <span class="u">cores</span><span class="sub">{size(j.usage['memory-bytes'])}</span></>}</td>
         <td class="n" data-l="Reads"><Rate of={j.reads} /></td>
         <td data-l="Trend"><Spark of={past?.in} kind={kind === 'limit' ? 'limit' : 'none'} label={`${j.name}: records read in the last hour`} /></td>
-        <td class="n" data-l="Lag">{j.behind >= 0 ? span(j.behind) : j['commit-lag'] ? <>{span(j['commit-lag'])}<span class="sub">to commit</span></> : null}{j.pending ? <span class="sub">{plural(j.pending, 'record')}</span> : null}</td>
-        <td data-l="Trend"><Spark of={past?.behind} kind={kind === 'limit' || kind === 'time' ? kind : 'none'} label={`${j.name}: watermark lag in the last hour`} /></td>
+        <td data-l="Watermark lag"><Spark of={past?.behind} kind={kind === 'limit' || kind === 'time' ? kind : 'none'} label={`${j.name}: watermark lag in the last hour`} /></td>
         <td class="n" data-l="Latency">{j.latency && span(j.latency.millis)}</td>
         <td class="n" data-l="Last checkpoint">{j['checkpoint-at'] ? <><span class="nb">{span(now - j['checkpoint-at'])} ago</span><span class="sub">took {span(j['checkpoint-took'] ?? 0)}</span></> : null}</td>
         <td data-l="Trend"><Spark of={history?.series.find((s) => s.id === j.id + '/checkpoints')?.out} label={`${j.name}: checkpoint duration in the last hour`} /></td>
         <td class="n" data-l="Restarts">{j.restarts}</td>
       </tr>
     })}</tbody></table></div>
-}
-
-function Holds({ of: j, now }: { of: Glance; now: number }) {
-  if (j.state !== 'RUNNING') return <span><b>{stateText(j.state)}</b>{j.reason && <span class="sub">{j.reason}</span>}</span>
-  if (!j.holds) return <span class="q">None</span>
-  const f = j.holds
-  return <span class="mark"><Mark kind={f.kind} /><span><b class={f.kind + '-t'}><i>{label(f.subject)}</i> {f.text}</b>{f.since ? <span class="sub">for {span(now - f.since)}</span> : null}</span></span>
 }
 
 function Nodes({ of, now, history }: { of: Node[]; now: number; history?: History }) {
@@ -98,7 +106,7 @@ function Ended({ of, now }: { of: Glance[]; now: number }) {
   return <div class="scroll"><table>
     <thead><tr><th>Job</th><th>State</th><th class="n">Ended</th><th class="n">Ran for</th></tr></thead>
     <tbody>{of.slice(0, 20).map((j) => <tr key={j.id}>
-      <td><a class="row" href={jobPage(j.id)}>{unqualified(j.name)}</a><span class="sub">{j.id}</span></td>
-      <td>{j.state === 'FAILED' ? <span class="mark"><Mark kind="fail" /><span>Failed<span class="sub cut">{j.reason}</span></span></span> : stateText(j.state)}</td>
+      <td><a class="row" href={jobPage(j.id)}>{titleOf(j)}</a><span class="sub">{j.id}</span></td>
+      <td>{j.state === 'FAILED' ? <span class="mark"><Mark kind="fail" /><span>Failed<span class="sub cut">{j.reason}</span></span></span> : isReplaced(j) ? 'Replaced' : stateText(j.state)}</td>
       <td class="n">{span(now - j.ended)} ago</td><td class="n">{span(j.ended - j.started)}</td></tr>)}</tbody></table></div>
 }

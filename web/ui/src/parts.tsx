@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { Finding, Kind, Progress } from './api'
-import { label, percent, scaled, span, unqualified } from './format'
+import { percent, scaled, span, unqualified } from './format'
 
 /** A shape for each meaning, so that colour is never alone. */
 export const Mark = ({ kind }: { kind: Kind }) => <i class={'m ' + kind} aria-hidden="true" />
@@ -55,12 +55,16 @@ export function Spark({ of: all, kind = 'none', label }: { of: number[] | undefi
   return <svg class={'spark ' + (kind === 'none' ? '' : kind)} viewBox="0 0 116 22" preserveAspectRatio="none" role="img" aria-label={label}><line x2="116" y1="21.5" y2="21.5" /><path d={d} /></svg>
 }
 
+/** The link from a finding to its steps in the manual. */
+export const Help = ({ of }: { of: Finding }) =>
+  (of.help?.startsWith('https://') ? <a class="nb" href={of.help} target="_blank" rel="noreferrer">What to do</a> : null)
+
 /** The one sentence that a screen begins with. */
 export function Answer({ of, children }: { of?: Finding; children?: ComponentChildren }) {
   return <div class="answer">
     <div>
-      <h2>{of ? <>{of.subject && <b>{label(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
-      {of?.more && <p>{unqualified(of.more)}</p>}
+      <h2>{of ? <>{of.subject && <b>{unqualified(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
+      {(of?.more || of?.help) && <p>{unqualified(of.more ?? '')} <Help of={of} /></p>}
     </div>
     {children && <div class="acts">{children}</div>}
   </div>

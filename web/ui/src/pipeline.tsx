@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks'
-import { type Job, type Kind, call, finished, newKey, post, useLive } from './api'
+import { useEffect, useState } from 'preact/hooks'
+import { type Glance, type Job, type Kind, call, finished, newKey, paused, post, useLive } from './api'
 import { count, plural, size, span, stateText, when } from './format'
 import { Answer, Empty, Mark, Question } from './parts'
 import { jobPage } from './route'
@@ -14,11 +14,25 @@ interface Table {
   'schema-change'?: string; 'schema-changed'?: number; reason?: string; since?: number; resumes?: boolean
 }
 interface Delivery { 'commit-lag': number; 'sink-error'?: string; 'retained-log'?: number }
-interface Pipeline {
+export interface Pipeline {
   checkpoint: number; completed: number; stalled?: string; warnings?: string[]; tables: Table[]; leftovers?: string; delivery?: Delivery
 }
 
 const pathOf = (job: string) => `weir/v1/jobs/${encodeURIComponent(job)}/pipeline`
+
+/** The running pipelines among some jobs, by id. One that cannot be read is left out. */
+export function usePipelines(jobs: Glance[]): Map<string, Pipeline> {
+  const ids = jobs.filter((j) => j.program === pipelineProgram && !j.ended).map((j) => j.id)
+  const [all, set] = useState<Record<string, Pipeline>>({})
+  const stopped = paused.value
+  useEffect(() => {
+    const read = () => ids.forEach((id) => call<Pipeline>(pathOf(id)).then((p) => set((old) => ({ ...old, [id]: p })), () => {}))
+    read()
+    const timer = setInterval(() => document.hidden || stopped || read(), 10_000)
+    return () => clearInterval(timer)
+  }, [ids.join(), stopped])
+  return new Map(ids.filter((id) => all[id]?.tables).map((id) => [id, all[id]]))
+}
 
 /** What a job leaves on its source when it ends, as a sentence. */
 export async function leftovers(j: Job): Promise<string> {

@@ -34,4 +34,5 @@ export function choose(key: string, value: string | null) {
   route.value = read()
 }
 
-export const tablePage = (name: string) => '#/lineage?table=' + encodeURIComponent(name)
+export const tablePage = (name: string) => to('tables', name)
+export const lineagePage = (table: string) => '#/lineage?table=' + encodeURIComponent(table)

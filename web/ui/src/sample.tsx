@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { type Edge, type Job, useLive } from './api'
-import { label, when } from './format'
+import { when } from './format'
 import { Empty } from './parts'
 import { choose } from './route'
 
@@ -17,7 +17,7 @@ export function Sample({ job, input, now }: { job: Job; input: string; now: numb
   const records = data?.spans.filter((s) => s.in) ?? []
   const close = () => choose('sample', null)
   return <section aria-label="Sample" class="sample" tabIndex={-1} ref={box} onKeyDown={(e) => e.key === 'Escape' && close()}>
-    <div class="h"><h2 class="wrapany">Sample of the input of “{to?.titles?.[0] ?? label(to?.name ?? '')}”</h2>
+    <div class="h"><h2 class="wrapany">Sample of the input of “{to?.titles?.[0] ?? to?.name}”</h2>
       <div class="end"><button type="button" class="btn" onClick={close}>Close</button></div></div>
     {error || records.length === 0 ? <Empty title={error?.message ?? (job.ended ? 'The job has ended.' : 'Waiting for records …')} />
       : <div class="scroll"><table><thead><tr><th>Records</th><th class="n">Subtask</th><th class="n">Arrived</th></tr></thead>

@@ -1,13 +1,13 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Finding, type Job, call, newKey, useLive } from './api'
-import { label, nodeName, span, unqualified, when } from './format'
+import { nodeName, span, unqualified, when } from './format'
 import { Answer, Empty } from './parts'
 import { choose, jobPage, route } from './route'
 
 // web/trace.go has the same in Go.
 interface Span {
   trace: string; id: string; parent?: string; name: string; start: number; end: number; waited: number; 'waited-for'?: string; links?: string[]
-  in?: string; key?: string; out?: string; state?: { name: string; before: string; after: string }[]; note?: string; subtask: number; member: string
+  in?: string; key?: string; out?: string; state?: { name: string; before: string; after: string }[]; note?: string; outcome?: string; subtask: number; member: string
 }
 interface Spans { found?: string; spans: Span[]; complete?: boolean }
 
@@ -58,8 +58,8 @@ function answer(way: Span[], complete: boolean): Finding {
   const all = micros(Math.max(...way.map((s) => s.end)) - way[0].start)
   const longest = way.reduce((a, b) => (b.waited > a.waited ? b : a))
   const last = way.at(-1)!
-  const text = !complete ? `This record is at ${label(last.name)}${last.note ? ': ' + last.note : ''}.`
-    : way.some((s) => s.note?.startsWith('written')) ? `This record took ${all} to its result.` : `This record ended at ${label(last.name)}${last.note ? ': ' + last.note : ''}.`
+  const text = !complete ? `This record is at ${last.name}${last.note ? ': ' + last.note : ''}.`
+    : way.some((s) => s.outcome === 'written' || s.outcome === 'committed') ? `This record took ${all} to its result.` : `This record ended at ${last.name}${last.note ? ': ' + last.note : ''}.`
   const waited = longest.waited > 0 ? ` Its longest wait was ${micros(longest.waited)}, ${longest['waited-for']}.` : ''
   return { kind: 'none', subject: '', text, more: `Processing took ${micros(way.reduce((n, s) => n + s.end - s.start, 0))}.${waited}` }
 }
@@ -68,7 +68,8 @@ function Way({ of: way }: { of: Span[] }) {
   return <section><ol class="way">{way.map((s, i) => <>
     {s.waited > 0 && <li class={'wait' + (/window|timer|watermark/.test(s['waited-for'] ?? '') ? ' t' : '')}><time /><span class="dot" /><div><b class="nb">{micros(s.waited)}</b><span>{s['waited-for']}</span></div></li>}
     <li><time>+ {micros(s.start - way[0].start)}</time><span class="dot" />
-      <div><h3 class="wrapany">{unqualified(s.name)}</h3><span class="sub">subtask {s.subtask + 1}, on {nodeName(s.member)}{s.end > s.start && `, took ${micros(s.end - s.start)}`}</span>
+      <div><h3 class="wrapany">{s.name} {s.outcome && <span class={'outcome ' + s.outcome}>{s.outcome}</span>}</h3>
+        <span class="sub">subtask {s.subtask + 1}, on {nodeName(s.member)}{s.end > s.start && `, took ${micros(s.end - s.start)}`}</span>
         {i > 0 && s.parent !== way[i - 1].id && <span class="sub">after {way.find((p) => p.id === s.parent)?.name}</span>}</div>
       <div class="val">{s.in && s.in !== way[i - 1]?.out && <><span class="lbl">In</span>{s.in}</>}
         {s.out && (s.out === s.in ? <span class="lbl">passed on unchanged</span> : <><span class="lbl">{i > 0 ? 'Out' : 'Read'}</span>{s.out}</>)}

@@ -1,5 +1,5 @@
 import type { Diagnosis, Finding, Split, Vertex, Wait } from './api'
-import { count, eventTime, label, noTime, nodeName, span, unqualified, when } from './format'
+import { count, eventTime, noTime, nodeName, span, unqualified, when } from './format'
 import { Answer, Empty, Mark } from './parts'
 import { jobPage } from './route'
 
@@ -28,7 +28,7 @@ export function Why({ d }: { d: Diagnosis }) {
             <td data-l="Waits for">{w.next !== undefined && w.next > noTime / 2 ? <>{when(w.next, d.now)}{w.waiting ? <span class="sub">the next of {count(w.waiting)}</span> : null}</> : <span class="q">nothing pending</span>}</td>
             <td class="n" data-l="Watermark">{eventTime(w['event-time'], d.now) || 'none yet'}</td>
             <td class="n" data-l="Lag">{w.behind >= 0 && span(w.behind)}</td>
-            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {label(w.holder.name)}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span><span class="sub">subtask {w.holder.subtask} on {nodeName(w.holder.taskmanager ?? '')}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
+            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {w.holder.name}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span><span class="sub">subtask {w.holder.subtask} on {nodeName(w.holder.taskmanager ?? '')}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
     </section>
   </>
 }
@@ -36,14 +36,14 @@ export function Why({ d }: { d: Diagnosis }) {
 function Findings({ title, of, job }: { title: string; of?: Finding[]; job: string }) {
   if (!of) return null
   return <section><div class="h"><h2>{title}</h2></div><table><tbody>{of.map((f) => <tr><td class="wrapany">
-    {f.vertex ? <a class="row" href={jobPage(job, '', { vertex: f.vertex })} title={f.subject}>{label(f.subject)}</a> : f.subject} {f.text}
+    {f.vertex ? <a class="row" href={jobPage(job, '', { vertex: f.vertex })} title={f.subject}>{f.subject}</a> : f.subject} {f.text}
     {f.more && <span class="sub">{unqualified(f.more)}</span>}</td></tr>)}</tbody></table></section>
 }
 
 function answer(d: Diagnosis, w?: Wait) {
   const h = w?.holder
   if (d.answer.kind === 'fail') return d.answer
-  if (h) return { kind: 'time' as const, subject: w.step, text: `waits because ${label(h.name)}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: w['event-time'] > d.now ? '' : 'The watermark is that of the slowest input, and nothing fires until it advances. No data is lost.' }
+  if (h) return { kind: 'time' as const, subject: w.step, text: `waits because ${h.name}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: w['event-time'] > d.now ? '' : 'The watermark is that of the slowest input, and nothing fires until it advances. No data is lost.' }
   if (d.job.state === 'RUNNING' && (d.answer.kind !== 'none' || d.answer.subject)) return d.answer
   if (d.outputs?.[0].more) return d.outputs[0] // a file that has not rolled
   if (d.job.state !== 'RUNNING') return { kind: 'none' as const, subject: '', text: `The job is not running: it is ${d.job.state.toLowerCase().replaceAll('_', ' ')}.`, more: d.job.reason }
@@ -63,7 +63,7 @@ function Lanes({ v, now, holder }: { v: Vertex; now: number; holder?: Wait['hold
   const at = (t: number) => (t <= noTime / 2 ? '0%' : `${(Math.min(1, (t - from) / (newest - from || 1)) * 92).toFixed(1)}%`)
   all.sort((a, b) => a.watermark - b.watermark)
   return <section>
-    <div class="h"><h2>Watermarks of the splits of <i>{label(v.name)}</i></h2><span class="q">{all.length > shown && `the slowest ${shown} of ${count(all.length)}`}</span></div>
+    <div class="h"><h2>Watermarks of the splits of <i>{v.name}</i></h2><span class="q">{all.length > shown && `the slowest ${shown} of ${count(all.length)}`}</span></div>
     <div class="lanes" style={{ '--stands': at(oldest), '--next': '200%', '--now': '92%' }}>
       <span /><div class="heads">{newest - oldest > 1000 && <span style={{ left: at(oldest) }} class="time-t">{eventTime(oldest, now)}</span>}<span class={newest - oldest > 1000 ? 'wide' : ''} style={{ left: '92%', transform: 'translateX(-100%)' }}>{known.length > 0 && eventTime(newest, now)}</span></div><span class="q small wide">Last record</span>
       {all.slice(0, shown).map((s) => {
