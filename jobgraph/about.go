@@ -6,10 +6,14 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// About describes a node for the web UI. It is not part of the fingerprint.
+// About describes a node in the terms of its SQL query. It is not part of the fingerprint.
 type About struct {
-	// Title says what the node does; "" if that is not worth showing.
+	// Title replaces the node's name wherever people read it: see titles.go. It is "" if the user has chosen that name.
 	Title string
+	// Minor leaves the title out of the name of a vertex that has other operators.
+	Minor bool
+	// Part is the materialized table that the node helps to compute, in a job that several can share.
+	Part string
 	// Reads and Writes name a table as catalog.database.table; "" for none.
 	Reads, Writes string
 }
@@ -33,7 +37,9 @@ func (j *JobGraph) Tables() (read, written []string) {
 func (j *JobGraph) Titles() map[flow.VertexID][]string {
 	byUID, titles := map[string]string{}, map[flow.VertexID][]string{}
 	for _, n := range j.graph.Nodes {
-		byUID[n.UID] = n.About.Title
+		if !n.About.Minor {
+			byUID[n.UID] = n.About.Title
+		}
 	}
 	for _, v := range j.Vertices {
 		for _, uid := range v.UIDs() {

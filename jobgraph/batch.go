@@ -21,10 +21,10 @@ func (g *Graph) checkBatch() error {
 	case endless < 0 || !g.Batch():
 		return nil
 	case batch < 0:
-		return fmt.Errorf("blocking shuffles need bounded sources, and %s is not: bound it, or use pipelined shuffles", g.Nodes[endless].Name)
+		return fmt.Errorf("blocking shuffles need bounded sources, and %s is not: bound it, or use pipelined shuffles", g.Nodes[endless].Title())
 	}
 	return fmt.Errorf("%s is a batch operator, so all sources of the job must be bounded, and %s is not: bound it, or move it to "+
-		"another job", g.Nodes[batch].Name, g.Nodes[endless].Name)
+		"another job", g.Nodes[batch].Title(), g.Nodes[endless].Title())
 }
 
 // skipExchanges lets a batch operator with one subtask be chained to an input with one subtask.

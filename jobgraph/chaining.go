@@ -3,7 +3,6 @@ package jobgraph
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -40,7 +39,8 @@ func (j *JobGraph) Places() []string {
 // Vertex is a chain of operators that runs as Parallelism subtasks.
 type Vertex struct {
 	ID             flow.VertexID
-	Name           string
+	Name           string // for people
+	PlanName       string // for programs, as in the labels of metrics
 	Parallelism    int
 	MaxParallelism int
 	Group          string
@@ -147,7 +147,7 @@ func (c *chainer) chain() *JobGraph {
 	c.vertex, c.step = make([]flow.VertexID, len(c.nodes)), make([]int, len(c.nodes))
 	for i := range c.nodes {
 		n := &c.nodes[i]
-		s := operators.Step{UID: n.UID, Name: n.Name, New: n.New, Text: n.Text}
+		s := operators.Step{UID: n.UID, New: n.New, Text: n.Text}
 		for _, k := range c.in[i] {
 			e := c.edges[k]
 			key, _ := e.Route.(operators.KeyTexter)
@@ -178,23 +178,6 @@ func (c *chainer) chain() *JobGraph {
 		j.Vertices[je.To].In = append(j.Vertices[je.To].In, k)
 	}
 	c.addFeedback(j)
-	for _, v := range j.Vertices {
-		v.Name = vertexName(v.Steps)
-	}
+	c.name(j)
 	return j
-}
-
-// maxVertexName keeps the names of long chains readable, in bytes.
-const maxVertexName = 80
-
-func vertexName(steps []operators.Step) string {
-	names := make([]string, len(steps))
-	for i, s := range steps {
-		names[i] = s.Name
-	}
-	name := strings.Join(names, " → ")
-	if len(name) > maxVertexName && len(names) > 2 {
-		name = names[0] + " → … → " + names[len(names)-1]
-	}
-	return name
 }

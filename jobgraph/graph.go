@@ -178,17 +178,17 @@ func (n *Node) checkParallelism(p int) error {
 	most := orDefault(n.MaxParallelism, flow.DefaultMaxParallelism)
 	switch {
 	case most < 0:
-		return fmt.Errorf("%s: maximum parallelism %d: it must be at least 1", n.Name, most)
+		return fmt.Errorf("%s: maximum parallelism %d: it must be at least 1", n.Title(), most)
 	case most > flow.MaxKeyGroups:
-		return fmt.Errorf("%s: maximum parallelism %d is above the limit of %d", n.Name, most, flow.MaxKeyGroups)
+		return fmt.Errorf("%s: maximum parallelism %d is above the limit of %d", n.Title(), most, flow.MaxKeyGroups)
 	case p < 0:
-		return fmt.Errorf("%s: parallelism %d: it must be at least 1", n.Name, p)
+		return fmt.Errorf("%s: parallelism %d: it must be at least 1", n.Title(), p)
 	case p > MaxParallelism:
-		return fmt.Errorf("%s: parallelism %d is above the limit of %d subtasks", n.Name, p, MaxParallelism)
+		return fmt.Errorf("%s: parallelism %d is above the limit of %d subtasks", n.Title(), p, MaxParallelism)
 	case p > most:
 		return fmt.Errorf("%s: parallelism %d is above its maximum of %d, the number of its key groups: set a parallelism of at most %[3]d. "+
 			"SQL and Python jobs cannot raise the maximum. Before it has state, a Go job can with stream.MaxParallelism, and a Flink jar with "+
-			"-D pipeline.max-parallelism", n.Name, p, most)
+			"-D pipeline.max-parallelism", n.Title(), p, most)
 	}
 	return nil
 }

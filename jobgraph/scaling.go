@@ -112,11 +112,11 @@ func (j *JobGraph) RescaleOperators(want map[string]int, keepVertices bool) (*Jo
 		}
 		n := &r.nodes[i]
 		if want[uid] < 1 {
-			return nil, fmt.Errorf("%s: parallelism %d: it must be at least 1", n.Name, want[uid])
+			return nil, fmt.Errorf("%s: parallelism %d: it must be at least 1", n.Title(), want[uid])
 		}
 		if other := asked[group[i]]; other != nil && want[other.UID] != want[uid] {
 			return nil, fmt.Errorf("%s and %s must have the same parallelism, not %d and %d: the records between them must keep their "+
-				"partitioning and order", other.Name, n.Name, want[other.UID], want[uid])
+				"partitioning and order", other.Title(), n.Title(), want[other.UID], want[uid])
 		}
 		asked[group[i]] = n
 	}
@@ -128,9 +128,10 @@ func (j *JobGraph) RescaleOperators(want map[string]int, keepVertices bool) (*Jo
 		switch {
 		case by == nil || want[by.UID] == n.Parallelism:
 		case n.Fixed && n == by:
-			return nil, fmt.Errorf("%s must run with parallelism %d", n.Name, n.Parallelism)
+			return nil, fmt.Errorf("%s must run with parallelism %d", n.Title(), n.Parallelism)
 		case n.Fixed:
-			return nil, fmt.Errorf("%s must keep the parallelism of %s, which must run with parallelism %d", by.Name, n.Name, n.Parallelism)
+			return nil, fmt.Errorf("%s must keep the parallelism of %s, which must run with parallelism %d", by.Title(), n.Title(),
+				n.Parallelism)
 		default:
 			n.Parallelism = want[by.UID]
 			o.Scaling.Operators[n.UID] = n.Parallelism
@@ -157,24 +158,36 @@ func (j *JobGraph) RescaleOperators(want map[string]int, keepVertices bool) (*Jo
 
 // Select returns the UIDs of the operators that a user means by a name. It tries an operator's UID, an operator's name,
 // a vertex's name, a vertex's number, and then the beginning of an operator's name in any case. A vertex stands for
-// its operators that are not Fixed.
+// its operators that are not Fixed. At each stage, plan names are tried first.
 func (j *JobGraph) Select(name string) ([]string, error) {
 	r := j.resolved()
 	if _, ok := r.byUID[name]; ok {
 		return []string{name}, nil
 	}
+	shown := map[string]string{} // by UID
+	for _, v := range j.Vertices {
+		for _, s := range v.Steps {
+			shown[s.UID] = s.Name
+		}
+	}
 	named := func(is func(string) bool) (uids []string) {
+		var titled []string
 		for i := range r.nodes {
-			if is(r.nodes[i].Name) {
-				uids = append(uids, r.nodes[i].UID)
+			if n := &r.nodes[i]; is(n.Name) {
+				uids = append(uids, n.UID)
+			} else if is(shown[n.UID]) {
+				titled = append(titled, n.UID)
 			}
+		}
+		if len(uids) == 0 {
+			return titled
 		}
 		return uids
 	}
 	uids := named(func(n string) bool { return n == name })
 	if len(uids) == 0 {
 		for _, v := range j.Vertices {
-			if v.Name == name || strconv.Itoa(int(v.ID)) == name {
+			if v.Name == name || v.PlanName == name || strconv.Itoa(int(v.ID)) == name {
 				return r.ofVertex(v), nil
 			}
 		}
@@ -185,13 +198,13 @@ func (j *JobGraph) Select(name string) ([]string, error) {
 	}
 	var names []string
 	for _, uid := range uids {
-		names = append(names, fmt.Sprintf("%s (UID %s)", r.nodes[r.byUID[uid]].Name, uid))
+		names = append(names, fmt.Sprintf("%s (UID %s)", shown[uid], uid))
 	}
 	if len(names) > 0 {
 		return nil, fmt.Errorf("%q matches several operators of job %s: %s; give the UID", name, j.Name, listed(names))
 	}
 	for i := range r.nodes {
-		names = append(names, r.nodes[i].Name)
+		names = append(names, shown[r.nodes[i].UID])
 	}
 	return nil, fmt.Errorf("job %s has no operator %.80q, only %s%s", j.Name, name, listed(names), nearest.Hint(name, names, ""))
 }

@@ -39,6 +39,9 @@ type WiringNode struct {
 	FeedbackInput     int    `json:"feedbackInput,omitempty"`
 	FeedbackStreaming bool   `json:"feedbackStreaming,omitempty"`
 	Unbounded         string `json:"unbounded,omitempty"`
+	// Title and Minor are those of About.
+	Title string `json:"title,omitempty"`
+	Minor bool   `json:"minor,omitempty"`
 }
 
 // WiringSource is a Source, and how its enumerator deals out splits.
@@ -69,7 +72,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 		wn := WiringNode{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
 			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place, CleansUp: n.CleanUp != nil,
-			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded,
+			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded, Title: n.About.Title, Minor: n.About.Minor,
 		}
 		if n.Feedback != nil {
 			wn.FeedbackInput, wn.FeedbackStreaming = n.Feedback.Input, n.Feedback.Streaming
@@ -102,7 +105,7 @@ func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (con
 		node := &Node{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
 			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place,
-			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded,
+			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded, About: About{Title: n.Title, Minor: n.Minor},
 		}
 		if n.FeedbackInput > 0 {
 			node.Feedback = &Feedback{Input: n.FeedbackInput, Streaming: n.FeedbackStreaming}

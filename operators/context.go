@@ -23,6 +23,7 @@ type Context struct {
 	Vertex         string // name of the vertex
 	UID            string // of the operator; state is found by it
 	Name           string // of the operator; for people
+	PlanName       string // of the operator, for programs: unlike the Name of a SQL operator, it is the same in each release
 	Subtask        int
 	Parallelism    int
 	MaxParallelism int

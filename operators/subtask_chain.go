@@ -12,6 +12,8 @@ import (
 type Step struct {
 	UID, Name string
 	New       func() Operator
+	// PlanName is Context.PlanName; "" if it equals Name.
+	PlanName string
 	// Inputs say which output of which earlier step feeds which input. The head has none: its inputs are the subtask's.
 	Inputs []Link
 	// Exits are the outputs that leave the subtask.

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -182,6 +183,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		i--
 		ctx := spec.Context
 		ctx.UID, ctx.Name, ctx.Task, ctx.RestoredWatermark = s.UID, s.Name, t.operatorTask(), t.restoredInput.since[i]
+		ctx.PlanName = cmp.Or(s.PlanName, s.Name)
 		ctx.Counters, ctx.step, ctx.debloat, ctx.replays = spec.Counters[i], i, t.debloat, t.AwaitsStart()
 		return &ctx
 	})

@@ -27,6 +27,8 @@ type Job struct {
 	// Origin is the id of the job's first version, and Version the number of this one. The first has neither.
 	Origin  string `json:"origin,omitempty"`
 	Version int    `json:"version,omitempty"`
+	// ReplacedBy is the id of the job's current version, if this is another one that has ended. Only lists of jobs have it.
+	ReplacedBy string `json:"replaced-by,omitempty"`
 	// Change is the id of the change in progress that ends or has started this version.
 	Change string `json:"change,omitempty"`
 	// Reason says why the job waits, restarts or has failed; "" otherwise.
@@ -109,6 +111,8 @@ type Vertex struct {
 	ID      string `json:"id"`
 	FlinkID string `json:"flink-id" schema:"hexID"`
 	Name    string `json:"name"`
+	// Title is what people call it, such as "join of orders and customers". Unlike Name, it may change between releases.
+	Title string `json:"title,omitempty"`
 	// Group is the slot sharing group.
 	Group          string    `json:"slot-sharing-group"`
 	Parallelism    int       `json:"parallelism"`
@@ -223,7 +227,8 @@ type Failure struct {
 	Stack       string `json:"stack,omitempty"`
 	Region      int    `json:"region"`
 	Attempt     int64  `json:"attempt"`
-	Task        string `json:"task,omitempty"` // such as "window (2/4)"
+	Task        string `json:"task,omitempty"`       // such as "window (2/4)"
+	TaskTitle   string `json:"task-title,omitempty"` // the same with the title of its vertex
 	TaskManager string `json:"taskmanager,omitempty"`
 	Host        string `json:"host,omitempty"`
 }

@@ -13,6 +13,10 @@ import (
 // exact to a few seconds.
 type Operator struct {
 	Name string `json:"name"`
+	// Title is what people call it. Unlike Name, it may change between releases.
+	Title string `json:"title,omitempty"`
+	// UID identifies its state.
+	UID string `json:"uid,omitempty"`
 	// Last says that nothing is downstream of it.
 	Last bool `json:"last,omitempty"`
 	// Received and Emitted are when it last took and gave a record.

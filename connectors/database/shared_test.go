@@ -35,7 +35,7 @@ var sqlCases = map[string]func(c *changeCase){
 		traces := &spanNames{}
 		x := c.startSQL(tables, "SELECT CAST(n AS STRING) FROM t", local.Config{CheckpointDir: dir, Tracing: traces})
 		x.becomes("0")
-		if !traces.has("TableSourceScan(slot sql_job_grows") || !traces.has("ChangelogNormalize") {
+		if !traces.has("read slot sql_job_grows") || !traces.has("latest rows of") {
 			c.t.Errorf("the row's trace has %s", traces.text)
 		}
 		x.stop()

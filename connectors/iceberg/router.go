@@ -40,6 +40,7 @@ func (s *IndexedSink) Extend(g *jobgraph.Graph, first *jobgraph.Node) {
 	sink := &tablesSink{catalog: s.destination.Table.Catalog, config: s.destination.SinkConfig}
 	add := func(from *jobgraph.Node, role string, n *jobgraph.Node, route any, record jobgraph.Record) *jobgraph.Node {
 		n.Name, n.UID, n.Group, n.Check = first.Name+" "+role, first.UID+"-"+role, first.Group, first.Check
+		n.About.Title = first.Title() + ", " + role
 		g.AddEdge(&jobgraph.Edge{From: from.ID, To: g.AddNode(n).ID, Strategy: operators.Custom, Route: route, Record: record})
 		return n
 	}

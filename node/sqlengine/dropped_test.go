@@ -20,7 +20,7 @@ func TestLateRowsAreReported(t *testing.T) {
 		for delay, late := range map[string]bool{"1": true, "3": false} {
 			got := transcript(t, sql.Config{}, "CREATE TABLE f (ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '"+delay+"' HOUR) "+
 				"WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '"+path+"'); SET 'parallelism.default' = '1';"+statement)
-			if strings.Contains(got, "dropped 1 late row: 1 in WindowAggregate(") != late {
+			if strings.Contains(got, "dropped 1 late row: 1 in aggregate windows") != late {
 				t.Errorf("%s, with a delay of %s h: %s", statement, delay, got)
 			}
 		}

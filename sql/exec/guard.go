@@ -150,7 +150,7 @@ func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
 			"operator", g.ctx.Name, "reject", first.Reason)
 	}
 	if g.letters != nil {
-		l := deadletter.Letter{Source: g.ctx.Name, Reason: f.Error(), Value: g.rowJSON(b, row, nil)}
+		l := deadletter.Letter{Source: g.ctx.PlanName, Reason: f.Error(), Value: g.rowJSON(b, row, nil)}
 		if op := b.Op(row); op != operators.Insert {
 			l.Headers = []connectors.LetterHeader{{Key: opHeader, Value: []byte(op.String())}}
 		}

@@ -20,11 +20,11 @@ CREATE TABLE o (k INT, v INT) WITH ('connector' = 'blackhole');`
 		pattern = "INSERT INTO o SELECT * FROM g MATCH_RECOGNIZE (PARTITION BY k ORDER BY pt MEASURES A.v AS v PATTERN (A B) DEFINE B AS B.v > 0)"
 	)
 	for script, want := range map[string][]string{
-		"INSERT INTO o " + sums: {"unbounded state: GroupAggregate(groupBy=[k], select=[SUM(v)]) keeps every group: SET 'table.exec.state.ttl'"},
-		"INSERT INTO o SELECT DISTINCT a.k, b.v FROM g a JOIN g b ON a.k = b.v":                     {"both inputs", "; Distinct keeps"},
+		"INSERT INTO o " + sums: {"unbounded state: aggregate by k keeps every group: SET 'table.exec.state.ttl'"},
+		"INSERT INTO o SELECT DISTINCT a.k, b.v FROM g a JOIN g b ON a.k = b.v":                     {"both inputs", "; distinct k, v keeps"},
 		"INSERT INTO o SELECT /*+ STATE_TTL('a' = '1h') */ a.k, b.v FROM g a JOIN g b ON a.k = b.v": {"every row of its right input"},
-		pattern:       {"unbounded state: Match", "add WITHIN"},
-		ttl + pattern: {"ignored time to live (the operator keeps every partial match: add WITHIN to the pattern): Match"},
+		pattern:       {"unbounded state: match pattern in g", "add WITHIN"},
+		ttl + pattern: {"ignored time to live (the operator keeps every partial match: add WITHIN to the pattern): match pattern in g"},
 		ttl + "INSERT INTO o SELECT k, CARDINALITY(ARRAY_AGG(v)) FROM g GROUP BY k": {"ignored time to live", "every value of ARRAY_AGG"},
 		"INSERT INTO o SELECT /*+ STATE_TTL('g' = '1h') */ k, v FROM g":             {"ignored hint", "STATE_TTL(g)"},
 		"INSERT INTO o SELECT /*+ STATE_TTL('a' = '1h') */ a.k, b.v FROM g a JOIN g b ON a.k = b.v AND " +

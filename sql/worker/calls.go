@@ -69,7 +69,7 @@ func (c *callee) open(ctx *operators.Context) *instance {
 		ctx.Children[c.launch.key] = p
 	}
 	in := &instance{callee: c, process: p, context: map[string]any{
-		"task": ctx.Name, "subtask": ctx.Subtask, "parallelism": ctx.Parallelism, "maxParallelism": ctx.MaxParallelism,
+		"task": ctx.PlanName, "subtask": ctx.Subtask, "parallelism": ctx.Parallelism, "maxParallelism": ctx.MaxParallelism,
 		"attempt": ctx.Attempt, "settings": c.launch.Settings,
 	}}
 	var err error

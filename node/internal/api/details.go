@@ -110,8 +110,8 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 	titles := g.Titles()
 	for _, v := range g.Vertices {
 		wv := web.Vertex{
-			ID: observe.VertexID(v.ID), Name: v.Name, Group: v.Group, Parallelism: v.Parallelism, MaxParallelism: v.MaxParallelism,
-			Subtasks: make([]web.Subtask, v.Parallelism), Titles: titles[v.ID],
+			ID: observe.VertexID(v.ID), Name: v.PlanName, Group: v.Group, Parallelism: v.Parallelism, MaxParallelism: v.MaxParallelism,
+			Subtasks: make([]web.Subtask, v.Parallelism), Title: v.Name, Titles: titles[v.ID],
 		}
 		for i := range wv.Subtasks {
 			r, read := readings[flow.SubtaskID{Vertex: v.ID, Index: i}]
@@ -200,7 +200,8 @@ func (a *jobs) failures(id flow.JobID, graph *jobgraph.JobGraph) []web.Failure {
 			f.Host = m.Control
 		}
 		if sub, ok := subtaskNamed(e.Subtask); ok && graph != nil && observe.Within(graph, sub) {
-			f.Task = actors.SubtaskTitle(graph, sub)
+			v := graph.Vertices[sub.Vertex]
+			f.Task, f.TaskTitle = fmt.Sprintf("%s (%d/%d)", v.PlanName, sub.Index+1, v.Parallelism), actors.SubtaskTitle(graph, sub)
 		}
 		all = append(all, f)
 	}

@@ -55,7 +55,7 @@ func operatorList(g *jobgraph.JobGraph, v *jobgraph.Vertex) []web.Operator {
 			return slices.ContainsFunc(s.Inputs, func(l operators.Link) bool { return l.From == k })
 		})
 		exits := slices.ContainsFunc(v.Out, func(e int) bool { return g.Edges[e].Step == k })
-		all[k] = web.Operator{Name: step.Name, Last: !chained && !exits}
+		all[k] = web.Operator{Name: step.PlanName, Title: step.Name, UID: step.UID, Last: !chained && !exits}
 	}
 	return all
 }

@@ -60,6 +60,7 @@ func (a *jobs) Jobs(context.Context) ([]web.Job, error) {
 		all = append(all, a.job(j))
 	}
 	slices.SortStableFunc(all, func(x, y web.Job) int { return cmp.Compare(y.Started, x.Started) })
+	markReplaced(all)
 	return all, nil
 }
 

@@ -77,8 +77,8 @@ func (s *Autoscaler) autoscale(u *subject) {
 // excludes reports whether an entry of job.autoscaler.vertex.exclude.ids means v.
 func excludes(name string, v *jobgraph.Vertex) bool {
 	id := observe.VertexID(v.ID)
-	return name == id || name == web.FlinkVertexID(id) || name == v.Name ||
-		slices.ContainsFunc(v.Steps, func(s operators.Step) bool { return name == s.UID || name == s.Name })
+	return name == id || name == web.FlinkVertexID(id) || name == v.Name || name == v.PlanName ||
+		slices.ContainsFunc(v.Steps, func(s operators.Step) bool { return name == s.UID || name == s.Name || name == s.PlanName })
 }
 
 func unknownExclusions(g *jobgraph.JobGraph, names []string) []string {

@@ -1,8 +1,10 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -83,7 +85,26 @@ func newFamily(views []actors.View) *family {
 			}
 		}
 	}
+	for _, children := range t.children {
+		slices.SortFunc(children, compareNumbered)
+	}
 	return t
+}
+
+// compareNumbered orders names with the numbers in them by value, so that subtask 2 precedes subtask 10.
+func compareNumbered(a, b string) int {
+	digits := func(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
+	for a != "" && b != "" {
+		m, n := digits(a), digits(b)
+		if m == 0 || n == 0 {
+			m, n = 1, 1
+		}
+		if order := cmp.Or(cmp.Compare(m, n), strings.Compare(a[:m], b[:n])); order != 0 {
+			return order
+		}
+		a, b = a[m:], b[n:]
+	}
+	return strings.Compare(a, b)
 }
 
 // jobOfActor is the id of the job in the name of an actor: job/<id>.<term>.<n> and slot/<job>.<slot>; "" for others.

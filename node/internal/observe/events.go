@@ -247,7 +247,7 @@ func (j *Events) NoteRescale(job flow.JobID, parallelism int) (end func(error)) 
 func (j *Events) shapeOf(job flow.JobID) (all []web.Vertex) {
 	if spec, ok := j.env.Jobs.Spec(job); ok && spec.Graph != nil {
 		for _, v := range spec.Graph.Vertices {
-			all = append(all, web.Vertex{ID: VertexID(v.ID), Name: v.Name, Group: v.Group, Parallelism: v.Parallelism})
+			all = append(all, web.Vertex{ID: VertexID(v.ID), Name: v.PlanName, Title: v.Name, Group: v.Group, Parallelism: v.Parallelism})
 		}
 	}
 	return all

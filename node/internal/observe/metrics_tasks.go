@@ -21,13 +21,13 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time
 		metrics.Label{Name: "subtask_index", Value: strconv.Itoa(t.Subtask.Index)},
 		metrics.Label{Name: "task_attempt_id", Value: strconv.FormatInt(int64(t.Attempt), 10)},
 		metrics.Label{Name: "task_attempt_num", Value: strconv.FormatInt(flow.Attempt(t.Attempt).InTerm(), 10)},
-		metrics.Label{Name: "task_id", Value: vertex}, metrics.Label{Name: "task_name", Value: t.Vertex.Name})
+		metrics.Label{Name: "task_id", Value: vertex}, metrics.Label{Name: "task_name", Value: t.Vertex.PlanName})
 	addNumbers(set, taskScope, web.SubtaskNumbers(), &s, labels)
 	own(set, taskScope, "fired", "Windows and timers that have fired.").Add(float64(t.Fired), labels)
 	for i := range t.Vertex.Steps {
 		step := &t.Vertex.Steps[i]
 		of := append(labels[:len(labels):len(labels)],
-			metrics.Label{Name: "operator_id", Value: web.FlinkVertexID(step.UID)}, metrics.Label{Name: "operator_name", Value: step.Name})
+			metrics.Label{Name: "operator_id", Value: web.FlinkVertexID(step.UID)}, metrics.Label{Name: "operator_name", Value: step.PlanName})
 		add := func(name, help string, v float64) { set.Define(operatorScope, name, help).Add(v, of) }
 		for _, name := range []string{"numRecordsIn", "numRecordsInPerSecond", "numRecordsOut", "numRecordsOutPerSecond"} {
 			set.Define(operatorScope, name, "Records received by the first operator of a chain, or emitted by the last.")

@@ -65,6 +65,9 @@ type Node struct {
 	Digest string
 }
 
+// Reads returns the input columns that a projection, a filter or a window function computes with. They may repeat.
+func (n *Node) Reads() []int { return n.reads }
+
 // Name returns the operator's name in EXPLAIN.
 func (n *Node) Name() string {
 	if op := OpOf[CustomOp](n); op != nil {

@@ -119,7 +119,8 @@ type Growth struct {
 	IgnoresTTL bool
 }
 
-// Growth lists such operators, in the order of the data flow.
+// Growth lists such operators, in the order of the data flow. It leaves out the state that a materialized table is meant to
+// have, unless that defeats a time to live.
 func (p *Plan) Growth() (all []Growth) {
 	seen := map[*logical.Node]bool{}
 	var visit func(n *logical.Node)
@@ -132,7 +133,10 @@ func (p *Plan) Growth() (all []Growth) {
 			visit(in)
 		}
 		if r, ok := p.retention(n); ok && r.Bound == exec.Unbounded && !p.bounded(n) {
-			all = append(all, Growth{nameOf(n), r.Keeps, r.Advice, r.IgnoresTTL && (p.planner.Settings.TTL > 0 || hasTTL(n))})
+			ignoresTTL := r.IgnoresTTL && (p.planner.Settings.TTL > 0 || hasTTL(n))
+			if ignoresTTL || !p.keepsTableRows(n) {
+				all = append(all, Growth{about(n).Title, r.Keeps, r.Advice, ignoresTTL})
+			}
 		}
 	}
 	for _, s := range p.sinks {

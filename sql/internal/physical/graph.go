@@ -116,7 +116,11 @@ func (b *builder) add(n *logical.Node) []int {
 		}
 	}
 	b.addRevisedEdges(n, step.ID)
+	planned := step.Name
 	configure(step, n.Op)
+	if step.Name != planned { // the user's program has named it
+		step.About.Title, step.About.Minor = "", false
+	}
 	if sink := logical.OpOf[logical.SinkOp](n); sink != nil && sink.Operators != nil {
 		sink.Operators.Extend(b.graph, step)
 	}

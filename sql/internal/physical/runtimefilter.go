@@ -116,7 +116,7 @@ func (b *builder) filtered(at inputOf, from []int) (filtered []int) {
 		n := b.graph.AddNode(&jobgraph.Node{
 			Kind: kind, Name: b.unique(b.names, kind, " "), UID: b.unique(b.uids, b.Scope+kind, "-"), Text: rowsText(in),
 			New: func() operators.Operator { return batch.NewRuntimeFilters(ts, uses) }, Check: func() error { return nil },
-			Parallelism: b.graph.Nodes[id].Parallelism, Fixed: b.graph.Nodes[id].Fixed,
+			Parallelism: b.graph.Nodes[id].Parallelism, Fixed: b.graph.Nodes[id].Fixed, About: wordings[logical.KindRuntimeFilter].about(in),
 		})
 		b.graph.AddEdge(&jobgraph.Edge{From: id, To: n.ID, Auto: true, Record: RecordOf(ts)})
 		filtered = append(filtered, n.ID)

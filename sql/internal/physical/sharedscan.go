@@ -121,7 +121,8 @@ func (b *builder) addSharedScan(n *logical.Node) []int {
 	if spec.Watermark != nil {
 		spec.Calc.OnError.Fields, spec.Calc.Deletion = b.errorPolicy(n.Columns).Fields, b.passedDeletion(n)
 		kind := logical.KindWatermarkAssigner
-		add(kind, kind.String(), creating(exec.NewWatermarkAssigner, spec)).NoChainBefore = true
+		step := add(kind, kind.String(), creating(exec.NewWatermarkAssigner, spec))
+		step.NoChainBefore, step.About = true, wordings[kind].about(n)
 	}
 	return []int{from}
 }

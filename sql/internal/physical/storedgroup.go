@@ -65,3 +65,16 @@ func (b *builder) unchainIfIndexed(sink *logical.Node, operators []int) {
 		b.graph.Nodes[operators[0]].NoChainBefore = true
 	}
 }
+
+// keepsTableRows reports whether n computes a materialized table, and its state grows only with that table or with the
+// tables that it reads. That is not so for state of an insert-only stream, from which no row is ever deleted.
+func (p *Plan) keepsTableRows(n *logical.Node) bool {
+	readsStream := slices.ContainsFunc(logical.InputsFirst(n), func(up *logical.Node) bool {
+		return len(up.Inputs) == 0 && !up.Updating && !p.bounded(up)
+	})
+	return slices.ContainsFunc(p.sinks, func(top *logical.Node) bool {
+		sink := logical.OpOf[logical.SinkOp](top)
+		group, _ := p.storedGroup(top)
+		return sink != nil && sink.Stored && (n == top || n == group || !readsStream)
+	})
+}

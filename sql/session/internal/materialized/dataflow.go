@@ -84,6 +84,7 @@ func (d *Dataflow) EndPart() {
 	for _, n := range nodes[d.planned:] {
 		if !d.Captures {
 			n.Name += Label(d.currentTable)
+			n.About.Part = shortName(d.currentTable)
 		}
 	}
 	for _, t := range d.stored {
@@ -126,7 +127,7 @@ func (d *Dataflow) Basis(table string) string {
 	return ""
 }
 
-// Label ends the names of a table's operators. No chain has operators of two tables, so a failure names its table.
+// Label ends the plan names of a table's operators. No chain has operators of two tables, so a failure names its table.
 func Label(table string) string { return " [" + shortName(table) + "]" }
 
 func shortName(table string) string {
@@ -140,12 +141,13 @@ func IsTaskOf(title, table string) bool {
 
 // HideCopy marks the table with an alias as the copy of a captured table. The copy gets a UID that no materialized
 // table has, so no query can read it. source is the full name of the internal table from which the copy is filled.
-// captured is the name by which the user knows that table, and replaces source in the lineage.
+// captured is the name by which the user knows that table, and replaces source in the lineage and in titles.
 func (d *Dataflow) HideCopy(alias, source, captured string) {
 	t := d.stored[alias]
 	t.node.UID, t.node.About = t.scope+matview.CopyUID(t.fullName), jobgraph.About{Title: "copy of " + shortName(captured)}
 	t.displayName = shortName(captured)
 	for _, n := range d.Job.Graph().Nodes {
+		n.About.Title = strings.ReplaceAll(n.About.Title, shortName(source), t.displayName)
 		if n.About.Reads == source {
 			n.About.Reads = captured
 		}
