@@ -70,7 +70,7 @@ func TestTwentyCarelessQueriesRestartNoJob(t *testing.T) {
 		INSERT INTO nowhere SELECT s, COUNT(*) FROM (SELECT REPEAT(s, 80) AS s FROM notes UNION ALL SELECT * FROM few) GROUP BY s`); code != 0 {
 		t.Fatal(out, errOut)
 	}
-	filled := regexp.MustCompile(`GroupAggregate.* 2\d{3} `)
+	filled := regexp.MustCompile(`aggregate by s.* 2\d{3} `)
 	wait.Until(t, "the job has its state", func() bool { return filled.MatchString(info()) })
 	api := newClient(t, n.at.HTTP)
 	before, err := api.Jobs(t.Context())

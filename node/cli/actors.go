@@ -29,7 +29,7 @@ const watchEvery = time.Second
 type actorFlags struct{ job, kind string }
 
 func (f *actorFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.job, "job", "", "show only the actors of this job")
+	c.Flags().StringVar(&f.job, "job", "", "show only the actors of this job, or of this table's job")
 	c.Flags().StringVar(&f.kind, "kind", "", "show only actors of this kind, such as subtask")
 }
 
@@ -107,7 +107,11 @@ func actorTable(all []web.Actor, now time.Time, width int) string {
 	}
 	draw("", "")
 	alignRight(t, 4, 10)
-	return t.fit(width, "Last message", "Attempt", "Restarts", "Backpress.", "Credit", "Held", "PID") + queryTable(all, names, now, width)
+	spare := []string{"Last message", "Attempt", "Restarts", "Backpress.", "Credit", "Held", "Busy"}
+	if width < minProse {
+		spare = append(spare, "PID")
+	}
+	return t.fit(width, spare...) + queryTable(all, names, now, width)
 }
 
 func actorRow(branch string, a web.Actor, pid string, now time.Time) table.Row {
@@ -264,11 +268,11 @@ func showCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(a, func() string { return actorText(a, time.Now()) })
+		return s.print(a, func() string { return actorText(a, time.Now(), s.width) })
 	})
 }
 
-func actorText(a web.ActorDetail, now time.Time) string {
+func actorText(a web.ActorDetail, now time.Time, width int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n  %s %s, %s, attempt %v, restarts %d, on %s\n", a.PID, a.Kind, a.Name, a.State, flow.Attempt(a.Attempt), a.Restarts, a.Member)
 	fmt.Fprintf(&b, "  mailbox %d, held lanes %d of %d, credit %d over %d outputs, busy %s, backpressured %s\n",
@@ -285,14 +289,14 @@ func actorText(a web.ActorDetail, now time.Time) string {
 		for _, l := range a.Inputs {
 			t.AppendRow(table.Row{l.Number, l.From, far(l.Remote), l.Frames, l.Limit, laneState(l), watermark(l.Watermark)})
 		}
-		b.WriteString(t.Render() + "\n")
+		b.WriteString(t.fit(width, "Limit"))
 	}
 	if len(a.Channels) > 0 {
 		t := newTable("Output", "To", "", "Credit", "Waiting", "Sent")
 		for _, o := range a.Channels {
 			t.AppendRow(table.Row{o.Number, o.To, far(o.Remote), o.Credit, o.Waiting, units.Count(o.Sent)})
 		}
-		b.WriteString(t.Render() + "\n")
+		b.WriteString(t.fit(width))
 	}
 	for _, e := range a.Events {
 		fmt.Fprintf(&b, "  %s  %s\n", moment(e.Time), e.Text)

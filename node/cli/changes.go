@@ -98,9 +98,10 @@ func changeTable(all []web.Change, width int) string {
 			version = strconv.Itoa(c.Version)
 		}
 		why := printable(cmp.Or(c.WaitsFor, c.Reason))
-		t.AppendRow(table.Row{moment(c.Began), printable(c.Subject), c.Kind, version, c.Old, c.Job, printable(c.User), c.Phase, why})
+		t.AppendRow(table.Row{moment(c.Began), web.Unqualified(web.JobTitle(c.Subject, nil)), c.Kind, version, c.Old, c.Job, printable(c.User), c.Phase, why})
 	}
 	alignRight(t, 4, 4)
+	t.notesLast = true
 	return t.fit(width, "User", "Old job", "Kind", "Began")
 }
 

@@ -56,7 +56,7 @@ func keptTable(all []web.Kept, width int) string {
 	t := newTable("Job", "Name", "State", "Number", "Size", "Newest", "Where")
 	total, needed := int64(0), ""
 	for _, k := range all {
-		t.AppendRow(table.Row{k.Job, k.Name, k.State, k.Number, units.Size(k.Size), moment(flow.Time(k.Newest)), k.Location})
+		t.AppendRow(table.Row{k.Job, web.JobTitle(k.Name, nil), k.State, k.Number, units.Size(k.Size), moment(flow.Time(k.Newest)), k.Location})
 		total += k.Size
 		if k.InUse != "" && (k.State == "" || k.State.Terminal()) {
 			needed += k.InUse + "\n"

@@ -35,7 +35,7 @@ func verifyCheckpointsCommand() *cobra.Command {
 		target := args[0]
 		if path, here := directoryHere(target); here {
 			target = path
-		} else if j, err := s.job(target, anyJob); err == nil && !strings.HasPrefix(j.ID, target) { // else Verify resolves it
+		} else if j, err := s.jobItself(target); err == nil && !strings.HasPrefix(j.ID, target) { // else Verify resolves it
 			target = j.ID // it was its name; the beginning of an id may well be a table
 		}
 		v, err := s.Verify(s.ctx, target, verifyProgress(s.errOut))

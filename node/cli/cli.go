@@ -53,6 +53,7 @@ type networkKey struct{}
 func ExecuteOn(n network.Network, jobs []registry.Job, start Start, args []string, out, errOut io.Writer) int {
 	c := command(jobs, start)
 	hintHelp(c)
+	fitHelp(c)
 	args = jarArguments(pythonArguments(args))
 	c.SetArgs(append([]string{}, args...)) // of nil it would take those of this process
 	c.SetOut(out)
@@ -120,7 +121,7 @@ func jobsCommand(jobs []registry.Job) *cobra.Command {
 				t.AppendSeparator()
 			}
 			width, _ := terminalSize(c.OutOrStdout())
-			_, err := fmt.Fprint(c.OutOrStdout(), t.wrapLast(width))
+			_, err := fmt.Fprint(c.OutOrStdout(), t.fit(width))
 			return err
 		},
 	}

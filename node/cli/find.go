@@ -29,17 +29,67 @@ const (
 // maxNamed is how many candidates a complaint lists.
 const maxNamed = 8
 
-// job finds the job that somebody means by its id, the only prefix of one, or a name that only one running job has.
+// job finds the job that somebody means. It tries an id, the name of a running job, a materialized table, the name of a job that
+// has ended, the beginning of an id, and the table of an INSERT.
 func (s *session) job(name string, w which) (web.Job, error) {
 	all, err := s.Jobs(s.ctx)
 	if err != nil {
 		return web.Job{}, err
 	}
-	return findJob(all, name, w)
+	exact := func(j web.Job) bool {
+		return j.ID == name || j.FlinkID == name || isNamed(j, name) && !j.State.Terminal()
+	}
+	if slices.ContainsFunc(all, exact) {
+		return findJob(all, name, w)
+	}
+	tables, err := s.tables()
+	if err != nil { // jobs can be found without them
+		s.say("warning: cannot list the materialized tables: %v", err)
+	}
+	if meant := tablesNamed(tables, name); len(meant) > 0 {
+		j, err := jobOfTable(all, meant, w)
+		if shared := tablesOfJob(tables, j.ID); err == nil && len(shared) > 1 {
+			s.say("job %s refreshes %s", j.ID, printable(web.Unqualified(listed(shared))))
+		}
+		return j, err
+	}
+	j, err := findJob(all, name, w, tableNames(tables)...)
+	if inserting := jobsInserting(all, name); errors.As(err, new(notFound)) && len(inserting) > 0 {
+		return oneJob(inserting, name, w)
+	}
+	return j, err
 }
 
-// findJob is job among these, the newest of which is the first.
-func findJob(all []web.Job, name string, w which) (web.Job, error) {
+// jobItself is job for a command that treats tables in another way.
+func (s *session) jobItself(name string) (web.Job, error) {
+	all, err := s.Jobs(s.ctx)
+	if err != nil {
+		return web.Job{}, err
+	}
+	return findJob(all, name, anyJob)
+}
+
+func isNamed(j web.Job, name string) bool {
+	return j.Name == name || sqlJobName(j.Name) == name || web.JobTitle(j.Name, nil) == name
+}
+
+// oneJob chooses among the jobs that have a name: the only one that runs, or else the newest.
+func oneJob(named []web.Job, name string, w which) (web.Job, error) {
+	live := slices.DeleteFunc(slices.Clone(named), func(j web.Job) bool { return j.State.Terminal() })
+	switch {
+	case len(live) == 1:
+		return live[0], nil
+	case len(live) > 1:
+		return web.Job{}, usageError{fmt.Errorf("%d jobs named %s are running: "+
+			"specify one by id: %s", len(live), name, listed(jobIDs(live)))}
+	case w == liveJob:
+		return web.Job{}, notFound{fmt.Errorf("no job named %s is running; the last one, %s, is %s", name, named[0].ID, named[0].State)}
+	}
+	return named[0], nil
+}
+
+// findJob finds a job by its id or name, in a list that has the newest first. Its error may also suggest one of the tables.
+func findJob(all []web.Job, name string, w which, tables ...string) (web.Job, error) {
 	for _, j := range all {
 		if j.ID != name && j.FlinkID != name {
 			continue
@@ -49,26 +99,8 @@ func findJob(all []web.Job, name string, w which) (web.Job, error) {
 		}
 		return j, nil
 	}
-	var live, ended []web.Job
-	for _, j := range all {
-		switch {
-		case j.Name != name && sqlJobName(j.Name) != name:
-		case j.State.Terminal():
-			ended = append(ended, j)
-		default:
-			live = append(live, j)
-		}
-	}
-	switch {
-	case len(live) == 1:
-		return live[0], nil
-	case len(live) > 1:
-		return web.Job{}, usageError{fmt.Errorf("%d jobs named %s are running: "+
-			"specify one by id: %s", len(live), name, listed(jobIDs(live)))}
-	case len(ended) > 0 && w == liveJob:
-		return web.Job{}, notFound{fmt.Errorf("no job named %s is running; the last one, %s, is %s", name, ended[0].ID, ended[0].State)}
-	case len(ended) > 0:
-		return ended[0], nil
+	if named := slices.DeleteFunc(slices.Clone(all), func(j web.Job) bool { return !isNamed(j, name) }); len(named) > 0 {
+		return oneJob(named, name, w)
 	}
 	var begin []web.Job
 	for _, j := range all {
@@ -80,7 +112,8 @@ func findJob(all []web.Job, name string, w which) (web.Job, error) {
 	case 1:
 		return begin[0], nil
 	case 0:
-		return web.Job{}, notFound{fmt.Errorf("there is no job %s%s; node list lists them", name, nearest.Hint(name, jobNames(all), ""))}
+		hint := nearest.Hint(name, append(jobNames(all), tables...), "")
+		return web.Job{}, notFound{fmt.Errorf("there is no job %s%s; node list lists them", name, hint)}
 	}
 	return web.Job{}, usageError{fmt.Errorf("%d job ids start with %s: use a longer prefix: %s", len(begin), name, listed(jobIDs(begin)))}
 }
@@ -207,12 +240,13 @@ func connectFlagsOf(c *cobra.Command) *connectFlags {
 	return &f
 }
 
-// completeJobs are the ids and the names of jobs; of those that have not ended only, if w says so.
+// completeJobs are the ids and the names of jobs and tables; of jobs that have not ended only, if w says so.
 func completeJobs(w which) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return completing(func(s *session) ([]string, error) {
 		all, err := s.Jobs(s.ctx)
-		all = slices.DeleteFunc(all, func(j web.Job) bool { return w == liveJob && j.State.Terminal() })
-		return jobNames(all), err
+		all = slices.DeleteFunc(all, func(j web.Job) bool { return w == liveJob && j.State.Terminal() || j.ReplacedBy != "" })
+		tables, _ := s.tables() // the jobs are worth completing without them
+		return append(jobNames(all), tableNames(tables)...), err
 	})
 }
 

@@ -27,43 +27,6 @@ const (
 	groupCluster = "cluster"
 )
 
-func listCommand() *cobra.Command {
-	var running bool
-	c := &cobra.Command{Use: "list", Short: "List the jobs of the cluster", Args: noArgs}
-	c.Flags().BoolVar(&running, "running", false, "list only jobs that have not ended")
-	return clusterCommand(c, groupJobs, func(s *session, _ []string) error {
-		jobs, err := s.Jobs(s.ctx)
-		if err != nil {
-			return err
-		}
-		if running {
-			jobs = slices.DeleteFunc(jobs, func(j web.Job) bool { return j.State.Terminal() })
-		}
-		// Those that run are the first; within both the newest stays the first.
-		slices.SortStableFunc(jobs, func(a, b web.Job) int { return cmp.Compare(ended(a), ended(b)) })
-		return s.print(web.JobList{Jobs: jobs}, func() string { return jobTable(jobs, time.Now(), s.width) })
-	})
-}
-
-func ended(j web.Job) int {
-	if j.State.Terminal() {
-		return 1
-	}
-	return 0
-}
-
-func jobTable(jobs []web.Job, now time.Time, width int) string {
-	if len(jobs) == 0 {
-		return "no jobs; node run JOB starts one\n"
-	}
-	t := newTable("Job", "Name", "State", "×", "Restarts", "Started", "For", "")
-	for _, j := range jobs {
-		t.AppendRow(table.Row{j.ID, j.Name, j.State, j.Parallelism, j.Restarts, moment(j.Started), lasted(j, now), listedReason(j)})
-	}
-	alignRight(t, 4, 5)
-	return t.fit(width, "Started", "Name", "Restarts")
-}
-
 // lasted is how long a job has run.
 func lasted(j web.Job, now time.Time) string {
 	end := now
@@ -107,7 +70,7 @@ func infoCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(j, func() string { return jobText(j, time.Now(), s.width) })
+		return s.print(j, func() string { return jobText(*j.Titled(), time.Now(), s.width) })
 	})
 }
 
@@ -121,7 +84,15 @@ func jobText(j web.Job, now time.Time, width int) string {
 		fmt.Fprintf(&b, "  reason: %s\n", j.Reason)
 	}
 	fmt.Fprintf(&b, "  parallelism %d of at most %d, attempt %v, restarts %d, graph %s\n", j.Parallelism, j.MaxParallelism, flow.Attempt(j.Attempt), j.Restarts, j.Fingerprint)
-	if j.Config.Program == registry.SQL {
+	if j.Owner != "" {
+		fmt.Fprintf(&b, "  owner: %s\n", printable(j.Owner))
+	}
+	if u := j.Usage; u != nil {
+		fmt.Fprintf(&b, "  uses %.2f cores and %s of memory\n", u.Cores, units.Size(u.Memory))
+	}
+	if strings.HasPrefix(j.Name, web.TableJobPrefix) && len(j.TablesWritten) > 0 { // its script is generated
+		fmt.Fprintf(&b, "  materialized tables: %s\n", printable(web.Unqualified(strings.Join(j.TablesWritten, ", "))))
+	} else if j.Config.Program == registry.SQL {
 		fmt.Fprintf(&b, "  script:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(j.Config.Params["script"]), "\n", "\n    "))
 	} else if len(j.Config.Params) > 0 {
 		var given []string
@@ -342,7 +313,7 @@ func checkpointText(all web.Checkpoints, width int) string {
 			}
 			t.AppendRow(table.Row{c.ID, kind, c.Status, moment(c.Triggered), took, checkpointSize(c), acks, text})
 		}
-		b.WriteString(t.fit(width, "Acks", "Size") + strings.Join(causes, ""))
+		b.WriteString(t.fit(width, "Acks", "Size", "Took", "Started") + strings.Join(causes, ""))
 	}
 	n := all.Counts
 	fmt.Fprintf(&b, "%d completed, %d failed, %d in progress, %d restored", n.Completed, n.Failed, n.InProgress, n.Restored)

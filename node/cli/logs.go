@@ -106,7 +106,8 @@ func (s *session) logNames() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := jobNames(jobs)
+	tables, _ := s.tables() // the other names are worth suggesting without them
+	names := append(jobNames(jobs), tableNames(tables)...)
 	members, err := s.Members(s.ctx)
 	for _, m := range members {
 		names = append(names, m.Name)

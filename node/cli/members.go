@@ -216,6 +216,6 @@ func (s *session) keys(all web.Keyring) error {
 		for _, k := range all.Keys {
 			t.AppendRow(table.Row{k.Digest, fmt.Sprintf("%d of %d", k.Members, all.Members), fmt.Sprintf("%d of %d", k.Primary, all.Members)})
 		}
-		return t.Render() + "\n"
+		return t.fit(s.width)
 	})
 }

@@ -52,10 +52,10 @@ func rescaleCommand() *cobra.Command {
 				return err
 			}
 			t := newTable("Vertex", "Parallelism", "Operators")
-			for _, v := range j.Vertices {
+			for _, v := range j.Titled().Vertices {
 				t.AppendRow([]any{v.ID, v.Parallelism, v.Name})
 			}
-			text = fmt.Sprintf("job %s is rescaled, after %s\n%s", j.ID, took, t.wrapLast(s.width))
+			text = fmt.Sprintf("job %s is rescaled, after %s\n%s", j.ID, took, t.fit(s.width))
 		}
 		return s.print(done{Job: j.ID, Done: "rescaled"}, func() string { return text })
 	})
@@ -133,5 +133,5 @@ func decisionText(d *autoscale.Decision, width int) string {
 	if d.Error != "" {
 		fmt.Fprintf(&reasons, "failed: %s\n", d.Error)
 	}
-	return t.wrapLast(width) + reasons.String()
+	return t.fit(width) + reasons.String()
 }

@@ -388,7 +388,7 @@ func readingsOf(j web.Job) ([]*jobgraph.Vertex, []actors.Reading) {
 	}
 	var vertices []*jobgraph.Vertex
 	var readings []actors.Reading
-	for i, v := range j.Vertices {
+	for i, v := range j.Titled().Vertices {
 		w := &jobgraph.Vertex{ID: flow.VertexID(i), Name: v.Name, Steps: []operators.Step{{Name: v.Name}}}
 		if !fed[v.ID] {
 			w.Source = &jobgraph.Source{}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -195,6 +196,22 @@ func (sh *sqlShell) keep(script string) {
 	_ = os.WriteFile(sh.history, []byte(strings.TrimSpace(strings.Join(lines, "\n"))+"\n"), 0o600) // a history is no reason to fail
 }
 
+// tableFollows matches the text before the name of a table. Some other constructs have FROM too: see valueFollows.
+var (
+	tableFollows = regexp.MustCompile(`(?i)\b(FROM|JOIN|INTO)\s+$`)
+	valueFollows = regexp.MustCompile(`(?i)\b(DISTINCT\s+|(EXTRACT|TRIM|SUBSTRING|OVERLAY)\s*\([^()]*)FROM\s+$`)
+)
+
+// candidates returns the words that may follow some text.
+func (sh *sqlShell) candidates(before string) []string {
+	if !tableFollows.MatchString(before) || valueFollows.MatchString(before) {
+		return append(sh.session.Words(), sh.words...)
+	}
+	catalog, database := sh.session.Catalog.Current()
+	tables, _ := sh.session.Catalog.Names(catalog, database, "") // without them nothing is completed
+	return tables
+}
+
 // complete finishes the word before the cursor: a keyword, or a name of the catalog.
 func (sh *sqlShell) complete(line string, pos int, key rune) (string, int, bool) {
 	if key != '\t' {
@@ -212,7 +229,7 @@ func (sh *sqlShell) complete(line string, pos int, key rune) (string, int, bool)
 	defer cancel()
 	sh.catalog.use(ctx)
 	var fits []string
-	for _, w := range append(sh.session.Words(), sh.words...) {
+	for _, w := range sh.candidates(line[:start]) {
 		if len(w) >= len(typed) && strings.EqualFold(w[:len(typed)], typed) {
 			if w == strings.ToUpper(w) && typed == strings.ToLower(typed) && slices.Contains(sh.words, w) {
 				w = strings.ToLower(w)

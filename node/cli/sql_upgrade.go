@@ -84,7 +84,7 @@ func succeed(s *session, running string, next sql.Job) (*sqlSuccessor, error) {
 // SQLSession returns the configuration of SQL sessions on c's cluster. It is valid until ctx is done.
 func SQLSession(ctx context.Context, c *client.Client) sql.Config {
 	compare := func(ctx context.Context, against string, next sql.Job) (string, error) {
-		u, err := succeed(&session{Client: c, ctx: ctx}, against, next)
+		u, err := succeed(&session{Client: c, ctx: ctx, errOut: io.Discard}, against, next)
 		if err != nil {
 			return "", err
 		}

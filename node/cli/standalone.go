@@ -114,6 +114,7 @@ func withHosts(c *cobra.Command, do func(*session, *standalone.Cluster) error, s
 		ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer cancel()
 		s := &session{ctx: ctx, flags: output, out: c.OutOrStdout(), errOut: c.ErrOrStderr()}
+		s.width, _ = terminalSize(s.out)
 		o.Say = func(text string) { s.say("%s", text) }
 		cluster, err := standalone.Open(o, set)
 		if err != nil {
@@ -141,5 +142,5 @@ func showNodes(s *session, all []standalone.Node, wanted ...string) error {
 			problems = append(problems, fmt.Errorf("%s: %s", n.Name, cmp.Or(n.Problem, "it is "+n.State)))
 		}
 	}
-	return errors.Join(append(problems, s.printAsIs(all, func() string { return t.Render() + "\n" }))...)
+	return errors.Join(append(problems, s.printAsIs(all, func() string { return t.fit(s.width) }))...)
 }

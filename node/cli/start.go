@@ -60,7 +60,7 @@ func (f *settingFlags) readWith(c *cobra.Command, env []string) (*settings.Setti
 func startCommand(jobs []registry.Job, start Start) *cobra.Command {
 	var f settingFlags
 	c := &cobra.Command{
-		Use: "start", Short: "Start a node, as a new cluster or as a member of an existing one", Args: noArgs,
+		Use: "start", Short: "Start a node, as a new cluster or as a member of an existing one", Args: noArgs, GroupID: groupCluster,
 		Long: "Start a node. On its own it is a complete cluster; with --join it joins an existing one.\n" +
 			"SIGTERM or Ctrl-C shuts it down gracefully: running checkpoints finish and jobs move to other nodes. A second\n" +
 			"signal ends it immediately. SIGHUP reloads the settings that can change without a restart.",

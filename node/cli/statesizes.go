@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -33,13 +34,26 @@ func keyedStateTable(j web.Job, width int) string {
 	if slices.ContainsFunc(sums, func(r web.KeyedState) bool { return r.Remote > 0 }) {
 		header = append(header, "Remote")
 	}
-	t := newTable(header...)
+	t, titles := newTable(header...), operatorTitles(j)
 	for _, r := range sums {
-		t.AppendRow(table.Row{r.Operator, r.State, units.Size(r.Memory), units.Size(r.Disk), units.Size(r.Pending),
+		t.AppendRow(table.Row{cmp.Or(titles[r.Operator], r.Operator), r.State, units.Size(r.Memory), units.Size(r.Disk), units.Size(r.Pending),
 			units.Percent(1 - float64(r.DiskReads)/float64(max(r.Lookups, r.DiskReads, 1))), units.Size(r.Remote)}[:len(header)])
 	}
 	alignRight(t, 3, len(header))
 	return t.fit(width, "To write")
+}
+
+// operatorTitles has the titles of a job's running SQL operators, by UID. The UIDs of other operators are the user's own.
+func operatorTitles(j web.Job) map[string]string {
+	titles := map[string]string{}
+	for _, v := range j.Vertices {
+		for _, o := range v.Operators {
+			if len(v.Titles) > 0 && o.UID != "" {
+				titles[o.UID] = o.Title
+			}
+		}
+	}
+	return titles
 }
 
 // checkpointSize is what a checkpoint has written, and of an incremental one also what it consists of.

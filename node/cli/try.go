@@ -263,7 +263,7 @@ func (t *trial) watch(ctx context.Context, id string, killAfter time.Duration, e
 // progress says how much the steps of a job have done.
 func progress(j web.Job) string {
 	var parts []string
-	for _, v := range j.Vertices {
+	for _, v := range j.Titled().Vertices {
 		var in, out int64
 		for _, s := range v.Subtasks {
 			in, out = in+s.RecordsIn, out+s.RecordsOut

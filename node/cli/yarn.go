@@ -104,6 +104,7 @@ func withYARN(c *cobra.Command, timeout time.Duration, do func(s yarnSession, ar
 		defer cancel()
 		context.AfterFunc(ctx, cancel) // a second signal ends the process, also while it withdraws an application
 		s := &session{ctx: ctx, flags: output, out: c.OutOrStdout(), errOut: c.ErrOrStderr()}
+		s.width, _ = terminalSize(s.out)
 		client.Patience, client.Say = timeout, func(text string) { s.say("%s", text) }
 		switch err := do(yarnSession{client, s}, args); {
 		case errors.Is(err, yarn.ErrInvalid):
@@ -265,7 +266,7 @@ func yarnStatusCommand() *cobra.Command {
 			if a.ID == "" {
 				return err
 			}
-			return errors.Join(err, s.printAsIs(a, func() string { return applicationText(a) }))
+			return errors.Join(err, s.printAsIs(a, func() string { return applicationText(a, s.width) }))
 		}
 		all, err := s.List(s.ctx)
 		if err != nil {
@@ -276,12 +277,12 @@ func yarnStatusCommand() *cobra.Command {
 			for _, a := range all {
 				t.AppendRow([]any{a.ID, a.Name, a.State, a.Queue, a.Joined(), a.Address})
 			}
-			return t.Render() + "\n"
+			return t.fit(s.width, "Queue", "TaskManagers")
 		})
 	})
 }
 
-func applicationText(a yarn.Application) string {
+func applicationText(a yarn.Application, width int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s) is %s\n", a.Name, a.ID, a.State)
 	if a.Address != "" {
@@ -298,7 +299,7 @@ func applicationText(a yarn.Application) string {
 		for _, c := range a.TaskManagers {
 			t.AppendRow([]any{c.ID, c.Node, c.Slots, c.Free})
 		}
-		b.WriteString(t.Render() + "\n")
+		b.WriteString(t.fit(width))
 	}
 	return b.String()
 }
@@ -317,7 +318,7 @@ func yarnScaleCommand() *cobra.Command {
 		}
 		a, err := s.Scale(s.ctx, args[0], size)
 		if err == nil {
-			_, err = fmt.Fprint(s.out, applicationText(a))
+			_, err = fmt.Fprint(s.out, applicationText(a, s.width))
 		}
 		return err
 	})
@@ -341,7 +342,7 @@ func yarnStopCommand() *cobra.Command {
 		if path, err := yarnSecretPath(a); err == nil { // without a path, no secret was saved
 			_ = os.Remove(path) // it opens nothing any more
 		}
-		_, err = fmt.Fprint(s.out, applicationText(a))
+		_, err = fmt.Fprint(s.out, applicationText(a, s.width))
 		return err
 	})
 }
