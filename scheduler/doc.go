@@ -25,7 +25,7 @@
 // ending.go (stopping jobs, and TaskManagers that leave), region.go (stop, restore, run), advance.go (the consequences
 // of an event), census.go (running totals that keep events cheap), restart.go, adopt.go (taking over running
 // attempts), handover.go (making way for another plan),
-// slotpool.go (TaskManager slots, shared by jobs), splits.go (the splits of one source), stages.go (jobs with
+// slotpool.go and placement.go (TaskManager slots, shared by jobs), splits.go (the splits of one source), stages.go (jobs with
 // blocking shuffles). Invariants:
 //
 //	I1  At most one attempt of a subtask is live. An attempt is deployed only after every slot of its region has

@@ -36,16 +36,6 @@ type TaskManager struct {
 	Dir string
 }
 
-// Placement says how places are chosen among TaskManagers that have free slots.
-type Placement uint8
-
-const (
-	// Fill uses up one TaskManager before the next. Flink's default.
-	Fill Placement = iota
-	// Spread levels the use of all TaskManagers: cluster.evenly-spread-out-slots.
-	Spread
-)
-
 // Want is a share that needs a place. Prefer is the address of the TaskManager that it had before, if any: files of its
 // state are there.
 type Want struct {
@@ -101,6 +91,7 @@ type member struct {
 	leaving bool
 	kind    *kind // all that have its build
 	avoided int   // SlotPool.avoided when it was last avoided; 0 for never
+	load    int   // from 0 to loadSteps
 }
 
 type request struct {
@@ -346,13 +337,16 @@ func (p *SlotPool) grant(r request, of alike) []Grant {
 		}
 		grants[i] = Grant{w.Share, p.take(there[k], r.job)}
 	}
+	rank := p.rankingFor(r.job, len(rest))
 	for _, i := range rest {
-		better := p.better
+		better := rank.better
 		if k, known := p.find(r.wants[i].Avoid); known {
 			p.avoided++
-			p.members[k].avoided, better = p.avoided, p.healthier
+			p.members[k].avoided, better = p.avoided, rank.healthier
 		}
-		grants[i] = Grant{r.wants[i].Share, p.take(p.choose(of, better), r.job)}
+		m := p.choose(of, better)
+		rank.placed(m)
+		grants[i] = Grant{r.wants[i].Share, p.take(m, r.job)}
 	}
 	return grants
 }
@@ -369,19 +363,6 @@ func (p *SlotPool) choose(of alike, better func(a, b *member) bool) *member {
 		}
 	}
 	return best
-}
-
-// healthier prefers the member whose disk has failed longer ago. So a share does not go back and forth between two bad disks.
-func (p *SlotPool) healthier(a, b *member) bool {
-	return a.avoided < b.avoided || a.avoided == b.avoided && p.better(a, b)
-}
-
-func (p *SlotPool) better(a, b *member) bool {
-	if p.placement == Fill {
-		return a.free() < b.free()
-	}
-	// a/len(a) > b/len(b), in whole numbers
-	return a.free()*len(b.holder) > b.free()*len(a.holder)
 }
 
 func (p *SlotPool) take(m *member, job flow.JobID) Place {

@@ -91,7 +91,7 @@ type simJob struct {
 }
 
 func newWorld(t *rapid.T, r *rand.Rand) *world {
-	w := &world{T: t, rand: r, now: 1, pool: NewSlotPool(Placement(r.IntN(2))), tms: map[TaskManagerID]*simTM{}}
+	w := &world{T: t, rand: r, now: 1, pool: NewSlotPool(Placement(r.IntN(3))), tms: map[TaskManagerID]*simTM{}}
 	shapes := [][]string{
 		{"vertex 2", "vertex 2", "edge 0 1 hash"},
 		{"vertex 3", "vertex 3", "edge 0 1 forward"},
