@@ -93,12 +93,11 @@ func (d *deploy) slotOf() map[flow.SubtaskID]Ref {
 // serve makes the receiving ends of the channels that come from other processes. It runs before the subtask does, so that
 // no sender can be early: senders open their channels when all of the region are ready.
 func (s *subtask) serve(slot *actor.PID) {
-	slots := s.deploy.slotOf()
 	var remote []*jobgraph.JobEdge
 	any := false
 	for _, l := range s.graph.Lanes(s.id) {
 		var edge *jobgraph.JobEdge
-		if slots[l.From].Address != slot.Address {
+		if s.slots[l.From].Address != slot.Address {
 			edge, any = s.graph.Edges[l.Edge], true
 		}
 		remote = append(remote, edge)

@@ -22,6 +22,8 @@ type Insight struct {
 	Input *operators.InputLeft `json:"input,omitempty"`
 	// Deliveries has those that are not empty, by step. Unlike Steps, they are current while the subtask is blocked or has failed.
 	Deliveries map[int]operators.DeliveryReading `json:"deliveries,omitempty"`
+	// Usage is zero in programs that were built with release 0.5.
+	Usage SubtaskUsage `json:"usage,omitzero"`
 }
 
 // insightStep marks the entry of Reading.Waits whose Kind has the Insight on the wire. Readers that do not know it
@@ -35,7 +37,7 @@ const maxSinkError = 1000
 const stalledAfter = 2 * time.Second
 
 func (s *SubtaskStats) insight() Insight {
-	in := Insight{Written: s.pastWritten.Load() + s.written.Load()}
+	in := Insight{Written: s.pastWritten.Load() + s.written.Load(), Usage: s.usage()}
 	for step, c := range s.steps {
 		if r := c.Delivery.Read(); r != (operators.DeliveryReading{}) {
 			if in.Deliveries == nil {
@@ -73,6 +75,7 @@ func (s *SubtaskStats) feedRates(now int64) {
 		bytesIn: s.pastBytesIn.Load() + s.bytesIn.Load(), bytesOut: s.pastBytesOut.Load() + s.bytesOut.Load(),
 	})
 	s.writeRates.read(totals{at: now, out: s.pastWritten.Load() + s.written.Load()})
+	s.readTurnRates(now)
 }
 
 // Insights are those of the subtasks that Read returns. A program that was built before there were any reports none.

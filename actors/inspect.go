@@ -153,9 +153,8 @@ type wiring struct {
 // publishWiring shows the lanes and channels of a subtask that is restored.
 func (s *subtask) publishWiring() {
 	w := &wiring{job: s.jobID, id: s.id, attempt: s.deploy.Attempt, graph: s.graph, channels: s.channels()}
-	slots := s.deploy.slotOf()
 	for _, l := range s.graph.Lanes(s.id) {
-		w.remote = append(w.remote, slots[l.From].Address != s.self.Address)
+		w.remote = append(w.remote, s.slots[l.From].Address != s.self.Address)
 	}
 	for _, channels := range s.graph.Channels(s.id) {
 		for _, c := range channels {

@@ -408,6 +408,7 @@ func (m *jobManager) watchMembers(c actor.Context) {
 			m.lose(c, id, cause)
 		}
 	}
+	m.weighMembers()
 	m.followReservations(c)
 	m.publish()
 	known := map[Ref]bool{}

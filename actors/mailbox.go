@@ -57,8 +57,15 @@ type Mailbox struct {
 	onStop     func()
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
-	pass       func() // process, made once
+	limit      turnLimit // the dispatcher, if it is one
+	pass       func()    // process, made once
 	meter      *Meter
+}
+
+// turnLimit is a dispatcher of subtasks that also limits their passes by time.
+type turnLimit interface {
+	// TurnOver takes the start of the pass, in Clock.Nanos.
+	TurnOver(began int64) bool
 }
 
 // lane is a ring of frames. Only overdrafts make it grow beyond laneCapacity.
@@ -109,6 +116,7 @@ func newMailbox(lanes int, hooks Hooks, onStop func(), meter *Meter) *Mailbox {
 // RegisterHandlers implements actor.Mailbox.
 func (m *Mailbox) RegisterHandlers(i actor.MessageInvoker, d actor.Dispatcher) {
 	m.invoker, m.dispatcher = i, d
+	m.limit, _ = d.(turnLimit)
 }
 
 // Start implements actor.Mailbox. No pass runs before it: Proto.Actor makes an actor's name known before it registers the handlers and
@@ -236,7 +244,7 @@ func (m *Mailbox) process() {
 	}
 }
 
-// run delivers messages until there are none, or the dispatcher's throughput is used up: then more is true.
+// run delivers messages until there are none, or the dispatcher's throughput or time is used up: then more is true.
 func (m *Mailbox) run() (more bool) {
 	var msg any
 	returned := false
@@ -293,6 +301,10 @@ func (m *Mailbox) deliver(in *any) (more bool) {
 				m.last.Store(kindOf(msg))
 				m.invoker.InvokeUserMessage(msg)
 			}
+		}
+		if m.limit != nil && m.limit.TurnOver(m.meter.started.Load()) && m.hooks.Open() { // with full outputs the pass ends anyway
+			m.meter.interrupted = m.queued.Load() > 0 || len(m.lanes) == 0
+			break
 		}
 	}
 	return true
@@ -385,6 +397,10 @@ type Meter struct {
 	backpressure atomic.Int64
 	window       recent
 	label        context.Context // names the subtask in profiles; nil for other actors
+	// interrupted says that the pass, which ended at endedAt, ran out of time with input left. The wait for the next one counts as
+	// busy, as a thread's wait for a core does in Flink. Only the mailbox's goroutine uses these.
+	interrupted bool
+	endedAt     int64
 }
 
 // recent is the window of time that shares are measured over. Those who look use it.
@@ -458,6 +474,10 @@ func (m *Meter) begin() {
 		m.first.Store(now)
 	}
 	m.passing.Store(now)
+	if m.interrupted {
+		m.interrupted = false
+		m.busy.Add(now - m.endedAt)
+	}
 	if since := m.blockedSince.Load(); since != 0 {
 		m.blockedSince.Store(0)
 		m.backpressure.Add(now - since)
@@ -473,6 +493,7 @@ func (m *Meter) end() {
 	}
 	now := m.clock.Nanos()
 	m.passing.Store(0)
+	m.endedAt = now
 	m.busy.Add(now - m.started.Load())
 	if m.blockedSince.Load() != 0 {
 		m.blockedSince.Store(now)

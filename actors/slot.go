@@ -189,8 +189,9 @@ func (s *slot) deploy(c actor.Context, d deploy, wavePeriod flow.Time) {
 	if s.graph, err = s.env.graph(d.Code); err != nil {
 		panic(&Failure{Cause: err})
 	}
+	slots := d.slotOf()
 	for _, id := range d.Subtasks {
-		pid, err := spawnSubtask(c, s, s.graph, id)
+		pid, err := spawnSubtask(c, s, id, slots)
 		if err != nil {
 			panic(&Failure{Cause: fmt.Errorf("spawn of subtask %v: %w", id, err)})
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/actors/internal/workpool"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -67,6 +68,9 @@ type SubtaskStats struct {
 
 	writeRates  rateMeter
 	pastWritten atomic.Int64
+
+	turns     workpool.Account
+	turnRates rateMeter
 }
 
 // NewStats makes an empty Stats.
@@ -270,6 +274,7 @@ type Task struct {
 	Steps   []*operators.Counters // of Vertex.Steps
 	// AllSplits are those of a source, also beyond Splits: the least far in event time first.
 	AllSplits []operators.SplitView
+	Usage     SubtaskUsage
 	Reading
 }
 
@@ -280,7 +285,7 @@ func (s *Stats) Tasks() []Task {
 	for job, subtasks := range s.subtasks {
 		for _, st := range subtasks {
 			if at := st.at.Load(); at != nil && st.ended.Load() == 0 {
-				t := Task{Job: job, Program: at.job, Vertex: at.vertex, Steps: st.steps, Reading: st.read()}
+				t := Task{Job: job, Program: at.job, Vertex: at.vertex, Steps: st.steps, Usage: st.usage(), Reading: st.read()}
 				if d := st.details.Load(); d != nil {
 					t.AllSplits = d.splits
 				}

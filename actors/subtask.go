@@ -13,6 +13,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/weirstream/weir/actors/internal/workpool"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -61,6 +62,9 @@ type subtask struct {
 	stats          *SubtaskStats
 	wiring         atomic.Pointer[wiring] // for those who look
 
+	// slots is deploy.slotOf, which the subtasks of a slot share and only read.
+	slots map[flow.SubtaskID]Ref
+
 	adoptedAs flow.Attempt // 0 unless a new master has adopted it
 	given     givenSplits
 	lease     *writeLease
@@ -88,6 +92,7 @@ type subtask struct {
 	alarmAt   flow.Time
 	dirty     bool // something was done since the last flush
 	flushedAt int64
+	turns     *workpool.Client // nil without Env.Workers
 	pacing    pacing
 	waves     waves
 	work      workWatch
@@ -108,8 +113,8 @@ type subtask struct {
 }
 
 // spawnSubtask starts a subtask as a child of a slot.
-func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.SubtaskID) (*actor.PID, error) {
-	env, d := in.env, in.deployed
+func spawnSubtask(c actor.Context, in *slot, id flow.SubtaskID, slots map[flow.SubtaskID]Ref) (*actor.PID, error) {
+	env, d, graph := in.env, in.deployed, in.graph
 	s := &subtask{
 		env: env, id: id, graph: graph, deploy: d, jobID: in.job, job: in.master, slot: c.Self(),
 		life: newLifetime(), pollAt: flow.MinTime, alarmAt: flow.MaxTime, suspects: in.suspects,
@@ -117,7 +122,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	}
 	s = s.orStandby()
 	s.setWaves(in.period)
-	s.lease, s.work.timerAt = in.lease, flow.MaxTime
+	s.slots, s.lease, s.work.timerAt = slots, in.lease, flow.MaxTime
 	meter := newMeter(env.Clock)
 	meter.label = pprof.WithLabels(context.Background(), pprof.Labels(JobLabel, string(in.job), VertexLabel, strconv.Itoa(int(id.Vertex))))
 	s.mailbox = newMailbox(len(graph.Lanes(id)), s, s.interrupt, meter)
@@ -128,7 +133,11 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	s.serve(c.Self())
 	props := actor.PropsFromProducer(func() actor.Actor { return s },
 		actor.WithDispatcher(s.dispatcher(in.place.Slot)), actor.WithMailbox(func() actor.Mailbox { return s.mailbox }))
-	return c.SpawnNamed(props, subtaskName(id, d.Attempt))
+	pid, err := c.SpawnNamed(props, subtaskName(id, d.Attempt))
+	if err != nil {
+		s.turns.Leave()
+	}
+	return pid, err
 }
 
 func subtaskName(id flow.SubtaskID, attempt flow.Attempt) string {

@@ -63,12 +63,11 @@ func (s *subtask) connect(ships []operators.Shipper) {
 		s.writeShuffles(ships)
 		return
 	}
-	slots := s.deploy.slotOf()
 	edges := s.graph.Vertices[s.id.Vertex].Out
 	for o, channels := range s.graph.Channels(s.id) {
 		e, outbox := ships[o].(*edge), s.outboxFor(s.graph.Edges[edges[o]])
 		for _, ch := range channels {
-			to := slots[ch.To].child(subtaskName(ch.To, s.deploy.Attempt))
+			to := s.slots[ch.To].child(subtaskName(ch.To, s.deploy.Attempt))
 			c := outbox.connect(to.pid(), ch.Lane)
 			if to.Address != s.self.Address {
 				c.makeRemote()
@@ -144,6 +143,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 func (s *subtask) close() {
 	s.interrupt()
 	s.closed = true
+	s.turns.Leave()
 	s.freezeDetails()
 	s.closeHeap()
 	s.stats.mailbox.Store(nil)

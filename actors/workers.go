@@ -23,7 +23,13 @@ func NewWorkers(clock timeservice.Clock) *Workers {
 	return &Workers{pool: pool, flushes: flushBudget{cores: pool.Size()}}
 }
 
-// For returns the dispatcher of a subtask. Consecutive vertices in a slot get different workers, so that even a job of
+// BorrowThreads sets the function that gets spare threads while jobs compete for all cores. It must precede the first subtask.
+func (ws *Workers) BorrowThreads(borrow func() (giveBack func())) { ws.pool.BorrowThreads(borrow) }
+
+// NoteLookup says that the process answers look-ups, for which even a single job must leave room.
+func (ws *Workers) NoteLookup() { ws.pool.NoteGuest() }
+
+// For returns the worker of a subtask. Consecutive vertices in a slot get different workers, so that even a job of
 // parallelism 1 uses several cores.
 func (ws *Workers) For(slot int, vertex flow.VertexID) *workpool.Worker {
 	return ws.pool.Worker(slot + int(vertex))
@@ -37,23 +43,23 @@ func (s *subtask) dispatcher(slot int) actor.Dispatcher {
 	if s.env.Workers == nil {
 		return s.env.Dispatcher
 	}
-	w := s.env.Workers.For(slot, s.id.Vertex)
+	s.turns = s.env.Workers.For(slot, s.id.Vertex).Join(s.jobID, &s.stats.turns)
 	if s.waves.period < leastBurstPeriod || s.graph.Bounded || s.graph.Coordination != nil {
-		return w
+		return s.turns
 	}
-	return &burstDispatcher{w, &s.outbox.behind}
+	return &burstDispatcher{s.turns, &s.outbox.behind}
 }
 
 // burstDispatcher lets the waves of a job run on one core, except while the subtask has a backlog.
 type burstDispatcher struct {
-	*workpool.Worker
+	*workpool.Client
 	behind *atomic.Bool
 }
 
 // Schedule implements actor.Dispatcher.
 func (d *burstDispatcher) Schedule(pass func()) {
 	if d.behind.Load() {
-		d.Worker.Schedule(pass)
+		d.Client.Schedule(pass)
 	} else {
 		d.ScheduleInBurst(pass)
 	}

@@ -21,7 +21,7 @@ func TestWhichJobsRunInBursts(t *testing.T) {
 		"bounded":        {DefaultBufferTimeout, &jobgraph.JobGraph{Bounded: true}, false},
 		"a jar":          {DefaultBufferTimeout, &jobgraph.JobGraph{Coordination: &jobgraph.Coordination{}}, false},
 	} {
-		s := &subtask{env: env, graph: c.graph, outbox: &Outbox{}, waves: waves{period: wavePeriod(c.budget)}}
+		s := &subtask{env: env, graph: c.graph, outbox: &Outbox{}, stats: &SubtaskStats{}, waves: waves{period: wavePeriod(c.budget)}}
 		if _, got := s.dispatcher(0).(*burstDispatcher); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

@@ -31,25 +31,20 @@ type burst struct {
 	until int64 // in Clock.Nanos
 
 	mu             sync.Mutex // guards all below
-	queue          []burstTask
+	queue          []task
 	running, ended bool
 }
 
-type burstTask struct {
-	run    func()
-	worker *Worker
-}
-
 // ScheduleInBurst is Schedule for a task that may be delayed by BurstTime, and be overtaken by others.
-func (w *Worker) ScheduleInBurst(task func()) {
-	if b := w.pool.burst(); b == nil || !b.add(burstTask{task, w}) {
-		w.Schedule(task)
+func (c *Client) ScheduleInBurst(run func()) {
+	t := c.task(run)
+	if b := c.worker.pool.burst(t.since); b == nil || !b.add(t) {
+		c.worker.schedule(t)
 	}
 }
 
 // burst returns the current burst, which it begins after a pause. It returns nil if the pool is busy.
-func (p *Pool) burst() *burst {
-	now := p.clock.Nanos()
+func (p *Pool) burst(now int64) *burst {
 	pause := now - p.bursts.offeredAt.Load()
 	if pause > burstPause/8 {
 		p.bursts.offeredAt.Store(now)
@@ -67,13 +62,13 @@ func (p *Pool) burst() *burst {
 func (p *Pool) allIdle() bool { return int(p.idle.Load()) == len(p.workers) }
 
 // add reports whether b has taken the task.
-func (b *burst) add(task burstTask) bool {
+func (b *burst) add(t task) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ended {
 		return false
 	}
-	b.queue = append(b.queue, task)
+	b.queue = append(b.queue, t)
 	if !b.running {
 		b.running = true
 		go b.run() // exits when it finds no task
@@ -84,27 +79,29 @@ func (b *burst) add(task burstTask) bool {
 // run runs tasks until there are none. If one blocks or calls runtime.Goexit, the timer passes the others on.
 func (b *burst) run() {
 	GrowStack()
-	for task := b.next(); task != nil; task = b.next() {
-		task()
-		if p := b.pool; p.clock.Nanos() >= b.until { // the timer may be waiting for this core
+	p, watch := b.pool, b.pool.threads.stopwatch()
+	defer watch.release()
+	for t := b.next(); t.run != nil; t = b.next() {
+		if p.turn(t, watch, p.clock.Nanos()) >= b.until { // the timer may be waiting for this core
 			b.end()
 		} else if !p.allIdle() || len(p.workers) == 1 { // otherwise other goroutines have a core, and a yield would only wake a thread
 			p.yield()
+			watch.yielded()
 		}
 	}
 }
 
-// next removes and returns the oldest task. If it returns nil, the goroutine must exit.
-func (b *burst) next() func() {
+// next removes and returns the oldest task. If there is none, the goroutine must exit.
+func (b *burst) next() task {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.queue) == 0 {
 		b.running = false
-		return nil
+		return task{}
 	}
-	task := b.queue[0].run
+	t := b.queue[0]
 	b.queue = b.queue[1:]
-	return task
+	return t
 }
 
 // end passes the waiting tasks on to their workers. It may be called again.
@@ -114,7 +111,7 @@ func (b *burst) end() {
 	left := b.queue
 	b.queue, b.ended = nil, true
 	b.mu.Unlock()
-	for _, task := range left {
-		task.worker.Schedule(task.run)
+	for _, t := range left {
+		t.client.worker.schedule(t)
 	}
 }

@@ -37,7 +37,7 @@ func TestBurstTakesOneTimerAndNoWorker(t *testing.T) {
 		var ran atomic.Int32
 		for range 3 {
 			for i := range 20 {
-				pool.Worker(i).ScheduleInBurst(func() { pool.Worker(i + 1).ScheduleInBurst(func() { ran.Add(1) }) })
+				join(pool, i, "job").ScheduleInBurst(func() { join(pool, i+1, "job").ScheduleInBurst(func() { ran.Add(1) }) })
 			}
 			wait.Elapse(2 * BurstTime) // the time between waves
 		}
@@ -53,7 +53,7 @@ func TestBurstDelaysTasksOnlyForItsTime(t *testing.T) {
 		"exits":  runtime.Goexit,
 	} {
 		afterPause(t, func(pool *Pool, _ *virtualClock) {
-			w, began, delay := pool.Worker(0), time.Now(), make(chan time.Duration)
+			w, began, delay := join(pool, 0, "job"), time.Now(), make(chan time.Duration)
 			report := func() { delay <- time.Since(began) }
 			w.ScheduleInBurst(first)
 			w.ScheduleInBurst(report)
@@ -73,10 +73,10 @@ func TestLongWorkLeavesItsBurst(t *testing.T) {
 			inBurst <- pool.bursts.current.Load() != nil
 			clock.spent.Add(int64(BurstTime / 2))
 			if len(inBurst) < cap(inBurst) {
-				pool.Worker(0).ScheduleInBurst(work)
+				join(pool, 0, "job").ScheduleInBurst(work)
 			}
 		}
-		pool.Worker(0).ScheduleInBurst(work)
+		join(pool, 0, "job").ScheduleInBurst(work)
 		synctest.Wait()
 		for i := range cap(inBurst) {
 			if got := <-inBurst; got != (i < 2) {
@@ -93,9 +93,9 @@ func TestNoTaskIsLostWhenABurstEnds(t *testing.T) {
 		var done sync.WaitGroup
 		done.Add(100)
 		for i := range 100 {
-			go pool.Worker(i).ScheduleInBurst(done.Done)
+			go join(pool, i, "job").ScheduleInBurst(done.Done)
 		}
-		if b := pool.burst(); b != nil {
+		if b := pool.burst(pool.clock.Nanos()); b != nil {
 			b.end()
 		}
 		done.Wait()

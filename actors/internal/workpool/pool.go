@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cores"
 	"github.com/weirstream/weir/timeservice"
 )
 
-// A worker normally has one goroutine, which runs the tasks of its queue in order. If a task blocks, the worker starts
+// A worker normally has one goroutine, which runs the tasks of its queue in turn. If a task blocks, the worker starts
 // another goroutine for the remaining tasks. The goroutines of a worker are numbered by generation. Only the newest
 // generation takes tasks from the queue; an older goroutine finishes its blocked task, and exits.
 
@@ -32,14 +33,17 @@ const (
 type Pool struct {
 	workers    []*Worker
 	clock      timeservice.Clock
-	throughput int          // see Worker.Throughput
+	throughput int          // see Client.Throughput
 	idle       atomic.Int32 // workers without a goroutine
 	ticks      ticks
 	bursts     bursts
+	tenants    tenants
+	crowding   crowding
+	threads    threads
 	yield      func() // runtime.Gosched, except in tests
 }
 
-// Worker is a queue of tasks, with a goroutine while there is work. It implements Proto.Actor's Dispatcher.
+// Worker is a queue of tasks, with a goroutine while there is work.
 type Worker struct {
 	pool *Pool
 	// The method values of main and checkBlocked, which would otherwise be allocated at each use.
@@ -48,14 +52,19 @@ type Worker struct {
 	yieldedAt atomic.Int64
 
 	mu      sync.Mutex // guards all below
-	queue   []func()   // the waiting tasks are queue[head:]
-	head    int
+	queue   queue
 	running bool // the worker has a goroutine; false if it is idle
 	// generation is the number of the goroutine that may take tasks.
 	generation   int
 	claimed      int   // the newest generation whose goroutine has begun to run: see main
 	tasksStarted int   // changes whenever the goroutine moves on to another task
 	taskStart    int64 // when the current task started, in Clock.Nanos
+
+	// See crowding.go for these.
+	current     *Client    // of the current task; nil for none
+	watch       *stopwatch // of the goroutine that runs it
+	heavyWork   bucket
+	overtakenAt int64 // when the newest overtaking task began; 0 once there are no more
 
 	// The watchdog is a timer that detects a blocked task. It remembers the values that generation and tasksStarted
 	// had when it was set. If both are unchanged when it fires, the same task is still running.
@@ -67,7 +76,8 @@ type Worker struct {
 // mailbox may deliver in one task.
 func New(clock timeservice.Clock, throughput int) *Pool {
 	p := &Pool{clock: clock, throughput: throughput, ticks: ticks{byTime: map[flow.Time]*tick{}}, yield: runtime.Gosched}
-	for range runtime.GOMAXPROCS(0) {
+	p.tenants.jobs, p.threads.clock = map[flow.JobID]*tenant{}, systemThreads()
+	for range cores.Count() {
 		w := &Worker{pool: p}
 		w.mainFunc, w.checkBlockedFunc = w.main, w.checkBlocked
 		p.workers = append(p.workers, w)
@@ -82,18 +92,12 @@ func (p *Pool) Size() int { return len(p.workers) }
 // Worker returns worker i, modulo the size of the pool.
 func (p *Pool) Worker(i int) *Worker { return p.workers[i%len(p.workers)] }
 
-// Throughput returns how many messages a mailbox may deliver in one task.
-func (w *Worker) Throughput() int { return w.pool.throughput }
+// Schedule queues a task that belongs to no job. It never blocks.
+func (w *Worker) Schedule(run func()) { w.schedule(task{run: run}) }
 
-// Schedule queues a task. It never blocks.
-func (w *Worker) Schedule(task func()) {
+func (w *Worker) schedule(t task) {
 	w.mu.Lock()
-	if w.head > 0 && len(w.queue) == cap(w.queue) { // compact the queue instead of growing it
-		n := copy(w.queue, w.queue[w.head:])
-		clear(w.queue[n:])
-		w.queue, w.head = w.queue[:n], 0
-	}
-	w.queue = append(w.queue, task)
+	w.queue.push(w.laneFor(t), t)
 	backlog := false
 	if w.running {
 		w.setWatchdog()
@@ -111,7 +115,7 @@ func (w *Worker) Schedule(task func()) {
 // that has run for stealAfter. A single task is not stolen sooner, because it would lose its warm caches on another
 // core. w.mu is held.
 func (w *Worker) hasBacklog() bool {
-	n := len(w.queue) - w.head
+	n := w.queue.length
 	return n > 1 || n == 1 && w.pool.clock.Nanos()-w.taskStart > stealAfter
 }
 
@@ -135,6 +139,7 @@ func (w *Worker) start() {
 	w.running = true
 	w.pool.idle.Add(-1)
 	w.generation++
+	w.current = nil
 	go w.mainFunc() // exits when it finds no task, or has been replaced
 }
 
@@ -173,20 +178,22 @@ func largeFrame(index int) byte {
 
 // run runs tasks until there are none, or the generation has been replaced.
 func (w *Worker) run(generation int) {
-	returned := false
+	returned, watch := false, w.pool.threads.stopwatch()
 	defer func() {
+		watch.release()
 		if !returned { // a task has called runtime.Goexit
 			w.replace(generation)
 		}
 	}()
 	since, slice := w.beginSlice()
 	tasks := 0
-	for task := w.next(generation); task != nil; task = w.next(generation) {
-		task()
+	for t, began := w.next(generation, watch); t.run != nil; t, began = w.next(generation, watch) {
+		now := w.pool.turn(t, watch, began)
 		tasks++
-		if now := w.pool.clock.Nanos(); now-since >= slice || int64(tasks) >= slice/yieldAfter*yieldTasks {
+		if now-since >= slice || int64(tasks) >= slice/yieldAfter*yieldTasks {
 			w.yieldedAt.Store(now)
 			w.pool.yield() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
+			watch.yielded()
 			since, slice = w.beginSlice()
 			tasks = 0
 		}
@@ -200,71 +207,57 @@ func (w *Worker) beginSlice() (now, slice int64) {
 	if at := w.yieldedAt.Swap(0); at != 0 && now-at >= int64(blockedAfter) {
 		return now, min(2*(now-at), longestSlice)
 	}
+	if w.pool.crowding.spare.Load() {
+		return now, crowdedSlice
+	}
 	return now, yieldAfter
 }
 
-// next returns a task from w's queue, or else a stolen one. If it returns nil, the goroutine must exit.
-func (w *Worker) next(generation int) func() {
-	w.mu.Lock()
-	if w.generation != generation {
-		w.mu.Unlock()
-		return nil
-	}
-	task := w.pop()
-	w.tasksStarted++
-	w.taskStart = w.pool.clock.Nanos()
-	w.mu.Unlock()
-	if task != nil {
-		return task
-	}
-	task = w.steal()
-	if task != nil {
-		return task
-	}
+// next returns a task from w's queue, or else a stolen one, and the time. If there is none, the goroutine must exit.
+func (w *Worker) next(generation int, watch *stopwatch) (t task, now int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.generation != generation {
-		return nil
+		return task{}, 0
 	}
-	task = w.pop() // one may have been scheduled while the lock was released
-	if task == nil {
+	t, now = w.queue.pop(), w.pool.clock.Nanos()
+	w.tasksStarted++
+	w.taskStart = now
+	if t.run == nil {
+		w.mu.Unlock()
+		t = w.steal()
+		w.mu.Lock()
+		if w.generation != generation {
+			return t, now
+		}
+	}
+	if t.run == nil {
+		t = w.queue.pop() // one may have been scheduled while the lock was released
+	}
+	w.current, w.watch = t.client, watch
+	if t.run == nil {
 		w.running = false
 		w.pool.idle.Add(1)
 	}
-	return task
+	return t, now
 }
 
-// pop removes and returns the oldest task, or nil. w.mu is held.
-func (w *Worker) pop() func() {
-	if w.head == len(w.queue) {
-		return nil
-	}
-	task := w.queue[w.head]
-	w.queue[w.head] = nil
-	w.head++
-	if w.head == len(w.queue) {
-		w.queue, w.head = w.queue[:0], 0
-	}
-	return task
-}
-
-// steal takes a task from another worker that has a backlog. It returns nil if there is none.
-func (w *Worker) steal() func() {
+// steal takes a task from another worker that has a backlog, if there is one.
+func (w *Worker) steal() (t task) {
 	for _, victim := range w.pool.workers {
 		if victim == w {
 			continue
 		}
-		var task func()
 		victim.mu.Lock()
 		if victim.hasBacklog() {
-			task = victim.pop()
+			t = victim.queue.pop()
 		}
 		victim.mu.Unlock()
-		if task != nil {
-			return task
+		if t.run != nil {
+			break
 		}
 	}
-	return nil
+	return t
 }
 
 // setWatchdog starts the timer that keeps queued tasks from waiting forever for a blocked one. w.mu is held.
@@ -277,14 +270,16 @@ func (w *Worker) setWatchdog() {
 }
 
 // checkBlocked runs when the watchdog fires. If the same task is still running, it wakes an idle worker to steal the
-// queued tasks. If no worker is idle, it replaces w's goroutine.
+// queued tasks. If no worker is idle, it replaces w's goroutine, unless that would take a spare thread of a crowded pool.
 func (w *Worker) checkBlocked() {
 	w.mu.Lock()
 	w.watchdogSet = false
 	blocked := w.running && w.generation == w.watchedGeneration && w.tasksStarted == w.watchedTasks
-	if w.head < len(w.queue) {
+	if w.queue.length > 0 {
 		w.setWatchdog()
-		if blocked && w.pool.idle.Load() == 0 {
+		if stuck := blocked && w.pool.idle.Load() == 0; stuck && w.computing() {
+			w.startOvertaking()
+		} else if stuck {
 			w.startSuccessor()
 		}
 	}

@@ -1,0 +1,113 @@
+package workpool
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// A shared pool is crowded while heavy jobs keep all of its workers busy. Go then polls the network only every 10 ms, and each further
+// busy goroutine delays all others by its time slice. So a crowded pool borrows spare threads for the rest of the process, and keeps
+// heavy jobs off them: it does not replace a goroutine that is computing. Only light jobs may overtake such a turn.
+
+const (
+	// Heavy jobs load a worker while they are more than crowdedBurst nanoseconds of CPU time ahead of 1/crowdedShare of a core.
+	crowdedShare, crowdedBurst = 3, int64(30 * time.Millisecond)
+	// crowdedFor is the least time for which a pool stays crowded. Changing the number of threads stops all goroutines for a moment.
+	crowdedFor = 5 * time.Second
+	// crowdedSlice replaces yieldAfter while there are spare threads, since each yield wakes one of them.
+	crowdedSlice = int64(2 * time.Millisecond)
+	// A turn is computing while its CPU time is 1/computingShare of its duration. The kernel may give its core away just as it begins,
+	// so the CPU time of the previous turn counts too, up to trustedCPU nanoseconds.
+	computingShare, trustedCPU = 4, int64(5 * time.Millisecond)
+	// longestTurn is after how many nanoseconds any turn counts as blocked: its thread may be working for other goroutines.
+	longestTurn = int64(time.Second)
+)
+
+// crowding is the state of a pool.
+type crowding struct {
+	borrow    func() (giveBack func())
+	on, spare atomic.Bool
+	seenAt    atomic.Int64 // about when the pool was last found crowded, in Clock.Nanos
+}
+
+// BorrowThreads sets the function that gets spare threads for a crowded pool, or returns nil. It must precede the first task.
+func (p *Pool) BorrowThreads(borrow func() (giveBack func())) { p.crowding.borrow = borrow }
+
+func (p *Pool) noteCrowding(now int64) {
+	c := &p.crowding
+	if now-c.seenAt.Load() > int64(crowdedFor/8) {
+		c.seenAt.Store(now)
+	}
+	if c.on.Load() || c.on.Swap(true) {
+		return
+	}
+	var giveBack func()
+	if c.borrow != nil {
+		giveBack = c.borrow()
+	}
+	c.spare.Store(giveBack != nil)
+	p.awaitCalm(giveBack)
+}
+
+// awaitCalm ends the crowding once it has not been seen for crowdedFor.
+func (p *Pool) awaitCalm(giveBack func()) {
+	p.clock.AfterFunc(crowdedFor, func() {
+		c := &p.crowding
+		if p.clock.Nanos()-c.seenAt.Load() < int64(crowdedFor) {
+			p.awaitCalm(giveBack)
+			return
+		}
+		if c.spare.Swap(false) {
+			giveBack()
+		}
+		c.on.Store(false)
+	})
+}
+
+// computing reports whether the current task of a crowded pool's worker uses its core. w.mu is held.
+func (w *Worker) computing() bool {
+	p := w.pool
+	if !p.crowding.on.Load() || w.current == nil || p.threads.clock == nil {
+		return false
+	}
+	took := p.clock.Nanos() - w.taskStart
+	return took < longestTurn && took <= computingShare*max(w.watch.peek(), min(w.current.lastCPU.Load(), trustedCPU))
+}
+
+// startOvertaking runs the tasks of light jobs beside the current one: on one goroutine, unless that is blocked too. w.mu is held.
+func (w *Worker) startOvertaking() {
+	if now := w.pool.clock.Nanos(); now-w.overtakenAt > lightBurst && w.lightLane() >= 0 {
+		w.overtakenAt = now
+		go w.overtake(w.tasksStarted) // exits when it finds no such task, or the long turn has ended
+	}
+}
+
+// lightLane returns the index of a waiting lane that may overtake the current task, or -1. w.mu is held.
+func (w *Worker) lightLane() int {
+	now := w.pool.clock.Nanos()
+	return slices.IndexFunc(w.queue.waiting, func(l *lane) bool {
+		c := l.tasks[l.head].client
+		return l == &w.queue.light || !l.heavy(now) && c.lastCPU.Load() < lightBurst
+	})
+}
+
+func (w *Worker) overtake(longTurn int) {
+	GrowStack()
+	watch := w.pool.threads.stopwatch()
+	defer watch.release()
+	for t := w.nextLight(longTurn); t.run != nil; t = w.nextLight(longTurn) {
+		w.pool.turn(t, watch, w.pool.clock.Nanos())
+	}
+}
+
+func (w *Worker) nextLight(longTurn int) task {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if i := w.lightLane(); i >= 0 && w.tasksStarted == longTurn {
+		w.overtakenAt = w.pool.clock.Nanos()
+		return w.queue.take(i)
+	}
+	w.overtakenAt = 0
+	return task{}
+}

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package workpool
+
+func systemThreads() threadClock { return nil }
