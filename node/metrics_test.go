@@ -55,6 +55,9 @@ func testMetrics(t *testing.T, x *apiTest) {
 		{"flink_taskmanager_job_task_busyTimeMsPerSecond", 4, 0, job},
 		{"flink_taskmanager_job_task_operator_numRecordsOutPerSecond", 4, 0, job},
 		{"flink_taskmanager_job_task_operator_numLateRecordsDropped", 6, 0, job},
+		{"weir_taskmanager_job_task_cpu_seconds", 4, 0, job},
+		{"weir_taskmanager_job_task_turn_wait_seconds", 4, 0, job},
+		{"weir_taskmanager_job_task_memory_bytes", 4, 0, job},
 		{"weir_leading", 1, 1, nil},
 	} {
 		f := byName[c.name]

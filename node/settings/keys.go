@@ -301,10 +301,10 @@ func slotRows() []row {
 			field: whole(1, jobgraph.MaxParallelism, func(s *Settings) *int { return &s.Parallelism })},
 		{name: "pipeline.operator-chaining.enabled", doc: "Chains consecutive operators into one subtask where possible.",
 			field: boolean(func(s *Settings) *bool { return &s.Chaining })},
-		{name: "cluster.evenly-spread-out-slots", doc: "Spreads jobs evenly over all nodes. If false, one node is filled before " +
-			"the next is used.",
+		{name: spreadKey, derived: "by load", doc: "If true, each job's slots are spread over all nodes. If false, one node is filled " +
+			"before the next is used. If not set, each job stays on few nodes, and gets the least loaded ones.",
 			field: boolean(func(s *Settings) *bool { return &s.SpreadOut })},
-		{name: "taskmanager.load-balance.mode", doc: "Flink's newer name for cluster.evenly-spread-out-slots.", quiet: true,
+		{name: balanceKey, doc: "Flink's newer name for cluster.evenly-spread-out-slots.", quiet: true,
 			field: oneOf(func(s *Settings) *bool { return &s.SpreadOut }, choice[bool]{false, []string{"NONE"}}, choice[bool]{true, []string{"SLOTS", "TASKS"}}), derived: "as cluster.evenly-spread-out-slots"},
 		{name: "slot.request.timeout", doc: "How long a new job waits for slots before it fails. One that has run waits without a limit.",
 			field: duration(shortest, 366*day, func(s *Settings) *time.Duration { return &s.SlotRequestTimeout })},

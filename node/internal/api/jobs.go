@@ -81,6 +81,7 @@ func (a *jobs) job(j metadata.Job) web.Job {
 		w.State, w.Reason, w.Attempt, w.Restarts = web.JobState(s.State.String()), s.Reason, int64(s.Attempt), int64(s.Restarts)
 	}
 	w.Reason, w.StoppedTables = secret.Scrub(w.Reason), a.pipelines.stoppedTables(j.ID)
+	w.Usage = usageOf(a.env, j.ID, w.State)
 	return w
 }
 

@@ -15,11 +15,10 @@ import (
 	"github.com/weirstream/weir/actors/control"
 	"github.com/weirstream/weir/actors/dataplane"
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/cores"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/internal/queries"
-	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/tlsfiles"
-	"github.com/weirstream/weir/scheduler"
 )
 
 // Engine is the actors of a process and their transports. New, OpenData and Start are called in this order.
@@ -76,8 +75,9 @@ func New(scope *proc.Scope, env *actors.Env, storage *proc.Storage, files *tlsfi
 	e.Closing(e.Post.Close)
 	env.System = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	env.Dispatcher, env.Workers, env.Go = actors.Goroutines{}, actors.NewWorkers(e.Clock), e.Errands.Go
+	env.Workers.BorrowThreads(cores.Borrow)
 	env.Clock, env.Log, env.Store, env.Stats, env.Jobs = e.Clock, e.Log, storage.Store, actors.NewStats(), actors.NewJobs()
-	env.Placement, env.Debloat, env.Members = placement(set), set.Debloat.Config(), peers.TaskManagers
+	env.Placement, env.Debloat, env.Members = set.Placement(), set.Debloat.Config(), peers.TaskManagers
 	env.Heartbeat, env.Lease, env.CancelTimeout = set.HeartbeatInterval, set.HeartbeatTimeout, set.CancelTimeout
 	env.Fence, env.Headroom = e.MustEnd, proc.Headroom
 	env.Join(e, at)
@@ -88,13 +88,6 @@ func New(scope *proc.Scope, env *actors.Env, storage *proc.Storage, files *tlsfi
 	}
 	e.Queries = e.newQueries(storage.Keys != nil)
 	return e, nil
-}
-
-func placement(set *settings.Settings) scheduler.Placement {
-	if set.SpreadOut {
-		return scheduler.Spread
-	}
-	return scheduler.Fill
 }
 
 // internalTLS are the makers of TLS configurations between nodes; nil for plain TCP.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
@@ -24,6 +25,7 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time
 		metrics.Label{Name: "task_id", Value: vertex}, metrics.Label{Name: "task_name", Value: t.Vertex.Name})
 	addNumbers(set, taskScope, web.SubtaskNumbers(), &s, labels)
 	own(set, taskScope, "fired", "Windows and timers that have fired.").Add(float64(t.Fired), labels)
+	addUsage(set, t.Usage, labels)
 	for i := range t.Vertex.Steps {
 		step := &t.Vertex.Steps[i]
 		of := append(labels[:len(labels):len(labels)],
@@ -60,6 +62,18 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time
 			addUser(set, &t.Steps[i].User, of)
 		}
 	}
+}
+
+// addUsage adds the CPU and memory of a subtask.
+func addUsage(set *metrics.Set, u actors.SubtaskUsage, labels []metrics.Label) {
+	add := func(name, help string, d time.Duration) {
+		f := own(set, taskScope, name, help)
+		f.Kind = metrics.KindCounter
+		f.Add(d.Seconds(), labels)
+	}
+	add("cpu_seconds", "Estimated CPU time of the subtask, without background work such as garbage collection.", u.CPU)
+	add("turn_wait_seconds", "Time in which the subtask had work and waited for a core.", u.Waited)
+	own(set, taskScope, "memory_bytes", "Estimated bytes that the subtask's operators hold in memory.").Add(float64(u.Memory), labels)
 }
 
 // addSource tells the metrics that Flink's sources have, and the lag by the name that dashboards know from its Kafka

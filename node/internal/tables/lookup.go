@@ -102,6 +102,9 @@ func (t *openTable) retire() {
 
 // withShared calls read with the files that the lookups of a table share. Others wait meanwhile.
 func (r *Reader) withShared(v *version, read func(t *openTable) error) error {
+	if host, ok := r.records.(Host); ok {
+		host.NoteLookup()
+	}
 	r.mu.Lock()
 	t := r.open[v.table]
 	if t == nil {

@@ -26,6 +26,12 @@ type Records interface {
 	HoldCheckpoint(ctx context.Context, place, why string) (release func(), _ error)
 }
 
+// Host is implemented by the Records of a node that also runs jobs.
+type Host interface {
+	// NoteLookup asks the jobs to leave CPU time for further lookups.
+	NoteLookup()
+}
+
 // Reader reads the materialized tables of a cluster.
 type Reader struct {
 	records         Records
