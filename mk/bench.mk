@@ -19,6 +19,9 @@ bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Fli
 bench-small-jobs: build ## the CPU and memory of 100 small or idle jobs on one node: BENCHARGS="-jobs 1000 -inputs datagen -baseline BINARY". Needs Linux
 	go run ./bench/smalljobs $(BENCHARGS)
 
+bench-sharing: build ## a small job and look-ups beside a job that saturates their node: BENCHARGS="-baseline BINARY". Needs Linux
+	go run ./bench/sharing $(BENCHARGS)
+
 bench-jars: build bin/jars/flink2/sdk ## the same job jars on Weir and on Flink: BENCHARGS="-queries q0,sum -seconds 20 -kills 0". Needs Maven and Java 17
 	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go run ./bench/jars $(BENCHARGS)
 

@@ -59,7 +59,7 @@ type Job struct {
 	Latency  *Latency       `json:"latency,omitempty"`
 	// Delivery is there while the job has uncommitted records, a failing sink or a replication slot. Lists of jobs leave it out.
 	Delivery *Delivery `json:"delivery,omitempty"`
-	// Usage is there while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report none.
+	// Usage is there while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report zeros.
 	Usage *JobUsage `json:"usage,omitempty"`
 	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table.
 	TablesRead    []string `json:"tables-read,omitempty"`

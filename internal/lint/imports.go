@@ -54,7 +54,7 @@ var owners = map[string][]string{
 	"software.sslmate.com/src":          {"connectors/tlsconfig"},
 	"github.com/pavlo-v-chernykh":       {"connectors/tlsconfig"},
 	"github.com/go-mysql-org/go-mysql":  {"connectors/internal/capture"},
-	"github.com/jackc/pgx":              append([]string{"node/internal/pgwire", "tests"}, databaseClients...),
+	"github.com/jackc/pgx":              append([]string{"node/internal/pgwire", "bench/sharing", "tests"}, databaseClients...),
 	"go.mongodb.org/mongo-driver":       {"connectors/mongodb", "tests"},
 	"github.com/go-sql-driver/mysql":    databaseClients,
 	"github.com/cockroachdb/datadriven": forTests,
@@ -63,7 +63,9 @@ var owners = map[string][]string{
 	"go.uber.org/goleak":                forTests,
 	"pgregory.net/rapid":                forTests,
 
-	"github.com/twmb/franz-go": {"connectors/kafka", "connectors/pipeline", "bench/connectors", "bench/smalljobs", "bench/steady", "tests"},
+	"github.com/twmb/franz-go": {
+		"connectors/kafka", "connectors/pipeline", "bench/connectors", "bench/sharing", "bench/smalljobs", "bench/steady", "tests",
+	},
 }
 
 // forTests are dependencies of tests: any _test.go, and packages whose name ends in "test".
