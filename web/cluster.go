@@ -61,7 +61,7 @@ type Commands interface {
 	// returns the same id and starts nothing; Unavailable may mean that the job was started.
 	Submit(ctx context.Context, s Submission) (id string, err error)
 	// Cancel begins to end a job without a savepoint and returns as soon as the cluster will not forget it. Cancelling twice is
-	// no error.
+	// no error. For a job that has ended, it dismisses the failure.
 	Cancel(ctx context.Context, id string) error
 	// Stop ends a job with a savepoint and returns where that is, when the job has ended.
 	Stop(ctx context.Context, id string, s Stop) (location string, err error)

@@ -25,36 +25,19 @@ type Delivery struct {
 const slowCommit = flow.Time(10_000)
 
 // commitFault describes a sink that fails, or whose commit takes long. It returns nil if there is none.
-func commitFault(j *Job, now flow.Time) *Finding {
-	d := j.Delivery
-	switch {
+func commitFault(j *Job, now flow.Time) (cause, *Finding) {
+	switch d := j.Delivery; {
 	case d == nil:
-		return nil
 	case d.SinkError != "":
-		return &Finding{Kind: failed, Text: fmt.Sprintf("This job cannot write to its sink %s: %s", d.Sink, firstLine(d.SinkError)),
-			More: "It tries again, and restarts if the error stays.", Since: d.CommitDue, Page: "why"}
-	case d.CommitDue != 0 && now-d.CommitDue >= slowCommit:
-		return &Finding{Kind: failed, Since: d.CommitDue, Page: "why",
+		return sinkFailing, &Finding{Kind: failed, Since: d.CommitDue, Page: "why",
+			Text: fmt.Sprintf("This job cannot write to its sink %s: %s", d.Sink, errorLine(d.SinkError)),
+			More: "It tries again, and restarts if the error stays." + commitLagText(j)}
+	case d.CommitDue != 0 && now-d.CommitDue >= slowCommit && j.State != "RESTARTING" && j.State != "WAITING_FOR_SLOTS":
+		return sinkBlocked, &Finding{Kind: failed, Since: d.CommitDue, Page: "why",
 			Text: fmt.Sprintf("This job has waited %s for a commit of its sink %s.", spanText(int64(now-d.CommitDue)), d.Sink),
-			More: "Look for locks and long statements in the target, and check the connection to it."}
+			More: "Look for locks and long statements in the target, and check the connection to it." + commitLagText(j)}
 	}
-	return nil
-}
-
-// noteLag replaces a calm answer if the commit lag is far more than the wait for a checkpoint. A sink that commits nothing itself may hang
-// in a checkpoint, or the job may be reading old changes.
-func (d *Diagnosis) noteLag(c *Checkpoints) {
-	j, pause := d.Job, max(c.Settings.Interval, c.Settings.BacklogInterval, c.Settings.MinPause)
-	if d.Answer.Kind != calm || j.State != "RUNNING" || j.Delivery == nil || j.Delivery.CommitLag < pause+int64(slowCommit) {
-		return
-	}
-	d.Answer = Finding{Kind: atLimit, Text: "This job lags.", More: d.throughput(), Page: "checkpoints"}
-	for i := range c.History {
-		if k := &c.History[i]; k.Status == InProgress && d.Now-k.Triggered >= slowCommit {
-			d.Answer.More += fmt.Sprintf(" It has waited %s for checkpoint %d: %s. Check the targets of its sinks, and the checkpoint store.",
-				spanText(int64(d.Now-k.Triggered)), k.ID, awaitedBy(j, k))
-		}
-	}
+	return cause{}, nil
 }
 
 // commitLagText is a sentence with a leading space, or empty if the lag is no more than the usual wait for a checkpoint.

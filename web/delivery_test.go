@@ -28,8 +28,8 @@ func TestDiagnosisNotesALagBeyondTheInterval(t *testing.T) {
 		"This job lags.":               {Settings: CheckpointSettings{Interval: 1000}},
 		"waited 14 s for checkpoint 9": {Settings: CheckpointSettings{Interval: 1000}, History: hanging},
 	} {
-		d := Diagnose(&Job{State: "RUNNING", Delivery: &Delivery{CommitLag: 15_000}}, now)
-		if d.noteLag(&c); !strings.Contains(d.Answer.Text+" "+d.Answer.More, want) {
+		d := (&Facts{Now: now}).diagnose(&JobFacts{Job: &Job{State: "RUNNING", Delivery: &Delivery{CommitLag: 15_000}}, Checks: c})
+		if !strings.Contains(d.Answer.Text+" "+d.Answer.More, want) {
 			t.Errorf("the answer lacks %q: %+v", want, d.Answer)
 		}
 	}

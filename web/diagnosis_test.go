@@ -46,11 +46,12 @@ func TestIdlenessIsAdvisedWhereItHelps(t *testing.T) {
 
 func TestFaultsOfTheStoreAreFindings(t *testing.T) {
 	j := stalled()
-	if found := storeFaults(j, &Checkpoints{}); found != nil {
+	if found := Diagnose(j, noon).Faults; found != nil {
 		t.Errorf("all is well: %+v", found)
 	}
 	j.Fallback = &Fallback{Time: noon, Cause: "going back to chk-1"}
-	found := storeFaults(j, &Checkpoints{Undeleted: &Undeleted{Number: 3, Cause: "AccessDenied"}})
+	refused := Checkpoints{Undeleted: &Undeleted{Number: 3, Cause: "AccessDenied"}}
+	found := (&Facts{Now: noon}).diagnose(&JobFacts{Job: j, Checks: refused}).Faults
 	if len(found) != 2 || !strings.Contains(found[0].Text, "chk-1") || !strings.Contains(found[1].Text, "AccessDenied") ||
 		!strings.Contains(found[1].More, "3 checkpoints") {
 		t.Errorf("%+v", found)

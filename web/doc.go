@@ -6,7 +6,8 @@
 // failure.go (errors and status codes), server.go (limits, authentication, panics), routes.go (how a route is declared),
 // route.go (which node answers a request), access.go (permissions), forward.go (forwarding to the leader, one member or
 // all), trigger.go (work that outlives its request), ids.go (32-digit hex ids), then flink_*.go and weir_*.go, each with
-// the declarations of its routes and their handlers. watch.go, holds.go and waits.go diagnose a job's problems. page.go
+// the declarations of its routes and their handlers. health.go has the one judgement of jobs and tables, which health_*.go
+// make from the findings of faults.go, holds.go and waits.go. watch.go presents it as the overview. page.go
 // serves the web UI, whose sources are in ui. Package internal/connlimit limits open connections.
 //
 // The package is large because it declares every route of two APIs next to its handler and its response types. The

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/units"
 )
 
-// This file finds the faults of what a job depends on: its checkpoint store, the disks, and the producers of its input.
+// This file finds the faults of what a job depends on: its checkpoint store, the nodes and their disks, and the producers of its input.
 
 const (
 	// overdueAfter is the least time, in milliseconds, after which a checkpoint is overdue. Usual ones take a few seconds.
@@ -20,6 +20,8 @@ const (
 	overdueFactor = 3
 	// sourceSilentAfter is for how many milliseconds a source reads nothing before that is reported.
 	sourceSilentAfter = flow.Time(60_000)
+	// lateLately is for how many milliseconds a late record is reported. It is the range of the alert.
+	lateLately = flow.Time(5 * 60_000)
 	// fullDisk is the free space, in bytes, below which a disk counts as full, unless that is a tenth of it. Raft's log and the files of
 	// state grow by several megabytes at a time.
 	fullDisk = 32 << 20
@@ -46,8 +48,6 @@ type DiskWatcher interface {
 	Disks() []Disk
 }
 
-var optionalDiskWatcher = declareOptional[DiskWatcher]("")
-
 // ElectionWatcher is a Cluster that may know why its node has no leader.
 type ElectionWatcher interface {
 	// WhyNoLeader returns the faults of this node that may be the cause, or "".
@@ -69,65 +69,58 @@ func (s *Server) explainNoLeader(err error) error {
 	return err
 }
 
-func (r *request) fullDisks() (all []Finding) {
-	if w, ok := optionalDiskWatcher.lookup(r.server); ok {
-		for _, d := range w.Disks() {
-			if d.Full() {
-				all = append(all, Finding{Kind: failed, Subject: r.cluster().Self().Member, Text: "lacks space: " + d.String() + ".",
-					More: "Free some space, or enlarge the disk."})
-			}
+func (f *Facts) fullDisks() (all []Finding) {
+	for _, d := range f.Disks {
+		if d.Full() {
+			all = append(all, Finding{Kind: failed, Subject: f.Leader, Text: "lacks space: " + d.String() + ".",
+				More: "Free some space, or enlarge the disk."})
 		}
 	}
 	return all
 }
 
-// diagnose is Diagnose with the job's checkpoints and the leader's disks.
-func (r *request) diagnose(j *Job, c *Checkpoints, now flow.Time) *Diagnosis {
-	d := Diagnose(j, now)
-	if !j.State.Terminal() {
-		d.addFaults(c, r.fullDisks())
-	}
-	d.Faults = append(d.Faults, storeFaults(j, c)...)
-	if f := stoppedTables(j); f != nil {
-		d.Faults = append(d.Faults, *f)
-		if d.Answer.Kind != failed {
-			d.Answer = *f
-		}
-	}
-	d.noteLag(c)
-	return d
+// LossHistory is a Cluster that remembers the nodes that have died.
+type LossHistory interface {
+	// LostNodes are those that have not come back.
+	LostNodes() []LostNode
 }
 
-// storeFaults reports a fallback, and deletions that the store refuses. Neither keeps the job from running.
-func storeFaults(j *Job, c *Checkpoints) (all []Finding) {
-	if f := j.Fallback; f != nil {
-		all = append(all, Finding{Kind: failed, Text: "This job may have duplicated output: " + firstLine(f.Cause), Since: f.Time,
-			More: "Check its output, and the store with weir checkpoints verify.", Page: "failures"})
-	}
-	if u := c.Undeleted; u != nil {
-		all = append(all, Finding{Kind: failed, Text: "This job cannot delete its old checkpoints: " + firstLine(u.Cause), Since: u.Since,
-			More: fmt.Sprintf("The store %s grows, by %s so far. Check the permission to delete, and object locks.", c.Settings.Storage,
-				plural(u.Number, "checkpoint")), Page: "checkpoints"})
+// LostNode is a node that went away without saying so.
+type LostNode struct {
+	Name, NodeID string
+	Slots        int
+	Since        flow.Time
+}
+
+// lostLately is for how many milliseconds a dead node is reported. Another may have taken its place for good.
+const lostLately = flow.Time(15 * 60_000)
+
+func (f *Facts) lostNodes() (all []Finding) {
+	for _, n := range f.Lost {
+		if f.Now-n.Since < lostLately {
+			all = append(all, Finding{Kind: failed, Subject: n.Name, Since: n.Since,
+				Text: fmt.Sprintf("no longer responds. It had %s.", plural(n.Slots, "slot"))})
+		}
 	}
 	return all
 }
 
-// addFaults lets faults of the checkpoints and the disks take the place of an answer that would mislead.
-func (d *Diagnosis) addFaults(c *Checkpoints, disks []Finding) {
-	var found []Finding
-	f, failing := checkpointFault(d.Job, c, d.Now)
-	if f != nil {
-		found = append(found, *f)
-		for i := range d.Outputs {
-			d.Outputs[i].Text, d.Outputs[i].More = "commits no output until a checkpoint completes.", ""
-		}
+func fallbackFault(j *Job) *Finding {
+	if j.Fallback == nil {
+		return nil
 	}
-	found = append(found, disks...)
-	d.Faults = append(found, d.Faults...)
-	// Backpressure delays barriers, so a bottleneck explains a late checkpoint.
-	if len(found) > 0 && d.Answer.Kind != failed && (failing || d.Answer.Kind != atLimit) {
-		d.Answer = found[0]
+	return &Finding{Kind: failed, Text: "This job may have duplicated output: " + firstLine(j.Fallback.Cause), Since: j.Fallback.Time,
+		More: "Check its output, and the store with weir checkpoints verify.", Page: "failures"}
+}
+
+func deletionFault(c *Checkpoints) *Finding {
+	u := c.Undeleted
+	if u == nil {
+		return nil
 	}
+	return &Finding{Kind: failed, Text: "This job cannot delete its old checkpoints: " + firstLine(u.Cause), Since: u.Since,
+		More: fmt.Sprintf("The store %s grows, by %s so far. Check the permission to delete, and object locks.", c.Settings.Storage,
+			plural(u.Number, "checkpoint")), Page: "checkpoints"}
 }
 
 // checkpointFault describes checkpoints that fail, or one that is overdue. It returns nil if they complete.
@@ -219,4 +212,38 @@ func silentSources(j *Job, now flow.Time) (all []Finding) {
 		all = append(all, f)
 	}
 	return all
+}
+
+// isSilent reports whether all sources of a job are silent. One of several may well be quiet.
+func isSilent(j *Job, now flow.Time) bool {
+	n := len(silentSources(j, now))
+	return n > 0 && n == len(sourcesOf(j))
+}
+
+func blockedSource(j *JobFacts) *Finding {
+	if len(j.SourceWaits) == 0 {
+		return nil
+	}
+	return &Finding{Kind: failed, Text: "This job cannot read a table: " + j.SourceWaits[0] + ".", Since: j.UnreadSince, Page: "tables",
+		More: strings.Join(j.SourceWaits[1:], "\n")}
+}
+
+// droppedRecords names the vertex that has dropped the most late records, if the job has dropped one lately.
+func droppedRecords(j *JobFacts, now flow.Time) (f *Finding) {
+	if j.LateAt == 0 || now-j.LateAt >= lateLately {
+		return nil
+	}
+	most := int64(0)
+	for i := range j.Vertices {
+		v, late := &j.Vertices[i], int64(0)
+		for k := range v.Subtasks {
+			late += v.Subtasks[k].LateDropped
+		}
+		if late > most {
+			most, f = late, &Finding{Kind: timeHeld, Vertex: v.ID, Subject: v.Name, Page: "why",
+				Text: fmt.Sprintf("drops late records: %s so far, the last one %s ago.", units.Count(late), spanText(int64(now-j.LateAt))),
+				More: "Check the clocks of the producers, or increase the watermark's delay."}
+		}
+	}
+	return f
 }

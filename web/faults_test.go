@@ -57,8 +57,7 @@ func TestDiagnoseInfrastructure(t *testing.T) {
 		j, done := stalled(), Checkpoint{ID: 6, Status: Completed, Triggered: noon - 5100, Completed: noon - 5000}
 		all := &Checkpoints{Settings: CheckpointSettings{Interval: 10_000, Storage: "s3://b"}, Completed: &done, History: []Checkpoint{done}}
 		c.do(j, all)
-		d := Diagnose(j, noon)
-		d.addFaults(all, nil)
+		d := (&Facts{Now: noon}).diagnose(&JobFacts{Job: j, Checks: *all})
 		if got := d.Answer.Subject + " " + d.Answer.Text + " " + d.Answer.More; !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s", name, got)
 		}

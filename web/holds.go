@@ -19,8 +19,14 @@ const (
 	saturatedShare = 0.95
 	// skewed is how many times the mean the busiest subtask has of the records, for its keys to be named as the cause.
 	skewed = 2
+	// uneven is the same for a vertex whose other subtasks have time to spare. One of two never exceeds twice the mean.
+	uneven = 1.5
 	// hotShare is how much of a subtask's records a key has, to be named.
 	hotShare = 0.3
+	// starvedShare is the share of time that a job waits for a core before a neighbour is blamed.
+	starvedShare = 0.2
+	// neighbourShare is the least share of a node's cores that such a neighbour uses. Other processes may take most of the machine.
+	neighbourShare = 0.05
 )
 
 // vertexLoad is how the subtasks of a vertex that run spend their time.
@@ -99,8 +105,16 @@ func holdsBack(j *Job) *Finding {
 		f.More = fmt.Sprintf("Each record takes %s. ", shortText(l.busy*float64(l.running)/l.records))
 	}
 	blameOperator(f, v, l.most)
+	if l.running > 1 && l.most >= limitShare && l.busy < limitShare*l.most && l.skew >= uneven {
+		f.Cause = keySkew.code
+	}
 	if keys := v.Subtasks[l.index].HotKeys; len(keys) > 0 && keys[0].Share >= hotShare {
-		f.More += fmt.Sprintf("Key %s has %.0f%% of the records of subtask %d. ", keys[0].Key, 100*keys[0].Share, l.index+1)
+		hot := fmt.Sprintf("Key %s has %.0f%% of the records of subtask %d.", keys[0].Key, 100*keys[0].Share, l.index+1)
+		if f.is(keySkew) {
+			f.Text += " " + hot
+		} else {
+			f.More += hot + " "
+		}
 	}
 	return f
 }
@@ -214,4 +228,30 @@ func behindOf(j *Job, now flow.Time) int64 {
 		}
 	}
 	return behind
+}
+
+// neighbourOf names the busiest other job on a node where j waits for a core. A job that uses far more waits for its own subtasks.
+func (f *Facts) neighbourOf(j *Job) (found *Finding) {
+	if j.Usage == nil || j.State != "RUNNING" {
+		return nil
+	}
+	most := 0.0
+	for _, own := range j.Usage.Nodes {
+		if own.Waiting < starvedShare {
+			continue
+		}
+		for _, other := range f.Jobs {
+			if other.ID == j.ID || other.Usage == nil {
+				continue
+			}
+			for _, n := range other.Usage.Nodes {
+				if n.TaskManager == own.TaskManager && n.Cores > max(most, own.Cores/2, neighbourShare*float64(n.NodeCores)) {
+					most, found = n.Cores, &Finding{Kind: atLimit, More: "Add a node, or lower the parallelism of that job.",
+						Text: fmt.Sprintf("This job waits for CPU %.0f%% of the time: job %s uses %.1f of %s on %s.",
+							100*own.Waiting, other.Name, n.Cores, plural(n.NodeCores, "core"), n.TaskManager)}
+				}
+			}
+		}
+	}
+	return found
 }

@@ -1729,6 +1729,18 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Reads a checkpoint, a savepoint or a materialized table whole, and names each file that is damaged or missing.
+  /weir/v1/diagnosis:
+    get:
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterHealth'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: The status, the lag and the problems of each job and materialized table.
   /weir/v1/executables:
     get:
       responses:
@@ -1994,7 +2006,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: 'A job''s diagnosis: its bottleneck, and what its operators wait for.'
+      summary: 'A job''s diagnosis: its health, its bottleneck, and what its operators wait for.'
     parameters:
       - $ref: '#/components/parameters/jobid'
   /weir/v1/jobs/{jobid}/events:
@@ -3611,6 +3623,28 @@ components:
         - counts
         - history
       type: object
+    ClusterHealth:
+      additionalProperties: false
+      description: The response to GET /weir/v1/diagnosis.
+      properties:
+        jobs:
+          description: The newest first
+          items:
+            $ref: '#/components/schemas/JobHealth'
+          type: array
+        now:
+          format: int64
+          type: integer
+        tables:
+          description: By name
+          items:
+            $ref: '#/components/schemas/TableHealth'
+          type: array
+      required:
+        - now
+        - jobs
+        - tables
+      type: object
     ClusterNode:
       additionalProperties: false
       description: A member with what it takes of its machine.
@@ -3673,6 +3707,34 @@ components:
           items:
             type: string
           type: array
+      type: object
+    Condition:
+      additionalProperties: false
+      description: The judgement of one job or materialized table.
+      properties:
+        causes:
+          description: Its problems, the most important first.
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+        lag:
+          description: 'The age in milliseconds of the oldest input that readers cannot see yet: 0 if there is none, and -1 if it is unknown.'
+          format: int64
+          type: integer
+        status:
+          allOf:
+            - $ref: '#/components/schemas/HealthStatus'
+          enum:
+            - healthy
+            - starting
+            - degraded
+            - stalled
+            - failed
+            - suspended
+            - ended
+      required:
+        - status
+        - lag
       type: object
     CoordinatorMessage:
       additionalProperties: false
@@ -3744,6 +3806,8 @@ components:
           items:
             $ref: '#/components/schemas/Finding'
           type: array
+        health:
+          $ref: '#/components/schemas/Condition'
         holds:
           $ref: '#/components/schemas/Finding'
         job:
@@ -3756,6 +3820,11 @@ components:
           items:
             $ref: '#/components/schemas/Finding'
           type: array
+        tables:
+          description: The materialized tables of the job, with those that it continues without.
+          items:
+            $ref: '#/components/schemas/TableHealth'
+          type: array
         waits:
           items:
             $ref: '#/components/schemas/Wait'
@@ -3765,6 +3834,7 @@ components:
         - job
         - answer
         - waits
+        - health
       type: object
     Directories:
       additionalProperties: false
@@ -4018,6 +4088,12 @@ components:
       additionalProperties: false
       description: 'Something that people should know, as a sentence: Subject, then Text.'
       properties:
+        cause:
+          description: The code of a problem, such as sink_failing. It is empty for a mere observation.
+          type: string
+        help:
+          description: The URL of the steps that cure it.
+          type: string
         job:
           type: string
         kind:
@@ -4034,6 +4110,9 @@ components:
           format: int64
           type: integer
         subject:
+          type: string
+        table:
+          description: The full name of the materialized table that it is about.
           type: string
         text:
           type: string
@@ -6584,6 +6663,8 @@ components:
         ended:
           format: int64
           type: integer
+        health:
+          $ref: '#/components/schemas/Condition'
         holds:
           $ref: '#/components/schemas/Finding'
         id:
@@ -6636,6 +6717,7 @@ components:
         - reads
         - behind
         - restarts
+        - health
       type: object
     Graph:
       additionalProperties: false
@@ -6731,6 +6813,17 @@ components:
         - leader
         - leading
       type: object
+    HealthStatus:
+      description: HealthStatus sums up the health of a job or a materialized table.
+      enum:
+        - healthy
+        - starting
+        - degraded
+        - stalled
+        - failed
+        - suspended
+        - ended
+      type: string
     History:
       additionalProperties: false
       description: 'History has series of one length: the last point is of the time To, each Step milliseconds behind the one before.'
@@ -6929,6 +7022,10 @@ components:
           allOf:
             - $ref: '#/components/schemas/TaskCounts'
           description: tasks counts subtasks by state.
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/JobUsage'
+          description: There while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report none.
         version:
           format: int64
           type: integer
@@ -6983,6 +7080,44 @@ components:
       required:
         - restart-strategy
       type: object
+    JobHealth:
+      additionalProperties: false
+      description: The health of a job.
+      properties:
+        causes:
+          description: Its problems, the most important first.
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+        id:
+          type: string
+        lag:
+          description: 'The age in milliseconds of the oldest input that readers cannot see yet: 0 if there is none, and -1 if it is unknown.'
+          format: int64
+          type: integer
+        name:
+          type: string
+        retained-log:
+          description: How many bytes of log PostgreSQL keeps for its replication slot, also after its end.
+          format: int64
+          type: integer
+        status:
+          allOf:
+            - $ref: '#/components/schemas/HealthStatus'
+          enum:
+            - healthy
+            - starting
+            - degraded
+            - stalled
+            - failed
+            - suspended
+            - ended
+      required:
+        - id
+        - name
+        - status
+        - lag
+      type: object
     JobList:
       additionalProperties: false
       description: The answer to GET /weir/v1/jobs.
@@ -6993,6 +7128,30 @@ components:
           type: array
       required:
         - jobs
+      type: object
+    JobNodeUsage:
+      additionalProperties: false
+      description: The part of a JobUsage on one node.
+      properties:
+        cores:
+          type: number
+        memory-bytes:
+          format: int64
+          type: integer
+        node-cores:
+          description: The number of cores that the node has.
+          format: int64
+          type: integer
+        taskmanager:
+          type: string
+        waiting:
+          type: number
+      required:
+        - taskmanager
+        - cores
+        - waiting
+        - memory-bytes
+        - node-cores
       type: object
     JobSlots:
       additionalProperties: false
@@ -7029,6 +7188,40 @@ components:
         - CANCELLED
         - FAILED
       type: string
+    JobUsage:
+      additionalProperties: false
+      description: The CPU and memory that a job's subtasks use, and the time that they wait for a core.
+      properties:
+        cores:
+          description: The CPU time per second, over the last seconds. It excludes background work, such as garbage collection.
+          type: number
+        cpu-time:
+          description: cpu-time and WaitTime are sums over its subtasks in milliseconds. A subtask that moves to another process starts at 0.
+          format: int64
+          type: integer
+        memory-bytes:
+          description: An estimate of what its operators hold.
+          format: int64
+          type: integer
+        nodes:
+          description: Those that run its subtasks, ordered by name.
+          items:
+            $ref: '#/components/schemas/JobNodeUsage'
+          type: array
+        wait-time:
+          format: int64
+          type: integer
+        waiting:
+          description: The largest share of the last seconds, 0 to 1, in which one of its subtasks had work and waited for a turn.
+          type: number
+      required:
+        - cores
+        - waiting
+        - cpu-time
+        - wait-time
+        - memory-bytes
+        - nodes
+      type: object
     Kept:
       additionalProperties: false
       description: The completed checkpoints of one job.
@@ -8701,6 +8894,73 @@ components:
         - RECONCILING
         - INITIALIZING
       type: string
+    TableHealth:
+      additionalProperties: false
+      description: The health of a materialized table.
+      properties:
+        answer:
+          allOf:
+            - $ref: '#/components/schemas/Finding'
+          description: Its first cause, or else describes its state.
+        causes:
+          description: Its problems, the most important first.
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+        freshness:
+          description: In milliseconds.
+          format: int64
+          type: integer
+        id:
+          description: The option id in its definition.
+          type: string
+        job:
+          description: job refreshes it, or did so last.
+          type: string
+        lag:
+          description: 'The age in milliseconds of the oldest input that readers cannot see yet: 0 if there is none, and -1 if it is unknown.'
+          format: int64
+          type: integer
+        name:
+          description: Catalog.database.table. ShortName omits the default catalog and database.
+          type: string
+        refreshed:
+          description: The time of its rows; 0 if it has none. (milliseconds since the epoch)
+          format: int64
+          type: integer
+        short-name:
+          type: string
+        size:
+          description: In bytes.
+          format: int64
+          type: integer
+        state:
+          description: That of SHOW MATERIALIZED TABLES.
+          type: string
+        status:
+          allOf:
+            - $ref: '#/components/schemas/HealthStatus'
+          enum:
+            - healthy
+            - starting
+            - degraded
+            - stalled
+            - failed
+            - suspended
+            - ended
+      required:
+        - name
+        - short-name
+        - id
+        - job
+        - state
+        - freshness
+        - refreshed
+        - size
+        - status
+        - lag
+        - answer
+      type: object
     TableSelection:
       additionalProperties: false
       description: The body of POST /weir/v1/tables/{table}. Its fields are the parameters of GET.
@@ -9020,6 +9280,11 @@ components:
         now:
           format: int64
           type: integer
+        tables:
+          description: The materialized ones, by name
+          items:
+            $ref: '#/components/schemas/TableHealth'
+          type: array
         version:
           type: string
         wrong:
@@ -9033,6 +9298,7 @@ components:
         - wrong
         - jobs
         - nodes
+        - tables
       type: object
   securitySchemes:
     bearer:

@@ -232,6 +232,7 @@ func calls() []call {
 		{"GET /jobs/{jobid}/vertices/{vertexid}/watermarks", []string{j, "1"}, "", "", 200, `[{"id":"0.currentInputWatermark","value":"-9223372036854775808"}`},
 		{"GET /jobs/{jobid}/vertices/{vertexid}/backpressure", []string{j, "1"}, "", "", 200, `"backpressure-level":"low"`},
 		{"GET /jobs/{jobid}/vertices/{vertexid}/metrics", []string{j, "1"}, "get=1.numRecordsIn", "", 200, `[{"id":"1.numRecordsIn","value":"200"}]`},
+		{"GET /weir/v1/diagnosis", nil, "", "", 200, `"cause":"restart_loop"`},
 		{"GET /weir/v1/watch", nil, "", "", 200, `"name":"auction"`},
 		{"GET /weir/v1/history", nil, "span=60&points=2", "", 200, `"in":[1,-1]`},
 		{"GET /weir/v1/history", nil, "span=1", "", 400, "must be a number from 60"},

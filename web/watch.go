@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/internal/units"
 )
 
 func init() {
@@ -16,10 +14,6 @@ func init() {
 		route{
 			method: get, path: "/weir/v1/watch", leader: true, answer: getWatch, out: Watch{},
 			doc: "A summary of the cluster: jobs, nodes and current problems.",
-		},
-		route{
-			method: get, path: "/weir/v1/jobs/{jobid}/diagnosis", leader: true, answer: getDiagnosis, out: Diagnosis{},
-			doc: "A job's diagnosis: its bottleneck, and what its operators wait for.",
 		},
 	)
 }
@@ -37,6 +31,12 @@ type Finding struct {
 	Since flow.Time `json:"since,omitempty"`
 	// Page of the job that tells more: why, checkpoints, failures, tables, or "" for its graph.
 	Page string `json:"page,omitempty"`
+	// Cause is the code of a problem, such as sink_failing. It is empty for a mere observation.
+	Cause string `json:"cause,omitempty"`
+	// Help is the URL of the steps that cure it.
+	Help string `json:"help,omitempty"`
+	// Table is the full name of the materialized table that it is about.
+	Table string `json:"table,omitempty"`
 }
 
 // Kinds of findings.
@@ -55,6 +55,7 @@ type Watch struct {
 	Wrong   []Finding     `json:"wrong"`
 	Jobs    []Glance      `json:"jobs"` // the newest first
 	Nodes   []ClusterNode `json:"nodes"`
+	Tables  []TableHealth `json:"tables"` // the materialized ones, by name
 }
 
 // Glance is a job in one line.
@@ -82,8 +83,9 @@ type Glance struct {
 	Progress *InputProgress `json:"progress,omitempty"`
 	Latency  *Latency       `json:"latency,omitempty"`
 	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table; none once it has ended.
-	TablesRead    []string `json:"tables-read,omitempty"`
-	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes
+	TablesRead    []string  `json:"tables-read,omitempty"`
+	TablesWritten []string  `json:"tables-written,omitempty"` // those that it writes
+	Health        Condition `json:"health"`
 }
 
 // ClusterNode is a member with what it takes of its machine.
@@ -107,235 +109,49 @@ type NodeUsage struct {
 	Heap        int64   `json:"heap"`
 }
 
-// Diagnosis is a job with what there is to say about it.
-type Diagnosis struct {
-	Now flow.Time `json:"now"`
-	Job *Job      `json:"job"`
-	// Answer is the one sentence, Holds what holds the job back, nil for nothing.
-	Answer Finding  `json:"answer"`
-	Holds  *Finding `json:"holds,omitempty"`
-	Waits  []Wait   `json:"waits"`
-	// DeadEnds are operators that receive records and emit none. Outputs say when what the sinks have written becomes visible.
-	DeadEnds []Finding `json:"dead-ends,omitempty"`
-	Outputs  []Finding `json:"outputs,omitempty"` // when what the sinks have written becomes visible
-	// Faults are those of what the job depends on: checkpoints that fail or are overdue, full disks, and silent sources.
-	Faults []Finding `json:"faults,omitempty"`
-}
-
-func getDiagnosis(r *request) (reply, error) {
-	j, err := r.job()
-	if err != nil {
-		return reply{}, err
-	}
-	j.Config.Params = secret.HideAll(j.Config.Params)
-	c, err := r.cluster().Checkpoints(r.Context(), j.ID)
-	if err != nil {
-		return reply{}, err
-	}
-	return ok(r.diagnose(j, &c, r.server.cfg.Clock.Now()))
-}
-
-// Diagnose looks at a job as it is now.
-func Diagnose(j *Job, now flow.Time) *Diagnosis {
-	d := &Diagnosis{Now: now, Job: j, Waits: eventTimeWaits(j, now)}
-	if j.State == "RUNNING" {
-		d.Holds, d.DeadEnds, d.Outputs = holdsBack(j), deadEnds(j, d.Waits, now), heldOutputs(j, now)
-		d.Faults = silentSources(j, now)
-	}
-	d.Answer = d.answer()
-	if f := commitFault(j, now); f != nil && j.State == "RUNNING" {
-		d.Outputs = nil // they would promise output with each checkpoint
-		if d.Answer.Kind == failed {
-			d.Faults = append(d.Faults, *f)
-		} else {
-			f.More += commitLagText(j)
-			d.Answer = *f
-		}
-	} else if d.failedRepeatedly() && d.recovered() {
-		d.tellOfRecovery()
-	}
-	return d
-}
-
-// answer is what people want to know first.
-func (d *Diagnosis) answer() Finding {
-	j := d.Job
-	reads := d.throughput()
-	switch {
-	case j.State == "FAILED":
-		return Finding{Kind: failed, Text: "This job has failed: " + firstLine(j.Reason), Page: "failures"}
-	case j.State.Terminal():
-		return Finding{Kind: calm, Text: fmt.Sprintf("This job ran for %s and is %s.", spanText(int64(j.Ended-j.Started)), stateWords(j.State))}
-	case d.keepsFailing():
-		more := fmt.Sprintf("It has had %s. If the cause is permanent, cancel the job: only restart-strategy.* limits restarts.",
-			plural(int(j.Restarts), "restart"))
-		if j.State == "RUNNING" {
-			more = reads + " " + more
-		} else if !strings.Contains(j.Reason, j.Failures[0].Cause) { // it may wait for something else by now
-			more = strings.TrimSpace(j.Reason + "\n" + more)
-		}
-		return Finding{Kind: failed, Text: "This job keeps failing: " + j.Failures[0].Cause, More: more, Page: "failures"}
-	case j.State != "RUNNING":
-		f := Finding{Kind: failed, Text: fmt.Sprintf("This job is not running: it is %s.", stateWords(j.State)), More: j.Reason}
-		if j.Reason == "" && j.State == "RESTARTING" && len(j.Failures) > 0 {
-			f.More = j.Failures[0].Cause
-		}
-		return f
-	case unreachableSplit(j) != "":
-		return Finding{Kind: failed, Text: "This job cannot reach the server of " + unreachableSplit(j) + ".",
-			More: "It retries until the source's timeout, and then fails. " + reads}
-	case d.Holds != nil && (d.blocked() || !d.explainsSilence()): // a busy source does not explain a missing result
-		f := *d.Holds
-		if d.blocked() {
-			f.More += "Its inputs are backpressured. "
-		}
-		f.More += strings.Replace(reads, "It", "The job", 1)
-		return f
-	}
-	for i := range d.Waits {
-		if h := d.Waits[i].Holder; h != nil {
-			return Finding{Kind: timeHeld, Subject: d.Waits[i].Step, Text: fmt.Sprintf("emits no result now because %s %s.", h.what(), h.Why),
-				More: reads, Since: h.Since, Page: "why"}
-		}
-	}
-	if len(d.DeadEnds) > 0 && !writes(j, d.Now) {
-		f := d.DeadEnds[0]
-		f.More += " " + strings.Replace(reads, "It", "The job", 1)
-		return f
-	}
-	if len(d.Faults) > 0 && len(d.Faults) == len(sourcesOf(j)) { // one of several may well be quiet
-		return d.Faults[0]
-	}
-	return Finding{Kind: calm, Text: "This job has no bottleneck.", More: reads}
-}
-
-// explainsSilence reports whether there is a reason for missing results other than speed.
-func (d *Diagnosis) explainsSilence() bool {
-	return len(d.Waits) > 0 && d.Waits[0].Holder != nil || len(d.DeadEnds) > 0 && !writes(d.Job, d.Now)
-}
-
-// throughput words the job's rate, lag and latency.
-func (d *Diagnosis) throughput() string {
-	j := d.Job
-	text := "It reads " + perSecond(readsOf(j))
-	if behind := behindOf(j, d.Now); behind >= 0 {
-		text += fmt.Sprintf(", and its watermark lags by %s", spanText(behind))
-	}
-	text += "."
-	if j.Latency != nil {
-		text += fmt.Sprintf(" End-to-end latency is %s.", spanText(j.Latency.Millis))
-	}
-	text += commitLagText(j)
-	if n := pendingOf(j); n > 1 {
-		text += fmt.Sprintf(" %s records are pending at its sources.", units.Count(n))
-	}
-	return text
-}
-
-// keepsFailing reports whether the job is in a loop of restarts.
-func (d *Diagnosis) keepsFailing() bool { return d.failedRepeatedly() && !d.recovered() }
-
-// runsSince is when a running job was last started. A region restarts without a change of the job's state.
-func (d *Diagnosis) runsSince() flow.Time { return max(d.Job.Changed, d.Job.Failures[0].Time) }
-
-// recovered reports whether a job with failures has got past them: it has completed a checkpoint since, or has run for
-// recoveredAfter. A failure that follows a checkpoint at once, as in a commit, needs settleTime to show.
-func (d *Diagnosis) recovered() bool {
-	j, runs := d.Job, d.Now-d.runsSince()
-	checkpointed := j.Latency != nil && j.Latency.At > j.Failures[0].Time
-	return j.State == "RUNNING" && (checkpointed && runs >= settleTime || runs >= recoveredAfter)
-}
-
-// tellOfRecovery adds the restarts that have just ended to the answer. It leaves out their cause, which is gone.
-func (d *Diagnosis) tellOfRecovery() {
-	since, a := d.runsSince(), &d.Answer
-	text := fmt.Sprintf("This job has been running again for %s, since %s UTC, after %s.",
-		spanText(int64(d.Now-since)), since.Std().UTC().Format("15:04:05"), plural(int(d.Job.Restarts), "restart"))
-	if a.Kind == calm && a.Subject == "" {
-		a.Text, a.More, a.Since = text, strings.Replace(a.Text, "This job", "It", 1)+" "+a.More, since
-	} else {
-		a.More = strings.TrimSpace(a.More + " " + text)
-	}
-}
-
-// failedRepeatedly reports whether two attempts have failed within failingTime.
-func (d *Diagnosis) failedRepeatedly() bool {
-	j := d.Job
-	before := slices.IndexFunc(j.Failures, func(f Failure) bool { return f.Attempt != j.Failures[0].Attempt })
-	return (j.State == "RUNNING" || j.State == "RESTARTING") && before > 0 && d.Now-j.Failures[before].Time < failingTime
-}
-
-// blocked reports whether the vertex that holds the job back has inputs, which wait for it.
-func (d *Diagnosis) blocked() bool {
-	return slices.ContainsFunc(d.Job.Edges, func(e Edge) bool { return e.To == d.Holds.Vertex })
-}
-
-// LossHistory is a Cluster that remembers the nodes that have died.
-type LossHistory interface {
-	// LostNodes are those that have not come back.
-	LostNodes() []LostNode
-}
-
-var optionalLossHistory = declareOptional[LossHistory]("")
-
-// LostNode is a node that went away without saying so.
-type LostNode struct {
-	Name, NodeID string
-	Slots        int
-	Since        flow.Time
-}
-
-// lostLately is for how many milliseconds the overview names a dead node. Another may have taken its place for good.
-const lostLately = flow.Time(15 * 60_000)
-
-func (r *request) lostNodes(now flow.Time) (all []Finding) {
-	if h, ok := optionalLossHistory.lookup(r.server); ok {
-		for _, n := range h.LostNodes() {
-			if now-n.Since < lostLately {
-				all = append(all, Finding{Kind: failed, Subject: n.Name, Since: n.Since,
-					Text: fmt.Sprintf("no longer responds. It had %s.", plural(n.Slots, "slot"))})
-			}
-		}
-	}
-	return all
-}
-
 func getWatch(r *request) (reply, error) {
-	all, err := r.cluster().Jobs(r.Context())
+	f, err := r.facts(nil)
 	if err != nil {
 		return reply{}, err
 	}
-	out := Watch{Now: r.server.cfg.Clock.Now(), Version: r.cluster().Self().Version, Wrong: []Finding{}, Jobs: []Glance{}}
-	ill, live := 0, 0
-	for i := range all {
-		g, wrong, err := r.glance(all[i], out.Now)
-		if err != nil {
-			return reply{}, err
-		}
-		if !all[i].State.Terminal() {
-			live++
-		}
-		if len(wrong) > 0 {
-			ill++
-		}
-		out.Jobs, out.Wrong = append(out.Jobs, g), append(out.Wrong, wrong...)
-	}
-	if out.Nodes, err = r.nodes(); err != nil {
+	nodes, err := r.nodes()
+	if err != nil {
 		return reply{}, err
 	}
-	out.Answer = overviewAnswer(live, ill, out.Nodes)
-	if full := r.fullDisks(); full != nil {
-		out.Wrong = append(full, out.Wrong...)
-		out.Answer.Text = "A disk is full. " + out.Answer.Text
-	}
-	if lost := r.lostNodes(out.Now); lost != nil {
-		out.Wrong = append(lost, out.Wrong...)
-		out.Answer.Text = fmt.Sprintf("%s %s down. %s", plural(len(lost), "node"), isAre(len(lost)), out.Answer.Text)
-	}
+	out := watchOf(f, nodes)
+	out.Version = r.cluster().Self().Version
 	return ok(out)
 }
 
-func overviewAnswer(live, ill int, nodes []ClusterNode) Finding {
+func watchOf(f *Facts, nodes []ClusterNode) Watch {
+	judged := Judge(f)
+	out := Watch{Now: f.Now, Jobs: []Glance{}, Tables: judged.Tables, Nodes: nodes}
+	out.Wrong = append(append([]Finding{}, judged.LostNodes...), judged.FullDisks...)
+	live, illJobs, illTables := 0, 0, 0
+	for i := range out.Tables {
+		if a := out.Tables[i].Answer; a.is(tableFailed, tableUnreadable, tableStale, refreshFailing) { // others are listed for its job
+			out.Wrong, illTables = append(out.Wrong, a), illTables+1
+		}
+	}
+	for i, d := range judged.Diagnoses {
+		wrong := d.problems()
+		out.Jobs, out.Wrong = append(out.Jobs, d.glance(&f.Jobs[i].Checks)), append(out.Wrong, wrong...)
+		illJobs += min(1, len(wrong))
+		if !d.Job.State.Terminal() {
+			live++
+		}
+	}
+	out.Answer = overviewAnswer(live, illJobs, illTables, nodes)
+	if len(judged.FullDisks) > 0 {
+		out.Answer.Text = "A disk is full. " + out.Answer.Text
+	}
+	if n := len(judged.LostNodes); n > 0 {
+		out.Answer.Text = fmt.Sprintf("%s %s down. %s", plural(n, "node"), isAre(n), out.Answer.Text)
+	}
+	return out
+}
+
+func overviewAnswer(live, ill, illTables int, nodes []ClusterNode) Finding {
 	f := Finding{Kind: calm}
 	slots, free := 0, 0
 	for _, n := range nodes {
@@ -343,7 +159,13 @@ func overviewAnswer(live, ill int, nodes []ClusterNode) Finding {
 	}
 	f.More = fmt.Sprintf("%s %s up, and %d of %d slots are in use.", plural(len(nodes), "node"), isAre(len(nodes)), slots-free, slots)
 	switch {
-	case ill > 0 && ill == 1:
+	case ill > 0 && illTables > 0:
+		f.Text = fmt.Sprintf("%s and %s need attention.", plural(ill, "job"), plural(illTables, "table"))
+	case illTables == 1:
+		f.Text = "One table needs attention."
+	case illTables > 0:
+		f.Text = fmt.Sprintf("%d tables need attention.", illTables)
+	case ill == 1:
 		f.Text = "One job needs attention."
 	case ill > 0:
 		f.Text = fmt.Sprintf("%d jobs need attention.", ill)
@@ -357,81 +179,52 @@ func overviewAnswer(live, ill int, nodes []ClusterNode) Finding {
 	return f
 }
 
-// failingTime is within how many milliseconds two failures make a job a failing one, though it runs between them.
-const failingTime = flow.Time(2 * 60 * 1000)
-
-// A job has recovered when it has run for so many milliseconds: with a completed checkpoint, and without one.
-const settleTime, recoveredAfter = flow.Time(1500), flow.Time(30_000)
-
-// failedLately is for how long a job that has failed is called wrong.
-const failedLately = flow.Time(24 * 3600 * 1000)
-
-// glance is a job in one line, and what is wrong with it.
-func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
-	g := Glance{ID: j.ID, Name: j.Name, State: j.State, Reason: firstLine(j.Reason), Started: j.Started, Ended: j.Ended, Parallelism: j.Parallelism, Behind: -1, Restarts: j.Restarts}
-	about := func(kind, text, page string, since flow.Time) Finding {
-		return Finding{Kind: kind, Job: j.ID, Subject: j.Name, Text: text, Page: page, Since: since}
+// glance is a job in one line.
+func (d *Diagnosis) glance(c *Checkpoints) Glance {
+	j := d.Job
+	g := Glance{
+		ID: j.ID, Name: j.Name, State: j.State, Reason: firstLine(j.Reason), Started: j.Started, Ended: j.Ended, Parallelism: j.Parallelism,
+		Behind: -1, Restarts: j.Restarts, Health: d.Health,
 	}
 	if j.State.Terminal() {
-		if j.State == "FAILED" && now-j.Ended < failedLately {
-			return g, []Finding{about(failed, "has failed: "+g.Reason, "failures", j.Ended)}, nil
-		}
-		return g, nil, nil
+		return g
 	}
-	full, err := r.cluster().Job(r.Context(), j.ID)
-	if err != nil {
-		return g, nil, err
-	}
-	g.TablesRead, g.TablesWritten = full.TablesRead, full.TablesWritten
-	c, err := r.cluster().Checkpoints(r.Context(), j.ID)
-	if err != nil {
-		return g, nil, err
-	}
-	r.hideRecords(&full)
-	d := Diagnose(&full, now)
-	g.Reads, g.Pending, g.Behind = readsOf(&full), pendingOf(&full), behindOf(&full, now)
-	g.Progress, g.Latency = full.Progress, full.Latency
-	if full.Delivery != nil {
-		g.CommitLag = full.Delivery.CommitLag
+	g.TablesRead, g.TablesWritten = j.TablesRead, j.TablesWritten
+	g.Reads, g.Pending, g.Behind = readsOf(j), pendingOf(j), behindOf(j, d.Now)
+	g.Progress, g.Latency = j.Progress, j.Latency
+	if j.Delivery != nil {
+		g.CommitLag = j.Delivery.CommitLag
 	}
 	if k := c.Completed; k != nil {
 		g.CheckpointAt, g.CheckpointTook = k.Completed, int64(k.Completed-k.Triggered)
 	}
-	var wrong []Finding
-	switch a := d.Answer; a.Kind {
-	case failed:
-		f := about(failed, strings.TrimPrefix(a.Text, "This job "), "failures", full.Changed)
-		switch {
-		case d.keepsFailing():
-			g.Holds = &Finding{Kind: failed, Text: "It keeps failing"}
-		case full.State == "RUNNING" && unreachableSplit(&full) == "":
-			g.Holds, f.Page, f.Since = &Finding{Kind: failed, Text: "A sink does not commit"}, a.Page, a.Since
-		case full.State == "RUNNING":
-			g.Holds, f.Page, f.Since = &Finding{Kind: failed, Text: "A source cannot reach its server"}, "", 0
-		default:
-			f.Text += " " + g.Reason
-		}
-		wrong = append(wrong, f)
-	case atLimit:
-		g.Holds = &Finding{Kind: atLimit, Subject: a.Subject, Text: "is busy"}
-		wrong = append(wrong, about(atLimit, "is slowed down by "+a.Subject+strings.TrimPrefix(a.Text, isBottleneck), "", 0))
-	case timeHeld:
-		g.Holds = &Finding{Kind: timeHeld, Subject: a.Subject, Text: "waits for event time", Since: a.Since}
-		wrong = append(wrong, about(timeHeld, a.Text, "why", a.Since))
-	}
-	if f, _ := checkpointFault(&full, &c, now); f != nil && d.Answer.Kind != failed {
-		wrong = append(wrong, about(failed, strings.TrimPrefix(f.Text, "This job "), f.Page, f.Since))
-	}
-	if f := stoppedTables(&full); f != nil {
-		wrong = append(wrong, about(failed, strings.TrimPrefix(f.Text, "This job "), f.Page, f.Since))
-	}
-	for _, f := range storeFaults(&full, &c) {
-		if f.Page == "checkpoints" || now-f.Since < failedLately {
-			wrong = append(wrong, about(failed, strings.TrimPrefix(f.Text, "This job "), f.Page, f.Since))
+	if a := d.Answer; causes[a.Cause].brief != "" {
+		g.Holds = &Finding{Kind: a.Kind, Text: causes[a.Cause].brief}
+		if a.Kind != failed {
+			g.Holds.Subject, g.Holds.Since = a.Subject, a.Since
 		}
 	}
-	return g, wrong, nil
+	return g
 }
+
+// problems are the causes of a job for the overview, with the job as their subject. It lists disks and tables separately, and omits
+// the slowness that an earlier cause explains.
+func (d *Diagnosis) problems() (all []Finding) {
+	for i, f := range d.Health.Causes {
+		if f.is(diskFull, tableFailed, tableDetached) || i > 0 && f.Kind != failed {
+			continue
+		}
+		if f.is(bottleneck, keySkew) {
+			f.Text = "is slowed down by " + f.Subject + strings.TrimPrefix(f.Text, isBottleneck)
+		}
+		f.Job, f.Subject, f.Text, f.More, f.Vertex = d.Job.ID, d.Job.Name, predicate(f), "", ""
+		all = append(all, f)
+	}
+	return all
+}
+
+// predicate is the text of a finding about a job, for use after another subject.
+func predicate(f Finding) string { return strings.TrimPrefix(f.Text, "This job ") }
 
 // nodes are the members that live, with what their TaskManagers have told.
 func (r *request) nodes() ([]ClusterNode, error) {

@@ -178,12 +178,15 @@ func getPipeline(r *request) (reply, error) {
 	return ok(out)
 }
 
+// hiddenReason replaces the reason why a table is stopped, for a user who may not see records.
+const hiddenReason = "the reason may quote a row, and needs the permission state or trace"
+
 // withoutReasons returns a copy of tables that does not say why they are stopped.
 func withoutReasons(tables []PipelineTable) []PipelineTable {
 	tables = slices.Clone(tables)
 	for i := range tables {
 		if tables[i].Reason != "" {
-			tables[i].Reason = "the reason may quote a row, and needs the permission state or trace"
+			tables[i].Reason = hiddenReason
 		}
 	}
 	return tables

@@ -32,7 +32,7 @@ func (*fakeCluster) CompareTables(
 
 func TestStoppedTableIsTheAnswer(t *testing.T) {
 	j := &Job{ID: "j", State: "RUNNING", StoppedTables: []PipelineTable{{Name: "public.a", Reason: "why"}, {Name: "public.b"}}}
-	d := (&request{server: &Server{}}).diagnose(j, &Checkpoints{}, 0)
+	d := Diagnose(j, 0)
 	const want = "This job has stopped copying public.a and 1 other table: why"
 	if d.Answer.Text != want || !strings.Contains(d.Answer.More, "reload j public.a") {
 		t.Errorf("the answer is %+v", d.Answer)

@@ -14,6 +14,15 @@ func firstLine(s string) string {
 	return line
 }
 
+// errorLine is the first line of an error. If that ends with a colon, as a driver's list of attempts does, it includes the second.
+func errorLine(s string) string {
+	line, rest, _ := strings.Cut(s, "\n")
+	if strings.HasSuffix(line, ":") {
+		return line + " " + strings.TrimSpace(firstLine(rest))
+	}
+	return line
+}
+
 func stateWords(s JobState) string { return strings.ToLower(strings.ReplaceAll(string(s), "_", " ")) }
 
 func plural(n int, one string) string {

@@ -184,6 +184,11 @@ func (c *Client) KillActor(ctx context.Context, pid string, k web.Kill) error {
 	return c.do(ctx, Request{Method: "POST", Path: root + "/actors/" + url.PathEscape(pid) + "/kill", Body: body}, nil)
 }
 
+// ClusterHealth returns the status, the lag and the problems of each job and materialized table.
+func (c *Client) ClusterHealth(ctx context.Context) (web.ClusterHealth, error) {
+	return get[web.ClusterHealth](ctx, c, "/weir/v1/diagnosis", nil)
+}
+
 // Diagnosis says what holds a job back, and what its steps wait for.
 func (c *Client) Diagnosis(ctx context.Context, id string) (web.Diagnosis, error) {
 	return get[web.Diagnosis](ctx, c, jobPath(id)+"/diagnosis", nil)

@@ -18,8 +18,10 @@ tests:
       - {series: weir_jobmanager_job_last_fallback_timestamp, values: 0x30}
       - {series: weir_jobmanager_job_undeleted_checkpoints, values: 0x30}
       - {series: weir_jobmanager_job_stopped_tables, values: 0x30}
-      - {series: weir_jobmanager_job_commit_lag, values: 9000x30}
-      - {series: weir_jobmanager_job_sink_failing, values: 0x30}
+      - {series: weir_jobmanager_job_lag, values: 9000x30}
+      - {series: 'weir_jobmanager_job_problem{cause="none"}', values: 0x30}
+      - {series: 'weir_jobmanager_table_health{status="healthy"}', values: 1x30}
+      - {series: 'weir_jobmanager_lost_nodes', values: 0x30}
       - {series: weir_jobmanager_job_retained_log_bytes, values: 50000000x30}
       - {series: weir_disk_available_bytes, values: 50x30}
       - {series: weir_disk_total_bytes, values: 100x30}
@@ -45,8 +47,22 @@ tests:
       - {series: weir_jobmanager_job_last_fallback_timestamp, values: 60000x30}
       - {series: weir_jobmanager_job_undeleted_checkpoints, values: 0+6x30}
       - {series: weir_jobmanager_job_stopped_tables, values: 1x30}
-      - {series: weir_jobmanager_job_commit_lag, values: 0+60000x30}
-      - {series: weir_jobmanager_job_sink_failing, values: 1x30}
+      - {series: weir_jobmanager_job_lag, values: 0+60000x30}
+      - {series: 'weir_jobmanager_job_problem{cause="job_failed"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="change_failed"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="change_rolled_back"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="change_stuck"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="source_unreachable"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="source_blocked"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="sink_failing"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="sink_blocked"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="lagging"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="skew"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="busy_neighbour"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="watermark_held",job_name="other"}', values: 1x30}
+      - {series: 'weir_jobmanager_table_health{status="failed"}', values: 1x30}
+      - {series: 'weir_jobmanager_table_health{status="stalled"}', values: 1x30}
+      - {series: 'weir_jobmanager_lost_nodes', values: 1x30}
       - {series: weir_jobmanager_job_retained_log_bytes, values: 0+1000000000x30}
       - {series: weir_disk_available_bytes, values: 1x30}
       - {series: weir_disk_total_bytes, values: 100x30}
@@ -54,4 +70,13 @@ tests:
       - {series: flink_taskmanager_job_task_operator_numLateRecordsDropped, values: 0+7x30}
       - {series: 'flink_taskmanager_job_task_currentInputWatermark{task_name="other"}', values: 253402300799000x30}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 18}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 31}]}
+  - name: an election does not interrupt an alert
+    interval: 15s
+    input_series:
+      - {series: 'weir_jobmanager_job_problem{cause="sink_failing",instance="a"}', values: 1x38 stale}
+      - {series: 'weir_jobmanager_job_problem{cause="sink_failing",instance="b"}', values: _x41 1x40}
+    promql_expr_test:
+      - expr: sum(count_over_time(ALERTS{alertname="WeirSinkFails", alertstate="firing"}[9m30s]))
+        eval_time: 15m
+        exp_samples: [{labels: '{}', value: 10}]

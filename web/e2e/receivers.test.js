@@ -69,6 +69,8 @@ test('Prometheus scrapes, and has what the dashboard and the alerts ask for', as
   for (const { expr } of panels.flatMap((p) => p.targets ?? [])) {
     await until(expr + ' has a result', async () => (await prometheus(expr.replaceAll('$__rate_interval', '1m').replace(/\$\w+/g, '.*'))).length > 0)
   }
+  await cluster.cli('sql', '-e', 'CREATE MATERIALIZED TABLE answer AS SELECT 42 AS n')
+  await until('the table has metrics', async () => (await prometheus('weir_jobmanager_table_health')).length > 0)
   for (const [name] of fs.readFileSync(root + '/docs/alerts.yml', 'utf8').matchAll(/\b(flink|weir)_\w+/g)) assert((await prometheus(name)).length > 0, name)
 })
 
