@@ -47,7 +47,16 @@ func Diagnose(j *Job, now flow.Time) *Diagnosis {
 	return (&Facts{Now: now}).diagnose(&JobFacts{Job: j})
 }
 
+// diagnose words its findings with the titles of operators. The job in the result keeps their names.
 func (f *Facts) diagnose(j *JobFacts) *Diagnosis {
+	titled := *j
+	titled.Job = j.Titled()
+	d := f.diagnoseTitled(&titled)
+	d.Job = j.Job
+	return d
+}
+
+func (f *Facts) diagnoseTitled(j *JobFacts) *Diagnosis {
 	d := &Diagnosis{Now: f.Now, Job: j.Job, Waits: eventTimeWaits(j.Job, f.Now)}
 	h := &d.Health
 	if j.State.Terminal() {

@@ -248,7 +248,8 @@ func (f *Facts) neighbourOf(j *Job) (found *Finding) {
 				if n.TaskManager == own.TaskManager && n.Cores > max(most, own.Cores/2, neighbourShare*float64(n.NodeCores)) {
 					most, found = n.Cores, &Finding{Kind: atLimit, More: "Add a node, or lower the parallelism of that job.",
 						Text: fmt.Sprintf("This job waits for CPU %.0f%% of the time: job %s uses %.1f of %s on %s.",
-							100*own.Waiting, other.Name, n.Cores, plural(n.NodeCores, "core"), n.TaskManager)}
+							100*own.Waiting, JobTitle(other.Name, other.TablesWritten), n.Cores,
+							plural(n.NodeCores, "core"), n.TaskManager)}
 				}
 			}
 		}

@@ -86,6 +86,14 @@ type Glance struct {
 	TablesRead    []string  `json:"tables-read,omitempty"`
 	TablesWritten []string  `json:"tables-written,omitempty"` // those that it writes
 	Health        Condition `json:"health"`
+	// Title is what people call the job. It differs from a Name that SQL has generated.
+	Title string `json:"title"`
+	// Program is that of its configuration; "" once it has ended.
+	Program string `json:"program,omitempty"`
+	// Owner, ReplacedBy and Usage are as in the list of jobs.
+	Owner      string    `json:"owner,omitempty"`
+	ReplacedBy string    `json:"replaced-by,omitempty"`
+	Usage      *JobUsage `json:"usage,omitempty"`
 }
 
 // ClusterNode is a member with what it takes of its machine.
@@ -185,6 +193,7 @@ func (d *Diagnosis) glance(c *Checkpoints) Glance {
 	g := Glance{
 		ID: j.ID, Name: j.Name, State: j.State, Reason: firstLine(j.Reason), Started: j.Started, Ended: j.Ended, Parallelism: j.Parallelism,
 		Behind: -1, Restarts: j.Restarts, Health: d.Health,
+		Title: JobTitle(j.Name, j.TablesWritten), Program: j.Config.Program, Owner: j.Owner, ReplacedBy: j.ReplacedBy, Usage: j.Usage,
 	}
 	if j.State.Terminal() {
 		return g
@@ -217,7 +226,7 @@ func (d *Diagnosis) problems() (all []Finding) {
 		if f.is(bottleneck, keySkew) {
 			f.Text = "is slowed down by " + f.Subject + strings.TrimPrefix(f.Text, isBottleneck)
 		}
-		f.Job, f.Subject, f.Text, f.More, f.Vertex = d.Job.ID, d.Job.Name, predicate(f), "", ""
+		f.Job, f.Subject, f.Text, f.More, f.Vertex = d.Job.ID, JobTitle(d.Job.Name, d.Job.TablesWritten), predicate(f), "", ""
 		all = append(all, f)
 	}
 	return all

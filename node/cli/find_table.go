@@ -12,7 +12,7 @@ import (
 
 // tables returns the materialized tables that the user may see. A node of release 0.5 lists none.
 func (s *session) tables() ([]web.TableHealth, error) {
-	h, err := s.Health(s.ctx)
+	h, err := s.ClusterHealth(s.ctx)
 	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusForbidden {
 		return nil, nil
 	}
