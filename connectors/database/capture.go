@@ -116,7 +116,7 @@ func (s *captureSource) Check() error { return s.check() }
 func (s *captureSource) Bounded() bool { return s.SnapshotOnly }
 
 func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
-	return capture.LogEnumerator(cmp.Or(s.Slot, "log"), s.SkipSnapshot), nil
+	return withSlotMeter(capture.LogEnumerator(cmp.Or(s.Slot, "log"), s.SkipSnapshot), s.Server, s.Slot, s.SnapshotOnly), nil
 }
 
 func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {

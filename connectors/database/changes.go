@@ -110,7 +110,8 @@ func (s *changeSource) Check() error {
 func (s *changeSource) Bounded() bool { return s.SnapshotOnly }
 
 func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
-	return capture.LogEnumerator((&capture.Selection{Table: s.Table, Tables: s.Tables}).Name(), s.SkipSnapshot), nil
+	e := capture.LogEnumerator((&capture.Selection{Table: s.Table, Tables: s.Tables}).Name(), s.SkipSnapshot)
+	return withSlotMeter(e, s.Server, s.Slot, s.SnapshotOnly), nil
 }
 
 func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Change], error) {

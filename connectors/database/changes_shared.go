@@ -68,7 +68,8 @@ func (s *sharedSource) Check() error {
 func (s *sharedSource) Bounded() bool { return false }
 
 func (s *sharedSource) Enumerator() (connectors.Enumerator, error) {
-	return capture.LogEnumerator(cmp.Or(s.members[0].Slot, "log"), false), nil
+	first := s.members[0]
+	return withSlotMeter(capture.LogEnumerator(cmp.Or(first.Slot, "log"), false), first.Server, first.Slot, false), nil
 }
 
 func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[SharedChange], error) {

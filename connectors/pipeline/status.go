@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint/inspect"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/internal/replica"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
@@ -45,6 +46,7 @@ func (p *Pipeline) Status(c *inspect.Checkpoint) (*cdcreport.Status, error) {
 			}
 		}
 	}
+	s.Waits = slices.DeleteFunc(slices.Clone(progress.Warnings), func(w string) bool { return !capture.IsWait(w) })
 	repairs.addTo(&progress)
 	d := p.outline()
 	s.Warnings = append(s.Warnings, progress.Warnings...)

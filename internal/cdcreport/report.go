@@ -10,6 +10,8 @@ type Status struct {
 	Tables  []Table
 	// Warnings name the tables of which the log can lack changes, and the targets that had rows before the job.
 	Warnings []string
+	// Waits are the warnings about tables that are blocked on the source.
+	Waits []string
 	// Reloads has the IDs of the requests that the source has taken up.
 	Reloads []string
 	// Position is the state of the source, and Uncommitted has a hash of each committable that the sink holds.

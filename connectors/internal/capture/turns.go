@@ -2,6 +2,7 @@ package capture
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors/internal/chunked"
@@ -144,14 +145,22 @@ func (s *Snapshot) unblock() { s.Wait = snapshotWait{Writers: s.Wait.Writers} }
 // waits describes the postponed tables, and the snapshots that have been blocked for a while.
 func (p *Position) waits() (all []string) {
 	for id := range p.Cursors {
-		all = append(all, "the changes of "+p.Captured[id].String()+" wait for a lock on it or on a table with the same target, "+
+		all = append(all, "the changes of "+p.Captured[id].String()+changesWait+" on it or on a table with the same target, "+
 			"such as that of a migration, because the log lacks large or generated values")
 	}
 	slices.Sort(all)
 	for i := range p.Snapshots {
 		if s := &p.Snapshots[i]; s.Wait.reported && p.Captured[s.Table] != nil {
-			all = append(all, "the snapshot of "+p.Captured[s.Table].String()+" waits for "+s.Wait.reason)
+			all = append(all, "the snapshot of "+p.Captured[s.Table].String()+snapshotWaits+s.Wait.reason)
 		}
 	}
 	return all
+}
+
+// The phrases that mark the lines of Position.waits among the warnings in a checkpoint.
+const changesWait, snapshotWaits = " wait for a lock", " waits for "
+
+// IsWait reports whether a warning in a checkpoint says that a table is blocked.
+func IsWait(warning string) bool {
+	return strings.Contains(warning, changesWait) || strings.Contains(warning, snapshotWaits)
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/internal/cdcreport"
 )
 
 // retainedBytes is the size of the log that a row of pg_replication_slots keeps. It is 0 for a slot that the server has invalidated.
@@ -20,25 +22,28 @@ func (f *follower) watchRetained(ctx context.Context, every time.Duration) {
 	if f.SnapshotOnly || f.Context.Retained == nil {
 		return
 	}
-	own := &follower{Follower: f.Reader.Inspector()}
 	for backoff.Sleep(ctx, every) {
 		if f.Measured.Swap(false) {
 			continue
 		}
-		if err := own.measureRetained(ctx); err != nil && ctx.Err() == nil {
+		if size, err := MeasureSlot(ctx, f.Reader); size != nil {
+			f.Context.ReportRetained(size.Bytes)
+		} else if err != nil && ctx.Err() == nil {
 			f.Context.Log.Debug("the size of the slot cannot be measured", "slot", f.Slot, "error", err)
 		}
 	}
 }
 
-func (f *follower) measureRetained(ctx context.Context) (err error) {
+// MeasureSlot implements cdcreport.SlotMeter.
+func MeasureSlot(ctx context.Context, r *capture.Reader) (_ *cdcreport.SlotSize, err error) {
+	f := &follower{Follower: r.Inspector()}
 	if f.db, err = f.connect(ctx, false); err != nil {
-		return err
+		return nil, err
 	}
 	defer f.db.Close(ctx) // the query has ended, and its error is returned
-	rows, err := f.query(ctx, "SELECT "+retainedBytes+" FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
-	if err == nil && len(rows) > 0 {
-		f.Context.ReportRetained(int64(dbserver.ToNumber(rows[0][0])))
+	rows, err := f.query(ctx, "SELECT "+retainedBytes+", active FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
+	if err != nil || len(rows) == 0 {
+		return nil, err
 	}
-	return err
+	return &cdcreport.SlotSize{Bytes: int64(dbserver.ToNumber(rows[0][0])), Active: isTrue(rows[0][1])}, nil
 }
