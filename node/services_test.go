@@ -123,6 +123,7 @@ func testEachServiceCanBeKilled(t *testing.T) {
 	}
 	pgConnect(t, postgres, "") // an open connection must not delay the restart
 	n.killServices(kill, "autoscaler", "copies-sweeper", "crash-guard", "history", "http", "member-addresses", "memory-guard", "metrics-prom",
+		"job-health", "source-probe",
 		"pipeline-status", "postgres", "recovery", "settings", "sql-gateway", "store-mark", "store-sweeper", "table-files", "table-refresher")
 	worker := grow()
 	worker.killServices(kill, "settings")

@@ -22,7 +22,9 @@ var metricScopes = []struct{ name, prefix, title, labels string }{
 	{"scope", "ROLE_", "Process", "`ROLE` is `jobmanager` or `taskmanager`, and a node with both roles reports both. The names say JVM for " +
 		"the sake of\nFlink's dashboards. Labels: `host`, and for a taskmanager `tm_id`."},
 	{"jobManagerScope", "jobmanager_", "Cluster", "Reported by the leader. Label: `host`."},
-	{"jobScope", "jobmanager_job_", "Job", "Reported by the leader, for jobs that have not ended. Labels: `host`, `job_id`, `job_name`."},
+	{"jobScope", "jobmanager_job_", "Job", "Reported by the leader, for jobs that have not ended. `health`, `problem`, `lag` and " +
+		"`retained_log_bytes` stay after the end\nwhile the job has a [problem](../operate/health.md). Labels: `host`, `job_id`, `job_name`."},
+	{"tableScope", "jobmanager_table_", "Materialized table", "Reported by the leader. Labels: `host`, `table_id`, `table_name`."},
 	{"taskManagerScope", "taskmanager_", "Taskmanager", "Labels: `host`, `tm_id`."},
 	{"taskScope", "taskmanager_job_task_", "Subtask", "Labels: those of the taskmanager and the job, `task_id`, `task_name`, " +
 		"`subtask_index`, `task_attempt_id`, `task_attempt_num`."},

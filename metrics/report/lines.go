@@ -90,7 +90,7 @@ func dotted(f *metrics.Family, s *metrics.Sample) string {
 	case "taskmanager":
 		parts = append(parts, scope, label["tm_id"], label["job_name"], cmp.Or(label["operator_name"], label["task_name"]), label["subtask_index"])
 	case "jobmanager":
-		parts = append(parts, scope, label["job_name"])
+		parts = append(parts, scope, label["job_name"], label["table_name"], label["status"], label["cause"])
 	}
 	parts = append(parts, label["worker"], label["reporter"], label["split"], label["state_name"])
 	parts = append(parts, strings.Split(f.Name, ".")...)

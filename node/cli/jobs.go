@@ -207,12 +207,13 @@ type done struct {
 func cancelCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "cancel JOB", Short: "Cancel a job without a savepoint", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
-		Long: "Cancel a job and wait until it has ended. To take a savepoint first, use node stop.",
+		Long: "Cancel a job and wait until it has ended. To take a savepoint first, use node stop.\n" +
+			"For a job that has failed, it dismisses the failure, which ends its alert. The job can still be resumed.",
 	}
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
 		j, err := s.job(args[0], liveJob)
 		if err != nil {
-			return err
+			return s.dismiss(args[0], err)
 		}
 		if err := s.Cancel(s.ctx, j.ID); err != nil {
 			return err

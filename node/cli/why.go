@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/units"
+	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/web"
 )
 
@@ -15,14 +18,19 @@ func init() { addClusterCommands(whyCommand) }
 
 func whyCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "why JOB", Short: "Explain why a job is slow or produces no result", Args: takes(1, 1),
+		Use: "why JOB|TABLE", Short: "Explain why a job or a table is slow, stale or has failed", Args: takes(1, 1),
 		ValidArgsFunction: completeJobs(anyJob),
-		Long: "Explain why a job is slow or produces no result. It names the bottleneck, the input that stalls the watermark, or the operator " +
-			"that drops all records. It reports failing or overdue checkpoints, full disks and silent sources, and " +
-			"says when written output becomes visible.",
+		Long: "Explain why a job or a materialized table is slow, produces no result, or has failed. The first line names the main cause.\n" +
+			"The status, the lag and a link to the cure follow, and then further problems. It also finds an operator that drops all\n" +
+			"records, and says when written output becomes visible. It accepts the names in the labels of alerts.",
 	}
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
-		j, err := s.job(args[0], anyJob)
+		all, _ := s.ClusterHealth(s.ctx) // a leader of an earlier release has none, and the next request reports any other error
+		table, job := whySubject(&all, args[0])
+		if table != nil {
+			return s.whyTable(table)
+		}
+		j, err := s.job(job, anyJob)
 		if err != nil {
 			return err
 		}
@@ -34,16 +42,59 @@ func whyCommand() *cobra.Command {
 	})
 }
 
+// whySubject finds the table that a name means, or else returns the name of a job. A label of Prometheus has _ for other characters.
+func whySubject(all *web.ClusterHealth, name string) (table *web.TableHealth, job string) {
+	for _, form := range []func(string) string{strings.Clone, metrics.Plain} {
+		j := slices.IndexFunc(all.Jobs, func(j web.JobHealth) bool { return form(j.Name) == name })
+		t := slices.IndexFunc(all.Tables, func(t web.TableHealth) bool {
+			return form(t.ShortName) == name || t.Name == name || t.Name == "default_catalog."+name
+		})
+		switch {
+		case t >= 0 && (j < 0 || all.Jobs[j].Status == web.StatusEnded):
+			return &all.Tables[t], ""
+		case j >= 0:
+			return nil, all.Jobs[j].Name
+		}
+	}
+	return nil, name
+}
+
+// whyTable prints the diagnosis of a table's job, with the health of the table in place of the job's.
+func (s *session) whyTable(t *web.TableHealth) error {
+	d, _ := s.Diagnosis(s.ctx, t.Job) // the cluster may have forgotten the job, or the user may not see it
+	d.Answer, d.Health, d.Tables, d.Outputs = t.Answer, t.Condition, []web.TableHealth{*t}, nil
+	d.Faults = slices.DeleteFunc(d.Faults, func(f web.Finding) bool { return f.Cause != "" })
+	return s.print(d, func() string { return whyText(&d) })
+}
+
+func healthText(h web.Condition) string {
+	if h.Lag == web.UnknownLag {
+		return string(h.Status)
+	}
+	return fmt.Sprintf("%s, with a lag of %s", h.Status, units.Span((time.Duration(h.Lag) * time.Millisecond).Round(100*time.Millisecond)))
+}
+
 // whyText is the diagnosis for a terminal.
 func whyText(d *web.Diagnosis) string {
 	var b strings.Builder
-	fmt.Fprintln(&b, strings.TrimSpace(d.Answer.Subject+" "+d.Answer.Text))
-	if d.Answer.More != "" {
-		fmt.Fprintln(&b, d.Answer.More)
+	text := func(f web.Finding) string { return strings.TrimSpace(f.Subject + " " + f.Text + "\n" + f.More) }
+	fmt.Fprintln(&b, text(d.Answer))
+	if d.Health.Status != "" {
+		fmt.Fprintf(&b, "\nStatus: %s\n", healthText(d.Health))
 	}
-	for _, f := range slices.Concat(d.Faults, d.DeadEnds, d.Outputs) {
-		if f.Subject != d.Answer.Subject || f.Text != d.Answer.Text {
-			fmt.Fprintf(&b, "\n%s\n", strings.TrimSpace(f.Subject+" "+f.Text+"\n"+f.More))
+	if d.Answer.Help != "" {
+		fmt.Fprintf(&b, "What to do: %s\n", d.Answer.Help)
+	}
+	for _, t := range d.Tables {
+		if t.ShortName != d.Answer.Subject {
+			fmt.Fprintf(&b, "Table %s: %s\n", t.ShortName, healthText(t.Condition))
+		}
+	}
+	shown := map[string]bool{d.Answer.Subject + d.Answer.Text: true}
+	for _, f := range slices.Concat(d.Health.Causes, d.Faults, d.DeadEnds, d.Outputs) {
+		if !shown[f.Subject+f.Text] {
+			shown[f.Subject+f.Text] = true
+			fmt.Fprintf(&b, "\n%s\n", text(f))
 		}
 	}
 	told := map[string]bool{}

@@ -31,8 +31,8 @@ type TableStatus struct {
 	Size int64
 }
 
-// state is the word for a status in SHOW MATERIALIZED TABLES.
-func (t TableStatus) state(m *catalog.Materialized) string {
+// State is the word for a status in SHOW MATERIALIZED TABLES.
+func (t TableStatus) State(m *catalog.Materialized) string {
 	switch {
 	case m.Failure != "" || t.Failed && !t.Replacing:
 		return "FAILED"
@@ -84,5 +84,5 @@ func (s *Session) statusColumns(ctx context.Context, e *catalog.Entry) []string 
 	if t.Location != "" && !e.Materialized.External {
 		size = units.Size(t.Size)
 	}
-	return []string{t.state(e.Materialized), age, lag, size, t.Job, cmp.Or(t.Stale, t.Filling, null)}
+	return []string{t.State(e.Materialized), age, lag, size, t.Job, cmp.Or(t.Stale, t.Filling, null)}
 }

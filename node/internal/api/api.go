@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/engine"
 	"github.com/weirstream/weir/node/internal/host"
 	"github.com/weirstream/weir/node/internal/leader"
@@ -59,6 +60,7 @@ type API struct {
 	*stored
 	*pipelines
 	*telemetry
+	*health
 
 	extend   sync.Once
 	extended web.Cluster
@@ -73,6 +75,7 @@ var _ interface {
 	web.CheckpointVerifier
 	web.DiskWatcher
 	web.ElectionWatcher
+	web.HealthWatcher
 	web.KeptCheckpoints
 	web.LiveSettings
 	web.LossHistory
@@ -107,12 +110,16 @@ func New(scope *proc.Scope, p Parts) *API {
 	p.Changes.Tables = func() leader.TableChanger { return a.tableChanger() }
 	a.pipelines = newPipelines(scope, a.commands)
 	a.jobs.pipelines = a.pipelines
-	if scope.Set.Roles.Has(cluster.JobManager) {
-		scope.StartLoop(proc.Loop{Name: "pipeline-status", Run: a.watchPipelines})
-	}
+	a.health = &health{api: a}
 	a.telemetry = &telemetry{
 		Scope: scope, ActorTree: p.Actors, Monitor: p.Monitor, Recorder: p.Recorder, DiskWatch: p.Disks, meta: meta, ring: p.Ring,
-		metrics: observe.NewMetrics(p.Engine, p.Monitor, p.Disks, a.jobs),
+		metrics: observe.NewMetrics(p.Engine, p.Monitor, p.Disks, a),
+	}
+	if scope.Set.Roles.Has(cluster.JobManager) {
+		scope.StartLoop(proc.Loop{Name: "pipeline-status", Run: a.watchPipelines})
+		scope.StartLoop(proc.Loop{Name: "job-health", Run: a.watchHealth})
+		probe := &prober{health: a.health, slots: map[flow.JobID][]*slotProbe{}}
+		scope.StartLoop(proc.Loop{Name: "source-probe", Run: probe.run})
 	}
 	return a
 }

@@ -244,7 +244,7 @@ func (a *changes) CancelChange(ctx context.Context, job string) (web.Change, err
 	if err != nil {
 		return web.Change{}, err
 	}
-	id, err := a.runner.CancelChange(j.ID, strings.TrimSuffix("the change was cancelled by "+submitter(ctx), " by "))
+	id, err := a.runner.CancelChange(j.ID, strings.TrimSuffix(web.ChangeCancelled+" by "+submitter(ctx), " by "))
 	if err != nil {
 		return web.Change{}, a.refusal(err)
 	}

@@ -22,7 +22,15 @@ type commands struct {
 }
 
 // Cancel implements web.Commands.
-func (c *commands) Cancel(ctx context.Context, id string) error { return c.dispatcher.Cancel(ctx, id) }
+func (c *commands) Cancel(ctx context.Context, id string) error {
+	j, err := c.meta.Find(id)
+	if err != nil {
+		return err
+	} else if j.Ended != 0 {
+		return c.meta.Dismiss(j.ID)
+	}
+	return c.dispatcher.Cancel(ctx, id)
+}
 
 // Stop implements web.Commands.
 func (c *commands) Stop(ctx context.Context, id string, s web.Stop) (string, error) {

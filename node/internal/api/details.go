@@ -24,12 +24,19 @@ import (
 // details adds what Jobs leaves out: the graph with what its subtasks measure, failures, times and configuration. A job
 // whose graph this binary does not make any more has no vertices.
 func (a *jobs) details(j metadata.Job, w *web.Job) {
-	a.states(j, w)
-	w.Config, w.Delivery = a.jobConfig(j), deliveryOf(a.env, j.ID, w.State, a.Clock.Now())
 	graph, err := a.dispatcher.GraphOf(j)
 	if err != nil {
 		a.Log.Debug("a job is shown without its graph", "job", j.ID, "error", err)
-	} else {
+	}
+	w.Config = a.jobConfig(j)
+	a.measurements(j, graph, w)
+}
+
+// measurements is the part of details that changes while a job runs. graph may be nil.
+func (a *jobs) measurements(j metadata.Job, graph *jobgraph.JobGraph, w *web.Job) {
+	a.states(j, w)
+	w.Delivery = deliveryOf(a.env, j.ID, w.State, a.Clock.Now())
+	if graph != nil {
 		a.vertices(j, graph, w)
 		w.Progress, w.Latency = a.progress(j.ID, w.State), a.latency(j.ID, graph)
 	}

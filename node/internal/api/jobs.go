@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// jobs answers about jobs, from the records and from what this leader's actors publish. It is an observe.Cluster.
+// jobs answers about jobs, from the records and from what this leader's actors publish.
 type jobs struct {
 	*proc.Scope
 	meta       *leader.Metadata
@@ -154,19 +154,11 @@ func (a *jobs) Slots(ctx context.Context) (web.Slots, error) { return a.autoscal
 // Rescales implements web.RescaleHistory.
 func (a *jobs) Rescales(job string) []web.Rescale { return a.events.Rescales(job) }
 
-// LiveJobs implements observe.Cluster.
-func (a *jobs) LiveJobs(ctx context.Context) (live []web.JobAt) {
-	all, _ := a.Jobs(ctx) // it does not fail
-	for _, j := range all {
-		r, err := a.meta.Find(j.ID)
-		if j.State.Terminal() || err != nil { // it may have been forgotten meanwhile
-			continue
-		}
-		a.states(r, &j)
-		j.Delivery = deliveryOf(a.env, r.ID, j.State, a.Clock.Now())
-		if c, err := a.Checkpoints(ctx, j.ID); err == nil { // the job may have ended meanwhile
-			live = append(live, web.JobAt{Job: &j, Checks: &c, Now: a.Clock.Now()})
-		}
+// ListedJob is one entry of Jobs.
+func (a *jobs) ListedJob(_ context.Context, id string) (web.Job, error) {
+	j, err := a.meta.Find(id)
+	if err != nil {
+		return web.Job{}, err
 	}
-	return live
+	return a.job(j), nil
 }

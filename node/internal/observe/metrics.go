@@ -23,6 +23,7 @@ import (
 const (
 	jobManagerScope  = "jobmanager"
 	jobScope         = "jobmanager_job"
+	tableScope       = "jobmanager_table" // Flink has no such scope
 	taskManagerScope = "taskmanager"
 	taskScope        = "taskmanager_job_task"
 	operatorScope    = "taskmanager_job_task_operator"
@@ -43,9 +44,7 @@ type Cluster interface {
 	Leading() error
 	Overview(context.Context) (web.Overview, error)
 	Slots(context.Context) (web.Slots, error)
-	Jobs(context.Context) ([]web.Job, error)
-	// LiveJobs are the jobs that have not ended.
-	LiveJobs(context.Context) []web.JobAt
+	Facts(context.Context) (*web.Facts, error)
 }
 
 // NewMetrics returns the metrics of a node.
@@ -105,7 +104,7 @@ func (m *Metrics) Gather(ctx context.Context) ([]*metrics.Family, error) {
 	return markCounters(set.Families()), nil
 }
 
-// addCluster adds what the leader knows: slots, the demand for them, and the jobs that have not ended.
+// addCluster adds what the leader knows: slots, the demand for them, jobs and materialized tables.
 func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metrics.Label) error {
 	s, err := m.cluster.Slots(ctx)
 	if err != nil {
@@ -118,41 +117,50 @@ func (m *Metrics) addCluster(ctx context.Context, set *metrics.Set, node []metri
 		return err
 	}
 	addNumbers(set, jobManagerScope, web.ClusterNumbers(), &o, node)
+	f, err := m.cluster.Facts(ctx)
+	if err != nil {
+		return err
+	}
+	addLiveJobs(set, f, node)
+	addFallbacks(set, f, node)
+	addHealth(set, web.Judge(f), node)
+	return nil
+}
+
+func addLiveJobs(set *metrics.Set, f *web.Facts, node []metrics.Label) {
 	undeleted := own(set, jobScope, "undeleted_checkpoints", "Old checkpoints that the store has refused to delete.")
 	stopped := own(set, jobScope, "stopped_tables", "Tables that a pipeline no longer copies, because of a change that it cannot apply.")
 	lag := own(set, jobScope, "commit_lag", "Age in milliseconds of the oldest record that a job has read and not yet committed; 0 if "+
 		"there is none, or the job takes no periodic checkpoints. A change of a captured database counts from its commit there.")
 	failing := own(set, jobScope, "sink_failing", "1 from an error of one of a job's sinks until that sink succeeds again, otherwise 0.")
-	retained := own(set, jobScope, "retained_log_bytes", "Bytes of log that PostgreSQL keeps for a job's replication slot; 0 if it has none.")
-	for _, j := range m.cluster.LiveJobs(ctx) {
+	for _, j := range f.Jobs {
+		if j.State.Terminal() {
+			continue
+		}
 		labels, number := jobLabels(node, j.Job), 0
-		addNumbers(set, jobScope, web.JobNumbers(), j, labels)
+		addNumbers(set, jobScope, web.JobNumbers(), web.JobAt{Job: j.Job, Checks: &j.Checks, Now: f.Now}, labels)
 		if u := j.Checks.Undeleted; u != nil {
 			number = u.Number
 		}
 		undeleted.Add(float64(number), labels)
-		stopped.Add(float64(len(j.Job.StoppedTables)), labels)
-		d := cmp.Or(j.Job.Delivery, &web.Delivery{})
+		stopped.Add(float64(len(j.StoppedTables)), labels)
+		d := cmp.Or(j.Delivery, &web.Delivery{})
 		lag.Add(float64(d.CommitLag), labels)
 		failing.Add(metrics.Bool(d.SinkError != ""), labels)
-		retained.Add(float64(*cmp.Or(d.RetainedLog, new(int64))), labels)
 	}
-	return m.addFallbacks(ctx, set, node)
 }
 
 // addFallbacks includes the jobs that have ended: one may finish between two scrapes.
-func (m *Metrics) addFallbacks(ctx context.Context, set *metrics.Set, node []metrics.Label) error {
-	all, err := m.cluster.Jobs(ctx)
+func addFallbacks(set *metrics.Set, f *web.Facts, node []metrics.Label) {
 	last := own(set, jobScope, "last_fallback_timestamp", "When the job last went back past a damaged checkpoint, in milliseconds "+
 		"since 1970; 0 if it never did. It stays after the job's end.")
-	for _, j := range all {
+	for _, j := range f.Jobs {
 		if j.Fallback != nil {
-			last.Add(float64(j.Fallback.Time), jobLabels(node, &j))
+			last.Add(float64(j.Fallback.Time), jobLabels(node, j.Job))
 		} else if !j.State.Terminal() {
-			last.Add(0, jobLabels(node, &j))
+			last.Add(0, jobLabels(node, j.Job))
 		}
 	}
-	return err
 }
 
 func jobLabels(node []metrics.Label, j *web.Job) []metrics.Label {

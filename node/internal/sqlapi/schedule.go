@@ -135,6 +135,7 @@ func (a *Cluster) attemptRefresh(ctx context.Context, again func(), key string, 
 	defer func() {
 		if err != nil && ctx.Err() == nil {
 			a.Log.Warn("cannot refresh a materialized table", "table", strings.Join(e.Path, "."), "error", secret.Scrub(err.Error()))
+			a.survey.refreshErrors.Store(key, refreshError{e.Materialized.Refreshed, secret.Scrub(err.Error())})
 			time.AfterFunc(min(retryPause, e.Materialized.Freshness), again)
 		}
 	}()

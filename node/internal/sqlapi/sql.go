@@ -45,6 +45,7 @@ func init() {
 		RunsWorkers:  session.RunsWorkers,
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,
+		TableFacts:   func(ctx context.Context, a *api.API) []web.TableFacts { return a.Cluster().(*Cluster).tableFacts(ctx) },
 		PreviousRows: catalog.PreviousRows,
 		Files:        worker.Digests,
 		DecodeState:  statedump.Decode,
@@ -58,6 +59,7 @@ type Cluster struct {
 	hurried sync.Map // the ids of the jobs that are being asked for a checkpoint
 	holds   readHolds
 	keeper  keeper
+	survey  tableSurvey
 	// self calls this node's API in process, with the rights of the cluster.
 	self func() (*client.Client, error)
 }
