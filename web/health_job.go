@@ -109,6 +109,7 @@ func (f *Facts) judgeLive(j *JobFacts, d *Diagnosis) Finding {
 	h.add(lateRecords, droppedRecords(j, f.Now))
 	h.Lag = j.lag(h, f.Now)
 	h.add(lagging, d.excessLag(j))
+	h.Lag = max(h.Lag, d.heldFor()) // it has its own cause, which is less urgent: the input may just be quiet
 	h.add(slotRetainsLog, largeSlot(j))
 	h.add(changeRolledBack, rolledBack(change, f.Now))
 
@@ -169,9 +170,9 @@ func stateFinding(j *Job) *Finding {
 	if j.State == "RESTARTING" && len(j.Failures) > 0 {
 		reason = cmp.Or(reason, j.Failures[0].Cause)
 	}
-	first, more, _ := strings.Cut(reason, "\n")
+	_, more, _ := strings.Cut(reason, "\n")
 	return &Finding{Kind: failed, More: more, Since: j.Changed, Page: "failures",
-		Text: strings.TrimSpace(fmt.Sprintf("This job is not running: it is %s. %s", stateWords(j.State), first))}
+		Text: strings.TrimSpace(fmt.Sprintf("This job is not running: it is %s. %s", stateWords(j.State), errorLine(reason)))}
 }
 
 func (d *Diagnosis) unreachableSource(j *JobFacts) *Finding {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -48,6 +49,17 @@ func (j *JobFacts) lag(h *Condition, now flow.Time) int64 {
 		wait += int64(now - k.Triggered)
 	}
 	return max(lag, min(sinceCheckpoint, wait))
+}
+
+// heldFor is for how many milliseconds results have waited for an input that holds back the watermark, or UnknownLag if none does.
+func (d *Diagnosis) heldFor() int64 {
+	held := int64(UnknownLag)
+	for _, w := range d.Waits {
+		if w.Holder != nil && w.Next != nil {
+			held = max(held, int64(d.Now-cmp.Or(w.Holder.Since, d.Job.Changed)))
+		}
+	}
+	return held
 }
 
 func (j *JobFacts) hasReadSince(t flow.Time) bool {

@@ -99,6 +99,8 @@ func TestHealthOfLiveJobs(t *testing.T) {
 			f.Changes = []Change{{ID: "c", Job: j.ID, Kind: "tables", Phase: "verifying"}}
 		},
 			"healthy", 0},
+		"silent split": {func(_ *Facts, j *JobFacts) { j.Vertices[0].Subtasks[0].Splits[0].Moved = noon - 90_000 },
+			"degraded watermark_held", 90_000},
 		"rolled back":         {rollback("it failed"), "degraded change_rolled_back", 0},
 		"cancelled change":    {rollback(ChangeCancelled + " by ann"), "healthy", 0},
 		"busy neighbour":      {neighbour("a", 0.9), "degraded busy_neighbour", 0},
@@ -203,5 +205,12 @@ func TestReasonOfTableNeedsRightToRecords(t *testing.T) {
 				t.Errorf("%s gives %s: %s", path, name, text)
 			}
 		}
+	}
+}
+
+func TestAnswerHasTheDriversLastAttempt(t *testing.T) {
+	j := &Job{State: "FAILED", Reason: "failed to connect:\n\tno TLS\n\twrong password\ngoroutine 1\n\tmain.go"}
+	if got := Diagnose(j, noon).Answer.Text; got != "This job has failed: failed to connect: wrong password" {
+		t.Error(got)
 	}
 }

@@ -14,13 +14,21 @@ func firstLine(s string) string {
 	return line
 }
 
-// errorLine is the first line of an error. If that ends with a colon, as a driver's list of attempts does, it includes the second.
+// errorLine is the first line of an error. If that ends with a colon, it includes the last of the indented lines below it. A driver
+// lists its attempts in that way, and the first may only say that the server has no TLS.
 func errorLine(s string) string {
 	line, rest, _ := strings.Cut(s, "\n")
-	if strings.HasSuffix(line, ":") {
-		return line + " " + strings.TrimSpace(firstLine(rest))
+	if !strings.HasSuffix(line, ":") {
+		return line
 	}
-	return line
+	last := ""
+	for next := range strings.Lines(rest) {
+		if last != "" && !strings.HasPrefix(next, "\t") {
+			break
+		}
+		last = next
+	}
+	return strings.TrimSpace(line + " " + strings.TrimSpace(last))
 }
 
 func stateWords(s JobState) string { return strings.ToLower(strings.ReplaceAll(string(s), "_", " ")) }
