@@ -94,6 +94,17 @@ test-matrix: build databases $(SAMPLE_JAR) $(RELEASED_NODE) ## every kind of job
 test-matrix-sample: build databases $(SAMPLE_JAR) ## two kinds of jobs with two operations: SEED=1. Needs the same as test-all
 	$(MATRIX) -matrix.sample=2 -matrix.seed=$(or $(SEED),0x$$(git rev-parse --short=8 HEAD))
 
+DRILLS = { which prometheus kcat >/dev/null || $(call install,prometheus kcat); } && \
+	WEIR_TEST_NODE=$(CURDIR)/bin/node WEIR_TEST_DATABASES=1 WEIR_TEST_DRILLS=1 go test -C chaos/drills -count=1 -timeout=0
+
+drills: build databases ## incidents with their alerts, diagnoses and cures, as a table: ONLY=locked. Needs Debian and root
+	$(DRILLS) -run 'TestRules|TestDrills/$(ONLY)'
+
+drills-calm: build databases ## upgrades and rescales raise no alert: DURATION=1h uses the unscaled rules. Needs Debian
+	$(DRILLS) -run TestCalm -drills.calm=$(or $(DURATION),3m)
+
+test-drills: drills drills-calm ## make drills and make drills-calm. Needs Debian and root
+
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux
 	go run ./chaos/soak/cmd -node bin/node $(SOAKARGS)
 
