@@ -6929,6 +6929,10 @@ components:
           allOf:
             - $ref: '#/components/schemas/TaskCounts'
           description: tasks counts subtasks by state.
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/JobUsage'
+          description: There while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report zeros.
         version:
           format: int64
           type: integer
@@ -6994,6 +6998,30 @@ components:
       required:
         - jobs
       type: object
+    JobNodeUsage:
+      additionalProperties: false
+      description: The part of a JobUsage on one node.
+      properties:
+        cores:
+          type: number
+        memory-bytes:
+          format: int64
+          type: integer
+        node-cores:
+          description: The number of cores that the node has.
+          format: int64
+          type: integer
+        taskmanager:
+          type: string
+        waiting:
+          type: number
+      required:
+        - taskmanager
+        - cores
+        - waiting
+        - memory-bytes
+        - node-cores
+      type: object
     JobSlots:
       additionalProperties: false
       description: The slots of one job.
@@ -7029,6 +7057,40 @@ components:
         - CANCELLED
         - FAILED
       type: string
+    JobUsage:
+      additionalProperties: false
+      description: The CPU and memory that a job's subtasks use, and the time that they wait for a core.
+      properties:
+        cores:
+          description: The CPU time per second, over the last seconds. It excludes background work, such as garbage collection.
+          type: number
+        cpu-time:
+          description: cpu-time and WaitTime are sums over its subtasks in milliseconds. A subtask that moves to another process starts at 0.
+          format: int64
+          type: integer
+        memory-bytes:
+          description: An estimate of what its operators hold.
+          format: int64
+          type: integer
+        nodes:
+          description: Those that run its subtasks, ordered by name.
+          items:
+            $ref: '#/components/schemas/JobNodeUsage'
+          type: array
+        wait-time:
+          format: int64
+          type: integer
+        waiting:
+          description: The largest share of the last seconds, 0 to 1, in which one of its subtasks had work and waited for a turn.
+          type: number
+      required:
+        - cores
+        - waiting
+        - cpu-time
+        - wait-time
+        - memory-bytes
+        - nodes
+      type: object
     Kept:
       additionalProperties: false
       description: The completed checkpoints of one job.
