@@ -136,6 +136,9 @@ func (o options) alone(ctx context.Context, r *harness.Report) error {
 }
 
 func perSecond(ctx context.Context, length time.Duration, total func() (float64, error)) (float64, error) {
+	if err := pause(ctx, warmUp); err != nil {
+		return 0, err
+	}
 	from, fromErr := total()
 	err := pause(ctx, length)
 	to, toErr := total()

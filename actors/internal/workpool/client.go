@@ -11,6 +11,8 @@ import (
 const (
 	// turnTime is after how many nanoseconds a task should end while jobs compete for the cores.
 	turnTime = int64(500 * time.Microsecond)
+	// uncontestedTurn replaces it while only the same job waits, and the process has spare threads. Longer turns keep caches warm.
+	uncontestedTurn = int64(8 * time.Millisecond)
 	// fullTurn is the CPU time, in nanoseconds, of a turn that has probably ended only because its time was over.
 	fullTurn = turnTime * 3 / 4
 	// guestTime is for how many nanoseconds a pool counts as shared after NoteGuest.
@@ -106,7 +108,18 @@ func (c *Client) task(run func()) task {
 // while a worker is idle, which would steal any task that waits.
 func (c *Client) TurnOver(began int64) bool {
 	p := c.worker.pool
-	return p.shared(began) && p.idle.Load() == 0 && p.clock.Nanos()-began >= turnTime
+	if !p.shared(began) || p.idle.Load() > 0 {
+		return false
+	}
+	took := p.clock.Nanos() - began
+	return took >= turnTime && (took >= uncontestedTurn || !p.crowding.spare.Load() || c.othersWait())
+}
+
+func (c *Client) othersWait() bool {
+	c.worker.mu.Lock()
+	defer c.worker.mu.Unlock()
+	waiting := c.worker.queue.waiting
+	return len(waiting) > 1 || len(waiting) == 1 && waiting[0] != c.lane
 }
 
 // laneFor returns the lane in which a task waits. Among very many busy jobs none is heavy, but their turns are full. w.mu is held.

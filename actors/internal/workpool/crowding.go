@@ -1,6 +1,7 @@
 package workpool
 
 import (
+	"runtime/metrics"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,7 @@ const (
 	crowdedSlice = int64(2 * time.Millisecond)
 	// A turn is computing while its CPU time is 1/computingShare of its duration. The kernel may give its core away just as it begins,
 	// so the CPU time of the previous turn counts too, up to trustedCPU nanoseconds.
-	computingShare, trustedCPU = 4, int64(5 * time.Millisecond)
+	computingShare, trustedCPU = 4, int64(25 * time.Millisecond)
 	// longestTurn is after how many nanoseconds any turn counts as blocked: its thread may be working for other goroutines.
 	longestTurn = int64(time.Second)
 )
@@ -27,6 +28,7 @@ const (
 // crowding is the state of a pool.
 type crowding struct {
 	borrow    func() (giveBack func())
+	active    func() int // activeGoroutines, except in tests
 	on, spare atomic.Bool
 	seenAt    atomic.Int64 // about when the pool was last found crowded, in Clock.Nanos
 }
@@ -65,14 +67,30 @@ func (p *Pool) awaitCalm(giveBack func()) {
 	})
 }
 
-// computing reports whether the current task of a crowded pool's worker uses its core. w.mu is held.
+// computing reports whether the current task of a crowded pool's worker uses its core. Its CPU time says so only of the past, so Go
+// must also have a goroutine for each core, beside the caller. w.mu is held.
 func (w *Worker) computing() bool {
 	p := w.pool
 	if !p.crowding.on.Load() || w.current == nil || p.threads.clock == nil {
 		return false
 	}
 	took := p.clock.Nanos() - w.taskStart
-	return took < longestTurn && took <= computingShare*max(w.watch.peek(), min(w.current.lastCPU.Load(), trustedCPU))
+	return took < longestTurn && took <= computingShare*max(w.watch.peek(), min(w.current.lastCPU.Load(), trustedCPU)) &&
+		p.crowding.active() > len(p.workers)
+}
+
+// activeGoroutines is about how many goroutines run or wait for a thread.
+func activeGoroutines() int {
+	samples := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/runnable:goroutines"}}
+	metrics.Read(samples)
+	return int(samples[0].Value.Uint64() + samples[1].Value.Uint64())
+}
+
+// holdsUp reports whether a new task would wait for a job whose messages outlast any turn. The watchdog would notice that only after
+// a delay, for each subtask that a row passes. w.mu is held.
+func (w *Worker) holdsUp(t task) bool {
+	c := w.current
+	return w.pool.crowding.spare.Load() && c != nil && c != t.client && c.lastCPU.Load() > lightBurst
 }
 
 // startOvertaking runs the tasks of light jobs beside the current one: on one goroutine, unless that is blocked too. w.mu is held.

@@ -32,6 +32,7 @@ type core struct {
 	clock   *virtualClock
 	threads *fakeThreads
 	loans   atomic.Int32
+	asleep  atomic.Int32 // 1 while Go has no goroutine for the core
 }
 
 func onOneCore(t *testing.T, test func(*core)) {
@@ -39,6 +40,7 @@ func onOneCore(t *testing.T, test func(*core)) {
 		c := &core{clock: &virtualClock{start: time.Now()}, threads: new(fakeThreads)}
 		c.Pool = oneWorker(c.clock)
 		c.Pool.threads.clock = c.threads
+		c.crowding.active = func() int { return 2 - int(c.asleep.Load()) }
 		c.BorrowThreads(func() func() { c.loans.Add(1); return func() { c.loans.Add(-1) } })
 		test(c)
 		wait.Elapse(3 * crowdedFor) // the last timers fire
@@ -86,6 +88,7 @@ func (c *core) saturate(length time.Duration, each func(), jobs ...busyJob) []Ac
 
 func TestBusyJobsGetEqualTime(t *testing.T) {
 	onOneCore(t, func(c *core) {
+		c.BorrowThreads(nil) // nothing overtakes
 		jobs := []busyJob{{1, 500 * time.Microsecond}, {64, 500 * time.Microsecond}, {2, 20 * time.Millisecond}, {8, 50 * time.Microsecond}}
 		accounts := c.saturate(4*time.Second, func() {}, jobs...)
 		for i := range accounts {
@@ -106,6 +109,7 @@ func TestSmallJobGetsTheNextTurn(t *testing.T) {
 		"many jobs":     slices.Repeat([]busyJob{{2, 500 * time.Microsecond}}, 30),
 	} {
 		onOneCore(t, func(c *core) {
+			c.BorrowThreads(nil) // nothing overtakes
 			small, turns, served, longest := c.join("small"), 0, 0, 0
 			c.saturate(4*time.Second, func() {
 				turns++
@@ -179,17 +183,44 @@ func TestOnlyACrowdedPoolBorrowsThreads(t *testing.T) {
 	})
 }
 
+func TestTurnsAreLongerUntilAnotherJobWaits(t *testing.T) {
+	onOneCore(t, func(c *core) {
+		small, busy := c.join("small"), c.join("busy0")
+		c.saturate(time.Second, func() {}, busyJob{1, time.Millisecond})
+		busy.Schedule(func() {
+			began := c.clock.Nanos()
+			c.join("busy0").Schedule(func() {})
+			c.compute(time.Millisecond)
+			before, atTheLatest := busy.TurnOver(began), busy.TurnOver(began-uncontestedTurn)
+			small.Schedule(func() {})
+			if after := busy.TurnOver(began); before || !atTheLatest || !after {
+				t.Errorf("the turn is over for its own job: %v, later: %v, and for another: %v", before, atTheLatest, after)
+			}
+		})
+	})
+}
+
 // A small job overtakes any long turn. The busy job's other subtasks do so only if that turn leaves its core unused.
 func TestWhoOvertakesALongTurn(t *testing.T) {
 	const long = 50 * time.Millisecond
-	for _, computes := range []bool{true, false} {
+	for name, x := range map[string]struct {
+		previous, cpu  time.Duration
+		asleep         int32
+		small, sibling time.Duration // their waits
+	}{
+		"computes":                   {0, long, 0, blockedAfter, long},
+		"computes again":             {long, long, 0, 0, long},
+		"blocks while others work":   {0, 0, 0, blockedAfter, blockedAfter},
+		"blocks after a computation": {0, long / 2, 1, blockedAfter, blockedAfter},
+	} {
 		onOneCore(t, func(c *core) {
 			small, slow, sibling := c.join("small"), c.join("busy0"), c.join("busy0")
 			c.saturate(time.Second, func() {}, busyJob{1, time.Millisecond})
+			wait.Elapse(2 * blockedAfter) // the last watchdog fires
+			slow.lastCPU.Store(int64(x.previous))
 			slow.Schedule(func() {
-				if computes {
-					c.threads.cpu[0].Add(int64(long))
-				}
+				c.threads.cpu[0].Add(int64(x.cpu))
+				c.asleep.Store(x.asleep)
 				c.threads.on.Store(1)
 				sibling.Schedule(func() {})
 				small.Schedule(func() {})
@@ -198,13 +229,13 @@ func TestWhoOvertakesALongTurn(t *testing.T) {
 			})
 			wait.Elapse(2 * long) // all have run
 			smallWait, siblingWait := time.Duration(small.account.Waited.Load()), time.Duration(sibling.account.Waited.Load())
-			wantWait, wantCPU := smallWait, time.Duration(0)
-			if computes {
-				wantWait, wantCPU = long, long
-			}
-			if cpu := time.Duration(slow.account.CPU.Load()); smallWait > 2*blockedAfter || siblingWait != wantWait || cpu != wantCPU {
-				t.Errorf("computes: %v, for %v; the small job has waited for %v, and the sibling for %v", computes, cpu, smallWait, siblingWait)
+			if cpu := time.Duration(slow.account.CPU.Load()); smallWait != x.small || siblingWait != x.sibling || cpu != x.cpu {
+				t.Errorf("a turn that %s has used %v; the small job has waited for %v, and the sibling for %v", name, cpu, smallWait, siblingWait)
 			}
 		})
 	}
+}
+
+func TestGoCountsActiveGoroutines(t *testing.T) {
+	wait.Until(t, "this goroutine is counted", func() bool { return activeGoroutines() > 0 })
 }

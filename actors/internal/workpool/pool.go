@@ -77,6 +77,7 @@ type Worker struct {
 func New(clock timeservice.Clock, throughput int) *Pool {
 	p := &Pool{clock: clock, throughput: throughput, ticks: ticks{byTime: map[flow.Time]*tick{}}, yield: runtime.Gosched}
 	p.tenants.jobs, p.threads.clock = map[flow.JobID]*tenant{}, systemThreads()
+	p.crowding.active = activeGoroutines
 	for range cores.Count() {
 		w := &Worker{pool: p}
 		w.mainFunc, w.checkBlockedFunc = w.main, w.checkBlocked
@@ -102,6 +103,9 @@ func (w *Worker) schedule(t task) {
 	if w.running {
 		w.setWatchdog()
 		backlog = w.hasBacklog()
+		if w.holdsUp(t) {
+			w.startOvertaking()
+		}
 	} else {
 		w.start()
 	}
