@@ -7025,7 +7025,7 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/JobUsage'
-          description: There while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report none.
+          description: There while subtasks of the job run, also in lists of jobs. Programs that were built with release 0.5 report zeros.
         version:
           format: int64
           type: integer
