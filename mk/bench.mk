@@ -57,6 +57,9 @@ bench-tables: build bin/pgclients databases ## materialized tables: lookups with
 bench-serving: build bin/pgclients databases ## materialized tables over PostgreSQL: indexes, scans, stacked changes and idle tables: BENCHARGS="--rows 1000000"
 	bin/pgclients/bin/python bench/tables/serving.py $(BENCHARGS)
 
+bench-statements: build bin/pgclients databases ## the cost of CREATE in a shared job, and the pause of its tables: BENCHARGS="--tables 50 --megabytes 500"
+	bin/pgclients/bin/python bench/tables/statements.py $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
