@@ -69,7 +69,7 @@ def pause(args: argparse.Namespace, report: harness.Report) -> None:
         c.execute(f"""CREATE TABLE texts (id BIGINT, s STRING) WITH ('connector' = 'datagen', 'rows-per-second' = '1000000',
             'fields.id.kind' = 'sequence', 'fields.id.start' = '1', 'fields.id.end' = '{rows}', 'fields.s.length' = '{ROW_BYTES}')""")
         c.execute(f"""CREATE MATERIALIZED TABLE big (PRIMARY KEY (id) NOT ENFORCED) {FRESHNESS} AS
-            SELECT id, s FROM texts UNION ALL SELECT 0, CAST(COUNT(*) AS STRING) FROM ticks""")
+            SELECT id, s FROM texts UNION ALL SELECT 0, COUNT(*)::text FROM ticks""")
         c.execute(f"CREATE MATERIALIZED TABLE counter {FRESHNESS} AS SELECT id, s FROM big WHERE id = 0")
         print(f"filling a table of {args.megabytes} MB", file=sys.stderr)
         until("the table is full", lambda: c.execute(f"SELECT id FROM big WHERE id = {rows}").fetchall())
