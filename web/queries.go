@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/security"
 )
 
-// RunningQuery is what the actor of a query shows.
+// RunningQuery describes the actor of a query.
 type RunningQuery struct {
 	// User is empty in a cluster without users.
 	User string `json:"user,omitempty"`

@@ -81,6 +81,7 @@ type Server struct {
 	asking   chan struct{} // one token per answer that is made of all members'
 	uploads  chan struct{} // one token per file that is being read
 	noise    *connlimit.Log
+	limit    *connlimit.Limit
 	// openPatterns says of each pattern of mux whether it needs no token.
 	openPatterns map[string]bool
 	// optional has cfg.Cluster as each of the optional interfaces that it implements.
@@ -125,12 +126,13 @@ func New(cfg Config) (*Server, error) {
 		Handler: s, ReadHeaderTimeout: cmp.Or(cfg.HeaderTime, headerTime), ReadTimeout: readTime, WriteTimeout: writeTime, IdleTimeout: idleTime,
 		MaxHeaderBytes: maxHeader, ErrorLog: log.New(s.noise, "", 0), ConnContext: connlimit.ConnContext, ConnState: connlimit.ConnState,
 	}
+	s.limit = connlimit.New(s.cfg.MaxConnections, s.noise)
 	return s, nil
 }
 
 // Serve answers what comes in on l, which it closes. It returns nil after Shutdown.
 func (s *Server) Serve(l net.Listener) error {
-	l = connlimit.NewListener(l, s.cfg.MaxConnections, s.noise)
+	l = s.limit.Listener(l)
 	if s.cfg.TLS != nil {
 		c := s.cfg.TLS.Clone()
 		if len(c.NextProtos) == 0 {

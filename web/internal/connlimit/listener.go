@@ -10,23 +10,32 @@ import (
 	"sync/atomic"
 )
 
-// NewListener returns a listener that keeps at most n connections of l open.
-func NewListener(l net.Listener, n int, log *Log) net.Listener {
-	return &listener{Listener: l, log: log, tokens: make(chan struct{}, n), closed: make(chan struct{}), idle: map[*conn]int64{}}
-}
-
-// listener counts its open connections, and tracks which are idle: those that are waiting for their first or next
-// request. The server reports the changes through ConnState.
-type listener struct {
-	net.Listener
-	log       *Log
-	tokens    chan struct{} // a semaphore, with one token for each open connection
-	closeOnce sync.Once
-	closed    chan struct{} // closed by Close, to wake an Accept that waits for a token
+// Limit counts the open connections of a server, and tracks which are idle: those that are waiting for their first or next
+// request. The server reports the changes through ConnState. A Limit outlives its listeners, as their connections do.
+type Limit struct {
+	log    *Log
+	tokens chan struct{} // a semaphore, with one token for each open connection
 
 	mu       sync.Mutex      // guards all below
 	idle     map[*conn]int64 // the idle connections, each with a sequence number: the lowest has been idle for longest
 	sequence int64           // the last sequence number that was assigned
+}
+
+// New returns a Limit of n connections.
+func New(n int, log *Log) *Limit {
+	return &Limit{log: log, tokens: make(chan struct{}, n), idle: map[*conn]int64{}}
+}
+
+// Listener returns a listener whose connections count towards the limit.
+func (l *Limit) Listener(inner net.Listener) net.Listener {
+	return &listener{Listener: inner, limit: l, closed: make(chan struct{})}
+}
+
+type listener struct {
+	net.Listener
+	limit     *Limit
+	closeOnce sync.Once
+	closed    chan struct{} // closed by Close, to wake an Accept that waits for a token
 }
 
 // Accept returns the next connection. At the limit, it evicts an idle connection. If none is idle, it waits until a
@@ -37,21 +46,21 @@ func (l *listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	select {
-	case l.tokens <- struct{}{}:
+	case l.limit.tokens <- struct{}{}:
 	default:
-		l.evictOldestIdle()
+		l.limit.evictOldestIdle()
 		select {
-		case l.tokens <- struct{}{}:
+		case l.limit.tokens <- struct{}{}:
 		case <-l.closed:
 			return nil, errors.Join(net.ErrClosed, accepted.Close())
 		}
 	}
-	c := &conn{Conn: accepted, listener: l}
+	c := &conn{Conn: accepted, limit: l.limit}
 	c.release = sync.OnceFunc(func() {
-		l.remove(c)
-		<-l.tokens
+		l.limit.remove(c)
+		<-l.limit.tokens
 	})
-	l.setIdle(c, true)
+	l.limit.setIdle(c, true)
 	return c, nil
 }
 
@@ -61,7 +70,7 @@ func (l *listener) Close() error {
 }
 
 // evictOldestIdle closes the connection that has waited longest for a request, if any is idle.
-func (l *listener) evictOldestIdle() {
+func (l *Limit) evictOldestIdle() {
 	l.mu.Lock()
 	var oldest *conn
 	for c, since := range l.idle {
@@ -77,7 +86,7 @@ func (l *listener) evictOldestIdle() {
 }
 
 // setIdle makes c the newest idle connection, or marks it as busy with a request.
-func (l *listener) setIdle(c *conn, idle bool) {
+func (l *Limit) setIdle(c *conn, idle bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.idle, c)
@@ -88,7 +97,7 @@ func (l *listener) setIdle(c *conn, idle bool) {
 }
 
 // remove forgets a closed connection, and keeps a late call of setIdle from adding it again.
-func (l *listener) remove(c *conn) {
+func (l *Limit) remove(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.idle, c)
@@ -98,9 +107,9 @@ func (l *listener) remove(c *conn) {
 // conn is an accepted connection. Close releases its token, and logs a client that has sent bytes but no HTTP request.
 type conn struct {
 	net.Conn
-	listener   *listener
-	closed     bool   // guarded by listener.mu
-	release    func() // removes the connection from the listener and frees its token; only the first call has an effect
+	limit      *Limit
+	closed     bool   // guarded by limit.mu
+	release    func() // removes the connection from the limit and frees its token; only the first call has an effect
 	bytesRead  atomic.Int64
 	hadRequest atomic.Bool // set by MarkRequest
 }
@@ -115,7 +124,7 @@ func (c *conn) Close() error {
 	err := c.Conn.Close()
 	// Close may be called twice. Resetting the count keeps the second call from logging again.
 	if n := c.bytesRead.Swap(0); n > 0 && !c.hadRequest.Load() {
-		c.listener.log.Warn("closed a connection that sent no HTTP request", "from", c.RemoteAddr().String(), "bytes", n)
+		c.limit.log.Warn("closed a connection that sent no HTTP request", "from", c.RemoteAddr().String(), "bytes", n)
 	}
 	c.release()
 	return err
@@ -125,7 +134,7 @@ func (c *conn) Close() error {
 func ConnState(c net.Conn, state http.ConnState) {
 	limited, ok := unwrapTLS(c).(*conn)
 	if ok && (state == http.StateIdle || state == http.StateActive) {
-		limited.listener.setIdle(limited, state == http.StateIdle)
+		limited.limit.setIdle(limited, state == http.StateIdle)
 	}
 }
 

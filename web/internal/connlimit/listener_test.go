@@ -33,7 +33,7 @@ func (l fewListener) Accept() (net.Conn, error) {
 func TestIdleConnections(t *testing.T) {
 	log := NewLog(slog.New(slog.DiscardHandler), timeservice.NewManual(0))
 	few := fewListener{left: make(chan struct{}, 4)}
-	l := NewListener(few, 2, log)
+	l := New(2, log).Listener(few)
 	accept := func() *conn {
 		few.left <- struct{}{}
 		c, err := l.Accept()
@@ -59,7 +59,7 @@ func TestIdleConnections(t *testing.T) {
 // If all connections have requests, a new one waits until one of them or the listener is closed.
 func TestConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := NewListener(endlessListener{}, 2, nil)
+		l := New(2, nil).Listener(endlessListener{})
 		var open []net.Conn
 		ended := make(chan error, 1)
 		go func() { // ends with Close
@@ -88,5 +88,22 @@ func TestConnections(t *testing.T) {
 		if err := <-ended; !errors.Is(err, net.ErrClosed) {
 			t.Errorf("Accept ended with %v", err)
 		}
+	})
+}
+
+func TestLimitOutlivesListener(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limit := New(1, nil)
+		first, second := limit.Listener(endlessListener{}), limit.Listener(endlessListener{})
+		c, _ := first.Accept()
+		ConnState(c, http.StateActive)
+		first.Close()
+		go func() {
+			if _, err := second.Accept(); err == nil {
+				t.Error("the connection of the first listener does not count")
+			}
+		}()
+		synctest.Wait()
+		second.Close()
 	})
 }
