@@ -216,7 +216,8 @@ func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Ins
 		j.AddTo(s.config.Into)
 		return s.review(&Job{Graph: s.config.Into}, j, nodesOf(inserts))
 	}
-	job, err := s.inserts(script, inserts)
+	var job Job
+	err := s.withinBudget(func() (err error) { job, err = s.inserts(script, inserts); return err })
 	if err == nil {
 		err = s.addJars(&job)
 	}

@@ -113,7 +113,7 @@ type Config struct {
 	AllowFunction func() error
 	// Jars makes what runs the connectors and catalogs of a session's jars. If it is nil, jars serve only functions.
 	Jars func(JarEnv) Jars
-	// Supervise is called before a query, an EXPLAIN or a SUBSCRIBE is planned, and may wait. It is nil outside a node.
+	// Supervise is called before a statement with a query is planned, and may wait. It is nil outside a node.
 	Supervise func(ctx context.Context, text string, subscription bool) (Supervision, error)
 	// Settings to begin with.
 	Settings Settings
@@ -136,7 +136,8 @@ type Session struct {
 
 	unresolved error // about the first secret that the current statement could not resolve
 
-	pool *scratch.Pool // of the supervised statement that is being planned, or nil
+	pool          *scratch.Pool               // of the supervised statement that is being planned, or nil
+	beginPlanning func() (Supervision, error) // see supervisePlanning
 
 	snapshots     snapshots              // of the current statement
 	pins          map[string]*pin        // of the current statement, by dataflow or table
@@ -404,12 +405,15 @@ func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script st
 }
 
 // planned plans a query to see its columns.
-func (s *Session) planned(q *ast.Query) (*plan.Query, error) {
-	set, err := s.planning()
-	if err != nil {
-		return nil, err
-	}
-	return plan.NewJob(s.Catalog, set).Query(q)
+func (s *Session) planned(q *ast.Query) (result *plan.Query, _ error) {
+	err := s.withinBudget(func() error {
+		set, err := s.planning()
+		if err == nil {
+			result, err = plan.NewJob(s.Catalog, set).Query(q)
+		}
+		return err
+	})
+	return result, err
 }
 
 func fieldsOf(columns []plan.Field) []types.Field {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/weirstream/weir/internal/scratch"
@@ -40,7 +41,10 @@ func (s *Session) supervise(ctx context.Context, p parser.Parsed, run func(conte
 	_, subscribes := p.Statement.(*ast.Subscribe)
 	_, explains := p.Statement.(*ast.Explain)
 	_, queries := p.Statement.(*ast.QueryStatement)
-	if s.config.Supervise == nil || !subscribes && !explains && !queries {
+	if s.config.Supervise == nil {
+		return run(ctx)
+	} else if !subscribes && !explains && !queries {
+		defer s.supervisePlanning(ctx, p.Statement)()
 		return run(ctx)
 	}
 	q, err := s.config.Supervise(ctx, p.Text, subscribes)
@@ -49,6 +53,42 @@ func (s *Session) supervise(ctx context.Context, p parser.Parsed, run func(conte
 	}
 	defer func() { err = q.End(err) }()
 	return run(context.WithValue(q.Context(), poolKey{}, q.Pool()))
+}
+
+// supervisePlanning puts the planning of a statement's query under Config.Supervise, until done is called. The rest of the statement
+// stays outside, because ending a query must not end a job. Only its first words are shown: its options may have secrets.
+func (s *Session) supervisePlanning(ctx context.Context, st ast.Statement) (done func()) {
+	var words string
+	switch st := st.(type) {
+	case *ast.Insert, *ast.StatementSet:
+		words = "INSERT"
+	case *ast.CreateView, *ast.CreateMaterializedTable:
+		words = "CREATE"
+	case *ast.AlterMaterializedTable:
+		words = "ALTER"
+	case *ast.CreateTable:
+		if st.As != nil {
+			words = "CREATE"
+		}
+	}
+	if words != "" {
+		s.beginPlanning = func() (Supervision, error) { return s.config.Supervise(ctx, words, false) }
+	}
+	return func() { s.beginPlanning = nil }
+}
+
+// withinBudget calls a part of the planner, within the node's budget for queries if supervisePlanning has asked for that.
+func (s *Session) withinBudget(planner func() error) (err error) {
+	if s.beginPlanning == nil || s.pool != nil {
+		return planner()
+	}
+	q, err := s.beginPlanning()
+	if err != nil {
+		return err
+	}
+	s.pool = q.Pool()
+	defer func() { s.pool, err = nil, q.End(err) }()
+	return cmp.Or(planner(), q.Context().Err())
 }
 
 // planWithin makes the planner use the memory of the statement of ctx, until done is called.
