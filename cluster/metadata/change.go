@@ -24,6 +24,8 @@ type Change struct {
 	Step  int         `msgpack:"Step"`
 	Kind  ChangeKind  `msgpack:"Kind"`
 	Phase ChangePhase `msgpack:"Phase"`
+	// Bounded says that the new version computes a table from input that ends, and is final when it has finished.
+	Bounded bool `msgpack:"Bounded"`
 	// Subject names the job or the table, and User who has asked. Request is a digest of what was asked for.
 	Subject string `msgpack:"Subject"`
 	User    string `msgpack:"User"`
@@ -87,7 +89,7 @@ type ChangePhase string
 // The phases of an open change, and then the outcomes.
 const (
 	PhaseStopping    ChangePhase = "stopping"     // the old version is ending
-	PhaseVerifying   ChangePhase = "verifying"    // the new version has no checkpoint yet
+	PhaseVerifying   ChangePhase = "verifying"    // the new version has no checkpoint yet, or is Bounded and still runs
 	PhaseRollingBack ChangePhase = "rolling-back" // the new version is ending, or the old one is about to start
 	PhaseFinishing   ChangePhase = "finishing"    // the version that stays is taking its slots
 
@@ -291,6 +293,13 @@ func (s *Store) ChangeOf(job flow.JobID) (Change, bool) {
 		}
 	}
 	return Change{}, false
+}
+
+// IsComputed reports whether an open change is computing the table with this key from bounded input.
+func (s *Store) IsComputed(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.state.openChanges(), func(c *Change) bool { return c.Bounded && slices.Contains(c.Claims, key) })
 }
 
 func cloneChanges(all []*Change) (copies []Change) {

@@ -21,7 +21,7 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	}
 	change, err := c.Client.BeginChange(ctx, r)
 	if err == nil {
-		change, err = c.Client.AwaitChange(ctx, change, nil)
+		change, err = c.Client.AwaitChange(ctx, change, func(now web.Change) { c.cancelIfInterrupted(ctx, t, now) })
 	}
 	switch {
 	case errors.Is(err, client.ErrChangePending):
@@ -39,6 +39,17 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	}
 	c.Client.Warn(change.JobWarnings)
 	return change.Job, change.Warnings, nil
+}
+
+// cancelIfInterrupted undoes the change of a cancelled statement, once that has started its bounded job.
+func (c *Cluster) cancelIfInterrupted(ctx context.Context, t sql.TableChange, now web.Change) {
+	select {
+	case <-t.Interrupted:
+		if t.Bounded && now.Job != "" && now.Reason == "" && now.Ended == 0 {
+			_, _ = c.Client.CancelChange(ctx, now.Job) // the next answer shows the effect, or leads to another attempt
+		}
+	default:
+	}
 }
 
 func (c *Cluster) changeRequest(ctx context.Context, t sql.TableChange) (web.ChangeRequest, error) {

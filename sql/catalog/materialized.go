@@ -425,13 +425,8 @@ func (s *Session) putText(key, old, text string) error {
 	return err
 }
 
-// DropMaterialized removes a materialized table. Its job is the caller's concern.
+// DropMaterialized removes the entry of a materialized table. Its job and its rows are the caller's concern.
 func (s *Session) DropMaterialized(e *Entry) error {
-	if e.Materialized.External {
-		if err := s.DropStorage(e); err != nil {
-			return err
-		}
-	}
 	return s.unguarded().Put(keyOf(ofTable, e.Path...), e.Text, "")
 }
 

@@ -52,15 +52,12 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	if len(doomed) > 1 && !d.Cascade {
 		return ast.Errorf(d.Name, "materialized table %s is read by %s: drop those first, or add CASCADE", e.Path[2], shortNames(doomed[1:]))
 	}
-	var inputs []catalog.Input
 	for _, t := range doomed {
 		// A dataflow is read again when it is changed.
 		if err := s.Catalog.MayAlter(t.Path, t.Text); err != nil && (t.Materialized.Dataflow == nil || !errors.Is(err, catalog.ErrChanged)) {
 			return err
 		}
-		inputs = append(inputs, s.inputsOf(t)...)
 	}
-	defer s.releaseSlots(ctx, inputs)
 	for len(doomed) > 0 {
 		dropped, err := s.dropLast(ctx, engine, doomed)
 		if err != nil {
@@ -78,7 +75,8 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 func (s *Session) dropLast(ctx context.Context, engine Materializer, tables []*catalog.Entry) (dropped []*catalog.Entry, err error) {
 	e := tables[len(tables)-1]
 	if e.Materialized.Dataflow == nil {
-		return []*catalog.Entry{e}, s.dropAlone(ctx, engine, e)
+		_, err = s.changeTables(ctx, engine, ownJobChange(e, nil, nil))
+		return []*catalog.Entry{e}, err
 	}
 	_, err = s.changeMember(ctx, engine, e.Name(), func(d *dataflow) error {
 		var names []string
@@ -95,23 +93,8 @@ func (s *Session) dropLast(ctx context.Context, engine Materializer, tables []*c
 		return nil
 	})
 	if errors.Is(err, errLeftOver) {
+		defer s.ReleaseSlots(ctx, s.inputsOf(e))
 		return []*catalog.Entry{e}, s.Catalog.DropMaterialized(e)
 	}
 	return dropped, err
-}
-
-// dropAlone drops a table that has a job of its own.
-func (s *Session) dropAlone(ctx context.Context, engine Materializer, e *catalog.Entry) error {
-	if !e.Materialized.External && !e.Materialized.Full {
-		_, err := s.changeTables(ctx, engine, ownJobChange(e, nil, nil))
-		return err
-	}
-	if err := suspendMaterialized(ctx, engine, e); err != nil {
-		return err
-	}
-	if err := s.Catalog.DropMaterialized(e); err != nil {
-		return fmt.Errorf("the table is suspended, but not dropped: %w", err)
-	}
-	s.deleteCheckpoints(ctx, engine, e.Name(), e.Materialized.Held())
-	return nil
 }

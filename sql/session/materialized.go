@@ -199,7 +199,7 @@ func (s *Session) startNew(ctx context.Context, engine Materializer, e *catalog.
 	if err != nil {
 		return "", err
 	} else if e.Materialized.Full {
-		return s.runRefresh(ctx, engine, analyzed, "", job)
+		return s.changeTables(ctx, engine, recomputation(nil, analyzed, &job))
 	}
 	return s.changeTables(ctx, engine, ownJobChange(nil, analyzed, &job))
 }
@@ -260,37 +260,50 @@ func uninterrupted(statement context.Context) (context.Context, context.CancelFu
 	return ctx, func() { stop(); cancel() }
 }
 
-// runRefresh runs a bounded job to its end, and then stores e with it in place of the text old. Readers see the old rows until then.
-func (s *Session) runRefresh(statement context.Context, engine Materializer, e *catalog.Entry, old string, job Job) (string, error) {
+// recompute replaces the rows of a table by those of a bounded job. Readers see the old rows until that has finished.
+func (s *Session) recompute(ctx context.Context, engine Materializer, old *catalog.Entry, job Job) error {
+	e, _, err := s.analyzed(old)
+	if err != nil {
+		return err
+	} else if e.Materialized.Full {
+		return s.runRefresh(ctx, engine, e, job)
+	}
+	_, err = s.changeTables(ctx, engine, recomputation(old, e, &job))
+	return err
+}
+
+// runRefresh computes a scheduled table again. That is an ordinary job and no change: it replaces no job that runs, and it must
+// not keep statements from the table, or wait for the end of a rolling upgrade.
+func (s *Session) runRefresh(statement context.Context, engine Materializer, e *catalog.Entry, job Job) error {
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
 	m := *e.Materialized
 	m.Refreshed = time.Now()
 	x, err := s.config.Engine.Start(ctx, job)
 	if err != nil {
-		return "", err
+		return err
 	}
 	t := TableJob{e.Name(), x.ID()}
-	if m.Full && m.External { // a statement that has claimed the table since it was read may have missed this job
-		err = s.Catalog.MayAlter(e.Path, old)
+	if m.External { // a statement that has claimed the table since it was read may have missed this job
+		err = s.Catalog.MayAlter(e.Path, e.Text)
 	}
 	if err == nil {
 		m.Previous, err = nil, x.Wait(statement)
 	}
 	if err == nil {
 		m.Jobs = []string{t.Job}
-		err = s.Catalog.PutMaterialized(e, old, m)
+		err = s.Catalog.PutMaterialized(e, e.Text, m)
 	}
 	if err != nil {
 		if left := engine.SuspendTable(ctx, t); left != nil {
-			return "", fmt.Errorf("%w; cancel job %s, which was started for the table: %w", err, t.Job, left)
+			return fmt.Errorf("%w; cancel job %s, which was started for the table: %w", err, t.Job, left)
 		}
 		s.deleteCheckpoints(ctx, engine, t.Table, []string{t.Job})
-		return "", err
+		return err
 	}
 	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Held()), func(job string) bool { return slices.Contains(m.Held(), job) })
 	s.deleteCheckpoints(ctx, engine, t.Table, unused)
-	return t.Job, nil
+	return nil
 }
 
 // deleteCheckpoints frees the space of jobs that no table refers to. A failure only wastes that space.
@@ -440,11 +453,7 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 			return err
 		}
 		if job.Bounded {
-			if e, _, err = s.analyzed(e); err != nil {
-				return err
-			}
-			_, err = s.recompute(ctx, engine, e, e.Text, t, job)
-			return err
+			return s.recompute(ctx, engine, e, job)
 		}
 	}
 	if status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID); err != nil {
@@ -505,22 +514,20 @@ func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e,
 			return note, err
 		}
 	}
-	defer s.releaseSlots(ctx, s.inputsOf(old))
 	if old.Materialized.Dataflow != nil {
 		if note, err = s.redefineMember(ctx, engine, old, e, shares, all); !errors.Is(err, errAlone) {
 			return note, err
 		}
 	}
-	id, err := s.redefineAlone(ctx, engine, old, e, shares, jobOf(old))
+	id, err := s.redefineAlone(ctx, engine, old, e, shares)
 	if id == "" {
 		return "is changed; it is filled when the tables that it reads are resumed", err
 	}
 	return "is changed; job " + id + " computes it from scratch", err
 }
 
-// redefineAlone replaces the job t, which refreshes no other table than old.
-func (s *Session) redefineAlone(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool, t TableJob) (
-	id string, _ error) {
+// redefineAlone replaces the job of old, which refreshes no other table.
+func (s *Session) redefineAlone(ctx context.Context, engine Materializer, old, e *catalog.Entry, shares bool) (id string, _ error) {
 	if shares {
 		return s.join(ctx, engine, e, old.Text)
 	}
@@ -531,69 +538,5 @@ func (s *Session) redefineAlone(ctx context.Context, engine Materializer, old, e
 	if err != nil {
 		return "", err
 	}
-	if !job.Bounded {
-		c := ownJobChange(old, e, &job)
-		c.FromScratch = true
-		return s.changeTables(ctx, engine, c)
-	}
-	err = s.withoutSchedule(ctx, old, t, func(text string) (err error) { id, err = s.recompute(ctx, engine, e, text, t, job); return err })
-	return id, err
-}
-
-// withoutSchedule calls replace with the stored text of e, while no scheduled refresh can write its rows. replace
-// stores the next definition. If it fails, the schedule is restored.
-func (s *Session) withoutSchedule(ctx context.Context, e *catalog.Entry, t TableJob, replace func(text string) error) error {
-	m := *e.Materialized
-	if !m.Full {
-		return replace(e.Text)
-	}
-	m.Suspended = true // the leader then cancels its refresh
-	if err := s.Catalog.PutMaterialized(e, e.Text, m); err != nil {
-		return err
-	}
-	claimed, err := s.Catalog.Materialized(e.Path) // the leader may have signed the text
-	if err != nil {
-		return fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
-	} else if !e.SameRefresh(claimed) || !claimed.Materialized.Suspended {
-		return catalog.ErrChanged
-	}
-	if m.External { // other jobs share no rows
-		err = s.awaitRefreshes(ctx, t)
-	}
-	if err == nil {
-		err = replace(claimed.Text)
-	}
-	if err != nil && s.Catalog.PutMaterialized(e, claimed.Text, *e.Materialized) != nil {
-		return fmt.Errorf("%w; materialized table %s may still be suspended: RESUME it", err, t.Table)
-	}
-	return err
-}
-
-// awaitRefreshes waits until no job of a table runs. It cancels none, because the jobs of two tables may have one name.
-func (s *Session) awaitRefreshes(ctx context.Context, t TableJob) error {
-	const pause, patience = 100 * time.Millisecond, 30 * time.Second
-	const id, name, state = 0, 1, 2 // the columns of SHOW JOBS
-	for began := time.Now(); ; time.Sleep(pause) {
-		jobs, err := s.config.Engine.Jobs(ctx)
-		i := slices.IndexFunc(jobs, func(j []string) bool {
-			return j[name] == t.JobName() && !slices.Contains([]string{"FINISHED", "CANCELED", "FAILED"}, j[state])
-		})
-		if err != nil || i < 0 {
-			return err
-		} else if time.Since(began) > patience {
-			return fmt.Errorf("job %s still refreshes the materialized table %s: wait for it, or cancel it", jobs[i][id], t.Table)
-		}
-	}
-}
-
-// recompute replaces the job t by a bounded one without state.
-func (s *Session) recompute(ctx context.Context, engine Materializer, e *catalog.Entry, old string, t TableJob, job Job) (string, error) {
-	if err := engine.SuspendTable(ctx, t); err != nil {
-		return "", err
-	}
-	id, err := s.runRefresh(ctx, engine, e, old, job)
-	if err != nil && !e.Materialized.Full {
-		err = fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
-	}
-	return id, err
+	return s.changeTables(ctx, engine, recomputation(old, e, &job))
 }

@@ -66,8 +66,31 @@ type slotDropper interface {
 	DropSlot(ctx context.Context) (notice string, err error)
 }
 
-// releaseSlots drops the slots of some inputs that no materialized table reads any more, or else names them.
-func (s *Session) releaseSlots(ctx context.Context, inputs []catalog.Input) {
+// abandonedInputs returns the inputs with slots that only the stored tables of a change read. The leader cannot reach the server of
+// a temporary one.
+func (s *Session) abandonedInputs(c TableChange) (permanent, temporary []catalog.Input) {
+	var kept []catalog.Input
+	for _, e := range c.Drafts {
+		kept = append(kept, s.inputsOf(e)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Stored)) {
+		for _, in := range s.inputsOf(c.Stored[name]) {
+			if in.Slots == nil || slices.ContainsFunc(kept, func(other catalog.Input) bool { return sharesSlot(in, other) }) {
+				continue
+			}
+			e, _ := s.Catalog.Entry(in.Path) // ReleaseSlots reports a table that cannot be read
+			if e != nil && e.Table != nil && e.Table.Temporary {
+				temporary = append(temporary, in)
+			} else {
+				permanent = append(permanent, in)
+			}
+		}
+	}
+	return permanent, temporary
+}
+
+// ReleaseSlots drops the slots of some inputs that no materialized table reads any more, or else names them.
+func (s *Session) ReleaseSlots(ctx context.Context, inputs []catalog.Input) {
 	inputs = slices.DeleteFunc(slices.Clone(inputs), func(in catalog.Input) bool { return in.Slots == nil })
 	if len(inputs) == 0 {
 		return

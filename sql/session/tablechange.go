@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"time"
 
@@ -20,6 +21,8 @@ type TableChange struct {
 	// Job is nil if none runs afterwards. It has the parallelism of the job that it replaces, unless Rescales is set.
 	Job      *Job
 	Rescales bool
+	// Interrupted is closed when the user cancels the statement. A Bounded change is then undone; the others are too short for that.
+	Interrupted <-chan struct{}
 }
 
 var (
@@ -66,9 +69,17 @@ func (s *Session) changeTables(statement context.Context, engine Materializer, c
 	}
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
+	var temporary []catalog.Input
+	c.Releases, temporary = s.abandonedInputs(c)
+	c.Interrupted = statement.Done()
 	id, warnings, err := engine.ChangeTables(ctx, c)
 	for _, w := range warnings {
 		s.warn(w)
+	}
+	if err == nil {
+		s.ReleaseSlots(ctx, temporary)
+	} else if c.Bounded && statement.Err() != nil {
+		err = fmt.Errorf("%w: %w", statement.Err(), err)
 	}
 	return id, err
 }
@@ -95,5 +106,17 @@ func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	if next != nil {
 		c.Subject, c.Drafts = next.Name(), map[string]*catalog.Entry{next.Name(): next}
 	}
+	return c
+}
+
+// recomputation is ownJobChange for a job without state. If its input ends, queries get the table only when it has finished.
+func recomputation(old, next *catalog.Entry, job *Job) TableChange {
+	if job.Bounded {
+		m := *next.Materialized
+		m.Refreshed = time.Now()
+		next = next.With(m)
+	}
+	c := ownJobChange(old, next, job)
+	c.FromScratch, c.Bounded = true, job.Bounded
 	return c
 }

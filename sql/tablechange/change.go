@@ -23,6 +23,10 @@ type Change struct {
 	FromScratch bool  `json:"from-scratch,omitempty"`
 	// Captures says that the new job reads a further table through a replication slot.
 	Captures bool `json:"captures,omitempty"`
+	// Bounded says that the new job runs to its end before the entry is written. Its table is in no dataflow.
+	Bounded bool `json:"bounded,omitempty"`
+	// Releases are inputs whose replication slots are dropped afterwards, unless another table reads them.
+	Releases []catalog.Input `json:"releases,omitempty"`
 }
 
 // Job is the id of a job, and the table that it is named after.
@@ -75,6 +79,8 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 	switch {
 	case c.Was == nil && c.Next == nil && len(objects) == 1:
 		return all, nil
+	case c.Bounded:
+		return all, fmt.Errorf("the change of %.256s computes more than one table", c.Subject)
 	case c.Was == nil || c.Next == nil || len(c.Next.Members) != len(all.Drafts) || !hasAll(all.Stored, c.Was) || !hasAll(all.Drafts, c.Next):
 		return all, fmt.Errorf("the change of %.256s does not have the definitions of its tables", c.Subject)
 	}

@@ -71,7 +71,9 @@ func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused
 
 func (x *commit) ownJob() {
 	for name, m := range x.tables {
-		if x.FromScratch && x.stored[name] != nil {
+		if x.Bounded {
+			m.Previous = nil
+		} else if x.FromScratch && x.stored[name] != nil {
 			m.Previous = x.lastRows(name)
 		}
 		m.Jobs = append(holding(m.Jobs, x.From), x.Job)

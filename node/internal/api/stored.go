@@ -40,6 +40,9 @@ func (a *stored) PutObject(ctx context.Context, c web.ObjectChange) error {
 	return a.meta.PutObject(ctx, c)
 }
 
+// IsComputed is metadata.Store.IsComputed.
+func (a *stored) IsComputed(key string) bool { return a.meta.Records.IsComputed(key) }
+
 // Kept implements web.KeptCheckpoints.
 func (a *stored) Kept(ctx context.Context) ([]web.Kept, error) {
 	found, err := checkpoint.Inventory(a.storage.Store)

@@ -85,7 +85,7 @@ const (
 	Record        // nothing else
 	Start         // add the new version, if there is one
 	Restart       // add the version Job again, with the id As
-	Finish        // first delete the checkpoints that no table needs
+	Finish        // first delete the checkpoints and replication slots that no table needs
 )
 
 // Action is the next thing to do for a change.
@@ -107,6 +107,9 @@ func Decide(c metadata.Change, o Observation) Action {
 	case metadata.PhaseStopping:
 		return stopping(c, o)
 	case metadata.PhaseVerifying:
+		if c.Bounded {
+			return computing(c, o)
+		}
 		return verifying(c, o)
 	case metadata.PhaseRollingBack:
 		return rollingBack(c, o)
@@ -173,7 +176,7 @@ func stopping(c metadata.Change, o Observation) Action {
 	switch {
 	case c.Reason != "" || o.Failure.outlasts(Start, 1, startPatience):
 		return rollBack(c, o.Failure.Cause)
-	case c.Kind == metadata.ChangeTables:
+	case c.Kind == metadata.ChangeTables && !c.Bounded:
 		return Action{Op: Start, To: step(c, metadata.PhaseFinishing), Commits: true}
 	}
 	return Action{Op: Start, To: step(c, metadata.PhaseVerifying)}
@@ -194,7 +197,25 @@ func verifying(c metadata.Change, o Observation) Action {
 	return Action{}
 }
 
-// keep completes an action that makes the new version of an upgrade final.
+// computing waits for a bounded version, however long it takes. Only its end makes output visible, so its checkpoints do not count.
+// A cancelled one may still finish, and then stays.
+func computing(c metadata.Change, o Observation) Action {
+	switch j := o.Jobs[c.Next]; {
+	case j.live() && c.Reason != "":
+		return Action{Op: Cancel, Job: c.Next}
+	case j.live():
+		return Action{}
+	case j.State != scheduler.Finished:
+		return rollBack(c, fmt.Sprintf("job %s is %s", c.Next, j.status()))
+	case o.Failure.outlasts(Record, restartAttempts, restartPatience):
+		return rollBack(c, "the catalog cannot take the table: "+o.Failure.Cause)
+	case c.Reason != "":
+		c.Reason, c.Warnings = "", append(slices.Clone(c.Warnings), "the table was computed before the statement could be cancelled")
+	}
+	return keep(c, Action{Op: Record})
+}
+
+// keep completes an action that makes a version that has been started final.
 func keep(c metadata.Change, a Action) Action {
 	if c.Reason != "" {
 		c.Warnings = append(slices.Clone(c.Warnings), "the new version stays, because it has completed a checkpoint, and the old one would "+
@@ -215,6 +236,7 @@ func rollingBack(c metadata.Change, o Observation) Action {
 			c.From = "" // nobody may resume from there
 		}
 		return end(c, o, metadata.PhaseFailed, c.Reason+"; and the job cannot be restarted: "+o.Failure.Cause)
+	case c.Bounded:
 	case next.Checkpointed && next.State == scheduler.Cancelled: // I2
 		return keep(c, Action{Op: Restart, Job: c.Next, As: c.Again})
 	case next.Checkpointed || next.State == scheduler.Finished:

@@ -35,14 +35,16 @@ type modelLeader struct {
 
 type world struct {
 	*testing.T
-	seed   int
-	rand   *rand.Rand
-	store  *metadata.Store
-	kind   metadata.ChangeKind
-	now    time.Duration
-	calm   bool // no more faults happen
-	leader *modelLeader
-	jobs   []*modelJob
+	seed  int
+	rand  *rand.Rand
+	store *metadata.Store
+	kind  metadata.ChangeKind
+	// bounded says that all versions but the first run to their end.
+	bounded bool
+	now     time.Duration
+	calm    bool // no more faults happen
+	leader  *modelLeader
+	jobs    []*modelJob
 	// flaws say how a version misbehaves, by its name.
 	flaws     map[string]string
 	committed int
@@ -72,6 +74,14 @@ func (w *world) job(id flow.JobID) *modelJob {
 
 func (w *world) newest() *modelJob { return w.jobs[len(w.jobs)-1] }
 
+// current is the job that a client would replace. A bounded one may be newer, and not yet in the catalog, or rolled back.
+func (w *world) current() *modelJob {
+	if !w.bounded {
+		return w.newest()
+	}
+	return w.jobs[slices.IndexFunc(w.jobs, func(j *modelJob) bool { return w.entry(j) == w.store.Object(tableKey) })]
+}
+
 // entry is the expected text in the catalog while a job runs.
 func (w *world) entry(j *modelJob) string {
 	if w.kind == metadata.ChangeTables {
@@ -82,14 +92,18 @@ func (w *world) entry(j *modelJob) string {
 
 // request is a client that plans a change for what it sees now, sends it, and is never heard of again.
 func (w *world) request() {
-	name, old := fmt.Sprint("v", len(w.flaws)+1), w.newest()
+	name, old := fmt.Sprint("v", len(w.flaws)+1), w.current()
 	w.flaws[name] = []string{"", "", "", "refused", "crashes", "hangs", "slow"}[w.rand.IntN(7)]
 	first := &metadata.PutChange{
 		Change: metadata.Change{
 			ID: name, Step: 1, Kind: w.kind, Phase: metadata.PhaseStopping, Next: flow.JobID(name), Again: flow.JobID(name + "-again"),
 			Old: []metadata.Replaced{{Job: old.id, Restart: flow.JobID(name + "-back")}}, Timeout: 20_000, Slots: 1, Claims: []string{tableKey},
+			Bounded: w.bounded,
 		},
 		Expect: []metadata.Setting{{Key: tableKey, Value: metadata.Digest(w.store.Object(tableKey))}},
+	}
+	if old.State == scheduler.Finished {
+		first.Change.Old[0].Restart = ""
 	}
 	w.delayed = append(w.delayed, func() {
 		if old.live() || w.kind == metadata.ChangeTables {
@@ -108,6 +122,8 @@ func (w *world) work() {
 	}
 	switch {
 	case !j.live() || !j.Loaded:
+	case w.bounded && j.version != "v0":
+		w.compute(j)
 	case j.State == scheduler.Cancelling && flaw != "crashes" && flaw != "hangs" && w.chance(0.2):
 		w.checkpoint(j) // it was in progress
 	case j.State == scheduler.Cancelling:
@@ -123,6 +139,20 @@ func (w *world) work() {
 		j.State, j.Ended = scheduler.Failed, true
 	case flaw == "" || flaw == "slow" && w.rand.IntN(10) == 0:
 		w.checkpoint(j)
+	}
+}
+
+// compute advances a bounded job, whose checkpoints commit nothing.
+func (w *world) compute(j *modelJob) {
+	switch {
+	case j.State == scheduler.Cancelling && !w.chance(0.2):
+		j.State, j.Ended = scheduler.Cancelled, true
+	case j.State != scheduler.Cancelling && w.rand.IntN(3) > 0:
+		j.State, j.Placed, j.Checkpointed = scheduler.Running, true, true
+	case w.flaws[j.version] == "crashes":
+		j.State, j.Ended = scheduler.Failed, true
+	default:
+		j.State, j.Ended = scheduler.Finished, true
 	}
 }
 
@@ -261,10 +291,10 @@ func (w *world) step() {
 	}
 }
 
-func simulate(t *testing.T, seed int) *world {
+func simulate(t *testing.T, seed int) (_ *world, version string) {
 	w := &world{
 		T: t, seed: seed, rand: rand.New(rand.NewPCG(uint64(seed), 0)), store: metadata.NewStore(), leader: &modelLeader{term: 1},
-		kind: []metadata.ChangeKind{metadata.ChangeUpgrade, metadata.ChangeTables}[seed%2], flaws: map[string]string{},
+		kind: []metadata.ChangeKind{metadata.ChangeUpgrade, metadata.ChangeTables}[seed%2], bounded: seed%4 == 3, flaws: map[string]string{},
 		jobs: []*modelJob{{Job: Job{Recorded: true, Loaded: true, State: scheduler.Running}, id: "v0", version: "v0"}},
 	}
 	w.check(w.apply(1, &metadata.PutObject{Key: tableKey, Text: w.entry(w.newest())}) == nil, "no catalog")
@@ -277,11 +307,15 @@ func simulate(t *testing.T, seed int) *world {
 	for range 3 {
 		w.work()
 	}
-	j := w.newest()
-	w.check(j.State == scheduler.Running, "I3: %s is %v", j.id, j.State)
+	j, want := w.current(), scheduler.Running
+	if w.bounded && j.version != "v0" {
+		want = scheduler.Finished
+	}
+	w.check(j.State == want && (j == w.newest() || !w.newest().live()), "I3: %s is %v", j.id, j.State)
+	w.check(j == w.newest() || w.newest().State != scheduler.Finished, "I2: the rows of %s are not in the catalog", w.newest().id)
 	w.check(w.store.Object(tableKey) == w.entry(j), "I4: the catalog has %q while %q runs", w.store.Object(tableKey), w.entry(j))
 	w.check(w.apply(w.leader.term, &metadata.PutObject{Key: tableKey, Old: w.entry(j)}) == nil, "the table is still claimed")
-	return w
+	return w, j.version
 }
 
 func TestSimulation(t *testing.T) {
@@ -290,17 +324,18 @@ func TestSimulation(t *testing.T) {
 		schedules = 2000
 	}
 	for seed := range schedules {
-		w, version := simulate(t, seed), "v0"
+		w, running := simulate(t, seed)
+		version := "v0"
 		for _, c := range w.store.Changes() {
-			outcomes[fmt.Sprint(c.Kind, " ", c.Phase, " after starts: ", len(c.Started))]++
+			outcomes[fmt.Sprint(c.Kind, " ", c.Bounded, " ", c.Phase, " after starts: ", len(c.Started))]++
 			if c.Phase == metadata.PhaseDone {
 				version = c.ID
 			}
 		}
-		w.check(w.newest().version == version, "clients were told that %s runs, and %s does", version, w.newest().version)
+		w.check(running == version, "clients were told that %s runs, and %s does", version, running)
 	}
 	t.Log(outcomes)
-	if len(outcomes) != 7 { // tables: done, rolled back; upgrades: done in two ways, rolled back in three
+	if len(outcomes) != 11 { // tables: done, rolled back; bounded: done, rolled back in three ways; upgrades: done in two ways, rolled back in three
 		t.Errorf("the schedules have %d kinds of outcomes", len(outcomes))
 	}
 }

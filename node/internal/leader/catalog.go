@@ -42,6 +42,9 @@ func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
 	if term == 0 {
 		return m.NotLeader()
 	}
+	if m.Records.IsComputed(c.Key) { // also for an equal text, by which a refresh checks that it is the only writer
+		return web.Invalidf("another statement is computing the %s: wait for it, or see node changes", objectName(c.Key))
+	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	if c.Text == c.Old && m.ConfirmLeading(ctx) == nil { // clients check their rights so, which needs no entry in the log

@@ -3,8 +3,6 @@ package leader
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -86,11 +84,13 @@ func (r *changeRun) advance(a change.Action) (err error) {
 	case change.Restart:
 		err = r.restart(s, a.Job)
 	case change.Finish:
-		s.Change.Warnings = append(s.Change.Warnings, r.awaitDeletions(s.Change.Unused)...)
+		s.Change.Warnings = slices.Concat(s.Change.Warnings, r.awaitDeletions(s.Change.Unused), r.cleanUp(&s.Change))
 	default:
 	}
 	if err == nil && a.Commits && s.Change.Kind == metadata.ChangeUpgrade {
 		err = r.commitObjects(s)
+	} else if err == nil && a.Commits {
+		err = r.commitTables(s)
 	}
 	if err == nil {
 		err = r.put(r.term, &s.PutChange)
@@ -106,12 +106,15 @@ func (r *changeRun) advance(a change.Action) (err error) {
 	return nil
 }
 
-// start adds the new version to a step, and the entries of its tables.
+// start adds the new version to a step.
 func (r *changeRun) start(s *pendingStep) error {
 	c := &s.Change
 	p, err := r.planOf(c)
 	if err == nil && c.Kind == metadata.ChangeTables && p.Next != nil && !p.FromScratch && len(c.Old) > 0 {
 		c.From, err = r.resumePoint(c.Old[0].Job, p)
+	}
+	if err == nil && c.Bounded {
+		err = r.Tables().CheckWriters(r.Ctx, p)
 	}
 	if err == nil && p.Next != nil {
 		next := p.Next.submission(c.ID, c.From, r.predecessorOf(c, p))
@@ -121,7 +124,14 @@ func (r *changeRun) start(s *pendingStep) error {
 		}
 		err = r.add(s, next)
 	}
-	if err != nil || c.Kind != metadata.ChangeTables {
+	return err
+}
+
+// commitTables adds the entries that name the new version to a step.
+func (r *changeRun) commitTables(s *pendingStep) error {
+	c := &s.Change
+	p, err := r.planOf(c)
+	if err != nil {
 		return err
 	}
 	texts, unused, err := r.Tables().CommitTables(r.Ctx, p, string(c.Next), c.From)
@@ -212,51 +222,4 @@ func (r *changeRun) commitObjects(s *pendingStep) error {
 	}
 	s.Write, s.Change.Warnings = nil, append(s.Change.Warnings, "the new version runs, but the catalog still has old tables: "+err.Error())
 	return nil
-}
-
-// awaitDeletions deletes the checkpoints that no table needs any more, and returns warnings. It leaves a slow store to itself,
-// because the next statement waits for this one.
-func (r *changeRun) awaitDeletions(unused []metadata.Setting) []string {
-	done := make(chan []string, 1)
-	r.spawn(func() { done <- r.deleteUnused(unused) })
-	select {
-	case warnings := <-done:
-		return warnings
-	case <-time.After(askPatience):
-		return nil
-	}
-}
-
-func (c *Changes) deleteUnused(unused []metadata.Setting) (warnings []string) {
-	failed := map[string]error{} // by job; nil once it is deleted
-	for _, u := range unused {
-		err, tried := failed[u.Key]
-		if !tried || err != nil {
-			failed[u.Key] = c.Tables().DeleteTable(c.Ctx, u.Key, u.Value)
-		}
-	}
-	for _, job := range slices.Sorted(maps.Keys(failed)) {
-		if failed[job] != nil {
-			warnings = append(warnings, secret.Scrub(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, failed[job])))
-		}
-	}
-	return warnings
-}
-
-// release catches up on what had to wait for the end of a change.
-func (r *changeRun) release(c *metadata.Change) {
-	for _, digest := range c.Programs {
-		if digest != "" {
-			r.sweeper.FreeProgram(digest)
-		}
-	}
-	neverRan := c.Next != "" && !slices.Contains(c.Started, c.Next) && c.Reason != c.Outdated()
-	if c.Kind == metadata.ChangeTables && neverRan { // it may have links
-		if err := r.sweeper.owners.Discard(r.Ctx, JobDir(c.Next)); err != nil {
-			r.Log.Warn("the files of a job that was not started remain in the store", "job", c.Next, "error", err)
-		}
-	}
-	if r.meta.keys != nil && len(c.Claims) > 0 {
-		r.meta.resealCatalog(r.term)
-	}
 }

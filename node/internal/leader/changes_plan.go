@@ -56,10 +56,15 @@ type TableChanger interface {
 	PreviewTables(ctx context.Context, p *ChangePlan, job string) (texts map[string]string, _ error)
 	// ResumePoint returns own, the last checkpoint of the old job, or a later one of a successor that the metadata lacks.
 	ResumePoint(ctx context.Context, p *ChangePlan, own string) (string, error)
+	// CheckWriters returns a web.Unavailable while another job may write the rows that a bounded one is about to replace.
+	CheckWriters(ctx context.Context, p *ChangePlan) error
 	// CommitTables returns the entries that name a new job, which starts from a checkpoint, and metadata.Change.Unused.
+	// It first drops the rows that a dropped table has in an external catalog.
 	CommitTables(ctx context.Context, p *ChangePlan, job, from string) (texts map[string]string, unused []metadata.Setting, _ error)
 	// RevertTables returns those of some entries that name the job old, with the job that continues it.
 	RevertTables(ctx context.Context, keys []string, old, job string) (texts map[string]string, _ error)
+	// CleanUp removes what is left in other systems by a change that is done, or else rolled back. It may be repeated.
+	CleanUp(ctx context.Context, p *ChangePlan, done bool) (warnings []string)
 	// DeleteTable is that of web.TableReader.
 	DeleteTable(ctx context.Context, job, table string) error
 }

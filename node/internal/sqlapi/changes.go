@@ -61,7 +61,7 @@ func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) e
 	if err != nil {
 		return err
 	}
-	r.Change.Subject, r.Plan.FromScratch = c.Subject, c.FromScratch
+	r.Change.Subject, r.Change.Bounded, r.Plan.FromScratch = c.Subject, c.Bounded, c.FromScratch
 	jobs, err := a.Jobs(ctx)
 	for _, t := range c.Ends {
 		foreign := func(j web.Job) bool { return j.ID == t.Job && j.Ended == 0 && j.Name != session.TableJob(t).JobName() }
@@ -70,7 +70,11 @@ func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) e
 		}
 		r.Change.Old = append(r.Change.Old, metadata.Replaced{Job: flow.JobID(t.Job)})
 	}
-	for _, slot := range all.NewSlots() {
+	slots := all.NewSlots()
+	for _, in := range c.Releases {
+		slots = append(slots, in.Slots...)
+	}
+	for _, slot := range slots {
 		r.Change.Claims = append(r.Change.Claims, "slot\x00"+metadata.Digest(slot.Database+"\x00"+slot.Name))
 	}
 	return err
@@ -109,6 +113,9 @@ func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job s
 func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, from string) (
 	_ map[string]string, unused []metadata.Setting, _ error) {
 	c, all, err := a.readChange(ctx, p)
+	if err == nil {
+		err = a.dropStorage(ctx, p, all.Stored, all.Drafts)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -119,9 +126,13 @@ func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, f
 	for _, t := range jobs {
 		unused = append(unused, metadata.Setting{Key: t.Job, Value: t.Table})
 	}
+	stored := map[string]string{}
+	for _, e := range all.Stored {
+		stored[e.Key()] = e.Text
+	}
 	for key, text := range texts {
 		if err == nil && p.User != nil {
-			texts[key], err = a.Signed(security.WithUser(ctx, *p.User), web.ObjectChange{Key: key, Text: text})
+			texts[key], err = a.Signed(security.WithUser(ctx, *p.User), web.ObjectChange{Key: key, Old: stored[key], Text: text})
 		}
 	}
 	return texts, unused, err

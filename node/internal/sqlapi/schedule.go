@@ -108,7 +108,7 @@ func (a *Cluster) startRefreshes(attempts map[string]attempt, spawn func(func())
 		objects, _ = a.Objects(a.Ctx) // every SQL statement reports that failure
 	}
 	for key, at := range attempts {
-		if objects[key] != at.text || at.ctx.Err() != nil { // a refresh that succeeds changes the text too
+		if objects[key] != at.text || at.ctx.Err() != nil || a.IsComputed(key) { // a refresh that succeeds changes the text too
 			at.cancel()
 			delete(attempts, key)
 		}
@@ -121,7 +121,7 @@ func (a *Cluster) startRefreshes(attempts map[string]attempt, spawn func(func())
 		ctx, cancel := context.WithCancel(a.Ctx)
 		attempts[key] = attempt{objects[key], ctx, cancel}
 		e := catalog.Scheduled(key, objects[key])
-		if e == nil || e.Materialized.Suspended || time.Since(e.Materialized.Refreshed) < e.Materialized.Freshness {
+		if e == nil || e.Materialized.Suspended || time.Since(e.Materialized.Refreshed) < e.Materialized.Freshness || a.IsComputed(key) {
 			cancel()
 			continue
 		}

@@ -1,0 +1,84 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/internal/secret"
+)
+
+// This file removes what a change leaves behind. A failure is only a warning, because the outcome of the change is final by now.
+
+// cleanUpPatience is how long a change waits for other systems at its end.
+const cleanUpPatience = 30 * time.Second
+
+// cleanUp removes from other systems what a statement has made unnecessary, and returns warnings. The change is still open, so no
+// other statement can begin to use those things, and the next leader repeats the work.
+func (r *changeRun) cleanUp(c *metadata.Change) []string {
+	if c.Kind != metadata.ChangeTables || c.Phase == metadata.PhaseFailed {
+		return nil
+	}
+	p, err := r.planOf(c)
+	if err != nil {
+		return []string{"replication slots that no table needs may remain: " + secret.Scrub(err.Error())}
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, cleanUpPatience)
+	defer cancel()
+	warnings := r.Tables().CleanUp(ctx, p, c.Phase == metadata.PhaseDone)
+	for i, w := range warnings {
+		warnings[i] = secret.Scrub(w)
+		r.Log.Warn(warnings[i], "change", c.ID) // its client may be gone
+	}
+	return warnings
+}
+
+// awaitDeletions deletes the checkpoints that no table needs any more, and returns warnings. It leaves a slow store to itself,
+// because the next statement waits for this one.
+func (r *changeRun) awaitDeletions(unused []metadata.Setting) []string {
+	done := make(chan []string, 1)
+	r.spawn(func() { done <- r.deleteUnused(unused) })
+	select {
+	case warnings := <-done:
+		return warnings
+	case <-time.After(askPatience):
+		return nil
+	}
+}
+
+func (c *Changes) deleteUnused(unused []metadata.Setting) (warnings []string) {
+	failed := map[string]error{} // by job; nil once it is deleted
+	for _, u := range unused {
+		err, tried := failed[u.Key]
+		if !tried || err != nil {
+			failed[u.Key] = c.Tables().DeleteTable(c.Ctx, u.Key, u.Value)
+		}
+	}
+	for _, job := range slices.Sorted(maps.Keys(failed)) {
+		if failed[job] != nil {
+			warnings = append(warnings, secret.Scrub(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, failed[job])))
+		}
+	}
+	return warnings
+}
+
+// release catches up on what had to wait for the end of a change.
+func (r *changeRun) release(c *metadata.Change) {
+	for _, digest := range c.Programs {
+		if digest != "" {
+			r.sweeper.FreeProgram(digest)
+		}
+	}
+	undone := c.Next != "" && c.Phase != metadata.PhaseDone && c.Reason != c.Outdated()
+	if c.Kind == metadata.ChangeTables && undone { // it may have links, or checkpoints if it is bounded
+		if err := r.sweeper.owners.Discard(r.Ctx, JobDir(c.Next)); err != nil {
+			r.Log.Warn("the files of a job that was rolled back remain in the store", "job", c.Next, "error", err)
+		}
+	}
+	if r.meta.keys != nil && len(c.Claims) > 0 {
+		r.meta.resealCatalog(r.term)
+	}
+}
