@@ -37,6 +37,24 @@ func TestMaterializedAggregateOfNoRows(t *testing.T) {
 	s.await(all, "2|305|305 1|2 100")
 }
 
+// Extreme floats leave no trace when they are retracted, also after a restore.
+func TestMaintainedFloats(t *testing.T) { bubble.Test(t, testMaintainedFloats) }
+
+func testMaintainedFloats(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 4), "")
+	dir := createFeed(s)
+	const query = eachSecond + `SELECT SUM(v) AS total, AVG(DISTINCT v) AS mean, VAR_POP(v) AS spread
+		FROM (SELECT CAST(g AS DOUBLE) AS v FROM feed GROUP BY g HAVING SUM(n) > 0)`
+	s.expect("CREATE MATERIALIZED TABLE precise"+query+"; SET 'table.exec.rounded-float-sums' = 'false'; CREATE MATERIALIZED TABLE asked"+query+
+		"; SET 'table.exec.rounded-float-sums' = 'true'; CREATE MATERIALIZED TABLE rounded"+query, "")
+	const all = "TABLE precise; TABLE asked; TABLE rounded"
+	addInput(t, dir, "1", "1.5,1\n1e18,1\nNaN,1\n2.25,1\n")
+	s.await(all, "NaN|NaN|NaN NaN|NaN|NaN NaN|NaN|NaN")
+	s.expect("ALTER MATERIALIZED TABLE precise SUSPEND; ALTER MATERIALIZED TABLE precise RESUME", "")
+	addInput(t, dir, "2", "1e18,-1\nNaN,-1\n")
+	s.await(all, "3.75|1.875|0.140625 3.75|1.875|0.140625 NaN|NaN|NaN")
+}
+
 // Rows enter and leave tables as time passes, also while their job is down. The tables above them follow.
 func TestMaintainedClockFilters(t *testing.T) { bubble.Test(t, testMaintainedClockFilters) }
 
@@ -88,6 +106,13 @@ func TestMaterializedTablesAndTheClock(t *testing.T) {
 	}
 	s.expect("CREATE MATERIALIZED TABLE recent AS SELECT k FROM events WHERE ts > PROCTIME() - INTERVAL '8' SECOND AND seen > ts", "")
 	s.expect("ALTER MATERIALIZED TABLE recent AS SELECT k FROM aged WHERE age < 60", "!cannot filter")
+	const changing = " FROM (SELECT k, MAX(ts) AS ts FROM events GROUP BY k)"
+	for _, query := range []string{
+		"SELECT ts > NOW() AS due, COUNT(*) AS n" + changing + " GROUP BY ts > NOW()", "SELECT DISTINCT ts > NOW() AS due" + changing,
+		"SELECT COUNT(*) FILTER (WHERE ts > NOW()) AS n" + changing, "SELECT AVG(TIMESTAMPDIFF(DAY, ts, NOW())) AS age" + changing,
+	} {
+		s.expect("CREATE MATERIALIZED TABLE due AS "+query, "!cannot group or aggregate changing rows by a value from NOW")
+	}
 	s.expect("CREATE MATERIALIZED TABLE ages AS SELECT k, MIN(age) AS age FROM aged GROUP BY k HAVING COUNT(*) > 1", "")
 	if !strings.Contains(s.notices, "CURRENT_TIMESTAMP is evaluated when a row changes") {
 		t.Errorf("a column that depends on the clock is not reported: %s", s.notices)

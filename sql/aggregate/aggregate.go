@@ -33,8 +33,22 @@ type Call struct {
 	Over bool `json:"Over"`
 	// Ordered says that the call has an ORDER BY. The last of Args is then its key: bytes that compare as the rows do.
 	Ordered bool `json:"Ordered,omitempty"`
+	// Exact says that a call which Rounds does so only for its result, which then depends only on the rows that have not been retracted.
+	// It is not stored, because both variants read each other's accumulators.
+	Exact bool `json:"-"`
 	// Remote is set for an aggregate that runs in a worker. Its Name is in lower case.
 	Remote *Remote `json:"-"`
+}
+
+// Rounds reports whether the call adds up floating-point numbers.
+func (c Call) Rounds() bool {
+	switch c.Name {
+	case "SUM", "$SUM0", "AVG":
+		return len(c.Args) > 0 && c.Args[0].IsFloating()
+	case "STDDEV", "STDDEV_POP", "STDDEV_SAMP", "VARIANCE", "VAR_POP", "VAR_SAMP":
+		return true
+	}
+	return false
 }
 
 // Function is an aggregate with its types. accs[i] points to what holds the accumulator of rows[i], which begins at bytes behind it:

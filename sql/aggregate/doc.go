@@ -6,11 +6,11 @@
 // Reading order: aggregate.go, then numbers.go, extreme.go, lists.go, spread.go and distinct.go for the functions.
 // ordered.go adds ORDER BY to them. expiry.go applies a time to live to the values in an accumulator.
 // counts.go lets an operator store most of those values elsewhere. merger.go merges many accumulators at once.
-// scan.go computes the result after each row of a batch.
+// scan.go computes the result after each row of a batch. exactsum.go has the sums of floats that can be retracted.
 //
 // Invariants:
 //
 //	I1  The zero value of an accumulator represents no rows.
 //	I2  Retracting a row that was never added gives a wrong result, but does not panic.
-//	I3  Package codec can encode every accumulator.
+//	I3  Every accumulator can be encoded.
 package aggregate

@@ -34,7 +34,7 @@ type Expirer interface {
 // describeGrowth sets Collects, Bounded and NewExpirer of a built-in function that has no DISTINCT yet.
 func (f *Function) describeGrowth(c Call) {
 	switch most := c.Name == "MAX"; f.Type {
-	case reflect.TypeFor[Best[string]]():
+	case reflect.TypeFor[Best[string]](), reflect.TypeFor[exactSum](), reflect.TypeFor[exactSpread]():
 	case reflect.TypeFor[Bests[string]]():
 		f.NewExpirer = func() Expirer {
 			return bestsExpirer[string]{most, func(in *column.Column, r int) string { return in.Texts[r] }, (*Stamps).strings}

@@ -103,8 +103,18 @@ func sumInts(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []in
 }
 
 // floatSum is a sum or an average of floating-point numbers, whose result put computes.
-func floatSum(result types.Type, put func(a *Sum[float64], out *column.Column, i int)) *Function {
-	f := parts[Sum[float64]]{result: result, add: addFloat, merge: (*Sum[float64]).merge, put: put}.make()
+func floatSum(c Call, result types.Type, put func(a Sum[float64], out *column.Column, i int)) *Function {
+	if c.Exact {
+		return parts[exactSum]{
+			result: result, merge: (*exactSum).merge, codec: exactSumCodec{},
+			add: func(a *exactSum, args []*column.Column, r int, n int64) { a.add(args[0].Floats[r], n) },
+			put: func(a *exactSum, out *column.Column, i int) { put(a.rounded(), out, i) },
+		}.make()
+	}
+	f := parts[Sum[float64]]{
+		result: result, add: addFloat, merge: (*Sum[float64]).merge, codec: roundedSumCodec,
+		put: func(a *Sum[float64], out *column.Column, i int) { put(*a, out, i) },
+	}.make()
 	f.merging = addFloats
 	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 		for i, r := range rows {
@@ -218,7 +228,7 @@ func bindSum(c Call) (*Function, error) {
 		f.Add, f.merging = sumInts, addInts
 		return f, nil
 	case t.IsFloating():
-		return floatSum(result, func(a *Sum[float64], out *column.Column, i int) {
+		return floatSum(c, result, func(a Sum[float64], out *column.Column, i int) {
 			if out.Floats[i] = shorten(t, a.Sum); a.N == 0 && !zero {
 				out.SetNull(i)
 			}
@@ -267,7 +277,7 @@ func bindAvg(c Call) (*Function, error) {
 		f.Add, f.merging = sumInts, addInts
 		return f, nil
 	case t.IsFloating():
-		return floatSum(t, func(a *Sum[float64], out *column.Column, i int) {
+		return floatSum(c, t, func(a Sum[float64], out *column.Column, i int) {
 			if out.Floats[i] = shorten(t, a.Sum/float64(a.N)); a.N == 0 {
 				out.SetNull(i)
 			}

@@ -83,9 +83,7 @@ func bindSpread(c Call) (*Function, error) {
 	}
 	population, root := strings.HasSuffix(c.Name, "_POP"), strings.HasPrefix(c.Name, "STDDEV")
 	get := floatOf(t)
-	return parts[Spread]{result: result, merge: (*Spread).merge, add: func(a *Spread, args []*column.Column, r int, n int64) {
-		a.add(get(args[0], r), n)
-	}, value: func(a *Spread) types.Value {
+	value := func(a Spread) types.Value {
 		n := a.N
 		if !population {
 			n--
@@ -102,7 +100,19 @@ func bindSpread(c Call) (*Function, error) {
 			v = math.Sqrt(v)
 		}
 		return ofFloat(result, v)
-	}}.make(), nil
+	}
+	if c.Exact {
+		return parts[exactSpread]{
+			result: result, merge: (*exactSpread).merge, codec: exactSpreadCodec{},
+			add:   func(a *exactSpread, args []*column.Column, r int, n int64) { a.add(get(args[0], r), n) },
+			value: func(a *exactSpread) types.Value { return value(a.rounded()) },
+		}.make(), nil
+	}
+	return parts[Spread]{
+		result: result, merge: (*Spread).merge, codec: roundedSpreadCodec,
+		add:   func(a *Spread, args []*column.Column, r int, n int64) { a.add(get(args[0], r), n) },
+		value: func(a *Spread) types.Value { return value(*a) },
+	}.make(), nil
 }
 
 // Shares is the accumulator of PERCENTILE: how often each number is there, as ordered has it, and the shares that are asked for.

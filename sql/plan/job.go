@@ -204,6 +204,9 @@ func (j *Job) BinaryJoinVersion() int { return max(StreamingV1, j.binder.Planner
 // Corrected reports whether Settings.LegacyPlan would give the job another plan.
 func (j *Job) Corrected() bool { return j.binder.Planner().Corrected }
 
+// HasExactSum reports whether the job depends on Settings.RoundedSums being false.
+func (j *Job) HasExactSum() bool { return j.binder.Planner().HasExactSum }
+
 // IgnoredHints returns the hints that the job does not follow. Call it after the job is built.
 func (j *Job) IgnoredHints() []IgnoredHint { return j.binder.Planner().IgnoredHints }
 

@@ -17,7 +17,7 @@ func (q *Query) HasClockFilter() bool {
 // rerun says that the table is refreshed in full.
 func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 	function, filters := logical.ClockUse(q.node)
-	switch {
+	switch aggregated := logical.AggregatedClock(q.node); {
 	case function == "" || q.Bounded() && (rerun || !filters):
 	case q.Bounded():
 		return nil, fmt.Errorf("a materialized table cannot filter or join by %s, because its job would end with its input: "+
@@ -26,6 +26,10 @@ func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 		return nil, fmt.Errorf("a materialized table cannot filter or join by %s in this way, because rows would not enter or leave it as "+
 			"time passes: compare the clock with the columns of a stream in WHERE, as in ts > NOW() - INTERVAL '1' HOUR; or put the condition "+
 			"into the queries that read the table; or use PROCTIME() to test each row once, when it arrives", function)
+	case aggregated != "":
+		return nil, fmt.Errorf("a materialized table cannot group or aggregate changing rows by a value from %s, because a delete would get "+
+			"another value than its row had: use the clock in WHERE, with UNION ALL for several cases, or in the queries that read the table",
+			aggregated)
 	default:
 		warnings = append(warnings, function+" is evaluated when a row changes: the table's values do not change as time passes")
 	}

@@ -277,7 +277,7 @@ func repeats(job *session.Job, earlier map[string]string) bool {
 		}
 	}
 	now, bad := parser.ParseTolerant(job.Script)
-	known := map[string]bool{}
+	known := map[string]bool{session.ExactSums: true} // a job of release 0.5 lacks it
 	for _, p := range before {
 		known[secret.Hide("", p.Text)] = true
 	}

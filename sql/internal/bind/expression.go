@@ -270,6 +270,8 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 		n, out.Spec.Filter = p.WithColumn(n, b)
 		suffix += fmt.Sprintf(logical.FilteredPartSuffix, b.Field.Origin())
 	}
+	call.Exact = call.Retract && !call.Over && call.Rounds() && !p.Settings.RoundedSums // OVER adds the rows of its frame again
+	p.HasExactSum = p.HasExactSum || call.Exact
 	f, err := aggregate.Bind(call)
 	if err != nil {
 		return n, out, at(c, "%s", err)

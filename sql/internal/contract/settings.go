@@ -20,6 +20,8 @@ type Settings struct {
 	StreamingVersion int
 	// LegacyPlan is table.optimizer.legacy-plan: the job keeps the operators of release 0.4 where they give wrong results.
 	LegacyPlan bool
+	// RoundedSums is table.exec.rounded-float-sums: no aggregate has aggregate.Call.Exact.
+	RoundedSums bool
 	// SharedCapture sets SharedScan.Always for all tables. No key sets it.
 	SharedCapture bool
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.

@@ -41,6 +41,34 @@ func ClockUse(top *Node) (function string, filters bool) {
 	return function, false
 }
 
+// AggregatedClock returns a clock function whose value is a key or an argument of an aggregation over changing rows, or "". The value
+// is computed again for a retraction, which then does not undo its insert. MAX is exempt: it is how queries note a group's last change.
+func AggregatedClock(top *Node) (function string) {
+	derived := map[*Node][]string{}
+	for _, n := range InputsFirst(top) {
+		var in []string
+		for _, input := range n.Inputs {
+			in = append(in, derived[input]...)
+		}
+		if !slices.ContainsFunc(n.Inputs, func(input *Node) bool { return input.Updating }) {
+			derived[n] = make([]string, len(n.Columns)) // each value is computed once
+			continue
+		}
+		derived[n] = clockColumns(n, in)
+		group := OpOf[GroupOp](n)
+		if group == nil && n.Kind != KindDistinct && n.Kind != KindSetOp {
+			continue
+		}
+		for i, call := range n.Calls {
+			if group != nil && call.Signature.Name == "MAX" && call.Spec.Filter < 0 {
+				derived[n][len(group.Keys)+i] = ""
+			}
+		}
+		function = cmp.Or(function, cmp.Or(derived[n]...))
+	}
+	return function
+}
+
 // clockColumns returns for each column of n the clock function from which it is computed. in has those of its inputs' columns.
 func clockColumns(n *Node, in []string) []string {
 	out := make([]string, len(n.Columns))

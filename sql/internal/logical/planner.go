@@ -26,6 +26,8 @@ type Planner struct {
 	HasRewrittenJoins bool
 	// HasSinkOperators is the same for a table that is written with its contract.SinkOperators.
 	HasSinkOperators bool
+	// HasExactSum says that Settings.RoundedSums would give an aggregate another accumulator.
+	HasExactSum bool
 	// Corrected says that Settings.LegacyPlan would give another plan.
 	Corrected bool
 }
