@@ -197,3 +197,8 @@ func (w *withInbox[T]) Trace(t *operators.Tracer, input int, v any, at flow.Time
 		}
 	})
 }
+
+// Account implements operators.Accountable.
+func (*withInbox[T]) Account() (flow.Outcome, string) {
+	return flow.Consumed, "it completes no match; a partial match may contain it"
+}

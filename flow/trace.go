@@ -64,6 +64,8 @@ type Span struct {
 	// In is the record as it came in, Key its key, and Out a line for each record that was emitted. All are JSON, cut off.
 	In, Key, Out string
 	State        []StateChange
+	// Outcome is what has become of the record. It is empty in a span of a checkpoint, a restart or a rescale.
+	Outcome Outcome
 	// Note says in words what is special. Failure is why the work has failed; "" if it has not.
 	Note, Failure string
 
@@ -75,3 +77,21 @@ type Span struct {
 
 // StateChange is one state of a record's key before and after a step, as JSON that is cut off. An empty state is "".
 type StateChange struct{ Name, Before, After string }
+
+// Outcome says what an operator has done with a traced record.
+type Outcome string
+
+// The outcomes of a span.
+const (
+	Emitted   Outcome = "emitted"   // it has a result, with which the trace continues
+	Waiting   Outcome = "waiting"   // it is held, and the trace continues with its first result
+	Stored    Outcome = "stored"    // it has changed the operator's state
+	Merged    Outcome = "merged"    // it is part of an aggregate, or of the result of another traced record
+	Filtered  Outcome = "filtered"  // it fails a condition
+	Late      Outcome = "late"      // the watermark had passed it
+	Rejected  Outcome = "rejected"  // an error policy has skipped it
+	Consumed  Outcome = "consumed"  // it was processed, and has no result
+	Written   Outcome = "written"   // a sink has taken it
+	Committed Outcome = "committed" // readers can see it
+	Untracked Outcome = "untracked" // the operator does not say
+)

@@ -197,3 +197,8 @@ func (f *forest[K, E]) top(cell *uint32, id K) uint32 {
 	}
 	return *cell
 }
+
+// Account implements operators.Accountable.
+func (*forest[K, E]) Account() (flow.Outcome, string) {
+	return flow.Merged, "merged into the components of the graph"
+}

@@ -60,6 +60,8 @@ type chain struct {
 	afterInput func(*body)            // reportFull, made once
 	barrier    barrierPhase
 	emitted    record
+	sampler    operators.ProxySampler[record] // of a source
+	watches    bool                           // the records of the current reply pass it
 	state      chainState
 	last       flow.CheckpointID // of the barrier after which the job ends; 0 before
 	// saved is the operator state between PrepareBarrier and Snapshot, and position the checksum of the head's.
@@ -191,6 +193,7 @@ func (c *chain) partial(op byte, b *body) {
 }
 
 func (c *chain) emit(b *body) {
+	c.watches = len(c.inputs) == 0 && c.sampler.Watches(c.ctx)
 	for b.more() {
 		if b.rest[0] != elementWatermark {
 			b.rest, b.err = c.emitRecords(b.rest)
@@ -213,7 +216,11 @@ func (c *chain) emitRecords(elements []byte) (rest []byte, err error) {
 			return nil, errDamaged
 		}
 		c.emitted = record{be.Uint16(elements[groupAt:]), elements[dataAt:end:end]}
-		c.outputs[output].Emit(&c.emitted, flow.Time(be.Uint64(elements[timeAt:])))
+		if at := flow.Time(be.Uint64(elements[timeAt:])); c.watches {
+			c.sampler.Emit(c.ctx, &c.outputs[output], &c.emitted, at)
+		} else {
+			c.outputs[output].Emit(&c.emitted, at)
+		}
 		elements = elements[end:]
 	}
 	return elements, nil

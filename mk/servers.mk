@@ -47,6 +47,9 @@ bin/dbt/bin/dbt:
 bin/jaeger: tools/testservers/jaeger/go.mod
 	cd tools/testservers/jaeger && $(BUILD) -o ../../../$@ github.com/jaegertracing/jaeger/cmd/jaeger
 
+bin/jaeger-all-in-one:
+	$(CONDA) jaeger-all-in-one=1.31
+
 bin/flink-dashboard: tools/testservers/flink-dashboard/pom.xml
 	mvn -q -B -f $< dependency:unpack-dependencies -DexcludeTransitive '-Dmdep.unpack.includes=web/**' -DoutputDirectory=$(CURDIR)/$@ -Dmdep.overWriteReleases -DmarkersDirectory=$(CURDIR)/$@
 	touch $@

@@ -221,6 +221,9 @@ test-watch: $(if $(filter page,$(ONLY)),,bin/jaeger bin/flink-dashboard) ## the 
 	$(BUILD) -o bin/e2e-node ./cmd/e2e-node
 	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(addsuffix .test.js,$(or $(ONLY),flink jars page receivers))
 
+test-traces: bin/jaeger-all-in-one databases ## a row of PostgreSQL is traced through tables and pipelines, and read back from Jaeger. Needs Linux, PostgreSQL and micromamba
+	WEIR_TEST_JAEGER=$(CURDIR)/$< WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test -count=1 -v ./cmd/weir -run '^TestTraceThrough'
+
 test-vault: bin/vault ## references to secrets and encryption at rest against HashiCorp Vault. Needs micromamba
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./internal/secretref ./security/encryption
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./node -run 'Reference|Vault|PlantedValue'

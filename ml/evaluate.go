@@ -102,3 +102,8 @@ func (o *evaluation[I, E, P]) Snapshot(s *state.Snapshot, _ flow.Barrier) error 
 	o.stored.Set([]evaluated[E]{o.current}) // save encodes it at once
 	return o.save(s)
 }
+
+// Account implements operators.Accountable.
+func (*evaluation[I, E, P]) Account() (flow.Outcome, string) {
+	return flow.Merged, "merged into the evaluation"
+}

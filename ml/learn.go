@@ -288,3 +288,8 @@ func (o *learnOperator[T, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error 
 	o.stored.Set([]learned{o.current}) // save encodes it at once
 	return o.save(s)
 }
+
+// Account implements operators.Accountable.
+func (*learnOperator[T, O]) Account() (flow.Outcome, string) {
+	return flow.Merged, "taken as training data for the model"
+}

@@ -182,3 +182,8 @@ func (o *transformOperator[T, O]) Finish() bool {
 }
 
 func (o *transformOperator[T, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error { return o.save(s) }
+
+// Account implements operators.Accountable.
+func (*transformOperator[T, O]) Account() (flow.Outcome, string) {
+	return flow.Stored, "stored: it is a model, or a record that waits for the first model"
+}

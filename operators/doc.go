@@ -47,6 +47,7 @@
 //   - table_pieces.go groups the input into batches of keys for table_join.go (interval and regular joins),
 //     table_cogroup.go with table_cogroup_both.go (windows over two inputs), table_rank.go and table_dedup.go.
 //     table_change.go defines changelogs. table_reduce.go, table_group.go and table_distinct.go aggregate by key.
+//   - tracer_outcome.go says what has become of a traced record, and tracer_commit.go when readers can see it.
 //   - tracer.go follows single records through a chain, and tracer_links.go and tracer_steps.go through operators that
 //     buffer them. subtask_tracer_source.go selects them, tracer_state.go reads their state, and tracer_context.go
 //     passes their spans to user functions. subtask_hotkeys.go finds hot keys.

@@ -6,9 +6,10 @@ import "github.com/weirstream/weir/flow"
 // that there is one for all steps of all jobs.
 type mapping struct {
 	Stateless
-	in    InputPort
-	out   OutputPort
-	start func()
+	in      InputPort
+	out     OutputPort
+	start   func()
+	filters bool // it is that of NewFilter
 	// tracer is set before start is called.
 	tracer *Tracer
 }
@@ -67,7 +68,7 @@ func NewMapInto[I, O any](f func(v *I, out *O)) Operator {
 
 // NewFilter returns an operator that passes on the records for which keep is true.
 func NewFilter[T any](keep func(v *T) bool) Operator {
-	return newMapping(func(to *Output[T]) (Next[T], func([]T, []flow.Time)) {
+	op := newMapping(func(to *Output[T]) (Next[T], func([]T, []flow.Time)) {
 		return func(v *T, t flow.Time) {
 				if keep(v) {
 					to.next(v, t)
@@ -80,6 +81,8 @@ func NewFilter[T any](keep func(v *T) bool) Operator {
 				}
 			}
 	})
+	op.filters = true
+	return op
 }
 
 // Collector receives the records that a function emits, as in FlatMap.

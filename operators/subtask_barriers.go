@@ -52,6 +52,7 @@ func (t *TaskRunner) snapshot(b flow.Barrier) {
 		t.host.Fail(fmt.Errorf("checkpoint %d: %w", b.Checkpoint, err))
 	}
 	t.addInFlight(s)
+	t.tracer.barrierPassed(b.Checkpoint)
 	var positions *Positions
 	if t.source != nil {
 		p := t.source.Positions(b.Checkpoint)
@@ -106,6 +107,7 @@ func (t *TaskRunner) Abort(id flow.CheckpointID) {
 func (t *TaskRunner) CheckpointCompleted(id flow.CheckpointID) {
 	t.completed = max(t.completed, id)
 	t.chain.CheckpointCompleted(id)
+	t.tracer.checkpointCompleted(id)
 	t.closeIfDone()
 }
 

@@ -466,15 +466,16 @@ func (p *exchange) Records() int64 {
 type following struct {
 	tracer *Tracer
 	told   []flow.Time // of each channel, whose own is notTold until the record has come to it
+	sent   []bool      // for each channel, whether it has the trace
 }
 
 // notTold is no watermark that an exchange has while records come: it makes add look.
-const notTold = flow.MaxTime
+const notTold = flow.MinTime + 1
 
 // Follow implements Partition.
 func (p *exchange) Follow(t *Tracer) {
 	if t != nil {
-		p.follow = &following{t, make([]flow.Time, len(p.channels))}
+		p.follow = &following{t, make([]flow.Time, len(p.channels)), make([]bool, len(p.channels))}
 		for c := range p.channels {
 			p.follow.told[c], p.channels[c].told = p.channels[c].told, notTold
 		}
@@ -492,10 +493,13 @@ func (p *exchange) Follow(t *Tracer) {
 // announce ships what is open on channel c and says that the next batch begins with a record that is followed.
 func (p *exchange) announce(c int) {
 	ch := &p.channels[c]
-	if ch.told != notTold {
-		return // it has gone there already
+	if p.follow.sent[c] {
+		return
 	}
-	ch.told = p.follow.told[c]
+	p.follow.sent[c] = true
+	if ch.told == notTold { // otherwise a flush has told the channel the watermark
+		ch.told = p.follow.told[c]
+	}
 	if ch.open != nil {
 		p.send(c)
 	}

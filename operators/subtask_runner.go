@@ -226,7 +226,7 @@ type operatorTask struct {
 func (o *operatorTask) EmitWatermark(w flow.Watermark) {
 	w.Time = max(w.Time, o.t.watermark.Time)
 	o.t.watermark = w
-	o.t.chain.Pass(w)
+	o.t.tracer.aside(func() { o.t.chain.Pass(w) })
 }
 
 func (o *operatorTask) Go(work func(stop <-chan struct{}), done func()) {
@@ -438,7 +438,7 @@ func (t *TaskRunner) follow(lane int, b flow.Batch) {
 	delete(t.traced, lane)
 	t.tracer.arrive(0, t.lanes[lane], from, recordAt(b, 0), b.Memory().Times[0])
 	t.ports[t.lanes[lane]].Consume(b, 0, 1)
-	t.tracer.leave()
+	t.tracer.depart()
 	t.pos = 1
 }
 
@@ -500,6 +500,7 @@ func (t *TaskRunner) finish() bool {
 			t.watermark = flow.Watermark{Time: flow.MaxTime}
 			t.chain.Pass(t.watermark)
 		}
+		t.tracer.finished(t.finishStep)
 		t.finishStep++
 		return true
 	}

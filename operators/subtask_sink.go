@@ -146,28 +146,6 @@ func (s *Sink) Commits(wc connectors.WriterContext) (bool, error) {
 	return true, c.Close()
 }
 
-// written notes that a traced record was written.
-func (s *Sink) written() {
-	t := s.ctx.Tracer
-	if !t.in(s.ctx.step) {
-		return
-	}
-	t.current.Note = "written"
-	if s.committer != nil && t.key == "" && len(s.followed) < maxLinks {
-		t.current.Note = "written, not committed yet"
-		s.followed = append(s.followed, t.sent())
-	}
-}
-
-// visible ends the way of traced records.
-func (s *Sink) visible(p prepared) {
-	for _, from := range p.followed {
-		span := s.ctx.Tracer.newSpan(s.ctx.Name+", visible", from, "for the sink to finish its file or transaction, and for a checkpoint")
-		span.End, span.Note = span.Start, fmt.Sprintf("committed with checkpoint %d", p.id)
-		s.ctx.Tracer.Report(span)
-	}
-}
-
 // Ports implements Operator.
 func (s *Sink) Ports() ([]InputPort, []OutputPort) { return []InputPort{s.in}, nil }
 
@@ -223,7 +201,7 @@ func (s *Sink) open(ctx *Context) error {
 	wc.Lease = ctx.Lease
 	wc.Describe = func(info connectors.WriterInfo) { s.info = info }
 	if ctx.Tracer != nil {
-		wc.Span = ctx.Tracer.exported
+		wc.Span = ctx.Tracer.Exported
 	}
 	all, err := SinkState(ctx.Restore, ctx.UID)
 	if err != nil {

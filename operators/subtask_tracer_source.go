@@ -3,6 +3,8 @@ package operators
 import (
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -117,7 +119,7 @@ func (s *sampler[T]) choose(v *T) (from flow.Trace, ok bool) {
 			from, ok = flow.ParseTraceParent(any(v).(TraceCarrier).TraceParent())
 		} else if s.rows != nil {
 			row, parent := s.rows(v)
-			from, ok = parent, row == 0
+			from, ok = parent, row < any(v).(Bundle).RowCount()
 		}
 		ok = ok || s.predicate != nil && s.predicate(v)
 	}
@@ -130,7 +132,7 @@ func (s *sampler[T]) choose(v *T) (from flow.Trace, ok bool) {
 	return from, ok
 }
 
-// watch emits a record that may be traced. A traced row of a bundle is emitted by itself.
+// watch emits a record that may be traced. A traced row of a bundle is emitted by itself, or with the other row of its update.
 func (s *Source[T]) watch(v *T, t flow.Time) {
 	if !s.sampler.bundles {
 		s.watchOne(v, t)
@@ -144,15 +146,20 @@ func (s *Source[T]) watch(v *T, t flow.Time) {
 			s.emit(v, t)
 			return
 		}
-		if at > 0 { // the time of a bundle may be a watermark, so only its last piece has it
-			s.emit(b.Cut(0, at).(*T), flow.MinTime)
+		from, to := TracedRows(b, at)
+		if from > 0 { // the time of a bundle may be a watermark, so only its last piece has it
+			s.emit(b.Cut(0, from).(*T), flow.MinTime)
 		}
-		if at == n-1 {
-			s.watchOne(b.Cut(at, n).(*T), t)
+		pieceTime := flow.MinTime
+		if to == n {
+			pieceTime = t
+		}
+		s.watchOne(b.Cut(from, to).(*T), pieceTime)
+		s.sampler.read += int64(to - at - 1)
+		if to == n {
 			return
 		}
-		s.watchOne(b.Cut(at, at+1).(*T), flow.MinTime)
-		v = b.Cut(at+1, n).(*T)
+		v = b.Cut(to, n).(*T)
 	}
 }
 
@@ -178,7 +185,8 @@ func (s *Source[T]) sought(v any) bool {
 	search := s.sampler.want.Search
 	text := textBy(s.ctx.Tracer.chain.steps[0].Text, v, maxSearched)
 	guess := s.sampler.tried < maxGuesses && s.ctx.Tracer.chain.keyed()
-	return (search.Key == "" || guess || preview.HasWord(text, search.Key)) && (search.Match == nil || search.Match(text))
+	return (search.Key == "" || guess || preview.HasWord(text, search.Key)) &&
+		(search.Match == nil || slices.ContainsFunc(strings.Split(text, "\n"), search.Match))
 }
 
 func (s *Source[T]) watchOne(v *T, t flow.Time) {

@@ -3,7 +3,7 @@ package operators
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -29,11 +29,14 @@ type Tracer struct {
 	// About is copied into each span: job, vertex, subtask, place.
 	About flow.Span
 
-	chain    *Chain
-	counters []*Counters
-	switches []func(on bool) // one for each output of the chain
-	current  *visit          // nil while no record is traced
-	ended    []flow.Span     // reported when the record has left the chain
+	chain       *Chain
+	counters    []*Counters
+	switches    []func(on bool) // one for each output of the chain
+	current     *visit          // nil while no record is traced
+	ended       []flow.Span     // reported when the record has left the chain
+	announced   bool            // the exchanges send the trace along
+	holders     []linkHolder    // all Links that have held a record
+	uncommitted []awaited       // in the order of their checkpoints
 	// key is set while a source tries out a record: its trace counts only if it leaves the chain with this key, which found says.
 	key   string
 	found bool
@@ -42,14 +45,18 @@ type Tracer struct {
 // visit is a traced record inside one step.
 type visit struct {
 	flow.Span
-	outer   *visit
-	step    int
-	outputs int
-	last    string // the text of the newest output, if it is shown
-	late    int64  // the step's count of late records before this one
-	kept    bool
-	state   func(show func(name string, v any))
-	after   func()
+	outer    *visit
+	step     int
+	outputs  int
+	last     string // the text of the newest output, if it is shown
+	late     int64  // the step's count of late records before this one
+	rejected int64  // likewise, of rejected records
+	kept     bool   // Links hold the record
+	resumed  bool   // the span is that of a later result
+	reason   string // explains the Outcome, and is appended to the Note
+	commit   string // the argument of UntilCheckpoint
+	state    func(show func(name string, v any))
+	after    func()
 }
 
 // Limits of the trace of one record in one chain: a step may make thousands of records of one.
@@ -61,13 +68,19 @@ const (
 // Traceable is an operator that has more to say of a traced record than what comes out of it.
 type Traceable interface {
 	// Trace is called just before the operator takes a traced record at an input. v points to the record. Trace may call
-	// Tracer.ShowState and Tracer.IfHeld.
+	// Tracer.ShowState, Tracer.IfHeld and Tracer.Explain.
 	Trace(t *Tracer, input int, v any, at flow.Time)
 }
 
 // attach prepares the outputs of a chain that is not open yet.
 func (t *Tracer) attach(c *Chain, counters []*Counters) {
 	t.chain, t.counters = c, counters
+	for step, op := range c.ops {
+		if p, ok := op.(Presenter); ok {
+			c.steps = slices.Clone(c.steps) // all subtasks share them
+			c.steps[step].Text = p.OutputText
+		}
+	}
 	for step, outs := range c.outs {
 		for output, o := range outs {
 			t.switches = append(t.switches, o.tap(t, step, output))
@@ -108,13 +121,34 @@ func (t *Tracer) enter(step int, from flow.Trace, waitedFor string) *visit {
 	if t.current == nil {
 		t.turn(true)
 	}
-	span := t.newSpan(t.chain.steps[step].Name, from, waitedFor)
-	t.current = &visit{Span: span, outer: t.current, step: step, late: t.counters[step].LateDropped.Load()}
+	span, counters := t.newSpan(t.stepName(step), from, waitedFor), t.counters[step]
+	t.current = &visit{Span: span, outer: t.current, step: step, late: counters.LateDropped.Load(), rejected: counters.Rejected.Load()}
 	return t.current
+}
+
+func (t *Tracer) stepName(step int) string { return t.chain.steps[step].Name }
+
+// aside calls f as if no record were traced, so that the current trace does not continue with what f emits.
+func (t *Tracer) aside(f func()) {
+	if !t.follows() {
+		f()
+		return
+	}
+	current, ended, key, found, announced := t.current, t.ended, t.key, t.found, t.announced
+	t.turn(false)
+	t.announce(false)
+	t.current, t.ended, t.key, t.found = nil, nil, "", false
+	f()
+	t.current, t.ended, t.key, t.found = current, ended, key, found
+	t.turn(true)
+	t.announce(announced)
 }
 
 // arrive begins the span of a step that is about to take record v at an input.
 func (t *Tracer) arrive(step, input int, from flow.Trace, v any, at flow.Time) {
+	if op, ok := t.chain.ops[step].(Batcher); ok {
+		t.aside(op.FlushBatch)
+	}
 	s, view := t.enter(step, from, "in the exchange"), t.chain.steps[step].view(input)
 	if s.outer != nil && s.outer.last != "" {
 		s.In = s.outer.last
@@ -124,10 +158,18 @@ func (t *Tracer) arrive(step, input int, from flow.Trace, v any, at flow.Time) {
 	if view.Key != nil {
 		s.Key = view.Key.KeyText(v)
 	}
-	if op, ok := t.chain.ops[step].(Traceable); ok {
+	if op, ok := t.chain.ops[step].(Traceable); ok && !isEmptyBundle(v) {
 		op.Trace(t, input, v, at)
 	}
 	s.Start = t.Wall() // without what the lines above took
+}
+
+// depart ends the span that arrive has begun.
+func (t *Tracer) depart() {
+	if op, ok := t.chain.ops[t.current.step].(Batcher); ok {
+		op.FlushBatch()
+	}
+	t.leave()
 }
 
 // leave ends the span of the current step.
@@ -158,25 +200,6 @@ func (t *Tracer) leave() {
 	t.ended = t.ended[:0]
 }
 
-// conclude notes what has become of the record.
-func (t *Tracer) conclude(s *visit) {
-	late := t.counters[s.step].LateDropped.Load() > s.late
-	if s.after != nil && s.outputs == 0 && !late {
-		s.after()
-	}
-	switch {
-	case late:
-		s.Note = "late: the watermark had passed it"
-	case s.outputs > maxShownOutputs:
-		s.Out += fmt.Sprintf("\n… %d records in all", s.outputs)
-	case s.outputs > 0:
-	case s.kept:
-		s.Children++
-	case s.Note == "":
-		s.Note = "the operator emitted nothing for it"
-	}
-}
-
 // turn switches all outputs of the chain.
 func (t *Tracer) turn(on bool) {
 	for _, set := range t.switches {
@@ -189,6 +212,10 @@ func (t *Tracer) turn(on bool) {
 
 // announce has the exchanges send the trace along with the next record of each channel, or ends that.
 func (t *Tracer) announce(on bool) {
+	if t.announced == on {
+		return
+	}
+	t.announced = on
 	for _, p := range t.chain.tails {
 		if on {
 			p.Follow(t)
@@ -200,6 +227,9 @@ func (t *Tracer) announce(on bool) {
 
 // emitted notes that a step has emitted v. It reports whether v is the record with the key that is looked for.
 func (t *Tracer) emitted(step, output int, v any) (wanted bool) {
+	if isEmptyBundle(v) {
+		return false
+	}
 	spec := &t.chain.steps[step]
 	if t.in(step) {
 		s := t.current
@@ -227,7 +257,7 @@ func (t *Tracer) emitted(step, output int, v any) (wanted bool) {
 
 // descend begins the span of the step behind an output of step from, and reports whether it did.
 func (t *Tracer) descend(from int, to inputID, v any, at flow.Time) bool {
-	if !t.in(from) || to.step == 0 || len(t.ended) >= maxVisits {
+	if !t.in(from) || to.step == 0 || len(t.ended) >= maxVisits || isEmptyBundle(v) {
 		return false
 	}
 	t.current.Children++
@@ -255,6 +285,9 @@ func (t *Tracer) ShowState(read func(show func(name string, v any))) {
 	})
 }
 
+// SpanID identifies the current span.
+func (t *Tracer) SpanID() flow.SpanID { return t.current.ID }
+
 // IfHeld has f called when the current step is done, if the record was not late and nothing was emitted for it.
 func (t *Tracer) IfHeld(f func()) { t.current.after = f }
 
@@ -274,7 +307,7 @@ func (o *Output[T]) tap(t *Tracer, step, output int) func(on bool) {
 			to.one()(v, at)
 			o.probe.leave(back)
 			if entered {
-				t.leave()
+				t.depart()
 			}
 		}
 		if wanted {

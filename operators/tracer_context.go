@@ -14,8 +14,8 @@ func (t *Tracer) span() flow.Trace {
 	return t.current.context(0)
 }
 
-// exported is the current span if a collector will receive it, and otherwise zero.
-func (t *Tracer) exported() flow.Trace {
+// Exported is the current span if a collector will receive it, and otherwise zero.
+func (t *Tracer) Exported() flow.Trace {
 	if !t.follows() || t.Wanted == nil || !t.Wanted().Exported {
 		return flow.Trace{}
 	}

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
@@ -23,10 +24,11 @@ type Links[K comparable, V any] struct {
 }
 
 type link[V any] struct {
-	number int
-	hash   uint64
-	what   V
-	from   flow.Trace
+	number  int
+	hash    uint64
+	what    V
+	from    flow.Trace
+	adopted bool
 }
 
 // filterBits is the binary logarithm of a hashFilter's size. With maxLinks hashes in it, one test in 16 is a false hit.
@@ -81,25 +83,75 @@ func (l *Links[K, V]) Keep(t *Tracer, key K, what V, waitsFor string) {
 	l.KeepHashed(t, key, 0, what, waitsFor)
 }
 
-// KeepHashed is Keep with a hash of the key, for MayHave.
-func (l *Links[K, V]) KeepHashed(t *Tracer, key K, hash uint64, what V, waitsFor string) {
+// KeepHashed is Keep with a hash of the key, for MayHave. It returns the trace that it holds, which is zero if it holds none.
+func (l *Links[K, V]) KeepHashed(t *Tracer, key K, hash uint64, what V, waitsFor string) flow.Trace {
+	t.Explain(flow.Waiting, "it waits "+waitsFor)
 	if t.key != "" { // the trace may be thrown away
-		return
+		return flow.Trace{}
 	}
+	t.current.kept = true
+	from := t.current.context(t.Wall())
+	l.add(resumer{t, t.current.step, waitsFor}, key, link[V]{hash: hash, what: what, from: from})
+	return from
+}
+
+// Adopt holds a trace that another subtask of the operator holds too, because either may emit the result.
+func (l *Links[K, V]) Adopt(ctx *Context, from flow.Trace, key K, hash uint64, what V, waitsFor string) {
+	if ctx.Tracer != nil {
+		l.add(resumer{ctx.Tracer, ctx.step, waitsFor}, key, link[V]{hash: hash, what: what, from: from, adopted: true})
+	}
+}
+
+func (l *Links[K, V]) add(r resumer, key K, x link[V]) {
 	if l.byKey == nil {
 		l.byKey = map[K][]link[V]{}
+		r.tracer.holders = append(r.tracer.holders, linkHolder{&l.resumer, l.takeAll})
 	}
 	if l.n >= maxLinks {
 		for k := range l.byKey {
 			l.remove(k, func(x link[V]) bool { return x.number <= l.last-maxLinks/2 })
 		}
 	}
-	s := t.current
-	s.kept, s.Note = true, "it waits "+waitsFor
-	l.resumer = resumer{t, s.step, waitsFor}
-	l.n, l.last = l.n+1, l.last+1
-	l.byKey[key] = append(l.byKey[key], link[V]{l.last, hash, what, s.context(t.Wall())})
-	l.hashes.add(hash)
+	l.resumer, l.n, l.last = r, l.n+1, l.last+1
+	x.number = l.last
+	l.byKey[key] = append(l.byKey[key], x)
+	l.hashes.add(x.hash)
+}
+
+// takeAll forgets all records, and returns the traces that are not adopted, by their numbers.
+func (l *Links[K, V]) takeAll() map[int]flow.Trace {
+	own := map[int]flow.Trace{}
+	for key := range l.byKey {
+		l.remove(key, func(x link[V]) bool {
+			if !x.adopted {
+				own[x.number] = x.from
+			}
+			return true
+		})
+	}
+	return own
+}
+
+// linkHolder is Links without their types.
+type linkHolder struct {
+	*resumer
+	takeAll func() map[int]flow.Trace
+}
+
+// finished ends the traces that a step still holds after its Finish. t may be nil.
+func (t *Tracer) finished(step int) {
+	if t == nil {
+		return
+	}
+	for _, h := range t.holders {
+		if h.step != step {
+			continue
+		}
+		held := h.takeAll()
+		for _, number := range slices.Sorted(maps.Keys(held)) {
+			t.end(step, "no result", held[number], h.waitedFor, flow.Consumed, "the input has ended without a result for it")
+		}
+	}
 }
 
 // Take forgets the records of a key for which part is true, and returns their traces. nil takes all of the key.
@@ -140,18 +192,27 @@ func (r *resumer) Resume(from []flow.Trace, what, note string, emit func()) {
 		emit()
 		return
 	}
+	if t.follows() && !t.in(r.step) { // the exchanges may have sent the other trace already
+		t.aside(func() { r.Resume(from, what, note, emit) })
+		return
+	}
 	entered := !t.in(r.step) // otherwise a traced record has caused the result, and its trace goes on
 	if entered {
 		s := t.enter(r.step, from[0], r.waitedFor)
-		s.Name, s.Note, from = s.Name+", "+what, note, from[1:]
+		s.Name, s.Note, s.resumed, from = s.Name+", "+what, note, true, from[1:]
 	}
 	s := t.current
 	for _, other := range from {
+		if other.Span == s.ID { // the record has not had to wait
+			s.kept, s.Outcome, s.reason = false, "", ""
+			continue
+		}
 		if len(s.Links) < maxSpanLinks {
 			s.Links = append(s.Links, other)
 		}
-		m := t.newSpan(t.chain.steps[r.step].Name+", merged", other, r.waitedFor)
+		m := t.newSpan(t.stepName(r.step)+", merged", other, r.waitedFor)
 		m.End, m.Into, m.Note = m.Start, s.context(0), "it is part of a result that continues in trace "+s.Trace.String()
+		m.Outcome = flow.Merged
 		t.Report(m)
 	}
 	emit()

@@ -190,6 +190,8 @@ func (p *KeyedProcess[K, I, O]) Trace(t *Tracer, _ int, v any, _ flow.Time) {
 func (p *KeyedCoProcess[K, A, B, O]) Trace(t *Tracer, input int, v any, _ flow.Time) {
 	if input == 0 || p.spec.KeyB != nil { // a broadcast has no key
 		p.showState(t, keyOfEither(input, v, p.spec.KeyA, p.spec.KeyB))
+	} else {
+		t.Explain(flow.Consumed, noOutput)
 	}
 }
 

@@ -55,8 +55,23 @@ func (s *Step) view(input int) InputView {
 	return InputView{}
 }
 
+// Presenter is an operator whose outputs have different columns, which only it can tell apart.
+type Presenter interface {
+	// OutputText replaces Step.Text. It is called while the record is being emitted.
+	OutputText(v any) string
+}
+
+// TraceTexter is a record whose fields would mean little to people. A pointer to the record implements it.
+type TraceTexter interface {
+	// TraceText is a line with a JSON object for each of its rows.
+	TraceText() string
+}
+
 // textBy is a record for people, cut off at limit bytes. Without a function it is JSON.
 func textBy(text func(v any) string, v any, limit int) string {
+	if own, ok := v.(TraceTexter); ok && text == nil {
+		return preview.Cut(own.TraceText(), limit)
+	}
 	if text == nil {
 		return preview.JSON(v, limit)
 	}
@@ -103,6 +118,25 @@ func recordAt(b flow.Batch, i int) any {
 // isBundle reports whether records of a type are Bundles.
 func isBundle(record reflect.Type) bool {
 	return reflect.PointerTo(record).Implements(reflect.TypeFor[Bundle]())
+}
+
+func isEmptyBundle(v any) bool {
+	b, ok := v.(Bundle)
+	return ok && b.RowCount() == 0
+}
+
+// TracedRows returns the range of the rows that travel with a traced row of b. The two rows of an update stay together, because a sink
+// would take the first one alone for a delete.
+func TracedRows(b Bundle, row int) (from, to int) {
+	limiter, ok := b.(CutLimiter)
+	if !ok {
+		return row, row + 1
+	}
+	from = row
+	if limiter.NextCut(row) != row {
+		from--
+	}
+	return from, limiter.NextCut(row + 1)
 }
 
 // rowCount is the number of rows in a batch of Bundles.

@@ -92,7 +92,13 @@ func TestTraceThroughSteps(t *testing.T) {
 	} {
 		job := stream.NewJob("traced")
 		c.step(tracedNumbers(job, 1, 2, 7, 8, 9)).To(memory.Collect[int]())
-		got := strings.ReplaceAll(runTraced(job, operators.Sampling{}).below(flow.SpanID{}), "\n", "|")
+		log := runTraced(job, operators.Sampling{})
+		for _, s := range log.spans {
+			if s.Outcome == "" || s.Outcome == flow.Untracked || name == "filter" && s.Name == "x" && s.Outcome != flow.Filtered {
+				t.Errorf("%s: %s has the outcome %q", name, s.Name, s.Outcome)
+			}
+		}
+		got := strings.ReplaceAll(log.below(flow.SpanID{}), "\n", "|")
 		if !strings.HasPrefix(got, "source 7|") || !strings.HasSuffix(got, c.want+"|") {
 			t.Errorf("%s: got %s, want an end of %s", name, got, c.want)
 		}

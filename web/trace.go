@@ -50,12 +50,14 @@ type Span struct {
 	Key string `json:"key,omitempty"` // the key of the record, as JSON
 	Out string `json:"out,omitempty"`
 	// The state of the key before and after the operator, as JSON; empty for none.
-	State   []StateChange `json:"state,omitempty"`
-	Note    string        `json:"note,omitempty"`
-	Job     string        `json:"job"`
-	Vertex  string        `json:"vertex"`
-	Subtask int           `json:"subtask"`
-	Member  string        `json:"member"`
+	State []StateChange `json:"state,omitempty"`
+	// What has become of the record: emitted, waiting, stored, merged, filtered, late, rejected, consumed, written, committed or untracked.
+	Outcome string `json:"outcome,omitempty"`
+	Note    string `json:"note,omitempty"`
+	Job     string `json:"job"`
+	Vertex  string `json:"vertex"`
+	Subtask int    `json:"subtask"`
+	Member  string `json:"member"`
 }
 
 // StateChange is one state of a record's key before and after a step, as JSON that is cut off. An empty state is "".
@@ -94,7 +96,7 @@ type SpanList struct {
 	// Spans of a trace have each parent before its children. Where the record was merged into another trace, they go on with that.
 	// The first spans of recent traces are the newest first.
 	Spans []Span `json:"spans"`
-	// Complete says that the record has come to its end: it is visible in a sink, or was dropped.
+	// Complete says that the record has come to its end: no span waits for another.
 	Complete bool `json:"complete,omitempty"`
 }
 

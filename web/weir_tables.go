@@ -115,6 +115,8 @@ type TableLog struct {
 	Position string `json:"position"`
 	// Gap says that the log lacks some of the changes that were asked for. None are sent then.
 	Gap bool `json:"gap,omitempty"`
+	// Traces lists the traced changes, for a job that follows the table.
+	Traces string `json:"traces,omitempty"`
 }
 
 // Apply adds a message to the result of a read. It calls rows if the message has some.

@@ -97,6 +97,9 @@ func decode(block []byte, c codec.BatchCodec, deliver func(e flow.Element) error
 		switch block = block[elementHead+len(payload):]; {
 		case kind == kindWatermark && len(payload) == 8:
 			err = deliver(flow.Watermark{Time: flow.Time(binary.LittleEndian.Uint64(payload))})
+		case kind == kindTrace && len(payload) == traceSize:
+			sent := int64(binary.LittleEndian.Uint64(payload[24:]))
+			err = deliver(flow.Trace{ID: flow.TraceID(payload), Span: flow.SpanID(payload[16:]), Sent: sent})
 		case kind == kindBatch:
 			var b flow.Batch
 			if b, err = c.Decode(payload, nil); err != nil {

@@ -17,9 +17,10 @@ import (
 //	index    for each block: its channel in 4 bytes, its size in 4, its CRC-32C in 4
 //	footer   the size of the index in 8 bytes, its CRC-32C in 4
 const (
-	kindBatch, kindWatermark = 1, 2
+	kindBatch, kindWatermark, kindTrace = 1, 2, 3
 
 	elementHead = 5
+	traceSize   = 32 // the two IDs, and the time
 	indexEntry  = 12
 	footerSize  = 12
 )
@@ -64,7 +65,7 @@ func (w *Writer) Empty(channel int) flow.Batch {
 	return b
 }
 
-// Ship implements operators.Shipper. Barriers, traces and idleness mean nothing to a later reader, and are dropped.
+// Ship implements operators.Shipper. Barriers and idleness mean nothing to a later reader, and are dropped.
 func (w *Writer) Ship(channel int, e flow.Element) {
 	block, stored := w.blocks[channel], channel == 0 || !w.broadcast
 	switch e := e.(type) {
@@ -84,6 +85,11 @@ func (w *Writer) Ship(channel int, e flow.Element) {
 	case flow.Watermark:
 		if stored {
 			block = binary.LittleEndian.AppendUint64(append(block, kindWatermark, 8, 0, 0, 0), uint64(e.Time))
+		}
+	case flow.Trace:
+		if stored {
+			block = append(append(append(block, kindTrace, traceSize, 0, 0, 0), e.ID[:]...), e.Span[:]...)
+			block = binary.LittleEndian.AppendUint64(block, uint64(e.Sent))
 		}
 	case flow.EndOfInput:
 		w.flush(channel)

@@ -57,6 +57,7 @@ type indexedWriter struct {
 	locations []*location
 	sweeps    int // passes through the index that are still to do
 	sweepAt   int
+	traces    operators.Links[*indexedTable, struct{}]
 }
 
 func (o *indexedWriter) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -248,9 +249,11 @@ func (o *indexedWriter) EmitDeferred() {
 }
 
 func (o *indexedWriter) emitSealed(t *indexedTable, changed flow.Time) {
-	for _, c := range t.sealed {
-		o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, changed)
-	}
+	o.traces.Resume(o.traces.Take(t, nil), "files", "", func() {
+		for _, c := range t.sealed {
+			o.emit(&commitPart{o.ctx.Subtask, o.ctx.Parallelism, o.barrier, mustJSON(c)}, changed)
+		}
+	})
 	t.active, t.sealed, t.table = false, nil, nil
 }
 

@@ -10,9 +10,9 @@ import (
 const traceParentHeader = "traceparent"
 
 // TraceParent returns the W3C trace context in the message's headers, or "". A source of Messages continues that trace
-// if the node has a trace reporter.
+// if the node has a trace reporter. Of several such headers the last counts, because some producers append theirs to those of their input.
 func (m *Message) TraceParent() string {
-	for _, h := range m.Headers {
+	for _, h := range slices.Backward(m.Headers) {
 		if h.Key == traceParentHeader {
 			return string(h.Value)
 		}

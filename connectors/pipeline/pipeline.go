@@ -81,6 +81,7 @@ func (p *Pipeline) Job() (*stream.Job, error) {
 	inputs := []stream.OperatorInput{stream.AsOperatorInput(events, nil)}
 	batches := stream.AddOperator[replica.Batch]("convert", inputs, func(n *jobgraph.Node) {
 		n.New = func() operators.Operator { return &converter{definition: d} }
+		n.Text = batchText
 	}, replica.Single, stream.UID(uid+"route"), stream.Name("Transform and route"))
 	d.sink.add(batches.WithCodec(replica.Codec{}), d.options)
 	return job, nil

@@ -152,3 +152,17 @@ func (p *printer) text(s string) {
 	}
 	p.buf = append(p.buf, '"')
 }
+
+// WithField appends a field to each line that is a JSON object. A Condition prefers an earlier field of the same name.
+func WithField(objects, name, value string) string {
+	const limit = 256
+	lines, field := strings.Split(objects, "\n"), JSON(name, limit)+":"+JSON(value, limit)+"}"
+	for i, line := range lines {
+		if open, isObject := strings.CutSuffix(line, "}"); line == "{}" {
+			lines[i] = open + field
+		} else if isObject {
+			lines[i] = open + "," + field
+		}
+	}
+	return strings.Join(lines, "\n")
+}

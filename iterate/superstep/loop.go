@@ -190,3 +190,8 @@ func (l *Loop) Close() error {
 	}
 	return errors.Join(errs...)
 }
+
+// Account implements operators.Accountable.
+func (*Loop) Account() (flow.Outcome, string) {
+	return flow.Stored, "stored as input of the iteration; the trace does not continue with the result"
+}

@@ -184,3 +184,8 @@ func (w *rowWriter) Open(ctx *operators.Context) error {
 	}
 	return nil
 }
+
+// Account implements operators.Accountable.
+func (*rowWriter) Account() (flow.Outcome, string) {
+	return flow.Filtered, exec.DroppedForNull
+}

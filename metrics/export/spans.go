@@ -116,6 +116,7 @@ func (r *replayer) attributes(s *flow.Span) (all []attribute.KeyValue) {
 	add("weir.record.in", s.In)
 	add("weir.record.key", s.Key)
 	add("weir.record.out", s.Out)
+	add("weir.outcome", string(s.Outcome))
 	add("weir.note", s.Note)
 	for _, l := range r.labels {
 		add(l.Name, l.Value)

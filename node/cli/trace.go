@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -25,7 +27,7 @@ func traceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "trace JOB", Short: "Follow one record through a job", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
 		Long: "Follow the next record through a job. For each operator it passes, print the input, the output, the state of\n" +
-			"its key and any wait. The trace ends when the result is visible to readers, when the record is dropped, or\n" +
+			"its key and any wait. The trace ends when the result is visible to readers, when it has no result, or\n" +
 			"after --wait.\nWhile --key or --where search for a record, the sources format every record as text, which slows a busy job.",
 	}
 	c.Flags().StringVar(&q.Key, "key", "", "trace the next record with this key at the job's first keyed operator")
@@ -68,7 +70,7 @@ func (w *traceWay) follow(ctx context.Context, q web.TraceQuery) error {
 			return fmt.Errorf("no source of %s has emitted a matching record: --next shows the fields and keys that records have, "+
 				"--where matches any field, --wait waits longer", q.Job)
 		case ctx.Err() != nil:
-			fmt.Fprintln(w.s.errOut, "the record is still in flight, or the job has restarted; raise --wait to wait longer")
+			fmt.Fprintln(w.s.errOut, w.unfinished())
 			return nil
 		case err != nil:
 			return err
@@ -87,6 +89,16 @@ func (w *traceWay) follow(ctx context.Context, q web.TraceQuery) error {
 	}
 }
 
+// unfinished says where a record is whose trace is not complete.
+func (w *traceWay) unfinished() string {
+	for _, s := range w.all {
+		if s.Outcome == string(flow.Waiting) && !slices.ContainsFunc(w.all, func(c web.Span) bool { return c.Parent == s.ID }) {
+			return printableText(fmt.Sprintf("the record was last seen in %s: %s; raise --wait to wait longer", s.Name, s.Note))
+		}
+	}
+	return "the record is still in flight, or the job has restarted; raise --wait to wait longer"
+}
+
 // take prints the steps that are new.
 func (w *traceWay) take(spans []web.Span) {
 	for _, s := range spans {
@@ -100,7 +112,7 @@ func (w *traceWay) take(spans []web.Span) {
 			w.begun = s.Start
 		}
 		if !w.s.flags.json {
-			fmt.Fprint(w.s.out, text, stepText(&s, before, w.begun))
+			fmt.Fprint(w.s.out, text, hangingLines(stepText(&s, before, w.begun), w.s.width))
 		}
 		w.seen[s.ID], w.all = true, append(w.all, s)
 	}
@@ -138,6 +150,31 @@ func stepText(s, before *web.Span, begun int64) string {
 	add("", s.Note)
 	if n := len(s.Links); n > 0 {
 		add("", fmt.Sprintf("%d traced records are part of this result", n+1))
+	}
+	return b.String()
+}
+
+// hangingLines breaks the lines that exceed a terminal's width, and continues them in the column of the values. A width of 0 breaks none.
+func hangingLines(text string, width int) string {
+	const indent = 22
+	if width < 2*indent {
+		return text
+	}
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		rest := []rune(strings.TrimSuffix(line, "\n"))
+		for len(rest) > width {
+			cut := width
+			for cut > indent && rest[cut-1] != ' ' && rest[cut-1] != ',' {
+				cut--
+			}
+			if cut == indent {
+				cut = width
+			}
+			b.WriteString(string(rest[:cut]) + "\n")
+			rest = append([]rune(strings.Repeat(" ", indent)), rest[cut:]...)
+		}
+		b.WriteString(string(rest) + "\n")
 	}
 	return b.String()
 }

@@ -68,7 +68,7 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 			return "", "", fmt.Errorf("the leader cannot read %s twice from one checkpoint: upgrade it", r.Table)
 		default:
 			if r.Log != nil {
-				r.Log.Position, r.Log.Gap = at.Log.Position, at.Log.Gap
+				r.Log.Position, r.Log.Gap, r.Log.Traces = at.Log.Position, at.Log.Gap, at.Log.Traces
 			}
 			return at.Location, c.staleness(ctx, r.Table, at), nil
 		}

@@ -38,6 +38,8 @@ var configurations = []configuration{
 	{"batch-no-rewrites", batch, []string{parallel}, withoutRewrites},
 	{"mini-batch", streaming, []string{parallel}, withMiniBatches},
 	{"batch-v1", batch, []string{parallel}, withFirstBatchPlanner},
+	{"traced", streaming, []string{parallel}, withTraces},
+	{"traced-batch", batch, []string{parallel}, withTraces},
 	{"materialized", streaming, []string{parallel}, asMaterializedTable},
 	{"postgres", batch, nil, throughPostgres},
 	{"gateway", streaming, nil, throughGateway},

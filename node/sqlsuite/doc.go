@@ -12,6 +12,7 @@
 //	streaming-no-shortcuts        without chaining, pushdown and local aggregation, one record at a time
 //	batch-no-rewrites, batch-v1   with all rules off; with the first batch planner
 //	mini-batch                    with mini-batches and two-phase aggregation
+//	traced, traced-batch          with traces of the rows, for which each operator must account
 //	materialized                  as a materialized table, which another session reads
 //	postgres, gateway             through a node's port, in batch and in streaming mode
 //
@@ -52,5 +53,5 @@
 // # Reading the source
 //
 // Reading order: suite_test.go, cases_test.go, configurations_test.go. Then local_test.go and restore_test.go with
-// source_test.go, cluster_test.go, and clients_test.go. result_test.go turns rows into text.
+// source_test.go, trace_test.go, cluster_test.go, and clients_test.go. result_test.go turns rows into text.
 package sqlsuite

@@ -97,7 +97,11 @@ func into(got *result) func(session.Settings, bool) (results.Output, error) {
 
 func (r *run) answer(j *localJob) (*result, error) {
 	got := &result{}
-	return got, r.execute(j, r.query, got)
+	err := r.execute(j, r.query, got)
+	if err == nil && j.graph != nil {
+		r.checkTraceable(j.graph)
+	}
+	return got, err
 }
 
 func (r *run) explain(settings []string) string {

@@ -20,6 +20,8 @@ import (
 
 // Setup says what a Harness runs. Only New is needed.
 type Setup struct {
+	// Tracer is Context.Tracer; see Harness.Trace.
+	Tracer *operators.Tracer
 	// New makes the operator.
 	New func() operators.Operator
 	// Lanes has, for each input lane, the input of the operator that it feeds. nil is one lane for each input.
@@ -151,7 +153,8 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 		ships = append(ships, &shipper{log: h.logs[i]})
 	}
 	ctx := operators.Context{
-		Job: "test", Attempt: 1, Vertex: uid, Subtask: s.Subtask, Parallelism: s.Parallelism, MaxParallelism: s.MaxParallelism,
+		Tracer: s.Tracer,
+		Job:    "test", Attempt: 1, Vertex: uid, Subtask: s.Subtask, Parallelism: s.Parallelism, MaxParallelism: s.MaxParallelism,
 		Groups: flow.Range(s.Subtask, s.Parallelism, s.MaxParallelism), Clock: h.clock, CheckpointInterval: s.CheckpointInterval,
 		RestoredWatermark: flow.MinTime, AllowNonRestoredState: s.AllowNonRestoredState, Log: slog.New(slog.DiscardHandler), Run: "test", Wake: func() {},
 	}
@@ -565,3 +568,9 @@ func (s *shipper) Ship(_ int, e flow.Element) {
 
 // Native tells the runner whether snapshots may keep runs.
 func (s shell) Native(flow.Barrier) bool { return s.h.setup.Native }
+
+// Trace has the first record of a lane's next batch traced.
+func (h *Harness) Trace(lane int) {
+	h.Flush()
+	h.frame(lane, flow.Trace{ID: flow.TraceID{1}, Span: flow.SpanID{1}})
+}

@@ -139,11 +139,14 @@ func compileKernels(s *opspec.CalcSpec, run *opspec.Runtime) func(b *column.Batc
 	return func(b *column.Batch) *column.Batch {
 		shared.NextBatch()
 		rows := rowdata.RowsOf(b)
-		for _, f := range filters {
+		for i, f := range filters {
 			if len(rows) == 0 {
 				return nil
 			}
 			rows = f(b, rows)
+			if len(rows) == 0 && i < len(s.Conditions) {
+				run.Unmet = s.Conditions[i]
+			}
 		}
 		if len(rows) == 0 {
 			return nil

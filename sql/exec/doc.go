@@ -31,7 +31,7 @@
 //   - sink.go enforces a table's constraints, and sinkbuffer.go compacts upserts. upsertcalc.go is a Calc for upserts.
 //   - expand.go is GROUPING SETS, and unnest.go is UNNEST. retired.go keeps the UID of an operator that a plan has dropped.
 //   - retention.go, description.go and trace.go are how an operator declares its state's bound, names its columns in
-//     snapshots, and continues a trace.
+//     snapshots, and continues a trace. outcome.go explains a traced row without a result.
 //
 // Terms: the selected rows of a batch are those in Batch.Rows, which filters have left. The op of a row is Flink's RowKind.
 // A kernel is a compiled expression over a batch. A rowdata.Form lists the physical type (integer, float or string) of each

@@ -3,6 +3,7 @@ package exec
 import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -27,6 +28,8 @@ type SharedScanSpec struct {
 // SharedMemberSpec describes one of those tables.
 type SharedMemberSpec struct {
 	Types        []types.Type // of the columns that are read
+	Table        string       // its name, for traces
+	Names        []string     // likewise, of those columns
 	KeepsLetters bool         // its rejects are dead letters
 }
 
@@ -35,6 +38,7 @@ func NewSharedScan(spec SharedScanSpec) operators.Operator {
 	s := &sharedScan{rows: sharedSource{Source: spec.Source, members: spec.Members}, outs: make([]Out, len(spec.Members))}
 	for i, m := range spec.Members {
 		s.outs[i].Form = rowdata.FormOf(m.Types...)
+		s.texts = append(s.texts, RowsText(m.Names, m.Types[:len(m.Names)]))
 	}
 	s.Source = operators.NewSource[column.Batch](&s.rows, timeservice.NoWatermarks[column.Batch](), operators.Divert)
 	return s
@@ -42,8 +46,9 @@ func NewSharedScan(spec SharedScanSpec) operators.Operator {
 
 type sharedScan struct {
 	*operators.Source[column.Batch]
-	rows sharedSource
-	outs []Out
+	rows  sharedSource
+	outs  []Out
+	texts []func(v any) string // for each output
 }
 
 // Ports implements operators.Operator.
@@ -68,6 +73,12 @@ func (s *sharedScan) Open(ctx *operators.Context) error {
 		return err
 	}
 	return s.Source.Open(ctx)
+}
+
+// OutputText implements operators.Presenter.
+func (s *sharedScan) OutputText(v any) string {
+	member := s.rows.reader.Member()
+	return preview.WithField(s.texts[member](v), "table", s.rows.members[member].Table)
 }
 
 // sharedSource keeps the reader of its subtask.

@@ -33,15 +33,19 @@ type enforcingSink struct {
 
 // Writer implements connectors.Sink.
 func (c *enforcingSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
+	span := &bufferedSpan{live: ctx.Span}
+	if ctx.Span != nil {
+		ctx.Span = span.get
+	}
 	w, err := c.Sink.Writer(ctx, states)
 	if err != nil {
 		return nil, err
 	}
 	if c.spec.FlushRows > 0 || c.spec.FlushInterval > 0 {
-		w = newCompactor(w, &c.spec, ctx.Clock)
+		w = newCompactor(w, &c.spec, ctx.Clock, span)
 	}
 	if c.spec.DeleteDelay > 0 {
-		w = newDeleteDelayer(w, &c.spec, ctx.Clock)
+		w = newDeleteDelayer(w, &c.spec, ctx.Clock, span)
 	}
 	return newEnforcingWriter(w, &c.spec), nil
 }
@@ -51,6 +55,7 @@ type enforcingWriter struct {
 	connectors.WrappedWriter[column.Batch]
 	notNull []int // the NOT NULL columns
 	spec    *opspec.SinkSpec
+	dropped bool // no row of the last batch was left
 }
 
 func newEnforcingWriter(w connectors.Writer[column.Batch], spec *opspec.SinkSpec) *enforcingWriter {
@@ -66,6 +71,7 @@ func newEnforcingWriter(w connectors.Writer[column.Batch], spec *opspec.SinkSpec
 // Write implements connectors.Writer.
 func (w *enforcingWriter) Write(b *column.Batch, t flow.Time) error {
 	b, err := w.enforce(b)
+	w.dropped = b == nil
 	if b == nil {
 		return err
 	}

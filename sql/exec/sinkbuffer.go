@@ -26,6 +26,29 @@ const (
 type bufferedRow struct {
 	key, row string
 	op       operators.Op
+	span     *flow.Trace // nil unless the row is traced
+}
+
+// bufferedSpan is connectors.WriterContext.Span for a writer that follows buffers. A row that leaves a buffer has the span with which
+// it has entered, and not that of the row which pushes it out.
+type bufferedSpan struct {
+	live    func() flow.Trace // nil without a tracer
+	leaving *flow.Trace       // set while a buffer writes
+}
+
+func (s *bufferedSpan) get() flow.Trace {
+	if s.leaving != nil {
+		return *s.leaving
+	}
+	return s.live()
+}
+
+// toKeep returns the span of the current batch, or nil.
+func (s *bufferedSpan) toKeep() *flow.Trace {
+	if s.live == nil || s.get() == (flow.Trace{}) {
+		return nil
+	}
+	return new(s.get())
 }
 
 // packedWriter is the common part of deleteDelayer and compactor, the two writers that buffer the rows of an upsert
@@ -39,13 +62,18 @@ type packedWriter struct {
 	keyForm  rowdata.Form
 	key, all []int // the indexes of the key's columns, and of all columns
 	buf      []byte
+	span     *bufferedSpan
+	outSpan  flow.Trace // of the rows in out
 }
 
-func newPackedWriter(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *packedWriter {
-	w := &packedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: next}, clock: clock, key: spec.Upserts}
+func newPackedWriter(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock, s *bufferedSpan) *packedWriter {
+	w := &packedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: next}, clock: clock, key: spec.Upserts, span: s}
 	w.out = rowdata.NewBuilder(spec.Types, func(b *column.Batch) {
 		if w.err == nil {
+			outer := s.leaving
+			s.leaving = &w.outSpan
 			w.err = next.Write(b, flow.MinTime)
+			s.leaving = outer
 		}
 	})
 	w.keyForm, w.all = rowdata.Project(w.out.Form, w.key), rowdata.UpTo(len(spec.Types))
@@ -53,12 +81,25 @@ func newPackedWriter(next connectors.Writer[column.Batch], spec *opspec.SinkSpec
 }
 
 // pack returns row i with its key.
-func (w *packedWriter) pack(b *column.Batch, i int32) bufferedRow {
+func (w *packedWriter) pack(b *column.Batch, i int32, span *flow.Trace) bufferedRow {
 	w.buf = w.keyForm.Append(w.buf[:0], b, w.key, int(i))
 	n := len(w.buf)
 	w.buf = w.out.Form.Append(w.buf, b, w.all, int(i))
 	both := string(w.buf)
-	return bufferedRow{key: both[:n], row: both[n:], op: b.Op(int(i))}
+	return bufferedRow{key: both[:n], row: both[n:], op: b.Op(int(i)), span: span}
+}
+
+// put passes a row to the next writer, in a batch of its own if it is traced.
+func (w *packedWriter) put(r *bufferedRow) {
+	if r.span == nil {
+		w.out.Packed(r.op, r.row)
+		return
+	}
+	w.out.Flush()
+	w.outSpan = *r.span
+	w.out.Packed(r.op, r.row)
+	w.out.Flush()
+	w.outSpan = flow.Trace{}
 }
 
 // deleteDelayer turns a delete and a later insert of one key into one upsert.
@@ -83,9 +124,11 @@ type queuedRow struct {
 	at, idle flow.Time // the clock and deleteDelayer.idle when it was queued
 }
 
-func newDeleteDelayer(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *deleteDelayer {
+func newDeleteDelayer(
+	next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock, s *bufferedSpan,
+) *deleteDelayer {
 	return &deleteDelayer{
-		packedWriter: newPackedWriter(next, spec, clock), delay: spec.DeleteDelay, deletes: map[string]*queuedRow{}, paused: flow.MinTime,
+		packedWriter: newPackedWriter(next, spec, clock, s), delay: spec.DeleteDelay, deletes: map[string]*queuedRow{}, paused: flow.MinTime,
 	}
 }
 
@@ -105,8 +148,9 @@ func (w *deleteDelayer) Write(b *column.Batch, t flow.Time) error {
 	if len(w.queue) == 0 && !slices.Contains(b.Ops, operators.Delete) {
 		return w.Writer.Write(b, t)
 	}
+	span := w.span.toKeep()
 	for _, i := range rowdata.RowsOf(b) {
-		r := w.pack(b, i)
+		r := w.pack(b, i, span)
 		switch q := w.deletes[r.key]; {
 		case q == nil:
 			q = &queuedRow{r, now, w.idle}
@@ -115,7 +159,7 @@ func (w *deleteDelayer) Write(b *column.Batch, t flow.Time) error {
 				w.deletes[r.key] = q
 			}
 		case r.op != operators.Delete: // the new row takes the place of the waiting delete
-			q.row, q.op = r.row, operators.UpdateAfter
+			q.row, q.op, q.span = r.row, operators.UpdateAfter, cmp.Or(r.span, q.span)
 			delete(w.deletes, r.key)
 		}
 	}
@@ -137,13 +181,13 @@ func (w *deleteDelayer) release(now flow.Time) error {
 			}
 			delete(w.deletes, q.key)
 		}
-		w.out.Packed(q.op, q.row)
+		w.put(&q.bufferedRow)
 		w.queue[0], w.queue = nil, w.queue[1:]
 	}
 	if len(w.queue)-len(w.deletes) > max(maxQueuedUpserts, len(w.deletes)) { // the second bound amortizes the scan
 		w.queue = slices.DeleteFunc(w.queue, func(q *queuedRow) bool {
 			if q.op != operators.Delete {
-				w.out.Packed(q.op, q.row)
+				w.put(&q.bufferedRow)
 			}
 			return q.op != operators.Delete
 		})
@@ -188,9 +232,9 @@ type compactor struct {
 	due      flow.Time      // when rows must be written, if there are any
 }
 
-func newCompactor(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *compactor {
+func newCompactor(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock, s *bufferedSpan) *compactor {
 	return &compactor{
-		packedWriter: newPackedWriter(next, spec, clock), index: map[string]int{},
+		packedWriter: newPackedWriter(next, spec, clock, s), index: map[string]int{},
 		maxKeys: cmp.Or(spec.FlushRows, maxBufferedKeys), interval: spec.FlushInterval,
 	}
 }
@@ -198,9 +242,11 @@ func newCompactor(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, c
 // Write implements connectors.Writer.
 func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 	now := w.clock.Now()
+	span := w.span.toKeep()
 	for _, i := range rowdata.RowsOf(b) {
-		r := w.pack(b, i)
+		r := w.pack(b, i, span)
 		if at, ok := w.index[r.key]; ok {
+			r.span = cmp.Or(r.span, w.rows[at].span)
 			w.rows[at] = r
 			continue
 		}
@@ -222,7 +268,7 @@ func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 // drain writes all buffered rows. A failure is left in err.
 func (w *compactor) drain() {
 	for _, r := range w.rows {
-		w.out.Packed(r.op, r.row)
+		w.put(&r)
 	}
 	w.out.Flush()
 	clear(w.rows)

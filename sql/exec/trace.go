@@ -1,9 +1,7 @@
 package exec
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -14,36 +12,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// RowsText returns a function for operators.Step.Text. It formats a batch with these columns as one line of JSON for
-// each row.
-func RowsText(names []string, ts []types.Type) func(v any) string {
-	quoted := make([]string, len(names))
-	for k, name := range names {
-		quoted[k] = preview.JSON(name, rowdata.MaxShownValue)
-	}
-	return func(v any) string {
-		b, ok := v.(*column.Batch)
-		if !ok || len(b.Columns) < len(ts) {
-			return preview.JSON(v, rowdata.MaxShownValue)
-		}
-		var lines []string
-		for _, i := range rowdata.RowsOf(b) {
-			if len(lines) == rowdata.MaxShownRows {
-				lines = append(lines, fmt.Sprintf("… %d rows in all", b.RowCount()))
-				break
-			}
-			var fields []string
-			if op := b.Op(int(i)); op != operators.Insert {
-				fields = append(fields, `"op":"`+op.String()+`"`)
-			}
-			for k, t := range ts {
-				fields = append(fields, quoted[k]+":"+rowdata.ValueText(&b.Columns[k], t, int(i)))
-			}
-			lines = append(lines, "{"+strings.Join(fields, ",")+"}")
-		}
-		return strings.Join(lines, "\n")
-	}
-}
+// RowsText is rowdata.RowsText.
+func RowsText(names []string, ts []types.Type) func(v any) string { return rowdata.RowsText(names, ts) }
 
 // isWindowBound reports whether a type is that of window_start, window_end and window_time.
 func isWindowBound(t types.Type) bool { return t.IsTimestamp() && t.NotNull && t.Precision == 3 }
@@ -146,7 +116,14 @@ const (
 	WaitsForMatch     = "for a match"
 )
 
-// HoldTrace suspends the trace of the one-row batch v, which has arrived at the given input. The trace resumes with the
+// TracedRow returns the row of a traced batch that the trace follows if the rows part: the first that is no retraction, or else the
+// first. b must have rows.
+func TracedRow(b *column.Batch) int {
+	rows := rowdata.RowsOf(b)
+	return int(rows[max(0, slices.IndexFunc(rows, func(i int32) bool { return !b.Op(int(i)).Retracts() }))])
+}
+
+// HoldTrace suspends the trace of the TracedRow of v, which has arrived at the given input. The trace resumes with the
 // first emitted row whose columns, from index first on, have the values of the given columns of v. waitsFor is one of
 // the WaitsFor constants.
 func (o *Out) HoldTrace(t *operators.Tracer, input int, v any, columns []int, first int, waitsFor string) {
@@ -157,9 +134,9 @@ func (o *Out) HoldTrace(t *operators.Tracer, input int, v any, columns []int, fi
 	t.IfHeld(func() {
 		h := &o.held[input]
 		h.form, h.columns = o.Form[first:first+len(columns)], rowdata.UpTo(first + len(columns))[first:]
-		rows := rowdata.RowsOf(b)
-		key := string(h.form.Append(nil, b, columns, int(rows[0])))
-		h.KeepHashed(t, key, h.hash(b, columns, rows)[0], struct{}{}, waitsFor)
+		row := TracedRow(b)
+		key := string(h.form.Append(nil, b, columns, row))
+		h.KeepHashed(t, key, h.hash(b, columns, []int32{int32(row)})[0], struct{}{}, waitsFor)
 	})
 }
 
@@ -187,6 +164,9 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 	positions = o.held[1].candidates(positions, b)
 	slices.Sort(positions)
 	for _, k := range positions {
+		if k < done {
+			continue
+		}
 		var from []flow.Trace
 		var by *heldRows
 		for input := range o.held {
@@ -195,9 +175,11 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 			}
 		}
 		if by != nil {
-			emit(done, k)
-			by.Resume(from, "result", "", func() { emit(k, k+1) })
-			done = k + 1
+			first, end := operators.TracedRows(b, k)
+			first = max(first, done)
+			emit(done, first)
+			by.Resume(from, "result", "", func() { emit(first, end) })
+			done = end
 		}
 	}
 	if done == 0 {

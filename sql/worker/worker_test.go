@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/weirstream/weir/actors"
 	_ "github.com/weirstream/weir/connectors/print/table"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
@@ -40,13 +41,14 @@ func TestMain(m *testing.M) {
 // engine runs each job in this process, and keeps the last.
 type engine struct {
 	session.Engine
-	job session.Job
-	x   *local.Execution
+	job     session.Job
+	x       *local.Execution
+	tracing actors.Tracing
 }
 
 func (e *engine) Start(_ context.Context, j session.Job) (_ session.Execution, err error) {
 	e.job = j
-	e.x, err = local.Start(j.Graph, local.Config{Parallelism: 1})
+	e.x, err = local.Start(j.Graph, local.Config{Parallelism: 1, Tracing: e.tracing})
 	return e, err
 }
 

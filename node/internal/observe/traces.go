@@ -233,7 +233,7 @@ func spanOf(s *flow.Span) web.Span {
 	w := web.Span{
 		Trace: s.Trace.String(), ID: s.ID.String(), Name: s.Name, Start: s.Start / 1e3, End: max(s.Start, s.End) / 1e3,
 		Waited: s.Waited / 1e3, WaitedFor: s.WaitedFor, Children: s.Children, In: s.In, Key: s.Key, Out: s.Out, Note: s.Note,
-		Job: string(s.Job), Vertex: VertexID(s.Vertex), Subtask: s.Subtask,
+		Job: string(s.Job), Vertex: VertexID(s.Vertex), Subtask: s.Subtask, Outcome: string(s.Outcome),
 	}
 	if s.Parent != (flow.SpanID{}) {
 		w.Parent = s.Parent.String()

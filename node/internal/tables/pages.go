@@ -112,6 +112,7 @@ func (r reading) readChanges(ctx context.Context, v *version, after string, send
 		log, err := matview.OpenLog(r.stored(ctx, t, v), v.Location)
 		last = web.TableMessage{Log: &web.TableLog{Position: log.End.String()}}
 		if err == nil && after != "" {
+			last.Log.Traces = log.TracesAfter(from)
 			err = log.ReadAfter(from, visit)
 		}
 		if errors.Is(err, matview.ErrGap) {

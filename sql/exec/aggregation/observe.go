@@ -25,6 +25,8 @@ import (
 // Arguments of HoldTrace: the input at which the row arrived, and where the given columns start in the result.
 const onlyInput, firstResultColumn = 0, 0
 
+const mergedUnchanged = "merged into its group, whose result has not changed"
+
 // HeapType returns the type that groupState.accs points to, for measuring the heap.
 func (g *groupAggregate) HeapType() reflect.Type { return g.aggs.GroupType }
 
@@ -78,7 +80,7 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	case g.spec.AtEnd:
 		g.out.HoldTrace(t, onlyInput, v, g.spec.Keys, firstResultColumn, exec.WaitsForEnd)
 	}
-	key := string(g.key.Append(nil, b, g.spec.Keys, int(rowdata.RowsOf(b)[0])))
+	key := string(g.key.Append(nil, b, g.spec.Keys, exec.TracedRow(b)))
 	t.ShowState(func(show opstate.ShowFunc) {
 		var results any
 		stored := g.table.Find(key)
@@ -109,4 +111,51 @@ func (g *groupAggregate) Waits() (waits operators.Waits, inEventTime bool) {
 // Waits implements operators.Waiter. A materialized group has no timers.
 func (o *materializedGroup) Waits() (waits operators.Waits, inEventTime bool) {
 	return operators.Waits{}, false
+}
+
+// Account implements operators.Accountable.
+func (*groupAggregate) Account() (flow.Outcome, string) {
+	return flow.Merged, mergedUnchanged
+}
+
+// Account implements operators.Accountable.
+func (*remoteGroup) Account() (flow.Outcome, string) {
+	return flow.Merged, mergedUnchanged
+}
+
+// Trace implements operators.Traceable.
+func (o *deferredGroup) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
+	o.groupAggregate.Trace(t, input, v, at)
+	o.out.HoldTrace(t, onlyInput, v, o.spec.Keys, firstResultColumn, "for the next checkpoint")
+}
+
+// Trace implements operators.Traceable.
+func (o *materializedGroup) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
+	o.groupAggregate.Trace(t, input, v, at)
+	o.run.Unmet = ""
+	b := v.(*column.Batch)
+	o.tracker.Trace(t, o.key.Append(nil, b, o.spec.Keys, exec.TracedRow(b)))
+}
+
+// Account implements operators.Accountable.
+func (o *materializedGroup) Account() (flow.Outcome, string) {
+	if o.run.Unmet != "" {
+		return flow.Merged, "merged into its group, whose row is filtered by " + o.run.Unmet
+	}
+	return flow.Merged, "merged into the table's row for its group"
+}
+
+// OutputText implements operators.Presenter.
+func (o *materializedGroup) OutputText(v any) string { return o.changes.Text(v) }
+
+// Trace implements operators.Traceable.
+func (o *singleValue) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	if o.spec.Batch {
+		o.out.HoldTrace(t, onlyInput, v, rowdata.UpTo(len(o.spec.Types)), firstResultColumn, exec.WaitsForEnd)
+	}
+}
+
+// Account implements operators.Accountable.
+func (*singleValue) Account() (flow.Outcome, string) {
+	return flow.Stored, "stored; the value of the subquery has not changed"
 }

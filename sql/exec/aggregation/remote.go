@@ -45,7 +45,7 @@ func NewRemoteGroup(spec opspec.GroupSpec, columns string) operators.Operator {
 	spec.Aggregates = slices.Clone(spec.Aggregates) // Open replaces their functions
 	g := &remoteGroup{
 		inner: &groupAggregate{spec: spec},
-		Queue: remote.Queue{Form: rowdata.FormOf(spec.Types...), Columns: columns, MaxRows: remote.MaxCallRows},
+		Queue: remote.Queue{Form: rowdata.FormOf(spec.Types...), Columns: columns, MaxRows: remote.MaxCallRows, Isolates: true},
 	}
 	g.inner.out.Form = rowdata.FormOf(g.inner.resultTypes()...)
 	if len(spec.Keys) > 0 {
@@ -103,11 +103,19 @@ func (g *remoteGroup) startNextCall() {
 		if g.selectRows() {
 			g.copyGroups()
 			g.StartCall(g.Call.N, g.runDry, func() {
+				if g.CallIsTraced() {
+					g.inner.Trace(g.Ctx.Tracer, onlyInput, &g.Call, flow.MinTime)
+				}
 				g.inner.processOnTime(&g.Call, g.rows)
 				g.Ctx.State().Trim() // keeps the state within its memory budget
 				g.advanceWatermark()
 			})
 		} else {
+			g.ResumeCall(func() {
+				if g.CallIsTraced() {
+					g.Ctx.Explain(flow.Late, "late: the watermark had passed it")
+				}
+			})
 			g.Call.N = 0 // there are only watermarks and late rows, so no call is made
 			g.advanceWatermark()
 		}

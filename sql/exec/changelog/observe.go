@@ -40,3 +40,8 @@ func (o *normalizer) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 		show("kept", opstate.TracePacked(rowCount, o.spec.Types, func(int) string { return kept.row }))
 	})
 }
+
+// Account implements operators.Accountable.
+func (*converter) Account() (flow.Outcome, string) {
+	return flow.Filtered, "filtered: the mapping of operations has no entry for it"
+}

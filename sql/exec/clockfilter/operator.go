@@ -72,6 +72,9 @@ func (o *filter) processBatch(b *column.Batch, _ flow.Time) {
 	o.live = slices.DeleteFunc(append(o.live[:0], rows...), func(i int32) bool {
 		return !retracts(i) && o.periods.from[i] >= o.periods.until[i]
 	})
+	if len(o.live) == 0 {
+		o.ctx.Explain(exec.FilteredBy("the condition on the current time"))
+	}
 	o.batchKeys.Find(o.keyForm, b, o.spec.Key, o.live)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
 	for n, i := range o.live {
@@ -193,4 +196,13 @@ func (o *filter) Retention() exec.Retention {
 		return exec.RetainedDespiteTTL("every row until it is retracted", "also give the time a lower bound")
 	}
 	return exec.Retention{Bound: exec.BoundByClock}
+}
+
+// Trace implements operators.Traceable.
+func (o *filter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	if b := v.(*column.Batch); b.Op(exec.TracedRow(b)).Retracts() {
+		t.Explain(flow.Stored, exec.RetractedUnmatched)
+	} else {
+		o.out.HoldTrace(t, 0, v, o.all, 0, "for the time at which it meets the condition")
+	}
 }

@@ -97,10 +97,10 @@ func (o *asyncLookupJoin) emitResults(results []column.Batch, err error) {
 		o.inner.emit.Flush()
 	}
 	for _, m := range o.CallMarks {
-		emitUpTo(m.Rows) // the rows that arrived before this watermark
+		o.EmitUpTo(m.Rows, emitUpTo) // the rows that arrived before this watermark
 		o.EmitWatermark(m.Watermark)
 	}
-	emitUpTo(len(results))
+	o.EmitUpTo(len(results), emitUpTo)
 }
 
 // Watermark implements operators.Operator. The queue receives all ordinary watermarks itself, to keep them in order

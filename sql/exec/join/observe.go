@@ -3,6 +3,7 @@ package join
 import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -57,7 +58,14 @@ func (o *lookupJoin) Retention() exec.Retention {
 func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	allColumns := rowdata.UpTo(len(j.side[input].Types))
 	firstInResult := input * len(j.spec.Left.Types) // the right side's columns follow the left side's
-	j.out.HoldTrace(t, input, v, allColumns, firstInResult, exec.WaitsForMatch)
+	switch b := v.(*column.Batch); {
+	case j.matchesNothing(input, b):
+		t.Explain(flow.Filtered, exec.NullJoinKey)
+	case b.Op(exec.TracedRow(b)).Retracts():
+		t.Explain(flow.Stored, exec.RetractedUnmatched)
+	default:
+		j.out.HoldTrace(t, input, v, allColumns, firstInResult, exec.WaitsForMatch)
+	}
 	opstate.TraceKey(t, j.table, v, j.side[input].Types, j.side[input].Keys, func(stored *joinState, show opstate.ShowFunc) {
 		for s, name := range []string{"left", "right"} {
 			show(name, j.side[s].layout.TraceValue(j.side[s].layout.LiveRows(&stored.sides[s]), j.side[s].Types))
@@ -102,4 +110,26 @@ func (j *windowJoin) Waits() (waits operators.Waits, usesEventTime bool) {
 		waits.Next, waits.Count = min(waits.Next, j.held[0].due.Add(1)), waits.Count+int64(len(j.held))
 	}
 	return waits, usesEventTime
+}
+
+// matchesNothing reports whether a NULL in its key keeps a traced row out of every result.
+func (j *symmetricJoin) matchesNothing(input int, b *column.Batch) bool {
+	for i, k := range j.side[input].Keys {
+		if b.Columns[k].Null(exec.TracedRow(b)) && (i >= len(j.spec.NullSafe) || !j.spec.NullSafe[i]) {
+			return !j.spec.Kind.Keeps(input)
+		}
+	}
+	return false
+}
+
+const notFound = "filtered: the lookup has found no row that meets the condition of the join"
+
+// Account implements operators.Accountable.
+func (*lookupJoin) Account() (flow.Outcome, string) {
+	return flow.Filtered, notFound
+}
+
+// Account implements operators.Accountable.
+func (*asyncLookupJoin) Account() (flow.Outcome, string) {
+	return flow.Filtered, notFound
 }

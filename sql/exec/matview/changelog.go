@@ -50,6 +50,8 @@ type changeLog struct {
 	changes []byte            // for the next page
 	// gap says that changes since that barrier are missing. The rest is then not recorded either, which keeps a bulk load cheap.
 	gap bool
+
+	traces []loggedTrace // they follow the header in its page
 }
 
 func openChangeLog(ctx *operators.Context, spec *opspec.ServingSpec, storeFormat string) (_ *changeLog, err error) {
@@ -113,7 +115,7 @@ func (l *changeLog) seal(checkpoint flow.CheckpointID) {
 		c := l.ctx
 		l.digest = int64(flow.HashString(fmt.Sprintln(l.digest, c.Job, c.Run, c.Attempt, c.Subtask, checkpoint, int64(c.Clock.Now()))))
 	}
-	if header := appendInts(nil, l.fields()...); rowdata.View(header) != l.get(headerPage) {
+	if header := l.appendTraces(appendInts(nil, l.fields()...)); rowdata.View(header) != l.get(headerPage) {
 		l.put(headerPage, header)
 	}
 	l.since, l.changes, l.gap = checkpoint, nil, false

@@ -41,6 +41,7 @@ type LogReader struct {
 	End     Position
 	stored  Stored
 	headers []logHeader // by subtask; nil without a log
+	traces  []byte      // of all headers
 }
 
 // OpenLog returns the reader of a checkpoint. location tells it from others if it has no log, as those of release 0.4.
@@ -52,7 +53,7 @@ func OpenLog(s Stored, location string) (*LogReader, error) {
 			r.End.Digest, r.headers = flow.HashString(location), nil
 			return r, err
 		}
-		cutInts(page, r.headers[i].fields()...)
+		r.traces = append(r.traces, cutInts(page, r.headers[i].fields()...)...)
 		r.End.Digest += uint64(r.headers[i].digest)
 	}
 	return r, nil

@@ -31,5 +31,5 @@
 // string. A parameter named rows of type []int32 selects rows of a batch by index. A packed row starts with one null
 // bit for each column, and then has a cell, the encoded value, for each column that is not null.
 //
-// observe.go reports retention. The invariants of package exec apply.
+// observe.go reports retention, and trace.go follows traced rows. The invariants of package exec apply.
 package matview

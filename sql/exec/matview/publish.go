@@ -38,6 +38,8 @@ type Publisher struct {
 	names   []string // of the readers
 	outs    []exec.Out
 	readers []reader
+	// Text formats a batch of changes for traces.
+	Text func(v any) string
 
 	ctx  *operators.Context
 	read groupReader
@@ -62,7 +64,7 @@ type turn struct {
 
 // NewPublisher returns the Publisher of a table.
 func NewPublisher(spec opspec.SinkSpec) *Publisher {
-	p := &Publisher{types: spec.Types}
+	p := &Publisher{types: spec.Types, Text: exec.RowsText(spec.Names, spec.Types[:min(len(spec.Names), len(spec.Types))])}
 	if spec.Readers != nil {
 		p.names = *spec.Readers
 	}

@@ -130,6 +130,7 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 		o.ctx.Fail(err)
 	}
 	if b == nil { // no row is left
+		o.ctx.Explain(flow.Filtered, exec.DroppedForNull)
 		return
 	}
 	rows := rowdata.RowsOf(b)

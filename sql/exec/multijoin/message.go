@@ -16,6 +16,7 @@ type message struct {
 	tuples  []*tuples
 	moves   []move
 	updates []indexUpdate // only in the last step
+	traces  []traceNews
 }
 
 // status is the part of a message that is the same for all receivers. Each derives the next step from all of them.
@@ -119,7 +120,7 @@ func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
 	for _, u := range m.updates {
 		buf = appendInts(buf, int64(u.locator), int64(u.hash), int64(u.index)<<1|int64(u.sign))
 	}
-	return buf, nil
+	return appendTraceNews(buf, m.traces), nil
 }
 
 var errDamagedMessage = errors.New("a message between the subtasks of a multi-way join is damaged")
@@ -155,6 +156,7 @@ func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
 		l, hash, kind := d.Int(), d.Int(), d.Int()
 		m.updates[i] = indexUpdate{locator(l), uint32(hash), uint16(kind >> 1), sign(kind & 1)}
 	}
+	m.traces = readTraceNews(&d)
 	if d.Damaged {
 		return buf, errDamagedMessage
 	}

@@ -27,6 +27,7 @@ type operator struct {
 	ctx      *operators.Context
 	store    *keyed.Store
 	result   result
+	traces   traces
 	rewrites bool // spec.Rewrites applies
 
 	subtaskOfGroup []uint16
@@ -117,7 +118,8 @@ func (o *operator) Open(ctx *operators.Context) error {
 	o.rewrites = o.spec.Rewrites.In(ctx)
 	o.planPaths()
 	r := &o.result
-	r.output, r.emit, r.judge = o.spec.Output, o.out.Emitter(), o.judge
+	r.output, r.emit, r.judge = o.spec.Output, o.emitResults, o.judge
+	o.traces.next = o.out.Emitter()
 	r.all.Columns, r.picked.Columns = make([]column.Column, len(r.form)), make([]column.Column, len(r.output))
 	if o.spec.Condition != nil {
 		r.condition = o.spec.Condition(opspec.NewRuntime(ctx))

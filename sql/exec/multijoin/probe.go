@@ -222,6 +222,9 @@ func (o *operator) emit(s *stage, heads []tupleHead, rows []string) (done int) {
 		if s.path.kind&ofTransients != 0 {
 			next, changes = [...]sign{insertion, retraction}[c.emitted], 2
 		}
+		if o.traces.Any() {
+			o.noteCandidates(s.path, next, rows[done*s.width:])
+		}
 		r.add(o.inputs, s.path, next, rows[done*s.width:])
 		for _, p := range o.pairs {
 			p.note(s.path, rows[done*s.width:])

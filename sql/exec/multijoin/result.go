@@ -12,15 +12,16 @@ import (
 type result struct {
 	form rowdata.Form // of the columns of all inputs
 	// all has those columns, with room for more than its N rows.
-	all       column.Batch
-	room      int
-	ops       []operators.Op
-	retracts  bool // some of ops is a Delete
-	condition opspec.Filter
-	judge     func(passed int) // is told how many rows of all pass it
-	output    []int
-	picked    column.Batch // the columns of output
-	emit      func(b *column.Batch)
+	all        column.Batch
+	room       int
+	ops        []operators.Op
+	retracts   bool // some of ops is a Delete
+	condition  opspec.Filter
+	judge      func(passed int) // is told how many rows of all pass it
+	output     []int
+	picked     column.Batch // the columns of output
+	candidates []candidate  // the rows of all that may be results of traced rows
+	emit       func(b *column.Batch)
 }
 
 // resize sets the length of all columns.
@@ -91,6 +92,7 @@ func (r *result) flush() {
 		}
 		r.emit(out)
 	}
+	r.candidates = r.candidates[:0]
 	all.N, all.Ops, r.ops, r.retracts = 0, nil, r.ops[:0], false
 	for k := range all.Columns {
 		all.Columns[k].Nulls = nil

@@ -138,6 +138,7 @@ func (o *operator) beginRound() {
 		o.phase = withdrawing
 	}
 	o.pendingRows, o.pendingBytes = 0, 0
+	o.traces.inRound = len(o.traces.retractions)
 	for _, in := range o.inputs {
 		o.takeChanges(in)
 	}
@@ -172,6 +173,7 @@ func (o *operator) gather() status {
 			o.heard--
 		}
 		all.merge(&m.status)
+		o.applyTraceNews(m.traces)
 		for _, t := range m.tuples {
 			o.enqueue(t)
 		}
@@ -258,6 +260,7 @@ func (o *operator) close() {
 // endRound adapts the size of the next rounds to the time that the slowest subtask has needed.
 func (o *operator) endRound(all *status) {
 	o.phase, o.agreed, o.blockedSince = idle, all.stop, 0
+	o.endTracedRetractions()
 	o.setWaiting(all.waiting)
 	switch took := time.Duration(all.workNanos); {
 	case took > 2*roundTime:

@@ -20,6 +20,8 @@ type Filter = func(b *column.Batch, rows []int32) []int32
 type CalcSpec struct {
 	// Filters are compiled when a subtask opens. A row must pass all of them.
 	Filters []func(*Runtime) Filter
+	// Conditions are the Filters as SQL, for traces. They may be missing.
+	Conditions []string
 	// Columns compute the columns of the result. If it is nil, the rows keep their columns.
 	Columns []func(*Runtime) Kernel
 	// Types are those of the result.

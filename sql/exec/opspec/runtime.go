@@ -21,6 +21,8 @@ type Runtime struct {
 	Shared *expr.Shared
 	// Budget limits the memory of the results of kernels. It belongs to the exec.Guard that calls them.
 	Budget *expr.Budget
+	// Unmet is the last of CalcSpec.Conditions that no row of a batch has met.
+	Unmet string
 }
 
 // NewRuntime returns the Runtime of an operator, before its first watermark.

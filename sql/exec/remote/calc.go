@@ -47,7 +47,7 @@ type calc struct {
 func NewCalc(spec CalcSpec) operators.Operator {
 	return &calc{spec: spec, Queue: Queue{
 		out: exec.Out{Form: rowdata.FormOf(spec.Calc.Types...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys,
-		MaxRows: column.BatchRows, FixedSize: spec.Vectorized, Columns: spec.Columns,
+		MaxRows: column.BatchRows, FixedSize: spec.Vectorized, Columns: spec.Columns, Isolates: spec.Upserts != nil,
 	}}
 }
 
@@ -93,7 +93,9 @@ func (c *calc) emitResult() {
 	c.guard.FlushLetters() // passes the skipped rows to the dead-letter sink
 	out, rows := &c.result, rowdata.RowsOf(&c.result)
 	c.Ctx.NoteRowBytes(out.TextBytesPerRow()) // wide results make later input batches smaller
-	emit := func(n int) {                     // emits the next n of rows
+	// emit emits the results of the first input rows, as far as they are not emitted yet.
+	emit := func(inputs int) {
+		n, _ := slices.BinarySearch(c.indexes[out.N-len(rows):], int32(inputs))
 		if n > 0 {
 			part := *out
 			part.Rows, rows = rows[:n], rows[n:]
@@ -101,14 +103,11 @@ func (c *calc) emitResult() {
 		}
 	}
 	for _, m := range c.CallMarks {
-		// m.Rows input rows precede the watermark. Count their results among those that are not emitted yet.
-		emitted := out.N - len(rows)
-		n, _ := slices.BinarySearch(c.indexes[emitted:], int32(m.Rows))
-		emit(n)
+		c.EmitUpTo(m.Rows, emit)
 		c.run.SetWatermark(m.Time)
 		c.EmitWatermark(m.Watermark)
 	}
-	emit(len(rows))
+	c.EmitUpTo(c.Call.N, emit)
 }
 
 // Watermark is called for the end of the input, which waits for all results.

@@ -59,6 +59,7 @@ type process struct {
 func NewProcess(spec opspec.ProcessSpec) operators.Operator {
 	return &process{spec: spec, Queue: Queue{
 		out: exec.Out{Form: rowdata.FormOf(spec.Output...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys, MaxRows: MaxCallRows,
+		Isolates: true,
 	}}
 }
 

@@ -50,6 +50,10 @@ type Queue struct {
 	Busy              bool // a call is in flight
 	Ending            bool // the input has ended
 	Stopped           bool // the final checkpoint has stored all pending rows, so they must not be emitted
+
+	// Isolates gives a traced row a call of its own. It is for an operator that cannot tell which results belong to which row.
+	Isolates bool
+	traces   queuedTraces
 }
 
 // queuedWatermark is a watermark with its position among the rows.
@@ -141,7 +145,7 @@ func (p *Queue) add(b *column.Batch, rows []int32) {
 // TakeCall moves the next rows to Call, and their watermarks to CallMarks. It reports whether there were rows or
 // watermarks. The two rows of an update stay in one call.
 func (p *Queue) TakeCall() bool {
-	to := min(p.rows.N, p.from+p.callRows) // the call gets the rows [p.from, to)
+	to := min(p.rows.N, p.from+p.rowsOfNextCall()) // the call gets the rows [p.from, to)
 	for i := 0; i < len(p.watermarks) && p.watermarks[i].Rows < to; i++ {
 		if p.watermarks[i].splitsCalls {
 			to = p.watermarks[i].Rows
@@ -157,6 +161,7 @@ func (p *Queue) TakeCall() bool {
 	for ; len(p.watermarks) > 0 && p.watermarks[0].Rows <= to; p.watermarks = p.watermarks[1:] {
 		p.CallMarks = append(p.CallMarks, queuedWatermark{Watermark: p.watermarks[0].Watermark, Rows: p.watermarks[0].Rows - p.from})
 	}
+	p.traces.callStart, p.traces.taken = p.traces.taken, p.traces.taken+int64(to-p.from)
 	if to == p.from {
 		return len(p.CallMarks) > 0
 	}
@@ -201,7 +206,7 @@ func (p *Queue) StartCall(items int, work, done func()) {
 		if !p.FixedSize && (items >= p.callRows || took > int64(callTime)) {
 			p.callRows = max(1, min(fits, p.MaxRows, callGrowth*p.callRows))
 		}
-		done()
+		p.ResumeCall(done)
 		p.Call.N = 0
 		p.advance()
 	})

@@ -2,10 +2,12 @@ package rowdata
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/preview"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -49,4 +51,35 @@ func FirstValues(columns []column.Column, ts []types.Type) []string {
 // RowText formats row 0 of some columns as a JSON array.
 func RowText(columns []column.Column, ts []types.Type) string {
 	return "[" + strings.Join(FirstValues(columns, ts), ",") + "]"
+}
+
+// RowsText returns a function for operators.Step.Text. It formats a batch with these columns as one line of JSON for
+// each row.
+func RowsText(names []string, ts []types.Type) func(v any) string {
+	quoted := make([]string, len(names))
+	for k, name := range names {
+		quoted[k] = preview.JSON(name, MaxShownValue)
+	}
+	return func(v any) string {
+		b, ok := v.(*column.Batch)
+		if !ok || len(b.Columns) < len(ts) {
+			return preview.JSON(v, MaxShownValue)
+		}
+		var lines []string
+		for _, i := range RowsOf(b) {
+			if len(lines) == MaxShownRows {
+				lines = append(lines, fmt.Sprintf("… %d rows in all", b.RowCount()))
+				break
+			}
+			var fields []string
+			if op := b.Op(int(i)); op != operators.Insert {
+				fields = append(fields, `"op":"`+op.String()+`"`)
+			}
+			for k, t := range ts {
+				fields = append(fields, quoted[k]+":"+ValueText(&b.Columns[k], t, int(i)))
+			}
+			lines = append(lines, "{"+strings.Join(fields, ",")+"}")
+		}
+		return strings.Join(lines, "\n")
+	}
 }

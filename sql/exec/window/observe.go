@@ -66,3 +66,8 @@ func (o *paneAggregate) Waits() (waits operators.Waits, inEventTime bool) {
 func (o *sessionAssigner) Waits() (waits operators.Waits, inEventTime bool) {
 	return opstate.WaitsOf("session", o.timers), !o.inProcessingTime()
 }
+
+// Account implements operators.Accountable.
+func (*assigner) Account() (flow.Outcome, string) {
+	return flow.Filtered, "filtered: its time is in no window"
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/exec/multijoin"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/contract"
@@ -119,6 +120,9 @@ func (b *builder) add(n *logical.Node) []int {
 	configure(step, n.Op)
 	if sink := logical.OpOf[logical.SinkOp](n); sink != nil && sink.Operators != nil {
 		sink.Operators.Extend(b.graph, step)
+	}
+	if logical.OpOf[logical.MirrorOp](n) != nil {
+		b.graph.Nodes[ins[0][0]].Text = matview.BucketsText(n.Types(), step.Text)
 	}
 	if n.Kind == logical.KindMultiJoin {
 		step.Feedback = multijoin.Feedback(len(n.Inputs))

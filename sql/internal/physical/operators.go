@@ -222,6 +222,9 @@ func (p *Plan) calcSpec(n *logical.Node) *opspec.CalcSpec {
 		for _, x := range n.Expressions {
 			spec.Filters = append(spec.Filters, p.filter(x))
 		}
+		for _, c := range logical.OpOf[logical.FilterOp](n).Conditions {
+			spec.Conditions = append(spec.Conditions, c.Text)
+		}
 		return spec
 	}
 	for _, x := range n.Expressions {

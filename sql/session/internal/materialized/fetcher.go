@@ -24,6 +24,18 @@ type fetcher struct {
 	bounded bool
 	stalled *stall                    // of an unbounded one
 	ctx     *connectors.ReaderContext // of a reader
+	parent  *flow.Trace               // of a reader: the trace that its current batch continues, or zero
+}
+
+// traceColumn may follow the two columns of an unbounded fetcher's batch. It has a traceparent, and is not emitted.
+const traceColumn = 2
+
+// FirstTraced implements exec.TraceReader.
+func (f fetcher) FirstTraced(rows []int32) (at int, from flow.Trace) {
+	if *f.parent == (flow.Trace{}) {
+		at = len(rows)
+	}
+	return at, *f.parent
 }
 
 // stall holds the reason for which a follower cannot read its table. The follower sets it, and the subtask puts it into checkpoints.
@@ -47,7 +59,7 @@ func (f fetcher) Enumerator() (connectors.Enumerator, error) {
 }
 
 func (f fetcher) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
-	f.ctx = &ctx
+	f.ctx, f.parent = &ctx, new(flow.Trace)
 	return f, nil
 }
 
@@ -90,7 +102,12 @@ func (r *fetchReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 	case b == nil:
 	case r.source.bounded || b.Columns != nil:
 		r.begun = r.source.bounded || r.begun
-		emit(r.Take(), flow.MinTime)
+		b, *r.source.parent = r.Take(), flow.Trace{}
+		if !r.source.bounded && len(b.Columns) > traceColumn {
+			*r.source.parent, _ = flow.ParseTraceParent(b.Columns[traceColumn].Texts[0])
+			b.Columns = b.Columns[:traceColumn]
+		}
+		emit(b, flow.MinTime)
 	default: // endOfRound
 		if request := r.source.ctx.RequestCheckpoint; !r.begun && request != nil {
 			request()

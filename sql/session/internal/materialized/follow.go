@@ -88,7 +88,7 @@ func (f *follower) advance(ctx context.Context) error {
 	known := version == f.version
 	f.version, f.position = version, log.Position
 	if known || log.After != "" && log.Position != "" && !log.Gap {
-		return f.patch(changes)
+		return f.patch(changes, log.Traces)
 	}
 	// The slices may be newer than the position. The next patches end at a checkpoint that is at least as new (I3).
 	if err := f.round(ctx); err != nil {
@@ -97,14 +97,27 @@ func (f *follower) advance(ctx context.Context) error {
 	return f.send(endOfRound)
 }
 
-func (f *follower) patch(changes []byte) error {
+// patch sends changes. Those of a traced key are in a batch of their own, with a traceColumn.
+func (f *follower) patch(changes []byte, traces string) error {
+	traced, rest := matview.NewStoredKeys(f.Types, f.Key).CutTraced(changes, traces)
+	all := f.patches(rest)
+	for _, parent := range slices.Sorted(maps.Keys(traced)) {
+		for _, b := range f.patches(traced[parent]) {
+			b.Columns = append(b.Columns, column.Column{Texts: []string{parent}})
+			all = append(all, b)
+		}
+	}
+	return f.send(all...)
+}
+
+func (f *follower) patches(changes []byte) []column.Batch {
 	var out bucketBatches
 	patches := matview.NewStoredKeys(f.Types, f.Key).Patches(changes)
 	for _, bucket := range slices.Sorted(maps.Keys(patches)) {
 		out.add(bucket, patches[bucket])
 		f.digests[bucket] = [sha256.Size]byte{}
 	}
-	return f.send(out.all...)
+	return out.all
 }
 
 // round fetches all buckets.

@@ -57,6 +57,8 @@ type LogRead struct {
 	Position string
 	// Stale is the warning of a table that is not up to date.
 	Stale string
+	// Traces is the result of matview.LogReader.TracesAfter.
+	Traces string
 }
 
 // Fetch reads the latest checkpoint, and returns what tells it from others.

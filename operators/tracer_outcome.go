@@ -1,0 +1,121 @@
+package operators
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// This file decides the outcome of a span. The tracer itself sees that a record was emitted, late, rejected or held in Links, and
+// whether the state of ShowState has changed. An operator has to explain only the rest.
+
+// Accountable is an operator that can say why it has emitted nothing for a traced record.
+type Accountable interface {
+	// Account is called after the operator has processed the record. The note is a clause for people, in which "it" is the record.
+	Account() (outcome flow.Outcome, note string)
+}
+
+// Batcher is an operator that collects records only to process them faster. A traced record passes it in a batch of its own.
+type Batcher interface {
+	// FlushBatch processes what was collected. It is called before and after a traced record.
+	FlushBatch()
+}
+
+// Explain gives the outcome of the current span, in case the operator emits nothing. It takes precedence over Accountable.
+func (t *Tracer) Explain(outcome flow.Outcome, note string) {
+	t.current.Outcome, t.current.reason = outcome, note
+}
+
+// Explain is Tracer.Explain for any record. It does nothing unless the operator is processing a traced one.
+func (c *Context) Explain(outcome flow.Outcome, note string) {
+	if c.Tracer.in(c.step) {
+		c.Tracer.Explain(outcome, note)
+	}
+}
+
+func (t *Tracer) wasRejected(s *visit) bool { return t.counters[s.step].Rejected.Load() > s.rejected }
+
+// conclude notes what has become of the record.
+func (t *Tracer) conclude(s *visit) {
+	switch {
+	case t.counters[s.step].LateDropped.Load() > s.late:
+		t.Explain(flow.Late, "late: the watermark had passed it")
+	case s.outputs > 0 && s.kept:
+		s.Outcome = flow.Emitted
+	case s.outputs > 0:
+		t.Explain(flow.Emitted, "")
+	case t.wasRejected(s):
+		t.Explain(flow.Rejected, "skipped because of an error, and counted as rejected")
+	default:
+		if s.after != nil && s.Outcome != flow.Filtered {
+			s.after()
+		}
+		if s.kept {
+			s.Children++
+		} else if s.Outcome == "" {
+			t.Explain(t.account(s))
+		}
+	}
+	if s.outputs > maxShownOutputs {
+		s.Out += fmt.Sprintf("\n… %d records in all", s.outputs)
+	}
+	if s.Note != "" && s.reason != "" {
+		s.Note += "; "
+	}
+	s.Note += s.reason
+	if s.commit != "" && s.Outcome != flow.Filtered && s.Outcome != flow.Rejected && t.key == "" && len(t.uncommitted) < maxLinks {
+		t.uncommitted = append(t.uncommitted, awaited{from: t.sent(), step: s.step, note: s.commit})
+	}
+}
+
+// account is the outcome of a record for which the operator has neither emitted nor explained anything.
+func (t *Tracer) account(s *visit) (flow.Outcome, string) {
+	op, accounts := t.chain.ops[s.step].(Accountable)
+	switch {
+	case accounts:
+		return op.Account()
+	case slices.ContainsFunc(s.State, func(c flow.StateChange) bool { return c.Before != c.After }):
+		return flow.Stored, "it has changed the state of its key, and has no result"
+	case s.state != nil || s.resumed:
+		return flow.Consumed, "it has no result"
+	}
+	return flow.Untracked, "the operator does not report what has become of it"
+}
+
+// end reports a span without duration, with which a trace ends in a step.
+func (t *Tracer) end(step int, what string, from flow.Trace, waitedFor string, outcome flow.Outcome, note string) {
+	s := t.newSpan(t.stepName(step)+", "+what, from, waitedFor)
+	s.End, s.Outcome, s.Note = s.Start, outcome, note
+	t.Report(s)
+}
+
+const noOutput = "the function has returned no record for it"
+
+// Account implements Accountable.
+func (s *mapping) Account() (flow.Outcome, string) {
+	if s.filters {
+		return flow.Filtered, "filtered: the function has returned false"
+	}
+	return flow.Consumed, noOutput
+}
+
+// Account implements Accountable.
+func (*Process[I, O]) Account() (flow.Outcome, string) {
+	return flow.Consumed, noOutput
+}
+
+// Account implements Accountable.
+func (*CoProcess[A, B, O]) Account() (flow.Outcome, string) {
+	return flow.Consumed, noOutput
+}
+
+// Account implements Accountable.
+func (*Async[I, O]) Account() (flow.Outcome, string) {
+	return flow.Consumed, noOutput
+}
+
+// Account implements Accountable.
+func (*KeepFirst[K, T]) Account() (flow.Outcome, string) {
+	return flow.Filtered, "filtered: it is not the first record of its key"
+}
