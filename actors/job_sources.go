@@ -28,7 +28,7 @@ const rewindAgain = time.Second
 type sourceMaster struct {
 	job        *job
 	vertex     *jobgraph.Vertex
-	uid        string
+	uid, name  string
 	splits     *scheduler.Splits
 	enumerator connectors.Enumerator
 	cancel     context.CancelFunc // of the newest look for splits
@@ -70,7 +70,7 @@ func (j *job) rewind(id flow.CheckpointID) {
 
 // openSource makes the enumerator and assigner of a source, from a checkpoint or, if m is nil, from the beginning.
 func (j *job) openSource(v *jobgraph.Vertex, m *checkpoint.Manifest) error {
-	s := &sourceMaster{job: j, vertex: v, uid: v.Steps[0].UID}
+	s := &sourceMaster{job: j, vertex: v, uid: v.Steps[0].UID, name: v.Steps[0].Name}
 	if err := guarded(func() error { return s.open(m) }); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (j *job) closeSources() {
 
 func (s *sourceMaster) open(m *checkpoint.Manifest) (err error) {
 	if s.enumerator, err = s.vertex.Source.Enumerator(); err != nil {
-		return fmt.Errorf("source %s: %w", s.uid, err)
+		return fmt.Errorf("source %s: %w", s.name, err)
 	}
 	if e, ok := s.enumerator.(connectors.LogSetter); ok {
 		e.SetLog(s.job.env.Log.With("job", s.job.spec.ID, "source", s.vertex.Name))
@@ -130,14 +130,14 @@ func (s *sourceMaster) open(m *checkpoint.Manifest) (err error) {
 		if src := m.Source(s.uid); src != nil {
 			var part scheduler.SourcePart
 			if err := scheduler.DecodeSourcePart(src.Enumerator, &part); err != nil {
-				return fmt.Errorf("source %s: %v: enumerator state: %w", s.uid, m.ID, err)
+				return fmt.Errorf("source %s: %v: enumerator state: %w", s.name, m.ID, err)
 			}
 			if s.splits, err = scheduler.RestoreSplits(s.uid, assignment, p, part, readerParts(*src)); err != nil {
 				return err
 			}
 			if part.Enumerator != nil { // the first look was not over when the checkpoint was taken
 				if err := s.enumerator.Restore(part.Enumerator); err != nil {
-					return fmt.Errorf("source %s: %v: %w", s.uid, m.ID, err)
+					return fmt.Errorf("source %s: %v: %w", s.name, m.ID, err)
 				}
 			}
 		}
@@ -192,7 +192,7 @@ func (s *sourceMaster) discover() {
 			answers, err = s.splits.Discovered(fresh, done, state)
 		}
 		if err != nil {
-			s.job.post(masterFailed(fmt.Errorf("source %s: %w", s.uid, err)))
+			s.job.post(masterFailed(fmt.Errorf("source %s: %w", s.name, err)))
 			return
 		}
 		s.countInput()
@@ -232,7 +232,7 @@ const (
 
 func (s *sourceMaster) closeEnumerator() {
 	if err := guarded(s.enumerator.Close); err != nil {
-		s.job.env.Log.Warn("closing an enumerator", "source", s.uid, "error", err)
+		s.job.env.Log.Warn("closing an enumerator", "source", s.name, "error", err)
 	}
 }
 
@@ -251,7 +251,7 @@ func (j *job) saveSources(id flow.CheckpointID) checkpoint.EnumeratorsSaved {
 func (s *sourceMaster) save() checkpoint.EnumeratorState {
 	part, err := scheduler.EncodeSourcePart(s.splits.Snapshot())
 	if err != nil {
-		panic(&Failure{Cause: fmt.Errorf("source %s: %w", s.uid, err)}) // plain data: cannot fail
+		panic(&Failure{Cause: fmt.Errorf("source %s: %w", s.name, err)}) // plain data: cannot fail
 	}
 	return checkpoint.EnumeratorState{UID: s.uid, State: part}
 }

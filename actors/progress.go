@@ -52,7 +52,7 @@ func (s *sourceMaster) countInput() {
 		return nil
 	}
 	if err := guarded(count); err != nil {
-		s.job.env.Log.Warn("the progress of a source is not shown", "source", s.uid, "error", err)
+		s.job.env.Log.Warn("the progress of a source is not shown", "source", s.name, "error", err)
 		return
 	}
 	s.changeBacklog(func(old *backlog) {

@@ -20,19 +20,19 @@ CREATE TEMPORARY TABLE b (s STRING) WITH ('connector' = 'blackhole');
 
 // growingQueries keep every row, each in another operator. The key is a part of the operator's name.
 var growingQueries = [][2]string{
-	{"Distinct", `SELECT DISTINCT s FROM g`},
-	{"Group", `SELECT MAX(s) FROM g GROUP BY id`},
-	{"Group", `SELECT CAST(COUNT(DISTINCT s) AS STRING) FROM g`},
-	{"Join", `SELECT l.s || r.s FROM g l JOIN g r ON l.id = r.id + 1`},
-	{"Rank", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY s) AS n FROM g) WHERE n <= 3`},
-	{"Deduplicate", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY p DESC) AS n FROM g) WHERE n = 1`},
-	{"Window", `SELECT MAX(s) FROM TABLE(TUMBLE(TABLE g, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY window_start, window_end, id`},
-	{"Window", `SELECT LISTAGG(s) FROM TABLE(HOP(TABLE g, DESCRIPTOR(ts), INTERVAL '1' HOUR, INTERVAL '1' DAY))
+	{"distinct", `SELECT DISTINCT s FROM g`},
+	{"aggregate", `SELECT MAX(s) FROM g GROUP BY id`},
+	{"aggregate", `SELECT CAST(COUNT(DISTINCT s) AS STRING) FROM g`},
+	{"join", `SELECT l.s || r.s FROM g l JOIN g r ON l.id = r.id + 1`},
+	{"rank", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY s) AS n FROM g) WHERE n <= 3`},
+	{"deduplicate", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY p DESC) AS n FROM g) WHERE n = 1`},
+	{"windows", `SELECT MAX(s) FROM TABLE(TUMBLE(TABLE g, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY window_start, window_end, id`},
+	{"windows", `SELECT LISTAGG(s) FROM TABLE(HOP(TABLE g, DESCRIPTOR(ts), INTERVAL '1' HOUR, INTERVAL '1' DAY))
 		GROUP BY window_start, window_end, id % 1000`},
-	{"Window", `SELECT MAX(s) FROM g GROUP BY id, SESSION(ts, INTERVAL '1' HOUR)`},
-	{"Over", `SELECT MAX(s) OVER (PARTITION BY id % 10 ORDER BY ts) FROM g`},
-	{"Sort", `SELECT s FROM g ORDER BY ts`},
-	{"Match", `SELECT x FROM g MATCH_RECOGNIZE (PARTITION BY id ORDER BY p MEASURES A.s AS x PATTERN (A B) DEFINE B AS B.s > A.s)`},
+	{"windows", `SELECT MAX(s) FROM g GROUP BY id, SESSION(ts, INTERVAL '1' HOUR)`},
+	{"OVER", `SELECT MAX(s) OVER (PARTITION BY id % 10 ORDER BY ts) FROM g`},
+	{"sort", `SELECT s FROM g ORDER BY ts`},
+	{"match", `SELECT x FROM g MATCH_RECOGNIZE (PARTITION BY id ORDER BY p MEASURES A.s AS x PATTERN (A B) DEFINE B AS B.s > A.s)`},
 }
 
 var heldMiB = regexp.MustCompile(`operator \\?"(.*?)\\?" holds about ([0-9.]+) ([MG])iB`)

@@ -28,7 +28,7 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 		"info pairs":                          "aggregate by k, write totals",
 		"actors --job default_database.pairs": "subtask read totals [pairs]",
 		"state pairs":                         "join of totals with itself [pairs]",
-		"checkpoints totals":                  "refreshes pairs, totals",
+		"savepoint totals":                    "refreshes pairs, totals",
 		"info pairz":                          "did you mean pairs?",
 		"list":                                "tables totals, pairs",
 	} {

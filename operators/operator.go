@@ -104,7 +104,7 @@ func (c *Context) unfired(n int, what string) {
 		return
 	}
 	c.Counters.Unfired.Add(int64(n))
-	c.Log.Info("the input has ended: what still waits is dropped", "operator", c.UID, "what", what, "number", n)
+	c.Log.Info("the input has ended: what still waits is dropped", "operator", c.Name, "what", what, "number", n)
 }
 
 // Section names a section of this operator's snapshot.

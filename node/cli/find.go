@@ -48,7 +48,7 @@ func (s *session) job(name string, w which) (web.Job, error) {
 	}
 	if meant := tablesNamed(tables, name); len(meant) > 0 {
 		j, err := jobOfTable(all, meant, w)
-		if shared := tablesOfJob(tables, j.ID); err == nil && len(shared) > 1 {
+		if shared := tablesOfJob(tables, j.ID); err == nil && w == liveJob && len(shared) > 1 {
 			s.say("job %s refreshes %s", j.ID, printable(web.Unqualified(listed(shared))))
 		}
 		return j, err

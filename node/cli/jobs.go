@@ -314,7 +314,7 @@ func checkpointText(all web.Checkpoints, width int) string {
 			}
 			t.AppendRow(table.Row{c.ID, kind, c.Status, moment(c.Triggered), took, checkpointSize(c), acks, text})
 		}
-		b.WriteString(t.fit(width, "Acks", "Size", "Took", "Started") + strings.Join(causes, ""))
+		b.WriteString(t.fit(width, "Acks", "Took", "Size", "Started") + strings.Join(causes, ""))
 	}
 	n := all.Counts
 	fmt.Fprintf(&b, "%d completed, %d failed, %d in progress, %d restored", n.Completed, n.Failed, n.InProgress, n.Restored)

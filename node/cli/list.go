@@ -43,13 +43,13 @@ func ended(j web.Job) int {
 	return 0
 }
 
-// listText leaves out replaced versions that have not failed, unless versions is set.
+// listText leaves out replaced versions, unless versions is set.
 func (s *session) listText(jobs []web.Job, versions bool) string {
 	tables, err := s.tables()
 	if err != nil {
 		s.say("warning: cannot list the materialized tables: %v", err)
 	}
-	shown := slices.DeleteFunc(slices.Clone(jobs), func(j web.Job) bool { return !versions && j.ReplacedBy != "" && j.State != "FAILED" })
+	shown := slices.DeleteFunc(slices.Clone(jobs), func(j web.Job) bool { return !versions && j.ReplacedBy != "" })
 	text := jobTable(shown, tables, time.Now(), s.width)
 	if hidden := len(jobs) - len(shown); hidden > 0 {
 		text += fmt.Sprintf("Replaced versions hidden: %d; --all lists them\n", hidden)

@@ -86,7 +86,13 @@ func configCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return set.Print(c.OutOrStdout(), settings.PrintOptions{All: all, JSON: asJSON})
+			o := settings.PrintOptions{All: all, JSON: asJSON}
+			if width, _ := terminalSize(c.OutOrStdout()); width > 0 {
+				o.Table = func(rows [][]string) string {
+					return (&grid{rows: rows, right: make([]bool, len(rows[0])), notesLast: all}).fit(width)
+				}
+			}
+			return set.Print(c.OutOrStdout(), o)
 		},
 	}
 	f.add(c)

@@ -20,7 +20,7 @@ const (
 type grid struct {
 	rows  [][]string // the first is the header, and nil is a separator
 	right []bool     // by column: it is aligned to the right
-	// notesLast says that few rows have text in the last column. In a table without a frame, it goes below its row.
+	// notesLast says that the last column has sentences. In a table without a frame, each goes below its row.
 	notesLast bool
 }
 

@@ -31,6 +31,8 @@ type PrintOptions struct {
 	All bool
 	// JSON selects JSON output.
 	JSON bool
+	// Table, if it is set, draws the header and the rows in place of plain columns.
+	Table func(rows [][]string) string
 }
 
 // Print prints the effective settings and the source of each.
@@ -52,13 +54,20 @@ func (s *Settings) Print(w io.Writer, o PrintOptions) error {
 	if o.All {
 		columns = append(columns, "MEANING")
 	}
-	fmt.Fprintln(t, strings.Join(columns, "\t"))
+	rows := [][]string{columns}
 	for _, v := range shown {
 		cells := []string{v.Key, printable(v.Value), printable(v.Source.String())}
 		if o.All {
 			cells = append(cells, v.Doc)
 		}
-		fmt.Fprintln(t, strings.Join(cells, "\t"))
+		rows = append(rows, cells)
+	}
+	if o.Table != nil {
+		fmt.Fprint(t, o.Table(rows))
+	} else {
+		for _, cells := range rows {
+			fmt.Fprintln(t, strings.Join(cells, "\t"))
+		}
 	}
 	if !o.All {
 		fmt.Fprintf(t, "%d more have their defaults: --all shows them\n", defaulted)

@@ -77,6 +77,17 @@ pipeline: {name: archive}`))
     assert(await page.locator('.tree').evaluate((e) => e.offsetWidth <= e.parentElement.clientWidth), 'its last column is cut off')
   })
 
+  await t.test('a trace has the same names, and outcomes', async () => {
+    await open(`jobs/${job.id}/trace`)
+    await page.getByRole('button', { name: 'Trace the next record' }).click()
+    await until('a row is traced', () => {
+      source('INSERT INTO orders SELECT max(id) + 1, 1, 1, 1 FROM orders')
+      return page.url().includes('trace=')
+    })
+    for (const text of [/^join of orders, customers and products/, /^filter on amount.* filtered/, /committed$/]) await see(text, '.way h3')
+    await shoot('trace')
+  })
+
   await t.test('a running query is listed and cancelled', async () => {
     const script = "SET 'execution.runtime-mode' = 'streaming'; CREATE TEMPORARY TABLE dice (n INT) WITH ('connector' = 'datagen', " +
       "'rows-per-second' = '1'); SELECT n, '<b>bold</b>' FROM dice"
@@ -91,7 +102,7 @@ pipeline: {name: archive}`))
 
   await t.test('the overview hides replaced versions', async () => {
     await open('')
-    await see(/tables order_lines and 5 more.*Healthy/, 'tr')
+    await see(/tables order_lines and 5 more.*Healthy.*\d cores/, 'tr')
     assert.doesNotMatch(await page.locator('main').textContent(), /Cancelled|Replaced/)
     await shoot('overview')
     await page.getByRole('button', { name: /Show \d+ replaced versions/ }).click()

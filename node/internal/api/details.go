@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -206,21 +205,11 @@ func (a *jobs) failures(id flow.JobID, graph *jobgraph.JobGraph) []web.Failure {
 		if m, known := a.peers.Member(f.TaskManager); known { // of one that is gone nothing is known
 			f.Host = m.Control
 		}
-		if sub, ok := subtaskNamed(e.Subtask); ok && graph != nil && observe.Within(graph, sub) {
+		if sub, ok := observe.SubtaskNamed(e.Subtask); ok && graph != nil && observe.Within(graph, sub) {
 			v := graph.Vertices[sub.Vertex]
 			f.Task, f.TaskTitle = fmt.Sprintf("%s (%d/%d)", v.PlanName, sub.Index+1, v.Parallelism), actors.SubtaskTitle(graph, sub)
 		}
 		all = append(all, f)
 	}
 	return all
-}
-
-// subtaskNamed reads the last part of a subtask actor's name: <vertex>.<index>#<attempt>.
-func subtaskNamed(actor string) (id flow.SubtaskID, ok bool) {
-	last := actor[strings.LastIndexByte(actor, '/')+1:]
-	last, _, ok = strings.Cut(last, "#")
-	vertex, index, dot := strings.Cut(last, ".")
-	v, err1 := strconv.Atoi(vertex)
-	i, err2 := strconv.Atoi(index)
-	return flow.SubtaskID{Vertex: flow.VertexID(v), Index: i}, ok && dot && err1 == nil && err2 == nil
 }

@@ -64,7 +64,8 @@ func (j *Events) Add(e actors.Event) {
 	case actors.JobChanged:
 		j.Log.Info("a job's state has changed", "job", string(e.Job), "state", e.State.String(), "text", e.Text)
 	case actors.RegionFailed:
-		j.Log.Warn("a part of a job has failed", "job", string(e.Job), "subtask", e.Subtask, "attempt", int64(e.Attempt), "error", e.Cause)
+		j.Log.Warn("a part of a job has failed", "job", string(e.Job), "subtask", e.Subtask, "attempt", int64(e.Attempt), "error", e.Cause,
+			"task", j.taskOf(e))
 	case actors.CheckpointEnded:
 		if e.Cause == "" {
 			return
@@ -251,4 +252,13 @@ func (j *Events) shapeOf(job flow.JobID) (all []web.Vertex) {
 		}
 	}
 	return all
+}
+
+// taskOf returns the title of the subtask that an event is about; "" for none.
+func (j *Events) taskOf(e actors.Event) string {
+	id, named := SubtaskNamed(e.Subtask)
+	if spec, ok := j.env.Jobs.Spec(e.Job); ok && named && spec.Graph != nil && Within(spec.Graph, id) {
+		return actors.SubtaskTitle(spec.Graph, id)
+	}
+	return ""
 }

@@ -87,3 +87,13 @@ func CheckpointVertices(s *checkpoint.Stats) []web.CheckpointVertex {
 	}
 	return all
 }
+
+// SubtaskNamed reads the last part of a subtask actor's name: <vertex>.<index>#<attempt>.
+func SubtaskNamed(actor string) (id flow.SubtaskID, ok bool) {
+	last := actor[strings.LastIndexByte(actor, '/')+1:]
+	last, _, ok = strings.Cut(last, "#")
+	vertex, index, dot := strings.Cut(last, ".")
+	v, err1 := strconv.Atoi(vertex)
+	i, err2 := strconv.Atoi(index)
+	return flow.SubtaskID{Vertex: flow.VertexID(v), Index: i}, ok && dot && err1 == nil && err2 == nil
+}

@@ -311,7 +311,7 @@ func (p *process) Finish() bool {
 	if p.spec.Keyed {
 		if n := p.timers[operators.EventTime].Len() + p.timers[operators.ProcessingTime].Len(); n > 0 {
 			p.Ctx.Counters.Unfired.Add(int64(n))
-			p.Ctx.Log.Info("the input has ended: pending timers are dropped", "operator", p.Ctx.UID, "number", n)
+			p.Ctx.Log.Info("the input has ended: pending timers are dropped", "operator", p.Ctx.Name, "number", n)
 		}
 	}
 	return true

@@ -26,7 +26,7 @@ export function Actors({ job, jobs }: { job?: string; jobs?: Glance[] }) {
   const about = (a: Actor) => {
     if (job) return depth(a) === 0 && `${a.kind} on ${nodeName(a.member)}`
     const of = a.kind !== 'subtask' && jobs?.find((j) => j.id === a.job)
-    return of && `${a.kind} of ${titleOf(of)}`
+    return of && `${a.kind}: ${titleOf(of)}`
   }
   return <>
     <Answer of={answer(all)} />

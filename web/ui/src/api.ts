@@ -77,8 +77,7 @@ export interface Node {
 export interface Watch { now: number; version: string; answer: Finding; wrong: Finding[]; jobs: Glance[]; nodes: Node[]; tables?: TableHealth[] }
 
 export const titleOf = (j: { name: string; title?: string }) => j.title ?? j.name
-/** Whether lists leave a job out: it is a replaced version, and has not failed. */
-export const isReplaced = (j: Glance) => !!j['replaced-by'] && j.state !== 'FAILED'
+export const isReplaced = (j: Glance) => !!j['replaced-by']
 
 export interface Series { id: string; name?: string; in: number[]; out: number[]; busy: number[]; blocked: number[]; behind: number[] }
 export interface History { to: number; step: number; series: Series[]; full?: boolean }

@@ -8,7 +8,7 @@ import { inputOf } from './sample'
 
 const width = 208
 /** The characters in a line of a vertex's name, and the most lines. */
-const [lineLength, maxLines] = [27, 5]
+const [lineLength, maxLines] = [24, 6]
 const lineHeight = 17
 /** A graph of up to manyVertices is never shrunk below this scale unless the user asks, so that its text can be read. */
 const [readable, manyVertices] = [0.92, 100]
@@ -101,6 +101,7 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
   const rates = edgeRates(edges, work)
   useEffect(() => {
     const [at, view] = [picked && l.boxes.get(picked), box.current!]
+    if (!at && l !== across) view.scrollLeft = (view.scrollWidth - view.clientWidth) / 2
     if (at) view.scrollTo((at.x + width / 2) * scale - view.clientWidth / 2, at.y * scale - view.clientHeight / 2)
   }, [picked, scale])
   return <>
@@ -108,7 +109,7 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
       <button type="button" class="btn" aria-label="Zoom in" onClick={() => setZoom(scale * 1.4)}>+</button><button type="button" class="btn" onClick={() => setZoom(fit)}>Fit</button></div>}
     <svg class="defs" aria-hidden="true"><defs><pattern id="hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="5" height="5" style={{ fill: 'var(--held-b)' }} /><rect width="1.5" height="5" style={{ fill: 'var(--held-f)' }} /></pattern></defs></svg>
     <div class={vertices.length > manyVertices ? 'scroll graphbox' : 'scroll'} ref={box}>
-      <svg class={'graph' + (far ? ' far' : '')} style={{ width: l.w * scale, height: l.h * scale }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
+      <svg class={'graph' + (far ? ' far' : '')} style={{ width: l.w * scale, height: l.h * scale, marginInline: l === across ? 0 : 'auto' }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
         {edges.map((e, i) => {
           const n = rates.get(e)
           const dammed = work.get(e.from)?.kind === 'held' && work.get(e.to)?.kind !== 'none'

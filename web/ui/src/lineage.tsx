@@ -89,7 +89,7 @@ export function Lineage({ watch }: { watch: Watch }) {
 }
 
 export function Drawing({ watch, links, boxes, picked }: { watch: Watch; links: Link[]; boxes?: Map<string, Box>; picked: string | null }) {
-  const nodes = nodesOf(links, watch, boxes).map((n) => ({ ...n, height, width: Math.max(172, 28 + 8 * n.first.length) }))
+  const nodes = nodesOf(links, watch, boxes).map((n) => ({ ...n, height, width: Math.max(172, 28 + 8.6 * n.first.length) }))
   const down = innerWidth <= 720
   const l = useMemo(() => layout(nodes, links, down), [JSON.stringify(links), down])
   return <div class="scroll"><svg class="graph" style={{ width: l.w, height: l.h }} role="group" aria-label="Lineage">

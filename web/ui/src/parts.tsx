@@ -57,13 +57,13 @@ export function Spark({ of: all, kind = 'none', label }: { of: number[] | undefi
 
 /** The link from a finding to its steps in the manual. */
 export const Help = ({ of }: { of: Finding }) =>
-  (of.help?.startsWith('https://') ? <a class="nb" href={of.help} target="_blank" rel="noreferrer">What to do</a> : null)
+  (of.help?.startsWith('https://') ? <a class="nb help" href={of.help} target="_blank" rel="noreferrer">What to do</a> : null)
 
 /** The one sentence that a screen begins with. */
 export function Answer({ of, children }: { of?: Finding; children?: ComponentChildren }) {
   return <div class="answer">
     <div>
-      <h2>{of ? <>{of.subject && <b>{unqualified(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
+      <h2 class={of && of.text.length > 160 ? 'long' : ''}>{of ? <>{of.subject && <b>{unqualified(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
       {(of?.more || of?.help) && <p>{unqualified(of.more ?? '')} <Help of={of} /></p>}
     </div>
     {children && <div class="acts">{children}</div>}

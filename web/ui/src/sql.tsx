@@ -118,12 +118,12 @@ function Result({ run, drawn }: { run: Run; drawn: number }) {
 }
 
 /** The last rows of a result, or with the view changes its last changes. */
-export function ResultRows({ run, view }: { run: Run; view: string; drawn?: number }) {
+export function ResultRows({ run, view, narrow }: { run: Run; view: string; drawn?: number; narrow?: boolean }) {
   const columns = run.last.columns!
   const align = columns.map((c) => (/^(\w*INT\b|DECIMAL|FLOAT|DOUBLE)/.test(c.type) ? 'n' : ''))
   const rows = [...(view === 'table' ? run.table : run.changes).entries()].slice(-shownRows)
   if (rows.length === 0) return <Empty title={run.running ? 'No rows yet.' : 'The result has no rows.'} />
-  return <div class="scroll"><table class="result" style={{ minWidth: 130 * columns.length }}>
+  return <div class="scroll"><table class="result" style={{ minWidth: 130 * columns.length, maxWidth: narrow ? 44 + 240 * columns.length : undefined }}>
     <thead><tr><th style={{ width: 44 }} />
       {columns.map((c, k) => <th class={align[k]}>{c.name}<span class="sub">{c.type}</span></th>)}</tr></thead>
     <tbody>{rows.map(([place, r]) => <tr key={place}><td class="q">{view === 'changes' && r.op}</td>

@@ -65,7 +65,7 @@ function Details({ table: t, watch, definitions, owners }: Known & { table: Tabl
   return <div class="materialized">
     <Answer of={t.answer}>{job && !job.ended && <a class="btn" href={jobPage(job.id, 'trace')}>Trace a row</a>}</Answer>
     <div class="cols">
-      <section><div class="h"><h2 class="wrapany">{unqualified(t.name)}</h2><span class="q">materialized table</span></div>
+      <section><div class="h"><h2>Materialized table</h2></div>
         <dl class="kv"><dt>State</dt><dd>{stateText(t.state)}</dd>
           <dt title={lagTitle}>Lag</dt><dd>{lagText(t) || 'unknown'}</dd>
           <dt>Freshness</dt><dd>{span(t.freshness)}</dd>
@@ -108,6 +108,6 @@ function Rows({ of: table }: { of: Definition }) {
   return <section>
     <div class="h"><h2>Rows</h2>{read && <span class="q">{shown.table.size < firstRows ? 'all' : 'the first'} {shown.table.size}</span>}</div>
     {shown?.said.map((m) => <p class="q said">{unqualified(m.note ?? '')}</p>)}
-    {read ? <ResultRows run={shown} view="table" /> : <Empty title={unqualified(shown?.last.error ?? 'Reading …')} />}
+    {read ? <ResultRows run={shown} view="table" narrow /> : <Empty title={unqualified(shown?.last.error ?? 'Reading …')} />}
   </section>
 }
