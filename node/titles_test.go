@@ -28,7 +28,7 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 		"info pairs":                          "aggregate by k, write totals",
 		"actors --job default_database.pairs": "subtask read totals [pairs]",
 		"state pairs":                         "join of totals with itself [pairs]",
-		"savepoint totals":                    "refreshes pairs, totals",
+		"cancel totals":                       "refreshes pairs, totals",
 		"info pairz":                          "did you mean pairs?",
 		"list":                                "tables totals, pairs",
 	} {
@@ -41,6 +41,12 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 	expectText(t, run("info", "pairs", "--json"), `"name": "TableSourceScan(default_catalog.default_database.src) [totals]"`)
 	expectText(t, run("sql", "-e", `CREATE MATERIALIZED TABLE all_pairs FRESHNESS = INTERVAL '1' SECOND AS
 		SELECT a.k FROM src a JOIN src b ON a.k = b.k + 9`), "unbounded state: join of src with itself keeps")
-	expectText(t, run("cancel", "pairs"), "is cancelled")
-	expectText(t, run("savepoint", "pairs"), "no job is running for the table pairs")
+	expectText(t, run("cancel", "all_pairs"), "is cancelled")
+	expectText(t, run("savepoint", "all_pairs"), "no job is running for the table all_pairs")
+
+	run("sql", "-e", "CREATE TABLE hole (k INT) WITH ('connector' = 'blackhole'); INSERT INTO hole SELECT k FROM src")
+	expectText(t, run("cancel", "hole"), "is cancelled")
+	run("sql", "-e", "SET 'pipeline.name' = 'totals'; INSERT INTO hole SELECT k FROM src")
+	expectText(t, run("cancel", "totals"), "is cancelled")
+	expectText(t, run("cancel", "totals"), "no job named totals is running")
 }

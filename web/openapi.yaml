@@ -4032,6 +4032,9 @@ components:
         task:
           description: Such as "window (2/4)"
           type: string
+        task-title:
+          description: The same with the title of its vertex
+          type: string
         taskmanager:
           type: string
         time:
@@ -6673,6 +6676,9 @@ components:
           $ref: '#/components/schemas/Latency'
         name:
           type: string
+        owner:
+          description: owner, ReplacedBy and Usage are as in the list of jobs.
+          type: string
         parallelism:
           format: int64
           type: integer
@@ -6680,6 +6686,9 @@ components:
           description: How many records wait at its sources, as far as they tell.
           format: int64
           type: integer
+        program:
+          description: That of its configuration; "" once it has ended.
+          type: string
         progress:
           allOf:
             - $ref: '#/components/schemas/InputProgress'
@@ -6688,6 +6697,8 @@ components:
           description: How many records its sources give a second.
           type: number
         reason:
+          type: string
+        replaced-by:
           type: string
         restarts:
           format: int64
@@ -6707,6 +6718,11 @@ components:
           items:
             type: string
           type: array
+        title:
+          description: What people call the job. It differs from a Name that SQL has generated.
+          type: string
+        usage:
+          $ref: '#/components/schemas/JobUsage'
       required:
         - id
         - name
@@ -6718,6 +6734,7 @@ components:
         - behind
         - restarts
         - health
+        - title
       type: object
     Graph:
       additionalProperties: false
@@ -6993,6 +7010,9 @@ components:
           description: There while a bounded job runs, Latency once a checkpoint has completed.
         reason:
           description: reason says why the job waits, restarts or has failed; "" otherwise.
+          type: string
+        replaced-by:
+          description: The id of the job's current version, if this is another one that has ended. Only lists of jobs have it.
           type: string
         restarts:
           format: int64
@@ -7729,6 +7749,12 @@ components:
           allOf:
             - $ref: '#/components/schemas/SinkInfo'
           description: Nil for other operators.
+        title:
+          description: What people call it. Unlike Name, it may change between releases.
+          type: string
+        uid:
+          description: uid identifies its state.
+          type: string
       required:
         - name
       type: object
@@ -8188,7 +8214,7 @@ components:
       type: object
     RunningQuery:
       additionalProperties: false
-      description: What the actor of a query shows.
+      description: RunningQuery describes the actor of a query.
       properties:
         disk:
           format: int64
@@ -8500,6 +8526,9 @@ components:
           type: string
         out:
           type: string
+        outcome:
+          description: 'What has become of the record: emitted, waiting, stored, merged, filtered, late, rejected, consumed, written, committed or untracked.'
+          type: string
         parent:
           type: string
         start:
@@ -8541,7 +8570,7 @@ components:
       description: The answer to GET /weir/v1/jobs/{jobid}/traces.
       properties:
         complete:
-          description: 'complete says that the record has come to its end: it is visible in a sink, or was dropped.'
+          description: 'complete says that the record has come to its end: no span waits for another.'
           type: boolean
         found:
           description: The trace of the record that was asked for with request, "" while there is none.
@@ -9172,6 +9201,9 @@ components:
           items:
             $ref: '#/components/schemas/Subtask'
           type: array
+        title:
+          description: What people call it, such as "join of orders and customers". Unlike Name, it may change between releases.
+          type: string
         titles:
           description: titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
           items:

@@ -64,9 +64,19 @@ func (j *Job) Titled() *Job {
 	for i := range titled.Vertices {
 		v := &titled.Vertices[i]
 		v.Name, v.Operators = cmp.Or(v.Title, v.Name), slices.Clone(v.Operators)
+		titles := map[string]string{}
 		for k := range v.Operators {
 			o := &v.Operators[k]
+			titles[o.Name] = o.Title
 			o.Name = cmp.Or(o.Title, o.Name)
+		}
+		v.Subtasks = slices.Clone(v.Subtasks)
+		for k := range v.Subtasks {
+			waits := slices.Clone(v.Subtasks[k].Waits)
+			for n := range waits {
+				waits[n].Step = cmp.Or(titles[waits[n].Step], waits[n].Step)
+			}
+			v.Subtasks[k].Waits = waits
 		}
 	}
 	for i := range titled.Failures {

@@ -29,35 +29,33 @@ const (
 // maxNamed is how many candidates a complaint lists.
 const maxNamed = 8
 
-// job finds the job that somebody means. It tries an id, the name of a running job, a materialized table, the name of a job that
-// has ended, the beginning of an id, and the table of an INSERT.
+// job finds the job that somebody means. It tries an id, a job's name, a materialized table, the beginning of an id, and the
+// table of an INSERT.
 func (s *session) job(name string, w which) (web.Job, error) {
 	all, err := s.Jobs(s.ctx)
 	if err != nil {
 		return web.Job{}, err
 	}
-	exact := func(j web.Job) bool {
-		return j.ID == name || j.FlinkID == name || isNamed(j, name) && !j.State.Terminal()
-	}
-	if slices.ContainsFunc(all, exact) {
+	if slices.ContainsFunc(all, func(j web.Job) bool { return identifies(name, j) }) {
 		return findJob(all, name, w)
 	}
 	tables, err := s.tables()
 	if err != nil { // jobs can be found without them
 		s.say("warning: cannot list the materialized tables: %v", err)
 	}
-	if meant := tablesNamed(tables, name); len(meant) > 0 {
-		j, err := jobOfTable(all, meant, w)
-		if shared := tablesOfJob(tables, j.ID); err == nil && w == liveJob && len(shared) > 1 {
-			s.say("job %s refreshes %s", j.ID, printable(web.Unqualified(listed(shared))))
-		}
-		return j, err
+	if meant := tablesNamed(tables, name, w); len(meant) > 0 {
+		return jobOfTable(all, meant, w)
 	}
 	j, err := findJob(all, name, w, tableNames(tables)...)
 	if inserting := jobsInserting(all, name); errors.As(err, new(notFound)) && len(inserting) > 0 {
 		return oneJob(inserting, name, w)
 	}
 	return j, err
+}
+
+// identifies reports whether name is a job's own, and so is not looked up as a table. The beginning of an id needs its hyphen.
+func identifies(name string, j web.Job) bool {
+	return j.ID == name || j.FlinkID == name || isNamed(j, name) || strings.Contains(name, "-") && strings.HasPrefix(j.ID, name)
 }
 
 // jobItself is job for a command that treats tables in another way.
@@ -70,7 +68,7 @@ func (s *session) jobItself(name string) (web.Job, error) {
 }
 
 func isNamed(j web.Job, name string) bool {
-	return j.Name == name || sqlJobName(j.Name) == name || web.JobTitle(j.Name, nil) == name
+	return j.Name == name || sqlJobName(j.Name) == name
 }
 
 // oneJob chooses among the jobs that have a name: the only one that runs, or else the newest.

@@ -36,18 +36,39 @@ func tablesOfJob(tables []web.TableHealth, job string) (names []string) {
 	return names
 }
 
-// tablesNamed returns the table that a name means in the default database, or else all whose names end with it.
-func tablesNamed(tables []web.TableHealth, name string) (found []web.TableHealth) {
+// isTable reports whether a name means a table, as it would in SQL's default database.
+func isTable(name, table string) bool {
 	unquoted := strings.ReplaceAll(name, "`", "")
+	return slices.ContainsFunc([]string{name, unquoted, "default_catalog." + unquoted}, func(form string) bool {
+		return web.Unqualified(form) == web.Unqualified(table)
+	})
+}
+
+// tablesNamed returns the table that a name means. Failing that, it looks in other databases, unless the command needs a
+// running job, which it may change.
+func tablesNamed(tables []web.TableHealth, name string, w which) (found []web.TableHealth) {
 	for i := range tables {
-		full := tables[i].Name
-		if short := web.Unqualified(full); short == web.Unqualified(name) || short == web.Unqualified(unquoted) {
+		if isTable(name, tables[i].Name) {
 			return tables[i : i+1]
-		} else if strings.HasSuffix(full, "."+unquoted) {
+		} else if w == anyJob && strings.HasSuffix(tables[i].Name, "."+name) {
 			found = append(found, tables[i])
 		}
 	}
 	return found
+}
+
+// jobToEnd is job for a command that ends it. The name of one table must not end the refresh of others.
+func (s *session) jobToEnd(name string) (web.Job, error) {
+	j, err := s.job(name, liveJob)
+	if err != nil || identifies(name, j) || !strings.HasPrefix(j.Name, web.TableJobPrefix) {
+		return j, err
+	}
+	tables, err := s.tables()
+	if shared := tablesOfJob(tables, j.ID); len(shared) > 1 {
+		return web.Job{}, usageError{fmt.Errorf("job %s refreshes %s: give its id to end it for all of them, or run "+
+			"ALTER MATERIALIZED TABLE %s SUSPEND", j.ID, printable(web.Unqualified(listed(shared))), name)}
+	}
+	return j, err
 }
 
 // jobOfTable returns the job of the only table in meant.
@@ -67,8 +88,6 @@ func jobOfTable(all []web.Job, meant []web.TableHealth, w which) (web.Job, error
 // jobsInserting returns the jobs that are named after an INSERT into a table.
 func jobsInserting(all []web.Job, table string) []web.Job {
 	return slices.DeleteFunc(slices.Clone(all), func(j web.Job) bool {
-		return !slices.ContainsFunc(web.InsertedTables(j.Name), func(t string) bool {
-			return strings.HasSuffix("."+t, "."+web.Unqualified(table))
-		})
+		return !slices.ContainsFunc(web.InsertedTables(j.Name), func(t string) bool { return isTable(table, t) })
 	})
 }

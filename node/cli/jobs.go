@@ -70,7 +70,7 @@ func infoCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(j, func() string { return jobText(*j.Titled(), time.Now(), s.width) })
+		return s.print(j, func() string { return jobText(j, time.Now(), s.width) })
 	})
 }
 
@@ -105,10 +105,10 @@ func jobText(j web.Job, now time.Time, width int) string {
 		fmt.Fprintf(&b, "  restored from %s\n", j.Config.FromSavepoint)
 	}
 	if len(j.Vertices) > 0 {
-		b.WriteString(vertexTable(j, width) + keyedStateTable(j, width))
+		b.WriteString(vertexTable(*j.Titled(), width) + keyedStateTable(j, width))
 	}
 	b.WriteString(stoppedText(j.ID, j.StoppedTables, nil))
-	for i, f := range j.Failures {
+	for i, f := range j.Titled().Failures {
 		if i == maxFailures {
 			fmt.Fprintf(&b, "  … and %d earlier failures\n", len(j.Failures)-maxFailures)
 			break
@@ -182,7 +182,7 @@ func cancelCommand() *cobra.Command {
 			"For a job that has failed, it dismisses the failure, which ends its alert. The job can still be resumed.",
 	}
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
-		j, err := s.job(args[0], liveJob)
+		j, err := s.jobToEnd(args[0])
 		if err != nil {
 			return s.dismiss(args[0], err)
 		}
@@ -215,7 +215,7 @@ func stopCommand() *cobra.Command {
 		"shared by all nodes, or s3://bucket/prefix")
 	conversion.addType(c)
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
-		j, err := s.job(args[0], liveJob)
+		j, err := s.jobToEnd(args[0])
 		if err != nil {
 			return err
 		}

@@ -43,12 +43,12 @@ func keyedStateTable(j web.Job, width int) string {
 	return t.fit(width, "To write")
 }
 
-// operatorTitles has the titles of a job's running SQL operators, by UID. The UIDs of other operators are the user's own.
+// operatorTitles has the titles of a job's running SQL operators, by UID. Those are unique, unlike the names that users choose.
 func operatorTitles(j web.Job) map[string]string {
 	titles := map[string]string{}
 	for _, v := range j.Vertices {
 		for _, o := range v.Operators {
-			if len(v.Titles) > 0 && o.UID != "" {
+			if o.UID != "" && o.Title != o.Name {
 				titles[o.UID] = o.Title
 			}
 		}

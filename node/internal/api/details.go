@@ -127,7 +127,7 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 			s.Written, s.WrittenPerSecond = in.Written, in.WrittenPerSecond
 			for _, x := range r.Waits {
 				if x.Step < len(v.Steps) {
-					s.Waits = append(s.Waits, web.StepWaits{Step: v.Steps[x.Step].Name, Kind: x.Kind, Next: x.Next, Count: x.Count})
+					s.Waits = append(s.Waits, web.StepWaits{Step: v.Steps[x.Step].PlanName, Kind: x.Kind, Next: x.Next, Count: x.Count})
 				}
 			}
 			if s.State == "CREATED" || s.State == "SCHEDULED" {
