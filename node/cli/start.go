@@ -89,7 +89,7 @@ func configCommand() *cobra.Command {
 			o := settings.PrintOptions{All: all, JSON: asJSON}
 			if width, _ := terminalSize(c.OutOrStdout()); width > 0 {
 				o.Table = func(rows [][]string) string {
-					return (&grid{rows: rows, right: make([]bool, len(rows[0])), notesLast: all}).fit(width)
+					return settingsText(rows[1:], width)
 				}
 			}
 			return set.Print(c.OutOrStdout(), o)

@@ -98,3 +98,16 @@ func fitHelp(root *cobra.Command) {
 		_, _ = io.WriteString(out, wrapHelp(help.String(), max(width, minProse))) // a help function cannot report an error
 	})
 }
+
+// settingsText lists settings for a terminal. Keys are too long for a column. A row has a key, a value, its source, and
+// perhaps a description.
+func settingsText(rows [][]string, width int) string {
+	var b strings.Builder
+	for _, row := range rows {
+		b.WriteString(row[0] + ": " + row[1] + "  (" + row[2] + ")\n")
+		for _, description := range row[3:] {
+			b.WriteString(strings.Join(wrapWords("    ", "    ", description, max(width, minProse)), "\n") + "\n")
+		}
+	}
+	return b.String()
+}

@@ -161,7 +161,7 @@ test('with the keyboard alone', async () => {
   await page.waitForResponse(/diagnosis/)
   await page.keyboard.press('/')
   await focused('dialog input').waitFor()
-  for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key)
+  for (const key of ['ArrowDown', 'ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key)
   await page.getByLabel('Script').waitFor()
 })
 
