@@ -1,6 +1,7 @@
 package sqlengine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,7 +34,7 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	case err != nil:
 		return "", nil, err
 	case change.Phase == web.ChangeRolledBack:
-		return "", nil, fmt.Errorf("%s; the statement is rolled back", change.Reason)
+		return "", change.Warnings, fmt.Errorf("%s; %w", change.Reason, sql.ErrRolledBack)
 	case change.Phase == web.ChangeFailed:
 		return "", nil, fmt.Errorf("%s; the tables of job %s are suspended: remove the cause, and RESUME one", change.Reason, change.Old)
 	}
@@ -41,12 +42,12 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	return change.Job, change.Warnings, nil
 }
 
-// cancelIfInterrupted undoes the change of a cancelled statement, once that has started its bounded job.
+// cancelIfInterrupted undoes the bounded change of a cancelled statement.
 func (c *Cluster) cancelIfInterrupted(ctx context.Context, t sql.TableChange, now web.Change) {
 	select {
 	case <-t.Interrupted:
-		if t.Bounded && now.Job != "" && now.Reason == "" && now.Ended == 0 {
-			_, _ = c.Client.CancelChange(ctx, now.Job) // the next answer shows the effect, or leads to another attempt
+		if t.Bounded && now.Reason == "" && now.Ended == 0 {
+			_, _ = c.Client.CancelChange(ctx, cmp.Or(now.Job, now.Old)) // the next answer shows the effect, or leads to another attempt
 		}
 	default:
 	}

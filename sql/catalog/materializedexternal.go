@@ -42,10 +42,10 @@ func (s *Session) CreateStorage(e *Entry, t *ast.CreateTable) error {
 }
 
 // DropStorage drops that table, unless somebody else has.
-func (s *Session) DropStorage(e *Entry) error {
-	stored, err := s.Entry(e.Path)
-	if c := s.storingCatalog(e.Path[0]); stored != nil && c != nil {
-		return c.DropTable(e.Path[1], e.Path[2])
+func (s *Session) DropStorage(path []string) error {
+	stored, err := s.Entry(path)
+	if c := s.storingCatalog(path[0]); stored != nil && c != nil {
+		return c.DropTable(path[1], path[2])
 	}
 	return err
 }

@@ -175,8 +175,8 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	}
 	id, err := s.startNew(ctx, engine, e)
 	switch {
-	case err != nil && m.External && !errors.Is(err, ErrPending):
-		return errors.Join(err, s.Catalog.DropStorage(e))
+	case err != nil && m.External && !errors.Is(err, ErrPending) && !errors.Is(err, ErrRolledBack):
+		return errors.Join(err, s.Catalog.DropStorage(e.Path))
 	case err == nil && m.Full:
 		s.config.Notes(fmt.Sprintf("%s; it is computed again every %v", madeNote(true, name), m.Freshness))
 	case err == nil && id == "":

@@ -33,13 +33,6 @@ const (
 	correctedLine = "SET '" + keyLegacyPlan + "' = 'false'; -- by default\n"
 )
 
-// Nodes of release 0.5 cannot read exact sums of floats, and a job may return to one during a rolling upgrade. So a stored script has
-// rounded sums unless it has the statement ExactSums.
-const (
-	keyRoundedSums = "table.exec.rounded-float-sums"
-	ExactSums      = "SET '" + keyRoundedSums + "' = 'false'"
-)
-
 // LegacyPlanWarning is for a job that restores state, and whose clauses release 0.4 planned wrongly.
 const LegacyPlanWarning = "release 0.4 ignored a clause of this job, such as ORDER BY in an aggregate. If the state was computed without " +
 	"that clause, the job goes on without it, and its results stay wrong. For right results, run it from scratch, or SET '" +
@@ -101,8 +94,8 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 		steps = append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV1)})
 		line = map[string]string{"": version2Line, version3Line: version3And2Line}[line]
 	}
-	if j.HasExactSum() && s.Settings[keyRoundedSums] == "" {
-		line += ExactSums + ";\n"
+	if j.HasExactSum() && s.Settings[jobconfig.RoundedSums] == "" {
+		line += jobconfig.ExactSums + ";\n"
 	}
 	job.Script = line + job.Script
 	if corrected {

@@ -431,7 +431,7 @@ func replayScript(name, script string, cfg Config, readable []string) (*stream.J
 // replaySession returns a session with an empty catalog, whose job goes to c.
 func replaySession(name string, cfg Config, readable []string, c *capture) *Session {
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
-	settings[keyLegacyPlan], settings[keyRoundedSums] = "true", "true"
+	settings[keyLegacyPlan], settings[jobconfig.RoundedSums] = "true", "true"
 	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), c, settings
 	s := New(cfg)
 	s.refreshes, s.readable = true, readable

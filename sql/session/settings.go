@@ -114,7 +114,7 @@ func (s Settings) plan() (p plan.Settings, err error) {
 	if p.BatchVersion, _ = strconv.Atoi(s.batchVersion()); p.BatchVersion < plan.BatchV1 || p.BatchVersion > plan.NewestBatch {
 		return p, fmt.Errorf("%s is %q, and takes %d to %d", keyBatchVersion, s.batchVersion(), plan.BatchV1, plan.NewestBatch)
 	}
-	p.LegacyPlan, p.RoundedSums = s.isTrue(keyLegacyPlan), s.isTrue(keyRoundedSums)
+	p.LegacyPlan, p.RoundedSums = s.isTrue(keyLegacyPlan), s.isTrue(jobconfig.RoundedSums)
 	if p.StreamingVersion, err = s.streamingVersion(); err != nil {
 		return p, err
 	}

@@ -67,8 +67,8 @@ type slotDropper interface {
 }
 
 // abandonedInputs returns the inputs with slots that only the stored tables of a change read. The leader cannot reach the server of
-// a temporary one.
-func (s *Session) abandonedInputs(c TableChange) (permanent, temporary []catalog.Input) {
+// a temporary one, or check the slots of a table that has not stored its inputs, so those are left to the session.
+func (s *Session) abandonedInputs(c TableChange) (forLeader, forSession []catalog.Input) {
 	var kept []catalog.Input
 	for _, e := range c.Drafts {
 		kept = append(kept, s.inputsOf(e)...)
@@ -79,14 +79,14 @@ func (s *Session) abandonedInputs(c TableChange) (permanent, temporary []catalog
 				continue
 			}
 			e, _ := s.Catalog.Entry(in.Path) // ReleaseSlots reports a table that cannot be read
-			if e != nil && e.Table != nil && e.Table.Temporary {
-				temporary = append(temporary, in)
+			if e != nil && e.Table != nil && e.Table.Temporary || c.Stored[name].Materialized.Inputs == nil {
+				forSession = append(forSession, in)
 			} else {
-				permanent = append(permanent, in)
+				forLeader = append(forLeader, in)
 			}
 		}
 	}
-	return permanent, temporary
+	return forLeader, forSession
 }
 
 // ReleaseSlots drops the slots of some inputs that no materialized table reads any more, or else names them.

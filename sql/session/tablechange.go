@@ -30,6 +30,8 @@ var (
 	ErrOutdated = errors.New("the statement has had no effect")
 	// ErrNotPermitted is wrapped by it if the user may not change one of the tables, or their job.
 	ErrNotPermitted = errors.New("the statement is not permitted")
+	// ErrRolledBack is wrapped by it if the leader has undone the change.
+	ErrRolledBack = errors.New("the statement is rolled back")
 	// ErrPending is wrapped by it if the change may still be in progress.
 	ErrPending = errors.New("the outcome of the statement is not known")
 )
@@ -69,15 +71,15 @@ func (s *Session) changeTables(statement context.Context, engine Materializer, c
 	}
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
-	var temporary []catalog.Input
-	c.Releases, temporary = s.abandonedInputs(c)
+	var own []catalog.Input
+	c.Releases, own = s.abandonedInputs(c)
 	c.Interrupted = statement.Done()
 	id, warnings, err := engine.ChangeTables(ctx, c)
 	for _, w := range warnings {
 		s.warn(w)
 	}
 	if err == nil {
-		s.ReleaseSlots(ctx, temporary)
+		s.ReleaseSlots(ctx, own)
 	} else if c.Bounded && statement.Err() != nil {
 		err = fmt.Errorf("%w: %w", statement.Err(), err)
 	}
@@ -96,7 +98,7 @@ func (s *Session) changesParallelism(stored map[string]string) bool {
 	return s.rescales && asked != "" && asked != stored[jobconfig.Parallelism]
 }
 
-// ownJobChange replaces the table old by next, which has a job of its own. Either table may be nil.
+// ownJobChange replaces the table old by next, which has a job of its own. One of the two may be nil.
 func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	c.Job = job
 	if old != nil {
@@ -105,6 +107,8 @@ func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	}
 	if next != nil {
 		c.Subject, c.Drafts = next.Name(), map[string]*catalog.Entry{next.Name(): next}
+	} else if old.Materialized.External {
+		c.Storage = old.Path
 	}
 	return c
 }

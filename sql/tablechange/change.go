@@ -27,6 +27,8 @@ type Change struct {
 	Bounded bool `json:"bounded,omitempty"`
 	// Releases are inputs whose replication slots are dropped afterwards, unless another table reads them.
 	Releases []catalog.Input `json:"releases,omitempty"`
+	// Storage is the path of the table in an external catalog that is dropped afterwards; nil for none.
+	Storage []string `json:"storage,omitempty"`
 }
 
 // Job is the id of a job, and the table that it is named after.
@@ -77,6 +79,8 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 		}
 	}
 	switch {
+	case !c.ownsLeftovers(all):
+		return all, fmt.Errorf("the change of %.256s would drop a replication slot or a table that is not its own", c.Subject)
 	case c.Was == nil && c.Next == nil && len(objects) == 1:
 		return all, nil
 	case c.Bounded:
@@ -88,6 +92,21 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 		all.Stored[m.Name] = all.Stored[m.Name].Thawed(all.Stored[c.Was.Members[0].Name])
 	}
 	return all, nil
+}
+
+// ownsLeftovers reports whether Releases and Storage belong to the stored tables, for which the user's rights are checked.
+func (c *Change) ownsLeftovers(all Entries) bool {
+	var own []plan.Slot
+	for _, e := range all.Stored {
+		own = append(own, SlotsOf(e)...)
+	}
+	for _, in := range c.Releases {
+		if slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return !slices.Contains(own, slot) }) {
+			return false
+		}
+	}
+	e := all.Stored[c.Subject]
+	return c.Storage == nil || e != nil && e.Materialized.External && len(all.Drafts) == 0 && slices.Equal(e.Path, c.Storage)
 }
 
 func hasAll(entries map[string]*catalog.Entry, d *catalog.Dataflow) bool {

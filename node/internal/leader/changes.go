@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/longlock"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/change"
@@ -91,15 +93,19 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 }
 
 // checkReleases refuses a change that would stop a jobmanager, which exits at a command that it does not know.
-// It also refuses a job with parts, unless all taskmanagers can plan it. next may be nil.
+// It also refuses a job with parts or exact sums, unless all taskmanagers can run it. next may be nil.
 func (c *Changes) checkReleases(next *Submission) error {
 	hasParts := next != nil && next.Job.Name == registry.SQL && next.Params[registry.Parts] != ""
+	hasExactSums := next != nil && next.Job.Name == registry.SQL && strings.Contains(next.Params["script"], jobconfig.ExactSums)
 	for _, m := range c.meta.peers.Members() {
 		if m.Roles.Has(cluster.JobManager) && !m.KnowsChanges {
 			return fmt.Errorf("%w: %s", ErrOldJobManager, m.Name)
 		}
 		if hasParts && !m.KnowsChanges {
 			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot plan the job of these tables: upgrade all nodes", m.Name)
+		}
+		if hasExactSums && !m.KnowsChanges {
+			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot read this job's sums of floats: upgrade all nodes", m.Name)
 		}
 	}
 	return nil

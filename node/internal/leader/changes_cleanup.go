@@ -16,6 +16,9 @@ import (
 // cleanUpPatience is how long a change waits for other systems at its end.
 const cleanUpPatience = 30 * time.Second
 
+// LeftoversWarning precedes the reason why a change could not clean up in other systems.
+const LeftoversWarning = "a replication slot, or a table of an external catalog, may remain although nothing needs it: "
+
 // cleanUp removes from other systems what a statement has made unnecessary, and returns warnings. The change is still open, so no
 // other statement can begin to use those things, and the next leader repeats the work.
 func (r *changeRun) cleanUp(c *metadata.Change) []string {
@@ -24,11 +27,18 @@ func (r *changeRun) cleanUp(c *metadata.Change) []string {
 	}
 	p, err := r.planOf(c)
 	if err != nil {
-		return []string{"replication slots that no table needs may remain: " + secret.Scrub(err.Error())}
+		return []string{LeftoversWarning + secret.Scrub(err.Error())}
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, cleanUpPatience)
 	defer cancel()
-	warnings := r.Tables().CleanUp(ctx, p, c.Phase == metadata.PhaseDone)
+	result, done := make(chan []string, 1), c.Phase == metadata.PhaseDone
+	r.spawn(func() { result <- r.Tables().CleanUp(ctx, p, done) })
+	var warnings []string
+	select {
+	case warnings = <-result:
+	case <-time.After(cleanUpPatience + askPatience): // external catalogs take no context
+		warnings = []string{LeftoversWarning + "its server does not answer"}
+	}
 	for i, w := range warnings {
 		warnings[i] = secret.Scrub(w)
 		r.Log.Warn(warnings[i], "change", c.ID) // its client may be gone

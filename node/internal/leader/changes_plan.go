@@ -59,7 +59,6 @@ type TableChanger interface {
 	// CheckWriters returns a web.Unavailable while another job may write the rows that a bounded one is about to replace.
 	CheckWriters(ctx context.Context, p *ChangePlan) error
 	// CommitTables returns the entries that name a new job, which starts from a checkpoint, and metadata.Change.Unused.
-	// It first drops the rows that a dropped table has in an external catalog.
 	CommitTables(ctx context.Context, p *ChangePlan, job, from string) (texts map[string]string, unused []metadata.Setting, _ error)
 	// RevertTables returns those of some entries that name the job old, with the job that continues it.
 	RevertTables(ctx context.Context, keys []string, old, job string) (texts map[string]string, _ error)

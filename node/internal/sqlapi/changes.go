@@ -113,9 +113,6 @@ func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job s
 func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, from string) (
 	_ map[string]string, unused []metadata.Setting, _ error) {
 	c, all, err := a.readChange(ctx, p)
-	if err == nil {
-		err = a.dropStorage(ctx, p, all.Stored, all.Drafts)
-	}
 	if err != nil {
 		return nil, nil, err
 	}

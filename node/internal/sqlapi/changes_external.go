@@ -3,6 +3,7 @@ package sqlapi
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/security"
@@ -14,7 +15,7 @@ import (
 
 // This file has the steps of a statement that concern other systems: replication slots, and the tables of external catalogs.
 
-// sessionOf returns a session with the rights of the user who has asked for a change. warn may be nil.
+// sessionOf returns a session with the rights of the user who has asked for a change.
 func (a *Cluster) sessionOf(ctx context.Context, p *leader.ChangePlan, warn func(string)) (*session.Session, error) {
 	own, err := a.self()
 	if err != nil {
@@ -45,59 +46,44 @@ func (a *Cluster) CheckWriters(ctx context.Context, p *leader.ChangePlan) error 
 	return err
 }
 
-// dropStorage drops the rows that some tables have in external catalogs, apart from those that are kept.
-func (a *Cluster) dropStorage(ctx context.Context, p *leader.ChangePlan, tables, kept map[string]*catalog.Entry) error {
-	for name, e := range tables {
-		if !e.Materialized.External || kept[name] != nil {
-			continue
-		}
-		s, err := a.sessionOf(ctx, p, nil)
-		if err == nil {
-			err = s.Catalog.DropStorage(e)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // CleanUp implements leader.TableChanger.
 func (a *Cluster) CleanUp(ctx context.Context, p *leader.ChangePlan, done bool) (warnings []string) {
-	warn := func(text string) { warnings = append(warnings, text) }
-	var err error
-	if done {
-		err = a.releaseSlots(ctx, p, warn)
-	} else {
-		err = a.undoCreate(ctx, p)
+	inputs, storage, err := a.leftovers(ctx, p, done)
+	if err == nil && inputs == nil && storage == nil {
+		return nil
+	}
+	var s *session.Session
+	if err == nil {
+		s, err = a.sessionOf(ctx, p, func(text string) { warnings = append(warnings, text) })
 	}
 	if err != nil {
-		warn("a replication slot, or a table of an external catalog, may remain although nothing needs it: " + err.Error())
+		return []string{leader.LeftoversWarning + err.Error()}
+	}
+	s.ReleaseSlots(ctx, inputs)
+	if storage != nil {
+		err = s.Catalog.DropStorage(storage)
+	}
+	if err != nil {
+		warnings = append(warnings, fmt.Sprintf("the rows of %s remain in its catalog, until DROP TABLE removes them: %v", storage[2], err))
 	}
 	return warnings
 }
 
-func (a *Cluster) releaseSlots(ctx context.Context, p *leader.ChangePlan, warn func(string)) error {
-	var c tablechange.Change // readChange needs the entries that the change has replaced by now
-	err := json.Unmarshal([]byte(p.Tables), &c)
-	if err != nil || len(c.Releases) == 0 {
-		return err
+// leftovers returns the inputs whose slots are to be released, and the path of an external table to drop. A change that is not done
+// leaves only the table that a session has made for a CREATE.
+func (a *Cluster) leftovers(ctx context.Context, p *leader.ChangePlan, done bool) (_ []catalog.Input, storage []string, _ error) {
+	if done {
+		var c tablechange.Change // readChange needs the entries that the change has replaced by now
+		err := json.Unmarshal([]byte(p.Tables), &c)
+		return c.Releases, c.Storage, err
 	}
-	s, err := a.sessionOf(ctx, p, warn)
-	if err == nil {
-		s.ReleaseSlots(ctx, c.Releases)
-	}
-	return err
-}
-
-// undoCreate drops the table that a session has created in an external catalog, if the change was to create one.
-func (a *Cluster) undoCreate(ctx context.Context, p *leader.ChangePlan) error {
 	if len(p.Objects) != 1 || p.Objects[0].Digest != "" {
-		return nil
+		return nil, nil, nil
 	}
-	_, all, err := a.readChange(ctx, p)
-	if err != nil {
-		return err
+	c, all, err := a.readChange(ctx, p)
+	created := all.Drafts[c.Subject]
+	if err == nil && created != nil && created.Materialized.External {
+		storage = created.Path
 	}
-	return a.dropStorage(ctx, p, all.Drafts, nil)
+	return nil, storage, err
 }

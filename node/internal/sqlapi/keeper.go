@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
@@ -277,7 +278,7 @@ func repeats(job *session.Job, earlier map[string]string) bool {
 		}
 	}
 	now, bad := parser.ParseTolerant(job.Script)
-	known := map[string]bool{session.ExactSums: true} // a job of release 0.5 lacks it
+	known := map[string]bool{jobconfig.ExactSums: true} // a job of release 0.5 lacks it
 	for _, p := range before {
 		known[secret.Hide("", p.Text)] = true
 	}

@@ -42,7 +42,7 @@ func ClockUse(top *Node) (function string, filters bool) {
 }
 
 // AggregatedClock returns a clock function whose value is a key or an argument of an aggregation over changing rows, or "". The value
-// is computed again for a retraction, which then does not undo its insert. MAX is exempt: it is how queries note a group's last change.
+// is computed again for a retraction, which then does not undo its insert.
 func AggregatedClock(top *Node) (function string) {
 	derived := map[*Node][]string{}
 	for _, n := range InputsFirst(top) {
@@ -60,13 +60,32 @@ func AggregatedClock(top *Node) (function string) {
 			continue
 		}
 		for i, call := range n.Calls {
-			if group != nil && call.Signature.Name == "MAX" && call.Spec.Filter < 0 {
+			if group != nil && notesLastChange(call, n.Inputs[0]) {
 				derived[n][len(group.Keys)+i] = ""
 			}
 		}
 		function = cmp.Or(function, cmp.Or(derived[n]...))
 	}
 	return function
+}
+
+// notesLastChange reports whether a call over the rows of in is like MAX(NOW()), whose result is not meant to be retracted.
+func notesLastChange(call Call, in *Node) bool {
+	if call.Signature.Name != "MAX" && call.Signature.Name != "LAST_VALUE" || call.Spec.Filter >= 0 {
+		return false
+	}
+	for column := call.Spec.Args[0]; in.IsProjection(); in = in.Inputs[0] {
+		x := in.Projection()[column]
+		forwarded, isColumn := x.(*expr.Column)
+		if isColumn {
+			column = forwarded.Index
+			continue
+		}
+		readsRow := false
+		expr.Walk(x, func(x expr.Expr) bool { _, is := x.(*expr.Column); readsRow = readsRow || is; return !readsRow })
+		return !readsRow
+	}
+	return false
 }
 
 // clockColumns returns for each column of n the clock function from which it is computed. in has those of its inputs' columns.
