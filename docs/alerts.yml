@@ -182,8 +182,10 @@ groups:
           do: weir why {{ $labels.job_id }}
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/alerts.md#a-sink-does-not-commit
       - alert: WeirSinkIsBlocked
-        expr: max without (instance, host, cause) (max_over_time(weir_jobmanager_job_problem{cause="sink_blocked"}[1m])) > 0
-        for: 10m
+        expr: >-
+          max without (instance, host, cause) (max_over_time(weir_jobmanager_job_problem{cause="sink_blocked"}[1m])) > 0
+          and max without (instance, host) (max_over_time(weir_jobmanager_job_lag[1m])) / 1000 > 5 * 60
+        for: 5m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job_name }} waits for a commit at its target.'
@@ -202,8 +204,9 @@ groups:
       - alert: WeirInputHoldsWatermark # also before the first watermark
         expr: >-
           max without (instance, host, cause) (max_over_time(weir_jobmanager_job_problem{cause="watermark_held"}[1m])) > 0
+          and max without (instance, host) (max_over_time(weir_jobmanager_job_lag[1m])) / 1000 > 15 * 60
           unless on (job_name) ALERTS{alertname="WeirEventTimeStands", alertstate="firing"}
-        for: 25m
+        for: 6m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job_name }} emits no results, because an input holds back its watermark.'
@@ -233,7 +236,9 @@ groups:
           do: weir why {{ $labels.table_name }}
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/alerts.md#a-table-has-failed
       - alert: WeirTableIsStale
-        expr: max without (instance, host, status) (max_over_time(weir_jobmanager_table_health{status="stalled"}[1m])) > 0
+        expr: >-
+          max without (instance, host, cause)
+          (max_over_time(weir_jobmanager_table_problem{cause=~"table_stale|table_unreadable|refresh_failing"}[1m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:

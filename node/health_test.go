@@ -54,6 +54,9 @@ func testFailedJobKeepsItsMetric(t *testing.T) {
 	n = n.restart().leads(1)
 	n.why("my-shares", `(?s)^This job has failed: .*Status: ended`)
 	n.awaitSeries(failure, false)
+	if restarted := n.restartedActors(); len(restarted) > 0 {
+		t.Error("services have failed:", restarted)
+	}
 }
 
 func TestFailedTableIsBlamed(t *testing.T) { bubble.Test(t, testFailedTableIsBlamed) }

@@ -62,7 +62,7 @@ func (f *Facts) successor(j *JobFacts) *JobFacts {
 		switch {
 		case next == j || next.Started <= j.Started:
 		case next.Origin == cmp.Or(j.Origin, j.ID), next.RestoredFrom == j.ID && next.Started >= j.Ended,
-			next.Name == j.Name && next.Owner == j.Owner && next.Started >= j.Ended:
+			next.Name == j.Name && next.Owner == j.Owner && next.Parameters == j.Parameters && next.Started >= j.Ended:
 			return next
 		}
 	}

@@ -48,6 +48,8 @@ type JobNotes struct {
 	Dismissed bool
 	// RestoredFrom is the job whose checkpoint it has started from, if that is known.
 	RestoredFrom string
+	// Parameters is a digest of those of a Go job, which is named after its program; "" for other jobs.
+	Parameters string
 	// Checkpointed is when its last completed checkpoint began.
 	Checkpointed flow.Time
 	// UnreadSince is when the oldest record that still waits at a source was first seen there, or when a source became unreadable.
@@ -114,6 +116,9 @@ func GatherFacts(ctx context.Context, c Cluster, clock interface{ Now() flow.Tim
 		return nil, err
 	}
 	for _, listed := range all {
+		if ctx.Err() != nil { // abandoned scrapes must not pile up on a busy node
+			return nil, ctx.Err()
+		}
 		j := &JobFacts{Job: &listed, JobNotes: notes[listed.ID]}
 		err := j.addDetails(ctx, c, only)
 		if err == nil {

@@ -36,6 +36,8 @@ func (j *JobFacts) lag(h *Condition, now flow.Time) int64 {
 		lag = max(lag, int64(now-j.UnreadSince))
 	}
 	switch {
+	case h.Status == StatusStarting:
+		return max(lag, int64(now-j.Changed))
 	case j.State != "RUNNING" || h.has(restartLoop): // nothing watches the input, so some is assumed
 		return max(lag, sinceCheckpoint)
 	case !isTableJob(j.Job) || !j.hasReadSince(j.restartPoint()):

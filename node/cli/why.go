@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/units"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
 )
 
 func init() { addClusterCommands(whyCommand) }
@@ -25,7 +26,10 @@ func whyCommand() *cobra.Command {
 			"records, and says when written output becomes visible. It accepts the names in the labels of alerts.",
 	}
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
-		all, _ := s.ClusterHealth(s.ctx) // a leader of an earlier release has none, and the next request reports any other error
+		all, err := s.ClusterHealth(s.ctx)
+		if err != nil && client.StatusOf(err)/100 != 4 { // an earlier release lacks the route, and a user may see only some jobs
+			return err
+		}
 		table, job := whySubject(&all, args[0])
 		if table != nil {
 			return s.whyTable(table)

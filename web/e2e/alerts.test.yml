@@ -18,7 +18,9 @@ tests:
       - {series: weir_jobmanager_job_last_fallback_timestamp, values: 0x30}
       - {series: weir_jobmanager_job_undeleted_checkpoints, values: 0x30}
       - {series: weir_jobmanager_job_stopped_tables, values: 0x30}
-      - {series: weir_jobmanager_job_lag, values: 9000x30}
+      - {series: weir_jobmanager_job_lag, values: 25000x30} # slow commits that succeed, and pauses between records
+      - {series: 'weir_jobmanager_job_problem{cause="sink_blocked"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="watermark_held"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="none"}', values: 0x30}
       - {series: 'weir_jobmanager_table_health{status="healthy"}', values: 1x30}
       - {series: 'weir_jobmanager_lost_nodes', values: 0x30}
@@ -61,7 +63,8 @@ tests:
       - {series: 'weir_jobmanager_job_problem{cause="busy_neighbour"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="watermark_held",job_name="other"}', values: 1x30}
       - {series: 'weir_jobmanager_table_health{status="failed"}', values: 1x30}
-      - {series: 'weir_jobmanager_table_health{status="stalled"}', values: 1x30}
+      - {series: 'weir_jobmanager_table_problem{cause="table_stale"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_lag{job_name="other"}', values: 0+60000x30}
       - {series: 'weir_jobmanager_lost_nodes', values: 1x30}
       - {series: weir_jobmanager_job_retained_log_bytes, values: 0+1000000000x30}
       - {series: weir_disk_available_bytes, values: 1x30}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/web"
 )
 
@@ -26,13 +28,16 @@ type health struct {
 
 // jobsIf returns what the leader has recorded of the jobs that match, without their large fields. It returns none on another node.
 func (h *health) jobsIf(match func(*metadata.Job) bool) (all []metadata.Job) {
-	if h.api.Leading() != nil {
+	if h.api.jobs.meta.Term() == 0 {
 		return nil
 	}
 	h.api.jobs.meta.Records.JobsIf(func(j *metadata.Job) bool {
 		if match(j) {
 			brief := metadata.Job{ID: j.ID, Restore: j.Restore, Ended: j.Ended}
 			brief.Checkpoints = append(brief.Checkpoints, j.Checkpoints[max(0, len(j.Checkpoints)-1):]...)
+			if !registry.IsPlanned(j.Name) {
+				brief.Args = slices.Clone(j.Args)
+			}
 			all = append(all, brief)
 		}
 		return false
@@ -46,6 +51,8 @@ func (h *health) JobNotes() map[string]web.JobNotes {
 	for _, j := range h.jobsIf(func(*metadata.Job) bool { return true }) {
 		n := web.JobNotes{Dismissed: j.Ended != 0 && h.api.jobs.meta.IsDismissed(j.ID), SourceWaits: h.sourceWaits(j.ID)}
 		n.RestoredFrom, _, _ = strings.Cut(strings.TrimLeft(strings.TrimPrefix(j.Restore, h.api.Set.CheckpointDir), "./"), "/")
+		args, _ := h.api.jobs.meta.ArgsOf(j) // the key of a job that has ended may be gone
+		n.Parameters = metadata.Digest(strings.Join(slices.Sorted(slices.Values(args)), "\x00"))
 		if len(j.Checkpoints) > 0 {
 			n.Checkpointed = j.Checkpoints[0].Started
 		}

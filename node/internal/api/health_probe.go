@@ -27,8 +27,11 @@ const (
 	probeEvery, probePatience = 5 * time.Second, 5 * time.Second
 	// measureEvery is the pause between two measurements of a slot. Each failure doubles it, up to maxDoublings times.
 	measureEvery, maxDoublings = 15 * time.Second, 6
-	// forgetSizeAfter is the number of failures in a row after which the last size is dropped. The server may be gone for good.
-	forgetSizeAfter = 4
+	// warnAfter is the number of failures in a row that is logged.
+	warnAfter = 4
+	// takenOverAfter is how often in a row the slot of an ended job has a reader before it counts as another job's. The server takes a
+	// minute to notice a dead reader.
+	takenOverAfter = 8
 )
 
 type probeResult struct {
@@ -39,10 +42,10 @@ type probeResult struct {
 // slotProbe is the replication slot of one source of a job that does not run.
 type slotProbe struct {
 	cdcreport.SlotMeter
-	size     *cdcreport.SlotSize
-	due      time.Time
-	failures int
-	dropped  bool
+	size              *cdcreport.SlotSize
+	due               time.Time
+	failures, actives int  // in a row
+	released          bool // it was dropped, or another job has it
 }
 
 // prober is the state of the service, which outlives its restarts.
@@ -77,7 +80,7 @@ func (p *prober) round(ctx context.Context) {
 				continue
 			}
 			taken[[2]string{server, name}] = true
-			p.measure(ctx, s, j.Ended != 0)
+			p.measure(ctx, s, j)
 			if most := results[j.ID].slot; s.size != nil && !s.size.Active && (most == nil || s.size.Bytes > most.Bytes) {
 				results[j.ID] = probeResult{slot: &web.SlotReading{Name: name, Bytes: s.size.Bytes}}
 			}
@@ -89,28 +92,31 @@ func (p *prober) round(ctx context.Context) {
 	p.probed, p.down = results, down
 }
 
-func (p *prober) measure(ctx context.Context, s *slotProbe, ended bool) {
-	if s.dropped || time.Now().Before(s.due) {
+func (p *prober) measure(ctx context.Context, s *slotProbe, j metadata.Job) {
+	if s.failures > 0 && p.api.jobs.meta.IsDismissed(j.ID) { // otherwise the last size stays, and with it the alert
+		s.size = nil
+	}
+	if s.released || time.Now().Before(s.due) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
 	size, err := s.MeasureSlot(ctx)
-	if err == nil {
-		s.size, s.failures, s.dropped = size, 0, ended && size == nil
-	} else {
+	switch {
+	case err != nil:
 		s.failures++
+	case size != nil && size.Active:
+		s.size, s.failures, s.actives = size, 0, s.actives+1
+	default:
+		s.size, s.failures, s.actives = size, 0, 0
 	}
-	if s.failures == forgetSizeAfter {
+	s.released = j.Ended != 0 && err == nil && (size == nil || s.actives >= takenOverAfter)
+	if s.failures == warnAfter {
 		server, name := s.Slot()
-		s.size = nil
 		p.api.Log.Warn("the replication slot of a job that does not run cannot be measured", "server", server, "slot", name,
 			"error", secret.Scrub(err.Error()))
 	}
 	s.due = time.Now().Add(measureEvery << min(s.failures, maxDoublings))
-	if size != nil && size.Active { // its reader reports it
-		s.due = time.Now().Add(measureEvery << 2)
-	}
 }
 
 // slotsOf plans a job to find its slots. It skips programs, whose code it would have to run, and the earlier jobs of tables.

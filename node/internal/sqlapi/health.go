@@ -70,9 +70,22 @@ func (a *Cluster) tableFacts(ctx context.Context) (all []web.TableFacts) {
 		if last, ok := a.survey.refreshErrors.Load(e.key); ok && last.(refreshError).refreshed.Equal(e.table.Materialized.Refreshed) {
 			t.RefreshError = last.(refreshError).text
 		}
+		a.noteFailedJob(&t, e.table)
 		all = append(all, t)
 	}
 	return all
+}
+
+// noteFailedJob takes a failure from the record of a table's job, so that it shows while the store does not answer.
+func (a *Cluster) noteFailedJob(t *web.TableFacts, e *catalog.Entry) {
+	stuck := a.survey.running != nil && time.Since(a.survey.began) >= surveyPatience
+	if !stuck && t.State != "UNKNOWN" || t.Scheduled || !e.IsAttached() {
+		return
+	}
+	j, _ := a.ListedJob(a.Ctx, t.Job) // one that is forgotten has no state
+	if j.State == "FAILED" && j.Change == "" && !a.isRecovering(j.ID) {
+		t.State, t.Reason = "FAILED", j.Reason
+	}
 }
 
 // tablesOf returns the materialized tables of a catalog, by name. It parses only what has changed.
@@ -105,26 +118,32 @@ func (a *Cluster) startSurvey(tables []keptEntry) (done <-chan struct{}, patienc
 	s := &a.survey
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	outdated := slices.ContainsFunc(tables, func(e keptEntry) bool { return s.statuses[e.key].Job != e.table.Materialized.Job() })
-	if s.running == nil && (outdated || !time.Now().Before(s.due)) {
+	before, whole := s.statuses, !time.Now().Before(s.due)
+	outdated := func(e keptEntry) bool { return whole || before[e.key].Job != e.table.Materialized.Job() }
+	if s.running == nil && slices.ContainsFunc(tables, outdated) {
 		s.running, s.began = make(chan struct{}), time.Now()
-		before := s.statuses
 		a.GoGuarded("reading the states of tables", func() { // ends when the store has answered
 			next := map[string]surveyedTable{}
-			defer s.finish(next)
+			defer s.finish(next, whole)
 			for _, e := range tables {
-				next[e.key] = a.surveyTable(e.table, before[e.key])
+				next[e.key] = before[e.key]
+				if outdated(e) {
+					next[e.key] = a.surveyTable(e.table, before[e.key])
+				}
 			}
 		})
 	}
 	return s.running, surveyPatience - time.Since(s.began)
 }
 
-func (s *tableSurvey) finish(statuses map[string]surveyedTable) {
+func (s *tableSurvey) finish(statuses map[string]surveyedTable, whole bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.running)
-	s.statuses, s.running, s.due = statuses, nil, time.Now().Add(min(surveyRest*time.Since(s.began), maxSurveyRest))
+	s.statuses, s.running = statuses, nil
+	if whole {
+		s.due = time.Now().Add(min(surveyRest*time.Since(s.began), maxSurveyRest))
+	}
 }
 
 // surveyTable reads the status of a table. Unlike a query, it triggers no checkpoint.
