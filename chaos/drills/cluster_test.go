@@ -89,7 +89,12 @@ func (c *cluster) start(n *node) {
 func (c *cluster) spawn(t *testing.T, name string, command launch.Command) *launch.Process {
 	p, err := c.launcher.Start(name, command, filepath.Join(c.dir, name+".log"))
 	must(t, err)
-	t.Cleanup(p.Kill)
+	t.Cleanup(func() {
+		p.Kill()
+		if strings.Contains(read(t, p.Log), "panic") { // supervision would hide it
+			t.Error("there is a panic in", p.Log)
+		}
+	})
 	return p
 }
 

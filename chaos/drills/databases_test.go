@@ -3,6 +3,7 @@
 package drills
 
 import (
+	"database/sql"
 	"fmt"
 
 	_ "github.com/jackc/pgx/v5/stdlib" // for servertest.Postgres
@@ -12,14 +13,15 @@ import (
 
 var databaseDrills = []drill{
 	{"dead_target", "WeirSinkFails", "(cannot write to its sink|keeps failing).*refused", "start the target", func(s *scene) func() {
-		_, target := s.pipeline()
+		target := s.postgres().newTarget()
+		s.startPipeline(s.source(), target)
 		<-target.ShutDown()
 		return target.Start
 	}},
 	{"read_only_target", "WeirSinkFails", "read-only", "make it writable", func(s *scene) func() {
 		_, target := s.pipeline()
-		target.exec("ALTER ROLE app SET default_transaction_read_only = on", disconnect)
-		return func() { target.exec("ALTER ROLE app RESET ALL", disconnect) }
+		target.exec("ALTER ROLE app IN DATABASE mirror SET default_transaction_read_only = on", disconnect)
+		return func() { target.exec("ALTER ROLE app IN DATABASE mirror RESET ALL", disconnect) }
 	}},
 	{"hanging_target", "WeirSinkIsBlocked", "has waited .* for a commit of its sink", "end the transaction", func(s *scene) func() {
 		_, target := s.pipeline()
@@ -98,7 +100,7 @@ var databaseDrills = []drill{
 // delay creates the function of a trigger that sleeps for some seconds.
 const delay = "CREATE OR REPLACE FUNCTION delay() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(%v); RETURN NEW; END'"
 
-const disconnect = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'"
+const disconnect = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app' AND datname = current_database()"
 
 // database is a PostgreSQL server. Each drill has its own, because a lock or a slot affects the whole server.
 type database struct{ *servertest.Database }
@@ -164,17 +166,36 @@ func (s *scene) capturedTable() database {
 
 func (s *scene) pipelineFile() string { return s.home + "/pipeline.yaml" }
 
-// pipeline starts one between two servers, and waits until it follows the log.
+// newTarget creates the database mirror on the same server.
+func (d database) newTarget() database {
+	d.exec("CREATE DATABASE mirror STRATEGY file_copy")
+	db, err := sql.Open("pgx", "postgres://weir@"+d.Address+"/mirror?sslmode=disable")
+	if err != nil {
+		d.T.Fatal(err)
+	}
+	d.T.Cleanup(func() { db.Close() })
+	target := *d.Database
+	target.DB = db
+	return database{&target}
+}
+
+// pipeline starts one between two databases of a new server.
 func (s *scene) pipeline() (source, target database) {
-	source, target = s.source(), s.postgres()
+	source = s.source()
+	target = source.newTarget()
+	s.startPipeline(source, target)
+	return source, target
+}
+
+// startPipeline waits until the job follows the log.
+func (s *scene) startPipeline(source, target database) {
 	write(s.t, s.pipelineFile(), s.expand(fmt.Sprintf(`
 source: {type: postgres, hostname: 127.0.0.1, port: %d, username: app, password: made-up-word,
   tables: 'postgres.public.\.*', slot.name: $NAME}
-sink: {type: jdbc, url: 'jdbc:postgresql://%s/postgres', username: app, password: made-up-word}
+sink: {type: jdbc, url: 'jdbc:postgresql://%s/mirror', username: app, password: made-up-word}
 pipeline: {name: $NAME, schema.change.behavior: evolve}
 `, source.Port, target.Address)))
 	s.weir("run", s.pipelineFile(), "-d")
 	eventually(s.t, "the target has rows", func() error { return target.DB.QueryRow("SELECT id FROM orders").Scan(new(int)) })
 	s.awaitCheckpoints()
-	return source, target
 }

@@ -17,6 +17,7 @@ import (
 
 var (
 	patience = flag.Duration("drills.patience", 4*time.Minute, "the limit of each wait")
+	atOnce   = flag.Int("drills.parallel", 16, "how many drills run at once; lower it on a busy machine")
 	speedup  = flag.Int("drills.speedup", 15, "the factor by which the durations of the rules are shortened")
 )
 
@@ -37,11 +38,19 @@ type outcome struct{ result, why string }
 
 func TestDrills(t *testing.T) {
 	needsDrills(t)
-	all := slices.Concat(jobDrills, tableDrills, databaseDrills, streamDrills, nodeDrills)
+	all := slices.Concat(streamDrills, jobDrills, tableDrills, databaseDrills, nodeDrills) // the longest first
 	shared, outcomes := newCluster(t, *speedup, "--slots 64"), make([]outcome, len(all))
 	var running sync.WaitGroup // t.Parallel would run only one drill for each core
+	places := make(chan struct{}, *atOnce)
 	for i, d := range all {
-		running.Go(func() { t.Run(d.name, func(t *testing.T) { d.run(newScene(t, shared, d.name), &outcomes[i]) }) })
+		places <- struct{}{}
+		running.Go(func() {
+			defer func() { <-places }()
+			t.Run(d.name, func(t *testing.T) { d.run(newScene(t, shared, d.name), &outcomes[i]) })
+		})
+		if i == len(all)-len(nodeDrills)-1 { // the others start many nodes, and one saturates a core
+			running.Wait()
+		}
 	}
 	running.Wait()
 	fmt.Println("| Drill | Alert | Result | First line of weir why |\n|---|---|---|---|")
@@ -100,4 +109,5 @@ func (d drill) run(s *scene, o *outcome) {
 	s.awaitSeries(t, fmt.Sprintf(`weir_leading == 1 unless on () (%s or %s)`,
 		s.either("ALERTS", `alertname="`+d.alert+`"`), s.either("", `__name__=~"weir_.*_health", status=~"failed|stalled"`)))
 	o.result = "cured"
+	t.Log("cured:", s.name)
 }

@@ -36,7 +36,7 @@ func (s *scene) ownCluster(flags ...string) {
 }
 
 // turns limits the servers that start and the commands that run at once. All together would starve the nodes, and scrapes would time out.
-var turns = make(chan struct{}, 3)
+var turns = make(chan struct{}, 2)
 
 func takeTurn() (done func()) {
 	turns <- struct{}{}
