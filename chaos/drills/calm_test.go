@@ -31,9 +31,10 @@ func TestCalm(t *testing.T) {
 	pipeline.pipeline()
 	table.capturedTable()
 
+	const totalsJob = "materialized-table_default_catalog.default_database.totals"
 	parallelism := 1
 	routine := []func(){
-		func() { job.submit(script, "--upgrade") },
+		func() { job.submit(script, "--upgrade", job.name) },
 		func() {
 			parallelism = 3 - parallelism
 			job.weir("rescale", job.name, "--parallelism", fmt.Sprint(parallelism))
@@ -42,7 +43,7 @@ func TestCalm(t *testing.T) {
 		func() {
 			table.sql("CREATE INDEX by_count ON totals (n); CREATE MATERIALIZED TABLE above" + freshTable + "TABLE totals")
 		},
-		func() { table.weir("rescale", "materialized-table_totals", "--parallelism", fmt.Sprint(parallelism)) },
+		func() { table.weir("rescale", totalsJob, "--parallelism", fmt.Sprint(parallelism)) },
 		func() { table.sql("DROP MATERIALIZED TABLE above; DROP INDEX by_count") },
 		func() { table.sql("ALTER MATERIALIZED TABLE totals SUSPEND; ALTER MATERIALIZED TABLE totals RESUME") },
 		func() {

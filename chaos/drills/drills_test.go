@@ -48,7 +48,7 @@ func TestDrills(t *testing.T) {
 			defer func() { <-places }()
 			t.Run(d.name, func(t *testing.T) { d.run(newScene(t, shared, d.name), &outcomes[i]) })
 		})
-		if i == len(all)-len(nodeDrills)-1 { // the others start many nodes, and one saturates a core
+		if i == len(all)-len(nodeDrills)-1 || i == len(all)-2 { // those start many nodes, and the last needs a core
 			running.Wait()
 		}
 	}

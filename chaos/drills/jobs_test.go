@@ -27,10 +27,10 @@ var jobDrills = []drill{
 		script := strings.Replace(ticks, "second' = '1'", "second' = '10'", 1) + "INSERT INTO nowhere SELECT 1 / "
 		s.submit(script + "k FROM ticks")
 		s.awaitCheckpoints()
-		if out, err := s.try(s.submission(script+"(k / 10) FROM ticks", "--upgrade")...); err == nil {
-			s.t.Fatal("the upgrade has succeeded:", out)
+		if out, err := s.try(s.submission(script+"(k / 10) FROM ticks", "--upgrade", s.name)...); !strings.Contains(out, "by zero") {
+			s.t.Fatal("the new version has not failed:", out, err)
 		}
-		return func() { s.submit(script+"(k + 10) FROM ticks", "--upgrade") }
+		return func() { s.submit(script+"(k + 10) FROM ticks", "--upgrade", s.name) }
 	}},
 }
 

@@ -30,7 +30,7 @@ var streamDrills = []drill{
 		b := s.broker(2)
 		b.produce(0)
 		s.submit(b.events("ts") + windowed)
-		return func() { s.submit("SET 'table.exec.source.idle-timeout' = '8 s';"+b.events("ts")+windowed, "--upgrade") }
+		return func() { s.submit("SET 'table.exec.source.idle-timeout' = '8 s';"+b.events("ts")+windowed, "--upgrade", s.name) }
 	}},
 	{"dead_producer", "WeirSourceIsSilent", "has read nothing for", "start the producer", func(s *scene) func() {
 		b := s.broker(1)
@@ -75,7 +75,7 @@ var streamDrills = []drill{
 			WITH ('connector' = 'datagen', 'rows-per-second' = '40', 'fields.r.min' = '-200', 'fields.r.max' = '9');
 			INSERT INTO slow SELECT k, COUNT(*) OVER (PARTITION BY k ORDER BY at_time) FROM (SELECT GREATEST(r, 0) AS k, at_time FROM visits)`
 		s.submit(script)
-		return func() { s.submit(script+" WHERE k <> 0", "--upgrade") }
+		return func() { s.submit(script+" WHERE k <> 0", "--upgrade", s.name) }
 	}},
 }
 
