@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // scene is the job or table of one drill. Its methods fail the test at an error.
@@ -100,12 +102,9 @@ func (s *scene) trickle(send func()) {
 	var sender sync.WaitGroup
 	s.t.Cleanup(sender.Wait)
 	sender.Go(func() {
-		for tick := time.Tick(2 * time.Second); ; send() {
-			select {
-			case <-tick:
-			case <-s.t.Context().Done():
-				return
-			}
+		for s.t.Context().Err() == nil {
+			send()
+			wait.Elapse(2 * time.Second) // the rate of the input
 		}
 	})
 }

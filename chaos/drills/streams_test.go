@@ -30,7 +30,9 @@ var streamDrills = []drill{
 		b := s.broker(2)
 		b.produce(0)
 		s.submit(b.events("ts") + windowed)
-		return func() { s.submit("SET 'table.exec.source.idle-timeout' = '8 s';"+b.events("ts")+windowed, "--upgrade", s.name) }
+		return func() {
+			s.submit("SET 'table.exec.source.idle-timeout' = '8 s';"+b.events("ts")+windowed, "--upgrade", s.name)
+		}
 	}},
 	{"dead_producer", "WeirSourceIsSilent", "has read nothing for", "start the producer", func(s *scene) func() {
 		b := s.broker(1)

@@ -152,9 +152,7 @@ func (a *Cluster) surveyTable(e *catalog.Entry, last surveyedTable) surveyedTabl
 	engine := &sqlengine.Cluster{Client: own, Job: a.ListedJob}
 	engine.Read = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
 		err = a.tables.Read(ctx, q, func(m web.TableMessage) error { return m.Apply(&at, rows) })
-		for c := &at; c != nil; c = c.Next {
-			c.Replacing = c.Replacing || c.State == "FAILED" && a.isRecovering(c.Job)
-		}
+		a.noteRecovery(&at)
 		return at, err
 	}
 	status, err := engine.TableStatus(a.Ctx, e.Name(), e.Materialized.ID)
@@ -167,6 +165,14 @@ func (a *Cluster) surveyTable(e *catalog.Entry, last surveyedTable) surveyedTabl
 		last.failure, last.Job = err.Error(), e.Materialized.Job()
 	}
 	return last
+}
+
+// noteRecovery marks a failed job that is about to be restarted without one of its tables. at may be nil.
+func (a *Cluster) noteRecovery(at *web.TableCheckpoint) {
+	if at != nil {
+		at.Replacing = at.Replacing || at.State == "FAILED" && a.isRecovering(at.Job)
+		a.noteRecovery(at.Next)
+	}
 }
 
 func factsOf(e *catalog.Entry, s surveyedTable) web.TableFacts {
