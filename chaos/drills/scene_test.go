@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // scene is the job or table of one drill. Its methods fail the test at an error.
@@ -36,7 +38,7 @@ func (s *scene) ownCluster(flags ...string) {
 }
 
 // turns limits the servers that start and the commands that run at once. All together would starve the nodes, and scrapes would time out.
-var turns = make(chan struct{}, 3)
+var turns = make(chan struct{}, 2)
 
 func takeTurn() (done func()) {
 	turns <- struct{}{}
@@ -100,12 +102,9 @@ func (s *scene) trickle(send func()) {
 	var sender sync.WaitGroup
 	s.t.Cleanup(sender.Wait)
 	sender.Go(func() {
-		for tick := time.Tick(2 * time.Second); ; send() {
-			select {
-			case <-tick:
-			case <-s.t.Context().Done():
-				return
-			}
+		for s.t.Context().Err() == nil {
+			send()
+			wait.Elapse(2 * time.Second) // the rate of the input
 		}
 	})
 }
