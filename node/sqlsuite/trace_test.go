@@ -21,7 +21,7 @@ type spanLog struct {
 }
 
 func (*spanLog) Sampling(flow.JobID) operators.Sampling {
-	return operators.Sampling{Every: 1, PerSecond: tracesPerSecond}
+	return operators.Sampling{Every: 1, PerSecond: tracesPerSecond, Exported: true}
 }
 
 func (*spanLog) Wall() int64 { return 1 }
@@ -44,8 +44,11 @@ func withTraces(r *run) (*result, error) {
 		return got, err
 	}
 	children, outcomes := map[flow.SpanID]int{}, map[flow.Outcome]int{}
+	passedOn := map[string]int{} // of a row's results in one operator, only the first on each channel is traced further
+	place := func(s flow.Span) string { return fmt.Sprint(s.Trace, s.Name, s.Subtask) }
 	for _, s := range log.spans {
 		children[s.Parent]++
+		passedOn[place(s)] += s.Children
 		outcomes[s.Outcome]++
 	}
 	for _, s := range log.spans {
@@ -53,7 +56,7 @@ func withTraces(r *run) (*result, error) {
 		switch {
 		case s.Outcome == "" || s.Outcome == flow.Untracked || s.Outcome != flow.Emitted && s.Note == "":
 			r.fatalf("%s does not account for %s: implement operators.Accountable or Traceable", s.Name, s.In)
-		case children[s.ID] < s.Children || continues && children[s.ID] == 0:
+		case children[s.ID] < s.Children || continues && passedOn[place(s)] == 0:
 			r.fatalf("the trace breaks off after %s, with %d of %d children: %s %s → %s", s.Name, children[s.ID], s.Children, s.Outcome, s.In, s.Out)
 		}
 	}

@@ -221,9 +221,7 @@ func (p *Plan) calcSpec(n *logical.Node) *opspec.CalcSpec {
 	if n.IsFilter() {
 		for _, x := range n.Expressions {
 			spec.Filters = append(spec.Filters, p.filter(x))
-		}
-		for _, c := range logical.OpOf[logical.FilterOp](n).Conditions {
-			spec.Conditions = append(spec.Conditions, c.Text)
+			spec.Conditions = append(spec.Conditions, conditionText(x, n.Columns))
 		}
 		return spec
 	}
