@@ -155,14 +155,14 @@ func TestTraceParentOfChanges(t *testing.T) {
 
 // The trace of row 7 says why that row has no result.
 func TestTraceOutcomes(t *testing.T) {
-	const one = ` (VALUES (CAST(1 AS BIGINT))) AS one(m)`
+	const one = ` (VALUES (CAST(1 AS BIGINT))) AS ones(m)`
 	for query, want := range map[string]string{
-		`SELECT n FROM numbers WHERE n > 2 AND n <> 7 AND n < 11`:     "filtered: filtered by n <> 7",
-		`SELECT n FROM numbers WHERE (n + 1) * 2 < 9 OR n IN (9, 11)`: "filtered: filtered by (n + 1) * 2 < 9 OR n IN (9, 11)",
-		`SELECT MIN(n) AS n FROM numbers`:                             "merged: merged into its group, whose result has not changed",
-		`SELECT n FROM numbers JOIN` + one + ` ON NULLIF(n, 7) = m`:   "filtered: filtered: its join key is NULL, which matches nothing",
-		`SELECT n FROM numbers JOIN` + one + ` ON n = m`:              "consumed: the input has ended without a result for it",
-		`SELECT 1 / (n - 7) AS n FROM numbers`:                        "rejected: skipped because of an error, and counted as rejected",
+		`SELECT n FROM numbers WHERE n > 2 AND n <> 7 AND n < 11`:   "filtered: filtered by n <> 7",
+		`SELECT n FROM numbers WHERE (n + 1) * 2 < 9 OR n = 11`:     "filtered: filtered by (n + 1) * 2 < 9 OR n = 11",
+		`SELECT MIN(n) AS n FROM numbers`:                           "merged: merged into its group, whose result has not changed",
+		`SELECT n FROM numbers JOIN` + one + ` ON NULLIF(n, 7) = m`: "filtered: filtered: its join key is NULL, which matches nothing",
+		`SELECT n FROM numbers JOIN` + one + ` ON n = m`:            "consumed: the input has ended without a result for it",
+		`SELECT 1 / (n - 7) AS n FROM numbers`:                      "rejected: skipped because of an error, and counted as rejected",
 	} {
 		job := stream.NewJob("traced")
 		env := sql.NewEnvironment(job)

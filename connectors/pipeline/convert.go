@@ -232,6 +232,7 @@ func (c *converter) emitRows(t *tableRows, rows column.Batch) {
 	}
 	switch {
 	case rows.N == 0:
+		c.explainFiltered(t)
 	case t.members != nil:
 		c.owners.pass(t, &rows, c.emit)
 	default:

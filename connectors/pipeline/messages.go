@@ -37,6 +37,8 @@ type messageWriter struct {
 	repairs  *reconcile.Reconciler
 	nextTurn int64 // of the repairs, on the monotonic clock
 	ending   bool  // the job may end with the last checkpoint
+
+	lastTable uint64 // of the last Write
 }
 
 // messageTable encodes the rows of one table.
@@ -121,6 +123,7 @@ func (w *messageWriter) Snapshot() ([][]byte, error) {
 }
 
 func (w *messageWriter) Write(b *replica.Batch, _ flow.Time) error {
+	w.lastTable = b.Table.ID
 	switch {
 	case b.Kind == replica.CaughtUp && !w.schemas.Stopped(b.Table.ID):
 		w.repairs.CaughtUp(b.Table.ID)
@@ -297,3 +300,6 @@ func (s *kafkaSink) envelopeSchema(columns []types.Field) map[string]any {
 	}
 	return connectSchema(types.Type{Kind: types.Row, NotNull: true, Fields: fields})
 }
+
+// Unwritten implements operators.FilteringWriter.
+func (w *messageWriter) Unwritten() string { return w.schemas.TraceNote(w.lastTable) }

@@ -22,16 +22,20 @@ func (c *converter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 // outcomeOf says why nothing was emitted for an event.
 func (c *converter) outcomeOf(e *database.Event) (flow.Outcome, string) {
 	if e.Table != nil && c.stops.Stopped(e.Table.ID) {
-		return flow.Rejected, "its table is stopped; weir pipeline status says why"
+		return flow.Rejected, c.stops.TraceNote(e.Table.ID)
 	}
 	if _, changesTable := changeKind(e.Kind); e.Table == nil || changesTable {
 		return flow.Consumed, "the event has no row"
 	}
-	if t := c.tables[e.Table.ID]; t != nil && t.transform != nil && t.transform.filter != nil {
-		const filterText = 1
-		return flow.Filtered, "filtered by " + t.transform.rule.text[filterText]
-	}
 	return flow.Consumed, "it changes no row of its targets"
+}
+
+// explainFiltered is called when a table's transform has left no row of a batch.
+func (c *converter) explainFiltered(t *tableRows) {
+	const filterText = 1
+	if c.ctx != nil && t.transform != nil && t.transform.filter != nil {
+		c.ctx.Explain(flow.Filtered, "filtered by "+t.transform.rule.text[filterText])
+	}
 }
 
 // batchText is the operators.Step.Text of the converter.

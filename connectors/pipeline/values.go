@@ -59,7 +59,7 @@ func (valuesSink) Committer(connectors.WriterContext) (connectors.Committer, err
 
 func (s valuesSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[replica.Batch], error) {
 	schemas, _, err := replica.OpenLog(ctx, s.options, states)
-	return &valuesWriter{bufio.NewWriter(s.out), s.out == io.Discard, s.options.Policy, schemas, map[uint64]*replica.Shown{}}, err
+	return &valuesWriter{bufio.NewWriter(s.out), s.out == io.Discard, s.options.Policy, schemas, map[uint64]*replica.Shown{}, 0}, err
 }
 
 type valuesWriter struct {
@@ -68,6 +68,8 @@ type valuesWriter struct {
 	policy  replica.Policy
 	schemas *replica.Log
 	tables  map[uint64]*replica.Shown
+
+	lastTable uint64 // of the last Write
 }
 
 func (w *valuesWriter) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.Flush() }
@@ -75,6 +77,7 @@ func (w *valuesWriter) Snapshot() ([][]byte, error)                       { retu
 func (w *valuesWriter) Close() error                                      { return w.Flush() }
 
 func (w *valuesWriter) Write(b *replica.Batch, _ flow.Time) error {
+	w.lastTable = b.Table.ID
 	if !w.schemas.Admit(b) {
 		return nil
 	}
@@ -225,3 +228,6 @@ func valueText(t types.Type, v types.Value) string {
 	}
 	return dialect.Text(t, v)
 }
+
+// Unwritten implements operators.FilteringWriter.
+func (w *valuesWriter) Unwritten() string { return w.schemas.TraceNote(w.lastTable) }

@@ -36,7 +36,7 @@ func (e *traceEnds) Report(s flow.Span) {
 func TestTracesPassWorkers(t *testing.T) {
 	for query, want := range map[string]string{
 		"SELECT n, twice(s) FROM t":                "written|written|written|written",
-		"SELECT n, s FROM t WHERE twice(s) = 'aa'": "filtered by twice(s) = 'aa'|written|written|written",
+		"SELECT n, s FROM t WHERE twice(s) = 'aa'": "filtered by twice(cast(s as string)) = 'aa'|written|written|written",
 		"SELECT total(n), s FROM t WHERE s = 'a' GROUP BY s": "filtered by s = 'a'|" +
 			"merged into its group, whose result has not changed|written|written",
 	} {

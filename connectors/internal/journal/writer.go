@@ -68,6 +68,8 @@ type writer struct {
 	holding   []*feed
 	heldBytes int
 	heldKeys  heldKeys
+
+	lastTable uint64 // of the last Write
 }
 
 // pendingCommit is a commit's N and Written, and the bytes that it takes from the budget.
@@ -139,6 +141,7 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 }
 
 func (w *writer) Write(b *replica.Batch, _ flow.Time) error {
+	w.lastTable = b.Table.ID
 	if err := w.pace(); err != nil {
 		return err
 	}
@@ -297,3 +300,6 @@ func (w *writer) Committed([][]byte) {
 }
 
 func (w *writer) Close() error { return w.store.Close() }
+
+// Unwritten implements operators.FilteringWriter.
+func (w *writer) Unwritten() string { return w.Stops.TraceNote(w.lastTable) }

@@ -69,17 +69,20 @@ func (o *singleValue) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every key", exec.AdviceTTL)
 }
 
-// Trace implements operators.Traceable.
-func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	b := v.(*column.Batch)
+// holdTrace suspends the trace of a row whose result comes later.
+func (g *groupAggregate) holdTrace(t *operators.Tracer, v any) {
 	switch {
-	case b.RowCount() == 0:
-		return
 	case g.hasWindows():
 		g.out.HoldTrace(t, onlyInput, v, g.spec.Keys, firstResultColumn, exec.WaitsForWindow)
 	case g.spec.AtEnd:
 		g.out.HoldTrace(t, onlyInput, v, g.spec.Keys, firstResultColumn, exec.WaitsForEnd)
 	}
+}
+
+// Trace implements operators.Traceable.
+func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	b := v.(*column.Batch)
+	g.holdTrace(t, v)
 	key := string(g.key.Append(nil, b, g.spec.Keys, exec.TracedRow(b)))
 	t.ShowState(func(show opstate.ShowFunc) {
 		var results any
@@ -133,6 +136,11 @@ func (o *deferredGroup) Trace(t *operators.Tracer, input int, v any, at flow.Tim
 func (o *materializedGroup) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
 	o.groupAggregate.Trace(t, input, v, at)
 	o.run.Unmet = ""
+	t.IfHeld(func() {
+		if o.run.Unmet != "" {
+			t.UntilCheckpoint("") // no checkpoint will show a row
+		}
+	})
 	b := v.(*column.Batch)
 	o.tracker.Trace(t, o.key.Append(nil, b, o.spec.Keys, exec.TracedRow(b)))
 }

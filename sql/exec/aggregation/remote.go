@@ -104,7 +104,7 @@ func (g *remoteGroup) startNextCall() {
 			g.copyGroups()
 			g.StartCall(g.Call.N, g.runDry, func() {
 				if g.CallIsTraced() {
-					g.inner.Trace(g.Ctx.Tracer, onlyInput, &g.Call, flow.MinTime)
+					g.inner.holdTrace(g.Ctx.Tracer, &g.Call) // showing the state would use up a recorded response of the worker
 				}
 				g.inner.processOnTime(&g.Call, g.rows)
 				g.Ctx.State().Trim() // keeps the state within its memory budget

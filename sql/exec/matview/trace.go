@@ -36,7 +36,7 @@ func (t *Tracker) Trace(tracer *operators.Tracer, key []byte) {
 	if l == nil {
 		return
 	}
-	tracer.UntilCheckpoint("visible to queries with")
+	tracer.UntilCheckpoint("in the table since")
 	if span := tracer.Exported(); span != (flow.Trace{}) {
 		l.traces = l.traces[max(0, len(l.traces)+1-maxLoggedTraces):]
 		l.traces = append(l.traces, loggedTrace{since: l.since, text: keyHashText(key) + "=" + span.TraceParent()})

@@ -260,7 +260,7 @@ func (o *operator) close() {
 // endRound adapts the size of the next rounds to the time that the slowest subtask has needed.
 func (o *operator) endRound(all *status) {
 	o.phase, o.agreed, o.blockedSince = idle, all.stop, 0
-	o.endTracedRetractions()
+	o.endTraces()
 	o.setWaiting(all.waiting)
 	switch took := time.Duration(all.workNanos); {
 	case took > 2*roundTime:

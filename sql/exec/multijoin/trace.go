@@ -15,6 +15,16 @@ import (
 // the row's bytes in their complete tuples. The news of a trace travels no later than the first tuple with its row. A subtask that finds
 // a result tells the others to forget the trace.
 
+// While a trace waits, each result is checked. So a subtask gives up that of an inserted row after matchPatience milliseconds, or after
+// maxTracedInsertions newer ones.
+const matchPatience, maxTracedInsertions = 5 * 60_000, 1024
+
+// tracedInsertion is a traced row of this subtask's input, which may have had its result.
+type tracedInsertion struct {
+	traceNews
+	at flow.Time
+}
+
 // traces are the traced rows that wait for a result.
 type traces struct {
 	operators.Links[tracedChange, flow.SpanID]
@@ -22,6 +32,7 @@ type traces struct {
 	// retractions are those of this subtask's input. The first inRound of them are in the current round, and have no result after it.
 	retractions []traceNews
 	inRound     int
+	insertions  []tracedInsertion
 }
 
 // tracedChange identifies a traced row. Its results have the same sign.
@@ -75,6 +86,8 @@ func (o *operator) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 		o.tellPeers(news)
 		if c.sign == retraction {
 			o.traces.retractions = append(o.traces.retractions, news)
+		} else {
+			o.traces.insertions = append(o.traces.insertions, tracedInsertion{news, o.ctx.Clock.Now()})
 		}
 	}
 }
@@ -148,13 +161,18 @@ func (o *operator) emitResults(b *column.Batch) {
 	emitUpTo(b.RowCount())
 }
 
-// endTracedRetractions ends the traces of the round's retractions that had no result.
-func (o *operator) endTracedRetractions() {
+// endTraces ends the traces of the round's retractions that had no result, and those of old insertions.
+func (o *operator) endTraces() {
 	t := &o.traces
 	for _, n := range t.retractions[:t.inRound] {
 		t.Resume(o.takeTraces(n.tracedChange, n.isOf), "no result", "", func() { o.ctx.Explain(flow.Stored, exec.RetractedUnmatched) })
 	}
 	t.retractions, t.inRound = t.retractions[t.inRound:], 0
+	for len(t.insertions) > maxTracedInsertions || len(t.insertions) > 0 && o.ctx.Clock.Now()-t.insertions[0].at > matchPatience {
+		n := t.insertions[0]
+		t.insertions[0], t.insertions = tracedInsertion{}, t.insertions[1:]
+		t.Resume(o.takeTraces(n.tracedChange, n.isOf), "no result", "", func() { o.ctx.Explain(flow.Stored, "stored, without a match so far") })
+	}
 }
 
 func appendTraceNews(buf []byte, all []traceNews) []byte {

@@ -58,7 +58,11 @@ func TestTraceOfAQueuedRow(t *testing.T) {
 		op.hold = false
 		op.release()
 		h.Watermark(0, 1)
-		if rows := takeRows(h); len(rows) != 7 || !slices.Equal(got, []string{"waiting", "emitted" + want}) {
+		rows := 0
+		for _, b := range ot.Take[column.Batch](h, 0) {
+			rows += b.N
+		}
+		if rows != 7 || !slices.Equal(got, []string{"waiting", "emitted" + want}) {
 			t.Errorf("%s: rows %v, spans %q", kind, rows, got)
 		}
 	}

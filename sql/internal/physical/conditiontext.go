@@ -1,6 +1,7 @@
 package physical
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -20,9 +21,10 @@ var precedence = map[string]int{
 func conditionText(x expr.Expr, columns []logical.Field) string {
 	switch x := x.(type) {
 	case *expr.Column:
-		if x.Index >= 0 && x.Index < len(columns) {
+		if x.Index >= 0 && x.Index < len(columns) && !strings.Contains(columns[x.Index].Name, "$") { // the planner's own names have one
 			return columns[x.Index].Name
 		}
+		return cmp.Or(x.Name, x.String())
 	case *expr.Literal:
 		if x.Value == nil {
 			return "NULL"

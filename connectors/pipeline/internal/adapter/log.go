@@ -40,6 +40,8 @@ type logWriter struct {
 	connectors.WrappedWriter[target.Change]
 	log *replica.Log
 	old map[uint64][]types.Value // by table: the old row of the update whose new row comes next, which may be in another batch
+
+	lastTable uint64 // of the last Write
 }
 
 func (w *logWriter) Snapshot() ([][]byte, error) {
@@ -48,6 +50,7 @@ func (w *logWriter) Snapshot() ([][]byte, error) {
 }
 
 func (w *logWriter) Write(b *replica.Batch, _ flow.Time) error {
+	w.lastTable = b.Table.ID
 	if !w.log.Admit(b) {
 		return nil
 	}
@@ -103,3 +106,6 @@ func (w *logWriter) writeRows(t *replica.Shown, rows *column.Batch) error {
 	}
 	return nil
 }
+
+// Unwritten implements operators.FilteringWriter.
+func (w *logWriter) Unwritten() string { return w.log.TraceNote(w.lastTable) }

@@ -102,12 +102,14 @@ func (r *fetchReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 	case b == nil:
 	case r.source.bounded || b.Columns != nil:
 		r.begun = r.source.bounded || r.begun
-		b, *r.source.parent = r.Take(), flow.Trace{}
-		if !r.source.bounded && len(b.Columns) > traceColumn {
-			*r.source.parent, _ = flow.ParseTraceParent(b.Columns[traceColumn].Texts[0])
-			b.Columns = b.Columns[:traceColumn]
+		// Traced batches follow in the same poll, so that tracing lets no further barrier into a patch.
+		for more := true; more; more = r.isTraced(b) {
+			r.emitNext(emit)
+			if r.source.bounded {
+				break
+			}
+			b, status, err = r.Next()
 		}
-		emit(b, flow.MinTime)
 	default: // endOfRound
 		if request := r.source.ctx.RequestCheckpoint; !r.begun && request != nil {
 			request()
@@ -116,4 +118,18 @@ func (r *fetchReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 		r.begun = true
 	}
 	return status, flow.MaxTime, err
+}
+
+func (r *fetchReader) isTraced(b *column.Batch) bool {
+	return b != nil && !r.source.bounded && len(b.Columns) > traceColumn
+}
+
+func (r *fetchReader) emitNext(emit func(*column.Batch, flow.Time)) {
+	b := r.Take()
+	*r.source.parent = flow.Trace{}
+	if r.isTraced(b) {
+		*r.source.parent, _ = flow.ParseTraceParent(b.Columns[traceColumn].Texts[0])
+		b.Columns = b.Columns[:traceColumn]
+	}
+	emit(b, flow.MinTime)
 }
