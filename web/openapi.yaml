@@ -8307,6 +8307,9 @@ components:
           type: string
         out:
           type: string
+        outcome:
+          description: 'What has become of the record: emitted, waiting, stored, merged, filtered, late, rejected, consumed, written, committed or untracked.'
+          type: string
         parent:
           type: string
         start:
@@ -8348,7 +8351,7 @@ components:
       description: The answer to GET /weir/v1/jobs/{jobid}/traces.
       properties:
         complete:
-          description: 'complete says that the record has come to its end: it is visible in a sink, or was dropped.'
+          description: 'complete says that the record has come to its end: no span waits for another.'
           type: boolean
         found:
           description: The trace of the record that was asked for with request, "" while there is none.
