@@ -65,7 +65,8 @@ func TestTraceThroughTables(t *testing.T) {
 		INSERT INTO elsewhere SELECT id, cents FROM sales`)
 	j.await(t, s.traceOrder("reader", 5), `"title":"pen","cents":5`, "elsewhere", "|written|")
 
-	const captured, joined, visible = `"customer":1,"product":1,"cents":700`, `"name":"ann","title":"pen"`, "|committed||in the table since"
+	const captured = `"customer":1,"product":1,"cents":700,"table":"orders"`
+	const joined, visible = `"name":"ann","title":"pen"`, "|committed||in the table since"
 	trace := s.traceOrder(job, 700)
 	j.await(t, trace, captured, joined, "sales", visible)
 	j.await(t, trace, captured, joined, "sales", "totals", visible)

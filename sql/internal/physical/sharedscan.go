@@ -146,7 +146,7 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 		members = append(members, contract.SharedMember{Name: name, Table: op.From.Shared.Table, Columns: op.Read})
 		letters, _ := op.Source.(interface{ KeepsLetters() bool })
 		member := exec.SharedMemberSpec{Types: typesOf(op.Read), KeepsLetters: letters != nil && letters.KeepsLetters()}
-		member.Table = op.Relation.Path[len(op.Relation.Path)-1]
+		member.Table = tracedTableName(op.Relation.Path[len(op.Relation.Path)-1])
 		for _, c := range op.Read {
 			member.Names = append(member.Names, c.Name)
 		}
