@@ -157,7 +157,7 @@ func (c *Client) charge(from *lane, cpu, now int64) {
 	}
 	c.lastCPU.Store(cpu)
 	w.mu.Lock()
-	w.queue.charge(from, cpu)
+	w.queue.charge(from, c.lane, cpu)
 	c.lane.recent.add(now, lightShare*cpu)
 	if from == c.lane {
 		w.heavyWork.add(now, crowdedShare*cpu)

@@ -22,7 +22,7 @@ const (
 	// so the CPU time of the previous turn counts too, up to trustedCPU nanoseconds.
 	computingShare, trustedCPU = 4, int64(25 * time.Millisecond)
 	// longestTurn is after how many nanoseconds any turn counts as blocked: its thread may be working for other goroutines.
-	longestTurn = int64(time.Second)
+	longestTurn = int64(200 * time.Millisecond)
 )
 
 // crowding is the state of a pool.

@@ -127,6 +127,24 @@ func TestSmallJobGetsTheNextTurn(t *testing.T) {
 	}
 }
 
+func TestOneLongTurnDelaysNoOtherSmallJobAfterwards(t *testing.T) {
+	onOneCore(t, func(c *core) {
+		window, small, turns := c.join("window"), c.join("small"), 0
+		c.saturate(time.Second, func() {
+			turns++
+			switch turns {
+			case 100:
+				window.Schedule(func() { c.compute(400 * time.Millisecond) })
+			case 102:
+				small.Schedule(func() {})
+			}
+		}, busyJob{4, time.Millisecond})
+		if waited := time.Duration(small.account.Waited.Load()); waited != 0 {
+			t.Errorf("the small job has waited for %v", waited)
+		}
+	})
+}
+
 func TestSmallJobsDoNotStarveABusyOne(t *testing.T) {
 	onOneCore(t, func(c *core) {
 		jobs := append([]busyJob{{1, time.Millisecond}}, slices.Repeat([]busyJob{{1, 100 * time.Microsecond}}, 100)...)

@@ -94,10 +94,14 @@ func (q *queue) take(i int) task {
 	return t
 }
 
-// charge advances the virtual time of a lane by the CPU time of a turn.
-func (q *queue) charge(l *lane, cpu int64) {
-	if l == &q.light {
-		cpu /= lightWeight
+// charge advances virtual time by the CPU time of a turn from a lane. Most of a long turn counts against its job's own lane in any
+// case, or all light jobs would wait for it afterwards.
+func (q *queue) charge(from, own *lane, cpu int64) {
+	if from == &q.light {
+		shared := min(cpu, 2*turnTime)
+		from.served = min(from.served+shared/lightWeight, q.served+maxDebt)
+		own.served = max(own.served, q.served-maxCredit)
+		cpu -= shared
 	}
-	l.served = min(l.served+cpu, q.served+maxDebt)
+	own.served = min(own.served+cpu, q.served+maxDebt)
 }

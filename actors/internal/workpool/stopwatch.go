@@ -110,7 +110,7 @@ func (s *stopwatch) lap(now int64) int64 {
 	s.thread.Store(t)
 	s.lapAt = now
 	if used >= preemptedAfter {
-		used += unowned
+		used += min(unowned, 2*used) // some of it may be older than the turn
 	}
 	return used
 }

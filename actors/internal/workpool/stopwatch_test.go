@@ -25,6 +25,11 @@ func TestCPUTimeOfALongTurn(t *testing.T) {
 			f.cpu[1].Add(40 * ms)
 			f.on.Store(1)
 		}, ms},
+		"computes, blocks, and wakes on a busy thread": {func(f *fakeThreads, _ *stopwatch) {
+			f.cpu[0].Add(2 * ms)
+			f.cpu[1].Add(1000 * ms)
+			f.on.Store(1)
+		}, 6 * ms},
 		"is preempted, and continues on another thread": {func(f *fakeThreads, _ *stopwatch) {
 			f.cpu[0].Add(10 * ms)
 			f.on.Store(1)

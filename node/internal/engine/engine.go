@@ -75,7 +75,9 @@ func New(scope *proc.Scope, env *actors.Env, storage *proc.Storage, files *tlsfi
 	e.Closing(e.Post.Close)
 	env.System = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	env.Dispatcher, env.Workers, env.Go = actors.Goroutines{}, actors.NewWorkers(e.Clock), e.Errands.Go
-	env.Workers.BorrowThreads(cores.Borrow)
+	if env.Worker == nil { // a worker process sets its threads by its slots
+		env.Workers.BorrowThreads(cores.Borrow)
+	}
 	env.Clock, env.Log, env.Store, env.Stats, env.Jobs = e.Clock, e.Log, storage.Store, actors.NewStats(), actors.NewJobs()
 	env.Placement, env.Debloat, env.Members = set.Placement(), set.Debloat.Config(), peers.TaskManagers
 	env.Heartbeat, env.Lease, env.CancelTimeout = set.HeartbeatInterval, set.HeartbeatTimeout, set.CancelTimeout
