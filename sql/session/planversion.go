@@ -94,6 +94,9 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 		steps = append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV1)})
 		line = map[string]string{"": version2Line, version3Line: version3And2Line}[line]
 	}
+	if j.HasExactSum() && s.Settings[jobconfig.RoundedSums] == "" {
+		line += jobconfig.ExactSums + ";\n"
+	}
 	job.Script = line + job.Script
 	if corrected {
 		job.Script = correctedLine + job.Script

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"time"
 
@@ -20,6 +21,8 @@ type TableChange struct {
 	// Job is nil if none runs afterwards. It has the parallelism of the job that it replaces, unless Rescales is set.
 	Job      *Job
 	Rescales bool
+	// Interrupted is closed when the user cancels the statement. A Bounded change is then undone; the others are too short for that.
+	Interrupted <-chan struct{}
 }
 
 var (
@@ -27,6 +30,8 @@ var (
 	ErrOutdated = errors.New("the statement has had no effect")
 	// ErrNotPermitted is wrapped by it if the user may not change one of the tables, or their job.
 	ErrNotPermitted = errors.New("the statement is not permitted")
+	// ErrRolledBack is wrapped by it if the leader has undone the change.
+	ErrRolledBack = errors.New("the statement is rolled back")
 	// ErrPending is wrapped by it if the change may still be in progress.
 	ErrPending = errors.New("the outcome of the statement is not known")
 )
@@ -66,9 +71,17 @@ func (s *Session) changeTables(statement context.Context, engine Materializer, c
 	}
 	ctx, cancel := uninterrupted(statement)
 	defer cancel()
+	var own []catalog.Input
+	c.Releases, own = s.abandonedInputs(c)
+	c.Interrupted = statement.Done()
 	id, warnings, err := engine.ChangeTables(ctx, c)
 	for _, w := range warnings {
 		s.warn(w)
+	}
+	if err == nil {
+		s.ReleaseSlots(ctx, own)
+	} else if c.Bounded && statement.Err() != nil {
+		err = fmt.Errorf("%w: %w", statement.Err(), err)
 	}
 	return id, err
 }
@@ -85,7 +98,7 @@ func (s *Session) changesParallelism(stored map[string]string) bool {
 	return s.rescales && asked != "" && asked != stored[jobconfig.Parallelism]
 }
 
-// ownJobChange replaces the table old by next, which has a job of its own. Either table may be nil.
+// ownJobChange replaces the table old by next, which has a job of its own. One of the two may be nil.
 func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	c.Job = job
 	if old != nil {
@@ -94,6 +107,20 @@ func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	}
 	if next != nil {
 		c.Subject, c.Drafts = next.Name(), map[string]*catalog.Entry{next.Name(): next}
+	} else if old.Materialized.External {
+		c.Storage = old.Path
 	}
+	return c
+}
+
+// recomputation is ownJobChange for a job without state. If its input ends, queries get the table only when it has finished.
+func recomputation(old, next *catalog.Entry, job *Job) TableChange {
+	if job.Bounded {
+		m := *next.Materialized
+		m.Refreshed = time.Now()
+		next = next.With(m)
+	}
+	c := ownJobChange(old, next, job)
+	c.FromScratch, c.Bounded = true, job.Bounded
 	return c
 }
