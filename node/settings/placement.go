@@ -10,7 +10,7 @@ func (s *Settings) Placement() scheduler.Placement {
 	switch {
 	case s.SpreadOut:
 		return scheduler.Spread
-	case s.isGiven(spreadKey) || s.isGiven(balanceKey):
+	case s.isGiven(spreadKey) || s.isGiven(balanceKey) || s.Capacity != nil: // YARN releases only empty containers
 		return scheduler.Fill
 	}
 	return scheduler.ByLoad

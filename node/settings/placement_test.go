@@ -17,3 +17,11 @@ func TestPlacementIsByLoadUnlessSet(t *testing.T) {
 		}
 	}
 }
+
+func TestElasticClusterFillsItsNodes(t *testing.T) {
+	s := read(t, Sources{})
+	s.Capacity = func() (slots int, obstacle string) { panic("not called") }
+	if got := s.Placement(); got != scheduler.Fill {
+		t.Errorf("got %d", got)
+	}
+}
