@@ -47,6 +47,7 @@ func dryOpen(step Step, ctx Context, run *state.DryRun) (opened bool, refusal er
 		return false, nil
 	}
 	ctx.UID, ctx.Name, ctx.Restore, ctx.RestoredWatermark = step.UID, step.Name, run.Restore(), flow.MinTime
+	ctx.PlanName = step.PlanName
 	ctx.Task, ctx.Wake, ctx.Counters, ctx.Log = noTask{}, func() {}, new(Counters), slog.New(slog.DiscardHandler)
 	op.Ports()
 	defer func() { _ = op.Close() }() // it has processed no record

@@ -98,7 +98,8 @@ func changeTable(all []web.Change, width int) string {
 			version = strconv.Itoa(c.Version)
 		}
 		why := printable(cmp.Or(c.WaitsFor, c.Reason))
-		t.AppendRow(table.Row{moment(c.Began), web.Unqualified(web.JobTitle(c.Subject, nil)), c.Kind, version, c.Old, c.Job, printable(c.User), c.Phase, why})
+		subject := web.Unqualified(web.JobTitle(c.Subject, nil))
+		t.AppendRow(table.Row{moment(c.Began), subject, c.Kind, version, c.Old, c.Job, printable(c.User), c.Phase, why})
 	}
 	alignRight(t, 4, 4)
 	t.notesLast = true

@@ -63,8 +63,8 @@ func keptTable(all []web.Kept, width int) string {
 		}
 	}
 	alignRight(t, 4, 5)
-	return t.fit(width, "Where", "Number", "Newest") + needed + fmt.Sprintf("%s in %d jobs; free space with node checkpoints remove JOB, or with its "+
-		"--older-than 7d\n", units.Size(total), len(all))
+	return t.fit(width, "Where", "Number", "Newest") + needed +
+		fmt.Sprintf("%s in %d jobs; free space with node checkpoints remove JOB, or with its --older-than 7d\n", units.Size(total), len(all))
 }
 
 func removeCheckpointsCommand() *cobra.Command {

@@ -55,7 +55,7 @@ func (b *builder) addSink(n *logical.Node) {
 	b.unchainIfIndexed(n, added)
 	step, sink := b.graph.Nodes[added[0]], about(n)
 	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(aggregation.NewMaterializedGroup, spec)
-	step.Name = b.unique(b.names, nameOf(n), " ")
+	step.Name, step.Text = b.unique(b.names, nameOf(n), " "), rowsText(n)
 	step.About.Title, step.About.Writes = step.About.Title+", "+sink.Title, sink.Writes
 }
 
