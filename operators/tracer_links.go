@@ -28,7 +28,7 @@ type link[V any] struct {
 	hash    uint64
 	what    V
 	from    flow.Trace
-	adopted bool
+	foreign bool // see Share
 }
 
 // filterBits is the binary logarithm of a hashFilter's size. With maxLinks hashes in it, one test in 16 is a false hit.
@@ -95,10 +95,10 @@ func (l *Links[K, V]) KeepHashed(t *Tracer, key K, hash uint64, what V, waitsFor
 	return from
 }
 
-// Adopt holds a trace that another subtask of the operator holds too, because either may emit the result.
-func (l *Links[K, V]) Adopt(ctx *Context, from flow.Trace, key K, hash uint64, what V, waitsFor string) {
+// Share holds a trace that another subtask of the operator holds too, because either may emit the result.
+func (l *Links[K, V]) Share(ctx *Context, from flow.Trace, key K, hash uint64, what V, waitsFor string) {
 	if ctx.Tracer != nil {
-		l.add(resumer{ctx.Tracer, ctx.step, waitsFor}, key, link[V]{hash: hash, what: what, from: from, adopted: true})
+		l.add(resumer{ctx.Tracer, ctx.step, waitsFor}, key, link[V]{hash: hash, what: what, from: from, foreign: true})
 	}
 }
 
@@ -118,12 +118,12 @@ func (l *Links[K, V]) add(r resumer, key K, x link[V]) {
 	l.hashes.add(x.hash)
 }
 
-// takeAll forgets all records, and returns the traces that are not adopted, by their numbers.
+// takeAll forgets all records, and returns the traces that are not foreign, by their numbers.
 func (l *Links[K, V]) takeAll() map[int]flow.Trace {
 	own := map[int]flow.Trace{}
 	for key := range l.byKey {
 		l.remove(key, func(x link[V]) bool {
-			if !x.adopted {
+			if !x.foreign {
 				own[x.number] = x.from
 			}
 			return true

@@ -107,7 +107,7 @@ func (o *operator) applyTraceNews(all []traceNews) {
 		if n.forget {
 			o.traces.Take(n.tracedChange, n.isOf)
 		} else {
-			o.traces.Adopt(o.ctx, n.from, n.tracedChange, n.hash(), n.from.Span, exec.WaitsForMatch)
+			o.traces.Share(o.ctx, n.from, n.tracedChange, n.hash(), n.from.Span, exec.WaitsForMatch)
 		}
 	}
 }
