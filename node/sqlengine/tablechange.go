@@ -1,6 +1,7 @@
 package sqlengine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,7 +22,7 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	}
 	change, err := c.Client.BeginChange(ctx, r)
 	if err == nil {
-		change, err = c.Client.AwaitChange(ctx, change, nil)
+		change, err = c.Client.AwaitChange(ctx, change, func(now web.Change) { c.cancelIfInterrupted(ctx, t, now) })
 	}
 	switch {
 	case errors.Is(err, client.ErrChangePending):
@@ -33,12 +34,23 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	case err != nil:
 		return "", nil, err
 	case change.Phase == web.ChangeRolledBack:
-		return "", nil, fmt.Errorf("%s; the statement is rolled back", change.Reason)
+		return "", change.Warnings, fmt.Errorf("%s; %w", change.Reason, sql.ErrRolledBack)
 	case change.Phase == web.ChangeFailed:
 		return "", nil, fmt.Errorf("%s; the tables of job %s are suspended: remove the cause, and RESUME one", change.Reason, change.Old)
 	}
 	c.Client.Warn(change.JobWarnings)
 	return change.Job, change.Warnings, nil
+}
+
+// cancelIfInterrupted undoes the bounded change of a cancelled statement.
+func (c *Cluster) cancelIfInterrupted(ctx context.Context, t sql.TableChange, now web.Change) {
+	select {
+	case <-t.Interrupted:
+		if t.Bounded && now.Reason == "" && now.Ended == 0 {
+			_, _ = c.Client.CancelChange(ctx, cmp.Or(now.Job, now.Old)) // the next answer shows the effect, or leads to another attempt
+		}
+	default:
+	}
 }
 
 func (c *Cluster) changeRequest(ctx context.Context, t sql.TableChange) (web.ChangeRequest, error) {

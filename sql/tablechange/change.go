@@ -23,6 +23,12 @@ type Change struct {
 	FromScratch bool  `json:"from-scratch,omitempty"`
 	// Captures says that the new job reads a further table through a replication slot.
 	Captures bool `json:"captures,omitempty"`
+	// Bounded says that the new job runs to its end before the entry is written. Its table is in no dataflow.
+	Bounded bool `json:"bounded,omitempty"`
+	// Releases are inputs whose replication slots are dropped afterwards, unless another table reads them.
+	Releases []catalog.Input `json:"releases,omitempty"`
+	// Storage is the path of the table in an external catalog that is dropped afterwards; nil for none.
+	Storage []string `json:"storage,omitempty"`
 }
 
 // Job is the id of a job, and the table that it is named after.
@@ -73,8 +79,12 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 		}
 	}
 	switch {
+	case !c.ownsLeftovers(all):
+		return all, fmt.Errorf("the change of %.256s would drop a replication slot or a table that is not its own", c.Subject)
 	case c.Was == nil && c.Next == nil && len(objects) == 1:
 		return all, nil
+	case c.Bounded:
+		return all, fmt.Errorf("the change of %.256s computes more than one table", c.Subject)
 	case c.Was == nil || c.Next == nil || len(c.Next.Members) != len(all.Drafts) || !hasAll(all.Stored, c.Was) || !hasAll(all.Drafts, c.Next):
 		return all, fmt.Errorf("the change of %.256s does not have the definitions of its tables", c.Subject)
 	}
@@ -82,6 +92,21 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 		all.Stored[m.Name] = all.Stored[m.Name].Thawed(all.Stored[c.Was.Members[0].Name])
 	}
 	return all, nil
+}
+
+// ownsLeftovers reports whether Releases and Storage belong to the stored tables, for which the user's rights are checked.
+func (c *Change) ownsLeftovers(all Entries) bool {
+	var own []plan.Slot
+	for _, e := range all.Stored {
+		own = append(own, SlotsOf(e)...)
+	}
+	for _, in := range c.Releases {
+		if slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return !slices.Contains(own, slot) }) {
+			return false
+		}
+	}
+	e := all.Stored[c.Subject]
+	return c.Storage == nil || e != nil && e.Materialized.External && len(all.Drafts) == 0 && slices.Equal(e.Path, c.Storage)
 }
 
 func hasAll(entries map[string]*catalog.Entry, d *catalog.Dataflow) bool {
