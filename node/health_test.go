@@ -72,7 +72,7 @@ func testFailedTableIsBlamed(t *testing.T) {
 	s.await("SELECT part FROM shares", "100")
 	addInput(t, dir, "2", "b,0\n")
 	awaitState(s, "shares", "FAILED")
-	n.awaitSeries(`table_health\{.*status="failed".*"shares".*\} 1`, true)
+	n.awaitSeries(`table_health\{.*"shares",status="failed"\} 1`, true)
 	n.awaitSeries(`table_lag\{.*"totals".*\} 0`, true)
 	n.awaitSeries(`job_health\{.*"failed"`, false)
 	n.why("shares", `^shares has failed: .*by zero`)

@@ -8188,7 +8188,7 @@ components:
       type: object
     RunningQuery:
       additionalProperties: false
-      description: What the actor of a query shows.
+      description: RunningQuery describes the actor of a query.
       properties:
         disk:
           format: int64
