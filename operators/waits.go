@@ -126,7 +126,7 @@ func (s *Source[T]) Splits() []SplitView {
 	all, now := make([]SplitView, 0, len(s.splits)), s.ctx.Clock.Now()
 	for _, split := range s.splits {
 		v := SplitView{ID: split.id, Watermark: split.marks.Watermark(), Idle: split.marks.Idle()}
-		if split.marks.Began() {
+		if split.marks.Emitted() {
 			v.Gave = split.marks.Active()
 		}
 		if progress := s.progress[split.id]; progress != nil {

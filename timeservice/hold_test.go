@@ -31,3 +31,13 @@ func TestHold(t *testing.T) {
 	ws.Vacate(flow.Watermark{Time: flow.MinTime})
 	expect(100)
 }
+
+func TestRecordsWithoutTimestampsAreActivity(t *testing.T) {
+	s := timeservice.NewSplitWatermarks(timeservice.Monotonous[int](), flow.MinTime, 0).Open(flow.MinTime, 0)
+	s.Polled(0, 5)
+	before := s.Emitted()
+	s.Polled(1, 7)
+	if before || !s.Emitted() || s.Active() != 7 || s.Began() {
+		t.Errorf("emitted %v and then %v, at %d; began %v", before, s.Emitted(), s.Active(), s.Began())
+	}
+}

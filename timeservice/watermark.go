@@ -119,6 +119,7 @@ type SplitWatermark struct {
 	onRecord  onRecord
 	active    flow.Time // processing time at which it last gave something
 	idle      bool
+	emitted   bool // it has given a record, with or without a timestamp
 }
 
 // NewSplitWatermarks starts at from: flow.MinTime, or the watermark of the subtask that was restored. now is the processing
@@ -266,7 +267,7 @@ func (s *SplitWatermark) record(v unsafe.Pointer, t flow.Time) (w flow.Time, ok 
 // Polled is called when a poll of the split has given n records.
 func (s *SplitWatermark) Polled(n int, now flow.Time) {
 	if n > 0 {
-		s.active, s.idle = now, false
+		s.active, s.idle, s.emitted = now, false, true
 	}
 	if s.idle {
 		return
@@ -281,7 +282,10 @@ func (s *SplitWatermark) Polled(n int, now flow.Time) {
 // Watermark is the largest watermark that was made of this split: what a snapshot keeps as connectors.Split.Watermark.
 func (s *SplitWatermark) Watermark() flow.Time { return s.watermark }
 
-// Began reports whether the split has given a record since it was opened, and Active when the last one came.
+// Emitted reports whether the split has given any record since it was opened.
+func (s *SplitWatermark) Emitted() bool { return s.emitted }
+
+// Began reports whether the split has given a record with a timestamp since it was opened.
 func (s *SplitWatermark) Began() bool { return s.seen != flow.MinTime }
 
 // Active is the processing time at which the split last gave a record, or was opened.
