@@ -11,20 +11,50 @@ type Denied struct {
 	User       string
 	Permission Permission
 	Reason     string
+	// ByOwner says that the owner of a table or the rules for it have decided, and neither a role nor Ranger.
+	ByOwner bool
 }
 
 func (e *Denied) Error() string {
 	return fmt.Sprintf("user %s may not %v: %s", e.User, e.Permission, e.Reason)
 }
 
-// Authorize returns nil if u has a permission, and a *Denied if not. Ranger decides if one of its policies applies, and otherwise the
-// roles do. owner returns the owner of the job that p names. It is called only if the decision depends on it, and its error is returned.
+// Authorizer makes several decisions for one request, and looks each object up once. It is not safe for concurrent use.
+type Authorizer struct {
+	guard  *Guard
+	rules  *rules
+	user   User
+	lookup Lookup
+}
+
+// For returns an Authorizer with the current rules.
+func (g *Guard) For(u User) *Authorizer { return &Authorizer{guard: g, rules: g.rules.Load(), user: u} }
+
+func (a *Authorizer) find(kind Kind, name string) (Object, error) {
+	if a.guard.NewLookup == nil {
+		return Object{}, nil
+	} else if a.lookup == nil {
+		a.lookup = a.guard.NewLookup()
+	}
+	return a.lookup(kind, name)
+}
+
+// Authorize makes a single decision. See Authorizer.Authorize.
 func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) error {
+	return g.For(u).Authorize(p, owner)
+}
+
+// Authorize returns nil if the user has a permission, and a *Denied if not. Ranger decides if one of its policies applies, and otherwise
+// the roles, the owner and the rules do. owner returns the owner of the job that p names. It and the Lookup are called only if the
+// decision depends on them, and their errors are returned.
+func (a *Authorizer) Authorize(p Permission, owner func() (string, error)) error {
+	u, rules := a.user, a.rules
 	if u.Method == ByCluster {
 		return nil
 	}
-	rules := g.rules.Load()
-	deny := func(format string, args ...any) error { return &Denied{u.Name, p, fmt.Sprintf(format, args...)} }
+	deny := func(format string, args ...any) error {
+		return &Denied{User: u.Name, Permission: p, Reason: fmt.Sprintf(format, args...)}
+	}
 	if p.Action == Read && p.Kind == Cluster && !rules.Roles.Reader.has(u) {
 		// Neither another role nor a policy for all accesses may open a session to a user to whom Ranger denies SQL.
 		return deny("that needs the role reader")
@@ -39,9 +69,11 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 			request.Access = string(Use)
 		}
 		if p.Kind == Job && policies.UsesOwner() {
-			var err error
-			if request.Owner, err = owner(); err != nil {
+			name, err := owner()
+			if err != nil {
 				return err
+			} else if u.Is(name) {
+				request.Owner = u.Name
 			}
 		}
 		switch d := policies.Evaluate(request); d.Result {
@@ -65,30 +97,45 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 		return deny("that needs the role viewer")
 	case p.Action == View:
 		return deny("the user has no role")
-	case p.Action == Read && (operator || rules.Roles.Reader.has(u)):
-		return nil
-	case p.Action == Read:
+	case p.Action == Read && !operator && !rules.Roles.Reader.has(u):
 		return deny("that needs the role reader")
+	case p.Action == Read:
 	case !operators[Permission{Action: p.Action, Kind: p.Kind}]:
 		return deny("that needs the role admin")
 	case !operator:
 		return deny("that needs the role operator")
-	case p.Kind != Job:
+	}
+	switch p.Kind {
+	case Table:
+		return a.authorizeTable(p)
+	case Job:
+		return a.authorizeJob(p, owner)
+	default:
 		return nil
 	}
-	switch name, err := owner(); {
-	case err != nil:
-		return err
-	case name == "":
-		return deny("the job has no owner, so that needs the role admin")
-	case name != u.Name:
-		return deny("the job belongs to %s", name)
-	}
-	return nil
 }
 
-// DependsOnNames reports whether a decision may depend on Permission.Name, which must then be the object's canonical name.
-func (g *Guard) DependsOnNames() bool { return g.rules.Load().policies != nil }
+// authorizeJob admits an operator who owns a job, or may alter its tables.
+func (a *Authorizer) authorizeJob(p Permission, owner func() (string, error)) error {
+	name, err := owner()
+	if err != nil || a.user.Is(name) {
+		return err
+	}
+	if granted, err := a.altersTablesOf(p.Name); err != nil || granted {
+		return err
+	}
+	reason := "the job belongs to " + name + "; ask the owner or an admin to do this, or to transfer it"
+	if name == "" {
+		reason = "the job has no owner, so that needs the role admin"
+	}
+	return &Denied{User: a.user.Name, Permission: p, Reason: reason}
+}
+
+// DependsOnNames reports whether a decision on a job may depend on Permission.Name, which must then be its id.
+func (g *Guard) DependsOnNames() bool {
+	rules := g.rules.Load()
+	return rules.policies != nil || rules.limitsAlters()
+}
 
 // operators has what the role operator may do besides View. For a job it must also be the owner.
 var operators = map[Permission]bool{

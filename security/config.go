@@ -25,6 +25,9 @@ type Config struct {
 	Kerberos     *KerberosConfig    `yaml:"kerberos"`
 	Ranger       *RangerConfig      `yaml:"ranger"`
 	Secrets      []SecretRule       `yaml:"secrets"`
+	// Teams are the groups that own what their members create.
+	Teams  []string    `yaml:"teams"`
+	Tables []TableRule `yaml:"tables"`
 }
 
 // Roles lists the members of the built-in roles.
@@ -108,7 +111,7 @@ func ParseConfig(text []byte, dir string) (*Config, error) {
 	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
 		return nil, errors.New("it has more than one YAML document")
 	}
-	if err := errors.Join(c.checkTokens(), c.checkProviders(), c.checkSecrets()); err != nil {
+	if err := errors.Join(c.checkTokens(), c.checkProviders(), c.checkSecrets(), c.checkTables(), checkEmptyRights(text)); err != nil {
 		return nil, err
 	}
 	for _, path := range c.paths() {

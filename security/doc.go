@@ -8,5 +8,5 @@
 //	I2  A failure never grants anything: an invalid file or an unreachable server leaves the previous rules in force.
 //	I3  No error, log line or audit event contains a credential.
 //
-// Read permission.go, config.go, guard.go, authenticate.go and authorize.go.
+// Read permission.go, config.go, guard.go, authenticate.go, authorize.go, owners.go and tables.go.
 package security

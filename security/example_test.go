@@ -30,5 +30,5 @@ func ExampleGuard_Authorize() {
 	}
 	// Output:
 	// <nil>
-	// user billing may not control job ledger-1: the job belongs to reports
+	// user billing may not control job ledger-1: the job belongs to reports; ask the owner or an admin to do this, or to transfer it
 }

@@ -26,6 +26,8 @@ type Options struct {
 	ClusterTokens []string
 	// Dir keeps the last policies from Ranger, for a start while it is unreachable.
 	Dir string
+	// NewLookup returns the Lookup of one Authorizer. If it is nil, no table has an owner.
+	NewLookup func() Lookup
 	// Audit gets one line of JSON for each event.
 	Audit io.Writer
 	Clock timeservice.Clock

@@ -66,7 +66,8 @@ func newRig(t *testing.T, dir, text string) *rig {
 func (r *rig) expect(req *http.Request, want string) {
 	r.t.Helper()
 	u, err := r.Authenticate(req)
-	if got := fmt.Sprint(u, err); !strings.Contains(got, want) || err != nil && u.Name != "" {
+	got := fmt.Sprintf("{%s %v %s} %v", u.Name, u.Groups, u.Method, err)
+	if !strings.Contains(got, want) || err != nil && u.Name != "" || u.ActsFor != "" {
 		r.t.Errorf("got %s, want %s", got, want)
 	}
 }

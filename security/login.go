@@ -96,10 +96,7 @@ func (g *Guard) finishLogin(w http.ResponseWriter, r *http.Request, rules *rules
 		return u, nil
 	}
 	if rules.policies == nil { // a later policy could deny something to a group that was left out
-		all := slices.Concat(rules.Roles.Viewer.Groups, rules.Roles.Reader.Groups, rules.Roles.Operator.Groups, rules.Roles.Admin.Groups)
-		for _, rule := range rules.Secrets {
-			all = append(all, rule.Groups...)
-		}
+		all := rules.namedGroups()
 		u.Groups = slices.DeleteFunc(u.Groups, func(group string) bool { return !slices.Contains(all, group) })
 	}
 	return u, g.setCookie(w, rules, sessionCookie, u, sessionTime, maxParts)

@@ -28,6 +28,8 @@ type User struct {
 	Name   string   `json:"name"`
 	Groups []string `json:"groups,omitempty"`
 	Method Method   `json:"method"`
+	// ActsFor is the owner to whom a table was transferred, while the leader refreshes it as the author of its query.
+	ActsFor string `json:"acts-for,omitempty"`
 }
 
 // ClusterUser stands for whoever has the cluster's own token. No other user may have its name.
@@ -116,6 +118,8 @@ const (
 	// Read queries a materialized table or a view in a node's process, without getting any definition. On the cluster,
 	// it opens a session that can do only that. Ranger's policies for Use of a table decide it too.
 	Read Action = "read"
+	// Transfer changes an owner. Ranger's policies for Alter or Control apply to it.
+	Transfer Action = "transfer"
 	// Administer changes the cluster: its keys, settings, actors and stored snapshots.
 	Administer Action = "administer"
 )
