@@ -170,20 +170,27 @@ func (r *request) lookUpJob(ref string) (j Job, err error) {
 }
 
 // permitted returns the objects of the catalog on which the user may do an action. Databases have no secrets, and are always there.
-func (r *request) permitted(all map[string]string, action security.Action) map[string]string {
+// refused has the refusals for those that the rules for tables withhold.
+func (r *request) permitted(all map[string]string, action security.Action) (some, refused map[string]string, _ error) {
 	u, ok := security.UserOf(r.Context())
 	if !ok {
-		return all
+		return all, nil, nil
 	}
-	some := map[string]string{}
+	some, refused = map[string]string{}, map[string]string{}
+	rights := r.server.cfg.Guard.For(u)
 	for key, text := range all {
 		kind, name := objectName(key)
-		p := security.Permission{Action: action, Kind: security.Table, Name: name}
-		if kind == "database" || r.server.cfg.Guard.Authorize(u, p, nil) == nil {
+		err := rights.Authorize(security.Permission{Action: action, Kind: security.Table, Name: name}, nil)
+		switch denied, isDenied := errors.AsType[*security.Denied](err); {
+		case kind == "database" || err == nil:
 			some[key] = text
+		case !isDenied:
+			return nil, nil, err
+		case denied.ByOwner:
+			refused[key] = err.Error()
 		}
 	}
-	return some
+	return some, refused, nil
 }
 
 // maySeeRecords reports whether the user may read the state or the traces of j.

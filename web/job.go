@@ -20,7 +20,7 @@ type Job struct {
 	// FlinkID is ID in 32 hex digits, as Flink's tools want it. The API fills it in.
 	FlinkID string   `json:"flink-id" schema:"hexID"`
 	State   JobState `json:"state"`
-	// Owner is the user who submitted the job; "" on a cluster without users.
+	// Owner is a user, or group: and the name of a team; "" on a cluster without users.
 	Owner string `json:"owner,omitempty"`
 	// Author has submitted this version of the job, if that was not its owner.
 	Author string `json:"author,omitempty"`

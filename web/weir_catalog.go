@@ -19,7 +19,7 @@ func init() {
 		},
 		route{
 			method: post, path: "/weir/v1/catalog", leader: true, answer: postCatalog, needs: alterPermission, in: ObjectChange{},
-			out: ObjectList{}, query: []param{underParam},
+			out: ObjectList{}, query: []param{underParam, renamesParam},
 			doc: "Define, change or drop a catalog object, provided that it has not changed since the client read it.",
 		},
 	)
@@ -27,6 +27,8 @@ func init() {
 
 var underParam = param{name: "under", kind: "string", doc: "Limits the answer to the object with this key, and those whose keys extend " +
 	"it by further parts. NUL separates the parts. The prefix `materialized-` selects only the materialized tables among them."}
+
+var renamesParam = param{name: "renames", kind: "string", doc: "The key of an object that the new one replaces, and whose owner it gets."}
 
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
 // only. A Cluster may have it.
@@ -44,6 +46,8 @@ type ObjectChange struct {
 	Key  string `json:"key"`
 	Old  string `json:"old"`
 	Text string `json:"text"`
+	// Renames is a parameter of the URL, because earlier releases refuse unknown fields.
+	Renames string `json:"-"`
 }
 
 // ObjectList is the answer to GET and POST /weir/v1/catalog.
@@ -65,14 +69,19 @@ func (r *request) objects(under string, action security.Action) (map[string]stri
 	if onlyMaterialized {
 		maps.DeleteFunc(all, func(_, text string) bool { return !isMaterialized(text) })
 	}
-	permitted := r.permitted(all, action)
-	if action == security.Use {
-		if err := r.markWithheld(c, permitted, all); err != nil {
-			return nil, err
-		}
+	permitted, refused, err := r.permitted(all, action)
+	if err != nil || action != security.Use {
+		return permitted, err
 	}
-	return permitted, nil
+	for key, why := range refused {
+		permitted[refusedPrefix+key] = why
+	}
+	return permitted, r.markWithheld(c, permitted, all)
 }
+
+// refusedPrefix precedes the key of an object whose text is replaced by a refusal, which a SQL client shows in place of "there is no
+// table". Earlier clients ignore such keys.
+const refusedPrefix = "refused-"
 
 func isMaterialized(text string) bool { return strings.Contains(text, "'connector' = 'materialized'") }
 
@@ -131,10 +140,13 @@ func (r *request) markWithheld(c Catalog, permitted, all map[string]string) erro
 			continue
 		}
 		catalog, err := c.ObjectsUnder(r.Context(), "catalog\x00"+path[1])
+		if err == nil {
+			catalog, _, err = r.permitted(catalog, security.Use)
+		}
 		if err != nil {
 			return err
 		}
-		if len(r.permitted(catalog, security.Use)) > 0 {
+		if len(catalog) > 0 {
 			permitted[withheldPrefix+key] = path[len(path)-1]
 		}
 	}
@@ -187,6 +199,7 @@ func postCatalog(r *request) (reply, error) {
 		}
 		change.Old = now
 	}
+	change.Renames = r.URL.Query().Get(renamesParam.name)
 	if err := c.PutObject(r.Context(), change); err != nil {
 		return reply{}, err
 	}

@@ -160,7 +160,16 @@ func (s clusterCatalog) Load(under string) (map[string]string, error) {
 
 // Put implements catalog.Store.
 func (s clusterCatalog) Put(key, old, text string) error {
-	err := s.client.ChangeCatalog(s.ctx, web.ObjectChange{Key: key, Old: old, Text: text})
+	return s.change(web.ObjectChange{Key: key, Old: old, Text: text})
+}
+
+// PutRenamed implements catalog.Renamer.
+func (s clusterCatalog) PutRenamed(from, key, text string) error {
+	return s.change(web.ObjectChange{Key: key, Text: text, Renames: from})
+}
+
+func (s clusterCatalog) change(c web.ObjectChange) error {
+	err := s.client.ChangeCatalog(s.ctx, c)
 	if refused := (*client.Error)(nil); errors.As(err, &refused) && refused.Status == http.StatusConflict {
 		return catalog.ErrChanged
 	}

@@ -203,6 +203,7 @@ func (s *Session) rename(e *Entry, to ast.Name) error {
 	} else {
 		text = tableText(path, e.Table, e.texts)
 	}
+	defer s.renaming(e.Key())()
 	if _, err := s.add(to, path, text, s.temporary[keyOf(ofTable, e.Path...)] == e, false, false); err != nil {
 		return err
 	}

@@ -152,6 +152,9 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 	if err := s.refuseRemoval(d.Name, ofDatabase, path...); err != nil {
 		return err
 	}
+	if err := s.mayDrop(ofDatabase, path...); err != nil {
+		return err
+	}
 	if err := s.dropModelsOf(d, path); err != nil {
 		return err
 	}
@@ -206,6 +209,9 @@ func (s *Session) dropCatalog(d *ast.Drop) error {
 		return err
 	}
 	if err := s.refuseRemoval(d.Name, ofCatalog, name); err != nil {
+		return err
+	}
+	if err := s.mayDrop(ofCatalog, name); err != nil {
 		return err
 	}
 	databases, err := s.named(ofDatabase, []string{name}) // an external catalog has none here, and keeps its own

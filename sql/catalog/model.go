@@ -223,6 +223,7 @@ func (s *Session) AlterModel(a *ast.AlterModel) error {
 			return err
 		}
 	}
+	defer s.renaming(keyOf(ofModel, path...))()
 	if err := s.putModel(m.Path, own, "", m.Text()); err != nil {
 		return err
 	}

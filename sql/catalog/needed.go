@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
@@ -46,7 +47,7 @@ func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 			}
 			if text == "" && all.objects[key] == "" {
 				loaded, err := s.stored(key)
-				if err != nil {
+				if err != nil && !errors.Is(err, ErrRefused) {
 					return nil, err
 				}
 				all.objects[key] = loaded

@@ -98,6 +98,9 @@ func keyOf(kind string, path ...string) string { return kind + "\x00" + strings.
 // stored returns the text of one key of the Store; "" for none.
 func (s *Session) stored(key string) (string, error) {
 	found, err := s.store.Load(key)
+	if why := found[RefusedPrefix+key]; why != "" {
+		return "", fmt.Errorf("%w: %s", ErrRefused, why)
+	}
 	return found[key], err
 }
 

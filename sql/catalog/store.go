@@ -45,6 +45,9 @@ func (m *Memory) Load(under string) (map[string]string, error) {
 	defer m.mu.Unlock()
 	found := map[string]string{}
 	under, onlyMaterialized := strings.CutPrefix(under, materializedPrefix)
+	if why := m.entries[RefusedPrefix+under]; why != "" { // in the copy of a cluster's catalog
+		found[RefusedPrefix+under] = why
+	}
 	first, _ := slices.BinarySearch(m.keys, under)
 	for _, key := range m.keys[first:] {
 		if under != "" && key != under && !strings.HasPrefix(key, under+"\x00") {

@@ -143,8 +143,12 @@ func objectsUnder(key string) url.Values {
 
 // ChangeCatalog defines, changes or drops one of them, if it is as the change says.
 func (c *Client) ChangeCatalog(ctx context.Context, change web.ObjectChange) error {
+	query := objectsUnder(change.Key)
+	if change.Renames != "" {
+		query = url.Values{"under": query["under"], "renames": {change.Renames}}
+	}
 	_, err := Call[web.ObjectList](ctx, c, Request{
-		Method: "POST", Path: root + "/catalog", Query: objectsUnder(change.Key), Body: change, Repeatable: true,
+		Method: "POST", Path: root + "/catalog", Query: query, Body: change, Repeatable: true,
 	})
 	return err
 }

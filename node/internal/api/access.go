@@ -28,12 +28,15 @@ type Access struct {
 	Address     string          // of the HTTP server, as others reach it
 	HTTP        *web.Server     // set before the node joins its cluster
 
-	meta *leader.Metadata
+	meta   *leader.Metadata
+	owners *owners
 }
 
 // NewAccess returns the Access of a node. It has no Guard before OpenGuard.
 func NewAccess(credentials *proc.Credentials, meta *leader.Metadata, address string) *Access {
-	return &Access{Scope: credentials.Scope, Credentials: credentials, Address: address, meta: meta}
+	a := &Access{Scope: credentials.Scope, Credentials: credentials, Address: address, meta: meta}
+	a.owners = &owners{access: a, meta: meta}
+	return a
 }
 
 // The audit log is rotated at auditBytes, and auditFiles older files are kept.
@@ -57,7 +60,7 @@ func (a *Access) OpenGuard(cfg *web.Config, dir string) error {
 	a.Closing(func() { _ = audit.Close() }) // each event was written at once
 	a.Guard, err = security.New(security.Options{
 		File: a.Set.AccessFile, ClusterTokens: append([]string{cfg.Token}, cfg.OtherTokens...), Dir: dir, Audit: audit,
-		Clock: a.Clock, Log: a.Log,
+		Clock: a.Clock, Log: a.Log, NewLookup: a.owners.newLookup,
 	})
 	if err != nil {
 		return fmt.Errorf("weir.access.file: %w", err)
@@ -80,7 +83,7 @@ func (a *Access) OpenGuard(cfg *web.Config, dir string) error {
 	return nil
 }
 
-// submitter is the owner of a job that is submitted with ctx. It is empty on a node without users.
+// submitter is the name of the user of ctx. It is empty on a node without users.
 func submitter(ctx context.Context) string {
 	u, _ := security.UserOf(ctx)
 	return u.Name
@@ -105,7 +108,8 @@ func (a *Access) AuthorizeRestore(ctx context.Context, m *checkpoint.Manifest) e
 	if !ok {
 		return nil
 	}
-	id, owner := a.meta.WriterOf(m.Run, u.Name)
+	id, owner := a.meta.WriterOf(m.Run, u.Owners())
+	owner = a.owners.ownerOfJob(id, owner)
 	e := security.Event{User: u.Name, Method: u.Method, From: a.Address, Request: "restore", Status: http.StatusOK}
 	e.Permission = security.Permission{Action: security.State, Kind: security.Job, Name: id}
 	err := a.Guard.Authorize(u, e.Permission, func() (string, error) { return owner, nil })
@@ -165,15 +169,17 @@ func (a *Access) require(ctx context.Context, request string, p security.Permiss
 	if !ok {
 		return nil
 	}
+	return a.record(u, request, p, a.Guard.Authorize(u, p, func() (string, error) { return owner, nil }))
+}
+
+// record audits a decision, and gives a refusal its HTTP status.
+func (a *Access) record(u security.User, request string, p security.Permission, err error) error {
 	e := security.Event{User: u.Name, Method: u.Method, From: a.Address, Request: request, Status: http.StatusOK, Permission: p}
-	var ownerOf func() (string, error)
-	if p.Kind == security.Job {
-		ownerOf = func() (string, error) { return owner, nil }
-	}
-	err := a.Guard.Authorize(u, p, ownerOf)
-	if err != nil {
+	if errors.As(err, new(*security.Denied)) {
 		e.Status, e.Reason = http.StatusForbidden, err.Error()
 		err = &web.Forbidden{Text: e.Reason}
+	} else if err != nil {
+		return err
 	}
 	a.Guard.Record(e)
 	return err

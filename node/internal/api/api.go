@@ -57,6 +57,7 @@ type API struct {
 	*changes
 	*submissions
 	*stored
+	*owners
 	*pipelines
 	*telemetry
 
@@ -77,6 +78,7 @@ var _ interface {
 	web.LiveSettings
 	web.LossHistory
 	web.MBeans
+	web.Owners
 	web.Pipelines
 	web.RescaleHistory
 	web.SavepointRemover
@@ -104,7 +106,14 @@ func New(scope *proc.Scope, p Parts) *API {
 		stored: &stored{Scope: scope, meta: meta, storage: p.Storage, owners: p.Owners},
 	}
 	a.changes = &changes{api: a, meta: meta, runner: p.Changes}
-	p.Changes.Tables = func() leader.TableChanger { return a.tableChanger() }
+	a.owners = p.Access.owners
+	a.owners.api, a.jobs.ownerOfJob = a, a.owners.ownerOfJob
+	p.Changes.Tables = func() leader.TableChanger {
+		if tables := a.tableChanger(); tables != nil {
+			return ownedTables{tables, a.owners}
+		}
+		return nil
+	}
 	a.pipelines = newPipelines(scope, a.commands)
 	a.jobs.pipelines = a.pipelines
 	if scope.Set.Roles.Has(cluster.JobManager) {

@@ -32,6 +32,8 @@ type TableChanger interface {
 	DescribeTables(ctx context.Context, r *leader.ChangeRequest) error
 	// Signed returns the text that the catalog stores when the user of ctx changes an object.
 	Signed(ctx context.Context, c web.ObjectChange) (string, error)
+	// SignedFor returns a stored text whose author may also act for a new owner, so that the leader can still refresh the table.
+	SignedFor(owner, key, text string) (string, error)
 }
 
 // changes checks the rights for changes of jobs, and shows them. It is a web.Changer.
@@ -140,10 +142,15 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 	}
 	r.Plan.Objects = slices.Clone(asked.Objects)
 	for i, o := range asked.Objects {
-		r.Plan.Objects[i].Text, err = a.tableChanger().Signed(ctx, web.ObjectChange{Key: o.Key, Text: o.Text})
+		text, err := a.tableChanger().Signed(ctx, web.ObjectChange{Key: o.Key, Text: o.Text})
 		if err != nil {
 			return err
 		}
+		x, err := a.api.index()
+		if err != nil {
+			return err
+		}
+		r.Plan.Objects[i].Text = a.api.attach(x, o.Key, text, a.api.creator(r.Plan.User))
 	}
 	return nil
 }
@@ -151,18 +158,15 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 // authorize requires the rights to alter the objects of a change, and to control its jobs that run.
 func (a *changes) authorize(ctx context.Context, r *leader.ChangeRequest) error {
 	request := "change " + r.Change.ID
-	for _, o := range r.Plan.Objects {
-		alter := security.Permission{Action: security.Alter, Kind: security.Table, Name: o.Name()}
-		if err := a.api.Access.require(ctx, request, alter, ""); err != nil {
-			return err
-		}
+	if err := a.api.authorizeObjects(ctx, r); err != nil {
+		return err
 	}
 	for _, old := range r.Change.Old {
 		j, known := a.meta.Records.Job(old.Job)
 		if !known || j.Ended != 0 {
 			continue
 		}
-		if err := a.api.Access.require(ctx, request, controlOf(j), leader.OptionsOf(j).Owner); err != nil {
+		if err := a.api.Access.require(ctx, request, controlOf(j), a.api.ownerOfRecord(j)); err != nil {
 			return err
 		}
 	}
@@ -180,9 +184,9 @@ func (a *changes) keepOwner(ctx context.Context, r *leader.ChangeRequest) {
 		return
 	}
 	j, _ := a.meta.Records.Job(r.Change.Old[0].Job)
-	owner := leader.OptionsOf(j).Owner
-	if owner != "" && owner != u.Name && a.api.Access.Guard.Authorize(u, controlOf(j), func() (string, error) { return owner, nil }) == nil {
-		r.Next.Owner, r.Next.Author = owner, u.Name
+	owner := a.api.ownerOfRecord(j)
+	if owner != "" && a.api.Access.Guard.Authorize(u, controlOf(j), func() (string, error) { return owner, nil }) == nil {
+		r.Next.Owner, r.Next.Author = owner, leader.AuthorFor(owner, u.Name)
 	}
 }
 

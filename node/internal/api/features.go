@@ -35,6 +35,8 @@ type SQL struct {
 	TablesRead func(script string) []string
 	// Tables lists the materialized tables of a catalog by name, each with the jobs whose checkpoints have its rows, the newest last.
 	Tables func(objects map[string]string) map[string][]string
+	// Define parses an object of the catalog.
+	Define func(key, text string) Definition
 	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
 	PreviousRows func(objects map[string]string, table string) string
 	// Files are the digests of the uploaded files that the functions of a script need.
@@ -59,6 +61,7 @@ var sql = SQL{
 	RunsWorkers:   func(string) bool { return false },
 	TablesRead:    func(string) []string { return nil },
 	Tables:        func(map[string]string) map[string][]string { return nil },
+	Define:        func(string, string) Definition { return Definition{} },
 	Files:         func(string) []string { return nil },
 }
 

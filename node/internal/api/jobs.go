@@ -28,6 +28,7 @@ type jobs struct {
 	peers      *peers.Peers
 	env        *actors.Env
 	pipelines  *pipelines
+	ownerOfJob func(id, recorded string) string
 }
 
 // Leading implements web.Node.
@@ -70,7 +71,7 @@ func (a *jobs) job(j metadata.Job) web.Job {
 		ID: string(j.ID), Name: registry.ShownName(j), State: web.JobState(j.State), Reason: j.Reason, Started: j.Submitted, Ended: j.Ended,
 		Lost:        leader.IsLost(j),
 		Parallelism: j.Parallelism, MaxParallelism: j.MaxParallelism, Attempt: int64(j.Attempt), Restarts: j.Restarts, Fingerprint: j.Fingerprint,
-		Owner: o.Owner, Author: o.Author, Origin: string(o.Origin), Version: o.Version,
+		Owner: a.ownerOfJob(string(j.ID), o.Owner), Author: o.Author, Origin: string(o.Origin), Version: o.Version,
 	}
 	change, _ := a.meta.Records.ChangeOf(j.ID)
 	w.Change = change.ID

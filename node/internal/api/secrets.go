@@ -1,9 +1,11 @@
 package api
 
 import (
+	"context"
 	"regexp"
 	"strings"
 
+	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/leader"
@@ -28,7 +30,7 @@ var maskedOption = regexp.MustCompile(`(?i)password'\s*=\s*'` + regexp.QuoteMeta
 
 // unmasked is the real value of a submitted parameter, which may be one that the API has shown: of another job, or as a
 // default.
-func (a *submissions) unmasked(job registry.Job, name, value string) (string, error) {
+func (a *submissions) unmasked(ctx context.Context, job registry.Job, name, value string) (string, error) {
 	if !strings.Contains(value, secret.Mask) {
 		return value, nil
 	}
@@ -55,10 +57,18 @@ func (a *submissions) unmasked(job registry.Job, name, value string) (string, er
 		}
 		for _, arg := range args {
 			if own, ok := strings.CutPrefix(arg, name+"="); ok && secret.HideBy(mask, name, own) == value {
-				return own, nil
+				return own, a.mayReuseSecrets(ctx, j)
 			}
 		}
 	}
 	return "", web.Invalidf("parameter %s has %s in the place of a secret, but the cluster has forgotten "+
 		"that job, or the parameter was changed: write the secret there", name, mask)
+}
+
+// mayReuseSecrets keeps another team from running a copy of a job with its passwords, and then tracing the records of that copy.
+func (a *submissions) mayReuseSecrets(ctx context.Context, j metadata.Job) error {
+	if a.access.Guard == nil || !a.access.Guard.HasTeams() {
+		return nil
+	}
+	return a.access.require(ctx, "reuse of secrets", controlOf(j), a.access.owners.ownerOfRecord(j))
 }

@@ -35,11 +35,6 @@ func (a *stored) ObjectsUnder(_ context.Context, key string) (map[string]string,
 	return a.meta.ObjectsUnder(key)
 }
 
-// PutObject implements web.Catalog.
-func (a *stored) PutObject(ctx context.Context, c web.ObjectChange) error {
-	return a.meta.PutObject(ctx, c)
-}
-
 // Kept implements web.KeptCheckpoints.
 func (a *stored) Kept(ctx context.Context) ([]web.Kept, error) {
 	found, err := checkpoint.Inventory(a.storage.Store)

@@ -65,7 +65,7 @@ func (a *submissions) given(ctx context.Context, s web.Submission) (registry.Job
 	}
 	var given []string
 	for k, v := range s.Params {
-		if v, err = a.unmasked(job, k, v); err != nil {
+		if v, err = a.unmasked(ctx, job, k, v); err != nil {
 			return job, nil, err
 		}
 		given = append(given, k+"="+v)
@@ -187,6 +187,10 @@ func (a *submissions) withSubmission(ctx context.Context, asked web.Submission, 
 	if err != nil {
 		return err
 	}
+	owner, author, err := a.access.owners.ownerOfNewJob(ctx, job.Name, params)
+	if err != nil {
+		return err
+	}
 	var files []string
 	if job.Name == registry.SQL {
 		files = sql.Files(params["script"])
@@ -195,8 +199,9 @@ func (a *submissions) withSubmission(ctx context.Context, asked web.Submission, 
 	}
 	return use(s, leader.Submission{
 		Key: s.Key, Job: job, Program: s.Executable, Params: params, Parallelism: s.Parallelism, Restore: s.FromSavepoint,
-		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files, PlannedFrom: plannedFrom(asked, s),
-		MayRestore: func(m *checkpoint.Manifest) error { return a.access.AuthorizeRestore(ctx, m) },
+		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: owner, Author: author, Files: files,
+		PlannedFrom: plannedFrom(asked, s),
+		MayRestore:  func(m *checkpoint.Manifest) error { return a.access.AuthorizeRestore(ctx, m) },
 	})
 }
 

@@ -36,22 +36,26 @@ func (m *Metadata) unsealObjects(objects []metadata.Setting) (map[string]string,
 	return all, nil
 }
 
-// PutObject is that of web.Catalog.
+// PutObject is that of web.Catalog. The object keeps its owner.
 func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
+	return m.PutOwnedObject(ctx, c, func(*Ownership) {})
+}
+
+// PutOwnedObject is PutObject, and stores the Ownership as edit leaves it.
+func (m *Metadata) PutOwnedObject(ctx context.Context, c web.ObjectChange, edit func(*Ownership)) error {
 	term := m.Term()
 	if term == 0 {
 		return m.NotLeader()
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	if c.Text == c.Old && m.ConfirmLeading(ctx) == nil { // clients check their rights so, which needs no entry in the log
-		if now, err := m.ObjectsUnder(c.Key); err != nil || now[c.Key] == c.Text {
-			return err
-		}
-	}
-	change, err := m.sealedChange(c.Key, c.Old, c.Text)
+	change, err := m.sealedChange(c, edit)
 	if err != nil {
 		return err
+	}
+	// Clients check their rights with an equal text, which needs no entry in the log.
+	if c.Text == c.Old && m.ConfirmLeading(ctx) == nil && change.Text == m.Records.Object(c.Key) {
+		return nil
 	}
 	if err := m.Records.CheckRoom(change); err != nil {
 		return web.Invalidf("%v", err)
@@ -68,7 +72,14 @@ func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
 	return err
 }
 
+// unsealObject returns the definition in a stored object.
 func (m *Metadata) unsealObject(key, stored string) (string, error) {
+	whole, err := m.decryptObject(key, stored)
+	_, text := splitOwnership(whole)
+	return text, err
+}
+
+func (m *Metadata) decryptObject(key, stored string) (string, error) {
 	text, err := m.keys.Unseal(stored)
 	if err != nil {
 		return "", fmt.Errorf("the catalog's %s is encrypted: %w", objectName(key), err)
@@ -82,24 +93,22 @@ func objectName(key string) string {
 }
 
 // sealedChange returns the command for a change of the catalog, whose texts are encrypted in the metadata.
-func (m *Metadata) sealedChange(key, old, text string) (_ *metadata.PutObject, err error) {
-	c := &metadata.PutObject{Key: key, Old: old}
-	if c.Text, err = m.keys.Seal(text); err != nil || m.keys == nil {
-		return c, err
+func (m *Metadata) sealedChange(c web.ObjectChange, edit func(*Ownership)) (*metadata.PutObject, error) {
+	stored := m.Records.Object(c.Key)
+	ownership, current, err := m.OpenObject(c.Key, stored)
+	if err != nil {
+		return nil, err
+	} else if current != c.Old && current != c.Text { // an equal text is a repeated request
+		return nil, web.Conflictf("object %.80q: %v", c.Key, metadata.ErrChanged)
 	}
-	for _, o := range m.Records.ObjectsUnder(key) {
-		if o.Key != key {
-			continue
-		}
-		current, err := m.unsealObject(key, o.Value)
-		if err != nil {
-			return nil, err
-		}
-		if current == old {
-			c.Old = o.Value
-		}
+	put, before := &metadata.PutObject{Key: c.Key, Old: stored, Text: stored}, ownership.Attach(current)
+	if current == c.Old {
+		edit(&ownership)
 	}
-	return c, nil
+	if after := ownership.Attach(c.Text); after != before {
+		put.Text, err = m.keys.Seal(after)
+	}
+	return put, err
 }
 
 // resealCatalog encrypts the catalog's objects that are not encrypted, or that have an earlier key. A new leader calls
@@ -119,7 +128,7 @@ func (m *Metadata) resealCatalog(term flow.Term) {
 }
 
 func (m *Metadata) resealObject(term flow.Term, key, stored string) error {
-	text, err := m.unsealObject(key, stored)
+	text, err := m.decryptObject(key, stored)
 	if err == nil {
 		text, err = m.keys.Seal(text)
 	}

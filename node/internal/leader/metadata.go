@@ -134,7 +134,7 @@ type JobOptions struct {
 	Settings         map[string]string       `json:"Settings"`          // of this job alone; the fields above have their effect
 	Places           []string                `json:"Places,omitempty"`  // that no other job should write to
 	Backend          settings.Backend        `json:"Backend,omitempty"` // if the job has its own
-	Owner            string                  `json:"Owner,omitempty"`   // the user who submitted it
+	Owner            string                  `json:"Owner,omitempty"`   // a user or a team
 	Files            []string                `json:"Files,omitempty"`   // the digests of the files of its functions
 
 	Auto         actors.AutoBackend    `json:"Auto,omitzero"`          // zero for the jobs of earlier releases

@@ -79,8 +79,8 @@ func ownerTag(owner string) string {
 }
 
 // WriterOf returns the id of the job that a run belongs to, and its owner. Of a job that the cluster does not know, it
-// can only tell whether user is the owner.
-func (m *Metadata) WriterOf(run, user string) (id, owner string) {
+// can only tell whether one of the candidates is the owner.
+func (m *Metadata) WriterOf(run string, candidates []string) (id, owner string) {
 	jobs := m.Records.Jobs()
 	if i := slices.IndexFunc(jobs, func(j metadata.Job) bool { return j.Run == run }); i >= 0 {
 		return string(jobs[i].ID), OptionsOf(jobs[i]).Owner
@@ -90,13 +90,13 @@ func (m *Metadata) WriterOf(run, user string) (id, owner string) {
 		return run, ""
 	}
 	id, tail := run[:dash], run[dash+1:]
-	switch {
-	case len(tail) != 2*(TailBytes+ownerTagBytes):
+	if len(tail) != 2*(TailBytes+ownerTagBytes) {
 		return id, ""
-	case strings.HasSuffix(tail, ownerTag(user)):
-		return id, user
 	}
-	return id, "another user"
+	if i := slices.IndexFunc(candidates, func(c string) bool { return strings.HasSuffix(tail, ownerTag(c)) }); i >= 0 {
+		return id, candidates[i]
+	}
+	return id, "another user or team"
 }
 
 var (
@@ -115,7 +115,8 @@ func (d *Dispatcher) Submit(s Submission) (flow.JobID, error) {
 	s.Key = cmp.Or(s.Key, cluster.NewID())
 	id, run := s.names()
 	if j, ok := d.meta.Records.Job(id); ok && !IsLost(j) {
-		if owner := OptionsOf(j).Owner; owner != s.Owner && owner != "" && s.Owner != "" {
+		o := OptionsOf(j)
+		if o.Owner != s.Owner && o.Owner != "" && s.Owner != "" && cmp.Or(o.Author, o.Owner) != cmp.Or(s.Author, s.Owner) {
 			return "", fmt.Errorf("another user has submitted job %s with this key: use another key: %w", id, metadata.ErrExists)
 		}
 		return id, d.submittedAgain(j, strings.TrimSuffix(run, ownerTag(s.Owner)))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/web/client"
 )
 
 // Limits of one connection. Drivers cache up to 512 statements, and an open portal may be a running job.
@@ -38,6 +41,9 @@ func sqlState(err error) string {
 		return "53200"
 	case errors.Is(err, queries.ErrDisk):
 		return "53100"
+	case errors.Is(err, catalog.ErrRefused), ok && strings.Contains(located.Message, catalog.ErrRefused.Error()+": user "),
+		client.StatusOf(err) == http.StatusForbidden:
+		return "42501"
 	case !ok:
 		return "XX000"
 	case strings.HasPrefix(located.Message, "there is no table"):

@@ -88,7 +88,7 @@ func (a *Cluster) CheckTables(ctx context.Context, p *leader.ChangePlan) error {
 		e := catalog.Continuous(key, text)
 		for _, slot := range needed {
 			if e != nil && slices.Contains(tablechange.SlotsOf(e), slot) {
-				return web.Conflictf("the job of another materialized table reads the replication slot %s: set another 'slot.name'", slot.Name)
+				return a.slotTaken(p.User, slot.Name, e)
 			}
 		}
 	}

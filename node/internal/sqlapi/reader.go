@@ -3,7 +3,6 @@ package sqlapi
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -86,16 +85,37 @@ type readerCatalog struct {
 // Load implements catalog.Store.
 func (c readerCatalog) Load(under string) (map[string]string, error) {
 	objects, err := c.all.Load(under)
-	maps.DeleteFunc(objects, func(key, text string) bool { return !c.shows(key, text) })
-	return objects, err
+	if err != nil {
+		return nil, err
+	}
+	shown, rights := map[string]string{}, c.guard.For(c.user)
+	for key, text := range objects {
+		if !readersSee(key, text) {
+			continue
+		}
+		var err error
+		if path, isTable := strings.CutPrefix(key, "table\x00"); isTable {
+			p := security.Permission{Action: security.Read, Kind: security.Table, Name: strings.ReplaceAll(path, "\x00", ".")}
+			err = rights.Authorize(p, nil)
+		}
+		switch denied, isDenied := errors.AsType[*security.Denied](err); {
+		case err == nil:
+			shown[key] = text
+		case !isDenied:
+			return nil, err
+		case denied.ByOwner:
+			shown[catalog.RefusedPrefix+key] = err.Error()
+		}
+	}
+	return shown, nil
 }
 
 // Put implements catalog.Store.
 func (readerCatalog) Put(_, _, _ string) error { return errOnlyReads }
 
-// shows hides every object that connects to another system or runs code, and every one that cannot be parsed.
-func (c readerCatalog) shows(key, text string) bool {
-	switch kind, path, _ := strings.Cut(key, "\x00"); kind {
+// readersSee hides every object that connects to another system or runs code, and every one that cannot be parsed.
+func readersSee(key, text string) bool {
+	switch kind, _, _ := strings.Cut(key, "\x00"); kind {
 	case "database":
 		return true
 	case "catalog":
@@ -106,8 +126,7 @@ func (c readerCatalog) shows(key, text string) bool {
 		def, ok := parsed[0].Statement.(*ast.CreateCatalog)
 		return ok && slices.ContainsFunc(def.Options, func(o ast.Option) bool { return o.Key == "type" && o.Value == "generic_in_memory" })
 	case "table":
-		p := security.Permission{Action: security.Read, Kind: security.Table, Name: strings.ReplaceAll(path, "\x00", ".")}
-		return c.guard.Authorize(c.user, p, nil) == nil && isViewOrKept(text)
+		return isViewOrKept(text)
 	}
 	return false
 }

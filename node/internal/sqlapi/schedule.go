@@ -76,7 +76,8 @@ func (a *Cluster) Signed(ctx context.Context, c web.ObjectChange) (string, error
 		return "", err
 	}
 	author, ok := authorOf(append(others, token), c.Key, c.Old)
-	if ok && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
+	takesOver := u.Is(author.ActsFor) // the new owner of a table that was transferred
+	if ok && !takesOver && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
 		u = author // an administrator's REFRESH or RESUME lends the table no rights
 	}
 	return sign(token, u, c.Key, c.Text), nil

@@ -45,6 +45,7 @@ func init() {
 		RunsWorkers:  session.RunsWorkers,
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,
+		Define:       define,
 		PreviousRows: catalog.PreviousRows,
 		Files:        worker.Digests,
 		DecodeState:  statedump.Decode,

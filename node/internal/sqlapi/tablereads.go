@@ -71,10 +71,12 @@ func (a *Cluster) tableReader(session context.Context, needs security.Action) re
 		e := security.Event{User: u.Name, Method: u.Method, From: a.Access.Address, Request: "SQL scan", Status: http.StatusOK}
 		e.Permission = security.Permission{Action: needs, Kind: security.Table, Name: q.Table}
 		if known {
-			if err := a.Access.Guard.Authorize(u, e.Permission, nil); err != nil {
+			if err := a.Access.Guard.Authorize(u, e.Permission, nil); errors.As(err, new(*security.Denied)) {
 				e.Status, e.Reason = http.StatusForbidden, err.Error()
 				a.Access.Guard.Record(e)
 				return at, a.asAnswered(ctx, &web.Forbidden{Text: e.Reason})
+			} else if err != nil {
+				return at, a.asAnswered(ctx, err)
 			}
 		}
 		var refused error // by rows

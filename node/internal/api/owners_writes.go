@@ -1,0 +1,263 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/web"
+)
+
+// The catalog is written by PutObject, and by changes of jobs. Both keep the owner of an object that exists. A job and all its
+// materialized tables have one owner, because whoever controls the job can stop and read each of them.
+
+func alterOf(name string) security.Permission { return web.Owned{Name: name}.Permission() }
+
+// creator returns the owner of the objects that u creates. u is nil on a cluster without users.
+func (a *owners) creator(u *security.User) string {
+	if u == nil || a.access.Guard == nil || a.meta.CheckOwnership() != nil {
+		return ""
+	}
+	return a.access.Guard.OwnerFor(*u)
+}
+
+// ownership returns that of the object with a key, which may be about to be created for an owner.
+func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
+	if o := x.byKey[key]; o != nil {
+		return o.Ownership
+	} else if owner, taken := x.ownerOf(nameOf(key)); taken {
+		return leader.Ownership{Owner: owner}
+	}
+	return leader.Ownership{Owner: creator}
+}
+
+// PutObject implements web.Catalog.
+func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
+	u, known := security.UserOf(ctx)
+	if !known {
+		return a.meta.PutObject(ctx, c)
+	}
+	x, err := a.index()
+	if err != nil {
+		return err
+	}
+	creator := a.creator(&u)
+	switch from := x.byKey[c.Renames]; {
+	case c.Text == c.Old: // a session asks before it drops the first of several objects
+		err = a.checkContent(ctx, x, c.Key)
+	case c.Text == "":
+		err = a.checkDrop(ctx, x, c.Key)
+	case from != nil:
+		creator, err = from.Owner, a.checkRename(ctx, x, from, nameOf(c.Key))
+	}
+	if err != nil {
+		return err
+	}
+	return a.meta.PutOwnedObject(ctx, c, func(o *leader.Ownership) {
+		if c.Old == "" {
+			*o = x.ownership(c.Key, creator)
+		}
+	})
+}
+
+// checkRename comes before the first of the two writes that rename an object.
+func (a *owners) checkRename(ctx context.Context, x *ownerIndex, from *ownedObject, to string) error {
+	if err := a.access.require(ctx, "rename", alterOf(from.name), ""); err != nil {
+		return err
+	}
+	if guard := a.access.Guard; guard.LimitsReadsOf(from.name) && !guard.LimitsReadsOf(to) {
+		return web.Invalidf("a rule limits who reads %s, and none covers %s: first add that name under tables in the access file", from.name, to)
+	}
+	return a.checkDrop(ctx, x, from.key)
+}
+
+// checkContent requires the right to drop all objects in a database or a catalog.
+func (a *owners) checkContent(ctx context.Context, x *ownerIndex, key string) error {
+	kind, path, _ := strings.Cut(key, "\x00")
+	if kind != "database" && kind != "catalog" {
+		return nil
+	}
+	for _, o := range x.all {
+		if !strings.HasPrefix(o.key, o.kind+"\x00"+path+"\x00") {
+			continue
+		}
+		if err := a.access.require(ctx, "drop "+nameOf(key), alterOf(o.name), ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDrop protects the objects that depend on one, and that the user's session may be unable to see.
+func (a *owners) checkDrop(ctx context.Context, x *ownerIndex, key string) error {
+	u, known := security.UserOf(ctx)
+	dropped := x.byKey[key]
+	if !known || dropped == nil {
+		return nil
+	}
+	rights := a.access.Guard.For(u)
+	for _, o := range x.all {
+		if !a.access.Guard.LimitsReads() || !o.definition().Materialized || !slices.Contains(o.definition().Inputs, dropped.name) {
+			continue
+		}
+		if err := rights.Authorize(security.Permission{Action: security.Use, Kind: security.Table, Name: o.name}, nil); err != nil {
+			return &web.Forbidden{Text: fmt.Sprintf("%s is read by a materialized table that its owner must drop first: %v", dropped.name, err)}
+		}
+	}
+	return a.checkContent(ctx, x, key)
+}
+
+// tablesOwner returns the owner of the stored tables of a statement.
+func (x *ownerIndex) tablesOwner(p *leader.ChangePlan) (owner string, exists bool) {
+	for _, changed := range p.Objects {
+		if o := x.byKey[changed.Key]; o != nil {
+			return o.Owner, true
+		}
+	}
+	return "", false
+}
+
+// authorizeObjects requires the rights for the objects of a change. A refusal names its subject if possible.
+func (a *owners) authorizeObjects(ctx context.Context, r *leader.ChangeRequest) error {
+	if r.Plan.User == nil {
+		return nil
+	}
+	x, err := a.index()
+	if err != nil {
+		return err
+	}
+	objects, ofTables := slices.Clone(r.Plan.Objects), r.Change.Kind == metadata.ChangeTables
+	if i := slices.IndexFunc(objects, func(o web.ChangedObject) bool { return o.Name() == r.Change.Subject }); i > 0 {
+		objects[0], objects[i] = objects[i], objects[0]
+	}
+	for i, o := range objects {
+		err := a.access.require(ctx, "change "+r.Change.ID, alterOf(o.Name()), "")
+		switch {
+		case err != nil && ofTables && i > 0:
+			err = fmt.Errorf("%w. That table is in the same job; a separate job can read it, or its source with another 'slot.name'", err)
+		case err == nil && o.Text == "":
+			err = a.checkDrop(ctx, x, o.Key)
+		case err == nil && ofTables:
+			err = a.checkJoin(x, r, o)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkJoin refuses a table in the job of another owner, unless it is new and shows that owner nothing that the rules withhold.
+func (a *owners) checkJoin(x *ownerIndex, r *leader.ChangeRequest, table web.ChangedObject) error {
+	const advice = "use a separate job, with its own 'slot.name' for a captured table"
+	owner, _ := x.tablesOwner(&r.Plan)
+	stored, u := x.byKey[table.Key], r.Plan.User
+	if stored != nil && stored.Owner != owner && len(r.Change.Old) > 1 {
+		return &web.Forbidden{Text: fmt.Sprintf("tables of the owners %q and %q cannot share a job: transfer one with node owner, or %s",
+			owner, stored.Owner, advice)}
+	} else if stored != nil || owner == "" || owner == u.AsOwner() || owner == a.creator(u) {
+		return nil
+	}
+	for _, input := range sql.Define(table.Key, table.Text).Inputs {
+		if may, err := a.access.Guard.OwnerMayRead(owner, input); err != nil {
+			return err
+		} else if !may {
+			return &web.Forbidden{Text: fmt.Sprintf("the job belongs to %s, who may not read %s: %s", owner, input, advice)}
+		}
+	}
+	return nil
+}
+
+// attach returns the text that a change stores for an object.
+func (a *owners) attach(x *ownerIndex, key, text, creator string) string {
+	o := x.ownership(key, creator)
+	if old := x.byKey[key]; old != nil && a.access.Guard != nil && a.access.Guard.LimitsReads() {
+		next := sql.Define(key, text)
+		o.EarlierInputs = slices.DeleteFunc(slices.Clone(old.inputs()), func(name string) bool {
+			return !next.Refilling || slices.Contains(next.Inputs, name)
+		})
+	}
+	return o.Attach(text)
+}
+
+// ownedTables adds the owners to the texts that statements store. It embeds nothing, so that no new method can bypass it.
+type ownedTables struct {
+	tables leader.TableChanger
+	owners *owners
+}
+
+func (t ownedTables) CheckTables(ctx context.Context, p *leader.ChangePlan) error {
+	return t.tables.CheckTables(ctx, p)
+}
+
+func (t ownedTables) ResumePoint(ctx context.Context, p *leader.ChangePlan, own string) (string, error) {
+	return t.tables.ResumePoint(ctx, p, own)
+}
+
+func (t ownedTables) DeleteTable(ctx context.Context, job, table string) error {
+	return t.tables.DeleteTable(ctx, job, table)
+}
+
+func (t ownedTables) attachAll(p *leader.ChangePlan, texts map[string]string) error {
+	x, err := t.owners.index()
+	if err != nil {
+		return err
+	}
+	owner, joins := x.tablesOwner(p)
+	if !joins {
+		owner = t.owners.creator(p.User)
+	}
+	for key, text := range texts {
+		texts[key] = t.owners.attach(x, key, text, owner)
+	}
+	return nil
+}
+
+func (t ownedTables) PreviewTables(ctx context.Context, p *leader.ChangePlan, job string) (map[string]string, error) {
+	texts, err := t.tables.PreviewTables(ctx, p, job)
+	if err != nil {
+		return nil, err
+	}
+	return texts, t.attachAll(p, texts)
+}
+
+func (t ownedTables) CommitTables(ctx context.Context, p *leader.ChangePlan, job, from string) (
+	map[string]string, []metadata.Setting, error) {
+	texts, unused, err := t.tables.CommitTables(ctx, p, job, from)
+	if err != nil {
+		return nil, nil, err
+	}
+	return texts, unused, t.attachAll(p, texts)
+}
+
+func (t ownedTables) RevertTables(ctx context.Context, keys []string, old, job string) (map[string]string, error) {
+	texts, err := t.tables.RevertTables(ctx, keys, old, job)
+	if err != nil {
+		return nil, err
+	}
+	return texts, t.attachAll(new(leader.ChangePlan), texts)
+}
+
+// ownerOfNewJob returns the Owner and the Author of a submission. The job of a materialized table belongs to the table's owner.
+func (a *owners) ownerOfNewJob(ctx context.Context, program string, params map[string]string) (owner, author string, _ error) {
+	u, known := security.UserOf(ctx)
+	if !known {
+		return "", "", nil
+	}
+	owner = a.access.Guard.OwnerFor(u)
+	if table, ofTables := strings.CutPrefix(params["name"], web.TableJobPrefix); ofTables && program == registry.SQL {
+		x, err := a.index()
+		if err != nil {
+			return "", "", err
+		}
+		if other, _ := x.ownerOf(table); other != "" && a.access.Guard.Authorize(u, alterOf(table), nil) == nil {
+			owner = other
+		}
+	}
+	return owner, leader.AuthorFor(owner, u.Name), nil
+}
