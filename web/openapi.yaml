@@ -1605,6 +1605,11 @@ paths:
           name: under
           schema:
             type: string
+        - description: The key of an object that the new one replaces, and whose owner it gets.
+          in: query
+          name: renames
+          schema:
+            type: string
       requestBody:
         content:
           application/json:
@@ -2502,6 +2507,45 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: The numbers of slots and jobs.
+  /weir/v1/owners:
+    get:
+      parameters:
+        - description: Limits the answer to the job with this id, which may have ended.
+          in: query
+          name: job
+          schema:
+            type: string
+        - description: Limits the answer to the object with this full name, and those that it reads.
+          in: query
+          name: object
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/OwnedList'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: The owners of the jobs that have not ended, and of the objects of the catalog.
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/Transfer'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/OwnedList'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Give a job or an object to another owner. It takes the rights of both owners, or the role admin. The answer lists all that was transferred.
   /weir/v1/pipeline/check:
     post:
       requestBody:
@@ -6889,7 +6933,7 @@ components:
           description: The id of the job's first version, and Version the number of this one. The first has neither.
           type: string
         owner:
-          description: The user who submitted the job; "" on a cluster without users.
+          description: 'A user, or group: and the name of a team; "" on a cluster without users.'
           type: string
         parallelism:
           format: int64
@@ -7603,6 +7647,42 @@ components:
         - jobs-finished
         - jobs-cancelled
         - jobs-failed
+      type: object
+    Owned:
+      additionalProperties: false
+      description: A job or an object of the catalog, with its owner.
+      properties:
+        kind:
+          description: Job, table, model, database or catalog. A view is a table.
+          type: string
+        name:
+          description: The id of a job, or the full name of an object.
+          type: string
+        open:
+          description: open says that every operator may alter it, because the access file has no teams.
+          type: boolean
+        owner:
+          description: 'A user, or group: and the name of a group.'
+          type: string
+        tables:
+          description: The objects that a view or a materialized table reads, or the materialized tables that a job refreshes.
+          items:
+            type: string
+          type: array
+      required:
+        - kind
+        - name
+      type: object
+    OwnedList:
+      additionalProperties: false
+      description: The answer to GET and POST /weir/v1/owners.
+      properties:
+        objects:
+          items:
+            $ref: '#/components/schemas/Owned'
+          type: array
+      required:
+        - objects
       type: object
     Param:
       additionalProperties: false
@@ -8852,6 +8932,24 @@ components:
           type: array
       required:
         - taskmanagers
+      type: object
+    Transfer:
+      additionalProperties: false
+      description: The body of POST /weir/v1/owners.
+      properties:
+        job:
+          description: An id, and Object a full name. Exactly one of them is set.
+          type: string
+        object:
+          type: string
+        shared:
+          description: shared agrees to transfer all materialized tables that share the job.
+          type: boolean
+        to:
+          description: 'A user, or group: and the name of a team.'
+          type: string
+      required:
+        - to
       type: object
     Triggered:
       additionalProperties: false
