@@ -15,7 +15,7 @@ import (
 func TestTeamsReportsOnChanges(t *testing.T) { bubble.Test(t, testTeamsReportsOnChanges) }
 
 func testTeamsReportsOnChanges(t *testing.T) {
-	c := startTeams(t, twoTeams+"tables: [{names: [shop.hidden], read: {}}]\n")
+	c := startTeams(t, twoTeams+"tables: [{names: [shop.hidden, above], read: {}}]\n")
 	ann, carl, bob, root := c.pg("ann"), c.pg("carl"), c.pg("bob"), c.pg("root")
 	createPay(ann)
 	ann.expect("CREATE VIEW v AS SELECT 1 AS x; CREATE MATERIALIZED TABLE daily"+eachDay+"SELECT 1 AS x", "")
@@ -42,6 +42,10 @@ func testTeamsReportsOnChanges(t *testing.T) {
 
 	// trinodb/trino#3052: a team could not drop the tables of its members.
 	carl.expect("DROP TABLE shop.hidden", "")
+	bob.expect("CREATE VIEW shop.z AS SELECT 1 AS x", "")
+	ann.expect("CREATE MATERIALIZED TABLE above"+eachDay+"TABLE shop.z", "")
+	bob.expect("DROP DATABASE shop CASCADE", "!its owner must drop first")
+	ann.expect("DROP MATERIALIZED TABLE above; SHOW TABLES FROM shop", "a z")
 	bob.expect("CREATE TABLE shop.hidden"+anySinkType+"; DROP DATABASE shop CASCADE", "")
 
 	root.expect("CREATE OR REPLACE VIEW v AS SELECT 3 AS x; ALTER VIEW v RENAME TO u", "")
@@ -75,6 +79,10 @@ func testTeamsReportsOnReads(t *testing.T) {
 	ann.expect("CREATE VIEW private AS SELECT 1 AS x", "")
 	const lookup = "SELECT n FROM pay WHERE g = 'a'"
 	bob.expect("CREATE VIEW own AS "+lookup+"; TABLE own; TABLE private; "+lookup, "4711 1 4711")
+	// The right of one member does not spread to the team.
+	bob.expect("CREATE MATERIALIZED TABLE personal"+eachSecond+"TABLE feed; CREATE MATERIALIZED TABLE ours"+eachDay+"SELECT 1 AS x", "")
+	c.expectOwner("bob", "personal", c.jobOf("personal"))
+	bob.expect("ALTER MATERIALIZED TABLE ours AS TABLE private", "!group:ads, who may not read")
 	changes.expect("BEGIN; DECLARE c CURSOR FOR SUBSCRIBE pay", "")
 	changes.gets("RESET +I|a|4711")
 	c.editRules("[bob, dash]", "[]")
@@ -112,8 +120,9 @@ func testTeamsRefreshTransferredTables(t *testing.T) {
 		"CREATE MATERIALIZED TABLE often FRESHNESS = INTERVAL '5' SECOND REFRESH_MODE = FULL AS TABLE v", "")
 	expectText(t, c.weir("root", "owner", "v", "often", "--to", "group:ads"), "exit 0")
 	ann.expect("TABLE often", "!belongs to group:ads")
-	bob.expect("CREATE OR REPLACE VIEW v AS SELECT 2 AS x", "")
+	bob.expect("ALTER MATERIALIZED TABLE often SUSPEND; ALTER MATERIALIZED TABLE often RESUME; CREATE OR REPLACE VIEW v AS SELECT 2 AS x", "")
 	bob.await("TABLE often", "2")
+	expectText(t, c.get("bob", "jobs/"+c.jobOf("often")), `"author":"ann"`)
 	bob.expect("ALTER MATERIALIZED TABLE often REFRESH; CREATE OR REPLACE VIEW v AS SELECT 3 AS x", "")
 	c.editRules("billing, ads, audit", "ads, audit")
 	bob.await("TABLE often", "3")

@@ -322,8 +322,11 @@ func testTeamsAreOptional(t *testing.T) {
 		c.p.Peers.Update(func(m *cluster.Meta) { m.KnowsChanges = is })
 		c.await("gossip has it", func() bool { return c.p.Peers.Members()[0].KnowsChanges == is })
 	}
-	upgraded(false)
 	ann.expect("CREATE MATERIALIZED TABLE early"+eachDay+"SELECT 1 AS x", "")
+	upgraded(false)
+	text := c.definition("early") // it is stored again, as by a client of release 0.5
+	c.rest("ann").post("catalog", web.ObjectChange{Key: tableKey("early"), Old: text})
+	c.rest("ann").post("catalog", web.ObjectChange{Key: tableKey("early"), Text: text})
 	expectText(t, c.weir("root", "owner", "early", "--to", "ann"), "upgrade all nodes")
 	upgraded(true)
 	createPay(ann)

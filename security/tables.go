@@ -75,10 +75,15 @@ func (g *Guard) HasTeams() bool {
 // LimitsReads reports whether any rule limits who may read a table.
 func (g *Guard) LimitsReads() bool { return g.rules.Load().limitsReads() }
 
-// LimitsReadsOf reports whether a rule for a name withholds it from some users.
-func (g *Guard) LimitsReadsOf(name string) bool {
-	read, _ := g.rules.Load().grants(User{}, name)
-	return read.limited && !read.named
+// KeepsRules reports whether an object with rules has the same ones under another name.
+func (g *Guard) KeepsRules(from, to string) bool {
+	all := g.rules.Load().Tables
+	return !slices.ContainsFunc(all, func(r TableRule) bool { return r.covers(from) }) ||
+		!slices.ContainsFunc(all, func(r TableRule) bool { return r.covers(from) != r.covers(to) })
+}
+
+func (r TableRule) covers(name string) bool {
+	return slices.ContainsFunc(r.Names, func(pattern string) bool { return matchesTable(pattern, name) })
 }
 
 func (c *Config) limitsReads() bool {
@@ -91,6 +96,9 @@ func (c *Config) limitsAlters() bool {
 
 // matchesTable reports whether a name of a rule covers the full name of an object.
 func matchesTable(pattern, name string) bool {
+	if pattern == name+".*" && !strings.Contains(name, ".") { // the definition of an external catalog opens all its tables
+		return true
+	}
 	for _, optional := range []string{"default_catalog.", "default_database."} {
 		short, has := strings.CutPrefix(name, optional)
 		if !has || strings.HasPrefix(pattern, optional) {
@@ -113,7 +121,7 @@ func (g *grant) add(m *Members, u User) {
 
 func (c *Config) grants(u User, name string) (read, alter grant) {
 	for _, rule := range c.Tables {
-		if slices.ContainsFunc(rule.Names, func(pattern string) bool { return matchesTable(pattern, name) }) {
+		if rule.covers(name) {
 			read.add(rule.Read, u)
 			alter.add(rule.Alter, u)
 		}

@@ -10,11 +10,11 @@ import (
 func TestNamesOfRules(t *testing.T) {
 	const plain, hr = "default_catalog.default_database.pay", "default_catalog.hr.pay"
 	for pattern, want := range map[string]string{
-		"*": "plain hr lake", "pay": "plain", "p*": "plain", "Pay": "", "d*": "", plain: "plain", "default_database.pay": "plain",
-		"hr.*": "hr", "hr.pay": "hr", "default_catalog.*": "plain hr", "lake.*": "lake", "lake": "",
+		"*": "plain hr lake catalog", "pay": "plain", "p*": "plain", "Pay": "", "d*": "", plain: "plain", "default_database.pay": "plain",
+		"hr.*": "hr", "hr.pay": "hr", "default_catalog.*": "plain hr", "lake.*": "lake catalog", "lake": "catalog",
 	} {
 		var got []string
-		for _, c := range [][2]string{{"plain", plain}, {"hr", hr}, {"lake", "lake.hr.pay"}} {
+		for _, c := range [][2]string{{"plain", plain}, {"hr", hr}, {"lake", "lake.hr.pay"}, {"catalog", "lake"}} {
 			if matchesTable(pattern, c[1]) {
 				got = append(got, c[0])
 			}

@@ -18,7 +18,7 @@ func init() {
 			doc: "The owners of the jobs that have not ended, and of the objects of the catalog.",
 			query: []param{
 				{name: "job", kind: "string", doc: "Limits the answer to the job with this id, which may have ended."},
-				{name: "object", kind: "string", doc: "Limits the answer to the object with this full name, and those that it reads."},
+				{name: "object", kind: "string", doc: "Limits the answer to the object with this full name and its inputs; * is all objects."},
 			},
 		},
 		route{

@@ -232,6 +232,11 @@ func (r *remoteCatalog) Put(key, old, text string) error {
 	return sqlengine.Catalog(r.ctx, r.client).Put(key, old, text)
 }
 
+// PutRenamed implements catalog.Renamer.
+func (r *remoteCatalog) PutRenamed(from, key, text string) error {
+	return catalog.PutRenamed(sqlengine.Catalog(r.ctx, r.client), from, key, text)
+}
+
 // use makes later requests end with ctx. r may be nil.
 func (r *remoteCatalog) use(ctx context.Context) {
 	if r != nil {

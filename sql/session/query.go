@@ -216,7 +216,8 @@ func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Ins
 		j.AddTo(s.config.Into)
 		return s.review(&Job{Graph: s.config.Into}, j, nodesOf(inserts))
 	}
-	job, err := s.inserts(script, inserts)
+	var job Job
+	err := s.withinBudget(func() (err error) { job, err = s.inserts(script, inserts); return err })
 	if err == nil {
 		err = s.addJars(&job)
 	}
@@ -430,7 +431,7 @@ func replayScript(name, script string, cfg Config, readable []string) (*stream.J
 // replaySession returns a session with an empty catalog, whose job goes to c.
 func replaySession(name string, cfg Config, readable []string, c *capture) *Session {
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
-	settings[keyLegacyPlan] = "true"
+	settings[keyLegacyPlan], settings[jobconfig.RoundedSums] = "true", "true"
 	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), c, settings
 	s := New(cfg)
 	s.refreshes, s.readable = true, readable

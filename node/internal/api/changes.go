@@ -150,7 +150,7 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 		if err != nil {
 			return err
 		}
-		r.Plan.Objects[i].Text = a.api.attach(x, o.Key, text, a.api.creator(r.Plan.User))
+		r.Plan.Objects[i].Text = a.api.attach(x, o.Key, text, a.api.creator(x, r.Plan.User, o.Key, text))
 	}
 	return nil
 }

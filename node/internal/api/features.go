@@ -35,6 +35,8 @@ type SQL struct {
 	TablesRead func(script string) []string
 	// Tables lists the materialized tables of a catalog by name, each with the jobs whose checkpoints have its rows, the newest last.
 	Tables func(objects map[string]string) map[string][]string
+	// Declared lists the full names of all tables that the script of a job defines.
+	Declared func(script string) []string
 	// Define parses an object of the catalog.
 	Define func(key, text string) Definition
 	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
@@ -62,6 +64,7 @@ var sql = SQL{
 	TablesRead:    func(string) []string { return nil },
 	Tables:        func(map[string]string) map[string][]string { return nil },
 	Define:        func(string, string) Definition { return Definition{} },
+	Declared:      func(string) []string { return nil },
 	Files:         func(string) []string { return nil },
 }
 

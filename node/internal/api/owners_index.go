@@ -218,6 +218,7 @@ func (a *owners) ListOwners(_ context.Context, job, object string) (all []web.Ow
 			all = append(all, a.describeOwnedJob(x, j))
 		}
 		return all, nil
+	case object == "*":
 	case object != "":
 		names = maps.Keys(x.withInputs(object))
 	default:
@@ -255,6 +256,8 @@ func (a *owners) newLookup() security.Lookup {
 			job = name
 		} else if asked < singleLookups {
 			object = name
+		} else {
+			object = "*"
 		}
 		all, err := a.access.HTTP.LeadersOwners(a.access.Ctx, a, job, object)
 		if err == nil && kind == security.Table {

@@ -18,13 +18,51 @@ import (
 
 func alterOf(name string) security.Permission { return web.Owned{Name: name}.Permission() }
 
-// creator returns the owner of the objects that u creates. u is nil on a cluster without users.
-func (a *owners) creator(u *security.User) string {
+// creator returns the owner of an object that u creates. u is nil on a cluster without users.
+func (a *owners) creator(x *ownerIndex, u *security.User, key, text string) string {
 	if u == nil || a.access.Guard == nil || a.meta.CheckOwnership() != nil {
 		return ""
 	}
-	return a.access.Guard.OwnerFor(*u)
+	return a.ownerReading(x, *u, a.newInputs(x, key, text))
 }
+
+// ownerReading returns the team of u, or u alone if that team may not read some inputs.
+func (a *owners) ownerReading(x *ownerIndex, u security.User, inputs []string) string {
+	team := a.access.Guard.OwnerFor(u)
+	if a.checkInputs(x, u, team, inputs) != nil {
+		return u.AsOwner()
+	}
+	return team
+}
+
+// newInputs returns those that a materialized table gains with a text. It is nil if no rule limits reads.
+func (a *owners) newInputs(x *ownerIndex, key, text string) []string {
+	if !a.access.Guard.LimitsReads() {
+		return nil
+	}
+	next, old := sql.Define(key, text), x.byKey[key]
+	return slices.DeleteFunc(next.Inputs, func(name string) bool {
+		return !next.Materialized || old != nil && slices.Contains(old.definition().Inputs, name)
+	})
+}
+
+// checkInputs keeps u from giving rows to an owner from whom the rules withhold them.
+func (a *owners) checkInputs(x *ownerIndex, u security.User, owner string, inputs []string) error {
+	for _, input := range inputs {
+		if owner == "" || owner == u.AsOwner() || x.byName[input] == nil {
+			continue
+		}
+		if may, err := a.access.Guard.OwnerMayRead(owner, input); err != nil {
+			return err
+		} else if !may {
+			return &web.Forbidden{Text: fmt.Sprintf("the job belongs to %s, who may not read %s: grant that under tables in the access file, or %s",
+				owner, input, separateJob)}
+		}
+	}
+	return nil
+}
+
+const separateJob = "use a separate job, with its own 'slot.name' for a captured table"
 
 // ownership returns that of the object with a key, which may be about to be created for an owner.
 func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
@@ -46,7 +84,7 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	if err != nil {
 		return err
 	}
-	creator := a.creator(&u)
+	creator := a.creator(x, &u, c.Key, c.Text)
 	switch from := x.byKey[c.Renames]; {
 	case c.Text == c.Old: // a session asks before it drops the first of several objects
 		err = a.checkContent(ctx, x, c.Key)
@@ -54,6 +92,8 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 		err = a.checkDrop(ctx, x, c.Key)
 	case from != nil:
 		creator, err = from.Owner, a.checkRename(ctx, x, from, nameOf(c.Key))
+	default:
+		err = a.checkInputs(x, u, x.ownership(c.Key, creator).Owner, a.newInputs(x, c.Key, c.Text))
 	}
 	if err != nil {
 		return err
@@ -70,8 +110,8 @@ func (a *owners) checkRename(ctx context.Context, x *ownerIndex, from *ownedObje
 	if err := a.access.require(ctx, "rename", alterOf(from.name), ""); err != nil {
 		return err
 	}
-	if guard := a.access.Guard; guard.LimitsReadsOf(from.name) && !guard.LimitsReadsOf(to) {
-		return web.Invalidf("a rule limits who reads %s, and none covers %s: first add that name under tables in the access file", from.name, to)
+	if !a.access.Guard.KeepsRules(from.name, to) {
+		return web.Invalidf("%s would have other rules as %s: first add that name to the same rules in the access file", from.name, to)
 	}
 	return a.checkDrop(ctx, x, from.key)
 }
@@ -87,6 +127,9 @@ func (a *owners) checkContent(ctx context.Context, x *ownerIndex, key string) er
 			continue
 		}
 		if err := a.access.require(ctx, "drop "+nameOf(key), alterOf(o.name), ""); err != nil {
+			return err
+		}
+		if err := a.checkDrop(ctx, x, o.key); err != nil {
 			return err
 		}
 	}
@@ -152,25 +195,14 @@ func (a *owners) authorizeObjects(ctx context.Context, r *leader.ChangeRequest) 
 	return nil
 }
 
-// checkJoin refuses a table in the job of another owner, unless it is new and shows that owner nothing that the rules withhold.
+// checkJoin refuses a table in the job of another owner, and a query that would show the job's owner what the rules withhold.
 func (a *owners) checkJoin(x *ownerIndex, r *leader.ChangeRequest, table web.ChangedObject) error {
-	const advice = "use a separate job, with its own 'slot.name' for a captured table"
 	owner, _ := x.tablesOwner(&r.Plan)
-	stored, u := x.byKey[table.Key], r.Plan.User
-	if stored != nil && stored.Owner != owner && len(r.Change.Old) > 1 {
+	if stored := x.byKey[table.Key]; stored != nil && stored.Owner != owner && len(r.Change.Old) > 1 {
 		return &web.Forbidden{Text: fmt.Sprintf("tables of the owners %q and %q cannot share a job: transfer one with node owner, or %s",
-			owner, stored.Owner, advice)}
-	} else if stored != nil || owner == "" || owner == u.AsOwner() || owner == a.creator(u) {
-		return nil
+			owner, stored.Owner, separateJob)}
 	}
-	for _, input := range sql.Define(table.Key, table.Text).Inputs {
-		if may, err := a.access.Guard.OwnerMayRead(owner, input); err != nil {
-			return err
-		} else if !may {
-			return &web.Forbidden{Text: fmt.Sprintf("the job belongs to %s, who may not read %s: %s", owner, input, advice)}
-		}
-	}
-	return nil
+	return a.checkInputs(x, *r.Plan.User, owner, a.newInputs(x, table.Key, table.Text))
 }
 
 // attach returns the text that a change stores for an object.
@@ -195,6 +227,14 @@ func (t ownedTables) CheckTables(ctx context.Context, p *leader.ChangePlan) erro
 	return t.tables.CheckTables(ctx, p)
 }
 
+func (t ownedTables) CheckWriters(ctx context.Context, p *leader.ChangePlan) error {
+	return t.tables.CheckWriters(ctx, p)
+}
+
+func (t ownedTables) CleanUp(ctx context.Context, p *leader.ChangePlan, done bool) []string {
+	return t.tables.CleanUp(ctx, p, done)
+}
+
 func (t ownedTables) ResumePoint(ctx context.Context, p *leader.ChangePlan, own string) (string, error) {
 	return t.tables.ResumePoint(ctx, p, own)
 }
@@ -209,10 +249,10 @@ func (t ownedTables) attachAll(p *leader.ChangePlan, texts map[string]string) er
 		return err
 	}
 	owner, joins := x.tablesOwner(p)
-	if !joins {
-		owner = t.owners.creator(p.User)
-	}
 	for key, text := range texts {
+		if !joins && x.byKey[key] == nil {
+			owner = t.owners.creator(x, p.User, key, text)
+		}
 		texts[key] = t.owners.attach(x, key, text, owner)
 	}
 	return nil
@@ -250,11 +290,17 @@ func (a *owners) ownerOfNewJob(ctx context.Context, program string, params map[s
 		return "", "", nil
 	}
 	owner = a.access.Guard.OwnerFor(u)
-	if table, ofTables := strings.CutPrefix(params["name"], web.TableJobPrefix); ofTables && program == registry.SQL {
-		x, err := a.index()
-		if err != nil {
-			return "", "", err
-		}
+	if program != registry.SQL {
+		return owner, leader.AuthorFor(owner, u.Name), nil
+	}
+	x, err := a.index()
+	if err != nil {
+		return "", "", err
+	}
+	if a.access.Guard.LimitsReads() {
+		owner = a.ownerReading(x, u, sql.Declared(params["script"]))
+	}
+	if table, ofTables := strings.CutPrefix(params["name"], web.TableJobPrefix); ofTables {
 		if other, _ := x.ownerOf(table); other != "" && a.access.Guard.Authorize(u, alterOf(table), nil) == nil {
 			owner = other
 		}

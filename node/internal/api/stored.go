@@ -35,6 +35,9 @@ func (a *stored) ObjectsUnder(_ context.Context, key string) (map[string]string,
 	return a.meta.ObjectsUnder(key)
 }
 
+// IsComputed is metadata.Store.IsComputed.
+func (a *stored) IsComputed(key string) bool { return a.meta.Records.IsComputed(key) }
+
 // Kept implements web.KeptCheckpoints.
 func (a *stored) Kept(ctx context.Context) ([]web.Kept, error) {
 	found, err := checkpoint.Inventory(a.storage.Store)

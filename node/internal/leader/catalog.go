@@ -47,6 +47,9 @@ func (m *Metadata) PutOwnedObject(ctx context.Context, c web.ObjectChange, edit 
 	if term == 0 {
 		return m.NotLeader()
 	}
+	if m.Records.IsComputed(c.Key) { // also for an equal text, by which a refresh checks that it is the only writer
+		return web.Invalidf("another statement is computing the %s: wait for it, or see node changes", objectName(c.Key))
+	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	change, err := m.sealedChange(c, edit)

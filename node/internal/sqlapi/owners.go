@@ -6,7 +6,9 @@ import (
 
 	"github.com/weirstream/weir/node/internal/api"
 	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/web"
 )
 
@@ -21,6 +23,29 @@ func define(key, text string) api.Definition {
 		d.Dataflow = m.Dataflow.ID
 	}
 	return d
+}
+
+// declared is api.SQL.Declared.
+func declared(script string) (names []string) {
+	all, _ := parser.ParseTolerant(script) // planning reports it
+	for _, p := range all {
+		switch def := p.Statement.(type) {
+		case *ast.CreateTable:
+			names = append(names, strings.Join(def.Name.Parts, "."))
+			if len(def.Name.Parts) == 3 { // it may be an external catalog
+				names = append(names, def.Name.Parts[0])
+			}
+		case *ast.CreateView:
+			names = append(names, strings.Join(def.Name.Parts, "."))
+		}
+	}
+	return names
+}
+
+// takesOver reports whether the new owner of a scheduled table has refreshed it, and so becomes its author. An admin never does.
+func (a *Cluster) takesOver(u, author security.User, e *catalog.Entry, c web.ObjectChange) bool {
+	return u.Is(author.ActsFor) && e.Materialized.Job() != catalog.Scheduled(c.Key, c.Old).Materialized.Job() &&
+		a.Access.Guard.Authorize(u, security.Permission{Action: security.Administer, Kind: security.Cluster}, nil) != nil
 }
 
 // SignedFor implements api.TableChanger.

@@ -76,8 +76,7 @@ func (a *Cluster) Signed(ctx context.Context, c web.ObjectChange) (string, error
 		return "", err
 	}
 	author, ok := authorOf(append(others, token), c.Key, c.Old)
-	takesOver := u.Is(author.ActsFor) // the new owner of a table that was transferred
-	if ok && !takesOver && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
+	if ok && e != nil && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) && !a.takesOver(u, author, e, c) {
 		u = author // an administrator's REFRESH or RESUME lends the table no rights
 	}
 	return sign(token, u, c.Key, c.Text), nil
@@ -109,7 +108,7 @@ func (a *Cluster) startRefreshes(attempts map[string]attempt, spawn func(func())
 		objects, _ = a.Objects(a.Ctx) // every SQL statement reports that failure
 	}
 	for key, at := range attempts {
-		if objects[key] != at.text || at.ctx.Err() != nil { // a refresh that succeeds changes the text too
+		if objects[key] != at.text || at.ctx.Err() != nil || a.IsComputed(key) { // a refresh that succeeds changes the text too
 			at.cancel()
 			delete(attempts, key)
 		}
@@ -122,7 +121,7 @@ func (a *Cluster) startRefreshes(attempts map[string]attempt, spawn func(func())
 		ctx, cancel := context.WithCancel(a.Ctx)
 		attempts[key] = attempt{objects[key], ctx, cancel}
 		e := catalog.Scheduled(key, objects[key])
-		if e == nil || e.Materialized.Suspended || time.Since(e.Materialized.Refreshed) < e.Materialized.Freshness {
+		if e == nil || e.Materialized.Suspended || time.Since(e.Materialized.Refreshed) < e.Materialized.Freshness || a.IsComputed(key) {
 			cancel()
 			continue
 		}

@@ -46,6 +46,7 @@ func init() {
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,
 		Define:       define,
+		Declared:     declared,
 		PreviousRows: catalog.PreviousRows,
 		Files:        worker.Digests,
 		DecodeState:  statedump.Decode,
