@@ -146,7 +146,7 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 		["default_catalog.default_database.hidden"]}},
 		"denyPolicyItems": [{"users": ["bob"], "accesses": [{"type": "use", "isAllowed": true}]}]}]}`)
 	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {operator: {users: [ann, bob]}}\nranger: {file: '"+policies+"'}\n"+
-		"tables: [{names: [feed], alter: {users: [ann, bob]}}]\n")
+		"tables: [{names: [feed, c], alter: {users: [ann, bob]}}]\n")
 	logins := map[string]string{}
 	for _, user := range []string{"ann", "bob"} {
 		_, out, _ := node(t, nil, "token", "new", user, "--access-file", access)

@@ -2515,7 +2515,7 @@ paths:
           name: job
           schema:
             type: string
-        - description: Limits the answer to the object with this full name, and those that it reads.
+        - description: Limits the answer to the object with this full name and its inputs; * is all objects.
           in: query
           name: object
           schema:
@@ -8075,7 +8075,7 @@ components:
       type: object
     RunningQuery:
       additionalProperties: false
-      description: What the actor of a query shows.
+      description: RunningQuery describes the actor of a query.
       properties:
         disk:
           format: int64
