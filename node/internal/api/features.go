@@ -37,6 +37,10 @@ type SQL struct {
 	Tables func(objects map[string]string) map[string][]string
 	// TableFacts is that of web.HealthWatcher.
 	TableFacts func(context.Context, *API) []web.TableFacts
+	// Declared lists the full names of all tables that the script of a job defines.
+	Declared func(script string) []string
+	// Define parses an object of the catalog.
+	Define func(key, text string) Definition
 	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
 	PreviousRows func(objects map[string]string, table string) string
 	// Files are the digests of the uploaded files that the functions of a script need.
@@ -62,6 +66,8 @@ var sql = SQL{
 	TablesRead:    func(string) []string { return nil },
 	Tables:        func(map[string]string) map[string][]string { return nil },
 	TableFacts:    func(context.Context, *API) []web.TableFacts { return nil },
+	Define:        func(string, string) Definition { return Definition{} },
+	Declared:      func(string) []string { return nil },
 	Files:         func(string) []string { return nil },
 }
 

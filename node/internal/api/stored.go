@@ -35,11 +35,6 @@ func (a *stored) ObjectsUnder(_ context.Context, key string) (map[string]string,
 	return a.meta.ObjectsUnder(key)
 }
 
-// PutObject implements web.Catalog.
-func (a *stored) PutObject(ctx context.Context, c web.ObjectChange) error {
-	return a.meta.PutObject(ctx, c)
-}
-
 // IsComputed is metadata.Store.IsComputed.
 func (a *stored) IsComputed(key string) bool { return a.meta.Records.IsComputed(key) }
 

@@ -46,6 +46,8 @@ func init() {
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,
 		TableFacts:   func(ctx context.Context, a *api.API) []web.TableFacts { return a.Cluster().(*Cluster).tableFacts(ctx) },
+		Define:       define,
+		Declared:     declared,
 		PreviousRows: catalog.PreviousRows,
 		Files:        worker.Digests,
 		DecodeState:  statedump.Decode,
