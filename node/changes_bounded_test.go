@@ -2,10 +2,10 @@ package node
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/testing/bubble"
@@ -50,7 +50,13 @@ func testBoundedQueryIsUndone(t *testing.T) {
 
 	var statement sync.WaitGroup
 	statement.Go(func() { s.expect("ALTER MATERIALIZED TABLE bag AS SELECT 'x' AS g, n FROM slow", "!57014") })
-	time.Sleep(5 * time.Second)
+	wait.Until(t, "the bounded job has a checkpoint", func() bool {
+		records := r.last().p.Metadata.Records
+		return slices.ContainsFunc(records.OpenChanges(), func(c metadata.Change) bool {
+			j, _ := records.Job(c.Next)
+			return len(j.Checkpoints) > 0
+		})
+	})
 	other.expect("SELECT MAX(g) FROM bag", "a")
 	other.expect("DROP MATERIALIZED TABLE bag", "!another statement is computing")
 	other.expect("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'ALTER%'", "t")
