@@ -45,8 +45,9 @@ func testMaintainedFloats(t *testing.T) {
 	dir := createFeed(s)
 	const query = eachSecond + `SELECT SUM(v) AS total, AVG(DISTINCT v) AS mean, VAR_POP(v) AS spread
 		FROM (SELECT CAST(g AS DOUBLE) AS v FROM feed GROUP BY g HAVING SUM(n) > 0)`
-	s.expect("CREATE MATERIALIZED TABLE precise"+query+"; SET 'table.exec.rounded-float-sums' = 'false'; CREATE MATERIALIZED TABLE asked"+query+
-		"; SET 'table.exec.rounded-float-sums' = 'true'; CREATE MATERIALIZED TABLE rounded"+query, "")
+	s.expect("CREATE MATERIALIZED TABLE precise"+query, "")
+	s.expect("SET 'table.exec.rounded-float-sums' = 'false'; CREATE MATERIALIZED TABLE asked"+query, "")
+	s.expect("SET 'table.exec.rounded-float-sums' = 'true'; CREATE MATERIALIZED TABLE rounded"+query, "")
 	const all = "TABLE precise; TABLE asked; TABLE rounded"
 	addInput(t, dir, "1", "1.5,1\n1e18,1\nNaN,1\n2.25,1\n")
 	s.await(all, "NaN|NaN|NaN NaN|NaN|NaN NaN|NaN|NaN")

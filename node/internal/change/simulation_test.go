@@ -335,7 +335,8 @@ func TestSimulation(t *testing.T) {
 		w.check(running == version, "clients were told that %s runs, and %s does", version, running)
 	}
 	t.Log(outcomes)
-	if len(outcomes) != 11 { // tables: done, rolled back; bounded: done, rolled back in three ways; upgrades: done in two ways, rolled back in three
+	// Tables: done, rolled back. Bounded ones: done, rolled back in three ways. Upgrades: done in two ways, rolled back in three.
+	if len(outcomes) != 11 {
 		t.Errorf("the schedules have %d kinds of outcomes", len(outcomes))
 	}
 }
