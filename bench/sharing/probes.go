@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -30,9 +31,6 @@ INSERT INTO pongs SELECT sent FROM (SELECT sent, ROW_NUMBER() OVER (PARTITION BY
 	'fields.k.min' = '1', 'fields.k.max' = '10')`
 	totalsTable = `CREATE MATERIALIZED TABLE totals FRESHNESS = INTERVAL '1' SECOND AS SELECT k, COUNT(*) AS n FROM trickle GROUP BY k`
 )
-
-// smallSettings give the small job no latency budget, which would hide delays.
-var smallSettings = map[string]string{"execution.buffer-timeout.interval": "0 ms", "execution.checkpointing.interval": "1 s"}
 
 // probes are a small job between two topics of a broker in this process, a materialized table, and their clients.
 type probes struct {
@@ -78,7 +76,13 @@ func (p *probes) startJob(ctx context.Context) error {
 		return err
 	}
 	options := fmt.Sprintf(`'connector' = 'kafka', 'properties.bootstrap.servers' = '%s', 'format' = 'json'`, broker.Address())
-	p.job, err = p.node.run(ctx, "small", fmt.Sprintf(smallScript, options), 1, smallSettings)
+	const budget = "execution.buffer-timeout.interval" // it would hide delays
+	script, settings := fmt.Sprintf(smallScript, options), map[string]string{budget: "0 ms", "execution.checkpointing.interval": "1 s"}
+	p.job, err = p.node.run(ctx, "small", script, 1, settings)
+	if err != nil && strings.Contains(err.Error(), "unknown setting "+budget) { // release 0.5 has no latency budget
+		delete(settings, budget)
+		p.job, err = p.node.run(ctx, "small", script, 1, settings)
+	}
 	if err != nil {
 		return err
 	}
