@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/testing/bubble"
@@ -36,6 +37,8 @@ func testTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
 	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2").leads(2)
 	n.command(0, "", "sql", "-e", totalsTable)
 	first, backup := n.keptJobs()[0], filepath.Join(t.TempDir(), "backup")
+	created := time.Now()
+	n.await("the checkpoint is older than 1 ms", func() bool { return time.Since(created) > 2*time.Millisecond })
 	n.command(0, "kept "+first+": the materialized table default_catalog.default_database.totals needs", "checkpoints", "remove",
 		"--older-than", "1ms")
 	n.command(1, "kept "+first, "checkpoints", "remove", first)
