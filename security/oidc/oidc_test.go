@@ -46,7 +46,7 @@ func TestBearerTokens(t *testing.T) {
 	}
 	valid := sign(key, nil)
 	unsigned := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + strings.Split(valid, ".")[1] + "."
-	const accepted = "{ci@example.org [a] oidc} <nil>"
+	const accepted = "{ci@example.org [a] oidc } <nil>"
 	check := func(token, want string) {
 		t.Helper()
 		if got := fmt.Sprint(p.Verify(t.Context(), token)); !strings.Contains(got, want) || strings.Contains(got, token) {

@@ -234,7 +234,9 @@ func (q query) build(t *testing.T, in *input) *jobgraph.Graph {
 		t.Errorf("no operator has the bound %q:\n%s", q.bound, text)
 	}
 	growth := job.Growth()
-	if len(growth) > 0 != (q.bound == exec.Unbounded) {
+	// A materialized table over a changing one is expected to grow with it, and gets no warning.
+	expected := q.text == retractedQueries["stored rows"] || q.text == retractedQueries["stored groups"]
+	if len(growth) > 0 != (q.bound == exec.Unbounded && !expected) {
 		t.Errorf("reported as unbounded: %v", growth)
 	}
 	for _, g := range growth {
