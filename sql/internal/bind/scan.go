@@ -206,7 +206,7 @@ func (p *pass) normalize(in *logical.Node, ref *ast.TableRef, from *contract.Sca
 	spec.Upserts, spec.MarksInserts = from.Changelog == contract.Upserts, from.MarksInserts || from.Changelog != contract.Upserts
 	key := logical.ColumnNames(in, spec.Key)
 	n := &logical.Node{
-		Kind: logical.KindChangelogNormalize, Text: fmt.Sprintf(logical.NormalizeText, key), KeyText: key,
+		Kind: logical.KindChangelogNormalize, Text: fmt.Sprintf(logical.NormalizeText, key),
 		Inputs: []*logical.Node{in}, Columns: in.Columns, Op: spec, Updating: true, UniqueKeys: in.UniqueKeys,
 		State: logical.State{Description: fmt.Sprintf(logical.NormalizeState, in.Text), TTLs: []flow.Time{spec.TTL}},
 	}

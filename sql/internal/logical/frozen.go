@@ -175,7 +175,9 @@ func RankText(in *Node, partition []int, by []Order, offset, end int) string {
 }
 
 // orderText lists the sort keys of a Top-N or an OVER.
-func orderText(in *Node, by []Order) string {
+func orderText(in *Node, by []Order) string { return strings.Join(orderNames(in, by), ", ") }
+
+func orderNames(in *Node, by []Order) []string {
 	keys := make([]string, len(by))
 	for i, o := range by {
 		keys[i] = in.Columns[o.Column].Name
@@ -183,7 +185,7 @@ func orderText(in *Node, by []Order) string {
 			keys[i] += " DESC"
 		}
 	}
-	return strings.Join(keys, ", ")
+	return keys
 }
 
 // PartName returns the name under which the accumulator of an aggregate is stored, as an element of State.Parts. It

@@ -15,7 +15,7 @@ import (
 )
 
 // frozenFields are the string fields of Node and State that hold frozen strings, or are made of them.
-var frozenFields = map[string][]string{"Node": {"Text", "KeyText", "Digest"}, "State": {"Description", "Parameters"}}
+var frozenFields = map[string][]string{"Node": {"Text", "Digest"}, "State": {"Description", "Parameters"}}
 
 // The planner must not compare or search the strings that UIDs are made of (I3). It may test whether one is empty.
 func TestFrozenStringsAreNotInspected(t *testing.T) {

@@ -69,8 +69,10 @@ func groupNode(kind Kind, in *Node, keys []int, calls []Call) (n *Node, aggregat
 		fmt.Fprintf(&same, " %q%v%d ", c.Spec.Name, c.Spec.Args, c.Spec.Filter)
 	}
 	n.Digest += same.String()
-	n.KeyText = ColumnNames(in, keys)
-	n.Text = fmt.Sprintf(groupText, n.KeyText, strings.Join(names, ", "))
+	for _, k := range keys {
+		n.ShownKeys = append(n.ShownKeys, in.Columns[k].Name)
+	}
+	n.Text = fmt.Sprintf(groupText, ColumnNames(in, keys), strings.Join(names, ", "))
 	n.State.Description = fmt.Sprintf(groupState, in.TableList(), KeyNames(in, keys))
 	n.KeyBy(keys)
 	return n, aggregates

@@ -101,7 +101,7 @@ func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 	keys := fmt.Sprintf(EqualKeysText, ColumnNames(l, op.Keys[0]), ColumnNames(r, op.Keys[1]))
 	node := &Node{
 		Kind: KindJoin, Inputs: []*Node{l, r}, Op: &op, MayBlock: p.Mode.Blocking,
-		Text: fmt.Sprintf(joinText, kind, keys), KeyText: keys,
+		Text:     fmt.Sprintf(joinText, kind, keys),
 		Columns:  JoinedColumns(l, r, kind, op.Time != nil || kind >= opspec.Semi),
 		Updating: kind != opspec.Inner && kind != opspec.Semi || l.Updating || r.Updating,
 		State: State{

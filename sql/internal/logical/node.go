@@ -58,8 +58,8 @@ type Node struct {
 
 	// Text is the operator's arguments as EXPLAIN shows them; for a scan or a sink, the table's name. UIDs hash it (I2).
 	Text string
-	// KeyText is the part of Text that names the grouping keys, join keys or sort keys. The web UI shows it.
-	KeyText string
+	// ShownKeys are the names of the grouping keys or sort keys, for the title of the operator.
+	ShownKeys []string
 	// Digest is equal for nodes of one Kind that compute the same from the same inputs, so that they can be merged. It is
 	// empty for a node that is never merged.
 	Digest string

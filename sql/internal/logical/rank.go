@@ -27,7 +27,7 @@ func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, en
 	}}
 	n := &Node{
 		Kind: KindRank, Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), Op: spec, Updating: true, MayBlock: p.Mode.Blocking,
-		Text: RankText(in, partition, by, offset, end), KeyText: orderText(in, by),
+		Text: RankText(in, partition, by, offset, end), ShownKeys: orderNames(in, by),
 		State: State{Description: fmt.Sprintf(rankState, in.TableList(), KeyNames(in, partition))},
 	}
 	n.State.Parameters = n.Text

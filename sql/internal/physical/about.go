@@ -108,11 +108,11 @@ func plainText(n *logical.Node) string {
 	return n.Text
 }
 
-func sortKeys(n *logical.Node) string { return columnList(strings.Split(n.KeyText, ", ")) }
+func sortKeys(n *logical.Node) string { return columnList(n.ShownKeys) }
 
 // groupedColumns leaves out the bounds of a window, which the verb implies.
 func groupedColumns(n *logical.Node) string {
-	return columnList(slices.DeleteFunc(strings.Split(n.KeyText, ", "), func(key string) bool {
+	return columnList(slices.DeleteFunc(slices.Clone(n.ShownKeys), func(key string) bool {
 		return n.Kind.IsWindowAggregate() && slices.Contains([]string{"window_start", "window_end", "window_time"}, key)
 	}))
 }

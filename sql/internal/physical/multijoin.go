@@ -155,10 +155,10 @@ func (p *Plan) isFollowedByHintedJoin(join *logical.Node) bool {
 func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 	last := c.joins[len(c.joins)-1]
 	n := &logical.Node{Kind: logical.KindMultiJoin, Inputs: c.inputs, Columns: last.Columns, Updating: last.Updating}
-	var texts, keyTexts, keyNames, parameters []string
+	var texts, keyNames, parameters []string
 	for i, spec := range c.specs[1:] {
 		left, right := logical.KeyNames(c.inputs[spec.Parent], spec.ParentKeys), logical.KeyNames(c.inputs[i+1], spec.Keys)
-		texts, keyTexts = append(texts, "["+c.joins[i].Text+"]"), append(keyTexts, c.joins[i].KeyText)
+		texts = append(texts, "["+c.joins[i].Text+"]")
 		keyNames = append(keyNames, fmt.Sprintf(logical.EqualKeysText, left, right))
 	}
 	specs, top := c.rooted(), c.specs[len(c.joins)]
@@ -166,7 +166,7 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 		n.PartitionKeys = append(n.PartitionKeys, spec.Keys)
 		parameters = append(parameters, fmt.Sprintf(logical.MultiJoinParameters, spec.Parent, spec.ParentKeys, spec.Outer, spec.Unique))
 	}
-	n.Text, n.KeyText = strings.Join(texts, ", "), strings.Join(keyTexts, "; ")
+	n.Text = strings.Join(texts, ", ")
 	n.State = logical.State{
 		Description: fmt.Sprintf(logical.MultiJoinState, n.TableList(), strings.Join(keyNames, "; ")),
 		Parameters:  strings.Join(parameters, "\n"),
