@@ -110,7 +110,7 @@ func matchesTable(pattern, name string) bool {
 	return name == pattern || open && strings.HasPrefix(name, prefix)
 }
 
-// grant is what the rules for one name say about one action of a user.
+// grant is the result of the rules for one name, for one action of a user.
 type grant struct{ limited, named bool }
 
 func (g *grant) add(m *Members, u User) {

@@ -42,7 +42,7 @@ type JobFacts struct {
 	JobNotes
 }
 
-// JobNotes are what the leader has recorded of a job, or has observed over time. Times are 0 for never.
+// JobNotes holds the leader's records and past observations of a job. Times are 0 for never.
 type JobNotes struct {
 	// Dismissed says that a user has cancelled the job after its end.
 	Dismissed bool

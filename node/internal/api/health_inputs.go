@@ -14,7 +14,7 @@ import (
 // maxMarks bounds the samples of one backlog. Every second one is dropped beyond it.
 const maxMarks = 128
 
-// inputHistory is what the leader has seen of the input of one job.
+// inputHistory holds the leader's observations of the input of one job.
 type inputHistory struct {
 	backlogs map[splitKey]*backlog
 	// unreadable is since when a source has been unreachable or blocked; 0 if none is.
