@@ -32,6 +32,9 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 	if exists {
 		return s.placeAgain(c, ofCatalog, []string{c.Name}, text, c.IfNotExists)
 	}
+	if err := external.checkReachable(c); err != nil {
+		return err
+	}
 	if err := s.put(keyOf(ofCatalog, c.Name), "", text); err != nil || external.catalog != nil {
 		return err
 	}
@@ -74,6 +77,9 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 	external, err := s.open(c.Name, sorted)
 	if err != nil {
 		return ast.Errorf(a, "%s", err)
+	}
+	if err := external.checkReachable(a); err != nil {
+		return err
 	}
 	text := optionsText("CREATE CATALOG "+Quote(c.Name), *cmp.Or(a.Comment, &c.Comment), sorted)
 	if err := s.store.Put(keyOf(ofCatalog, c.Name), old, text); err != nil || external.catalog != nil {

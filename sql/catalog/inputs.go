@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -46,6 +47,10 @@ type Input struct {
 	// itself, or the copy of a captured table. Capture is the scope of the source that writes such a copy.
 	From    string `json:"from,omitempty"`
 	Capture string `json:"capture,omitempty"`
+	// Attached says that the table is in the catalog of an attached database.
+	Attached bool `json:"attached,omitempty"`
+	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
+	Columns []string `json:"columns,omitempty"`
 	// Start replaces the start in the table's options, unless it is zero.
 	Start Start `json:"start,omitzero"`
 
@@ -128,8 +133,11 @@ func (s *Session) addInputs(all map[string]*Input, q *ast.Query) error {
 func (s *Session) newInput(e *Entry) (*Input, error) {
 	in := &Input{Path: e.Path, Kind: InputOther, Temporary: s.temporary[keyOf(ofTable, e.Path...)] != nil}
 	external, err := s.external(e.Path[0])
+	if !in.Temporary {
+		_, in.Attached = external.catalog.(connector.SourceCatalog)
+	}
 	switch {
-	case err != nil || external.catalog != nil || e.given != nil:
+	case err != nil || external.catalog != nil && !in.Attached || e.given != nil:
 	case e.View != nil:
 		in.Kind, in.Digest = InputView, digestOf(e)
 		if secret.Hide("", e.Text) == e.Text {
@@ -185,6 +193,17 @@ func (s *Session) UseInputs(e *Entry, members map[string]*Entry) (undo func(), e
 	return s.overlay(kept), nil
 }
 
+// ConnectInput returns the connector of a table that a materialized table reads, with its present options.
+func (s *Session) ConnectInput(in Input) (plan.Connector, error) {
+	e, err := s.currentInput(in)
+	if err != nil || e == nil || e.Table == nil {
+		return nil, cmp.Or(err, fmt.Errorf("there is no table %s", in.Path[2]))
+	} else if e.given != nil {
+		return e.given, nil
+	}
+	return s.connect(in.Path, e.Table)
+}
+
 // overlay hides objects behind others, until undo is called.
 func (s *Session) overlay(entries map[string]*Entry) (undo func()) {
 	own := s.temporary
@@ -213,7 +232,7 @@ func (s *Session) keptInput(in Input, member *Entry) (*Entry, error) {
 	case member != nil:
 		return keptMember(kept, member)
 	}
-	now, err := s.Entry(in.Path)
+	now, err := s.currentInput(in)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("which cannot be read: %w", err)
@@ -249,9 +268,14 @@ func keptMember(kept, now *Entry) (*Entry, error) {
 	if err != nil || m == nil {
 		return nil, cmp.Or(err, fmt.Errorf("which was not a materialized table: %s", redefineAdvice))
 	}
-	def := ast.CreateTable{Columns: slices.DeleteFunc(slices.Clone(kept.Table.Columns), func(c ast.ColumnDef) bool {
-		return !slices.ContainsFunc(now.Table.Columns, func(other ast.ColumnDef) bool { return sameColumn(c, other) })
-	})}
+	var def ast.CreateTable
+	for _, c := range kept.Table.Columns {
+		at := columnAt(now.Table.Columns, c.Name)
+		if at >= 0 && now.Table.Columns[at].Type.Nullable().Full() == c.Type.Nullable().Full() {
+			c.Type.NotNull = c.Type.NotNull && now.Table.Columns[at].Type.NotNull // it differs only after a change that fills the reader again
+			def.Columns = append(def.Columns, c)
+		}
+	}
 	key := columnNames(kept.Table, m.Key)
 	if len(def.Columns) == 0 || key != nil && !slices.Equal(key, columnNames(now.Table, now.Materialized.Key)) {
 		return nil, errors.New("which must keep its key and the columns that are read: drop the reader first, and create it again afterwards")
@@ -282,36 +306,6 @@ func withoutMetadata(columns []ast.ColumnDef) []ast.ColumnDef {
 	}
 	return columns
 }
-
-// CopyScript returns statements that define a captured table and its copy, and the INSERT from one into the other. Both
-// have names that are derived from in.From, and the database of the session.
-func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
-	own := in
-	own.From, own.Capture = "", ""
-	e, err := s.keptInput(own, nil)
-	if err != nil {
-		return "", "", fmt.Errorf("the dataflow reads %s, %w", in.Path[2], err)
-	}
-	source, stored := []string{DefaultCatalog, DefaultDatabase, CopySource(in.From)}, []string{DefaultCatalog, DefaultDatabase, in.From}
-	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: in.Start.applyTo(e.Table.Options)}
-	def.Columns = slices.DeleteFunc(slices.Clone(e.Table.Columns), func(c ast.ColumnDef) bool { return c.As != nil })
-	definitions = tableText(source, &def, nil) + ";\n"
-
-	var names []string
-	for _, c := range def.Columns {
-		names = append(names, c.Name)
-	}
-	m := Materialized{Copy: true}
-	for _, name := range def.PrimaryKey.Columns {
-		m.Key = append(m.Key, slices.Index(names, name))
-	}
-	def.Columns = withoutMetadata(def.Columns)
-	definitions += m.definition(stored, def) + ";\n"
-	return definitions, fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s;\n", quotePath(stored), quoteAll(names), quotePath(source)), nil
-}
-
-// CopySource is the name under which CopyScript defines the captured table of a copy.
-func CopySource(stored string) string { return stored + "$source" }
 
 // Fields are the columns of a table that are not computed.
 func Fields(t *ast.CreateTable) (fields []types.Field) {

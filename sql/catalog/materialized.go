@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -43,6 +44,7 @@ const (
 	optionIndexes         = "indexes"
 	optionOptions         = "options"
 	optionStart           = "start"
+	optionSourceTypes     = "source-types"
 	settingPrefix         = "setting."
 )
 
@@ -78,7 +80,10 @@ type Materialized struct {
 	// Earlier has the IDs from before columns were appended, each with its number of columns. Their readers go on.
 	Earlier map[string]int
 	// Selected names the columns of the query, if the statement has listed columns. Otherwise they are the table's.
+	// For a Copy, it names those that are read.
 	Selected []string
+	// SourceTypes are those of the columns that have one, by their names.
+	SourceTypes map[string]*plan.SourceType
 	// Previous is nil unless the table is being filled again.
 	Previous *Previous
 	// Failure says why the leader has detached the table from its Dataflow.
@@ -101,7 +106,7 @@ func (m *Materialized) Serves(id string) bool { return m.ID == id || m.Earlier[i
 // structured are the options whose values are JSON, apart from optionDataflow.
 func (m *Materialized) structured() map[string]any {
 	return map[string]any{
-		optionInputs: &m.Inputs, optionEarlier: &m.Earlier, optionStateful: &m.Stateful,
+		optionInputs: &m.Inputs, optionEarlier: &m.Earlier, optionStateful: &m.Stateful, optionSourceTypes: &m.SourceTypes,
 		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options, optionStart: &m.Start,
 	}
 }

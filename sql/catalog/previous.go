@@ -60,7 +60,7 @@ func (e *Entry) Served() (*Entry, error) {
 		return e, err
 	}
 	served := *old.Materialized
-	served.Jobs, served.Indexes = m.Jobs, m.Indexes
+	served.Jobs, served.Indexes, served.SourceTypes = m.Jobs, m.Indexes, m.SourceTypes
 	if !m.Previous.Apart {
 		served.Dataflow = m.Dataflow
 	}

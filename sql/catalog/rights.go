@@ -76,7 +76,7 @@ func Reads(key, text string) (names []string, _ *Materialized) {
 		w.walk(reflect.ValueOf(e.Table.As))
 		for _, in := range e.Materialized.Inputs {
 			names = append(names, in.Name())
-			if in.Kind == InputOther && len(in.Path) > 0 && in.Path[0] != DefaultCatalog {
+			if (in.Kind == InputOther || in.Attached) && len(in.Path) > 0 && in.Path[0] != DefaultCatalog {
 				names = append(names, in.Path[0])
 			}
 		}

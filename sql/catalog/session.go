@@ -57,6 +57,7 @@ type Session struct {
 	functions map[string]*ast.CreateFunction
 	models    map[string]string  // the definitions that only this session has, by key
 	mounts    map[string]mounted // by catalog
+	attached  map[string]*Entry  // see mountedEntry
 	created   map[string]bool    // the keys of the objects, not TEMPORARY, that this session has created
 
 	catalog, database string
@@ -67,6 +68,7 @@ func NewSession(store Store, connect Connect) *Session {
 	s := &Session{
 		mounts: map[string]mounted{}, connect: connect, temporary: map[string]*Entry{}, parsed: map[string]*Entry{}, functions: map[string]*ast.CreateFunction{},
 		catalog: DefaultCatalog, database: DefaultDatabase, created: map[string]bool{}, models: map[string]string{},
+		attached: map[string]*Entry{},
 	}
 	s.store = guardedStore{store, s}
 	return s
@@ -126,7 +128,7 @@ func (s *Session) Entry(path []string) (*Entry, error) {
 	if m, err := s.external(path[0]); err != nil {
 		return nil, err
 	} else if m.catalog != nil {
-		return externalEntry(m, path)
+		return s.mountedEntry(m, path)
 	}
 	text, err := s.stored(key)
 	if err != nil {

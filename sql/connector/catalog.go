@@ -88,3 +88,12 @@ type MaterializingCatalog interface {
 	// ReplaceOptions are the options with which a job that restores no state replaces a table's rows at its first commit.
 	ReplaceOptions() []ast.Option
 }
+
+// SourceCatalog is a Catalog of the tables that are captured from one database. Materialized tables read them through one source.
+type SourceCatalog interface {
+	Catalog
+	// Options returns the clause WITH of Table, without a request.
+	Options(database, name string) string
+	// SlotName is the replication slot in those options, or "". Only the job of the materialized tables may read it.
+	SlotName() string
+}

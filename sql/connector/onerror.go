@@ -143,3 +143,6 @@ func (g *guarded) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 
 // KeepsLetters reports whether the table has a destination for dead letters. Its source should then read whole records.
 func (e OnError) KeepsLetters() bool { return e.letters != nil }
+
+// Skips reports whether the job continues after a bad record.
+func (e OnError) Skips() bool { return e.skip }

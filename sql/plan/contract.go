@@ -54,6 +54,12 @@ type (
 	RangeTest = contract.RangeTest
 	// MetadataKeyed is a Connector whose primary key includes some metadata.
 	MetadataKeyed = contract.MetadataKeyed
+	// SourceType is the type that a column of text has in its database.
+	SourceType = contract.SourceType
+	// TypeClass says what that text is good for.
+	TypeClass = contract.TypeClass
+	// Inspector is a Connector that can ask its database about the table.
+	Inspector = contract.Inspector
 	// Slot is a replication slot.
 	Slot = contract.Slot
 	// SlotReader is a Connector that reads a Slot.

@@ -29,29 +29,20 @@ var copyPlan = fmt.Sprintf("SET '%s' = '%d';\nSET '%s' = 'false';\n", keyStreami
 // copyParts returns the parts that copy the captured tables of a dataflow. Those of detached members stay, so that their
 // slots go on advancing.
 func (s *Session) copyParts(d *dataflow) (parts []Part, script string, _ error) {
-	copies := map[string]map[string]catalog.Input{} // by scope and name
-	for _, m := range d.Members {
-		for _, in := range d.tables[m.Name].Materialized.Inputs {
-			if in.Capture == "" {
-				continue
-			}
-			if copies[in.Capture] == nil {
-				copies[in.Capture] = map[string]catalog.Input{}
-			}
-			copies[in.Capture][in.From] = in
-		}
+	copies := map[string][]catalog.Input{} // by scope
+	for _, in := range d.copies() {
+		copies[in.Capture] = append(copies[in.Capture], in)
 	}
 	for _, scope := range slices.Sorted(maps.Keys(copies)) {
 		part := Part{Scope: scope}
 		var definitions, inserts string
-		for _, name := range slices.Sorted(maps.Keys(copies[scope])) {
-			in := copies[scope][name]
+		for _, in := range copies[scope] {
 			definition, insert, err := s.Catalog.CopyScript(in)
 			if err != nil {
 				return nil, "", err
 			}
 			definitions, inserts = definitions+definition, inserts+insert
-			part.Copies = append(part.Copies, CapturedCopy{Alias: name, Table: in.Name()})
+			part.Copies = append(part.Copies, CapturedCopy{Alias: in.From, Table: in.Name()})
 		}
 		parts = append(parts, part)
 		script += copyPlan + definitions + "EXECUTE STATEMENT SET BEGIN\n" + inserts + "END;\n"

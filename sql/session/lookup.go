@@ -241,7 +241,7 @@ func (l *Lookup) keys(argument argumentFunc) ([][]types.Value, error) {
 	for k, values := range l.key {
 		var longer [][]types.Value
 		for _, x := range values {
-			v, err := l.keyValue(x, l.table.Types[l.table.Key[k]], argument)
+			v, err := l.keyValue(x, l.table.Key[k], argument)
 			if v == nil {
 				return nil, err
 			}
@@ -254,9 +254,10 @@ func (l *Lookup) keys(argument argumentFunc) ([][]types.Value, error) {
 	return keys, nil
 }
 
-// keyValue returns a literal or a parameter as a value of a column with type own; nil if that needs the planner.
-func (l *Lookup) keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v types.Value, err error) {
+// keyValue returns a literal or a parameter as a value of column c; nil if that needs the planner.
+func (l *Lookup) keyValue(x ast.Expr, c int, argument argumentFunc) (v types.Value, err error) {
 	var t types.Type
+	own := l.table.Types[c]
 	switch x := x.(type) {
 	case *ast.Parameter:
 		t, v, err = argument(x)
@@ -273,7 +274,20 @@ func (l *Lookup) keyValue(x ast.Expr, own types.Type, argument argumentFunc) (v 
 	if err != nil || v == nil || !storedAlike(t, own) || t.IsWhole() && !holds(own, v.(int64)) {
 		return nil, err
 	}
+	text, isText := v.(string)
+	if isText && !l.sourceType(c).Matches(text) {
+		return nil, nil
+	}
 	return v, nil
+}
+
+// sourceType returns nil unless column c has one that restricts the query.
+func (l *Lookup) sourceType(c int) *contract.SourceType {
+	t := l.table.SourceTypes[l.table.Names[c]]
+	if !t.Restricts(l.dialect) {
+		return nil
+	}
+	return t
 }
 
 // write writes the selected columns of rows.

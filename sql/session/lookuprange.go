@@ -58,7 +58,7 @@ func nullsLast(item ast.OrderItem) bool { return item.NullsLast || item.Desc && 
 func (l *Lookup) isSortable(c int) bool {
 	t := l.table.Types[c]
 	i := slices.IndexFunc(l.fields, func(f types.Field) bool { return f.Name == l.table.Names[c] })
-	return (t.IsExact() || storedAlike(t, t)) && (i < 0 || l.columns[i] == c)
+	return (t.IsExact() || storedAlike(t, t)) && (i < 0 || l.columns[i] == c) && l.sourceType(c).Sorts()
 }
 
 func (r *indexRange) mayUse(x materialized.Index) bool {
@@ -71,7 +71,7 @@ func (r *indexRange) mayUse(x materialized.Index) bool {
 func (r *indexRange) restrict(l *Lookup, x ast.Expr) bool {
 	compare := func(column ast.Expr, op string, value ast.Expr) bool {
 		c := l.column(column)
-		if c < 0 || contract.Mirrored[op] == "" || !storedAlike(l.table.Types[c], l.table.Types[c]) {
+		if c < 0 || contract.Mirrored[op] == "" || !storedAlike(l.table.Types[c], l.table.Types[c]) || op != "=" && !l.sourceType(c).Sorts() {
 			return false
 		}
 		value = constantFor(l.table.Types[c], value)
@@ -94,7 +94,7 @@ func (r *indexRange) restrict(l *Lookup, x ast.Expr) bool {
 func (r *indexRange) fetch(ctx context.Context, l *Lookup, argument argumentFunc) (rows []byte, ok bool, _ error) {
 	var all []contract.Comparison
 	for _, c := range r.conditions {
-		v, err := l.keyValue(c.value, l.table.Types[c.column], argument)
+		v, err := l.keyValue(c.value, c.column, argument)
 		if v == nil {
 			return nil, false, err
 		}

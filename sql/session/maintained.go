@@ -14,11 +14,16 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 	following := *m
 	following.Settings = map[string]string{keyClockFilters: "true"}
 	maps.Copy(following.Settings, m.Settings)
+	defer s.checkingTypes()()
 	q, err := s.planRefreshed(&following, query)
-	if err == nil && q.HasClockFilter() {
+	if err != nil {
+		return nil, err
+	}
+	m.SourceTypes = q.SourceTypes()
+	if q.HasClockFilter() {
 		m.Settings = following.Settings
 	}
-	return q, err
+	return q, s.sources.failure
 }
 
 // checkMaintained refuses a new query of a materialized table that its job could not keep up to date, and warns of

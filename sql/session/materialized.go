@@ -489,7 +489,7 @@ func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, start *cata
 	if err != nil {
 		return nil, false, err
 	}
-	e.Materialized.Failure, e.Materialized.Start = "", start
+	e.Materialized.Failure, e.Materialized.Start, e.Materialized.SourceTypes = "", start, m.SourceTypes
 	return s.analyzed(e)
 }
 

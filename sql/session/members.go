@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
-	"github.com/weirstream/weir/sql/session/internal/materialized"
 )
 
 // This file decides which dataflow a materialized table belongs to, and what each statement means for its members.
@@ -33,8 +32,11 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 	shares = !m.Full && !m.External && !job.Bounded && !RunsWorkers(job.Script) &&
 		!slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Temporary })
 	var private []plan.Slot
-	for _, in := range m.Inputs {
-		if in.Slots != nil && (!shares || !in.Plain || !s.canCopy(in)) {
+	for i, in := range m.Inputs {
+		copyable := in.Slots != nil && shares && in.Plain && s.canCopy(in)
+		if in.Slots != nil && in.Slots[0].Binlog && (!copyable || m.Start != nil) {
+			m.Inputs[i].Slots = nil // it gets a connection of its own
+		} else if !copyable {
 			private = append(private, in.Slots...)
 		}
 	}
@@ -46,7 +48,7 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 	if err := s.Catalog.AssignStart(&m, func(table string) bool { return readsUnbounded(job, table) }); err != nil {
 		return nil, false, err
 	}
-	return &changed, shares, nil
+	return &changed, shares, s.checkSources(&changed)
 }
 
 // readsUnbounded reports whether a job may have an unbounded source for a table. One source may read several tables.
@@ -59,17 +61,6 @@ func readsUnbounded(job Job, table string) bool {
 		read = read || n.About.Reads == table && n.Kind != "LookupJoin"
 	}
 	return read
-}
-
-// isCopied reports whether an input of a new query is read from a copy that other tables can share.
-func isCopied(in catalog.Input) bool { return in.Plain && in.Slots != nil }
-
-// canCopy reports whether the source can read all columns of a captured table.
-func (s *Session) canCopy(in catalog.Input) bool {
-	in.From = "copy"
-	definitions, insert, err := s.Catalog.CopyScript(in)
-	parts := []Part{{Copies: []CapturedCopy{{Alias: in.From, Table: in.Name()}}}}
-	return err == nil && s.addCopies(materialized.NewDataflow(""), parts, definitions+insert) == nil
 }
 
 // homeOf returns a table of the dataflow that e should join, or nil. needed says that it must, because of a slot.
@@ -92,13 +83,10 @@ func (s *Session) homeOf(e *catalog.Entry, all catalog.Tables) (home *catalog.En
 // connectMember makes e a member of d, in place of an earlier definition. It reads from d what that has.
 func (s *Session) connectMember(d *dataflow, e *catalog.Entry) {
 	m, name := *e.Materialized, e.Name()
-	var copies []catalog.Input
-	common := m.Settings
-	for _, member := range d.Members {
-		other := d.tables[member.Name].Materialized
-		copies, common = append(copies, other.Inputs...), other.Settings
+	copies, common := d.copies(), m.Settings
+	if len(d.Members) > 0 {
+		common = d.tables[d.Members[len(d.Members)-1].Name].Materialized.Settings
 	}
-	copies = slices.DeleteFunc(copies, func(in catalog.Input) bool { return in.Capture == "" })
 	m.Inputs, m.Settings = slices.Clone(m.Inputs), s.memberSettings(m.Settings, common)
 	for i := range m.Inputs {
 		in := &m.Inputs[i]
@@ -121,22 +109,6 @@ func (s *Session) connectMember(d *dataflow, e *catalog.Entry) {
 	member := *e
 	member.Materialized = &m
 	d.tables[name], d.subject = &member, name
-}
-
-// assignCopy finds the copy of a captured table among those of a dataflow. It reports whether a new one is needed. The
-// names of new ones are random, so they never meet the state of one that was dropped.
-func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
-	in.From, in.Capture = in.Path[2]+"$"+randomName(), newScope()
-	for _, other := range copies {
-		if sharesSlot(*in, other) {
-			in.Capture = other.Capture
-		}
-		if other.Name() == in.Name() && other.SameDefinition(*in) {
-			in.From, in.Capture = other.From, other.Capture
-			return false
-		}
-	}
-	return true
 }
 
 // join starts to refresh e, which is new or has been alone in its job. It returns the id of its job, unless that is suspended.

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,6 +58,9 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 
 func (s *Session) queryJob(ctx context.Context, q *ast.Query, to *shown, r reading) (Job, *plan.Query, error) {
 	defer s.readAs(r)()
+	defer s.using(useQuery)()
+	defer s.checkingTypes()()
+	s.sources.trustsDeclared = !q.Postgres
 	defer s.planWithin(ctx)()
 	set, err := s.planning()
 	if err != nil {
@@ -64,8 +68,8 @@ func (s *Session) queryJob(ctx context.Context, q *ast.Query, to *shown, r readi
 	}
 	j := plan.NewJob(s.Catalog, set)
 	planned, err := j.Query(q)
-	if err != nil {
-		return Job{}, nil, err
+	if err != nil || s.sources.failure != nil {
+		return Job{}, nil, cmp.Or(err, s.sources.failure)
 	}
 	j.To(planned, "result", to)
 	job, err := s.build(j, "query", q)
@@ -208,6 +212,7 @@ func (s *Session) inserts(script string, inserts []*ast.Insert) (Job, error) {
 
 // insert runs one or several INSERTs as one job.
 func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Insert) error {
+	defer s.using(useInsert)()
 	if s.config.Into != nil {
 		j, _, err := s.inserted(inserts)
 		if err != nil {
@@ -344,6 +349,7 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 		changelog = changelog || d == "CHANGELOG_MODE"
 	}
 	if slices.Contains(e.Details, "ANALYZE") {
+		defer s.using(useQuery)()
 		return s.analyze(ctx, e, j, changelog)
 	}
 	if _, isQuery := e.Statement.(*ast.QueryStatement); !isQuery {

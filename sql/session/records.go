@@ -23,6 +23,7 @@ func (s *Session) Records(query, scope string, r plan.Records) (*jobgraph.Node, 
 			"statements first"))
 	}
 	defer s.workers.Release()
+	defer s.using(useInsert)()
 	set, err := s.planning()
 	if err != nil {
 		return nil, err

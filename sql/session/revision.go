@@ -46,7 +46,7 @@ func withoutResults(q *ast.Query) *ast.Query {
 func mayRevise(old, e *catalog.Entry) bool {
 	before, after := withoutResults(old.Table.As), withoutResults(e.Table.As)
 	return old.Materialized.Basis != "" && before != nil && after != nil && syntax.Equal(before, after) && e.SameInputs(old) &&
-		!e.SameRows(old)
+		!e.SameRows(old) && slices.EqualFunc(old.Materialized.Inputs, e.Materialized.Inputs, catalog.Input.Covers)
 }
 
 // reviseMember gives a member the new definition e, and keeps its state. Its readers are filled again. The error is errOtherState

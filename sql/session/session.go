@@ -136,6 +136,10 @@ type Session struct {
 
 	unresolved error // about the first secret that the current statement could not resolve
 
+	sources     sourceAnswers // of the current statement
+	use         sourceUse
+	checksTypes bool // see checkingTypes
+
 	pool          *scratch.Pool               // of the supervised statement that is being planned, or nil
 	beginPlanning func() (Supervision, error) // see supervisePlanning
 
@@ -171,6 +175,7 @@ func New(c Config) *Session {
 	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
 	s.Catalog.Querying = func() bool { return s.reading == inQuery }
+	s.forgetSources()
 	s.openJars()
 	return s
 }
@@ -182,6 +187,9 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.Functions, set.ParameterType = s.function, s.parameterType
 	set.StreamingVersion = cmp.Or(set.StreamingVersion, s.defaultStreamingVersion())
 	set.SharedCapture = s.flow != nil && s.flow.Captures
+	if s.checksTypes {
+		set.SourceTypes, set.NarrowScans = s.sourceTypes, s.use != useQuery
+	}
 	set.Pool = s.pool
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
@@ -199,6 +207,9 @@ func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, 
 		return c, err
 	}
 	set, err := s.planning()
+	if err == nil {
+		def, err = s.asUsed(path, def)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -224,6 +235,7 @@ func (s *Session) Run(ctx context.Context, script string) error {
 func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) error {
 	s.ignored, s.unresolved, s.snapshots, s.pins = nil, nil, snapshots{}, map[string]*pin{}
 	clear(s.definitions) // the statement may change what a name means
+	s.forgetSources()
 	defer s.snapshots.close()
 	defer s.workers.Release()
 	if s.inJars != nil {
@@ -261,6 +273,8 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 		return s.describe(st)
 	case *ast.CreateTable:
 		return s.createTable(ctx, st, script)
+	case *ast.AlterTable:
+		return s.alterTable(ctx, st, script)
 	case *ast.CreateMaterializedTable:
 		return s.createMaterialized(ctx, st, script)
 	case *ast.AlterMaterializedTable:
@@ -314,8 +328,6 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 		return madeNote(made, "model "+st.Name.Last()), err
 	case *ast.AlterModel:
 		return "model " + st.Name.Last() + " is changed", s.Catalog.AlterModel(st)
-	case *ast.AlterTable:
-		return "table " + st.Name.Last() + " is changed", s.Catalog.AlterTable(st, script)
 	case *ast.AlterView:
 		return "view " + st.Name.Last() + " is changed", s.Catalog.AlterView(st, script)
 	case *ast.AlterDatabase:

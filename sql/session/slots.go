@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
 )
@@ -104,7 +103,7 @@ func (s *Session) ReleaseSlots(ctx context.Context, inputs []catalog.Input) {
 	done := map[plan.Slot]bool{}
 	for _, in := range inputs {
 		for _, slot := range in.Slots {
-			if done[slot] {
+			if done[slot] || slot.Binlog {
 				continue
 			}
 			done[slot] = true
@@ -121,11 +120,11 @@ func (s *Session) ReleaseSlots(ctx context.Context, inputs []catalog.Input) {
 }
 
 func (s *Session) dropSlot(ctx context.Context, in catalog.Input, slot plan.Slot) error {
-	r, err := s.Catalog.Relation(ast.Name{Parts: in.Path}, nil)
+	connector, err := s.Catalog.ConnectInput(in)
 	if err != nil {
 		return err
 	}
-	c, ok := r.Connector.(slotDropper)
+	c, ok := connector.(slotDropper)
 	if !ok || c.Slot() != slot {
 		return fmt.Errorf("table %s does not name it", in.Path[2])
 	}

@@ -114,7 +114,13 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 	case s.refreshes && m.From != "":
 		return s.flow.Changes(m.From)
 	case s.refreshes && m.ID == "" && m.Copy && s.flow != nil:
-		return s.flow.Sink(name, path[2], catalog.Fields(def), materialized.Sink{Key: m.Key, KeyDeletes: true}), nil
+		columns := catalog.Fields(def)
+		for i, c := range columns {
+			if m.Selected != nil && !slices.Contains(m.Selected, c.Name) {
+				columns[i].Name = "" // no reader may get it
+			}
+		}
+		return s.flow.Sink(name, path[2], columns, materialized.Sink{Key: m.Key, KeyDeletes: true}), nil
 	case s.refreshes && m.ID == "":
 		sink := materialized.Sink{Key: m.Key}
 		if sink.Serving, err = m.Serving(def); err != nil || s.flow == nil {
@@ -177,6 +183,7 @@ func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Mate
 		}
 		return version, err
 	})
+	t.SourceTypes = m.SourceTypes
 	for _, x := range m.Indexes {
 		// The previous rows of a table may lack a column.
 		if by, err := x.Order(def); err == nil {

@@ -2,19 +2,18 @@ package table
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"math"
-	"net"
-	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
-	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
@@ -31,7 +30,9 @@ type changesTable struct {
 	shared  bool     // the option slot.shared
 	binlog  string   // the option binlog.name
 	onError connector.OnError
-	zone    *time.Location // in which a TIMESTAMP shows an instant
+	columns []ast.ColumnDef // those that the source table has
+	skipped map[string]bool // the option scan.skipped-columns
+	zone    *time.Location  // in which a TIMESTAMP shows an instant
 }
 
 func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
@@ -40,16 +41,8 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	db, schema, table := o.Require("database-name"), o.String("schema-name"), o.Require("table-name")
 	p.pgName, p.shared = db, o.Bool("slot.shared")
 	debezium := o.WithPrefix("debezium.")
-	at := serverOf(o, "postgres", db)
-	tls := url.Values{}
-	for _, key := range []string{"sslmode", "sslrootcert", "sslcert", "sslkey"} {
-		if v := debezium["database."+key]; v != "" {
-			tls.Set(key, v)
-		}
-	}
-	at.RawQuery = tls.Encode()
 	p.config = database.ChangesConfig{
-		Server: database.Server{URL: at.String()}, Publication: debezium["publication.name"],
+		Server: postgresServer(o, db), Publication: debezium["publication.name"],
 		Slot:         cmp.Or(o.String("slot.name"), debezium["slot.name"], defaultSlot(schema, table)),
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "never",
 	}
@@ -61,23 +54,9 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	o := t.Options
 	p := &changesTable{SourceOnly: connector.SourceOnly{Name: "mysql-cdc"}, zone: t.Env.Zone, onError: t.OnError()}
 	db, table := o.Require("database-name"), o.Require("table-name")
-	at, driver := serverOf(o, "mysql", db), url.Values{}
-	if isPattern(db) {
-		at.Path = "/"
-	}
-	for key, value := range o.WithPrefix("jdbc.properties.") {
-		driver.Set(key, value)
-	}
 	debezium := o.WithPrefix("debezium.")
-	if mode := debezium["database.ssl.mode"]; mode != "" {
-		driver.Set("sslMode", mode)
-	}
-	for name, reason := range jdbc.UnusedMySQLStores(driver) {
-		o.Ignore("jdbc.properties."+name, reason)
-	}
-	at.RawQuery = jdbc.MySQLOptions(driver).Encode()
 	p.config = database.ChangesConfig{
-		Server:       database.Server{URL: at.String()},
+		Server:       mysqlServer(o, db),
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "schema_only",
 		Start:        startOf(o),
 	}
@@ -146,13 +125,6 @@ func startOf(o *connector.Options) database.BinlogStart {
 	return start
 }
 
-func serverOf(o *connector.Options, scheme, db string) url.URL {
-	return url.URL{
-		Scheme: scheme, Host: net.JoinHostPort(o.Require("hostname"), strconv.FormatInt(o.Int("port"), 10)), Path: "/" + db,
-		User: url.UserPassword(o.Require("username"), o.String("password")),
-	}
-}
-
 // keyed completes the table with its primary key.
 func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	checkPassthrough(t)
@@ -164,10 +136,27 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 		p.config.SnapshotOnly, p.config.SkipSnapshot = true, false
 	}
 	if t.Def.PrimaryKey == nil {
-		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED")
+		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED, or add one at the source")
 	}
 	p.config.Key = t.Def.PrimaryKey.Columns
-	return p, nil
+	p.columns = slices.DeleteFunc(slices.Clone(t.Def.Columns), func(c ast.ColumnDef) bool { return c.As != nil || c.Metadata })
+	return p, p.skip(t.Options.String("scan.skipped-columns"))
+}
+
+// skip reads the option scan.skipped-columns.
+func (p *changesTable) skip(list string) error {
+	var names []string
+	if list != "" && json.Unmarshal([]byte(list), &names) != nil {
+		return errors.New(`'scan.skipped-columns' takes a list such as ["a", "b"]`)
+	}
+	p.skipped = map[string]bool{}
+	for _, name := range names {
+		if !slices.ContainsFunc(p.columns, func(c ast.ColumnDef) bool { return c.Name == name && !c.Type.NotNull }) {
+			return fmt.Errorf("'scan.skipped-columns' names %s, which is no column that may be NULL", name)
+		}
+		p.skipped[name] = true
+	}
+	return nil
 }
 
 func (p *changesTable) Scan() (*plan.Scan, error) {
@@ -182,7 +171,7 @@ func (p *changesTable) Scan() (*plan.Scan, error) {
 func (p *changesTable) configOf(columns []plan.Column) database.ChangesConfig {
 	config := p.config
 	for _, c := range columns {
-		if c.Metadata == "" {
+		if c.Metadata == "" && !p.skipped[c.Name] {
 			config.Columns = append(config.Columns, c.Name)
 		}
 	}

@@ -46,6 +46,7 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "password", Secret: true, Description: "The user's password."},
 	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
 	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
+	{Key: "scan.skipped-columns", Description: "Columns that are not read, and are `NULL`, as a list in JSON."},
 	{Key: "scan.snapshot.readers", Type: connector.Int, Min: 1, Default: "1", Description: "The connections that read the snapshot."},
 	{Key: "scan.snapshot.max-rows-per-second", Type: connector.Int, Min: 1, Description: "Limits all readers of the snapshot together."},
 	{Key: "scan.snapshot.max-bytes-per-second", Type: connector.Size, Description: "The same for the text of the values."},

@@ -28,6 +28,9 @@ func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *da
 	for i := range columns {
 		switch c := &columns[i]; c.Metadata {
 		case "":
+			if p.skipped[c.Name] {
+				continue
+			}
 			var e *database.Encoding
 			if change.Encodings != nil {
 				e = &change.Encodings[next]

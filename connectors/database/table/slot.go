@@ -11,10 +11,14 @@ import (
 // Slot implements plan.SlotReader.
 func (p *changesTable) Slot() plan.Slot {
 	at, err := url.Parse(p.config.Server.URL)
-	if err != nil || p.pgName == "" { // the source reports a malformed address
-		return plan.Slot{}
+	switch {
+	case err != nil || p.config.SnapshotOnly: // the source reports a malformed address
+	case !p.isMySQL():
+		return plan.Slot{Database: at.Host + at.Path, Name: p.config.Slot}
+	case p.binlog != "" && !p.config.SkipSnapshot: // the tables of one connection have one start
+		return plan.Slot{Database: at.User.Username() + "@" + at.Host, Name: p.binlog, Binlog: true}
 	}
-	return plan.Slot{Database: at.Host + at.Path, Name: p.config.Slot}
+	return plan.Slot{}
 }
 
 // DropSlot drops the table's slot and its publication, if Weir has made them. Otherwise notice names them.

@@ -65,13 +65,17 @@ func (b *Binder) Query(q *ast.Query) (n *logical.Node, _ error) {
 		b.now = b.settings.Now()
 	}
 	err := b.bind(q, func(p *pass) error {
+		p.typeCheck.postgres = q.Postgres
 		r, err := p.query(q, nil, true)
 		if err == nil {
 			n = p.whole(r)
 		}
 		return err
 	})
-	return n, err
+	if err != nil {
+		return nil, err
+	}
+	return n, b.last.typeCheck.checkKeys(n, q)
 }
 
 // Inserts returns the sink of each INSERT. All but the last have been passed before; they are bound again, so that
@@ -135,6 +139,7 @@ type pass struct {
 	alive       *lifetimes
 	complete    bool // all columns stay: an error can say more then
 	dialect     dialect
+	typeCheck   typeCheck
 	// now is the time of a query in PostgreSQL's dialect, which is the same for all rows; zero for a job that reads the clock.
 	now time.Time
 	// joinOperands has the tables that are named in a join.

@@ -320,6 +320,7 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 			columns, fields = append(columns, contract.Column{Name: c.Name, Type: c.Type}), append(fields, logical.Field{Name: c.Name, Type: c.Type})
 		}
 	}
+	p.noteSourceTypes(found, fields)
 	a := t.Alias
 	if a.Name == "" {
 		a.Name = t.Name.Last()
@@ -333,10 +334,11 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 	if err != nil {
 		return out, false, err
 	}
-	for _, k := range right {
+	for i, k := range right {
 		if k >= have {
 			return out, false, at(j, "a lookup cannot convert the columns of %s: CAST the other side", a.Name)
 		}
+		p.typeCheck.checkEqual(l.node.Columns[left[i]].Source, fields[k].Source, j, "this lookup")
 	}
 	if len(right) == 0 {
 		return out, false, at(j, "a lookup in %s needs a condition column = value", a.Name)

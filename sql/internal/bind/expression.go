@@ -115,7 +115,7 @@ func (p *pass) bind(e ast.Expr, s *scope) (logical.Bound, error) {
 	if err != nil {
 		return logical.Bound{}, err
 	}
-	return p.ofExpr(x, e, s), nil
+	return p.withSourceType(p.ofExpr(x, e, s), e, s), nil
 }
 
 // ofExpr describes x, which is what e means in a scope.
@@ -139,7 +139,7 @@ func (p *pass) condition(e ast.Expr, s *scope) (logical.Bound, error) {
 	if err != nil {
 		return logical.Bound{}, err
 	}
-	return p.ofExpr(x, e, s), nil
+	return p.withSourceType(p.ofExpr(x, e, s), e, s), nil
 }
 
 // milliseconds is the value of an interval that is constant.
@@ -285,6 +285,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 	out.Text = call.Name + "(" + strings.Join(names, ", ") + ")"
 	out.Spec.Func, out.Spec.Type, out.Spec.Name = f, f.Result, logical.PartName(call, of, suffix)
 	out.Field = logical.Field{Name: "$" + call.Name, Type: f.Result, Lineage: out.Spec.Name}
+	out.Field.Source = p.typeCheck.ofAggregate(c, logical.Picked(n.Columns, out.Spec.Args))
 	out.Field.FromProctime = f.Result.IsTimestamp() && len(c.Args) == 1 && n.Columns[out.Spec.Args[0]].FromProctime
 	if rows.some && c.Filter == nil && aggregate.Filled(call) {
 		out.Field.Type.NotNull = true

@@ -208,6 +208,7 @@ func (p *pass) relation(found *contract.Relation, t *ast.TableRef) (*result, err
 		return nil, err
 	}
 	n = p.share(p.declaredOnly(n, found.Table), found.Table)
+	p.noteSourceTypes(found, n.Columns)
 	return &result{node: n, fields: len(n.Columns)}, nil
 }
 

@@ -26,6 +26,7 @@ func orderBy(item ast.OrderItem, column int) logical.Order {
 // wrong rows. breaksTies says that item is not the first of its ORDER BY.
 func (p *pass) sortColumn(n *logical.Node, item ast.OrderItem, column int, breaksTies bool) (*logical.Node, logical.Order, error) {
 	f := n.Columns[column]
+	p.typeCheck.checkSorted(item, f)
 	o, err := p.ordering(item, logical.Plain(column, f).X)
 	if err != nil && breaksTies && !p.dialect.postgres {
 		p.IgnoreClause("ORDER BY "+f.Type.Nullable().String(), "the type has no order, so it breaks ties arbitrarily")
@@ -75,6 +76,7 @@ func (p *pass) orderKey(c *ast.Call, sc *scope) (logical.Bound, error) {
 		if err != nil {
 			return b, err
 		}
+		p.typeCheck.checkSorted(item, b.Field)
 		if by[i], err = p.ordering(item, b.X); err != nil {
 			return b, err
 		}

@@ -354,7 +354,7 @@ func (p *pass) numbering(r rel, c *ast.Call, by []logical.Order) (*logical.Node,
 	}
 	t := n.Columns[value].Type
 	a.Spec.Args = []int{value}
-	a.Field.Type, a.Lag = t.Nullable(), back
+	a.Field.Type, a.Field.Source, a.Lag = t.Nullable(), n.Columns[value].Source, back
 	if len(c.Args) == 3 {
 		var other int
 		if n, other, err = p.extend(n, r.scope, &ast.Cast{At: c.At, X: c.Args[2], To: t}); err != nil {

@@ -62,7 +62,7 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 // noteShared makes the tables that share a source read all their columns, in the next pass. A job that resumes with another query then
 // finds the state of their rows, and need not read their snapshots again. log may be nil.
 func (p *pass) noteShared(t *contract.Relation, ref *ast.TableRef, log *contract.SharedScan) {
-	if log == nil || p.needs.all {
+	if log == nil || p.needs.all || p.Settings.NarrowScans {
 		return
 	}
 	key := log.Server + " " + log.Log

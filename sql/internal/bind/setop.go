@@ -54,7 +54,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	}
 	n := &logical.Node{Kind: logical.KindUnion, Inputs: []*logical.Node{a, b}, Updating: a.Updating || b.Updating}
 	for i, c := range a.Columns {
-		c.Type = to[i]
+		c.Type, c.Source = to[i], eitherType(c.Source, b.Columns[i].Source)
 		if c.Time != b.Columns[i].Time {
 			c.Time = logical.NoTime
 		}

@@ -257,6 +257,8 @@ type Slot struct {
 	// Database identifies the server and the database. It has no password.
 	Database string `json:"database"`
 	Name     string `json:"name"`
+	// Binlog marks a connection to MySQL's binary log instead. Tables share it like a slot, but any job may open another.
+	Binlog bool `json:"binlog,omitempty"`
 }
 
 // SlotReader is a Connector that reads a replication slot.

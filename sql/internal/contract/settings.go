@@ -24,6 +24,11 @@ type Settings struct {
 	RoundedSums bool
 	// SharedCapture sets SharedScan.Always for all tables. No key sets it.
 	SharedCapture bool
+	// NarrowScans lets the tables that share a source read only the columns that are named. No key sets it.
+	NarrowScans bool
+	// SourceTypes returns those of a table's columns, by their names. It may be nil. It can change the plan, so it is not for jobs
+	// that another process plans again. No key sets it.
+	SourceTypes func(*Relation) map[string]*SourceType
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
 	Pool *scratch.Pool
 	// MultiJoins and NoMultiJoins are table.optimizer.multi-join.enabled = true and false. With neither, the planner chooses.

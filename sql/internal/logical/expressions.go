@@ -29,7 +29,7 @@ func NewBound(x expr.Expr, fieldAt func(column int) (Field, bool)) Bound {
 	if c, ok := x.(*expr.Column); ok {
 		f, _ := fieldAt(c.Index)
 		b.Column, b.Text = c.Index, c.Name
-		b.Field.Name, b.Field.Time, b.Field.FromProctime = c.Name, f.Time, f.FromProctime
+		b.Field.Name, b.Field.Time, b.Field.FromProctime, b.Field.Source = c.Name, f.Time, f.FromProctime, f.Source
 	}
 	return b
 }

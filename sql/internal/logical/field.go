@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -20,6 +21,8 @@ type Field struct {
 	// FromProctime says that the value is PROCTIME(), even if the column is no longer a time attribute. A lookup join
 	// accepts such a column in FOR SYSTEM_TIME AS OF.
 	FromProctime bool
+	// Source is nil unless the text of the column stands for another type. Only the binder maintains it.
+	Source *contract.SourceType
 }
 
 // TimeKind says whether a column is a time attribute, and of which kind.

@@ -81,6 +81,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		}
 		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
 		err = f.checkLogged(ctx, t, oid, d.names)
+		if err == nil && t.Definition == nil && !relations[i].early {
+			err = f.checkKey(ctx, t, d)
+		}
 		if err == nil && t.Definition != nil && (!t.reloading || f.Logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
 		}
@@ -90,6 +93,33 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 	}
 	f.relations[oid] = relations
 	return err
+}
+
+// checkKey keeps a row from replacing another that has the same declared key. The periodic look at the catalog would come too late.
+func (f *follower) checkKey(ctx context.Context, t *pgTable, d pgDescription) error {
+	var logged []string
+	for i, c := range d.columns {
+		if c.inKey && d.identity != 'f' { // the log does not tell the key of whole rows
+			logged = append(logged, d.names[i])
+		}
+	}
+	if slices.Equal(slices.Sorted(slices.Values(logged)), slices.Sorted(slices.Values(t.Of.Key))) {
+		return nil
+	}
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	rows, err := f.query(ctx, pgKeyQuery, oidArray([]uint64{t.OID}))
+	if err != nil {
+		return err
+	}
+	if !slices.EqualFunc(rows, t.key, func(row []*string, name string) bool { return *row[1] == name }) {
+		return capture.ErrNewSession // which checks the table
+	}
+	if logged != nil && !t.Partitioned { // a partition may have a wider identity than its table
+		f.Push(f.Gap(t.Of, t.QualifiedName, "the table had the key "+quoteAll(logged)+" for a while"))
+	}
+	return nil
 }
 
 // convertOlder handles a description that differs from the schema which Capture has emitted. If it is newer, the session ends

@@ -71,6 +71,8 @@ type Table struct {
 	Key     []int
 	Indexes []Index
 	Fetch   Fetch
+	// SourceTypes is catalog.Materialized.SourceTypes.
+	SourceTypes map[string]*plan.SourceType
 }
 
 // NewTable returns the table def, whose rows are stored by key.

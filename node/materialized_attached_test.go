@@ -1,0 +1,217 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/testing/servertest"
+)
+
+// attachedShop is a PostgreSQL that a node has as the catalog shop. s speaks PostgreSQL's dialect.
+type attachedShop struct {
+	bank
+	s    *pgSession
+	port int
+}
+
+func attachShop(t *testing.T, schema string) attachedShop {
+	b := bank{servertest.Postgres(t), t}
+	b.exec(schema)
+	port := startPostgresNode(t, 2)
+	shop := attachedShop{b, pgConnect(t, port, "dbname=postgres"), port}
+	shop.s.expect("CREATE CATALOG shop WITH ('type' = 'postgres-cdc', "+shop.login()+")", "")
+	return shop
+}
+
+func (a attachedShop) login() string {
+	return fmt.Sprintf("'hostname' = '127.0.0.1', 'port' = '%d', 'username' = 'weir', 'database-name' = 'postgres'", a.Port)
+}
+
+func (a attachedShop) declare(name, columns, table string) {
+	a.t.Helper()
+	a.s.expect(fmt.Sprintf("CREATE TABLE %s (%s) WITH ('connector' = 'postgres-cdc', %s, 'table-name' = '%s', 'slot.name' = 'declared')",
+		name, columns, a.login(), table), "")
+}
+
+func (a attachedShop) create(name, query, want string) {
+	a.t.Helper()
+	a.s.expect("CREATE MATERIALIZED TABLE "+name+eachSecond+query, want)
+}
+
+const shopSchema = `CREATE TABLE customers (id int PRIMARY KEY, name varchar(3) NOT NULL, born date);
+	CREATE TABLE orders (id int PRIMARY KEY, customer int, cents int, note text, due date);
+	INSERT INTO customers VALUES (1, 'ann', 'infinity'), (2, 'bob', NULL);
+	INSERT INTO orders VALUES (1, 1, 10, 'a'), (2, 1, 20, 'b'), (3, 2, 30, 'b')`
+
+func TestAttachedPostgres(t *testing.T) {
+	a := attachShop(t, shopSchema+`; CREATE TABLE log (line text); CREATE SCHEMA "Old"; CREATE TABLE "Old"."it's" ("a ""b" int PRIMARY KEY)`)
+	s := a.s
+	s.expect("CREATE CATALOG typo WITH ('type' = 'postgres-cdc', "+a.login()+", 'database-name' = 'sohp')", `!"sohp" does not exist`)
+	s.expect("SHOW TABLES FROM shop.public", "customers log orders")
+	s.expect("SELECT sum(cents) FROM shop.public.orders", "60")
+	s.expect(`SELECT count("a ""b") FROM shop."Old"."it's"`, "0")
+	a.create("m", "SELECT * FROM shop.public.ordres", "!did you mean orders")
+	a.create("m", "SELECT * FROM shop.public.log", "!primary key")
+	s.expect("CREATE TABLE hole (id INT) WITH ('connector' = 'blackhole'); INSERT INTO hole SELECT id FROM shop.public.orders",
+		"!is for materialized tables")
+
+	a.create("sold", "SELECT customer, sum(cents) AS cents, max(note) AS note FROM shop.public.orders GROUP BY customer", "")
+	a.create("names", "SELECT count(name) AS n FROM shop.public.customers", "") // born has a value that no DATE can hold
+	a.create("totals",
+		"SELECT name, sum(cents) AS cents FROM shop.public.orders JOIN shop.public.customers c ON c.id = customer GROUP BY name", "")
+	const totals = "SELECT * FROM totals ORDER BY name"
+	s.await(totals, "ann|30 bob|30")
+	if slots, jobs := a.ask("SELECT string_agg(slot_name, ' ') FROM pg_replication_slots"), runningJobs(s); slots != "weir_shop" || jobs != 1 {
+		t.Errorf("the slots are %s, and there are %d jobs", slots, jobs)
+	}
+	s.expect("DROP CATALOG shop", "!is read by")
+
+	// The copy that totals shares stops reading note. A later reader of that column must not get its outdated values.
+	s.expect("DROP MATERIALIZED TABLE sold", "")
+	a.exec("UPDATE orders SET note = 'c', cents = 11 WHERE id = 1")
+	s.await(totals, "ann|31 bob|30")
+	a.create("notes", "SELECT max(note) AS note FROM shop.public.orders", "")
+	s.await("TABLE notes", "c")
+	s.expect("DROP MATERIALIZED TABLE notes", "")
+
+	a.exec(`ALTER TABLE orders DROP note, ALTER due TYPE text, ADD tax int DEFAULT 1;
+		ALTER TABLE customers ALTER name TYPE varchar(9), ALTER name DROP NOT NULL;
+		UPDATE customers SET name = 'annabel' WHERE id = 1; INSERT INTO customers VALUES (3); UPDATE orders SET cents = cents + 1`)
+	s.await(totals+"; TABLE names", "annabel|33 bob|31 2")
+	a.create("taxes", "SELECT sum(tax) AS tax FROM shop.public.orders", "")
+	s.await("TABLE taxes", "3")
+
+	s.expect("DROP MATERIALIZED TABLE totals; DROP MATERIALIZED TABLE names", "")
+	a.exec("DROP TABLE orders")
+	s.expect("DROP MATERIALIZED TABLE taxes; DROP CATALOG shop", "")
+	if slots := a.ask("SELECT count(*) FROM pg_replication_slots"); slots != "0" {
+		t.Errorf("%s slots are left; notices: %s", slots, s.notices)
+	}
+}
+
+func TestDeclarationsAreCheckedAgainstTheSource(t *testing.T) {
+	a := attachShop(t, shopSchema)
+	s := a.s
+	const id = "id INT PRIMARY KEY NOT ENFORCED"
+	a.declare("orders", id+", customer INT, cents BIGINT, due DATE", "orders")
+	a.create("sold", "SELECT customer, sum(cents) AS cents FROM orders GROUP BY customer", "")
+	a.create("total", "SELECT sum(cents) AS cents FROM sold", "")
+	s.await("TABLE total", "60")
+	jobs := s.run("SHOW JOBS")
+	for i, c := range []struct{ columns, table, want string }{
+		{id + ", nmae STRING", "customers", "has no column nmae"},
+		{id + ", name INT", "customers", "has values that are no INT"},
+		{"name STRING PRIMARY KEY NOT ENFORCED", "customers", "identifies its rows by"},
+		{id, "costumers", "does not exist"},
+	} {
+		name := fmt.Sprint("wrong", i)
+		a.declare(name, c.columns, c.table)
+		a.create("m", "SELECT count(*) FROM "+name, "!"+c.want)
+	}
+	s.expect("SHOW JOBS", jobs)
+	s.expect("CREATE VIEW staged AS SELECT id FROM orders; SELECT count(*) FROM staged", "3")
+
+	s.expect("ALTER TABLE orders DROP due", "")
+	a.exec("ALTER TABLE orders DROP due; UPDATE orders SET cents = cents + 1")
+	s.await("TABLE total", "63")
+	s.expect("ALTER MATERIALIZED TABLE sold AS SELECT customer, coalesce(sum(cents), 0) AS cents FROM orders GROUP BY customer", "")
+	s.expect("ALTER TABLE orders DROP cents", "")
+	if !strings.Contains(s.notices, "still read the dropped columns of orders") {
+		t.Errorf("notices: %s", s.notices)
+	}
+	a.exec("UPDATE orders SET cents = cents + 1")
+	s.await("TABLE total", "66")
+}
+
+func TestNoRowReplacesAnotherAfterTheKeyHasChanged(t *testing.T) {
+	a := attachShop(t, "SELECT")
+	const duplicate, wider = "; INSERT INTO t VALUES (1, 2, 100)", "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, g)"
+	for _, c := range []struct{ identity, migration string }{
+		{"DEFAULT", wider + duplicate},
+		{"FULL", wider + duplicate},
+		{"DEFAULT", "ALTER TABLE t DROP CONSTRAINT t_pkey" + duplicate},
+		{"DEFAULT", wider + duplicate + "; DELETE FROM t WHERE g = 2; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id)"},
+	} {
+		a.exec("CREATE TABLE t (id int PRIMARY KEY, g int, v int); INSERT INTO t VALUES (1, 1, 10); ALTER TABLE t REPLICA IDENTITY " + c.identity)
+		a.s.expect("CREATE MATERIALIZED TABLE m FRESHNESS = INTERVAL '0.1' SECOND AS SELECT sum(v) AS v FROM shop.public.t; TABLE m", "10")
+		a.exec(c.migration)
+		awaitState(a.s, "m", "FAILED")
+		a.s.expect("TABLE m; DROP MATERIALIZED TABLE m", "10")
+		a.exec("DROP TABLE t")
+	}
+}
+
+// Each query is run on the source's table, and on a materialized table two levels above it.
+func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
+	a := attachShop(t, `CREATE EXTENSION citext; CREATE TYPE urgency AS ENUM ('low', 'medium', 'high');
+		CREATE DOMAIN email AS citext; CREATE DOMAIN login AS email;
+		CREATE TABLE t (id uuid PRIMARY KEY, u urgency, mail login, span interval, ip inet, r int4range, tags citext[]);
+		INSERT INTO t VALUES ('0f8fad5b-d9cb-469f-a165-70867728950e', 'low', 'Ann', '1 day', '10.0.0.9', '[1,2)', '{A}'),
+			('1f8fad5b-d9cb-469f-a165-70867728950e', 'high', 'ann', '24 hours', '10.0.0.10', '[1,2)', '{a}')`)
+	a.create("base", "SELECT * FROM shop.public.t", "")
+	a.create("t", "SELECT * FROM base", "")
+	a.s.expect("CREATE INDEX ON t (u)", "")
+	const count = "SELECT count(*) FROM %[1]s "
+	accepted := []string{
+		count + "WHERE u = 'low' OR u IN ('medium')", count + "WHERE mail IS NOT NULL", count + "WHERE mail::text = 'ann'",
+		count + "a JOIN %[1]s b USING (u, ip, id)", "SELECT count(DISTINCT u) + count(span) FROM %s",
+		"SELECT count(*) FROM (SELECT mail::text FROM %s GROUP BY 1) g", "SELECT max(u::text) FROM %s", "SELECT mail FROM %s ORDER BY id LIMIT 1",
+		"SELECT u FROM %s WHERE id = '0f8fad5b-d9cb-469f-a165-70867728950e'", "SELECT max(CASE u WHEN 'low' THEN 1 ELSE 3 END) FROM %s",
+		"SELECT span FROM %s ORDER BY u::text LIMIT 1",
+	}
+	refused := []string{
+		count + "WHERE u >= 'medium'", "SELECT id FROM %s WHERE u BETWEEN 'low' AND 'medium'", "SELECT id FROM %s ORDER BY u LIMIT 1",
+		"SELECT max(coalesce(u, 'low')) FROM %s", "SELECT rank() OVER (ORDER BY u) FROM %s", "SELECT array_agg(id ORDER BY ip) FROM %s",
+		"SELECT max(u) FROM (SELECT u FROM %s GROUP BY u) g", "SELECT max(p) FROM (SELECT lag(u) OVER (ORDER BY id) AS p FROM %s) w",
+		"SELECT 'low' AS u UNION ALL SELECT u FROM %s ORDER BY u", "SELECT greatest(u, 'medium') FROM %s",
+		"SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY u) FROM %s", "SELECT max((SELECT u FROM %[1]s b WHERE b.id = a.id)) FROM %[1]s a",
+		count + "WHERE mail = 'ANN'", count + "WHERE mail LIKE 'a_n'", count + "GROUP BY mail", count + "GROUP BY ROLLUP (mail)",
+		count + "a JOIN %[1]s b ON a.mail = b.mail", count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)",
+		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT span FROM %[1]s INTERSECT SELECT span FROM %[1]s",
+		"SELECT count(*) OVER (PARTITION BY mail) FROM %s", count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
+		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'",
+	}
+	for _, table := range []string{"shop.public.t", "t"} {
+		for _, query := range accepted {
+			a.s.expect(fmt.Sprintf(query, table), a.ask(fmt.Sprintf(query, "t")))
+		}
+		for _, query := range refused {
+			a.s.expect(fmt.Sprintf(query, table), "!for the source's type")
+		}
+		a.create("m", "SELECT max(u) FROM "+table, "!for the source's type urgency")
+	}
+	a.declare("declared", "id STRING PRIMARY KEY NOT ENFORCED, u STRING", "t")
+	a.create("m", "SELECT max(u) FROM declared", "!for the source's type urgency")
+	flink := pgConnect(t, a.port, "")
+	flink.expect("SELECT MAX(u) FROM declared", "low")
+	flink.expect("SELECT MAX(u) FROM t", "!for the source's type urgency")
+}
+
+func TestAttachedMySQL(t *testing.T) {
+	b := bank{servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1"), t}
+	b.exec(`CREATE DATABASE bank; CREATE TABLE bank.a (id int PRIMARY KEY, v int, name varchar(9), unread date);
+		CREATE TABLE bank.b LIKE bank.a; INSERT INTO bank.a VALUES (1, 0, 'Ann', NULL); INSERT INTO bank.b SELECT * FROM bank.a`)
+	s := pgConnect(t, startPostgresNode(t, 1), "")
+	s.expect(fmt.Sprintf("CREATE CATALOG my WITH ('type' = 'mysql-cdc', 'hostname' = '127.0.0.1', 'port' = '%d', 'username' = 'root')",
+		b.Port), "")
+	s.expect("SHOW TABLES FROM my.bank; SELECT name FROM my.bank.a", "a b Ann")
+	s.expect("SELECT id FROM my.bank.a WHERE name = 'ann'", "!type varchar COLLATE")
+	s.expect("CREATE MATERIALIZED TABLE whole FRESHNESS = INTERVAL '0.1' SECOND AS SELECT * FROM my.bank.a; SELECT name FROM whole", "Ann")
+	for _, table := range []string{"a", "b"} {
+		s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE %s FRESHNESS = INTERVAL '0.1' SECOND AS SELECT SUM(v) AS v FROM my.bank.%[1]s",
+			table), "")
+		s.await("TABLE "+table, "0")
+	}
+	s.expect("DROP MATERIALIZED TABLE whole", "")
+	b.exec("ALTER TABLE bank.a DROP unread")
+	for range 50 {
+		b.exec("BEGIN; UPDATE bank.a SET v = v + 1; UPDATE bank.b SET v = v - 1; COMMIT")
+		s.expect("SELECT a.v + b.v FROM a, b", "0")
+	}
+	s.await("SELECT * FROM a, b", "50|-50")
+	s.expect("DROP MATERIALIZED TABLE a; DROP MATERIALIZED TABLE b", "")
+	if strings.Contains(s.notices, "replication slot") {
+		t.Errorf("notices: %s", s.notices)
+	}
+}

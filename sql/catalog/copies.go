@@ -1,0 +1,98 @@
+package catalog
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/sql/ast"
+)
+
+// This file defines the copies of captured tables. A copy has all columns of Input.Text, but those that no reader needs are not read.
+// Their values are then NULL or outdated, so a copy can lose columns, and never gains one.
+
+// CopyScript returns statements that define a captured table and its copy, and the INSERT from one into the other. Both
+// have names that are derived from in.From, and the database of the session. in.Columns are those of all readers.
+func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
+	own := in
+	own.From, own.Capture = "", ""
+	e, err := s.keptInput(own, nil)
+	if err != nil {
+		return "", "", fmt.Errorf("the dataflow reads %s, %w", in.Path[2], err)
+	}
+	source, stored := []string{DefaultCatalog, DefaultDatabase, CopySource(in.From)}, []string{DefaultCatalog, DefaultDatabase, in.From}
+	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: in.Start.applyTo(e.Table.Options)}
+	def.Columns = slices.DeleteFunc(slices.Clone(e.Table.Columns), func(c ast.ColumnDef) bool { return c.As != nil })
+	skipUnread(&def, in.Columns)
+	definitions = tableText(source, &def, nil) + ";\n"
+
+	var names []string
+	for _, c := range def.Columns {
+		names = append(names, c.Name)
+	}
+	m := Materialized{Copy: true, Selected: in.Columns}
+	for _, name := range def.PrimaryKey.Columns {
+		m.Key = append(m.Key, slices.Index(names, name))
+	}
+	def.Columns = withoutMetadata(def.Columns)
+	definitions += m.definition(stored, def) + ";\n"
+	return definitions, fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s;\n", quotePath(stored), quoteAll(names), quotePath(source)), nil
+}
+
+// CopySource is the name under which CopyScript defines the captured table of a copy.
+func CopySource(stored string) string { return stored + "$source" }
+
+// skipUnread makes a captured table read only some columns, unless that list is nil.
+func skipUnread(def *ast.CreateTable, read []string) {
+	var skipped []string
+	for i, c := range def.Columns {
+		if read != nil && !c.Metadata && !slices.Contains(read, c.Name) {
+			skipped, def.Columns[i].Type = append(skipped, c.Name), c.Type.Nullable()
+		}
+	}
+	if skipped != nil {
+		list, _ := json.Marshal(skipped) // strings always encode
+		def.Options = merge(def.Options, []ast.Option{{Key: "scan.skipped-columns", Value: string(list)}})
+	}
+}
+
+// Covers reports whether in has all columns that other needs.
+func (in Input) Covers(other Input) bool {
+	lacks := func(column string) bool { return !slices.Contains(in.Columns, column) }
+	return in.Columns == nil || other.Columns != nil && !slices.ContainsFunc(other.Columns, lacks)
+}
+
+// Widened returns in with the columns of another reader of its copy.
+func (in Input) Widened(other Input) Input {
+	if in.Columns == nil || other.Columns == nil {
+		in.Columns = nil
+	} else {
+		in.Columns = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Columns, other.Columns))))
+	}
+	return in
+}
+
+// narrowedMark ends the Text of a declared table whose copy has lost columns. Release 0.5 does not know Input.Columns, and would give
+// that copy to a new reader with the same Text.
+const narrowedMark = " /* narrowed */"
+
+// Narrowed returns in with only its key and the columns that are needed, and whether it has lost any.
+func (in Input) Narrowed(needed func(column string) bool) (_ Input, lost bool, _ error) {
+	kept, err := readEntry(in.Path, in.Text)
+	if err != nil || kept.Table == nil || kept.Table.PrimaryKey == nil {
+		return in, false, err
+	}
+	had := in.Columns
+	if had == nil {
+		had = namesOf(kept.Table.Columns)
+	}
+	key := kept.Table.PrimaryKey.Columns
+	left := slices.DeleteFunc(slices.Clone(had), func(column string) bool { return !needed(column) && !slices.Contains(key, column) })
+	if len(left) == len(had) {
+		return in, false, nil
+	} else if in.Columns == nil && !in.Attached {
+		in.Text += narrowedMark
+	}
+	in.Columns = left
+	return in, true, nil
+}

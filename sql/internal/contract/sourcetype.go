@@ -1,0 +1,66 @@
+package contract
+
+import (
+	"context"
+	"regexp"
+)
+
+// SourceType is the type that a column has in its database, if the engine carries its values as text although they are not compared
+// as text there. The planner refuses what could have another result than in that database.
+type SourceType struct {
+	// Name is the database's own, for messages.
+	Name  string    `json:"name"`
+	Class TypeClass `json:"class"`
+	// Declared says that a user has declared the column as a string. Flink's dialect then treats it as one.
+	Declared bool `json:"declared,omitempty"`
+}
+
+// TypeClass says what the text of a SourceType is good for. An unknown class counts as OpaqueClass.
+type TypeClass string
+
+// The classes. Values of all of them can be selected, counted and tested for NULL.
+const (
+	// UUIDClass is compared and sorted like its text, but a constant has several spellings.
+	UUIDClass TypeClass = "uuid"
+	// EnumClass is equal if its text is, and has another order.
+	EnumClass TypeClass = "enum"
+	// CanonicalClass is like EnumClass, but a constant has several spellings, and functions have other meanings.
+	CanonicalClass TypeClass = "canonical"
+	// JSONClass can be read by the functions of JSON.
+	JSONClass TypeClass = "json"
+	// CharClass is PostgreSQL's char(n) in a column of type CHAR, which its dialect knows.
+	CharClass TypeClass = "char"
+	// PaddedClass is the same in another column.
+	PaddedClass TypeClass = "padded"
+	// OpaqueClass has equal values with different texts.
+	OpaqueClass TypeClass = "opaque"
+)
+
+// Restricts reports whether the type matters to a query in PostgreSQL's dialect, or else in Flink's. A nil type is that of any other
+// column, here and below.
+func (t *SourceType) Restricts(postgres bool) bool {
+	return t != nil && (postgres && t.Class != CharClass || !postgres && !t.Declared)
+}
+
+// Groups reports whether values are equal exactly if their texts are.
+func (t *SourceType) Groups() bool {
+	return t.Sorts() || t.Class == EnumClass || t.Class == CanonicalClass
+}
+
+// Sorts reports whether values have the order of their texts.
+func (t *SourceType) Sorts() bool { return t == nil || t.Class == UUIDClass }
+
+var printedUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// Matches reports whether a value equals a constant exactly if its text does.
+func (t *SourceType) Matches(constant string) bool {
+	return t == nil || t.Class == EnumClass || t.Class == UUIDClass && printedUUID.MatchString(constant)
+}
+
+// Inspector is a Connector that can ask its database about the table. An error of its methods says that it has no answer.
+type Inspector interface {
+	// SourceTypes has an entry for each column that needs one, by its name.
+	SourceTypes(ctx context.Context) (map[string]*SourceType, error)
+	// Problems returns why a job could not read some columns, or all if that list is nil.
+	Problems(ctx context.Context, columns []string) (problems []error, _ error)
+}

@@ -1,0 +1,31 @@
+package plan
+
+import "github.com/weirstream/weir/sql/internal/contract"
+
+// The values of SourceType.Class.
+const (
+	UUIDClass      = contract.UUIDClass
+	EnumClass      = contract.EnumClass
+	CanonicalClass = contract.CanonicalClass
+	JSONClass      = contract.JSONClass
+	CharClass      = contract.CharClass
+	PaddedClass    = contract.PaddedClass
+	OpaqueClass    = contract.OpaqueClass
+)
+
+// SourceTypes returns those that the query's columns have, by their names; nil for none.
+func (q *Query) SourceTypes() map[string]*SourceType {
+	found := map[string]*SourceType{}
+	for _, c := range q.node.Columns {
+		if c.Source != nil {
+			found[c.Name] = c.Source
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return found
+}
+
+// MayRead reports whether the query may read a column of this name, in any of its tables.
+func (q *Query) MayRead(column string) bool { return q.job.binder.Names(column) }

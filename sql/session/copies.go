@@ -1,0 +1,121 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
+)
+
+// This file decides which copy of a captured table each member of a dataflow reads.
+
+// isCopied reports whether an input of a new query is read from a copy that other tables can share.
+func isCopied(in catalog.Input) bool { return in.Plain && in.Slots != nil }
+
+// canCopy reports whether the source can read all columns of a captured table.
+func (s *Session) canCopy(in catalog.Input) bool {
+	in.From = "copy"
+	definitions, insert, err := s.Catalog.CopyScript(in)
+	parts := []Part{{Copies: []CapturedCopy{{Alias: in.From, Table: in.Name()}}}}
+	return err == nil && s.addCopies(materialized.NewDataflow(""), parts, definitions+insert) == nil
+}
+
+// copies returns an input for each copy, with the columns of all its readers, in the order of the copies' names.
+func (d *dataflow) copies() (copies []catalog.Input) {
+	byName := map[string]catalog.Input{}
+	for _, m := range d.Members {
+		for _, in := range d.tables[m.Name].Materialized.Inputs {
+			known, shared := byName[in.From]
+			if shared {
+				byName[in.From] = in.Widened(known)
+			} else if in.Capture != "" {
+				byName[in.From] = in
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		copies = append(copies, byName[name])
+	}
+	return copies
+}
+
+// assignCopy finds the copy of a captured table among those of a dataflow. It reports whether a new one is needed. The
+// names of new ones are random, so they never meet the state of one that was dropped.
+func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
+	in.From, in.Capture = in.Path[2]+"$"+randomName(), newScope()
+	for _, other := range copies {
+		if sharesSlot(*in, other) {
+			in.Capture = other.Capture
+		}
+		if other.Name() == in.Name() && other.SameDefinition(*in) && other.Covers(*in) {
+			in.From, in.Capture = other.From, other.Capture
+			return false
+		}
+	}
+	return true
+}
+
+// alterTable runs ALTER TABLE. If that drops columns of a captured table, its copies stop reading them, so the source can drop them too.
+func (s *Session) alterTable(ctx context.Context, st *ast.AlterTable, script string) error {
+	if err := s.Catalog.AlterTable(st, script); err != nil {
+		return err
+	}
+	s.config.Notes("table " + st.Name.Last() + " is changed")
+	engine, _ := s.refresher(st)    // without one, there are no copies
+	e, _ := s.Catalog.Find(st.Name) // it is gone if it was renamed, and then had no readers
+	if engine == nil || e == nil || e.Table == nil || e.Table.Temporary || !isCaptured(e.Table) {
+		return nil
+	}
+	if err := s.narrowCopies(ctx, engine, e); err != nil && !errors.Is(err, errNoEffect) {
+		s.warn(fmt.Sprintf("materialized tables still read the dropped columns of %s, so keep those at the source: %v", e.Path[2], err))
+	}
+	return nil
+}
+
+// narrowCopies makes the copies of a table read only the columns that it has now.
+func (s *Session) narrowCopies(ctx context.Context, engine Materializer, table *catalog.Entry) error {
+	all, err := s.Catalog.MaterializedTables()
+	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
+		if narrowed(all.ByName[name], table) == nil {
+			continue
+		}
+		_, err = s.changeMember(ctx, engine, name, func(d *dataflow) error {
+			result := errNoEffect
+			for _, m := range d.Members {
+				next := narrowed(d.tables[m.Name], table)
+				if next != nil && (m.Detached || !d.start) { // only its plan tells whether it needs them
+					return fmt.Errorf("%s is suspended", next.Path[2])
+				} else if next != nil {
+					d.tables[m.Name], result = next, nil
+				}
+			}
+			return result
+		})
+		break // one job has all copies of a table
+	}
+	return err
+}
+
+// narrowed returns a reader of a captured table without the columns which that has lost; nil if nothing changes.
+func narrowed(reader, table *catalog.Entry) *catalog.Entry {
+	m := *reader.Materialized
+	i := slices.IndexFunc(m.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Name() == table.Name() })
+	if i < 0 {
+		return nil
+	}
+	declared := func(name string) bool {
+		return slices.ContainsFunc(table.Table.Columns, func(c ast.ColumnDef) bool { return c.Name == name })
+	}
+	in, lost, _ := m.Inputs[i].Narrowed(declared) // planning reports a definition that cannot be read
+	if !lost {
+		return nil
+	}
+	m.Inputs = slices.Clone(m.Inputs)
+	m.Inputs[i] = in
+	return reader.With(m)
+}

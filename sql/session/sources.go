@@ -1,0 +1,178 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/plan"
+)
+
+// This file asks the databases of captured tables about them, and decides how a statement reads such a table.
+
+// inspectPatience is how long a statement waits for each answer.
+const inspectPatience = 10 * time.Second
+
+// sourceAnswers is what the databases have said during one statement, by the full names of their tables.
+type sourceAnswers struct {
+	types  map[string]map[string]*plan.SourceType
+	silent map[string]bool // they are not asked again
+	// trustsDeclared says that the types of declared tables cannot matter to the statement.
+	trustsDeclared bool
+	// failure is about an attached table, which must not be used unchecked.
+	failure error
+}
+
+// forgetSources is called before each statement.
+func (s *Session) forgetSources() {
+	s.sources = sourceAnswers{types: map[string]map[string]*plan.SourceType{}, silent: map[string]bool{}}
+	s.Catalog.ForgetAttached()
+}
+
+// optionOf returns the value that counts for a key; "" for none.
+func optionOf(def *ast.CreateTable, key string) (value string) {
+	for _, o := range def.Options {
+		if o.Key == key {
+			value = o.Value
+		}
+	}
+	return value
+}
+
+func isCaptured(def *ast.CreateTable) bool {
+	return slices.Contains([]string{"postgres-cdc", "mysql-cdc"}, optionOf(def, "connector"))
+}
+
+// askSource calls ask. A declared table is used even without an answer, because only the nodes may be able to reach its database.
+func (s *Session) askSource(path []string, attached bool, ask func(context.Context) error) {
+	name := strings.Join(path, ".")
+	if s.sources.silent[name] {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), inspectPatience)
+	defer cancel()
+	err := ask(ctx)
+	if err == nil {
+		return
+	}
+	s.sources.silent[name] = true
+	problem := fmt.Sprintf("table %s could not be checked against its database: %s", path[2], secret.ScrubKnown(err.Error()))
+	if attached {
+		s.sources.failure = errors.New(problem)
+	} else {
+		s.warn(problem)
+	}
+}
+
+// sourceTypes is plan.Settings.SourceTypes.
+func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
+	name := strings.Join(r.Path, ".")
+	found, known := s.sources.types[name]
+	if known {
+		return found
+	}
+	m, _ := catalog.MaterializedOf(r.Table) // its connector was made of it
+	source, isSource := r.Connector.(plan.Inspector)
+	if m != nil {
+		found = m.SourceTypes
+	} else if isSource {
+		attached, _ := s.Catalog.Attached(r.Path[0]) // the table was found there
+		if attached == nil && s.sources.trustsDeclared {
+			return nil
+		}
+		s.askSource(r.Path, attached != nil, func(ctx context.Context) (err error) { found, err = source.SourceTypes(ctx); return err })
+		for _, t := range found {
+			t.Declared = attached == nil
+		}
+	}
+	s.sources.types[name] = found
+	return found
+}
+
+// checkingTypes makes the planner obey the types of the sources, until end is called.
+func (s *Session) checkingTypes() (end func()) {
+	s.checksTypes = true
+	return func() { s.checksTypes = false }
+}
+
+// checkSources refuses a new query whose captured tables would fail a job, which other tables may share. It also narrows the inputs
+// that are attached to the columns that the query needs.
+func (s *Session) checkSources(e *catalog.Entry) error {
+	m := e.Materialized
+	if !slices.ContainsFunc(m.Inputs, isCopied) {
+		return nil
+	}
+	defer s.checkingTypes()()
+	q, err := s.planRefreshed(m, e.Table.As)
+	for i := 0; err == nil && i < len(m.Inputs); i++ {
+		in := &m.Inputs[i]
+		if isCopied(*in) && in.Attached {
+			*in, _, err = in.Narrowed(q.MayRead)
+		}
+		if isCopied(*in) && err == nil {
+			err = s.checkSource(*in)
+		}
+	}
+	return err
+}
+
+func (s *Session) checkSource(in catalog.Input) error {
+	c, err := s.Catalog.ConnectInput(in)
+	source, ok := c.(plan.Inspector)
+	if !ok {
+		return err
+	}
+	var problems []error
+	s.askSource(in.Path, in.Attached, func(ctx context.Context) (err error) { problems, err = source.Problems(ctx, in.Columns); return err })
+	if len(problems) > 0 {
+		return fmt.Errorf("table %s cannot be captured: %w", in.Path[2], errors.Join(problems...))
+	}
+	return s.sources.failure
+}
+
+// sourceUse is what the current statement does with its tables, as far as captured ones care.
+type sourceUse uint8
+
+const (
+	useOther  sourceUse = iota // it starts no job, or that of materialized tables
+	useQuery                   // it returns rows
+	useInsert                  // it starts an ordinary job
+)
+
+// using sets the sourceUse, until end is called.
+func (s *Session) using(use sourceUse) (end func()) {
+	s.use = use
+	return func() { s.use = useOther }
+}
+
+// asUsed returns the definition by which the statement reads a table. A query that must end gets the present rows of a captured one.
+// No ordinary job gets the slot of an attached database, because the materialized tables would lose what it reads.
+func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable, error) {
+	const modeKey = "scan.startup.mode"
+	if s.use == useOther || !isCaptured(def) || optionOf(def, modeKey) == "snapshot" {
+		return def, nil
+	}
+	attached, err := s.Catalog.Attached(path[0])
+	if err != nil {
+		return nil, err
+	}
+	mode, batch := optionOf(def, modeKey), strings.EqualFold(s.Settings[keyMode], "batch")
+	catalogsLog := attached != nil && optionOf(def, "slot.name") == attached.SlotName()
+	switch {
+	case s.use == useQuery && (mode == "" && catalogsLog || batch && (mode == "" || mode == "initial")):
+		s.warn("queries read table " + path[2] + " from its database, in pages, so concurrent changes may show in part")
+		snapshot := *def
+		snapshot.Options = append(slices.Clone(def.Options), ast.Option{Key: modeKey, Value: "snapshot"})
+		return &snapshot, nil
+	case catalogsLog && attached.SlotName() != "":
+		return nil, fmt.Errorf("the replication slot of catalog %s is for materialized tables: read one of those, or write "+
+			"/*+ OPTIONS('slot.name' = '…') */ or /*+ OPTIONS('%s' = 'snapshot') */ after the table's name", path[0], modeKey)
+	}
+	return def, nil
+}
