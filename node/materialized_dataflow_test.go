@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
@@ -108,6 +109,23 @@ func testStackedTablesShareOneJob(t *testing.T) {
 }
 
 // A table keeps the definitions that it was created with, and a failing one is taken out of its job.
+func TestTablesAdvanceDuringASeriesOfStatements(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := pgConnect(t, startPostgresNode(t, 1), "")
+		s.expect("CREATE TABLE ticks (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '100')", "")
+		s.expect("CREATE MATERIALIZED TABLE counted"+eachSecond+"SELECT COUNT(*) AS n FROM ticks", "")
+		versions := map[string]bool{}
+		for i := range 12 {
+			versions[s.run("TABLE counted")] = true
+			s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE t%d AS TABLE counted", i), "")
+			wait.Elapse(400 * time.Millisecond)
+		}
+		if len(versions) < 3 {
+			t.Errorf("in over four intervals, the table had only the versions %v", versions)
+		}
+	})
+}
+
 func TestTablesKeepTheirDefinitions(t *testing.T) { bubble.Test(t, testTablesKeepTheirDefinitions) }
 
 func testTablesKeepTheirDefinitions(t *testing.T) {

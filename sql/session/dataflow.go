@@ -195,12 +195,32 @@ func (s *Session) applyChange(ctx context.Context, engine Materializer, d *dataf
 		if err := engine.CheckpointTable(ctx, jobOf(d.witness)); err != nil {
 			return "", s.unlessOutdated(d, err)
 		}
+	} else if job != nil {
+		d.saveProgress(ctx, engine)
 	}
 	id, err := s.changeTables(ctx, engine, d.change(job))
 	if errors.Is(err, ErrNotPermitted) {
 		err = unchanged{err}
 	}
 	return id, err
+}
+
+// savePatience is how long a statement waits for the checkpoint of saveProgress. maxUnsaved is the most work that it discards otherwise.
+const savePatience, maxUnsaved = 3 * time.Second, 10 * time.Second
+
+// saveProgress has the job take a checkpoint that is due, before a table is added or dropped. Each new job waits a whole interval for its
+// first one, so a series of such statements would keep the other tables from advancing.
+func (d *dataflow) saveProgress(ctx context.Context, engine Materializer) {
+	due := maxUnsaved
+	for _, e := range d.tables {
+		due = min(due, e.Materialized.Freshness)
+	}
+	if !d.status.Running || len(d.Members) == len(d.was.Members) || time.Since(d.status.Completed) < due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, savePatience)
+	defer cancel()
+	_ = engine.CheckpointTable(ctx, jobOf(d.witness)) // a job that is stuck resumes from its last one
 }
 
 // unlessOutdated returns an error of planning d, or errLocked if another statement may have caused it.
