@@ -20,6 +20,7 @@ type SharedChange struct {
 	Member string
 	Change
 	// Reject, unless it is nil, replaces Change. It is what Changes would pass to ReaderContext.Reject.
+	// Deleted then says that all rows of the member are gone, as after TRUNCATE.
 	Reject *connectors.Reject
 }
 
@@ -91,7 +92,7 @@ func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[S
 			return false
 		}
 		if e.Gap != nil {
-			c.Change = Change{}
+			c.Change = Change{Deleted: e.Truncated}
 		}
 		c.Member, c.Reject = e.From.Of.Member, e.Gap
 		return true

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -95,4 +96,15 @@ func (in Input) Narrowed(needed func(column string) bool) (_ Input, lost bool, _
 	}
 	in.Columns = left
 	return in, true, nil
+}
+
+// CanCopyAgain reports whether a new copy of a captured table would have all rows that the present one has.
+func (s *Session) CanCopyAgain(in Input) bool {
+	e, err := s.currentInput(in)
+	if err != nil || e == nil || e.Table == nil {
+		return false
+	}
+	options := in.Start.applyTo(e.Table.Options)
+	return cmp.Or(optionOf(options, "scan.startup.mode"), "initial") == "initial" &&
+		!slices.Contains([]string{"never", "schema_only"}, optionOf(options, "debezium.snapshot.mode"))
 }

@@ -51,6 +51,8 @@ type Input struct {
 	Attached bool `json:"attached,omitempty"`
 	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
 	Columns []string `json:"columns,omitempty"`
+	// Lost says that the job has continued without the copy, after a fault of its source table. The reader is detached.
+	Lost bool `json:"lost,omitempty"`
 	// Start replaces the start in the table's options, unless it is zero.
 	Start Start `json:"start,omitzero"`
 

@@ -39,6 +39,8 @@ type Route struct {
 	// Combining is set if the exchange pre-aggregates frequent keys. An exchange that leads to a single subtask needs no
 	// key, so it has a Route only if it pre-aggregates.
 	Combining *Combining
+	// Truncates sends the rows with the op Truncate to all channels.
+	Truncates bool
 }
 
 // hash returns the hash of row i's packed key, and buf for reuse. Keyed state uses the same hash.
@@ -207,7 +209,14 @@ func (s *partitioner) split(b *column.Batch, rows []int32, t flow.Time) {
 	for c := range s.rowsByChannel {
 		s.rowsByChannel[c] = s.rowsByChannel[c][:0]
 	}
+	truncates := s.route.Truncates
 	for _, r := range rows {
+		if truncates && b.Op(int(r)) == Truncate {
+			for c := range s.rowsByChannel {
+				s.rowsByChannel[c] = append(s.rowsByChannel[c], r)
+			}
+			continue
+		}
 		var h uint64
 		h, s.key = s.route.hash(s.key, b, int(r))
 		c := s.channelOfGroup[flow.KeyGroup(h, len(s.channelOfGroup))]

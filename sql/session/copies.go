@@ -33,7 +33,7 @@ func (d *dataflow) copies() (copies []catalog.Input) {
 			known, shared := byName[in.From]
 			if shared {
 				byName[in.From] = in.Widened(known)
-			} else if in.Capture != "" {
+			} else if in.Capture != "" && !in.Lost {
 				byName[in.From] = in
 			}
 		}
@@ -58,6 +58,32 @@ func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
 		}
 	}
 	return true
+}
+
+// renewCopies gives new copies to the members that have lost theirs, and are attached again.
+func (s *Session) renewCopies(d *dataflow) error {
+	for _, member := range d.Attached() {
+		for i, in := range d.tables[member.Name].Materialized.Inputs {
+			if !in.Lost {
+				continue
+			}
+			if err := s.checkSource(in); err != nil {
+				return err
+			}
+			in.Lost = false
+			d.captures = assignCopy(&in, d.copies()) || d.captures
+			d.tables[member.Name] = withInput(d.tables[member.Name], i, in)
+		}
+	}
+	return nil
+}
+
+// withInput returns a materialized table with another input i.
+func withInput(e *catalog.Entry, i int, in catalog.Input) *catalog.Entry {
+	m := *e.Materialized
+	m.Inputs = slices.Clone(m.Inputs)
+	m.Inputs[i] = in
+	return e.With(m)
 }
 
 // alterTable runs ALTER TABLE. If that drops columns of a captured table, its copies stop reading them, so the source can drop them too.
@@ -103,7 +129,7 @@ func (s *Session) narrowCopies(ctx context.Context, engine Materializer, table *
 
 // narrowed returns a reader of a captured table without the columns which that has lost; nil if nothing changes.
 func narrowed(reader, table *catalog.Entry) *catalog.Entry {
-	m := *reader.Materialized
+	m := reader.Materialized
 	i := slices.IndexFunc(m.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Name() == table.Name() })
 	if i < 0 {
 		return nil
@@ -115,7 +141,5 @@ func narrowed(reader, table *catalog.Entry) *catalog.Entry {
 	if !lost {
 		return nil
 	}
-	m.Inputs = slices.Clone(m.Inputs)
-	m.Inputs[i] = in
-	return reader.With(m)
+	return withInput(reader, i, in)
 }

@@ -180,6 +180,9 @@ func (d *dataflow) arrange() {
 // applyChange has the leader make the cluster and the catalog equal to d. It returns the id of the new job, if there is one.
 func (s *Session) applyChange(ctx context.Context, engine Materializer, d *dataflow) (string, error) {
 	d.arrange()
+	if err := s.renewCopies(d); err != nil {
+		return "", s.unlessOutdated(d, err)
+	}
 	var job *Job
 	if d.start && len(d.Attached()) > 0 {
 		if d.lost != nil && !d.scratch {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
 	"github.com/weirstream/weir/sql/column"
@@ -177,7 +178,12 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 	r, rows, bytes := s.of, 0, 0
 	limit := min(r.ctx.BatchRows(column.BatchRows), max(1, pollBytes/max(1, s.width)))
 	status, next, err := s.SplitReader.Poll(limit, func(c *database.SharedChange, _ flow.Time) {
-		in := r.inboxes[r.source.places[c.Member]]
+		place := r.source.places[c.Member]
+		in := r.inboxes[place]
+		if c.Reject != nil && c.Deleted && r.source.members[place].Truncate != nil {
+			in.changes, in.truncated = in.changes[:0], true
+			return
+		}
 		in.changes, rows = append(in.changes, *c), rows+1
 		for _, v := range c.Values {
 			if v != nil {
@@ -192,7 +198,15 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 	for r.member = 0; err == nil && r.member < len(s.members); {
 		var drained connectors.Status
 		var due flow.Time // of its dead letters
-		if drained, due, err = s.members[r.member].Poll(most, emit); drained == connectors.Idle {
+		m, in := &r.source.members[r.member], r.inboxes[r.member]
+		if in.truncated {
+			in.truncated = false
+			m.Truncate(func(b *column.Batch) { emit(b, flow.MinTime) })
+		}
+		drained, due, err = s.members[r.member].Poll(most, emit)
+		if err != nil {
+			err = (&capture.Selection{Member: m.Name}).Blame(err)
+		} else if drained == connectors.Idle {
 			r.member, next = r.member+1, min(next, due)
 		}
 	}
@@ -213,6 +227,7 @@ type inbox struct {
 	reject                             func(connectors.Reject) error
 	changes                            []database.SharedChange
 	next                               int
+	truncated                          bool // a TRUNCATE precedes the changes
 }
 
 func (in *inbox) Reader(ctx connectors.ReaderContext) (connectors.Reader[database.Change], error) {

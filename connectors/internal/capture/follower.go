@@ -216,6 +216,13 @@ func (f *Follower) Gap(of *Selection, table QualifiedName, what string) Item {
 	return Item{From: &RowOrigin{Of: of}, Gap: &connectors.Reject{Source: table.String(), Offset: int64(f.At.LSN), Reason: reason}}
 }
 
+// Truncation is the Gap for the TRUNCATE of a whole table.
+func (f *Follower) Truncation(of *Selection, table QualifiedName) Item {
+	gap := f.Gap(of, table, "the table was truncated")
+	gap.Truncated = !of.ByPattern()
+	return gap
+}
+
 // ScheduleFirst schedules the initial snapshot of a table, or the rest of it.
 func (f *Follower) ScheduleFirst(of *Selection, id string, order []int) {
 	if f.At.Copied || of.Member != "" && of.SkipSnapshot {

@@ -37,6 +37,7 @@ type Item struct {
 	Time      flow.Time
 	origin    *Origin
 	Gap       *connectors.Reject // rows have changed that the log does not list
+	Truncated bool               // the Gap is the deletion of all rows
 	At        *Position
 }
 

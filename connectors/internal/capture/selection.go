@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Selection is a set of tables with the columns that are read of them. Changes and Capture have one, and SharedChanges
@@ -44,6 +45,15 @@ func (s *Selection) Name() string {
 		return "the selected tables"
 	}
 	return cmp.Or(s.Table, s.Tables.Schema+"."+s.Tables.Table)
+}
+
+// Blame adds the member, if there is one, to an error that concerns only its tables.
+func (s *Selection) Blame(err error) error {
+	if err == nil || s.Member == "" {
+		return err
+	}
+	name, _, _ := strings.Cut(s.Member, "#") // SQL appends a digest
+	return fmt.Errorf("%w (reading %s)", err, name)
 }
 
 // Matches reports whether a selection by pattern has a table.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -13,13 +12,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/actors"
-	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/catalog"
-	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
 )
@@ -252,37 +248,6 @@ func (a *Cluster) ownersSession(g group, j web.Job) (context.Context, *session.S
 		cfg.Engine = repeatingEngine{cfg.Engine.(*sqlengine.Cluster), j.Config.Params}
 	}
 	return ctx, session.New(cfg), nil
-}
-
-// repeatingEngine starts only jobs that repeat some of an earlier one. A restart takes the current options of its inputs,
-// such as a host that gets a password, and others than the job's owner may have changed those.
-type repeatingEngine struct {
-	*sqlengine.Cluster
-	params map[string]string // of the earlier job, with its secrets hidden
-}
-
-// ChangeTables implements session.Materializer.
-func (e repeatingEngine) ChangeTables(ctx context.Context, c session.TableChange) (job string, warnings []string, _ error) {
-	if c.Job != nil && !repeats(c.Job, e.params) {
-		return "", nil, errors.Join(session.ErrNotDetachable, errors.New("one of its inputs has been altered since its owner started it"))
-	}
-	return e.Cluster.ChangeTables(ctx, c)
-}
-
-// repeats reports whether the parameters of an earlier job have all parts and statements of a job, apart from the secrets in them.
-func repeats(job *session.Job, earlier map[string]string) bool {
-	before, parts, err := session.ParseJob(earlier["script"], earlier[registry.Parts])
-	for _, part := range job.Parts {
-		if !slices.ContainsFunc(parts, func(p session.Part) bool { return reflect.DeepEqual(p, part) }) {
-			return false
-		}
-	}
-	now, bad := parser.ParseTolerant(job.Script)
-	known := map[string]bool{jobconfig.ExactSums: true} // a job of release 0.5 lacks it
-	for _, p := range before {
-		known[secret.Hide("", p.Text)] = true
-	}
-	return err == nil && bad == nil && !slices.ContainsFunc(now, func(p parser.Parsed) bool { return !known[secret.Hide("", p.Text)] })
 }
 
 // checkedStore is a catalog that fails if check refuses a member of a dataflow.

@@ -39,3 +39,17 @@ func TestARestartRepeatsTheFailedJob(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartMayLeaveOutACopy(t *testing.T) {
+	set := func(inserts string) string { return "EXECUTE STATEMENT SET BEGIN\n" + inserts + "END;\n" }
+	failed := map[string]string{
+		"script": set("INSERT INTO a TABLE x;\nINSERT INTO b TABLE y;\n"), "parts": `[{"scope":"s/","copies":[{"alias":"a"},{"alias":"b"}]}]`,
+	}
+	parts := []session.Part{{Scope: "s/", Copies: []session.CapturedCopy{{Alias: "b"}}}}
+	for insert, want := range map[string]bool{"INSERT INTO b TABLE y;\n": true, "INSERT INTO b TABLE x;\n": false} {
+		got := repeats(&session.Job{Script: set(insert), Parts: parts}, failed)
+		if got != want {
+			t.Errorf("%s: got %v", insert, got)
+		}
+	}
+}

@@ -95,6 +95,9 @@ func (o *store) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (o *store) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.in.Record = o.processBatch
+	if o.spec.Truncates {
+		o.in.Record = o.processTruncating
+	}
 	if o.table, err = opstate.OpenTable(ctx, StoreState, rowCodec(StoreFormat(o.spec.Types, o.spec.Upserts))); err != nil {
 		return err
 	}

@@ -55,6 +55,8 @@ type SinkSpec struct {
 	Upserts []int
 	// KeyDeletes says that a retraction may have null in all columns but those of Upserts.
 	KeyDeletes bool
+	// Truncates says that a row with the op exec.Truncate empties a stored table.
+	Truncates bool
 	// Moves reports whether an update moves its row within the external system although its key is unchanged, so that the
 	// old row needs a Delete. before and after are the indexes of the update's two rows in b. It may be nil.
 	Moves func(b *column.Batch, before, after int) bool

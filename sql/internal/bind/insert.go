@@ -101,7 +101,10 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 // store returns the sink of a materialized table. Its rows are partitioned as they are stored, so a reader finds a key.
 func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *logical.SinkOp) *logical.Node {
 	key := sink.StoredBy
-	if key != nil && n.Updating {
+	scan := sharedUpserts(n)
+	if sink.Truncates && scan != nil {
+		n, spec.KeyDeletes, spec.Truncates = scan, true, true
+	} else if key != nil && n.Updating {
 		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{KeyDeletes: sink.KeyDeletes}, spec)
 	}
 	spec.Stored, spec.Upserts, spec.Readers, spec.Serving = true, key, sink.Readers, sink.Serving
@@ -111,6 +114,19 @@ func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *lo
 	out := logical.NewSink(n, name, spec)
 	out.KeyBy(key)
 	return out
+}
+
+// sharedUpserts returns the scan of a shared source if n only normalizes its upserts, and otherwise nil.
+func sharedUpserts(n *logical.Node) *logical.Node {
+	n = n.SkipAliases()
+	if n.Kind != logical.KindChangelogNormalize {
+		return nil
+	}
+	op := n.Inputs[0].Scan()
+	if op == nil || op.From.Shared == nil || op.From.Changelog != contract.Upserts {
+		return nil
+	}
+	return n.Inputs[0]
 }
 
 // writable are the columns of a table that an INSERT gives values, and the primary key among them.

@@ -250,6 +250,8 @@ type Sink struct {
 	StoredBy []int
 	Readers  *[]string
 	Serving  *opspec.ServingSpec
+	// Truncates lets a Stored sink follow the TRUNCATE of a shared scan, if it stores the rows of that as they are.
+	Truncates bool
 }
 
 // Slot is a replication slot, which only one job can read at a time.

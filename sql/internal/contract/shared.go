@@ -24,4 +24,6 @@ type SharedMember struct {
 	Name    string
 	Table   any // see SharedScan
 	Columns []Column
+	// Truncate emits the batch that stands for a TRUNCATE of the table. It is nil if the job cannot follow one.
+	Truncate func(emit func(*column.Batch))
 }

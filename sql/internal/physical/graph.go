@@ -208,7 +208,8 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		for i, k := range keys {
 			form[i] = ts[k].Physical()
 		}
-		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts, Combining: combining}
+		e.Auto, e.Strategy = false, operators.Hash
+		e.Route = &exec.Route{Form: form, Columns: keys, Types: ts, Combining: combining, Truncates: truncates(n)}
 	}
 	e.Tied = e.Auto && !n.Singleton && n.Inputs[input].Updating && !b.graph.Nodes[from].Fixed
 	return e

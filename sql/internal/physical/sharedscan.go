@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/contract"
@@ -144,7 +145,7 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 	for _, n := range g.scans {
 		op := n.Scan()
 		name := b.unique(names, memberName(n), " ")
-		members = append(members, contract.SharedMember{Name: name, Table: op.From.Shared.Table, Columns: op.Read})
+		members = append(members, contract.SharedMember{Name: name, Table: op.From.Shared.Table, Columns: op.Read, Truncate: b.truncation(n)})
 		letters, _ := op.Source.(interface{ KeepsLetters() bool })
 		member := exec.SharedMemberSpec{Types: typesOf(op.Read), KeepsLetters: letters != nil && letters.KeepsLetters()}
 		member.Table = tracedTableName(op.Relation.Path[len(op.Relation.Path)-1])
@@ -167,6 +168,23 @@ func (b *builder) addSharedSource(g *scanGroup) int {
 		Source: &jobgraph.Source{Enumerator: func() (connectors.Enumerator, error) { return spec.Source.Enumerator() }},
 		Format: strings.Join(append([]string{state, "for its tables"}, parts...), "\n"), About: jobgraph.About{Title: "read " + g.log.Log},
 	}).ID
+}
+
+// truncates reports whether n is a sink that takes exec.Truncate.
+func truncates(n *logical.Node) bool {
+	op := logical.OpOf[logical.SinkOp](n)
+	return op != nil && op.Truncates
+}
+
+// truncation is contract.SharedMember.Truncate. All readers of the scan must be such sinks.
+func (b *builder) truncation(scan *logical.Node) func(emit func(*column.Batch)) {
+	for _, sink := range b.sinks {
+		direct := truncates(sink) && sink.Inputs[0] == scan
+		if !direct && slices.Contains(logical.InputsFirst(sink), scan) {
+			return nil
+		}
+	}
+	return func(emit func(*column.Batch)) { exec.EmitTruncate(typesOf(scan.Scan().Read), emit) }
 }
 
 func typesOf(columns []contract.Column) []types.Type {

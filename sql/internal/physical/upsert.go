@@ -47,7 +47,7 @@ func (p *Plan) planUpserts() {
 	}
 	stateless := map[*logical.Node]bool{} // the feeds that can do without the state of their ChangelogNormalize
 	for _, s := range p.sinks {
-		if op := logical.OpOf[logical.SinkOp](s); op != nil && op.KeyDeletes {
+		if op := logical.OpOf[logical.SinkOp](s); op != nil && op.KeyDeletes && !op.Truncates {
 			p.deliverDeletes(s, volatile, stateless)
 		}
 	}

@@ -20,7 +20,7 @@ func (f *follower) turnTo(member string) {
 func (f *follower) forEach(work func() error) error {
 	for _, f.Selection = range f.Selections {
 		if err := work(); err != nil {
-			return err
+			return f.Blame(err)
 		}
 		if err := f.Matcher.Err(); err != nil {
 			return err

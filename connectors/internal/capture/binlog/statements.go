@@ -33,6 +33,8 @@ func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 		} else if f.Options != nil && !f.pending(id) {
 			f.hold(capture.EventTruncate, f.At.Captured[id].Definition, nil)
 			return nil
+		} else if f.Options == nil && f.At.Captured[id] != nil && !f.At.Captured[id].Shadow {
+			return f.Send(ctx, f.Truncation(f.Selection, name))
 		}
 		return f.lose(ctx, name, "the table was truncated")
 	case verb.isAny("DROP", "CREATE", "ALTER", "RENAME") && (f.surveyed() || f.repeatsDDL()):

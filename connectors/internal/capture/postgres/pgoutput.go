@@ -288,7 +288,7 @@ func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pg
 	case t.Partitioned:
 		f.Push(f.Gap(t.Of, t.QualifiedName, "the table was truncated, as a whole or in a partition"))
 	default:
-		f.Push(f.Gap(t.Of, t.QualifiedName, "the table was truncated"))
+		f.Push(f.Truncation(t.Of, t.QualifiedName))
 	}
 	reported[t] = true
 	return nil

@@ -66,7 +66,7 @@ func (f *follower) publishedTables(ctx context.Context) ([]*pgTable, error) {
 		for _, of := range f.Selections {
 			usable, err := f.usable(&c, of)
 			if err != nil {
-				return nil, err
+				return nil, of.Blame(err)
 			}
 			tables = append(tables, usable...)
 		}

@@ -33,6 +33,8 @@ import (
 //	top     b/r1-MaterializedTable-<digest>  inherits the state of b/MaterializedTable-<digest>
 type Dataflow struct {
 	Job *stream.Job
+	// Released says that release 0.5 has started the job. It keeps its operators, with which a TRUNCATE does not reach a copy.
+	Released bool
 
 	// The next four fields describe the current part.
 
@@ -75,6 +77,7 @@ func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Si
 	d.currentTable = name
 	// The sink gets a pointer because the list is still empty: feed fills it while later parts are planned.
 	sink.readers = &d.stored[alias].readers
+	sink.truncates = d.Captures && !d.Released
 	return sink
 }
 

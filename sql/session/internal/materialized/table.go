@@ -19,6 +19,7 @@ type Sink struct {
 	KeyDeletes bool
 	Serving    *opspec.ServingSpec
 	readers    *[]string
+	truncates  bool
 }
 
 // Scan implements plan.Connector.
@@ -28,7 +29,9 @@ func (Sink) Scan() (*plan.Scan, error) {
 
 // Write implements plan.Connector.
 func (s Sink) Write(plan.Write) (*plan.Sink, error) {
-	return &plan.Sink{Stored: true, StoredBy: s.Key, KeyDeletes: s.KeyDeletes, Readers: s.readers, Serving: s.Serving}, nil
+	return &plan.Sink{
+		Stored: true, StoredBy: s.Key, KeyDeletes: s.KeyDeletes, Readers: s.readers, Serving: s.Serving, Truncates: s.truncates,
+	}, nil
 }
 
 // Read asks for rows of one checkpoint: those with the packed Keys, or else those that pass Filter.
