@@ -159,7 +159,21 @@ func arguments(d *api.WeirDeployment, c *api.Cluster, plan *spec.Cluster, role s
 	if memory > 0 && !strings.Contains(plan.File, `"weir.memory.size"`) {
 		set("weir.memory.size", strconv.FormatInt(memory/100*memoryShare>>20, 10)+"mb")
 	}
+	// Placement by load would prefer an empty pod, which is the next to be drained.
+	if role == JobManager && plan.MinTaskManagers < plan.MaxTaskManagers && !choosesPlacement(plan) {
+		set(spreadKey, "false")
+	}
 	return args
+}
+
+const spreadKey = "cluster.evenly-spread-out-slots"
+
+// choosesPlacement reports whether the spec says how slots are placed.
+func choosesPlacement(plan *spec.Cluster) bool {
+	return strings.Contains(plan.File, strconv.Quote(spreadKey)) || strings.Contains(plan.File, `"taskmanager.load-balance.mode"`) ||
+		slices.ContainsFunc(plan.JobManager.Spec.Containers[0].Env, func(v corev1.EnvVar) bool {
+			return v.Name == "WEIR_CLUSTER_EVENLY_SPREAD_OUT_SLOTS" || v.Name == "WEIR_TASKMANAGER_LOAD_BALANCE_MODE"
+		})
 }
 
 func probe(route string, period, failures int32) *corev1.Probe {

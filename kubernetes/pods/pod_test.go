@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,5 +60,25 @@ func TestStatusAfterTrim(t *testing.T) {
 	}
 	if p.Status.Conditions[0].Status = "True"; Ready(p) || !Unreachable(p) {
 		t.Error("a pod on a lost machine is ready")
+	}
+}
+
+func TestClusterThatShrinksFillsItsPods(t *testing.T) {
+	for _, c := range []struct {
+		settings, taskManager string
+		fills                 bool
+	}{
+		{"", "", true}, {"", `"replicas": 2, "maxReplicas": 3`, true}, {"", `"replicas": 3, "maxReplicas": 3`, false},
+		{`, "cluster.evenly-spread-out-slots": true`, "", false}, {`, "taskmanager.load-balance.mode": "SLOTS"`, "", false},
+	} {
+		plan, err := spec.Parse("orders", `{"image": "weir", "flinkConfiguration": {"state.checkpoints.dir": "s3://b"`+c.settings+
+			`}, "taskManager": {`+c.taskManager+`}}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		args := arguments(&api.WeirDeployment{}, &api.Cluster{Store: "s3://b"}, plan.Cluster, JobManager, nil, 0)
+		if slices.Contains(args, spreadKey+"=false") != c.fills {
+			t.Errorf("%+v: %v", c, args)
+		}
 	}
 }
