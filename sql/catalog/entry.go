@@ -92,15 +92,17 @@ func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``"
 
 func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
-func quoteAll(names []string) string {
+func quoteAll(names []string) string { return joinQuoted(names, ", ") }
+
+func joinQuoted(names []string, separator string) string {
 	quoted := make([]string, len(names))
 	for i, n := range names {
 		quoted[i] = Quote(n)
 	}
-	return strings.Join(quoted, ", ")
+	return strings.Join(quoted, separator)
 }
 
-func quotePath(path []string) string { return strings.ReplaceAll(quoteAll(path), ", ", ".") }
+func quotePath(path []string) string { return joinQuoted(path, ".") }
 
 // tableText writes CREATE TABLE as Flink's SHOW CREATE TABLE does. Options of OPTIONS whose values are secrets are there, too: see
 // Redacted.
@@ -116,7 +118,7 @@ func tableText(path []string, t *ast.CreateTable, texts map[string]string) strin
 		parts = append(parts, columnText(c, texts))
 	}
 	if w := t.Watermark; w != nil {
-		parts = append(parts, fmt.Sprintf("WATERMARK FOR %s AS %s", strings.ReplaceAll(quoteAll(w.Column.Parts), ", ", "."), texts[""]))
+		parts = append(parts, fmt.Sprintf("WATERMARK FOR %s AS %s", quotePath(w.Column.Parts), texts[""]))
 	}
 	if k := t.PrimaryKey; k != nil {
 		parts = append(parts, fmt.Sprintf("CONSTRAINT %s PRIMARY KEY (%s) NOT ENFORCED", Quote(k.Name), quoteAll(k.Columns)))
