@@ -16,7 +16,7 @@ func (c *conn) querySystem(p *portal) (_ []row, err error) {
 	q := &systemQuery{conn: c, portal: p}
 	defer func() { err = q.end(err) }()
 	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Initial: c.initial, Load: c.tables}
-	db.OnlyReads = c.onlyReads()
+	db.OnlyReads, db.HasOwners = c.onlyReads(), c.hasOwners()
 	_, db.Schema = c.session.Catalog.Current()
 	db.ProcessID, db.Backends, db.Signal, db.Grow = c.pid(), c.backends, c.signal, q.grow
 	db.Set = func(name, value string, local bool) (string, error) {
@@ -37,13 +37,18 @@ func (c *conn) querySystem(p *portal) (_ []row, err error) {
 func (c *conn) onlyReads() bool { return c.engine().MayRun(&ast.Insert{}) != nil }
 
 func (c *conn) tables() (schemas []string, tables []pgcatalog.Table, err error) {
+	owners, err := c.tableOwners()
+	if err != nil {
+		return nil, nil, err
+	}
+	current, _ := c.session.Catalog.Current()
 	schemas, all, err := c.session.Tables()
 	for _, t := range all {
 		if t.Query != "" && c.onlyReads() { // its hints may have options of tables
 			t.Query = "-- the role reader does not see definitions"
 		}
 		tables = append(tables, pgcatalog.Table{
-			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Key: t.Key,
+			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Key: t.Key, Owner: owners[current+"."+t.Database+"."+t.Name],
 			Columns: columnsOf(t.Columns, c.hasDialect()), Indexes: indexesOf(t),
 		})
 	}

@@ -1,6 +1,7 @@
 package pgcatalog
 
 import (
+	"cmp"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -16,6 +17,8 @@ type Database struct {
 	ProcessID          int
 	// OnlyReads says that the user has no other privilege than to select.
 	OnlyReads bool
+	// HasOwners says that tables may belong to other roles than User.
+	HasOwners bool
 	// Settings are by their names in lower case. Initial has the values that RESET restores.
 	Settings, Initial map[string]string
 	// Set changes a setting, for the transaction if local is true, and returns its value.
@@ -36,6 +39,8 @@ type Table struct {
 	// Key has the positions of the primary key's columns, from 0.
 	Key     []int
 	Indexes []Index
+	// Owner is "" for none. The session's user is shown then.
+	Owner string
 }
 
 // Column is a column of a table or of a result.
@@ -110,7 +115,8 @@ func (r *run) rowsOf(catalog string) [][]any {
 	if catalog == activityView {
 		return r.activityRows()
 	}
-	if r.objects == nil { // drivers read the types when they connect, which should not plan all views
+	// Drivers read the types when they connect, which should not plan all views.
+	if r.objects == nil && (catalog != "pg_roles" || !r.db.HasOwners) {
 		if rows := newObjects(r.db).rows[catalog]; rows != nil {
 			return rows
 		}
@@ -146,18 +152,18 @@ func (o *objects) addTable(db *Database, t *Table, schema int64) {
 		values = append(values, db.Name, t.Schema, t.Name)
 		o.add("information_schema."+view, columns+" table_catalog table_schema table_name", values...)
 	}
-	oid, kind := o.newOID(t.Schema, t.Name), "r"
+	oid, kind, owner := o.newOID(t.Schema, t.Name), "r", cmp.Or(t.Owner, db.User)
 	if o.tables[oid] = t; t.Query != "" {
 		kind = "v"
 		inform("tables", "table_type", "VIEW")
 		inform("views", "view_definition", t.Query)
-		o.add("pg_views", "schemaname viewname viewowner definition", t.Schema, t.Name, db.User, t.Query)
+		o.add("pg_views", "schemaname viewname viewowner definition", t.Schema, t.Name, owner, t.Query)
 	} else {
 		inform("tables", "table_type", "BASE TABLE")
-		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, db.User, t.hasIndex())
+		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, owner, t.hasIndex())
 		o.add("pg_stat_user_tables", "relid schemaname relname", oid, t.Schema, t.Name)
 	}
-	o.add("pg_class", "oid relname relnamespace relkind relhasindex", oid, t.Name, schema, kind, t.hasIndex())
+	o.add("pg_class", "oid relname relnamespace relkind relhasindex relowner", oid, t.Name, schema, kind, t.hasIndex(), o.role(db, owner))
 	if t.Comment != "" {
 		o.add("pg_description", "objoid description", oid, t.Comment)
 	}

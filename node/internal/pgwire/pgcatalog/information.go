@@ -78,7 +78,8 @@ func defineCatalogFunctions() {
 	}
 
 	define("version", text, 0, 0, func(r *run, _ []any) any { return "PostgreSQL " + r.db.Settings["server_version"] })
-	define("user current_user session_user current_role pg_get_userbyid", pgtype.NameOID, 0, 1, func(r *run, _ []any) any { return r.db.User })
+	define("user current_user session_user current_role", pgtype.NameOID, 0, 1, func(r *run, _ []any) any { return r.db.User })
+	defineOwners()
 	define("current_database current_catalog", pgtype.NameOID, 0, 0, func(r *run, _ []any) any { return r.db.Name })
 	define("current_schema", pgtype.NameOID, 0, 0, func(r *run, _ []any) any { return r.db.Schema })
 	define("current_schemas", pgtype.NameArrayOID, 1, 1, func(r *run, a []any) any {
