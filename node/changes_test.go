@@ -300,7 +300,7 @@ func testTablesKeepTheirTuning(t *testing.T) {
 	r.cli(0, "", "cancel", "copy")
 	id := has(3)
 
-	resume := web.ResumeStatement(web.TableJobPrefix + "default_catalog.default_database.bag")
+	resume := web.ResumeStatement(web.Job{Name: web.TableJobPrefix + "default_catalog.default_database.bag"})
 	r.cli(1, "CREATE OR ALTER", "sql", "-e", "INSERT INTO copied TABLE feed", "--upgrade", id)
 	r.cli(0, resume, "stop", id)
 	r.cli(1, resume, "resume", id, "--from-savepoint", id)

@@ -32,6 +32,18 @@ func testTeamsReportsOnChanges(t *testing.T) {
 	}
 	bob.expect("SHOW VIEWS", "v")
 
+	// risingwavelabs/risingwave#13534: an owner could not use an admin's index.
+	ann.expect("SELECT g FROM pay WHERE n = 4711", "a")
+
+	// risingwavelabs/risingwave#11162: tools find the owner of a table in PostgreSQL's catalogs.
+	for _, query := range []string{
+		"SELECT tableowner FROM pg_tables WHERE tablename = 'pay'", "SELECT viewowner FROM pg_views",
+		"SELECT rolname FROM pg_roles r JOIN pg_class c ON r.oid = c.relowner WHERE relname = 'feed'",
+		"SELECT pg_get_userbyid(relowner) FROM pg_class WHERE relname = 'pay'",
+	} {
+		bob.expect(query, "group:billing")
+	}
+
 	// MaterializeInc/materialize#18551: an owner could not drop an index that another user had created, and CASCADE bypassed owners.
 	carl.expect("DROP INDEX by_n", "")
 	bob.expect("CREATE DATABASE shop; CREATE TABLE shop.a"+anySinkType, "")
@@ -88,10 +100,16 @@ func testTeamsReportsOnReads(t *testing.T) {
 	c.editRules("[bob, dash]", "[]")
 	changes.gets("!" + ofBilling)
 	for _, query := range []string{
-		"TABLE own",     // cockroachdb/cockroach#164664: a view kept working after its owner had lost the table
-		"TABLE private", // risingwavelabs/risingwave#19049: views had no rights of their own
-		"TABLE pay",     // ClickHouse/ClickHouse#14451: a materialized view showed the rows of a forbidden source
-		lookup,          // confluentinc/ksql#4158: look-ups read stored rows, and must still be checked against the source
+		"TABLE own",                            // cockroachdb/cockroach#164664: a view kept working after its owner had lost the table
+		"TABLE private",                        // risingwavelabs/risingwave#19049: views had no rights of their own
+		"TABLE pay",                            // ClickHouse/ClickHouse#14451: a materialized view showed the rows of a forbidden source
+		lookup,                                 // confluentinc/ksql#4158: look-ups read stored rows, and must still be checked against the source
+		"CREATE TABLE similar_feed LIKE feed",  // trinodb/trino#4472: LIKE checked no rights
+		"SHOW CREATE TABLE feed",               // trinodb/trino#1482: nor did SHOW CREATE
+		"SHOW COLUMNS FROM pay",                // trinodb/trino#507: nor did SHOW COLUMNS
+		"SELECT wrong FROM pay",                // ClickHouse/ClickHouse#42775: an error listed the columns
+		"SELECT x FROM ours JOIN own ON x = n", // ClickHouse/ClickHouse#14149: the right to one side of a join was enough
+		"SELECT CAST(g AS INT) FROM pay",       // MaterializeInc/materialize#38561: a cast that fails showed hidden values
 		"CREATE MATERIALIZED TABLE copied AS TABLE own",
 		"CREATE VIEW private AS SELECT 2 AS x",
 	} {

@@ -292,7 +292,7 @@ func testTeamsKeepWhatTheyOwn(t *testing.T) {
 	id := web.JobID(job.Program, job.Key)
 	expectText(t, c.rest("ida").post("jobs", job), `"id":"`+id)
 	expectText(t, c.weir("root", "owner", "crossed", "--to", "group:billing"), "exit 0")
-	c.await("both jobs run", func() bool { return strings.Count(c.weir("ida", "list"), "RUNNING") == 2 })
+	c.await("both jobs run", func() bool { return strings.Count(c.get("ida", "jobs"), `"state":"RUNNING"`) == 2 })
 	expectText(t, c.rest("ida").post("jobs", job), `"id":"`+id) // a repeated submission still finds its job
 	objects := []web.ChangedObject{{Key: tableKey("sink"), Text: "CREATE TABLE " + inDefault + "sink" + anySinkType}}
 	c.rest("carl").post("changes", web.ChangeRequest{Key: strings.Repeat("2", 32), Job: id, Next: &job, Objects: objects})
@@ -337,6 +337,8 @@ func testTeamsAreOptional(t *testing.T) {
 		bob.expect(statement, "!belongs to ann")
 	}
 	bob.expect("DROP TABLE plain; TABLE pay", "a|4711")
+	ann.expect("CREATE VIEW w AS SELECT 2 AS x; ALTER MATERIALIZED TABLE early AS TABLE w", "")
+	bob.expect("CREATE OR REPLACE VIEW w AS SELECT 3 AS x", "") // only a table without an owner reads it
 	c.editRules("roles:", twoTeams+"roles:")
 	bob.expect("ALTER MATERIALIZED TABLE early REFRESH", "")
 	c.expectOwner("-", "early")

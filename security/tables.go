@@ -26,6 +26,8 @@ type Object struct {
 	Tables []string
 	// Open says that its owner does not limit who may alter it. See Guard.HasTeams.
 	Open bool
+	// Unreadable says why its owner and its inputs are unknown; "" if they are known.
+	Unreadable string
 }
 
 // Lookup finds a Table or a Job. It returns the zero Object if there is none.
@@ -161,6 +163,8 @@ func (a *Authorizer) whyNotAlter(name string) (string, error) {
 	switch o, err := a.find(Table, name); {
 	case err != nil || a.user.Is(o.Owner):
 		return "", err
+	case o.Unreadable != "":
+		return o.Unreadable, nil
 	case alter.limited && !o.Exists:
 		return "the name is reserved; choose another, or an admin can grant alter under tables in the access file", nil
 	case alter.limited || o.Owner != "" && !o.Open:
@@ -187,6 +191,8 @@ func (a *Authorizer) whyNotRead(name string) (string, error) {
 		switch o, err := a.find(Table, next); {
 		case err != nil:
 			return "", err
+		case o.Unreadable != "":
+			return o.Unreadable, nil
 		case a.user.Is(o.Owner):
 		case read.limited && next == name:
 			return "it " + advice(o.Owner, "read"), nil

@@ -54,6 +54,7 @@ tables:
 	objects := map[string]Object{
 		"pay": owned(), "copy": owned("pay"), "above": owned("copy"), "public": owned("pay"), "summary": owned("public"),
 		"cycle": owned("cycle"), "old": {Exists: true}, "free": {Exists: true}, "alone": owned("pay"), "shared": owned("pay", "copy"),
+		"ownerless": {Exists: true, Tables: []string{"public"}}, "sealed": {Exists: true, Unreadable: "no key"}, "over": owned("sealed"),
 	}
 	r.NewLookup = func() Lookup {
 		return func(_ Kind, name string) (Object, error) {
@@ -75,6 +76,7 @@ tables:
 		{Alter, Table, "pay"}: "ann otto", {Alter, Table, "public"}: "ann", {Alter, Table, "reserved"}: "otto",
 		{Use, Table, "unreachable"}: "", {Alter, Table, "unreachable"}: "", {State, Job, "unreachable"}: "ann",
 		{Control, Job, "alone"}: "ann otto", {Trace, Job, "shared"}: "ann", {State, Job, "program"}: "ann",
+		{Alter, Table, "sealed"}: "", {Use, Table, "sealed"}: "", {Use, Table, "over"}: "ann",
 	} {
 		var got []string
 		for _, u := range users {
@@ -84,6 +86,17 @@ tables:
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%v: %v may, want %s", p, got, want)
+		}
+	}
+	for table, want := range map[string]string{"pay": "ann otto", "public": "ann", "ownerless": "ann otto", "free": all, "dropped": ""} {
+		var got []string
+		for _, u := range users {
+			if r.For(u).SeesErrorsOf(table) {
+				got = append(got, u.Name)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%v see the errors of %s, want %s", got, table, want)
 		}
 	}
 }

@@ -177,13 +177,13 @@ func (r *request) permitted(all map[string]string, action security.Action) (some
 		return all, nil, nil
 	}
 	some, refused = map[string]string{}, map[string]string{}
-	rights := r.server.cfg.Guard.For(u)
+	rights, filter := r.server.cfg.Guard.For(u), r.errorFilter()
 	for key, text := range all {
 		kind, name := objectName(key)
 		err := rights.Authorize(security.Permission{Action: action, Kind: security.Table, Name: name}, nil)
 		switch denied, isDenied := errors.AsType[*security.Denied](err); {
 		case kind == "database" || err == nil:
-			some[key] = text
+			some[key] = filter.Definition(key, text)
 		case !isDenied:
 			return nil, nil, err
 		case denied.ByOwner:
@@ -196,10 +196,7 @@ func (r *request) permitted(all map[string]string, action security.Action) (some
 // maySeeRecords reports whether the user may read the state or the traces of j.
 func (r *request) maySeeRecords(j *Job) bool {
 	u, ok := security.UserOf(r.Context())
-	return !ok || slices.ContainsFunc([]security.Action{security.State, security.Trace}, func(action security.Action) bool {
-		p := security.Permission{Action: action, Kind: security.Job, Name: j.ID}
-		return r.server.cfg.Guard.Authorize(u, p, func() (string, error) { return j.Owner, nil }) == nil
-	})
+	return !ok || r.server.cfg.Guard.For(u).SeesRecordsOf(j.ID, func() (string, error) { return j.Owner, nil })
 }
 
 // hideRecords removes what j quotes of its records, unless the user may see them.

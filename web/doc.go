@@ -4,7 +4,7 @@
 //
 // Reading order: cluster.go and optional.go (what handlers need from a node), job.go, node.go and actor.go (data types),
 // failure.go (errors and status codes), server.go (limits, authentication, panics), routes.go (how a route is declared),
-// route.go (which node answers a request), access.go (permissions), forward.go (forwarding to the leader, one member or
+// route.go (which node answers a request), access*.go (permissions), forward.go (forwarding to the leader, one member or
 // all), trigger.go (work that outlives its request), ids.go (32-digit hex ids), then flink_*.go and weir_*.go, each with
 // the declarations of its routes and their handlers. health.go has the one judgement of jobs and tables, which health_*.go
 // make from the findings of faults.go, holds.go and waits.go. watch.go presents it as the overview. page.go

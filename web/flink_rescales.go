@@ -171,9 +171,12 @@ func ofRescales(view func(r *request, all []*flinkRescale) (reply, error)) func(
 		if err != nil {
 			return reply{}, err
 		}
-		all := []*flinkRescale{}
+		all, hides := []*flinkRescale{}, r.errorFilter().hidesJob(j.ID)
 		if h, ok := optionalRescaleHistory.lookup(r.server); ok {
 			for _, one := range slices.Backward(h.Rescales(j.ID)) {
+				if hides {
+					hideText(&one.Error)
+				}
 				all = append(all, flinkRescaleOf(&one))
 			}
 		}

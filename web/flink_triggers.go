@@ -304,6 +304,9 @@ func (r *request) trigger(kinds ...triggerKind) (trigger, error) {
 	for _, k := range kinds {
 		tr, got := r.server.triggers.get(r.PathValue("triggerid"), job, k)
 		if got == nil {
+			if tr.err != nil && r.errorFilter().hidesJob(job) {
+				tr.err = WithStatus(status(tr.err), hiddenReason)
+			}
 			return tr, nil
 		}
 		err = got

@@ -112,6 +112,8 @@ type part[T any] struct {
 type peerRequest struct {
 	method, path string
 	body         []byte
+	// forUser gives it the rights of the user of its context, instead of those of the cluster.
+	forUser bool
 }
 
 // askAll gets path from all other members.
@@ -171,6 +173,9 @@ func (s *Server) exchange(ctx context.Context, m Member, q peerRequest, into any
 	}
 	req.Header.Set(forwardedHeader, s.cfg.Cluster.Self().Member)
 	s.peers.authorize(req)
+	if q.forUser {
+		passUser(req)
+	}
 	resp, err := s.peers.transport.RoundTrip(req)
 	if err != nil {
 		return err

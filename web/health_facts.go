@@ -78,6 +78,10 @@ type TableFacts struct {
 	Inputs []string
 	// Reason explains its State. RefreshError is that of its last scheduled refresh.
 	Reason, RefreshError string
+	// QuotedTables and QuotedJobs are those whose errors Reason may include. They may belong to other owners.
+	QuotedTables, QuotedJobs []string
+	// Path has the parts of Name, which may contain dots.
+	Path []string
 	// Scheduled is REFRESH_MODE = FULL.
 	Scheduled bool
 	// Settling says that it is STALE only because its job is being replaced, or has not yet read all of a bounded input.
@@ -150,10 +154,11 @@ func isTableJob(j *Job) bool { return strings.HasPrefix(j.Name, TableJobPrefix) 
 
 // facts is GatherFacts without the records that the user may not see.
 func (r *request) facts(only *Job) (*Facts, error) {
-	f, err := GatherFacts(r.Context(), r.cluster(), r.server.cfg.Clock, only)
+	f, err := GatherFacts(r.Context(), r.server.cfg.Cluster, r.server.cfg.Clock, only)
 	if err != nil {
 		return nil, err
 	}
+	r.errorFilter().facts(f)
 	byID := map[string]*Job{}
 	for _, j := range f.Jobs {
 		r.hideRecords(j.Job)

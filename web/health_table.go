@@ -138,7 +138,14 @@ func (t *TableFacts) finding(kind, text, more string) *Finding {
 	return &Finding{Kind: kind, Job: t.Job, Table: t.Name, Subject: t.ShortName, Text: text, More: more}
 }
 
-func (t *TableFacts) resumeStatement() string { return ResumeStatement(TableJobPrefix + t.ShortName) }
+func (t *TableFacts) resumeStatement() string {
+	for i := range t.Path {
+		if strings.Join(t.Path[i:], ".") == t.ShortName {
+			return resumeStatement(t.Path[i:]...)
+		}
+	}
+	return resumeStatement(t.ShortName)
+}
 
 // failedTables are those that a job would refresh if they had not failed.
 func (f *Facts) failedTables(job string) (all []*TableFacts) {

@@ -245,7 +245,7 @@ func getLogs(r *request) (reply, error) {
 	}
 	q := r.URL.Query()
 	q.Set("local", "true")
-	parts, err := askAll[LogList](r.Context(), r.server, "/weir/v1/logs?"+q.Encode())
+	parts, err := r.askAllLogs("/weir/v1/logs?" + q.Encode())
 	if err != nil {
 		return reply{}, err
 	}

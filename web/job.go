@@ -66,6 +66,8 @@ type Job struct {
 	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table.
 	TablesRead    []string `json:"tables-read,omitempty"`
 	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes
+	// Table has the catalog, the database and the name of the materialized table that the job is named after. Lists of jobs leave it out.
+	Table []string `json:"table,omitempty"`
 	// StoppedTables are the tables that a running pipeline no longer copies.
 	StoppedTables []PipelineTable `json:"stopped-tables,omitempty"`
 }

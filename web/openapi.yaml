@@ -1605,7 +1605,7 @@ paths:
           name: under
           schema:
             type: string
-        - description: The key of an object that the new one replaces, and whose owner it gets.
+        - description: The key of an object that the new one replaces, and whose owner it gets. It is empty for none. Without it, a copy of an object is refused if it would have other rules or another owner.
           in: query
           name: renames
           schema:
@@ -7072,6 +7072,11 @@ components:
           items:
             $ref: '#/components/schemas/PipelineTable'
           type: array
+        table:
+          description: table has the catalog, the database and the name of the materialized table that the job is named after. Lists of jobs leave it out.
+          items:
+            type: string
+          type: array
         tables-read:
           description: The SQL tables that it scans or looks up, as catalog.database.table.
           items:
@@ -7888,6 +7893,9 @@ components:
           items:
             type: string
           type: array
+        unreadable:
+          description: unreadable says why the object cannot be decrypted. Its owner and its inputs are unknown then.
+          type: string
       required:
         - kind
         - name

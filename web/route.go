@@ -45,8 +45,6 @@ type request struct {
 	needed security.Permission
 }
 
-func (r *request) cluster() Cluster { return r.server.cfg.Cluster }
-
 // forwarded reports whether another node has sent the request on (I2).
 func (r *request) forwarded() bool { return r.Header.Get(forwardedHeader) != "" }
 
@@ -333,7 +331,7 @@ func (r *request) flag(name string) (bool, error) {
 
 // jobID is the job that the path names.
 func (r *request) jobID() (string, error) {
-	return jobID(r.Context(), r.cluster(), r.PathValue("jobid"))
+	return jobID(r.Context(), r.server.cfg.Cluster, r.PathValue("jobid"))
 }
 
 // job is the job that the path names, with its Flink ids.

@@ -28,12 +28,14 @@ func init() {
 var underParam = param{name: "under", kind: "string", doc: "Limits the answer to the object with this key, and those whose keys extend " +
 	"it by further parts. NUL separates the parts. The prefix `materialized-` selects only the materialized tables among them."}
 
-var renamesParam = param{name: "renames", kind: "string", doc: "The key of an object that the new one replaces, and whose owner it gets."}
+var renamesParam = param{name: "renames", kind: "string", doc: "The key of an object that the new one replaces, and whose owner it gets. " +
+	"It is empty for none. Without it, a copy of an object is refused if it would have other rules or another owner."}
 
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
 // only. A Cluster may have it.
 type Catalog interface {
 	// ObjectsUnder returns definitions by their keys: that of key, and all whose keys begin with key and a NUL. "" returns all.
+	// It may return a refusal for an object that it cannot read: see RefusedPrefix.
 	ObjectsUnder(ctx context.Context, key string) (map[string]string, error)
 	// PutObject replaces a definition. Conflict when it is not Old any more.
 	PutObject(ctx context.Context, c ObjectChange) error
@@ -48,6 +50,8 @@ type ObjectChange struct {
 	Text string `json:"text"`
 	// Renames is a parameter of the URL, because earlier releases refuse unknown fields.
 	Renames string `json:"-"`
+	// MayRename says that the parameter is missing, as in all requests of release 0.5.
+	MayRename bool `json:"-"`
 }
 
 // ObjectList is the answer to GET and POST /weir/v1/catalog.
@@ -69,19 +73,22 @@ func (r *request) objects(under string, action security.Action) (map[string]stri
 	if onlyMaterialized {
 		maps.DeleteFunc(all, func(_, text string) bool { return !isMaterialized(text) })
 	}
+	if action != security.Use {
+		maps.DeleteFunc(all, func(key, _ string) bool { return strings.HasPrefix(key, RefusedPrefix) })
+	}
 	permitted, refused, err := r.permitted(all, action)
 	if err != nil || action != security.Use {
 		return permitted, err
 	}
 	for key, why := range refused {
-		permitted[refusedPrefix+key] = why
+		permitted[RefusedPrefix+strings.TrimPrefix(key, RefusedPrefix)] = why
 	}
 	return permitted, r.markWithheld(c, permitted, all)
 }
 
-// refusedPrefix precedes the key of an object whose text is replaced by a refusal, which a SQL client shows in place of "there is no
+// RefusedPrefix precedes the key of an object whose text is replaced by a refusal, which a SQL client shows in place of "there is no
 // table". Earlier clients ignore such keys.
-const refusedPrefix = "refused-"
+const RefusedPrefix = "refused-"
 
 func isMaterialized(text string) bool { return strings.Contains(text, "'connector' = 'materialized'") }
 
@@ -199,7 +206,7 @@ func postCatalog(r *request) (reply, error) {
 		}
 		change.Old = now
 	}
-	change.Renames = r.URL.Query().Get(renamesParam.name)
+	change.Renames, change.MayRename = r.URL.Query().Get(renamesParam.name), !r.URL.Query().Has(renamesParam.name)
 	if err := c.PutObject(r.Context(), change); err != nil {
 		return reply{}, err
 	}

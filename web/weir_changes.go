@@ -127,24 +127,34 @@ type ChangeList struct {
 // RestartKey is the key for JobID with which a change starts one of its jobs again. The new version has the id of the change as its key.
 func RestartKey(change, job string) string { return change + "/" + job }
 
-// ResumeStatement returns the statement that resumes the job of materialized tables with a name; "" for another job.
-func ResumeStatement(name string) string {
-	table, ofTables := strings.CutPrefix(name, TableJobPrefix)
-	if !ofTables {
+// ResumeStatement returns the statement that resumes a job of materialized tables; "" for another job.
+func ResumeStatement(j Job) string {
+	name, ofTables := strings.CutPrefix(j.Name, TableJobPrefix)
+	switch {
+	case !ofTables:
 		return ""
+	case j.Table != nil:
+		return resumeStatement(j.Table...)
+	case strings.Count(name, ".") == 2 && !strings.Contains(name, "-"): // a leader of release 0.5 sends only the name
+		return resumeStatement(strings.Split(name, ".")...)
 	}
-	return "ALTER MATERIALIZED TABLE `" + strings.ReplaceAll(table, ".", "`.`") + "` RESUME"
+	return "ALTER MATERIALIZED TABLE … RESUME" // the name of a job has a hyphen in the place of each special character
+}
+
+func resumeStatement(path ...string) string {
+	quoted := allEdited(path, func(part *string) { *part = "`" + strings.ReplaceAll(*part, "`", "``") + "`" })
+	return "ALTER MATERIALIZED TABLE " + strings.Join(quoted, ".") + " RESUME"
 }
 
 // RefuseTableJob returns an error for a job of materialized tables. They would not follow a version that no statement has started.
-func RefuseTableJob(id, name string, ended bool) error {
+func RefuseTableJob(j Job) error {
 	switch {
-	case ResumeStatement(name) == "":
+	case !isTableJob(&j):
 		return nil
-	case ended:
-		return Invalidf("job %s has refreshed materialized tables: resume them with the statement %s", id, ResumeStatement(name))
+	case j.State.Terminal():
+		return Invalidf("job %s has refreshed materialized tables: resume them with the statement %s", j.ID, ResumeStatement(j))
 	}
-	return Invalidf("job %s refreshes materialized tables: change one with the statement CREATE OR ALTER MATERIALIZED TABLE", id)
+	return Invalidf("job %s refreshes materialized tables: change one with the statement CREATE OR ALTER MATERIALIZED TABLE", j.ID)
 }
 
 // String says what a restore does to the state.
@@ -227,7 +237,7 @@ func getChanges(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	return ok(ChangeList{append([]Change{}, all...)})
+	return ok(ChangeList{append([]Change{}, allEdited(all, r.errorFilter().change)...)})
 }
 
 func getChange(r *request) (reply, error) {
@@ -243,6 +253,7 @@ func getChange(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	r.errorFilter().change(&c)
 	return ok(c)
 }
 

@@ -266,7 +266,7 @@ func getJobLogs(r *request) (reply, error) {
 	if local {
 		return ok(out)
 	}
-	parts, err := askAll[LogList](r.Context(), r.server, "/weir/v1/jobs/"+url.PathEscape(id)+"/logs?local=true&limit="+strconv.Itoa(limit))
+	parts, err := r.askAllLogs("/weir/v1/jobs/" + url.PathEscape(id) + "/logs?local=true&limit=" + strconv.Itoa(limit))
 	if err != nil {
 		return reply{}, err
 	}

@@ -51,6 +51,8 @@ type Owned struct {
 	Tables []string `json:"tables,omitempty"`
 	// Open says that every operator may alter it, because the access file has no teams.
 	Open bool `json:"open,omitempty"`
+	// Unreadable says why the object cannot be decrypted. Its owner and its inputs are unknown then.
+	Unreadable string `json:"unreadable,omitempty"`
 }
 
 // Permission is the right to change o.

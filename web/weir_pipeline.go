@@ -174,11 +174,14 @@ func getPipeline(r *request) (reply, error) {
 	if !r.maySeeRecords(&j) {
 		out.Tables = withoutReasons(out.Tables)
 	}
+	if r.errorFilter().hidesJob(j.ID) {
+		hideText(&out.Stalled)
+	}
 	out.Tables = append([]PipelineTable{}, out.Tables...)
 	return ok(out)
 }
 
-// hiddenReason replaces the reason why a table is stopped, for a user who may not see records.
+// hiddenReason replaces an error, for a user who may not see records.
 const hiddenReason = "the reason may quote a row, and needs the permission state or trace"
 
 // withoutReasons returns a copy of tables that does not say why they are stopped.

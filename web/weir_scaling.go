@@ -113,6 +113,10 @@ func getScaling(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	if r.errorFilter().hidesJob(id) {
+		hide := func(d *autoscale.Decision) { hideText(&d.Error) }
+		out.Latest, out.Decisions = edited(out.Latest, hide), allEdited(out.Decisions, hide)
+	}
 	out.Decisions = append([]autoscale.Decision{}, out.Decisions...)
 	return ok(out)
 }

@@ -151,6 +151,8 @@ type TableCheckpoint struct {
 	// is the job whose own status may say more.
 	Stale    string `json:"stale,omitempty"`
 	StaleJob string `json:"stale-job,omitempty"`
+	// ErrorOf is the full name of the table whose error Stale includes; "" for none.
+	ErrorOf string `json:"error-of,omitempty"`
 	// LSN is the position in PostgreSQL's log up to which the rows have all commits. It is 0 unless the table follows exactly one
 	// replication slot, and no other job.
 	LSN uint64 `json:"lsn,omitempty"`
@@ -235,6 +237,9 @@ func (r *request) sendTable(w http.ResponseWriter, q TableQuery) error {
 		}
 		if len(m.Rows) > 0 {
 			r.event().Action = security.Use // see route.polls
+		}
+		if m.Checkpoint != nil {
+			m.Checkpoint = edited(m.Checkpoint, r.errorFilter().Table)
 		}
 		begun = true
 		if err := out.Encode(m); err != nil || m.Checkpoint == nil || q.Filter == "" {

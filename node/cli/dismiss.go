@@ -16,7 +16,7 @@ func (s *session) dismiss(name string, notLive error) error {
 	if err != nil || len(d.Health.Causes) == 0 {
 		return notLive
 	}
-	if err := web.RefuseTableJob(j.ID, j.Name, true); err != nil && d.Health.Status == web.StatusFailed {
+	if err := web.RefuseTableJob(*d.Job); err != nil && d.Health.Status == web.StatusFailed {
 		return err
 	}
 	if err := s.Cancel(s.ctx, j.ID); err != nil {

@@ -230,7 +230,7 @@ func stopCommand() *cobra.Command {
 		left := s.leftovers(whole)
 		return s.print(done{j.ID, "stopped", at, left, forFlink}, func() string {
 			advice := "resume with: " + s.resumeLine(whole, at)
-			if stop.Drain && web.ResumeStatement(j.Name) == "" {
+			if stop.Drain && web.ResumeStatement(j) == "" {
 				advice = "its final results are those of the input that it had read, so resuming it may give wrong ones"
 			}
 			text := fmt.Sprintf("job %s has stopped; savepoint %s\n%s\n", j.ID, at, advice)

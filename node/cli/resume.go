@@ -58,7 +58,7 @@ func (s *session) resume(name string, changes web.Submission) error {
 	if j, err = s.Job(s.ctx, j.ID); err != nil {
 		return err
 	}
-	if err := web.RefuseTableJob(j.ID, j.Name, true); err != nil {
+	if err := web.RefuseTableJob(j); err != nil {
 		return err
 	}
 	sub := submittedAs(j)
@@ -79,8 +79,8 @@ const maxParamText = 400
 // resumeLine is the command that starts a job from a savepoint as it was. It is node run if that is short, because
 // node run does not depend on the cluster remembering the job.
 func (s *session) resumeLine(j web.Job, savepoint string) string {
-	if web.ResumeStatement(j.Name) != "" {
-		return commandLine(slices.Concat([]string{"sql", "-e", web.ResumeStatement(j.Name)}, s.where)...)
+	if web.ResumeStatement(j) != "" {
+		return commandLine(slices.Concat([]string{"sql", "-e", web.ResumeStatement(j)}, s.where)...)
 	}
 	program := cmp.Or(j.Config.Program, j.Name)
 	params := paramWords(j.Config.Params, s.defaultParams(j.Config.Executable, program))

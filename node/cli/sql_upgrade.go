@@ -47,7 +47,7 @@ func succeed(s *session, running string, next sql.Job) (*sqlSuccessor, error) {
 	if u.old, err = s.Job(s.ctx, found.ID); err != nil {
 		return nil, err
 	}
-	if err := web.RefuseTableJob(u.old.ID, u.old.Name, false); err != nil {
+	if err := web.RefuseTableJob(u.old); err != nil {
 		return nil, err
 	}
 	u.was = submittedAs(u.old)

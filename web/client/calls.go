@@ -144,7 +144,7 @@ func objectsUnder(key string) url.Values {
 // ChangeCatalog defines, changes or drops one of them, if it is as the change says.
 func (c *Client) ChangeCatalog(ctx context.Context, change web.ObjectChange) error {
 	query := objectsUnder(change.Key)
-	if change.Renames != "" {
+	if change.Old == "" {
 		query = url.Values{"under": query["under"], "renames": {change.Renames}}
 	}
 	_, err := Call[web.ObjectList](ctx, c, Request{

@@ -110,7 +110,7 @@ func New(scope *proc.Scope, p Parts) *API {
 	}
 	a.changes = &changes{api: a, meta: meta, runner: p.Changes}
 	a.owners = p.Access.owners
-	a.owners.api, a.jobs.ownerOfJob = a, a.owners.ownerOfJob
+	a.owners.api, a.jobs.ownerOfJob, a.jobs.tableOfJob = a, a.owners.ownerOfJob, a.owners.tableOfJob
 	p.Changes.Tables = func() leader.TableChanger {
 		if tables := a.tableChanger(); tables != nil {
 			return ownedTables{tables, a.owners}

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/leader"
-	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/web"
 )
@@ -99,7 +98,7 @@ func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest str
 		err = errors.New("a materialized table cannot start from a savepoint")
 	case asked.Tables != "":
 		r.Change.Kind = metadata.ChangeTables
-		err = a.tableChanger().DescribeTables(ctx, &r)
+		err = a.api.describeTables(ctx, &r)
 	default:
 		err = a.describeJob(ctx, asked, &r)
 	}
@@ -117,6 +116,9 @@ func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest str
 			return err
 		}
 		a.keepOwner(ctx, &r)
+		if err := a.api.checkUpgrade(&r); err != nil {
+			return err
+		}
 		return a.runner.Begin(ctx, r)
 	})
 }
@@ -127,7 +129,9 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 	if err != nil {
 		return err
 	}
-	if err := web.RefuseTableJob(string(j.ID), registry.ShownName(j), j.Ended != 0); err != nil {
+	shown := a.api.job(j)
+	shown.Table = a.api.owners.tableOfJob(shown.ID, shown.Name)
+	if err := web.RefuseTableJob(shown); err != nil {
 		return err
 	}
 	c := &r.Change

@@ -39,6 +39,8 @@ type SQL struct {
 	TableFacts func(context.Context, *API) []web.TableFacts
 	// Declared lists the full names of all tables that the script of a job defines.
 	Declared func(script string) []string
+	// TableJobName returns the name of the job of a materialized table with a full name.
+	TableJobName func(table string) string
 	// Define parses an object of the catalog.
 	Define func(key, text string) Definition
 	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
@@ -67,6 +69,7 @@ var sql = SQL{
 	Tables:        func(map[string]string) map[string][]string { return nil },
 	TableFacts:    func(context.Context, *API) []web.TableFacts { return nil },
 	Define:        func(string, string) Definition { return Definition{} },
+	TableJobName:  func(string) string { return "" },
 	Declared:      func(string) []string { return nil },
 	Files:         func(string) []string { return nil },
 }

@@ -29,6 +29,7 @@ type jobs struct {
 	env        *actors.Env
 	pipelines  *pipelines
 	ownerOfJob func(id, recorded string) string
+	tableOfJob func(id, name string) []string
 }
 
 // Leading implements web.Node.
@@ -95,6 +96,7 @@ func (a *jobs) Job(_ context.Context, id string) (web.Job, error) {
 	}
 	w := a.job(j)
 	a.details(j, &w)
+	w.Table = a.tableOfJob(w.ID, w.Name)
 	return w, nil
 }
 

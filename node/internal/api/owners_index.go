@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
@@ -35,6 +36,7 @@ type ownedObject struct {
 	key, kind, name string
 	stored, text    string
 	definition      func() Definition
+	err             error // why it cannot be decrypted
 }
 
 func (o *ownedObject) inputs() []string {
@@ -47,13 +49,15 @@ func (o *ownedObject) inputs() []string {
 
 // ownerIndex is one version of the catalog.
 type ownerIndex struct {
-	stored []metadata.Setting
-	all    []*ownedObject
-	byKey  map[string]*ownedObject
+	stored     []metadata.Setting
+	all        []*ownedObject
+	unreadable []*ownedObject
+	built      time.Time
+	byKey      map[string]*ownedObject
 	// byName has several objects if a model is named like a table, or names contain dots. Rights go by names, so they share an owner.
 	byName      map[string][]*ownedObject
 	transferred map[string]string // the owners of Ownership.Jobs
-	// needed has the names of all that materialized tables read.
+	// needed has the names of all that materialized tables with owners read.
 	needed func() map[string]bool
 }
 
@@ -68,20 +72,24 @@ type owners struct {
 	changed <-chan struct{} // closed once last may be outdated
 }
 
+// reopenTime is the pause between attempts to decrypt an object, whose key may have been restored.
+const reopenTime = time.Second
+
 // index returns the current catalog. It decodes only the objects that have changed.
 func (a *owners) index() (*ownerIndex, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	changed := a.meta.Records.Changed()
-	if changed == a.changed {
+	outdated := a.last == nil || len(a.last.unreadable) > 0 && time.Since(a.last.built) >= reopenTime
+	if changed == a.changed && !outdated {
 		return a.last, nil
 	}
-	if stored := a.meta.Records.Objects(); a.last == nil || !slices.Equal(stored, a.last.stored) {
+	if stored := a.meta.Records.Objects(); outdated || !slices.Equal(stored, a.last.stored) {
 		x, err := a.newIndex(stored, cmp.Or(a.last, new(ownerIndex)).byKey)
 		if err != nil {
 			return nil, err
 		}
-		a.last = x
+		a.last, x.built = x, time.Now()
 	}
 	a.changed = changed
 	return a.last, nil
@@ -91,16 +99,19 @@ func (a *owners) newIndex(stored []metadata.Setting, known map[string]*ownedObje
 	x := &ownerIndex{stored: stored, byKey: map[string]*ownedObject{}, byName: map[string][]*ownedObject{}, transferred: map[string]string{}}
 	for _, s := range stored {
 		o := known[s.Key]
-		if o == nil || o.stored != s.Value {
+		if o == nil || o.stored != s.Value || o.err != nil {
 			ownership, text, err := a.meta.OpenObject(s.Key, s.Value)
-			if err != nil {
+			if err != nil && a.meta.AffectsAllObjects(err) {
 				return nil, err
 			}
-			o = &ownedObject{Ownership: ownership, key: s.Key, name: nameOf(s.Key), stored: s.Value, text: text}
+			o = &ownedObject{Ownership: ownership, key: s.Key, name: nameOf(s.Key), stored: s.Value, text: text, err: err}
 			o.kind, _, _ = strings.Cut(s.Key, "\x00")
 			o.definition = sync.OnceValue(func() Definition { return sql.Define(s.Key, text) })
 		}
 		x.all, x.byKey[o.key], x.byName[o.name] = append(x.all, o), o, append(x.byName[o.name], o)
+		if o.err != nil {
+			x.unreadable = append(x.unreadable, o)
+		}
 		for _, job := range o.Jobs {
 			x.transferred[job] = o.Owner
 		}
@@ -108,7 +119,7 @@ func (a *owners) newIndex(stored []metadata.Setting, known map[string]*ownedObje
 	x.needed = sync.OnceValue(func() map[string]bool {
 		var inputs []string
 		for _, o := range x.all {
-			if o.definition().Materialized {
+			if o.Owner != "" && o.definition().Materialized {
 				inputs = append(inputs, o.inputs()...)
 			}
 		}
@@ -165,6 +176,23 @@ func (x *ownerIndex) holding(job string) (tables []*ownedObject) {
 	return tables
 }
 
+// tableOfJob returns web.Job.Table. Names of jobs lack special characters, so several tables may have the same.
+func (a *owners) tableOfJob(id, name string) (path []string) {
+	if !strings.HasPrefix(name, web.TableJobPrefix) {
+		return nil
+	}
+	x, err := a.index()
+	if err != nil { // every SQL statement reports it
+		return nil
+	}
+	for _, o := range x.all {
+		if sql.TableJobName(o.name) == name && o.definition().Materialized && (path == nil || slices.Contains(o.definition().Jobs, id)) {
+			path = strings.Split(o.key, "\x00")[1:]
+		}
+	}
+	return path
+}
+
 // ownerOfJob returns the owner of a job whose record or checkpoint names recorded.
 func (a *owners) ownerOfJob(id, recorded string) string {
 	if a.access.Guard == nil {
@@ -201,6 +229,9 @@ func (a *owners) describeName(x *ownerIndex, name string) web.Owned {
 	for _, o := range x.byName[name] {
 		w.Kind, w.Owner, w.Tables = o.kind, o.Owner, append(w.Tables, x.throughViews(o.inputs())...)
 		w.Open = w.Open && !o.definition().Materialized && !x.needed()[name]
+		if o.err != nil {
+			w.Open, w.Unreadable = false, o.err.Error()
+		}
 	}
 	return w
 }
@@ -264,7 +295,9 @@ func (a *owners) newLookup() security.Lookup {
 			asked++
 		}
 		for _, w := range all {
-			known[id{w.Permission().Kind, w.Name}] = security.Object{Exists: true, Owner: w.Owner, Tables: w.Tables, Open: w.Open}
+			known[id{w.Permission().Kind, w.Name}] = security.Object{
+				Exists: true, Owner: w.Owner, Tables: w.Tables, Open: w.Open, Unreadable: w.Unreadable,
+			}
 		}
 		return known[id{kind, name}], err
 	}

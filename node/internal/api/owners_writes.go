@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -62,6 +63,21 @@ func (a *owners) checkInputs(x *ownerIndex, u security.User, owner string, input
 	return nil
 }
 
+// checkUpgrade applies checkInputs to the tables that the next version of a SQL job gains.
+func (a *owners) checkUpgrade(r *leader.ChangeRequest) error {
+	if r.Plan.User == nil || r.Change.Kind == metadata.ChangeTables || r.Next.Job.Name != registry.SQL || !a.access.Guard.LimitsReads() {
+		return nil
+	}
+	x, err := a.index()
+	if err != nil {
+		return err
+	}
+	old, _ := a.meta.Records.Job(r.Change.Old[0].Job)
+	had := sql.Declared(a.api.jobConfig(old).Params["script"])
+	gained := slices.DeleteFunc(sql.Declared(r.Next.Params["script"]), func(name string) bool { return slices.Contains(had, name) })
+	return a.checkInputs(x, *r.Plan.User, r.Next.Owner, gained)
+}
+
 const separateJob = "use a separate job, with its own 'slot.name' for a captured table"
 
 // ownership returns that of the object with a key, which may be about to be created for an owner.
@@ -76,13 +92,16 @@ func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
 
 // PutObject implements web.Catalog.
 func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
+	x, err := a.index()
+	if err == nil {
+		err = cmp.Or(x.checkReadableContent(c), a.checkWhole(ctx, x, c.Key))
+	}
+	if err != nil {
+		return err
+	}
 	u, known := security.UserOf(ctx)
 	if !known {
 		return a.meta.PutObject(ctx, c)
-	}
-	x, err := a.index()
-	if err != nil {
-		return err
 	}
 	creator := a.creator(x, &u, c.Key, c.Text)
 	switch from := x.byKey[c.Renames]; {
@@ -93,7 +112,7 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	case from != nil:
 		creator, err = from.Owner, a.checkRename(ctx, x, from, nameOf(c.Key))
 	default:
-		err = a.checkInputs(x, u, x.ownership(c.Key, creator).Owner, a.newInputs(x, c.Key, c.Text))
+		err = cmp.Or(a.checkCopy(x, u, c, creator), a.checkInputs(x, u, x.ownership(c.Key, creator).Owner, a.newInputs(x, c.Key, c.Text)))
 	}
 	if err != nil {
 		return err

@@ -27,8 +27,8 @@ type stored struct {
 	owners  *leader.Owners
 }
 
-// Objects returns all definitions of the catalog by their keys.
-func (a *stored) Objects(ctx context.Context) (map[string]string, error) { return a.meta.Objects(ctx) }
+// Objects returns the definitions of the catalog by their keys, as ObjectsUnder does.
+func (a *stored) Objects(context.Context) (map[string]string, error) { return a.meta.ReadableObjects() }
 
 // ObjectsUnder implements web.Catalog.
 func (a *stored) ObjectsUnder(_ context.Context, key string) (map[string]string, error) {

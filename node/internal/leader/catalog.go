@@ -17,16 +17,12 @@ func (m *Metadata) Objects(context.Context) (map[string]string, error) { return 
 
 // ObjectsUnder is that of web.Catalog.
 func (m *Metadata) ObjectsUnder(key string) (map[string]string, error) {
-	return m.unsealObjects(m.Records.ObjectsUnder(key))
+	return m.unsealReadable(m.Records.ObjectsUnder(key), key)
 }
 
 func (m *Metadata) objectsOf(records *metadata.Store) (map[string]string, error) {
-	return m.unsealObjects(records.Objects())
-}
-
-func (m *Metadata) unsealObjects(objects []metadata.Setting) (map[string]string, error) {
 	all := map[string]string{}
-	for _, o := range objects {
+	for _, o := range records.Objects() {
 		text, err := m.unsealObject(o.Key, o.Value)
 		if err != nil {
 			return nil, err

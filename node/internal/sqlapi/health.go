@@ -39,6 +39,7 @@ type tableSurvey struct {
 }
 
 type surveyedTable struct {
+	at *web.TableCheckpoint // the source of the status; nil for none
 	session.TableStatus
 	failure      string
 	failingSince time.Time
@@ -150,15 +151,17 @@ func (s *tableSurvey) finish(statuses map[string]surveyedTable, whole bool) {
 func (a *Cluster) surveyTable(e *catalog.Entry, last surveyedTable) surveyedTable {
 	own, _ := a.self() // without a client, the status only lacks the reason of its job
 	engine := &sqlengine.Cluster{Client: own, Job: a.ListedJob}
+	var read web.TableCheckpoint
 	engine.Read = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
 		err = a.tables.Read(ctx, q, func(m web.TableMessage) error { return m.Apply(&at, rows) })
 		a.noteRecovery(&at)
+		read = at
 		return at, err
 	}
 	status, err := engine.TableStatus(a.Ctx, e.Name(), e.Materialized.ID)
 	switch {
 	case err == nil:
-		return surveyedTable{TableStatus: status}
+		return surveyedTable{TableStatus: status, at: &read}
 	case last.failingSince.IsZero():
 		last.failingSince = time.Now()
 	case time.Since(last.failingSince) >= unreadableAfter:
@@ -194,6 +197,15 @@ func factsOf(e *catalog.Entry, s surveyedTable) web.TableFacts {
 	}
 	if d := m.Dataflow; d != nil && len(d.Jobs) > 0 {
 		t.SharedJob = d.Jobs[len(d.Jobs)-1]
+	}
+	t.Path = e.Path
+	for at := s.at; at != nil; at = at.Next {
+		if at.ErrorOf != "" {
+			t.QuotedTables = append(t.QuotedTables, at.ErrorOf)
+		}
+		if at.StaleJob != "" {
+			t.QuotedJobs = append(t.QuotedJobs, at.StaleJob)
+		}
 	}
 	for _, in := range m.Inputs {
 		t.Inputs = append(t.Inputs, in.Name())

@@ -77,3 +77,19 @@ func (a *Cluster) slotTaken(u *security.User, slot string, by *catalog.Entry) er
 func (s sessionCatalog) PutRenamed(from, key, text string) error {
 	return catalog.PutRenamed(s.Store, from, key, text)
 }
+
+// tableOwners implements pgwire.Owners.
+type tableOwners struct{ node *api.API }
+
+// HasOwners implements pgwire.Owners.
+func (o tableOwners) HasOwners() bool { return o.node.Access.Guard != nil }
+
+// TableOwners implements pgwire.Owners.
+func (o tableOwners) TableOwners() (map[string]string, error) {
+	all, err := o.node.Access.HTTP.LeadersOwners(o.node.Ctx, o.node, "", "*")
+	byName := map[string]string{}
+	for _, object := range all {
+		byName[object.Name] = object.Owner
+	}
+	return byName, err
+}

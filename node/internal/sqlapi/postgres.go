@@ -104,7 +104,10 @@ func (g *postgresGate) session(ctx context.Context, reader bool) session.Config 
 		configure = g.readerSession
 	}
 	cfg := configure(ctx, g.own)
-	cfg.Engine = &postgresEngine{Cluster: cfg.Engine.(*sqlengine.Cluster), queryAccess: g.queryAccess(ctx), read: g.ReadTable, reader: reader}
+	cfg.Engine = &postgresEngine{
+		Cluster: cfg.Engine.(*sqlengine.Cluster), queryAccess: g.queryAccess(ctx), tableOwners: tableOwners{g.API},
+		read: g.ReadTable, reader: reader,
+	}
 	return cfg
 }
 

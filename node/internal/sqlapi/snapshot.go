@@ -22,6 +22,7 @@ import (
 type postgresEngine struct {
 	*sqlengine.Cluster
 	queryAccess
+	tableOwners
 	read     tables.ReadFunc // with the rights of the cluster
 	reader   bool            // the user may only query
 	snapshot atomic.Pointer[snapshot]

@@ -47,6 +47,7 @@ func init() {
 		Tables:       catalog.MaterializedJobs,
 		TableFacts:   func(ctx context.Context, a *api.API) []web.TableFacts { return a.Cluster().(*Cluster).tableFacts(ctx) },
 		Define:       define,
+		TableJobName: func(table string) string { return session.TableJob{Table: table}.JobName() },
 		Declared:     declared,
 		PreviousRows: catalog.PreviousRows,
 		Files:        worker.Digests,

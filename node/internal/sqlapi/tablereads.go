@@ -88,6 +88,9 @@ func (a *Cluster) tableReader(session context.Context, needs security.Action) re
 		if known && q.Keys == nil && (gotRows || q.HasFilter() && err == nil) {
 			a.Access.Guard.Record(e)
 		}
+		if at.ErrorOf != "" || at.Next != nil { // also for a job, whose own errors would repeat it to its owner
+			a.Access.HTTP.ErrorFilter(ctx, u).Table(&at)
+		}
 		return at, cmp.Or(refused, a.asAnswered(ctx, err))
 	}
 }
@@ -121,6 +124,7 @@ func (a *Cluster) jobReader(session context.Context) func(ctx context.Context, i
 		if err == nil && known {
 			view := security.Permission{Action: security.View, Kind: security.Job, Name: j.ID}
 			err = a.Access.Guard.Authorize(u, view, func() (string, error) { return j.Owner, nil })
+			a.Access.HTTP.ErrorFilter(ctx, u).Job(&j)
 		}
 		if err != nil {
 			return web.Job{}, err

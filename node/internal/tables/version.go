@@ -45,6 +45,7 @@ type version struct {
 type deadline struct {
 	from     time.Time
 	why, job string
+	errorOf  string // the table whose error why includes
 }
 
 // status is the checkpoint as a reader sees it at some time.
@@ -55,7 +56,7 @@ func (v *version) status(now time.Time) *web.TableCheckpoint {
 		at.Next = v.next.status(now)
 	}
 	if i := slices.IndexFunc(v.deadlines, func(d deadline) bool { return !now.Before(d.from) }); i >= 0 {
-		at.Stale, at.StaleJob = v.deadlines[i].why, v.deadlines[i].job
+		at.Stale, at.StaleJob, at.ErrorOf = v.deadlines[i].why, v.deadlines[i].job, v.deadlines[i].errorOf
 	}
 	return &at
 }
@@ -86,7 +87,7 @@ func (r *Reader) load(ctx context.Context, table, id, at string) (*version, erro
 	}
 	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
 	if e == nil {
-		return nil, errNoTable(table, id)
+		return nil, cmp.Or(errUnreadable(objects, table), errNoTable(table, id))
 	}
 	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
@@ -104,6 +105,16 @@ func (r *Reader) load(ctx context.Context, table, id, at string) (*version, erro
 	}
 	v.id = id
 	return v, nil
+}
+
+// errUnreadable returns nil unless the definition of a table cannot be decrypted. Its readers must not take it for dropped.
+func errUnreadable(objects map[string]string, table string) error {
+	for key, why := range objects {
+		if strings.ReplaceAll(key, "\x00", ".") == catalog.RefusedPrefix+"table."+table {
+			return errors.New(why)
+		}
+	}
+	return nil
 }
 
 // version loads a table from the checkpoint at, or from the latest if that is empty.
@@ -195,9 +206,9 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 		if m.Suspended {
 			from = m.Refreshed
 		}
-		v.Expires, v.deadlines = from.UnixMilli(), []deadline{{from, "its schedule is suspended, or its refresh is overdue", ""}}
+		v.Expires, v.deadlines = from.UnixMilli(), []deadline{{from: from, why: "its schedule is suspended, or its refresh is overdue"}}
 	case m.Failure != "":
-		v.deadlines = []deadline{{why: m.Failure}}
+		v.deadlines = []deadline{{why: m.Failure, errorOf: v.table}}
 	case v.State == "FINISHED" || v.State == "" && final:
 	case v.State == "" || v.State.Terminal():
 		since := l.records.ReplacedSince(v.Job)
@@ -206,11 +217,11 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 		} else if e.IsAttached() {
 			v.locked = m.Dataflow.LockedUntil(l.objects)
 		}
-		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}
+		v.deadlines = []deadline{{from: v.locked, why: fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), job: v.Job}}
 	case manifest != nil:
 		completed := time.UnixMilli(v.Completed).UTC()
 		why := fmt.Sprintf("job %s has completed no checkpoint since %s", v.Job, completed.Format(time.RFC3339))
-		v.deadlines = []deadline{{completed.Add(2*m.Freshness + refreshGrace), why, v.Job}}
+		v.deadlines = []deadline{{from: completed.Add(2*m.Freshness + refreshGrace), why: why, job: v.Job}}
 	}
 }
 
@@ -257,7 +268,7 @@ func (v *version) noteProgress(p cdcprogress.Progress, filled bool) {
 	snapshot := fmt.Sprintf("its source is reading a snapshot of %s, and has %d of about %d rows", strings.Join(p.Pending, ", "), p.Rows,
 		max(p.Rows, p.EstimatedRows))
 	if p.Stalled != "" {
-		v.deadlines = append(v.deadlines, deadline{why: "its source cannot be read: " + p.Stalled})
+		v.deadlines = append(v.deadlines, deadline{why: "its source cannot be read: " + p.Stalled, errorOf: v.table})
 	}
 	if filled && p.Filling {
 		why := "its source has not caught up after a snapshot"
@@ -324,7 +335,7 @@ func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member
 		}
 		for _, d := range under.deadlines {
 			if !slices.ContainsFunc(v.deadlines, func(own deadline) bool { return own.from.Equal(d.from) && own.job == d.job }) {
-				v.deadlines = append(v.deadlines, deadline{d.from, beneath + d.why, d.job})
+				v.deadlines = append(v.deadlines, deadline{d.from, beneath + d.why, d.job, d.errorOf})
 			}
 		}
 	}
