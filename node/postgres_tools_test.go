@@ -59,7 +59,7 @@ func testPgCursors(t *testing.T, s *pgSession) {
 		{"ROLLBACK TO a; DECLARE e CURSOR FOR SELECT 1 / (n - 2000) FROM numbers; FETCH ALL e", "!zero"},
 		{"ROLLBACK TO a; FETCH e", "!ERROR"}, // and not an end of its rows
 		{"ROLLBACK; FETCH d", "!34000"},
-		{"DECLARE c CURSOR WITH HOLD FOR SELECT 1", "!0A000"},
+		{"DECLARE c SCROLL CURSOR FOR SELECT 1", "!0A000"},
 	} {
 		s.expect(c[0], c[1])
 	}

@@ -190,6 +190,8 @@ func addressRows() []row {
 	all = append(all,
 		row{name: "weir.postgres.port", doc: "Port on which PostgreSQL's clients run SQL. It has the TLS, the tokens and the users of HTTP.",
 			field: whole(0, 65535, func(s *Settings) *int { return &s.PostgresPort }), derived: "0: disabled"},
+		row{name: "weir.postgres.max-connections", doc: "Most connections to that port. Further clients are refused.",
+			field: whole(1, 100_000, func(s *Settings) *int { return &s.PostgresConnections })},
 		row{name: "weir.postgres.bind-address", doc: "Address of that port. Any but a loopback address needs TLS and a token.",
 			field: host(func(s *Settings) *string { return &s.PostgresHost }), derived: "127.0.0.1"})
 	for _, e := range []struct {

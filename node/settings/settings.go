@@ -35,6 +35,8 @@ type Settings struct {
 	LogFile   LogFile
 	// SQLPort is the loopback port of the SQL gateway; 0 disables it.
 	SQLPort int
+	// PostgresConnections is the most clients on PostgresPort.
+	PostgresConnections int
 	// PostgresPort is that of PostgreSQL's wire protocol; 0 disables it. PostgresHost is empty for loopback.
 	PostgresPort int
 	PostgresHost string
@@ -273,8 +275,11 @@ func defaults() *Settings {
 		ManagedMemory:      defaultManaged,
 		Checkpointing:      checkpoint.DefaultConfig(),
 		S3:                 s3config.Defaults(),
-		restart:            map[string]string{},
-		sources:            map[string]Source{}, reporterKeys: map[string]string{},
+
+		PostgresConnections: 100,
+
+		restart: map[string]string{},
+		sources: map[string]Source{}, reporterKeys: map[string]string{},
 	}
 	c := &s.Checkpointing
 	c.Interval, c.Retained, c.Tolerable = defaultCheckpointInterval, defaultRetained, defaultTolerable

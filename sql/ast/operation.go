@@ -1,6 +1,10 @@
 package ast
 
-import "github.com/weirstream/weir/sql/types"
+import (
+	"strings"
+
+	"github.com/weirstream/weir/sql/types"
+)
 
 // Operation is an operator, a cast or a scalar function of PostgreSQL's dialect.
 type Operation struct {
@@ -13,3 +17,20 @@ type Operation struct {
 }
 
 func (*Operation) expr() {}
+
+// UUID is in the field Interval of the string type of a cast to uuid.
+const UUID = "uuid"
+
+// ElementPosition is the hidden column by which an aggregate of JSON keeps the order of an unnested array.
+const ElementPosition = "$element position"
+
+// ScalarColumn returns the column that the alias of a function of JSON in FROM also names, or "".
+func (u *Unnest) ScalarColumn() string {
+	columns := u.Alias.Columns
+	if len(u.Args) == 1 && (len(columns) == 1 || len(columns) == 2 && columns[1] == ElementPosition) {
+		if o, ok := u.Args[0].(*Operation); ok && strings.HasPrefix(o.Name, "json") {
+			return columns[0]
+		}
+	}
+	return ""
+}

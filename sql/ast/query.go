@@ -10,6 +10,8 @@ type Query struct {
 	Offset, Limit Expr
 	// Postgres says that the query is in PostgreSQL's dialect. RepeatsNames says that its columns may have equal names.
 	Postgres, RepeatsNames bool
+	// PaddedChars says that a stored query in that dialect reads CHAR columns as char(n). Those of release 0.5 read them as text.
+	PaddedChars bool
 }
 
 // CTE is name [(columns)] AS (query).

@@ -87,10 +87,12 @@ type (
 	CreateFunction struct {
 		At
 		Temporary, System, IfNotExists bool
-		Name                           Name
-		Class, Language                string
-		Jars                           []string
-		Options                        []Option
+		// OrReplace counts only for LanguageSQL.
+		OrReplace       bool
+		Name            Name
+		Class, Language string
+		Jars            []string
+		Options         []Option
 	}
 
 	// AlterTable is ALTER TABLE t action. Exactly one of the actions is set.
@@ -244,6 +246,9 @@ type ColumnDef struct {
 	First bool
 	After string
 }
+
+// LanguageSQL is the Language of a function whose Class is its definition in PostgreSQL's dialect.
+const LanguageSQL = "SQL"
 
 // Rowtime is the name of the system column that has the time of a row's message.
 const Rowtime = "$rowtime"

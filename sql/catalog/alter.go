@@ -273,12 +273,7 @@ func (s *Session) Drop(d *ast.Drop) error {
 	case "MODEL":
 		return s.dropModel(d)
 	}
-	key := strings.ToLower(d.Name.Last())
-	if s.functions[key] == nil && !d.IfExists {
-		return ast.Errorf(d.Name, "there is no function %s of this session", d.Name.Last())
-	}
-	delete(s.functions, key)
-	return nil
+	return s.dropFunction(d)
 }
 
 func (s *Session) dropTable(d *ast.Drop) error {

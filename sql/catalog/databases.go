@@ -155,6 +155,9 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 	if err := s.mayDrop(ofDatabase, path...); err != nil {
 		return err
 	}
+	if err := s.dropFunctionsOf(d, path); err != nil {
+		return err
+	}
 	if err := s.dropModelsOf(d, path); err != nil {
 		return err
 	}

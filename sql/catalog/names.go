@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // qualified is the text of a view's query with the whole names of its tables, so that it means the same in any database.
@@ -19,11 +20,8 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 	start, end := q.Span()
 	var b strings.Builder
 	for _, n := range w.tables {
-		if len(n.Parts) >= 3 {
-			continue
-		}
 		path, err := s.Path(n)
-		if err != nil { // the name stays as it is, and planning the query reports it
+		if err != nil || slices.Equal(path, n.Parts) { // the name stays as it is, and planning the query reports the error
 			continue
 		}
 		b.WriteString(script[start:n.Start])
@@ -151,6 +149,7 @@ type replay struct {
 	session    *Session
 	seen       map[string]bool
 	statements []string
+	hasChars   bool // a table has a CHAR column
 }
 
 func (r *replay) add(n ast.Node) error {
@@ -179,6 +178,8 @@ func (r *replay) add(n ast.Node) error {
 				return err
 			}
 		}
+		isChar := func(c ast.ColumnDef) bool { return c.Type.Kind == types.Char }
+		r.hasChars = r.hasChars || e.Table != nil && slices.ContainsFunc(e.Table.Columns, isChar)
 		r.database(path[0], path[1])
 		r.statements = append(r.statements, e.replayText())
 	}

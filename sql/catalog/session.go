@@ -60,6 +60,7 @@ type Session struct {
 	created   map[string]bool    // the keys of the objects, not TEMPORARY, that this session has created
 
 	catalog, database string
+	searched          []string // the databases that Complete searches after the current one
 }
 
 // NewSession makes a session in the default database.
@@ -110,9 +111,9 @@ func (s *Session) Path(n ast.Name) ([]string, error) {
 	case 1:
 		return []string{s.catalog, s.database, p[0]}, nil
 	case 2:
-		return []string{s.catalog, p[0], p[1]}, nil
+		return s.withoutAlias([]string{s.catalog, p[0], p[1]})
 	case 3:
-		return slices.Clone(p), nil
+		return s.withoutAlias(slices.Clone(p))
 	}
 	return nil, ast.Errorf(n, "a table's name has at most three parts: catalog.database.table")
 }
@@ -375,7 +376,7 @@ func (s *Session) Use(u *ast.Use) error {
 		if err != nil {
 			return err
 		}
-		s.catalog, s.database = name, DefaultDatabase
+		s.catalog, s.database, s.searched = name, DefaultDatabase, nil
 		if name != DefaultCatalog {
 			s.database = cmp.Or(s.mounts[name].first, firstDatabase)
 		}
@@ -391,7 +392,7 @@ func (s *Session) Use(u *ast.Use) error {
 	if err := s.checkPlace(u.Name, path); err != nil {
 		return err
 	}
-	s.catalog, s.database = path[0], path[1]
+	s.catalog, s.database, s.searched = path[0], path[1], nil
 	return nil
 }
 

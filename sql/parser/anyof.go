@@ -92,7 +92,7 @@ func castElement(x ast.Expr, to types.Type) ast.Expr {
 	if l, ok := x.(*ast.Literal); ok {
 		n, whole := types.ParseWhole(l.Text)
 		switch {
-		case l.Kind == ast.String && types.Same(to, types.Of(types.Varchar)):
+		case l.Kind == ast.String && types.Same(to, types.Of(types.Varchar)) && to.Interval != ast.UUID:
 			return l
 		case whole && strings.Trim(l.Text, "0123456789") == "" && (to.Kind == types.BigInt || to.Kind == types.Int && n == int64(int32(n))):
 			return &ast.Literal{At: l.At, Kind: ast.Number, Text: l.Text}

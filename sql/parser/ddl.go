@@ -83,11 +83,11 @@ func (p *parser) comment() string {
 
 func (p *parser) createFunction(c created) ast.Statement {
 	s := &ast.CreateFunction{Temporary: c.temporary, System: c.isSystem, IfNotExists: p.accept("IF", "NOT", "EXISTS")}
-	s.Name = p.name("a function's")
+	s.OrReplace, s.Name = c.replace, p.name("a function's")
 	p.expect("AS")
 	s.Class = p.str("the function's class")
 	if p.accept("LANGUAGE") {
-		if s.Language = p.acceptOne("JAVA", "SCALA", "PYTHON", "GO"); s.Language == "" {
+		if s.Language = p.acceptOne("JAVA", "SCALA", "PYTHON", "GO", ast.LanguageSQL); s.Language == "" {
 			p.unexpected("JAVA, SCALA, PYTHON or GO")
 		}
 	}

@@ -2,8 +2,10 @@ package parser
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -16,6 +18,14 @@ type dialect struct {
 	template   *Template
 	distinctOn map[*ast.Select][]ast.Expr
 	withTies   []*ast.Query
+	// inlined has the calls that carry a definition. function is the one whose body is being read, or nil.
+	inlined     map[*ast.Call]*sqlFunction
+	function    *sqlFunction
+	paddedChars bool // see ast.Query
+}
+
+func newDialect(t *Template) *dialect {
+	return &dialect{template: t, distinctOn: map[*ast.Select][]ast.Expr{}, inlined: map[*ast.Call]*sqlFunction{}}
 }
 
 func (p *parser) dialectFollows() bool { return p.isWord("POSTGRES") && p.ahead(1).isSymbol("(") }
@@ -30,13 +40,15 @@ func (p *parser) outerQuery(stored bool) *ast.Query {
 		p.next()
 		p.next()
 	}
-	d := &dialect{template: p.template, distinctOn: map[*ast.Select][]ast.Expr{}}
+	d := newDialect(p.template)
 	p.switchTo(d, nil)
+	d.paddedChars = marked && p.accept(types.PostgresChar)
 	q := p.query()
 	p.switchTo(nil, d.template)
 	if marked {
 		p.expectSymbol(")", "after the query")
 	} else {
+		p.template.Stores = p.template.Stores || stored
 		p.template.queries = append(p.template.queries, p.at(start))
 	}
 	q.At = p.at(start)
@@ -52,7 +64,7 @@ func (p *parser) switchTo(d *dialect, t *Template) {
 
 // skim is next for those who read only tokens. It keeps to the dialect from its marker to the end of the statement.
 func (p *parser) skim() token {
-	marked := p.dialectFollows() && (p.queryFollows(2) || p.ahead(2).isSymbol("(") || p.ahead(2).isWord("TABLE"))
+	marked := p.dialectFollows() && (p.queryFollows(2) || p.ahead(2).isSymbol("(") || p.ahead(2).isWord("TABLE", types.PostgresChar))
 	t := p.next()
 	if (t.isWord("INTO", "OVERWRITE") || t.isSymbol(".")) && p.dialect == nil && p.isWord("POSTGRES") { // it is the name of a table
 		p.tokens[0].kind = quoted
@@ -68,16 +80,27 @@ func (p *parser) skim() token {
 // otherEscapes matches the escapes of E'…' that mean something else to PostgreSQL, or may.
 var otherEscapes = regexp.MustCompile(`\\[avxuU0-9]`)
 
+// otherOperators are those that bind like ||, each before its prefixes. Package postgres refuses the ones that it lacks.
+var otherOperators = strings.Fields("!~~* !~~ !~* ~~* !~ ~~ ~* ~ ->> -> #>> #> #- # @> <@ @@ @? ?| ?& ? << >> && & || |")
+
 // scanDialect reads the tokens that only the dialect has, or that it reads differently.
 func (l *lexer) scanDialect() (token, bool) {
 	rest := l.src[l.pos:]
-	for _, s := range [...]string{"!~~*", "!~~", "!~*", "~~*", "!~", "~~", "~*", "~"} {
-		if strings.HasPrefix(rest, s) {
+	for _, s := range otherOperators {
+		if rest[0] == s[0] && strings.HasPrefix(rest, s) {
 			l.pos += len(s)
 			return token{kind: symbol, text: s}, true
 		}
 	}
 	start := l.pos
+	if quote := pgtext.DollarQuote(rest); quote != "" {
+		body, _, closed := strings.Cut(rest[len(quote):], quote)
+		if !closed {
+			l.fail(start, start+len(quote), "a string that begins with %s has no end; close it with %[1]s", quote)
+		}
+		l.pos += len(body) + 2*len(quote)
+		return token{kind: text, text: body}, true
+	}
 	if t, ok := l.prefixedText(); ok {
 		if rest[0]|0x20 != 'e' || otherEscapes.MatchString(strings.ReplaceAll(l.src[start:l.pos], `\\`, "")) {
 			l.fail(start, l.pos, "this form of string is not supported in PostgreSQL's dialect: write the characters themselves")
@@ -128,7 +151,7 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 	switch {
 	case t.isSymbol("^"):
 		bind = bindPower
-	case t.isSymbol("||"), t.kind == symbol && strings.Contains(t.text, "~"):
+	case t.kind == symbol && slices.Contains(otherOperators, t.text):
 		bind = bindOther
 	case t.kind == symbol && bind == bindCompare && least <= bind && p.ahead(1).isWord("ANY", "SOME", "ALL") && !p.queryFollows(3):
 		p.next()
@@ -158,7 +181,7 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 	}
 	p.next()
 	r := p.binds(bind + 1)
-	return p.operation(start, t.text, x, r), true
+	return p.operation(start, t.text, x, asTexts(t.text, r)), true
 }
 
 // dialectPrimary is primary for what the dialect reads differently; nil for all else.
@@ -169,13 +192,19 @@ func (p *parser) dialectPrimary() ast.Expr {
 		p.next()
 		t = p.peek()
 	}
-	if t.kind != word {
+	if t.kind == parameter && p.dialect.function != nil {
+		return p.functionArgument()
+	} else if t.kind != word {
 		return nil
 	}
 	_, isType := dialectTypes[t.upper]
 	switch after := p.ahead(1); {
 	case t.upper == "FLINK" && after.isSymbol("("):
 		return p.flinkConstant()
+	case t.upper == "FUNCTION" && after.kind == quoted && p.ahead(2).isSymbol("."):
+		return p.inlinedCall()
+	case xmlFunctions[t.upper] && after.isSymbol("("):
+		p.fail(t, "XML is not supported in PostgreSQL's dialect, and so %s is not", t.text)
 	case t.upper == "CAST" && after.isSymbol("("):
 		p.next()
 		p.next()
@@ -214,12 +243,21 @@ func (p *parser) flinkConstant() ast.Expr {
 	return p.operation(start, "FLINK", x)
 }
 
+var xmlFunctions = set("XMLELEMENT XMLFOREST XMLPARSE XMLSERIALIZE XMLEXISTS XMLPI XMLROOT XMLAGG XMLCONCAT XPATH")
+
+// dialectMarks are the types that are strings to the engine, by what a cast has in the field Interval.
+var dialectMarks = map[string]string{
+	"JSON": types.PostgresJSON, "JSONB": types.PostgresJSONB, "UUID": ast.UUID,
+	"CHAR": types.PostgresChar, "CHARACTER": types.PostgresChar, "BPCHAR": types.PostgresChar,
+}
+
 var dialectTypes = map[string]types.Kind{
 	"BOOL": types.Boolean, "BOOLEAN": types.Boolean, "INT2": types.SmallInt, "SMALLINT": types.SmallInt, "INT": types.Int, "INT4": types.Int,
 	"INTEGER": types.Int, "INT8": types.BigInt, "BIGINT": types.BigInt, "FLOAT4": types.Float, "REAL": types.Float, "FLOAT8": types.Double,
 	"FLOAT": types.Double, "DOUBLE": types.Double, "NUMERIC": types.Decimal, "DECIMAL": types.Decimal, "TEXT": types.Varchar,
 	"VARCHAR": types.Varchar, "BYTEA": types.Varbinary, "DATE": types.Date, "TIME": types.Time, "TIMESTAMP": types.Timestamp,
-	"TIMESTAMPTZ": types.TimestampLtz, "INTERVAL": types.IntervalSeconds,
+	"TIMESTAMPTZ": types.TimestampLtz, "INTERVAL": types.IntervalSeconds, "JSON": types.Varchar, "JSONB": types.Varchar,
+	"UUID": types.Varchar, "BPCHAR": types.Varchar,
 }
 
 // dialectCast reads the type of a cast of x.
@@ -229,14 +267,22 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 	}
 	t := p.next()
 	kind, ok := dialectTypes[t.upper]
+	if t.isWord("CHARACTER", "CHAR") {
+		kind, ok = types.Varchar, true
+	}
 	if t.isWord("CHARACTER", "CHAR") && p.accept("VARYING") {
-		kind, ok, t.upper = types.Varchar, true, "VARCHAR"
+		t.upper = "VARCHAR"
 	}
 	if !ok || kind == types.IntervalSeconds && units[p.peek().upper] != "" {
 		p.fail(t, "the type %s is not supported in PostgreSQL's dialect", t)
 	}
 	to := types.Of(kind)
 	switch {
+	case dialectMarks[t.upper] != "":
+		to.Interval = dialectMarks[t.upper]
+		if t.isWord("CHAR", "CHARACTER") || t.upper == "BPCHAR" && p.isSymbol("(") {
+			to.Length = p.sized(types.Char).Length
+		}
 	case t.upper == "DOUBLE":
 		p.expect("PRECISION")
 	case t.upper == "VARCHAR":
@@ -273,6 +319,14 @@ func (p *parser) aliasFollows() bool {
 	return isIdent(p.peek()) || p.dialect != nil && !beginsClause[p.peek().upper] && p.unreserve()
 }
 
+// label reads a name after a dot or after AS, where the dialect reserves no word.
+func (p *parser) label(what string) string {
+	if p.dialect != nil && p.peek().kind == word {
+		return p.next().text
+	}
+	return p.ident(what)
+}
+
 // distinctOn reads the ON (…) of SELECT DISTINCT ON.
 func (p *parser) distinctOn(s *ast.Select) {
 	if p.dialect != nil && p.accept("ON") {
@@ -291,7 +345,7 @@ func (p *parser) dialectRowCount() ast.Expr {
 		p.expectSymbol(")", "")
 		return x
 	}
-	if p.peek().kind == parameter {
+	if p.peek().kind == parameter && p.dialect.function == nil {
 		return p.rowCountParameter()
 	}
 	if p.peek().kind != number {

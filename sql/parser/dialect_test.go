@@ -11,6 +11,14 @@ var dialectRenderings = map[string]string{
 	`INSERT INTO t SELECT 1::int -- the end`:    `INSERT INTO t POSTGRES (SELECT 1::int) -- the end`,
 	`EXPLAIN POSTGRES (SELECT 1 = ANY('{1}'))`:  `EXPLAIN POSTGRES (SELECT 1 = ANY('{1}'))`,
 	`SHOW TABLES`: `SHOW TABLES`,
+
+	`SELECT $a$;$a$, j->>'a' #> '{b}' FROM json_each(x)`: `POSTGRES (SELECT $a$;$a$, j->>'a' #> '{b}' FROM json_each(x))`,
+	`REFRESH MATERIALIZED VIEW CONCURRENTLY V WITH DATA`: "ALTER MATERIALIZED TABLE `v` REFRESH",
+	`DROP SCHEMA IF EXISTS "S" CASCADE;`:                 "DROP DATABASE IF EXISTS `S` CASCADE;",
+	`CREATE MATERIALIZED VIEW s.V (A) USING heap WITH (fillfactor = 7, freshness = '2 s') AS SELECT 1 WITH DATA`: "CREATE MATERIALIZED " +
+		"TABLE `s`.`v` FRESHNESS = INTERVAL '2.000' SECOND AS POSTGRES (SELECT * FROM (SELECT 1) AS renamed (`a`))",
+	`CREATE FUNCTION F(a int) RETURNS text AS $$ SELECT 'a' || $1; $$ LANGUAGE sql STRICT`: "CREATE FUNCTION `f` AS " +
+		"'(a int) RETURNS text STRICT AS (SELECT ''a'' || $1)' LANGUAGE SQL",
 }
 
 func renderDialect(script string) (string, error) {
@@ -54,6 +62,7 @@ func FuzzDialect(f *testing.F) {
 		f.Add(script)
 	}
 	f.Add(`SELECT DISTINCT ON (1) sum(a) OVER w, trim(b), E'\n', interval '1' day FROM generate_series(1, 2) g GROUP BY 1 ORDER BY 2`)
+	f.Add("SELECT json_agg(u), FUNCTION `d`.`f` (a int) RETURNS int AS (SELECT a FROM t) (1) FROM (SELECT a::char(2) ORDER BY 1) u")
 	f.Fuzz(func(_ *testing.T, script string) {
 		if text, err := renderDialect(script); err == nil {
 			Parse(text)

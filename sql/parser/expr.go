@@ -595,11 +595,14 @@ func (p *parser) refOrCall() ast.Expr {
 			parts = append(parts, p.next().text) // a function of a database may have a reserved name
 			break
 		}
-		parts = append(parts, p.ident("a column's or field's"))
+		parts = append(parts, p.label("a column's or field's"))
 	}
 	name := ast.Name{At: p.at(start), Parts: parts}
 	if !p.isSymbol("(") {
 		return &ast.Ref{At: name.At, Name: name}
+	}
+	if p.dialect != nil && p.dialect.template != nil {
+		p.dialect.template.Calls = append(p.dialect.template.Calls, name)
 	}
 	call := p.call(name)
 	call.At = p.at(start)

@@ -111,6 +111,8 @@ func (p *parser) tablePrimary() ast.TableExpr {
 	switch {
 	case p.isSymbol("("):
 		return p.tableInParentheses(t.start, isLateral)
+	case p.dialect != nil && p.ahead(1).isSymbol("(") && jsonColumns(p.peek().text) != nil:
+		return p.jsonTable(t.start)
 	case p.isWord("UNNEST") && p.ahead(1).isSymbol("("):
 		p.next()
 		u := &ast.Unnest{}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
@@ -16,7 +17,9 @@ import (
 type lowering struct {
 	*dialect
 	stored  bool
-	repeats int // how many calls around the current node repeat their arguments
+	repeats int           // how many calls around the current node repeat their arguments
+	with    []ast.CTE     // those in scope
+	from    ast.TableExpr // of the current SELECT, lowered
 }
 
 func refuseInDialect(n ast.Node, what string) {
@@ -25,14 +28,16 @@ func refuseInDialect(n ast.Node, what string) {
 
 // query lowers q. shown says that its rows go to the client as they are.
 func (l *lowering) query(q *ast.Query, shown bool) {
-	q.Postgres, q.RepeatsNames = true, !l.stored
+	q.Postgres, q.RepeatsNames, q.PaddedChars = true, !l.stored, l.paddedChars
+	defer func(outer []ast.CTE) { l.with = outer }(l.with)
 	for _, c := range q.With {
 		l.query(c.Query, false)
+		l.with = append(l.with, c)
 	}
-	l.order(q.OrderBy)
 	if s, ok := q.Body.(*ast.Select); ok {
 		l.selects(s, q.OrderBy, shown)
 	} else {
+		l.order(q.OrderBy)
 		l.body(q.Body)
 	}
 	if slices.Contains(l.withTies, q) {
@@ -83,13 +88,18 @@ func (l *lowering) order(items []ast.OrderItem) {
 }
 
 func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, shown bool) {
+	defer func(outer ast.TableExpr) { l.from = outer }(l.from)
+	l.from = nil
+	s.From = l.table(s.From)
+	l.from = s.From
+	l.order(order)
 	for i, item := range s.Items {
 		if _, star := item.X.(*ast.Star); !star {
 			name, _ := columnName(item.X)
 			s.Items[i] = ast.SelectItem{X: l.output(item.X), Alias: cmp.Or(item.Alias, name)}
 		}
 	}
-	s.From, s.Where, s.Having, s.Qualify = l.table(s.From), l.expr(s.Where), l.expr(s.Having), l.expr(s.Qualify)
+	s.Where, s.Having, s.Qualify = l.expr(s.Where), l.expr(s.Having), l.expr(s.Qualify)
 	l.groups(s, s.GroupBy)
 	for i := range s.Windows {
 		l.window(&s.Windows[i].Over)
@@ -256,6 +266,8 @@ var typeNames = map[types.Kind]string{
 	types.Timestamp: "timestamp", types.TimestampLtz: "timestamptz", types.IntervalSeconds: "interval",
 }
 
+var markedNames = map[string]string{types.PostgresJSON: "json", types.PostgresJSONB: "jsonb", types.PostgresChar: "bpchar"}
+
 // columnName is PostgreSQL's name for a column without an alias. A cast or a CASE keeps a firm name of its value.
 func columnName(x ast.Expr) (name string, firm bool) {
 	switch x := x.(type) {
@@ -289,7 +301,7 @@ func columnName(x ast.Expr) (name string, firm bool) {
 		}
 		to := cmp.Or(x.To.Elem, &x.To)
 		if to.Kind == types.Varchar && to.Interval != "" {
-			return "varchar", false
+			return cmp.Or(markedNames[to.Interval], to.Interval), false
 		}
 		return typeNames[to.Kind], false
 	}
@@ -358,14 +370,28 @@ func (l *lowering) output(x ast.Expr) ast.Expr {
 	return l.expr(x)
 }
 
+// likeUUID casts x to uuid if it is compared with such a cast, and is no column.
+func likeUUID(x, other ast.Expr) ast.Expr {
+	if c, ok := other.(*ast.Operation); ok && c.To.Interval == ast.UUID {
+		_, literal := x.(*ast.Literal)
+		if o, ok := x.(*ast.Operation); literal || ok && o.Name == "FLINK" {
+			return &ast.Operation{At: spanOf(x), Name: "CAST", Args: []ast.Expr{x}, To: c.To}
+		}
+	}
+	return x
+}
+
 // compared is expr, but leaves $1::int in the form that lookups of keys take. The slot has that type, so no value is cast.
 func (l *lowering) compared(x ast.Expr) ast.Expr {
 	c, ok := x.(*ast.Operation)
 	if !ok || c.Name != "CAST" || !c.To.IsWhole() && c.To.Kind != types.Date && c.To.Length != types.MaxLength {
 		return l.expr(x)
 	}
+	if s, ok := c.Args[0].(*ast.Literal); ok && s.Kind == ast.String && c.To.Interval == ast.UUID && pgtext.UUID(s.Text) != "" {
+		return &ast.Literal{At: c.At, Kind: ast.String, Text: pgtext.UUID(s.Text)}
+	}
 	p, ok := c.Args[0].(*ast.Parameter)
-	if !ok {
+	if !ok || c.To.Mark() != "" || c.To.Interval == ast.UUID {
 		return l.expr(x)
 	}
 	slots := l.template.Slots
@@ -411,7 +437,7 @@ func (l *lowering) expr(x ast.Expr) ast.Expr {
 			x.X = l.expr(x.X)
 		}
 		for i, item := range x.List {
-			x.List[i] = l.compared(item)
+			x.List[i] = l.compared(likeUUID(item, x.X))
 		}
 		if x.Query != nil {
 			l.query(x.Query, false)
@@ -433,6 +459,9 @@ func (l *lowering) operator(x ast.Expr) ast.Expr {
 			return operationOf(x, x.Op, x.X)
 		}
 	case *ast.Binary:
+		if bind, _ := symbolBinding(x.Op); bind == bindCompare || strings.HasPrefix(x.Op, "IS ") {
+			x.L, x.R = likeUUID(x.L, x.R), likeUUID(x.R, x.L)
+		}
 		x.L, x.R = l.expr(x.L), l.compared(x.R)
 		if bind, _ := symbolBinding(x.Op); bind != bindCompare && x.Op != "AND" && x.Op != "OR" && !strings.HasPrefix(x.Op, "IS ") {
 			return operationOf(x, x.Op, x.L, x.R)

@@ -12,12 +12,18 @@ import (
 const maxRepeats = 6
 
 var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
-	"percentile_cont percentile_disc mode")
+	"percentile_cont percentile_disc mode json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {
-	name := functionName(c)
-	if len(c.Name.Parts) > 1 || c.JSON != nil || c.IgnoreNulls || c.RespectNulls {
+	if f := l.inlined[c]; f != nil {
+		return l.inline(c, f)
+	}
+	name := l.passRow(c, functionName(c))
+	if len(c.Name.Parts) > 1 { // only a stored function has such a name
+		name = strings.Join(c.Name.Parts, ".")
+	}
+	if c.JSON != nil || c.IgnoreNulls || c.RespectNulls {
 		refuseInDialect(c, "this call of "+strings.Join(c.Name.Parts, "."))
 	}
 	if repeating[name] {
@@ -41,6 +47,9 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 	if c.Over != nil {
 		l.window(c.Over)
 	}
+	if x := l.jsonAggregate(c, name); x != nil {
+		return x
+	}
 	if x := aggregateOf(c, name); x != nil {
 		return x
 	}
@@ -54,6 +63,10 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		return operationOf(c, "ELEMENTS", operationOf(c, "UNNESTED", c.Args...))
 	case name == "generate_series":
 		return operationOf(c, "ELEMENTS", operationOf(c, "SERIES", c.Args...))
+	case len(jsonColumns(name)) == 1:
+		return operationOf(c, "ELEMENTS", operationOf(c, name, c.Args...))
+	case jsonColumns(name) != nil:
+		refuseInDialect(c, name+" outside FROM")
 	case name == "grouping":
 		return castTo(types.Int, c)
 	case name == "position" && len(c.Args) == 2:
@@ -61,7 +74,7 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 	case c.Name.Last() == "trim" && len(c.Args) > 2:
 		return operationOf(c, name, slices.Concat(c.Args[2:], c.Args[1:2])...)
 	case name != strings.ToLower(name): // it was quoted, and is not one of the constructs with such names
-		refuseInDialect(c, "the function "+name)
+		name = `"` + name + `"`
 	}
 	return operationOf(c, name, c.Args...)
 }

@@ -331,7 +331,7 @@ func (p *parser) name(what string) ast.Name {
 	parts := []string{p.ident(what)}
 	for p.isSymbol(".") && !p.ahead(1).isSymbol("*") {
 		p.next()
-		parts = append(parts, p.ident(what))
+		parts = append(parts, p.label(what))
 	}
 	return ast.Name{At: p.at(start), Parts: parts}
 }

@@ -121,6 +121,10 @@ var postgresTypes = map[string]types.Kind{
 
 // postgresType is the type whose name was just read, if only PostgreSQL has that name.
 func (p *parser) postgresType(name token) (types.Type, bool) {
+	if name.isWord("JSON", "JSONB") && p.template != nil && p.template.dialect {
+		p.rewrite(name.start, dialectMarks[name.upper])
+		return types.Marked(dialectMarks[name.upper]), true
+	}
 	kind, ok := postgresTypes[name.upper]
 	if !ok || p.template == nil {
 		return types.Type{}, false

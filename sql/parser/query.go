@@ -247,7 +247,7 @@ func (p *parser) columnAlias() string {
 		if p.peek().kind == text {
 			return p.next().text
 		}
-		return p.ident("a column's")
+		return p.label("a column's")
 	}
 	if p.aliasFollows() {
 		return p.next().text

@@ -18,6 +18,9 @@ func (p *parser) statement() ast.Statement {
 	if t.kind != word {
 		p.unexpected("a statement, such as SELECT, INSERT or CREATE TABLE")
 	}
+	if s := p.dialectStatement(); s != nil {
+		return s
+	}
 	switch t.upper {
 	case "CREATE":
 		return p.create()

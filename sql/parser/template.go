@@ -3,6 +3,7 @@ package parser
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -22,6 +23,12 @@ type Template struct {
 	// Text is what was read, with its semicolon. Positions count in it.
 	Text  string
 	Slots []Slot
+	// Calls are the names of the functions that queries in PostgreSQL's dialect call.
+	Calls []ast.Name
+	// Ignored are the clauses without effect, which the rendered text may lack.
+	Ignored []IgnoredClause
+	// Stores says that a catalog or a job keeps a query in PostgreSQL's dialect. The caller then sets PaddedChars: see ast.Query.
+	Stores, PaddedChars bool
 
 	rewrites []rewrite
 	// dialect says that queries are in PostgreSQL's dialect. queries are those that must be marked so, in order.
@@ -63,8 +70,29 @@ func (t *Template) read(script string) (*Template, error) {
 	if t.Statement, t.Text = one.Statement, script[:p.last]; done || one.Incomplete {
 		t.Text = script
 	}
+	t.Ignored = one.Ignored
 	slices.SortStableFunc(t.rewrites, func(a, b rewrite) int { return cmp.Or(int(a.Start-b.Start), int(b.End-a.End)) })
 	return t, nil
+}
+
+// maxReplaced bounds the bytes of a statement with the definitions of its functions.
+const maxReplaced = 2 << 20
+
+// Replace reads the statement again, with other texts for some spans that do not overlap.
+func (t *Template) Replace(texts map[ast.At]string) (*Template, error) {
+	var b strings.Builder
+	var from ast.Pos
+	for _, at := range slices.SortedFunc(maps.Keys(texts), func(a, b ast.At) int { return int(a.Start - b.Start) }) {
+		b.WriteString(t.Text[from:at.Start])
+		separate(&b, t.Text, int(at.Start)-1)
+		b.WriteString(texts[at])
+		separate(&b, t.Text, int(at.End))
+		if b.Len() > maxReplaced {
+			return nil, fmt.Errorf("the statement has more than %d bytes with the definitions of its functions", maxReplaced)
+		}
+		from = at.End
+	}
+	return (&Template{dialect: t.dialect}).read(b.String() + t.Text[from:])
 }
 
 // Render writes the statement in Flink's dialect. constants has an expression for each slot.
@@ -74,7 +102,7 @@ func (t *Template) Render(constants []string) (string, error) {
 	for _, q := range t.queries {
 		t.render(&b, ast.At{Start: from, End: q.Start}, constants)
 		separate(&b, t.Text, int(q.Start)-1)
-		b.WriteString("POSTGRES (")
+		b.WriteString(t.opening())
 		t.render(&b, q, constants)
 		b.WriteString(")")
 		from = q.End
@@ -84,6 +112,13 @@ func (t *Template) Render(constants []string) (string, error) {
 		return "", fmt.Errorf("the statement has more than %d bytes with the values of its parameters", maxRendered)
 	}
 	return b.String(), nil
+}
+
+// queryOpening is the part of a rewrite that stands for opening.
+type queryOpening struct{}
+
+func (t *Template) opening() string {
+	return "POSTGRES (" + clauseIf(t.PaddedChars, types.PostgresChar+" ")
 }
 
 func (t *Template) render(b *strings.Builder, span ast.At, constants []string) {
@@ -105,6 +140,8 @@ func (t *Template) render(b *strings.Builder, span ast.At, constants []string) {
 				b.WriteString(part)
 			case ast.At:
 				t.render(b, part, constants)
+			case queryOpening:
+				b.WriteString(t.opening())
 			case int:
 				b.WriteString(constants[part])
 			}

@@ -42,6 +42,8 @@ var simpleTypes = map[string]types.Type{
 	"FLOAT": {Kind: types.Float}, "REAL": {Kind: types.Float}, "DATE": {Kind: types.Date}, "NULL": {Kind: types.Null},
 	"STRING": {Kind: types.Varchar, Length: types.MaxLength}, "BYTES": {Kind: types.Varbinary, Length: types.MaxLength},
 	"VARIANT": {Kind: types.Variant},
+
+	types.PostgresJSON: types.Marked(types.PostgresJSON), types.PostgresJSONB: types.Marked(types.PostgresJSONB),
 }
 
 func (p *parser) baseType() types.Type {
@@ -66,6 +68,10 @@ func (p *parser) baseType() types.Type {
 			return p.sized(types.Varchar)
 		}
 		return p.sized(types.Char)
+	case types.PostgresChar:
+		t := p.sized(types.Varchar)
+		t.Interval = types.PostgresChar
+		return t
 	case "VARCHAR":
 		return p.sized(types.Varchar)
 	case "BINARY":

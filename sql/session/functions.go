@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/worker"
@@ -33,6 +34,8 @@ func RunsWorkers(script string) bool {
 func (s *Session) createFunction(f *ast.CreateFunction) (string, error) {
 	name := f.Name.Last()
 	switch {
+	case f.Language == ast.LanguageSQL:
+		return "function " + name + " is created", s.createSQLFunction(f)
 	case inGo(name):
 		return "function " + name + " is the one that was registered in Go", s.Catalog.CreateFunction(f)
 	case !worker.Runs(f):
@@ -47,6 +50,38 @@ func (s *Session) createFunction(f *ast.CreateFunction) (string, error) {
 		s.warn("the built-in function " + strings.ToUpper(name) + " hides yours: create it as a TEMPORARY SYSTEM FUNCTION")
 	}
 	return "function " + name + " is created", s.Catalog.CreateFunction(f)
+}
+
+// createSQLFunction plans a call of the function before it stores it.
+func (s *Session) createSQLFunction(f *ast.CreateFunction) error {
+	path, err := s.Catalog.Path(f.Name)
+	switch {
+	case err != nil:
+		return err
+	case f.Temporary || f.System || f.Jars != nil || f.Options != nil:
+		return ast.Errorf(f, "a function in LANGUAGE sql does not support TEMPORARY, SYSTEM, USING or WITH")
+	case postgres.Defines(f.Name.Last()):
+		return ast.Errorf(f.Name, "%s is a built-in function, and cannot be overloaded: choose another name", f.Name.Last())
+	}
+	if err := s.planCall(path, f.Class); err != nil {
+		return ast.Errorf(f.Name, "function %s: %s", f.Name.Last(), err)
+	}
+	return s.Catalog.CreateSQLFunction(f, path)
+}
+
+func (s *Session) planCall(path []string, definition string) error {
+	call, parameters, err := parser.InlineFunction(path, definition)
+	if err != nil {
+		return err
+	}
+	t, err := parser.PostgresDialect("SELECT " + call + "(" + strings.Join(slices.Repeat([]string{"NULL"}, len(parameters)), ", ") + ")")
+	if err == nil {
+		t, err = s.Catalog.Complete(t)
+	}
+	if err == nil {
+		_, err = s.planned(t.Statement.(*ast.QueryStatement).Query)
+	}
+	return err
 }
 
 // hidden reports whether a built-in function takes precedence. As in Flink, only a system function overrides one.

@@ -159,6 +159,9 @@ func (l *Lookup) restrictColumn(x ast.Expr, values []ast.Expr) bool {
 
 // constantFor returns the literal or the parameter that a column of type t is compared with; nil for another expression.
 func constantFor(t types.Type, value ast.Expr) ast.Expr {
+	if t.Mark() != "" { // its equal values may have different bytes
+		return nil
+	}
 	if cast, ok := value.(*ast.Cast); ok && types.Same(cast.To, types.Of(t.Kind)) && !t.IsTimestamp() {
 		value = cast.X // the cast changes no value that Run accepts
 	}

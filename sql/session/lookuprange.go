@@ -58,7 +58,7 @@ func nullsLast(item ast.OrderItem) bool { return item.NullsLast || item.Desc && 
 func (l *Lookup) isSortable(c int) bool {
 	t := l.table.Types[c]
 	i := slices.IndexFunc(l.fields, func(f types.Field) bool { return f.Name == l.table.Names[c] })
-	return (t.IsExact() || storedAlike(t, t)) && (i < 0 || l.columns[i] == c)
+	return (t.IsExact() || storedAlike(t, t) && t.Mark() == "") && (i < 0 || l.columns[i] == c)
 }
 
 func (r *indexRange) mayUse(x materialized.Index) bool {

@@ -73,7 +73,7 @@ func Same(a, b Type) bool {
 			return false
 		}
 	}
-	return sameOrNil(a.Elem, b.Elem) && sameOrNil(a.Key, b.Key)
+	return a.Mark() == b.Mark() && sameOrNil(a.Elem, b.Elem) && sameOrNil(a.Key, b.Key)
 }
 
 func sameOrNil(a, b *Type) bool { return a == b || a != nil && b != nil && Same(*a, *b) }

@@ -29,6 +29,11 @@ func (t Type) text(full bool) string {
 		s = length(t.Length)
 	case Varchar, Varbinary:
 		switch {
+		case t.Mark() != "":
+			s = t.Mark()
+			if s == PostgresChar && t.Length != MaxLength {
+				s = length(t.Length)
+			}
 		case full || t.Length != MaxLength:
 			s = length(t.Length)
 		case t.Kind == Varchar:

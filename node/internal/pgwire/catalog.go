@@ -23,6 +23,8 @@ func (c *conn) querySystem(p *portal) (_ []row, err error) {
 		err := c.set(name, value, local)
 		return c.settings[name], err
 	}
+	db.Cursors = c.cursorNames()
+	c.showAsPublic(p, db)
 	rows, err := p.system.Run(p.ctx, db, p.arguments)
 	for _, r := range rows {
 		for i := range r {

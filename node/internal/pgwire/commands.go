@@ -253,7 +253,7 @@ func (c *conn) end(rollBack bool) (err error) {
 	if c.status == idle {
 		return nil
 	}
-	c.closePortals()
+	c.endPortals(rollBack)
 	c.endSnapshot()
 	if rollBack {
 		err = c.rollBack(c.savepoints[0])

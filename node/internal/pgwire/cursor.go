@@ -3,6 +3,8 @@ package pgwire
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -15,6 +17,7 @@ import (
 type declaration struct {
 	name    string
 	formats formats
+	held    bool
 }
 
 // parseDeclare reads what follows the word DECLARE, and returns the text of its query.
@@ -29,12 +32,14 @@ func parseDeclare(text string) (query string, d *declaration, err error) {
 		case w.accept("binary"):
 			d.formats = formats{pgproto3.BinaryFormat}
 		case w.accept("no scroll", "insensitive", "asensitive"):
-		case w.accept("scroll", "cursor with hold"):
-			return "", nil, errorf("0A000", "SCROLL and WITH HOLD are not supported: a cursor moves forward, and ends with its transaction")
-		case w.accept("cursor without hold", "cursor") && len(w) == 0 && d.name != "" && len(d.name) <= maxSetting:
-			return query, d, nil
+		case w.accept("scroll"):
+			return "", nil, errorf("0A000", "SCROLL is not supported: a cursor only moves forward")
 		default:
-			return "", nil, errorf("42601", "the syntax is DECLARE name [BINARY] [NO SCROLL] CURSOR FOR query")
+			d.held = w.accept("cursor with hold")
+			if (d.held || w.accept("cursor without hold", "cursor")) && len(w) == 0 && d.name != "" && len(d.name) <= maxSetting {
+				return query, d, nil
+			}
+			return "", nil, errorf("42601", "the syntax is DECLARE name [BINARY] [NO SCROLL] CURSOR [WITH HOLD] FOR query")
 		}
 	}
 }
@@ -44,7 +49,9 @@ func parseDeclare(text string) (query string, d *declaration, err error) {
 func (c *conn) declare(ctx context.Context, p *portal) error {
 	d, query := p.declares, *p.statement
 	switch {
-	case c.status == idle:
+	case d.held && c.repeats():
+		return errorf("0A000", "WITH HOLD is not supported in a REPEATABLE READ transaction, whose checkpoints end with it")
+	case c.status == idle && !d.held:
 		return errorf("25P01", "DECLARE CURSOR can only be used in transaction blocks")
 	case c.portals[d.name] != nil:
 		return errorf("42P03", "cursor %.80q already exists", d.name)
@@ -52,7 +59,7 @@ func (c *conn) declare(ctx context.Context, p *portal) error {
 		return errorf("54000", "a connection may have %d open portals and cursors: close some", maxPortals)
 	}
 	query.declares = nil
-	cursor := &portal{statement: &query, arguments: p.arguments, formats: d.formats, adoptsColumns: true}
+	cursor := &portal{statement: &query, arguments: p.arguments, formats: d.formats, adoptsColumns: true, held: d.held}
 	cursor.begin(ctx, 0)
 	defer context.AfterFunc(p.ctx, cursor.cancel)()
 	if err := c.open(cursor); err != nil {
@@ -61,6 +68,10 @@ func (c *conn) declare(ctx context.Context, p *portal) error {
 	}
 	c.portals[d.name] = cursor
 	return nil
+}
+
+func (c *conn) cursorNames() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.portals)), func(name string) bool { return name == "" })
 }
 
 // fetch is a FETCH or a MOVE.

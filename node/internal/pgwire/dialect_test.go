@@ -28,6 +28,7 @@ import (
 var (
 	dialectQueries = flag.Int("dialect.queries", 0, "how many generated queries to compare with PostgreSQL")
 	dialectSeed    = flag.Uint64("dialect.seed", 1, "the seed of those queries")
+	dialectSymbol  = flag.String("dialect.symbol", "Q", "the symbol of the grammar that they begin with")
 	dialectRecord  = flag.Bool("dialect.record", false, "write PostgreSQL's answers to "+dialectSample)
 )
 
@@ -53,7 +54,9 @@ func (g localGate) Login(context.Context, Credentials) (session.Config, func() (
 }
 
 // serveLocally returns the URL of a server, without a database.
-func serveLocally(t *testing.T) string {
+func serveLocally(t *testing.T) string { return serveAtMost(t, 100) }
+
+func serveAtMost(t *testing.T, connections int) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +64,7 @@ func serveLocally(t *testing.T) string {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		Serve(t.Context(), l, localGate{store: catalog.NewMemory()}, slog.New(slog.DiscardHandler))
+		Serve(t.Context(), l, localGate{store: catalog.NewMemory()}, connections, slog.New(slog.DiscardHandler))
 	}()
 	t.Cleanup(func() { <-done })
 	return "postgres://ann@" + l.Addr().String() + "/"
@@ -120,8 +123,8 @@ func TestDialectAgainstPostgres(t *testing.T) {
 	}
 	url := servertest.Postgres(t).URL
 	connectAndRun(t, url, "CREATE DATABASE unicode TEMPLATE template0 LOCALE 'C.utf8'")
-	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable)
-	ours := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable)
+	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable, dialectFunctions)
+	ours := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable, dialectFunctions)
 	if *dialectRecord {
 		lines := sampleLines(t)
 		for i := 0; i < len(lines); i += 2 {
@@ -134,7 +137,7 @@ func TestDialectAgainstPostgres(t *testing.T) {
 	}
 	r, counts := rand.New(rand.NewPCG(*dialectSeed, 0)), map[string]int{}
 	for range *dialectQueries {
-		query := generate(r, "Q", 1+r.IntN(3))
+		query := generate(r, *dialectSymbol, 1+r.IntN(3))
 		want, theirErr := answer(t, theirs, query, true)
 		got, err := answer(t, ours, query, true)
 		outcome := "equal"
@@ -172,7 +175,7 @@ func sampleLines(t *testing.T) []string {
 }
 
 func TestDialectGivesTheRecordedAnswers(t *testing.T) {
-	c := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable)
+	c := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable, dialectFunctions)
 	for lines := sampleLines(t); len(lines) > 0; lines = lines[2:] {
 		got, err := answer(t, c, lines[0], true)
 		if err != nil {
@@ -209,6 +212,8 @@ func TestDialectTakesParameters(t *testing.T) {
 		{"SELECT to_char(d - $1::interval, $2) FROM t WHERE n > $3 AND ts < $4", "30", []any{"1 day", "DD", 1.24, "2026-04-01 00:00:00"}},
 		{"SELECT (0.1::real = ANY (SELECT 0.1))::text", "false", nil},
 		{"SELECT ('NaN'::float8 > ALL (SELECT 1::float8))::text", "true", nil},
+		{"SELECT ($1::jsonb -> $2 @> $3 AND '1'::jsonb = $4)::text", "true", []any{`{"a":[1]}`, "a", "1", "1.0"}},
+		{"SELECT count(*) FROM t WHERE x::char(5) = $1 AND x::char(5) = ANY($2)", "1", []any{"Ann ", []string{"Ann", "b"}}},
 		{"SELECT avg(i) FROM t", "-1.5000000000000000", nil},
 		{"SELECT count(DISTINCT now()) FROM t WHERE now() >= current_date", "1", nil},
 	} {
@@ -249,20 +254,28 @@ func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
 func TestDialectRefusesByName(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for query, want := range map[string]string{
-		"SELECT date_format(ts, 'yyyy') FROM t":          "function date_format(timestamp, unknown)",
-		"SELECT json_agg(i) FROM t":                      "json_agg",
-		"SELECT ARRAY[ARRAY[i]] FROM t":                  "an array of ARRAY",
-		"SELECT i FROM t ORDER BY ARRAY[i]":              "ORDER BY an array",
-		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":      "beside another",
-		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t": "alternatives",
-		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t": "empty string",
-		"SELECT ln(n) FROM t":                            "ln of a numeric",
-		"SELECT nth_value(i, 2) OVER () FROM t":          "nth_value",
-		"SELECT x::jsonb FROM t":                         "jsonb",
-		`SELECT x ~ '\yA' FROM t`:                        `\y in a regular expression`,
-		"SELECT ts AT TIME ZONE '+02' FROM t":            `time zone "+02"`,
-		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:     "collation en_US",
-		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":    "does not fit",
+		"SELECT date_format(ts, 'yyyy') FROM t":              "function date_format(timestamp, unknown)",
+		"SELECT xmlelement(name a)":                          "XML",
+		"SELECT x -> 'a' FROM t":                             "cast the string to jsonb",
+		"SELECT to_jsonb(n) FROM t GROUP BY 1":               "GROUP BY is not supported for",
+		"SELECT DISTINCT to_jsonb(n) FROM t":                 "DISTINCT is not supported for",
+		"SELECT count(DISTINCT to_jsonb(n)) FROM t":          "DISTINCT is not supported for",
+		"SELECT DISTINCT ON (to_jsonb(n)) i FROM t":          "DISTINCT ON is not supported for",
+		"SELECT to_jsonb(1) UNION SELECT to_jsonb(1.0)":      "UNION is not supported for",
+		"SELECT to_jsonb(i) IN (SELECT '7.0'::jsonb) FROM t": "subquery is not supported for",
+		"SELECT to_char(1, 'RN')":                            "to_char of a number",
+		"SELECT ARRAY[ARRAY[i]] FROM t":                      "an array of ARRAY",
+		"SELECT i FROM t ORDER BY ARRAY[i]":                  "ORDER BY an array",
+		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":          "beside another",
+		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t":     "alternatives",
+		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t":     "empty string",
+		"SELECT ln(n) FROM t":                                "ln of a numeric",
+		"SELECT nth_value(i, 2) OVER () FROM t":              "nth_value",
+		"SELECT x::xml FROM t":                               "xml",
+		`SELECT x ~ '\yA' FROM t`:                            `\y in a regular expression`,
+		"SELECT ts AT TIME ZONE '+02' FROM t":                `time zone "+02"`,
+		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:         "collation en_US",
+		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":        "does not fit",
 
 		"SELECT 1 FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() u ON t.i = u.i": "only the last of several matches",
 	} {

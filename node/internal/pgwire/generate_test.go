@@ -19,6 +19,13 @@ const dialectTable = `CREATE VIEW t AS SELECT id, s::int2, i::int4, b::int8, n::
  (5, '120', '7', '99', '9999.99', '-7.5', '1024', '1e6', 'x,y,,z', 'Ann', 'f', '2027-01-03', '2026-12-20 12:00:00', '2026-01-01 00:00:00Z')
 ) AS w (id, s, i, b, n, m, r, f, x, v, o, d, ts, tz)`
 
+// dialectFunctions are valid in both too. In below, the column i hides the parameter.
+const dialectFunctions = `CREATE FUNCTION half(numeric(3,1)) RETURNS numeric LANGUAGE sql IMMUTABLE STRICT RETURN coalesce($1, 1) * 0.5;
+CREATE FUNCTION tagged(x varchar(1), n numeric) RETURNS text AS $$ SELECT concat(tagged.x, ';', half(n)); -- the end
+$$ LANGUAGE sql;
+CREATE FUNCTION name_of(k bigint) RETURNS text LANGUAGE sql AS 'SELECT x FROM t WHERE id >= k ORDER BY id';
+CREATE FUNCTION below(i bigint) RETURNS int LANGUAGE sql AS 'SELECT count(*) FROM t WHERE i < below.i'`
+
 // grammar has the alternatives of each symbol, separated by semicolons: first those that end the recursion, then the others. Capital
 // letters in braces are symbols.
 var grammar = map[string][2]string{
@@ -70,6 +77,32 @@ var grammar = map[string][2]string{
 	"R": {"", "{L};{U};ARRAY[{M}, {M}];ARRAY[{B}];({L})[{K}];({U})[{K}];(ARRAY[{Y}, {Y}])[{K}];cardinality({L});array_length({U}, {K});" +
 		"array_to_string({L}, {T});array_to_string({U}, {T});{I} = ANY({L});{T} <> ALL({U})"},
 
+	"DOC": {`'null';'1';'1.0';'-2.5e1';'"a"';'true';'[]';'{}';' [1, "a",null ,[1.00],{"a":1}]';'["a","b"]';'[1]';'{"a":1}';NULL;` +
+		`'{"b":{"a":[0,2]}, "a":null,"Ann":"\u00e9\t","1":2}';'{"a":{"a":1},"a":[true,"b"]}'`, ""},
+	"STEP": {"'a';'b';'1';0;1;-1;-9;s;x;NULL::text", ""},
+	"PATH": {"'{}';'{a}';'{a,a}';'{b,a,-1}';'{a,b}';'{0}';'{+3,0}';'{a,NULL}';ARRAY[x];NULL", ""},
+	"JV":   {"", "{A};{J};{JB};{L};{U};{CH};ARRAY[{M}]"},
+	"J": {"{DOC}::json", "({J} -> {STEP});({J} #> {PATH});({JB})::json;to_json({JV});json_build_array({JV}, {JV});" +
+		"json_build_object('a', {JV}, {A}, {JV});coalesce({J}, {DOC});json_extract_path({J}, 'a', '0')"},
+	"JB": {"{DOC}::jsonb", "({JB} -> {STEP});({JB} #> {PATH});({J})::jsonb;to_jsonb({JV});jsonb_build_array({JV}, {JV});({JB} || {JB});" +
+		"jsonb_build_object('a', {JV}, {A}, {JV});({JB} - {STEP});({JB} - {PATH}::text[]);jsonb_strip_nulls({JB});nullif({JB}, {DOC});" +
+		"CASE WHEN {B} THEN {JB} ELSE {DOC} END"},
+	"JX": {"", "{J};{JB};{J} ->> {STEP};{JB} ->> {STEP};{J} #>> {PATH};{JB} #>> {PATH};{JB} @> {JB};{DOC} <@ {JB};{JB} ? {T};{JB} ?| {PATH};" +
+		"{JB} ?& {PATH};{JB} {OP} {JB};{JB} IN ({DOC}, {JB});({J})::text;{JB} || x;({JB})::int;({JB})::numeric;({JB})::bool;" +
+		"json_typeof({J});jsonb_array_length({JB});ARRAY[{J}];lag({JB}) OVER (ORDER BY id);json_agg({JV}) OVER (ORDER BY id)"},
+	"JG": {"", "json_agg({JV} ORDER BY id);jsonb_agg({JV} ORDER BY id DESC) FILTER (WHERE {B});jsonb_agg(DISTINCT {E});max({CH});" +
+		"json_object_agg(id, {JV} ORDER BY id);jsonb_object_agg(i, {JV} ORDER BY id) FILTER (WHERE i > 0);array_agg({JB} ORDER BY id)"},
+	"CH": {"x::char(5);v::char(3);'a '::bpchar", "({A})::char(4);({CH})::char;coalesce({CH}, {T});nullif({CH}, 'Ann')"},
+	"CX": {"", "{CH};{CH} {OP} {CH};{CH} {OP} {T};{CH} || {T};concat_ws({CH}, {CH}, 1);upper({CH});length({CH});octet_length({CH});" +
+		"{CH} LIKE {LIKE};{CH} ~ {RE};({CH})::varchar(4);{CH} IN ('Ann ', 'a');coalesce({T}, {CH});translate({T}, {T}, {T});" +
+		"{I} << {I};{I} >> {K};{I} & {I} | {I} # {I};tagged({T}, {X});below({I})"},
+	"FM":       {";FM", ""},
+	"DIGITS":   {"9;999;0;000;909;9,999;0G000;99,990;9,999,999,999", ""},
+	"DECIMALS": {";.9;.00;D99;.099;.909%", ""},
+	"QJ": {"", "SELECT {JX} FROM t ORDER BY id;SELECT {JX} FROM t ORDER BY id;SELECT {JX} FROM t WHERE id = 1;SELECT {JG} FROM t;" +
+		"SELECT {CX} FROM t ORDER BY id;SELECT {CX} FROM t ORDER BY id;SELECT to_char({Y}, '{FM}{DIGITS}{DECIMALS}') FROM t ORDER BY id;" +
+		"SELECT id FROM t ORDER BY {JB} {DIR}, id;SELECT k -> {STEP}, k FROM (SELECT id, {JB} AS k FROM t) u ORDER BY id"},
+
 	"OP":    {"=;<>;<;>=;IS DISTINCT FROM", ""},
 	"FIELD": {"century;decade;year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
 	"UNIT":  {"century;decade;year;quarter;month;week;day;hour;minute;second;milliseconds", ""},
@@ -83,7 +116,7 @@ var grammar = map[string][2]string{
 		"BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING;BETWEEN 2 FOLLOWING AND 1 FOLLOWING", ""},
 	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
 	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
-		"SELECT id FROM t WHERE {B} ORDER BY 1;" +
+		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};" +
 		"SELECT {G} FROM t;SELECT {G}, {G} FROM t WHERE {B};SELECT {C} AS k, {G} FROM t GROUP BY k ORDER BY k {DIR};" +
 		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +
 		"SELECT DISTINCT {C} FROM t ORDER BY 1;SELECT DISTINCT ON (k) {C} AS k, id FROM t ORDER BY k, id DESC;" +

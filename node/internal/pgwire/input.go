@@ -119,6 +119,12 @@ func (c *conn) convert(oid uint32, raw []byte, format int16) ([]byte, error) {
 	switch {
 	case raw == nil:
 		return nil, nil
+	case oid == pgtype.JSONBOID && format == pgproto3.BinaryFormat: // the codec would round numbers
+		return append([]byte(jsonbVersion), raw...), nil
+	case oid == pgtype.JSONBOID:
+		return raw[min(len(raw), len(jsonbVersion)):], nil
+	case oid == pgtype.JSONBArrayOID || oid == pgtype.JSONArrayOID:
+		return nil, errorf("0A000", "an array of JSON must be fetched in the format of its cursor")
 	case !known:
 		return nil, errorf("0A000", "the binary format of the type with OID %d is not supported: cast the value to text", oid)
 	}

@@ -30,10 +30,10 @@ const dialectDatabase = "postgres"
 
 func (c *conn) hasDialect() bool { return c.database == dialectDatabase }
 
-// start reads the messages that begin a connection, and reports whether the client has logged in.
-func (c *conn) start(ctx context.Context) bool {
+// start reads the messages that begin a connection, and returns the startup message, or nil.
+func (c *conn) start(ctx context.Context) (*pgproto3.StartupMessage, *tls.ConnectionState) {
 	if c.socket.SetDeadline(time.Now().Add(loginTime)) != nil {
-		return false
+		return nil, nil
 	}
 	config := c.gate.TLS()
 	var state *tls.ConnectionState
@@ -41,28 +41,28 @@ func (c *conn) start(ctx context.Context) bool {
 		m, err := c.backend.ReceiveStartupMessage()
 		if err != nil {
 			c.fail("FATAL", "08P01", err)
-			return false
+			return nil, nil
 		}
 		switch m := m.(type) {
 		case *pgproto3.CancelRequest:
 			c.cancel(string(binary.BigEndian.AppendUint32(nil, m.ProcessID)) + string(m.SecretKey))
-			return false
+			return nil, nil
 		case *pgproto3.StartupMessage:
 			if config != nil && state == nil { // I2
 				c.fail("FATAL", "28000", errors.New("this cluster requires TLS: connect with sslmode=verify-full"))
-				return false
+				return nil, nil
 			}
-			return c.login(ctx, m, state)
+			return m, state
 		}
 		if _, asksForTLS := m.(*pgproto3.SSLRequest); !asksForTLS || config == nil || state != nil {
 			if _, err := c.socket.Write([]byte{'N'}); err != nil {
-				return false
+				return nil, nil
 			}
 			continue
 		}
 		secure := tls.Server(c.socket, config)
 		if _, err := c.socket.Write([]byte{'S'}); err != nil || secure.HandshakeContext(ctx) != nil {
-			return false
+			return nil, nil
 		}
 		c.use(secure)
 		state = new(secure.ConnectionState())

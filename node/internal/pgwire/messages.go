@@ -91,7 +91,7 @@ func (c *conn) answer(ctx context.Context) {
 // ready ends a round trip.
 func (c *conn) ready() error {
 	if c.status == idle {
-		c.closePortals()
+		c.endPortals(false)
 	}
 	c.showIdle()
 	c.reportSettings()

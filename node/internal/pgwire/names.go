@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/catalog"
 )
 
 // withCatalog replaces the name of the connection's database, in database.schema.table, by that of the current catalog.
@@ -22,13 +23,19 @@ func (c *conn) withCatalog(script string) (string, error) {
 			current, err := c.catalogWith(schema)
 			if err != nil {
 				return "", err
-			} else if current != "" {
+			} else if system := schema == "information_schema" || schema == "pg_catalog"; system || current != "" {
 				end, length := len(script)-len(after), len(t.Text)
 				if t.Kind == pgcatalog.Quoted {
 					length += strings.Count(t.Text, script[end-1:end]) + 2
 				}
-				b.WriteString(script[copied:end-length] + `"` + strings.ReplaceAll(current, `"`, `""`) + `"`)
-				copied = end
+				b.WriteString(script[copied : end-length])
+				if system { // its name needs neither the database nor the dot
+					_, after = pgcatalog.Next(after)
+					b.WriteByte(' ')
+				} else {
+					b.WriteString(`"` + strings.ReplaceAll(current, `"`, `""`) + `"`)
+				}
+				copied = len(script) - len(after)
 			}
 		}
 		previous, rest = t, after
@@ -58,8 +65,54 @@ func (c *conn) catalogWith(database string) (string, error) {
 		return "", err
 	}
 	databases, err := c.session.Catalog.Databases(current)
+	if current == catalog.DefaultCatalog {
+		databases = append(databases, catalog.PublicSchema)
+	}
 	if !slices.ContainsFunc(databases, func(name string) bool { return strings.EqualFold(name, database) }) {
 		return "", err
 	}
 	return current, nil
+}
+
+// asksFor reports whether a query of the system catalogs selects by the name of a schema.
+func asksFor(p *portal, schema string) bool {
+	names := func(text string) bool {
+		first, _, _ := strings.Cut(text, ".")
+		return strings.Trim(first, `"`) == schema
+	}
+	tokens, _ := pgcatalog.Scan(nil, p.text)
+	for i, t := range tokens {
+		before := tokens[max(i-1, 0)]
+		compared := before.Is("=") || before.Is("like") || before.Is("ilike")
+		if t.Kind == pgcatalog.String && names(t.Text) && (compared || strings.Contains(t.Text, ".")) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.arguments, func(a []byte) bool { return names(string(a)) })
+}
+
+// showAsPublic lists the default database as public if a query asks for that schema, and no database has that name.
+func (c *conn) showAsPublic(p *portal, db *pgcatalog.Database) {
+	if !c.hasDialect() || !asksFor(p, catalog.PublicSchema) || asksFor(p, catalog.DefaultDatabase) {
+		return
+	}
+	rename := func(name *string) {
+		if *name == catalog.DefaultDatabase {
+			*name = catalog.PublicSchema
+		}
+	}
+	load := db.Load
+	db.Load = func() ([]string, []pgcatalog.Table, error) {
+		schemas, tables, err := load()
+		if !slices.Contains(schemas, catalog.PublicSchema) {
+			rename(&db.Schema)
+			for i := range schemas {
+				rename(&schemas[i])
+			}
+			for i := range tables {
+				rename(&tables[i].Schema)
+			}
+		}
+		return schemas, tables, err
+	}
 }

@@ -36,7 +36,18 @@ var oids = map[types.Kind]uint32{
 // spelled are the types whose text PostgreSQL's dialect puts into a string column, by the mark of that column.
 var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID}
 
+// marked are the types of PostgreSQL that columns hold as strings.
+var marked = map[string]uint32{
+	types.PostgresJSON: pgtype.JSONOID, types.PostgresJSONB: pgtype.JSONBOID, types.PostgresChar: pgtype.BPCharOID,
+}
+
+// jsonbVersion precedes the text of a jsonb value in the binary format.
+const jsonbVersion = "\x01"
+
 func oidOf(t types.Type) uint32 {
+	if mark := t.Mark(); mark != "" {
+		return marked[mark]
+	}
 	if oid, ok := spelled[t.Interval]; ok && t.IsText() {
 		return oid
 	}
@@ -54,13 +65,18 @@ func columnsOf(fields []types.Field, dialect bool) (columns []pgcatalog.Column) 
 	columns = slices.Grow(columns, len(fields))
 	for _, f := range fields {
 		c := pgcatalog.Column{Name: f.Name, Comment: f.Comment, OID: oidOf(f.Type), Modifier: -1, NotNull: f.Type.NotNull}
+		if dialect && f.Type.Kind == types.Char && f.Type.Length > 0 {
+			c.OID = pgtype.BPCharOID
+		}
 		switch c.OID {
 		case pgtype.JSONOID:
-			if dialect && f.Type.Kind == types.Array && oidOf(*f.Type.Elem) != pgtype.JSONOID {
+			if dialect && f.Type.Kind == types.Array && oids[f.Type.Elem.Kind] != pgtype.JSONOID {
 				c.OID = pgcatalog.ArrayOf(oidOf(*f.Type.Elem))
 			}
-		case pgtype.VarcharOID:
-			c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
+		case pgtype.VarcharOID, pgtype.BPCharOID:
+			if f.Type.Length <= maxVarchar {
+				c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
+			}
 		case pgtype.NumericOID:
 			if !f.Type.IsText() {
 				c.Modifier = pgcatalog.NumericModifier(f.Type.Precision, f.Type.Scale)
@@ -178,7 +194,9 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 	case pgtype.TimestamptzOID:
 		return pgtext.Instant(t.Std(v.(int64)).In(o.zone))
 	case pgtype.JSONOID:
-		return string(results.AppendJSON(nil, t, v))
+		if !t.IsText() {
+			return string(results.AppendJSON(nil, t, v))
+		}
 	}
 	if t.Kind == types.Array {
 		return o.arrayText(*t.Elem, v.([]types.Value))
@@ -226,6 +244,8 @@ func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error)
 	case pgtype.NumericOID:
 		d := pgtype.Numeric{Int: v.(types.Int128).Big(), Exp: int32(-t.Scale), Valid: true}
 		return pgtype.NumericCodec{}.PlanEncode(nil, oid, pgtype.BinaryFormatCode, d).Encode(d, nil)
+	case pgtype.JSONBOID:
+		return []byte(jsonbVersion + v.(string)), nil
 	case pgtype.ByteaOID:
 		return []byte(v.(string)), nil
 	default:

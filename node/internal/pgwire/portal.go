@@ -30,6 +30,8 @@ type portal struct {
 	simple    bool // the columns are described when it runs
 	// adoptsColumns says that the client has been told of none, so that they may differ from those of the statement.
 	adoptsColumns bool
+	// held is set for a cursor WITH HOLD, and committed once that has outlived its transaction.
+	held, committed bool
 
 	ctx     context.Context // nil until it runs
 	cancel  context.CancelFunc
@@ -76,6 +78,16 @@ func (c *conn) closePortal(name string) {
 func (c *conn) closePortals() {
 	for name := range c.portals {
 		c.closePortal(name)
+	}
+}
+
+// endPortals closes the portals that end with their transaction.
+func (c *conn) endPortals(rollBack bool) {
+	for name, p := range c.portals {
+		p.committed = p.committed || p.held && !rollBack
+		if !p.committed {
+			c.closePortal(name)
+		}
 	}
 }
 
@@ -247,9 +259,17 @@ func (c *conn) lookupOf(s *statement) *session.Lookup {
 }
 
 func (c *conn) openTemplate(p *portal, out *output) error {
+	if err := c.resolve(p.statement); err != nil {
+		return err
+	}
 	if p.types == nil && len(p.template.Slots) > 0 {
+		described := p.columns
 		if err := c.infer(p.ctx, p.statement); err != nil {
+			p.types = nil
 			return err
+		}
+		if !p.adoptsColumns {
+			p.columns = described
 		}
 	}
 	if lookup := c.lookupOf(p.statement); lookup != nil {
@@ -266,6 +286,7 @@ func (c *conn) openTemplate(p *portal, out *output) error {
 	if err != nil {
 		return errorf("42601", "%v", err)
 	}
+	parsed[0].Ignored = p.template.Ignored
 	hasArray := slices.ContainsFunc(p.template.Slots, func(s parser.Slot) bool { return p.types[s.Parameter].Kind == types.Array })
 	if hasArray && !c.repeats() { // a list of keys is known only now
 		if lookup := c.session.PlanLookup(parsed[0].Statement); lookup != nil {

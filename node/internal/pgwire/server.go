@@ -22,7 +22,8 @@ import (
 
 // Limits of clients.
 const (
-	maxConnections = 100
+	// maxSurplus is how many connections beyond the limit may be in their handshake, to be refused after it or to cancel a query.
+	maxSurplus = 100
 	// maxMessage and maxPassword are in bytes.
 	maxMessage, maxPassword = 1 << 20, 16 << 10
 	// loginTime bounds the handshake, writeTime the wait for a slow client, and statementTime a statement.
@@ -50,20 +51,22 @@ type Gate interface {
 }
 
 type server struct {
-	gate  Gate
-	log   *slog.Logger
-	conns sync.Map // of *conn, by their secret keys
+	gate    Gate
+	limit   int // of connections
+	log     *slog.Logger
+	started atomic.Int64 // the connections that have sent their startup message, and count against the limit
+	conns   sync.Map     // of *conn, by their secret keys
 }
 
-// Serve answers the clients of l until ctx ends. It then closes l and all connections, and waits for them.
-func Serve(ctx context.Context, l net.Listener, gate Gate, log *slog.Logger) {
-	s := &server{gate: gate, log: log}
+// Serve answers up to limit clients of l until ctx ends. It then closes l and all connections, and waits for them.
+func Serve(ctx context.Context, l net.Listener, gate Gate, limit int, log *slog.Logger) {
+	s := &server{gate: gate, limit: limit, log: log}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // Accept then fails
 	var all sync.WaitGroup
 	defer all.Wait()
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect() // or a panic would wait for the clients
-	places := make(chan struct{}, maxConnections)
+	places := make(chan struct{}, limit+maxSurplus)
 	for ctx.Err() == nil {
 		socket, err := l.Accept()
 		if err != nil {
@@ -82,11 +85,15 @@ func Serve(ctx context.Context, l net.Listener, gate Gate, log *slog.Logger) {
 				c.serve(ctx)
 			})
 		default:
-			c.fail("FATAL", "53300", fmt.Errorf("too many connections: the limit of a node is %d", maxConnections))
+			c.refuseSurplus()
 			_ = socket.Close() // nothing was read
 		}
 	}
 	_ = l.Close() // it may be closed already
+}
+
+func (c *conn) refuseSurplus() {
+	c.fail("FATAL", "53300", fmt.Errorf("too many connections: the limit of a node is %d; raise weir.postgres.max-connections", c.limit))
 }
 
 // conn is one client.
@@ -155,7 +162,14 @@ func (c *conn) serve(ctx context.Context) {
 		}
 	}()
 	defer func() { c.conns.Delete(c.key) }()
-	if c.start(ctx) {
+	m, state := c.start(ctx)
+	if m == nil {
+		return
+	}
+	defer c.started.Add(-1)
+	if c.started.Add(1) > int64(c.limit) { // libpq would not show an earlier error
+		c.refuseSurplus()
+	} else if c.login(ctx, m, state) {
 		c.answer(ctx)
 	}
 }

@@ -36,9 +36,9 @@ func TestARefusedConnectionIsToldTheLimit(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		l := pipes{conns: make(chan net.Conn), done: ctx.Done()}
-		go Serve(ctx, l, plainGate{}, slog.New(slog.DiscardHandler))
+		go Serve(ctx, l, plainGate{}, 100, slog.New(slog.DiscardHandler))
 		var last net.Conn
-		for range maxConnections + 1 {
+		for range 100 + maxSurplus + 1 {
 			ours, theirs := net.Pipe()
 			l.conns <- ours
 			last = theirs

@@ -182,8 +182,18 @@ func flipOffset(zone string) string {
 }
 
 // usePath selects the first database of a search path that exists. If none does, the schemas that every PostgreSQL has
-// stand for the default database.
+// stand for the default database. In PostgreSQL's dialect, the later databases are searched too.
 func (c *conn) usePath(path string) (err error) {
+	if c.hasDialect() {
+		names := strings.Split(path, ",")
+		for i, name := range names {
+			names[i] = strings.Trim(name, `" `)
+		}
+		if exists, err := c.session.Catalog.SetSearchPath(names); exists || err != nil {
+			c.readSession()
+			return err
+		}
+	}
 	use := func(name string) error { return c.tellSession(&ast.Use{Name: ast.Name{Parts: []string{name}}}) }
 	standard := false
 	for name := range strings.SplitSeq(path, ",") {
@@ -210,9 +220,12 @@ func (c *conn) tellSession(st ast.Statement) error {
 
 // readSession copies the settings that Flink's SET and USE change too.
 func (c *conn) readSession() {
-	_, database := c.session.Catalog.Current()
+	path := c.session.Catalog.SearchPath()
+	for i, name := range path {
+		path[i] = pgcatalog.QuoteName(name)
+	}
 	c.zone, c.unreported = c.session.Settings.Zone(), true
-	c.settings["timezone"], c.settings["search_path"] = flipOffset(c.zone.String()), pgcatalog.QuoteName(database)
+	c.settings["timezone"], c.settings["search_path"] = flipOffset(c.zone.String()), strings.Join(path, ", ")
 }
 
 func (c *conn) reportSettings() {

@@ -21,6 +21,8 @@ type statement struct {
 	system   *pgcatalog.Query
 	template *parser.Template
 	fetch    *fetch
+	// written is the template before resolve; nil until then.
+	written *parser.Template
 	// The rows of a query go to a COPY or a cursor if one of these is set.
 	copy     *copyFormat
 	declares *declaration
@@ -166,7 +168,7 @@ func tagOf(tokens []pgcatalog.Token) string {
 	if tag == "insert" {
 		return "INSERT 0 0" // its job has only been started
 	}
-	if tag == "create" || tag == "alter" || tag == "drop" {
+	if tag == "refresh" || tag == "create" || tag == "alter" || tag == "drop" {
 		for _, t := range tokens[1:] {
 			tag += " " + t.Text
 			if !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace", "alter"}, t.Text) {
@@ -205,6 +207,9 @@ func (c *conn) prepare(ctx context.Context, s *statement) error {
 	if err := c.mayRun(s); err != nil || s.template == nil {
 		return err
 	}
+	if err := c.resolve(s); err != nil {
+		return err
+	}
 	if err := c.infer(ctx, s); err != nil {
 		return err
 	}
@@ -221,6 +226,18 @@ func (c *conn) prepare(ctx context.Context, s *statement) error {
 		}
 	}
 	return nil
+}
+
+// resolve applies the search path and the stored functions as they are now.
+func (c *conn) resolve(s *statement) error {
+	s.written = cmp.Or(s.written, s.template)
+	t, err := c.session.Catalog.Complete(s.written)
+	if err == nil && t.Text != s.template.Text {
+		s.template, s.types = t, nil
+	} else if err == nil {
+		s.template.PaddedChars = t.PaddedChars
+	}
+	return err
 }
 
 // infer gives each slot a type: the declared one, or else that of its context. It also finds the columns of a query.

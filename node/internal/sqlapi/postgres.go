@@ -55,7 +55,9 @@ func (a *Cluster) openPostgres() error {
 	}
 	a.Log.Info("PostgreSQL's protocol", "address", l.Addr().String())
 	gate := &postgresGate{a, own, tokens}
-	a.StartLoop(proc.PortLoop("postgres", l, func(ctx context.Context, l net.Listener) { pgwire.Serve(ctx, l, gate, a.Log) }))
+	a.StartLoop(proc.PortLoop("postgres", l, func(ctx context.Context, l net.Listener) {
+		pgwire.Serve(ctx, l, gate, a.Set.PostgresConnections, a.Log)
+	}))
 	return nil
 }
 

@@ -324,6 +324,9 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 	if a.Name == "" {
 		a.Name = t.Name.Last()
 	}
+	if p.dialect.paddedChars {
+		fields = paddedFields(fields)
+	}
 	r, err := p.under(&result{node: &logical.Node{Columns: fields}, fields: len(fields)}, a, t)
 	if err != nil {
 		return out, false, err
@@ -434,6 +437,7 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
+	r.scope.leaves[0].scalar = t.ScalarColumn()
 	r.scope.leaves[0].element = len(added) == 1 && of.Elem.Kind != types.Row && t.Alias.Name != "" && len(t.Alias.Columns) == 0
 	return rel{n, &scope{leaves: append(slices.Clone(l.scope.leaves), r.scope.moved(first).leaves...)}}, nil
 }

@@ -249,6 +249,11 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 			return n, out, err
 		}
 	}
+	if c.Distinct {
+		if err := p.checkKeys(c, "DISTINCT", call.Args...); err != nil {
+			return n, out, err
+		}
+	}
 	suffix := ""
 	call.Ordered = p.obeysOrder(c)
 	if call.Ordered {

@@ -150,6 +150,7 @@ func (p *pass) checkAsOf(t *ast.TableRef, outer *scope) error {
 
 // named plans a table, a view or a query of WITH.
 func (p *pass) named(t *ast.TableRef) (rel, error) {
+	paddedChars := p.dialect.paddedChars
 	defer p.inDialect(dialect{})()
 	a := t.Alias
 	if a.Name == "" {
@@ -179,6 +180,9 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
+	if paddedChars {
+		q = p.withPaddedChars(q)
+	}
 	if len(a.Columns) == 0 {
 		a.Columns = found.Columns
 	}
@@ -192,6 +196,7 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 		return r, err
 	}
 	r.scope.leaves[0].system = system
+	r.scope.leaves[0].key = keyNames(found, q.columns(), r.scope.leaves[0].columns)
 	if t.Alias.Name == "" {
 		r.scope.leaves[0].path = found.Path
 	}

@@ -60,6 +60,8 @@ type grouping struct {
 	keys    []ast.Expr
 	sets    [][]int // of GROUPING SETS: which keys each has; nil for a plain GROUP BY
 	columns []int   // of the keys in the input
+	// determined says of each written key whether a primary key among the others determines it. It is nil in Flink's dialect.
+	determined []bool
 	// identified says that the query calls GROUPING or its like.
 	identified bool
 	// deduplicated says that GROUP BY DISTINCT has removed sets. Older releases kept them, and numbered the others
@@ -87,7 +89,7 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	if err != nil {
 		return r, err
 	}
-	for _, e := range refs {
+	for _, e := range append(p.dependentColumns(g, r.scope, []any{exprs, s.Windows}), refs...) {
 		for i := range g.sets {
 			g.sets[i] = append(g.sets[i], len(g.keys))
 		}
@@ -97,7 +99,7 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		g.sets = nil // GROUP BY () has a row even without input. Other streaming plans stay as they were released.
 	}
 	r.node = p.computeInputs(r, g.keys, calls)
-	for _, k := range g.keys {
+	for i, k := range g.keys {
 		if err := p.noAggregate(k, "GROUP BY"); err != nil {
 			return r, err
 		}
@@ -107,6 +109,11 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		var column int
 		if r.node, column, err = p.extend(r.node, r.scope, k); err != nil {
 			return r, err
+		}
+		if i < len(g.determined) && !g.determined[i] {
+			if err := p.checkKeys(k, "GROUP BY", r.node.Columns[column].Type); err != nil {
+				return r, err
+			}
 		}
 		g.columns = append(g.columns, column)
 	}

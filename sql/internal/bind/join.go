@@ -341,6 +341,12 @@ func (p *pass) alike(e equal, l, r *scope, t ast.Node) (a, b logical.Bound, err 
 		return a, b, err
 	}
 	x, y := a.Field.Type, b.Field.Type
+	if trimmed, ok := p.trimmedKeys(e, x, y); ok {
+		return p.alike(trimmed, l, r, t)
+	}
+	if err := p.checkJoinKeys(e, x, y, t); err != nil {
+		return a, b, err
+	}
 	if logical.SameForm(x, y) {
 		return a, b, nil
 	}

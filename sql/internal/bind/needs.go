@@ -36,6 +36,10 @@ func (n *needs) of(q *ast.Query, whole bool) {
 			for _, c := range x.Columns {
 				n.names[c.Last()] = true
 			}
+		case *ast.Unnest:
+			if column := x.ScalarColumn(); column != "" {
+				n.names[column] = true
+			}
 		case *ast.ModelArg: // the names of a model's outputs depend on those of all columns
 			n.all = true
 		case *ast.Star:

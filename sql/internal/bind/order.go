@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -31,7 +32,7 @@ func (p *pass) sortColumn(n *logical.Node, item ast.OrderItem, column int, break
 		p.IgnoreClause("ORDER BY "+f.Type.Nullable().String(), "the type has no order, so it breaks ties arbitrarily")
 		return n, orderBy(item, column), nil
 	}
-	packed := f.Type.Kind == types.Array || f.Type.Kind == types.Row
+	packed := f.Type.Kind == types.Array || f.Type.Kind == types.Row || p.dialect.postgres && f.Type.Mark() != ""
 	if err == nil && !packed || !p.Corrects("ORDER BY "+f.Type.Nullable().String()) {
 		return n, orderBy(item, column), nil
 	}
@@ -86,6 +87,12 @@ func (p *pass) orderKey(c *ast.Call, sc *scope) (logical.Bound, error) {
 func (p *pass) ordering(item ast.OrderItem, x expr.Expr) (expr.Ordering, error) {
 	if k := x.Type().Kind; p.dialect.postgres && (k == types.Array || k == types.Row) { // null elements would sort first
 		return expr.Ordering{}, at(item.X, "ORDER BY an array or a row is not supported in PostgreSQL's dialect: order by its elements")
+	}
+	if p.dialect.postgres && x.Type().Mark() != "" {
+		var err error
+		if x, err = postgres.SortKey(x); err != nil {
+			return expr.Ordering{}, at(item.X, "%s", err)
+		}
 	}
 	if !expr.Sortable(x.Type()) {
 		return expr.Ordering{}, at(item.X, "%v cannot be ordered: ORDER BY one of its elements, or CAST it to STRING", x.Type().Nullable())

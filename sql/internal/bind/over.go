@@ -35,6 +35,7 @@ func overCalls(exprs []any, sc *scope) (calls []*ast.Call) {
 // frame is a window of OVER with its names resolved.
 type frame struct {
 	partition []ast.Expr
+	written   int // how many of partition the query has named
 	by        []ast.OrderItem
 	rows      bool
 	preceding int64 // -1 for all
@@ -60,6 +61,7 @@ func (p *pass) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		if err != nil {
 			return r, err
 		}
+		f.written = len(f.partition)
 		if r.scope.outer.general() { // else the rows of all outer rows count, as in Flink
 			f.partition = slices.Concat(f.partition, refs)
 		}
@@ -211,10 +213,13 @@ func (f *frame) measurable(n *logical.Node, by []logical.Order) bool {
 func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	var partition []int
 	var by []logical.Order
-	for _, e := range f.partition {
+	for i, e := range f.partition {
 		var k int
 		var err error
 		if r.node, k, err = p.extend(r.node, r.scope, e); err != nil {
+			return r, err
+		}
+		if err := p.checkKeys(e, "PARTITION BY or DISTINCT ON", r.node.Columns[k].Type); err != nil && i < f.written {
 			return r, err
 		}
 		partition = append(partition, k)

@@ -1,16 +1,17 @@
 package bind
 
 import (
-	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/postgres"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // dialect is what the query that is being planned says of its dialect. The zero value is Flink's.
-type dialect struct{ postgres, repeatsNames bool }
+type dialect struct{ postgres, repeatsNames, paddedChars bool }
 
 // inDialect changes the dialect until restore is called. Views and computed columns have their own.
 func (p *pass) inDialect(d dialect) (restore func()) {
@@ -38,15 +39,43 @@ func (p *pass) converted(at ast.At, x ast.Expr, to types.Type) ast.Expr {
 
 // groupedByAliases returns GROUP BY with the items of SELECT in place of those of their names that are no columns.
 func groupedByAliases(groups []ast.GroupItem, items []ast.SelectItem, sc *scope) []ast.GroupItem {
-	groups = slices.Clone(groups)
-	for i, g := range groups {
-		if _, ok := g.X.(*ast.Ref); !ok {
-			continue
+	syntax.ReplaceIn(&groups, func(e ast.Expr) ast.Expr {
+		switch e.(type) {
+		case *ast.RowExpr:
+			return nil
+		case *ast.Ref:
+			e = withAliases(e, items, sc)
+			if o, ok := e.(*ast.Operation); ok && o.Name == "SHOWN" {
+				return o.Args[0]
+			}
 		}
-		groups[i].X = withAliases(g.X, items, sc)
-		if o, ok := groups[i].X.(*ast.Operation); ok && o.Name == "SHOWN" {
-			groups[i].X = o.Args[0]
+		return e
+	})
+	return groups
+}
+
+// checkKeys refuses the types that a clause would not compare as PostgreSQL does.
+func (p *pass) checkKeys(n ast.Node, clause string, keys ...types.Type) error {
+	for _, t := range keys {
+		if err := postgres.CheckKey(t, clause); err != nil && p.dialect.postgres {
+			return at(n, "%s", err)
 		}
 	}
-	return groups
+	return nil
+}
+
+// checkJoinKeys is checkKeys for an equation of a join. The equations that the planner adds for a correlated query do compare bytes.
+func (p *pass) checkJoinKeys(e equal, x, y types.Type, n ast.Node) error {
+	if e.nullSafe && isNumbered(e.l) && isNumbered(e.r) {
+		return nil
+	}
+	if p.dialect.postgres && x.Mark()+y.Mark() != "" && !types.Same(x, y) {
+		return at(n, "a join or a subquery cannot compare %v with %v: cast both to text", x.Nullable(), y.Nullable())
+	}
+	return p.checkKeys(n, "the key of a join or a subquery", x, y)
+}
+
+func isNumbered(e ast.Expr) bool {
+	r, ok := e.(*ast.Ref)
+	return ok && strings.HasPrefix(r.Name.Parts[0], "\x00")
 }

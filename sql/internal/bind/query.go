@@ -80,7 +80,7 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 	if p.depth >= maxDepth {
 		return nil, at(q, "queries are nested more than %d deep: turn some into views", maxDepth)
 	}
-	defer p.inDialect(dialect{q.Postgres, q.RepeatsNames})()
+	defer p.inDialect(dialect{q.Postgres, q.RepeatsNames, q.RepeatsNames || q.PaddedChars})()
 	p.depth++
 	saved := p.with
 	defer func() { p.with = saved; p.depth-- }()

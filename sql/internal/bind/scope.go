@@ -32,10 +32,16 @@ type leaf struct {
 	element bool
 	// system says that a column named ast.Rowtime is the table's system column.
 	system bool
+	// key names the columns of the table's primary key; nil for none.
+	key []string
+	// scalar is the column that the alias also names, as in jsonb_array_elements(a) AS e; empty for none.
+	scalar string
 }
 
 // hides reports whether * and NATURAL JOIN omit a column.
-func (l *leaf) hides(c logical.Field) bool { return l.system && c.Name == ast.Rowtime }
+func (l *leaf) hides(c logical.Field) bool {
+	return l.system && c.Name == ast.Rowtime || c.Name == ast.ElementPosition
+}
 
 // wideTable is from how many columns on a table has places.
 const wideTable = 64
@@ -182,6 +188,9 @@ func (s *scope) inLeaves(parts []string, n ast.Name) (f found, ok bool, err erro
 		}
 	}
 	for i := range s.leaves {
+		if l := &s.leaves[i]; !ok && l.scalar != "" && len(parts) == 1 && l.alias == parts[0] && l.named(l.scalar) != nil {
+			return found{column: l.first, field: l.columns[0]}, true, nil
+		}
 		if l := &s.leaves[i]; !ok && l.element && len(l.columns) == 1 && len(parts) <= 2 && l.alias == parts[0] && l.alias == parts[len(parts)-1] {
 			return found{column: l.first, field: l.columns[0]}, true, nil
 		}
@@ -226,11 +235,16 @@ func (l *leaf) behind(parts []string) []string {
 		return parts[1:]
 	}
 	for from := range l.path {
-		if whole := l.path[from:]; len(parts) > len(whole) && slices.Equal(parts[:len(whole)], whole) {
+		if whole := l.path[from:]; len(parts) > len(whole) && slices.EqualFunc(parts[:len(whole)], whole, namesPart) {
 			return parts[len(whole):]
 		}
 	}
 	return nil
+}
+
+// namesPart reports whether a qualifier fits a part of a table's path. The default database is also called public.
+func namesPart(written, part string) bool {
+	return written == part || written == "public" && part == "default_database"
 }
 
 func (s *scope) aliasOf(column int) string {

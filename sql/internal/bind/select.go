@@ -157,6 +157,9 @@ func (p *pass) projected(
 	}
 	n := p.Project(r.node, bounds, fields)
 	if s.Distinct {
+		if err := p.checkKeys(s, "DISTINCT", n.Types()[:len(items)]...); err != nil {
+			return nil, nil, err
+		}
 		n = p.Distinct(n, p.ttl(r))
 	}
 	return &result{node: n, fields: len(items), lifted: lifted, hidden: len(refs)}, by, nil

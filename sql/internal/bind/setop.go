@@ -46,6 +46,11 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		}
 		to[i] = t
 	}
+	if s.Op != "UNION" || !s.All {
+		if err := p.checkKeys(s, s.Op, to[:l.fields]...); err != nil {
+			return nil, err
+		}
+	}
 	if a, err = p.cast(a, to, s); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 	case "CONDITION":
 		return b.of(b.condition(args[0])), true
 	case "TEXT", "SEPARATOR":
+		b.charsAsText(name, args)
 		if args[0].kind != unknownKind && args[0].kind != types.Varchar {
 			b.noFunction("string_agg", args)
 		}
@@ -27,7 +28,9 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 		return v, true
 	case "EXTREME":
 		v := b.known(args[0])
-		if kindNames[v.kind] == "" || v.kind == types.Boolean || v.kind == types.Varbinary {
+		if v.kind == charKind && v.x.Type().Length < types.MaxLength { // all values have the same padding
+			return v, true
+		} else if kindNames[v.kind] == "" || v.kind == types.Boolean || v.kind == types.Varbinary {
 			b.noFunction("min or max", args)
 		} else if v.kind == types.Varchar {
 			v = b.cast(v, text)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -57,7 +58,7 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 
 // element checks that arrays may hold a value.
 func (b *binder) element(v value) value {
-	if kindNames[v.kind] == "" {
+	if kindNames[v.kind] == "" && marks[v.kind] == "" {
 		b.fail("an array of %s is not supported in PostgreSQL's dialect", nameOf(v.kind))
 	}
 	return b.known(v)
@@ -100,7 +101,7 @@ func (b *binder) castArray(v value, to types.Type) value {
 	switch l, constant := v.x.(*expr.Literal); {
 	case constant && l.Value == nil:
 		return b.of(&expr.Literal{T: t})
-	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem):
+	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem) || to.Elem.Interval == ast.UUID:
 		b.fail("this cast to an array is not supported in PostgreSQL's dialect: cast the elements")
 	}
 	return v
@@ -134,7 +135,7 @@ func (b *binder) contains(x, array value) value {
 		x = b.convert(x, b.of(&expr.Literal{T: t}).kind)
 	}
 	storedAlike := isWhole(x.kind) && t.IsWhole() || x.kind == types.Varchar && t.IsText() || x.kind == t.Kind && types.Same(x.x.Type(), t)
-	if !storedAlike || t.IsFloating() {
+	if !storedAlike || t.IsFloating() || t.Mark() != "" {
 		b.fail("comparing %s with an array of %v is not supported: write IN (SELECT unnest(…))", nameOf(x.kind), t)
 	}
 	return b.of(b.lenient("any", types.Of(types.Boolean), func(a []types.Value) (types.Value, error) {

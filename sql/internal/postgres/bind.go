@@ -27,7 +27,9 @@ type value struct {
 	kind types.Kind
 	// parameter is set for one of unknown kind.
 	parameter *ast.Parameter
-	spelled   bool
+	// argument is set for a parameter without a cast that is passed as a string. It may stand for JSON.
+	argument bool
+	spelled  bool
 	// scale is the most decimals of a numeric. varies says that some values have fewer, and vague that x does not tell how many.
 	scale         int
 	varies, vague bool
@@ -101,7 +103,7 @@ func (b *binder) bind(e ast.Expr) value {
 	switch e := e.(type) {
 	case *ast.Parameter:
 		if t := b.ParameterType(e, types.Type{}); t.Kind != types.Null {
-			return b.of(&expr.Literal{T: t})
+			return b.argument(&expr.Literal{T: t})
 		}
 		return value{parameter: e}
 	case *ast.Literal:
@@ -161,7 +163,14 @@ func (b *binder) of(x expr.Expr) value {
 	case t.Kind == types.Decimal:
 		return value{x: x, kind: t.Kind, scale: t.Scale, varies: t.Interval == vagueMark, vague: t.Interval == vagueMark}
 	}
-	return value{x: x, kind: x.Type().Kind}
+	return value{x: x, kind: kindOf(x.Type())}
+}
+
+// argument is of for the value of a parameter.
+func (b *binder) argument(x expr.Expr) value {
+	v := b.of(x)
+	v.argument = v.kind == types.Varchar
+	return v
 }
 
 // vagueMark is in the field Interval of a DECIMAL whose values PostgreSQL may show with fewer decimals.
@@ -287,9 +296,15 @@ func (b *binder) open(name string, t types.Type, strict bool, open func(*time.Lo
 func (b *binder) operation(o *ast.Operation) value {
 	switch o.Name {
 	case "FLINK":
-		return b.of(must(expr.Bind(o.Args[0], &expr.Scope{Env: b.Scope.Env})))
+		return b.argument(must(expr.Bind(o.Args[0], &expr.Scope{Env: b.Scope.Env})))
 	case "CAST":
 		return b.cast(b.bind(o.Args[0]), o.To)
+	case "PASSED":
+		v, to := b.bind(o.Args[0]), kindOf(o.To)
+		if !v.mayBe(to) && (v.kind != charKind || to != types.Varchar) {
+			b.fail("the function takes %s here, not %s: cast the argument", nameOf(to), nameOf(v.kind))
+		}
+		return b.cast(v, o.To)
 	case "EMPTY ARRAY":
 		return b.of(&expr.Literal{Value: []types.Value{}, T: b.arrayType(o.To).Required()})
 	case "RANGE KEY":
@@ -323,7 +338,14 @@ func (b *binder) operation(o *ast.Operation) value {
 	if v, ok := b.array(o.Name, args); ok {
 		return v
 	}
+	if v, ok := b.json(o.Name, args); ok {
+		return v
+	}
 	switch o.Name {
+	case "<<", ">>", "&", "|", "#":
+		if len(args) == 2 {
+			return b.bitwise(o.Name, args[0], args[1])
+		}
 	case "+", "-", "*", "/", "%":
 		if len(args) == 1 {
 			return b.signed(o.Name, args[0])

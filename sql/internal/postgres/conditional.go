@@ -13,7 +13,7 @@ func (b *binder) unify(name string, values []value) (result value, alternatives 
 	for _, v := range values {
 		if widens(result.kind, v.kind) {
 			result.kind = v.kind
-		} else if !widens(v.kind, result.kind) {
+		} else if !widens(v.kind, result.kind) && (!isString(v.kind) || !isString(result.kind)) {
 			b.fail("%s types %s and %s cannot be matched", name, nameOf(result.kind), nameOf(v.kind))
 		}
 	}
@@ -38,6 +38,8 @@ func (b *binder) unify(name string, values []value) (result value, alternatives 
 	result.spelled = result.spelled || result.varies
 	for _, v := range values {
 		switch {
+		case result.kind == charKind:
+			v = b.retyped(v, storage(charKind))
 		case result.spelled:
 			v = b.spell(v)
 		case result.kind == types.Time || result.kind == types.Varchar && !varchar:

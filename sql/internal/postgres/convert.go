@@ -26,7 +26,7 @@ var kindNames = map[types.Kind]string{
 	types.Date: "date", types.Time: "time", types.Timestamp: "timestamp", types.TimestampLtz: "timestamptz", intervalKind: "interval",
 }
 
-func nameOf(k types.Kind) string { return cmp.Or(kindNames[k], k.String()) }
+func nameOf(k types.Kind) string { return cmp.Or(kindNames[k], markedNames[k], k.String()) }
 
 // ladders are the kinds that are converted implicitly, each to those behind it.
 var ladders = [][]types.Kind{
@@ -51,6 +51,8 @@ func storage(k types.Kind) types.Type {
 	switch k {
 	case types.Decimal, intervalKind:
 		return text
+	case jsonKind, jsonbKind, charKind:
+		return types.Marked(marks[k])
 	case types.Array: // the only one that signatures have
 		return arrayOf(text)
 	case types.Time:
@@ -88,6 +90,8 @@ func Common(x, y types.Type, compared bool) (t types.Type, ok bool) {
 	t, ok = types.Common(x, y)
 	switch {
 	case !ok || x.Kind == types.Null || y.Kind == types.Null:
+	case elementMark(x) != "" || elementMark(y) != "":
+		ok = types.Same(x, y)
 	case t.Kind == types.Array: // Flink's conversions of the elements are not PostgreSQL's
 		ok = types.Same(x, y) || t.Elem.IsWhole() || t.Elem.IsText()
 	case x.IsText() && !types.Same(x, y):
@@ -155,6 +159,8 @@ func (b *binder) convert(v value, to types.Kind) value {
 		return b.convert(b.of(&expr.Literal{T: b.ParameterType(v.parameter, t)}), to)
 	case v.kind == unknownKind:
 		return b.constant(v, to)
+	case marks[v.kind] != "" || marks[to] != "":
+		return b.convertMarked(v, to)
 	case isWhole(v.kind) && to == types.Decimal:
 		return b.of(b.flinkCast(v.x, v.x.Type().AsDecimal().Nullable()))
 	case isWhole(v.kind) && isWhole(to) && v.kind < to:
@@ -209,6 +215,10 @@ func (b *binder) constant(v value, to types.Kind) value {
 
 // cast is an explicit cast.
 func (b *binder) cast(v value, to types.Type) value {
+	v.argument = false
+	if to.Mark() != "" {
+		return b.castMarked(v, to)
+	}
 	if to.Kind == types.Array {
 		return b.castArray(v, to)
 	}
@@ -219,6 +229,13 @@ func (b *binder) cast(v value, to types.Type) value {
 	}
 	v = b.convert(v, to.Kind)
 	switch {
+	case to.Interval == ast.UUID:
+		v.x = b.call("uuid", text, func(a []types.Value) (types.Value, error) {
+			if s := pgtext.UUID(a[0].(string)); s != "" {
+				return s, nil
+			}
+			return nil, fmt.Errorf("invalid input syntax for type uuid: %.60q", a[0])
+		}, v.x)
 	case to.Kind == types.Varchar && to.Length < types.MaxLength:
 		to.Interval = ""
 		v.x = b.call("varchar", to, func(a []types.Value) (types.Value, error) { return left(a[0].(string), int64(to.Length)), nil }, v.x)
@@ -310,8 +327,10 @@ var floatSyntax = regexp.MustCompile(`^(?i:([+-]?(?:\d+\.?\d*|\.\d+))(?:e([+-]?\
 // parse reads the text of a value. It takes fewer forms of dates and intervals than PostgreSQL.
 func parse(s string, to types.Kind, zone *time.Location) (types.Value, error) {
 	switch trimmed := strings.Trim(s, blanks); {
-	case to == types.Varchar:
+	case to == types.Varchar || to == charKind:
 		return s, nil
+	case isJSON(to):
+		return parseJSON(s, to)
 	case to == types.Varbinary:
 		digits, isHex := strings.CutPrefix(s, `\x`)
 		if raw, err := hex.DecodeString(digits); isHex && err == nil { // other text with a backslash is refused below

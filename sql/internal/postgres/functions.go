@@ -87,6 +87,23 @@ func (o overloads) define(signatures string, f func(a arguments) (types.Value, e
 	}
 }
 
+// unlisted are the functions that have no signatures, apart from those of JSON. jsonFunctions are those, without json_ or jsonb_.
+var (
+	unlisted = strings.Fields(`abs sign mod round trunc floor ceil ceiling sqrt exp ln log log10 power pow concat concat_ws coalesce greatest
+		least nullif now transaction_timestamp statement_timestamp date cardinality array_length array_upper array_to_string string_to_array
+		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
+		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
+		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json`)
+	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
+		array_elements array_elements_text object_keys each each_text`)
+)
+
+// Defines reports whether the dialect has a function of this name.
+func Defines(name string) bool {
+	_, rest := jsonFamily(name)
+	return functions[name] != nil || slices.Contains(unlisted, name) || slices.Contains(jsonFunctions, rest)
+}
+
 func (b *binder) noFunction(name string, args []value) {
 	kinds := make([]string, len(args))
 	for i, a := range args {
@@ -98,6 +115,10 @@ func (b *binder) noFunction(name string, args []value) {
 func (b *binder) function(name string, args []value) value {
 	if v, ok := b.math(name, args); ok {
 		return v
+	}
+	b.charsAsText(name, args)
+	if name == "to_char" && len(args) == 2 && isNumber(args[0].kind) {
+		return b.numberToChar(args[0], args[1])
 	}
 	if name == "substring" && len(args) > 1 && !isWhole(args[1].kind) && args[1].parameter == nil { // a string there is a pattern
 		name = "substring_regex"

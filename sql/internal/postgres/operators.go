@@ -19,7 +19,12 @@ func (b *binder) noOperator(op string, l, r value) {
 func (b *binder) operandKind(op string, l, r value) types.Kind {
 	k := l.kind
 	switch {
-	case widens(l.kind, r.kind):
+	case l.kind == charKind && r.kind == types.Varchar:
+		return kindBesideChar(r)
+	case l.kind == types.Varchar && r.kind == charKind:
+		return kindBesideChar(l)
+	case l.kind == jsonbKind && r.argument:
+	case widens(l.kind, r.kind), l.argument && r.kind == jsonbKind:
 		k = r.kind
 	case !widens(r.kind, l.kind):
 		b.noOperator(op, l, r)
@@ -63,6 +68,33 @@ func (b *binder) arithmetic(op string, l, r value) value {
 		}
 		return wholeArithmetic(op, a[0].(int64), a[1].(int64), k)
 	}, l.x, r.x))
+}
+
+// bitwise is <<, >>, &, | or #. As on the processors that PostgreSQL runs on, a shift takes its count modulo the width of a register.
+func (b *binder) bitwise(op string, l, r value) value {
+	k, right := l.kind, types.Int
+	if op != "<<" && op != ">>" {
+		k = b.operandKind(op, l, r)
+		right = k
+	}
+	if !isWhole(k) || !widens(r.kind, right) {
+		b.noOperator(op, l, r)
+	}
+	bits := int64(16) << (k - types.SmallInt)
+	return b.of(b.call(op, types.Of(k), func(a []types.Value) (types.Value, error) {
+		x, y := a[0].(int64), a[1].(int64)
+		switch count := y & (max(bits, 32) - 1); op {
+		case "<<":
+			return x << count << (64 - bits) >> (64 - bits), nil
+		case ">>":
+			return x >> count, nil
+		case "&":
+			return x & y, nil
+		case "|":
+			return x | y, nil
+		}
+		return x ^ y, nil
+	}, b.convert(l, k).x, b.convert(r, right).x))
 }
 
 func wholeArithmetic(op string, x, y int64, k types.Kind) (types.Value, error) {
@@ -152,6 +184,9 @@ func (b *binder) comparable(k types.Kind, values []value) []expr.Expr {
 	if k == unknownKind {
 		k = types.Varchar
 	}
+	if marks[k] != "" {
+		return b.sortKeys(k, values)
+	}
 	if kindNames[k] == "" {
 		b.fail("comparing values of type %s is not supported in PostgreSQL's dialect", nameOf(k))
 	}
@@ -207,6 +242,9 @@ func (b *binder) listKind(op string, values []value) types.Kind {
 		if mixed && (v.kind == types.Float || widest.kind == types.Float) && op == "IN" && len(values) > 2 {
 			b.fail("IN with reals and other numbers is not supported: cast them to one type") // PostgreSQL may compare them as reals
 		}
+		if mixed && (v.kind == charKind || widest.kind == charKind) && len(values) > 2 && !v.argument {
+			b.fail("%s with char(n) and other types is not supported: cast them to text", op)
+		}
 		widest.kind = b.operandKind(op, widest, v)
 	}
 	return widest.kind
@@ -233,6 +271,9 @@ func (b *binder) in(e *ast.In) value {
 func (b *binder) anyOf(o *ast.Operation) value {
 	x, array := b.bind(o.Args[0]), o.Args[1]
 	t := types.Type{Kind: types.Array, Elem: new(types.Of(cmp.Or(x.kind, types.Varchar)))}
+	if marks[x.kind] != "" {
+		t.Elem = new(text)
+	}
 	if c, ok := array.(*ast.Operation); ok && c.Name == "CAST" && c.To.Kind == types.Array {
 		array, t.Elem = c.Args[0], new(types.Of(c.To.Elem.Kind))
 	}
@@ -247,6 +288,7 @@ func (b *binder) anyOf(o *ast.Operation) value {
 
 // concat is ||, concat or concat_ws.
 func (b *binder) concat(name string, args []value) value {
+	b.charsAsText(name, args)
 	isText := func(v value) bool { return v.kind == types.Varchar || v.kind == unknownKind }
 	switch {
 	case name == "||" && (!isText(args[0]) && !isText(args[1]) || args[0].kind == types.Varbinary || args[1].kind == types.Varbinary):

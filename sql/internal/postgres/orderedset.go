@@ -34,6 +34,9 @@ func (b *binder) percentile(name string, sorted, fraction value) value {
 // mode is the first of the most frequent values.
 func (b *binder) mode(sorted value) value {
 	t := b.elementType(sorted)
+	if err := CheckKey(t, "mode"); err != nil {
+		b.fail("%v", err)
+	}
 	return b.of(b.call("mode", t, func(a []types.Value) (best types.Value, _ error) {
 		list, start, most := a[0].([]types.Value), 0, 0
 		for i, v := range list {

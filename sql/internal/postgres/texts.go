@@ -57,6 +57,18 @@ func defineTexts() {
 			slices.Reverse(runes)
 			return string(runes)
 		},
+		"translate text text text: text": func(a arguments) types.Value {
+			from, to := []rune(a.text(1)), []rune(a.text(2))
+			return strings.Map(func(r rune) rune {
+				switch i := slices.Index(from, r); {
+				case i < 0:
+					return r
+				case i < len(to):
+					return to[i]
+				}
+				return -1
+			}, a.text(0))
+		},
 		"strpos text text: int": func(a arguments) types.Value {
 			if before, _, found := strings.Cut(a.text(0), a.text(1)); found {
 				return length(before) + 1

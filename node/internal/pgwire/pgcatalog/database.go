@@ -25,6 +25,8 @@ type Database struct {
 	// Backends lists the connections and queries that the user may see. Signal cancels the statement of one, or terminates it.
 	Backends func() []Backend
 	Signal   func(pid int, terminate bool) (found bool, err error)
+	// Cursors are the names of those that the connection has open.
+	Cursors []string
 	// Grow is told about how many bytes a large query holds. Its error ends the query. It may be nil.
 	Grow func(bytes int64) error
 }
@@ -109,6 +111,13 @@ func newObjects(db *Database) *objects {
 func (r *run) rowsOf(catalog string) [][]any {
 	if catalog == activityView {
 		return r.activityRows()
+	}
+	if catalog == "pg_cursors" {
+		rows := make([][]any, len(r.db.Cursors))
+		for i, name := range r.db.Cursors {
+			rows[i] = []any{name}
+		}
+		return rows
 	}
 	if r.objects == nil { // drivers read the types when they connect, which should not plan all views
 		if rows := newObjects(r.db).rows[catalog]; rows != nil {

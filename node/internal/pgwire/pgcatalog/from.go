@@ -77,8 +77,18 @@ func (s *scope) table(path []string) relation {
 
 // tableFunction is a function in FROM.
 func (s *scope) tableFunction(from source) relation {
-	x, expands := s.function(from.call), functions[from.call.name].expands
-	columns := []field{{name: from.alias, oid: x.oid}}
+	calls, expands := []*node{from.call}, functions[from.call.name].expands
+	if from.call.name == "unnest" && len(from.call.args) > 1 { // each array gives a column
+		calls = nil
+		for _, array := range from.call.args {
+			calls = append(calls, call("unnest", array))
+		}
+	}
+	results, columns := make([]expression, len(calls)), make([]field, len(calls))
+	for i, c := range calls {
+		results[i] = s.function(c)
+		columns[i] = field{name: from.alias, oid: results[i].oid}
+	}
 	if from.call.name == "pg_get_keywords" {
 		columns[0].name = "word"
 	}
@@ -86,12 +96,18 @@ func (s *scope) tableFunction(from source) relation {
 		columns = append(columns, field{name: "ordinality", oid: pgtype.Int8OID})
 	}
 	return relation{columns, func() (rows [][]any) {
-		values := []any{x.eval()}
-		if expands {
-			values = toArray(values[0])
-		}
-		for i, v := range values {
-			rows = append(rows, []any{v, int64(i + 1)}[:len(columns)])
+		for k, x := range results {
+			values := []any{x.eval()}
+			if expands {
+				values = toArray(values[0])
+			}
+			for i, v := range values {
+				if i == len(rows) {
+					s.allocate(len(calls) - 1)
+					rows = append(rows, append(make([]any, len(calls), len(calls)+1), int64(i+1))[:len(columns)])
+				}
+				rows[i][k] = v
+			}
 		}
 		return rows
 	}}

@@ -3,6 +3,8 @@ package pgcatalog
 import (
 	"strconv"
 	"strings"
+
+	"github.com/weirstream/weir/internal/pgtext"
 )
 
 // TokenKind classifies a Token.
@@ -69,6 +71,12 @@ func Next(s string) (Token, string) {
 				n++
 			}
 			return Token{Word, strings.ToLower(s[:n])}, s[n:]
+		case pgtext.DollarQuote(s) != "":
+			quote := pgtext.DollarQuote(s)
+			if body, rest, closed := strings.Cut(s[len(quote):], quote); closed {
+				return Token{String, body}, rest
+			}
+			return Token{Unterminated, quote}, ""
 		case isDigit(c) || c == '$':
 			for n < len(s) && (isDigit(s[n]) || s[n] == '.') {
 				n++

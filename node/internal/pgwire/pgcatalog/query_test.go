@@ -14,6 +14,7 @@ var answers = [][2]string{
 	{`SELECT x FROM (VALUES (1), (NULL), (2), (2)) v(x) UNION SELECT 3 ORDER BY 1 DESC LIMIT 3`, " 3 2"},
 	{`SELECT n % 2, string_agg(n::text, '' ORDER BY n DESC) FROM generate_series(1, 5) n GROUP BY 1 HAVING count(*) > 2`, "1|531"},
 	{`SELECT count(*), max(n) FROM generate_series(1, 0) n`, "0|"},
+	{`SELECT * FROM unnest(ARRAY[7], ARRAY[$$a;$$, 'b']) WITH ORDINALITY u (x, y, n)`, "7|a;|1 |b|2"},
 	{`SELECT unnest(ARRAY[7]), generate_series(1, 2)`, "7|1 |2"},
 	{`SELECT (SELECT max(m) FROM (SELECT m FROM generate_series(1, n) m) s) FROM generate_series(1, 2) n`, "1 2"},
 	{`SELECT (WITH w AS (SELECT n) SELECT x FROM (SELECT n AS x FROM w) s) FROM generate_series(1, 2) n`, "1 2"},

@@ -33,6 +33,7 @@ var definitions = map[string]string{
 	"pg_roles": `oid: oid=10 name: rolname bool: rolsuper rolinherit=t rolcreaterole rolcreatedb rolcanlogin=t rolreplication rolbypassrls
 		int4: rolconnlimit=-1 timestamptz: rolvaliduntil`,
 	"pg_user":             "name: usename oid: usesysid=10 bool: usecreatedb usesuper",
+	"pg_cursors":          "text: name",
 	"pg_settings":         "text: name setting unit reset_val",
 	"pg_tables":           "name: schemaname tablename tableowner tablespace bool: hasindexes hasrules hastriggers rowsecurity",
 	"pg_views":            "name: schemaname viewname viewowner text: definition",

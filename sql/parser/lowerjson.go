@@ -1,0 +1,180 @@
+package parser
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/internal/syntax"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// jsonColumns returns the columns of a set-returning function of JSON, or nil. A column without a name takes that of the alias.
+func jsonColumns(function string) []string {
+	switch strings.Replace(function, "jsonb_", "json_", 1) {
+	case "json_array_elements", "json_array_elements_text":
+		return []string{"value"}
+	case "json_each", "json_each_text":
+		return []string{"key", "value"}
+	case "json_object_keys":
+		return []string{""}
+	}
+	return nil
+}
+
+// jsonTable reads such a function in FROM.
+func (p *parser) jsonTable(start ast.Pos) ast.TableExpr {
+	name := p.next().text
+	args, _ := p.args()
+	u := &ast.Unnest{Args: []ast.Expr{p.operation(start, name, args...)}, Ordinality: p.accept("WITH", "ORDINALITY"), Alias: p.tableAlias()}
+	u.At, u.Alias.Name = p.at(start), cmp.Or(u.Alias.Name, name)
+	columns := jsonColumns(name)
+	columns[0] = cmp.Or(columns[0], u.Alias.Name)
+	if u.Ordinality {
+		columns = append(columns, "ordinality")
+	}
+	u.Alias.Columns = append(u.Alias.Columns, columns[min(len(columns), len(u.Alias.Columns)):]...)
+	return u
+}
+
+// asTexts makes a literal on the right of an operator such as #> an array.
+func asTexts(op string, x ast.Expr) ast.Expr {
+	if _, constant := x.(*ast.Literal); !constant || !slices.Contains([]string{"#>", "#>>", "?|", "?&"}, op) {
+		return x
+	}
+	texts := types.Type{Kind: types.Array, Elem: new(types.Of(types.Varchar))}
+	return &ast.Operation{At: spanOf(x), Name: "CAST", Args: []ast.Expr{x}, To: texts}
+}
+
+// cte returns the query of WITH that has a name, or nil.
+func (l *lowering) cte(n ast.Name) *ast.CTE {
+	for i, c := range slices.Backward(l.with) {
+		if len(n.Parts) == 1 && c.Name == n.Last() {
+			return &l.with[i]
+		}
+	}
+	return nil
+}
+
+// onlySubquery returns the subquery or the query of WITH that is all of the current FROM, or nil. Its alias has all its columns, or
+// none if they are not known.
+func (l *lowering) onlySubquery() (q *ast.Query, a ast.Alias) {
+	switch t := l.from.(type) {
+	case *ast.Derived:
+		q, a = t.Query, t.Alias
+	case *ast.TableRef:
+		if c := l.cte(t.Name); c != nil && t.Alias.Columns == nil {
+			q, a = c.Query, ast.Alias{Name: cmp.Or(t.Alias.Name, c.Name), Columns: c.Columns}
+		}
+	}
+	if q == nil || a.Columns != nil {
+		return q, a
+	}
+	if s, ok := q.Body.(*ast.Select); ok && !slices.ContainsFunc(s.Items, isStar) {
+		for _, item := range s.Items {
+			a.Columns = append(a.Columns, item.Alias)
+		}
+	}
+	if len(slices.Compact(slices.Sorted(slices.Values(a.Columns)))) < len(a.Columns) {
+		a.Columns = nil
+	}
+	return q, a
+}
+
+// wholeRow returns the json of a row if x is the alias of onlySubquery, or else nil.
+func (l *lowering) wholeRow(x ast.Expr) ast.Expr {
+	_, a := l.onlySubquery()
+	var parts []string
+	if r, ok := x.(*ast.Ref); ok && !slices.Contains(a.Columns, a.Name) {
+		parts = r.Name.Parts
+	} else if star, ok := x.(*ast.Star); ok && star.Table != nil {
+		parts = star.Table.Parts
+	}
+	if a.Columns == nil || !slices.Equal(parts, []string{a.Name}) {
+		return nil
+	}
+	row := operationOf(x, "JSON ROW")
+	for _, name := range a.Columns {
+		row.Args = append(row.Args, &ast.Literal{At: row.At, Kind: ast.String, Text: name}, refTo(x, a.Name, name))
+	}
+	return row
+}
+
+var takesRows = set("row_to_json to_json to_jsonb json_agg jsonb_agg")
+
+// passRow replaces a whole row among the arguments of a call, and returns the name of the function to call then.
+func (l *lowering) passRow(c *ast.Call, name string) string {
+	if takesRows[name] && len(c.Args) == 1 {
+		if row := l.wholeRow(c.Args[0]); row != nil {
+			c.Args[0] = row
+			return strings.TrimPrefix(name, "row_")
+		}
+	}
+	if name == "row_to_json" {
+		refuseInDialect(c, "row_to_json, except of the only subquery in FROM if that lists its columns,")
+	}
+	return name
+}
+
+// jsonAggregate lowers an aggregate of JSON to a function of the array of its entries. It returns nil for other calls.
+func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
+	arguments := map[string]int{"json_agg": 1, "jsonb_agg": 1, "json_object_agg": 2, "jsonb_object_agg": 2}[name]
+	if arguments == 0 {
+		return nil
+	} else if len(c.Args) != arguments || c.Distinct && (arguments == 2 || c.Over != nil) {
+		refuseInDialect(c, "this call of "+name)
+	}
+	entry := operationOf(c, "JSON ENTRY", c.Args...)
+	if o, ok := c.Args[0].(*ast.Operation); ok && o.Name == "JSON ROW" {
+		entry.Name = "JSON ROW ENTRY"
+	}
+	list := callOf(c, "ARRAY_AGG", entry)
+	list.Filter, list.Over, list.OrderBy = c.Filter, c.Over, c.OrderBy
+	x := operationOf(c, "JSON ARRAY", list)
+	if arguments == 2 {
+		x.Name = "JSON OBJECT"
+	} else if c.Distinct {
+		x.Name, list.OrderBy = "JSON SET", append(list.OrderBy, ast.OrderItem{X: operationOf(c, "VALUE", c.Args[0]), NullsLast: true})
+	}
+	if c.Over == nil {
+		if list.OrderBy == nil {
+			list.OrderBy = l.inputOrder(c)
+		}
+		list.OrderBy = append(list.OrderBy, ast.OrderItem{X: entry, NullsLast: true}) // so the result depends only on the rows
+	}
+	if strings.HasPrefix(name, "jsonb") {
+		return operationOf(c, "to_jsonb", x)
+	}
+	return x
+}
+
+// inputOrder returns the order in which PostgreSQL passes the rows of an array or of a sorted subquery to an aggregate.
+func (l *lowering) inputOrder(c *ast.Call) (order []ast.OrderItem) {
+	last := l.from
+	if j, ok := last.(*ast.Join); ok {
+		last = j.R
+	}
+	if u, ok := last.(*ast.Unnest); ok {
+		if !u.Ordinality {
+			u.Ordinality, u.Alias.Columns = true, append(u.Alias.Columns, ast.ElementPosition)
+		}
+		return []ast.OrderItem{{X: refTo(c, u.Alias.Name, u.Alias.Columns[len(u.Alias.Columns)-1])}}
+	}
+	q, a := l.onlySubquery()
+	if q == nil {
+		return nil
+	}
+	for _, o := range q.OrderBy {
+		i := -1
+		if s, ok := q.Body.(*ast.Select); ok && len(s.Items) == len(a.Columns) {
+			i = slices.IndexFunc(s.Items, func(item ast.SelectItem) bool { return syntax.Equal(item.X, position(s, o.X)) })
+		}
+		if i < 0 {
+			panic(ast.Errorf(c, "%s keeps the order of a subquery only if that lists the sorted columns: write ORDER BY in the call", c.Name.Last()))
+		}
+		o.X = refTo(c, a.Name, a.Columns[i])
+		order = append(order, o)
+	}
+	return order
+}
