@@ -168,6 +168,8 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 		not := p.accept("NOT")
 		p.next()
 		return likeOperation(p.like(&ast.Like{X: x, Not: not}).(*ast.Like), "~~*"), true
+	case t.isWord("OPERATOR") && p.ahead(1).isSymbol("("):
+		p.fail(t, "OPERATOR(…) is not supported in PostgreSQL's dialect, which has no operators of extensions")
 	case p.accept("COLLATE"):
 		if name := p.name("a collation's"); name.Last() != "C" && name.Last() != "POSIX" && name.Last() != "default" {
 			panic(ast.Errorf(name, `the collation %s is not supported: strings are compared as in "C"`, name.Last()))
@@ -267,6 +269,9 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 	}
 	t := p.next()
 	kind, ok := dialectTypes[t.upper]
+	if !ok && p.acceptSymbol(".") {
+		t.text += "." + p.next().text
+	}
 	if t.isWord("CHARACTER", "CHAR") {
 		kind, ok = types.Varchar, true
 	}
@@ -312,7 +317,7 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 
 // beginsClause are the words besides notCalled that may follow a column or a table, and so are no alias without AS.
 var beginsClause = set(`LEFT RIGHT QUALIFY MATCH_RECOGNIZE TABLESAMPLE PIVOT UNPIVOT ARRAY CHAR CHARACTER PRECISION VARYING WITHIN WITHOUT
-FILTER ESCAPE YEAR MONTH DAY HOUR MINUTE SECOND`)
+ESCAPE YEAR MONTH DAY HOUR MINUTE SECOND`)
 
 // aliasFollows reports whether a name without AS is next. In the dialect it may be one that only Flink reserves, as in count(*) count.
 func (p *parser) aliasFollows() bool {

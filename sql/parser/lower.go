@@ -425,6 +425,9 @@ func (l *lowering) expr(x ast.Expr) ast.Expr {
 		return l.call(x)
 	case *ast.Subquery:
 		l.query(x.Query, false)
+		if o, ok := onlyExpression(x.Query).(*ast.Operation); ok && o.Name == "current_setting" { // a constant needs no join
+			return o
+		}
 	case *ast.Exists:
 		l.query(x.Query, false)
 	case *ast.Quantified:

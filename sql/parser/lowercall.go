@@ -12,7 +12,7 @@ import (
 const maxRepeats = 6
 
 var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
-	"percentile_cont percentile_disc mode json_agg jsonb_agg json_object_agg jsonb_object_agg")
+	"percentile_cont percentile_disc mode array json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {
@@ -32,6 +32,11 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 			refuseInDialect(c, "nesting aggregates or nullif so deeply")
 		}
 		defer func() { l.repeats-- }()
+	}
+	if name == "array" && len(c.Args) == 1 && c.Over == nil && c.Filter == nil && !c.Distinct {
+		if sub, ok := c.Args[0].(*ast.Subquery); ok {
+			return l.arrayOfQuery(c, sub.Query)
+		}
 	}
 	for i, a := range c.Args {
 		unit, ok := a.(*ast.Symbol)
@@ -67,6 +72,8 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		return operationOf(c, "ELEMENTS", operationOf(c, name, c.Args...))
 	case jsonColumns(name) != nil:
 		refuseInDialect(c, name+" outside FROM")
+	case name == "age" && len(c.Args) == 1:
+		return operationOf(c, name, operationOf(c, "current_date"), c.Args[0])
 	case name == "grouping":
 		return castTo(types.Int, c)
 	case name == "position" && len(c.Args) == 2:

@@ -165,6 +165,9 @@ func (l *lowering) inputOrder(c *ast.Call) (order []ast.OrderItem) {
 	if q == nil {
 		return nil
 	}
+	if s, ok := q.Body.(*ast.Select); ok && q.OrderBy == nil && !s.Distinct && returnsSets(s) {
+		panic(ast.Errorf(c, "%s cannot keep the order of a set-returning function in a select list: move that to FROM", c.Name.Last()))
+	}
 	for _, o := range q.OrderBy {
 		i := -1
 		if s, ok := q.Body.(*ast.Select); ok && len(s.Items) == len(a.Columns) {

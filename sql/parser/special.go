@@ -64,7 +64,9 @@ func (p *parser) specialCall(c *ast.Call, name string) bool {
 // symbolWord reads a bare word such as DAY.
 func (p *parser) symbolWord(what string) ast.Expr {
 	t := p.peek()
-	if t.kind != word {
+	if t.kind == text && p.dialect != nil {
+		t.upper = strings.ToUpper(t.text)
+	} else if t.kind != word {
 		p.unexpected(what)
 	}
 	p.next()

@@ -163,6 +163,8 @@ func (l *lowering) inline(c *ast.Call, f *sqlFunction) ast.Expr {
 	syntax.Walk(x, func(ast.Node) bool { nodes++; return nodes <= maxInlined })
 	if nodes > maxInlined {
 		refuseInDialect(c, "nesting functions so deeply")
+	} else if needsRows(arguments) && !needsRows(x) {
+		refuseInDialect(c, "an aggregate or a set as an argument that the function does not use")
 	}
 	return x
 }

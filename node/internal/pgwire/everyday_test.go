@@ -116,6 +116,7 @@ func TestFunctionsInSQL(t *testing.T) {
 		"DROP VIEW w; "+replace+"f(a); SELECT f(1)", "!recursion",
 		"DROP FUNCTION f; SELECT f(1)", "!f(integer) does not exist",
 		"CREATE SCHEMA s; CREATE FUNCTION s.g() RETURNS int RETURN 4; SELECT s.g()", "[4]",
+		"CREATE FUNCTION h(bigint) RETURNS int RETURN 4; SELECT h(count(*)) FROM t", "!does not use",
 		"DROP SCHEMA s", "!the function g",
 		"DROP SCHEMA s CASCADE; SELECT s.g()", "!does not exist",
 	)

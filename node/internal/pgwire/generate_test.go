@@ -95,7 +95,9 @@ var grammar = map[string][2]string{
 	"CH": {"x::char(5);v::char(3);'a '::bpchar", "({A})::char(4);({CH})::char;coalesce({CH}, {T});nullif({CH}, 'Ann')"},
 	"CX": {"", "{CH};{CH} {OP} {CH};{CH} {OP} {T};{CH} || {T};concat_ws({CH}, {CH}, 1);upper({CH});length({CH});octet_length({CH});" +
 		"{CH} LIKE {LIKE};{CH} ~ {RE};({CH})::varchar(4);{CH} IN ('Ann ', 'a');coalesce({T}, {CH});translate({T}, {T}, {T});" +
-		"{I} << {I};{I} >> {K};{I} & {I} | {I} # {I};tagged({T}, {X});below({I})"},
+		"{I} << {I};{I} >> {K};{I} & {I} | {I} # {I};tagged({T}, {X});below({I});age({M}, {M});{L} && {L};{L} @> {L};{U} <@ {U};" +
+		"ARRAY(SELECT {E} FROM t u WHERE u.id < t.id ORDER BY u.id DESC);ARRAY(SELECT unnest({L}));coalesce({L}, {L})::int2[];" +
+		"array_remove({L}, {K});array_remove({U}, {T});array_remove(ARRAY[{E}], NULL)"},
 	"FM":       {";FM", ""},
 	"DIGITS":   {"9;999;0;000;909;9,999;0G000;99,990;9,999,999,999", ""},
 	"DECIMALS": {";.9;.00;D99;.099;.909%", ""},

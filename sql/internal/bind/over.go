@@ -50,6 +50,14 @@ func (p *pass) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	if len(calls) == 0 {
 		return r, nil
 	}
+	if p.dialect.postgres {
+		for _, c := range calls {
+			var err error
+			if r, err = p.queries(r, keysOfWindow(c.Over)); err != nil {
+				return r, err
+			}
+		}
+	}
 	made, calls, err := p.shares(s, calls, r.scope)
 	if err != nil {
 		return r, err

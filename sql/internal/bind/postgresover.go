@@ -99,3 +99,12 @@ func (f *frame) streamOrder(by []logical.Order, sc *scope) []logical.Order {
 	}
 	return by
 }
+
+// keysOfWindow returns the expressions by which a window partitions and sorts.
+func keysOfWindow(o *ast.Over) []ast.Expr {
+	keys := slices.Clone(o.PartitionBy)
+	for _, item := range o.OrderBy {
+		keys = append(keys, item.X)
+	}
+	return keys
+}

@@ -37,6 +37,10 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 			}
 			return nil, nil
 		}, args[0].x, b.convert(args[1], types.Int).x)), true
+	case (name == "&&" || name == "@>" || name == "<@") && takes(types.Array, types.Array):
+		return b.overlap(name, b.convert(args[0], types.Array), b.convert(args[1], types.Array)), true
+	case name == "array_remove" && len(args) == 2:
+		return b.removed(args[0], args[1]), true
 	case name == "cardinality" && takes(types.Array):
 		b.elementType(args[0])
 		return b.of(b.flinkCall("CARDINALITY", args[0].x)), true
@@ -101,10 +105,28 @@ func (b *binder) castArray(v value, to types.Type) value {
 	switch l, constant := v.x.(*expr.Literal); {
 	case constant && l.Value == nil:
 		return b.of(&expr.Literal{T: t})
+	case v.kind == types.Array && b.elementType(v).IsWhole() && t.Elem.IsWhole():
+		return b.of(b.castIntegers(v.x, t))
 	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem) || to.Elem.Interval == ast.UUID:
 		b.fail("this cast to an array is not supported in PostgreSQL's dialect: cast the elements")
 	}
 	return v
+}
+
+// castIntegers casts an array of integers to another such type.
+func (b *binder) castIntegers(x expr.Expr, to types.Type) expr.Expr {
+	if types.Same(x.Type(), to) {
+		return x
+	}
+	return b.call("array cast", to, func(a []types.Value) (types.Value, error) {
+		for _, v := range a[0].([]types.Value) {
+			n, _ := v.(int64)
+			if _, err := whole(n, true, to.Elem.Kind); err != nil {
+				return nil, err
+			}
+		}
+		return a[0], nil
+	}, x)
 }
 
 // unifyArrays is unify for arrays, among which NULL and '{}' need no cast.
@@ -148,6 +170,40 @@ func (b *binder) contains(x, array value) value {
 		}
 		return false, nil
 	}, x.x, array.x))
+}
+
+// overlap is &&, @> or <@ of two arrays. A null element equals nothing.
+func (b *binder) overlap(op string, l, r value) value {
+	x, y := b.elementType(l), b.elementType(r)
+	if alike := x.IsWhole() && y.IsWhole() || x.Kind == types.Varchar && y.Kind == types.Varchar; !alike || x.Mark()+y.Mark() != "" {
+		b.fail("%s is supported for two arrays of integers or of strings, not of %v and %v", op, x, y)
+	}
+	if op == "<@" {
+		op, l, r = "@>", r, l
+	}
+	return b.of(b.call(op, types.Of(types.Boolean), func(a []types.Value) (types.Value, error) {
+		all, has := op == "@>", map[types.Value]bool{}
+		for _, v := range a[0].([]types.Value) {
+			has[v] = v != nil
+		}
+		return all != slices.ContainsFunc(a[1].([]types.Value), func(v types.Value) bool { return has[v] != all }), nil
+	}, l.x, r.x))
+}
+
+// removed is array_remove, which also removes nulls.
+func (b *binder) removed(array, x value) value {
+	t := b.elementType(array)
+	k := b.of(&expr.Literal{T: t}).kind
+	l, constant := x.x.(*expr.Literal)
+	if null := constant && l.Value == nil; !widens(x.kind, k) || !null && !isWhole(k) && k != types.Varchar {
+		b.fail("array_remove takes NULL, or an integer or a string of the array's type, not %s", nameOf(x.kind))
+	}
+	return b.of(b.lenient("array_remove", arrayOf(t), func(a []types.Value) (types.Value, error) {
+		if a[0] == nil {
+			return nil, nil
+		}
+		return slices.DeleteFunc(slices.Clone(a[0].([]types.Value)), func(v types.Value) bool { return v == a[1] }), nil
+	}, array.x, b.convert(x, k).x))
 }
 
 // joined is array_to_string.

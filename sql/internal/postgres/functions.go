@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -93,7 +94,7 @@ var (
 		least nullif now transaction_timestamp statement_timestamp date cardinality array_length array_upper array_to_string string_to_array
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
-		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json`)
+		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
 		array_elements array_elements_text object_keys each each_text`)
 )
@@ -128,6 +129,13 @@ func (b *binder) function(name string, args []value) value {
 			b.noFunction(name, args)
 		}
 	}
+	if name == "current_setting" && len(args) == 1 {
+		return b.setting(b.known(args[0]))
+	}
+	if name == "age" && len(args) == 2 && (args[0].kind == types.Timestamp || args[1].kind == types.Timestamp) {
+		k := b.operandKind(name, args[0], args[1])
+		args = []value{b.convert(args[0], k), b.convert(args[1], k)}
+	}
 	if name == "date" && len(args) == 1 {
 		return b.convert(args[0], types.Date)
 	}
@@ -140,6 +148,16 @@ func (b *binder) function(name string, args []value) value {
 		v.scale, v.varies = fieldScale(unit, args[1].kind), false
 	}
 	return v
+}
+
+// setting is current_setting. Only the time zone is a part of a stored plan.
+func (b *binder) setting(name value) value {
+	zone := b.Scope.Env.Zone.String()
+	_, err := namedZone(zone)
+	if l, ok := name.x.(*expr.Literal); !ok || !strings.EqualFold(fmt.Sprint(l.Value), "timezone") || err != nil {
+		b.fail("in a query of tables, current_setting supports only 'TimeZone', if that is UTC or a name such as Europe/Paris")
+	}
+	return b.of(&expr.Literal{Value: zone, T: text.Required()})
 }
 
 // overload prefers a signature that needs no conversion.

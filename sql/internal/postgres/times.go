@@ -151,8 +151,28 @@ func defineTimes() {
 		func(a arguments) (types.Value, error) { return ofFields(a, types.TimestampLtz) })
 	functions.define("date_bin interval timestamp timestamp: timestamp,date_bin interval timestamptz timestamptz: timestamptz", bin)
 	functions.define("to_char timestamptz text: text,to_char timestamp text: text", toChar)
+	functions.define("age timestamptz timestamptz: interval,age timestamp timestamp: interval", age)
 	functions.define("to_date text text: date", func(a arguments) (types.Value, error) { return fromChar(a, types.Date) })
 	functions.define("to_timestamp text text: timestamptz", func(a arguments) (types.Value, error) { return fromChar(a, types.TimestampLtz) })
+}
+
+// age subtracts two times field by field. A borrowed month has the days of the earlier time's month.
+func age(a arguments) (types.Value, error) {
+	late, early, sign := a.wall(0), a.wall(1), int64(1)
+	if a.int(0) < a.int(1) {
+		late, early, sign = early, late, -1
+	}
+	fields := func(t time.Time) interval {
+		return interval{int64(12*t.Year() + int(t.Month())), int64(t.Day()), t.Sub(t.Truncate(24 * time.Hour)).Microseconds()}
+	}
+	d := fields(late).plus(fields(early), -1)
+	if d.micros < 0 {
+		d.days, d.micros = d.days-1, d.micros+day
+	}
+	if d.days < 0 {
+		d.months, d.days = d.months-1, d.days+int64(time.Date(early.Year(), early.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day())
+	}
+	return interval{}.plus(d, sign).value()
 }
 
 // ofFields is make_timestamp or make_timestamptz.
