@@ -55,8 +55,13 @@ func TestAttachedPostgres(t *testing.T) {
 	a.create("m", "SELECT * FROM shop.public.log", "!primary key")
 	s.expect("CREATE TABLE hole (id INT) WITH ('connector' = 'blackhole'); INSERT INTO hole SELECT id FROM shop.public.orders",
 		"!is for materialized tables")
+	s.expect("CREATE TABLE alike LIKE shop.public.orders; INSERT INTO hole SELECT id FROM alike", "!is for materialized tables")
+	s.expect("CREATE TEMPORARY VIEW mine AS TABLE shop.public.orders", "")
+	a.create("m", "TABLE mine", "!cannot share the replication slot")
 
 	a.create("sold", "SELECT customer, sum(cents) AS cents, max(note) AS note FROM shop.public.orders GROUP BY customer", "")
+	s.expect("ALTER CATALOG shop SET ('slot.name' = 'other')", "!cannot change while")
+	s.expect("ALTER CATALOG shop SET ('hostname' = 'localhost')", "")
 	a.create("names", "SELECT count(name) AS n FROM shop.public.customers", "") // born has a value that no DATE can hold
 	a.create("totals",
 		"SELECT name, sum(cents) AS cents FROM shop.public.orders JOIN shop.public.customers c ON c.id = customer GROUP BY name", "")
@@ -124,6 +129,71 @@ func TestDeclarationsAreCheckedAgainstTheSource(t *testing.T) {
 	s.await("TABLE total", "66")
 }
 
+func TestTablesWithDefaultSlotsCanBeJoined(t *testing.T) {
+	a := attachShop(t, shopSchema)
+	for _, table := range []string{"orders", "customers"} {
+		a.declare(table, "id INT PRIMARY KEY NOT ENFORCED", table)
+		a.s.expect("ALTER TABLE "+table+" RESET ('slot.name')", "")
+		a.create("all_"+table, "TABLE "+table, "")
+	}
+	a.create("joined", "SELECT count(*) FROM orders JOIN customers USING (id)", "")
+	a.s.await("TABLE joined", "2")
+	a.exec("DELETE FROM orders WHERE id = 1")
+	a.s.await("TABLE joined; SELECT count(*) FROM all_orders", "1 2")
+	a.s.expect("DROP MATERIALIZED TABLE all_orders; DROP MATERIALIZED TABLE all_customers; DROP MATERIALIZED TABLE joined", "")
+	if slots := a.ask("SELECT count(*) FROM pg_replication_slots"); slots != "0" {
+		t.Errorf("%s slots are left; notices: %s", slots, a.s.notices)
+	}
+}
+
+// The cases follow public reports about the sources of other systems.
+func TestAttachedTablesThatOthersGotWrong(t *testing.T) {
+	a := attachShop(t, "CREATE SCHEMA a; CREATE SCHEMA b; CREATE DOMAIN small AS int")
+	cases := []struct{ report, schema, query, change string }{
+		{
+			"https://github.com/risingwavelabs/risingwave/issues/27163",
+			"CREATE TABLE a.t1 (x int, y int, v int, PRIMARY KEY (y, x) INCLUDE (v)); INSERT INTO a.t1 VALUES (1, 2, 3)",
+			"SELECT sum(v) FROM @a.t1", "UPDATE a.t1 SET v = 4",
+		},
+		{
+			"https://github.com/risingwavelabs/risingwave/issues/26846",
+			"CREATE TABLE a.t2 (x int, unread int, y int, PRIMARY KEY (y, x)); INSERT INTO a.t2 SELECT i, 0, -i FROM generate_series(1, 30000) i",
+			"SELECT sum(x) FROM @a.t2", "UPDATE a.t2 SET x = 0 WHERE y > -9",
+		},
+		{
+			"https://github.com/risingwavelabs/risingwave/pull/22200",
+			"CREATE TABLE a.t3 (id int PRIMARY KEY, v small[]); INSERT INTO a.t3 VALUES (1, '{1, NULL}')",
+			"SELECT count(x) FROM @a.t3, unnest(v) u (x)", "UPDATE a.t3 SET v = '{1, 2, 3}'",
+		},
+		{
+			"https://github.com/risingwavelabs/risingwave/issues/20356",
+			"CREATE TABLE a.t4 (g int GENERATED ALWAYS AS (x * 2) STORED, id int PRIMARY KEY, x int); INSERT INTO a.t4 (id, x) VALUES (1, 1)",
+			"SELECT sum(g) FROM @a.t4", "UPDATE a.t4 SET x = 5; INSERT INTO a.t4 (id, x) VALUES (2, 2); DELETE FROM a.t4 WHERE id = 2",
+		},
+		{
+			"https://github.com/MaterializeInc/materialize/pull/37423",
+			"CREATE TABLE a.t5 (id int PRIMARY KEY, u int NOT NULL UNIQUE, v int); INSERT INTO a.t5 VALUES (1, 1, 1)",
+			"SELECT sum(v) FROM @a.t5", "INSERT INTO a.t5 VALUES (2, 2, 2); ALTER TABLE a.t5 DROP u; INSERT INTO a.t5 VALUES (3, 3)",
+		},
+		{
+			"https://github.com/apache/flink/pull/19741",
+			`CREATE TABLE a.t (x int PRIMARY KEY, y int); CREATE TABLE b.t (x int, y int PRIMARY KEY); CREATE TABLE b."T" (x int PRIMARY KEY)`,
+			`SELECT count(*) FROM @a.t p JOIN @b.t q USING (x) JOIN @b."T" r USING (x)`,
+			`INSERT INTO a.t VALUES (1, 1); INSERT INTO b.t VALUES (1, 1), (1, 2); INSERT INTO b."T" VALUES (1)`,
+		},
+	}
+	for i, c := range cases {
+		t.Log(c.report)
+		a.exec(c.schema)
+		query := strings.ReplaceAll(c.query, "@", "shop.")
+		a.s.expect(fmt.Sprintf("CREATE MATERIALIZED VIEW m%d WITH (freshness = '200 ms') AS %s", i, query), "")
+		for _, change := range []string{"SELECT", c.change} {
+			a.exec(change)
+			a.s.await(fmt.Sprint("TABLE m", i), a.ask(strings.ReplaceAll(c.query, "@", "")))
+		}
+	}
+}
+
 func TestNoRowReplacesAnotherAfterTheKeyHasChanged(t *testing.T) {
 	a := attachShop(t, "SELECT")
 	const duplicate, wider = "; INSERT INTO t VALUES (1, 2, 100)", "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, g)"
@@ -146,7 +216,8 @@ func TestNoRowReplacesAnotherAfterTheKeyHasChanged(t *testing.T) {
 func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 	a := attachShop(t, `CREATE EXTENSION citext; CREATE TYPE urgency AS ENUM ('low', 'medium', 'high');
 		CREATE DOMAIN email AS citext; CREATE DOMAIN login AS email;
-		CREATE TABLE t (id uuid PRIMARY KEY, u urgency, mail login, span interval, ip inet, r int4range, tags citext[]);
+		CREATE TABLE t (id uuid PRIMARY KEY, u urgency, mail login, span interval, ip inet, r int4range, tags citext[],
+			moods urgency[] DEFAULT '{low, high}', bits bit(3) DEFAULT '101', state char(5) DEFAULT 'paid', doc jsonb DEFAULT '{"a": 1.0}');
 		INSERT INTO t VALUES ('0f8fad5b-d9cb-469f-a165-70867728950e', 'low', 'Ann', '1 day', '10.0.0.9', '[1,2)', '{A}'),
 			('1f8fad5b-d9cb-469f-a165-70867728950e', 'high', 'ann', '24 hours', '10.0.0.10', '[1,2)', '{a}')`)
 	a.create("base", "SELECT * FROM shop.public.t", "")
@@ -158,7 +229,9 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		count + "a JOIN %[1]s b USING (u, ip, id)", "SELECT count(DISTINCT u) + count(span) FROM %s",
 		"SELECT count(*) FROM (SELECT mail::text FROM %s GROUP BY 1) g", "SELECT max(u::text) FROM %s", "SELECT mail FROM %s ORDER BY id LIMIT 1",
 		"SELECT u FROM %s WHERE id = '0f8fad5b-d9cb-469f-a165-70867728950e'", "SELECT max(CASE u WHEN 'low' THEN 1 ELSE 3 END) FROM %s",
-		"SELECT span FROM %s ORDER BY u::text LIMIT 1",
+		"SELECT span FROM %s ORDER BY u::text LIMIT 1", count + "WHERE state = 'paid'", count + `WHERE doc = '{"a":1}'`,
+		"SELECT max(doc ->> 'a') FROM %s", "SELECT u FROM %s WHERE id = '0f8fad5bd9cb469fa16570867728950e'::uuid",
+		"SELECT json_agg(json_build_object('u', u, 'd', doc) ORDER BY id)::text FROM %s",
 	}
 	refused := []string{
 		count + "WHERE u >= 'medium'", "SELECT id FROM %s WHERE u BETWEEN 'low' AND 'medium'", "SELECT id FROM %s ORDER BY u LIMIT 1",
@@ -170,7 +243,8 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		count + "a JOIN %[1]s b ON a.mail = b.mail", count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)",
 		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT span FROM %[1]s INTERSECT SELECT span FROM %[1]s",
 		"SELECT count(*) OVER (PARTITION BY mail) FROM %s", count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
-		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'",
+		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'", "SELECT bits::int FROM %s",
+		"SELECT max(x) FROM %s, unnest(moods) m (x)", "SELECT max(moods[1]) FROM %s", "SELECT max(x) FROM (SELECT unnest(moods) x FROM %s) m",
 	}
 	for _, table := range []string{"shop.public.t", "t"} {
 		for _, query := range accepted {
@@ -185,6 +259,9 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 	a.create("m", "SELECT max(u) FROM declared", "!for the source's type urgency")
 	flink := pgConnect(t, a.port, "")
 	flink.expect("SELECT MAX(u) FROM declared", "low")
+	flink.expect("CREATE VIEW paid AS SELECT id FROM t WHERE state = 'paid'", "")
+	a.s.expect("TABLE paid", "!for the source's type bpchar")
+	a.s.expect("CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM shop.public.t WHERE state = 'paid'; TABLE m", "2")
 	flink.expect("SELECT MAX(u) FROM t", "!for the source's type urgency")
 }
 

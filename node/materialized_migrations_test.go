@@ -73,7 +73,10 @@ func TestAFaultOfASourceTableStopsOnlyItsReaders(t *testing.T) {
 		}
 		rows := "3000|3000"
 		for i, c := range []struct{ fault, refusal, cure, rows string }{
-			{"ALTER TABLE shop.orders DROP v", "no column v", "ALTER TABLE shop.orders ADD v int DEFAULT 2", "3000|6000"},
+			{
+				"ALTER TABLE shop.orders DROP v; INSERT INTO shop.orders VALUES (-1)", "no column v",
+				"ALTER TABLE shop.orders ADD v int DEFAULT 2", "3001|6002",
+			},
 			{"DROP TABLE shop.orders", "does not exist", recreate, "1|4"},
 			{widen + "; UPDATE shop.orders SET v = 5000000000", "", "UPDATE shop.orders SET v = 5", "1|5"},
 		} {

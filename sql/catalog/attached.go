@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"strings"
+
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
 )
@@ -53,6 +55,23 @@ func (m mounted) checkReachable(n ast.Node) error {
 	_, err := source.Databases()
 	if err != nil {
 		return ast.Errorf(n, "%s", err)
+	}
+	return nil
+}
+
+// checkSameData refuses options of an attached database from which the materialized tables over it could not resume.
+func (s *Session) checkSameData(a *ast.AlterCatalog, old, next []ast.Option) error {
+	for _, option := range []string{"database-name", "slot.name", "debezium.slot.name"} {
+		if optionOf(old, option) == optionOf(next, option) {
+			continue
+		}
+		readers, _, err := s.needing(func(key, digest string) bool {
+			return digest != "" && strings.HasPrefix(key, keyOf(ofTable, a.Name.Last(), ""))
+		})
+		if readers == nil {
+			return err
+		}
+		return ast.Errorf(a, "'%s' cannot change while the catalog is read by %s: create another catalog", option, readerNames(readers))
 	}
 	return nil
 }

@@ -25,6 +25,9 @@ func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
 	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: in.Start.applyTo(e.Table.Options)}
 	def.Columns = slices.DeleteFunc(slices.Clone(e.Table.Columns), func(c ast.ColumnDef) bool { return c.As != nil })
 	skipUnread(&def, in.Columns)
+	if in.Borrows && len(in.Slots) > 0 {
+		def.Options = merge(def.Options, []ast.Option{{Key: "slot.name", Value: in.Slots[0].Name}})
+	}
 	definitions = tableText(source, &def, nil) + ";\n"
 
 	var names []string

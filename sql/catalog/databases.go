@@ -78,7 +78,7 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 	if err != nil {
 		return ast.Errorf(a, "%s", err)
 	}
-	if err := external.checkReachable(a); err != nil {
+	if err := cmp.Or(s.checkSameData(a, c.Options, sorted), external.checkReachable(a)); err != nil {
 		return err
 	}
 	text := optionsText("CREATE CATALOG "+Quote(c.Name), *cmp.Or(a.Comment, &c.Comment), sorted)

@@ -51,6 +51,8 @@ type Input struct {
 	Attached bool `json:"attached,omitempty"`
 	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
 	Columns []string `json:"columns,omitempty"`
+	// Borrows says that Slots are those of another input of the query, in place of the table's default slot.
+	Borrows bool `json:"borrows,omitempty"`
 	// Lost says that the job has continued without the copy, after a fault of its source table. The reader is detached.
 	Lost bool `json:"lost,omitempty"`
 	// Start replaces the start in the table's options, unless it is zero.
@@ -60,6 +62,10 @@ type Input struct {
 	// their changes: no lookups, versions, event time or hints. Neither is stored.
 	Temporary bool `json:"-"`
 	Plain     bool `json:"-"`
+	// DefaultSlot says that the table names neither a slot nor a publication, and ReservedSlot that it has the slot of an attached
+	// database. Neither is stored.
+	DefaultSlot  bool `json:"-"`
+	ReservedSlot bool `json:"-"`
 
 	hintsStart bool // the hint OPTIONS says where the table starts
 }
@@ -173,6 +179,10 @@ func (s *Session) addUse(in *Input, e *Entry, ref ast.TableRef) error {
 	}
 	if c, ok := r.Connector.(plan.SlotReader); ok && c.Slot() != (plan.Slot{}) && !slices.Contains(in.Slots, c.Slot()) {
 		in.Slots = append(in.Slots, c.Slot())
+		in.ReservedSlot = in.ReservedSlot || c.Slot().Name == optionOf(r.Table.Options, "slot.reserved")
+		in.DefaultSlot = !slices.ContainsFunc(r.Table.Options, func(o ast.Option) bool {
+			return strings.HasSuffix(o.Key, "slot.name") || strings.HasSuffix(o.Key, "publication.name")
+		})
 	}
 	if c, ok := r.Connector.(plan.MetadataKeyed); ok && len(c.KeyMetadata()) > 0 {
 		in.Plain = false

@@ -94,6 +94,4 @@ type SourceCatalog interface {
 	Catalog
 	// Options returns the clause WITH of Table, without a request.
 	Options(database, name string) string
-	// SlotName is the replication slot in those options, or "". Only the job of the materialized tables may read it.
-	SlotName() string
 }

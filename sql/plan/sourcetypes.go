@@ -8,7 +8,6 @@ const (
 	EnumClass      = contract.EnumClass
 	CanonicalClass = contract.CanonicalClass
 	JSONClass      = contract.JSONClass
-	CharClass      = contract.CharClass
 	PaddedClass    = contract.PaddedClass
 	OpaqueClass    = contract.OpaqueClass
 )

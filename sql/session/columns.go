@@ -20,6 +20,7 @@ func (s *Session) Columns(q *ast.Query) ([]types.Field, error) {
 // ColumnsAndTimes is Columns that also returns ROWTIME or PROCTIME for the name of each time attribute.
 func (s *Session) ColumnsAndTimes(q *ast.Query) ([]types.Field, map[string]string, error) {
 	s.snapshots, s.pins = snapshots{}, map[string]*pin{} // the previous query may still be reading its own
+	s.forgetSources()
 	defer s.workers.Release()
 	planned, err := s.planned(q)
 	if err != nil {
@@ -88,6 +89,7 @@ type TableInfo struct {
 
 // Tables lists the databases of the current catalog, and their tables and views.
 func (s *Session) Tables() (databases []string, tables []TableInfo, err error) {
+	s.forgetSources()
 	thaw, err := s.Catalog.Freeze()
 	if err != nil {
 		return nil, nil, err

@@ -52,7 +52,7 @@ func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
 		if sharesSlot(*in, other) {
 			in.Capture = other.Capture
 		}
-		if other.Name() == in.Name() && other.SameDefinition(*in) && other.Covers(*in) {
+		if other.Name() == in.Name() && other.SameDefinition(*in) && other.Covers(*in) && sharesSlot(*in, other) {
 			in.From, in.Capture = other.From, other.Capture
 			return false
 		}

@@ -91,6 +91,7 @@ func (s *Session) Attach(ctx context.Context, st ast.Statement, script string) e
 	defer s.inJars.End()
 	s.ignored = nil
 	defer s.workers.Release()
+	defer s.using(useInsert)()
 	// A program's job cannot fall back to the joins that the savepoint of an earlier release has.
 	binaryJoins := Settings{"table.optimizer.multi-join.enabled": "false"}
 	maps.Copy(binaryJoins, s.Settings)

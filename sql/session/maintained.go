@@ -15,6 +15,7 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 	following.Settings = map[string]string{keyClockFilters: "true"}
 	maps.Copy(following.Settings, m.Settings)
 	defer s.checkingTypes()()
+	s.sources.trustsDeclared = !query.Postgres
 	q, err := s.planRefreshed(&following, query)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/catalog"
-	"github.com/weirstream/weir/sql/plan"
 )
 
 // This file decides which dataflow a materialized table belongs to, and what each statement means for its members.
@@ -31,18 +30,11 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 	m.Dataflow, m.Stateful, m.Basis, m.Bounded = nil, nil, "", job.Bounded && !m.Full && !m.External
 	shares = !m.Full && !m.External && !job.Bounded && !RunsWorkers(job.Script) &&
 		!slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Temporary })
-	var private []plan.Slot
-	for i, in := range m.Inputs {
-		copyable := in.Slots != nil && shares && in.Plain && s.canCopy(in)
-		if in.Slots != nil && in.Slots[0].Binlog && (!copyable || m.Start != nil) {
-			m.Inputs[i].Slots = nil // it gets a connection of its own
-		} else if !copyable {
-			private = append(private, in.Slots...)
-		}
+	if err := s.assignSlots(&changed, shares); err != nil {
+		return nil, false, err
 	}
 	for i := range m.Inputs {
 		in := &m.Inputs[i]
-		in.Plain = in.Plain && shares && !slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return slices.Contains(private, slot) })
 		in.Streams = in.Kind != catalog.InputMaterialized && !isCopied(*in) && readsUnbounded(job, in.Name())
 	}
 	if err := s.Catalog.AssignStart(&m, func(table string) bool { return readsUnbounded(job, table) }); err != nil {

@@ -15,7 +15,8 @@ func sharesSlot(a, b catalog.Input) bool {
 	if len(a.Slots) == 0 || len(b.Slots) == 0 {
 		return false
 	}
-	return a.Name() == b.Name() && a.Digest == b.Digest && a.Slots[0].Name == b.Slots[0].Name ||
+	sameSource := a.Name() == b.Name() && a.Digest == b.Digest || a.Attached && b.Attached && a.Path[0] == b.Path[0]
+	return sameSource && a.Slots[0].Name == b.Slots[0].Name ||
 		slices.ContainsFunc(a.Slots, func(slot plan.Slot) bool { return slices.Contains(b.Slots, slot) })
 }
 
@@ -59,6 +60,56 @@ func (s *Session) slotOwner(e *catalog.Entry, all catalog.Tables) (owner *catalo
 	return owner, nil
 }
 
+// assignSlots decides which captured inputs of a new query are copied, and through which slots. shares is as for analyzed.
+func (s *Session) assignSlots(e *catalog.Entry, shares bool) error {
+	m := e.Materialized
+	var private []plan.Slot
+	for _, in := range m.Inputs {
+		if in.Slots != nil && (!shares || !in.Plain || !s.canCopy(in) || in.Slots[0].Binlog && m.Start != nil) {
+			private = append(private, in.Slots...)
+		}
+	}
+	for i := range m.Inputs {
+		in := &m.Inputs[i]
+		in.Plain = in.Plain && shares && !slices.ContainsFunc(in.Slots, func(slot plan.Slot) bool { return slices.Contains(private, slot) })
+		if !in.Plain && in.ReservedSlot {
+			return fmt.Errorf("this query cannot share the replication slot of table %s, because it has a watermark, a hint, a temporal join, "+
+				"a temporary table, a session's function or an Iceberg catalog: read a materialized table, or set another 'slot.name' with "+
+				"the hint OPTIONS", in.Path[2])
+		} else if !in.Plain && in.Slots != nil && in.Slots[0].Binlog {
+			in.Slots = nil // it gets a connection of its own
+		}
+	}
+	if !slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return isCopied(in) && !in.Attached && len(m.Inputs) > 1 }) {
+		return nil
+	}
+	all, err := s.Catalog.MaterializedTables()
+	_, conflict := s.slotOwner(e, all)
+	if conflict != nil {
+		avoidConflicts(m.Inputs)
+	}
+	return err
+}
+
+// avoidConflicts is for a query whose declared tables are read by several jobs. Those of MySQL get another connection, and those with a
+// default slot are read through that of the first table of their database.
+func avoidConflicts(inputs []catalog.Input) {
+	first := map[string][]plan.Slot{} // by database
+	for i := range inputs {
+		in := &inputs[i]
+		switch {
+		case !isCopied(*in) || in.Attached:
+		case in.Slots[0].Binlog:
+			in.Slots = nil
+		case !in.DefaultSlot:
+		case first[in.Slots[0].Database] == nil:
+			first[in.Slots[0].Database] = in.Slots
+		default:
+			in.Slots, in.Borrows = first[in.Slots[0].Database], true
+		}
+	}
+}
+
 // slotDropper is a plan.SlotReader that can drop its slot. notice says what it has left, if anything.
 type slotDropper interface {
 	plan.SlotReader
@@ -90,7 +141,7 @@ func (s *Session) abandonedInputs(c TableChange) (forLeader, forSession []catalo
 
 // ReleaseSlots drops the slots of some inputs that no materialized table reads any more, or else names them.
 func (s *Session) ReleaseSlots(ctx context.Context, inputs []catalog.Input) {
-	inputs = slices.DeleteFunc(slices.Clone(inputs), func(in catalog.Input) bool { return in.Slots == nil })
+	inputs = slices.DeleteFunc(slices.Clone(inputs), func(in catalog.Input) bool { return in.Slots == nil || in.Borrows })
 	if len(inputs) == 0 {
 		return
 	}
@@ -125,7 +176,7 @@ func (s *Session) dropSlot(ctx context.Context, in catalog.Input, slot plan.Slot
 		return err
 	}
 	c, ok := connector.(slotDropper)
-	if !ok || c.Slot() != slot {
+	if !ok || c.Slot() != slot && (!in.Attached || c.Slot().Name != slot.Name) {
 		return fmt.Errorf("table %s does not name it", in.Path[2])
 	}
 	notice, err := c.DropSlot(ctx)

@@ -23,7 +23,7 @@ const inspectPatience = 10 * time.Second
 type sourceAnswers struct {
 	types  map[string]map[string]*plan.SourceType
 	silent map[string]bool // they are not asked again
-	// trustsDeclared says that the types of declared tables cannot matter to the statement.
+	// trustsDeclared says that the query is in Flink's dialect, to which a declared STRING is just that.
 	trustsDeclared bool
 	// failure is about an attached table, which must not be used unchecked.
 	failure error
@@ -57,7 +57,10 @@ func (s *Session) askSource(path []string, attached bool, ask func(context.Conte
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectPatience)
 	defer cancel()
-	err := ask(ctx)
+	err := s.unresolved // a login with a placeholder could lock the account
+	if err == nil || attached {
+		err = ask(ctx)
+	}
 	if err == nil {
 		return
 	}
@@ -83,7 +86,7 @@ func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
 		found = m.SourceTypes
 	} else if isSource {
 		attached, _ := s.Catalog.Attached(r.Path[0]) // the table was found there
-		if attached == nil && s.sources.trustsDeclared {
+		if attached == nil && (s.sources.trustsDeclared || optionOf(r.Table, "connector") != "postgres-cdc") {
 			return nil
 		}
 		s.askSource(r.Path, attached != nil, func(ctx context.Context) (err error) { found, err = source.SourceTypes(ctx); return err })
@@ -151,10 +154,19 @@ func (s *Session) using(use sourceUse) (end func()) {
 	return func() { s.use = useOther }
 }
 
+// hasReservedSlot reports whether a table has the replication slot of an attached database.
+func hasReservedSlot(def *ast.CreateTable) bool {
+	slot := optionOf(def, "slot.reserved")
+	return slot != "" && slot == optionOf(def, "slot.name")
+}
+
 // asUsed returns the definition by which the statement reads a table. A query that must end gets the present rows of a captured one.
 // No ordinary job gets the slot of an attached database, because the materialized tables would lose what it reads.
 func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable, error) {
 	const modeKey = "scan.startup.mode"
+	if optionOf(def, "scan.skipped-columns") != "" && (s.flow == nil || !s.flow.Captures) { // state would keep their NULLs
+		return nil, errors.New("the option 'scan.skipped-columns' is internal: leave the columns out of the table")
+	}
 	if s.use == useOther || !isCaptured(def) || optionOf(def, modeKey) == "snapshot" {
 		return def, nil
 	}
@@ -163,16 +175,17 @@ func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable,
 		return nil, err
 	}
 	mode, batch := optionOf(def, modeKey), strings.EqualFold(s.Settings[keyMode], "batch")
-	catalogsLog := attached != nil && optionOf(def, "slot.name") == attached.SlotName()
+	reserved := hasReservedSlot(def)
+	catalogsLog := reserved || attached != nil && optionOf(def, "connector") == "mysql-cdc"
 	switch {
 	case s.use == useQuery && (mode == "" && catalogsLog || batch && (mode == "" || mode == "initial")):
 		s.warn("queries read table " + path[2] + " from its database, in pages, so concurrent changes may show in part")
 		snapshot := *def
 		snapshot.Options = append(slices.Clone(def.Options), ast.Option{Key: modeKey, Value: "snapshot"})
 		return &snapshot, nil
-	case catalogsLog && attached.SlotName() != "":
-		return nil, fmt.Errorf("the replication slot of catalog %s is for materialized tables: read one of those, or write "+
-			"/*+ OPTIONS('slot.name' = '…') */ or /*+ OPTIONS('%s' = 'snapshot') */ after the table's name", path[0], modeKey)
+	case reserved:
+		return nil, fmt.Errorf("the replication slot %s is for materialized tables: read one of those, or write "+
+			"/*+ OPTIONS('slot.name' = '…') */ or /*+ OPTIONS('%s' = 'snapshot') */ after the table's name", optionOf(def, "slot.name"), modeKey)
 	}
 	return def, nil
 }

@@ -73,7 +73,7 @@ func newPostgresCatalog(name string, o *connector.Options) (connector.Catalog, e
 	if !slotName.MatchString(slot) {
 		return nil, fmt.Errorf("%q cannot be the name of a replication slot: set 'slot.name' to lower-case letters, digits and underscores", slot)
 	}
-	c.options["database-name"], c.options["slot.name"] = db, slot
+	c.options["database-name"], c.options["slot.name"], c.options["slot.reserved"] = db, slot, slot
 	c.server, c.publication, c.first = postgresServer(o, db), cmp.Or(c.options["debezium.publication.name"], slot), cmp.Or(c.first, "public")
 	return c, nil
 }
@@ -86,8 +86,6 @@ func newMySQLCatalog(name string, o *connector.Options) (connector.Catalog, erro
 }
 
 func (c *sourceCatalog) DefaultDatabase() (string, error) { return c.first, nil }
-
-func (c *sourceCatalog) SlotName() string { return c.options["slot.name"] }
 
 func (c *sourceCatalog) Databases() ([]string, error) {
 	return c.names(`SELECT nspname FROM pg_namespace WHERE nspname <> 'information_schema' AND nspname !~ '^pg_'`,
@@ -160,6 +158,10 @@ func typeOf(own string, mysql bool) types.Type {
 	t := dbtypes.Mapper{}.Postgres(own)
 	if mysql {
 		t = dbtypes.Mapper{Pipeline: true}.MySQL(own)
+	}
+	mark := map[string]string{"json": types.PostgresJSON, "jsonb": types.PostgresJSONB}[own]
+	if mark != "" && !mysql {
+		return types.Marked(mark)
 	}
 	if t.Kind == types.Varchar || t.Kind == types.Char && mysql { // MySQL removes the padding
 		return types.Of(types.Varchar)

@@ -39,6 +39,7 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	o := t.Options
 	p := &changesTable{SourceOnly: connector.SourceOnly{Name: "postgres-cdc"}, zone: time.UTC, onError: t.OnError()}
 	db, schema, table := o.Require("database-name"), o.String("schema-name"), o.Require("table-name")
+	o.String("slot.reserved") // the session obeys it
 	p.pgName, p.shared = db, o.Bool("slot.shared")
 	debezium := o.WithPrefix("debezium.")
 	p.config = database.ChangesConfig{

@@ -92,7 +92,8 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 		if i < 0 || !hasText(c.Type) {
 			continue
 		}
-		t := &plan.SourceType{Name: rows[i][1].String, Class: p.classOf(rows[i][1].String, rows[i][2].String == "e", c.Type)}
+		t := &plan.SourceType{Name: rows[i][1].String, Class: p.classOf(rows[i][1].String, rows[i][2].String == "e")}
+		t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != ""
 		if rows[i][3].Valid {
 			t.Name, t.Class = t.Name+" COLLATE "+rows[i][3].String, plan.OpaqueClass
 		}
@@ -106,7 +107,7 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 func hasText(t types.Type) bool { return t.IsText() || t.Kind == types.Array && hasText(*t.Elem) }
 
 // classOf returns "" for a type that is text.
-func (p *changesTable) classOf(name string, isEnum bool, declared types.Type) plan.TypeClass {
+func (p *changesTable) classOf(name string, isEnum bool) plan.TypeClass {
 	is := func(list string) bool { return slices.Contains(strings.Fields(list), name) }
 	switch {
 	case isEnum || p.isMySQL() && name == "enum":
@@ -117,8 +118,6 @@ func (p *changesTable) classOf(name string, isEnum bool, declared types.Type) pl
 		return plan.UUIDClass
 	case is("json jsonb"):
 		return plan.JSONClass
-	case name == "bpchar" && declared.Kind == types.Char:
-		return plan.CharClass
 	case name == "bpchar":
 		return plan.PaddedClass
 	case is("uuid inet inet4 inet6 cidr macaddr macaddr8 bit varbit money oid pg_lsn int2 int4 int8 bool date daterange int4range int8range"):
@@ -171,7 +170,7 @@ func (p *changesTable) columnProblem(ctx context.Context, t *database.TableSchem
 	own := t.Columns[i].Type
 	mapped := typeOf(own, p.isMySQL())
 	isBinary := c.Type.IsBytes() || mapped.IsBytes() || strings.HasPrefix(own, "bit")
-	if p.onError.Skips() || mapped.Kind == c.Type.Kind || c.Type.IsText() || isBinary {
+	if p.onError.Skips() || mapped.Kind == c.Type.Kind && mapped.Kind != types.Array || c.Type.IsText() || isBinary {
 		return nil, nil
 	}
 	quote, encoding := `"`, (*database.Encoding)(nil)

@@ -46,7 +46,7 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "password", Secret: true, Description: "The user's password."},
 	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
 	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
-	{Key: "scan.skipped-columns", Description: "Columns that are not read, and are `NULL`, as a list in JSON."},
+	{Key: "scan.skipped-columns", Description: "Only for the job of materialized tables, which lists the columns that it does not need."},
 	{Key: "scan.snapshot.readers", Type: connector.Int, Min: 1, Default: "1", Description: "The connections that read the snapshot."},
 	{Key: "scan.snapshot.max-rows-per-second", Type: connector.Int, Min: 1, Description: "Limits all readers of the snapshot together."},
 	{Key: "scan.snapshot.max-bytes-per-second", Type: connector.Size, Description: "The same for the text of the values."},
@@ -58,6 +58,7 @@ var postgresOptions = slices.Concat([]connector.Option{
 	{Key: "schema-name", Default: "public", Description: "The table's schema, or a regular expression."},
 	{Key: "slot.name", Description: "The replication slot, which the tables of one job can share. " +
 		"The default is `weir_SCHEMA_TABLE`, or `weir_pattern_` and a hash."},
+	{Key: "slot.reserved", Description: "A slot that only materialized tables may read. The catalog of an attached database sets it."},
 	{
 		Key: "slot.shared", Type: connector.Bool, Default: "false",
 		Description: "Reads the slot as a shared one even if no other table names it, so that a later version of the job can add tables.",

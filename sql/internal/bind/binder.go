@@ -65,7 +65,6 @@ func (b *Binder) Query(q *ast.Query) (n *logical.Node, _ error) {
 		b.now = b.settings.Now()
 	}
 	err := b.bind(q, func(p *pass) error {
-		p.typeCheck.postgres = q.Postgres
 		r, err := p.query(q, nil, true)
 		if err == nil {
 			n = p.whole(r)

@@ -433,6 +433,9 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 		}
 		n.Columns = append(n.Columns, logical.Field{Name: names[i], Type: a})
 	}
+	if b.Field.Source != nil {
+		n.Columns[first].Source = b.Field.Source
+	}
 	n.Windows = l.node.Windows
 	n.Op = spec
 	r, err := p.under(&result{node: &logical.Node{Columns: n.Columns[first:]}, fields: len(added)}, t.Alias, t)

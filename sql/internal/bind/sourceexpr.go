@@ -19,7 +19,7 @@ func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) logical.Bou
 		return b
 	}
 	own := exprCheck{&p.typeCheck, s}.typeOf(e)
-	if own == nil && b.Field.Source.Restricts(p.typeCheck.postgres) && !b.Field.Source.Sorts() {
+	if own == nil && b.Field.Source.Restricts(p.dialect.postgres) && !b.Field.Source.Sorts() {
 		// A cast to text computes nothing, but needs a column without the restrictions.
 		same := func(args []types.Value) (types.Value, error) { return args[0], nil }
 		b = p.ofExpr(expr.NewCall("TEXT", "", []expr.Expr{b.X}, b.X.Type(), true, func(*expr.Env) expr.Scalar { return same }), e, s)
@@ -53,13 +53,20 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 		return c.call(e, "BETWEEN", e.X, e.Low, e.High)
 	case *ast.In:
 		return c.call(e, "IN", append([]ast.Expr{e.X}, e.List...)...)
+	case *ast.Index:
+		return c.call(e, "SUBSCRIPT", operandsOf(e)...)
 	case *ast.Is:
 		return c.call(e, "IS", e.X)
 	case *ast.Cast:
-		return c.call(e, "CAST", e.X)
+		c.cast(e, e.X, e.To)
+		return nil
 	case *ast.Call:
 		return c.call(e, e.Name.Last(), operandsOf(e)...)
 	case *ast.Operation:
+		if e.Name == "CAST" {
+			c.cast(e, e.Args[0], e.To)
+			return nil
+		}
 		return c.call(e, e.Name, e.Args...)
 	case *ast.Case:
 		args := []ast.Expr{e.Operand}
@@ -83,6 +90,17 @@ func operandsOf(e ast.Expr) (operands []ast.Expr) {
 	return operands
 }
 
+// cast allows the types that read the same value from the text. The digits of bits are not those of their number.
+func (c exprCheck) cast(e, x ast.Expr, to types.Type) {
+	t := c.typeOf(x)
+	c.require(t == nil || t.Class != contract.PaddedClass && (to.IsText() || t.Name != "bit" && t.Name != "varbit"), t, e, "this cast")
+}
+
+// passesValues are the operations whose result is one of their arguments, or its elements.
+var passesValues = []string{
+	"VALUE", "SHOWN", "EXTREME", "ELEMENT", "ELEMENTS", "UNNESTED", "ARRAY", "SUBSCRIPT", "RANGE KEY", "COALESCE", "IFNULL", "IF",
+}
+
 // readsJSON matches the operators and functions that parse their argument, in upper case.
 var readsJSON = regexp.MustCompile(`^(->|#>|@>|<@|\?|JSONB?_(VALUE|QUERY|EXISTS|TYPEOF|ARRAY_LENGTH|ARRAY_ELEMENTS|EXTRACT_PATH))`)
 
@@ -101,35 +119,42 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	case "<", "<=", ">", ">=", "BETWEEN", "GREATEST", "LEAST":
 		t := c.compare(e, name, args)
 		c.require(t.Sorts(), t, e, name)
+		if upper == "GREATEST" || upper == "LEAST" {
+			return t
+		}
 		return nil
 	}
 	for _, a := range args {
 		t := c.typeOf(a)
 		switch {
 		case t == nil, upper == "IS", upper == "IN NOTHING":
-		case slices.Contains([]string{"VALUE", "SHOWN", "EXTREME", "ELEMENT", "RANGE KEY", "COALESCE", "IFNULL", "IF"}, upper):
+		case slices.Contains(passesValues, upper):
 			result = eitherType(result, t)
-		case t.Class == contract.CharClass || t.Class == contract.PaddedClass:
+		case t.Class == contract.PaddedClass:
 			c.require(upper == "RTRIM" && len(args) == 1, t, e, name)
 		default:
-			c.require(upper == "CAST" || isLabel(t) || t.Class == contract.JSONClass && readsJSON.MatchString(upper), t, e, name)
+			c.require(isLabel(t) || t.Class == contract.JSONClass && readsJSON.MatchString(upper), t, e, name)
 		}
+	}
+	if result != nil && result.Class == contract.UUIDClass {
+		c.checkConstants(e, name, result, args)
 	}
 	return result
 }
 
 // caseOf takes the operand or nil, each condition with its result, and the result of ELSE.
-func (c exprCheck) caseOf(e ast.Expr, args []ast.Expr) (result *contract.SourceType) {
+func (c exprCheck) caseOf(e ast.Expr, args []ast.Expr) *contract.SourceType {
+	var results []ast.Expr
 	compared := []ast.Expr{args[0]}
 	for i := 1; i < len(args); i++ {
 		if i%2 == 1 && i < len(args)-1 {
 			compared = append(compared, args[i])
 		} else {
-			result = eitherType(result, c.typeOf(args[i]))
+			results = append(results, args[i])
 		}
 	}
 	c.compare(e, "CASE", compared)
-	return result
+	return c.call(e, "COALESCE", results...)
 }
 
 // compare checks whether the first operand can be tested for equality with the others. It returns their common type.
@@ -141,11 +166,15 @@ func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr) *c
 		c.checkEqual(first, other, e, operation)
 		common = eitherType(common, other)
 	}
+	c.checkConstants(e, operation, common, operands)
+	return common
+}
+
+func (c exprCheck) checkConstants(e ast.Expr, operation string, t *contract.SourceType, operands []ast.Expr) {
 	for _, operand := range operands {
 		text, isConstant := stringConstant(operand)
-		c.require(!isConstant || common.Matches(text), common, e, operation+" with this constant")
+		c.require(!isConstant || t.Matches(text), t, e, operation+" with this constant")
 	}
-	return common
 }
 
 // stringConstant finds a literal, also in the forms in which the values of parameters arrive.

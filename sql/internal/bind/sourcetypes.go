@@ -13,14 +13,14 @@ import (
 
 // typeCheck is the state of that in one pass.
 type typeCheck struct {
-	postgres bool  // the outermost query is in PostgreSQL's dialect
-	active   bool  // a table has such a column
-	refusal  error // the first
+	dialect *dialect // that of the pass
+	active  bool     // a table has such a column
+	refusal error    // the first
 }
 
 // require refuses an operation on a value of type t, unless it is allowed.
 func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node, operation string) {
-	if allowed || !t.Restricts(c.postgres) || c.refusal != nil {
+	if allowed || t == nil || !t.Restricts(c.dialect.postgres) || c.refusal != nil {
 		return
 	}
 	advice := "cast the value to text, and it is treated as text"
@@ -31,7 +31,7 @@ func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node
 		advice = "use IN, or number its labels with CASE"
 	case contract.JSONClass:
 		advice = "cast the value to jsonb or to text"
-	case contract.CharClass, contract.PaddedClass:
+	case contract.PaddedClass:
 		advice = "remove its blanks with RTRIM"
 	default:
 	}
@@ -48,7 +48,7 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 	for i, c := range columns {
 		columns[i].Source = known[c.Name]
 	}
-	p.typeCheck.active = p.typeCheck.active || len(known) > 0
+	p.typeCheck.active, p.typeCheck.dialect = p.typeCheck.active || len(known) > 0, &p.dialect
 }
 
 // checkSorted is for an item of any ORDER BY, whose value is f.
@@ -84,7 +84,7 @@ func eitherType(a, b *contract.SourceType) *contract.SourceType {
 	if a == nil || b == nil || *a == *b {
 		return cmp.Or(a, b)
 	}
-	either := &contract.SourceType{Name: a.Name, Class: a.Class, Declared: a.Declared && b.Declared}
+	either := &contract.SourceType{Name: a.Name, Class: a.Class, Declared: a.Declared && b.Declared, Native: a.Native && b.Native}
 	if a.Class != b.Class {
 		either.Class = contract.OpaqueClass
 	}
@@ -103,6 +103,7 @@ func (c *typeCheck) checkKeys(plan *logical.Node, q *ast.Query) error {
 	if !c.active {
 		return nil
 	}
+	c.dialect = &dialect{postgres: q.Postgres}
 	for _, n := range logical.InputsFirst(plan) {
 		join := logical.OpOf[logical.JoinOp](n)
 		switch {

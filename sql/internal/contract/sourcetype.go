@@ -13,6 +13,8 @@ type SourceType struct {
 	Class TypeClass `json:"class"`
 	// Declared says that a user has declared the column as a string. Flink's dialect then treats it as one.
 	Declared bool `json:"declared,omitempty"`
+	// Native says that PostgreSQL's dialect has the type, and that the column is of it.
+	Native bool `json:"native,omitempty"`
 }
 
 // TypeClass says what the text of a SourceType is good for. An unknown class counts as OpaqueClass.
@@ -28,9 +30,7 @@ const (
 	CanonicalClass TypeClass = "canonical"
 	// JSONClass can be read by the functions of JSON.
 	JSONClass TypeClass = "json"
-	// CharClass is PostgreSQL's char(n) in a column of type CHAR, which its dialect knows.
-	CharClass TypeClass = "char"
-	// PaddedClass is the same in another column.
+	// PaddedClass is PostgreSQL's char(n).
 	PaddedClass TypeClass = "padded"
 	// OpaqueClass has equal values with different texts.
 	OpaqueClass TypeClass = "opaque"
@@ -39,7 +39,7 @@ const (
 // Restricts reports whether the type matters to a query in PostgreSQL's dialect, or else in Flink's. A nil type is that of any other
 // column, here and below.
 func (t *SourceType) Restricts(postgres bool) bool {
-	return t != nil && (postgres && t.Class != CharClass || !postgres && !t.Declared)
+	return t != nil && (postgres && !t.Native || !postgres && !t.Declared)
 }
 
 // Groups reports whether values are equal exactly if their texts are.

@@ -217,7 +217,7 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 		if err := handle(r); errors.Is(err, capture.ErrLocked) {
 			return f.metLock(r.table)
 		} else if err != nil {
-			return err
+			return r.table.Of.Blame(err)
 		}
 	}
 	f.emitted[oid]++
