@@ -76,6 +76,7 @@ func testTeamsWorkBesideAnUnreadableObject(t *testing.T) {
 		ann.expect(statement, "!add the key")
 		c.pg("root").expect(statement, "!add the key")
 	}
+	expectText(t, c.get("root", "tables/default_catalog.shop.v"), "add the key") // a job that reads it must not take it for dropped
 	nodetest.Put(t, keys, kept+lost)
 	ann.await("TABLE shop.v", "1")
 	bob.expect("DROP VIEW shop.v", "!"+ofBilling)

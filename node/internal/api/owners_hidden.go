@@ -72,10 +72,17 @@ func (a *owners) describeTables(ctx context.Context, r *leader.ChangeRequest) er
 }
 
 // checkReadableContent keeps a database or a catalog with an object that cannot be decrypted. A session does not see that object.
-func (x *ownerIndex) checkReadableContent(c web.ObjectChange) error {
-	_, path, _ := strings.Cut(c.Key, "\x00")
+func (a *owners) checkReadableContent(c web.ObjectChange) error {
+	kind, path, _ := strings.Cut(c.Key, "\x00")
+	if kind != "database" && kind != "catalog" || c.Text != "" && c.Text != c.Old {
+		return nil
+	}
+	x, err := a.index()
+	if err != nil {
+		return err
+	}
 	for _, o := range x.unreadable {
-		if (c.Text == "" || c.Text == c.Old) && strings.HasPrefix(o.key, o.kind+"\x00"+path+"\x00") {
+		if strings.HasPrefix(o.key, o.kind+"\x00"+path+"\x00") {
 			return web.Invalidf("cannot drop %s: %v", nameOf(c.Key), o.err)
 		}
 	}

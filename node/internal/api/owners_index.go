@@ -59,6 +59,8 @@ type ownerIndex struct {
 	transferred map[string]string // the owners of Ownership.Jobs
 	// needed has the names of all that materialized tables with owners read.
 	needed func() map[string]bool
+	// byJobName has the objects by the name that the job of such a materialized table has.
+	byJobName func() map[string][]*ownedObject
 }
 
 // owners answers who owns jobs and objects, and changes that. It is a web.Owners.
@@ -116,6 +118,14 @@ func (a *owners) newIndex(stored []metadata.Setting, known map[string]*ownedObje
 			x.transferred[job] = o.Owner
 		}
 	}
+	x.byJobName = sync.OnceValue(func() map[string][]*ownedObject {
+		all := map[string][]*ownedObject{}
+		for _, o := range x.all {
+			name := sql.TableJobName(o.name)
+			all[name] = append(all[name], o)
+		}
+		return all
+	})
 	x.needed = sync.OnceValue(func() map[string]bool {
 		var inputs []string
 		for _, o := range x.all {
@@ -185,8 +195,8 @@ func (a *owners) tableOfJob(id, name string) (path []string) {
 	if err != nil { // every SQL statement reports it
 		return nil
 	}
-	for _, o := range x.all {
-		if sql.TableJobName(o.name) == name && o.definition().Materialized && (path == nil || slices.Contains(o.definition().Jobs, id)) {
+	for _, o := range x.byJobName()[name] {
+		if o.definition().Materialized && (path == nil || slices.Contains(o.definition().Jobs, id)) {
 			path = strings.Split(o.key, "\x00")[1:]
 		}
 	}

@@ -92,16 +92,19 @@ func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
 
 // PutObject implements web.Catalog.
 func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
-	x, err := a.index()
-	if err == nil {
-		err = cmp.Or(x.checkReadableContent(c), a.checkWhole(ctx, x, c.Key))
-	}
-	if err != nil {
+	if err := a.checkReadableContent(c); err != nil {
 		return err
 	}
 	u, known := security.UserOf(ctx)
 	if !known {
 		return a.meta.PutObject(ctx, c)
+	}
+	x, err := a.index()
+	if err == nil {
+		err = a.checkWhole(ctx, x, c.Key)
+	}
+	if err != nil {
+		return err
 	}
 	creator := a.creator(x, &u, c.Key, c.Text)
 	switch from := x.byKey[c.Renames]; {
