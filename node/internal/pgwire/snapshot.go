@@ -52,7 +52,7 @@ func (c *conn) beginQuery() error {
 	return nil
 }
 
-// endSnapshot must follow closePortals.
+// endSnapshot must follow endPortals or closePortals.
 func (c *conn) endSnapshot() {
 	if c.snapshot != nil {
 		c.snapshot.end()

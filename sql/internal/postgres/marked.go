@@ -13,9 +13,9 @@ import (
 // kindNames, so a construct refuses them unless it knows them.
 
 const (
-	jsonKind types.Kind = 100 + iota
-	jsonbKind
-	charKind
+	jsonKind  types.Kind = 100
+	jsonbKind types.Kind = 101
+	charKind  types.Kind = 102
 )
 
 var (
