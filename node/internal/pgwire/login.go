@@ -55,13 +55,13 @@ func (c *conn) start(ctx context.Context) (*pgproto3.StartupMessage, *tls.Connec
 			return m, state
 		}
 		if _, asksForTLS := m.(*pgproto3.SSLRequest); !asksForTLS || config == nil || state != nil {
-			if _, err := c.socket.Write([]byte{'N'}); err != nil {
+			if _, err := c.socket.Write([]byte{'N'}); err != nil { // the client has gone
 				return nil, nil
 			}
 			continue
 		}
 		secure := tls.Server(c.socket, config)
-		if _, err := c.socket.Write([]byte{'S'}); err != nil || secure.HandshakeContext(ctx) != nil {
+		if _, err := c.socket.Write([]byte{'S'}); err != nil || secure.HandshakeContext(ctx) != nil { // TLS tells the client
 			return nil, nil
 		}
 		c.use(secure)
