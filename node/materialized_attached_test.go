@@ -232,6 +232,8 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		"SELECT span FROM %s ORDER BY u::text LIMIT 1", count + "WHERE state = 'paid'", count + `WHERE doc = '{"a":1}'`,
 		"SELECT max(doc ->> 'a') FROM %s", "SELECT u FROM %s WHERE id = '0f8fad5bd9cb469fa16570867728950e'::uuid",
 		"SELECT json_agg(json_build_object('u', u, 'd', doc) ORDER BY id)::text FROM %s",
+		"SELECT jsonb_agg(e)::text FROM %s, jsonb_array_elements('[[1, 2], [3, 4]]') o, jsonb_array_elements(o) e WHERE u = 'low'",
+		count + `WHERE doc @> '{"a": 1}' AND NOT doc @> '{"a": 10}'`,
 	}
 	refused := []string{
 		count + "WHERE u >= 'medium'", "SELECT id FROM %s WHERE u BETWEEN 'low' AND 'medium'", "SELECT id FROM %s ORDER BY u LIMIT 1",
@@ -259,6 +261,7 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 	a.create("m", "SELECT max(u) FROM declared", "!for the source's type urgency")
 	flink := pgConnect(t, a.port, "")
 	flink.expect("SELECT MAX(u) FROM declared", "low")
+	a.s.expect("CREATE FUNCTION n() RETURNS bigint RETURN (SELECT count(*) FROM t)", "!needs its schema")
 	flink.expect("CREATE VIEW paid AS SELECT id FROM t WHERE state = 'paid'", "")
 	a.s.expect("TABLE paid", "!for the source's type bpchar")
 	a.s.expect("CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM shop.public.t WHERE state = 'paid'; TABLE m", "2")

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -144,6 +145,9 @@ func (s *Session) Hints(nodes ...ast.Node) (onSelect, onTable []ast.Hint, _ erro
 	return r.onSelect, r.onTable, nil
 }
 
+// charType finds a cast to CHAR in the text of a view.
+var charType = regexp.MustCompile(`(?i)(\bAS\s+|::\s*)CHAR(ACTER)?\s*[()]`)
+
 type replay struct {
 	hints
 	session    *Session
@@ -179,7 +183,7 @@ func (r *replay) add(n ast.Node) error {
 			}
 		}
 		isChar := func(c ast.ColumnDef) bool { return c.Type.Kind == types.Char }
-		r.hasChars = r.hasChars || e.Table != nil && slices.ContainsFunc(e.Table.Columns, isChar)
+		r.hasChars = r.hasChars || e.Table != nil && slices.ContainsFunc(e.Table.Columns, isChar) || e.View != nil && charType.MatchString(e.Text)
 		r.database(path[0], path[1])
 		r.statements = append(r.statements, e.replayText())
 	}

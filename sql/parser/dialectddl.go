@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -251,7 +252,13 @@ func (p *parser) functionClauses(f *sqlFunction) (body string) {
 		case body == "" && p.accept("RETURN"):
 			from := p.peek().start
 			p.dialect.function = f
-			p.expr()
+			syntax.Walk(p.expr(), func(n ast.Node) bool {
+				table, isTable := n.(*ast.TableRef)
+				if isTable && len(table.Name.Parts) == 1 { // PostgreSQL finds it now, and the stored text would find it at each call
+					panic(ast.Errorf(table, "a table after RETURN needs its schema: add that, or write AS $$ SELECT … $$"))
+				}
+				return true
+			})
 			return "SELECT " + p.lexer.src[from:p.last]
 		default:
 			p.fail(t, "CREATE FUNCTION does not support %s here: write AS $$ SELECT … $$ or RETURN …", cmp.Or(t.upper, t.String()))

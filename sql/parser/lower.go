@@ -15,6 +15,7 @@ import (
 // lowering rewrites a query in PostgreSQL's dialect in place, to nodes that the planner knows. It names the columns, writes out where nulls
 // sort, and turns every construct whose meaning depends on the dialect into an ast.Operation, or refuses it.
 type lowering struct {
+	inlinedNodes int // of all calls of stored functions so far
 	*dialect
 	stored  bool
 	repeats int           // how many calls around the current node repeat their arguments

@@ -151,15 +151,9 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 
 // inputOrder returns the order in which PostgreSQL passes the rows of an array or of a sorted subquery to an aggregate.
 func (l *lowering) inputOrder(c *ast.Call) (order []ast.OrderItem) {
-	last := l.from
-	if j, ok := last.(*ast.Join); ok {
-		last = j.R
-	}
-	if u, ok := last.(*ast.Unnest); ok {
-		if !u.Ordinality {
-			u.Ordinality, u.Alias.Columns = true, append(u.Alias.Columns, ast.ElementPosition)
-		}
-		return []ast.OrderItem{{X: refTo(c, u.Alias.Name, u.Alias.Columns[len(u.Alias.Columns)-1])}}
+	order = elementOrder(c, l.from)
+	if order != nil {
+		return order
 	}
 	q, a := l.onlySubquery()
 	if q == nil {
@@ -180,4 +174,21 @@ func (l *lowering) inputOrder(c *ast.Call) (order []ast.OrderItem) {
 		order = append(order, o)
 	}
 	return order
+}
+
+// elementOrder returns the positions of the elements of the arrays at the end of FROM, the outermost first.
+func elementOrder(c *ast.Call, from ast.TableExpr) []ast.OrderItem {
+	switch from := from.(type) {
+	case *ast.Join:
+		inner := elementOrder(c, from.R)
+		if inner != nil {
+			return append(elementOrder(c, from.L), inner...)
+		}
+	case *ast.Unnest:
+		if !from.Ordinality {
+			from.Ordinality, from.Alias.Columns = true, append(from.Alias.Columns, ast.ElementPosition)
+		}
+		return []ast.OrderItem{{X: refTo(c, from.Alias.Name, from.Alias.Columns[len(from.Alias.Columns)-1])}}
+	}
+	return nil
 }

@@ -161,8 +161,11 @@ func (l *lowering) inline(c *ast.Call, f *sqlFunction) ast.Expr {
 	}
 	nodes := 0
 	syntax.Walk(x, func(ast.Node) bool { nodes++; return nodes <= maxInlined })
+	l.inlinedNodes += nodes
 	if nodes > maxInlined {
 		refuseInDialect(c, "nesting functions so deeply")
+	} else if l.inlinedNodes > 20*maxInlined {
+		refuseInDialect(c, "a query with so many calls of functions")
 	} else if needsRows(arguments) && !needsRows(x) {
 		refuseInDialect(c, "an aggregate or a set as an argument that the function does not use")
 	}

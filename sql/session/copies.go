@@ -78,6 +78,20 @@ func (s *Session) renewCopies(d *dataflow) error {
 	return nil
 }
 
+// warnOfUnreadSlots names the slots that only lost copies have.
+func (s *Session) warnOfUnreadSlots(d *dataflow) {
+	copies := d.copies()
+	for _, m := range d.Members {
+		for _, in := range d.tables[m.Name].Materialized.Inputs {
+			isRead := func(other catalog.Input) bool { return sharesSlot(in, other) }
+			if in.Lost && len(in.Slots) > 0 && !in.Slots[0].Binlog && !slices.ContainsFunc(copies, isRead) {
+				s.warn(fmt.Sprintf("no job reads the replication slot %s now, so its server keeps its log: RESUME or DROP materialized table %s",
+					in.Slots[0].Name, d.tables[m.Name].Path[2]))
+			}
+		}
+	}
+}
+
 // withInput returns a materialized table with another input i.
 func withInput(e *catalog.Entry, i int, in catalog.Input) *catalog.Entry {
 	m := *e.Materialized
@@ -97,7 +111,7 @@ func (s *Session) alterTable(ctx context.Context, st *ast.AlterTable, script str
 	if engine == nil || e == nil || e.Table == nil || e.Table.Temporary || !isCaptured(e.Table) {
 		return nil
 	}
-	if err := s.narrowCopies(ctx, engine, e); err != nil && !errors.Is(err, errNoEffect) {
+	if err := s.narrowCopies(ctx, engine, e); err != nil {
 		s.warn(fmt.Sprintf("materialized tables still read the dropped columns of %s, so keep those at the source: %v", e.Path[2], err))
 	}
 	return nil
@@ -106,11 +120,14 @@ func (s *Session) alterTable(ctx context.Context, st *ast.AlterTable, script str
 // narrowCopies makes the copies of a table read only the columns that it has now.
 func (s *Session) narrowCopies(ctx context.Context, engine Materializer, table *catalog.Entry) error {
 	all, err := s.Catalog.MaterializedTables()
+	done := map[string]bool{} // by dataflow
 	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
-		if narrowed(all.ByName[name], table) == nil {
+		flow := all.ByName[name].Materialized.Dataflow
+		if flow == nil || done[flow.ID] || narrowed(all.ByName[name], table) == nil {
 			continue
 		}
-		_, err = s.changeMember(ctx, engine, name, func(d *dataflow) error {
+		done[flow.ID] = true
+		_, failure := s.changeMember(ctx, engine, name, func(d *dataflow) error {
 			result := errNoEffect
 			for _, m := range d.Members {
 				next := narrowed(d.tables[m.Name], table)
@@ -122,7 +139,9 @@ func (s *Session) narrowCopies(ctx context.Context, engine Materializer, table *
 			}
 			return result
 		})
-		break // one job has all copies of a table
+		if !errors.Is(failure, errNoEffect) {
+			err = errors.Join(err, failure)
+		}
 	}
 	return err
 }

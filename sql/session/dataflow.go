@@ -204,6 +204,8 @@ func (s *Session) applyChange(ctx context.Context, engine Materializer, d *dataf
 	id, err := s.changeTables(ctx, engine, d.change(job))
 	if errors.Is(err, ErrNotPermitted) {
 		err = unchanged{err}
+	} else if err == nil {
+		s.warnOfUnreadSlots(d)
 	}
 	return id, err
 }

@@ -164,7 +164,9 @@ func hasReservedSlot(def *ast.CreateTable) bool {
 // No ordinary job gets the slot of an attached database, because the materialized tables would lose what it reads.
 func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable, error) {
 	const modeKey = "scan.startup.mode"
-	if optionOf(def, "scan.skipped-columns") != "" && (s.flow == nil || !s.flow.Captures) { // state would keep their NULLs
+	if s.flow != nil && s.flow.Captures { // the job of materialized tables copies it
+		return def, nil
+	} else if optionOf(def, "scan.skipped-columns") != "" { // state would keep their NULLs
 		return nil, errors.New("the option 'scan.skipped-columns' is internal: leave the columns out of the table")
 	}
 	if s.use == useOther || !isCaptured(def) || optionOf(def, modeKey) == "snapshot" {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
 // Selection is a set of tables with the columns that are read of them. Changes and Capture have one, and SharedChanges
@@ -47,9 +49,9 @@ func (s *Selection) Name() string {
 	return cmp.Or(s.Table, s.Tables.Schema+"."+s.Tables.Table)
 }
 
-// Blame adds the member, if there is one, to an error that concerns only its tables.
+// Blame adds the member, if there is one, to an error that concerns only its tables. That of a connection concerns all.
 func (s *Selection) Blame(err error) error {
-	if err == nil || s.Member == "" {
+	if err == nil || s.Member == "" || dbserver.Temporary(err) {
 		return err
 	}
 	name, _, _ := strings.Cut(s.Member, "#") // SQL appends a digest

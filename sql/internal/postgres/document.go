@@ -288,13 +288,24 @@ func (d *document) contains(part *document) bool {
 	case d.shape == numberShape && strings.Contains(d.text+part.text, "."):
 		return numericOf(d.text).equals(numericOf(part.text))
 	}
+	if len(part.items) == 0 {
+		return d.text == part.text
+	}
+	candidates := map[string][]*document{}
+	for _, item := range d.items {
+		candidates[item.searchKey()] = append(candidates[item.searchKey()], item)
+	}
 	for _, wanted := range part.items {
-		if !slices.ContainsFunc(d.items, func(item *document) bool { return item.name == wanted.name && item.contains(wanted) }) {
+		matches := func(item *document) bool { return item.name == wanted.name && item.contains(wanted) }
+		if !slices.ContainsFunc(candidates[wanted.searchKey()], matches) {
 			return false
 		}
 	}
 	return d.text == part.text
 }
+
+// searchKey is equal for two items of which one contains the other. Numbers may differ in the zeros at their end.
+func (d *document) searchKey() string { return d.name + "\x00" + strings.TrimRight(d.text, ".0") }
 
 // has is the operator ?.
 func (d *document) has(key string) bool {

@@ -41,10 +41,10 @@ func (f *follower) publishAll(ctx context.Context, c *pgCatalog, tables []*pgTab
 			return nil
 		}
 		if err := cmp.Or(f.mayPublish(t), f.mayAlter(c, f.addStatement(t))); err != nil {
-			return err
+			return t.Of.Blame(err)
 		}
 		if err := f.publish(ctx, t); err != nil {
-			return err
+			return t.Of.Blame(err)
 		}
 		added[t.OID] = true
 		// After decoding a transaction that is writing to it now, older minor releases take the table for unpublished until the
