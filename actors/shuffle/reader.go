@@ -55,7 +55,7 @@ func read(f checkpoint.File, channel int, from int64, take func(block []byte, en
 	for entry := range slices.Chunk(index, indexEntry) {
 		offset := end
 		end += int64(binary.LittleEndian.Uint32(entry[4:]))
-		if int(binary.LittleEndian.Uint32(entry)) != channel || offset < from {
+		if int(binary.LittleEndian.Uint32(entry)&^traceFlag) != channel || offset < from {
 			continue
 		}
 		if block, err = readAt(f, block, offset, end-offset); err != nil {

@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"encoding/binary"
 	"errors"
 	"slices"
 	"testing"
@@ -108,5 +109,35 @@ func TestOneBadRead(t *testing.T) {
 		if got, again := readAll(d, Output{}, channel); err != nil || again != nil || !slices.Equal(got, want) {
 			t.Errorf("channel %d has %d values, want %d: %v, %v", channel, len(got), len(want), err, again)
 		}
+	}
+}
+
+// Release 0.5 reads the blocks that have the plain number of a channel, and knows no traces.
+func TestTracesAreHiddenFromEarlierReleases(t *testing.T) {
+	d := Dir{Store: checkpoint.NewMemory(nil), Job: "job", Run: "run"}
+	w := d.Create(Output{}, 1, false, numbers, func(err error) { t.Fatal(err) })
+	sent := []flow.Element{flow.Watermark{Time: 1}, flow.Trace{ID: flow.TraceID{2}, Span: flow.SpanID{3}, Sent: 4}, flow.Watermark{Time: 5}}
+	for _, e := range sent {
+		w.Ship(0, e)
+	}
+	w.Ship(0, flow.EndOfInput{})
+	var got []flow.Element
+	collect := func(e flow.Element) error { got = append(got, e); return nil }
+	if err := d.Read(Output{}, 0, numbers, collect); err != nil || !slices.Equal(got, sent) {
+		t.Fatalf("got %v, %v", got, err)
+	}
+
+	got = nil
+	file, err := checkpoint.ReadAll(d.Store, d.file(Output{}), 1<<20)
+	footer := len(file) - footerSize
+	for entry := range slices.Chunk(file[footer-int(binary.LittleEndian.Uint64(file[footer:])):footer], indexEntry) {
+		size := binary.LittleEndian.Uint32(entry[4:])
+		if binary.LittleEndian.Uint32(entry) == 0 {
+			err = errors.Join(err, decode(file[:size], numbers, collect))
+		}
+		file = file[size:]
+	}
+	if err != nil || !slices.Equal(got, []flow.Element{sent[0], sent[2]}) {
+		t.Errorf("an earlier release gets %v, %v", got, err)
 	}
 }

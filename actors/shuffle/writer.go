@@ -13,11 +13,15 @@ import (
 
 // A file consists of blocks, an index and a footer. Integers are little-endian.
 //
-//	block    elements of one channel: a kind in 1 byte, a length in 4, and a batch or a watermark
+//	block    elements of one channel: a kind in 1 byte, a length in 4, and a batch, a watermark or a trace
 //	index    for each block: its channel in 4 bytes, its size in 4, its CRC-32C in 4
 //	footer   the size of the index in 8 bytes, its CRC-32C in 4
+//
+// A trace has a block of its own, whose channel has traceFlag. So release 0.5, which takes its kind for damage, skips it.
 const (
 	kindBatch, kindWatermark, kindTrace = 1, 2, 3
+
+	traceFlag uint32 = 1 << 31
 
 	elementHead = 5
 	traceSize   = 32 // the two IDs, and the time
@@ -88,9 +92,11 @@ func (w *Writer) Ship(channel int, e flow.Element) {
 		}
 	case flow.Trace:
 		if stored {
-			block = append(append(append(block, kindTrace, traceSize, 0, 0, 0), e.ID[:]...), e.Span[:]...)
-			block = binary.LittleEndian.AppendUint64(block, uint64(e.Sent))
+			w.flush(channel)
+			trace := append(append([]byte{kindTrace, traceSize, 0, 0, 0}, e.ID[:]...), e.Span[:]...)
+			w.writeBlock(uint32(channel)|traceFlag, binary.LittleEndian.AppendUint64(trace, uint64(e.Sent)))
 		}
+		return
 	case flow.EndOfInput:
 		w.flush(channel)
 		if w.open--; w.open == 0 {
@@ -108,11 +114,15 @@ func (w *Writer) flush(channel int) {
 	if len(block) == 0 {
 		return
 	}
+	w.writeBlock(uint32(channel), block)
+	w.blocks[channel] = block[:0]
+}
+
+func (w *Writer) writeBlock(channel uint32, block []byte) {
 	w.write(block)
-	for _, v := range []uint32{uint32(channel), uint32(len(block)), crc32.Checksum(block, castagnoli)} {
+	for _, v := range []uint32{channel, uint32(len(block)), crc32.Checksum(block, castagnoli)} {
 		w.index = binary.LittleEndian.AppendUint32(w.index, v)
 	}
-	w.blocks[channel] = block[:0]
 }
 
 func (w *Writer) commit() {
