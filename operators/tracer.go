@@ -53,6 +53,7 @@ type visit struct {
 	rejected int64  // likewise, of rejected records
 	kept     bool   // Links hold the record
 	resumed  bool   // the span is that of a later result
+	cut      bool   // a result was not followed, because of maxVisits
 	reason   string // explains the Outcome, and is appended to the Note
 	commit   string // the argument of UntilCheckpoint
 	state    func(show func(name string, v any))
@@ -143,6 +144,9 @@ func (t *Tracer) aside(f func()) {
 	t.turn(true)
 	t.announce(announced)
 }
+
+// Untraced calls f, whose output is no result of the current record.
+func (c *Context) Untraced(f func()) { c.Tracer.aside(f) }
 
 // arrive begins the span of a step that is about to take record v at an input.
 func (t *Tracer) arrive(step, input int, from flow.Trace, v any, at flow.Time) {
@@ -257,7 +261,11 @@ func (t *Tracer) emitted(step, output int, v any) (wanted bool) {
 
 // descend begins the span of the step behind an output of step from, and reports whether it did.
 func (t *Tracer) descend(from int, to inputID, v any, at flow.Time) bool {
-	if !t.in(from) || to.step == 0 || len(t.ended) >= maxVisits || isEmptyBundle(v) {
+	if !t.in(from) || to.step == 0 || isEmptyBundle(v) {
+		return false
+	}
+	if len(t.ended) >= maxVisits {
+		t.current.cut = true
 		return false
 	}
 	t.current.Children++

@@ -184,6 +184,11 @@ func (l *Links[K, V]) remove(key K, gone func(link[V]) bool) {
 	}
 }
 
+// InExportedSpan reports whether the step itself processes a record whose span a collector will receive. Resume then opens no span.
+func (r *resumer) InExportedSpan() bool {
+	return r.tracer.in(r.step) && r.tracer.Exported() != (flow.Trace{})
+}
+
 // Resume calls emit, which emits a result of the records that Take returned. The result goes on in the trace of the first record, in a
 // span named after the step and what. The other traces end with a link to that span.
 func (r *resumer) Resume(from []flow.Trace, what, note string, emit func()) {

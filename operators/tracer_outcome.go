@@ -60,13 +60,20 @@ func (t *Tracer) conclude(s *visit) {
 	if s.outputs > maxShownOutputs {
 		s.Out += fmt.Sprintf("\n… %d records in all", s.outputs)
 	}
-	if s.Note != "" && s.reason != "" {
-		s.Note += "; "
+	s.addNote(s.reason)
+	if s.cut {
+		s.addNote(fmt.Sprintf("further results are not traced: the limit is %d spans in a chain", maxVisits))
 	}
-	s.Note += s.reason
 	if s.commit != "" && s.Outcome != flow.Filtered && s.Outcome != flow.Rejected && t.key == "" && len(t.uncommitted) < maxLinks {
 		t.uncommitted = append(t.uncommitted, awaited{from: t.sent(), step: s.step, note: s.commit})
 	}
+}
+
+func (s *visit) addNote(note string) {
+	if s.Note != "" && note != "" {
+		s.Note += "; "
+	}
+	s.Note += note
 }
 
 // account is the outcome of a record for which the operator has neither emitted nor explained anything.

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/flow"
@@ -55,5 +56,32 @@ func TestProxySampler(t *testing.T) {
 	}
 	if all := *spans; len(all) != 2 || all[0].Out != "3" || all[0].Trace != found || all[1].Out != "9" {
 		t.Errorf("%+v", all)
+	}
+}
+
+// Beyond the limit a step gets no span, so the records that it holds cannot merge into the current trace.
+func TestLimitOfSpansInAChain(t *testing.T) {
+	var out Output[int64]
+	var held Links[int, struct{}]
+	tr, spans := tracedSteps(&out)
+	tr.chain.steps, tr.chain.ops, tr.counters = make([]Step, 2), make([]Operator, 2), []*Counters{{}, {}}
+	tr.Wanted = func() Sampling { return Sampling{Exported: true} }
+	tr.enter(1, flow.Trace{}, "")
+	held.Keep(tr, 0, struct{}{}, "")
+	tr.leave()
+
+	tr.enter(0, flow.Trace{}, "")
+	for i := range maxVisits + 1 {
+		entered := tr.descend(0, inputID{step: 1}, new(int64), 0)
+		if entered != (i < maxVisits) || held.InExportedSpan() != entered {
+			t.Fatalf("result %d: entered is %v, and InExportedSpan is %v", i, entered, held.InExportedSpan())
+		}
+		if entered {
+			tr.depart()
+		}
+	}
+	tr.leave()
+	if s := (*spans)[len(*spans)-1]; !strings.Contains(s.Note, "further results are not traced") {
+		t.Errorf("%+v", s)
 	}
 }

@@ -56,6 +56,17 @@ func (j *Job) inBatchMode() ([]*jobgraph.Node, error) {
 	return nodes, errors.Join(errs...)
 }
 
+// batchSource returns the batch form of the source n. It applies the options again, because some of them wrap the operator.
+func batchSource(n jobgraph.Node, opts []Option, make func() operators.Operator) batchForm {
+	n.New = make
+	for _, o := range opts {
+		if o != nil {
+			o(&n)
+		}
+	}
+	return batchForm{make: n.New}
+}
+
 // withoutWatermarks returns a strategy that only assigns the timestamps of w.
 func withoutWatermarks[T any](w WatermarkStrategy[T]) WatermarkStrategy[T] {
 	none := NoWatermarks[T]()

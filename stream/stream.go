@@ -62,7 +62,7 @@ func from[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], polic
 		check:  func() error { return firstOf(mistake, src.Check()) },
 		format: codec.TypeName(reflect.TypeOf(connectors.Unwrap(src))),
 	}, opts)
-	j.batchForms[n] = batchForm{make: func() operators.Operator { return operators.NewSource(src, withoutWatermarks(w), policy) }}
+	j.batchForms[n] = batchSource(*n, opts, func() operators.Operator { return operators.NewSource(src, withoutWatermarks(w), policy) })
 	if isNoWatermarks(w) {
 		j.timeless = append(j.timeless, n)
 	}

@@ -25,11 +25,19 @@ func NewCombine[K comparable, T any](side Side[K, T], combine func(acc, v *T)) o
 		var buf []byte
 		var used, reserved int64
 		places, record := map[K]int{}, new(T)
-		own := codec.Owner[T]() // nil if a T refers to nothing that can change, and so cannot grow much
-		flush := func() {
+		own := codec.Owner[T]()     // nil if a T refers to nothing that can change, and so cannot grow much
+		marks := map[int][]uint64{} // of the traced records, by their place in accs
+		emitAll := func() {
 			for i := range accs {
+				for _, mark := range marks[i] {
+					o.noteRead(mark)
+				}
 				o.emit(&accs[i])
 			}
+		}
+		flush := func() {
+			o.ctx.Untraced(emitAll)
+			clear(marks)
 			clear(accs)
 			clear(places)
 			o.space.Release(reserved)
@@ -50,6 +58,9 @@ func NewCombine[K comparable, T any](side Side[K, T], combine func(acc, v *T)) o
 			} else {
 				places[key], accs = len(accs), append(accs, *record)
 				used += 2 * int64(unsafe.Sizeof(key)+unsafe.Sizeof(*v))
+			}
+			if mark := o.takeMark(); mark != 0 {
+				marks[places[key]] = append(marks[places[key]], mark)
 			}
 			switch more := used - reserved + combineStep; {
 			case len(accs) == combineKeys:

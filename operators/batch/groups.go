@@ -32,8 +32,8 @@ type groups[K comparable, T any] struct {
 	group  spool[T]
 }
 
-func newGroups[K comparable, T any](side Side[K, T], space *scratch.Space) *groups[K, T] {
-	group := spool[T]{codec: side.Codec, space: space, timed: side.timed}
+func newGroups[K comparable, T any](side Side[K, T], space *scratch.Space, t *traces) *groups[K, T] {
+	group := spool[T]{traces: t, codec: side.Codec, space: space, timed: side.timed}
 	return &groups[K, T]{Side: side, sorter: scratch.NewRecordSorter(space, -1), group: group}
 }
 
@@ -41,6 +41,7 @@ func (g *groups[K, T]) add(v *T, t flow.Time) {
 	g.key = g.Key(v)
 	g.buf = encode(g.KeyCodec, g.buf[:0], &g.key)
 	keyLen := len(g.buf)
+	g.buf = g.group.traces.appendMark(g.buf)
 	if g.timed {
 		g.buf = binary.BigEndian.AppendUint64(g.buf, uint64(t))
 	}
@@ -81,13 +82,14 @@ func newGrouping[K comparable, T, O any](side Side[K, T], begin func(*operator[O
 	o := new(operator[O])
 	input := inputOf[T](o)
 	o.open = func() func() {
-		g := newGroups(side, o.space)
+		g := newGroups(side, o.space, &o.traces)
 		input(g.add)
 		return func() {
 			f := begin(o, g)
 			for g.begin(); g.more; {
 				key := g.head.Key()
 				f(g.decodeKey(key), g.take(key))
+				o.endGroup()
 			}
 			*g = groups[K, T]{}
 		}
@@ -111,7 +113,7 @@ func newCoGrouping[K comparable, L, R, O any](left Side[K, L], right Side[K, R],
 	first := inputOf[L](o)
 	second := inputOf[R](o)
 	o.open = func() func() {
-		l, r := newGroups(left, o.space), newGroups(right, o.space)
+		l, r := newGroups(left, o.space, &o.traces), newGroups(right, o.space, &o.traces)
 		first(l.add)
 		second(r.add)
 		return func() {
@@ -123,6 +125,7 @@ func newCoGrouping[K comparable, L, R, O any](left Side[K, L], right Side[K, R],
 					key = r.head.Key()
 				}
 				f(l.decodeKey(key), l.take(key), r.take(key))
+				o.endGroup()
 			}
 			*l, *r = groups[K, L]{}, groups[K, R]{}
 		}

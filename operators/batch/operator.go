@@ -15,6 +15,7 @@ import (
 // operator collects its inputs, and calls finish at their end.
 type operator[O any] struct {
 	operators.Stateless
+	traces
 	in  []operators.InputPort
 	out operators.Output[O]
 	// open fills in the inputs, and returns finish.
@@ -35,7 +36,14 @@ func (o *operator[O]) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *operator[O]) Open(ctx *operators.Context) error {
-	o.next = o.out.Next()
+	next := o.out.Next()
+	o.next = func(v *O, t flow.Time) {
+		if o.read != nil {
+			o.resume("result", func() { next(v, t) })
+			return
+		}
+		next(v, t)
+	}
 	o.ctx, o.space, o.emit = ctx, ctx.OpenScratch(), func(v *O) { o.next(v, flow.MinTime) }
 	o.finish = o.open()
 	return nil
@@ -93,18 +101,19 @@ func decode[T any](c flow.Codec[T], buf []byte, v *T) []byte {
 	return rest
 }
 
-// spool is a list of encoded records that can be read repeatedly. Each record follows a zero byte, since it may have no bytes.
+// spool is a list of encoded records that can be read repeatedly. Each record follows its mark, so none is empty.
 type spool[T any] struct {
-	codec flow.Codec[T]
-	space *scratch.Space
-	log   *scratch.Log // the full blocks; nil for none
-	block []byte
+	traces *traces
+	codec  flow.Codec[T]
+	space  *scratch.Space
+	log    *scratch.Log // the full blocks; nil for none
+	block  []byte
 	// timed says that each record begins with its timestamp. time is that of the last record that was read.
 	timed bool
 	time  flow.Time
 }
 
-// next returns the buffer to which the next record is to be appended. Assign the result to s.block.
+// next returns the buffer to which the next record is to be appended, with its mark. Assign the result to s.block.
 func (s *spool[T]) next() []byte {
 	if len(s.block) >= scratch.BlockBytes {
 		if s.log == nil {
@@ -113,7 +122,7 @@ func (s *spool[T]) next() []byte {
 		s.log.Append(s.block)
 		s.block = s.block[:0]
 	}
-	return append(s.block, 0)
+	return s.block
 }
 
 func (s *spool[T]) clear() {
@@ -131,7 +140,8 @@ func (s *spool[T]) all(yield func(v *T) bool) {
 	v := new(T)
 	visit := func(block []byte) bool {
 		for len(block) > 0 {
-			if block = block[1:]; s.timed {
+			block = s.traces.cutMark(block)
+			if s.timed {
 				s.time, block = flow.Time(binary.BigEndian.Uint64(block)), block[timeBytes:]
 			}
 			if block = decode(s.codec, block, v); !yield(v) {

@@ -49,6 +49,8 @@ const watermarkRecords = 256
 // inTimeOrder sorts the input of a streaming operator by timestamp.
 type inTimeOrder[T any] struct {
 	operators.Operator
+	traces
+	ctx    *operators.Context
 	codec  flow.Codec[T]
 	in     operators.Input[T]
 	space  *scratch.Space
@@ -69,14 +71,14 @@ func (o *inTimeOrder[T]) Ports() ([]operators.InputPort, []operators.OutputPort)
 
 // Open implements operators.Operator.
 func (o *inTimeOrder[T]) Open(ctx *operators.Context) error {
-	o.space = ctx.OpenScratch()
+	o.ctx, o.space = ctx, ctx.OpenScratch()
 	o.sorter = new(scratch.NewRecordSorter(o.space, -1))
 	var buf []byte
 	o.in.Record = func(v *T, t flow.Time) {
 		if o.sorter == nil {
 			ctx.Fail(errAfterEnd)
 		}
-		buf = encode(o.codec, binary.BigEndian.AppendUint64(buf[:0], uint64(t)^signBit), v)
+		buf = encode(o.codec, o.appendMark(binary.BigEndian.AppendUint64(buf[:0], uint64(t)^signBit)), v)
 		o.sorter.Add(buf, timeBytes)
 	}
 	return o.Operator.Open(ctx)
@@ -111,8 +113,17 @@ func (o *inTimeOrder[T]) replay() {
 				}
 			}
 		}
-		decode(o.codec, bytesOf(r.Value()), v)
-		in.Record(v, t)
+		decode(o.codec, o.cutMark(bytesOf(r.Value())), v)
+		if o.read == nil {
+			in.Record(v, t)
+			continue
+		}
+		o.resume("sorted by time", func() {
+			if op, ok := o.Operator.(operators.Traceable); ok {
+				op.Trace(o.ctx.Tracer, 0, v, t)
+			}
+			in.Record(v, t)
+		})
 	}
 	_ = o.space.Close() // nothing is read from the file any more
 }

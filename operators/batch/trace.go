@@ -1,15 +1,59 @@
 package batch
 
-import "github.com/weirstream/weir/flow"
+import (
+	"encoding/binary"
 
-const storedUntilEnd = "stored until the end of the input; the trace does not continue with the result"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+)
 
-// Account implements operators.Accountable.
-func (*operator[O]) Account() (flow.Outcome, string) {
-	return flow.Stored, storedUntilEnd
+// traces follows records through scratch space. Each stored record begins with a mark: a varint that is 0 unless it is traced.
+// A trace continues with the first result after its record was read back, within the same group.
+type traces struct {
+	held     operators.Links[uint64, struct{}] // by mark
+	last     uint64                            // the newest mark
+	arriving uint64                            // the mark of the record that is about to be stored
+	read     []flow.Trace                      // of the records that were read back since the last result
 }
 
-// Account implements operators.Accountable.
-func (*inTimeOrder[T]) Account() (flow.Outcome, string) {
-	return flow.Stored, storedUntilEnd
+// Trace implements operators.Traceable.
+func (t *traces) Trace(tracer *operators.Tracer, _ int, _ any, _ flow.Time) {
+	t.last++
+	t.arriving = t.last
+	t.held.Keep(tracer, t.last, struct{}{}, "for the end of the input")
+}
+
+// takeMark returns the mark of the record that has just arrived.
+func (t *traces) takeMark() (mark uint64) {
+	mark, t.arriving = t.arriving, 0
+	return mark
+}
+
+func (t *traces) appendMark(buf []byte) []byte { return binary.AppendUvarint(buf, t.takeMark()) }
+
+// cutMark notes that a stored record is read back, and returns it without its mark.
+func (t *traces) cutMark(record []byte) []byte {
+	if record[0] == 0 {
+		return record[1:]
+	}
+	mark, size := binary.Uvarint(record)
+	t.noteRead(mark)
+	return record[size:]
+}
+
+func (t *traces) noteRead(mark uint64) { t.read = append(t.read, t.held.Take(mark, nil)...) }
+
+// resume continues the traces of the records that were read back with what emit emits.
+func (t *traces) resume(what string, emit func()) {
+	from := t.read
+	t.read = nil
+	t.held.Resume(from, what, "", emit)
+}
+
+// endGroup ends the traces of the records that were read after the last result of their group or partition.
+func (t *traces) endGroup() {
+	for i := range t.read {
+		t.held.Resume(t.read[i:i+1], "no result", "", func() {})
+	}
+	t.read = nil
 }

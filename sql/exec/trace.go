@@ -45,7 +45,6 @@ type heldRows struct {
 	operators.Links[string, struct{}]
 	form    rowdata.Form // of columns
 	columns []int        // the columns of the result that identify a held row
-	tracer  *operators.Tracer
 	buf     []byte
 	hashes  []uint64
 }
@@ -134,7 +133,6 @@ func (o *Out) HoldTrace(t *operators.Tracer, input int, v any, columns []int, fi
 	}
 	t.IfHeld(func() {
 		h := &o.held[input]
-		h.tracer = t
 		h.form, h.columns = o.Form[first:first+len(columns)], rowdata.UpTo(first + len(columns))[first:]
 		row := TracedRow(b)
 		key := string(h.form.Append(nil, b, columns, row))
@@ -176,7 +174,7 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 				from, by = append(from, found...), &o.held[input]
 			}
 		}
-		if by != nil && by.tracer.Exported() != (flow.Trace{}) {
+		if by != nil && by.InExportedSpan() {
 			// The batch continues another trace. In pieces, only the first on each channel would pass that on to a sink.
 			by.Resume(from, "result", "", func() {})
 		} else if by != nil {
