@@ -264,7 +264,7 @@ func (j *job) allRunning() {
 func (j *job) plan() checkpoint.Plan {
 	p := checkpoint.Plan{Fingerprint: j.graph.Fingerprint}
 	for _, v := range j.checkpointedVertices() {
-		pv := checkpoint.PlanVertex{ID: v.ID, Name: v.Name, UIDs: v.StateUIDs(), MaxParallelism: v.MaxParallelism}
+		pv := checkpoint.PlanVertex{ID: v.ID, Name: v.Name, UIDs: v.StateUIDs(), Titles: v.StepNames(), MaxParallelism: v.MaxParallelism}
 		for i := range v.Parallelism {
 			pv.Attempts = append(pv.Attempts, j.attempts[flow.SubtaskID{Vertex: v.ID, Index: i}])
 		}

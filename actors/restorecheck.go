@@ -172,6 +172,9 @@ func (c *RestoreCheck) dryRun(g *jobgraph.JobGraph, o StoredOperator) (r dryResu
 				Groups: flow.Range(o.Subtask, v.Parallelism, v.MaxParallelism), Clock: timeservice.Wall{},
 				RestoredCheckpoint: c.Checkpoint, AllowNonRestoredState: c.AllowNonRestored,
 			}, o.States)
+			if r.refusal != nil && v.Steps[i].Name != o.UID {
+				r.refusal = fmt.Errorf("%s: %w", v.Steps[i].Name, r.refusal)
+			}
 			return r
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
@@ -108,8 +107,8 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 			case !stays && (h.Keyed || h.Other || m.Source(uid) != nil):
 				a.Dropped = append(a.Dropped, uid)
 			case stays && h.Keyed && v.MaxParallelism != old.MaxParallelism:
-				errs = append(errs, fmt.Errorf("operator %q has %d key groups and its state was written with %d: set MaxParallelism back to %d",
-					uid, v.MaxParallelism, old.MaxParallelism, old.MaxParallelism))
+				errs = append(errs, fmt.Errorf("operator %s has %d key groups and its state was written with %d: set MaxParallelism back to %d",
+					titled(uid, old.Title(uid)), v.MaxParallelism, old.MaxParallelism, old.MaxParallelism))
 			}
 			if stays && k > 0 && v.UIDs()[0] == uid {
 				a.unchained[v.ID] = state.UnchainedAt(old.Watermark)
@@ -133,7 +132,7 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 	}
 	if len(a.Dropped) > 0 && !allowNonRestored {
 		errs = append(errs, fmt.Errorf("it has state of %s, which the job does not have%s: give the operators their old UIDs, or allow non-restored state to drop it",
-			quoted(a.Dropped), perhaps(a.Added)))
+			listStored(m, a.Dropped), perhaps(listPlanned(now, a.Added))))
 	}
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("%v in %q: %w: %w", m.ID, at, ErrIncompatible, errors.Join(errs...))
@@ -167,20 +166,12 @@ func allFiles(m *Manifest, at string) (files []string) {
 	return files
 }
 
-func quoted(uids []string) string {
-	q := make([]string, len(uids))
-	for i, u := range uids {
-		q[i] = fmt.Sprintf("%q", u)
-	}
-	return strings.Join(q, ", ")
-}
-
 // perhaps hints at operators that may have been renamed.
-func perhaps(added []string) string {
-	if len(added) == 0 {
+func perhaps(added string) string {
+	if added == "" {
 		return ""
 	}
-	return fmt.Sprintf(" (new in the job: %s)", quoted(added))
+	return fmt.Sprintf(" (new in the job: %s)", added)
 }
 
 // Doubtful lists the operators of m for which it matters what they hold: those that g does not have, and those that have

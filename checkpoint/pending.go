@@ -218,7 +218,7 @@ func (p *pending) manifest(job Job, now flow.Time) (*Manifest, error) {
 	for i := range p.plan.Vertices {
 		v := &p.plan.Vertices[i]
 		vs := VertexState{
-			ID: v.ID, Name: v.Name, UIDs: slices.Clone(v.UIDs), Parallelism: len(v.Attempts), MaxParallelism: v.MaxParallelism,
+			ID: v.ID, Name: v.storedName(), UIDs: slices.Clone(v.UIDs), Parallelism: len(v.Attempts), MaxParallelism: v.MaxParallelism,
 			Subtasks: make([]SubtaskState, len(v.Attempts)), Watermark: flow.MaxTime,
 		}
 		for k, a := range p.acks[i] {

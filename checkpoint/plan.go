@@ -35,6 +35,7 @@ type PlanVertex struct {
 	ID             flow.VertexID
 	Name           string
 	UIDs           []string // of its operators
+	Titles         []string // likewise; may be nil
 	MaxParallelism int
 	// Attempts holds the attempt of each subtask; its length is the parallelism.
 	Attempts []flow.Attempt

@@ -35,18 +35,31 @@ func (j *JobGraph) Tables() (read, written []string) {
 
 // Titles returns the titles of the nodes of each vertex, in the order of its chain.
 func (j *JobGraph) Titles() map[flow.VertexID][]string {
-	byUID, titles := map[string]string{}, map[flow.VertexID][]string{}
-	for _, n := range j.graph.Nodes {
-		if !n.About.Minor {
-			byUID[n.UID] = n.About.Title
+	return j.byVertex(func(a About) string {
+		if a.Minor {
+			return ""
 		}
+		return a.Title
+	})
+}
+
+// Writes returns the tables that each vertex writes.
+func (j *JobGraph) Writes() map[flow.VertexID][]string {
+	return j.byVertex(func(a About) string { return a.Writes })
+}
+
+// byVertex lists a text for the nodes of each vertex, except for empty ones.
+func (j *JobGraph) byVertex(text func(About) string) map[flow.VertexID][]string {
+	byUID, all := map[string]string{}, map[flow.VertexID][]string{}
+	for _, n := range j.graph.Nodes {
+		byUID[n.UID] = text(n.About)
 	}
 	for _, v := range j.Vertices {
 		for _, uid := range v.UIDs() {
 			if byUID[uid] != "" {
-				titles[v.ID] = append(titles[v.ID], byUID[uid])
+				all[v.ID] = append(all[v.ID], byUID[uid])
 			}
 		}
 	}
-	return titles
+	return all
 }

@@ -18,6 +18,15 @@ const maxVertexName = 80
 // Title is what people call the node, before equal titles are numbered.
 func (n *Node) Title() string { return cmp.Or(oneLine(n.About.Title), n.Name) }
 
+// StepNames returns what people call the operators of v, in the order of UIDs.
+func (v *Vertex) StepNames() []string {
+	names := make([]string, len(v.Steps))
+	for i := range v.Steps {
+		names[i] = v.Steps[i].Name
+	}
+	return names
+}
+
 // titlesOf returns the title of each node. Equal titles of one part get numbers.
 func titlesOf(nodes []Node) []string {
 	titles, seen := make([]string, len(nodes)), map[[2]string]int{}

@@ -67,6 +67,7 @@ type StateView struct {
 type StoredState struct {
 	Step     string `json:"step"`
 	Operator string `json:"operator"`
+	Title    string `json:"title,omitempty"` // what people call the operator
 	Name     string `json:"state"`
 	Format   string `json:"format"`
 	Entries  int64  `json:"entries"` // -1 if only the program could count them

@@ -28,6 +28,7 @@ type Checkpoint struct {
 type State struct {
 	Step     string `json:"step"` // of the job graph: chained operators share one
 	Operator string `json:"operator"`
+	Title    string `json:"title,omitempty"` // what people call the operator
 	Name     string `json:"state"`
 	// Format names types and layout.
 	Format string `json:"format"`
@@ -105,7 +106,9 @@ func (c *Checkpoint) Names() (all []State, err error) {
 			for _, s := range states {
 				if id := [2]string{s.Operator, s.Name}; !seen[id] {
 					seen[id] = true
-					all = append(all, State{Step: v.Name, Operator: s.Operator, Name: s.Name, Format: s.Format, vertex: v, kind: s.Kind})
+					all = append(all, State{
+						Step: v.Name, Operator: s.Operator, Title: v.Title(s.Operator), Name: s.Name, Format: s.Format, vertex: v, kind: s.Kind,
+					})
 				}
 			}
 			return err
@@ -159,8 +162,8 @@ func (c *Checkpoint) measure(s *State) error {
 	return c.Entries(s, layout, nil, func(schema.Entry) error { s.Entries++; return nil })
 }
 
-// Find looks a state up. operator may be the beginning of an operator's UID, if no other begins so. name may be empty if the operator has one state besides its timers.
-// If there is no such state, the error is an ErrNoState.
+// Find looks a state up. operator is a UID or a title, or a unique prefix of one. name may be empty if the operator has one state
+// besides its timers. If there is no such state, the error is an ErrNoState.
 func (c *Checkpoint) Find(operator, name string) (*State, error) {
 	all, err := c.Names()
 	if err != nil {
@@ -178,15 +181,15 @@ var ErrNoState = errors.New("state not found")
 
 // find is the state that somebody means.
 func find(all []State, operator, name string) (*State, error) {
-	exact := slices.ContainsFunc(all, func(s State) bool { return s.Operator == operator })
+	meant := matcher(all, operator)
 	var found []*State
 	var names []string
 	for i := range all {
 		s := &all[i]
-		if !strings.HasPrefix(s.Operator, operator) || exact && s.Operator != operator {
+		if !meant(*s) {
 			continue
 		}
-		names = append(names, s.Operator+" "+s.Name)
+		names = append(names, s.listed())
 		if name == "" || Called(s.Name, name) {
 			found = append(found, s)
 		}
@@ -204,7 +207,29 @@ func find(all []State, operator, name string) (*State, error) {
 	case len(found) == 0:
 		return nil, fmt.Errorf("there is no state %q of operator %q: there are %s", name, operator, strings.Join(names, ", "))
 	}
-	return nil, fmt.Errorf("there are %s: give a longer prefix", strings.Join(names, ", "))
+	return nil, fmt.Errorf("there are %s: give a longer prefix, or a UID and a state", strings.Join(names, ", "))
+}
+
+// matcher selects the states of the operators that a name means. UIDs come before titles, and whole names before prefixes.
+func matcher(all []State, name string) func(State) bool {
+	for _, matches := range []func(State) bool{
+		func(s State) bool { return s.Operator == name },
+		func(s State) bool { return strings.HasPrefix(s.Operator, name) },
+		func(s State) bool { return s.Title == name },
+	} {
+		if slices.ContainsFunc(all, matches) {
+			return matches
+		}
+	}
+	return func(s State) bool { return strings.HasPrefix(s.Title, name) }
+}
+
+// listed names s in a list of candidates.
+func (s *State) listed() string {
+	if strings.HasPrefix(s.Operator, s.Title) {
+		return s.Operator + " " + s.Name
+	}
+	return fmt.Sprintf("%s %s (%s)", s.Operator, s.Name, s.Title)
 }
 
 // auxiliary reports whether s is timers, or what the engine keeps about the other states of an operator. That includes

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,7 +58,7 @@ func inspectCommand() *cobra.Command {
 				return e.Encode(all)
 			}
 			width, _ := terminalSize(c.OutOrStdout())
-			_, err = fmt.Fprintf(c.OutOrStdout(), "job %s, %v\n%s", found.Job, found.ID, stateTable(all).fit(width, "Types", "Vertex"))
+			_, err = fmt.Fprintf(c.OutOrStdout(), "job %s, %v\n%s", found.Job, found.ID, stateTable(all).fit(width, "Types", "UID"))
 			return err
 		},
 	}
@@ -126,7 +127,7 @@ func openCheckpoint(c *cobra.Command, f *settingFlags, path string) (*inspect.Ch
 }
 
 func stateTable(all []inspect.State) *grid {
-	t := newTable("Vertex", "Operator", "State", "Entries", "Size", "Types")
+	t := newTable("Operator", "UID", "State", "Entries", "Size", "Types")
 	for _, s := range all {
 		entries, about := "", ""
 		if s.Estimated {
@@ -135,7 +136,7 @@ func stateTable(all []inspect.State) *grid {
 		if s.Entries >= 0 {
 			entries = about + units.Count(s.Entries)
 		}
-		t.AppendRow(table.Row{s.Step, s.Operator, s.Name, entries, about + units.Size(s.Bytes), s.Format})
+		t.AppendRow(table.Row{cmp.Or(s.Title, s.Step), s.Operator, s.Name, entries, about + units.Size(s.Bytes), s.Format})
 	}
 	alignRight(t, 4, 5)
 	return t

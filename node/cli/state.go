@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,25 +30,17 @@ func stateCommand() *cobra.Command {
 		if err == nil && now {
 			err = s.Checkpoint(s.ctx, j.ID)
 		}
-		if err == nil {
-			j, err = s.Job(s.ctx, j.ID)
-		}
 		if err != nil {
 			return err
 		}
 		args = append(args, "", "")
-		titles := operatorTitles(j)
-		q.State, q.Key = args[2], key()
-		q.Operator, err = operatorUID(titles, args[1])
-		if err != nil {
-			return err
-		}
+		q.Operator, q.State, q.Key = args[1], args[2], key()
 		view, err := s.ReadState(s.ctx, j.ID, q)
 		if err != nil {
 			return err
 		}
 		s.say("job %s, as of %v at %s", j.ID, flow.CheckpointID(view.Checkpoint), moment(flow.Time(view.Completed)))
-		err = s.printAsIs(view, func() string { return stateViewText(view, titles, s.width) })
+		err = s.printAsIs(view, func() string { return stateViewText(view, s.width) })
 		switch {
 		case view.More && len(view.Entries) < q.Limit:
 			s.say("there are more than these %d entries, but an answer has at most %d MiB: print all with node inspect, from %s in the "+
@@ -64,7 +54,7 @@ func stateCommand() *cobra.Command {
 	})
 }
 
-const stateNames = "OPERATOR may be a unique prefix of the operator's name. STATE is optional if the operator has only one."
+const stateNames = "OPERATOR is a name or a UID, or a unique prefix of one. STATE is optional if the operator has only one."
 
 // keyFlag adds --key. The function returns nil if it was not given: the empty text is a key too.
 func keyFlag(c *cobra.Command) func() *string {
@@ -77,33 +67,16 @@ func keyFlag(c *cobra.Command) func() *string {
 	}
 }
 
-// operatorUID returns the UID of the operator whose title is name, or begins with it. Any other name is the beginning of a UID.
-func operatorUID(titles map[string]string, name string) (string, error) {
-	var matches []string
-	uids := map[string]string{} // by title
-	for uid, title := range titles {
-		if strings.HasPrefix(uid, name) {
-			return name, nil
-		} else if strings.HasPrefix(title, name) {
-			matches, uids[title] = append(matches, title), uid
-		}
-	}
-	if len(matches) == 0 {
-		return name, nil
-	}
-	slices.Sort(matches)
-	title, err := findOne("operator", name, "node state JOB", matches, func(string) bool { return true })
-	return uids[title], err
-}
-
-func stateViewText(view web.StateView, titles map[string]string, width int) string {
+func stateViewText(view web.StateView, width int) string {
 	var all []inspect.State
 	for _, s := range view.States {
-		s.Operator = cmp.Or(titles[s.Operator], s.Operator)
-		all = append(all, inspect.State{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes, Estimated: s.Estimated})
+		all = append(all, inspect.State{
+			Step: s.Step, Operator: s.Operator, Title: s.Title, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes,
+			Estimated: s.Estimated,
+		})
 	}
 	if len(all) > 0 {
-		return stateTable(all).fit(width, "Types", "Vertex")
+		return stateTable(all).fit(width, "Types", "UID")
 	}
 	var b strings.Builder
 	for _, e := range view.Entries {

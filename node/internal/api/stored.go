@@ -184,7 +184,7 @@ func (a *stored) stateAt(ctx context.Context, c metadata.Checkpoint, q web.State
 		const readBytes = 128 << 20 // for each state: a fraction of a second
 		all, err := found.Estimate(readBytes)
 		for _, s := range all {
-			view.States = append(view.States, web.StoredState{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format,
+			view.States = append(view.States, web.StoredState{Step: s.Step, Operator: s.Operator, Title: s.Title, Name: s.Name, Format: s.Format,
 				Entries: s.Entries, Bytes: s.Bytes, Estimated: s.Estimated})
 		}
 		return view, err
