@@ -55,16 +55,6 @@ func (all Tables) Downstream(e *Entry) []*Entry {
 	return found
 }
 
-// MaterializedInputs returns the materialized tables among the objects of a Store that the query of e reads.
-func MaterializedInputs(objects map[string]string, e *Entry) (inputs []*Entry) {
-	for _, key := range slices.Sorted(maps.Keys(inputKeys(objects, e))) {
-		if in := readMaterialized(key, objects[key]); in != nil {
-			inputs = append(inputs, in)
-		}
-	}
-	return inputs
-}
-
 // inputKeys returns the keys of those objects that the query of e reads, and that may be materialized tables.
 func inputKeys(objects map[string]string, e *Entry) map[string]bool {
 	paths := map[string]bool{}

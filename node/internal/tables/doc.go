@@ -3,7 +3,7 @@
 // The leader holds a checkpoint against deletion only during a scan, or if the query may return to it, because each
 // kept checkpoint makes deleting the others cost more.
 //
-// Reading order: reader.go, version.go, places.go, scan.go, lookup.go, pages.go, damage.go, follower.go, questions.go.
+// Reading order: reader.go, version.go, definitions.go, places.go, scan.go, lookup.go, pages.go, damage.go, follower.go, questions.go.
 // Any goroutine may call a Reader. Invariants:
 //
 //	I1  All rows of a read are from one checkpoint, which was the latest at some time during that read or its query.

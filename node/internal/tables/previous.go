@@ -15,7 +15,7 @@ func (l *loader) thawed(e *catalog.Entry) *catalog.Entry {
 	if d == nil || !d.Frozen || len(d.Members) == 0 {
 		return e
 	}
-	return e.Thawed(catalog.FindMaterialized(l.objects, d.Members[0].Name, func(*catalog.Materialized) bool { return true }))
+	return e.Thawed(l.tables.Find(d.Members[0].Name, func(*catalog.Materialized) bool { return true }))
 }
 
 // served returns the version that a reader gets who knows the table e by id. That has the previous rows while there are some.

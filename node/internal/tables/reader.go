@@ -39,6 +39,7 @@ type Reader struct {
 	scans, lookups  chan struct{} // a token for each read
 	questions       questions
 	filled          filledTables
+	definitions     definitions
 	latestManifests sync.Map // by their locations, since the records have changed; the tables of a job share one
 
 	mu       sync.Mutex // guards what follows
@@ -79,7 +80,8 @@ func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, er
 	if v != nil && v.id == id && (at == "" || at == v.Location) {
 		return v, nil
 	}
-	if v, err = r.load(ctx, table, id, at); err != nil {
+	if v, err = r.load(ctx, index, table, id, at); err != nil {
+		r.definitions.expire() // the cause may pass without a change of the records
 		// Either way an error is returned.
 		if now, _ := r.records.ConfirmRecords(ctx); now != index && !errors.As(err, new(*web.Conflict)) {
 			err = web.Unavailablef("%v: ask again", err) // the checkpoint, or the job, may just have been replaced

@@ -74,24 +74,24 @@ func (v *version) narrowed(send func(web.TableMessage) error) func(web.TableMess
 // loader makes the version of a table, and for that those of the tables beneath it.
 type loader struct {
 	*Reader
-	objects   map[string]string
+	tables    *catalog.Parsed
 	manifests *sync.Map           // by their locations
 	beneath   map[string]*version // by table and location; nil for one that cannot be loaded, or is being loaded
 }
 
-func (r *Reader) load(ctx context.Context, table, id, at string) (*version, error) {
-	objects, err := r.records.Objects(ctx)
+func (r *Reader) load(ctx context.Context, index uint64, table, id, at string) (*version, error) {
+	tables, err := r.definitions.asOf(ctx, r.records, index)
 	if err != nil {
 		return nil, err
 	}
-	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
+	e := tables.Find(table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
 	if e == nil {
 		return nil, errNoTable(table, id)
 	}
 	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
 	}
-	l := loader{r, objects, &r.latestManifests, map[string]*version{}}
+	l := loader{r, tables, &r.latestManifests, map[string]*version{}}
 	if at != "" { // it may have been deleted
 		l.manifests = new(sync.Map)
 	}
@@ -204,7 +204,7 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 		if e.IsAttached() && !since.IsZero() {
 			v.locked = since.Add(refreshGrace)
 		} else if e.IsAttached() {
-			v.locked = m.Dataflow.LockedUntil(l.objects)
+			v.locked = m.Dataflow.LockedUntil(l.tables.Objects)
 		}
 		v.deadlines = []deadline{{v.locked, fmt.Sprintf("job %s is %s", v.Job, cmp.Or(v.State, "over")), v.Job}}
 	case manifest != nil:
@@ -290,7 +290,7 @@ func (v *version) noteSlots(under *version, connected bool) {
 
 // noteInputs passes the state of the tables beneath e upwards. One in the same job is judged by the same checkpoint.
 func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member) {
-	for _, in := range catalog.MaterializedInputs(l.objects, e) {
+	for _, in := range l.tables.Inputs(e) {
 		at := ""
 		connected := slices.ContainsFunc(e.Materialized.Inputs, func(i catalog.Input) bool { return i.From == in.Name() })
 		if connected && member.Detached {
