@@ -62,6 +62,8 @@ type Meta struct {
 	Retiring bool
 	// KnowsChanges says that this jobmanager can replicate the changes of jobs. Releases up to 0.5 cannot.
 	KnowsChanges bool
+	// DiskFull says that its data directory lacks space.
+	DiskFull bool
 	// Control, Data, HTTP and Raft are where the node is reached.
 	Control, Data, HTTP, Raft string
 	// Version is the release of the binary.
@@ -78,6 +80,7 @@ const (
 	bootstrappedFlag = 1 << iota
 	retiringFlag
 	changesFlag
+	diskFullFlag
 )
 
 // Append writes m behind buf. It fails when m is larger than MaxMeta.
@@ -98,6 +101,9 @@ func (m *Meta) Append(buf []byte) ([]byte, error) {
 	}
 	if m.KnowsChanges {
 		flags |= changesFlag
+	}
+	if m.DiskFull {
+		flags |= diskFullFlag
 	}
 	out = binary.AppendUvarint(out, flags)
 	for _, s := range []string{m.Control, m.Data, m.HTTP, m.Raft, m.Version, m.Jobs} {
@@ -133,6 +139,7 @@ func ReadMeta(b []byte) (Meta, error) {
 	m.Started = flow.Time(r.number(1 << 62))
 	flags := r.number(1 << 62)
 	m.Bootstrapped, m.Retiring, m.KnowsChanges = flags&bootstrappedFlag != 0, flags&retiringFlag != 0, flags&changesFlag != 0
+	m.DiskFull = flags&diskFullFlag != 0
 	m.Control, m.Data, m.HTTP, m.Raft = r.string(), r.string(), r.string(), r.string()
 	m.Version, m.Jobs = r.string(), r.string()
 	if more := r; len(more.rest) > 0 { // releases up to 0.4 end here, and so does a node that has not crashed

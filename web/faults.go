@@ -48,6 +48,12 @@ type DiskWatcher interface {
 	Disks() []Disk
 }
 
+// PeerDiskWatcher is a Cluster that hears of the disks of other nodes.
+type PeerDiskWatcher interface {
+	// FullNodes names the live nodes whose data directory is on a full disk.
+	FullNodes() []string
+}
+
 // ElectionWatcher is a Cluster that may know why its node has no leader.
 type ElectionWatcher interface {
 	// WhyNoLeader returns the faults of this node that may be the cause, or "".
@@ -69,14 +75,28 @@ func (s *Server) explainNoLeader(err error) error {
 	return err
 }
 
-func (f *Facts) fullDisks() (all []Finding) {
+// fullDisks reports those of the leader, and those of the nodes that run a job. With nil it reports all.
+func (f *Facts) fullDisks(j *Job) (all []Finding) {
+	add := func(node, disk string) {
+		all = append(all, Finding{Kind: failed, Subject: node, Text: "lacks space: " + disk + ".", More: "Free some space, or enlarge the disk."})
+	}
 	for _, d := range f.Disks {
 		if d.Full() {
-			all = append(all, Finding{Kind: failed, Subject: f.Leader, Text: "lacks space: " + d.String() + ".",
-				More: "Free some space, or enlarge the disk."})
+			add(f.Leader, d.String())
+		}
+	}
+	for _, node := range f.FullNodes {
+		if node != f.Leader && (j == nil || hasSubtaskOn(j, node)) {
+			add(node, "the disk of its data directory is full")
 		}
 	}
 	return all
+}
+
+func hasSubtaskOn(j *Job, node string) bool {
+	return slices.ContainsFunc(j.Vertices, func(v Vertex) bool {
+		return slices.ContainsFunc(v.Subtasks, func(s Subtask) bool { return s.TaskManager == node })
+	})
 }
 
 // LossHistory is a Cluster that remembers the nodes that have died.

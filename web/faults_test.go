@@ -91,6 +91,16 @@ func TestFullDiskIsNamed(t *testing.T) {
 	}
 }
 
+func TestFullDiskConcernsTheJobsOfItsNode(t *testing.T) {
+	for node, want := range map[string]int{"full": 1, "other": 0} {
+		f, j := soundFacts()
+		f.FullNodes, j.Vertices[1].Subtasks[0].TaskManager = []string{"full"}, node
+		if got := Judge(f); len(got.FullDisks) != 1 || len(got.Jobs[0].Causes) != want {
+			t.Errorf("on %s: %+v, %+v", node, got.FullDisks, got.Jobs)
+		}
+	}
+}
+
 func runningJob(t *testing.T, f *fakeCluster) *Job {
 	for i := range f.jobs {
 		if f.jobs[i].State == "RUNNING" {

@@ -82,9 +82,11 @@ type Judgement struct {
 }
 
 // Judge determines the health of all jobs and tables. It is a pure function.
-func Judge(f *Facts) *Judgement {
+func Judge(facts *Facts) *Judgement {
+	f := new(*facts)
+	f.failedTables = failedByJob(f.Tables)
 	out := &Judgement{
-		ClusterHealth: ClusterHealth{Now: f.Now, Jobs: []JobHealth{}}, LostNodes: f.lostNodes(), FullDisks: f.fullDisks(),
+		ClusterHealth: ClusterHealth{Now: f.Now, Jobs: []JobHealth{}}, LostNodes: f.lostNodes(), FullDisks: f.fullDisks(nil),
 	}
 	byID := map[string]*Diagnosis{}
 	for _, j := range f.Jobs {

@@ -33,7 +33,7 @@ func (f *Facts) judgeEnded(j *JobFacts, h *Condition) Finding {
 	case j.Change != "":
 		h.add(changeStuck, stuckChange(c, f.Now))
 	case isTableJob(j.Job): // it matters only while a table depends on it
-		if t := f.failedTables(j.ID); len(t) > 0 {
+		if t := f.failedTables[j.ID]; len(t) > 0 {
 			answer.More = "Remove the cause, and run " + t[0].resumeStatement() + "."
 			h.add(tableFailed, &answer)
 		}

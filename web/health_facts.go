@@ -32,7 +32,11 @@ type Facts struct {
 	// Disks are those of the node Leader.
 	Leader string
 	Disks  []Disk
-	Lost   []LostNode
+	// FullNodes are the nodes that report a full disk of their data directory.
+	FullNodes []string
+	Lost      []LostNode
+
+	failedTables map[string][]*TableFacts // by job; Judge sets it
 }
 
 // JobFacts describe one job. One that has ended needs no more of Job than a list has.
@@ -104,6 +108,9 @@ func GatherFacts(ctx context.Context, c Cluster, clock interface{ Now() flow.Tim
 	}
 	if w, ok := c.(DiskWatcher); ok {
 		f.Disks = w.Disks()
+	}
+	if w, ok := c.(PeerDiskWatcher); ok {
+		f.FullNodes = w.FullNodes()
 	}
 	if h, ok := c.(LossHistory); ok {
 		f.Lost = h.LostNodes()

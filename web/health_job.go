@@ -40,6 +40,8 @@ type Diagnosis struct {
 	Health Condition `json:"health"`
 	// Tables are the materialized tables of the job, with those that it continues without.
 	Tables []TableHealth `json:"tables,omitempty"`
+
+	inactive bool // its sources are silent, and no vertex is occupied
 }
 
 // Diagnose is Judge for a job of which nothing else is known.
@@ -52,7 +54,7 @@ func (f *Facts) diagnose(j *JobFacts) *Diagnosis {
 	titled := *j
 	titled.Job = j.Titled()
 	d := f.diagnoseTitled(&titled)
-	d.Job = j.Job
+	d.Job, d.inactive = j.Job, isSilent(j.Job, f.Now) && !isWorking(j.Job)
 	return d
 }
 
@@ -103,7 +105,7 @@ func (f *Facts) judgeLive(j *JobFacts, d *Diagnosis) Finding {
 	case d.Holds == nil:
 		h.add(checkpointOverdue, checkpoints)
 	}
-	for _, disk := range f.fullDisks() {
+	for _, disk := range f.fullDisks(j.Job) {
 		h.add(diskFull, &disk)
 	}
 	h.add(tablesStopped, stoppedTables(j.Job))

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -92,7 +93,7 @@ func (t *TableFacts) judgeRefreshed(h *TableHealth, job *Diagnosis) {
 		starts = "has a checkpoint that the leader has not read yet."
 	case t.State == "FILLING":
 		h.Lag, starts = UnknownLag, "is being filled: "+reason
-		if job != nil && isSilent(job.Job, job.Now) && !isWorking(job.Job) {
+		if job != nil && job.inactive {
 			h.add(tableStale, t.finding(failed, "is not complete, and its job reads nothing: "+reason,
 				"Look for locks and old open transactions on its source."))
 		}
@@ -140,11 +141,13 @@ func (t *TableFacts) finding(kind, text, more string) *Finding {
 
 func (t *TableFacts) resumeStatement() string { return ResumeStatement(TableJobPrefix + t.ShortName) }
 
-// failedTables are those that a job would refresh if they had not failed.
-func (f *Facts) failedTables(job string) (all []*TableFacts) {
-	for i := range f.Tables {
-		if t := &f.Tables[i]; t.State == "FAILED" && cmp.Or(t.SharedJob, t.Job) == job {
-			all = append(all, t)
+// failedByJob lists the failed tables by the job that would otherwise refresh them.
+func failedByJob(tables []TableFacts) map[string][]*TableFacts {
+	all := map[string][]*TableFacts{}
+	for i := range tables {
+		if t := &tables[i]; t.State == "FAILED" {
+			job := cmp.Or(t.SharedJob, t.Job)
+			all[job] = append(all[job], t)
 		}
 	}
 	return all
@@ -152,7 +155,7 @@ func (f *Facts) failedTables(job string) (all []*TableFacts) {
 
 // detachedTables reports the failed tables that a job continues without.
 func (f *Facts) detachedTables(job string) *Finding {
-	all := f.failedTables(job)
+	all := f.failedTables[job]
 	if len(all) == 0 {
 		return nil
 	}
@@ -162,4 +165,22 @@ func (f *Facts) detachedTables(job string) *Finding {
 	}
 	return &Finding{Kind: failed, Table: all[0].Name, More: "Remove the cause, and run " + all[0].resumeStatement() + ".",
 		Text: fmt.Sprintf("This job no longer refreshes %s: %s", strings.Join(names, ", "), errorLine(all[0].Reason))}
+}
+
+// NarrowTo turns the diagnosis of a job, which may be zero, into that of one of its tables. It keeps only the observations about
+// the vertices that the table's rows pass.
+func (d *Diagnosis) NarrowTo(t *TableHealth) {
+	j := cmp.Or(d.Job, &Job{})
+	g, passed := topologyOf(j), map[string]bool{"": true}
+	for i := range j.Vertices {
+		if v := &j.Vertices[i]; slices.Contains(v.Writes, t.Name) {
+			for _, from := range g.upstream(v) {
+				passed[from.ID] = true
+			}
+		}
+	}
+	d.Answer, d.Health, d.Tables, d.Outputs = t.Answer, t.Condition, []TableHealth{*t}, nil
+	d.Faults = slices.DeleteFunc(d.Faults, func(f Finding) bool { return f.Cause != "" || !passed[f.Vertex] })
+	d.DeadEnds = slices.DeleteFunc(d.DeadEnds, func(f Finding) bool { return !passed[f.Vertex] })
+	d.Waits = slices.DeleteFunc(d.Waits, func(w Wait) bool { return !passed[w.Vertex] })
 }

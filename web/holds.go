@@ -70,17 +70,17 @@ func loadOf(v *Vertex) vertexLoad {
 
 // holdsBack finds the bottleneck: a vertex whose inputs are backpressured while it is not. It returns nil if there is none.
 func holdsBack(j *Job) *Finding {
-	loads := map[string]vertexLoad{}
+	g, loads := topologyOf(j), map[string]vertexLoad{}
 	for i := range j.Vertices {
 		loads[j.Vertices[i].ID] = loadOf(&j.Vertices[i])
 	}
-	if f := waitsOutside(j, loads); f != nil {
+	if f := waitsOutside(j, g, loads); f != nil {
 		return f
 	}
 	worst := -1
 	for i := range j.Vertices {
 		id := j.Vertices[i].ID
-		held := slices.ContainsFunc(j.Edges, func(e Edge) bool { return e.To == id && loads[e.From].blocked >= blockedShare })
+		held := slices.ContainsFunc(g.inputs[id], func(from *Vertex) bool { return loads[from.ID].blocked >= blockedShare })
 		if !held || loads[id].blocked >= blockedShare {
 			continue
 		}
@@ -167,14 +167,14 @@ func unreachableSplit(j *Job) string {
 }
 
 // waitsOutside finds a vertex that is blocked although all behind it have time and empty mailboxes. nil is for none.
-func waitsOutside(j *Job, loads map[string]vertexLoad) *Finding {
+func waitsOutside(j *Job, g *topology, loads map[string]vertexLoad) *Finding {
 	for i := range j.Vertices {
 		v := &j.Vertices[i]
-		loaded := func(e Edge) bool {
-			to := loads[e.To]
-			return e.From == v.ID && (to.inbox > 0 || to.most+to.blocked >= blockedShare)
+		loaded := func(next *Vertex) bool {
+			to := loads[next.ID]
+			return to.inbox > 0 || to.most+to.blocked >= blockedShare
 		}
-		if l := loads[v.ID]; l.blocked >= limitShare && !slices.ContainsFunc(j.Edges, loaded) {
+		if l := loads[v.ID]; l.blocked >= limitShare && !slices.ContainsFunc(g.outputs[v.ID], loaded) {
 			text := fmt.Sprintf(isBottleneck+": it waits %.0f%% of the time for asynchronous calls or the network.", 100*l.blocked)
 			return &Finding{Kind: atLimit, Vertex: v.ID, Subject: v.Name, Text: text}
 		}
@@ -184,9 +184,13 @@ func waitsOutside(j *Job, loads map[string]vertexLoad) *Finding {
 
 // sourcesOf are the vertices without an input.
 func sourcesOf(j *Job) []*Vertex {
+	hasInput := make(map[string]bool, len(j.Vertices))
+	for _, e := range j.Edges {
+		hasInput[e.To] = true
+	}
 	var all []*Vertex
 	for i := range j.Vertices {
-		if id := j.Vertices[i].ID; !slices.ContainsFunc(j.Edges, func(e Edge) bool { return e.To == id }) {
+		if !hasInput[j.Vertices[i].ID] {
 			all = append(all, &j.Vertices[i])
 		}
 	}

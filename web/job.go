@@ -122,6 +122,8 @@ type Vertex struct {
 	Operators []Operator `json:"operators,omitempty"`
 	// Titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
 	Titles []string `json:"titles,omitempty"`
+	// Writes are the tables that it writes, as catalog.database.table.
+	Writes []string `json:"writes,omitempty"`
 }
 
 // SubtaskState is Flink's: CREATED, SCHEDULED, DEPLOYING, INITIALIZING, RUNNING, FINISHED, CANCELING, CANCELED, FAILED.

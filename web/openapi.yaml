@@ -8792,6 +8792,9 @@ components:
           type: string
         step:
           type: string
+        title:
+          description: What people call the operator
+          type: string
       required:
         - step
         - operator
@@ -9304,6 +9307,11 @@ components:
           type: string
         titles:
           description: titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
+          items:
+            type: string
+          type: array
+        writes:
+          description: The tables that it writes, as catalog.database.table.
           items:
             type: string
           type: array

@@ -105,6 +105,10 @@ func runningSince(v *Vertex) (since flow.Time) {
 // deadEnds lists the operators that have received records and emitted none for a while, upstream first. Those whose results wait for event
 // time are left to eventTimeWaits.
 func deadEnds(j *Job, waits []Wait, now flow.Time) (all []Finding) {
+	g, pending := topologyOf(j), map[[2]string]bool{}
+	for _, w := range waits {
+		pending[[2]string{w.Vertex, w.Step}] = w.Next != nil
+	}
 	for i := range j.Vertices {
 		v := &j.Vertices[i]
 		since := runningSince(v)
@@ -112,12 +116,12 @@ func deadEnds(j *Job, waits []Wait, now flow.Time) (all []Finding) {
 			continue
 		}
 		for k, o := range v.Operators {
-			due := slices.ContainsFunc(waits, func(w Wait) bool { return w.Vertex == v.ID && w.Step == o.Name && w.Next != nil })
+			due := pending[[2]string{v.ID, o.Name}]
 			if o.Last || due || o.Received == 0 || o.Emitted != 0 && o.Received-o.Emitted < quietAfter || stillWorking(v) {
 				continue
 			}
 			f := Finding{Kind: calm, Vertex: v.ID, Subject: o.Name, Since: max(since, o.Emitted), Page: "why"}
-			verb, advice := deadEndWords(j, v, k)
+			verb, advice := deadEndWords(g, v, k)
 			if f.Text = fmt.Sprintf("has %s records but emitted none since it started %s ago.", verb, spanText(int64(now-since))); o.Emitted != 0 {
 				f.Text = fmt.Sprintf("has %s records but emitted none for %s.", verb, spanText(int64(now-o.Emitted)))
 			}
@@ -132,13 +136,9 @@ func deadEnds(j *Job, waits []Wait, now flow.Time) (all []Finding) {
 func stillWorking(v *Vertex) bool { return loadOf(v).blocked >= limitShare }
 
 // deadEndWords says how operator k of v gets its records, and what to check.
-func deadEndWords(j *Job, v *Vertex, k int) (verb, advice string) {
+func deadEndWords(g *topology, v *Vertex, k int) (verb, advice string) {
 	var inputs []string
-	for i := range j.Vertices {
-		from := &j.Vertices[i]
-		if !slices.ContainsFunc(j.Edges, func(e Edge) bool { return e.From == from.ID && e.To == v.ID }) {
-			continue
-		}
+	for _, from := range g.ordered(g.inputs[v.ID]) {
 		sent := int64(0)
 		for n := range from.Subtasks {
 			sent += from.Subtasks[n].RecordsOut

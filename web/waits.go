@@ -98,7 +98,7 @@ func Ahead(watermark, now flow.Time) string {
 
 // eventTimeWaits lists the steps that go by event time, those that are held back first.
 func eventTimeWaits(j *Job, now flow.Time) []Wait {
-	held, free := []Wait{}, []Wait{}
+	g, held, free := topologyOf(j), []Wait{}, []Wait{}
 	for i := range j.Vertices {
 		v := &j.Vertices[i]
 		for _, w := range waitsOf(v) {
@@ -106,11 +106,11 @@ func eventTimeWaits(j *Job, now flow.Time) []Wait {
 			switch {
 			case j.State != "RUNNING":
 			case ranAhead(v, w.EventTime, now):
-				w.Holder = aheadOf(j, v, now)
+				w.Holder = aheadOf(g, v, now)
 			case w.Next != nil:
-				w.Holder = holderOf(j, v, *w.Next, now)
+				w.Holder = holderOf(g, v, *w.Next, now)
 			case w.EventTime == flow.MinTime && w.Kind != "timers": // nothing has come at all
-				w.Holder = holderOf(j, v, flow.MinTime+1, now)
+				w.Holder = holderOf(g, v, flow.MinTime+1, now)
 			}
 			if w.Holder != nil {
 				w.Holder.adviseFor(j)
@@ -151,9 +151,9 @@ func waitsOf(v *Vertex) []Wait {
 }
 
 // slowestSource goes from a vertex up to the subtask of a source whose event time is the least. h is nil for none.
-func slowestSource(j *Job, v *Vertex) (source *Vertex, s *Subtask, h *Holder) {
-	for range len(j.Vertices) + 1 {
-		before, b := slowestBefore(j, v)
+func slowestSource(g *topology, v *Vertex) (source *Vertex, s *Subtask, h *Holder) {
+	for range len(g.position) + 1 {
+		before, b := slowestBefore(g, v)
 		if before == nil {
 			break
 		}
@@ -173,8 +173,8 @@ func ranAhead(v *Vertex, eventTime, now flow.Time) bool {
 }
 
 // aheadOf names the source that has taken event time into the future.
-func aheadOf(j *Job, v *Vertex, now flow.Time) *Holder {
-	_, s, h := slowestSource(j, v)
+func aheadOf(g *topology, v *Vertex, now flow.Time) *Holder {
+	_, s, h := slowestSource(g, v)
 	if h == nil {
 		return nil
 	}
@@ -202,12 +202,12 @@ func (h *Holder) adviseFor(j *Job) {
 }
 
 // holderOf looks what is the matter with the source that a vertex waits for. due is what waits.
-func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
-	sources := sourcesBefore(j, v)
+func holderOf(g *topology, v *Vertex, due, now flow.Time) *Holder {
+	sources := sourcesBefore(g, v)
 	if h := allIdle(sources, now); h != nil {
 		return h
 	}
-	v, s, h := slowestSource(j, v)
+	v, s, h := slowestSource(g, v)
 	if h == nil || s.Backpressured >= limitShare { // a source that is blocked is not silent by itself
 		return nil
 	}
@@ -251,21 +251,10 @@ func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
 	return cmp.Or(h.look(split, s, due, newest, now, moving), splitAhead(sources, max(now, s.Watermark), now))
 }
 
-// sourcesBefore are the sources whose records reach v, which may be one itself.
-func sourcesBefore(j *Job, v *Vertex) (sources []*Vertex) {
-	inputs, reaches := map[string][]string{}, map[string]bool{v.ID: true}
-	for _, e := range j.Edges {
-		inputs[e.To] = append(inputs[e.To], e.From)
-	}
-	for i := len(j.Vertices) - 1; i >= 0; i-- {
-		id := j.Vertices[i].ID
-		for _, from := range inputs[id] {
-			reaches[from] = reaches[from] || reaches[id]
-		}
-		if reaches[id] && inputs[id] == nil {
-			sources = append(sources, &j.Vertices[i])
-		}
-	}
+// sourcesBefore are the sources whose records reach v, which may be one itself. The last comes first.
+func sourcesBefore(g *topology, v *Vertex) []*Vertex {
+	sources := slices.DeleteFunc(g.upstream(v), func(from *Vertex) bool { return g.inputs[from.ID] != nil })
+	slices.Reverse(sources)
 	return sources
 }
 
@@ -371,18 +360,10 @@ func (h *Holder) look(x *Split, s *Subtask, due, newest, now flow.Time, moving b
 }
 
 // slowestBefore is the subtask whose event time v waits for.
-func slowestBefore(j *Job, v *Vertex) (from *Vertex, s *Subtask) {
-	for _, e := range j.Edges {
-		if e.To != v.ID {
-			continue
-		}
-		for i := range j.Vertices {
-			if j.Vertices[i].ID != e.From {
-				continue
-			}
-			if b := slowest(&j.Vertices[i]); b != nil && (s == nil || b.Watermark < s.Watermark) {
-				from, s = &j.Vertices[i], b
-			}
+func slowestBefore(g *topology, v *Vertex) (from *Vertex, s *Subtask) {
+	for _, in := range g.inputs[v.ID] {
+		if b := slowest(in); b != nil && (s == nil || b.Watermark < s.Watermark) {
+			from, s = in, b
 		}
 	}
 	return from, s

@@ -42,7 +42,7 @@ func whyCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.print(d, func() string { return whyText(&d) })
+		return s.printWhy(&d)
 	})
 }
 
@@ -66,9 +66,29 @@ func whySubject(all *web.ClusterHealth, name string) (table *web.TableHealth, jo
 // whyTable prints the diagnosis of a table's job, with the health of the table in place of the job's.
 func (s *session) whyTable(t *web.TableHealth) error {
 	d, _ := s.Diagnosis(s.ctx, t.Job) // the cluster may have forgotten the job, or the user may not see it
-	d.Answer, d.Health, d.Tables, d.Outputs = t.Answer, t.Condition, []web.TableHealth{*t}, nil
-	d.Faults = slices.DeleteFunc(d.Faults, func(f web.Finding) bool { return f.Cause != "" })
-	return s.print(d, func() string { return whyText(&d) })
+	d.NarrowTo(t)
+	return s.printWhy(&d)
+}
+
+func (s *session) printWhy(d *web.Diagnosis) error {
+	return s.printAsIs(d, func() string { return wrapWhy(hinted(whyText(d)), s.width) })
+}
+
+// These begin the lines that are not wrapped, so that they can be pasted.
+const linkPrefix, codePrefix = "What to do: ", "        "
+
+// wrapWhy fits the result of whyText to a terminal. A width of 0 changes nothing.
+func wrapWhy(text string, width int) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if width <= 0 || len(line) <= width || strings.HasPrefix(line, linkPrefix) || strings.HasPrefix(line, codePrefix) {
+			continue
+		}
+		words := strings.TrimLeft(line, " -")
+		first := strings.TrimSuffix(line, words)
+		lines[i] = strings.Join(wrapWords(first, strings.Repeat(" ", len(first)), words, max(width, minProse)), "\n")
+	}
+	return strings.Join(lines, "\n")
 }
 
 func healthText(h web.Condition) string {
@@ -87,7 +107,7 @@ func whyText(d *web.Diagnosis) string {
 		fmt.Fprintf(&b, "\nStatus: %s\n", healthText(d.Health))
 	}
 	if d.Answer.Help != "" {
-		fmt.Fprintf(&b, "What to do: %s\n", d.Answer.Help)
+		fmt.Fprintln(&b, linkPrefix+d.Answer.Help)
 	}
 	for _, t := range d.Tables {
 		if t.ShortName != d.Answer.Subject {

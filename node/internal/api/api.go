@@ -75,6 +75,7 @@ var _ interface {
 	web.Changer
 	web.CheckpointVerifier
 	web.DiskWatcher
+	web.PeerDiskWatcher
 	web.ElectionWatcher
 	web.HealthWatcher
 	web.KeptCheckpoints

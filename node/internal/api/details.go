@@ -113,11 +113,11 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 		live[tm.ID] = true
 	}
 	w.TablesRead, w.TablesWritten = g.Tables()
-	titles := g.Titles()
+	titles, writes := g.Titles(), g.Writes()
 	for _, v := range g.Vertices {
 		wv := web.Vertex{
 			ID: observe.VertexID(v.ID), Name: v.PlanName, Group: v.Group, Parallelism: v.Parallelism, MaxParallelism: v.MaxParallelism,
-			Subtasks: make([]web.Subtask, v.Parallelism), Title: v.Name, Titles: titles[v.ID],
+			Subtasks: make([]web.Subtask, v.Parallelism), Title: v.Name, Titles: titles[v.ID], Writes: writes[v.ID],
 		}
 		for i := range wv.Subtasks {
 			r, read := readings[flow.SubtaskID{Vertex: v.ID, Index: i}]

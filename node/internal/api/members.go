@@ -55,6 +55,16 @@ func (m *members) Settings(context.Context) ([]web.Setting, error) {
 	return all, nil
 }
 
+// FullNodes implements web.PeerDiskWatcher.
+func (m *members) FullNodes() (names []string) {
+	for _, peer := range m.peers.Members() {
+		if peer.DiskFull {
+			names = append(names, peer.Name)
+		}
+	}
+	return names
+}
+
 // TaskManagers implements web.Node.
 func (m *members) TaskManagers(context.Context) ([]web.TaskManager, error) {
 	var all []web.TaskManager

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/filesystem"
@@ -15,7 +16,19 @@ const diskReadingLasts = flow.Time(1000)
 // DiskWatch has the free space of a node's directories. Any goroutine may use it.
 type DiskWatch struct {
 	*proc.Scope
+	// Announce tells the other nodes whether the disk of the data directory is full.
+	Announce func(full bool)
+
 	data, checkpoints diskMeter
+	announced         atomic.Bool
+}
+
+// check starts the next readings, which log a full disk, and announces a change.
+func (w *DiskWatch) check() {
+	full := slices.ContainsFunc(w.Disks(), func(d web.Disk) bool { return d.Use == "data" && d.Full() })
+	if w.announced.Swap(full) != full {
+		w.Announce(full)
+	}
 }
 
 // Disks implements web.DiskWatcher.

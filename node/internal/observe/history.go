@@ -47,7 +47,7 @@ func (r *Recorder) Run(ctx context.Context) {
 	tick := time.NewTicker(measureEvery)
 	defer tick.Stop()
 	for {
-		r.disks.Disks() // logs a full one
+		r.disks.check()
 		select {
 		case <-tick.C:
 			r.Remember(r.Clock.Now())

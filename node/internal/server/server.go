@@ -211,6 +211,7 @@ func (s *Server) newSeat(records *metadata.Store) leader.Seat {
 // assemble makes the parts that use the actors. It starts nothing.
 func (s *Server) assemble(httpAt string, ring *logring.Ring) {
 	e, meta, disks := s.Engine, s.Metadata, &observe.DiskWatch{Scope: s.Scope}
+	disks.Announce = func(full bool) { s.Peers.Update(func(m *cluster.Meta) { m.DiskFull = full }) }
 	loader := leader.NewLoader(meta, s.Storage, s.Host)
 	recovery := leader.NewRecovery(e, loader)
 	s.terms, s.live = leader.NewTerms(e, meta, recovery, s.Dir), leader.NewLiveSettings(e, meta, s.Monitor)
