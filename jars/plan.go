@@ -262,7 +262,7 @@ func (p *plan) node(index int) *jobgraph.Node {
 		Kind: "chain", Name: v.Name, UID: v.UID, Parallelism: v.Parallelism, Fixed: v.Fixed, MaxParallelism: v.MaxParallelism,
 		Group: v.Group, NoChainBefore: true, NoChainAfter: true, Check: func() error { return nil },
 		New:  func() operators.Operator { return newChain(p, index) },
-		Text: func(v any) string { return fmt.Sprintf("a Java object of %d bytes", len(v.(*record).Data)-1) },
+		Text: recordText,
 	}
 	if len(v.Operators) > 1 {
 		n.Inner = v.Operators[1:]

@@ -41,9 +41,7 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 	expectText(t, run("info", "pairs", "--json"), `"name": "TableSourceScan(default_catalog.default_database.src) [totals]"`)
 	expectText(t, run("sql", "-e", `CREATE MATERIALIZED TABLE all_pairs FRESHNESS = INTERVAL '1' SECOND AS
 		SELECT a.k FROM src a JOIN src b ON a.k = b.k + 9`), "unbounded state: join of src with itself keeps")
-	n.why("all_pairs", `join of src with itself.* has received records but emitted none`)
 	expectText(t, run("cancel", "all_pairs"), "is cancelled")
-	expectText(t, run("state", "all_pairs"), " join of src with itself [all_pairs] ")
 	expectText(t, run("savepoint", "all_pairs"), "no job is running for the table all_pairs")
 
 	run("sql", "-e", "CREATE TABLE hole (k INT) WITH ('connector' = 'blackhole'); INSERT INTO hole SELECT k FROM src")
@@ -51,4 +49,10 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 	run("sql", "-e", "SET 'pipeline.name' = 'totals'; INSERT INTO hole SELECT k FROM src")
 	expectText(t, run("cancel", "totals"), "is cancelled")
 	expectText(t, run("cancel", "totals"), "no job named totals is running")
+
+	run("sql", "-e", "CREATE MATERIALIZED TABLE negatives FRESHNESS = INTERVAL '1' SECOND AS SELECT k FROM totals WHERE n < 0")
+	n.why("negatives", `\[negatives\] has received records but emitted none`)
+	if got := run("why", "pairs"); strings.Contains(got, "negatives") {
+		t.Error(got)
+	}
 }
