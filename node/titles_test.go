@@ -49,4 +49,10 @@ func testCommandsUseTheNamesOfTables(t *testing.T) {
 	run("sql", "-e", "SET 'pipeline.name' = 'totals'; INSERT INTO hole SELECT k FROM src")
 	expectText(t, run("cancel", "totals"), "is cancelled")
 	expectText(t, run("cancel", "totals"), "no job named totals is running")
+
+	run("sql", "-e", "CREATE MATERIALIZED TABLE negatives FRESHNESS = INTERVAL '1' SECOND AS SELECT k FROM totals WHERE n < 0")
+	n.why("negatives", `\[negatives\] has received records but emitted none`)
+	if got := run("why", "pairs"); strings.Contains(got, "negatives") {
+		t.Error(got)
+	}
 }

@@ -8800,6 +8800,9 @@ components:
           type: string
         step:
           type: string
+        title:
+          description: What people call the operator
+          type: string
       required:
         - step
         - operator
@@ -9312,6 +9315,11 @@ components:
           type: string
         titles:
           description: titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
+          items:
+            type: string
+          type: array
+        writes:
+          description: The tables that it writes, as catalog.database.table.
           items:
             type: string
           type: array
