@@ -87,7 +87,7 @@ func (r *Reader) load(ctx context.Context, index uint64, table, id, at string) (
 	}
 	e := tables.Find(table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
 	if e == nil {
-		return nil, cmp.Or(errUnreadable(objects, table), errNoTable(table, id))
+		return nil, cmp.Or(errUnreadable(tables.Objects, table), errNoTable(table, id))
 	}
 	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
