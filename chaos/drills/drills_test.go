@@ -29,7 +29,7 @@ type drill struct {
 	alert, why string
 	// remedy is a phrase of the step in the manual that the cure follows.
 	remedy string
-	// cause starts a job, breaks it, and returns the cure.
+	// cause starts a job, breaks it, and returns the cure. That is nil if only time ends the alert.
 	cause func(s *scene) (cure func())
 }
 
@@ -38,7 +38,7 @@ type outcome struct{ result, why string }
 
 func TestDrills(t *testing.T) {
 	needsDrills(t)
-	all := slices.Concat(streamDrills, jobDrills, tableDrills, databaseDrills, nodeDrills) // the longest first
+	all := slices.Concat(streamDrills, storeDrills, jobDrills, tableDrills, databaseDrills, nodeDrills) // the longest first
 	shared, outcomes := newCluster(t, *speedup, "--slots 64"), make([]outcome, len(all))
 	var running sync.WaitGroup // t.Parallel would run only one drill for each core
 	places := make(chan struct{}, *atOnce)
@@ -103,6 +103,10 @@ func (d drill) run(s *scene, o *outcome) {
 		t.Fatalf("%s does not say %q", link, d.remedy)
 	}
 
+	if cure == nil {
+		o.result = "raised"
+		return
+	}
 	o.result = "NOT CURED"
 	cure()
 	// An alert also ends if the job fails or a scrape is lost, so the judgement must be there, and be sound.

@@ -32,6 +32,27 @@ var jobDrills = []drill{
 		}
 		return func() { s.submit(script+"(k + 10) FROM ticks", "--upgrade", s.name) }
 	}},
+	{"failed_rollback", "WeirChangeHasFailed", "is down because its upgrade has failed", "weir resume", func(s *scene) func() {
+		const password = "made-up-word"
+		target := s.postgres()
+		script := ticks + strings.Replace(target.slowTable(), password, "${file:$HOME/secret}", 1) + "INSERT INTO slow SELECT k, k FROM ticks"
+		write(s.t, s.home+"/secret", password)
+		s.submit(script)
+		s.awaitCheckpoints()
+		lock, err := target.DB.Begin() // it holds the upgrade up while the secret of both versions is lost
+		must(s.t, err)
+		_, err = lock.Exec("LOCK TABLE slow")
+		must(s.t, err)
+		s.awaitSeries(s.t, s.either("weir_jobmanager_job_lag", "")+" > 5000")
+		s.spawn(s.t, s.name, s.command(s.submission(script+" WHERE k > 1", "--upgrade", s.name)...))
+		s.awaitSeries(s.t, s.either("weir_jobmanager_job_problem", `cause="change_stuck"`))
+		must(s.t, os.Remove(s.home+"/secret"))
+		must(s.t, lock.Rollback())
+		return func() {
+			write(s.t, s.home+"/secret", password)
+			s.resume()
+		}
+	}},
 }
 
 func (s *scene) failJob() {

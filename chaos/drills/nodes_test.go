@@ -5,9 +5,12 @@ package drills
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -49,17 +52,12 @@ var nodeDrills = []drill{
 	}},
 	{"full_disk", "WeirDiskIsFull", "no space left on device", "free space", func(s *scene) func() {
 		disk := s.home + "/in"
-		if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=1m"); err != nil {
-			s.t.Skip("cannot mount a small file system:", err)
-		}
-		s.t.Cleanup(func() { must(s.t, syscall.Unmount(disk, syscall.MNT_DETACH)) })
+		s.mountSmallDisk(disk)
 		s.ownCluster("-D execution.checkpointing.tolerable-failed-checkpoints=1000 -D execution.checkpointing.dir=" + disk)
 		s.submit(counting)
 		s.awaitCheckpoints()
 		eventually(s.t, "checkpoints fail", func() error { // the deletion of an old one may make room again
-			if err := os.WriteFile(disk+"/ballast", make([]byte, 1<<20), 0o644); !errors.Is(err, syscall.ENOSPC) {
-				s.t.Fatal("the disk is not full:", err)
-			}
+			s.fill(disk)
 			all, err := s.alertsOf(s.name)
 			if err == nil && all["WeirCheckpointsFail"].State != "firing" {
 				err = errors.New("there is no such alert")
@@ -67,6 +65,34 @@ var nodeDrills = []drill{
 			return err
 		})
 		return func() { must(s.t, os.Remove(disk+"/ballast")) }
+	}},
+	{"full_taskmanager", "WeirDiskIsFull", "^taskmanager.* lacks space", "free space", func(s *scene) func() {
+		disk := s.home + "/in"
+		s.mountSmallDisk(disk)
+		s.ownCluster("--roles jobmanager", "--roles taskmanager --slots 1 --data-dir "+disk+"/data")
+		s.submit(counting)
+		s.awaitCheckpoints()
+		s.fill(disk)
+		return func() { must(s.t, os.Remove(disk+"/ballast")) }
+	}},
+	// The job is healthy, so only the node's log names the cause.
+	{"refusing_collector", "WeirReporterDropsMetrics", "has no bottleneck", "Start its receiver", func(s *scene) func() {
+		var started atomic.Bool
+		collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if !started.Load() {
+				w.WriteHeader(http.StatusNotFound)
+			}
+		}))
+		s.t.Cleanup(collector.Close)
+		options := " factory.class=otel interval=2s exporter.protocol=HTTP exporter.endpoint=" + collector.URL
+		s.ownCluster(strings.ReplaceAll(options, " ", " -D metrics.reporter.r."))
+		s.submit(counting)
+		return func() {
+			if !strings.Contains(read(s.t, s.nodes[0].Log), "metrics cannot be sent") {
+				s.t.Error("the log does not name the cause")
+			}
+			started.Store(true)
+		}
 	}},
 	{"busy_neighbour", "WeirJobWaitsForCPU", "waits for CPU .* job greedy uses", "Stop that job", func(s *scene) func() {
 		s.ownCluster("--slots 2")
@@ -76,4 +102,11 @@ var nodeDrills = []drill{
 		s.sql("SET 'pipeline.name' = 'greedy';" + busy)
 		return func() { s.weir("cancel", "greedy") }
 	}},
+}
+
+// fill takes the free space of a small disk with the file ballast.
+func (s *scene) fill(disk string) {
+	if err := os.WriteFile(disk+"/ballast", make([]byte, 1<<20), 0o644); !errors.Is(err, syscall.ENOSPC) {
+		s.t.Fatal("the disk is not full:", err)
+	}
 }

@@ -72,6 +72,11 @@ var streamDrills = []drill{
 		s.submit(b.events("ts") + target.slowTable() + "INSERT INTO slow SELECT k, k FROM events")
 		return func() { target.exec("DROP TRIGGER delay ON slow") }
 	}},
+	{"busy_sink", "WeirStepIsAtItsLimit", "write slow is the bottleneck", "speed up its target", func(s *scene) func() {
+		target := s.postgres()
+		s.submit(strings.Replace(ticks, "second' = '1'", "second' = '20'", 1) + target.slowTable() + "INSERT INTO slow SELECT k, k FROM ticks")
+		return func() { target.exec("DROP TRIGGER delay ON slow") }
+	}},
 	{"hot_key", "WeirKeyIsHot", `is the bottleneck.* Key \S*0\S* has \d+%`, "filter it out", func(s *scene) func() {
 		script := "SET 'parallelism.default' = '2';" + s.postgres().slowTable() + `CREATE TEMPORARY TABLE visits (r BIGINT, at_time AS PROCTIME())
 			WITH ('connector' = 'datagen', 'rows-per-second' = '40', 'fields.r.min' = '-200', 'fields.r.max' = '9');

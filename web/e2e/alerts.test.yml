@@ -83,3 +83,11 @@ tests:
       - expr: sum(count_over_time(ALERTS{alertname="WeirSinkFails", alertstate="firing"}[9m30s]))
         eval_time: 15m
         exp_samples: [{labels: '{}', value: 10}]
+  - name: the alert of a fallback ends after a day
+    interval: 1m
+    input_series:
+      - {series: weir_leading, values: 1x1500}
+      - {series: weir_jobmanager_job_last_fallback_timestamp, values: 60000x1500}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="WeirOutputMayBeDuplicated"})', eval_time: 24h, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: ALERTS, eval_time: 24h5m, exp_samples: []}
