@@ -138,9 +138,9 @@ bench-cdc: databases ## postgres-cdc against COPY and pg_recvlogical. Needs root
 bench-clouds: bin/azurite bin/gcs ## gs:// and abfss:// against bare clients, on their emulators. Needs Node.js
 	WEIR_TEST_AZURITE=$(CURDIR)/bin/azurite WEIR_TEST_FAKE_GCS=$(CURDIR)/bin/gcs go test ./filesystem/internal/objects -run '^$$' -bench . -benchtime 5x
 
-bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node. Needs Node.js and Linux with perf
+bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node: BENCHARGS=sql. Needs Node.js and Linux with perf
 	CGO_ENABLED=0 go build -trimpath -o bin/e2e-node ./cmd/e2e-node
-	cd web/e2e && npm ci --omit=optional && node speed.js
+	cd web/e2e && npm ci --omit=optional && node speed.js $(BENCHARGS)
 
 bench-security: ## Nexmark q5 on two nodes, with and without TLS and encryption at rest: BENCHARGS="-events 10000000 -rounds 3"
 	go run ./bench/load/secure $(BENCHARGS)

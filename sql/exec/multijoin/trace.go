@@ -33,6 +33,15 @@ type traces struct {
 	retractions []traceNews
 	inRound     int
 	insertions  []tracedInsertion
+	// waiting counts the traces of each input, so that the rows of the others need no check. It includes those that Links have evicted.
+	waiting []int
+}
+
+func (t *traces) count(input, change int) {
+	for len(t.waiting) <= input {
+		t.waiting = append(t.waiting, 0)
+	}
+	t.waiting[input] += change
 }
 
 // tracedChange identifies a traced row. Its results have the same sign.
@@ -83,6 +92,7 @@ func (o *operator) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 		t.Explain(flow.Consumed, "the update changes no column that the join reads")
 	default:
 		news := traceNews{tracedChange: c, from: o.traces.KeepHashed(t, c, c.hash(), t.SpanID(), exec.WaitsForMatch)}
+		o.traces.count(input, 1)
 		o.tellPeers(news)
 		if c.sign == retraction {
 			o.traces.retractions = append(o.traces.retractions, news)
@@ -105,8 +115,9 @@ func (n traceNews) isOf(span flow.SpanID) bool { return span == n.from.Span }
 func (o *operator) applyTraceNews(all []traceNews) {
 	for _, n := range all {
 		if n.forget {
-			o.traces.Take(n.tracedChange, n.isOf)
+			o.traces.count(n.input, -len(o.traces.Take(n.tracedChange, n.isOf)))
 		} else {
+			o.traces.count(n.input, 1)
 			o.traces.Share(o.ctx, n.from, n.tracedChange, n.hash(), n.from.Span, exec.WaitsForMatch)
 		}
 	}
@@ -115,6 +126,7 @@ func (o *operator) applyTraceNews(all []traceNews) {
 // takeTraces is Links.Take for all subtasks.
 func (o *operator) takeTraces(c tracedChange, part func(flow.SpanID) bool) []flow.Trace {
 	all := o.traces.Take(c, part)
+	o.traces.count(c.input, -len(all))
 	for _, from := range all {
 		o.tellPeers(traceNews{c, from, true})
 	}
@@ -123,8 +135,8 @@ func (o *operator) takeTraces(c tracedChange, part func(flow.SpanID) bool) []flo
 
 // noteCandidates is called before a complete tuple is added to the output batch.
 func (o *operator) noteCandidates(p *path, s sign, tuple []string) {
-	for input := range o.inputs {
-		if slot := p.slots[input]; slot >= 0 {
+	for input, waiting := range o.traces.waiting {
+		if slot := p.slots[input]; waiting > 0 && slot >= 0 {
 			if c := (tracedChange{tuple[slot], input, s}); o.traces.MayHave(c.hash()) {
 				o.result.candidates = append(o.result.candidates, candidate{c, int32(o.result.all.N)})
 			}
