@@ -118,7 +118,7 @@ func TestTablesAdvanceDuringASeriesOfStatements(t *testing.T) {
 		for i := range 12 {
 			versions[s.run("TABLE counted")] = true
 			s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE t%d AS TABLE counted", i), "")
-			wait.Elapse(400 * time.Millisecond)
+			wait.Elapse(400 * time.Millisecond) // less than an interval
 		}
 		if len(versions) < 3 {
 			t.Errorf("in over four intervals, the table had only the versions %v", versions)

@@ -87,7 +87,8 @@ func (p *parser) createFunction(c created) ast.Statement {
 	p.expect("AS")
 	s.Class = p.str("the function's class")
 	if p.accept("LANGUAGE") {
-		if s.Language = p.acceptOne("JAVA", "SCALA", "PYTHON", "GO", ast.LanguageSQL); s.Language == "" {
+		s.Language = p.acceptOne("JAVA", "SCALA", "PYTHON", "GO", ast.LanguageSQL)
+		if s.Language == "" {
 			p.unexpected("JAVA, SCALA, PYTHON or GO")
 		}
 	}
