@@ -84,7 +84,9 @@ func TestAttachedPostgres(t *testing.T) {
 		ALTER TABLE customers ALTER name TYPE varchar(9), ALTER name DROP NOT NULL;
 		UPDATE customers SET name = 'annabel' WHERE id = 1; INSERT INTO customers VALUES (3); UPDATE orders SET cents = cents + 1`)
 	s.await(totals+"; TABLE names", "annabel|33 bob|31 2")
-	a.create("taxes", "SELECT sum(tax) AS tax FROM shop.public.orders", "")
+	a.create("taxes", "SELECT sum(public.orders.tax) AS tax FROM public.orders WHERE id IN (SELECT orders.id FROM orders)", "")
+	s.expect("CREATE CATALOG twin WITH ('type' = 'postgres-cdc', "+a.login()+")", "")
+	a.create("m", "TABLE orders", "!write its full name")
 	s.await("TABLE taxes", "3")
 
 	s.expect("DROP MATERIALIZED TABLE totals; DROP MATERIALIZED TABLE names", "")
@@ -153,43 +155,42 @@ func TestAttachedTablesThatOthersGotWrong(t *testing.T) {
 		{
 			"https://github.com/risingwavelabs/risingwave/issues/27163",
 			"CREATE TABLE a.t1 (x int, y int, v int, PRIMARY KEY (y, x) INCLUDE (v)); INSERT INTO a.t1 VALUES (1, 2, 3)",
-			"SELECT sum(v) FROM @a.t1", "UPDATE a.t1 SET v = 4",
+			"SELECT sum(v) FROM a.t1", "UPDATE a.t1 SET v = 4",
 		},
 		{
 			"https://github.com/risingwavelabs/risingwave/issues/26846",
 			"CREATE TABLE a.t2 (x int, unread int, y int, PRIMARY KEY (y, x)); INSERT INTO a.t2 SELECT i, 0, -i FROM generate_series(1, 30000) i",
-			"SELECT sum(x) FROM @a.t2", "UPDATE a.t2 SET x = 0 WHERE y > -9",
+			"SELECT sum(x) FROM a.t2", "UPDATE a.t2 SET x = 0 WHERE y > -9",
 		},
 		{
 			"https://github.com/risingwavelabs/risingwave/pull/22200",
 			"CREATE TABLE a.t3 (id int PRIMARY KEY, v small[]); INSERT INTO a.t3 VALUES (1, '{1, NULL}')",
-			"SELECT count(x) FROM @a.t3, unnest(v) u (x)", "UPDATE a.t3 SET v = '{1, 2, 3}'",
+			"SELECT count(x) FROM a.t3, unnest(v) u (x)", "UPDATE a.t3 SET v = '{1, 2, 3}'",
 		},
 		{
 			"https://github.com/risingwavelabs/risingwave/issues/20356",
 			"CREATE TABLE a.t4 (g int GENERATED ALWAYS AS (x * 2) STORED, id int PRIMARY KEY, x int); INSERT INTO a.t4 (id, x) VALUES (1, 1)",
-			"SELECT sum(g) FROM @a.t4", "UPDATE a.t4 SET x = 5; INSERT INTO a.t4 (id, x) VALUES (2, 2); DELETE FROM a.t4 WHERE id = 2",
+			"SELECT sum(g) FROM a.t4", "UPDATE a.t4 SET x = 5; INSERT INTO a.t4 (id, x) VALUES (2, 2); DELETE FROM a.t4 WHERE id = 2",
 		},
 		{
 			"https://github.com/MaterializeInc/materialize/pull/37423",
 			"CREATE TABLE a.t5 (id int PRIMARY KEY, u int NOT NULL UNIQUE, v int); INSERT INTO a.t5 VALUES (1, 1, 1)",
-			"SELECT sum(v) FROM @a.t5", "INSERT INTO a.t5 VALUES (2, 2, 2); ALTER TABLE a.t5 DROP u; INSERT INTO a.t5 VALUES (3, 3)",
+			"SELECT sum(v) FROM a.t5", "INSERT INTO a.t5 VALUES (2, 2, 2); ALTER TABLE a.t5 DROP u; INSERT INTO a.t5 VALUES (3, 3)",
 		},
 		{
 			"https://github.com/apache/flink/pull/19741",
 			`CREATE TABLE a.t (x int PRIMARY KEY, y int); CREATE TABLE b.t (x int, y int PRIMARY KEY); CREATE TABLE b."T" (x int PRIMARY KEY)`,
-			`SELECT count(*) FROM @a.t p JOIN @b.t q USING (x) JOIN @b."T" r USING (x)`,
+			`SELECT count(*) FROM a.t p JOIN b.t q USING (x) JOIN b."T" r USING (x)`,
 			`INSERT INTO a.t VALUES (1, 1); INSERT INTO b.t VALUES (1, 1), (1, 2); INSERT INTO b."T" VALUES (1)`,
 		},
 	}
 	for i, c := range cases {
 		t.Log(c.report)
 		a.exec(c.schema)
-		query := strings.ReplaceAll(c.query, "@", "shop.")
-		a.s.expect(fmt.Sprintf("CREATE MATERIALIZED VIEW m%d WITH (freshness = '200 ms') AS %s", i, query), "")
+		a.s.expect(fmt.Sprintf("CREATE MATERIALIZED VIEW m%d WITH (freshness = '200 ms') AS %s", i, c.query), "")
 		for _, change := range []string{"SELECT", c.change} {
 			a.exec(change)
-			a.s.await(fmt.Sprint("TABLE m", i), a.ask(strings.ReplaceAll(c.query, "@", "")))
+			a.s.await(fmt.Sprint("TABLE m", i), a.ask(c.query))
 		}
 	}
 }

@@ -222,7 +222,7 @@ const richest = `SELECT a.n = b.n FROM (SELECT SUM(cents) AS n FROM (SELECT cent
 	(SELECT SUM(cents) AS n FROM (SELECT cents FROM accounts ORDER BY -cents LIMIT 500)) b`
 
 // TestTransfersUnderKills is make test-tables. Every second kill hits the leader, and every third follows a CREATE, so
-// that it meets a job which is filling a table.
+// that it meets a job which is filling a table. Each follows a TRUNCATE and a reload.
 func TestTransfersUnderKills(t *testing.T) {
 	skipUnlessTables(t)
 	b, a := openBank(t), &auditor{t: t}
@@ -255,6 +255,8 @@ func TestTransfersUnderKills(t *testing.T) {
 			joined = append(joined, fmt.Sprint("joined", kill))
 			run("CREATE MATERIALIZED TABLE IF NOT EXISTS " + joined[len(joined)-1] + " AS SELECT SUM(cents) AS cents, COUNT(*) AS n FROM accounts")
 		}
+		b.exec(`BEGIN; LOCK savings; CREATE TEMPORARY TABLE kept ON COMMIT DROP AS TABLE savings;
+			TRUNCATE savings; INSERT INTO savings TABLE kept; COMMIT`)
 		t.Logf("kill %d, of %s, after %d reads", kill+1, victim.at.Name, a.checked)
 		victim.kill()
 		victim.again(t)

@@ -71,6 +71,9 @@ func (s *Session) search(n ast.Name, find func(path []string) (string, error)) (
 func (s *Session) Complete(t *parser.Template) (*parser.Template, error) {
 	t, err := s.withFullNames(t)
 	if err == nil && t.Stores {
+		t, err = s.withAttachedNames(t)
+	}
+	if err == nil && t.Stores {
 		r := replay{session: s, seen: map[string]bool{}}
 		err = r.add(t.Statement)
 		t.PaddedChars = r.hasChars
