@@ -331,7 +331,7 @@ func TestExternalCatalog(t *testing.T) {
 		"CREATE DATABASE d":                  "the catalog c is read-only",
 		"DROP DATABASE archive":              "the catalog c is read-only",
 		"ALTER CATALOG c SET ('bx' = 'b')":   "did you mean 'box'?",
-		"CREATE CATALOG d WITH ('type'='x')": "there are generic_in_memory, iceberg, jdbc, kafka, shelf",
+		"CREATE CATALOG d WITH ('type'='x')": "there are generic_in_memory, iceberg, jdbc, kafka, mysql-cdc, postgres-cdc, shelf",
 
 		"CREATE TEMPORARY VIEW v AS SELECT n * 2 AS m FROM letters; SELECT * FROM v": "14\n16\n",
 		"USE CATALOG default_catalog; DROP CATALOG c; SELECT * FROM c.post.letters":  "there is no catalog c",

@@ -33,7 +33,6 @@ var noise = map[string]string{
 	`insert: p.accept("TABLE")`:                      "an optional word",
 	`use: p.accept("DATABASE")`:                      "an optional word",
 	`refreshView: p.accept("CONCURRENTLY")`:          "readers are never blocked",
-	`functionClauses: p.expr()`:                      "its text is kept",
 	`subscribe: p.accept("TO")`:                      "an optional word",
 }
 
