@@ -107,7 +107,7 @@ func TestDeclarationsAreCheckedAgainstTheSource(t *testing.T) {
 	s.await("TABLE total", "60")
 	jobs := s.run("SHOW JOBS")
 	for i, c := range []struct{ columns, table, want string }{
-		{id + ", nmae STRING", "customers", "has no column nmae"},
+		{id + ", title STRING", "customers", "has no column title"},
 		{id + ", name INT", "customers", "has values that are no INT"},
 		{"name STRING PRIMARY KEY NOT ENFORCED", "customers", "identifies its rows by"},
 		{id, "costumers", "does not exist"},
@@ -198,11 +198,13 @@ func TestAttachedTablesThatOthersGotWrong(t *testing.T) {
 func TestNoRowReplacesAnotherAfterTheKeyHasChanged(t *testing.T) {
 	a := attachShop(t, "SELECT")
 	const duplicate, wider = "; INSERT INTO t VALUES (1, 2, 100)", "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, g)"
+	const undo = "; DELETE FROM t WHERE g = 2; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id)"
 	for _, c := range []struct{ identity, migration string }{
 		{"DEFAULT", wider + duplicate},
+		{"DEFAULT", wider + "; TRUNCATE t; INSERT INTO t VALUES (1, 1, 10)" + duplicate + undo},
 		{"FULL", wider + duplicate},
 		{"DEFAULT", "ALTER TABLE t DROP CONSTRAINT t_pkey" + duplicate},
-		{"DEFAULT", wider + duplicate + "; DELETE FROM t WHERE g = 2; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id)"},
+		{"DEFAULT", wider + duplicate + undo},
 	} {
 		a.exec("CREATE TABLE t (id int PRIMARY KEY, g int, v int); INSERT INTO t VALUES (1, 1, 10); ALTER TABLE t REPLICA IDENTITY " + c.identity)
 		a.s.expect("CREATE MATERIALIZED TABLE m FRESHNESS = INTERVAL '0.1' SECOND AS SELECT sum(v) AS v FROM shop.public.t; TABLE m", "10")

@@ -181,7 +181,7 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 		place := r.source.places[c.Member]
 		in := r.inboxes[place]
 		if c.Reject != nil && c.Deleted && r.source.members[place].Truncate != nil {
-			in.changes, in.truncated = in.changes[:0], true
+			in.truncate()
 			return
 		}
 		in.changes, rows = append(in.changes, *c), rows+1
@@ -254,6 +254,12 @@ func (in *inbox) Poll(most int, emit func(*database.Change, flow.Time)) (connect
 	clear(in.changes)
 	in.changes, in.next = in.changes[:0], 0
 	return connectors.Idle, flow.MaxTime, nil
+}
+
+// truncate discards the changes so far. It keeps the gaps, because one may also concern later rows.
+func (in *inbox) truncate() {
+	in.changes = slices.DeleteFunc(in.changes, func(c database.SharedChange) bool { return c.Reject == nil })
+	in.truncated = true
 }
 
 func (in *inbox) Position() []byte { return nil }
