@@ -18,7 +18,7 @@ func (v *PlanVertex) storedName() string {
 	return cmp.Or(strings.Join(v.Titles, titleSeparator), v.Name)
 }
 
-// Title is what people call an operator of v. It is the name of v if that does not list each operator, as in the long chains of
+// Title is the display name of an operator of v. It is the name of v if that does not list each operator, as in the long chains of
 // earlier releases.
 func (v *VertexState) Title(uid string) string {
 	titles, i := strings.Split(v.Name, titleSeparator), slices.Index(v.UIDs, uid)

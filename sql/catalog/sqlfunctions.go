@@ -105,7 +105,7 @@ func (s *Session) dropFunction(d *ast.Drop) error {
 	case err != nil || d.IfExists:
 		return err
 	}
-	return ast.Errorf(d.Name, "there is no function %s of this session or in the catalog", d.Name.Last())
+	return ast.Errorf(d.Name, "there is no function %s, neither a temporary nor a stored one", d.Name.Last())
 }
 
 // dropFunctionsOf drops the functions of a database that d drops.

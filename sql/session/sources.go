@@ -19,7 +19,7 @@ import (
 // inspectPatience is how long a statement waits for each answer.
 const inspectPatience = 10 * time.Second
 
-// sourceAnswers is what the databases have said during one statement, by the full names of their tables.
+// sourceAnswers caches the metadata of captured tables for one statement, by their full names.
 type sourceAnswers struct {
 	types  map[string]map[string]*plan.SourceType
 	silent map[string]bool // they are not asked again
@@ -139,7 +139,7 @@ func (s *Session) checkSource(in catalog.Input) error {
 	return s.sources.failure
 }
 
-// sourceUse is what the current statement does with its tables, as far as captured ones care.
+// sourceUse is the kind of the current statement, which decides how captured tables are read.
 type sourceUse uint8
 
 const (

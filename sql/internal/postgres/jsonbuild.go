@@ -23,7 +23,7 @@ var (
 	compactObject    = layout{"{", ":", ",", "}"}
 )
 
-// lineBreak is what json_agg writes before an array or a row, unless that is the first.
+// lineBreak precedes an array or a row in the result of json_agg, unless that is the first.
 const lineBreak = "\n "
 
 // join writes JSON texts and nulls. For an object, keys and values alternate.
