@@ -87,13 +87,6 @@ func (g *tableGraph) change(random *rand.Rand, add bool) string {
 	return fmt.Sprintf("CREATE OR ALTER MATERIALIZED TABLE t%d (k BIGINT, v BIGINT)%s%s", i, eachSecond, queries[i])
 }
 
-// forget drops the last change, which was refused. No read may show it.
-func (g *tableGraph) forget() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.versions = slices.Clone(g.versions[:len(g.versions)-1])
-}
-
 // allRows selects the rows of the first n tables.
 func allRows(n int) string {
 	query := "SELECT -1 AS t, k, v FROM clock"
@@ -153,11 +146,6 @@ func TestRandomGraphs(t *testing.T) {
 		t.Log(script)
 		wait.For(t, script, func() error {
 			_, err := pgQuery(t, urls[0], "SET 'parallelism.default' = '2';"+script)
-			if err != nil && strings.Contains(err.Error(), "which must keep its key") { // of a table with readers
-				t.Log(err)
-				g.forget()
-				return nil
-			}
 			return err
 		})
 	}

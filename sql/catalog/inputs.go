@@ -193,12 +193,17 @@ func (s *Session) addUse(in *Input, e *Entry, ref ast.TableRef) error {
 // UseInputs makes the session see the inputs of a materialized table as they were defined, until undo is called.
 // members are the tables of its dataflow, by their names.
 func (s *Session) UseInputs(e *Entry, members map[string]*Entry) (undo func(), err error) {
+	return s.useInputs(e, func(in Input) (*Entry, error) { return s.keptInput(in, members[in.From]) })
+}
+
+func (s *Session) useInputs(e *Entry, define func(Input) (*Entry, error)) (undo func(), err error) {
 	kept := map[string]*Entry{}
 	for _, in := range e.Materialized.Inputs {
 		if in.Kind == InputOther {
 			continue
 		}
-		if kept[keyOf(ofTable, in.Path...)], err = s.keptInput(in, members[in.From]); err != nil {
+		kept[keyOf(ofTable, in.Path...)], err = define(in)
+		if err != nil {
 			return nil, fmt.Errorf("materialized table %s reads %s, %w", e.Path[2], in.Path[2], err)
 		}
 	}
@@ -283,7 +288,7 @@ func keptMember(kept, now *Entry) (*Entry, error) {
 	var def ast.CreateTable
 	for _, c := range kept.Table.Columns {
 		at := columnAt(now.Table.Columns, c.Name)
-		if at >= 0 && now.Table.Columns[at].Type.Nullable().Full() == c.Type.Nullable().Full() {
+		if at >= 0 && sameValues(now.Table.Columns[at].Type, c.Type) {
 			c.Type.NotNull = c.Type.NotNull && now.Table.Columns[at].Type.NotNull // it differs only after a change that fills the reader again
 			def.Columns = append(def.Columns, c)
 		}

@@ -41,6 +41,7 @@ const (
 	optionPrevious        = "previous"
 	optionFailure         = "failure"
 	optionSelected        = "selected"
+	optionInferred        = "inferred"
 	optionIndexes         = "indexes"
 	optionOptions         = "options"
 	optionStart           = "start"
@@ -82,6 +83,8 @@ type Materialized struct {
 	// Selected names the columns of the query, if the statement has listed columns. Otherwise they are the table's.
 	// For a Copy, it names those that are read.
 	Selected []string
+	// Inferred names those of Selected to which the statement has given no type.
+	Inferred []string
 	// SourceTypes are those of the columns that have one, by their names.
 	SourceTypes map[string]*plan.SourceType
 	// Previous is nil unless the table is being filled again.
@@ -108,6 +111,7 @@ func (m *Materialized) structured() map[string]any {
 	return map[string]any{
 		optionInputs: &m.Inputs, optionEarlier: &m.Earlier, optionStateful: &m.Stateful, optionSourceTypes: &m.SourceTypes,
 		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options, optionStart: &m.Start,
+		optionInferred: &m.Inferred,
 	}
 }
 
@@ -258,10 +262,14 @@ func (e *Entry) keepReaders(old *Entry) {
 
 func (s *Session) defineMaterialized(path []string, def ast.CreateTable, script string, fields []types.Field, m Materialized) (
 	_ *Entry, err error) {
-	m.ID, m.Selected = rand.Text(), nil
+	m.ID, m.Selected, m.Inferred = rand.Text(), nil, nil
 	for _, f := range fields {
-		if def.Columns != nil {
-			m.Selected = append(m.Selected, f.Name)
+		if def.Columns == nil {
+			break
+		}
+		m.Selected = append(m.Selected, f.Name)
+		if at := columnAt(def.Columns, f.Name); at < 0 || def.Columns[at].Type.Kind == types.Null {
+			m.Inferred = append(m.Inferred, f.Name)
 		}
 	}
 	if def.Columns, err = storedColumns(def.Columns, fields); err != nil {

@@ -67,8 +67,14 @@ func (s *Session) renewCopies(d *dataflow) error {
 			if !in.Lost {
 				continue
 			}
-			if err := s.checkSource(in); err != nil {
+			in, _, err := s.Catalog.FollowingSource(in)
+			if err == nil {
+				err = s.checkSource(in)
+			}
+			if err != nil {
 				return err
+			} else if in.Attached {
+				d.renewed = append(d.renewed, member.Name)
 			}
 			in.Lost = false
 			d.captures = assignCopy(&in, d.copies()) || d.captures

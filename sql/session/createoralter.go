@@ -70,6 +70,7 @@ func (s *Session) keepingState(ctx context.Context, engine Materializer, old, e 
 	changed := func(stored *catalog.Entry) *catalog.Entry {
 		next, m := *stored, *stored.Materialized
 		next.Table, m.Freshness, m.Selected, m.Options = e.Table, e.Materialized.Freshness, e.Materialized.Selected, e.Materialized.Options
+		m.Inferred = e.Materialized.Inferred
 		return next.With(m)
 	}
 	rescales := s.rescalesNow(ctx, engine, old)

@@ -34,6 +34,9 @@ type dataflow struct {
 	// start says that a job runs afterwards, and scratch that it has no state. captures says that it reads a further table
 	// through a slot, and revises that the subject has a new query on its old state.
 	start, scratch, captures, revises bool
+
+	renewed        []string // the members that get a new copy of an attached table
+	resumesReaders bool     // of a lost copy whose source table has other types now
 }
 
 func randomName() string { return strings.ToLower(rand.Text()[:10]) }
@@ -181,6 +184,9 @@ func (d *dataflow) arrange() {
 func (s *Session) applyChange(ctx context.Context, engine Materializer, d *dataflow) (string, error) {
 	d.arrange()
 	if err := s.renewCopies(d); err != nil {
+		return "", s.unlessOutdated(d, err)
+	}
+	if err := s.retypeMembers(d); err != nil {
 		return "", s.unlessOutdated(d, err)
 	}
 	var job *Job

@@ -205,8 +205,16 @@ func (s *Session) suspendMember(ctx context.Context, engine Materializer, name s
 }
 
 // resumeMember restarts the job of a table, or makes the table a part of it again.
+// If a source table has other types now, the other tables that have failed with it are resumed too, unless one cannot be planned.
 func (s *Session) resumeMember(ctx context.Context, engine Materializer, table *catalog.Entry) (id string, err error) {
-	name := table.Name()
+	id, err = s.resumeMembers(ctx, engine, table.Name(), true)
+	if errors.As(err, new(unchanged)) && table.Materialized.Failure != "" {
+		return s.resumeMembers(ctx, engine, table.Name(), false)
+	}
+	return id, err
+}
+
+func (s *Session) resumeMembers(ctx context.Context, engine Materializer, name string, withOthers bool) (id string, err error) {
 	return s.changeMember(ctx, engine, name, func(d *dataflow) error {
 		m, e := d.Member(name), d.tables[name]
 		for _, in := range d.inputs(name) {
@@ -222,7 +230,9 @@ func (s *Session) resumeMember(ctx context.Context, engine Materializer, table *
 			}
 		}
 		m.Suspended, d.start, d.tables[name] = false, true, s.withErrorPolicy(e)
-		return nil
+		d.resumesReaders = withOthers
+		_, err := s.replaceRetypedCopies(d, d.suspectCopies(name))
+		return err
 	})
 }
 

@@ -19,7 +19,7 @@ var ErrNotDetachable = errors.New("the job cannot go on without the table")
 // subtask that has failed. Without a task, the job is restarted with all its tables.
 func (s *Session) DetachFailed(ctx context.Context, table, job, task, cause string) error {
 	engine, err := s.materializer()
-	if err != nil {
+	if err != nil || s.followSourceTypes(ctx, engine, table, job, cause) {
 		return err
 	}
 	_, err = s.changeMember(ctx, engine, table, func(d *dataflow) error {

@@ -77,7 +77,7 @@ func (a *Cluster) keepTables(spawn func(func())) {
 		tables := g.attached()
 		job := tables[0].table.Materialized.Job()
 		var mayRestart any = false
-		if len(tables) > 1 {
+		if len(tables) > 1 || slices.ContainsFunc(tables[0].table.Materialized.Inputs, func(in catalog.Input) bool { return in.Attached }) {
 			mayRestart, _ = k.shared.LoadOrStore(job, true)
 		}
 		work := a.switchRows
