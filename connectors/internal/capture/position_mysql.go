@@ -19,6 +19,8 @@ type MySQLTable struct {
 	Assumed   bool  `json:"assumed,omitempty"`
 	// Surveyed is for a Capture that has started at an earlier place of the log: the definitions include all DDL up to here.
 	Surveyed Place `json:"surveyed,omitzero"`
+	// Joined is for a member that has joined a shared source: its snapshot stands for all events up to here.
+	Joined Place `json:"joined,omitzero"`
 	// Shadow marks the working table of an online schema change. Its DDL is tracked, and its rows are ignored.
 	Shadow bool `json:"shadow,omitempty"`
 	// UniqueKey is for Capture: a unique index stands in for the primary key.

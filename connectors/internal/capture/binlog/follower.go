@@ -40,14 +40,17 @@ type follower struct {
 	*capture.Follower
 	*capture.Selection // the current one; see shared.go
 	pool               *sql.DB
-	impatientPool      *sql.DB   // see ReadFirst
-	conn               *sql.Conn // if set, it serves all queries
-	config             *mysql.Config
-	flavor             string
-	serverID           uint32
-	foldsNames         bool // table names are case-insensitive
-	hasGTIDs           bool
-	slab               capture.RowSlab
+	impatientPool      *sql.DB // see ReadFirst
+
+	lastJoined *capture.Place // caches findLastJoined
+
+	conn       *sql.Conn // if set, it serves all queries
+	config     *mysql.Config
+	flavor     string
+	serverID   uint32
+	foldsNames bool // table names are case-insensitive
+	hasGTIDs   bool
+	slab       capture.RowSlab
 
 	gtids    protocol.GTIDSet // At.GTIDs, parsed
 	here     capture.Place    // the end of the current event
@@ -379,7 +382,7 @@ func (f *follower) handle(ctx context.Context, e *replication.BinlogEvent) (err 
 	ends := f.txn.observe(e)
 	switch x := e.Event.(type) {
 	case *replication.RowsEvent:
-		err = f.forEach(func() error { return f.rows(ctx, e.Header, x) })
+		err = f.forEachJoined(func() error { return f.rows(ctx, e.Header, x) })
 	case *replication.QueryEvent:
 		err = f.queryEvent(ctx, x)
 	case *replication.ExecuteLoadQueryEvent: // LOAD DATA in statement format; the library does not decode its text
@@ -417,7 +420,7 @@ func (f *follower) queryEvent(ctx context.Context, e *replication.QueryEvent) er
 	}
 	s, err := f.statementOf(ctx, e)
 	if err == nil {
-		err = f.forEach(func() error { return f.statement(ctx, s) })
+		err = f.forEachJoined(func() error { return f.statement(ctx, s) })
 	}
 	if err == nil && !f.txn.open && privilegeWords.MatchString(text) {
 		err = f.reviewPrivileges(ctx)

@@ -179,7 +179,7 @@ func (f *follower) resume(ctx context.Context) (err error) {
 	}
 	for _, id := range f.At.CapturedIDs() {
 		t := *f.At.Captured[id]
-		t.Described, t.Surveyed = capture.Place{}, capture.Place{}
+		t.Described, t.Surveyed, t.Joined = capture.Place{}, capture.Place{}, capture.Place{}
 		f.At.Capture(id, t)
 	}
 	f.voidPlaces()

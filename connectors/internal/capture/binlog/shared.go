@@ -58,8 +58,9 @@ func (f *follower) join(ctx context.Context) error {
 	tables, err := f.inspectAll(ctx)
 	for i := 0; err == nil && i < len(tables); i++ {
 		err = f.assume(ctx, tables[i].QualifiedName)
-		if !f.SkipSnapshot {
+		if err == nil && !f.SkipSnapshot {
 			f.At.Schedule(capture.Snapshot{Table: f.id(tables[i].QualifiedName)})
+			err = f.skipEarlierLayouts(ctx, tables[i].QualifiedName)
 		}
 	}
 	return err

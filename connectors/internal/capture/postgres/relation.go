@@ -84,6 +84,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		if err == nil && t.Definition == nil && !relations[i].early {
 			err = f.checkKey(ctx, t, d)
 		}
+		if err == nil && t.Definition == nil && oid == t.OID && d.QualifiedName != t.QualifiedName {
+			err = f.checkName(ctx, t)
+		}
 		if err == nil && t.Definition != nil && (!t.reloading || f.Logs()) {
 			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
 		}
@@ -92,6 +95,19 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		}
 	}
 	f.relations[oid] = relations
+	return err
+}
+
+// checkName keeps the rows of a renamed table from passing for those of the table that has its name now.
+func (f *follower) checkName(ctx context.Context, t *pgTable) error {
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	rows, err := f.query(ctx, "SELECT nspname, relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ANY ($1)",
+		oidArray([]uint64{t.OID}))
+	if err == nil && (len(rows) == 0 || *rows[0][0] != t.Schema || *rows[0][1] != t.Name) {
+		return capture.ErrNewSession // which checks the table
+	}
 	return err
 }
 

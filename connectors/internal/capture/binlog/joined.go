@@ -1,0 +1,66 @@
+package binlog
+
+import (
+	"context"
+	"slices"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// A member that joins a shared source knows its table as it is now, while the position may precede DDL on it. The member skips the log
+// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows.
+
+// skipEarlierLayouts sets MySQLTable.Joined for a table that has just been described.
+func (f *follower) skipEarlierLayouts(ctx context.Context, name capture.QualifiedName) error {
+	t, from := *f.At.Captured[f.id(name)], f.At.Place()
+	if f.ByPattern() || from.File == "" || !from.Before(t.Described) {
+		return nil
+	}
+	ahead := f.lookout()
+	err := ahead.scan(ctx, from, nil, t.Described, func(e *replication.BinlogEvent) error {
+		x, ok := e.Event.(*replication.QueryEvent)
+		if !ok {
+			return nil
+		}
+		s, err := f.statementOf(ctx, x)
+		names, _ := s.tokens().redefined()
+		names = slices.DeleteFunc(names, func(n capture.QualifiedName) bool { return !f.covers(n, name) })
+		if len(names) > 0 && !s.tokens().accept("CREATE", "TABLE", "IF") && names[0].Name != "" { // the others may not have locked it
+			t.Joined = capture.Place{File: ahead.here.File, Offset: uint64(e.Header.LogPos)}
+		}
+		return err
+	})
+	f.At.Capture(f.id(name), t)
+	f.lastJoined = nil
+	return err
+}
+
+// forEachJoined is forEach for the selections that the current event concerns.
+func (f *follower) forEachJoined(work func() error) error {
+	if f.lastJoined == nil {
+		f.lastJoined = f.findLastJoined()
+	}
+	if f.lastJoined.Before(f.here) {
+		return f.forEach(work)
+	}
+	return f.forEach(func() error {
+		t := f.At.Captured[f.id(f.single(f.Selection))]
+		if t != nil && t.Joined.File != "" && !t.Joined.Before(f.here) {
+			return nil
+		}
+		return work()
+	})
+}
+
+// findLastJoined returns the latest MySQLTable.Joined.
+func (f *follower) findLastJoined() *capture.Place {
+	var last capture.Place
+	for _, t := range f.At.Captured {
+		if last.Before(t.Joined) {
+			last = t.Joined
+		}
+	}
+	return &last
+}
