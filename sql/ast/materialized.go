@@ -23,9 +23,11 @@ type CreateMaterializedTable struct {
 type AlterMaterializedTable struct {
 	At
 	Name Name
-	// Action is SUSPEND, RESUME, REFRESH, or AS, which has a Query.
-	Action string
-	Query  *Query
+	// Action is SUSPEND, RESUME, REFRESH, AS, RENAME or SWAP. AS has a Query, and the last two have Other.
+	Action   string
+	Query    *Query
+	Other    *Name
+	IfExists bool
 }
 
 // WaitForLSN is WAIT FOR LSN, which waits until a materialized table has the commits up to a position in its source's log.

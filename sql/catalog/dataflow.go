@@ -31,6 +31,8 @@ type Dataflow struct {
 type Member struct {
 	// Name is catalog.database.table.
 	Name string `json:"name"`
+	// StoredAs is Materialized.StoredAs as a full name.
+	StoredAs string `json:"stored-as,omitempty"`
 	// Scope precedes the UIDs of the table's operators. A new one makes them start empty.
 	Scope string `json:"scope,omitempty"`
 	// Revision counts the new queries that have kept the state of that Scope.

@@ -47,6 +47,8 @@ type Input struct {
 	// itself, or the copy of a captured table. Capture is the scope of the source that writes such a copy.
 	From    string `json:"from,omitempty"`
 	Capture string `json:"capture,omitempty"`
+	// WrittenAs is the path by which the query and Text name a table of the dataflow that has been renamed; otherwise nil.
+	WrittenAs []string `json:"written-as,omitempty"`
 	// Attached says that the table is in the catalog of an attached database.
 	Attached bool `json:"attached,omitempty"`
 	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
@@ -202,7 +204,9 @@ func (s *Session) useInputs(e *Entry, define func(Input) (*Entry, error)) (undo 
 		if in.Kind == InputOther {
 			continue
 		}
-		kept[keyOf(ofTable, in.Path...)], err = define(in)
+		written := in
+		written.Path = in.writtenPath()
+		kept[keyOf(ofTable, written.Path...)], err = define(written)
 		if err != nil {
 			return nil, fmt.Errorf("materialized table %s reads %s, %w", e.Path[2], in.Path[2], err)
 		}

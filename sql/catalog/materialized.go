@@ -42,6 +42,9 @@ const (
 	optionFailure         = "failure"
 	optionSelected        = "selected"
 	optionInferred        = "inferred"
+	optionStoredAs        = "stored-as"
+	optionHead            = "head"
+	optionName            = "name"
 	optionIndexes         = "indexes"
 	optionOptions         = "options"
 	optionStart           = "start"
@@ -96,11 +99,17 @@ type Materialized struct {
 	Options map[string]string
 	// Start is nil if the sources start as their options say.
 	Start *Start
+	// StoredAs is the path by which jobs know a table that has been renamed; otherwise nil.
+	StoredAs []string
+	// Head is Dataflow.Head for a table outside a dataflow, if it has been renamed since its job started.
+	Head string
 
 	// Copy and From are only in the script of a dataflow. Copy marks the sink that keeps the rows of a captured table.
 	// From is Input.From, in a table that stands for the changes of another.
 	Copy bool
 	From string
+	// Name is only in the script of a job too. It is the present full name of a sink that is defined by its StoredAs.
+	Name string
 }
 
 // Serves reports whether a reader that knows the table by an ID can read it.
@@ -111,7 +120,7 @@ func (m *Materialized) structured() map[string]any {
 	return map[string]any{
 		optionInputs: &m.Inputs, optionEarlier: &m.Earlier, optionStateful: &m.Stateful, optionSourceTypes: &m.SourceTypes,
 		optionSelected: &m.Selected, optionPrevious: &m.Previous, optionIndexes: &m.Indexes, optionOptions: &m.Options, optionStart: &m.Start,
-		optionInferred: &m.Inferred,
+		optionInferred: &m.Inferred, optionStoredAs: &m.StoredAs,
 	}
 }
 
@@ -132,6 +141,7 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
 	m.ID, m.From = optionOf(def.Options, optionID), optionOf(def.Options, optionFrom)
 	m.Failure, m.Basis = optionOf(def.Options, optionFailure), optionOf(def.Options, optionBasis)
+	m.Head, m.Name = optionOf(def.Options, optionHead), optionOf(def.Options, optionName)
 	if m.From != "" {
 		return m, nil
 	}
@@ -186,7 +196,7 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: string(text)})
 		}
 	}
-	for key, value := range map[string]string{optionFailure: m.Failure, optionBasis: m.Basis} {
+	for key, value := range map[string]string{optionFailure: m.Failure, optionBasis: m.Basis, optionHead: m.Head, optionName: m.Name} {
 		if value != "" {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: value})
 		}
@@ -233,7 +243,7 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 func (s *Session) RedefineMaterialized(old *Entry, def ast.CreateTable, script string, fields []types.Field, key []int,
 	settings map[string]string) (*Entry, error) {
 	m := *old.Materialized
-	m.Key, m.Earlier, m.Settings = key, nil, settings
+	m.Key, m.Earlier, m.Settings, m.StoredAs = key, nil, settings, nil
 	def.Name, def.PartitionedBy = old.Table.Name, old.Table.PartitionedBy
 	e, err := s.defineMaterialized(old.Path, def, script, fields, m)
 	if err == nil {
@@ -315,13 +325,17 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 		insert.Columns = append(insert.Columns, ast.Name{At: def.At, Parts: []string{name}})
 	}
 	m := e.Materialized
-	written := (&Materialized{Freshness: m.Freshness, Key: m.Key, Indexes: m.Indexes, Options: m.Options}).definition(e.Path, *def)
+	path, own := e.Path, Materialized{Freshness: m.Freshness, Key: m.Key, Indexes: m.Indexes, Options: m.Options}
+	if m.StoredAs != nil {
+		path, own.Name, insert.Table.Parts = m.StoredAs, e.Name(), m.StoredAs
+	}
+	written := own.definition(path, *def)
 	if e.Materialized.External {
 		if written, err = s.storageSink(e); err != nil {
 			return err
 		}
 	}
-	sink, err := readEntry(e.Path, written)
+	sink, err := readEntry(path, written)
 	if err != nil {
 		return err
 	}
@@ -329,7 +343,7 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	if err != nil {
 		return err
 	}
-	tables[keyOf(ofTable, e.Path...)] = sink
+	tables[keyOf(ofTable, path...)] = sink
 	defer s.overlay(tables)()
 	return ast.Locate(e.Text, plan(insert))
 }
@@ -457,7 +471,7 @@ func (e *Entry) materializedText() string {
 	if e.Materialized.Full {
 		mode = "FULL"
 	}
-	return fmt.Sprintf("%s\nFRESHNESS = %s\nREFRESH_MODE = %s\nAS %s", text, intervalText(e.Materialized.Freshness), mode, e.query)
+	return fmt.Sprintf("%s\nFRESHNESS = %s\nREFRESH_MODE = %s\nAS %s", text, intervalText(e.Materialized.Freshness), mode, e.shownQuery())
 }
 
 // intervalText writes a duration in the largest unit that divides it.

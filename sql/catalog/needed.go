@@ -22,7 +22,7 @@ func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 	kept := map[string]Input{}
 	for _, in := range e.Materialized.Inputs {
 		if !current {
-			kept[keyOf(ofTable, in.Path...)] = in
+			kept[keyOf(ofTable, in.writtenPath()...)] = in
 		}
 	}
 	for queries := []*ast.Query{e.Table.As}; len(queries) > 0; queries = queries[1:] {
@@ -40,7 +40,7 @@ func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 			in := kept[key]
 			text := in.Text
 			if in.Kind != InputView || text == "" {
-				needed[key] = in.Digest
+				needed[keyOf(ofTable, pathOr(in.Path, name.Parts)...)] = in.Digest
 			}
 			if in.Kind != InputView && !current {
 				continue

@@ -13,6 +13,8 @@ type Previous struct {
 	Scope    string `json:"scope,omitempty"`
 	// Text defines the columns, the key and the ID that the table had.
 	Text string `json:"text"`
+	// StoredAs is Materialized.StoredAs for these rows.
+	StoredAs []string `json:"stored-as,omitempty"`
 	// Apart says that the other tables of the Dataflow are not read from that checkpoint.
 	Apart bool `json:"apart,omitempty"`
 }
@@ -34,7 +36,7 @@ func PreviousRows(objects map[string]string, table string) string {
 
 // RowsAt returns the Previous for the rows that the materialized table e has in a checkpoint.
 func (e *Entry) RowsAt(location string) *Previous {
-	p := &Previous{Location: location, Text: e.replayText()}
+	p := &Previous{Location: location, Text: e.replayText(), StoredAs: e.Materialized.StoredAs}
 	if m := e.Materialized.Dataflow.Member(e.Name()); m != nil {
 		p.Scope = m.RowsScope()
 	}
@@ -61,6 +63,7 @@ func (e *Entry) Served() (*Entry, error) {
 	}
 	served := *old.Materialized
 	served.Jobs, served.Indexes, served.SourceTypes = m.Jobs, m.Indexes, m.SourceTypes
+	served.StoredAs = m.Previous.StoredAs
 	if !m.Previous.Apart {
 		served.Dataflow = m.Dataflow
 	}

@@ -36,7 +36,7 @@ func (in Input) Following(member *Entry) (_ Input, changed bool, _ error) {
 	if slices.Contains(m.Key, -1) {
 		m.Key, def.PrimaryKey = nil, nil
 	}
-	in.Text = (&Entry{Path: in.Path, Table: &def, Materialized: &m}).replayText()
+	in.Text = (&Entry{Path: in.writtenPath(), Table: &def, Materialized: &m}).replayText()
 	return in, !slices.EqualFunc(def.Columns, kept.Table.Columns, sameColumn) || !slices.Equal(m.Key, kept.Materialized.Key), nil
 }
 

@@ -74,6 +74,9 @@ func Reads(key, text string) (names []string, _ *Materialized) {
 		w.walk(reflect.ValueOf(e.View.Query))
 	} else if e.Materialized != nil {
 		w.walk(reflect.ValueOf(e.Table.As))
+		for i, name := range w.tables {
+			w.tables[i].Parts = e.Materialized.presentPath(name.Parts)
+		}
 		for _, in := range e.Materialized.Inputs {
 			names = append(names, in.Name())
 			if (in.Kind == InputOther || in.Attached) && len(in.Path) > 0 && in.Path[0] != DefaultCatalog {

@@ -143,6 +143,9 @@ func shortTableNames(st ast.Statement) []ast.Name {
 	switch st := st.(type) {
 	case *ast.AlterMaterializedTable:
 		w.tables = append(w.tables, st.Name)
+		if st.Action == "SWAP" {
+			w.tables = append(w.tables, *st.Other)
+		}
 	case *ast.CreateIndex:
 		w.tables = append(w.tables, st.Table)
 	case *ast.Subscribe:

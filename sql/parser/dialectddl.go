@@ -40,8 +40,8 @@ func (p *parser) dialectStatement() ast.Statement {
 		return p.dropAs(t.start, "FUNCTION")
 	case p.sqlFunctionFollows():
 		return p.createSQLFunction()
-	case p.isWords("ALTER", "MATERIALIZED", "VIEW"):
-		p.fail(t, "ALTER MATERIALIZED VIEW is not supported: ALTER MATERIALIZED TABLE suspends it, resumes it or changes its query")
+	case p.accept("ALTER", "MATERIALIZED", "VIEW"):
+		return p.alterMaterializedView(t.start)
 	case t.isWord("CREATE") && refusedObjects[p.ahead(1).upper]:
 		p.fail(t, "CREATE %s is not supported in PostgreSQL's dialect", p.ahead(1).upper)
 	}

@@ -139,10 +139,14 @@ func (p *parser) duration(clause string) time.Duration {
 }
 
 func (p *parser) alterMaterializedTable(start ast.Pos) ast.Statement {
-	a := &ast.AlterMaterializedTable{Name: p.name("a table's")}
-	switch a.Action = p.acceptOne("SUSPEND", "RESUME", "REFRESH", "AS"); {
+	a := &ast.AlterMaterializedTable{IfExists: p.accept("IF", "EXISTS"), Name: p.name("a table's")}
+	a.Action = p.acceptOne("SUSPEND", "RESUME", "REFRESH", "AS", "RENAME", "SWAP")
+	switch {
 	case a.Action == "":
-		p.unexpected("SUSPEND, RESUME, REFRESH or AS")
+		p.unexpected("SUSPEND, RESUME, REFRESH, AS, RENAME TO or SWAP WITH")
+	case renamePrepositions[a.Action] != "":
+		p.expect(renamePrepositions[a.Action])
+		a.Other = new(p.name("a table's"))
 	case a.Action == "AS":
 		a.Query = p.outerQuery(true)
 	case p.isWord("PARTITION"):
@@ -151,6 +155,24 @@ func (p *parser) alterMaterializedTable(start ast.Pos) ast.Statement {
 	if p.isWord("WITH") {
 		p.fail(p.peek(), "WITH is not supported here: the job resumes with the settings that it was created with")
 	}
+	a.At = p.at(start)
+	return a
+}
+
+// renamePrepositions follow the actions that take another name.
+var renamePrepositions = map[string]string{"RENAME": "TO", "SWAP": "WITH"}
+
+// alterMaterializedView reads that statement of PostgreSQL's dialect.
+func (p *parser) alterMaterializedView(start ast.Pos) ast.Statement {
+	a := &ast.AlterMaterializedTable{IfExists: p.accept("IF", "EXISTS"), Name: p.foldedName("a view's")}
+	a.Action = p.acceptOne("RENAME", "SWAP")
+	if a.Action == "" || !p.accept(renamePrepositions[a.Action]) {
+		p.fail(p.peek(), "ALTER MATERIALIZED VIEW is not supported, except for RENAME TO and SWAP WITH: ALTER MATERIALIZED TABLE "+
+			"suspends it, resumes it or changes its query")
+	}
+	a.Other = new(p.foldedName("a view's"))
+	p.rewrite(start, "ALTER MATERIALIZED TABLE "+clauseIf(a.IfExists, "IF EXISTS ")+quoteNames(a.Name.Parts, ".")+" "+a.Action+" "+
+		renamePrepositions[a.Action]+" "+quoteNames(a.Other.Parts, "."))
 	a.At = p.at(start)
 	return a
 }

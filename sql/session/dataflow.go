@@ -35,8 +35,9 @@ type dataflow struct {
 	// through a slot, and revises that the subject has a new query on its old state.
 	start, scratch, captures, revises bool
 
-	renewed        []string // the members that get a new copy of an attached table
-	resumesReaders bool     // of a lost copy whose source table has other types now
+	renames        catalog.Renames // was, stored and subject have the old names
+	renewed        []string        // the members that get a new copy of an attached table
+	resumesReaders bool            // of a lost copy whose source table has other types now
 }
 
 func randomName() string { return strings.ToLower(rand.Text()[:10]) }
@@ -248,7 +249,7 @@ func (s *Session) unlessOutdated(d *dataflow, err error) error {
 // change describes d for the leader. job is nil if none runs afterwards.
 func (d *dataflow) change(job *Job) TableChange {
 	c := TableChange{
-		Change:  tablechange.Change{Subject: d.subject, Was: &d.was, Next: &d.Dataflow, Captures: d.captures},
+		Change:  tablechange.Change{Subject: d.subject, Was: &d.was, Next: &d.Dataflow, Captures: d.captures, Renames: d.renames},
 		Entries: tablechange.Entries{Stored: map[string]*catalog.Entry{}, Drafts: d.tables}, Job: job,
 	}
 	c.FromScratch = d.scratch || d.witness == nil

@@ -31,14 +31,9 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	if err != nil {
 		return err
 	}
-	path, err := s.Catalog.Path(d.Name)
-	if err != nil {
-		return err
-	}
 	e, _, err := s.findMaterialized(d.Name)
 	if err != nil {
-		// If it cannot tell, the first error stands.
-		if other, unknown := s.Catalog.Entry(path); other == nil && unknown == nil && d.IfExists {
+		if d.IfExists && s.isAbsent(d.Name) {
 			s.config.Notes("there is no materialized table " + d.Name.Last())
 			return nil
 		}

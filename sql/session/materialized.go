@@ -45,7 +45,7 @@ func jobOf(e *catalog.Entry) TableJob {
 	if d := e.Materialized.Dataflow; d != nil {
 		return TableJob{d.Head, e.Materialized.Job()}
 	}
-	return TableJob{e.Name(), e.Materialized.Job()}
+	return TableJob{cmp.Or(e.Materialized.Head, e.Name()), e.Materialized.Job()}
 }
 
 // Flink's defaults: the freshness in each mode, and the one from which the mode is FULL.
@@ -329,13 +329,26 @@ func (s *Session) findMaterialized(name ast.Name) (*catalog.Entry, TableJob, err
 	return e, jobOf(e), nil
 }
 
+// isAbsent reports whether there is surely no table or view with a name.
+func (s *Session) isAbsent(name ast.Name) bool {
+	path, err := s.Catalog.Path(name)
+	if err != nil {
+		return false
+	}
+	e, err := s.Catalog.Entry(path)
+	return e == nil && err == nil
+}
+
 func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializedTable, script string) error {
 	engine, err := s.refresher(st)
 	if err != nil {
 		return err
 	}
 	e, t, err := s.findMaterialized(st.Name)
-	if err != nil {
+	if err != nil && st.IfExists && s.isAbsent(st.Name) {
+		s.config.Notes("there is no materialized table " + st.Name.Last())
+		return nil
+	} else if err != nil {
 		return err
 	}
 	if e.Materialized.Dataflow == nil { // the others are checked together with their dataflow
@@ -359,6 +372,8 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 		note, err = "is suspended", suspendMaterialized(ctx, engine, e)
 	case st.Action == "RESUME":
 		note, err = s.resumeMaterialized(ctx, engine, e)
+	case st.Other != nil:
+		note, err = "is now called "+st.Other.Last(), s.renameMaterialized(ctx, engine, st)
 	case st.Action == "REFRESH":
 		note, err = "is refreshed", s.refreshMaterialized(ctx, engine, e, t)
 	default:

@@ -27,7 +27,7 @@ import (
 func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	shown := &shown{}
 	clear(s.unpinned)
-	job, planned, err := s.queryJob(ctx, q, shown, inQuery)
+	job, planned, err := s.steadyQueryJob(ctx, q, shown)
 	if err == nil && !job.Bounded && len(s.snapshots) > 0 && !strings.EqualFold(s.Settings[keyMode], "batch") {
 		job, planned, err = s.queryJob(ctx, q, shown, inStream)
 	}

@@ -16,7 +16,7 @@ import (
 // retypeMembers plans those members again that start without state, and whose inputs have changed. Each follows those that it reads.
 func (s *Session) retypeMembers(d *dataflow) error {
 	for _, m := range d.Attached() {
-		if was := d.was.Member(m.Name); was != nil && was.Scope == m.Scope {
+		if was := d.was.Member(m.Name); d.renames != nil || was != nil && was.Scope == m.Scope {
 			continue
 		}
 		changed, err := d.followInputs(m.Name)

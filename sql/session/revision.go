@@ -67,6 +67,7 @@ func (s *Session) reviseMember(ctx context.Context, engine Materializer, old, e 
 		}
 		next, was := *e.Materialized, stored.Materialized
 		next.Jobs, next.Previous, next.Inputs, next.Stateful, next.Basis = was.Jobs, was.Previous, was.Inputs, was.Stateful, was.Basis
+		next.StoredAs = was.StoredAs
 		d.tables[name], d.start, d.revises = e.With(next), true, true
 		member.Revision++
 		return nil

@@ -145,6 +145,7 @@ type Session struct {
 
 	snapshots     snapshots              // of the current statement
 	pins          map[string]*pin        // of the current statement, by dataflow or table
+	metRename     bool                   // see notePlanned
 	unpinned      map[string]bool        // the names of the other tables of the last query
 	flow          *materialized.Dataflow // that the job which is being planned is a part of; nil for none
 	rescales      bool                   // the statement may change the parallelism of the job of a materialized table

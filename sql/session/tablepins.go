@@ -53,6 +53,7 @@ func (s *Session) pinOf(path []string, m *catalog.Materialized) (*pin, error) {
 		s.pins[key] = &pin{tables: map[string]string{}, repeat: s.transaction()}
 	}
 	p := s.pins[key]
+	s.notePlanned(name, m.ID)
 	p.tables[name] = m.ID
 	if p.repeat == nil {
 		return p, nil
@@ -85,6 +86,7 @@ func (s *Session) noteUnpinned() {
 type pinned struct {
 	TableReader
 	*pin
+	store catalog.Store
 }
 
 // ReadTable implements TableReader.
@@ -92,6 +94,7 @@ func (p pinned) ReadTable(ctx context.Context, r TableRead) (version, stale stri
 	if p.released {
 		return p.TableReader.ReadTable(ctx, r)
 	}
+	p.TableReader = renameFollower{p.TableReader, p.store}
 	p.mu.Lock()
 	if p.location == "" && len(p.tables) == 1 && p.repeat == nil { // the first read chooses
 		defer p.mu.Unlock()

@@ -126,7 +126,7 @@ func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan
 		if sink.Serving, err = m.Serving(def); err != nil || s.flow == nil {
 			return sink, err
 		}
-		return s.flow.Sink(name, name, catalog.Fields(def), sink), nil
+		return s.flow.Sink(name, cmp.Or(m.Name, name), catalog.Fields(def), sink), nil
 	case m.ID == "" || def.As == nil && !slices.Contains(s.readable, name):
 		return nil, errors.New("the connector 'materialized' is internal: write CREATE MATERIALIZED TABLE")
 	}
@@ -164,7 +164,7 @@ func (s *Session) pinnedTable(name string, def *ast.CreateTable, m *catalog.Mate
 		}
 	}
 	if p != nil && reader != nil {
-		reader = pinned{reader, p}
+		reader = pinned{reader, p, s.config.Store}
 	}
 	warn := s.config.Dropped
 	if s.reading != inQuery {

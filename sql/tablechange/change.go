@@ -25,6 +25,8 @@ type Change struct {
 	Captures bool `json:"captures,omitempty"`
 	// Bounded says that the new job runs to its end before the entry is written. Its table is in no dataflow.
 	Bounded bool `json:"bounded,omitempty"`
+	// Renames is set for a statement that only renames tables. Without Next, each is alone in its job, which goes on.
+	Renames catalog.Renames `json:"renames,omitempty"`
 	// Releases are inputs whose replication slots are dropped afterwards, unless another table reads them.
 	Releases []catalog.Input `json:"releases,omitempty"`
 	// Storage is the path of the table in an external catalog that is dropped afterwards; nil for none.
@@ -81,7 +83,9 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 	switch {
 	case !c.ownsLeftovers(all):
 		return all, fmt.Errorf("the change of %.256s would drop a replication slot or a table that is not its own", c.Subject)
-	case c.Was == nil && c.Next == nil && len(objects) == 1:
+	case c.Renames != nil && !c.onlyRenames(all):
+		return all, fmt.Errorf("the change of %.256s does not have the tables that it renames", c.Subject)
+	case c.Was == nil && c.Next == nil && (len(objects) == 1 || c.Renames != nil):
 		return all, nil
 	case c.Bounded:
 		return all, fmt.Errorf("the change of %.256s computes more than one table", c.Subject)
@@ -107,6 +111,23 @@ func (c *Change) ownsLeftovers(all Entries) bool {
 	}
 	e := all.Stored[c.Subject]
 	return c.Storage == nil || e != nil && e.Materialized.External && len(all.Drafts) == 0 && slices.Equal(e.Path, c.Storage)
+}
+
+// onlyRenames reports whether the drafts have the keys that the stored tables get by Renames.
+func (c *Change) onlyRenames(all Entries) bool {
+	found, renamed := map[string]bool{}, 0
+	for name, e := range all.Stored {
+		path := e.Path
+		if c.Renames[name] != nil {
+			path, renamed = c.Renames[name], renamed+1
+		}
+		draft := all.Drafts[c.Renames.Name(name)]
+		if draft == nil || !slices.Equal(draft.Path, path) || found[draft.Key()] {
+			return false
+		}
+		found[draft.Key()] = true
+	}
+	return len(found) == len(all.Drafts) && renamed == len(c.Renames) && !c.Bounded
 }
 
 func hasAll(entries map[string]*catalog.Entry, d *catalog.Dataflow) bool {

@@ -43,14 +43,21 @@ func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused
 	for name, e := range all.Drafts {
 		x.tables[name] = new(*e.Materialized)
 	}
-	if c.Next == nil {
-		x.ownJob()
-	} else {
+	drafts := maps.Clone(all.Drafts)
+	switch {
+	case c.Next != nil:
 		x.sharedJob()
+	case c.Renames == nil:
+		x.ownJob()
+	default: // the tables keep their authors, so nothing is taken from the drafts
+		for _, e := range all.Stored {
+			e = e.Renamed(c.Renames)
+			drafts[e.Name()], x.tables[e.Name()] = e, e.Materialized
+		}
 	}
 	texts, held := map[string]string{}, map[string]bool{}
 	for name, m := range x.tables {
-		texts[all.Drafts[name].Key()] = all.Drafts[name].With(*m).Text
+		texts[drafts[name].Key()] = drafts[name].With(*m).Text
 		for _, job := range m.Held() {
 			held[job] = true
 		}
@@ -61,8 +68,10 @@ func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused
 			texts[e.Key()] = ""
 		}
 		for _, job := range e.Materialized.Held() {
-			if !held[job] {
-				unused = append(unused, Job{name, job})
+			for _, stored := range e.Materialized.StoredNames(name) {
+				if !held[job] {
+					unused = append(unused, Job{stored, job})
+				}
 			}
 		}
 	}
@@ -76,7 +85,7 @@ func (x *commit) ownJob() {
 		} else if x.FromScratch && x.stored[name] != nil {
 			m.Previous = x.lastRows(name)
 		}
-		m.Jobs = append(holding(m.Jobs, x.From), x.Job)
+		m.Jobs, m.Head = append(holding(m.Jobs, x.From), x.Job), ""
 	}
 }
 
@@ -89,15 +98,18 @@ func (x *commit) sharedJob() {
 	} else if x.Job != "" {
 		x.flow.Jobs, x.flow.Head = append(holding(x.ancestors(), x.From), x.Job), attached[0].Name
 	}
-	x.keepRows()
+	if x.Renames == nil {
+		x.keepRows()
+	}
 	for i := range x.flow.Members { // each follows those that it reads
 		member := &x.flow.Members[i]
 		m, was := x.tables[member.Name], x.Was.Member(member.Name)
-		m.Dataflow = &x.flow
+		m.Dataflow, m.Head, member.StoredAs = &x.flow, "", strings.Join(m.StoredAs, ".")
 		if !member.Detached || len(m.Jobs) == 0 {
 			m.Jobs = x.jobsOf(m)
 		}
 		switch {
+		case x.Renames != nil: // no member comes or goes
 		case !member.Detached:
 			m.Failure = ""
 			if x.Captures && x.From != "" && was != nil && was.Scope == member.Scope {

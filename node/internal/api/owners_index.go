@@ -28,6 +28,8 @@ type Definition struct {
 	// Dataflow is equal in tables that share a job; "" for none. Jobs have the table's checkpoints.
 	Dataflow string
 	Jobs     []string
+	// StoredNames are those by which these checkpoints know the table. They differ from its name after a rename.
+	StoredNames []string
 }
 
 // ownedObject is a decoded object of the catalog. It does not change.
@@ -195,7 +197,11 @@ func (a *owners) tableOfJob(id, name string) (path []string) {
 	if err != nil { // every SQL statement reports it
 		return nil
 	}
-	for _, o := range x.byJobName()[name] {
+	named := x.byJobName()[name]
+	if !slices.ContainsFunc(named, func(o *ownedObject) bool { return slices.Contains(o.definition().Jobs, id) }) {
+		named = slices.Concat(named, x.renamedIn(id))
+	}
+	for _, o := range named {
 		if o.definition().Materialized && (path == nil || slices.Contains(o.definition().Jobs, id)) {
 			path = strings.Split(o.key, "\x00")[1:]
 		}

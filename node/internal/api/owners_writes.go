@@ -101,7 +101,7 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	}
 	x, err := a.index()
 	if err == nil {
-		err = a.checkWhole(ctx, x, c.Key)
+		err = cmp.Or(a.checkWhole(ctx, x, c.Key), a.checkStoredNames(x, u, x.byKey[c.Key], c.Key, c.Text))
 	}
 	if err != nil {
 		return err
@@ -214,7 +214,7 @@ func (a *owners) authorizeObjects(ctx context.Context, r *leader.ChangeRequest) 
 			return err
 		}
 	}
-	return nil
+	return a.checkRenames(ctx, x, &r.Plan)
 }
 
 // checkJoin refuses a table in the job of another owner, and a query that would show the job's owner what the rules withhold.
@@ -224,7 +224,7 @@ func (a *owners) checkJoin(x *ownerIndex, r *leader.ChangeRequest, table web.Cha
 		return &web.Forbidden{Text: fmt.Sprintf("tables of the owners %q and %q cannot share a job: transfer one with node owner, or %s",
 			owner, stored.Owner, separateJob)}
 	}
-	return a.checkInputs(x, *r.Plan.User, owner, a.newInputs(x, table.Key, table.Text))
+	return a.checkInputs(x, *r.Plan.User, owner, a.newInputs(x, cmp.Or(r.Plan.Renamed[table.Key], table.Key), table.Text))
 }
 
 // attach returns the text that a change stores for an object.
@@ -275,13 +275,16 @@ func (t ownedTables) attachAll(p *leader.ChangePlan, texts map[string]string) er
 		if !joins && x.byKey[key] == nil {
 			owner = t.owners.creator(x, p.User, key, text)
 		}
-		texts[key] = t.owners.attach(x, key, text, owner)
+		texts[key] = t.owners.attach(x, cmp.Or(p.Renamed[key], key), text, owner)
 	}
 	return nil
 }
 
 func (t ownedTables) PreviewTables(ctx context.Context, p *leader.ChangePlan, job string) (map[string]string, error) {
 	texts, err := t.tables.PreviewTables(ctx, p, job)
+	if err == nil {
+		err = t.owners.checkAllStoredNames(p, texts)
+	}
 	if err != nil {
 		return nil, err
 	}

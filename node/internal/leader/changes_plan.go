@@ -22,6 +22,8 @@ type ChangePlan struct {
 	User *security.User `json:"user,omitempty"`
 	// FromScratch says that the new version has no state.
 	FromScratch bool `json:"from-scratch,omitempty"`
+	// Renamed has the present keys of the tables that are renamed, by their new ones.
+	Renamed map[string]string `json:"renamed,omitempty"`
 	// The other fields are those of web.ChangeRequest.
 	Objects      []web.ChangedObject `json:"objects,omitempty"`
 	Tables       string              `json:"tables,omitempty"`

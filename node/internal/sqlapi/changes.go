@@ -62,6 +62,7 @@ func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) e
 		return err
 	}
 	r.Change.Subject, r.Change.Bounded, r.Plan.FromScratch = c.Subject, c.Bounded, c.FromScratch
+	r.Plan.Renamed = renamedKeys(c, all)
 	jobs, err := a.Jobs(ctx)
 	for _, t := range c.Ends {
 		foreign := func(j web.Job) bool { return j.ID == t.Job && j.Ended == 0 && j.Name != session.TableJob(t).JobName() }
@@ -126,6 +127,9 @@ func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, f
 	stored := map[string]string{}
 	for _, e := range all.Stored {
 		stored[e.Key()] = e.Text
+	}
+	if err == nil && p.User != nil && c.Renames != nil && c.Next == nil {
+		return texts, unused, a.keepAuthors(texts, stored, p.Renamed)
 	}
 	for key, text := range texts {
 		if err == nil && p.User != nil {

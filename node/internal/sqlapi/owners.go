@@ -19,6 +19,7 @@ func define(key, text string) api.Definition {
 		return api.Definition{Inputs: inputs}
 	}
 	d := api.Definition{Inputs: inputs, Materialized: true, Refilling: m.Previous != nil, Jobs: m.Held()}
+	d.StoredNames = m.StoredNames(web.ChangedObject{Key: key}.Name())
 	if m.Dataflow != nil {
 		d.Dataflow = m.Dataflow.ID
 	}

@@ -90,7 +90,9 @@ func (a *Cluster) ResumePoint(ctx context.Context, p *leader.ChangePlan, own str
 // query gives the operator with a table's rows another UID.
 func continues(later, earlier *checkpoint.Manifest, d *catalog.Dataflow) bool {
 	storesMember := func(uid string) bool {
-		return slices.ContainsFunc(d.Members, func(m catalog.Member) bool { return strings.HasSuffix(uid, matview.StoreUID(m.Name)) })
+		return slices.ContainsFunc(d.Members, func(m catalog.Member) bool {
+			return strings.HasSuffix(uid, matview.StoreUID(m.Name)) || strings.HasSuffix(uid, matview.StoreUID(m.StoredName()))
+		})
 	}
 	return len(onlyIn(earlier, later)) == 0 && !slices.ContainsFunc(onlyIn(later, earlier), storesMember)
 }

@@ -177,6 +177,7 @@ func (a *Cluster) storeSwitch(g group, caughtUp, released bool) (err error) {
 // discard deletes previous rows, as soon as no table or backup needs their job's checkpoints.
 func (a *Cluster) discard(table string, p *catalog.Previous) {
 	a.tables.Forget(table, p.Location)
+	table = p.StoredName(table)
 	if a.Ctx.Err() != nil || a.tables.Find(p.Location, p.Job(), table) != nil { // whoever may alter the catalog can name any job
 		return
 	}

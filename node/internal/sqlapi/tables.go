@@ -72,7 +72,7 @@ func (a *Cluster) DeleteTable(ctx context.Context, job, table string) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	if err := a.tables.Find(checkpoint.Directory(job, ids[0]), job, table); err != nil {
+	if err := a.findRows(ctx, checkpoint.Directory(job, ids[0]), job, table); err != nil {
 		// The job of a table in an external catalog keeps no rows.
 		if j, unknown := a.Job(ctx, job); unknown != nil || j.Name != (session.TableJob{Table: table}).JobName() {
 			return err

@@ -55,7 +55,7 @@ func (l *loader) noteBackfills(v *version, e *catalog.Entry, member *catalog.Mem
 		}
 		uid := in.Capture + matview.CopyUID(catalog.DefaultCatalog+"."+catalog.DefaultDatabase+"."+in.From)
 		if from := e.Materialized.Dataflow.Member(in.From); from != nil {
-			uid = from.RowsScope() + matview.StoreUID(in.From)
+			uid = from.RowsScope() + matview.StoreUID(from.StoredName())
 		}
 		vertex := manifest.Operator(uid)
 		if vertex == nil {

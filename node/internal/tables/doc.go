@@ -7,6 +7,6 @@
 // Any goroutine may call a Reader. Invariants:
 //
 //	I1  All rows of a read are from one checkpoint, which was the latest at some time during that read or its query.
-//	I2  Only state that was written as the named table is read, whatever job the catalog names.
+//	I2  Only state that was written as the named table is read, whatever job the catalog names. Package api guards earlier names.
 //	I3  No rows are sent from a checkpoint that has only a part of a snapshot or of a transaction.
 package tables

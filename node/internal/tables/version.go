@@ -153,7 +153,7 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 
 // describe says under which UID, and in which form, the rows of e are stored.
 func (v *version) describe(e *catalog.Entry, scope string) {
-	v.uid, v.types = scope+matview.StoreUID(e.Name()), nil // I2
+	v.uid, v.types = scope+matview.StoreUID(e.StoredName()), nil // I2
 	for _, c := range e.Table.Columns {
 		v.types = append(v.types, c.Type)
 	}

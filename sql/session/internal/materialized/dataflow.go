@@ -67,14 +67,14 @@ func NewDataflow(name string) *Dataflow {
 	return &Dataflow{Job: stream.NewJob(name), stored: map[string]*stored{}}
 }
 
-// Sink registers a table that the current part writes, and returns its connector. name is the full name of the table.
+// Sink registers a table that the current part writes, and returns its connector. name is catalog.Entry.StoredName.
 // Later parts pass alias to Changes to read it. The alias of a materialized table is its full name, and that of a copy
 // is its name without catalog and database.
 func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Sink {
 	if d.stored[alias] == nil { // the planner asks repeatedly
-		d.stored[alias] = &stored{fullName: name, displayName: shortName(name), scope: d.Scope, columns: columns, key: sink.Key}
+		d.stored[alias] = &stored{fullName: name, displayName: shortName(alias), scope: d.Scope, columns: columns, key: sink.Key}
 	}
-	d.currentTable = name
+	d.currentTable = alias
 	// The sink gets a pointer because the list is still empty: feed fills it while later parts are planned.
 	sink.readers = &d.stored[alias].readers
 	sink.truncates = d.Captures && !d.Released
@@ -88,6 +88,9 @@ func (d *Dataflow) EndPart() {
 		if !d.Captures {
 			n.Name += Label(d.currentTable)
 			n.About.Part = shortName(d.currentTable)
+			if n.About.Writes != "" { // it may have been renamed
+				n.About.Writes = d.currentTable
+			}
 		}
 	}
 	for _, t := range d.stored {

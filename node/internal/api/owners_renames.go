@@ -1,0 +1,87 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/web"
+)
+
+// A renamed materialized table keeps its rows under its earlier name. Clients write that name and the jobs of a definition, so this file
+// keeps them from pointing a table of their own at the rows of another.
+
+// renamedIn returns the renamed tables whose rows a job has.
+func (x *ownerIndex) renamedIn(job string) []*ownedObject {
+	return slices.DeleteFunc(x.holding(job), func(o *ownedObject) bool {
+		return !slices.ContainsFunc(o.definition().StoredNames, func(name string) bool { return name != o.name })
+	})
+}
+
+// checkRenames applies checkRename to the tables of a statement.
+func (a *owners) checkRenames(ctx context.Context, x *ownerIndex, p *leader.ChangePlan) error {
+	for _, key := range slices.Sorted(maps.Keys(p.Renamed)) {
+		from := x.byKey[p.Renamed[key]]
+		if from == nil {
+			return web.Conflictf("another session has just changed the table %s; try again", nameOf(p.Renamed[key]))
+		}
+		if err := a.checkRename(ctx, x, from, nameOf(key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkStoredNames refuses a text for a key with which a table could get the rows of another. old is the object that it continues, or nil.
+func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObject, key, text string) error {
+	var was Definition
+	if old != nil {
+		was = old.definition()
+	}
+	next := sql.Define(key, text)
+	for _, name := range next.StoredNames {
+		had := slices.Contains(was.StoredNames, name)
+		if !had && name != nameOf(key) {
+			return &web.Forbidden{Text: nameOf(key) + " was never called " + name + ": use ALTER MATERIALIZED TABLE … RENAME TO"}
+		}
+		isNamesake := func(o *ownedObject) bool { return o != old && slices.Contains(o.definition().StoredNames, name) }
+		if name == nameOf(key) && !slices.ContainsFunc(x.all, isNamesake) {
+			continue
+		}
+		gained := slices.DeleteFunc(slices.Clone(next.Jobs), func(job string) bool { return had && slices.Contains(was.Jobs, job) })
+		if err := a.checkJobs(x, u, gained); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkJobs requires the right to alter all tables that have rows in some jobs.
+func (a *owners) checkJobs(x *ownerIndex, u security.User, jobs []string) error {
+	rights := a.access.Guard.For(u)
+	for _, job := range jobs {
+		for _, o := range x.holding(job) {
+			if err := rights.Authorize(alterOf(o.name), nil); err != nil {
+				return &web.Forbidden{Text: "job " + job + " has the rows of another table: " + err.Error()}
+			}
+		}
+	}
+	return nil
+}
+
+// checkAllStoredNames applies checkStoredNames to the texts that a statement would store.
+func (a *owners) checkAllStoredNames(p *leader.ChangePlan, texts map[string]string) error {
+	if p.User == nil {
+		return nil
+	}
+	x, err := a.index()
+	for _, key := range slices.Sorted(maps.Keys(texts)) {
+		if err == nil {
+			err = a.checkStoredNames(x, *p.User, x.byKey[cmp.Or(p.Renamed[key], key)], key, texts[key])
+		}
+	}
+	return err
+}
