@@ -73,8 +73,8 @@ chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into ta
 	WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test ./chaos -run '^TestPipeline$$' -count=1 -v -timeout=2h \
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
 
-test-tables: databases ## stacked materialized tables and random graphs of them over PostgreSQL, whose every read is checked while transactions run and FAULTS=10 nodes are killed: SEED=1
-	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|RandomGraphs|WaitForLSN|BackupsRestoreDataflows|TablesAdvanceDuringSnapshots)$$' \
+test-tables: databases ## stacked materialized tables and random graphs of them over PostgreSQL and MariaDB, with migrations, whose every read is checked while transactions run and FAULTS=10 nodes are killed: SEED=1
+	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|Random(Graphs|Migrations)|WaitForLSN|BackupsRestoreDataflows|TablesAdvanceDuringSnapshots)$$' \
 		-count=1 -v -timeout=1h \
 		-transfers.kills=$(or $(FAULTS),10) -transfers.seed=$(or $(SEED),1)
 

@@ -10,21 +10,27 @@ import (
 	"github.com/weirstream/weir/internal/testing/wait"
 )
 
+// startSource starts a database, and returns the statement that attaches it as src.
+func startSource(t *testing.T, mysql bool) (_ bank, attach string) {
+	b, options := bank{t: t}, "'type' = 'postgres-cdc', 'database-name' = 'postgres', 'username' = 'weir'"
+	if mysql {
+		b.Database = servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1")
+		options = "'type' = 'mysql-cdc', 'username' = 'root'"
+	} else {
+		b.Database = servertest.Postgres(t)
+	}
+	return b, fmt.Sprintf("CREATE CATALOG src WITH (%s, 'hostname' = '127.0.0.1', 'port' = '%d')", options, b.Port)
+}
+
 // onBothDatabases runs a test with the catalog src, whose schema or database shop has the tables orders and stock.
 func onBothDatabases(t *testing.T, test func(b bank, s *pgSession, mysql bool)) {
 	for _, mysql := range []bool{false, true} {
 		t.Run(fmt.Sprint("mysql=", mysql), func(t *testing.T) {
-			b, options := bank{t: t}, "'type' = 'postgres-cdc', 'database-name' = 'postgres', 'username' = 'weir'"
-			if mysql {
-				b.Database = servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1")
-				options = "'type' = 'mysql-cdc', 'username' = 'root'"
-			} else {
-				b.Database = servertest.Postgres(t)
-			}
+			b, attach := startSource(t, mysql)
 			b.exec(`CREATE SCHEMA shop; CREATE TABLE shop.orders (id int PRIMARY KEY, v int); CREATE TABLE shop.stock (id int PRIMARY KEY, n int);
 				INSERT INTO shop.stock VALUES (1, 0);` + orderRows(3000, 1))
 			s := pgConnect(t, startPostgresNode(t, 3), "")
-			s.expect(fmt.Sprintf("CREATE CATALOG src WITH (%s, 'hostname' = '127.0.0.1', 'port' = '%d')", options, b.Port), "")
+			s.expect(attach, "")
 			s.expect("SET 'parallelism.default' = '3'", "")
 			s.expect("CREATE MATERIALIZED TABLE stocked FRESHNESS = INTERVAL '0.2' SECOND AS SELECT SUM(n) AS n FROM src.shop.stock", "")
 			s.expect("CREATE MATERIALIZED TABLE lines AS SELECT id, v FROM src.shop.orders", "")
