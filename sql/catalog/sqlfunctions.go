@@ -119,3 +119,9 @@ func (s *Session) dropFunctionsOf(d *ast.Drop, database []string) error {
 	}
 	return err
 }
+
+// IsCaller reports whether an object of a Store is a view that calls the function with a key.
+func IsCaller(text, function string) bool {
+	path := strings.Split(function, "\x00")
+	return path[0] == ofFunction && strings.HasPrefix(text, "CREATE VIEW") && strings.Contains(text, parser.FunctionPrefix(path[1:]))
+}

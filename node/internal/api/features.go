@@ -43,6 +43,8 @@ type SQL struct {
 	TableJobName func(table string) string
 	// Define parses an object of the catalog.
 	Define func(key, text string) Definition
+	// IsCaller reports whether a text of the catalog is that of a view which calls the function with a key.
+	IsCaller func(text, function string) bool
 	// PreviousRows returns the checkpoint that queries read while one of those tables is filled again, or "".
 	PreviousRows func(objects map[string]string, table string) string
 	// Files are the digests of the uploaded files that the functions of a script need.
@@ -69,6 +71,7 @@ var sql = SQL{
 	Tables:        func(map[string]string) map[string][]string { return nil },
 	TableFacts:    func(context.Context, *API) []web.TableFacts { return nil },
 	Define:        func(string, string) Definition { return Definition{} },
+	IsCaller:      func(string, string) bool { return false },
 	TableJobName:  func(string) string { return "" },
 	Declared:      func(string) []string { return nil },
 	Files:         func(string) []string { return nil },

@@ -88,3 +88,19 @@ func (a *owners) checkReadableContent(c web.ObjectChange) error {
 	}
 	return nil
 }
+
+// checkCallers keeps a function that a view calls, if the user's session cannot see that view. It has a copy of the function's body.
+func (a *owners) checkCallers(x *ownerIndex, u security.User, c web.ObjectChange) error {
+	if c.Old == "" || c.Text == c.Old || !strings.HasPrefix(c.Key, "function\x00") {
+		return nil
+	}
+	for _, o := range x.all {
+		if !sql.IsCaller(o.text, c.Key) {
+			continue
+		}
+		if err := a.access.Guard.Authorize(u, security.Permission{Action: security.Use, Kind: security.Table, Name: o.name}, nil); err != nil {
+			return &web.Forbidden{Text: "the function " + nameOf(c.Key) + " is called by a view that its owner must drop first: " + err.Error()}
+		}
+	}
+	return nil
+}

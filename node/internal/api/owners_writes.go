@@ -92,7 +92,7 @@ func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
 
 // PutObject implements web.Catalog.
 func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
-	if err := a.checkReadableContent(c); err != nil {
+	if err := cmp.Or(a.checkReadableContent(c), a.meta.CheckLoadable(c)); err != nil {
 		return err
 	}
 	u, known := security.UserOf(ctx)
@@ -101,7 +101,7 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	}
 	x, err := a.index()
 	if err == nil {
-		err = cmp.Or(a.checkWhole(ctx, x, c.Key), a.checkStoredNames(x, u, x.byKey[c.Key], c.Key, c.Text))
+		err = cmp.Or(a.checkWhole(ctx, x, c.Key), a.checkStoredNames(x, u, x.byKey[c.Key], c.Key, c.Text), a.checkCallers(x, u, c))
 	}
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 	if term == 0 {
 		return ErrNotLeading
 	}
-	if err := c.checkReleases(r.Next); err != nil {
+	if err := c.checkReleases(r.Next, &r.Plan); err != nil {
 		return err
 	}
 	first := &metadata.PutChange{Change: c.newRecord(&r)}
@@ -94,7 +94,7 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 
 // checkReleases refuses a change that would stop a jobmanager, which exits at a command that it does not know.
 // It also refuses a job with parts or exact sums, unless all taskmanagers can run it. next may be nil.
-func (c *Changes) checkReleases(next *Submission) error {
+func (c *Changes) checkReleases(next *Submission, p *ChangePlan) error {
 	hasParts := next != nil && next.Job.Name == registry.SQL && next.Params[registry.Parts] != ""
 	hasExactSums := next != nil && next.Job.Name == registry.SQL && strings.Contains(next.Params["script"], jobconfig.ExactSums)
 	for _, m := range c.meta.peers.Members() {
@@ -107,6 +107,9 @@ func (c *Changes) checkReleases(next *Submission) error {
 		if hasExactSums && !m.KnowsChanges {
 			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot read this job's sums of floats: upgrade all nodes", m.Name)
 		}
+	}
+	if len(p.Renamed) > 0 {
+		return c.meta.requireUpgraded("renamed materialized tables")
 	}
 	return nil
 }

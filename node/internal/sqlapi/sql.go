@@ -43,6 +43,7 @@ func init() {
 		PlanTables:   planTables,
 		Planner:      func(a *api.API) registry.PartsPlanner { return a.Cluster().(*Cluster).planJob },
 		RunsWorkers:  session.RunsWorkers,
+		IsCaller:     catalog.IsCaller,
 		TablesRead:   session.TablesRead,
 		Tables:       catalog.MaterializedJobs,
 		TableFacts:   func(ctx context.Context, a *api.API) []web.TableFacts { return a.Cluster().(*Cluster).tableFacts(ctx) },
