@@ -152,6 +152,13 @@ func TestSourceTablesAreRenamedAndSwapped(t *testing.T) {
 			})
 			s.await("TABLE stocked", fmt.Sprint(i+1))
 		}
+
+		// Without another table, the whole job fails.
+		s.expect("DROP MATERIALIZED TABLE stocked", "")
+		b.exec(swap)
+		awaitState(s, "lines", "FAILED")
+		s.expect("ALTER MATERIALIZED TABLE lines RESUME", "")
+		s.await("TABLE sold", "3002|4100")
 	})
 }
 

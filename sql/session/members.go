@@ -231,8 +231,10 @@ func (s *Session) resumeMembers(ctx context.Context, engine Materializer, name s
 		}
 		m.Suspended, d.start, d.tables[name] = false, true, s.withErrorPolicy(e)
 		d.resumesReaders = withOthers
-		_, err := s.replaceRetypedCopies(d, d.suspectCopies(name))
-		return err
+		if _, err := s.replaceRetypedCopies(d, d.suspectCopies(name)); err != nil {
+			return err
+		}
+		return s.replaceFailedCopy(d)
 	})
 }
 

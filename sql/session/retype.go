@@ -90,17 +90,34 @@ func (s *Session) replaceRetypedCopies(d *dataflow, copies []catalog.Input) (fou
 			continue
 		}
 		found = true
-		for _, m := range d.Members {
-			if err := d.discardCopy(m.Name, old.From); err != nil {
-				return false, err
-			}
+		if err := d.discardCopy(old.From); err != nil {
+			return false, err
 		}
 	}
 	return found, nil
 }
 
-// discardCopy fills a member again if it reads a copy. One that has failed because of that copy is resumed.
-func (d *dataflow) discardCopy(name, copied string) error {
+// replaceFailedCopy discards the copy of an attached table that has stopped the whole job, which would meet the same fault again.
+func (s *Session) replaceFailedCopy(d *dataflow) error {
+	for _, in := range d.copies() {
+		if d.status.Failed && in.Attached && strings.Contains(d.status.Stale, in.From) && s.Catalog.CanCopyAgain(in) {
+			return d.discardCopy(in.From)
+		}
+	}
+	return nil
+}
+
+func (d *dataflow) discardCopy(copied string) error {
+	for _, m := range d.Members {
+		if err := d.leaveCopy(m.Name, copied); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// leaveCopy fills a member again if it reads a copy. One that has failed because of that copy is resumed.
+func (d *dataflow) leaveCopy(name, copied string) error {
 	e := d.tables[name]
 	i := slices.IndexFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.From == copied })
 	if i < 0 {
