@@ -42,6 +42,7 @@ var extensionWire = []wireKind{
 	wireOf[watchWork](),
 	wireOf[hostSegment](),
 	wireOf[pacedDeploy](),
+	wireOf[acknowledgeFailedRows](),
 }
 
 const (

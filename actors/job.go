@@ -150,6 +150,8 @@ func (j *job) receive(msg any) {
 		j.coordination.fromHostSlot(m)
 	case acknowledgeUnaligned:
 		j.post(m.UnalignedAck)
+	case acknowledgeFailedRows:
+		j.post(m.FailedRowsAck)
 	case decline:
 		j.post(m.Decline)
 	case subtaskDrained:

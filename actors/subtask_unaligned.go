@@ -48,14 +48,6 @@ func (s *subtask) attend() {
 	}
 }
 
-// acknowledgement is the message that reports a snapshot.
-func acknowledgement(ack checkpoint.Ack, unaligned bool, inFlight int64) any {
-	if unaligned {
-		return acknowledgeUnaligned{checkpoint.UnalignedAck{Ack: ack, InFlight: inFlight}}
-	}
-	return acknowledge{ack}
-}
-
 // at is the frame at position i of the lane.
 func (l *lane) at(i int) **flow.Frame { return &l.ring[(l.head+i)%len(l.ring)] }
 

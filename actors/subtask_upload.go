@@ -36,7 +36,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	master, completed, reported := s.job, s.completed, false
 	report := func() {
 		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
-		s.env.send(master, acknowledgement(ack, unaligned, inFlight))
+		s.env.send(master, acknowledgement(ack, unaligned, inFlight, snap.FailedRows))
 		reported = true
 	}
 	s.env.async(s.self, s.life, func() {
@@ -65,6 +65,21 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 			report()
 		}
 	})
+}
+
+// acknowledgeFailedRows replaces acknowledge if the state counts failed rows. It needs no extension of its own, because a leader starts
+// such a job only if no node is of an earlier release.
+type acknowledgeFailedRows struct{ checkpoint.FailedRowsAck }
+
+// acknowledgement is the message that reports a snapshot.
+func acknowledgement(ack checkpoint.Ack, unaligned bool, inFlight, failedRows int64) any {
+	switch extended := (checkpoint.UnalignedAck{Ack: ack, InFlight: inFlight}); {
+	case failedRows != 0:
+		return acknowledgeFailedRows{checkpoint.FailedRowsAck{UnalignedAck: extended, Unaligned: unaligned, FailedRows: failedRows}}
+	case unaligned:
+		return acknowledgeUnaligned{extended}
+	}
+	return acknowledge{ack}
 }
 
 // Native reports whether the snapshot for b may be in the backend's own format. The runner asks.

@@ -111,9 +111,11 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 	case Trigger:
 		c.onTrigger(e)
 	case Ack:
-		c.onAck(e, overtaken{})
+		c.onAck(e, overtaken{}, 0)
 	case UnalignedAck:
-		c.onAck(e.Ack, overtaken{true, e.InFlight})
+		c.onAck(e.Ack, overtaken{true, e.InFlight}, 0)
+	case FailedRowsAck:
+		c.onAck(e.Ack, overtaken{e.Unaligned, e.InFlight}, e.FailedRows)
 	case Decline:
 		c.onDecline(e)
 	case EnumeratorsSaved:
@@ -456,7 +458,7 @@ func (c *Coordinator) onResume(e Resume) {
 	c.endIf(e.Ended)
 }
 
-func (c *Coordinator) onAck(e Ack, o overtaken) {
+func (c *Coordinator) onAck(e Ack, o overtaken, failedRows int64) {
 	p := c.current(e.ID)
 	if p == nil {
 		return
@@ -465,6 +467,9 @@ func (c *Coordinator) onAck(e Ack, o overtaken) {
 	v, err := p.ack(e, c.now)
 	if v == ackTaken && o.unaligned {
 		p.overtaken[e.Subtask] = o
+	}
+	if v == ackTaken && failedRows != 0 {
+		p.failedRows[e.Subtask] = failedRows
 	}
 	switch {
 	case err != nil:

@@ -55,6 +55,13 @@ type UnalignedAck struct {
 	InFlight int64
 }
 
+// FailedRowsAck is the Ack of a subtask whose state counts failed rows. InFlight is 0 unless the checkpoint was Unaligned.
+type FailedRowsAck struct {
+	UnalignedAck
+	Unaligned  bool
+	FailedRows int64
+}
+
 // AckInfo is a subtask's part of a checkpoint.
 type AckInfo struct {
 	// File is the name within the checkpoint's directory (StateFile), or that of a shared file (SharedStateFile); empty for a subtask that has nothing to keep.

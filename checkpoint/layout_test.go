@@ -221,7 +221,7 @@ func TestCreateManifestLooksAtTheFiles(t *testing.T) {
 }
 
 func TestConflictWithWhatCannotBeRead(t *testing.T) {
-	newer := seal([]byte(strings.Replace(string(body(encode(t, sample()))), `"format": 1`, `"format": 7`, 1)))
+	newer := seal([]byte(strings.Replace(string(body(encode(t, sample()))), `"format": 1`, `"format": 8`, 1)))
 	for want, data := range map[bool][]byte{false: []byte("rubbish"), true: newer} {
 		m := NewMemory(nil)
 		putFiles(m, sample())
@@ -349,7 +349,7 @@ func TestFindRestorePassesOverDamage(t *testing.T) {
 		t.Error(err)
 	}
 	// One of a newer release is no damage: going back behind it would lose what that release did.
-	s.Put("words/chk-12/manifest.json", seal([]byte(strings.Replace(string(body(encode(t, sample()))), `"format": 1`, `"format": 7`, 1))))
+	s.Put("words/chk-12/manifest.json", seal([]byte(strings.Replace(string(body(encode(t, sample()))), `"format": 1`, `"format": 8`, 1))))
 	if _, err := FindRestore(s, "latest", Expect{Job: "words"}); !errors.Is(err, ErrNewer) {
 		t.Error(err)
 	}

@@ -19,8 +19,8 @@ import (
 
 // FormatVersion is the newest version of manifests; all up to it are read. Each is written in the oldest that can say it:
 // 1 is a checkpoint's, 2 a savepoint's, 3 that of a checkpoint with shared files, 4 that of one in which several subtasks build on the same file.
-// 5 is that of an unaligned checkpoint with in-flight data, and 6 that of one with a long chain.
-const FormatVersion = 6
+// 5 is that of an unaligned checkpoint with in-flight data, 6 that of one with a long chain, and 7 that of one with failed rows.
+const FormatVersion = 7
 
 // MaxManifest, in bytes, bounds a manifest: some hundred thousand splits. It is held in memory as a whole.
 const MaxManifest = 64 << 20
@@ -75,6 +75,9 @@ type SubtaskState struct {
 	// InFlight is the size, before compression, of the records in File that an unaligned checkpoint has overtaken. They are
 	// bound for the first operator.
 	InFlight int64 `json:"inFlight,omitempty"`
+	// FailedRows counts the rows for which an expression of a materialized table has failed, less those that were retracted. It can be
+	// negative after a rescale, so only the sum over a vertex has a meaning. File has the errors.
+	FailedRows int64 `json:"failedRows,omitempty"`
 }
 
 // OlderFile is a file that an earlier checkpoint has written.
@@ -173,6 +176,8 @@ type manifestFile struct {
 
 func (m *Manifest) format() int {
 	switch {
+	case slices.ContainsFunc(m.Vertices, func(v VertexState) bool { return slices.ContainsFunc(v.Subtasks, countsFailedRows) }):
+		return 7
 	case m.HasLongChain():
 		return 6
 	case m.InFlight() > 0:
@@ -186,6 +191,8 @@ func (m *Manifest) format() int {
 	}
 	return 1
 }
+
+func countsFailedRows(t SubtaskState) bool { return t.FailedRows != 0 }
 
 func trailer(sum Sum) string { return fmt.Sprintf(",\n  \"crc32c\": \"%v\"\n}\n", sum) }
 

@@ -180,9 +180,9 @@ func TestManifestIsStrict(t *testing.T) {
 
 func TestManifestOfANewerRelease(t *testing.T) {
 	b := body(encode(t, sample()))
-	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 7, "colours": [1]`), 1)
+	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 8, "colours": [1]`), 1)
 	_, err := Decode("words/chk-7/manifest.json", seal(b))
-	want := "words/chk-7/manifest.json: written by a newer release: its format is 7 and this release reads up to 6: " +
+	want := "words/chk-7/manifest.json: written by a newer release: its format is 8 and this release reads up to 7: " +
 		"restore it with the release that wrote it, or upgrade"
 	if !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) || err.Error() != want {
 		t.Error(err)

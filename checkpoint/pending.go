@@ -71,6 +71,7 @@ type pending struct {
 	acks        [][]*AckInfo // by index of vertex and of subtask; nil: not yet
 	ackedAt     [][]flow.Time
 	overtaken   map[flow.SubtaskID]overtaken
+	failedRows  map[flow.SubtaskID]int64
 	missing     int
 	bytes       int64
 	shared      int64             // bytes of older files
@@ -82,7 +83,7 @@ type pending struct {
 
 func newPending(id flow.CheckpointID, kind flow.BarrierKind, now flow.Time, plan *Plan, requests []request) *pending {
 	p := &pending{id: id, kind: kind, started: now, plan: plan, requests: requests, saved: len(plan.Sources) == 0}
-	p.overtaken = map[flow.SubtaskID]overtaken{}
+	p.overtaken, p.failedRows = map[flow.SubtaskID]overtaken{}, map[flow.SubtaskID]int64{}
 	for _, r := range requests {
 		if r.target != "" {
 			p.target = r.target
@@ -223,7 +224,8 @@ func (p *pending) manifest(job Job, now flow.Time) (*Manifest, error) {
 		}
 		for k, a := range p.acks[i] {
 			vs.Subtasks[k] = SubtaskState{Index: k, Attempt: v.Attempts[k], File: a.File, Size: a.Size, Sum: Sum(a.Sum), Records: a.Records, Private: a.Private, Older: a.Older}
-			vs.Subtasks[k].InFlight = p.overtaken[flow.SubtaskID{Vertex: v.ID, Index: k}].inFlight
+			id := flow.SubtaskID{Vertex: v.ID, Index: k}
+			vs.Subtasks[k].InFlight, vs.Subtasks[k].FailedRows = p.overtaken[id].inFlight, p.failedRows[id]
 			vs.Watermark = min(vs.Watermark, a.Watermark)
 		}
 		m.Vertices = append(m.Vertices, vs)

@@ -89,7 +89,7 @@ func TestFindRestoreOfASavepoint(t *testing.T) {
 	if _, err := FindRestore(s, "sp/one", Expect{Job: "words"}); !errors.Is(err, ErrDamaged) {
 		t.Error(err)
 	}
-	newer := seal([]byte(strings.Replace(string(body(encode(t, &m))), `"format": 2`, `"format": 7`, 1)))
+	newer := seal([]byte(strings.Replace(string(body(encode(t, &m))), `"format": 2`, `"format": 8`, 1)))
 	s.Put("sp/one/manifest.json", newer)
 	if _, err := FindRestore(s, "sp/one", Expect{Job: "words"}); !errors.Is(err, ErrNewer) || !strings.Contains(err.Error(), "written by a newer release") {
 		t.Error(err)

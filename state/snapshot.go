@@ -56,6 +56,8 @@ func (s Section) String() string {
 type Snapshot struct {
 	// Watermark is the subtask's. Whoever restores the vertex must know the smallest, and need not open all files for it.
 	Watermark flow.Time
+	// FailedRows is the number of failed rows that the state counts. It is copied to the manifest: see checkpoint.SubtaskState.
+	FailedRows int64
 	// Compress says that WriteFile compresses the sections.
 	Compress bool
 	// Name is the file's name in the store. If it is empty, the disk keeps local copies of the runs in the file.

@@ -20,7 +20,7 @@ type Derived struct {
 // Derive restores derived state, and adds it to later snapshots. The operator must rebuild whatever Read was not given.
 func (s *Store) Derive(d Derived) error {
 	sec := s.section(d.Name, state.Task, d.Format)
-	s.onSnapshot(func(snap *state.Snapshot) {
+	s.OnSnapshot(func(snap *state.Snapshot) {
 		if snap.InRuns(sec.Operator, d.Table) {
 			snap.AddBytes(sec, d.Write(snap))
 		}

@@ -38,7 +38,7 @@ func (r *Records[K]) Open(s *Store, key codec.Key[K], expiry *Expiry, sides ...A
 		}
 	}
 	spec := recordsSpec(s, key, layout, sides...)
-	s.onSnapshot(func(snap *state.Snapshot) {
+	s.OnSnapshot(func(snap *state.Snapshot) {
 		if r.index.snapshot(snap, spec, nil) && r.keysDue != nil {
 			DerivedTimers(s, expiryTimers, r.keysDue, key).Snapshot(snap)
 		}

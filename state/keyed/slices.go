@@ -43,7 +43,7 @@ func (s *Store) reuses(free int) bool { return free < keptTables || s.cfg.Cold !
 func (c *Slices) Open(s *Store, spec SlicesSpec) error {
 	*c = Slices{store: s, spec: spec}
 	cfg, sec := &s.cfg, s.section(spec.Name, state.Keyed, spec.Format)
-	s.onSnapshot(func(snap *state.Snapshot) {
+	s.OnSnapshot(func(snap *state.Snapshot) {
 		for header, t := range spec.Live {
 			t.SnapshotBehind(snap, sec, header, cfg.MaxGroups)
 		}

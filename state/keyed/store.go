@@ -58,8 +58,8 @@ func (s *Store) Snapshot(snap *state.Snapshot) error {
 	return nil
 }
 
-// onSnapshot adds a part that cannot fail.
-func (s *Store) onSnapshot(part func(*state.Snapshot)) {
+// OnSnapshot adds a part to each snapshot, for state that is in none of the containers.
+func (s *Store) OnSnapshot(part func(*state.Snapshot)) {
 	s.parts = append(s.parts, func(snap *state.Snapshot) error { part(snap); return nil })
 }
 
@@ -117,7 +117,7 @@ func (s *Store) newRows(name string, keys *state.KeyLayout, value state.ValueLay
 // addRows makes an empty table that is in each snapshot.
 func (s *Store) addRows(name string, keys *state.KeyLayout, value state.ValueLayout) *state.RawTable {
 	t := s.newRows(name, keys, value)
-	s.onSnapshot(func(snap *state.Snapshot) { t.Snapshot(snap, s.section(name, state.Keyed, "")) })
+	s.OnSnapshot(func(snap *state.Snapshot) { t.Snapshot(snap, s.section(name, state.Keyed, "")) })
 	return t
 }
 
@@ -149,7 +149,7 @@ func OpenBackend[K comparable](s *Store, key codec.Key[K], clock timeservice.Clo
 	if s.cfg.Restore != nil {
 		b.AdvanceTo(s.cfg.Watermark)
 	}
-	s.onSnapshot(func(snap *state.Snapshot) { b.Snapshot(snap, s.cfg.Operator) })
+	s.OnSnapshot(func(snap *state.Snapshot) { b.Snapshot(snap, s.cfg.Operator) })
 	return b, b.Restore(s.cfg.Restore, s.cfg.Operator)
 }
 
@@ -164,7 +164,7 @@ func NewTimers[K comparable](s *Store, name string, key codec.Key[K]) *timeservi
 // OpenTimers opens timers by key.
 func OpenTimers[K comparable](s *Store, name string, key codec.Key[K]) (*timeservice.Timers[K, struct{}], error) {
 	st := timerState(s, name, state.Keyed, NewTimers(s, name, key), keyTimerCodec(key))
-	s.onSnapshot(st.Snapshot)
+	s.OnSnapshot(st.Snapshot)
 	return st.Timers, st.Restore(s.cfg.Restore)
 }
 

@@ -62,7 +62,7 @@ func (c *Windows[K, L, R]) Open(s *Store, spec WindowsSpec[K, L, R]) error {
 		layout += " " + state.CopiesFormat
 	}
 	*c = Windows[K, L, R]{store: s, spec: spec, runs: recordsSpec(s, spec.Key, layout, &spec.Left, &spec.Right)}
-	s.onSnapshot(c.snapshot)
+	s.OnSnapshot(c.snapshot)
 	return c.restore()
 }
 
