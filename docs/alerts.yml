@@ -232,7 +232,7 @@ groups:
         expr: max without (instance, host, status) (max_over_time(weir_jobmanager_table_health{status="failed"}[1m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: The materialized table {{ $labels.table_name }} has failed, and keeps its last rows.
+          summary: The materialized table {{ $labels.table_name }} has failed.
           do: weir why {{ $labels.table_name }}
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/alerts.md#a-table-has-failed
       - alert: WeirTableIsStale

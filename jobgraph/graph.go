@@ -77,6 +77,8 @@ type Node struct {
 	// Unbounded says what state the operator never removes, and what to do about it; "" if there is none, or if that is
 	// up to the user's function.
 	Unbounded string
+	// CountsFailedRows says that the operator has state while rows of a materialized table fail, even if it has no Format.
+	CountsFailedRows bool
 }
 
 // Source is what the job's master needs to know of a source.

@@ -68,7 +68,7 @@ func testFailedTableIsBlamed(t *testing.T) {
 	dir := createFeed(s)
 	addInput(t, dir, "1", "a,1\n")
 	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE totals"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g;"+
-		"CREATE MATERIALIZED TABLE shares"+eachSecond+"SELECT g, 100 / n AS part FROM totals", "")
+		finalErrors+"CREATE MATERIALIZED TABLE shares"+eachSecond+"SELECT g, 100 / n AS part FROM totals", "")
 	s.await("SELECT part FROM shares", "100")
 	addInput(t, dir, "2", "b,0\n")
 	awaitState(s, "shares", "FAILED")

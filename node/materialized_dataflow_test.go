@@ -108,7 +108,6 @@ func testStackedTablesShareOneJob(t *testing.T) {
 	}
 }
 
-// A table keeps the definitions that it was created with, and a failing one is taken out of its job.
 func TestTablesAdvanceDuringASeriesOfStatements(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := pgConnect(t, startPostgresNode(t, 1), "")
@@ -126,6 +125,7 @@ func TestTablesAdvanceDuringASeriesOfStatements(t *testing.T) {
 	})
 }
 
+// A table keeps the definitions that it was created with, and a failing one is taken out of its job.
 func TestTablesKeepTheirDefinitions(t *testing.T) { bubble.Test(t, testTablesKeepTheirDefinitions) }
 
 func testTablesKeepTheirDefinitions(t *testing.T) {
@@ -138,7 +138,7 @@ func testTablesKeepTheirDefinitions(t *testing.T) {
 	s.expect("ALTER VIEW small AS TABLE feed; ALTER TABLE feed MODIFY twice AS 3 * n; ALTER MATERIALIZED TABLE sums SUSPEND", "")
 	s.expect("ALTER TABLE feed SET ('path' = '"+t.TempDir()+"'); ALTER MATERIALIZED TABLE sums RESUME", "!feed, which now selects other data")
 	s.expect("ALTER TABLE feed SET ('path' = '"+dir+"', 'source.monitor-interval' = '300 ms'); ALTER MATERIALIZED TABLE sums RESUME", "")
-	s.expect("CREATE MATERIALIZED TABLE ratio AS SELECT g, 12 / n AS r FROM sums", "")
+	s.expect(finalErrors+"CREATE MATERIALIZED TABLE ratio AS SELECT g, 12 / n AS r FROM sums", "")
 	addInput(t, dir, "2", "a,2\na,500\n")
 	s.await("TABLE ratio", "a|2")
 
@@ -199,7 +199,7 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 	awaitState(ann, "hidden", "RUNNING")
 
 	// The leader restarts the job as its owner.
-	ann.expect("CREATE MATERIALIZED TABLE ratio AS SELECT 1 / (n - 30) AS r FROM hidden; TABLE ratio", "!ivision by zero")
+	ann.expect(finalErrors+"CREATE MATERIALIZED TABLE ratio AS SELECT 1 / (n - 30) AS r FROM hidden; TABLE ratio", "!ivision by zero")
 	awaitState(ann, "hidden", "RUNNING")
 
 	// It does not run what somebody else has made of an input with the owner's rights.

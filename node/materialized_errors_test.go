@@ -9,12 +9,16 @@ import (
 	"github.com/weirstream/weir/internal/testing/wait"
 )
 
-// A table whose job has failed on a bad row resumes with the session's table.exec.on-error, and keeps it.
+// A table that has failed on a bad row resumes with the session's table.exec.on-error, and keeps it.
 func TestMaterializedTablesSkipBadRows(t *testing.T) {
-	bubble.Test(t, testMaterializedTablesSkipBadRows)
+	for name, settings := range map[string]string{"retracted": "", "final": finalErrors} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) { testMaterializedTablesSkipBadRows(t, settings) })
+		})
+	}
 }
 
-func testMaterializedTablesSkipBadRows(t *testing.T) {
+func testMaterializedTablesSkipBadRows(t *testing.T, settings string) {
 	tables := map[string]string{
 		"stored":   "SELECT k, 6 / SUM(n) AS q FROM numbers GROUP BY k",
 		"deferred": "SELECT k, 6 / (SUM(n) + 0 * COUNT(DISTINCT n)) AS q FROM numbers GROUP BY k",
@@ -24,7 +28,7 @@ func testMaterializedTablesSkipBadRows(t *testing.T) {
 		'source.monitor-interval' = '500 ms'); SET 'parallelism.default' = '1'`, dir), "")
 	addInput(t, dir, "1", "a,1\nb,2\n")
 	for name, query := range tables {
-		s.expect("CREATE MATERIALIZED TABLE "+name+" FRESHNESS = INTERVAL '1' SECOND AS "+query, "")
+		s.expect(settings+"CREATE MATERIALIZED TABLE "+name+" FRESHNESS = INTERVAL '1' SECOND AS "+query, "")
 	}
 	await := func(rows string) {
 		for name := range tables {
@@ -34,7 +38,8 @@ func testMaterializedTablesSkipBadRows(t *testing.T) {
 	await("('a', 6), ('b', 3)")
 	addInput(t, dir, "2", "a,-1\nb,1\n")
 	for name := range tables {
-		wait.Until(t, "the job has failed", func() bool { return strings.Contains(s.run("SHOW JOBS"), name+"|FAILED") })
+		awaitState(s, name, "FAILED")
+		wait.Until(t, "the job has failed", func() bool { return settings == "" || strings.Contains(s.run("SHOW JOBS"), name+"|FAILED") })
 		s.expect("SET 'table.exec.on-error' = 'skip'; ALTER MATERIALIZED TABLE "+name+" RESUME", "")
 	}
 	await("('b', 2)")

@@ -108,12 +108,6 @@ func TestMaterializedTablesAndTheClock(t *testing.T) {
 	s.expect("CREATE MATERIALIZED TABLE recent AS SELECT k FROM events WHERE ts > PROCTIME() - INTERVAL '8' SECOND AND seen > ts", "")
 	s.expect("ALTER MATERIALIZED TABLE recent AS SELECT k FROM aged WHERE age < 60", "!cannot filter")
 	const changing = " FROM (SELECT k, MAX(ts) AS ts FROM events GROUP BY k)"
-	for _, query := range []string{
-		"SELECT ts > NOW() AS due, COUNT(*) AS n" + changing + " GROUP BY ts > NOW()", "SELECT DISTINCT ts > NOW() AS due" + changing,
-		"SELECT COUNT(*) FILTER (WHERE ts > NOW()) AS n" + changing, "SELECT MAX(TIMESTAMPDIFF(DAY, ts, NOW())) AS age" + changing,
-	} {
-		s.expect("CREATE MATERIALIZED TABLE due AS "+query, "!cannot group or aggregate changing rows by a value from NOW")
-	}
 	s.expect("CREATE MATERIALIZED TABLE stamped AS SELECT MAX(NOW()) AS changed, SUM(k + 1) AS n"+changing, "")
 	s.expect("CREATE MATERIALIZED TABLE ages AS SELECT k, MIN(age) AS age FROM aged GROUP BY k HAVING COUNT(*) > 1", "")
 	if !strings.Contains(s.notices, "CURRENT_TIMESTAMP is evaluated when a row changes") {

@@ -86,6 +86,8 @@ type TableFacts struct {
 	QuotedTables, QuotedJobs []string
 	// Path has the parts of Name, which may contain dots.
 	Path []string
+	// Failing says that it is FAILED only until some rows are corrected. Its job still refreshes it.
+	Failing bool
 	// Scheduled is REFRESH_MODE = FULL.
 	Scheduled bool
 	// Settling says that it is STALE only because its job is being replaced, or has not yet read all of a bounded input.

@@ -47,6 +47,8 @@ func (f *Facts) judgeTable(t *TableFacts, job *Diagnosis) TableHealth {
 		h.Lag = int64(max(0, f.Now-t.Refreshed))
 	}
 	switch {
+	case t.Failing:
+		h.add(tableFailed, t.finding(failed, "has failed: "+reason, "Correct or delete such rows, and it recovers by itself."))
 	case t.State == "FAILED":
 		h.add(tableFailed, t.finding(failed, "has failed: "+reason, "Remove the cause, and run "+t.resumeStatement()+"."))
 	case t.State == "SUSPENDED":
@@ -152,7 +154,7 @@ func (t *TableFacts) resumeStatement() string {
 func failedByJob(tables []TableFacts) map[string][]*TableFacts {
 	all := map[string][]*TableFacts{}
 	for i := range tables {
-		if t := &tables[i]; t.State == "FAILED" {
+		if t := &tables[i]; t.State == "FAILED" && !t.Failing {
 			job := cmp.Or(t.SharedJob, t.Job)
 			all[job] = append(all[job], t)
 		}

@@ -147,6 +147,9 @@ type TableCheckpoint struct {
 	Replacing bool `json:"replacing,omitempty"`
 	// Filling says why the checkpoint does not have the complete table. No rows are sent then.
 	Filling string `json:"filling,omitempty"`
+	// Failing says that the table lacks only the rows for which its query, or one beneath it, fails. Filling is set too, and Stale has
+	// one of the errors.
+	Failing bool `json:"failing,omitempty"`
 	// Stale says why the rows lack input for another reason than the table's freshness, also in a table beneath it. StaleJob
 	// is the job whose own status may say more.
 	Stale    string `json:"stale,omitempty"`

@@ -66,7 +66,8 @@ const sums = "CREATE TABLE $NAME_in" + watched +
 
 var tableDrills = []drill{
 	{"failed_table", "WeirTableHasFailed", "^failed_table has failed: .*(?i:division by zero)", "name RESUME", func(s *scene) func() {
-		s.sql(sums + "CREATE MATERIALIZED TABLE $NAME" + freshTable + "SELECT k, 100 / v AS part FROM $NAME_sums")
+		s.sql(sums + "SET 'table.exec.retract-errors' = 'false'; CREATE MATERIALIZED TABLE $NAME" + freshTable +
+			"SELECT k, 100 / v AS part FROM $NAME_sums")
 		s.awaitHealthyTable()
 		s.feed("1,0")
 		return func() {
@@ -77,6 +78,12 @@ var tableDrills = []drill{
 			})
 			s.sql("ALTER MATERIALIZED TABLE $NAME RESUME")
 		}
+	}},
+	{"failing_row", "WeirTableHasFailed", "^failing_row has failed: .*(?i:division by zero)", "correct that row", func(s *scene) func() {
+		s.sql(sums + "CREATE MATERIALIZED TABLE $NAME" + freshTable + "SELECT k, 100 / v AS part FROM $NAME_sums")
+		s.awaitHealthyTable()
+		s.feed("1,0")
+		return func() { s.feed("1,4242") }
 	}},
 	{"failed_lone_table", "WeirTableHasFailed", "has failed: .*(?i:division by zero)", "name AS query", func(s *scene) func() {
 		s.sql("CREATE TABLE $NAME_in" + watched + "CREATE MATERIALIZED TABLE $NAME" + freshTable + "SELECT k / v AS n FROM $NAME_in")

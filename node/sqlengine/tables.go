@@ -85,6 +85,8 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 			again, err = false, fmt.Errorf("it is not complete, and is not being filled: %s", c.cause(ctx, at))
 		case c.Client == nil && r.NoRows || q.After != "": // whoever follows the table waits as long as it takes
 			first, err = time.Now(), errors.New(cmp.Or(at.Filling, "job "+at.Job+" has not completed a checkpoint"))
+		case at.Failing:
+			again, err = c.Client == nil && r.At == "", errors.New(at.Stale)
 		default:
 			again, err = r.At == "", fmt.Errorf("it is not complete yet: %s", c.fillingText(ctx, at))
 		}
@@ -226,7 +228,7 @@ func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.Tabl
 	}
 	t := sql.TableStatus{
 		Job: at.Job, Running: !hasEnded(at), Failed: at.State == "FAILED", Location: at.Location, Replacing: at.Replacing,
-		Lag: time.Duration(at.Lag) * time.Millisecond, Size: at.Size,
+		Failing: at.Failing, Lag: time.Duration(at.Lag) * time.Millisecond, Size: at.Size,
 	}
 	t.Finished = at.State == "FINISHED" || at.State == "" && at.Stale == ""
 	if at.Completed != 0 {
@@ -235,7 +237,7 @@ func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.Tabl
 	if at.Filling != "" {
 		t.Filling = c.fillingText(ctx, at)
 	}
-	if isStale(at) && (t.Filling == "" || !t.Running) {
+	if isStale(at) && (t.Filling == "" || !t.Running || t.Failing) {
 		t.Stale = c.cause(ctx, at)
 	}
 	return t
@@ -246,7 +248,7 @@ func (c *Cluster) AwaitLSN(ctx context.Context, table, id string, lsn uint64) (v
 	why := errors.New("the leader has not answered")
 	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
 		at, err := c.read(ctx, web.TableQuery{Table: table, ID: id, LSN: lsn}, func([]byte) error { return nil })
-		complete := at.Filling == "" && at.Location != "" && at.Next == nil
+		complete := (at.Filling == "" || at.Failing) && at.Location != "" && at.Next == nil
 		switch status := client.StatusOf(err); {
 		case ctx.Err() != nil:
 		case status == http.StatusConflict:

@@ -58,16 +58,22 @@ func (c *calc) Watermark(w flow.Watermark) bool {
 // GuardCalc compiles a CalcSpec into a Guard whose Run emits the results of a batch, in one or more parts. Each row
 // keeps its index in the batch.
 func GuardCalc(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *column.Batch)) *Guard {
-	g := NewGuard(s.OnError, run)
-	apply := compileCalc(s, run)
-	var out *column.Batch
-	g.Compute = func(b *column.Batch) { out = apply(b) }
-	g.skipped = compileDeletion(s, run, emit)
-	g.emit = func() {
+	g := GuardCalcWithInput(s, run, func(_, out *column.Batch) {
 		if out != nil {
 			emit(out)
 		}
-	}
+	})
+	g.skipped = compileDeletion(s, run, emit)
+	return g
+}
+
+// GuardCalcWithInput is GuardCalc that also passes the input rows of each part. out is nil if the filters drop them all.
+func GuardCalcWithInput(s *opspec.CalcSpec, run *opspec.Runtime, emit func(in, out *column.Batch)) *Guard {
+	g := NewGuard(s.OnError, run)
+	apply := compileCalc(s, run)
+	var in, out *column.Batch
+	g.Compute = func(b *column.Batch) { in, out = b, apply(b) }
+	g.emit = func() { emit(in, out) }
 	return g
 }
 
@@ -96,6 +102,9 @@ func compileDeletion(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *colum
 // until the next call. Only the Guard of run may call it. After the first bad row it switches to CalcSpec.Fallback for
 // good.
 func compileCalc(s *opspec.CalcSpec, run *opspec.Runtime) func(b *column.Batch) *column.Batch {
+	if s.Fallback != nil && s.OnError.Retractable { // operators downstream must get a retraction as they got its row
+		s = s.Fallback
+	}
 	apply, budget := compileKernels(s, run), run.Budget
 	if s.Fallback == nil {
 		return apply

@@ -13,6 +13,7 @@
 //	changelog    conversion between upserts and retractions
 //	clockfilter  filters on the current time
 //	matview      the rows of materialized tables
+//	failedrows   the retractable errors of materialized tables
 //	remote       calls of functions that run in a worker process
 //	batch        hash joins, hash aggregation and sorts of bounded input, which spill to disk
 //
@@ -22,7 +23,7 @@
 // Reading order:
 //
 //   - calc.go filters and projects. guard.go evaluates the expressions of any operator: it isolates a row that fails, and
-//     splits a batch whose results are too large.
+//     splits a batch whose results are too large. guardretract.go counts the errors of a materialized table.
 //   - exchange.go has Out, the output of each operator, which partitions batches by key. combiner.go pre-aggregates frequent
 //     keys there, and largeframes.go reports the size of frames with wide rows.
 //   - scan.go, sharedscan.go and values.go are sources.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/failedrows"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
@@ -44,6 +45,9 @@ type Guard struct {
 	// skipped, unless it is nil, is called in place of emit with a batch of one bad row.
 	skipped func(b *column.Batch)
 
+	failedRows *failedrows.Set // nil unless errors are retractable
+	relevant   opspec.Filter   // see ErrorPolicy.Relevant
+
 	letters          *deadletter.Queue // nil without a dead-letter sink
 	flushedBySubtask bool              // the subtask calls flush; otherwise each letter is written at once
 	// Detached is set if Run is called on another goroutine than the subtask's. The owner must then call FlushLetters
@@ -62,6 +66,9 @@ func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 	}
 	g.budget = expr.NewBudget(g.pool)
 	run.Budget = g.budget
+	if policy.Retractable {
+		g.openFailedRows(run)
+	}
 	if policy.Skip && policy.Letters != nil {
 		g.letters = deadletter.NewQueue(policy.Letters, connectors.WriterContext{
 			Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism, Clock: ctx.Clock, Log: ctx.Log,
@@ -108,7 +115,7 @@ func try(compute func(b *column.Batch), b *column.Batch) *expr.Failure {
 func (g *Guard) runInParts(b *column.Batch, whole *expr.Failure) {
 	const pair = 2 // the rows of an update stay in one part, unless that fails
 	part, rows := *b, slices.Clone(rowdata.RowsOf(b))
-	failsJob := whole.Cause == expr.BadRow && !g.policy.Skip // the parts then serve only to find the row
+	failsJob := whole.Cause == expr.BadRow && !g.policy.Skip && !g.policy.Retractable // the parts then serve only to find the row
 	for size := max(pair, len(rows)/2); len(rows) > 0; {
 		n := min(size, len(rows))
 		if n > 1 && n < len(rows) && b.Op(int(rows[n-1])) == operators.UpdateBefore {
@@ -136,12 +143,16 @@ func (g *Guard) runInParts(b *column.Batch, whole *expr.Failure) {
 	}
 }
 
-// Reject applies the policy to the only row of b, which has failed with f: it skips the row, or fails the job.
+// Reject applies the policy to the only row of b, which has failed with f: it drops the row, or fails the job.
 func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
 	row := int(rowdata.RowsOf(b)[0])
 	if err := g.fatalError(b, row, f); err != nil {
 		g.failed = row
 		panic(&operators.Failed{Err: err})
+	}
+	if g.policy.Retractable {
+		g.countFailure(b, row, f)
+		return
 	}
 	if g.ctx.Counters.Rejected.Add(1) == 1 {
 		first := &connectors.Reject{Reason: g.describe(b, row, f)}
@@ -176,7 +187,7 @@ func (g *Guard) fatalError(b *column.Batch, row int, f *expr.Failure) error {
 	switch {
 	case unsound != "":
 		return connectors.Permanent(fmt.Errorf("%s; 'table.exec.on-error' does not apply here, because %s", g.describe(b, row, f), unsound))
-	case !g.policy.Skip:
+	case !g.policy.Skip && !g.policy.Retractable:
 		return connectors.Permanent(fmt.Errorf("%s; with SET 'table.exec.on-error' = 'skip' such rows are counted and left out, "+
 			"with 'dead-letter' they are kept", g.describe(b, row, f)))
 	}

@@ -207,6 +207,9 @@ func (j *Job) Corrected() bool { return j.binder.Planner().Corrected }
 // HasExactSum reports whether the job depends on Settings.RoundedSums being false.
 func (j *Job) HasExactSum() bool { return j.binder.Planner().HasExactSum }
 
+// RemembersResults reports whether the job depends on Settings.RecomputesRetractions being false.
+func (j *Job) RemembersResults() bool { return j.binder.Planner().RemembersResults }
+
 // IgnoredHints returns the hints that the job does not follow. Call it after the job is built.
 func (j *Job) IgnoredHints() []IgnoredHint { return j.binder.Planner().IgnoredHints }
 
@@ -223,6 +226,9 @@ type Growth = physical.Growth
 
 // Growth lists such operators, in the order of the data flow. Call it after the job is built.
 func (j *Job) Growth() []Growth { return j.running().Growth() }
+
+// Unremembered names the operators whose non-deterministic values may differ in a retraction. Call it after the job is built.
+func (j *Job) Unremembered() []string { return j.running().Unremembered() }
 
 // InsertNeverWrites says why an INSERT in batch mode will never write a row, or returns nil. Call it after the job is built.
 func (j *Job) InsertNeverWrites() error { return j.running().CheckInsertsEmit() }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/physical"
 )
 
 // HasClockFilter reports whether the plan depends on Settings.MaintainsClock.
@@ -12,12 +13,15 @@ func (q *Query) HasClockFilter() bool {
 	return slices.ContainsFunc(logical.InputsFirst(q.node), func(n *logical.Node) bool { return n.Kind == logical.KindClockFilter })
 }
 
+// MayRetractErrors reports whether the plan may depend on Settings.RetractsErrors.
+func (q *Query) MayRetractErrors() bool { return !q.Bounded() && physical.MayRetractErrors(q.node) }
+
 // CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
 // returns an error if the table would keep rows that the query no longer has, and a warning for each lesser difference.
 // rerun says that the table is refreshed in full.
 func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 	function, filters := logical.ClockUse(q.node)
-	switch aggregated := logical.AggregatedClock(q.node); {
+	switch {
 	case function == "" || q.Bounded() && (rerun || !filters):
 	case q.Bounded():
 		return nil, fmt.Errorf("a materialized table cannot filter or join by %s, because its job would end with its input: "+
@@ -26,10 +30,6 @@ func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 		return nil, fmt.Errorf("a materialized table cannot filter or join by %s in this way, because rows would not enter or leave it as "+
 			"time passes: compare the clock with the columns of a stream in WHERE, as in ts > NOW() - INTERVAL '1' HOUR; or put the condition "+
 			"into the queries that read the table; or use PROCTIME() to test each row once, when it arrives", function)
-	case aggregated != "":
-		return nil, fmt.Errorf("a materialized table cannot group or aggregate changing rows by a value from %s, because a delete would get "+
-			"another value than its row had: use the clock in WHERE, with UNION ALL for several cases, or in the queries that read the table",
-			aggregated)
 	default:
 		warnings = append(warnings, function+" is evaluated when a row changes: the table's values do not change as time passes")
 	}

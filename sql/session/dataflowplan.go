@@ -128,8 +128,10 @@ func (d *dataflow) keepState(member catalog.Member, operators []*jobgraph.Node, 
 	m.Stateful, m.Basis = nil, basis
 	var inherited []string
 	for _, n := range operators {
-		if n.Format != "" {
+		if n.Format != "" || n.CountsFailedRows {
 			m.Stateful, inherited = append(m.Stateful, n.UID), append(inherited, n.Inner...)
+		} else if Settings(m.Settings).skipsErrors() { // it may have counted failed rows before
+			inherited = append(inherited, n.UID)
 		}
 	}
 	for _, uid := range e.Materialized.Stateful {

@@ -24,6 +24,9 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 	if q.HasClockFilter() {
 		m.Settings = following.Settings
 	}
+	if q.MayRetractErrors() {
+		m.Settings = withRetractedErrors(m.Settings)
+	}
 	return q, s.sources.failure
 }
 

@@ -411,6 +411,8 @@ func (s *Session) resumeAlone(ctx context.Context, engine Materializer, e *catal
 	status, err := awaitEnd(ctx, engine, e, endLag)
 	if err != nil {
 		return "", err
+	} else if status.Failing {
+		s.warnOfFailingRows(e)
 	} else if status.Running {
 		return "", fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", e.Name(), status.Job)
 	}

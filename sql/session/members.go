@@ -217,6 +217,8 @@ func (s *Session) resumeMember(ctx context.Context, engine Materializer, table *
 		if !m.Detached && d.status.Running && e.Materialized.Dataflow.Generation == d.Generation {
 			if status, err := awaitEnd(ctx, engine, e, endLag); err != nil {
 				return err
+			} else if status.Failing {
+				s.warnOfFailingRows(e)
 			} else if status.Running {
 				return fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", name, e.Materialized.Job())
 			}

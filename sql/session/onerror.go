@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
@@ -67,5 +68,29 @@ func (s *Session) withErrorPolicy(e *catalog.Entry) *catalog.Entry {
 			m.Settings[key] = value
 		}
 	}
+	if Settings(e.Materialized.Settings).skipsErrors() && !Settings(m.Settings).skipsErrors() {
+		m.Settings[jobconfig.RetractErrors] = "false" // it has not counted the rows that it has skipped, and may get their retractions
+	}
 	return &changed
+}
+
+func (s Settings) skipsErrors() bool { return s.onError() != "fail" }
+
+// withRetractedErrors returns the settings of a table with a new query. Tables of release 0.5 lack the key, and keep failing their job.
+func withRetractedErrors(own Settings) Settings {
+	if own.skipsErrors() {
+		return own
+	}
+	set := Settings{jobconfig.RetractErrors: "true"}
+	maps.Copy(set, own)
+	return set
+}
+
+// warnOfFailingRows is for RESUME of a table whose job runs, and whose query fails for some rows.
+func (s *Session) warnOfFailingRows(e *catalog.Entry) {
+	if s.Settings.skipsErrors() {
+		s.warn("the rows for which " + e.Path[2] + " fails now are left out, but are not counted or written as dead letters")
+	} else {
+		s.warn("materialized table " + e.Path[2] + " needs no RESUME: it recovers when its failing rows are corrected or deleted")
+	}
 }

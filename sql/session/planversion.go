@@ -97,6 +97,9 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 	if j.HasExactSum() && s.Settings[jobconfig.RoundedSums] == "" {
 		line += jobconfig.ExactSums + ";\n"
 	}
+	if j.RemembersResults() && s.Settings[jobconfig.RecomputeRetractions] == "" {
+		line += jobconfig.RememberedResults + ";\n"
+	}
 	job.Script = line + job.Script
 	if corrected {
 		job.Script = correctedLine + job.Script

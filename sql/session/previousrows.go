@@ -22,7 +22,7 @@ func (s *Session) awaitSwitch(ctx context.Context, engine Materializer, path []s
 			return
 		}
 		status, err := engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
-		if err == nil && !status.Running && !status.Finished && !status.Replacing {
+		if err == nil && (status.Failing || !status.Running && !status.Finished && !status.Replacing) {
 			s.warn("materialized table " + path[2] + " keeps its previous rows: " + status.Stale)
 			return
 		} else if time.Since(began) > switchPatience {

@@ -117,6 +117,10 @@ func (s *Session) review(j *Job, planned *plan.Job, statements []ast.Node) error
 		return err
 	}
 	s.checkGrowth(j, planned)
+	for _, title := range planned.Unremembered() {
+		s.ignored = append(s.ignored, "deleted rows may stay in the result, because the operator "+title+" computes a non-deterministic value "+
+			"again for a retraction: compute that value in a subquery of its own")
+	}
 	graph := j.Graph.Graph()
 	for _, text := range s.ignored {
 		if s.warn(text); !slices.Contains(graph.Warnings, text) {
@@ -437,7 +441,7 @@ func replayScript(name, script string, cfg Config, readable []string) (*stream.J
 // replaySession returns a session with an empty catalog, whose job goes to c.
 func replaySession(name string, cfg Config, readable []string, c *capture) *Session {
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
-	settings[keyLegacyPlan], settings[jobconfig.RoundedSums] = "true", "true"
+	settings[keyLegacyPlan], settings[jobconfig.RoundedSums], settings[jobconfig.RecomputeRetractions] = "true", "true", "true"
 	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), c, settings
 	s := New(cfg)
 	s.refreshes, s.readable = true, readable

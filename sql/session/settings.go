@@ -59,6 +59,8 @@ var switches = []struct {
 	{keyMode, "batch", func(p *plan.Settings) *bool { return &p.Batch }},
 	{"table.exec.mini-batch.enabled", "true", func(p *plan.Settings) *bool { return &p.MiniBatch }},
 	{keyClockFilters, "true", func(p *plan.Settings) *bool { return &p.MaintainsClock }},
+	{jobconfig.RetractErrors, "true", func(p *plan.Settings) *bool { return &p.RetractsErrors }},
+	{jobconfig.RecomputeRetractions, "true", func(p *plan.Settings) *bool { return &p.RecomputesRetractions }},
 	{"table.exec.source.cdc-events-duplicate", "true", func(p *plan.Settings) *bool { return &p.Duplicates }},
 	{"table.exec.sink.not-null-enforcer", "drop", func(p *plan.Settings) *bool { return &p.DropNulls }},
 	{"table.optimizer.runtime-filter.enabled", "false", func(p *plan.Settings) *bool { return &p.NoRuntimeFilters }},

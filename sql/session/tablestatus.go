@@ -21,6 +21,8 @@ type TableStatus struct {
 	// Filling says why that checkpoint does not have the complete table, and Stale why it lacks input for another reason
 	// than the table's freshness. Both are empty for a table that is up to date.
 	Filling, Stale string
+	// Failing says that the table lacks only the rows for which its query, or one beneath it, fails. Stale has one of the errors.
+	Failing bool
 	// Finished says that the job has read all of its input.
 	Finished bool
 	// Replacing says that the job has ended, and is about to get a successor.
@@ -38,6 +40,8 @@ func (t TableStatus) State(m *catalog.Materialized) string {
 		return "FAILED"
 	case m.Suspended || !m.Full && !t.Running && !t.Finished && !t.Replacing:
 		return "SUSPENDED"
+	case t.Failing:
+		return "FAILED"
 	case t.Filling != "":
 		return "FILLING"
 	case t.Stale != "" || t.Replacing:

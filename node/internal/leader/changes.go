@@ -93,10 +93,10 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 }
 
 // checkReleases refuses a change that would stop a jobmanager, which exits at a command that it does not know.
-// It also refuses a job with parts or exact sums, unless all taskmanagers can run it. next may be nil.
+// It also refuses a job with parts or new kinds of state, unless all taskmanagers can run it. next may be nil.
 func (c *Changes) checkReleases(next *Submission) error {
 	hasParts := next != nil && next.Job.Name == registry.SQL && next.Params[registry.Parts] != ""
-	hasExactSums := next != nil && next.Job.Name == registry.SQL && strings.Contains(next.Params["script"], jobconfig.ExactSums)
+	newState := newStateOf(next)
 	for _, m := range c.meta.peers.Members() {
 		if m.Roles.Has(cluster.JobManager) && !m.KnowsChanges {
 			return fmt.Errorf("%w: %s", ErrOldJobManager, m.Name)
@@ -104,11 +104,27 @@ func (c *Changes) checkReleases(next *Submission) error {
 		if hasParts && !m.KnowsChanges {
 			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot plan the job of these tables: upgrade all nodes", m.Name)
 		}
-		if hasExactSums && !m.KnowsChanges {
-			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot read this job's sums of floats: upgrade all nodes", m.Name)
+		if newState != "" && !m.KnowsChanges {
+			return fmt.Errorf("taskmanager %s runs an earlier release, which cannot read this job's %s: upgrade all nodes", m.Name, newState)
 		}
 	}
 	return nil
+}
+
+// newStateOf names some state of a job that release 0.5 does not know; "" if it has none. next may be nil.
+func newStateOf(next *Submission) string {
+	if next == nil || next.Job.Name != registry.SQL {
+		return ""
+	}
+	switch script := next.Params["script"]; {
+	case strings.Contains(script, jobconfig.ExactSums):
+		return "sums of floats"
+	case strings.Contains(script, jobconfig.RememberedResults):
+		return "non-deterministic values"
+	case strings.Contains(script, jobconfig.RetractedErrors):
+		return "failed rows"
+	}
+	return ""
 }
 
 // newRecord returns the first step of a change, and completes the request with the names of its new version.

@@ -198,7 +198,7 @@ func factsOf(e *catalog.Entry, s surveyedTable) web.TableFacts {
 	if d := m.Dataflow; d != nil && len(d.Jobs) > 0 {
 		t.SharedJob = d.Jobs[len(d.Jobs)-1]
 	}
-	t.Path = e.Path
+	t.Path, t.Failing = e.Path, s.Failing && s.Running && m.Failure == ""
 	for at := s.at; at != nil; at = at.Next {
 		if at.ErrorOf != "" {
 			t.QuotedTables = append(t.QuotedTables, at.ErrorOf)

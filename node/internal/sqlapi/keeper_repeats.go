@@ -38,7 +38,7 @@ func repeats(job *session.Job, earlier map[string]string) bool {
 		}
 	}
 	now, bad := parser.ParseTolerant(job.Script)
-	known := map[string]bool{jobconfig.ExactSums: true} // a job of release 0.5 lacks it
+	known := map[string]bool{jobconfig.ExactSums: true, jobconfig.RememberedResults: true} // a job of release 0.5 lacks them
 	for _, text := range statementTexts(before, earlier["script"]) {
 		known[text] = true
 	}

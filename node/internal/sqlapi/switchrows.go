@@ -45,8 +45,9 @@ func (a *Cluster) switchRows(g group, job string) error {
 		previous = previous || d != nil && d.Frozen
 	}
 	if previous && !g.flow().Frozen { // an interrupted switch has had its effect, whatever the job has done since
-		return a.storeSwitch(g, false, g.flow().Released)
+		return a.storeSwitch(g, false, g.flow().Released, nil)
 	}
+	failing, marked := map[string]bool{}, slices.ContainsFunc(g.attached(), keptEntry.isFilled)
 	overdue := previous && age(&a.keeper.frozen, job) > freezeTime
 	for _, e := range g.attached() {
 		m := e.table.Materialized
@@ -56,6 +57,9 @@ func (a *Cluster) switchRows(g group, job string) error {
 		at, err := a.ownCheckpoint(e.table)
 		if err != nil || at.State.Terminal() && at.State != "FINISHED" || at.State == "" { // a statement may have stopped it
 			return err
+		} else if m.Previous != nil && at.Failing { // that may last, so the others do not wait
+			failing[e.table.Name()] = true
+			continue
 		} else if m.Previous != nil && at.Filling != "" {
 			a.hurry(job, 0)
 			if !overdue || e.table.PreviousAfterSwitch(true) == nil { // it would lose its rows
@@ -64,7 +68,7 @@ func (a *Cluster) switchRows(g group, job string) error {
 			filling = true
 		}
 		previous = previous || m.Previous != nil
-		caughtUp = caughtUp && at.Filling == "" && at.Stale == "" && strings.HasPrefix(at.Location, job+"/")
+		caughtUp = caughtUp && (at.Failing || at.Filling == "" && at.Stale == "") && strings.HasPrefix(at.Location, job+"/")
 		member := m.Dataflow.Member(e.table.Name())
 		refilled := m.Previous != nil && (member == nil || m.Previous.Apart || !strings.HasPrefix(m.Previous.Scope, member.Scope))
 		streams = streams || refilled && at.State != "FINISHED" &&
@@ -77,10 +81,10 @@ func (a *Cluster) switchRows(g group, job string) error {
 		}
 		filling = !done
 	}
-	if !previous && !caughtUp {
+	if !previous && (!caughtUp || !marked) {
 		return nil
 	}
-	return a.storeSwitch(g, caughtUp, filling)
+	return a.storeSwitch(g, caughtUp, filling, failing)
 }
 
 // ownCheckpoint describes a table by the last checkpoint of its job, whatever queries get.
@@ -137,15 +141,15 @@ func hasBacklog(j web.Job) bool {
 }
 
 // storeSwitch rewrites the entries of a group. The first write switches all tables, and takes the lock of a dataflow.
-// released is catalog.Dataflow.Released.
-func (a *Cluster) storeSwitch(g group, caughtUp, released bool) (err error) {
+// released is catalog.Dataflow.Released. Without it, only the failing tables keep their previous rows.
+func (a *Cluster) storeSwitch(g group, caughtUp, released bool, failing map[string]bool) (err error) {
 	var first keptEntry
 	for i, e := range g {
 		m := *e.table.Materialized
-		m.Previous = e.table.PreviousAfterSwitch(released)
+		m.Previous = e.table.PreviousAfterSwitch(released || failing[e.table.Name()])
 		if m.Dataflow != nil {
 			d := *m.Dataflow
-			d.Frozen, d.Released, d.Members, d.Locked, d.Locker = false, released, slices.Clone(d.Members), time.Time{}, ""
+			d.Frozen, d.Released, d.Members, d.Locked, d.Locker = false, released || len(failing) > 0, slices.Clone(d.Members), time.Time{}, ""
 			for k, member := range d.Members { // the source never catches up in the checkpoint of a detached member
 				d.Members[k].Filled = member.Filled && (!caughtUp || member.Detached)
 			}

@@ -28,7 +28,7 @@ func (a *Cluster) readAsLeader(ctx context.Context, q web.TableQuery, send func(
 			if at.Next != nil {
 				at.Next.Replacing = true
 			}
-		case at.Filling != "" && at.State == "RUNNING":
+		case at.Filling != "" && !at.Failing && at.State == "RUNNING":
 			a.hurry(at.Job, headStart)
 		case at.LSN != 0 && at.LSN < q.LSN && at.State == "RUNNING":
 			a.hurry(at.Job, 0)

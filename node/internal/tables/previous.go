@@ -55,7 +55,7 @@ func (l *loader) served(e *catalog.Entry, id, at string) (*version, error) {
 		return &v, nil
 	}
 	v.describe(old, m.Previous.Scope)
-	v.Location, v.Filling = m.Previous.Location, ""
+	v.Location, v.Filling, v.Failing = m.Previous.Location, "", false
 	if !narrower {
 		v.columns = 0
 	}

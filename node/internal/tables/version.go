@@ -145,6 +145,9 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 		return nil, err
 	}
 	l.noteInputs(v, e, member)
+	if err := l.noteFailedRows(v, member.Scope, manifest); err != nil {
+		return nil, err
+	}
 	if len(v.slots) == 1 {
 		v.LSN = slices.Collect(maps.Values(v.slots))[0]
 	}
@@ -240,7 +243,7 @@ func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest
 		}
 	}
 	for _, s := range manifest.Sources {
-		scope := s.UID[:strings.IndexByte(s.UID, '/')+1]
+		scope := scopeOf(s.UID)
 		captured := slices.ContainsFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Capture == scope })
 		if !captured && scope != member.Scope {
 			continue
@@ -301,6 +304,7 @@ func (v *version) noteSlots(under *version, connected bool) {
 
 // noteInputs passes the state of the tables beneath e upwards. One in the same job is judged by the same checkpoint.
 func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member) {
+	var failing *version
 	for _, in := range l.tables.Inputs(e) {
 		at := ""
 		connected := slices.ContainsFunc(e.Materialized.Inputs, func(i catalog.Input) bool { return i.From == in.Name() })
@@ -328,6 +332,9 @@ func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member
 				v.Filling = cmp.Or(v.Filling, why)
 			}
 			continue
+		case under.Failing && connected:
+			failing = cmp.Or(failing, under)
+			continue
 		case under.Filling != "" && connected && v.vertex != nil:
 			v.Filling = cmp.Or(v.Filling, beneath+under.Filling)
 		case under.Filling != "" && !connected:
@@ -338,5 +345,9 @@ func (l *loader) noteInputs(v *version, e *catalog.Entry, member *catalog.Member
 				v.deadlines = append(v.deadlines, deadline{d.from, beneath + d.why, d.job, d.errorOf})
 			}
 		}
+	}
+	if failing != nil && v.Filling == "" {
+		beneath, cause := "it reads "+web.Unqualified(failing.table)+", where ", failing.deadlines[0]
+		v.fail(beneath+failing.Filling, deadline{why: beneath + cause.why, errorOf: cause.errorOf})
 	}
 }

@@ -194,6 +194,9 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 			o.before = append(o.before, string(*o.row(v)))
 		}
 	}
+	if o.run.FailedRows != nil {
+		o.retractErrors(b)
+	}
 	o.aggs.SetInput(b)
 	if o.resets {
 		// The path that computes a changelog also resets the accumulators. flush discards that changelog.
@@ -214,12 +217,28 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 // liveResults clears the stored rows of the batch's groups. It sets live to the groups that still have input rows, and
 // returns their results. keys are the columns of b with their keys.
 func (o *materializedGroup) liveResults(b *column.Batch, keys []int) *column.Batch {
+	for _, v := range o.groups {
+		o.setRow(v, nil)
+	}
+	return o.rowlessResults(b, keys)
+}
+
+// retractErrors passes retractions of the batch's groups through Calcs, before the groups change. Only those without a row can have failed.
+func (o *materializedGroup) retractErrors(b *column.Batch) {
+	old := o.rowlessResults(b, o.spec.Keys)
+	if old.N > 0 {
+		old.Ops = slices.Repeat([]operators.Op{operators.Delete}, old.N)
+		o.apply(old)
+	}
+}
+
+// rowlessResults returns the results of the batch's groups that have input rows but no stored row, and sets live to them.
+func (o *materializedGroup) rowlessResults(b *column.Batch, keys []int) *column.Batch {
 	o.live = o.live[:0]
 	o.resultGroups = o.resultGroups[:0]
 	o.rows = o.rows[:0]
 	for k, v := range o.groups {
-		o.setRow(v, nil)
-		if v.header().Rows > 0 {
+		if v.header().Rows > 0 && len(*o.row(v)) == 0 {
 			o.live = append(o.live, int32(k))
 			o.resultGroups = append(o.resultGroups, v.accs)
 			o.rows = append(o.rows, o.batchKeys.FirstRow[k])
@@ -237,6 +256,9 @@ func (o *materializedGroup) liveResults(b *column.Batch, keys []int) *column.Bat
 // storeRows stores the output of Calcs. A filter only deselects rows of a batch and does not move them, so row i of b
 // still belongs to group live[i].
 func (o *materializedGroup) storeRows(b *column.Batch) {
+	if b.Ops != nil { // from retractErrors
+		return
+	}
 	b, err := o.checks(b)
 	if err != nil {
 		o.ctx.Fail(err)

@@ -2,13 +2,17 @@ package aggregation
 
 import (
 	"errors"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/failedrows"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -44,7 +48,7 @@ type singleValue struct {
 	requested opspec.Filter // nil passes all keys
 
 	conflicts    map[string]flow.Time // when each conflict began; unused in batch mode
-	checkpointed bool                 // a snapshot has been taken, so conflicts need no timeout
+	checkpointed bool                 // the job takes checkpoints, so conflicts need no timeout
 }
 
 // NewSingleValue returns an operator that fails the job when a key has several rows.
@@ -64,7 +68,7 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 	o.key = rowdata.Project(o.out.Form, o.spec.Key)
 	o.table, err = opstate.OpenKeyRows(ctx, "single", "single1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
 	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
-	o.conflicts = map[string]flow.Time{}
+	o.conflicts, o.checkpointed = map[string]flow.Time{}, o.spec.Retractable
 	o.in.Record = o.processBatch
 	if o.spec.Requested != nil {
 		o.requested = o.spec.Requested(opspec.NewRuntime(ctx))
@@ -73,8 +77,12 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	// Check the restored keys: the query that wrote them may have requested fewer keys, and so tolerated a conflict.
-	o.table.ForEach(func(_ string, v *opstate.KeyRows) {
-		if !o.checksOnlyAtEnd() && o.isConflict(v.Rows) {
+	o.table.ForEach(func(key string, v *opstate.KeyRows) {
+		switch {
+		case o.checksOnlyAtEnd() || !o.isConflict(v.Rows):
+		case o.spec.Retractable:
+			o.conflicts[strings.Clone(key)] = ctx.Clock.Now()
+		default:
 			err = ErrSeveralRows
 		}
 	})
@@ -194,9 +202,29 @@ func (o *singleValue) Finish() bool {
 
 // Snapshot implements operators.Operator.
 func (o *singleValue) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.failOnConflict(flow.MaxTime)
+	if o.spec.Retractable {
+		o.reportConflicts(s)
+	} else {
+		o.failOnConflict(flow.MaxTime)
+	}
 	o.checkpointed = true
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
+}
+
+// reportConflicts adds the conflicts to a snapshot as failed rows, and names the key of one.
+func (o *singleValue) reportConflicts(s *state.Snapshot) {
+	if len(o.conflicts) == 0 {
+		return
+	}
+	const shownBytes = 400
+	message := ErrSeveralRows.Error()
+	if len(o.key) > 0 {
+		key := slices.Min(slices.Collect(maps.Keys(o.conflicts)))
+		message += "; its key is (" + preview.Cut(rowdata.KeyText(o.spec.Types, o.spec.Key, key), shownBytes) + ")"
+	}
+	var failed failedrows.Set
+	failed.Add(message, int64(len(o.conflicts)))
+	failed.Snapshot(o.ctx, s)
 }
 
 // Close implements operators.Operator.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -14,7 +13,6 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
-	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
 )
 
@@ -213,13 +211,8 @@ func (o *upsertMaterializer) failOnConflict(by flow.Time) {
 		if o.conflicts[key] > by {
 			continue
 		}
-		columns, values := make([]column.Column, len(o.key)), make([]string, len(o.key))
-		o.key.Unpack(key, columns, 0)
-		for k, c := range o.spec.Key {
-			values[k] = types.Text(o.spec.Types[c], columns[k].Value(o.spec.Types[c], 0), nil)
-		}
 		panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("several rows have the primary key (%s), and the INSERT says ON CONFLICT DO ERROR: "+
-			"DO NOTHING keeps the first row, and DO DEDUPLICATE the newest", strings.Join(values, ", ")))})
+			"DO NOTHING keeps the first row, and DO DEDUPLICATE the newest", rowdata.KeyText(o.spec.Types, o.spec.Key, key)))})
 	}
 }
 

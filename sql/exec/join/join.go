@@ -36,9 +36,10 @@ type symmetricJoin struct {
 
 	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
-	passed    []bool  // for each pair written to pairs, whether it satisfies the condition
-	positions []int32 // the memory of the slice that the method partners returns
-	tested    []bool  // the memory of the slice that testPartners returns
+	passed    []bool       // for each pair written to pairs, whether it satisfies the condition
+	positions []int32      // the memory of the slice that the method partners returns
+	tests     operators.Op // the op of the pairs that are tested, by which an error of the condition is counted or retracted
+	tested    []bool       // the memory of the slice that testPartners returns
 
 	consolidation consolidation
 }
@@ -179,7 +180,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 		// The condition is vectorized, so it is evaluated in advance for the candidates of rows i to end.
 		end := len(rows)
 		if pretest {
-			end = j.testCandidates(s, i, values)
+			end = j.testCandidates(s, b, rows, i, values)
 		}
 		for passed := j.passed; i < end; i++ {
 			k := j.batchKeys.KeyOfRow[i]
@@ -190,6 +191,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 			if b.Op(int(rows[i])).Retracts() {
 				op = operators.Delete
 			}
+			j.tests = op
 			switch {
 			// Rows that do not probe.
 			case j.spec.Windows && flow.Time(*row.Word(rowstore.TimeWord)) <= j.wm: // the window has ended

@@ -2,6 +2,7 @@ package join
 
 import (
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
@@ -33,13 +34,14 @@ const maxPairs = 1 << 14
 // testCandidates evaluates the condition for the rows of the current batch from i on, each paired with its partners,
 // and leaves the results in j.passed. values has the state of each distinct key of the batch. It stops after about
 // maxPairs pairs, and returns the first row that it has not tested.
-func (j *symmetricJoin) testCandidates(s, i int, values []*joinState) (end int) {
+func (j *symmetricJoin) testCandidates(s int, b *column.Batch, rows []int32, i int, values []*joinState) (end int) {
 	side := &j.side[s]
 	for j.passed = j.passed[:0]; i < side.input.Len() && len(j.passed) < maxPairs; i++ {
 		row, v := side.layout.Row(&side.input, i), values[j.batchKeys.KeyOfRow[i]]
 		// Skip the rows that processBatch does not pass to match. A row with a NULL key matches nothing, and matchFirst
 		// and matchPaged test their own pairs.
 		if !j.hasNullKey(side, row) && !j.stopsAtFirst(s, v) && !v.paged(1-s) {
+			j.tests = b.Op(int(rows[i]))
 			j.writeCandidates(s, row, v, j.partners(s, row, v))
 		}
 	}
@@ -50,7 +52,7 @@ func (j *symmetricJoin) testCandidates(s, i int, values []*joinState) (end int) 
 // writeCandidates feeds the pairs of row with each of partners to the condition.
 func (j *symmetricJoin) writeCandidates(s int, row rowstore.Row, v *joinState, partners []int32) {
 	for _, at := range partners {
-		j.writePair(j.pairs, s, row, j.side[1-s].layout.Row(&v.sides[1-s].List, int(at)), operators.Insert)
+		j.writePair(j.pairs, s, row, j.side[1-s].layout.Row(&v.sides[1-s].List, int(at)), j.tests)
 	}
 }
 

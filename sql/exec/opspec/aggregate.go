@@ -131,6 +131,8 @@ type SingleSpec struct {
 	// Updating says that rows are retracted. A key's new row may then overtake the retraction of its old one, so a second
 	// row is an error only if it is still there at a checkpoint or at the end of the input.
 	Updating bool
+	// Retractable reports such a row as a failed row of each checkpoint that has it, instead of failing the job.
+	Retractable bool
 	// Batch says that only the rows at the end of the input count.
 	Batch bool
 	// Requested passes the rows whose key the outer query may ask for; nil passes all. For any other key, a second row is

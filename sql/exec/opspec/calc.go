@@ -3,6 +3,7 @@ package opspec
 import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/deadletter"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/expr"
@@ -46,6 +47,10 @@ type ErrorPolicy struct {
 	// Unsound returns the reason why a row with this op must not be skipped, because the result would become inconsistent.
 	// The job then fails despite Skip. It returns "" if the row may be skipped, and may be nil.
 	Unsound func(f *expr.Failure, op operators.Op) string
+	// Retractable drops the row, and counts its error in the operator's state until the row is retracted. It excludes Skip.
+	Retractable bool
+	// Relevant, unless it is nil, tests a row whose error is Retractable. One that does not pass is dropped without an error.
+	Relevant func(*Runtime) Filter
 }
 
 // ExpandSpec describes GROUPING SETS: each row is emitted once for every set. The result has the columns of the input,
@@ -73,4 +78,14 @@ type UnnestSpec struct {
 	Outer bool
 	// Ordinality adds the position of the element, from 1, as the last of Added.
 	Ordinality bool
+}
+
+// RememberSpec describes a filter or a projection of changing rows whose expressions are not deterministic.
+type RememberSpec struct {
+	Calc CalcSpec
+	// Input has the types of the input. Stable are the columns that a retraction repeats, and Key those of them by which results are stored.
+	Input       []types.Type
+	Stable, Key []int
+	// TTL is for how many milliseconds a result is kept; 0 is until its row is retracted.
+	TTL flow.Time
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/failedrows"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -23,6 +24,8 @@ type Runtime struct {
 	Budget *expr.Budget
 	// Unmet is the last of CalcSpec.Conditions that no row of a batch has met.
 	Unmet string
+	// FailedRows has the retractable errors of all guards of the operator. The first one that needs it opens it.
+	FailedRows *failedrows.Set
 }
 
 // NewRuntime returns the Runtime of an operator, before its first watermark.

@@ -66,6 +66,10 @@ type Settings struct {
 	// gets it.
 	SkipErrors  bool
 	DeadLetters connectors.Sink[connectors.DeadLetter]
+	// RetractsErrors is table.exec.retract-errors: a materialized table counts the rows whose expressions fail, until they are retracted.
+	RetractsErrors bool
+	// RecomputesRetractions is table.exec.recompute-retractions: a non-deterministic expression is evaluated again for a retraction.
+	RecomputesRetractions bool
 	// LegacyCasts is table.exec.legacy-cast-behaviour = ENABLED: a CAST that fails gives null.
 	LegacyCasts bool
 	// RememberLookups is table.optimizer.non-deterministic-update.strategy = TRY_RESOLVE: a lookup join takes back what it has found for a

@@ -41,36 +41,8 @@ func ClockUse(top *Node) (function string, filters bool) {
 	return function, false
 }
 
-// AggregatedClock returns a clock function whose value is a key or an argument of an aggregation over changing rows, or "". The value
-// is computed again for a retraction, which then does not undo its insert.
-func AggregatedClock(top *Node) (function string) {
-	derived := map[*Node][]string{}
-	for _, n := range InputsFirst(top) {
-		var in []string
-		for _, input := range n.Inputs {
-			in = append(in, derived[input]...)
-		}
-		if !slices.ContainsFunc(n.Inputs, func(input *Node) bool { return input.Updating }) {
-			derived[n] = make([]string, len(n.Columns)) // each value is computed once
-			continue
-		}
-		derived[n] = clockColumns(n, in)
-		group := OpOf[GroupOp](n)
-		if group == nil && n.Kind != KindDistinct && n.Kind != KindSetOp {
-			continue
-		}
-		for i, call := range n.Calls {
-			if group != nil && notesLastChange(call, n.Inputs[0]) {
-				derived[n][len(group.Keys)+i] = ""
-			}
-		}
-		function = cmp.Or(function, cmp.Or(derived[n]...))
-	}
-	return function
-}
-
-// notesLastChange reports whether a call over the rows of in is like MAX(NOW()), whose result is not meant to be retracted.
-func notesLastChange(call Call, in *Node) bool {
+// NotesLastChange reports whether a call over the rows of in is like MAX(NOW()), whose result is not meant to be retracted.
+func NotesLastChange(call Call, in *Node) bool {
 	if call.Signature.Name != "MAX" && call.Signature.Name != "LAST_VALUE" || call.Spec.Filter >= 0 {
 		return false
 	}

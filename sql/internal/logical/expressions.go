@@ -199,6 +199,14 @@ func Movable(x expr.Expr) bool {
 	})
 }
 
+// MayFail reports whether x has a call that is not known to succeed for all rows.
+func MayFail(x expr.Expr) bool {
+	return !expr.Walk(x, func(x expr.Expr) bool {
+		c, isCall := x.(*expr.Call)
+		return !isCall || cannotFail(c)
+	})
+}
+
 func cannotFail(c *expr.Call) bool {
 	switch c.Name {
 	case "CAST":

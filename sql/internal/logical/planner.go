@@ -28,6 +28,8 @@ type Planner struct {
 	HasSinkOperators bool
 	// HasExactSum says that Settings.RoundedSums would give an aggregate another accumulator.
 	HasExactSum bool
+	// RemembersResults says that Settings.RecomputesRetractions would give another plan.
+	RemembersResults bool
 	// Corrected says that Settings.LegacyPlan would give another plan.
 	Corrected bool
 }

@@ -19,6 +19,11 @@ func (p *Plan) isOnlyStored(n *logical.Node, group *logical.GroupOp) bool {
 	if p.of(in).retired {
 		in = in.Inputs[0]
 	}
+	for step := in; step != n && len(step.Inputs) == 1; step = step.Inputs[0] {
+		if p.of(step).retractsErrors { // it needs retractions
+			return false
+		}
+	}
 	in, origin := beforeProjections(in)
 	key := logical.Picked(origin, sink.Upserts)
 	slices.Sort(key)

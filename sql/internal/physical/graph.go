@@ -98,6 +98,7 @@ func (b *builder) add(n *logical.Node) []int {
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
 		New: b.measured(n), Source: b.source(n), Check: func() error { return nil }, Format: b.format(n), Text: rowsText(n),
 		NoChainBefore: n.Async != nil, Revision: b.revision(n), Collects: collects(n, c), About: about(n),
+		CountsFailedRows: c.retractsErrors,
 	})
 	if n.Singleton {
 		step.Parallelism, step.Fixed = 1, true
@@ -193,7 +194,7 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		if combining != nil {
 			e.Route = &exec.Route{Types: ts, Combining: combining}
 		}
-	case len(n.PartitionKeys) == 1 && isPartitionedBy(n.Inputs[0], n.PartitionKeys[0]):
+	case len(n.PartitionKeys) == 1 && isPartitionedBy(n.Inputs[0], n.PartitionKeys[0]) && !b.isRepartitioned(n.Inputs[0]):
 		e.Auto, e.Strategy = false, operators.Forward // each row is in the subtask of its key already
 		b.tie(from)
 	case n.PartitionKeys != nil:

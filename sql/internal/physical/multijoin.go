@@ -171,6 +171,7 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 		Description: fmt.Sprintf(logical.MultiJoinState, n.TableList(), strings.Join(keyNames, "; ")),
 		Parameters:  strings.Join(parameters, "\n"),
 	}
+	p.of(n).retractsErrors = p.chainRetractsErrors(c)
 	n.Op = creating(multijoin.New, opspec.MultiJoinSpec{
 		Inputs: specs, Output: c.columns, Condition: p.joinCondition(n, c.conditions, c.fields()), PairCondition: p.pairCondition(c),
 		PartitionInput: top.Parent, PartitionKeys: top.ParentKeys, Rewrites: p.of(last).rewrites,

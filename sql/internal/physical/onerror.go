@@ -139,6 +139,7 @@ func (p *Plan) calcPolicy(n *logical.Node) opspec.ErrorPolicy {
 		fields = n.Inputs[0].Columns
 	}
 	policy, c := p.errorPolicy(fields), p.of(n)
+	policy.Retractable = c.retractsErrors
 	policy.Unsound = func(f *expr.Failure, op operators.Op) string { // c is complete by the time the job runs
 		switch {
 		case c.rising:
@@ -217,6 +218,9 @@ func (p *Plan) joinCondition(n *logical.Node, conditions []expr.Expr, fields []l
 		return nil
 	}
 	policy := p.errorPolicy(fields)
+	if p.of(n).retractsErrors {
+		policy.Retractable, policy.Relevant = true, p.relevantPairs(conditions)
+	}
 	if slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Updating }) {
 		volatile := slices.DeleteFunc(slices.Clone(conditions), expr.IsDeterministic)
 		policy.Unsound = func(f *expr.Failure, _ operators.Op) string {

@@ -100,6 +100,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return either(c, aggregation.NewSetOp, batch.NewSetOp, opspec.SetSpec(*op))
 	case *logical.SingleOp:
 		spec := op.SingleSpec
+		spec.Retractable = c.retractsErrors
 		if op.AskedKeys != nil {
 			spec.Requested = exec.Lenient(p.filter(expr.And(op.AskedKeys...)))
 		}

@@ -15,6 +15,8 @@ type Plan struct {
 	planner *logical.Planner
 	sinks   []*logical.Node
 	choices map[*logical.Node]*choice
+
+	unremembered []string
 }
 
 // choice is what this package has decided about one node.
@@ -35,7 +37,8 @@ type choice struct {
 	// group is set for a scan that shares its source.
 	group *scanGroup
 
-	// replacement is the multi-way join that runs in place of this join and those before it. It is not part of the plan.
+	// replacement is the multi-way join that runs in place of this join and those before it, or the operator that remembers the results
+	// of this filter or projection. It is not part of the plan.
 	replacement *logical.Node
 	// feeds run in place of the inputs with the same index. They have the same columns, and are not part of the plan.
 	feeds map[int]*logical.Node
@@ -54,6 +57,8 @@ type choice struct {
 	// that it needs of a Delete.
 	versions   bool
 	versionKey []int
+	// retractsErrors is opspec.ErrorPolicy.Retractable. exact says that the node's retractions would allow that downstream.
+	retractsErrors, exact bool
 	// keyDeletes says that a sink takes the retractions of this scan by their key alone.
 	keyDeletes bool
 	// consolidates says that the node and all downstream of it need only the net changes of a batch.
@@ -75,7 +80,9 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	p.planErrors()
 	p.pushDown()
 	p.planJoinFilters()
+	p.planRetractableErrors()
 	p.planUpserts()
+	p.planRememberedResults()
 	p.planSharedScans()
 	p.planRewrites()
 	p.planMultiJoins()

@@ -1,0 +1,20 @@
+package jobconfig
+
+// Nodes of release 0.5 cannot read exact sums of floats, and a job may return to one during a rolling upgrade. So a stored script has
+// rounded sums unless it has the statement ExactSums.
+const (
+	RoundedSums = "table.exec.rounded-float-sums"
+	ExactSums   = "SET '" + RoundedSums + "' = 'false'"
+)
+
+// For the same reason, a stored script evaluates non-deterministic expressions again for a retraction unless it has RememberedResults.
+const (
+	RecomputeRetractions = "table.exec.recompute-retractions"
+	RememberedResults    = "SET '" + RecomputeRetractions + "' = 'false'"
+)
+
+// RetractErrors is a setting of materialized tables that release 0.5 lacks, and RetractedErrors the statement that turns it on.
+const (
+	RetractErrors   = "table.exec.retract-errors"
+	RetractedErrors = "SET '" + RetractErrors + "' = 'true'"
+)
