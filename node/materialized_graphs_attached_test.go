@@ -108,10 +108,10 @@ func (g *attachedGraph) migrate(kind int) {
 	if g.mysql {
 		retype = " MODIFY %s %s"
 	}
-	alter := "ALTER TABLE " + table
+	alter, types := "ALTER TABLE "+table, []string{"decimal(12, 2)", "decimal(14, 4)", "bigint", "int"}
 	migrations := []string{
 		"TRUNCATE " + table,
-		alter + fmt.Sprintf(retype, "v", g.pick("int", "bigint", "decimal(12, 2)", "decimal(14, 4)")),
+		alter + fmt.Sprintf(retype, "v", types[kind/3%len(types)]),
 		g.pick(alter+" DROP unread; "+alter+" ADD unread int DEFAULT 1", alter+fmt.Sprintf(retype, "unread", "text")),
 	}
 	g.t.Log(migrations[kind%len(migrations)])
