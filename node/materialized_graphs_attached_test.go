@@ -183,6 +183,23 @@ func (g *attachedGraph) check() {
 	if want := g.answer(query); !slices.Equal(got, want) {
 		g.t.Fatalf("after transaction %d:\n got %s\nwant %s", g.tick, got, want)
 	}
+	g.checkRatios()
+}
+
+// divisor is zero for some group after about half of the transactions, and within most of them. Its other values divide 60.
+const divisor, ratiosInput = "MOD(SUM(id) + COUNT(v), 7)", "shop.a GROUP BY k"
+
+// checkRatios expects the error of a table and of its reader exactly while the source has a zero divisor.
+func (g *attachedGraph) checkRatios() {
+	divisors := "(SELECT " + divisor + " AS n FROM " + ratiosInput + ") x"
+	want := "!division by zero"
+	if g.ask("SELECT COUNT(*) FROM "+divisors+" WHERE n = 0") == "0" {
+		want = g.ask("SELECT CAST(COALESCE(SUM(60 / n), 0) AS INTEGER) FROM " + divisors)
+	}
+	g.t.Log("the ratios give", want)
+	for _, table := range []string{"ratios", "above_ratios"} {
+		g.s.expect("SELECT CAST(COALESCE(SUM(v), 0) AS INTEGER) FROM "+table, want)
+	}
 }
 
 // TestRandomMigrations is part of make test-tables. Each round migrates a source table, and gives a materialized table another query or
@@ -213,6 +230,8 @@ func testRandomMigrations(t *testing.T, mysql bool, size int) {
 	g.s = pgConnect(t, port, map[bool]string{false: "dbname=postgres"}[mysql])
 	g.run(attach + "; SET 'parallelism.default' = '2'")
 	g.run("CREATE MATERIALIZED TABLE clock" + eachSecond + "SELECT id AS k, v FROM src.shop.tick")
+	g.run("CREATE MATERIALIZED TABLE ratios AS SELECT k, 60 / " + divisor + " AS v FROM src." + ratiosInput)
+	g.run("CREATE MATERIALIZED TABLE above_ratios AS SELECT SUM(v) AS v FROM ratios")
 	g.queries = make([]string, len(g.columns)+4)
 	for i := range g.queries {
 		g.transact()
