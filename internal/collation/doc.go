@@ -1,0 +1,7 @@
+// Package collation maps strings to keys whose bytes compare as the strings do in MySQL, in MariaDB, or as PostgreSQL's citext.
+//
+// The keys are part of the state of jobs, so neither their encoding nor the weights of a collation may change.
+//
+// The files in weights record what the function WEIGHT_STRING of a server returns for each character. The tests compare them with a
+// server, and write them with the flag -rewrite. A collation that gives a sequence of characters weights of its own cannot be added so.
+package collation
