@@ -27,6 +27,13 @@ type ChangesConfig struct {
 	Columns []string
 	// Key lists the columns of the primary key, or in PostgreSQL those of the replica identity index.
 	Key []string
+	// Keyless reads one Table without a Key. Its log must have whole rows, which in PostgreSQL takes REPLICA IDENTITY FULL. Each change
+	// is emitted once: a delete removes one equal row, and an update is a delete and an insert. The snapshot is read in one transaction.
+	// If it is interrupted, or DDL changes the rows, that is reported like a TRUNCATE, and a new snapshot follows.
+	Keyless bool
+	// Reloads does the same for one Table that has lost rows with a partition, or by a TRUNCATE that its publication leaves out.
+	// It is for the members of SharedChanges whose consumers follow a TRUNCATE.
+	Reloads bool
 	// Slot names the replication slot of PostgreSQL, which is created if it is missing. Each source needs its own;
 	// see SharedChanges and Capture for several tables in one.
 	// The server retains its log from the last completed checkpoint on, until the slot is dropped.
@@ -94,8 +101,12 @@ func errSlotName(name string) error {
 
 func (s *changeSource) Check() error {
 	switch {
-	case (s.Table != "") == (s.Tables != TablePattern{}) || len(s.Key) == 0:
+	case (s.Table != "") == (s.Tables != TablePattern{}) || len(s.Key) == 0 && !s.Keyless:
 		return errors.New("database: Changes needs Key, and either Table or Tables")
+	case s.Keyless && (len(s.Key) > 0 || len(s.Columns) == 0):
+		return errors.New("database: Keyless needs Columns, and no Key")
+	case (s.Keyless || s.Reloads) && (s.Table == "" || s.SkipSnapshot):
+		return errors.New("database: a table that has no key, or is reloaded, needs its snapshot and cannot be selected by a pattern")
 	case s.SnapshotOnly && s.SkipSnapshot:
 		return errSnapshotSkipped
 	case !s.Server.endpoint().IsMySQL() && !s.SnapshotOnly && !slotName.MatchString(s.Slot):
@@ -133,7 +144,7 @@ func toChange(e *capture.Item, restored bool, c *Change) bool {
 		return false
 	}
 	*c = Change{
-		Deleted: e.Kind == EventDelete, Replaces: e.Kind == EventUpdate || e.Kind == EventRead && restored,
+		Deleted: e.Kind == EventDelete, Replaces: e.Kind == EventUpdate || e.Kind == EventRead && restored && !e.From.Of.Keyless,
 		Values: e.Row[:e.From.Of.Width], Time: e.Time, Encodings: e.From.Encodings, Schema: e.From.Schema, Table: e.From.Name,
 	}
 	return true
@@ -141,6 +152,7 @@ func toChange(e *capture.Item, restored bool, c *Change) bool {
 
 func newSelection(c *ChangesConfig) (s *capture.Selection, err error) {
 	s = &capture.Selection{Table: c.Table, Tables: c.Tables, SkipSnapshot: c.SkipSnapshot, Start: c.Start}
+	s.Keyless, s.Reloads = c.Keyless, c.Reloads
 	s.Read(c.Columns, c.Key)
 	s.Matcher, err = capture.CompilePattern(c.Tables)
 	return s, err

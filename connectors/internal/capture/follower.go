@@ -242,6 +242,10 @@ func (f *Follower) ScheduleAgain(of *Selection, s Snapshot, column string) {
 			"existing rows keep their old values downstream", "table", s.Table, "column", column)
 		return
 	}
+	if of.Keyless {
+		f.ReadAgain(of, s, "DDL has changed the values of the column "+column)
+		return
+	}
 	f.Context.Log.Info("DDL has changed the values of a column: the table is read again", "table", s.Table, "column", column)
 	f.At.Schedule(s)
 }

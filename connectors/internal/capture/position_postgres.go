@@ -29,7 +29,7 @@ type PostgresTable struct {
 	Signature  string `json:"signature,omitempty"`
 	Numbers    uint64 `json:"numbers,omitempty"`
 	PrimaryKey uint64 `json:"primaryKey,omitempty"`
-	// PartitionFiles is for Capture too. It has the file number of each of Partitions.
+	// PartitionFiles is for Capture too, and for Selection.Reloads. It has the file number of each of Partitions.
 	PartitionFiles []uint64 `json:"partitionFiles,omitempty"`
 }
 

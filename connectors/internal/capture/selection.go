@@ -17,6 +17,8 @@ type Selection struct {
 	Key          []string
 	SkipSnapshot bool
 	Start        BinlogStart
+	// Keyless and Reloads are as in database.ChangesConfig.
+	Keyless, Reloads bool
 
 	Matcher *tableMatcher // nil without a pattern
 	Columns []string      // those that are emitted, then the columns of Key that are not among them
@@ -74,6 +76,8 @@ func (s *Selection) KeyOrder(table QualifiedName, key []string, same func(a, b s
 		order[i] = slices.IndexFunc(s.Key, func(declared string) bool { return same(declared, name) })
 	}
 	switch {
+	case s.Keyless:
+		return nil, nil
 	case len(key) == 0:
 		return nil, fmt.Errorf("table %s has no primary key or other replica identity: add a primary key to it", table)
 	case len(key) != len(s.Key) || slices.Contains(order, -1):
@@ -105,4 +109,10 @@ func (s *Selection) ErrNoTable() error {
 
 func ErrMissingTable(name string) error {
 	return fmt.Errorf("table %s does not exist, or the user may not read it", name)
+}
+
+// ErrDeferrableKey is for a table of PostgreSQL that is read by such a key.
+func ErrDeferrableKey(table QualifiedName) error {
+	return fmt.Errorf("the primary key of %s is deferrable, so it does not identify a row within a transaction: make it NOT DEFERRABLE, "+
+		"or run ALTER TABLE %s REPLICA IDENTITY FULL and read the table through CREATE CATALOG", table, table.Quoted(`"`))
 }

@@ -76,7 +76,7 @@ func (f *follower) selectRows(ctx context.Context, t *mysqlTable, where string, 
 				return false
 			}
 		}
-		if len(t.key) == 0 && f.Options != nil {
+		if len(t.key) == 0 && (f.Options != nil || f.Keyless) {
 			t.columns.UnsignZeros(values)
 		}
 		return row(values)
@@ -183,10 +183,13 @@ func (f *follower) isSequence(ctx context.Context, m *replication.TableMapEvent)
 // chooseKey orders the key as its index does. Without a primary key, the catalog has marked the columns of a unique index that stands in
 // for one. Changes reads those in the table's order, which the positions of its snapshots depend on.
 func (t *mysqlTable) chooseKey(indexes map[string][]string, engine string) {
+	if t.Of.Keyless { // it may have got a key since
+		t.key, indexes = nil, nil
+	}
 	switch {
 	case indexes["PRIMARY"] != nil:
 		t.key = indexes["PRIMARY"]
-	case t.Of.Options == nil:
+	case t.Of.Options == nil && !t.Of.Keyless:
 	case t.key != nil:
 		t.unique = true
 		marked := slices.Sorted(slices.Values(t.key))

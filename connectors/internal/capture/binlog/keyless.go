@@ -77,7 +77,9 @@ func (f *follower) copyWithoutKey(ctx context.Context, t *mysqlTable) (err error
 	}
 	id := f.id(t.QualifiedName)
 	if _, interrupted := f.At.ReadAt[id]; interrupted {
-		f.Push(capture.Item{Kind: capture.EventReload, From: &t.RowOrigin})
+		if err := f.RestartSnapshot(&t.RowOrigin); err != nil {
+			return err
+		}
 	}
 	places := map[string]capture.Place{}
 	maps.Copy(places, f.At.ReadAt)
@@ -199,16 +201,40 @@ func (f *follower) sendWithoutKey(ctx context.Context, d *rowDecoder, e *replica
 	if _, noted := f.txn.touched[d.id]; f.txn.revocable && !noted {
 		f.txn.touch(d.id, nil)
 	}
+	if _, uncertain := f.txn.touched[d.id]; f.Keyless && (uncertain || f.At.Scheduled(d.id)) { // a snapshot will have the rows
+		return nil
+	}
 	err := f.sendRows(ctx, d, e, at)
 	counts := map[uint64]int{}
 	if f.Saved.Within != nil {
 		maps.Copy(counts, f.Saved.Within.Messages)
 	}
-	counts[d.Definition.ID] = max(counts[d.Definition.ID], f.txn.counted[d.Definition.ID])
+	counter := counterOf(d.id, d.Definition)
+	counts[counter] = max(counts[counter], f.txn.counted[counter])
 	f.Saved = new(*f.Saved) // at may have changes of tables whose events are still held
 	f.Saved.Within = &capture.PartialTransaction{Messages: counts}
 	f.Push(capture.Item{At: f.Saved})
 	return err
+}
+
+// counterOf returns the key of a table in PartialTransaction.Messages. Only the tables of Capture have a schema.
+func counterOf(id string, schema *capture.TableSchema) uint64 {
+	if schema == nil {
+		return flow.HashString(id)
+	}
+	return schema.ID
+}
+
+// sendKeyless emits a change for a selection that is Keyless. old is nil except for an update.
+func (f *follower) sendKeyless(ctx context.Context, d *rowDecoder, old, row []*string, kind capture.EventKind, at flow.Time) error {
+	if f.countRow(counterOf(d.id, nil)) {
+		return nil
+	}
+	if old != nil {
+		f.Push(capture.Item{Kind: capture.EventDelete, Row: old, From: &d.RowOrigin, Time: at, Undivided: true})
+		kind = capture.EventInsert
+	}
+	return f.Send(ctx, capture.Item{Kind: kind, Row: row, From: &d.RowOrigin, Time: at, Undivided: true})
 }
 
 // countRow counts a change of a table without a key, and reports whether an earlier session has emitted it.
@@ -226,11 +252,14 @@ func (f *follower) reloadAfterFailover(ctx context.Context) error {
 	f.At.Within = nil
 	for _, id := range f.At.CapturedIDs() {
 		t := f.At.Captured[id]
-		if _, read := f.At.ReadAt[id]; !read && (t.Definition == nil || within.Messages[t.Definition.ID] == 0) {
+		if _, read := f.At.ReadAt[id]; !read && within.Messages[counterOf(id, t.Definition)] == 0 {
 			continue
 		}
 		const reason = "it has no key, and the server has failed over during its snapshot or a transaction"
-		if err := f.reload(ctx, t.QualifiedName, reason); err != nil {
+		f.turnTo(t.Member)
+		if f.Keyless {
+			f.ReadAgain(f.Selection, capture.Snapshot{Table: id}, reason)
+		} else if err := f.reload(ctx, t.QualifiedName, reason); err != nil {
 			return err
 		}
 	}

@@ -34,6 +34,9 @@ func (f *follower) rows(ctx context.Context, h *replication.EventHeader, e *repl
 		return nil
 	}
 	f.lastRows = f.here
+	if f.Keyless && f.inSnapshot(f.id(name)) {
+		return nil
+	}
 	if d == nil && f.At.Captured[f.id(name)] == nil {
 		if sequence, err := f.isSequence(ctx, e.Table); err != nil || sequence {
 			return err
@@ -69,6 +72,9 @@ func (f *follower) rows(ctx context.Context, h *replication.EventHeader, e *repl
 		return f.reloadPartial(ctx, h, e)
 	case lacksColumns:
 		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
+	case partial && f.Keyless:
+		f.txn.touch(d.id, nil)
+		return nil
 	case partial:
 		return f.repairLater(ctx, d, e)
 	}
@@ -196,6 +202,8 @@ func (f *follower) sendRows(ctx context.Context, d *rowDecoder, e *replication.R
 			err = f.sendWhole(ctx, d, capture.Item{Kind: kind, Before: row, Time: at})
 		case f.Options != nil:
 			err = f.sendWhole(ctx, d, capture.Item{Kind: kind, Row: row, Before: old, Time: at})
+		case f.Keyless:
+			err = f.sendKeyless(ctx, d, old, row, kind, at)
 		case updates && !capture.SameKey(old, row, f.KeyAt):
 			if err = f.sendChange(ctx, d, old, capture.EventDelete, at); err == nil {
 				err = f.sendChange(ctx, d, row, kind, at)

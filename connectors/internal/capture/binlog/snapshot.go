@@ -37,7 +37,7 @@ func (f *follower) copyRows(ctx context.Context, t *mysqlTable, check func(conte
 		return f.EndSnapshot(ctx)
 	} else if len(t.Of.KeyAt) == 0 {
 		err = f.copyWithoutKey(ctx, t)
-		if err != nil && !dbserver.Temporary(err) && !errors.Is(err, capture.ErrTurnOver) {
+		if err != nil && check != nil && !dbserver.Temporary(err) && !errors.Is(err, capture.ErrTurnOver) {
 			return check(ctx, err)
 		}
 		return err

@@ -28,7 +28,7 @@ func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 	case verb.is("TRUNCATE"):
 		p.skip("TABLE")
 		name := p.table()
-		if id := f.id(name); (f.inSnapshot(id) || f.inRanges(id)) && !f.pending(id) {
+		if id := f.id(name); (f.inSnapshot(id) || f.inRanges(id)) && (f.Keyless || !f.pending(id)) {
 			return nil
 		} else if f.Options != nil && !f.pending(id) {
 			f.hold(capture.EventTruncate, f.At.Captured[id].Definition, nil)
@@ -202,7 +202,10 @@ func (f *follower) alter(ctx context.Context, p *tokens, strict bool) error {
 		c.losses = nil
 	}
 	for _, lost := range c.losses {
-		if err := f.lose(ctx, lost, "ALTER TABLE has removed or exchanged rows of the table or of a partition"); err != nil {
+		const what = "ALTER TABLE has removed or exchanged rows of the table or of a partition"
+		if f.Reloads && f.selects(lost) && f.At.Captured[f.id(lost)] != nil {
+			f.ReadAgain(f.Selection, capture.Snapshot{Table: f.id(lost)}, what)
+		} else if err := f.lose(ctx, lost, what); err != nil {
 			return err
 		}
 	}

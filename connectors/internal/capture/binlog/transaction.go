@@ -171,6 +171,8 @@ func (f *follower) repair(ctx context.Context, touched capture.TouchedRows) erro
 		var err error
 		if f.Options != nil {
 			t, err = f.repairable(ctx, id, touched[id])
+		} else if f.Keyless {
+			f.ReadAgain(f.Selection, capture.Snapshot{Table: id}, "the log does not tell what a transaction has made of its rows")
 		} else if t, err = f.inspect(ctx, captured.QualifiedName); err == nil && touched[id] == nil {
 			what := fmt.Sprintf("the log does not tell what a transaction has made of more than %d rows", capture.MostTouched)
 			err = f.sendGap(ctx, captured.QualifiedName, what)

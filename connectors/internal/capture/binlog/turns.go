@@ -57,7 +57,7 @@ func (f *follower) ReadFirst(ctx context.Context) error {
 	s := f.At.Snapshots[0]
 	if f.Options == nil {
 		f.turnTo(f.At.Captured[s.Table].Member)
-		return f.snapshot(ctx, f.At.Captured[s.Table].QualifiedName)
+		return f.Blame(f.snapshot(ctx, f.At.Captured[s.Table].QualifiedName))
 	} else if !f.Turns.All {
 		return f.snapshotWhole(ctx, s)
 	}

@@ -55,6 +55,10 @@ type pgTable struct {
 	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
 	emptied bool
 
+	// For messages: its primary key is deferrable, and the quoted name of an index that could be its replica identity.
+	deferrable bool
+	candidate  string
+
 	filterable bool             // see hidesFilter
 	rewrites   capture.Rewrites // see findRewrites
 
@@ -147,7 +151,11 @@ const (
 			indexrelid IS NOT NULL,
 			relkind = 'r' AND relfilenode <> id AND (reltuples < 0 OR relpages = 0 AND current_setting('server_version_num')::int < 140000),
 			relreplident = 'f', CASE relkind WHEN 'r' THEN GREATEST(reltuples, 0) ELSE 0 END::bigint,
-			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0'), reltoastrelid
+			COALESCE((SELECT i.xmin::text FROM pg_inherits i WHERE inhrelid = id ORDER BY inhseqno LIMIT 1), '0'), reltoastrelid,
+			EXISTS (SELECT FROM pg_index k WHERE k.indrelid = id AND k.indisprimary AND NOT k.indimmediate),
+			(SELECT min(quote_ident(x.relname)) FROM pg_index u JOIN pg_class x ON x.oid = u.indexrelid WHERE pg_index.indexrelid IS NULL
+				AND u.indrelid = id AND u.indisunique AND u.indimmediate AND u.indisvalid AND u.indpred IS NULL AND u.indexprs IS NULL
+				AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = id AND attnum = ANY (u.indkey) AND NOT attnotnull))
 		FROM tree JOIN pg_class c ON c.oid = id LEFT JOIN pg_index ON indrelid = id AND indimmediate AND indisvalid
 			AND CASE relreplident WHEN 'i' THEN indisreplident WHEN 'd' THEN indisprimary END ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
@@ -219,7 +227,11 @@ func (f *follower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 	describe(pgTreeQuery, (*pgTable).addMember)
 	describe(pgColumnsQuery, (*pgTable).addColumn)
 	describe(pgTypesQuery, (*pgTable).addType)
-	describe(pgKeyQuery, func(t *pgTable, row []*string) { t.key = append(t.key, *row[1]) })
+	describe(pgKeyQuery, func(t *pgTable, row []*string) {
+		if !t.Of.Keyless { // it may have got a key since
+			t.key = append(t.key, *row[1])
+		}
+	})
 	if f.Selections[0].Options != nil {
 		describe(pgSignatureQuery, func(t *pgTable, row []*string) {
 			t.Signature, t.Numbers, t.PrimaryKey = *row[1], dbserver.ToNumber(row[2]), dbserver.ToNumber(row[3])
@@ -256,13 +268,14 @@ func (t *pgTable) addMember(row []*string) {
 	}
 	if oid := dbserver.ToNumber(row[1]); oid == t.OID {
 		t.Partitioned, t.wholeRows = isTrue(row[8]), isTrue(row[11])
+		t.deferrable, t.candidate = isTrue(row[15]), *cmp.Or(row[16], new(""))
 	} else {
 		t.Partitions, t.Attachments = append(t.Partitions, oid), append(t.Attachments, dbserver.ToNumber(row[13]))
 		if !isTrue(row[8]) {
 			t.leaves = append(t.leaves, oid)
 		}
 	}
-	if t.Of.Options != nil && dbserver.ToNumber(row[1]) != t.OID {
+	if (t.Of.Options != nil || t.Of.Reloads) && dbserver.ToNumber(row[1]) != t.OID {
 		t.PartitionFiles = append(t.PartitionFiles, dbserver.ToNumber(row[3]))
 	}
 	t.emptied, t.estimate = t.emptied || isTrue(row[10]), t.estimate+int64(dbserver.ToNumber(row[12]))

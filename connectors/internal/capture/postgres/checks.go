@@ -34,12 +34,23 @@ func (f *follower) hazard(t *pgTable) pgHazard {
 		}
 	}
 	if len(t.key) == 0 && !t.wholeRows && !t.Partitioned {
-		return pgHazard{
-			"the table " + t.String() + " has no primary key or other replica identity",
-			"add a primary key, leave the table out, or run ALTER TABLE " + t.Quoted(`"`) + " REPLICA IDENTITY FULL",
-		}
+		return t.missingIdentity()
 	}
 	return pgHazard{}
+}
+
+// missingIdentity is the hazard of a table without a replica identity.
+func (t *pgTable) missingIdentity() pgHazard {
+	h := pgHazard{"the table " + t.String() + " has no primary key or other replica identity", "add a primary key"}
+	if t.deferrable {
+		h = pgHazard{"the table " + t.String() + " has a deferrable primary key, which is no replica identity", "make the key NOT DEFERRABLE"}
+	}
+	identity := "FULL"
+	if t.candidate != "" && !t.Of.Keyless {
+		identity = "USING INDEX " + t.candidate
+	}
+	h.cure += ", leave the table out, or run ALTER TABLE " + t.Quoted(`"`) + " REPLICA IDENTITY " + identity
+	return h
 }
 
 // checkTable says why a table cannot be captured.
@@ -58,8 +69,11 @@ func (f *follower) checkTable(t *pgTable) (err error) {
 	case len(t.Attributes) == 0:
 		return fmt.Errorf("the table %s has no columns: leave it out", t.QualifiedName)
 	}
-	// Changes has its own message for a table without a key.
-	if h := f.hazard(t); logged && !t.published && h.why != "" && (t.Of.Options != nil || len(t.key) > 0 || h == t.unidentified) {
+	needsKey := t.Of.Options == nil && !t.Of.Keyless // KeyOrder has the message for a table without one
+	if needsKey && len(t.key) == 0 && t.deferrable {
+		return capture.ErrDeferrableKey(t.QualifiedName)
+	}
+	if h := f.hazard(t); logged && !t.published && h.why != "" && (!needsKey || len(t.key) > 0 || h == t.unidentified) {
 		return fmt.Errorf("%s, and would refuse updates and deletes once it is published: %s", h.why, h.cure)
 	}
 	if t.Of.Options == nil {
@@ -111,7 +125,8 @@ func (f *follower) checkIdentified(t *pgTable, read []string) error {
 			"or leave the table out", t.QualifiedName)
 	}
 	// A captured table may only be appended to. It gets a warning until the log has such a change.
-	if why := t.whyUnidentified(); why != "" && (!f.knows(t) || f.At.Captured[t.id()].Stopped || f.unidentified[t.OID] && f.stopsTables()) {
+	why := t.whyUnidentified()
+	if why != "" && (!f.knows(t) || t.Of.Keyless || f.At.Captured[t.id()].Stopped || f.unidentified[t.OID] && f.stopsTables()) {
 		return errors.New(why)
 	}
 	delete(f.unidentified, t.OID)

@@ -81,7 +81,7 @@ func blockRange(p *capture.SnapshotPage) string {
 
 // snapshotWithoutKey reads the first pending snapshot, which is of t.
 func (f *follower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
-	if f.At.Seen[t.id()] == nil {
+	if f.At.Seen[t.id()] == nil && !t.Of.Keyless { // not every consumer of Changes can void rows
 		if err := f.readOldRows(ctx, t); err != nil {
 			return err
 		}
@@ -141,7 +141,9 @@ func (f *follower) readInTransaction(ctx context.Context, t *pgTable) error {
 		return f.unlessAltered(ctx, t, err)
 	}
 	if voids {
-		f.Push(capture.Item{Kind: capture.EventReload, From: &t.RowOrigin})
+		if err := f.RestartSnapshot(&t.RowOrigin); err != nil {
+			return err
+		}
 	}
 	seen := map[string]*capture.Visibility{}
 	maps.Copy(seen, f.At.Seen)

@@ -122,7 +122,7 @@ func splitMembers(text string, array bool) (members []*string) {
 // enumsOf returns the columns of a relation whose labels are checked.
 func (f *follower) enumsOf(ctx context.Context, r *pgRelation) (columns []pgEnumColumn, _ error) {
 	for i, place := range r.places {
-		if place < 0 || r.table.Definition == nil || len(r.table.Types) == 0 {
+		if place < 0 || r.table.Definition == nil && !r.table.Of.Keyless || len(r.table.Types) == 0 {
 			continue
 		}
 		shape, err := f.shapeOf(ctx, r.logged[place].typ)

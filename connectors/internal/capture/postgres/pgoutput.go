@@ -231,7 +231,7 @@ func (f *follower) overwrites(t *pgTable) bool {
 
 // ignores reports whether a snapshot of a table has, or will have, the changes of the current transaction to a relation.
 func (f *follower) ignores(t *pgTable, oid uint64) bool {
-	pending := t.reloading
+	pending := t.reloading || t.Of.Keyless && f.At.Scheduled(t.id())
 	if f.Logs() {
 		pending = f.leftToCopy(t, oid)
 	}
@@ -285,6 +285,9 @@ func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pg
 	case t.Definition != nil:
 		f.show(t)
 		f.Push(capture.Item{Kind: capture.EventTruncate, From: &t.RowOrigin, Time: f.committed})
+	case t.Partitioned && t.Of.Reloads:
+		reported[t] = true
+		return f.readAgain(ctx, t, "the table was truncated, as a whole or in a partition")
 	case t.Partitioned:
 		f.Push(f.Gap(t.Of, t.QualifiedName, "the table was truncated, as a whole or in a partition"))
 	default:
@@ -344,6 +347,10 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 			f.emit(t, capture.EventDelete, nil, capture.OnlyKey(old, keyAt))
 		}
 		return nil
+	case unidentified && t.Of.Keyless:
+		return errNotWhole(t)
+	case t.Of.Keyless:
+		return f.emitWhole(ctx, r, old, row, letter)
 	case unidentified && t.Definition != nil:
 		return f.reloadUnidentified(ctx, t)
 	case unidentified:

@@ -205,25 +205,22 @@ func (f *follower) reconcile(tables []*pgTable, now uint64) {
 
 // compare handles the changes to a table's partitions and columns since the position last saw it.
 func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
+	if why := t.whyReadAgain(old); why != "" {
+		f.ReadAgain(t.Of, capture.Snapshot{Table: t.id(), NotBefore: now}, why)
+		return
+	}
 	if f.hasGap(old, t) {
 		f.Push(f.Gap(t.Of, t.QualifiedName, "the publication "+f.Publication+" was altered, or the server upgraded, so changes may be missing"))
-		if !t.Of.SkipSnapshot { // for a job that tolerates bad records
+		if !t.Of.SkipSnapshot && !t.Of.Keyless { // for a job that tolerates bad records
 			f.schedule(t, capture.Snapshot{NotBefore: now})
 		}
 	}
 	for _, oid := range t.PartitionsNotIn(&old.PostgresTable) { // it may have been attached with rows
 		f.At.Schedule(capture.Snapshot{Table: t.id(), Partition: oid, NotBefore: now})
 	}
-	altered, unlogged := t.columnOfAlteredType(old), len(t.rewrites.Unexplained) > 0
-	for _, name := range t.Of.Columns {
-		was, known := old.Attributes[name]
-		if is := t.Attributes[name]; known && (name == altered || is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
-			f.ScheduleAgain(t.Of, capture.Snapshot{Table: t.id(), NotBefore: now}, name)
-			unlogged = false
-			break
-		}
-	}
-	if unlogged {
+	if column := t.rewrittenColumn(old); column != "" {
+		f.ScheduleAgain(t.Of, capture.Snapshot{Table: t.id(), NotBefore: now}, column)
+	} else if len(t.rewrites.Unexplained) > 0 {
 		f.warnOfUnlogged(t)
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
@@ -238,4 +235,16 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	if old.PartitionsNotIn(&t.PostgresTable) != nil {
 		f.Push(f.Gap(t.Of, t.QualifiedName, "a partition of the table was dropped or detached"))
 	}
+}
+
+// rewrittenColumn returns a selected column whose values DDL may have changed since the table was old, or "".
+func (t *pgTable) rewrittenColumn(old *capture.Table) string {
+	altered := t.columnOfAlteredType(old)
+	for _, name := range t.Of.Columns {
+		was, known := old.Attributes[name]
+		if is := t.Attributes[name]; known && (name == altered || is.Number != was.Number || is.Version != was.Version && t.Files != old.Files) {
+			return name
+		}
+	}
+	return ""
 }

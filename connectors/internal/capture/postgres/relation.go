@@ -81,7 +81,10 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		}
 		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
 		err = f.checkLogged(ctx, t, oid, d.names)
-		if err == nil && t.Definition == nil && !relations[i].early {
+		if err == nil && t.Of.Keyless {
+			relations[i].early = false // see ignores
+			err = f.reloadIfAltered(ctx, t)
+		} else if err == nil && t.Definition == nil && !relations[i].early {
 			err = f.checkKey(ctx, t, d)
 		}
 		if err == nil && t.Definition == nil && oid == t.OID && d.QualifiedName != t.QualifiedName {

@@ -1,0 +1,102 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/connectors/internal/capture"
+)
+
+// This file is about the selections of Changes and SharedChanges that are Keyless, or that reload their tables.
+
+// emitWhole emits a change of a table without a key. A delete has its old row as row too.
+func (f *follower) emitWhole(ctx context.Context, r *pgRelation, old, row []*string, letter uint64) error {
+	for _, c := range r.enums { // the log does not describe a table again when a label is renamed
+		if old == nil || old[c.index] == nil {
+			continue
+		}
+		known := true
+		c.shape.eachLabel(*old[c.index], func(enum uint64, text string) {
+			label := pgLabel{r.table.OID, enum, text}
+			known, f.labels[label] = known && f.labels[label], true
+		})
+		if known {
+			continue
+		}
+		if err := f.reloadIfAltered(ctx, r.table); err != nil || f.At.Scheduled(r.table.id()) {
+			return err
+		}
+	}
+	if letter != 'I' {
+		f.emit(r.table, capture.EventDelete, nil, old)
+	}
+	if letter != 'D' {
+		f.emit(r.table, capture.EventInsert, row, nil)
+	}
+	return nil
+}
+
+// reloadIfAltered keeps a table without a key from deleting a row whose values DDL has changed, or that a new partition has brought. The
+// periodic look at the catalog would come too late. The session continues, because other selections may have emitted the current message.
+func (f *follower) reloadIfAltered(ctx context.Context, t *pgTable) error {
+	if f.At.Scheduled(t.id()) {
+		return nil
+	}
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	c, err := f.readCatalog(ctx)
+	at := slices.IndexFunc(c.tables, func(now *pgTable) bool { return now.Of == t.Of && now.OID == t.OID })
+	if err != nil || at < 0 { // the next session reports a missing table
+		return err
+	}
+	if err := t.Of.CheckColumns(c.tables[at].has); err != nil { // the consumer keeps its last rows
+		return t.Of.Blame(err)
+	}
+	why := c.tables[at].whyReadAgain(t.captured())
+	if why == "" {
+		return nil
+	}
+	return f.readAgain(ctx, t, why)
+}
+
+func (f *follower) readAgain(ctx context.Context, t *pgTable, why string) error {
+	now, err := f.logEnd(ctx)
+	if err == nil {
+		f.ReadAgain(t.Of, capture.Snapshot{Table: t.id(), NotBefore: now.Offset}, why)
+	}
+	return err
+}
+
+// whyReadAgain says why a new snapshot must replace the rows of a table that was once old. It is empty if none must, or may.
+func (t *pgTable) whyReadAgain(old *capture.Table) string {
+	switch {
+	case t.Of.Keyless && t.rewrittenColumn(old) != "":
+		return "DDL has changed the values of the column " + t.rewrittenColumn(old)
+	case t.Of.Keyless && t.PartitionsNotIn(&old.PostgresTable) != nil:
+		return "a table without a key has got a partition"
+	case !t.Of.Reloads:
+	case old.PartitionsNotIn(&t.PostgresTable) != nil:
+		return "a partition of the table was dropped or detached"
+	case t.hidesTruncate && t.hasNewFile(old):
+		return "the table or a partition was rewritten or truncated, and the publication does not report TRUNCATE"
+	}
+	return ""
+}
+
+// hasNewFile reports whether the table, or a partition that old has too, was rewritten or truncated. old must have no other partitions.
+func (t *pgTable) hasNewFile(old *capture.Table) bool {
+	files := t.Files
+	for i, oid := range t.Partitions {
+		if !slices.Contains(old.Partitions, oid) {
+			files -= t.PartitionFiles[i]
+		}
+	}
+	return files != old.Files
+}
+
+func errNotWhole(t *pgTable) error {
+	return fmt.Errorf("%s is read without a key, and the log has only a part of a changed row: run ALTER TABLE %s REPLICA IDENTITY FULL, "+
+		"also on each partition, and copy it again", t.QualifiedName, t.Quoted(`"`))
+}
