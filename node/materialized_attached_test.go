@@ -52,7 +52,7 @@ func TestAttachedPostgres(t *testing.T) {
 	s.expect("SELECT sum(cents) FROM shop.public.orders", "60")
 	s.expect(`SELECT count("a ""b") FROM shop."Old"."it's"`, "0")
 	a.create("m", "SELECT * FROM shop.public.ordres", "!did you mean orders")
-	a.create("m", "SELECT * FROM shop.public.log", "!primary key")
+	a.create("m", "SELECT * FROM shop.public.log", `!"log" REPLICA IDENTITY FULL`)
 	s.expect("CREATE TABLE hole (id INT) WITH ('connector' = 'blackhole'); INSERT INTO hole SELECT id FROM shop.public.orders",
 		"!is for materialized tables")
 	s.expect("CREATE TABLE alike LIKE shop.public.orders; INSERT INTO hole SELECT id FROM alike", "!is for materialized tables")
@@ -237,19 +237,23 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		"SELECT json_agg(json_build_object('u', u, 'd', doc) ORDER BY id)::text FROM %s",
 		"SELECT jsonb_agg(e)::text FROM %s, jsonb_array_elements('[[1, 2], [3, 4]]') o, jsonb_array_elements(o) e WHERE u = 'low'",
 		count + `WHERE doc @> '{"a": 1}' AND NOT doc @> '{"a": 10}'`,
+		count + "WHERE u >= 'medium'", "SELECT id FROM %s WHERE u BETWEEN 'low' AND 'medium'", "SELECT id FROM %s ORDER BY u LIMIT 1",
+		"SELECT max(coalesce(u, 'low')) FROM %s", "SELECT rank() OVER (ORDER BY u) FROM %s ORDER BY id LIMIT 1",
+		"SELECT max(u) FROM (SELECT u FROM %s GROUP BY u) g", "SELECT max(p) FROM (SELECT lag(u) OVER (ORDER BY id) AS p FROM %s) w",
+		"SELECT max((SELECT u FROM %[1]s b WHERE b.id = a.id)) FROM %[1]s a", count + "WHERE mail = 'ANN'", count + "GROUP BY mail",
+		count + "a JOIN %[1]s b ON a.mail = b.mail", "SELECT count(*) OVER (PARTITION BY mail) FROM %s LIMIT 1",
+		"SELECT max(x) FROM %s, unnest(moods) m (x)", "SELECT max(x) FROM (SELECT unnest(moods) x FROM %s) m",
+		"SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY u) FROM %s",
 	}
 	refused := []string{
-		count + "WHERE u >= 'medium'", "SELECT id FROM %s WHERE u BETWEEN 'low' AND 'medium'", "SELECT id FROM %s ORDER BY u LIMIT 1",
-		"SELECT max(coalesce(u, 'low')) FROM %s", "SELECT rank() OVER (ORDER BY u) FROM %s", "SELECT array_agg(id ORDER BY ip) FROM %s",
-		"SELECT max(u) FROM (SELECT u FROM %s GROUP BY u) g", "SELECT max(p) FROM (SELECT lag(u) OVER (ORDER BY id) AS p FROM %s) w",
-		"SELECT 'low' AS u UNION ALL SELECT u FROM %s ORDER BY u", "SELECT greatest(u, 'medium') FROM %s",
-		"SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY u) FROM %s", "SELECT max((SELECT u FROM %[1]s b WHERE b.id = a.id)) FROM %[1]s a",
-		count + "WHERE mail = 'ANN'", count + "WHERE mail LIKE 'a_n'", count + "GROUP BY mail", count + "GROUP BY ROLLUP (mail)",
-		count + "a JOIN %[1]s b ON a.mail = b.mail", count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)",
+		"SELECT array_agg(id ORDER BY ip) FROM %s", "SELECT 'low' AS u UNION ALL SELECT u FROM %s ORDER BY u",
+		"SELECT greatest(u, 'medium') FROM %s", count + "WHERE mail LIKE 'a_n'", count + "GROUP BY ROLLUP (mail)",
+		count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)", count + "WHERE mail = 'ANN'::text",
+		count + "WHERE coalesce(mail, u::text) = 'ANN'", count + "a JOIN %[1]s b ON a.tags = b.tags", "SELECT max(u) OVER () FROM %s",
 		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT span FROM %[1]s INTERSECT SELECT span FROM %[1]s",
-		"SELECT count(*) OVER (PARTITION BY mail) FROM %s", count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
+		count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
 		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'", "SELECT bits::int FROM %s",
-		"SELECT max(x) FROM %s, unnest(moods) m (x)", "SELECT max(moods[1]) FROM %s", "SELECT max(x) FROM (SELECT unnest(moods) x FROM %s) m",
+		"SELECT max(moods[1]) FROM %s",
 	}
 	for _, table := range []string{"shop.public.t", "t"} {
 		for _, query := range accepted {
@@ -258,17 +262,17 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		for _, query := range refused {
 			a.s.expect(fmt.Sprintf(query, table), "!for the source's type")
 		}
-		a.create("m", "SELECT max(u) FROM "+table, "!for the source's type urgency")
+		a.create("m", "SELECT greatest(u, 'low') FROM "+table, "!for the source's type urgency")
 	}
 	a.declare("declared", "id STRING PRIMARY KEY NOT ENFORCED, u STRING", "t")
-	a.create("m", "SELECT max(u) FROM declared", "!for the source's type urgency")
+	a.create("m", "SELECT greatest(u, 'low') FROM declared", "!for the source's type urgency")
 	flink := pgConnect(t, a.port, "")
 	flink.expect("SELECT MAX(u) FROM declared", "low")
 	a.s.expect("CREATE FUNCTION n() RETURNS bigint RETURN (SELECT count(*) FROM t)", "!needs its schema")
 	flink.expect("CREATE VIEW paid AS SELECT id FROM t WHERE state = 'paid'", "")
 	a.s.expect("TABLE paid", "!for the source's type bpchar")
 	a.s.expect("CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM shop.public.t WHERE state = 'paid'; TABLE m", "2")
-	flink.expect("SELECT MAX(u) FROM t", "!for the source's type urgency")
+	flink.expect("SELECT MAX(u) FROM t", "high")
 }
 
 func TestAttachedMySQL(t *testing.T) {
@@ -279,7 +283,7 @@ func TestAttachedMySQL(t *testing.T) {
 	s.expect(fmt.Sprintf("CREATE CATALOG my WITH ('type' = 'mysql-cdc', 'hostname' = '127.0.0.1', 'port' = '%d', 'username' = 'root')",
 		b.Port), "")
 	s.expect("SHOW TABLES FROM my.bank; SELECT name FROM my.bank.a", "a b Ann")
-	s.expect("SELECT id FROM my.bank.a WHERE name = 'ann'", "!type varchar COLLATE")
+	s.expect("SELECT id FROM my.bank.a WHERE name LIKE 'a%'", "!type varchar COLLATE")
 	s.expect("CREATE MATERIALIZED TABLE whole FRESHNESS = INTERVAL '0.1' SECOND AS SELECT * FROM my.bank.a; SELECT name FROM whole", "Ann")
 	for _, table := range []string{"a", "b"} {
 		s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE %s FRESHNESS = INTERVAL '0.1' SECOND AS SELECT SUM(v) AS v FROM my.bank.%[1]s",

@@ -35,12 +35,19 @@ func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
 		names = append(names, c.Name)
 	}
 	m := Materialized{Copy: true, Selected: in.Columns}
-	for _, name := range def.PrimaryKey.Columns {
+	for _, name := range keyColumns(&def) {
 		m.Key = append(m.Key, slices.Index(names, name))
 	}
 	def.Columns = withoutMetadata(def.Columns)
 	definitions += m.definition(stored, def) + ";\n"
 	return definitions, fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s;\n", quotePath(stored), quoteAll(names), quotePath(source)), nil
+}
+
+func keyColumns(def *ast.CreateTable) []string {
+	if def.PrimaryKey == nil {
+		return nil
+	}
+	return def.PrimaryKey.Columns
 }
 
 // CopySource is the name under which CopyScript defines the captured table of a copy.
@@ -62,6 +69,9 @@ func skipUnread(def *ast.CreateTable, read []string) {
 
 // Covers reports whether in has all columns that other needs.
 func (in Input) Covers(other Input) bool {
+	if in.Keyless {
+		return slices.Equal(slices.Sorted(slices.Values(in.Columns)), slices.Sorted(slices.Values(other.Columns)))
+	}
 	lacks := func(column string) bool { return !slices.Contains(in.Columns, column) }
 	return in.Columns == nil || other.Columns != nil && !slices.ContainsFunc(other.Columns, lacks)
 }
@@ -83,15 +93,18 @@ const narrowedMark = " /* narrowed */"
 // Narrowed returns in with only its key and the columns that are needed, and whether it has lost any.
 func (in Input) Narrowed(needed func(column string) bool) (_ Input, lost bool, _ error) {
 	kept, err := readEntry(in.Path, in.Text)
-	if err != nil || kept.Table == nil || kept.Table.PrimaryKey == nil {
+	if err != nil || kept.Table == nil || kept.Table.PrimaryKey == nil && (!in.Keyless || in.Capture != "") {
 		return in, false, err
 	}
 	had := in.Columns
 	if had == nil {
 		had = namesOf(kept.Table.Columns)
 	}
-	key := kept.Table.PrimaryKey.Columns
+	key := keyColumns(kept.Table)
 	left := slices.DeleteFunc(slices.Clone(had), func(column string) bool { return !needed(column) && !slices.Contains(key, column) })
+	if len(left) == 0 { // the rows are only counted
+		left = had[:1]
+	}
 	if len(left) == len(had) {
 		return in, false, nil
 	} else if in.Columns == nil && !in.Attached {

@@ -53,6 +53,8 @@ type Input struct {
 	Attached bool `json:"attached,omitempty"`
 	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
 	Columns []string `json:"columns,omitempty"`
+	// Keyless says that an attached table has no key. A delete finds its row by all Columns, so these are the same for each reader.
+	Keyless bool `json:"keyless,omitempty"`
 	// Borrows says that Slots are those of another input of the query, in place of the table's default slot.
 	Borrows bool `json:"borrows,omitempty"`
 	// Lost says that the job has continued without the copy, after a fault of its source table. The reader is detached.
@@ -160,7 +162,8 @@ func (s *Session) newInput(e *Entry) (*Input, error) {
 		def.Options = nil
 		in.Kind, in.Text, in.Digest = InputTable, tableText(e.Path, &def, e.texts), digestOf(e)
 		in.Generated = optionOf(e.Table.Options, "connector") == "datagen"
-		in.Plain = def.Watermark == nil && def.PrimaryKey != nil
+		in.Keyless = in.Attached && def.PrimaryKey == nil
+		in.Plain = def.Watermark == nil && (def.PrimaryKey != nil || in.Keyless)
 	}
 	return in, err
 }

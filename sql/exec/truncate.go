@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Truncate is the op of a row that stands for the deletion of all rows. It occurs only between a source of upserts, which has no other
-// use for that op, and the copy of its table. One exchange lies between them, which sends the row to all subtasks.
+// Truncate is the op of a row that stands for the deletion of all rows. It occurs only between a captured table, which has no other
+// use for that op, and its copy. One exchange lies between them, which sends the row to all subtasks.
 const Truncate = operators.UpdateBefore
 
 // EmitTruncate emits a batch with such a row.

@@ -264,6 +264,9 @@ var dialectTypes = map[string]types.Kind{
 
 // dialectCast reads the type of a cast of x.
 func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
+	if p.namesSourceType(x) {
+		return p.sourceCast(start, x)
+	}
 	if p.accept("PG_CATALOG") {
 		p.expectSymbol(".", "")
 	}

@@ -4,6 +4,7 @@ import "github.com/weirstream/weir/sql/internal/contract"
 
 // The values of SourceType.Class.
 const (
+	TextClass      = contract.TextClass
 	UUIDClass      = contract.UUIDClass
 	EnumClass      = contract.EnumClass
 	CanonicalClass = contract.CanonicalClass
@@ -28,3 +29,9 @@ func (q *Query) SourceTypes() map[string]*SourceType {
 
 // MayRead reports whether the query may read a column of this name, in any of its tables.
 func (q *Query) MayRead(column string) bool { return q.job.binder.Names(column) }
+
+// StoredTypes returns the Settings.StoredTypes that a job of the query needs; nil if its plan does not depend on them.
+func (q *Query) StoredTypes() []map[string]*SourceType { return q.job.binder.StoredTypes() }
+
+// SourceWarning is a problem of an Inspector that does not stop a job.
+type SourceWarning = contract.SourceWarning

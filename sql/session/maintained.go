@@ -24,6 +24,7 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 	if q.HasClockFilter() {
 		m.Settings = following.Settings
 	}
+	m.Settings = withStoredTypes(m.Settings, q)
 	return q, s.sources.failure
 }
 

@@ -190,6 +190,9 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.SharedCapture = s.flow != nil && s.flow.Captures
 	if s.checksTypes {
 		set.SourceTypes, set.NarrowScans = s.sourceTypes, s.use != useQuery
+		set.WarnOfSource = s.warn
+	} else if err == nil {
+		set.StoredTypes, err = s.Settings.storedTypes()
 	}
 	set.Pool = s.pool
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }

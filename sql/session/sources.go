@@ -133,6 +133,13 @@ func (s *Session) checkSource(in catalog.Input) error {
 	}
 	var problems []error
 	s.askSource(in.Path, in.Attached, func(ctx context.Context) (err error) { problems, err = source.Problems(ctx, in.Columns); return err })
+	problems = slices.DeleteFunc(problems, func(problem error) bool {
+		warning, isWarning := errors.AsType[plan.SourceWarning](problem)
+		if isWarning {
+			s.warn(string(warning))
+		}
+		return isWarning
+	})
 	if len(problems) > 0 {
 		return fmt.Errorf("table %s cannot be captured: %w", in.Path[2], errors.Join(problems...))
 	}

@@ -34,7 +34,7 @@ func init() {
 func catalogOptions(own []connector.Option) []connector.Option {
 	return slices.DeleteFunc(slices.Concat(serverOptions, own), func(o connector.Option) bool {
 		login := slices.Contains([]string{"hostname", "port", "username", "password", "debezium.*", "jdbc.properties.*"}, o.Key)
-		return o.Ignored || !login && !strings.HasPrefix(o.Key, "scan.snapshot.")
+		return o.Ignored || !login && !strings.HasPrefix(o.Key, "scan.snapshot.") && o.Key != "scan.excess-digits"
 	})
 }
 
@@ -51,7 +51,7 @@ type sourceCatalog struct {
 }
 
 func newSourceCatalog(o *connector.Options, name string, own []connector.Option) *sourceCatalog {
-	c := &sourceCatalog{options: map[string]string{"connector": name}, first: o.String("default-database")}
+	c := &sourceCatalog{options: map[string]string{"connector": name, "scan.attached": "true"}, first: o.String("default-database")}
 	for _, declared := range catalogOptions(own) {
 		prefix, isFamily := strings.CutSuffix(declared.Key, "*")
 		if isFamily {

@@ -33,6 +33,9 @@ type changesTable struct {
 	columns []ast.ColumnDef // those that the source table has
 	skipped map[string]bool // the option scan.skipped-columns
 	zone    *time.Location  // in which a TIMESTAMP shows an instant
+
+	attached bool // the option scan.attached
+	exact    bool // the option scan.excess-digits is fail
 }
 
 func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
@@ -136,10 +139,20 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	if t.Options.String("scan.startup.mode") == "snapshot" {
 		p.config.SnapshotOnly, p.config.SkipSnapshot = true, false
 	}
-	if t.Def.PrimaryKey == nil {
-		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED, or add one at the source")
+	p.attached = t.Options.Bool("scan.attached")
+	digits := t.Options.String("scan.excess-digits")
+	p.exact = digits == "fail" || digits == "" && p.attached
+	switch {
+	case t.Def.PrimaryKey != nil:
+		p.config.Key = t.Def.PrimaryKey.Columns
+	case !p.attached:
+		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED, or attach its database " +
+			"with CREATE CATALOG")
+	case p.onError.Skips() && !p.config.SnapshotOnly: // a second snapshot would add to the first
+		return nil, errors.New("a table without a key cannot skip bad records: remove 'scan.on-error'")
+	default:
+		p.config.Keyless = true
 	}
-	p.config.Key = t.Def.PrimaryKey.Columns
 	p.columns = slices.DeleteFunc(slices.Clone(t.Def.Columns), func(c ast.ColumnDef) bool { return c.As != nil || c.Metadata })
 	return p, p.skip(t.Options.String("scan.skipped-columns"))
 }
@@ -164,6 +177,8 @@ func (p *changesTable) Scan() (*plan.Scan, error) {
 	source := p.onError.Guard(p.gathering(database.Changes))
 	if p.config.SnapshotOnly {
 		return &plan.Scan{Changelog: plan.Appends, Source: source}, nil
+	} else if p.config.Keyless {
+		return &plan.Scan{Changelog: plan.Retracts, Source: source, Shared: p.sharedScan()}, nil
 	}
 	return &plan.Scan{Changelog: plan.Upserts, MarksInserts: true, Source: source, Shared: p.sharedScan()}, nil
 }
@@ -175,6 +190,9 @@ func (p *changesTable) configOf(columns []plan.Column) database.ChangesConfig {
 		if c.Metadata == "" && !p.skipped[c.Name] {
 			config.Columns = append(config.Columns, c.Name)
 		}
+	}
+	if config.Keyless && config.Columns == nil && len(p.columns) > 0 { // the rows are only counted
+		config.Columns = []string{p.columns[0].Name}
 	}
 	return config
 }
@@ -195,6 +213,8 @@ func (p *changesTable) source(columns []plan.Column, changes changesMaker) (conn
 		switch g.Types = append(g.Types, c.Type); {
 		case !p.reads(c.Type):
 			return nil, fmt.Errorf("column %s: %s cannot read the type %s; declare the column as STRING", c.Name, p.Name, c.Type)
+		case c.Metadata == "op_ts" && config.Keyless:
+			return nil, fmt.Errorf("column %s: op_ts needs a primary key, because a row and its delete differ in it", c.Name)
 		case c.Metadata == "", c.Metadata == "op_ts" && c.Type.IsTimestamp(), p.isName(c.Metadata) && c.Type.IsText():
 		default:
 			return nil, fmt.Errorf("column %s: the metadata columns are op_ts, a timestamp, and the strings database_name, table_name "+

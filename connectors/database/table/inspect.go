@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -61,71 +62,6 @@ func (p *changesTable) sameName(a, b string) bool {
 	return a == b || p.isMySQL() && strings.EqualFold(a, b)
 }
 
-// These queries return each column with its base type, the kind of that type, and a collation under which different texts are equal.
-// PostgreSQL's follows domains and arrays to their elements.
-const (
-	postgresTypes = `WITH RECURSIVE c (name, type, coll) AS (
-			SELECT attname, atttypid, attcollation FROM pg_attribute JOIN pg_class r ON r.oid = attrelid
-			JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = $1 AND relname = $2 AND attnum > 0 AND NOT attisdropped
-			UNION ALL SELECT name, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, coll FROM c JOIN pg_type t ON t.oid = type
-			WHERE typtype = 'd' OR typcategory = 'A')
-		SELECT name, typname, typtype::text,
-			(SELECT collname FROM pg_collation k WHERE k.oid = coll AND to_jsonb(k) ->> 'collisdeterministic' = 'false')
-		FROM c JOIN pg_type t ON t.oid = type WHERE typtype <> 'd' AND typcategory <> 'A'`
-	mysqlTypes = `SELECT column_name, data_type, '', IF(collation_name REGEXP '(0900|nopad)_bin$', NULL, collation_name)
-		FROM information_schema.columns WHERE table_schema = ? AND table_name = ?`
-)
-
-// SourceTypes implements plan.Inspector.
-func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.SourceType, error) {
-	if p.config.Table == "" || !slices.ContainsFunc(p.columns, func(c ast.ColumnDef) bool { return hasText(c.Type) }) {
-		return nil, nil
-	}
-	query, table := postgresTypes, p.tableName()
-	if p.isMySQL() {
-		query = mysqlTypes
-	}
-	rows, err := ask(ctx, p.config.Server, query, table.Schema, table.Name)
-	found := map[string]*plan.SourceType{}
-	for _, c := range p.columns {
-		i := slices.IndexFunc(rows, func(row []sql.NullString) bool { return p.sameName(row[0].String, c.Name) })
-		if i < 0 || !hasText(c.Type) {
-			continue
-		}
-		t := &plan.SourceType{Name: rows[i][1].String, Class: p.classOf(rows[i][1].String, rows[i][2].String == "e")}
-		t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != ""
-		if rows[i][3].Valid {
-			t.Name, t.Class = t.Name+" COLLATE "+rows[i][3].String, plan.OpaqueClass
-		}
-		if t.Class != "" {
-			found[c.Name] = t
-		}
-	}
-	return found, err
-}
-
-func hasText(t types.Type) bool { return t.IsText() || t.Kind == types.Array && hasText(*t.Elem) }
-
-// classOf returns "" for a type that is text.
-func (p *changesTable) classOf(name string, isEnum bool) plan.TypeClass {
-	is := func(list string) bool { return slices.Contains(strings.Fields(list), name) }
-	switch {
-	case isEnum || p.isMySQL() && name == "enum":
-		return plan.EnumClass
-	case is("text varchar name char tinytext mediumtext longtext"):
-		return ""
-	case name == "uuid" && !p.isMySQL(): // MariaDB sorts its parts in another order
-		return plan.UUIDClass
-	case is("json jsonb"):
-		return plan.JSONClass
-	case name == "bpchar":
-		return plan.PaddedClass
-	case is("uuid inet inet4 inet6 cidr macaddr macaddr8 bit varbit money oid pg_lsn int2 int4 int8 bool date daterange int4range int8range"):
-		return plan.CanonicalClass
-	}
-	return plan.OpaqueClass
-}
-
 // Problems implements plan.Inspector.
 func (p *changesTable) Problems(ctx context.Context, columns []string) ([]error, error) {
 	if p.config.Table == "" {
@@ -151,14 +87,57 @@ func (p *changesTable) Problems(ctx context.Context, columns []string) ([]error,
 		return problems, nil
 	}
 	t := described.Tables[0]
-	_, problem := (&capture.Selection{Key: p.config.Key}).KeyOrder(capture.QualifiedName(t.TableName), capture.KeyNames(t), p.sameName)
+	problem, err := p.keyProblem(ctx, t)
 	for i := 0; problem == nil && err == nil && i < len(read); i++ {
 		problem, err = p.columnProblem(ctx, t, read[i])
 	}
-	if problem == nil {
+	if problem != nil {
+		return []error{problem}, nil
+	} else if err != nil {
 		return nil, err
 	}
-	return []error{problem}, nil
+	for _, text := range described.Warnings {
+		problems = append(problems, plan.SourceWarning(text))
+	}
+	hidden, err := p.hiddenTruncates(ctx)
+	return append(problems, hidden...), err
+}
+
+// keyProblem says why the declared key does not identify the rows of a table.
+func (p *changesTable) keyProblem(ctx context.Context, t *database.TableSchema) (problem, _ error) {
+	name, declared := capture.QualifiedName(t.TableName), capture.Selection{Key: p.config.Key, Keyless: p.config.Keyless}
+	_, problem = declared.KeyOrder(name, capture.KeyNames(t), p.sameName)
+	if problem == nil || len(t.Key) > 0 || p.isMySQL() {
+		return problem, nil
+	}
+	const query = "SELECT 1 FROM pg_index WHERE indrelid = to_regclass($1) AND indisprimary AND NOT indimmediate"
+	rows, err := ask(ctx, p.config.Server, query, name.Quoted(`"`))
+	if len(rows) > 0 {
+		problem = capture.ErrDeferrableKey(name)
+	}
+	return problem, err
+}
+
+// hiddenTruncates warns of a publication that leaves out the TRUNCATE of the table or of a partition.
+func (p *changesTable) hiddenTruncates(ctx context.Context) (warnings []error, _ error) {
+	if p.isMySQL() {
+		return nil, nil
+	}
+	const query = `SELECT quote_ident(pubname), cure FROM pg_publication p, pg_class c, LATERAL (VALUES
+			(NOT pubtruncate, $$publish = 'insert, update, delete, truncate'$$),
+			(relkind = 'p' AND to_jsonb(p) ->> 'pubviaroot' = 'true', 'publish_via_partition_root = false')) v (hides, cure)
+		WHERE pubname = $1 AND c.oid = to_regclass($2) AND hides`
+	table := capture.QualifiedName(p.tableName()).Quoted(`"`)
+	rows, err := ask(ctx, p.config.Server, query, cmp.Or(p.config.Publication, p.config.Slot), table)
+	effect := "may stay"
+	if p.attached {
+		effect = "stay for some seconds, until the table is copied again"
+	}
+	for _, row := range rows {
+		warnings = append(warnings, plan.SourceWarning(fmt.Sprintf("the publication does not report each TRUNCATE of %s, so truncated rows %s: "+
+			"run ALTER PUBLICATION %s SET (%s)", p.config.Table, effect, row[0].String, row[1].String)))
+	}
+	return warnings, err
 }
 
 // columnProblem says why a declared column cannot be read. Any type will do that has its values, so it tries some of those.

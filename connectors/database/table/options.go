@@ -47,6 +47,11 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
 	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
 	{Key: "scan.skipped-columns", Description: "Only for the job of materialized tables, which lists the columns that it does not need."},
+	{Key: "scan.attached", Type: connector.Bool, Description: "Set by the catalog of an attached database, whose tables need no key."},
+	{
+		Key: "scan.excess-digits", Choices: []string{"fail", "round"},
+		Description: "For a value with more decimals than its column. The default is `fail` in an attached database, and otherwise `round`.",
+	},
 	{Key: "scan.snapshot.readers", Type: connector.Int, Min: 1, Default: "1", Description: "The connections that read the snapshot."},
 	{Key: "scan.snapshot.max-rows-per-second", Type: connector.Int, Min: 1, Description: "Limits all readers of the snapshot together."},
 	{Key: "scan.snapshot.max-bytes-per-second", Type: connector.Size, Description: "The same for the text of the values."},

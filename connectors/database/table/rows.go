@@ -37,13 +37,17 @@ func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *da
 			}
 			text := change.Values[next]
 			next++
+			if text != nil && p.exact && !change.Deleted && p.losesDigits(&c.Type, *text) {
+				rows.Undo(rows.Len() - 1)
+				return fmt.Errorf("column %s of %s.%s: %w", c.Name, change.Schema, change.Table, errExcessDigits(c.Type, *text))
+			}
 			if text == nil || (e == nil || *e == database.Encoding{}) && plainvalue.Set(rows, i, &c.Type, *text) {
 				continue
 			}
 			v, err := p.value(c.Type, *text, e)
 			if err == nil {
 				rows.SetValue(i, v)
-			} else if !change.Deleted || slices.Contains(p.config.Key, c.Name) { // a delete needs only its key
+			} else if !change.Deleted || p.config.Keyless || slices.Contains(p.config.Key, c.Name) { // a delete needs only its key
 				rows.Undo(rows.Len() - 1)
 				return fmt.Errorf("column %s of %s.%s: %w", c.Name, change.Schema, change.Table, err)
 			}

@@ -92,7 +92,9 @@ func newSharedSource(members []plan.SharedMember) (connectors.Source[column.Batc
 	for i, m := range members {
 		table := m.Table.(*changesTable)
 		id := m.Name + "#" + table.Definition(m.Columns) // checkpoints have these IDs
-		configs[id], s.places[id] = table.configOf(m.Columns), i
+		config := table.configOf(m.Columns)
+		config.Reloads = table.attached && m.Truncate != nil && !config.SkipSnapshot && config.Table != ""
+		configs[id], s.places[id] = config, i
 	}
 	s.Source = database.SharedChanges(configs)
 	return s, nil

@@ -126,6 +126,9 @@ func (o *store) ProcessingTime(flow.Time) bool {
 var errUnknownRow = errors.New("the query retracts a row that the materialized table does not have: a column is not deterministic, " +
 	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")
 
+var errUncopiedRow = errors.New("a source table without a key has deleted a row that its copy lacks, so its log has missed a change, " +
+	"such as that of a cascading foreign key of MySQL: copy the table again")
+
 // processBatch enforces the constraints, and applies the changes of b to the table.
 func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	b, err := o.enforce(b)
@@ -181,6 +184,9 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 			v.copies++
 		case v.copies > 0:
 			v.copies--
+		case o.spec.Truncates:
+			o.ctx.Fail(connectors.Permanent(errUncopiedRow))
+			return
 		default:
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))
 			return

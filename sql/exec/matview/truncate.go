@@ -1,6 +1,7 @@
 package matview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -35,15 +36,18 @@ func (o *store) processTruncating(b *column.Batch, t flow.Time) {
 func (o *store) deleteAll(t flow.Time) {
 	deletes := rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { o.processBatch(b, t) })
 	for group := o.ctx.Groups.From; o.ctx.Groups.Contains(group); {
-		var rows []string
+		var rows []storedRow
 		size := 0
-		o.changes.read(group, func(_ string, stored storedRow) {
+		o.changes.read(group, func(key string, stored storedRow) {
 			if size < windowBytes {
-				rows, size = append(rows, strings.Clone(stored.row)), size+len(stored.row)+entryOverhead
+				stored.row = strings.Clone(cmp.Or(stored.row, key))
+				rows, size = append(rows, stored), size+len(stored.row)+entryOverhead
 			}
 		})
-		for _, row := range rows {
-			deletes.Packed(operators.Delete, row)
+		for _, stored := range rows {
+			for range stored.copies {
+				deletes.Packed(operators.Delete, stored.row)
+			}
 		}
 		deletes.Flush()
 		if size < windowBytes {

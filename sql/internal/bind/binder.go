@@ -89,7 +89,10 @@ func (b *Binder) Inserts(all []*ast.Insert) ([]*logical.Node, error) {
 		}
 		return nil
 	})
-	return sinks, err
+	if err != nil {
+		return nil, err
+	}
+	return sinks, b.last.checkStoredTypes()
 }
 
 // Records returns the node that passes the rows of in to r. Errors refer to the position of q.

@@ -23,6 +23,9 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 		if c, f, ok := s.knows(e); ok {
 			return &expr.Column{Index: c, Name: f.Name, T: f.Type}, nil
 		}
+		if isMapped(e) {
+			return p.typeCheck.bindMapped(e.(*ast.Call), x)
+		}
 		if own, err := p.postgresExpr(e, s, x); own != nil || err != nil {
 			return own, err
 		}
@@ -115,7 +118,7 @@ func (p *pass) bind(e ast.Expr, s *scope) (logical.Bound, error) {
 	if err != nil {
 		return logical.Bound{}, err
 	}
-	return p.withSourceType(p.ofExpr(x, e, s), e, s), nil
+	return p.withSourceType(p.ofExpr(x, e, s), e, s)
 }
 
 // ofExpr describes x, which is what e means in a scope.
@@ -139,7 +142,7 @@ func (p *pass) condition(e ast.Expr, s *scope) (logical.Bound, error) {
 	if err != nil {
 		return logical.Bound{}, err
 	}
-	return p.withSourceType(p.ofExpr(x, e, s), e, s), nil
+	return p.withSourceType(p.ofExpr(x, e, s), e, s)
 }
 
 // milliseconds is the value of an interval that is constant.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
@@ -123,15 +124,22 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		}
 	}
 	specs, changes := make([]logical.Call, len(calls)), r.node.Updating
+	keyed := make([]*contract.SourceType, len(calls))
 	for i, c := range calls {
 		rows := rowsOf{retract: changes, some: len(g.columns) > 0 && (g.sets == nil || !p.Settings.Batch)}
-		if r.node, specs[i], err = p.aggregate(r.node, r.scope, c, rows); err != nil {
+		if r.node, specs[i], keyed[i], err = p.keyedAggregate(r, c, rows); err != nil {
 			return r, err
 		}
 	}
 	var ids []ast.Expr
 	if g.sets != nil {
 		r.node, ids = p.expand(r, g, exprs)
+	}
+	shown := logical.UpTo(len(g.columns))
+	if g.sets == nil && !r.scope.outer.general() { // otherwise typeCheck.checkKeys refuses a type with keys
+		if r.node, specs, shown, err = p.groupByKeys(r.node, g.columns, specs); err != nil {
+			return r, err
+		}
 	}
 	n := p.aggregation(r, g.columns, specs)
 	n.State.Revised = n.State.Revised || g.deduplicated
@@ -142,12 +150,15 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	}
 	known := &scope{leaves: r.scope.leaves, fields: r.scope.fields, outer: r.scope.outer, grouped: true}
 	for i, k := range append(slices.Clone(g.keys), ids...) {
-		known.learn(k, i, n.Columns[i])
+		known.learn(k, shown[i], n.Columns[shown[i]])
 	}
+	out := n
 	for i, c := range calls {
-		known.learn(c, len(g.columns)+i, n.Columns[len(g.columns)+i])
+		var column int
+		out, column = p.withoutKey(out, len(g.columns)+i, keyed[i])
+		known.learn(c, column, out.Columns[column])
 	}
-	return rel{n, known}, p.windowCalls(s, exprs, r.scope, known, n)
+	return rel{out, known}, p.windowCalls(s, exprs, r.scope, known, n)
 }
 
 // inputsOf are the expressions that a call of an aggregate computes of each row.

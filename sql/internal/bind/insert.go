@@ -103,7 +103,7 @@ func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *lo
 	key := sink.StoredBy
 	scan := sharedUpserts(n)
 	if sink.Truncates && scan != nil {
-		n, spec.KeyDeletes, spec.Truncates = scan, true, true
+		n, spec.KeyDeletes, spec.Truncates = scan, key != nil, true
 	} else if key != nil && n.Updating {
 		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{KeyDeletes: sink.KeyDeletes}, spec)
 	}
@@ -116,10 +116,13 @@ func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *lo
 	return out
 }
 
-// sharedUpserts returns the scan of a shared source if n only normalizes its upserts, and otherwise nil.
+// sharedUpserts returns the scan of a shared source if n only normalizes its upserts, or is that of a table without a key. Otherwise it
+// returns nil.
 func sharedUpserts(n *logical.Node) *logical.Node {
 	n = n.SkipAliases()
-	if n.Kind != logical.KindChangelogNormalize {
+	if op := n.Scan(); op != nil && op.From.Shared != nil && op.From.Changelog == contract.Retracts {
+		return n
+	} else if n.Kind != logical.KindChangelogNormalize {
 		return nil
 	}
 	op := n.Inputs[0].Scan()

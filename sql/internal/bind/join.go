@@ -341,6 +341,9 @@ func (p *pass) alike(e equal, l, r *scope, t ast.Node) (a, b logical.Bound, err 
 		return a, b, err
 	}
 	x, y := a.Field.Type, b.Field.Type
+	if keyed, ok := p.keyedEquation(e, a.Field, b.Field); ok {
+		return p.alike(keyed, l, r, t)
+	}
 	if trimmed, ok := p.trimmedKeys(e, x, y); ok {
 		return p.alike(trimmed, l, r, t)
 	}

@@ -26,6 +26,9 @@ func orderBy(item ast.OrderItem, column int) logical.Order {
 // values, so for an ARRAY or a ROW it appends an order key. That also changes their UIDs: older releases kept the
 // wrong rows. breaksTies says that item is not the first of its ORDER BY.
 func (p *pass) sortColumn(n *logical.Node, item ast.OrderItem, column int, breaksTies bool) (*logical.Node, logical.Order, error) {
+	if p.isKeyed(n.Columns[column], true) {
+		n, column = p.mappedColumn(n, column, p.sortingKey(n.Columns[column].Source))
+	}
 	f := n.Columns[column]
 	p.typeCheck.checkSorted(item, f)
 	o, err := p.ordering(item, logical.Plain(column, f).X)
@@ -74,6 +77,9 @@ func (p *pass) orderKey(c *ast.Call, sc *scope) (logical.Bound, error) {
 	by := make([]expr.Ordering, len(c.OrderBy))
 	for i, item := range c.OrderBy {
 		b, err := p.bind(item.X, sc)
+		if err == nil && p.isKeyed(b.Field, true) {
+			b, err = p.bind(p.typeCheck.mapped(p.sortingKey(b.Field.Source), item.X), sc)
+		}
 		if err != nil {
 			return b, err
 		}

@@ -230,6 +230,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 		if err := p.checkKeys(e, "PARTITION BY or DISTINCT ON", r.node.Columns[k].Type); err != nil && i < f.written {
 			return r, err
 		}
+		r.node, k = p.groupingColumn(r.node, k)
 		partition = append(partition, k)
 	}
 	time := logical.NoTime

@@ -160,7 +160,9 @@ func (p *pass) projected(
 		if err := p.checkKeys(s, "DISTINCT", n.Types()[:len(items)]...); err != nil {
 			return nil, nil, err
 		}
-		n = p.Distinct(n, p.ttl(r))
+		if n, err = p.distinct(n, p.ttl(r)); err != nil {
+			return nil, nil, err
+		}
 	}
 	return &result{node: n, fields: len(items), lifted: lifted, hidden: len(refs)}, by, nil
 }

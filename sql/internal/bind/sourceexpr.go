@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,24 +15,38 @@ import (
 )
 
 // withSourceType checks the expression e, which is bound as b, and gives b the source type of its value.
-func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) logical.Bound {
-	if !p.typeCheck.active {
-		return b
+func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bound, error) {
+	if err := p.checkSourceCasts(e); err != nil || !p.typeCheck.active {
+		return b, err
 	}
-	own := exprCheck{&p.typeCheck, s}.typeOf(e)
+	check := exprCheck{&p.typeCheck, p, s, map[ast.Expr]*contract.SourceType{}}
+	own := check.typeOf(e)
+	if len(check.byKeys) > 0 {
+		x, err := expr.Bind(check.withKeys(e), p.scopeOf(s))
+		if err != nil {
+			return b, err
+		}
+		b = p.ofExpr(x, e, s)
+	}
+	if own.IsText() && !b.Field.Type.IsText() && b.Field.Type.Kind != types.Array {
+		own = nil
+	}
 	if own == nil && b.Field.Source.Restricts(p.dialect.postgres) && !b.Field.Source.Sorts() {
 		// A cast to text computes nothing, but needs a column without the restrictions.
 		same := func(args []types.Value) (types.Value, error) { return args[0], nil }
 		b = p.ofExpr(expr.NewCall("TEXT", "", []expr.Expr{b.X}, b.X.Type(), true, func(*expr.Env) expr.Scalar { return same }), e, s)
 	}
 	b.Field.Source = own
-	return b
+	return b, nil
 }
 
 // exprCheck checks the expressions of a scope, in either dialect. It refuses whatever it does not know.
 type exprCheck struct {
 	*typeCheck
+	pass  *pass
 	scope *scope
+	// byKeys has the comparisons whose operands must be replaced by their keys, with the type of those.
+	byKeys map[ast.Expr]*contract.SourceType
 }
 
 // typeOf checks an expression, which may be nil, and returns the source type of its value.
@@ -58,14 +73,18 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 	case *ast.Is:
 		return c.call(e, "IS", e.X)
 	case *ast.Cast:
-		c.cast(e, e.X, e.To)
-		return nil
+		return c.cast(e, e.X, e.To)
 	case *ast.Call:
+		if isMapped(e) {
+			c.typeOf(e.Args[0])
+			return nil
+		}
 		return c.call(e, e.Name.Last(), operandsOf(e)...)
 	case *ast.Operation:
-		if e.Name == "CAST" {
-			c.cast(e, e.Args[0], e.To)
-			return nil
+		if sourceCastTo(e) != "" {
+			return c.named(sourceCastTo(e))
+		} else if e.Name == "CAST" {
+			return c.cast(e, e.Args[0], e.To)
 		}
 		return c.call(e, e.Name, e.Args...)
 	case *ast.Case:
@@ -91,9 +110,13 @@ func operandsOf(e ast.Expr) (operands []ast.Expr) {
 }
 
 // cast allows the types that read the same value from the text. The digits of bits are not those of their number.
-func (c exprCheck) cast(e, x ast.Expr, to types.Type) {
+func (c exprCheck) cast(e, x ast.Expr, to types.Type) *contract.SourceType {
 	t := c.typeOf(x)
 	c.require(t == nil || t.Class != contract.PaddedClass && (to.IsText() || t.Name != "bit" && t.Name != "varbit"), t, e, "this cast")
+	if t.IsText() {
+		return t
+	}
+	return nil
 }
 
 // passesValues are the operations whose result is one of their arguments, or its elements.
@@ -112,29 +135,40 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	case "CASE":
 		return c.caseOf(e, append([]ast.Expr{nil}, args...))
 	case "=", "<>", "IN", "ANY", "IS DISTINCT FROM", "IS NOT DISTINCT FROM":
-		c.compare(e, name, args)
+		c.compare(e, name, args, false)
 		return nil
 	case "NULLIF":
-		return c.compare(e, name, args)
+		return c.compare(e, name, args, false)
 	case "<", "<=", ">", ">=", "BETWEEN", "GREATEST", "LEAST":
-		t := c.compare(e, name, args)
-		c.require(t.Sorts(), t, e, name)
+		t := c.compare(e, name, args, true)
+		c.require(t.Sorts() || c.byKeys[e] != nil, t, e, name)
+		if t != nil && t.Locale != "" && c.areStrings(args) {
+			c.noteOrder(t)
+		}
 		if upper == "GREATEST" || upper == "LEAST" {
 			return t
 		}
 		return nil
 	}
-	for _, a := range args {
+	mixed := false // with text that is no constant
+	for i, a := range args {
 		t := c.typeOf(a)
 		switch {
-		case t == nil, upper == "IS", upper == "IN NOTHING":
+		case upper == "IS", upper == "IN NOTHING", upper == "IF" && i == 0, t == nil && isConstant(a):
+		case t.IsText():
+			result, mixed = cmp.Or(result, t), true
+		case slices.Contains(passesValues, upper) && len(args) == 1:
+			result = t
 		case slices.Contains(passesValues, upper):
-			result = eitherType(result, t)
+			result = eitherType(cmp.Or(result, t), t)
 		case t.Class == contract.PaddedClass:
 			c.require(upper == "RTRIM" && len(args) == 1, t, e, name)
 		default:
 			c.require(isLabel(t) || t.Class == contract.JSONClass && readsJSON.MatchString(upper), t, e, name)
 		}
+	}
+	if mixed {
+		result = eitherType(result, nil)
 	}
 	if result != nil && result.Class == contract.UUIDClass {
 		c.checkConstants(e, name, result, args)
@@ -153,16 +187,22 @@ func (c exprCheck) caseOf(e ast.Expr, args []ast.Expr) *contract.SourceType {
 			results = append(results, args[i])
 		}
 	}
-	c.compare(e, "CASE", compared)
-	return c.call(e, "COALESCE", results...)
+	c.compare(e, "CASE", compared, false)
+	return derived(c.call(e, "COALESCE", results...))
 }
 
-// compare checks whether the first operand can be tested for equality with the others. It returns their common type.
-func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr) *contract.SourceType {
-	first := c.typeOf(operands[0])
-	common := first
-	for _, operand := range operands[1:] {
-		other := c.typeOf(operand)
+// compare checks whether the first operand can be tested for equality with the others. It returns their common type. orders says that the
+// operation also depends on their order.
+func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr, orders bool) *contract.SourceType {
+	all := make([]*contract.SourceType, len(operands))
+	for i, operand := range operands {
+		all[i] = c.typeOf(operand)
+	}
+	if c.comparesByKeys(e, operands, all, orders) {
+		return c.byKeys[e]
+	}
+	first, common := all[0], all[0]
+	for _, other := range all[1:] {
 		c.checkEqual(first, other, e, operation)
 		common = eitherType(common, other)
 	}
@@ -172,8 +212,8 @@ func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr) *c
 
 func (c exprCheck) checkConstants(e ast.Expr, operation string, t *contract.SourceType, operands []ast.Expr) {
 	for _, operand := range operands {
-		text, isConstant := stringConstant(operand)
-		c.require(!isConstant || t.Matches(text), t, e, operation+" with this constant")
+		text, isString := stringConstant(operand)
+		c.require(!isString || t.Matches(text), t, e, operation+" with this constant")
 	}
 }
 
@@ -190,4 +230,30 @@ func stringConstant(e ast.Expr) (text string, ok bool) {
 		}
 	}
 	return "", false
+}
+
+// isConstant reports whether an operand takes the type of the others: it is a string, NULL, a parameter, or a missing ELSE.
+func isConstant(e ast.Expr) bool {
+	switch e := e.(type) {
+	case nil, *ast.Parameter:
+		return true
+	case *ast.Literal:
+		return e.Kind == ast.String || e.Kind == ast.Null
+	case *ast.Cast:
+		return e.To.IsText() && isConstant(e.X)
+	case *ast.Operation:
+		return (e.Name == "FLINK" || e.Name == "VALUE") && isConstant(e.Args[0])
+	}
+	return false
+}
+
+// areStrings reports whether no operand has another type.
+func (c exprCheck) areStrings(operands []ast.Expr) bool {
+	return !slices.ContainsFunc(operands, func(e ast.Expr) bool {
+		if isConstant(e) {
+			return false
+		}
+		x, err := expr.Bind(e, c.pass.scopeOf(c.scope))
+		return err != nil || !x.Type().IsText()
+	})
 }

@@ -2,6 +2,8 @@ package bind
 
 import (
 	"cmp"
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -16,6 +18,12 @@ type typeCheck struct {
 	dialect *dialect // that of the pass
 	active  bool     // a table has such a column
 	refusal error    // the first
+	warn    func(text string)
+
+	tables   []string                          // the full names of all that the pass has met, in that order
+	columns  []map[string]*contract.SourceType // of each of those, the ones that are read and are no ordinary text
+	mappings []mapping                         // see sourcekeys.go
+	casts    bool                              // the query has a cast to a type of the source
 }
 
 // require refuses an operation on a value of type t, unless it is allowed.
@@ -41,19 +49,58 @@ func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node
 
 // noteSourceTypes marks the columns of a table.
 func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field) {
-	if p.Settings.SourceTypes == nil {
+	if p.Settings.SourceTypes == nil && p.Settings.StoredTypes == nil {
 		return
 	}
-	known := p.Settings.SourceTypes(table)
-	for i, c := range columns {
-		columns[i].Source = known[c.Name]
+	c, name := &p.typeCheck, strings.Join(table.Path, ".")
+	if !slices.Contains(c.tables, name) {
+		c.tables, c.columns = append(c.tables, name), append(c.columns, map[string]*contract.SourceType{})
 	}
-	p.typeCheck.active, p.typeCheck.dialect = p.typeCheck.active || len(known) > 0, &p.dialect
+	place := slices.Index(c.tables, name)
+	var known map[string]*contract.SourceType
+	if p.Settings.SourceTypes != nil {
+		known = p.Settings.SourceTypes(table)
+	} else if place < len(p.Settings.StoredTypes) { // see checkStoredTypes
+		known = p.Settings.StoredTypes[place]
+	}
+	for i, f := range columns {
+		columns[i].Source = known[f.Name]
+		if !known[f.Name].IsText() {
+			c.columns[place][f.Name] = known[f.Name]
+		}
+	}
+	c.active, c.dialect, c.warn = c.active || len(known) > 0, &p.dialect, p.Settings.WarnOfSource
+}
+
+// StoredTypes returns the contract.Settings.StoredTypes of the latest plan; nil if that does not depend on them.
+func (b *Binder) StoredTypes() []map[string]*contract.SourceType {
+	if b.last.typeCheck.mappings == nil && !b.last.typeCheck.casts {
+		return nil
+	}
+	return b.last.typeCheck.columns
+}
+
+// checkStoredTypes fails unless the stored types are those of the tables that were met.
+func (p *pass) checkStoredTypes() error {
+	if p.Settings.StoredTypes == nil || len(p.Settings.StoredTypes) == len(p.typeCheck.tables) {
+		return nil
+	}
+	return errors.New("the query reads other tables than those whose source types were stored with it: compute it again with " +
+		"ALTER MATERIALIZED TABLE … AS")
+}
+
+// noteOrder is for an operation that depends on the order of values of type t.
+func (c *typeCheck) noteOrder(t *contract.SourceType) {
+	if t != nil && t.Locale != "" && c.warn != nil && (c.dialect.postgres || !t.Declared) {
+		c.warn("the source sorts " + t.Locale + ", but Weir sorts text by its bytes, so ORDER BY, <, MIN and MAX may have other results: " +
+			`sort in the client, or give the column COLLATE "C" at the source`)
+	}
 }
 
 // checkSorted is for an item of any ORDER BY, whose value is f.
 func (c *typeCheck) checkSorted(item ast.OrderItem, f logical.Field) {
 	c.require(f.Source.Sorts(), f.Source, item.X, "ORDER BY")
+	c.noteOrder(f.Source)
 }
 
 // ofAggregate checks a call, and returns the type of its result.
@@ -65,9 +112,10 @@ func (c *typeCheck) ofAggregate(call *ast.Call, args []logical.Field) (result *c
 		switch name {
 		case "COUNT":
 		case "FIRST_VALUE", "LAST_VALUE", "NTH_VALUE", "ARRAY_AGG":
-			result = cmp.Or(result, t)
+			result = cmp.Or(result, derived(t))
 		case "MIN", "MAX":
 			c.require(t.Sorts(), t, call, name)
+			c.noteOrder(t)
 			result = t
 		default:
 			c.require(isLabel(t), t, call, name)
@@ -81,14 +129,31 @@ func isLabel(t *contract.SourceType) bool { return t.Sorts() || t.Class == contr
 
 // eitherType is the type of a value that has one of two.
 func eitherType(a, b *contract.SourceType) *contract.SourceType {
-	if a == nil || b == nil || *a == *b {
+	switch {
+	case a.IsText() && b.IsText():
 		return cmp.Or(a, b)
+	case a.IsText():
+		return eitherType(b, a)
+	case b.IsText(): // the source may compare the result as either
+		return &contract.SourceType{Name: a.Name, Class: a.Class, Declared: a.Declared, Native: a.Native, Locale: a.Locale}
 	}
 	either := &contract.SourceType{Name: a.Name, Class: a.Class, Declared: a.Declared && b.Declared, Native: a.Native && b.Native}
 	if a.Class != b.Class {
 		either.Class = contract.OpaqueClass
+	} else if comparesAlike(a, b) {
+		either.Collation, either.Uncased, either.Labels, either.Locale = a.Collation, a.Uncased, derived(a).Labels, cmp.Or(a.Locale, b.Locale)
 	}
 	return either
+}
+
+// derived is the type of a value that was computed from one of type t. MySQL makes a string of an enum.
+func derived(t *contract.SourceType) *contract.SourceType {
+	if t == nil || t.Collation == "" || t.Labels == nil {
+		return t
+	}
+	text := *t
+	text.Labels = nil
+	return &text
 }
 
 // checkEqual is for a comparison of two values that are not constants.

@@ -29,6 +29,11 @@ type Settings struct {
 	// SourceTypes returns those of a table's columns, by their names. It may be nil. It can change the plan, so it is not for jobs
 	// that another process plans again. No key sets it.
 	SourceTypes func(*Relation) map[string]*SourceType
+	// StoredTypes is table.exec.source-types, which replaces SourceTypes in such a job. Tables can be renamed, so it lists them in the
+	// order in which the binder meets them.
+	StoredTypes []map[string]*SourceType
+	// WarnOfSource reports a result that may differ from the source's. It may be nil. No key sets it.
+	WarnOfSource func(text string)
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
 	Pool *scratch.Pool
 	// MultiJoins and NoMultiJoins are table.optimizer.multi-join.enabled = true and false. With neither, the planner chooses.

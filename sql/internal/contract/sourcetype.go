@@ -15,6 +15,14 @@ type SourceType struct {
 	Declared bool `json:"declared,omitempty"`
 	// Native says that PostgreSQL's dialect has the type, and that the column is of it.
 	Native bool `json:"native,omitempty"`
+
+	// Collation and Uncased are the arguments of collation.Find, if the planner can compare the values as their database does.
+	Collation string `json:"collation,omitempty"`
+	Uncased   string `json:"uncased,omitempty"`
+	// Labels are those of an enum, in their order. With a Collation, as in MySQL, only ORDER BY has that order.
+	Labels []string `json:"labels,omitempty"`
+	// Locale names a column and its collation, if that has another order than the bytes or the Collation. Sorting causes a warning.
+	Locale string `json:"locale,omitempty"`
 }
 
 // TypeClass says what the text of a SourceType is good for. An unknown class counts as OpaqueClass.
@@ -22,6 +30,8 @@ type TypeClass string
 
 // The classes. Values of all of them can be selected, counted and tested for NULL.
 const (
+	// TextClass is ordinary text with a Locale. It has no restrictions.
+	TextClass TypeClass = "text"
 	// UUIDClass is compared and sorted like its text, but a constant has several spellings.
 	UUIDClass TypeClass = "uuid"
 	// EnumClass is equal if its text is, and has another order.
@@ -39,8 +49,11 @@ const (
 // Restricts reports whether the type matters to a query in PostgreSQL's dialect, or else in Flink's. A nil type is that of any other
 // column, here and below.
 func (t *SourceType) Restricts(postgres bool) bool {
-	return t != nil && (postgres && !t.Native || !postgres && !t.Declared)
+	return !t.IsText() && (postgres && !t.Native || !postgres && !t.Declared)
 }
+
+// IsText reports whether the values are ordinary text, if they are strings at all.
+func (t *SourceType) IsText() bool { return t == nil || t.Class == TextClass }
 
 // Groups reports whether values are equal exactly if their texts are.
 func (t *SourceType) Groups() bool {
@@ -48,19 +61,24 @@ func (t *SourceType) Groups() bool {
 }
 
 // Sorts reports whether values have the order of their texts.
-func (t *SourceType) Sorts() bool { return t == nil || t.Class == UUIDClass }
+func (t *SourceType) Sorts() bool { return t.IsText() || t.Class == UUIDClass }
 
 var printedUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // Matches reports whether a value equals a constant exactly if its text does.
 func (t *SourceType) Matches(constant string) bool {
-	return t == nil || t.Class == EnumClass || t.Class == UUIDClass && printedUUID.MatchString(constant)
+	return t.IsText() || t.Class == EnumClass || t.Class == UUIDClass && printedUUID.MatchString(constant)
 }
 
 // Inspector is a Connector that can ask its database about the table. An error of its methods says that it has no answer.
 type Inspector interface {
 	// SourceTypes has an entry for each column that needs one, by its name.
 	SourceTypes(ctx context.Context) (map[string]*SourceType, error)
-	// Problems returns why a job could not read some columns, or all if that list is nil.
+	// Problems returns why a job could not read some columns, or all if that list is nil. It also returns each SourceWarning.
 	Problems(ctx context.Context, columns []string) (problems []error, _ error)
 }
+
+// SourceWarning says how the rows that a job reads may differ from those of the table.
+type SourceWarning string
+
+func (w SourceWarning) Error() string { return string(w) }

@@ -1,0 +1,118 @@
+package node
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// collatedQueries read d.t, whose column s ignores case, and whose column e is an enum. None shows the spelling of a group.
+var collatedQueries = []string{
+	"SELECT id FROM d.t WHERE s = 'ANN' OR s IN ('BOB', NULL) OR e > 'low'",
+	"SELECT min(id) AS id, count(*) AS n, max(e) AS e FROM d.t GROUP BY s HAVING s <> 'Cy'",
+	"SELECT a.id, count(b.id) AS n FROM d.t a LEFT JOIN d.t b ON a.s = b.s AND a.e <= b.e GROUP BY a.id",
+	"SELECT id, rank() OVER (PARTITION BY s ORDER BY e) AS r FROM d.t",
+	"SELECT count(*) AS n FROM (SELECT DISTINCT s, e FROM d.t) g",
+	"SELECT e, count(DISTINCT s) AS n FROM d.t GROUP BY e",
+
+	"SELECT id FROM d.t WHERE s = 'ANN'", "SELECT id FROM d.t WHERE s BETWEEN 'B' AND 'cz'", "SELECT min(s), max(s) FROM d.t WHERE id IN (2, 4)",
+	"SELECT id, CASE s WHEN 'ANN' THEN 1 WHEN 'bob' THEN 2 END FROM d.t", "SELECT id FROM d.t WHERE coalesce(s, 'ann') = 'aNN'",
+	"SELECT id FROM d.t WHERE s IN (SELECT s FROM d.t WHERE id = 1)", "SELECT id FROM d.t WHERE s NOT IN (SELECT s FROM d.t WHERE id = 1)",
+	"SELECT id FROM d.t a WHERE EXISTS (SELECT 1 FROM d.t b WHERE b.s = a.s AND b.id <> a.id)",
+	"SELECT id, (SELECT count(*) FROM d.t b WHERE b.s = a.s) FROM d.t a", "SELECT id FROM d.t WHERE s = (SELECT min(s) FROM d.t)",
+	"SELECT count(*) FROM d.t a JOIN d.t b USING (s) JOIN d.t c USING (s)", "SELECT sum(CASE WHEN s = 'ANN' THEN 1 ELSE 0 END) FROM d.t",
+	"SELECT id FROM (SELECT id FROM d.t WHERE s IS NOT NULL ORDER BY s DESC, id LIMIT 4) g",
+	"SELECT count(*) FROM (SELECT s FROM d.t UNION ALL SELECT s FROM d.t) g GROUP BY s",
+}
+
+// maintainedQueries is how many of those also become materialized tables.
+const maintainedQueries = 6
+
+// doubtfulQueries must have the source's result, or be refused.
+var doubtfulQueries = []string{
+	"SELECT id FROM d.t WHERE s > ALL (SELECT s FROM d.t WHERE id < 3)", "SELECT id FROM d.t WHERE (s, id) = ('ANN', 1)",
+	"SELECT count(*) FROM (SELECT s FROM d.t UNION SELECT s FROM d.t) g", "SELECT count(nullif(s, 'ANN')) FROM d.t",
+	"SELECT id, (SELECT count(*) FROM d.t b WHERE b.s < a.s) FROM d.t a", "SELECT id FROM d.t WHERE (s, e) IN (SELECT s, e FROM d.t WHERE id = 1)",
+	"SELECT id, CASE WHEN s IN (SELECT s FROM d.t WHERE id < 3) THEN 1 END FROM d.t",
+	"SELECT id, (SELECT b.id FROM d.t b WHERE b.s = a.s ORDER BY b.id LIMIT 1) FROM d.t a",
+	"SELECT id, (SELECT b.id FROM d.t b WHERE b.s = a.s AND b.id = 1) FROM d.t a",
+	"SELECT id, (SELECT max(b.e) FROM d.t b WHERE b.id < a.id) FROM d.t a",
+	"SELECT id, count(*) OVER (ORDER BY s) FROM d.t WHERE s IS NOT NULL",
+	"SELECT min(id), (SELECT count(*) FROM d.t b WHERE b.s = a.s) FROM d.t a GROUP BY s",
+}
+
+// For citext, see https://github.com/MaterializeInc/materialize/issues/15803.
+func TestCollationsAndEnums(t *testing.T) {
+	onEachSource(t, "", func(f *followedSource, mysql bool) {
+		if mysql {
+			f.exec("CREATE TABLE d.t (id int PRIMARY KEY, s varchar(9), e enum('low', 'it''s', 'high')) CHARSET utf8mb4")
+		} else {
+			f.exec("CREATE EXTENSION citext; CREATE TYPE level AS ENUM ('low', 'high'); ALTER TYPE level ADD VALUE 'it''s' AFTER 'low'")
+			f.exec("CREATE TABLE d.t (id int PRIMARY KEY, s citext, e level)")
+		}
+		f.exec(`INSERT INTO d.t VALUES (1, 'Ann', 'low'), (2, 'ann', 'high'), (3, 'änn', 'low'), (4, 'Bob', 'it''s'), (5, 'bob ', 'low'),
+			(6, NULL, 'high'), (7, 'cy', 'low'), (8, 'ANN', 'low')`)
+		f.follow("SELECT * FROM d.t")
+		f.s.expect("CREATE INDEX ON m0 (s)", "")
+		f.after()
+		for i, query := range slices.Concat(collatedQueries, doubtfulQueries) {
+			query += " ORDER BY 1"
+			got, want := f.s.run(strings.ReplaceAll(query, "d.t", "m0")), f.rows(query)
+			if got != want && (i < len(collatedQueries) || !strings.Contains(got, "for the source's type")) {
+				f.t.Errorf("%s\n got %s\nwant %s", query, got, want)
+			}
+		}
+		var n int
+		if err := f.s.QueryRow(f.t.Context(), "SELECT count(*) FROM m0 WHERE s = $1", "CY").Scan(&n); err != nil || n != 1 {
+			f.t.Errorf("with a parameter: %d, %v", n, err)
+		}
+		for _, query := range collatedQueries[:maintainedQueries] {
+			f.follow(query)
+		}
+		f.s.expect("CREATE MATERIALIZED TABLE above AS SELECT s, count(*) AS n FROM m0 WHERE id <> 3 GROUP BY s", "")
+		f.s.await("SELECT * FROM above WHERE s = 'aNn'", "ANN|3")
+		f.after("DELETE FROM d.t WHERE id = 8; UPDATE d.t SET s = 'BOB', e = 'high' WHERE id = 7")
+		f.s.await("SELECT * FROM above WHERE s = 'aNn'", "Ann|2")
+		if mysql {
+			return
+		}
+		f.s.expect("SELECT count(*) FROM m0 WHERE e = 'low'::levle", "!the type levle is not supported")
+		f.s.expect("CREATE VIEW v AS SELECT id FROM m0 WHERE e > 'low'::level AND s = 'ANN'::citext; TABLE v", "2")
+		f.follow("SELECT id FROM d.t WHERE e = ANY (ARRAY['low'::public.level, 'high'::public.level])")
+		f.after("ALTER TYPE level ADD VALUE 'least' BEFORE 'low'")
+		f.exec("UPDATE d.t SET e = 'least'")
+		awaitState(f.s, "m1", "FAILED")
+		f.s.expect("SHOW MATERIALIZED TABLES", "~is no label")
+	})
+}
+
+// The keys do not have the order of their bytes, as in https://github.com/risingwavelabs/risingwave/pull/26444.
+func TestOrderOfALocaleWarns(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (s text COLLATE "en-x-icu" PRIMARY KEY);
+		INSERT INTO d.t SELECT chr(65 + i % 26 + i / 26 % 2 * 32) || i FROM generate_series(1, 3000) i`)
+	f.follow("SELECT count(DISTINCT s) AS n, max(length(s)) AS l FROM d.t WHERE length(s) > 1 AND s <> ''")
+	f.after("DELETE FROM d.t WHERE s < 'c'")
+	if strings.Contains(f.s.notices, "by its bytes") {
+		t.Error(f.s.notices)
+	}
+	f.follow("SELECT max(lower(s)) AS s FROM d.t")
+	f.hasWarned("t.s by the collation en-x-icu")
+}
+
+// For time, see https://github.com/apache/flink-cdc/issues/2391.
+func TestNoDigitIsLostSilently(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, n numeric, a numeric[], c time);
+		INSERT INTO d.t VALUES (1, 1.50000000000000000000, '{1.5}', '08:15:00.125')`)
+	table := f.follow("SELECT count(n) + count(a) + count(c) AS n FROM d.t")
+	f.after()
+	f.exec("UPDATE d.t SET n = 1 / 3.0, a = ARRAY[1, 1 / 3.0], c = '08:15:00.125001'")
+	awaitState(f.s, table, "FAILED")
+	for _, column := range []string{"n", "a", "c"} {
+		f.s.expect("SELECT "+column+" FROM src.d.t", "!has more digits than")
+	}
+	f.s.expect("ALTER CATALOG src SET ('scan.excess-digits' = 'round'); SELECT c FROM src.d.t", "08:15:00.125")
+	f.s.expect("ALTER MATERIALIZED TABLE m0 RESUME", "")
+	f.after("UPDATE d.t SET a = NULL")
+}
