@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // collatedQueries read d.t, whose column s ignores case, and whose column e is an enum. None shows the spelling of a group.
@@ -115,4 +117,23 @@ func TestNoDigitIsLostSilently(t *testing.T) {
 	f.s.expect("ALTER CATALOG src SET ('scan.excess-digits' = 'round'); SELECT c FROM src.d.t", "08:15:00.125")
 	f.s.expect("ALTER MATERIALIZED TABLE m0 RESUME", "")
 	f.after("UPDATE d.t SET a = NULL")
+}
+
+// All values still fit the old type.
+func TestAWidenedColumnIsNoticed(t *testing.T) {
+	onEachSource(t, "", func(f *followedSource, mysql bool) {
+		f.exec("CREATE TABLE d.t (id int PRIMARY KEY, v decimal(6, 1)); INSERT INTO d.t VALUES (1, 1.5)")
+		f.follow("SELECT v FROM d.t")
+		f.after()
+		if mysql {
+			f.exec("ALTER TABLE d.t MODIFY v decimal(8, 3)")
+		} else {
+			f.exec("ALTER TABLE d.t ALTER v TYPE decimal(8, 3)")
+		}
+		wait.Until(f.t, "the table has the new type, or asks for it", func() bool {
+			return strings.Contains(f.s.run("SHOW MATERIALIZED TABLES"), "column v of d.t is now") || f.s.run("TABLE m0") == "1.500"
+		})
+		f.s.expect("ALTER MATERIALIZED TABLE m0 AS SELECT v FROM src.d.t", "")
+		f.after("UPDATE d.t SET v = 1.125")
+	})
 }

@@ -34,6 +34,9 @@ type ChangesConfig struct {
 	// Reloads does the same for one Table that has lost rows with a partition, or by a TRUNCATE that its publication leaves out.
 	// It is for the members of SharedChanges whose consumers follow a TRUNCATE.
 	Reloads bool
+	// CheckType, unless it is nil, gets each column of the table with its ColumnSchema.Type, at the start and after DDL. Its error fails
+	// the source. Any goroutine may call it.
+	CheckType func(column, sourceType string) error
 	// Slot names the replication slot of PostgreSQL, which is created if it is missing. Each source needs its own;
 	// see SharedChanges and Capture for several tables in one.
 	// The server retains its log from the last completed checkpoint on, until the slot is dropped.
@@ -152,7 +155,7 @@ func toChange(e *capture.Item, restored bool, c *Change) bool {
 
 func newSelection(c *ChangesConfig) (s *capture.Selection, err error) {
 	s = &capture.Selection{Table: c.Table, Tables: c.Tables, SkipSnapshot: c.SkipSnapshot, Start: c.Start}
-	s.Keyless, s.Reloads = c.Keyless, c.Reloads
+	s.Keyless, s.Reloads, s.CheckType = c.Keyless, c.Reloads, c.CheckType
 	s.Read(c.Columns, c.Key)
 	s.Matcher, err = capture.CompilePattern(c.Tables)
 	return s, err

@@ -167,3 +167,13 @@ func (p *changesTable) columnProblem(ctx context.Context, t *database.TableSchem
 	}
 	return nil, err
 }
+
+// checkType is ChangesConfig.CheckType for an attached table. Its queries would compute with the old type, even if all values fit that.
+func (p *changesTable) checkType(column, own string) error {
+	i := slices.IndexFunc(p.columns, func(c ast.ColumnDef) bool { return p.sameName(c.Name, column) && !p.skipped[c.Name] })
+	if i < 0 || typeOf(own, p.isMySQL()).Nullable().String() == p.columns[i].Type.Nullable().String() {
+		return nil
+	}
+	return fmt.Errorf("column %s of %s is now %s, and was copied as %v: compute its readers again with ALTER MATERIALIZED TABLE … AS",
+		column, p.config.Table, own, p.columns[i].Type.Nullable())
+}

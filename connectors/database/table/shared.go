@@ -94,6 +94,9 @@ func newSharedSource(members []plan.SharedMember) (connectors.Source[column.Batc
 		id := m.Name + "#" + table.Definition(m.Columns) // checkpoints have these IDs
 		config := table.configOf(m.Columns)
 		config.Reloads = table.attached && m.Truncate != nil && !config.SkipSnapshot && config.Table != ""
+		if config.Reloads {
+			config.CheckType = table.checkType
+		}
 		configs[id], s.places[id] = config, i
 	}
 	s.Source = database.SharedChanges(configs)

@@ -17,8 +17,9 @@ type Selection struct {
 	Key          []string
 	SkipSnapshot bool
 	Start        BinlogStart
-	// Keyless and Reloads are as in database.ChangesConfig.
+	// These are as in database.ChangesConfig.
 	Keyless, Reloads bool
+	CheckType        func(column, sourceType string) error
 
 	Matcher *tableMatcher // nil without a pattern
 	Columns []string      // those that are emitted, then the columns of Key that are not among them

@@ -247,6 +247,11 @@ func (f *follower) inspect(ctx context.Context, name capture.QualifiedName) (*my
 			return nil, err
 		}
 	}
+	for i := 0; f.CheckType != nil && i < len(t.details); i++ {
+		if err := f.CheckType(t.details[i].Name, t.details[i].Type); err != nil {
+			return nil, err
+		}
+	}
 	t.order, err = f.KeyOrder(name, t.key, strings.EqualFold)
 	return t, err
 }

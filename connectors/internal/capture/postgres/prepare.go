@@ -26,6 +26,9 @@ func (f *follower) prepare(ctx context.Context) error {
 		}
 	}
 	tables, err := f.publishedTables(ctx)
+	for i := 0; err == nil && i < len(tables); i++ {
+		err = f.checkTypes(ctx, tables[i])
+	}
 	var now capture.Place
 	fresh := f.At.Selection == "" && f.At.LSN == 0
 	if err == nil && !f.SnapshotOnly {

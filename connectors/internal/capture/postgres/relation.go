@@ -81,6 +81,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		}
 		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
 		err = f.checkLogged(ctx, t, oid, d.names)
+		if err == nil && t.Of.CheckType != nil { // the periodic look at the catalog would come after the next rows
+			err = cmp.Or(f.awaitVisible(ctx), f.checkTypes(ctx, t))
+		}
 		if err == nil && t.Of.Keyless {
 			relations[i].early = false // see ignores
 			err = f.reloadIfAltered(ctx, t)

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -61,4 +62,16 @@ func (t *pgTable) columnOfAlteredType(old *capture.Table) string {
 		return ""
 	}
 	return t.typeUses[at].column
+}
+
+// checkTypes calls Selection.CheckType with the present types of a table.
+func (f *follower) checkTypes(ctx context.Context, t *pgTable) error {
+	if t.Of.CheckType == nil {
+		return nil
+	}
+	rows, err := f.query(ctx, pgSchemaQuery, oidArray([]uint64{t.OID}))
+	for i := 0; err == nil && i < len(rows); i++ {
+		err = t.Of.Blame(t.Of.CheckType(*rows[i][2], *rows[i][3]))
+	}
+	return err
 }
