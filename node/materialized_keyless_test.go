@@ -211,3 +211,32 @@ func (f *followedSource) hasWarned(parts ...string) {
 		}
 	}
 }
+
+// A delete finds its row only if the snapshot and the log give the same value for each type.
+func TestEachTypeWithoutAKey(t *testing.T) {
+	onEachSource(t, "", func(f *followedSource, mysql bool) {
+		const moment = "='2024-02-03 04:05:06.125'"
+		kinds := `char(3)='a'; varchar(3)='é'; decimal(50, 2)=1.5; decimal(6, 2)=1.5; real=0.1; date='2024-02-03'; time(6)='04:05:06.125';
+			bit(3)=b'101'; bit=b'1'; boolean=true; json='{"b": 1.0, "a": [1e3]}'; timestamp(3)` + moment
+		if mysql {
+			kinds += `; float=0.1234567; float(6, 2)=1.11; bigint unsigned=1; int(4) zerofill=1; year=2024; binary(3)='a'; varbinary(3)='a';
+				blob='a'; enum('a')='a'; set('a', 'b')='b,a'; point=point(1, 2); time='04:05:06'; datetime(6)` + moment
+		} else {
+			kinds += `; jsonb='[1.0]'; bytea='a'; interval='1 day'; money=1; float8='NaN'; int[][]='{{1}}'; time[]='{04:05}'; bpchar='a ';
+				varchar(3)[]='{a}'; char(2)[]='{a}'; jsonb[]='{1}'; numeric=1.5; timetz='04:05+02'; timestamptz` + moment
+		}
+		var columns, values []string
+		for i, kind := range strings.Split(kinds, ";") {
+			name, value, _ := strings.Cut(kind, "=")
+			columns, values = append(columns, fmt.Sprint("c", i, " ", name)), append(values, value)
+		}
+		f.exec("CREATE TABLE d.h (" + strings.Join(columns, ", ") + "); INSERT INTO d.h VALUES (" + strings.Join(values, ", ") + ")")
+		if !mysql {
+			f.exec("ALTER TABLE d.h REPLICA IDENTITY FULL")
+		}
+		f.s.expect("CREATE MATERIALIZED TABLE m"+eachSecond+"SELECT * FROM src.d.h", "")
+		f.s.await("SELECT c1 FROM m", "é")
+		f.exec("UPDATE d.h SET c1 = 'b'")
+		f.s.await("SELECT c1 FROM m", "b")
+	})
+}

@@ -166,6 +166,13 @@ func typeOf(own string, mysql bool) types.Type {
 	if t.Kind == types.Varchar || t.Kind == types.Char && mysql { // MySQL removes the padding
 		return types.Of(types.Varchar)
 	}
+	element := &t
+	for element.Kind == types.Array {
+		element = element.Elem
+	}
+	if element.Kind == types.Time { // as the parser does
+		element.Precision = min(element.Precision, types.MaxTimePrecision)
+	}
 	return t
 }
 

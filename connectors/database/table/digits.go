@@ -7,10 +7,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-const (
-	timeDigits  = 3 // the decimals that a TIME keeps, whatever its precision is
-	floatDigits = 9 // the most significant digits that PostgreSQL prints for a real
-)
+// floatDigits is the most significant digits that PostgreSQL prints for a real.
+const floatDigits = 9
 
 // losesDigits reports whether a type would round a value. Either the engine has no wider type, or a migration has widened the column.
 func (p *changesTable) losesDigits(t *types.Type, text string) bool {
@@ -19,9 +17,7 @@ func (p *changesTable) losesDigits(t *types.Type, text string) bool {
 		return decimalsOf(text) > 0
 	case types.Decimal:
 		return decimalsOf(text) > t.Scale
-	case types.Time:
-		return decimalsOf(text) > min(t.Precision, timeDigits)
-	case types.Timestamp, types.TimestampLtz:
+	case types.Time, types.Timestamp, types.TimestampLtz:
 		return decimalsOf(text) > t.Precision
 	case types.Date:
 		_, clock, _ := strings.Cut(text, " ")
@@ -56,9 +52,6 @@ func decimalsOf(text string) (n int) {
 }
 
 func errExcessDigits(t types.Type, text string) error {
-	if t.Kind == types.Time {
-		t.Precision = min(t.Precision, timeDigits)
-	}
 	return fmt.Errorf("%.60s has more digits than %v keeps: if the column was widened, compute its readers again with ALTER MATERIALIZED "+
 		"TABLE … AS; otherwise round it at the source, or run ALTER CATALOG … SET ('scan.excess-digits' = 'round')", text, t.Nullable())
 }

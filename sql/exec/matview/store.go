@@ -185,7 +185,7 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 		case v.copies > 0:
 			v.copies--
 		case o.spec.Truncates:
-			o.ctx.Fail(connectors.Permanent(errUncopiedRow))
+			o.ctx.Fail(connectors.Permanent(fmt.Errorf("%s: %w", o.spec.Copy, errUncopiedRow)))
 			return
 		default:
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))

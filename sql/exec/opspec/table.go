@@ -57,6 +57,8 @@ type SinkSpec struct {
 	KeyDeletes bool
 	// Truncates says that a row with the op exec.Truncate empties a stored table.
 	Truncates bool
+	// Copy is the name of such a table. By it, the leader finds the readers that a failure concerns.
+	Copy string
 	// Moves reports whether an update moves its row within the external system although its key is unchanged, so that the
 	// old row needs a Delete. before and after are the indexes of the update's two rows in b. It may be nil.
 	Moves func(b *column.Batch, before, after int) bool

@@ -103,7 +103,7 @@ func (p *pass) store(n *logical.Node, name string, sink *contract.Sink, spec *lo
 	key := sink.StoredBy
 	scan := sharedUpserts(n)
 	if sink.Truncates && scan != nil {
-		n, spec.KeyDeletes, spec.Truncates = scan, key != nil, true
+		n, spec.KeyDeletes, spec.Truncates, spec.Copy = scan, key != nil, true, name
 	} else if key != nil && n.Updating {
 		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{KeyDeletes: sink.KeyDeletes}, spec)
 	}

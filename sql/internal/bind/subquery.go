@@ -229,7 +229,8 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 	key := p.liftedColumns(sub)
 	spec := &logical.SingleOp{}
 	spec.Types, spec.Key, spec.Updating, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
-	if !logical.UniqueBy(n, key) {
+	collated := sub.oneRow && slices.ContainsFunc(key, func(k int) bool { return p.isKeyed(n.Columns[k], false) }) // see groupByKeys
+	if !logical.UniqueBy(n, key) && !collated {
 		n = p.one(n, spec)
 	}
 	single := n
