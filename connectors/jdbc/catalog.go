@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/dbtypes"
+	"github.com/weirstream/weir/internal/sqltext"
 )
 
 // catalogPatience is how long a Catalog retries an unreachable server. It is short because a user waits for the answer.
@@ -133,19 +134,19 @@ func (c *Catalog) definition(db *database.DB, databaseName string, t database.Ta
 	}
 	var parts, key []string
 	for _, column := range columns {
-		part := identifier(column.Name) + " " + typeOf(column.Type).String()
+		part := sqltext.Identifier(column.Name) + " " + typeOf(column.Type).String()
 		if column.NotNull {
 			part += " NOT NULL"
 		}
 		if column.Comment != "" {
-			part += " COMMENT " + literal(column.Comment)
+			part += " COMMENT " + sqltext.Literal(column.Comment)
 		}
 		parts = append(parts, part)
 	}
 	slices.SortFunc(columns, func(a, b database.ColumnInfo) int { return cmp.Compare(a.KeyPosition, b.KeyPosition) })
 	for _, column := range columns {
 		if column.KeyPosition > 0 {
-			key = append(key, identifier(column.Name))
+			key = append(key, sqltext.Identifier(column.Name))
 		}
 	}
 	if len(key) > 0 {
@@ -160,15 +161,12 @@ func (c *Catalog) definition(db *database.DB, databaseName string, t database.Ta
 			path = append(path, name)
 		}
 	}
-	options := "'connector' = 'jdbc', 'url' = " + literal(config.URL) + ", 'table-name' = " + literal(strings.Join(path, "."))
+	options := "'connector' = 'jdbc', 'url' = " + sqltext.Literal(config.URL) + ", 'table-name' = " + sqltext.Literal(strings.Join(path, "."))
 	if c.User != "" {
-		options += ", 'username' = " + literal(c.User)
+		options += ", 'username' = " + sqltext.Literal(c.User)
 	}
 	if c.Password != "" {
-		options += ", 'password' = " + literal(c.Password)
+		options += ", 'password' = " + sqltext.Literal(c.Password)
 	}
 	return "(" + strings.Join(parts, ", ") + ") WITH (" + options + ")"
 }
-
-func identifier(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-func literal(text string) string    { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

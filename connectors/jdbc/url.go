@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/sqltext"
 )
 
 // postgresOptions maps the parameters of PostgreSQL's JDBC driver to those of the Go driver.
@@ -127,7 +128,7 @@ func mysqlQuery(jvm url.Values) (url.Values, error) {
 		if zone = strings.Replace(strings.TrimPrefix(zone, "GMT"), " ", "+", 1); zone == "UTC" || zone == "" {
 			zone = "+00:00" // a server knows zones by name only if its time zone tables are loaded
 		}
-		q.Set("@@session.time_zone", literal(zone))
+		q.Set("@@session.time_zone", sqltext.Literal(zone))
 	}
 	for rest := jvm.Get("sessionVariables"); rest != ""; {
 		m := assignment.FindStringSubmatch(rest)

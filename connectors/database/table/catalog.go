@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/dbtypes"
+	"github.com/weirstream/weir/internal/sqltext"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -124,15 +125,15 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 		return "", err
 	case isPattern(schema) || isPattern(name):
 		return "", fmt.Errorf("its name has a special character of regular expressions: declare it with CREATE TABLE, as 'table-name' = %s",
-			literal(regexp.QuoteMeta(name)))
+			sqltext.Literal(regexp.QuoteMeta(name)))
 	}
 	t := plan.Tables[0]
 	var parts, key []string
 	for _, column := range t.Columns {
-		parts = append(parts, identifier(column.Name)+" "+typeOf(column.Type, c.mysql).String()) // a migration may drop NOT NULL
+		parts = append(parts, sqltext.Identifier(column.Name)+" "+typeOf(column.Type, c.mysql).String()) // a migration may drop NOT NULL
 	}
 	for _, at := range t.Key {
-		key = append(key, identifier(t.Columns[at].Name))
+		key = append(key, sqltext.Identifier(t.Columns[at].Name))
 	}
 	if key != nil {
 		parts = append(parts, "PRIMARY KEY ("+strings.Join(key, ", ")+") NOT ENFORCED")
@@ -148,7 +149,7 @@ func (c *sourceCatalog) Options(schema, name string) string {
 	options[schemaKey], options["table-name"] = schema, name
 	var list []string
 	for _, key := range slices.Sorted(maps.Keys(options)) {
-		list = append(list, literal(key)+" = "+literal(options[key]))
+		list = append(list, sqltext.Literal(key)+" = "+sqltext.Literal(options[key]))
 	}
 	return "WITH (" + strings.Join(list, ", ") + ")"
 }
@@ -175,7 +176,3 @@ func typeOf(own string, mysql bool) types.Type {
 	}
 	return t
 }
-
-func identifier(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

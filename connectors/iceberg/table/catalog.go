@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors/iceberg"
+	"github.com/weirstream/weir/internal/sqltext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
@@ -85,13 +86,10 @@ func (c *catalog) Tables(database string) ([]string, error) {
 	return c.Catalog.Tables(context.Background(), database)
 }
 
-func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-func quoteText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
-
 func quoteNames(names []string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {
-		quoted[i] = quoteName(name)
+		quoted[i] = sqltext.Identifier(name)
 	}
 	return strings.Join(quoted, ", ")
 }
@@ -107,9 +105,9 @@ func (c *catalog) Table(database, name string) (string, error) {
 	}
 	var parts []string
 	for _, f := range d.Columns {
-		part := quoteName(f.Name) + " " + f.Type.Full()
+		part := sqltext.Identifier(f.Name) + " " + f.Type.Full()
 		if f.Comment != "" {
-			part += " COMMENT " + quoteText(f.Comment)
+			part += " COMMENT " + sqltext.Literal(f.Comment)
 		}
 		parts = append(parts, part)
 	}
@@ -118,7 +116,7 @@ func (c *catalog) Table(database, name string) (string, error) {
 	}
 	text := "(" + strings.Join(parts, ", ") + ")"
 	if comment := d.Properties["comment"]; comment != "" {
-		text += " COMMENT " + quoteText(comment)
+		text += " COMMENT " + sqltext.Literal(comment)
 	}
 	options := map[string]string{"connector": "iceberg", "catalog-name": c.name, "catalog-database": database, "catalog-table": name}
 	maps.Copy(options, c.options)
@@ -134,7 +132,7 @@ func (c *catalog) Table(database, name string) (string, error) {
 	}
 	parts = nil
 	for _, key := range slices.Sorted(maps.Keys(options)) {
-		parts = append(parts, quoteText(key)+" = "+quoteText(options[key]))
+		parts = append(parts, sqltext.Literal(key)+" = "+sqltext.Literal(options[key]))
 	}
 	return text + " WITH (" + strings.Join(parts, ", ") + ")", nil
 }
