@@ -92,10 +92,11 @@ BENCH_PYTHON = $(sort $(dir $(shell git -C bench ls-files '*.py')))
 
 .PHONY: lint-bench
 lint-bench:
-	python3 -m venv bin/pylint && bin/pylint/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16'
+	python3 -m venv bin/pylint && bin/pylint/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16' 'psycopg>=3.2'
 	cd bench && ../bin/pylint/bin/ruff check $(BENCH_PYTHON) && ../bin/pylint/bin/ruff format --check $(BENCH_PYTHON)
 	cd bench && for folder in $(BENCH_PYTHON); do ../bin/pylint/bin/mypy $$folder*.py || exit 1; done
 	cd tools/limits && ../../bin/pylint/bin/ruff check . && ../../bin/pylint/bin/ruff format --check . && ../../bin/pylint/bin/mypy .
+	cd tools/views && ../../bin/pylint/bin/ruff check . && ../../bin/pylint/bin/ruff format --check . && ../../bin/pylint/bin/mypy .
 
 # Packages with goroutines, locks or atomics of their own, and those that run whole jobs. Elsewhere there is nothing to race.
 RACY = $(shell git grep -lE '^[[:space:]]*go [a-z]|\.Go.func|sync\.|atomic\.' -- '*.go' ':!*_test.go' ':!bench' ':!chaos' ':!sim' \

@@ -91,7 +91,7 @@ class Cluster:
                 self.nodes.append(self.start(i))
             self.ports = ports[0]
             wait_for("a leader", self.leader)
-            self.ports = next(own for own in ports if not self.leader().endswith(f":{own['rest']}"))
+            self.ports = next((own for own in ports if not self.leader().endswith(f":{own['rest']}")), ports[0])
             yield self
 
     def start(self, i: int) -> subprocess.Popen[bytes]:

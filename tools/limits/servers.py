@@ -44,19 +44,26 @@ def server(c: Cluster, port: int, *args: str, user: str | None = None, end: int 
 
 
 @contextmanager
-def postgresql(c: Cluster) -> Iterator[tuple[Client, str]]:
-    """Yields a client, and the options of the table t."""
+def postgresql_server(c: Cluster, *more: str) -> Iterator[tuple[Path, int]]:
+    """Yields the folder of PostgreSQL's programs, and the port of a new server."""
     folder, port = Path(program("initdb", *Path("/usr/lib/postgresql").glob("*/bin"))).parent, next(c.free)
     with tempfile.TemporaryDirectory(prefix="weir-limits-") as data:
         if USER:
             shutil.chown(data, USER)
-        run(f"{folder}/initdb", "-D", data, "-U", "weir", "--auth=trust", "--no-sync", user=USER)
-        settings = ("--listen_addresses=127.0.0.1", "--fsync=off", "--log_statement=all")
+        run(f"{folder}/initdb", "-D", data, "-U", "weir", "--auth=trust", "--no-sync", "--locale=C.UTF-8", user=USER)
+        settings = ("--listen_addresses=127.0.0.1", "--fsync=off", *more)
         with server(c, port, f"{folder}/postgres", "-D", data, "-p", str(port), "-k", data, *settings, user=USER, end=signal.SIGQUIT):
             wait_for("PostgreSQL", lambda: "ready to accept" in (c.dir / "server.log").read_text())
-            url = f"postgresql://127.0.0.1:{port}/postgres?sslmode=disable"
-            table = options({"table-name": "t"}, connector="jdbc", url=f"jdbc:{url}", username="weir")
-            yield (lambda text: run(f"{folder}/psql", "-U", "weir", "-Atc", text, url)), table
+            yield folder, port
+
+
+@contextmanager
+def postgresql(c: Cluster) -> Iterator[tuple[Client, str]]:
+    """Yields a client, and the options of the table t."""
+    with postgresql_server(c, "--log_statement=all") as (folder, port):
+        url = f"postgresql://127.0.0.1:{port}/postgres?sslmode=disable"
+        table = options({"table-name": "t"}, connector="jdbc", url=f"jdbc:{url}", username="weir")
+        yield (lambda text: run(f"{folder}/psql", "-U", "weir", "-Atc", text, url)), table
 
 
 def lookup_keys(c: Cluster, count: int) -> None:
