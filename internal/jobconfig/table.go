@@ -316,6 +316,7 @@ var sessionGroup = []Setting{
 	{Key: "table.local-time-zone", Type: String, Default: "UTC", Scope: Planner},
 	{Key: "table.exec.state.ttl", Type: Duration, Default: "0", Scope: Planner},
 	{Key: "table.exec.source.idle-timeout", Type: Duration, Default: "0", Scope: Planner},
+	{Key: "table.exec.join-clock", Type: Boolean, Default: "false", Scope: Planner, Values: onOff},
 	{Key: "table.exec.sink.delete-delay", Type: Duration, Scope: Planner},
 	{Key: "table.exec.maintain-clock-filters", Type: Boolean, Default: "false", Scope: Planner, Values: onOff},
 	{Key: "table.exec.source-types", Scope: Planner},

@@ -7,9 +7,11 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// HasClockFilter reports whether the plan depends on Settings.MaintainsClock.
+// HasClockFilter reports whether the plan depends on Settings.MaintainsClock or Settings.JoinsClock.
 func (q *Query) HasClockFilter() bool {
-	return slices.ContainsFunc(logical.InputsFirst(q.node), func(n *logical.Node) bool { return n.Kind == logical.KindClockFilter })
+	return slices.ContainsFunc(logical.InputsFirst(q.node), func(n *logical.Node) bool {
+		return n.Kind == logical.KindClockFilter || n.IsClockTable()
+	})
 }
 
 // CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
@@ -34,6 +36,10 @@ func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 		warnings = append(warnings, function+" is evaluated when a row changes: the table's values do not change as time passes")
 	}
 	order := logical.InputsFirst(q.node)
+	if slices.ContainsFunc(order, (*logical.Node).IsClockTable) {
+		warnings = append(warnings, "the query is joined with the clock: one subtask computes all its rows again whenever the date or the "+
+			"time that it uses changes, at most once a minute")
+	}
 	for _, n := range order {
 		if !n.IsGlobalAggregate() {
 			continue

@@ -16,7 +16,7 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 	maps.Copy(following.Settings, m.Settings)
 	defer s.checkingTypes()()
 	s.sources.trustsDeclared = !query.Postgres
-	q, err := s.planRefreshed(&following, query)
+	q, err := s.planWithClock(&following, query)
 	if err != nil {
 		return nil, err
 	}

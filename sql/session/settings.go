@@ -56,6 +56,7 @@ var switches = []struct {
 	key, on string
 	of      func(p *plan.Settings) *bool
 }{
+	{keyJoinClock, "true", func(p *plan.Settings) *bool { return &p.JoinsClock }},
 	{keyMode, "batch", func(p *plan.Settings) *bool { return &p.Batch }},
 	{"table.exec.mini-batch.enabled", "true", func(p *plan.Settings) *bool { return &p.MiniBatch }},
 	{keyClockFilters, "true", func(p *plan.Settings) *bool { return &p.MaintainsClock }},

@@ -29,7 +29,7 @@ func (p *pass) callsWorker(e ast.Expr) (yes bool) {
 }
 
 // afterJoin splits the conditions of a join into its own, and those for a filter downstream. An inner join gives up the conditions
-// that call a worker, and later ones that those may guard.
+// that call a worker, and later ones that those may guard. With JoinsClock it also gives up those on the clock, which a filter follows.
 func (p *pass) afterJoin(inner bool, conditions []expr.Expr) (own, after []expr.Expr) {
 	if !inner || p.Settings.Batch {
 		return conditions, nil
@@ -37,7 +37,7 @@ func (p *pass) afterJoin(inner bool, conditions []expr.Expr) (own, after []expr.
 	called := false
 	return logical.Split(conditions, func(c expr.Expr) bool {
 		called = called || expr.Remotes(c) != nil
-		return !called || logical.Movable(c)
+		return (!called || logical.Movable(c)) && (!p.JoinsClock() || !expr.ReadsClock(c))
 	})
 }
 

@@ -61,6 +61,8 @@ type Settings struct {
 	MiniBatch bool
 	// MaintainsClock is table.exec.maintain-clock-filters: rows enter and leave a filter on the current time as that passes.
 	MaintainsClock bool
+	// JoinsClock is table.exec.join-clock: expressions such as current_date are computed again for all rows when their value changes.
+	JoinsClock bool
 	// Idleness is table.exec.source.idle-timeout: a split that has had no row for so long holds no watermark back. 0 is for never.
 	Idleness time.Duration
 	// Duplicates is table.exec.source.cdc-events-duplicate: a change of a table with a primary key may come twice.

@@ -41,10 +41,13 @@ func (p *Planner) Filter(in *Node, conditions ...Bound) *Node {
 	return p.calcFilter(in, conditions)
 }
 
-// calcFilter tests each row once, when it arrives.
+// calcFilter tests each row when it arrives, and again only if it is joined with the clock.
 func (p *Planner) calcFilter(in *Node, conditions []Bound) *Node {
 	if len(conditions) == 0 {
 		return in
+	}
+	if joined, timed := p.joinClock(in, conditions); joined != in {
+		return p.Pick(p.calcFilter(joined, timed), UpTo(len(in.Columns)))
 	}
 	var text []string
 	for _, c := range conditions {
@@ -67,6 +70,7 @@ func (p *Planner) Where(in *Node, conditions ...expr.Expr) *Node {
 
 // Project computes new columns.
 func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
+	in, columns = p.joinClock(in, columns)
 	n := &Node{Kind: KindCalc, Inputs: []*Node{in}, Columns: fields, Updating: in.Updating}
 	through := make([]int, len(columns))
 	same := len(columns) == len(in.Columns)

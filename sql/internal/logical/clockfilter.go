@@ -21,7 +21,7 @@ func (p *Planner) filterByClock(in *Node, conditions []Bound) *Node {
 	var plain, timed []expr.Expr
 	for _, c := range conditions {
 		for _, x := range expr.ClockConjuncts(c.X) {
-			if trend := expr.TrendOf(x); trend == expr.Rising || trend == expr.Falling {
+			if trend := p.trendOf(x); trend == expr.Rising || trend == expr.Falling {
 				timed = append(timed, x)
 			} else {
 				plain = append(plain, x)
@@ -46,14 +46,14 @@ func (p *Planner) filterByClock(in *Node, conditions []Bound) *Node {
 			return Plain(at, n.Columns[at]).X
 		})
 	}
-	return p.Pick(clockFilter(n, timed, filterText(texts)), UpTo(len(in.Columns)))
+	return p.Pick(p.clockFilter(n, timed, filterText(texts)), UpTo(len(in.Columns)))
 }
 
-func clockFilter(in *Node, conditions []expr.Expr, text string) *Node {
+func (p *Planner) clockFilter(in *Node, conditions []expr.Expr, text string) *Node {
 	op := &ClockFilterOp{}
 	now := &expr.Column{Index: len(in.Columns), Name: "$now", T: types.Type{Kind: types.BigInt, NotNull: true}}
 	for _, x := range conditions {
-		if expr.TrendOf(x) == expr.Rising {
+		if p.trendOf(x) == expr.Rising {
 			op.Enter = append(op.Enter, expr.AtTime(x, now))
 		} else {
 			op.Stay = append(op.Stay, expr.AtTime(x, now))

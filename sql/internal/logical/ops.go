@@ -44,6 +44,8 @@ type ValuesOp struct {
 	Batch *column.Batch
 	// Clocks has for each column the function of the current time from which it was computed, or "". It may be nil.
 	Clocks []string
+	// Differs is set if the only row is not that of Batch, but the current time: see exec.ClockTable.
+	Differs func(a, b flow.Time) bool
 }
 
 // FilterOp keeps the rows that meet all conditions.

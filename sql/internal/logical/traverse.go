@@ -82,6 +82,8 @@ func (n *Node) Bounded() bool {
 		switch op := n.Op.(type) {
 		case *ScanOp:
 			bounded = bounded && op.Source.Bounded()
+		case *ValuesOp:
+			bounded = bounded && !n.IsClockTable()
 		case *contract.Step: // a stream of a Go program
 			bounded = bounded && op.Bounded
 		}

@@ -64,6 +64,9 @@ func (p *Plan) pushDown() {
 			p.filterStep(op, c.used)
 		case *logical.ValuesOp:
 			c.scan = &opspec.ScanSpec{Source: exec.Values(n.Types(), op.Batch), Calc: *p.calcSpec(n)}
+			if n.IsClockTable() {
+				c.scan.Source = exec.ClockTable{Differs: op.Differs}
+			}
 		}
 		for _, in := range n.Inputs {
 			d := demandOn(n, in, c.used)

@@ -1,0 +1,45 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
+)
+
+// A calendar grows, and a periodic condition flips, when the minute changes. That also holds if it changes while the job is down.
+func TestAJoinWithTheClock(t *testing.T) { bubble.Test(t, testAJoinWithTheClock) }
+
+func testAJoinWithTheClock(t *testing.T) {
+	start := time.Now().UTC().Truncate(time.Hour).Add(time.Hour)
+	wait.Elapse(time.Until(start.Add(40 * time.Second)))
+	s := pgConnect(t, startPostgresNode(t, 4), "dbname=postgres")
+	dir := createFeed(s)
+	addInput(t, dir, "1", "a,0\nb,1\n")
+	s.expect(`SET 'parallelism.default' = '2'; CREATE MATERIALIZED VIEW turns AS SELECT g, sum(n) AS n FROM feed GROUP BY g;
+		CREATE MATERIALIZED VIEW on_duty AS SELECT g FROM turns WHERE extract(minute FROM now()) % 2 = n`, "")
+	if !strings.Contains(s.notices, "joined with the clock") {
+		t.Errorf("the cost is not reported: %s", s.notices)
+	}
+	s.expect(fmt.Sprintf(`CREATE MATERIALIZED VIEW calendar AS SELECT to_char(m, 'MI') AS m, count(g) AS n
+		FROM generate_series('%s'::timestamptz, date_trunc('minute', now()), '1 minute') m LEFT JOIN turns ON n = extract(minute FROM m)
+		GROUP BY 1`, start.Format(time.RFC3339)), "")
+	const all = "SELECT g FROM on_duty ORDER BY g; SELECT * FROM calendar ORDER BY m"
+	s.expect(all, "a 00|1")
+	s.await(all, "b 00|1 01|1")
+	if late := time.Since(start.Add(time.Minute)); late < 0 || late > 3*time.Second {
+		t.Errorf("the rows have changed %v after the minute", late)
+	}
+	addInput(t, dir, "2", "b,-1\nc,1\n")
+	s.await(all, "c 00|2 01|1")
+	s.expect("ALTER MATERIALIZED TABLE turns SUSPEND", "")
+	wait.Elapse(time.Until(start.Add(2 * time.Minute)))
+	s.expect("ALTER MATERIALIZED TABLE turns RESUME", "")
+	s.await(all, "a b 00|2 01|1 02|0")
+	s.expect("ALTER MATERIALIZED TABLE on_duty SUSPEND; ALTER MATERIALIZED TABLE on_duty RESUME", "")
+	addInput(t, dir, "3", "a,2\n")
+	s.await(all, "b 00|1 01|1 02|1")
+}

@@ -1,0 +1,109 @@
+package logical
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/postgres"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// This file maintains expressions such as current_date under Settings.JoinsClock. They read the time from a table with one row, so when
+// that row is replaced, an ordinary join retracts all results and computes them again.
+
+var clockField = Field{Name: "$clock", Type: types.Type{Kind: types.BigInt, NotNull: true}}
+
+// JoinsClock reports whether Settings.JoinsClock applies.
+func (p *Planner) JoinsClock() bool { return p.Settings.JoinsClock && !p.Settings.Batch }
+
+// joinClock appends the time to the rows of in, and returns the expressions with that column in place of the clock wherever this gives the
+// same value. If that is nowhere, it returns its arguments.
+func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
+	if !p.JoinsClock() || slices.ContainsFunc(in.Columns, func(f Field) bool { return f.Time != NoTime }) { // a join ends time attributes
+		return in, all
+	}
+	fields, now := append(slices.Clone(in.Columns), clockField), Plain(len(in.Columns), clockField).X
+	joined := slices.Clone(all)
+	var watched []expr.Expr
+	for i, b := range all {
+		x := expr.Rewrite(b.X, func(x expr.Expr) expr.Expr {
+			if postgres.TruncatesClock(x) {
+				return expr.AtTime(x, now)
+			}
+			return nil
+		})
+		if x != b.X {
+			joined[i], watched = boundOver(fields, x)[0], append(watched, functionsOf(now, x)...)
+		}
+	}
+	if watched == nil {
+		return in, all
+	}
+	return p.Join(in, p.clockTable(now, withoutRepeats(watched)), JoinOp{Kind: Inner}, make([]flow.Time, 2)), joined
+}
+
+// functionsOf returns the largest parts of x that depend on one column, and on nothing else.
+func functionsOf(only, x expr.Expr) (parts []expr.Expr) {
+	reads := false
+	alone := expr.Walk(x, func(x expr.Expr) bool {
+		reads = reads || x == only
+		switch part := x.(type) {
+		case *expr.Column:
+			return x == only
+		case *expr.Call:
+			return len(part.Args) > 0 && !part.Volatile
+		}
+		return true
+	})
+	if alone && reads {
+		return []expr.Expr{x}
+	}
+	if call, ok := x.(*expr.Call); ok {
+		for _, a := range call.Args {
+			parts = append(parts, functionsOf(only, a)...)
+		}
+	}
+	return parts
+}
+
+// clockTable has a row with the time, which is replaced whenever a watched function of the column now changes.
+func (p *Planner) clockTable(now expr.Expr, watched []expr.Expr) *Node {
+	zone := p.zone()
+	valueAt := func(x expr.Expr, t flow.Time) (types.Value, error) {
+		return expr.Evaluate(expr.Rewrite(x, func(x expr.Expr) expr.Expr {
+			if x == now {
+				return &expr.Literal{Value: int64(t), T: clockField.Type}
+			}
+			return nil
+		}), &expr.Env{Zone: zone})
+	}
+	n := NewValues([]Field{clockField}, [][]*column.Column{{{Ints: []int64{0}}}})
+	n.Text, n.Updating = "clock", true
+	n.State.Description = "the clock " + ShortHash(fmt.Sprint(watched))
+	OpOf[ValuesOp](n).Differs = func(a, b flow.Time) bool {
+		return slices.ContainsFunc(watched, func(x expr.Expr) bool {
+			before, errBefore := valueAt(x, a)
+			after, errAfter := valueAt(x, b)
+			return errBefore != nil || errAfter != nil || !reflect.DeepEqual(before, after)
+		})
+	}
+	return n
+}
+
+// IsClockTable reports whether n is the source of the time for Settings.JoinsClock.
+func (n *Node) IsClockTable() bool {
+	values := OpOf[ValuesOp](n)
+	return values != nil && values.Differs != nil
+}
+
+// trendOf is expr.TrendOf. Only JoinsClock lets it see through AT TIME ZONE, because released jobs must keep their plans.
+func (p *Planner) trendOf(x expr.Expr) expr.Trend {
+	if p.JoinsClock() {
+		x = postgres.WithoutZones(x)
+	}
+	return expr.TrendOf(x)
+}

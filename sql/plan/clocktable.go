@@ -1,0 +1,9 @@
+package plan
+
+import "github.com/weirstream/weir/sql/internal/logical"
+
+// FreezesClock reports whether the query has no end, and a condition on the clock that is not tested again as time passes.
+func (q *Query) FreezesClock() bool {
+	_, filters := logical.ClockUse(q.node)
+	return filters && !q.Bounded()
+}
