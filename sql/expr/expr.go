@@ -41,6 +41,8 @@ type Call struct {
 	Detail string
 	// Volatile calls give another value each time: RAND(), CURRENT_TIMESTAMP.
 	Volatile bool
+	// Unshared calls depend on the call around them, so an equal call elsewhere cannot use their results.
+	Unshared bool
 
 	// compile is nil for CASE and LET, which compile their arguments themselves.
 	compile func(c *Call, args []Kernel, env *Env) Kernel

@@ -34,7 +34,7 @@ func (env *Env) sharedKey(e Expr) string {
 	pure := func(e Expr) bool {
 		c, call := e.(*Call)
 		nodes++
-		return nodes <= maxSharedNodes && (!call || !c.Volatile && !c.late && !slices.Contains(embedJSON, c.Name))
+		return nodes <= maxSharedNodes && (!call || !c.Volatile && !c.late && !c.Unshared && !slices.Contains(embedJSON, c.Name))
 	}
 	if env.Shared == nil || env.cells != nil || !Walk(e, pure) { // within a LET, equal names stand for different values
 		return ""

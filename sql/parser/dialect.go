@@ -169,7 +169,10 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 		p.next()
 		return likeOperation(p.like(&ast.Like{X: x, Not: not}).(*ast.Like), "~~*"), true
 	case t.isWord("OPERATOR") && p.ahead(1).isSymbol("("):
-		p.fail(t, "OPERATOR(…) is not supported in PostgreSQL's dialect, which has no operators of extensions")
+		if least > bindOther {
+			return nil, true
+		}
+		return p.qualifiedComparison(x), true
 	case p.accept("COLLATE"):
 		if name := p.name("a collation's"); name.Last() != "C" && name.Last() != "POSIX" && name.Last() != "default" {
 			panic(ast.Errorf(name, `the collation %s is not supported: strings are compared as in "C"`, name.Last()))

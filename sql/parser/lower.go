@@ -172,10 +172,13 @@ func position(s *ast.Select, x ast.Expr) ast.Expr {
 
 func (l *lowering) groups(s *ast.Select, items []ast.GroupItem) {
 	key := func(x ast.Expr) ast.Expr {
-		if _, constant := x.(*ast.Literal); constant {
-			return position(s, x)
+		if _, constant := x.(*ast.Literal); !constant {
+			return l.expr(x)
 		}
-		return l.expr(x)
+		if item := selected(s, x, func(ast.Expr) bool { return true }); item != x {
+			return item
+		}
+		return operationOf(x, "POSITION", x) // the planner knows the columns of *
 	}
 	for i, g := range items {
 		if row, ok := g.X.(*ast.RowExpr); ok {

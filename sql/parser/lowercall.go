@@ -20,7 +20,7 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		return l.inline(c, f)
 	}
 	name := l.passRow(c, functionName(c))
-	if len(c.Name.Parts) > 1 { // only a stored function has such a name
+	if len(c.Name.Parts) > 1 && !extensionFunctions[name] { // only a stored function has such a name
 		name = strings.Join(c.Name.Parts, ".")
 	}
 	if c.JSON != nil || c.IgnoreNulls || c.RespectNulls {

@@ -44,6 +44,7 @@ var simpleTypes = map[string]types.Type{
 	"VARIANT": {Kind: types.Variant},
 
 	types.PostgresJSON: types.Marked(types.PostgresJSON), types.PostgresJSONB: types.Marked(types.PostgresJSONB),
+	types.PostgresInterval: types.Marked(types.PostgresInterval),
 }
 
 func (p *parser) baseType() types.Type {

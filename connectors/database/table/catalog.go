@@ -154,6 +154,10 @@ func (c *sourceCatalog) Options(schema, name string) string {
 	return "WITH (" + strings.Join(list, ", ") + ")"
 }
 
+// maxWideScale is the most decimals with which a numeric of more than 38 digits is a DECIMAL. That leaves 20 digits before the point, as in
+// a numeric without a precision. One without decimals stays text, because it is declared for large integers.
+const maxWideScale = 18
+
 // typeOf maps the type of a column. Strings have no length, which a migration may raise.
 func typeOf(own string, mysql bool) types.Type {
 	t := dbtypes.Mapper{}.Postgres(own)
@@ -163,6 +167,11 @@ func typeOf(own string, mysql bool) types.Type {
 	mark := map[string]string{"json": types.PostgresJSON, "jsonb": types.PostgresJSONB}[own]
 	if mark != "" && !mysql {
 		return types.Marked(mark)
+	}
+	var precision, scale int
+	_, err := fmt.Sscanf(own+";", "numeric(%d,%d);", &precision, &scale) // it fails for other types
+	if err == nil && precision > types.MaxDigits && scale > 0 && scale <= maxWideScale {
+		return types.DecimalOf(types.MaxDigits, scale)
 	}
 	if t.Kind == types.Varchar || t.Kind == types.Char && mysql { // MySQL removes the padding
 		return types.Of(types.Varchar)

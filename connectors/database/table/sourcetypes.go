@@ -126,7 +126,8 @@ func (p *changesTable) classOf(name string, isEnum bool) plan.TypeClass {
 		return plan.JSONClass
 	case name == "bpchar":
 		return plan.PaddedClass
-	case is("uuid inet inet4 inet6 cidr macaddr macaddr8 bit varbit money oid pg_lsn int2 int4 int8 bool date daterange int4range int8range"):
+	case is("uuid inet inet4 inet6 cidr macaddr macaddr8 bit varbit money oid pg_lsn int2 int4 int8 bool date daterange int4range int8range"),
+		name == "ltree":
 		return plan.CanonicalClass
 	}
 	return plan.OpaqueClass

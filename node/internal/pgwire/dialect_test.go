@@ -123,7 +123,8 @@ func TestDialectAgainstPostgres(t *testing.T) {
 	}
 	url := servertest.Postgres(t).URL
 	connectAndRun(t, url, "CREATE DATABASE unicode TEMPLATE template0 LOCALE 'C.utf8'")
-	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable, dialectFunctions)
+	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable, dialectFunctions,
+		"CREATE SCHEMA ext; CREATE EXTENSION ltree SCHEMA ext; CREATE EXTENSION intarray SCHEMA ext")
 	ours := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable, dialectFunctions)
 	if *dialectRecord {
 		lines := sampleLines(t)
@@ -238,9 +239,10 @@ func TestDialectTakesParameters(t *testing.T) {
 func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for view, want := range map[string]string{
-		"SELECT 1 AS one, generate_series(1, id) FROM t": "15",
-		"SELECT 1 AS one, i + 1 AS k FROM t GROUP BY k":  "4",
-		"SELECT 1 AS one, count(*) FROM t":               "1",
+		"SELECT 1 AS one, generate_series(1, id) FROM t":                         "15",
+		"SELECT 1 AS one, i + 1 AS k FROM t GROUP BY k":                          "4",
+		"SELECT count(*), *, 1 AS one FROM (SELECT i, o FROM t) u GROUP BY 2, 3": "5",
+		"SELECT 1 AS one, count(*) FROM t":                                       "1",
 	} {
 		if _, err := c.Exec(t.Context(), "DROP VIEW IF EXISTS w; CREATE VIEW w AS "+view); err != nil {
 			t.Fatal(err)
@@ -254,28 +256,35 @@ func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
 func TestDialectRefusesByName(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for query, want := range map[string]string{
-		"SELECT date_format(ts, 'yyyy') FROM t":              "function date_format(timestamp, unknown)",
-		"SELECT xmlelement(name a)":                          "XML",
-		"SELECT x -> 'a' FROM t":                             "cast the string to jsonb",
-		"SELECT to_jsonb(n) FROM t GROUP BY 1":               "GROUP BY is not supported for",
-		"SELECT DISTINCT to_jsonb(n) FROM t":                 "DISTINCT is not supported for",
-		"SELECT count(DISTINCT to_jsonb(n)) FROM t":          "DISTINCT is not supported for",
-		"SELECT DISTINCT ON (to_jsonb(n)) i FROM t":          "DISTINCT ON is not supported for",
-		"SELECT to_jsonb(1) UNION SELECT to_jsonb(1.0)":      "UNION is not supported for",
-		"SELECT to_jsonb(i) IN (SELECT '7.0'::jsonb) FROM t": "subquery is not supported for",
-		"SELECT to_char(1, 'RN')":                            "to_char of a number",
-		"SELECT ARRAY[ARRAY[i]] FROM t":                      "an array of ARRAY",
-		"SELECT i FROM t ORDER BY ARRAY[i]":                  "ORDER BY an array",
-		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":          "beside another",
-		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t":     "alternatives",
-		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t":     "empty string",
-		"SELECT ln(n) FROM t":                                "ln of a numeric",
-		"SELECT nth_value(i, 2) OVER () FROM t":              "nth_value",
-		"SELECT x::xml FROM t":                               "xml",
-		`SELECT x ~ '\yA' FROM t`:                            `\y in a regular expression`,
-		"SELECT ts AT TIME ZONE '+02' FROM t":                `time zone "+02"`,
-		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:         "collation en_US",
-		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":        "does not fit",
+		"SELECT date_format(ts, 'yyyy') FROM t":                "function date_format(timestamp, unknown)",
+		"SELECT xmlelement(name a)":                            "XML",
+		"SELECT x -> 'a' FROM t":                               "cast the string to jsonb",
+		"SELECT to_jsonb(n) FROM t GROUP BY 1":                 "GROUP BY is not supported for",
+		"SELECT DISTINCT to_jsonb(n) FROM t":                   "DISTINCT is not supported for",
+		"SELECT count(DISTINCT to_jsonb(n)) FROM t":            "DISTINCT is not supported for",
+		"SELECT DISTINCT ON (to_jsonb(n)) i FROM t":            "DISTINCT ON is not supported for",
+		"SELECT to_jsonb(1) UNION SELECT to_jsonb(1.0)":        "UNION is not supported for",
+		"SELECT to_jsonb(i) IN (SELECT '7.0'::jsonb) FROM t":   "subquery is not supported for",
+		"SELECT to_char(1, 'RN')":                              "to_char of a number",
+		"SELECT ARRAY[ARRAY[i]] FROM t":                        "an array of ARRAY",
+		"SELECT i FROM t ORDER BY ARRAY[i]":                    "ORDER BY an array",
+		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":            "beside another",
+		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t":       "alternatives",
+		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t":       "empty string",
+		"SELECT count(*) FROM t GROUP BY ts - d":               "values of type interval",
+		"SELECT max(ts - d) FROM t":                            "max(interval)",
+		"SELECT array_agg(ts - d) FROM t":                      "an array of interval",
+		"SELECT x OPERATOR(ext.<@) x FROM t":                   "only for comparisons",
+		"SELECT round(sum(n / 3) / 7, 22) FROM t":              "digits of this quotient",
+		"SELECT round(q / 7), q / 7 FROM (SELECT 1 / 3.0 q) u": "digits of this quotient",
+		"SELECT '\u2003' ~ '\\s'":                              "white space outside ASCII",
+		"SELECT ln(n) FROM t":                                  "ln of a numeric",
+		"SELECT nth_value(i, 2) OVER () FROM t":                "nth_value",
+		"SELECT x::xml FROM t":                                 "xml",
+		`SELECT x ~ '\yA' FROM t`:                              `\y in a regular expression`,
+		"SELECT ts AT TIME ZONE '+02' FROM t":                  `time zone "+02"`,
+		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:           "collation en_US",
+		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":          "does not fit",
 
 		"SELECT 1 FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() u ON t.i = u.i": "only the last of several matches",
 	} {

@@ -39,6 +39,7 @@ var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interv
 // marked are the types of PostgreSQL that columns hold as strings.
 var marked = map[string]uint32{
 	types.PostgresJSON: pgtype.JSONOID, types.PostgresJSONB: pgtype.JSONBOID, types.PostgresChar: pgtype.BPCharOID,
+	types.PostgresInterval: pgtype.IntervalOID,
 }
 
 // jsonbVersion precedes the text of a jsonb value in the binary format.
@@ -208,7 +209,7 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 const epochDays = 10957
 
 func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error) {
-	if spelled[t.Interval] == oid {
+	if spelled[t.Interval] == oid || t.Mark() == types.PostgresInterval {
 		if o.codecs == nil {
 			o.codecs = pgtype.NewMap()
 		}

@@ -89,7 +89,12 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 		}
 	}
 	on = slices.DeleteFunc(on, func(c ast.Expr) bool { return c == nil })
+	left := l
 	l = p.valuesOfLeft(l, on)
+	readsBoth := slices.ContainsFunc(on, func(c ast.Expr) bool { return syntax.HasQuery(c) })
+	if readsBoth && p.dialect.postgres && kind == logical.LeftOuter && len(r.scope.leaves) == 1 {
+		return p.joinLaterally(left, t, r.scope.leaves[0].alias)
+	}
 	if outer != nil {
 		if l, on, err = p.correlatedJoin(l, r, on, pool, outer, t); err != nil {
 			return rel{}, err

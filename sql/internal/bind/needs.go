@@ -32,6 +32,8 @@ func (n *needs) of(q *ast.Query, whole bool) {
 			for _, p := range x.Name.Parts {
 				n.names[p] = true
 			}
+		case *ast.Operation:
+			placed = placed || x.Name == "POSITION"
 		case *ast.Descriptor:
 			for _, c := range x.Columns {
 				n.names[c.Last()] = true
@@ -86,6 +88,9 @@ func (n *needs) some(q *ast.Query, name string) (*ast.Query, string) {
 	if !ok || n.all || s.Distinct || s.Qualify != nil || len(q.OrderBy) > 0 || q.Postgres && setReturning(s.Items, &scope{}) != nil {
 		return q, name
 	}
+	if q.Postgres && groupsByPosition(s) {
+		return q, name
+	}
 	less := *s
 	less.Items = nil
 	for i, item := range s.Items {
@@ -101,6 +106,15 @@ func (n *needs) some(q *ast.Query, name string) (*ast.Query, string) {
 	fewer := *q
 	fewer.Body = &less
 	return &fewer, name
+}
+
+func groupsByPosition(s *ast.Select) (yes bool) {
+	syntax.Walk(s.GroupBy, func(n ast.Node) bool {
+		o, ok := n.(*ast.Operation)
+		yes = yes || ok && o.Name == "POSITION"
+		return !yes
+	})
+	return yes
 }
 
 // anyStar says whether a SELECT * gives the columns of a body.

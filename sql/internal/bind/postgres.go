@@ -37,21 +37,31 @@ func (p *pass) converted(at ast.At, x ast.Expr, to types.Type) ast.Expr {
 	return &ast.Cast{At: at, X: x, To: to}
 }
 
-// groupedByAliases returns GROUP BY with the items of SELECT in place of those of their names that are no columns.
-func groupedByAliases(groups []ast.GroupItem, items []ast.SelectItem, sc *scope) []ast.GroupItem {
+// groupedByAliases returns GROUP BY with the items of SELECT in place of their positions, and of their names that are no columns.
+func groupedByAliases(groups []ast.GroupItem, items []ast.SelectItem, sc *scope) (_ []ast.GroupItem, err error) {
 	syntax.ReplaceIn(&groups, func(e ast.Expr) ast.Expr {
-		switch e.(type) {
+		switch key := e.(type) {
 		case *ast.RowExpr:
 			return nil
 		case *ast.Ref:
 			e = withAliases(e, items, sc)
-			if o, ok := e.(*ast.Operation); ok && o.Name == "SHOWN" {
-				return o.Args[0]
+		case *ast.Operation:
+			if key.Name != "POSITION" {
+				break
 			}
+			n, outside := ordinal(key.Args[0], len(items))
+			if outside != nil {
+				err = at(key, "this position of GROUP BY is not in the select list")
+				break
+			}
+			e = items[n].X
+		}
+		if o, ok := e.(*ast.Operation); ok && o.Name == "SHOWN" {
+			return o.Args[0]
 		}
 		return e
 	})
-	return groups
+	return groups, err
 }
 
 // checkKeys refuses the types that a clause would not compare as PostgreSQL does.

@@ -60,7 +60,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 		return nil, nil, err
 	}
 	if p.dialect.postgres {
-		s.GroupBy = groupedByAliases(s.GroupBy, items, r.scope)
+		if s.GroupBy, err = groupedByAliases(s.GroupBy, items, r.scope); err != nil {
+			return nil, nil, err
+		}
 	}
 	order = slices.Clone(order)
 	for i := range order { // an alias or a place stands for what it names

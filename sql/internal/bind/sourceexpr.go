@@ -130,6 +130,8 @@ var readsJSON = regexp.MustCompile(`^(->|#>|@>|<@|\?|JSONB?_(VALUE|QUERY|EXISTS|
 func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *contract.SourceType) {
 	upper := strings.ToUpper(name)
 	switch upper {
+	case "SUBPATH", "NLEVEL":
+		return c.ltreeCall(e, name, args)
 	case "CASE OF":
 		return c.caseOf(e, args)
 	case "CASE":
@@ -172,6 +174,18 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	}
 	if result != nil && result.Class == contract.UUIDClass {
 		c.checkConstants(e, name, result, args)
+	}
+	return result
+}
+
+// ltreeCall checks a function whose first argument is a path of the extension ltree.
+func (c exprCheck) ltreeCall(e ast.Expr, name string, args []ast.Expr) (result *contract.SourceType) {
+	for i, a := range args {
+		t := c.typeOf(a)
+		c.require(isLabel(t) || t.Name == "ltree", t, e, name)
+		if i == 0 && name == "subpath" {
+			result = t
+		}
 	}
 	return result
 }

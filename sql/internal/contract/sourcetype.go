@@ -63,7 +63,8 @@ func (t *SourceType) Groups() bool {
 // Sorts reports whether values have the order of their texts.
 func (t *SourceType) Sorts() bool { return t.IsText() || t.Class == UUIDClass }
 
-var printedUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+// printedUUID also matches the empty array, since an array has the SourceType of its elements.
+var printedUUID = regexp.MustCompile(`^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\{\})$`)
 
 // Matches reports whether a value equals a constant exactly if its text does.
 func (t *SourceType) Matches(constant string) bool {

@@ -30,7 +30,7 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 		v := b.known(args[0])
 		if v.kind == charKind && v.x.Type().Length < types.MaxLength { // all values have the same padding
 			return v, true
-		} else if kindNames[v.kind] == "" || v.kind == types.Boolean || v.kind == types.Varbinary {
+		} else if kindNames[v.kind] == "" || v.kind == types.Boolean || v.kind == types.Varbinary || v.kind == intervalKind {
 			b.noFunction("min or max", args)
 		} else if v.kind == types.Varchar {
 			v = b.cast(v, text)
@@ -103,7 +103,8 @@ func (b *binder) spread(name string, sum, count, squares value) value {
 		if deviations.digits.Sign() <= 0 {
 			return "0", nil
 		}
-		variance, err := divide(deviations, rows.combine("*", numeric{digits: big.NewInt(divisor)}), sum.vague || squares.vague, false)
+		pairs := rows.combine("*", numeric{digits: big.NewInt(divisor)})
+		variance, err := divide(deviations, pairs, sum.vague || squares.vague, false, numeric.equals)
 		if err != nil {
 			return nil, err
 		} else if strings.HasPrefix(name, "STDDEV") {

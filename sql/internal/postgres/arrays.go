@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"errors"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -39,6 +41,8 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 		}, args[0].x, b.convert(args[1], types.Int).x)), true
 	case (name == "&&" || name == "@>" || name == "<@") && takes(types.Array, types.Array):
 		return b.overlap(name, b.convert(args[0], types.Array), b.convert(args[1], types.Array)), true
+	case name == "width_bucket" && len(args) == 2:
+		return b.bucket(args[0], args[1]), true
 	case name == "array_remove" && len(args) == 2:
 		return b.removed(args[0], args[1]), true
 	case name == "cardinality" && takes(types.Array):
@@ -62,7 +66,7 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 
 // element checks that arrays may hold a value.
 func (b *binder) element(v value) value {
-	if kindNames[v.kind] == "" && marks[v.kind] == "" {
+	if kindNames[v.kind] == "" && marks[v.kind] == "" || v.kind == intervalKind {
 		b.fail("an array of %s is not supported in PostgreSQL's dialect", nameOf(v.kind))
 	}
 	return b.known(v)
@@ -204,6 +208,21 @@ func (b *binder) removed(array, x value) value {
 		}
 		return slices.DeleteFunc(slices.Clone(a[0].([]types.Value)), func(v types.Value) bool { return v == a[1] }), nil
 	}, array.x, b.convert(x, k).x))
+}
+
+// bucket is width_bucket with an array of lower bounds. The binary search gives PostgreSQL's result for an unsorted array too.
+func (b *binder) bucket(x, bounds value) value {
+	t := b.elementType(bounds)
+	if !t.IsWhole() || !isWhole(x.kind) {
+		b.fail("width_bucket is supported for an integer and an array of integers, not for %s and an array of %v", nameOf(x.kind), t)
+	}
+	return b.of(b.call("width_bucket", types.Of(types.Int), func(a []types.Value) (types.Value, error) {
+		list := a[1].([]types.Value)
+		if slices.Contains(list, nil) {
+			return nil, errors.New("the bounds of width_bucket must not contain NULL")
+		}
+		return int64(sort.Search(len(list), func(i int) bool { return a[0].(int64) < list[i].(int64) })), nil
+	}, x.x, bounds.x))
 }
 
 // joined is array_to_string.

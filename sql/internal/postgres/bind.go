@@ -33,6 +33,8 @@ type value struct {
 	// scale is the most decimals of a numeric. varies says that some values have fewer, and vague that x does not tell how many.
 	scale         int
 	varies, vague bool
+	// vagueOperands has vague of the dividend and the divisor, if x is a quotient.
+	vagueOperands [2]bool
 }
 
 // Context is what expressions are bound in.
@@ -158,6 +160,8 @@ func (b *binder) of(x expr.Expr) value {
 		x = b.flinkCast(x, types.Of(types.Varbinary))
 	case t.IsTimestamp() && t.Nanos():
 		x = b.flinkCast(x, types.Of(t.Kind))
+	case t.Mark() == types.PostgresInterval:
+		return b.convert(value{x: x, kind: types.Varchar}, intervalKind)
 	case t.IsInterval():
 		b.fail("a column of type %v is not supported in PostgreSQL's dialect", t.Nullable())
 	case t.Kind == types.Decimal:
@@ -181,7 +185,7 @@ func (b *binder) settle(v value) expr.Expr {
 	v = b.known(v)
 	switch {
 	case v.kind == intervalKind:
-		b.fail("an interval is supported only within an expression, or as a column of the result: use EXTRACT(EPOCH FROM …)")
+		return b.call("interval", types.Marked(types.PostgresInterval), printInterval, v.x)
 	case isFloating(v.kind):
 		return b.call("float", types.Of(v.kind), canonicalFloat, v.x)
 	case v.spelled:
@@ -193,6 +197,8 @@ func (b *binder) settle(v value) expr.Expr {
 	}
 	return v.x
 }
+
+func printInterval(a []types.Value) (types.Value, error) { return intervalOf(a[0]).String(), nil }
 
 // canonicalFloat gives equal floats equal bits, by which the engine compares keys.
 func canonicalFloat(a []types.Value) (types.Value, error) {
@@ -211,7 +217,7 @@ func (b *binder) shown(v value) expr.Expr {
 	switch {
 	case v.kind == intervalKind:
 		t.Interval = pgtext.Interval
-		return b.call("interval", t, func(a []types.Value) (types.Value, error) { return intervalOf(a[0]).String(), nil }, v.x)
+		return b.call("interval", t, printInterval, v.x)
 	case v.spelled:
 		t.Interval = pgtext.Numeric
 		return b.call("numeric", t, func(a []types.Value) (types.Value, error) { return a[0], nil }, v.x)

@@ -225,7 +225,7 @@ func (b *binder) cast(v value, to types.Type) value {
 	if to.Kind == types.Decimal && to.Precision > 0 {
 		return b.of(b.call("numeric cast", to, func(a []types.Value) (types.Value, error) {
 			return numericOf(a[0]).round(to.Scale).exactly(to)
-		}, b.spell(v).x))
+		}, b.beforeRounding(v, to.Scale, nearest).x))
 	}
 	v = b.convert(v, to.Kind)
 	switch {

@@ -119,7 +119,7 @@ var unitLengths = map[string]interval{
 }
 
 var intervalPart = regexp.MustCompile(`^([+-]?)(?:(\d{1,15}(?:\.\d{1,6})?) *([a-zA-Z]+)|` +
-	`(\d{1,6}):([0-5]\d)(?::([0-5]\d(?:\.\d{1,6})?))?)(?: +|$)`)
+	`(\d{1,8}):([0-5]\d)(?::([0-5]\d(?:\.\d{1,6})?))?)(?: +|$)`)
 
 // parseInterval reads amounts with units, and a time: '1 day 2 hours', '-3 days 04:05:06'.
 func parseInterval(s string) (sum interval, ok bool) {

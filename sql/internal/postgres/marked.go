@@ -3,6 +3,7 @@ package postgres
 import (
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"strings"
 
 	"github.com/weirstream/weir/sql/expr"
@@ -10,7 +11,7 @@ import (
 )
 
 // This file has the casts and comparisons of json, jsonb and char(n), which columns hold as marked strings. Their kinds are not in
-// kindNames, so a construct refuses them unless it knows them.
+// kindNames, so a construct refuses them unless it knows them. An interval is marked only in a column: see settle.
 
 const (
 	jsonKind  types.Kind = 100
@@ -19,7 +20,9 @@ const (
 )
 
 var (
-	markedKinds = map[string]types.Kind{types.PostgresJSON: jsonKind, types.PostgresJSONB: jsonbKind, types.PostgresChar: charKind}
+	markedKinds = map[string]types.Kind{
+		types.PostgresJSON: jsonKind, types.PostgresJSONB: jsonbKind, types.PostgresChar: charKind, types.PostgresInterval: intervalKind,
+	}
 	marks       = map[types.Kind]string{jsonKind: types.PostgresJSON, jsonbKind: types.PostgresJSONB, charKind: types.PostgresChar}
 	markedNames = map[types.Kind]string{jsonKind: "json", jsonbKind: "jsonb", charKind: "character"}
 )
@@ -59,6 +62,13 @@ func SortKey(x expr.Expr) (expr.Expr, error) {
 	key := func(a []types.Value) (types.Value, error) {
 		if k == charKind {
 			return strings.TrimRight(a[0].(string), " "), nil
+		}
+		if k == intervalKind {
+			v, err := parse(a[0].(string), k, nil)
+			if err != nil {
+				return nil, err
+			}
+			return numeric{digits: big.NewInt(intervalOf(v).span())}.key(), nil
 		}
 		d, err := readDocument(a[0].(string), k)
 		if err != nil {

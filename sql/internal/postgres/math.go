@@ -82,15 +82,20 @@ func (b *binder) abs(v value) value {
 }
 
 func (b *binder) rounded(name string, v value, decimals expr.Expr) value {
+	l, constant := decimals.(*expr.Literal)
+	var scale int64
+	if constant {
+		scale, _ = l.Value.(int64)
+		v = b.beforeRounding(v, int(scale), roundings[name].quotient)
+	}
 	r := loose(b.call(name, text, func(a []types.Value) (types.Value, error) {
 		if n := a[1].(int64); max(n, -n) > maxNumericDigits {
 			return nil, fmt.Errorf("a numeric may have %d digits", maxNumericDigits)
 		}
 		return numericOf(a[0]).rescale(int(a[1].(int64)), roundings[name].quotient).text()
 	}, b.spell(v).x, decimals))
-	if l, ok := decimals.(*expr.Literal); ok {
-		n, _ := l.Value.(int64)
-		r.scale, r.varies = max(int(n), 0), false
+	if constant {
+		r.scale, r.varies = max(int(scale), 0), false
 	}
 	return r
 }

@@ -144,8 +144,9 @@ func (n numeric) over(m numeric) numeric {
 	return numeric{nearest(n.round(scale+m.scale).digits, m.digits), scale}
 }
 
-// divide is over for operands whose trailing zeros may not be PostgreSQL's, if they are vague. It fails if those matter.
-func divide(n, m numeric, nVague, mVague bool) (numeric, error) {
+// divide is over for operands whose trailing zeros may not be PostgreSQL's, if they are vague. It fails unless the quotients
+// with the fewest and the most decimals are alike.
+func divide(n, m numeric, nVague, mVague bool, alike func(a, b numeric) bool) (numeric, error) {
 	if m.digits.Sign() == 0 {
 		return n, errDivisionByZero
 	}
@@ -159,11 +160,32 @@ func divide(n, m numeric, nVague, mVague bool) (numeric, error) {
 	if mVague {
 		m = m.trimmed()
 	}
-	if short := n.over(m); short.equals(q) {
+	if short := n.over(m); alike(short, q) {
 		return short, nil
 	}
 	return q, errors.New("the digits of this quotient depend on the decimals of a numeric, which are not known after a subquery or " +
 		"in an aggregate: ROUND that numeric, or cast it to double precision")
+}
+
+// beforeRounding spells a numeric that is only rounded to some decimals. A quotient then does not fail for digits that are rounded away.
+// Its call keeps its name, on which the UIDs of released jobs depend.
+func (b *binder) beforeRounding(v value, decimals int, rounding func(a, b *big.Int) *big.Int) value {
+	v = b.spell(v)
+	strict, ok := v.x.(*expr.Call)
+	if !ok || strict.Name != "numeric /" || v.vagueOperands == [2]bool{} || max(decimals, -decimals) > maxNumericDigits {
+		return v
+	}
+	alike := func(x, y numeric) bool { return x.rescale(decimals, rounding).equals(y.rescale(decimals, rounding)) }
+	quotient := func(a []types.Value) (types.Value, error) {
+		q, err := divide(numericOf(a[0]), numericOf(a[1]), v.vagueOperands[0], v.vagueOperands[1], alike)
+		if err != nil {
+			return nil, err
+		}
+		return q.text()
+	}
+	lenient := expr.NewCall(strict.Name, strict.Detail, strict.Args, strict.T, true, func(*expr.Env) expr.Scalar { return quotient })
+	lenient.Unshared, v.x = true, lenient
+	return v
 }
 
 // root is the square root, with the scale of n.

@@ -140,13 +140,13 @@ func (b *binder) numericArithmetic(op string, l, r value) value {
 		}
 	}
 	if op == "/" {
-		v.scale, v.varies = looseScale, true
+		v.scale, v.varies, v.vagueOperands = looseScale, true, [2]bool{l.vague, r.vague}
 	}
 	v.x = b.call("numeric "+op, text, func(a []types.Value) (types.Value, error) {
 		x, y := numericOf(a[0]), numericOf(a[1])
 		switch {
 		case op == "/":
-			q, err := divide(x, y, l.vague, r.vague)
+			q, err := divide(x, y, l.vague, r.vague, numeric.equals)
 			if err != nil {
 				return nil, err
 			}

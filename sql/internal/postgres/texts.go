@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/sql/types"
@@ -194,16 +195,25 @@ func like(pattern, escape string, lower bool) (*regexp.Regexp, error) {
 
 var (
 	// localeClass matches the classes that have more than ASCII's characters in PostgreSQL.
-	localeClass = regexp.MustCompile(`\\[wWsS]|\[:`)
+	localeClass = regexp.MustCompile(`\\[wW]|\[:`)
+	spaceClass  = regexp.MustCompile(`\\[sS]`)
 	// otherSyntax matches what Go and PostgreSQL may read differently, once escaped backslashes are removed.
 	otherSyntax = regexp.MustCompile(`\\[^dDwWsSnrt[:punct:] ]|\(\?[^:]|\[[.=]|\[:(\^|[<>])`)
 )
 
 func checkClasses(s, pattern string) error {
 	if localeClass.MatchString(pattern) && strings.ContainsFunc(s, func(r rune) bool { return r > '~' || r == '\v' }) {
-		return errors.New(`\w, \s and [:classes:] are supported only for ASCII strings: list the characters`)
+		return errors.New(`\w and [:classes:] are supported only for ASCII strings: list the characters`)
+	}
+	if spaceClass.MatchString(pattern) && strings.ContainsFunc(s, mayBeSpace) {
+		return errors.New(`\s is not supported for a string with a vertical tab or with white space outside ASCII: list the characters`)
 	}
 	return nil
+}
+
+// mayBeSpace reports whether r is white space in some locales, but not to Go's regular expressions.
+func mayBeSpace(r rune) bool {
+	return r == '\v' || r > '~' && (unicode.IsSpace(r) || r == '\u180e' || r == '\u200b' || r == '\ufeff')
 }
 
 // posix compiles the regular expressions that mean the same in Go.

@@ -1,0 +1,35 @@
+package node
+
+import (
+	"fmt"
+	"testing"
+)
+
+// These kinds of views are common in the schemas of applications. Each has one column v, and must equal the source's.
+func TestViewsOfApplications(t *testing.T) {
+	const view = "CREATE VIEW open_places AS SELECT id, token, note FROM places WHERE closed IS NULL"
+	a := attachShop(t, `CREATE EXTENSION ltree;
+		CREATE TABLE places (id int PRIMARY KEY, path ltree, token uuid, note text, rent numeric(40,15), opened timestamp, closed timestamp);
+		INSERT INTO places SELECT n, text2ltree('a' || repeat('.b', n)), md5(n::text)::uuid, 'x', n / 7.0, '2020-01-01'
+			FROM generate_series(1, 4) n;
+		UPDATE places SET closed = '2020-02-03 04:05' WHERE id = 1;`+view)
+	a.s.expect(view, "")
+	queries := []string{
+		"SELECT id AS v FROM open_places", // the copy lacks columns of the view
+		"SELECT c.id * 10 + p.id AS v FROM places c JOIN places p ON p.path OPERATOR(public.=) public.subpath(c.path, 0, -1)",
+		"SELECT to_json(ARRAY(SELECT token FROM places c WHERE c.id > p.id ORDER BY c.id)) AS v FROM places p",
+		"SELECT round(sum(rent / 3) / 7, 2) AS v FROM places",
+		"SELECT max(closed) - min(opened) AS v FROM places",
+	}
+	for i, query := range queries {
+		a.s.expect(fmt.Sprintf("CREATE MATERIALIZED VIEW v%d AS %s", i, query), "")
+	}
+	for _, change := range []string{"SELECT", "DELETE FROM places WHERE id = 1; UPDATE places SET closed = '2019-12-30 01:00' WHERE id = 2"} {
+		a.exec(change)
+		for i, query := range queries {
+			const listed = `SELECT string_agg(v::text, ';' ORDER BY v::text COLLATE "C") FROM `
+			a.s.await(fmt.Sprint(listed, "v", i), a.ask(listed+"("+query+") q"))
+		}
+	}
+	a.s.expect("CREATE MATERIALIZED VIEW sorted AS SELECT max(subpath(path, 1)) FROM places", "!ltree")
+}
