@@ -25,6 +25,9 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 		m.Settings = following.Settings
 	}
 	m.Settings = withStoredTypes(m.Settings, q)
+	if q.MayRetractErrors() {
+		m.Settings = withRetractedErrors(m.Settings)
+	}
 	return q, s.sources.failure
 }
 

@@ -225,6 +225,8 @@ func (s *Session) resumeMembers(ctx context.Context, engine Materializer, name s
 		if !m.Detached && d.status.Running && e.Materialized.Dataflow.Generation == d.Generation {
 			if status, err := awaitEnd(ctx, engine, e, endLag); err != nil {
 				return err
+			} else if status.Failing {
+				s.warnOfFailingRows(e)
 			} else if status.Running {
 				return fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", name, e.Materialized.Job())
 			}
