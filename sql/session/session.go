@@ -190,6 +190,9 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.SharedCapture = s.flow != nil && s.flow.Captures
 	if s.checksTypes {
 		set.SourceTypes, set.NarrowScans = s.sourceTypes, s.use != useQuery
+		set.WarnOfSource = s.warn
+	} else if err == nil {
+		set.StoredTypes, err = s.Settings.storedTypes()
 	}
 	set.Pool = s.pool
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
@@ -375,11 +378,15 @@ func (s *Session) jar(j *ast.Jar) string {
 }
 
 func (s *Session) createView(v *ast.CreateView, script string) (string, error) {
-	q, err := s.planned(v.Query)
-	if err != nil {
-		return "", err
+	var fields []types.Field
+	if s.flow == nil { // the copies of a dataflow lack the columns that only an unread column of the view needs
+		q, err := s.planned(v.Query)
+		if err != nil {
+			return "", err
+		}
+		fields = fieldsOf(q.Columns)
 	}
-	made, err := s.Catalog.CreateView(v, script, fieldsOf(q.Columns))
+	made, err := s.Catalog.CreateView(v, script, fields)
 	return madeNote(made, "view "+v.Name.Last()), err
 }
 

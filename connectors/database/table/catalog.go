@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/dbtypes"
+	"github.com/weirstream/weir/internal/sqltext"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -34,7 +35,7 @@ func init() {
 func catalogOptions(own []connector.Option) []connector.Option {
 	return slices.DeleteFunc(slices.Concat(serverOptions, own), func(o connector.Option) bool {
 		login := slices.Contains([]string{"hostname", "port", "username", "password", "debezium.*", "jdbc.properties.*"}, o.Key)
-		return o.Ignored || !login && !strings.HasPrefix(o.Key, "scan.snapshot.")
+		return o.Ignored || !login && !strings.HasPrefix(o.Key, "scan.snapshot.") && o.Key != "scan.excess-digits"
 	})
 }
 
@@ -51,7 +52,7 @@ type sourceCatalog struct {
 }
 
 func newSourceCatalog(o *connector.Options, name string, own []connector.Option) *sourceCatalog {
-	c := &sourceCatalog{options: map[string]string{"connector": name}, first: o.String("default-database")}
+	c := &sourceCatalog{options: map[string]string{"connector": name, "scan.attached": "true"}, first: o.String("default-database")}
 	for _, declared := range catalogOptions(own) {
 		prefix, isFamily := strings.CutSuffix(declared.Key, "*")
 		if isFamily {
@@ -124,15 +125,15 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 		return "", err
 	case isPattern(schema) || isPattern(name):
 		return "", fmt.Errorf("its name has a special character of regular expressions: declare it with CREATE TABLE, as 'table-name' = %s",
-			literal(regexp.QuoteMeta(name)))
+			sqltext.Literal(regexp.QuoteMeta(name)))
 	}
 	t := plan.Tables[0]
 	var parts, key []string
 	for _, column := range t.Columns {
-		parts = append(parts, identifier(column.Name)+" "+typeOf(column.Type, c.mysql).String()) // a migration may drop NOT NULL
+		parts = append(parts, sqltext.Identifier(column.Name)+" "+typeOf(column.Type, c.mysql).String()) // a migration may drop NOT NULL
 	}
 	for _, at := range t.Key {
-		key = append(key, identifier(t.Columns[at].Name))
+		key = append(key, sqltext.Identifier(t.Columns[at].Name))
 	}
 	if key != nil {
 		parts = append(parts, "PRIMARY KEY ("+strings.Join(key, ", ")+") NOT ENFORCED")
@@ -148,10 +149,14 @@ func (c *sourceCatalog) Options(schema, name string) string {
 	options[schemaKey], options["table-name"] = schema, name
 	var list []string
 	for _, key := range slices.Sorted(maps.Keys(options)) {
-		list = append(list, literal(key)+" = "+literal(options[key]))
+		list = append(list, sqltext.Literal(key)+" = "+sqltext.Literal(options[key]))
 	}
 	return "WITH (" + strings.Join(list, ", ") + ")"
 }
+
+// maxWideScale is the most decimals with which a numeric of more than 38 digits is a DECIMAL. That leaves 20 digits before the point, as in
+// a numeric without a precision. One without decimals stays text, because it is declared for large integers.
+const maxWideScale = 18
 
 // typeOf maps the type of a column. Strings have no length, which a migration may raise.
 func typeOf(own string, mysql bool) types.Type {
@@ -163,12 +168,20 @@ func typeOf(own string, mysql bool) types.Type {
 	if mark != "" && !mysql {
 		return types.Marked(mark)
 	}
+	var precision, scale int
+	_, err := fmt.Sscanf(own+";", "numeric(%d,%d);", &precision, &scale) // it fails for other types
+	if err == nil && precision > types.MaxDigits && scale > 0 && scale <= maxWideScale {
+		return types.DecimalOf(types.MaxDigits, scale)
+	}
 	if t.Kind == types.Varchar || t.Kind == types.Char && mysql { // MySQL removes the padding
 		return types.Of(types.Varchar)
 	}
+	element := &t
+	for element.Kind == types.Array {
+		element = element.Elem
+	}
+	if element.Kind == types.Time { // as the parser does
+		element.Precision = min(element.Precision, types.MaxTimePrecision)
+	}
 	return t
 }
-
-func identifier(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

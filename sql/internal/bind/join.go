@@ -89,7 +89,12 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 		}
 	}
 	on = slices.DeleteFunc(on, func(c ast.Expr) bool { return c == nil })
+	left := l
 	l = p.valuesOfLeft(l, on)
+	readsBoth := slices.ContainsFunc(on, func(c ast.Expr) bool { return syntax.HasQuery(c) })
+	if readsBoth && p.dialect.postgres && kind == logical.LeftOuter && len(r.scope.leaves) == 1 {
+		return p.joinLaterally(left, t, r.scope.leaves[0].alias)
+	}
 	if outer != nil {
 		if l, on, err = p.correlatedJoin(l, r, on, pool, outer, t); err != nil {
 			return rel{}, err
@@ -341,6 +346,9 @@ func (p *pass) alike(e equal, l, r *scope, t ast.Node) (a, b logical.Bound, err 
 		return a, b, err
 	}
 	x, y := a.Field.Type, b.Field.Type
+	if keyed, ok := p.keyedEquation(e, a.Field, b.Field); ok {
+		return p.alike(keyed, l, r, t)
+	}
 	if trimmed, ok := p.trimmedKeys(e, x, y); ok {
 		return p.alike(trimmed, l, r, t)
 	}

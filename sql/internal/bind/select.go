@@ -60,7 +60,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 		return nil, nil, err
 	}
 	if p.dialect.postgres {
-		s.GroupBy = groupedByAliases(s.GroupBy, items, r.scope)
+		if s.GroupBy, err = groupedByAliases(s.GroupBy, items, r.scope); err != nil {
+			return nil, nil, err
+		}
 	}
 	order = slices.Clone(order)
 	for i := range order { // an alias or a place stands for what it names
@@ -160,7 +162,9 @@ func (p *pass) projected(
 		if err := p.checkKeys(s, "DISTINCT", n.Types()[:len(items)]...); err != nil {
 			return nil, nil, err
 		}
-		n = p.Distinct(n, p.ttl(r))
+		if n, err = p.distinct(n, p.ttl(r)); err != nil {
+			return nil, nil, err
+		}
 	}
 	return &result{node: n, fields: len(items), lifted: lifted, hidden: len(refs)}, by, nil
 }
