@@ -100,10 +100,28 @@ func (n *Node) IsClockTable() bool {
 	return values != nil && values.Differs != nil
 }
 
-// trendOf is expr.TrendOf. Only JoinsClock lets it see through AT TIME ZONE, because released jobs must keep their plans.
+// trendOf is expr.TrendOf. Only JoinsClock lets it see through AT TIME ZONE and CASE, because released jobs must keep their plans.
 func (p *Planner) trendOf(x expr.Expr) expr.Trend {
 	if p.JoinsClock() {
-		x = postgres.WithoutZones(x)
+		x = withoutCases(postgres.WithoutZones(x))
 	}
 	return expr.TrendOf(x)
+}
+
+// withoutCases replaces each CASE whose choice does not depend on the clock by an OR of its results, which has the same trend.
+func withoutCases(x expr.Expr) expr.Expr {
+	return expr.Rewrite(x, func(x expr.Expr) expr.Expr {
+		c, ok := x.(*expr.Call)
+		if !ok || c.Name != "CASE" {
+			return nil
+		}
+		results := c.Args[len(c.Args)-1]
+		for i := 0; i+1 < len(c.Args); i += 2 {
+			if expr.ReadsClock(c.Args[i]) {
+				return c
+			}
+			results = expr.Or(results, c.Args[i+1])
+		}
+		return withoutCases(results)
+	})
 }
