@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // collatedQueries read d.t, whose column s ignores case, and whose column e is an enum. None shows the spelling of a group.
@@ -108,17 +106,18 @@ func TestOrderOfALocaleWarns(t *testing.T) {
 func TestNoDigitIsLostSilently(t *testing.T) {
 	f := followSource(t, false, "")
 	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, n numeric, a numeric[], c time);
-		INSERT INTO d.t VALUES (1, 1.50000000000000000000, '{1.5}', '08:15:00.125')`)
-	table := f.follow("SELECT count(n) + count(a) + count(c) AS n FROM d.t")
+		INSERT INTO d.t VALUES (1, 1.50000000000000000000, '{1.5}', '08:15:00.125002')`)
+	table := f.follow("SELECT count(n) + count(a) AS n, max(c) AS c FROM d.t")
 	f.after()
 	f.exec("UPDATE d.t SET n = 1 / 3.0, a = ARRAY[1, 1 / 3.0], c = '08:15:00.125001'")
 	awaitState(f.s, table, "FAILED")
-	for _, column := range []string{"n", "a", "c"} {
+	for _, column := range []string{"n", "a"} {
 		f.s.expect("SELECT "+column+" FROM src.d.t", "!has more digits than")
 	}
-	f.s.expect("ALTER CATALOG src SET ('scan.excess-digits' = 'round'); SELECT c FROM src.d.t", "08:15:00.125")
+	f.s.expect("ALTER CATALOG src SET ('scan.excess-digits' = 'round'); SELECT n FROM src.d.t", "0.333333333333333333")
 	f.s.expect("ALTER MATERIALIZED TABLE m0 RESUME", "")
 	f.after("UPDATE d.t SET a = NULL")
+	f.s.expect("SELECT c::text FROM m0 WHERE c > '08:15:00.125'", "08:15:00.125001")
 }
 
 // All values still fit the old type.
@@ -132,10 +131,8 @@ func TestAWidenedColumnIsNoticed(t *testing.T) {
 		} else {
 			f.exec("ALTER TABLE d.t ALTER v TYPE decimal(8, 3)")
 		}
-		wait.Until(f.t, "the table has the new type, or asks for it", func() bool {
-			return strings.Contains(f.s.run("SHOW MATERIALIZED TABLES"), "column v of d.t is now") || f.s.run("TABLE m0") == "1.500"
-		})
-		f.s.expect("ALTER MATERIALIZED TABLE m0 AS SELECT v FROM src.d.t", "")
-		f.after("UPDATE d.t SET v = 1.125")
+		f.s.await("TABLE m0", "1.500")
+		f.exec("UPDATE d.t SET v = 1.125")
+		f.s.await("TABLE m0", "1.125")
 	})
 }

@@ -11,13 +11,14 @@ import (
 const floatDigits = 9
 
 // losesDigits reports whether a type would round a value. Either the engine has no wider type, or a migration has widened the column.
+// A TIME keeps all digits of its source, whatever its precision is.
 func (p *changesTable) losesDigits(t *types.Type, text string) bool {
 	switch t.Kind {
 	case types.TinyInt, types.SmallInt, types.Int, types.BigInt:
 		return decimalsOf(text) > 0
 	case types.Decimal:
 		return decimalsOf(text) > t.Scale
-	case types.Time, types.Timestamp, types.TimestampLtz:
+	case types.Timestamp, types.TimestampLtz:
 		return decimalsOf(text) > t.Precision
 	case types.Date:
 		_, clock, _ := strings.Cut(text, " ")
