@@ -16,8 +16,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	_ "github.com/go-sql-driver/mysql"
-
+	_ "github.com/weirstream/weir/connectors/database" // it links the driver
 	"github.com/weirstream/weir/internal/testing/servertest"
 )
 

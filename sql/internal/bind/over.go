@@ -224,13 +224,12 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	for i, e := range f.partition {
 		var k int
 		var err error
-		if r.node, k, err = p.extend(r.node, r.scope, e); err != nil {
+		if r.node, k, err = p.partitionColumn(r, e); err != nil {
 			return r, err
 		}
 		if err := p.checkKeys(e, "PARTITION BY or DISTINCT ON", r.node.Columns[k].Type); err != nil && i < f.written {
 			return r, err
 		}
-		r.node, k = p.groupingColumn(r.node, k)
 		partition = append(partition, k)
 	}
 	time := logical.NoTime

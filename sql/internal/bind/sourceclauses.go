@@ -30,6 +30,15 @@ func (p *pass) groupingColumn(n *logical.Node, column int) (*logical.Node, int) 
 	return p.mappedColumn(n, column, keyOf(n.Columns[column].Source))
 }
 
+// partitionColumn is groupingColumn for an item of PARTITION BY.
+func (p *pass) partitionColumn(r rel, e ast.Expr) (*logical.Node, int, error) {
+	n, column, err := p.extend(r.node, r.scope, e)
+	if err == nil {
+		n, column = p.groupingColumn(n, column)
+	}
+	return n, column, err
+}
+
 // sortingKey is keyOf for ORDER BY.
 func (p *pass) sortingKey(t *contract.SourceType) mapping {
 	p.typeCheck.noteOrder(t)
