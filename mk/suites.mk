@@ -202,7 +202,7 @@ test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and
 test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs micromamba
 	test -x bin/mysql/bin/mysqld || micromamba create -y -q -p $(CURDIR)/bin/mysql -c conda-forge mysql-server=8.4
 	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType|RepeatedHour|Upserts'
-	WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./internal/collation ./node -run 'Collations|WithoutAKey'
+	WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./connectors/database ./node -run 'Collations|WithoutAKey'
 
 test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 17, and PYTHON= 3.10 or older
 	WEIR_TEST_SQL_TOOLS=$(CURDIR)/bin go test -count=1 -v ./node/sqlengine -run FlinkTools

@@ -388,7 +388,7 @@ var postgresChangeCases = map[string]func(c *changeCase){
 	},
 	"deferrable_key": func(c *changeCase) { // it is no replica identity, so publishing the table would block updates
 		c.exec("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id) DEFERRABLE")
-		newReplica(c.t, c.changes).until(nil, "replica identity")
+		newReplica(c.t, c.changes).until(nil, "is deferrable")
 		c.exec("UPDATE t SET n = 1")
 	},
 	"key_added_later": func(c *changeCase) {

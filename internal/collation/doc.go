@@ -2,6 +2,7 @@
 //
 // The keys are part of the state of jobs, so neither their encoding nor the weights of a collation may change.
 //
-// The files in weights record what the function WEIGHT_STRING of a server returns for each character. The tests compare them with a
-// server, and write them with the flag -rewrite. A collation that gives a sequence of characters weights of its own cannot be added so.
+// The files in weights record what the function WEIGHT_STRING of a server returns for each character. A test of package
+// connectors/database compares them with a server, and writes them with the flag -collations.rewrite. A collation that gives a sequence
+// of characters weights of its own cannot be added so.
 package collation

@@ -318,7 +318,7 @@ var sessionGroup = []Setting{
 	{Key: "table.exec.source.idle-timeout", Type: Duration, Default: "0", Scope: Planner},
 	{Key: "table.exec.sink.delete-delay", Type: Duration, Scope: Planner},
 	{Key: "table.exec.maintain-clock-filters", Type: Boolean, Default: "false", Scope: Planner, Values: onOff},
-	{Key: "table.exec.source-types", Scope: Planner},
+	{Key: "table.exec.source-types", Type: String, Scope: Planner},
 	{Key: RoundedSums, Type: Boolean, Default: "false", Scope: Planner, Values: onOff},
 	{Key: "table.optimizer.batch-plan-version", Type: Integer, Scope: Planner},
 	{Key: "table.optimizer.streaming-plan-version", Type: Integer, Scope: Planner},
