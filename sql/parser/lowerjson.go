@@ -38,9 +38,11 @@ func (p *parser) jsonTable(start ast.Pos) ast.TableExpr {
 	return u
 }
 
-// asTexts makes a literal on the right of an operator such as #> an array.
+// asTexts makes a literal or a parameter on the right of an operator such as #> an array.
 func asTexts(op string, x ast.Expr) ast.Expr {
-	if _, constant := x.(*ast.Literal); !constant || !slices.Contains([]string{"#>", "#>>", "?|", "?&"}, op) {
+	_, isLiteral := x.(*ast.Literal)
+	_, isParameter := x.(*ast.Parameter)
+	if !isLiteral && !isParameter || !slices.Contains([]string{"#>", "#>>", "?|", "?&"}, op) {
 		return x
 	}
 	texts := types.Type{Kind: types.Array, Elem: new(types.Of(types.Varchar))}

@@ -30,6 +30,8 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 		return args[0], true
 	case name == "ELEMENTS":
 		b.fail("a set-returning function is allowed only in FROM, GROUP BY and the select list")
+	case name == "subscript" && len(args) == 2 && args[0].kind == jsonbKind:
+		return b.jsonSubscript(args[0], args[1]), true
 	case name == "subscript" && takes(types.Array, types.BigInt):
 		return b.of(b.call(name, b.elementType(args[0]), func(a []types.Value) (types.Value, error) {
 			if list, i := a[0].([]types.Value), a[1].(int64); i >= 1 && i <= int64(len(list)) {
@@ -103,6 +105,9 @@ func (b *binder) arrayType(to types.Type) types.Type {
 func (b *binder) castArray(v value, to types.Type) value {
 	t := b.arrayType(to)
 	switch l, constant := v.x.(*expr.Literal); {
+	case v.parameter != nil:
+		b.ParameterType(v.parameter, t)
+		return b.of(&expr.Literal{T: t})
 	case constant && l.Value == nil:
 		return b.of(&expr.Literal{T: t})
 	case v.kind == types.Array && b.elementType(v).IsWhole() && t.Elem.IsWhole():

@@ -94,6 +94,16 @@ func (b *binder) extract(op string, v, step value) value {
 	}, step.x)
 }
 
+// jsonSubscript is v[step]. Unlike ->, it takes an integer for a key, and a string for an index.
+func (b *binder) jsonSubscript(v, step value) value {
+	if !widens(step.kind, types.Varchar) && !widens(step.kind, types.Int) {
+		b.fail("a subscript of jsonb must be an integer or text, and not %s", nameOf(step.kind))
+	}
+	return b.onDocument("[]", storage(jsonbKind), v, func(d *document, a []types.Value) (types.Value, error) {
+		return d.follow([]types.Value{fmt.Sprint(a[0])}).value(false), nil
+	}, b.known(step).x)
+}
+
 // ofTwoDocuments is @>, <@ or ||.
 func (b *binder) ofTwoDocuments(op string, l, r value) value {
 	t := types.Of(types.Boolean)
