@@ -203,14 +203,18 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 			def.Options = merge(def.Options, h.Options)
 		}
 	}
+	var key []int
+	if e.Materialized != nil {
+		key = e.Materialized.Key
+	}
 	if e.given != nil {
-		return &plan.Relation{Path: path, Table: &def, Connector: e.given}, nil
+		return &plan.Relation{Path: path, Table: &def, Connector: e.given, Key: key}, nil
 	}
 	connector, err := s.connect(path, &def)
 	if err != nil {
 		return nil, ast.Errorf(name, "table %s: %s", name.Last(), err)
 	}
-	return &plan.Relation{Path: path, Table: &def, Connector: connector}, nil
+	return &plan.Relation{Path: path, Table: &def, Connector: connector, Key: key}, nil
 }
 
 // missing says that there is no such table, and which one may be meant.

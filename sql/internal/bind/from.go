@@ -196,7 +196,7 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 		return r, err
 	}
 	r.scope.leaves[0].system = system
-	r.scope.leaves[0].key = keyNames(found, q.columns(), r.scope.leaves[0].columns)
+	r.scope.leaves[0].key = keyNames(found, q.node, q.columns(), r.scope.leaves[0].columns)
 	if t.Alias.Name == "" {
 		r.scope.leaves[0].path = found.Path
 	}

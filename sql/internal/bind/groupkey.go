@@ -13,11 +13,19 @@ import (
 // In PostgreSQL's dialect, GROUP BY a table's primary key allows its other columns. They become further keys, which split no group.
 
 // keyNames returns the primary key of a table, or nil. scanned are its columns, and aliased the same under the names of its alias.
-func keyNames(t *contract.Relation, scanned, aliased []logical.Field) (key []string) {
-	if t.Table == nil || t.Table.PrimaryKey == nil {
+func keyNames(t *contract.Relation, scan *logical.Node, scanned, aliased []logical.Field) (key []string) {
+	if t.Table == nil {
 		return nil
 	}
-	for _, name := range withKeyMetadata(t).Table.PrimaryKey.Columns {
+	columns := names(logical.Picked(t.Table.Columns, t.Key))
+	if t.Table.PrimaryKey != nil {
+		columns = withKeyMetadata(t).Table.PrimaryKey.Columns
+	} else if len(columns) == 0 && len(scan.UniqueKeys) > 0 { // a materialized table of the same job
+		for _, k := range scan.UniqueKeys[0] {
+			columns = append(columns, scan.Columns[k].Name)
+		}
+	}
+	for _, name := range columns {
 		i := slices.IndexFunc(scanned, func(f logical.Field) bool { return f.Name == name })
 		if i < 0 {
 			return nil

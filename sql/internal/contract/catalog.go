@@ -30,6 +30,8 @@ type Relation struct {
 	// Table is the definition of a table, with LIKE resolved and the columns in their final order.
 	Table     *ast.CreateTable
 	Connector Connector
+	// Key has the positions of the key of a materialized table, which need not declare it.
+	Key []int
 }
 
 // Changelog says which ops a table's connector makes or takes.
