@@ -26,5 +26,8 @@ func (q *Query) SourceTypes() map[string]*SourceType {
 	return found
 }
 
+// SourceTypeAt returns that of the column at a position, since names may be repeated; nil for none.
+func (q *Query) SourceTypeAt(column int) *SourceType { return q.node.Columns[column].Source }
+
 // MayRead reports whether the query may read a column of this name, in any of its tables.
 func (q *Query) MayRead(column string) bool { return q.job.binder.Names(column) }

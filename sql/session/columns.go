@@ -22,6 +22,11 @@ func (s *Session) ColumnsAndTimes(q *ast.Query) ([]types.Field, map[string]strin
 	s.snapshots, s.pins = snapshots{}, map[string]*pin{} // the previous query may still be reading its own
 	s.forgetSources()
 	defer s.workers.Release()
+	if s.config.MarksUUIDs {
+		defer s.checkingTypes()()
+		defer s.using(useQuery)()
+		s.sources.trustsDeclared = true // their columns are not marked
+	}
 	planned, err := s.planned(q)
 	if err != nil {
 		return nil, nil, err
@@ -35,7 +40,7 @@ func (s *Session) ColumnsAndTimes(q *ast.Query) ([]types.Field, map[string]strin
 			times[c.Name] = "PROCTIME"
 		}
 	}
-	return fieldsOf(planned.Columns), times, nil
+	return s.resultFields(planned), times, nil
 }
 
 // Reads reports whether a setting has an effect on planning, or on the name or parallelism of a job. An Engine may
@@ -138,6 +143,9 @@ func (s *Session) inspect(t *TableInfo, name ast.Name) error {
 	}
 	if e.Materialized != nil {
 		t.Key, t.Indexes = e.Materialized.Key, e.Materialized.Indexes
+		for i, c := range t.Columns {
+			t.Columns[i].Type = s.resultType(c.Type, e.Materialized.SourceTypes[c.Name])
+		}
 	} else if key := e.Table.PrimaryKey; key != nil {
 		for _, name := range key.Columns {
 			t.Key = append(t.Key, slices.IndexFunc(t.Columns, func(f types.Field) bool { return f.Name == name }))

@@ -121,7 +121,8 @@ func (s *Session) definitionOf(name ast.Name) *materialized.Table {
 func (l *Lookup) add(c int, alias string) bool {
 	name := cmp.Or(alias, l.table.Names[c])
 	repeated := slices.ContainsFunc(l.fields, func(f types.Field) bool { return f.Name == name })
-	l.columns, l.fields = append(l.columns, c), append(l.fields, types.Field{Name: name, Type: l.table.Types[c]})
+	t := l.session.resultType(l.table.Types[c], l.table.SourceTypes[l.table.Names[c]])
+	l.columns, l.fields = append(l.columns, c), append(l.fields, types.Field{Name: name, Type: t})
 	return !repeated
 }
 

@@ -106,7 +106,7 @@ func (s *Session) connectMember(d *dataflow, e *catalog.Entry) {
 // join starts to refresh e, which is new or has been alone in its job. It returns the id of its job, unless that is suspended.
 func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entry, old string) (id string, err error) {
 	var d *dataflow
-	err = retryChanges(ctx, func() error {
+	err = s.retryInTurn(ctx, func() error {
 		all, err := s.Catalog.MaterializedTables()
 		if err != nil {
 			return err
@@ -118,6 +118,9 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 			return err
 		}
 		if home != nil {
+			if s.awaitTurn(ctx, home.Materialized.Dataflow.ID) {
+				return errLocked
+			}
 			d, err = s.loadDataflow(ctx, engine, home, all.ByName)
 			if err == nil {
 				s.connectMember(d, e)
@@ -152,7 +155,7 @@ func (s *Session) warnOfMirrors(e *catalog.Entry, all map[string]*catalog.Entry)
 
 // changeMember applies edit to the dataflow of a table. It returns the id of the job that it has started, if any.
 func (s *Session) changeMember(ctx context.Context, engine Materializer, name string, edit func(d *dataflow) error) (id string, err error) {
-	err = retryChanges(ctx, func() error {
+	err = s.retryInTurn(ctx, func() error {
 		all, err := s.Catalog.MaterializedTables()
 		if err != nil {
 			return err
@@ -160,6 +163,8 @@ func (s *Session) changeMember(ctx context.Context, engine Materializer, name st
 		e := all.ByName[name]
 		if e == nil || e.Materialized.Dataflow == nil {
 			return catalog.ErrChanged
+		} else if s.awaitTurn(ctx, e.Materialized.Dataflow.ID) {
+			return errLocked
 		}
 		d, err := s.loadDataflow(ctx, engine, e, all.ByName)
 		if err != nil {

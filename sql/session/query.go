@@ -43,7 +43,7 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	if shown.out, err = s.output(ctx, job.Bounded); err != nil {
 		return err
 	}
-	shown.fields = fieldsOf(planned.Columns)
+	shown.fields = s.resultFields(planned)
 	if err := shown.out.Begin(shown.fields, planned.Changes); err != nil {
 		return err
 	}

@@ -85,6 +85,10 @@ type Config struct {
 	Engine Engine
 	// Output makes what takes the next result. bounded says that the result ends.
 	Output func(s Settings, bounded bool) (results.Output, error)
+	// MarksUUIDs sets Type.Interval to ast.UUID in the columns of results that are a uuid of an attached database.
+	MarksUUIDs bool
+	// Turns is shared by sessions that may change materialized tables at the same time. It may be nil.
+	Turns *Turns
 	// Notes is told what statements without a result have done; nil for nobody.
 	Notes func(text string)
 	// Unused gets warnings, each once: of options, settings, hints and jars that have no effect, and of definitions that differ
@@ -139,6 +143,8 @@ type Session struct {
 	sources     sourceAnswers // of the current statement
 	use         sourceUse
 	checksTypes bool // see checkingTypes
+
+	releaseTurn func() // see awaitTurn
 
 	pool          *scratch.Pool               // of the supervised statement that is being planned, or nil
 	beginPlanning func() (Supervision, error) // see supervisePlanning

@@ -29,6 +29,7 @@ var parameterKinds = map[uint32]types.Kind{
 	pgtype.TextOID: types.Varchar, pgtype.VarcharOID: types.Varchar, pgtype.BPCharOID: types.Varchar, pgtype.NameOID: types.Varchar,
 	pgtype.UUIDOID: types.Varchar, pgtype.JSONOID: types.Varchar, pgtype.ByteaOID: types.Varbinary, pgtype.DateOID: types.Date,
 	pgtype.TimeOID: types.Time, pgtype.TimestampOID: types.Timestamp, pgtype.TimestamptzOID: types.TimestampLtz,
+	pgtype.JSONBOID: types.Varchar,
 }
 
 // parameterType is the type of a parameter beside a value of type t. It has no length or precision that would cut an

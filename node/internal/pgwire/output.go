@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/types"
@@ -34,7 +35,7 @@ var oids = map[types.Kind]uint32{
 }
 
 // spelled are the types whose text PostgreSQL's dialect puts into a string column, by the mark of that column.
-var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID}
+var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID, ast.UUID: pgtype.UUIDOID}
 
 // marked are the types of PostgreSQL that columns hold as strings.
 var marked = map[string]uint32{
@@ -213,8 +214,11 @@ func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error)
 			o.codecs = pgtype.NewMap()
 		}
 		var decoded any = &pgtype.Numeric{}
-		if oid == pgtype.IntervalOID {
+		switch oid {
+		case pgtype.IntervalOID:
 			decoded = &pgtype.Interval{}
+		case pgtype.UUIDOID:
+			decoded = &pgtype.UUID{}
 		}
 		if err := o.codecs.Scan(oid, pgtype.TextFormatCode, []byte(v.(string)), decoded); err != nil {
 			return nil, err

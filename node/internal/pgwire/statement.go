@@ -279,12 +279,22 @@ func (c *conn) infer(ctx context.Context, s *statement) (err error) {
 		t := typeOf(slot.Parameter, types.Of(types.Varchar))
 		if n := slot.Number - 1; n >= 0 && (s.parameters[n] == 0 || s.parameters[n] == pgtype.UnknownOID) {
 			s.parameters[n] = parameterOID(t)
+			if c.hasDialect() && t.IsText() && castsToUUID(s.template.Text[slot.End:]) {
+				s.parameters[n] = pgtype.UUIDOID
+			}
 		}
 	}
 	for i, oid := range s.parameters {
 		s.parameters[i] = cmp.Or(oid, pgtype.TextOID)
 	}
 	return nil
+}
+
+// castsToUUID reports whether the text after a parameter begins with ::uuid. asyncpg sends a UUID only to a parameter of that type.
+func castsToUUID(text string) bool {
+	cast, text := pgcatalog.Next(text)
+	to, _ := pgcatalog.Next(text)
+	return cast.Is("::") && to.Is("uuid")
 }
 
 // plan finds the columns of a statement. It may wait for memory, so it can be canceled as if the statement ran.

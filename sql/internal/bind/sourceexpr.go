@@ -40,7 +40,9 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 		return nil
 	}
 	_, computed, known := c.scope.knows(e)
-	if known {
+	if known && computed.Source != nil && computed.Source.Class == contract.UUIDClass && endsInCast(e) {
+		return nil // a group or an aggregate has used the column itself for its cast to text
+	} else if known {
 		return computed.Source
 	}
 	switch e := e.(type) {
@@ -175,6 +177,19 @@ func (c exprCheck) checkConstants(e ast.Expr, operation string, t *contract.Sour
 		text, isConstant := stringConstant(operand)
 		c.require(!isConstant || t.Matches(text), t, e, operation+" with this constant")
 	}
+}
+
+// endsInCast reports whether e is a cast, or takes its value from a first argument that is one.
+func endsInCast(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.Cast:
+		return true
+	case *ast.Call:
+		return len(e.Args) > 0 && endsInCast(e.Args[0])
+	case *ast.Operation:
+		return e.Name == "CAST" || len(e.Args) == 1 && endsInCast(e.Args[0])
+	}
+	return false
 }
 
 // stringConstant finds a literal, also in the forms in which the values of parameters arrive.

@@ -85,6 +85,7 @@ func defineCatalogFunctions() {
 	define("current_schemas", pgtype.NameArrayOID, 1, 1, func(r *run, a []any) any {
 		return withoutNulls([]any{when(isTrue(a[0]), "pg_catalog"), r.db.Schema})
 	})
+	define("pg_sleep", text, 1, 1, sleep)
 	define("pg_backend_pid", integer, 0, 0, func(r *run, _ []any) any { return int64(r.db.ProcessID) })
 	define("current_setting", text, 1, 2, func(r *run, a []any) any {
 		value, known := r.db.Settings[strings.ToLower(toText(a[0]))]

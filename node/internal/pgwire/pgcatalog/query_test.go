@@ -27,7 +27,9 @@ var answers = [][2]string{
 	{`WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT 2) SELECT n FROM r`, "1 2"},
 	{`SELECT 't'::regclass`, "42P01"},
 	{`SELECT oid FROM pg_class, pg_type`, "42702"},
-	{`SELECT pg_sleep(1)`, "42883"},
+	{`SELECT pg_reload_conf()`, "42883"},
+	{`SELECT pg_sleep('0.001'), pg_sleep(-1), 1`, "||1"},
+	{`SELECT pg_sleep('soon')`, "22P02"},
 	{`SELECT (SELECT oid FROM pg_type)`, "21000"},
 	{`SELECT 1 FROM pg_type a FULL JOIN pg_type b ON true`, "42601"},
 }

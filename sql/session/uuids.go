@@ -1,0 +1,26 @@
+package session
+
+import (
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// This file implements Config.MarksUUIDs.
+
+// resultType is the type of a result's column. source may be nil.
+func (s *Session) resultType(t types.Type, source *plan.SourceType) types.Type {
+	if s.config.MarksUUIDs && t.Kind == types.Varchar && source != nil && source.Class == plan.UUIDClass && !source.Declared {
+		t.Interval = ast.UUID
+	}
+	return t
+}
+
+// resultFields is fieldsOf for the result of a query that was planned with checkingTypes.
+func (s *Session) resultFields(q *plan.Query) []types.Field {
+	fields := fieldsOf(q.Columns)
+	for i, c := range q.Columns {
+		fields[i].Type = s.resultType(c.Type, q.SourceTypeAt(i))
+	}
+	return fields
+}
