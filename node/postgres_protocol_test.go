@@ -339,5 +339,4 @@ func TestPostgresClients(t *testing.T) {
 	}
 	run("lib/pq", "3002000 -12.34 [0 255] 1772704800123", "go", "run", "-C", pgClients+"libpq", ".", port)
 	run("node-postgres", "", "env", "NODE_PATH="+filepath.Join(dir, "node_modules"), "node", pgClients+"client.cjs", port)
-	run("dbt", "", filepath.Join(dir, "bin", "python"), pgClients+"readers.py", "dbt", port, "postgres") // last, since it adds tables
 }

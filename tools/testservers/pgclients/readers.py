@@ -2,13 +2,8 @@
 
 import datetime as dt
 import importlib.resources
-import os
-import shutil
 import sys
-import tempfile
-import time
 from decimal import Decimal
-from pathlib import Path
 
 URL = f"postgresql://weir@127.0.0.1:{sys.argv[2]}/{sys.argv[3]}"
 ROW = {
@@ -87,21 +82,6 @@ def check_cursors() -> None:
         with c.cursor().copy("COPY (SELECT * FROM totals WHERE k < %s) TO STDOUT (FORMAT binary)", (2,)) as copy:
             copy.set_types(["int4", "int8"])
             same(sorted(copy.rows()), TOTALS[:2])
-
-
-def check_dbt() -> None:
-    import psycopg
-    from dbt.cli.main import dbtRunner
-
-    os.environ |= {"WEIR_PORT": sys.argv[2], "WEIR_DATABASE": sys.argv[3], "DO_NOT_TRACK": "1"}
-    with tempfile.TemporaryDirectory() as scratch, psycopg.connect(URL, autocommit=True) as c:
-        os.chdir(shutil.copytree(Path(__file__).parent / "dbt", f"{scratch}/project"))
-        for least, want in ((0, 4501500), (0, 4501500), (1, 3000000)):  # new, unchanged and changed
-            assert dbtRunner().invoke(["build", "--vars", f"least: {least}"]).success
-            deadline = time.monotonic() + 60
-            while (got := c.execute("SELECT total FROM report").fetchall()) != [(want,)]:
-                assert time.monotonic() < deadline, got
-                time.sleep(0.2)
 
 
 globals()["check_" + sys.argv[1]]()

@@ -1,5 +1,5 @@
-name: stacked
-profile: weir
+name: shop
+profile: shop
 flags: {send_anonymous_usage_stats: false}
 models:
-  stacked: {+materialized: materialized_table, +freshness_seconds: 1}
+  shop: {+materialized: table}

@@ -1,11 +1,12 @@
-weir:
+shop:
   target: test
   outputs:
     test:
       type: postgres
       host: 127.0.0.1
-      port: "{{ env_var('WEIR_PORT') | int }}"
+      port: "{{ env_var('PGPORT') | int }}"
       user: weir
       password: unused
-      dbname: "{{ env_var('WEIR_DATABASE') }}"
-      schema: default_database
+      dbname: postgres
+      schema: analytics
+      threads: 4

@@ -1,1 +1,0 @@
-SELECT n % 3 AS k, SUM(n) AS total FROM {{ source('weir', 'numbers') }} GROUP BY n % 3

@@ -1,0 +1,1 @@
+SELECT max(size{{ var('edition') }}) AS size FROM {{ ref('tiers') }}

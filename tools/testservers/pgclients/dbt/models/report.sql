@@ -1,2 +1,0 @@
-{{ config(materialized='view') }}
-SELECT total FROM {{ ref('overall') }}
