@@ -72,3 +72,10 @@ func TestPostgresUUIDsAndDerivedKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestPostgresViewWithUnreadColumns(t *testing.T) {
+	s := attachClientsShop(t).s
+	s.expect(`CREATE VIEW staged AS SELECT id, state, cents FROM shop.orders;
+		CREATE MATERIALIZED VIEW total AS SELECT sum(cents) FROM staged`, "")
+	s.await("TABLE total", "18352")
+}

@@ -380,11 +380,15 @@ func (s *Session) jar(j *ast.Jar) string {
 }
 
 func (s *Session) createView(v *ast.CreateView, script string) (string, error) {
-	q, err := s.planned(v.Query)
-	if err != nil {
-		return "", err
+	var fields []types.Field
+	if s.flow == nil { // the copies of a dataflow lack the columns that only an unread column of the view needs
+		q, err := s.planned(v.Query)
+		if err != nil {
+			return "", err
+		}
+		fields = fieldsOf(q.Columns)
 	}
-	made, err := s.Catalog.CreateView(v, script, fieldsOf(q.Columns))
+	made, err := s.Catalog.CreateView(v, script, fields)
 	return madeNote(made, "view "+v.Name.Last()), err
 }
 
