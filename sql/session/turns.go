@@ -2,12 +2,13 @@ package session
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 )
 
 // turnPatience is how long a statement waits for its turn. After that it competes with the others.
-const turnPatience = time.Minute
+const turnPatience = 5 * time.Minute
 
 // Turns queues the statements of several sessions that change one dataflow. Without it each plans the whole job, the leader accepts one,
 // and the others plan again. It only saves that work: the leader still checks each change. The zero value is ready for use.
@@ -59,6 +60,10 @@ func (s *Session) retryInTurn(ctx context.Context, change func() error) error {
 		}
 		s.releaseTurn = nil
 	}()
+	err := change() // its wait for the turn does not count against retryTime
+	if !errors.Is(err, ErrOutdated) || ctx.Err() != nil {
+		return err
+	}
 	return retryChanges(ctx, change)
 }
 

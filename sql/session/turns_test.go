@@ -34,7 +34,7 @@ func TestStatementsTakeTurns(t *testing.T) {
 			all.Wait()
 			return overlapping.Load() > 0
 		}
-		if run(time.Second, "a", "a", "a", "a") {
+		if run(time.Minute, "a", "a", "a", "a") {
 			t.Error("statements on one dataflow overlap")
 		}
 		if !run(time.Second, "a", "b") {
