@@ -63,6 +63,9 @@ bench-serving: build bin/pgclients databases ## materialized tables over Postgre
 bench-statements: build bin/pgclients databases ## the cost of CREATE in a shared job, and the pause of its tables: BENCHARGS="--tables 50 --megabytes 500"
 	bin/pgclients/bin/python bench/tables/statements.py $(BENCHARGS)
 
+bench-project: build bin/pgclients databases ## 200 models built as dbt does, beside PostgreSQL: BENCHARGS="--models 40 --rows 100000"
+	bin/pgclients/bin/python bench/tables/project.py $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
