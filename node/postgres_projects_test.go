@@ -47,7 +47,7 @@ func TestPostgresUUIDsAndDerivedKeys(t *testing.T) {
 	s := attachClientsShop(t).s
 	s.expect(`CREATE MATERIALIZED VIEW c AS TABLE shop.customers; CREATE VIEW v AS TABLE c;
 		CREATE MATERIALIZED VIEW counts AS SELECT c.id, name, count(*) FROM c JOIN shop.orders ON c.id = customer_id GROUP BY c.id`, "")
-	s.await("SELECT name, max(count) FROM counts GROUP BY id ORDER BY 1", "Ann|15 Bob|16")
+	s.await("SELECT name, max(count) FROM c JOIN (SELECT id AS k, count FROM counts) n ON k = id GROUP BY id ORDER BY 1", "Ann|15 Bob|16")
 	s.expect("SELECT data_type FROM information_schema.columns WHERE column_name = 'id'", "uuid uuid uuid")
 	for query, want := range map[string]uint32{
 		"SELECT id FROM c WHERE id = $1":                                                        pgtype.UUIDOID,
