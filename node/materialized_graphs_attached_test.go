@@ -33,7 +33,10 @@ const someUUID = "'0f8fad5b-d9cb-469f-a165-70867728950e'"
 var postgresColumns = []typedColumn{
 	{"f", "float8", []string{"1.5", "2.25", "0.5", "4", "1e18", "1e300", "'NaN'", "'Infinity'", "'-Infinity'"}, []string{floatShape}},
 	{"c", "char(5)", []string{"'paid'", "'paid '", "'due'", "''"}, []string{rowsWhere("c = 'paid'"), perKey("SUM(length(c))"), joinOn("c")}},
-	{"e", "urgency", []string{"'low'", "'medium'", "'high'"}, []string{rowsWhere("e IN ('low', 'high')"), joinOn("e")}},
+	{
+		"e", "urgency", []string{"'low'", "'medium'", "'high'"},
+		[]string{rowsWhere("e IN ('low', 'high')"), rowsWhere("e >= 'medium'"), joinOn("e")},
+	},
 	{"u", "uuid", []string{someUUID, strings.ToUpper(someUUID), "md5('x')::uuid"}, []string{rowsWhere("u = " + someUUID), joinOn("u")}},
 	{"d", "positive", []string{"1", "7"}, []string{perKey("SUM(d / 2)")}},
 	{"n", "numeric", []string{"1.5", "1.50", "-0.01", "123456789012"}, []string{perKey("SUM(n)"), perKey("COUNT(DISTINCT n)")}},
@@ -51,6 +54,7 @@ var mysqlColumns = []typedColumn{
 	{"f", "double", []string{"1.5", "2.25", "0.5", "4", "1e18", "1e300"}, []string{floatShape}},
 	{"c", "char(5) COLLATE utf8mb4_nopad_bin", []string{"'paid'", "'paid '", "'Paid'", "''"}, []string{rowsWhere("c = 'paid'"), joinOn("c")}},
 	{"e", "enum('low', 'high') COLLATE utf8mb4_nopad_bin", []string{"'low'", "'high'"}, []string{rowsWhere("e = 'low'"), joinOn("e")}},
+	{"w", "varchar(5) COLLATE utf8mb4_general_ci", []string{"'ann'", "'ANN '", "'bob'"}, []string{rowsWhere("w = 'Ann'"), joinOn("w")}},
 	{"d", "int unsigned", []string{"1", "4294967295"}, []string{perKey("SUM(d)")}},
 	{"n", "decimal(14, 2)", []string{"1.5", "-0.01", "123456789012"}, []string{perKey("SUM(n)"), perKey("COUNT(DISTINCT n)")}},
 	{"j", "json", []string{`'{"a": 1}'`, "'[]'"}, []string{perKey("COUNT(j)")}},
