@@ -178,3 +178,14 @@ func testNondeterministicValuesAreRetracted(t *testing.T) {
 		c.expect(fmt.Sprint("TABLE t", i), "")
 	}
 }
+
+func TestErrorsOfPostgresFunctionsAreRetracted(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		port := startPostgresNode(t, 2)
+		c, s := newChangingRows(pgConnect(t, port, "")), pgConnect(t, port, "dbname=postgres")
+		c.set(map[int]int{0: 7})
+		s.expect("CREATE MATERIALIZED VIEW parts AS SELECT k, 60 / mod(sum(n), 7) AS v FROM cur GROUP BY k; TABLE parts", "!fails for a row")
+		c.set(map[int]int{0: 9})
+		s.expect("TABLE parts", "0|30")
+	})
+}

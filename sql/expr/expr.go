@@ -216,6 +216,8 @@ type Failure struct {
 	// Msg is what is wrong, Hint what to write instead.
 	Msg, Hint string
 	Cause     Cause
+
+	bare bool // the text omits Expr
 }
 
 // Cause is why an evaluation has failed.
@@ -233,7 +235,7 @@ const (
 // Error implements error.
 func (f *Failure) Error() string {
 	s := f.Msg
-	if f.Expr != nil {
+	if f.Expr != nil && !f.bare {
 		s = f.Expr.describe() + ": " + s
 	}
 	if f.Hint != "" {

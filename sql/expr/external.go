@@ -30,7 +30,7 @@ func NewCall(name, detail string, args []Expr, t types.Type, strict bool, open f
 				v, err = large.Build()
 			}
 			if err != nil {
-				throw(&Failure{Msg: err.Error()})
+				throw(&Failure{Expr: c, Msg: err.Error(), bare: true})
 			}
 			return v
 		}), strict)
