@@ -77,6 +77,9 @@ func (s *Session) dropLast(ctx context.Context, engine Materializer, tables []*c
 		var names []string
 		dropped = slices.DeleteFunc(slices.Clone(tables), func(t *catalog.Entry) bool { return d.Member(t.Name()) == nil })
 		for _, t := range dropped {
+			if d.tables[t.Name()].Materialized.ID != t.Materialized.ID { // it was swapped or changed while the statement waited
+				return catalog.ErrChanged
+			}
 			names = append(names, t.Name())
 		}
 		d.remove(names)

@@ -36,7 +36,8 @@ func (a *owners) checkRenames(ctx context.Context, x *ownerIndex, p *leader.Chan
 }
 
 // checkStoredNames refuses a text for a key with which a table could get the rows of another. old is the object that it continues, or nil.
-func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObject, key, text string) error {
+// started is the job that the statement starts, or "".
+func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObject, key, text, started string) error {
 	var was Definition
 	if old != nil {
 		was = old.definition()
@@ -51,7 +52,9 @@ func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObje
 		if name == nameOf(key) && !slices.ContainsFunc(x.all, isNamesake) {
 			continue
 		}
-		gained := slices.DeleteFunc(slices.Clone(next.Jobs), func(job string) bool { return had && slices.Contains(was.Jobs, job) })
+		gained := slices.DeleteFunc(slices.Clone(next.Jobs), func(job string) bool {
+			return started != "" && job == started || had && slices.Contains(was.Jobs, job)
+		})
 		if err := a.checkJobs(x, u, gained); err != nil {
 			return err
 		}
@@ -59,11 +62,16 @@ func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObje
 	return nil
 }
 
-// checkJobs requires the right to alter all tables that have rows in some jobs.
+// checkJobs requires the right to alter all tables that have rows in some jobs. It refuses a job that no table holds, since that may
+// still have the rows of any.
 func (a *owners) checkJobs(x *ownerIndex, u security.User, jobs []string) error {
 	rights := a.access.Guard.For(u)
 	for _, job := range jobs {
-		for _, o := range x.holding(job) {
+		tables := x.holding(job)
+		if len(tables) == 0 {
+			return &web.Forbidden{Text: "job " + job + " may have the rows of another table, which once had this name"}
+		}
+		for _, o := range tables {
 			if err := rights.Authorize(alterOf(o.name), nil); err != nil {
 				return &web.Forbidden{Text: "job " + job + " has the rows of another table: " + err.Error()}
 			}
@@ -73,14 +81,14 @@ func (a *owners) checkJobs(x *ownerIndex, u security.User, jobs []string) error 
 }
 
 // checkAllStoredNames applies checkStoredNames to the texts that a statement would store.
-func (a *owners) checkAllStoredNames(p *leader.ChangePlan, texts map[string]string) error {
+func (a *owners) checkAllStoredNames(p *leader.ChangePlan, texts map[string]string, started string) error {
 	if p.User == nil {
 		return nil
 	}
 	x, err := a.index()
 	for _, key := range slices.Sorted(maps.Keys(texts)) {
 		if err == nil {
-			err = a.checkStoredNames(x, *p.User, x.byKey[cmp.Or(p.Renamed[key], key)], key, texts[key])
+			err = a.checkStoredNames(x, *p.User, x.byKey[cmp.Or(p.Renamed[key], key)], key, texts[key], started)
 		}
 	}
 	return err

@@ -101,7 +101,7 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	}
 	x, err := a.index()
 	if err == nil {
-		err = cmp.Or(a.checkWhole(ctx, x, c.Key), a.checkStoredNames(x, u, x.byKey[c.Key], c.Key, c.Text), a.checkCallers(x, u, c))
+		err = cmp.Or(a.checkWhole(ctx, x, c.Key), a.checkStoredNames(x, u, x.byKey[c.Key], c.Key, c.Text, ""), a.checkCallers(x, u, c))
 	}
 	if err != nil {
 		return err
@@ -283,7 +283,7 @@ func (t ownedTables) attachAll(p *leader.ChangePlan, texts map[string]string) er
 func (t ownedTables) PreviewTables(ctx context.Context, p *leader.ChangePlan, job string) (map[string]string, error) {
 	texts, err := t.tables.PreviewTables(ctx, p, job)
 	if err == nil {
-		err = t.owners.checkAllStoredNames(p, texts)
+		err = t.owners.checkAllStoredNames(p, texts, job)
 	}
 	if err != nil {
 		return nil, err
