@@ -239,6 +239,11 @@ func (f *follower) snapshot(ctx context.Context, name capture.QualifiedName) err
 	} else if t == nil { // the log will report what happened to it
 		return f.EndSnapshot(ctx)
 	}
+	if f.Keyless { // the snapshot replaces the transaction that has caused it
+		if err := f.awaitLastRows(ctx); err != nil {
+			return err
+		}
+	}
 	return f.copyRows(ctx, t, nil)
 }
 

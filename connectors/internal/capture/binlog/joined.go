@@ -10,12 +10,13 @@ import (
 )
 
 // A member that joins a shared source knows its table as it is now, while the position may precede DDL on it. The member skips the log
-// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows.
+// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows. Only the copy of an attached table
+// does so, because it starts empty. A sink that already has rows needs the deletes in that part of the log.
 
 // skipEarlierLayouts sets MySQLTable.Joined for a table that has just been described.
 func (f *follower) skipEarlierLayouts(ctx context.Context, name capture.QualifiedName) error {
 	t, from := *f.At.Captured[f.id(name)], f.At.Place()
-	if f.ByPattern() || from.File == "" || !from.Before(t.Described) {
+	if !f.Reloads || from.File == "" || !from.Before(t.Described) {
 		return nil
 	}
 	ahead := f.lookout()
