@@ -27,6 +27,10 @@ var dataSources = map[string]struct{ name, license, text string }{
 	"zonenames.txt":     {"The names of time zones in the Unicode CLDR", "Unicode-DFS-2016", "unicode.txt"},
 	"lesmiserables.txt": {"The graph of Les Misérables in NetworkX", "BSD-3-Clause", "networkx.txt"},
 	"datafaker.txt":     {"The names of Datafaker's expressions (https://www.datafaker.net)", "Apache-2.0", ""},
+
+	"utf8mb4_0900_ai_ci.gz":     {"The Default Unicode Collation Element Table", "Unicode-DFS-2016", "unicode.txt"},
+	"utf8mb4_unicode_520_ci.gz": {"The Default Unicode Collation Element Table", "Unicode-DFS-2016", "unicode.txt"},
+	"utf8mb4_unicode_ci.gz":     {"The Default Unicode Collation Element Table", "Unicode-DFS-2016", "unicode.txt"},
 }
 
 // embeddedComponents returns the work of others that an embedded file has or lists.
