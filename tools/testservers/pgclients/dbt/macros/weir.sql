@@ -66,12 +66,14 @@
   {% do run_query('DROP MATERIALIZED TABLE IF EXISTS ' ~ this ~ (' CASCADE' if weir_rebuilds_readers() else '')) %}
 {% endmacro %}
 
-{# Returns whether the project has tables downstream of this model, and this run has selected them all. #}
+{# Returns whether the project has tables downstream of this model, and this run has selected and may refresh them all. #}
 {% macro weir_rebuilds_readers() %}
+  {% if config.get('full_refresh') is sameas false %}{{ return(false) }}{% endif %}
   {% set models = graph.nodes.values() | selectattr('resource_type', 'eq', 'model') | list %}
   {% set reached, tables = [model.unique_id], [] %}
   {% for input in reached %} {# the list grows meanwhile #}
     {% for reader in models if input in reader.depends_on.nodes and reader.unique_id not in reached %}
+      {% if reader.config.full_refresh is sameas false %}{{ return(false) }}{% endif %}
       {% do reached.append(reader.unique_id) %}
       {% if reader.config.materialized not in ['view', 'ephemeral'] %}{% do tables.append(reader.unique_id) %}{% endif %}
     {% endfor %}
