@@ -78,7 +78,7 @@ func TestCollationsAndEnums(t *testing.T) {
 		if mysql {
 			return
 		}
-		f.s.expect("SELECT count(*) FROM m0 WHERE e = 'low'::levle", "!the type levle is not supported")
+		f.s.expect("SELECT count(*) FROM m0 WHERE e = 'low'::grade", "!the type grade is not supported")
 		f.s.expect("CREATE VIEW v AS SELECT id FROM m0 WHERE e > 'low'::level AND s = 'ANN'::citext; TABLE v", "2")
 		f.follow("SELECT id FROM d.t WHERE e = ANY (ARRAY['low'::public.level, 'high'::public.level])")
 		f.after("ALTER TYPE level ADD VALUE 'least' BEFORE 'low'")
