@@ -15,7 +15,7 @@ func TestAJoinWithTheClock(t *testing.T) { bubble.Test(t, testAJoinWithTheClock)
 
 func testAJoinWithTheClock(t *testing.T) {
 	start := time.Now().UTC().Truncate(time.Hour).Add(time.Hour)
-	wait.Elapse(time.Until(start.Add(40 * time.Second)))
+	wait.Elapse(time.Until(start.Add(40 * time.Second))) // the test begins shortly before a known minute
 	s := pgConnect(t, startPostgresNode(t, 4), "dbname=postgres")
 	dir := createFeed(s)
 	addInput(t, dir, "1", "a,0\nb,1\n")
@@ -36,7 +36,7 @@ func testAJoinWithTheClock(t *testing.T) {
 	addInput(t, dir, "2", "b,-1\nc,1\n")
 	s.await(all, "c 00|2 01|1")
 	s.expect("ALTER MATERIALIZED TABLE turns SUSPEND", "")
-	wait.Elapse(time.Until(start.Add(2 * time.Minute)))
+	wait.Elapse(time.Until(start.Add(2 * time.Minute))) // a minute begins while the job is stopped
 	s.expect("ALTER MATERIALIZED TABLE turns RESUME", "")
 	s.await(all, "a b 00|2 01|1 02|0")
 	s.expect("ALTER MATERIALIZED TABLE on_duty SUSPEND; ALTER MATERIALIZED TABLE on_duty RESUME", "")
