@@ -200,14 +200,15 @@ func TestCopiesEndWithRelease(t *testing.T) {
 			v.Count++
 		}
 	}
+	const runs = 4 // the count is that of the process, so a single run can include an allocation of the runtime
 	f := tab.Rows.Freeze(1)
-	if n := testing.AllocsPerRun(1, touch); n > 0 { // the run before the count has copied all
+	if n := testing.AllocsPerRun(runs, touch); n > 0 { // the run before the count has copied all
 		t.Fatalf("blocks are copied twice: %v allocations", n)
 	}
 	f.Release()
 	f.Release()
 	tab.Rows.Freeze(1).Release()
-	if n := testing.AllocsPerRun(1, touch); n > 0 {
+	if n := testing.AllocsPerRun(runs, touch); n > 0 {
 		t.Fatalf("%v allocations after the release", n)
 	}
 	a, b := tab.Rows.Freeze(1), tab.Rows.Freeze(1) // the later one ends first
