@@ -127,17 +127,19 @@ var expiringQueries = map[string]string{
 	"materializer, hot key":  "INSERT INTO target SELECT hot, s FROM growing",
 	"non-deterministic column": "INSERT INTO target SELECT id, u FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY hot ORDER BY id) AS n " +
 		"FROM (SELECT *, UUID() AS u FROM growing)) WHERE n <= 2",
+	"remembered results": "SELECT id, UUID() AS u FROM growing",
 }
 
 // retractedQueries are declared unbounded, but their input retracts each row after a while.
 var retractedQueries = map[string]string{
-	"group":           "SELECT k, SUM(id) FROM changes GROUP BY k",
-	"values":          "SELECT hot, COUNT(DISTINCT id), MAX(id), MIN(s), FIRST_VALUE(s), LAST_VALUE(id) FROM changes GROUP BY hot",
-	"select distinct": "SELECT DISTINCT k FROM changes",
-	"intersect":       "SELECT k FROM changes INTERSECT ALL SELECT id FROM upserts",
-	"join":            "SELECT l.id, r.s FROM changes l FULL JOIN upserts r ON l.k = r.id",
-	"join, hot key":   "SELECT l.id, r.s FROM changes l LEFT JOIN upserts r ON l.hot = r.hot + 3",
-	"multi-way join":  "SELECT l.id, r.s, x.s FROM changes l LEFT JOIN upserts r ON l.k = r.id LEFT JOIN upserts x ON l.id = x.id",
+	"remembered filter": "SELECT id FROM changes WHERE RAND() < 2",
+	"group":             "SELECT k, SUM(id) FROM changes GROUP BY k",
+	"values":            "SELECT hot, COUNT(DISTINCT id), MAX(id), MIN(s), FIRST_VALUE(s), LAST_VALUE(id) FROM changes GROUP BY hot",
+	"select distinct":   "SELECT DISTINCT k FROM changes",
+	"intersect":         "SELECT k FROM changes INTERSECT ALL SELECT id FROM upserts",
+	"join":              "SELECT l.id, r.s FROM changes l FULL JOIN upserts r ON l.k = r.id",
+	"join, hot key":     "SELECT l.id, r.s FROM changes l LEFT JOIN upserts r ON l.hot = r.hot + 3",
+	"multi-way join":    "SELECT l.id, r.s, x.s FROM changes l LEFT JOIN upserts r ON l.k = r.id LEFT JOIN upserts x ON l.id = x.id",
 	"multi-way join, hot key": "SELECT l.id, r.s, x.s FROM changes l LEFT JOIN upserts r ON l.hot = r.hot + 3 " +
 		"LEFT JOIN upserts x ON l.s = x.s AND l.hot = x.hot LEFT JOIN upserts y ON l.hot = y.id - 5000000",
 	"scalar subquery": "SELECT (SELECT s FROM upserts u WHERE u.k = c.id AND MOD(u.id, 2) = 0) FROM changes c",
