@@ -42,7 +42,7 @@ func TestMaterializedTables(t *testing.T) {
 		{"CREATE MATERIALIZED TABLE totals AS SELECT 1", "already exists"},
 		{"CREATE MATERIALIZED TABLE t WITH ('a' = 'b') AS SELECT 1", "need an Iceberg catalog"},
 		{"ALTER MATERIALIZED TABLE totals REFRESH PARTITION (k = 1)", "refreshed as a whole"},
-		{"ALTER TABLE totals RENAME TO other", "is a materialized table"},
+		{"ALTER TABLE totals ADD other INT", "is a materialized table"},
 		{"DROP TABLE totals", "write DROP MATERIALIZED TABLE"},
 		{"DROP MATERIALIZED TABLE totals; DROP MATERIALIZED TABLE parity; SELECT * FROM totals", "there is no table totals"},
 	} {
