@@ -10,7 +10,7 @@ import (
 )
 
 // A member that joins a shared source knows its table as it is now, while the position may precede DDL on it. The member skips the log
-// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows. Only the copy of an attached table
+// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows. Only a copy of an attached table
 // does so, because it starts empty. A sink that already has rows needs the deletes in that part of the log.
 
 // skipEarlierLayouts sets MySQLTable.Joined for a table that has just been described.
