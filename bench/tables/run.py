@@ -43,13 +43,18 @@ def until(what: str, done: Callable[[], object]) -> None:
     raise TimeoutError(what) from failure
 
 
+def answers(url: str) -> bool:
+    with psycopg.connect(url):
+        return True
+
+
 @contextlib.contextmanager
 def server(command: list[str], port: int, log: Path, user: str | None = None) -> Iterator[tuple[psycopg.Connection, int]]:
     """Runs a server, and yields a connection and its process id."""
     url = URL.format(port)
     with log.open("w") as out, subprocess.Popen(command, stdout=out, stderr=out, user=user, cwd="/") as process:
         try:
-            until("the server answers", lambda: process.poll() is not None or not psycopg.connect(url).close())
+            until("the server answers", lambda: process.poll() is not None or answers(url))
             with psycopg.connect(url, autocommit=True) as c:
                 yield c, process.pid
         finally:
