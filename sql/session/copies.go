@@ -109,7 +109,7 @@ func withInput(e *catalog.Entry, i int, in catalog.Input) *catalog.Entry {
 // alterTable runs ALTER TABLE. If that drops columns of a captured table, its copies stop reading them, so the source can drop them too.
 func (s *Session) alterTable(ctx context.Context, st *ast.AlterTable, script string) error {
 	if st.RenameTo != nil {
-		if _, _, err := s.findMaterialized(st.Name); err == nil {
+		if _, _, err := s.findMaterialized(st.Name); err == nil { // otherwise it is an ordinary table, or AlterTable fails too
 			return s.alterMaterialized(ctx, &ast.AlterMaterializedTable{At: st.At, Name: st.Name, Action: "RENAME", Other: st.RenameTo}, script)
 		}
 	}

@@ -49,7 +49,7 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 	found := map[string]*plan.SourceType{}
 	for _, c := range p.columns {
 		i := slices.IndexFunc(rows, func(row []sql.NullString) bool { return p.sameName(row[0].String, c.Name) })
-		if i < 0 || !hasText(c.Type) || err != nil {
+		if i < 0 || !hasText(c.Type) || err != nil { // the first error is returned
 			continue
 		}
 		var t *plan.SourceType
