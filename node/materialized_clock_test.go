@@ -11,7 +11,12 @@ import (
 )
 
 // A calendar grows, and a periodic condition flips, when the minute changes. That also holds if it changes while the job is down.
-func TestAJoinWithTheClock(t *testing.T) { bubble.Test(t, testAJoinWithTheClock) }
+func TestAJoinWithTheClock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs for minutes of virtual time")
+	}
+	bubble.Test(t, testAJoinWithTheClock)
+}
 
 func testAJoinWithTheClock(t *testing.T) {
 	start := time.Now().UTC().Truncate(time.Hour).Add(time.Hour)

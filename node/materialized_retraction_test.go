@@ -134,6 +134,9 @@ func TestFailingQueryKeepsPreviousRows(t *testing.T) {
 
 // Each operator gets a retraction with the non-deterministic values of its row, so nothing remains of deleted rows.
 func TestNondeterministicValuesAreRetracted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it maintains 15 tables")
+	}
 	bubble.Test(t, testNondeterministicValuesAreRetracted)
 }
 
