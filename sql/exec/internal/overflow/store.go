@@ -34,6 +34,9 @@ func Limit(ctx *operators.Context) int {
 
 // Store has the trees of all keys of an operator.
 type Store struct {
+	// Visits counts the pages that were read.
+	Visits int
+
 	pages    *state.Table[string, page]
 	fail     func(error)
 	key      string // of the page that is being looked up; it shares keyBuf

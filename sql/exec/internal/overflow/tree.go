@@ -27,6 +27,7 @@ func (t Tree) keyOf(id int64) (uint64, *string) {
 }
 
 func (t Tree) read(id int64) page {
+	t.store.Visits++
 	if p := t.store.pages.Get(t.keyOf(id)); p != nil {
 		return *p
 	}
@@ -57,24 +58,12 @@ func (t Tree) Serial() int64 {
 
 // First returns the lowest entry whose key begins with prefix, or the zero Entry.
 func (t Tree) First(prefix string) Entry {
-	if e := t.ceiling(rootPage, prefix); strings.HasPrefix(e.Key, prefix) {
-		return e
+	if entries := t.leafFrom(rootPage, prefix); entries != "" {
+		if e, _ := entryAt(entries, 0); strings.HasPrefix(e.Key, prefix) {
+			return e
+		}
 	}
 	return Entry{}
-}
-
-// ceiling returns the first entry at or above key in a subtree.
-func (t Tree) ceiling(id int64, key string) Entry {
-	p := t.read(id)
-	e, _, next := p.search(key)
-	if p.level == 0 {
-		return e
-	}
-	if found := t.ceiling(e.N, key); found.N != 0 || next == len(p.entries) {
-		return found
-	}
-	e, _ = entryAt(p.entries, next)
-	return t.ceiling(e.N, key)
 }
 
 // Drain removes entries from the lowest on, and passes each to yield after its removal.
