@@ -33,7 +33,7 @@ func testAJoinWithTheClock(t *testing.T) {
 		FROM generate_series('%s'::timestamptz, date_trunc('minute', now()), '1 minute') m LEFT JOIN turns ON n = extract(minute FROM m)
 		GROUP BY 1`, start.Format(time.RFC3339)), "")
 	const all = "SELECT g FROM on_duty ORDER BY g; SELECT * FROM calendar ORDER BY m"
-	s.expect(all, "a 00|1")
+	s.await(all, "a 00|1") // the feed has no snapshot, so its first checkpoint may precede its first file
 	s.await(all, "b 00|1 01|1")
 	if late := time.Since(start.Add(time.Minute)); late < 0 || late > 3*time.Second {
 		t.Errorf("the rows have changed %v after the minute", late)
