@@ -29,6 +29,8 @@ type DedupSpec[K comparable, T any] struct {
 	Keep    Keep
 	// Codec writes records into snapshots.
 	Codec flow.Codec[T]
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // keptRecords is the section in which the records are kept.
@@ -65,6 +67,7 @@ func (d *Dedup[K, T]) Open(ctx *Context) error {
 	}
 	d.out.Bind(&d.next)
 	inPieces(&d.in, d.piece)
+	d.ttl.duration = d.spec.TTL
 	return d.open(ctx, keptRecords, d.spec.KeyType, d.spec.Key, d.spec.Codec)
 }
 
@@ -98,6 +101,8 @@ type KeepFirstSpec[K comparable, T any] struct {
 	// Key is the key of a record: what the exchange before this operator has hashed.
 	Key     func(v *T) K
 	KeyType codec.Key[K]
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // seenKeys is the section in which the keys are kept.
@@ -119,6 +124,7 @@ type KeepFirst[K comparable, T any] struct {
 	spec  KeepFirstSpec[K, T]
 	ctx   *Context
 	table *state.Table[K, present]
+	ttl   timeToLive[K]
 }
 
 // NewKeepFirst returns an operator as spec says. Mistakes in spec are reported by Open.
@@ -131,7 +137,7 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 	if f.spec.Key == nil || f.spec.KeyType.Hash == nil {
 		return errNoDedupKey
 	}
-	f.ctx = ctx
+	f.ctx, f.ttl.duration = ctx, f.spec.TTL
 	var err error
 	if f.table, err = keyed.OpenTable[K, present](ctx.State(), seenKeys, f.spec.KeyType, presentCodec{}); err != nil {
 		return err
@@ -144,12 +150,16 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 			keys[i] = f.spec.Key(&values[i])
 		}
 		f.spec.KeyType.HashAll(keys[:len(values)], hashes)
+		f.ttl.add(hashes, keys[:len(values)])
 		for _, i := range f.table.UpsertBatch(hashes, keys[:len(values)], at) {
 			next(&values[i], times[i])
 		}
 	})
-	return nil
+	return expireKeys(&f.ttl, ctx, seenKeys, f.spec.KeyType, f.table)
 }
+
+// ProcessingTime implements Operator.
+func (f *KeepFirst[K, T]) ProcessingTime(now flow.Time) bool { return f.ttl.expire(now) }
 
 // Snapshot implements Operator.
 func (f *KeepFirst[K, T]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {

@@ -58,6 +58,8 @@ type GroupSpec[K comparable, T, A, O any] struct {
 	Same func(a, b *O) bool
 	// MiniBatch makes one change of all that the current records make of a row. None waits for that.
 	MiniBatch bool
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // Check looks for mistakes in the description.
@@ -69,6 +71,8 @@ func (s *GroupSpec[K, T, A, O]) Check() error {
 		return errors.New("group: no function: Add and Result are needed")
 	case s.Retracts != nil && s.Retract == nil:
 		return errors.New("group: records may be retracted, and the aggregate has no Retract")
+	case s.Retracts != nil && s.TTL > 0:
+		return errors.New("group: records that may be retracted cannot have a time to live")
 	case s.Codec == nil:
 		return errors.New("group: no codec for the accumulator")
 	}
@@ -160,6 +164,7 @@ type Group[K comparable, T, A, O any] struct {
 	group[K, A, O]
 	spec GroupSpec[K, T, A, O]
 	in   Input[T]
+	ttl  timeToLive[K]
 	gone []int32 // those of the current records that have taken away the last record of their key
 	// exact: accumulators are whole numbers, so that Retract leaves nothing of what Add has brought. none is the empty one.
 	exact bool
@@ -187,14 +192,22 @@ func (g *Group[K, T, A, O]) Open(ctx *Context) error {
 		g.none = g.spec.Create()
 	}
 	inPieces(&g.in, g.piece)
-	return g.open(ctx, g.spec.KeyType, g.spec.Codec, g.spec.Result, g.spec.Same, g.spec.MiniBatch)
+	if err := g.open(ctx, g.spec.KeyType, g.spec.Codec, g.spec.Result, g.spec.Same, g.spec.MiniBatch); err != nil {
+		return err
+	}
+	g.ttl.duration = g.spec.TTL
+	return expireKeys(&g.ttl, ctx, groupState, g.typ, g.table)
 }
+
+// ProcessingTime implements Operator.
+func (g *Group[K, T, A, O]) ProcessingTime(now flow.Time) bool { return g.ttl.expire(now) }
 
 func (g *Group[K, T, A, O]) piece(values []T, times []flow.Time) {
 	for i := range values {
 		g.keys[i] = g.spec.Key(&values[i])
 	}
 	accs := g.find(len(values))
+	g.ttl.add(g.hashes, g.keys[:len(values)])
 	for _, first := range g.runs.of(addresses(accs)) {
 		a, i, last := accs[first], first, first
 		n := a.N

@@ -23,6 +23,9 @@ type JoinSide[K comparable, T any] struct {
 	// never taken away.
 	Retracts func(v *T) bool
 	Same     func(a, b *T) bool
+	// TTL is for how many milliseconds of processing time a record is kept. 0 is forever. With one, a retraction that finds no record is
+	// ignored.
+	TTL flow.Time
 }
 
 // side describes the state of the input's records.
@@ -71,6 +74,8 @@ func (s *JoinSpec[K, L, R, O]) Check() error {
 		return errors.New("join: Until needs an Interval")
 	case s.Interval == nil:
 		return nil
+	case s.Left.TTL > 0 || s.Right.TTL > 0:
+		return errors.New("join: an interval join cannot have a time to live, since the watermark removes its records")
 	case s.Outer || retracts:
 		return errors.New("join: interval joins must be inner joins of records that are never retracted")
 	}
@@ -113,6 +118,8 @@ type Join[K comparable, L, R, O any] struct {
 	right     keyed.Side[K, R]
 	earlyL    *keyed.Retractions[L]
 	earlyR    *keyed.Retractions[R]
+	ttlL      timeToLive[K]
+	ttlR      timeToLive[K]
 	watermark flow.Time
 	kept      []int32 // the current records that are not late
 	touched   uint64  // takes what is read only to have it near
@@ -156,7 +163,7 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 	}
 	inPieces(&j.inL, j.lefts)
 	inPieces(&j.inR, j.rights)
-	return nil
+	return j.openTTL()
 }
 
 func (j *Join[K, L, R, O]) openState() (err error) {
@@ -192,7 +199,7 @@ func (j *Join[K, L, R, O]) lefts(values []L, times []flow.Time) {
 	for i, p := range at {
 		v, t := &values[kept[i]], times[kept[i]]
 		if retracts != nil && retracts(v) {
-			j.retractLeft(p, v, t, j.records.Hashes[i])
+			j.retractLeft(p, i, v, t)
 			continue
 		}
 		if j.earlyL.Meets(j.records.Hashes[i], v, j.spec.Left.Same) {
@@ -233,7 +240,7 @@ func (j *Join[K, L, R, O]) rights(values []R, times []flow.Time) {
 	for i, p := range at {
 		v, t := &values[kept[i]], times[kept[i]]
 		if retracts != nil && retracts(v) {
-			j.retractRight(p, v, t, j.records.Hashes[i])
+			j.retractRight(p, i, v, t)
 			continue
 		}
 		if j.earlyR.Meets(j.records.Hashes[i], v, j.spec.Right.Same) {
@@ -311,6 +318,7 @@ func intoEntries[K comparable, T any](keys []K, values []T, times []flow.Time, k
 func (j *Join[K, L, R, O]) keepLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 	if j.spec.Interval == nil {
 		j.left.Append(&p.Left, v, t)
+		j.ttlL.add(j.records.Hashes[i:], j.records.Keys[i:i+1])
 	} else if !j.left.Keep(&p.Left, i, v, t, j.until(v, t)) {
 		j.emptied = true
 	}
@@ -319,6 +327,7 @@ func (j *Join[K, L, R, O]) keepLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 func (j *Join[K, L, R, O]) keepRight(p *keyed.Entry, i int, v *R, t flow.Time) {
 	if j.spec.Interval == nil {
 		j.right.Append(&p.Right, v, t)
+		j.ttlR.add(j.records.Hashes[i:], j.records.Keys[i:i+1])
 	} else if !j.right.Keep(&p.Right, i, v, t, j.rightUntil(v, t)) {
 		j.emptied = true
 	}
@@ -415,17 +424,21 @@ func (j *Join[K, L, R, O]) matchLefts(p *keyed.Entry, v *R, t flow.Time, op Op) 
 	}
 }
 
-// retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that.
-func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, v *L, t flow.Time, hash uint64) {
+// retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that, unless it
+// may have expired. i is which of the current keys v has.
+func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 	j.emptied = true
-	r := p.Left.Last
+	r, newer := p.Left.Last, int64(0)
 	for r != 0 && !j.spec.Left.Same(&j.left.At(r).Value, v) {
-		r = j.left.At(r).Prev
+		r, newer = j.left.At(r).Prev, newer+1
 	}
 	if r == 0 {
-		j.earlyL.Add(hash, v, t)
+		if j.spec.Left.TTL <= 0 {
+			j.earlyL.Add(j.records.Hashes[i], v, t)
+		}
 		return
 	}
+	j.ttlL.remove(j.records.Hashes[i], &j.records.Keys[i], newer)
 	j.left.Remove(&p.Left, r)
 	if p.Right.Len > 0 {
 		j.matchRights(p, v, t, Delete)
@@ -434,16 +447,19 @@ func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, v *L, t flow.Time, hash u
 	}
 }
 
-func (j *Join[K, L, R, O]) retractRight(p *keyed.Entry, v *R, t flow.Time, hash uint64) {
+func (j *Join[K, L, R, O]) retractRight(p *keyed.Entry, i int, v *R, t flow.Time) {
 	j.emptied = true
-	r := p.Right.Last
+	r, newer := p.Right.Last, int64(0)
 	for r != 0 && !j.spec.Right.Same(&j.right.At(r).Value, v) {
-		r = j.right.At(r).Prev
+		r, newer = j.right.At(r).Prev, newer+1
 	}
 	if r == 0 {
-		j.earlyR.Add(hash, v, t)
+		if j.spec.Right.TTL <= 0 {
+			j.earlyR.Add(j.records.Hashes[i], v, t)
+		}
 		return
 	}
+	j.ttlR.remove(j.records.Hashes[i], &j.records.Keys[i], newer)
 	j.right.Remove(&p.Right, r)
 	j.matchLefts(p, v, t, Delete)
 }
@@ -464,7 +480,9 @@ func (j *Join[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 }
 
 // ProcessingTime implements Operator.
-func (j *Join[K, L, R, O]) ProcessingTime(flow.Time) bool { return true }
+func (j *Join[K, L, R, O]) ProcessingTime(now flow.Time) bool {
+	return j.ttlL.expire(now) && j.ttlR.expire(now)
+}
 
 // Finish implements Operator.
 func (j *Join[K, L, R, O]) Finish() bool { return true }

@@ -25,6 +25,8 @@ type TopNSpec[K comparable, T, O any] struct {
 	// Emit makes a result of v at a rank, from 1, handed to out with time t, that of the record that has changed it. It is
 	// made the same way when it is taken away again. Without Ranked, rank is 0.
 	Emit func(op Op, rank int, v *T, t flow.Time, out Next[O])
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // maxTopN bounds TopNSpec.N: a record is compared with so many others at worst, and ranks may change for as many.
@@ -74,6 +76,7 @@ func (n *TopN[K, T, O]) Open(ctx *Context) error {
 	}
 	n.out.Bind(&n.next)
 	inPieces(&n.in, n.piece)
+	n.ttl.duration = n.spec.TTL
 	return n.open(ctx, topRecords, n.spec.KeyType, n.spec.Key, n.spec.Codec)
 }
 
@@ -137,12 +140,20 @@ type keyedRecords[K comparable, T any] struct {
 	ctx     *Context
 	records keyed.Records[K]
 	rows    keyed.Side[K, T]
+	ttl     timeToLive[K]
 	touched uint64 // takes what is read only to have it near
 }
 
 func (s *keyedRecords[K, T]) open(ctx *Context, section string, typ codec.Key[K], key func(v *T) K, c flow.Codec[T]) error {
 	s.ctx, s.rows = ctx, keyed.Side[K, T]{Name: section, Key: key, Codec: c}
-	return s.records.Open(ctx.State(), typ, nil, &s.rows)
+	if err := s.records.Open(ctx.State(), typ, nil, &s.rows); err != nil {
+		return err
+	}
+	return s.ttl.open(ctx, section, typ, s.records.AllKeys, func(_ uint64, key *K, newest int64) {
+		if newest == 0 {
+			s.rows.KeepNewest(*key, 0)
+		}
+	})
 }
 
 // find is the places of records, whose last rows are brought near.
@@ -151,6 +162,7 @@ func (s *keyedRecords[K, T]) find(values []T) []*keyed.Entry {
 		s.records.Keys[i] = s.rows.Key(&values[i])
 	}
 	at := s.records.Find(len(values))
+	s.ttl.add(s.records.Hashes, s.records.Keys[:len(values)])
 	for _, p := range at {
 		if p.Left.Len > 0 {
 			s.touched += uint64(s.rows.At(p.Left.Last).Next)
@@ -163,7 +175,7 @@ func (s *keyedRecords[K, T]) find(values []T) []*keyed.Entry {
 func (s *keyedRecords[K, T]) Watermark(flow.Watermark) bool { return true }
 
 // ProcessingTime implements Operator.
-func (s *keyedRecords[K, T]) ProcessingTime(flow.Time) bool { return true }
+func (s *keyedRecords[K, T]) ProcessingTime(now flow.Time) bool { return s.ttl.expire(now) }
 
 // Finish implements Operator.
 func (s *keyedRecords[K, T]) Finish() bool { return true }

@@ -18,6 +18,8 @@ type ReduceSpec[K comparable, T any] struct {
 	Reduce func(acc, v *T)
 	// Codec writes records into snapshots.
 	Codec flow.Codec[T]
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // FoldSpec describes an operator that folds all records of a key into an accumulator, and emits a result after every
@@ -30,11 +32,14 @@ type FoldSpec[K comparable, T, A, O any] struct {
 	// Emit makes the results that follow from v, whose time is t: any number, handed to out. All that it is given is
 	// borrowed; acc is not to be changed.
 	Emit func(k *K, acc *A, t flow.Time, out Next[O])
+	// TTL is for how many milliseconds of processing time a key is kept after its last record. 0 is forever.
+	TTL flow.Time
 }
 
 // NewReduce returns an operator as spec says. Mistakes in spec are reported by Open.
 func NewReduce[K comparable, T any](spec ReduceSpec[K, T]) *Fold[K, T, T, T] {
 	r := &Fold[K, T, T, T]{key: spec.Key, keyType: spec.KeyType, codec: spec.Codec}
+	r.ttl.duration = spec.TTL
 	if spec.Reduce != nil {
 		r.add, r.first = ownReduce(spec.Reduce)
 		r.emit = func(_ *K, acc *T, t flow.Time, out Next[T]) { out(acc, t) }
@@ -47,6 +52,7 @@ func NewFold[K comparable, T, A, O any](spec FoldSpec[K, T, A, O]) *Fold[K, T, A
 	r := &Fold[K, T, A, O]{
 		key: spec.Key, keyType: spec.KeyType, codec: spec.Aggregate.Codec, add: spec.Aggregate.Add, emit: spec.Emit,
 	}
+	r.ttl.duration = spec.TTL
 	create, add := spec.Aggregate.Create, spec.Aggregate.Add
 	r.first = func(acc *A, v *T) {
 		if create != nil {
@@ -79,6 +85,7 @@ type Fold[K comparable, T, A, O any] struct {
 	ctx   *Context
 	next  Next[O]
 	table *state.RawTable
+	ttl   timeToLive[K]
 
 	// Of the current batch.
 	keys   []K
@@ -108,14 +115,16 @@ func (r *Fold[K, T, A, O]) Open(ctx *Context) error {
 		return err
 	}
 	r.in.Record, r.in.Many, r.in.Gather = r.record, r.batch, true
-	return nil
+	return expireKeys(&r.ttl, ctx, foldState, r.keyType, &state.Table[K, A]{Rows: r.table})
 }
 
 func (r *Fold[K, T, A, O]) record(v *T, t flow.Time) {
 	r.grow(1)
 	k := &r.keys[0]
 	*k = r.key(v)
-	at, fresh := r.table.Upsert(r.keyType.Hash(k), unsafe.Pointer(k))
+	r.hashes[0] = r.keyType.Hash(k)
+	r.ttl.add(r.hashes, r.keys[:1])
+	at, fresh := r.table.Upsert(r.hashes[0], unsafe.Pointer(k))
 	acc := (*A)(at)
 	if fresh {
 		r.first(acc, v)
@@ -141,6 +150,7 @@ func (r *Fold[K, T, A, O]) piece(values []T, times []flow.Time) {
 		keys[i] = r.key(&values[i])
 	}
 	r.keyType.HashAll(keys, hashes)
+	r.ttl.add(hashes, keys)
 	for at := 0; at < n; at += nearRecords {
 		to := min(at+nearRecords, n)
 		r.apply(state.UpsertBatch(r.table, hashes[at:to], keys[at:to], accs[at:to]), accs[at:to], keys[at:to], values[at:to], times[at:to])
@@ -171,7 +181,7 @@ func (r *Fold[K, T, A, O]) grow(n int) {
 func (r *Fold[K, T, A, O]) Watermark(flow.Watermark) bool { return true }
 
 // ProcessingTime implements Operator.
-func (r *Fold[K, T, A, O]) ProcessingTime(flow.Time) bool { return true }
+func (r *Fold[K, T, A, O]) ProcessingTime(now flow.Time) bool { return r.ttl.expire(now) }
 
 // Finish implements Operator.
 func (r *Fold[K, T, A, O]) Finish() bool { return true }

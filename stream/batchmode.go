@@ -84,11 +84,14 @@ func sideFor[K comparable, T any](k Keyed[K, T]) (batch.Side[K, T], error) {
 }
 
 // finally gives the operator of s a batch form, which calls f with the records of each key of its input k. Its results are
-// final only at the end of the input, so in streaming mode it keeps every key.
+// final only at the end of the input, so in streaming mode it keeps every key that does not expire.
 func finally[K comparable, T, O any](s Stream[O], k Keyed[K, T], f func(K, batch.Records[T], operators.Next[O])) Stream[O] {
 	side, err := sideFor(k)
 	s.up.setBatchForm(batchForm{func() operators.Operator { return batch.NewTimedGroups(side, f) }, []int{0}, err})
-	return s.keeps(everyKey)
+	if k.ttl > 0 {
+		return s
+	}
+	return s.keeps(keysWithoutTTL)
 }
 
 // setBatchForm sets the batch form of the one operator that up comes from.
@@ -208,6 +211,9 @@ func finalJoin[K comparable, L, R, O any](s Stream[O], l Keyed[K, L], r Keyed[K,
 		})
 	}
 	s.up.setBatchForm(batchForm{make, []int{0, 1}, firstOf(leftErr, rightErr)})
+	if l.ttl > 0 && r.ttl > 0 {
+		return s
+	}
 	return s.keeps(everyRecord)
 }
 

@@ -64,7 +64,7 @@
 // [JoinChanges], [LeftJoinChanges] and [AggregateChanges] take changelogs as input.
 //
 // Joins without an interval, rankings, deduplication and aggregates without a window keep the state of a key for the
-// lifetime of the job. Neither watermarks nor a time to live remove it. If the number of keys grows without bound, use
+// lifetime of the job. Watermarks do not remove it. If the number of keys grows without bound, use [Keyed.TimeToLive],
 // windows, [IntervalJoin], or [ProcessKeyed] with state that has a [TTL].
 //
 // # Batch operators

@@ -14,7 +14,7 @@ import (
 // an Insert, and each later record that changes the row emits an update. acc is borrowed, and result must be
 // deterministic.
 func GroupAggregate[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
-	spec := operators.GroupSpec[K, T, A, O]{Create: agg.Create, Add: agg.Add}
+	spec := operators.GroupSpec[K, T, A, O]{Create: agg.Create, Add: agg.Add, TTL: k.useTTL()}
 	inserted := func(key K, acc *A) Change[O] { return Change[O]{Op: Insert, Value: result(key, acc)} }
 	return finally(groupThen(k, spec, agg.Codec, result, nil, opts), k, finalFold(agg, inserted))
 }

@@ -2,8 +2,9 @@ package stream
 
 // What operators keep forever, and the cure: see jobgraph.Node.Unbounded.
 const (
-	everyKey    = "an entry for each key: if new keys keep arriving, use a time window, or ProcessKeyed with WithTTL"
-	everyRecord = "every record: use IntervalJoin, or a window"
+	everyKey       = "an entry for each key: if new keys keep arriving, use a time window, or ProcessKeyed with WithTTL"
+	keysWithoutTTL = "an entry for each key: if new keys keep arriving, use TimeToLive, or a time window"
+	everyRecord    = "every record: use TimeToLive on both inputs, IntervalJoin, or a window"
 )
 
 // keeps declares the state that the one operator of s never removes.

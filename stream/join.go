@@ -85,7 +85,7 @@ const (
 
 // Join calls f for every pair of records l and r with the same key, whenever they arrive. Results have the later of the
 // two timestamps. l and r are borrowed. A record stays in state forever, unless it has matched a record of a side that
-// is marked Unique.
+// is marked Unique, or its input has a [Keyed.TimeToLive].
 func Join[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	emit := func() joinEmit[L, R, O] { return emitPairs(f) }
 	return finalJoin(joinThen(l, r, "join", "inner", joinOf[O](l, r, f != nil), emit, nil, opts), l, r, false, emit)
@@ -196,6 +196,7 @@ func joinThen[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], kind, for
 func joinMade[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], kind, format string, spec operators.JoinSpec[K, L, R, O], complete func(*operators.JoinSpec[K, L, R, O]), emit func() joinEmit[L, R, O], mistake error, opts []Option) Stream[O] {
 	_, leftErr := codecOf[L]("records of the left")
 	_, rightErr := codecOf[R]("records of the right")
+	spec.Left.TTL, spec.Right.TTL = l.useTTL(), r.useTTL()
 	err := firstOf(l.mistake(), r.mistake(), missing("the function", spec.Emit == nil), leftErr, rightErr, mistake)
 	if err == nil {
 		err = spec.Check()

@@ -214,6 +214,16 @@ func ExampleKeepFirst() {
 	// {User:bob Page:/ Second:3}
 }
 
+// A user's click passes if it is their first, or if they have not clicked for an hour.
+func ExampleKeyed_TimeToLive() {
+	job := stream.NewJob("visits")
+	stream.KeepFirst(stream.KeyBy(clicks(job), clicker).TimeToLive(time.Hour)).To(print.Sink[click](os.Stdout, nil))
+	run(job)
+	// Output:
+	// {User:ann Page:/ Second:1}
+	// {User:bob Page:/ Second:3}
+}
+
 // tally counts what may be taken away again.
 func tally[T any]() stream.Aggregate[T, int64] {
 	return stream.Aggregate[T, int64]{Add: func(n *int64, _ *T) { *n++ }, Retract: func(n, less *int64) { *n -= *less }}

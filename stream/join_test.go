@@ -262,6 +262,15 @@ func TestJoinMistakesAreReported(t *testing.T) {
 		"the zero Keyed": func(s stream.Keyed[string, sale], v stream.Keyed[string, visit]) {
 			discard(stream.LeftJoin(s, stream.Keyed[string, visit]{}, page))
 		},
+		"TimeToLive applies only to": func(s stream.Keyed[string, sale], _ stream.Keyed[string, visit]) {
+			discard(s.TimeToLive(time.Hour).Window(stream.TumblingWindow(time.Second)).Reduce(sumOf))
+		},
+		"an interval join cannot have a time to live": func(s stream.Keyed[string, sale], v stream.Keyed[string, visit]) {
+			discard(stream.IntervalJoin(s, v.TimeToLive(time.Hour), stream.Between(0, time.Second), bought))
+		},
+		"TimeToLive of 0s: it must be positive": func(s stream.Keyed[string, sale], _ stream.Keyed[string, visit]) {
+			discard(stream.KeepFirst(s.TimeToLive(0)))
+		},
 		"N is 0": func(s stream.Keyed[string, sale], _ stream.Keyed[string, visit]) {
 			discard(stream.TopN(s, 0, func(a, b *sale) bool { return false }))
 		},

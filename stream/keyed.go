@@ -34,6 +34,9 @@ type Keyed[K comparable, T any] struct {
 	miniBatch bool
 	// combiner merges records before the shuffle of a batch operator (WithCombiner); nil for none.
 	combiner func(acc, v *T)
+	// ttl is that of TimeToLive, or 0. usesTTL says that the operator which has this copy honours it.
+	ttl     flow.Time
+	usesTTL bool
 }
 
 // Unique declares that no two records of the stream have the same key, as with people keyed by id. A join can then drop
@@ -97,6 +100,9 @@ func (k *Keyed[K, T]) mistake() error {
 	if k.err == nil && k.key == nil {
 		return errors.New("the zero Keyed was used: streams are keyed by KeyBy")
 	}
+	if k.err == nil && k.ttl > 0 && !k.usesTTL {
+		return errNoTTL
+	}
 	return k.err
 }
 
@@ -105,8 +111,9 @@ func (k *Keyed[K, T]) mistake() error {
 // keep those of v.
 func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	records, err := codecOf[T]("records")
+	ttl := k.useTTL()
 	s := keyedThen[K, T, T](k, "reduce", func() operators.Operator {
-		return operators.NewReduce(operators.ReduceSpec[K, T]{Key: k.key, KeyType: k.typ, Reduce: f, Codec: records})
+		return operators.NewReduce(operators.ReduceSpec[K, T]{Key: k.key, KeyType: k.typ, Reduce: f, Codec: records, TTL: ttl})
 	}, stateFormat(k.typ, records), check(firstOf(k.mistake(), missing("the function", f == nil), err)), opts)
 	return finally(s, k, finalReduce[K](f))
 }
@@ -114,10 +121,11 @@ func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 // Fold maintains a running aggregate per key. After every record it calls emit and emits the result. acc is borrowed.
 func Fold[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], emit func(key K, acc *A) O, opts ...Option) Stream[O] {
 	agg, err := storable(agg)
+	ttl := k.useTTL()
 	s := keyedThen[K, T, O](k, "fold", func() operators.Operator {
 		result := new(O)
 		return operators.NewFold(operators.FoldSpec[K, T, A, O]{
-			Key: k.key, KeyType: k.typ, Aggregate: agg,
+			Key: k.key, KeyType: k.typ, Aggregate: agg, TTL: ttl,
 			Emit: func(key *K, acc *A, t flow.Time, out operators.Next[O]) {
 				*result = emit(*key, acc)
 				out(result, t)

@@ -46,6 +46,7 @@ type topEmit[T, O any] = func(op Op, rank int, v *T, t flow.Time, out operators.
 func topN[K comparable, T, O any](k Keyed[K, T], n int, less func(a, b *T) bool, ranked bool, emit func() topEmit[T, O], opts []Option) Stream[O] {
 	records, err := codecOf[T]("records")
 	spec := operators.TopNSpec[K, T, O]{Key: k.key, KeyType: k.typ, N: n, Less: less, Ranked: ranked, Codec: records, Emit: emit()}
+	spec.TTL = k.useTTL()
 	if err = firstOf(k.mistake(), missing("the function less", less == nil), err); err == nil {
 		err = spec.Check()
 	}
@@ -60,12 +61,12 @@ func topN[K comparable, T, O any](k Keyed[K, T], n int, less func(a, b *T) bool,
 // KeepFirst emits the first record of each key, by arrival order, and drops the rest. It stores only the keys, not the
 // records.
 func KeepFirst[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
-	format := ""
+	format, ttl := "", k.useTTL()
 	if k.mistake() == nil {
 		format = "first " + k.typ.Codec.Fingerprint()
 	}
 	s := keyedThen[K, T, T](k, "keep-first", func() operators.Operator {
-		return operators.NewKeepFirst(operators.KeepFirstSpec[K, T]{Key: k.key, KeyType: k.typ})
+		return operators.NewKeepFirst(operators.KeepFirstSpec[K, T]{Key: k.key, KeyType: k.typ, TTL: ttl})
 	}, format, check(k.mistake()), opts)
 	return finally(s, k, finalFirst[K, T])
 }
@@ -89,8 +90,9 @@ func KeepEarliest[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[Cha
 
 func dedup[K comparable, T any](k Keyed[K, T], keep operators.Keep, opts []Option) Stream[Change[T]] {
 	records, err := codecOf[T]("records")
+	ttl := k.useTTL()
 	s := keyedThen[K, T, Change[T]](k, "keep-last", func() operators.Operator {
-		return operators.NewDedup(operators.DedupSpec[K, T]{Key: k.key, KeyType: k.typ, Keep: keep, Codec: records})
+		return operators.NewDedup(operators.DedupSpec[K, T]{Key: k.key, KeyType: k.typ, Keep: keep, Codec: records, TTL: ttl})
 	}, fmt.Sprintf("keep %d %s", keep, stateFormat(k.typ, records)), check(firstOf(k.mistake(), err)), opts)
 	return finally(s, k, finalKept[K, T](keep))
 }

@@ -115,6 +115,15 @@ var timedJobs = map[string]func(j job){
 var clockJobs = map[string]func(j job){
 	"ttl":          func(j job) { withStates(j.byKey(), stream.WithTTL(ttl)) },
 	"ttl, hot key": func(j job) { withStates(j.byHot(), stream.WithTTL(ttl)) },
+	"ttl of keys": func(j job) {
+		for _, name := range []string{"reduce", "fold", "group", "top-n", "keep first", "keep last"} {
+			keyedJobs[name](j.byKey().TimeToLive(timeToLive))
+		}
+	},
+	"ttl of a left join": func(j job) {
+		stream.LeftJoin(j.byKey().TimeToLive(timeToLive), j.byKey().TimeToLive(timeToLive), leftID)
+	},
+	"ttl of a join, hot key": func(j job) { stream.Join(j.byHot().TimeToLive(timeToLive), j.byKey().TimeToLive(timeToLive), dropPair) },
 }
 
 // steadyJobs keep a bounded set of live keys or rows.

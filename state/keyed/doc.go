@@ -4,7 +4,7 @@
 // Read in this order: store.go (tables, timers, the states of process functions), derived.go (indexes that spare a scan at a restore),
 // slices.go (a table for each slice of time); records.go, side.go, pool.go, expiry.go, retractions.go (whole records by key), windows.go,
 // windowssnapshot.go (the same by window), recordtable.go (the keys of both, in memory and on disk), otherkey.go (a changed key function);
-// panes.go, paneslab.go, panesdue.go, calendar.go,
+// ages.go (times to live); panes.go, paneslab.go, panesdue.go, calendar.go,
 // panesaway.go, panessnapshot.go (accumulators by key and window, for sessions and triggers).
 //
 // Everything runs on the goroutine of the subtask, but for the writing of what a snapshot has frozen.
