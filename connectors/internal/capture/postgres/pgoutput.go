@@ -30,6 +30,7 @@ type decoding struct {
 	wholeOld  bool      // the old row of the current message has every column
 	// emitted counts its messages by relation, including those of earlier sessions. repeated counts those that are still to come again.
 	emitted, repeated map[uint64]int
+	held              []wholeChange // of the current message
 	messages          int
 
 	relations map[uint64][]pgRelation // empty for a relation that is not captured
@@ -202,6 +203,7 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 		f.repeated[oid]--
 		return nil
 	}
+	f.held = f.held[:0]
 	for i := range relations {
 		r := &relations[i]
 		if len(f.At.Cursors) > 0 && f.passesOver(r) { // only Capture postpones, and it has one table for a relation
@@ -220,6 +222,7 @@ func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 			return r.table.Of.Blame(err)
 		}
 	}
+	f.emitHeld()
 	f.emitted[oid]++
 	return nil
 }
@@ -350,7 +353,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	case unidentified && t.Of.Keyless:
 		return errNotWhole(t)
 	case t.Of.Keyless:
-		return f.emitWhole(ctx, r, old, row, letter)
+		return f.holdWhole(ctx, r, old, row, letter)
 	case unidentified && t.Definition != nil:
 		return f.reloadUnidentified(ctx, t)
 	case unidentified:

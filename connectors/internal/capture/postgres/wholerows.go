@@ -10,8 +10,16 @@ import (
 
 // This file is about the selections of Changes and SharedChanges that are Keyless, or that reload their tables.
 
-// emitWhole emits a change of a table without a key. A delete has its old row as row too.
-func (f *follower) emitWhole(ctx context.Context, r *pgRelation, old, row []*string, letter uint64) error {
+// wholeChange is a change of a table without a key. A delete has its old row as row too.
+type wholeChange struct {
+	table    *pgTable
+	old, row []*string
+	letter   uint64
+}
+
+// holdWhole keeps a change until all selections have handled its message. If one of them ends the session, the next session gets the
+// message again, and without a key a repeated change would count twice.
+func (f *follower) holdWhole(ctx context.Context, r *pgRelation, old, row []*string, letter uint64) error {
 	for _, c := range r.enums { // the log does not describe a table again when a label is renamed
 		if old == nil || old[c.index] == nil {
 			continue
@@ -28,17 +36,25 @@ func (f *follower) emitWhole(ctx context.Context, r *pgRelation, old, row []*str
 			return err
 		}
 	}
-	if letter != 'I' {
-		f.emit(r.table, capture.EventDelete, nil, old)
-	}
-	if letter != 'D' {
-		f.emit(r.table, capture.EventInsert, row, nil)
-	}
+	f.held = append(f.held, wholeChange{r.table, old, row, letter})
 	return nil
 }
 
+// emitHeld emits the changes of holdWhole.
+func (f *follower) emitHeld() {
+	for _, c := range f.held {
+		f.wholeOld = true
+		if c.letter != 'I' {
+			f.emit(c.table, capture.EventDelete, nil, c.old)
+		}
+		if c.letter != 'D' {
+			f.emit(c.table, capture.EventInsert, c.row, nil)
+		}
+	}
+}
+
 // reloadIfAltered keeps a table without a key from deleting a row whose values DDL has changed, or that a new partition has brought. The
-// periodic look at the catalog would come too late. The session continues, because other selections may have emitted the current message.
+// periodic look at the catalog would come too late. The session continues.
 func (f *follower) reloadIfAltered(ctx context.Context, t *pgTable) error {
 	if f.At.Scheduled(t.id()) {
 		return nil
