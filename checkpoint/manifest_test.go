@@ -101,9 +101,11 @@ func TestALongChainHasItsOwnFormat(t *testing.T) {
 func TestManifestGolden(t *testing.T) {
 	savepoint := sample()
 	savepoint.Savepoint = true
+	failing := sample()
+	failing.Vertices[1].Subtasks[0].FailedRows = 2
 	for name, m := range map[string]*Manifest{
 		"testdata/manifest-v1.json": sample(), "testdata/manifest-v2.json": savepoint, "testdata/manifest-v3.json": incremental(),
-		"testdata/manifest-v6.json": chain(33),
+		"testdata/manifest-v6.json": chain(33), "testdata/manifest-v7.json": failing,
 	} {
 		want, err := os.ReadFile(name)
 		if err != nil {

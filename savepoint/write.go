@@ -28,9 +28,6 @@ func (s *Savepoint) Write(dir string) error {
 	if filesystem.IsURL(dir) {
 		return fmt.Errorf("%s is a URL: write the savepoint to a local directory, and copy it", dir)
 	}
-	if filesystem.IsURL(dir) {
-		return fmt.Errorf("%s is a URL: write the savepoint to a directory of this machine, and copy it there", dir)
-	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -93,7 +90,7 @@ func (s *Savepoint) manifest() *checkpoint.Manifest {
 			}
 		}
 		for k, t := range v.Subtasks {
-			v.Subtasks[k] = checkpoint.SubtaskState{Index: t.Index, Attempt: t.Attempt, Records: t.Records}
+			v.Subtasks[k] = checkpoint.SubtaskState{Index: t.Index, Attempt: t.Attempt, Records: t.Records, FailedRows: t.FailedRows}
 		}
 	}
 	for _, source := range sources {
