@@ -81,8 +81,19 @@ func (j *Job) To(q *Query, name string, sink connectors.Sink[column.Batch]) {
 }
 
 // Insert plans INSERT INTO.
-func (j *Job) Insert(i *ast.Insert) error {
-	all := append(slices.Clone(j.inserts), i)
+func (j *Job) Insert(i *ast.Insert) error { return j.InsertAll([]*ast.Insert{i}) }
+
+// InsertAll plans the INSERTs of a statement set. Unlike a call of Insert for each, it takes time in proportion to their number.
+func (j *Job) InsertAll(inserts []*ast.Insert) error {
+	if len(inserts) == 0 {
+		return nil
+	}
+	for i := range len(inserts) - 1 { // the binder collects the columns that are needed in this order, and plans depend on it
+		if _, err := j.binder.Inserts(inserts[i : i+1]); err != nil {
+			return err
+		}
+	}
+	all := slices.Concat(j.inserts, inserts)
 	sinks, err := j.binder.Inserts(all)
 	if err != nil {
 		return err

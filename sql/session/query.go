@@ -117,6 +117,9 @@ func (s *Session) review(j *Job, planned *plan.Job, statements []ast.Node) error
 		return err
 	}
 	s.checkGrowth(j, planned)
+	if !s.refreshes && !j.Query && strings.EqualFold(jobconfig.Value(s.Settings, jobconfig.RetractErrors), "true") {
+		s.warn(IgnoredText("setting", "it applies only to materialized tables", []string{jobconfig.RetractErrors}))
+	}
 	for _, title := range planned.Unremembered() {
 		s.ignored = append(s.ignored, "deleted rows may stay in the result, because the operator "+title+" computes a non-deterministic value "+
 			"again for a retraction: compute that value in a subquery of its own")
@@ -178,11 +181,11 @@ func (s *Session) inserted(inserts []*ast.Insert) (*plan.Job, []string, error) {
 	j := plan.NewJob(s.Catalog, set)
 	j.Names = s.config.Names
 	defer s.readAs(jobReading(set))()
+	if err := j.InsertAll(inserts); err != nil {
+		return nil, nil, err
+	}
 	var tables []string
 	for _, i := range inserts {
-		if err := j.Insert(i); err != nil {
-			return nil, nil, err
-		}
 		path, err := s.Catalog.Path(i.Table)
 		if err != nil {
 			return nil, nil, err
@@ -371,10 +374,8 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 		err = j.Insert(st)
 		text = j.Explain(changelog)
 	case *ast.StatementSet:
-		for _, i := range st.Inserts {
-			if err := j.Insert(i); err != nil {
-				return err
-			}
+		if err := j.InsertAll(st.Inserts); err != nil {
+			return err
 		}
 		text = j.Explain(changelog)
 	default:
