@@ -192,3 +192,30 @@ func TestErrorsOfPostgresFunctionsAreRetracted(t *testing.T) {
 		s.expect("TABLE parts", "0|30")
 	})
 }
+
+// The looked-up row changes between the insert and the retraction of its partner.
+func TestLookedUpValuesAreRetracted(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 4), "")
+	rates, sales := createFeed(s), t.TempDir()
+	addInput(t, rates, "1", "a,10\n")
+	s.expect(`CREATE MATERIALIZED TABLE rates FRESHNESS = INTERVAL '0.2' SECOND AS SELECT g, SUM(n) AS rate FROM feed GROUP BY g;
+		CREATE TABLE sales WITH ('path' = '`+sales+`') LIKE feed`, "")
+	s.await("SELECT rate FROM rates", "10")
+	s.expect(`CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '0.2' SECOND AS SELECT SUM(n * rate) AS total
+		FROM (SELECT *, PROCTIME() AS pt FROM (SELECT g, SUM(n) AS n FROM sales GROUP BY g)) o
+		JOIN rates FOR SYSTEM_TIME AS OF o.pt AS r ON r.g = o.g`, "")
+	addInput(t, sales, "1", "a,1\n")
+	s.await("SELECT * FROM total", "10")
+	addInput(t, rates, "2", "a,90\nb,1\n")
+	s.await("SELECT SUM(rate) FROM rates", "101")
+	addInput(t, sales, "2", "b,1\n") // the sum is never empty, which would reset it
+	s.await("SELECT * FROM total", "11")
+	addInput(t, sales, "3", "a,1\n")
+	s.await("SELECT * FROM total", "201")
+
+	s.expect("SET 'table.exec.retract-errors' = 'true'; CREATE TABLE hole (n INT) WITH ('connector' = 'blackhole')", "")
+	s.run("INSERT INTO hole VALUES (1)")
+	if !strings.Contains(s.notices, "it applies only to materialized tables") {
+		t.Errorf("an ordinary job does not report the setting as ignored: %s", s.notices)
+	}
+}

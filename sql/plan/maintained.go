@@ -15,6 +15,13 @@ func (q *Query) HasClockFilter() bool {
 	})
 }
 
+// LooksUpChanges reports whether the plan depends on Settings.RememberLookups.
+func (q *Query) LooksUpChanges() bool {
+	return slices.ContainsFunc(logical.InputsFirst(q.node), func(n *logical.Node) bool {
+		return n.Kind == logical.KindLookupJoin && n.Updating
+	})
+}
+
 // MayRetractErrors reports whether the plan may depend on Settings.RetractsErrors.
 func (q *Query) MayRetractErrors() bool { return !q.Bounded() && physical.MayRetractErrors(q.node) }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/sql/plan"
 )
 
+const keyUpdateStrategy = "table.optimizer.non-deterministic-update.strategy"
+
 // planNewQuery plans a query that a table gets by CREATE or ALTER. Its filters follow the clock unless the table's settings say
 // otherwise. m records that only if it matters. A table of release 0.4 lacks the setting, and so keeps its plan.
 func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan.Query, error) {
@@ -25,6 +27,9 @@ func (s *Session) planNewQuery(m *catalog.Materialized, query *ast.Query) (*plan
 		m.Settings = following.Settings
 	}
 	m.Settings = withStoredTypes(m.Settings, q)
+	if q.LooksUpChanges() && m.Settings[keyUpdateStrategy] == "" { // otherwise a retraction would look up the present values
+		m.Settings[keyUpdateStrategy] = "TRY_RESOLVE"
+	}
 	if q.MayRetractErrors() {
 		m.Settings = withRetractedErrors(m.Settings)
 	}

@@ -69,7 +69,7 @@ var switches = []struct {
 	{"table.optimizer.multi-join.enabled", "false", func(p *plan.Settings) *bool { return &p.NoMultiJoins }},
 	{jobconfig.ShuffleMode, "all_exchanges_blocking", func(p *plan.Settings) *bool { return &p.Blocking }},
 	{"table.exec.legacy-cast-behaviour", "enabled", func(p *plan.Settings) *bool { return &p.LegacyCasts }},
-	{"table.optimizer.non-deterministic-update.strategy", "try_resolve", func(p *plan.Settings) *bool { return &p.RememberLookups }},
+	{keyUpdateStrategy, "try_resolve", func(p *plan.Settings) *bool { return &p.RememberLookups }},
 }
 
 const (
