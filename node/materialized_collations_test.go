@@ -136,3 +136,30 @@ func TestAWidenedColumnIsNoticed(t *testing.T) {
 		f.s.await("TABLE m0", "1.125")
 	})
 }
+
+// These migrations change no value and no SQL type.
+func TestAnotherCollationOrOrderOfLabelsIsFollowed(t *testing.T) {
+	onEachSource(t, "", func(f *followedSource, mysql bool) {
+		migrations := []string{
+			"ALTER TABLE d.t MODIFY s varchar(9) COLLATE utf8mb4_general_ci", "ALTER TABLE d.t MODIFY e enum('${env:B}', 'a')",
+		}
+		if mysql {
+			f.exec("CREATE TABLE d.t (id int PRIMARY KEY, s varchar(9) COLLATE utf8mb4_bin, e enum('a', '${env:B}')) CHARSET utf8mb4")
+		} else {
+			f.exec("CREATE EXTENSION citext; CREATE TYPE up AS ENUM ('a', '${env:B}'); CREATE TYPE down AS ENUM ('${env:B}', 'a')")
+			f.exec("CREATE TABLE d.t (id int PRIMARY KEY, s text, e up)")
+			migrations = []string{"ALTER TABLE d.t ALTER s TYPE citext", "ALTER TABLE d.t ALTER e TYPE down USING e::text::down"}
+		}
+		f.exec("INSERT INTO d.t VALUES (1, 'Ann', 'a'), (2, 'ann', '${env:B}')")
+		tables := []string{
+			f.follow("SELECT count(DISTINCT s) AS n FROM d.t"), f.follow("SELECT 3 - id AS n FROM (SELECT id FROM d.t ORDER BY e LIMIT 1) f"),
+		}
+		for i, table := range tables {
+			f.s.await("TABLE "+table, "2")
+			f.exec(migrations[i])
+			f.follow("SELECT id FROM d.t") // a new job checks the types sooner
+			f.s.await("TABLE "+table, "1")
+		}
+		f.after("INSERT INTO d.t VALUES (3, 'ANN', 'a')")
+	})
+}

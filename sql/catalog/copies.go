@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // This file defines the copies of captured tables. A copy has all columns of Input.Text, but those that no reader needs are not read.
@@ -25,6 +28,11 @@ func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
 	def := ast.CreateTable{PrimaryKey: e.Table.PrimaryKey, Options: in.Start.applyTo(e.Table.Options)}
 	def.Columns = slices.DeleteFunc(slices.Clone(e.Table.Columns), func(c ast.ColumnDef) bool { return c.As != nil })
 	skipUnread(&def, in.Columns)
+	if in.Assumed != nil {
+		list, _ := json.Marshal(in.Assumed)                        // strings always encode
+		escaped := strings.ReplaceAll(string(list), "$", `\u0024`) // a label must not be taken for the reference to a secret
+		def.Options = merge(def.Options, []ast.Option{{Key: "scan.assumed-types", Value: escaped}})
+	}
 	if in.Borrows && len(in.Slots) > 0 {
 		def.Options = merge(def.Options, []ast.Option{{Key: "slot.name", Value: in.Slots[0].Name}})
 	}
@@ -83,7 +91,27 @@ func (in Input) Widened(other Input) Input {
 	} else {
 		in.Columns = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Columns, other.Columns))))
 	}
+	for _, a := range other.Assumed {
+		if !slices.ContainsFunc(in.Assumed, a.Equal) {
+			in.Assumed = append(slices.Clip(in.Assumed), a)
+		}
+	}
 	return in
+}
+
+// Assuming returns in with the types that its text columns have at the source.
+func (in Input) Assuming(sourceTypes map[string]*plan.SourceType) (Input, error) {
+	kept, err := readEntry(in.Path, in.Text)
+	if err != nil || kept.Table == nil {
+		return in, err
+	}
+	in.Assumed = nil
+	for _, c := range kept.Table.Columns {
+		if (c.Type.IsText() || c.Type.Kind == types.Array) && (in.Columns == nil || slices.Contains(in.Columns, c.Name)) {
+			in.Assumed = append(in.Assumed, sourceTypes[c.Name].Assumed(c.Name))
+		}
+	}
+	return in, nil
 }
 
 // narrowedMark ends the Text of a declared table whose copy has lost columns. Release 0.5 does not know Input.Columns, and would give

@@ -53,6 +53,8 @@ type Input struct {
 	Attached bool `json:"attached,omitempty"`
 	// Columns are those that the query needs of the copy; nil for all. The copy reads only what one of its readers needs.
 	Columns []string `json:"columns,omitempty"`
+	// Assumed has the text columns among those of an attached table.
+	Assumed []plan.AssumedType `json:"assumed,omitempty"`
 	// Keyless says that an attached table has no key. A delete finds its row by all Columns, so these are the same for each reader.
 	Keyless bool `json:"keyless,omitempty"`
 	// Borrows says that Slots are those of another input of the query, in place of the table's default slot.

@@ -56,6 +56,8 @@ type (
 	MetadataKeyed = contract.MetadataKeyed
 	// SourceType is the type that a column of text has in its database.
 	SourceType = contract.SourceType
+	// AssumedType is the part of a SourceType on which a stored plan depends.
+	AssumedType = contract.AssumedType
 	// TypeClass says what that text is good for.
 	TypeClass = contract.TypeClass
 	// Inspector is a Connector that can ask its database about the table.

@@ -67,7 +67,7 @@ func (s *Session) renewCopies(d *dataflow) error {
 			if !in.Lost {
 				continue
 			}
-			in, _, err := s.Catalog.FollowingSource(in)
+			in, _, err := s.followingSource(in)
 			if err == nil {
 				err = s.checkSource(in)
 			}

@@ -83,7 +83,7 @@ func (s *Session) retype(d *dataflow, name string) error {
 // then gives them new ones. It reports whether there was such a copy.
 func (s *Session) replaceRetypedCopies(d *dataflow, copies []catalog.Input) (found bool, _ error) {
 	for _, old := range copies {
-		_, changed, unknown := s.Catalog.FollowingSource(old)
+		_, changed, unknown := s.followingSource(old)
 		if unknown != nil {
 			break // the job reports a database that is down
 		} else if !changed || !s.Catalog.CanCopyAgain(old) {

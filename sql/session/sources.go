@@ -118,6 +118,9 @@ func (s *Session) checkSources(e *catalog.Entry) error {
 		if isCopied(*in) && in.Attached {
 			*in, _, err = in.Narrowed(q.MayRead)
 		}
+		if planned, known := s.sources.types[in.Name()]; known && isCopied(*in) && in.Attached && err == nil {
+			*in, err = in.Assuming(planned)
+		}
 		if isCopied(*in) && err == nil {
 			err = s.checkSource(*in)
 		}
@@ -175,6 +178,8 @@ func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable,
 		return def, nil
 	} else if optionOf(def, "scan.skipped-columns") != "" { // state would keep their NULLs
 		return nil, errors.New("the option 'scan.skipped-columns' is internal: leave the columns out of the table")
+	} else if optionOf(def, "scan.assumed-types") != "" {
+		return nil, errors.New("the option 'scan.assumed-types' is internal: remove it")
 	}
 	if s.use == useOther || !isCaptured(def) || optionOf(def, modeKey) == "snapshot" {
 		return def, nil

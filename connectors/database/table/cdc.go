@@ -34,8 +34,9 @@ type changesTable struct {
 	skipped map[string]bool // the option scan.skipped-columns
 	zone    *time.Location  // in which a TIMESTAMP shows an instant
 
-	attached bool // the option scan.attached
-	exact    bool // the option scan.excess-digits is fail
+	attached bool               // the option scan.attached
+	assumed  []plan.AssumedType // the option scan.assumed-types
+	exact    bool               // the option scan.excess-digits is fail
 }
 
 func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
@@ -154,6 +155,10 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 		p.config.Keyless = true
 	}
 	p.columns = slices.DeleteFunc(slices.Clone(t.Def.Columns), func(c ast.ColumnDef) bool { return c.As != nil || c.Metadata })
+	assumed := t.Options.String("scan.assumed-types")
+	if assumed != "" && json.Unmarshal([]byte(assumed), &p.assumed) != nil {
+		return nil, errors.New("the option 'scan.assumed-types' is internal: remove it")
+	}
 	return p, p.skip(t.Options.String("scan.skipped-columns"))
 }
 

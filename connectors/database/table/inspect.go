@@ -29,12 +29,16 @@ func impatient(s database.Server) database.Server {
 }
 
 // ask returns the rows of a query, on a connection of its own.
-func ask(ctx context.Context, server database.Server, query string, args ...any) (all [][]sql.NullString, _ error) {
+func ask(ctx context.Context, server database.Server, query string, args ...any) ([][]sql.NullString, error) {
 	db, err := server.Open()
 	if err != nil {
 		return nil, err
 	}
 	defer db.Close() // it has only read
+	return queryRows(ctx, db, query, args...)
+}
+
+func queryRows(ctx context.Context, db *database.DB, query string, args ...any) (all [][]sql.NullString, _ error) {
 	rows, err := db.QueryContext(ctx, query, args...)
 	if err != nil {
 		return nil, err

@@ -46,6 +46,7 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "password", Secret: true, Description: "The user's password."},
 	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
 	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
+	{Key: "scan.assumed-types", Description: "Only for the job of materialized tables, which lists its collations and enums."},
 	{Key: "scan.skipped-columns", Description: "Only for the job of materialized tables, which lists the columns that it does not need."},
 	{Key: "scan.attached", Type: connector.Bool, Description: "Set by the catalog of an attached database, whose tables need no key."},
 	{

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -138,6 +139,8 @@ type sharedReader struct {
 	readers []connectors.Reader[column.Batch]
 	member  int
 	rows    int64
+
+	outdated atomic.Pointer[error] // set by watchTypes
 }
 
 func (r *sharedReader) Member() int { return r.member }
@@ -152,7 +155,7 @@ func (r *sharedReader) Open(s connectors.Split) (connectors.SplitReader[column.B
 	if err != nil {
 		return nil, err
 	}
-	split := &sharedSplit{SplitReader: changes, of: r}
+	split := &sharedSplit{SplitReader: changes, of: r, stopWatching: r.watchTypes()}
 	for _, reader := range r.readers {
 		rows, err := reader.Open(s)
 		if err != nil {
@@ -176,11 +179,16 @@ type sharedSplit struct {
 	of      *sharedReader
 	members []connectors.SplitReader[column.Batch]
 	width   int // bytes of text in a row of the previous poll
+
+	stopWatching func()
 }
 
 // Poll emits all that one poll of the changes gives, table by table, so that the position is that after it.
 func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
 	r, rows, bytes := s.of, 0, 0
+	if failure := r.outdated.Load(); failure != nil {
+		return connectors.Idle, flow.MaxTime, *failure
+	}
 	limit := min(r.ctx.BatchRows(column.BatchRows), max(1, pollBytes/max(1, s.width)))
 	status, next, err := s.SplitReader.Poll(limit, func(c *database.SharedChange, _ flow.Time) {
 		place := r.source.places[c.Member]
@@ -219,6 +227,7 @@ func (s *sharedSplit) Poll(most int, emit func(*column.Batch, flow.Time)) (conne
 }
 
 func (s *sharedSplit) Close() error {
+	s.stopWatching()
 	err := s.SplitReader.Close()
 	for _, m := range s.members {
 		err = errors.Join(err, m.Close())

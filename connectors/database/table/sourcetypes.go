@@ -4,10 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/collation"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/plan"
@@ -41,28 +43,36 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 	if p.config.Table == "" || !slices.ContainsFunc(p.columns, func(c ast.ColumnDef) bool { return hasText(c.Type) }) {
 		return nil, nil
 	}
+	db, err := p.config.Server.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close() // it has only read
+	found, err := p.textTypes(ctx, db)
+	maps.DeleteFunc(found, func(_ string, t *plan.SourceType) bool { return t.Class == plan.TextClass && t.Locale == "" })
+	return found, err
+}
+
+// textTypes returns the type of each column that is carried as text, and still exists.
+func (p *changesTable) textTypes(ctx context.Context, db *database.DB) (map[string]*plan.SourceType, error) {
 	query, table := postgresTypes, p.tableName()
 	if p.isMySQL() {
 		query = mysqlTypes
 	}
-	rows, err := ask(ctx, p.config.Server, query, table.Schema, table.Name)
+	rows, err := queryRows(ctx, db, query, table.Schema, table.Name)
 	found := map[string]*plan.SourceType{}
 	for _, c := range p.columns {
 		i := slices.IndexFunc(rows, func(row []sql.NullString) bool { return p.sameName(row[0].String, c.Name) })
 		if i < 0 || !hasText(c.Type) || err != nil { // the first error is returned
 			continue
 		}
-		var t *plan.SourceType
-		t, err = p.sourceType(ctx, c, rows[i])
-		if t.Class != plan.TextClass || t.Locale != "" {
-			found[c.Name] = t
-		}
+		found[c.Name], err = p.sourceType(ctx, db, c, rows[i])
 	}
 	return found, err
 }
 
 // sourceType takes a row of postgresTypes or mysqlTypes.
-func (p *changesTable) sourceType(ctx context.Context, c ast.ColumnDef, row []sql.NullString) (t *plan.SourceType, err error) {
+func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.ColumnDef, row []sql.NullString) (t *plan.SourceType, err error) {
 	labels, equality, locale := row[2], row[3], row[4]
 	t = &plan.SourceType{Name: row[1].String, Class: p.classOf(row[1].String, labels.Valid)}
 	t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != ""
@@ -82,7 +92,7 @@ func (p *changesTable) sourceType(ctx context.Context, c ast.ColumnDef, row []sq
 	case labels.Valid:
 		err = json.Unmarshal([]byte(labels.String), &t.Labels)
 	case t.Name == "citext":
-		t.Collation, t.Uncased, err = p.lowerCase(ctx)
+		t.Collation, t.Uncased, err = lowerCase(ctx, db)
 	}
 	return t, err
 }
@@ -102,9 +112,9 @@ func mysqlLabels(definition string) []string {
 }
 
 // lowerCase is collation.OfLower for the locale of the database, by which citext compares.
-func (p *changesTable) lowerCase(ctx context.Context) (name, uncased string, _ error) {
+func lowerCase(ctx context.Context, db *database.DB) (name, uncased string, _ error) {
 	const query = `SELECT lower(convert_from($1, 'UTF8') COLLATE "default") WHERE current_setting('server_encoding') = 'UTF8'`
-	rows, err := ask(ctx, p.config.Server, query, []byte(collation.Capitals()))
+	rows, err := queryRows(ctx, db, query, []byte(collation.Capitals()))
 	if len(rows) > 0 {
 		name, uncased = collation.OfLower(rows[0][0].String)
 	}
