@@ -66,6 +66,12 @@ bench-statements: build bin/pgclients databases ## the cost of CREATE in a share
 bench-project: build bin/pgclients databases ## 200 models built as dbt does, beside PostgreSQL: BENCHARGS="--models 40 --rows 100000"
 	bin/pgclients/bin/python bench/tables/project.py $(BENCHARGS)
 
+bench-changes: build ## filling a materialized table, and one change of a small and a large one: BENCHARGS="--rows 100000 1000000"
+	python3 bench/tables/changes.py $(BENCHARGS)
+
+bench-joinplans: build ## the default plan of random joins against the better of two: BENCHARGS="--joins 20"
+	python3 bench/tables/joinplans.py $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)

@@ -4,6 +4,7 @@ import argparse
 import contextlib
 import json
 import os
+import resource
 import socket
 import subprocess
 import sys
@@ -29,6 +30,13 @@ def cpu_seconds(pid: int | str) -> float:
     """Returns the user and system time of a process so far. It needs Linux."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def local_sql_cpu(weir: str, script: str) -> float:
+    """Runs a script in a process of its own, and returns its user and system time."""
+    before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    subprocess.run([weir, "sql", "--local", "-e", script], check=True, capture_output=True)
+    return float(sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before)
 
 
 def free_port() -> int:
