@@ -424,8 +424,8 @@ func (j *Join[K, L, R, O]) matchLefts(p *keyed.Entry, v *R, t flow.Time, op Op) 
 	}
 }
 
-// retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that, unless it
-// may have expired. i is which of the current keys v has.
+// retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that,
+// unless it may have expired. i is which of the current keys v has.
 func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 	j.emptied = true
 	r, newer := p.Left.Last, int64(0)

@@ -91,7 +91,16 @@ func FillAccumulators[K comparable, A any](s *Savepoint, uid string, entries ite
 		return err
 	}
 	format := func(key string) string { return "entries1(" + key + "," + c.Fingerprint() + ")" }
-	return fill(s, uid, target{name: "accumulators", format: format}, entries, c.Append)
+	if err := fill(s, uid, target{name: "accumulators", format: format}, entries, c.Append); err != nil {
+		return err
+	}
+	o, err := s.operator(uid)
+	if err != nil {
+		return err
+	}
+	o.drop("accumulators.ages") // without these, a time to live starts anew for all keys
+	o.drop("accumulators.expiry")
+	return nil
 }
 
 // errEmpty says that a key has an empty list or map. Such a key is not stored.

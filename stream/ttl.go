@@ -14,7 +14,8 @@ import (
 //   - Reduce, [Fold], [GroupAggregate], [TopN], [TopNRanked] and deduplication drop a key that has had no record for d. Its next record
 //     counts as its first.
 //   - [Join], [LeftJoin], [JoinChanges] and [LeftJoinChanges] drop each record of this input d after its arrival. They ignore a retraction
-//     of a record that they do not have. A left join keeps the newest right record of a key while the key has left records.
+//     of a record that they do not have. So the changes of a record must arrive in order. A left join keeps the newest right record
+//     of a key while the key has left records.
 //
 // Build refuses it for any other operator. In batch mode, only joins of changelogs expire anything. A job that is restored with a new time
 // to live keeps its state, which then lives from the restore on.

@@ -83,7 +83,8 @@ func (j *Job) To(q *Query, name string, sink connectors.Sink[column.Batch]) {
 // Insert plans INSERT INTO.
 func (j *Job) Insert(i *ast.Insert) error { return j.InsertAll([]*ast.Insert{i}) }
 
-// InsertAll plans the INSERTs of a statement set. Unlike a call of Insert for each, it takes time in proportion to their number.
+// InsertAll plans the INSERTs of a statement set. Unlike a call of Insert for each, it takes time in proportion to their number. If they
+// read views, those may keep other columns than with Insert, so the plan may not fit the state of a released job.
 func (j *Job) InsertAll(inserts []*ast.Insert) error {
 	if len(inserts) == 0 {
 		return nil

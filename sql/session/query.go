@@ -181,8 +181,14 @@ func (s *Session) inserted(inserts []*ast.Insert) (*plan.Job, []string, error) {
 	j := plan.NewJob(s.Catalog, set)
 	j.Names = s.config.Names
 	defer s.readAs(jobReading(set))()
-	if err := j.InsertAll(inserts); err != nil {
-		return nil, nil, err
+	together := 1
+	if s.flow != nil && s.flow.Captures { // copies read no views
+		together = max(len(inserts), 1)
+	}
+	for some := range slices.Chunk(inserts, together) {
+		if err := j.InsertAll(some); err != nil {
+			return nil, nil, err
+		}
 	}
 	var tables []string
 	for _, i := range inserts {
@@ -374,8 +380,10 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 		err = j.Insert(st)
 		text = j.Explain(changelog)
 	case *ast.StatementSet:
-		if err := j.InsertAll(st.Inserts); err != nil {
-			return err
+		for _, i := range st.Inserts {
+			if err := j.Insert(i); err != nil {
+				return err
+			}
 		}
 		text = j.Explain(changelog)
 	default:

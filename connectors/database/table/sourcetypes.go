@@ -72,7 +72,8 @@ func (p *changesTable) textTypes(ctx context.Context, db *database.DB) (map[stri
 }
 
 // sourceType takes a row of postgresTypes or mysqlTypes.
-func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.ColumnDef, row []sql.NullString) (t *plan.SourceType, err error) {
+func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.ColumnDef, row []sql.NullString) (
+	t *plan.SourceType, err error) {
 	labels, equality, locale := row[2], row[3], row[4]
 	t = &plan.SourceType{Name: row[1].String, Class: p.classOf(row[1].String, labels.Valid)}
 	t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != ""

@@ -58,7 +58,7 @@ func (r *sharedReader) checkTypes(ctx context.Context, members []plan.SharedMemb
 			return err
 		}
 		if change != "" {
-			failure := fmt.Errorf("%s: compute its readers again with ALTER MATERIALIZED TABLE … AS", change)
+			failure := fmt.Errorf("%s: RESUME a materialized table that reads it", change)
 			r.outdated.Store(new(connectors.Permanent((&capture.Selection{Member: m.Name}).Blame(failure))))
 			break
 		}
