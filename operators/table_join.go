@@ -424,7 +424,7 @@ func (j *Join[K, L, R, O]) matchLefts(p *keyed.Entry, v *R, t flow.Time, op Op) 
 	}
 }
 
-// retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that,
+// retractLeft retracts the newest record that is the same as v, and what came of it. Without one it waits for that,
 // unless it may have expired. i is which of the current keys v has.
 func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 	j.emptied = true

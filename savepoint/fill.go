@@ -98,7 +98,7 @@ func FillAccumulators[K comparable, A any](s *Savepoint, uid string, entries ite
 	if err != nil {
 		return err
 	}
-	o.drop("accumulators.ages") // without these, a time to live starts anew for all keys
+	o.drop("accumulators.ages") // without these, a time to live starts again for all keys
 	o.drop("accumulators.expiry")
 	return nil
 }

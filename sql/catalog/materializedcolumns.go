@@ -77,9 +77,11 @@ func (e *Entry) listedText() string {
 	if selected := e.Materialized.Selected; selected != nil {
 		// Columns with types keep the order of the query, so another order needs bare names.
 		ordered := slices.Equal(selected, namesOf(e.Table.Columns[len(e.Table.Columns)-len(selected):]))
+		typed := ordered && len(e.Materialized.Inferred) < len(e.Table.Columns)
 		for _, c := range e.Table.Columns {
 			switch {
-			case ordered:
+			case typed && slices.Contains(e.Materialized.Inferred, c.Name): // with a type, it would no longer follow that of its input
+			case typed:
 				parts = append(parts, columnText(c, nil))
 			case c.Comment != "":
 				parts = append(parts, Quote(c.Name)+" COMMENT "+quoteText(c.Comment))
