@@ -120,7 +120,8 @@ func testWhyNamesTheCause(t *testing.T) {
 	}
 	n.why(ids["dropping"], `^negative has received records but emitted none since it started`)
 	n.why(ids["where"], `(?s)^filter on \w+ has received records but emitted none.*reads [1-9]`)
-	n.why(ids["join"], `(?s)^\w*Join.* has received records but emitted none.*[1-9]\d* from .*[1-9]\d* from .*no records match`)
+	n.why(ids["join"],
+		`(?s)^join of low and high has received records but emitted none.*[1-9]\d* from .*[1-9]\d* from .*no records match`)
 	n.why(ids["file"], `(?s)parts.* is writing a file that rolls in 5\d min.*rollover-interval`)
 	n.why(ids["slow-map"], `(?s)^enrich is the bottleneck.*reads [1-9]`)
 	n.why(ids["slow-sink"], `(?s)^store is the bottleneck: writing to table t at db:5432 takes \S+ ms per record.*End-to-end latency is`)

@@ -113,12 +113,15 @@ func failOnPrivateValue(c teamNode) {
 	ann.expect("CREATE TABLE o"+anySinkType+"; CREATE MATERIALIZED TABLE pay"+eachSecond+"TABLE feed", "")
 	ann.await("TABLE pay", "7|1")
 	ann.expect("CREATE MATERIALIZED TABLE open_count AS SELECT COUNT(*) AS n FROM pay; TABLE open_count", "1")
+	ann.expect("CREATE MATERIALIZED TABLE open_retracting AS "+failing+"pay; TABLE open_retracting", "7")
+	ann.expect("SET 'table.exec.retract-errors' = 'false'", "") // so that the next table is detached
 	ann.expect("CREATE MATERIALIZED TABLE open_shared AS "+failing+"pay; TABLE open_shared", "7")
+	ann.expect("RESET 'table.exec.retract-errors'", "")
 	ann.expect("CREATE MATERIALIZED TABLE open_alone"+eachSecond+failing+"feed", "")
 	ann.await("TABLE open_alone", "7")
 	ann.expect("CREATE TABLE feed_once (g STRING, n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '"+feed+"')", "")
 	ann.expect("CREATE MATERIALIZED TABLE open_full FRESHNESS = INTERVAL '5' SECOND REFRESH_MODE = FULL AS "+failing+"feed_once", "")
-	for _, name := range []string{"shared", "alone"} {
+	for _, name := range []string{"shared", "alone", "retracting"} {
 		bob.expect("CREATE MATERIALIZED TABLE over_"+name+eachSecond+"TABLE open_"+name+"; TABLE over_"+name, "7")
 	}
 	if c.t.Failed() {
@@ -127,6 +130,7 @@ func failOnPrivateValue(c teamNode) {
 	addInput(c.t, feed, "2", privateValue+",1\n")
 	awaitState(ann, "open_shared", "FAILED")
 	awaitState(ann, "open_alone", "FAILED")
+	awaitNotice(bob, "TABLE over_retracting", "open_retracting")
 	c.await("a refresh has failed", func() bool { return c.log.has("cannot refresh a materialized table") })
 	ann.expect("ALTER MATERIALIZED TABLE open_full SUSPEND", "")
 	ann.expect("CREATE MATERIALIZED TABLE never"+eachDay+failing+"feed_once", "!"+privateValue)
@@ -170,7 +174,7 @@ func testTeamsSeeNoRowsInErrors(t *testing.T) {
 	for _, job := range lead.pathValues()["jobid"] {
 		statements = append(statements, "DESCRIBE JOB '"+job+"'")
 	}
-	for _, table := range []string{"open_shared", "open_alone", "open_full", "over_shared", "over_alone"} {
+	for _, table := range []string{"open_shared", "open_alone", "open_full", "open_retracting", "over_shared", "over_alone", "over_retracting"} {
 		for _, verb := range []string{"TABLE", "DESCRIBE", "SHOW CREATE TABLE", "SHOW CREATE MATERIALIZED TABLE", "EXPLAIN TABLE"} {
 			statements = append(statements, verb+" "+table)
 		}

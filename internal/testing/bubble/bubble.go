@@ -24,7 +24,9 @@ func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	t.Parallel()
 	now := time.Now().Round(0)
+	var inner *testing.T
 	synctest.Test(t, func(t *testing.T) {
+		inner = t
 		time.Sleep(time.Until(now))
 		fabrics.Store(t, newFabric())
 		t.Cleanup(func() {
@@ -33,6 +35,9 @@ func Test(t *testing.T, test func(t *testing.T)) {
 		})
 		test(t)
 	})
+	if inner.Skipped() { // synctest reports a pass, after which the long tests would leave this one out
+		t.SkipNow()
+	}
 }
 
 // Run is t.Run for a subtest that has a bubble of its own.
