@@ -174,7 +174,9 @@ func testTeamsSeeNoRowsInErrors(t *testing.T) {
 	for _, job := range lead.pathValues()["jobid"] {
 		statements = append(statements, "DESCRIBE JOB '"+job+"'")
 	}
-	for _, table := range []string{"open_shared", "open_alone", "open_full", "open_retracting", "over_shared", "over_alone", "over_retracting"} {
+	for _, table := range []string{
+		"open_shared", "open_alone", "open_full", "open_retracting", "over_shared", "over_alone", "over_retracting",
+	} {
 		for _, verb := range []string{"TABLE", "DESCRIBE", "SHOW CREATE TABLE", "SHOW CREATE MATERIALIZED TABLE", "EXPLAIN TABLE"} {
 			statements = append(statements, verb+" "+table)
 		}
