@@ -4,6 +4,6 @@
 // would write the table again. So an operator keeps only what its result needs in the key's own value, and the rest in a Tree: a sorted
 // map whose pages are separate entries of keyed state, in the same key group.
 //
-// store.go has the table of pages and says when a key overflows, tree.go is the B+ tree, scan.go reads its ranges, and page.go has the
-// format of a page.
+// store.go has the table of pages and says when a key overflows, tree.go is the B+ tree, merge.go changes many entries at once,
+// scan.go reads ranges, and page.go has the format of a page.
 package overflow

@@ -2,6 +2,7 @@ package overflow
 
 import (
 	"encoding/binary"
+	"sort"
 
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -27,17 +28,32 @@ type page struct {
 	entries string
 	level   int64 // 0 in a leaf
 	serial  int64 // in the root, the last result of Tree.Serial
+	// offsets has four bytes for each entry of an inner page, for a binary search. It is not stored.
+	offsets string
 }
+
+func (p *page) setEntries(level int64, entries string) {
+	var offsets []byte
+	for at := 0; level > 0 && at < len(entries); _, at = entryAt(entries, at) {
+		offsets = binary.LittleEndian.AppendUint32(offsets, uint32(at))
+	}
+	p.level, p.entries, p.offsets = level, entries, string(offsets)
+}
+
+func (p *page) offset(i int) int { return int(binary.LittleEndian.Uint32([]byte(p.offsets[4*i:][:4]))) }
 
 // Format begins the name of the pages' encoding.
 const Format = "overflow1"
 
 var pageCodec = opstate.Codec[page]{
-	Name: Format + ":page",
 	Encode: func(buf []byte, p *page) []byte {
 		return rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendText(buf, p.entries), p.level), p.serial)
 	},
-	Decode: func(d *rowdata.Decoder, p *page) { *p = page{d.Text(), d.Int(), d.Int()} },
+	Decode: func(d *rowdata.Decoder, p *page) {
+		entries, level := d.Text(), d.Int()
+		p.serial = d.Int()
+		p.setEntries(level, entries)
+	},
 }
 
 // Entry is a key of a tree with its number, which is never 0. The zero Entry stands for none.
@@ -72,19 +88,21 @@ func entryAt(entries string, at int) (_ Entry, next int) {
 // search returns an entry with its offsets. In a leaf that is the first at or above key, if there is one. In an inner page it is the
 // child to which key belongs.
 func (p *page) search(key string) (e Entry, from, to int) {
-	for to < len(p.entries) {
-		next, end := entryAt(p.entries, to)
-		if p.level == 0 && next.Key >= key {
-			return next, to, end
-		} else if p.level > 0 && to > 0 && next.Key > key {
-			break
+	if p.level > 0 {
+		from = p.offset(sort.Search(len(p.offsets)/4-1, func(i int) bool {
+			next, _ := entryAt(p.entries, p.offset(i+1))
+			return next.Key > key
+		}))
+		e, to = entryAt(p.entries, from)
+		return e, from, to
+	}
+	for ; from < len(p.entries); from = to {
+		e, to = entryAt(p.entries, from)
+		if e.Key >= key {
+			return e, from, to
 		}
-		e, from, to = next, to, end
 	}
-	if p.level == 0 {
-		return Entry{}, to, to
-	}
-	return e, from, to
+	return Entry{}, to, to
 }
 
 // middle returns the offset at which to split a page, and a lower bound of the keys from there on. The offset is 0 if either half

@@ -40,6 +40,24 @@ func (t Tree) From(key string) iter.Seq[Entry] {
 	}
 }
 
+// FirstOfEach returns, for each of some ascending keys, the first entry at or above it. Neighbours share the search for their leaf.
+func (t Tree) FirstOfEach(keys iter.Seq[string]) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		var leaf page
+		for key := range keys {
+			e, from, _ := leaf.search(key)
+			if e.N == 0 {
+				leaf.entries = t.leafFrom(rootPage, key)
+				e, from, _ = leaf.search(key)
+			}
+			leaf.entries = leaf.entries[from:]
+			if !yield(e) {
+				return
+			}
+		}
+	}
+}
+
 // leafFrom returns the first encoded entry at or above key in a subtree, and the rest of its leaf.
 func (t Tree) leafFrom(id int64, key string) string {
 	p := t.read(id)

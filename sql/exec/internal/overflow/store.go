@@ -22,14 +22,18 @@ const entriesPerSecond = 2000
 // Limit returns how many rows or values a key may have before it overflows. An entry of a tree takes ten times as long to change as one
 // in memory, so the limit grows with the time between checkpoints. The heap backend writes all keys anyway, and has no limit.
 func Limit(ctx *operators.Context) int {
-	switch interval := ctx.CheckpointInterval; {
-	case ctx.State().HugeValue() == math.MaxInt:
+	if ctx.State().HugeValue() == math.MaxInt {
 		return math.MaxInt
-	case interval <= 0:
-		return MaxLimit
-	default:
-		return min(max(int(interval/(time.Second/entriesPerSecond)), minLimit), MaxLimit)
 	}
+	return LimitFor(ctx.CheckpointInterval)
+}
+
+// LimitFor is Limit for any backend.
+func LimitFor(interval time.Duration) int {
+	if interval <= 0 {
+		return MaxLimit
+	}
+	return min(max(int(interval/(time.Second/entriesPerSecond)), minLimit), MaxLimit)
 }
 
 // Store has the trees of all keys of an operator.
@@ -42,12 +46,28 @@ type Store struct {
 	key      string // of the page that is being looked up; it shares keyBuf
 	keyBuf   []byte
 	entryBuf []byte
+	leafBuf  []byte
+	trimmed  int // Visits at the last trim
 }
 
 // Open opens the table of pages. Any backend needs it, since it may restore the pages of another.
-func Open(ctx *operators.Context, name string) (*Store, error) {
-	pages, err := keyed.OpenTable(ctx.State(), name, opstate.PageKey, pageCodec)
+func Open(ctx *operators.Context, name string) (*Store, error) { return OpenAs(ctx, name, "page") }
+
+// OpenAs is Open for an operator that describes its entries. The name of the encoding is Format, a colon and detail.
+func OpenAs(ctx *operators.Context, name, detail string) (*Store, error) {
+	codec := pageCodec
+	codec.Name = Format + ":" + detail
+	pages, err := keyed.OpenTable(ctx.State(), name, opstate.PageKey, codec)
 	return &Store{pages: pages, fail: ctx.Fail}, err
+}
+
+// Trim lets the backend evict pages, if many were read since it last did. Pointers into other tables stay valid.
+func (s *Store) Trim() {
+	const pagesPerTrim = 64
+	if s.Visits-s.trimmed >= pagesPerTrim {
+		s.trimmed = s.Visits
+		s.pages.Rows.Trim()
+	}
 }
 
 // Tree returns one of the trees of a key, which is empty if it does not exist.

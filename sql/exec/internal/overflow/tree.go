@@ -43,7 +43,7 @@ func (t Tree) write(id, level int64, entries string) {
 		return
 	}
 	p, _ := t.store.pages.Upsert(t.keyOf(id))
-	p.level, p.entries = level, entries
+	p.setEntries(level, entries)
 }
 
 // Empty reports whether the tree has no entry.
