@@ -64,7 +64,7 @@ func overShapes() map[string]opspec.OverSpec {
 
 func overByRow(spec opspec.OverSpec) func() operators.Operator {
 	return func() operators.Operator {
-		return exectest.InBatches(exectest.ByRow(New(spec), append(slices.Clone(overTypes), exectest.Integer), overTypes))
+		return exectest.InBatches(exectest.ByRow(New(spec), append(slices.Clone(spec.Types), exectest.Integer), spec.Types))
 	}
 }
 
@@ -120,6 +120,29 @@ func TestOverByChangeEqualsOnePass(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Batch mode expresses the same frame as a Span.
+func TestBoundedRangeOfAnyTypeEqualsBatchMode(t *testing.T) {
+	for _, c := range []struct {
+		by    types.Type
+		reach int64
+	}{{types.Of(types.Date), 2 * rowdata.MillisPerDay}, {exectest.Datetime, 2}, {exectest.Integer, 2}, {exectest.Text, 0}} {
+		for _, order := range []rowdata.Order{{}, {Desc: true}, {NullsLast: true}} {
+			rng, ts := rand.New(rand.NewPCG(1, 2)), []types.Type{c.by, exectest.Integer}
+			script := exectest.Churn(rng, 0, 200, func() string { return fmt.Sprintf("%c %d", "-0123569"[rng.IntN(8)], rng.IntN(9)) })[:25]
+			run := func(spec opspec.OverSpec) []string {
+				spec.Types, spec.By, spec.Aggregates = ts, []rowdata.Order{order}, []opspec.Aggregate{aggregateOf("SUM", true)}
+				out, _ := exectest.Play(t, overByRow(spec), script, len(script))
+				return tableOf(t, out, nil)
+			}
+			got := run(opspec.OverSpec{Time: opspec.OnEveryChange, Preceding: c.reach})
+			want := run(opspec.OverSpec{Time: opspec.AtTheEnd, Preceding: -1, Span: &opspec.Span{From: opspec.Edge{Offset: -c.reach}}})
+			if !slices.Equal(got, want) {
+				t.Errorf("%v, %+v: got %q, want %q", c.by, order, got, want)
+			}
+		}
 	}
 }
 

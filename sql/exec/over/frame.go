@@ -36,11 +36,11 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 	}
 	together := !o.spec.Rows && o.spec.Time != opspec.ByArrival
 	if together {
-		o.shrinkFrame(v, rows[0].Row)
+		o.shrinkFrame(v, rows[0])
 	}
 	for _, r := range rows {
 		if !together {
-			o.shrinkFrame(v, r.Row)
+			o.shrinkFrame(v, r)
 		}
 		o.load(&o.current, r.Row)
 		o.aggs.AddRow(v.accs, &o.current, 0)
@@ -60,7 +60,7 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 }
 
 // shrinkFrame retracts the oldest rows of the frame, as far as they are out of reach of the row that is about to enter.
-func (o *overAggregate) shrinkFrame(v *partition, entering string) {
+func (o *overAggregate) shrinkFrame(v *partition, entering rowdata.SortedRow) {
 	if !o.hasBoundedFrame() {
 		return
 	}
@@ -68,14 +68,7 @@ func (o *overAggregate) shrinkFrame(v *partition, entering string) {
 	if o.spec.Rows {
 		n = max(0, len(v.frame)-int(o.spec.Preceding))
 	} else {
-		by := o.spec.By[0]
-		current := rowdata.FloorDiv(o.rowForm.Int(entering, by.Column), o.unit)
-		for n < len(v.frame) {
-			t := rowdata.FloorDiv(o.rowForm.Int(v.frame[n].Row, by.Column), o.unit)
-			inRange := !by.Desc && t >= current-o.spec.Preceding || by.Desc && t <= current+o.spec.Preceding
-			if inRange {
-				break
-			}
+		for n < len(v.frame) && !o.inRange(v.frame[n], entering) {
 			n++
 		}
 	}
@@ -91,6 +84,26 @@ func (o *overAggregate) shrinkFrame(v *partition, entering string) {
 		v.frame = v.frame[n:]
 	}
 	v.stacks.Evicted += n // refreshFloats drops them later
+}
+
+// inRange reports whether an earlier row is in the bounded RANGE frame of a row. Only a time attribute is sure to be a timestamp and
+// not NULL.
+func (o *overAggregate) inRange(earlier, row rowdata.SortedRow) bool {
+	s := &o.spec
+	if s.Time == opspec.OnEveryChange {
+		if s.Preceding == 0 || len(s.By) == 0 {
+			return earlier.SortKey == row.SortKey
+		}
+		if k := s.By[0].Column; !s.Types[k].IsTimestamp() || o.rowForm.IsNull(earlier.Row, k) || o.rowForm.IsNull(row.Row, k) {
+			pair := o.rangeValuesOf([]rowdata.SortedRow{earlier, row})
+			return pair.search(1, -s.Preceding, atOrAfter) == 0
+		}
+	}
+	distance := int64(o.timeOf(row.Row) - o.timeOf(earlier.Row))
+	if s.By[0].Desc {
+		distance = -distance
+	}
+	return distance <= s.Preceding
 }
 
 // resultOf returns the packed results of a partition's accumulators. Without keepsResults they are valid until o.packed
