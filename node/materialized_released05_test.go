@@ -21,11 +21,11 @@ func TestSharedJobOfRelease05(t *testing.T) {
 		t.Skip("the clock is earlier than the timers in the archive, which are due at ", offersChange)
 	}
 	t.Run("data directory", func(t *testing.T) {
-		unpackRelease05(t)
+		unpackArchive(t, "testdata/released-0.5.zip")
 		resumeRelease05(t, "weir.node.data-dir=data")
 	})
 	t.Run("backup", func(t *testing.T) {
-		unpackRelease05(t)
+		unpackArchive(t, "testdata/released-0.5.zip")
 		if code, _, errOut := node(t, nil, "restore", "weir.backup", "--data-dir", "restored"); code != 0 {
 			t.Fatal(errOut)
 		}
@@ -33,8 +33,9 @@ func TestSharedJobOfRelease05(t *testing.T) {
 	})
 }
 
-func unpackRelease05(t *testing.T) {
-	archive, err := zip.OpenReader("testdata/released-0.5.zip")
+// unpackArchive changes to a new folder that has the files of an archive, and an empty folder "in".
+func unpackArchive(t *testing.T, path string) {
+	archive, err := zip.OpenReader(path)
 	if err != nil {
 		t.Fatal(err)
 	}
