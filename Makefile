@@ -126,7 +126,8 @@ bench: $(call targets-of,bench) ## list the benchmarks, or run one: NAME=ratios
 	@$(call list-unless-named,bench,mk/bench.mk)
 
 docs: ## regenerate the reference pages of the manual
-	go test ./connectors/pipeline ./internal/lint ./node/cli ./node/settings ./sql/table ./web -run '^Test[A-Za-z]*Reference$$|ConfigDoc' -rewrite
+	go test ./connectors/pipeline ./internal/formats ./internal/lint ./node/cli ./node/settings ./sql/table ./web \
+		-run '^Test[A-Za-z]*Reference$$|ConfigDoc' -rewrite
 
 docs-site: bin/docs-site bin/docs-site-npm ## build the manual as a site, in out/site; needs Python 3.11 and npm
 	bin/docs-site/bin/python tools/site/build.py
