@@ -167,6 +167,10 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/statebounds", "join-pages.runs.gz", "TestStateFixtures"},
 	},
 	{
+		What: "a large key of a join, in sorted pages", Version: "`overflow1:join2`", Since: "0.6", Marker: "overflow1:join2",
+		Fixture: Fixture{"sql/exec/join", "overflow1.snapshot", "TestJoinRestoresStoredPages"},
+	},
+	{
 		What: "the state and the waiting rows of a function in Python or Java", Names: "worker1 queue1 time1", Since: "0.3",
 		Fixture: Fixture{"sql/exec/remote", "queue.state", "TestQueueFixture"},
 	},

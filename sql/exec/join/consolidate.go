@@ -43,8 +43,9 @@ func (j *symmetricJoin) consolidate(s int, b *column.Batch, rows []int32) []int3
 		return rows
 	}
 	values := j.loadBatch(side, b, rows)
-	isStored := func(i int) bool { // a row in a page is not found, and its changes are then processed
-		return side.layout.Contains(&values[j.batchKeys.KeyOfRow[i]].sides[s], side.layout.Row(&side.input, i))
+	isStored := func(i int) bool {
+		k := j.batchKeys.KeyOfRow[i]
+		return j.isStored(s, j.batchKeys.Keys[k], values[k], side.layout.Row(&side.input, i))
 	}
 	c.open, c.earlier = rowdata.Resize(c.open, len(c.equal.FirstRow)), rowdata.Resize(c.earlier, len(rows))
 	c.kept = append(c.kept[:0], rows...)
@@ -58,6 +59,8 @@ func (j *symmetricJoin) consolidate(s int, b *column.Batch, rows []int32) []int3
 			c.earlier[i], *open = open.last, openChanges{open.count + 1, int32(i)}
 		}
 	}
+	j.pageOutUnchanged(0, values)
+	j.pageOutUnchanged(1, values)
 	j.table.RemoveEmpty((*joinState).empty)
 	return slices.DeleteFunc(c.kept, func(r int32) bool { return r == cancelled })
 }

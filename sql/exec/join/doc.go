@@ -28,10 +28,20 @@
 // watermark shows that no later row can match it, and emits an unmatched row only then. A window join stores rows
 // without probing, and joins them when their window ends. All three kinds of expiry are in expiry.go.
 //
-// Five optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
-// paging.go moves a side that exceeds memory to the pages of pages.go, which the state backend can evict. windowjoin.go
-// joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go. prefetch.go
-// overlaps the cache misses of several keys. consolidate.go cancels the changes of equal rows within a batch.
+// Four optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
+// windowjoin.go joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go.
+// prefetch.go overlaps the cache misses of several keys. consolidate.go cancels the changes of equal rows within a batch.
+//
+// # Large keys
+//
+// A large side of a key is paged: its rows move to trees of package overflow, so that a change reads and writes only a few pages.
+// Partners are still visited in arrival order, so the changelog stays the same, unless opspec.Updates allows a shorter one.
+//
+//	paging.go        when a side is paged; busy.go exempts those that change quickly
+//	large.go         its rows; largeread.go reads them, and largeexpiry.go removes the expired ones
+//	largeindex.go    its indexes; largerange.go has those for inequalities and scalar subqueries
+//	largematch.go    matching a row against it; largesemi.go avoids counting the matches of EXISTS and IN
+//	oldpages.go      the reader of an earlier format
 //
 // # Temporal and lookup joins
 //

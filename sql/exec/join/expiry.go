@@ -62,10 +62,12 @@ func (j *symmetricJoin) ProcessingTime(now flow.Time) bool {
 	for s := range j.side {
 		j.side[s].ttl.ForEachDue(now, func(key string, at flow.Time) {
 			v, _ := j.table.GetOrCreate(key)
+			j.convertOldPages(key, v)
 			if v.paged(s) {
-				j.expirePaged(s, key, v, at)
+				j.pagedSide(key, v, s).expire(at, func(rowstore.Row) {})
 			}
 			j.side[s].layout.Expire(&v.sides[s], at, func(rowstore.Row) {}) // nothing is emitted
+			v.dropEmptyTrees()
 			if v.empty() {
 				j.table.Remove(key)
 			}
@@ -84,12 +86,15 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 			return
 		}
 		if j.spec.Windows {
-			j.closeWindow(v)
+			j.closeWindow(key, v)
 		}
 		v.due = flow.MaxTime
 		for s := range v.sides {
 			layout := j.side[s].layout
 			expire := func(row rowstore.Row) { j.expireRow(s, row) }
+			if v.paged(s) {
+				v.due = min(v.due, j.pagedSide(key, v, s).expire(now, expire))
+			}
 			if j.spec.Windows || j.spec.AtEnd {
 				// All rows expire at once, so one scan is cheapest. It needs a plain list: drop the bag's index, and the
 				// tombstones that removed rows have left.
@@ -102,6 +107,7 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 				j.side[s].lists.Release(layout, &v.sides[s].List)
 			}
 		}
+		v.dropEmptyTrees()
 		if !v.empty() {
 			j.timers.Add(v.due, key)
 		}
@@ -112,14 +118,33 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 
 // closeWindow joins the rows of a key whose window has ended. It matches each left row against the right side, as if
 // the left row had just arrived. fireTimers then emits the rows that found no match.
-func (j *symmetricJoin) closeWindow(v *joinState) {
+func (j *symmetricJoin) closeWindow(key string, v *joinState) {
+	if v.large != nil {
+		j.side[1].probes = v.rows(0)
+		defer j.dropCaches()
+	}
+	if v.paged(0) {
+		left := j.pagedSide(key, v, 0)
+		for in := range left.all() {
+			j.matchWindowRows(key, v, &in.sides[0].List)
+			left.saveCounts(in)
+		}
+	}
+	j.matchWindowRows(key, v, &v.sides[0].List) // the input of a window join has no retractions, so there are no tombstones
+}
+
+// matchWindowRows is closeWindow for some left rows.
+func (j *symmetricJoin) matchWindowRows(key string, v *joinState, rows *rowstore.List) {
 	left := &j.side[0]
-	rows := &v.sides[0].List // the input of a window join has no retractions, so there are no tombstones
 	if rows.N == 0 || j.hasNullKey(left, rows.First) {
 		return
 	}
 	for i := range rows.Len() {
 		row := left.layout.Row(rows, i)
+		if v.paged(1) {
+			j.pagedSide(key, v, 1).match(row, operators.Insert, nil)
+			continue
+		}
 		// Semi and anti joins have two shortcuts: counting the partners, and stopping at the first match.
 		if j.matchesByKeyOnly() {
 			j.matchKey(0, v, row, operators.Insert)
@@ -142,19 +167,17 @@ func (j *symmetricJoin) expireRow(s int, row rowstore.Row) {
 }
 
 // scheduleRestoredKey registers the timers of a restored key.
-//   - A join that defers unmatched rows has one timer for the key. Such a join never moves rows to pages, the separate
-//     state entries for the older rows of a huge key. A key with pages was therefore written by a regular join, and
-//     this join would miss its paged rows, so the job fails.
+//   - A join that defers unmatched rows has one timer for the key. It cannot read the old pages of a regular join, and
+//     would miss their rows, so the job fails.
 //   - A regular join has only the timers of its TTL. Open schedules those of paged rows afterwards, from j.pagedKeys.
 func (j *symmetricJoin) scheduleRestoredKey(key string, v *joinState) {
-	paged := v.pagedSides() != 0
 	switch {
-	case j.defersUnmatched() && paged:
+	case j.defersUnmatched() && v.hasOldPages():
 		j.ctx.Fail(errPagedState)
 	case j.defersUnmatched():
 		j.timers.Add(v.due, key)
 		return
-	case paged:
+	case v.hasOldPages() || v.large != nil:
 		j.pagedKeys = append(j.pagedKeys, strings.Clone(key))
 	}
 	for s := range v.sides {

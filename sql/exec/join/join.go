@@ -30,9 +30,7 @@ type symmetricJoin struct {
 	timers *opstate.Timers  // event time, or processing time if spec.ProcessingTime
 	wm     flow.Time        // the current watermark
 
-	pages     joinPages
-	usesPages bool     // whether large sides may move to pages
-	pagedKeys []string // during a restore, the keys that have pages
+	paging
 
 	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
@@ -57,6 +55,7 @@ type joinSide struct {
 	ttl           opstate.TTL
 	input         rowstore.List     // the current batch, in the stored layout
 	lists         rowstore.ListPool // recycles the memory of the row lists of removed keys
+	sidePaging
 }
 
 // New returns a regular, interval or window join. Its result has the columns of the left input, followed, except in a
@@ -97,9 +96,8 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 	}
 	j.openOutputs()
 	j.table, err = opstate.OpenTable(ctx, "join", j.codec())
-	if err == nil && !j.defersUnmatched() && j.spec.Kind.EmitsPairs() {
-		// Only regular inner and outer joins can move the rows of a huge key to pages.
-		err = j.openPages()
+	if err == nil {
+		err = j.openPaging()
 	}
 	if err != nil {
 		return err
@@ -159,7 +157,11 @@ func (j *symmetricJoin) loadBatch(side *joinSide, b *column.Batch, rows []int32)
 	j.batchKeys.Find(side.key, b, side.Keys, rows)
 	side.layout.Load(&side.input, b, rows)
 	j.stampRows(side)
-	return j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes)
+	values := j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes)
+	for k := 0; j.ctx.Restore != nil && k < len(values); k++ {
+		j.convertOldPages(j.batchKeys.Keys[k], values[k])
+	}
+	return values
 }
 
 // processBatch handles a batch from side s. Each row is first matched against the other side, and then added to or
@@ -173,6 +175,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 		}
 	}
 	values := j.loadBatch(side, b, rows)
+	j.placeSides(s, b, rows, values)
 	mayHaveNullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
 	pretest := j.testsPairs() && !j.spec.Windows
 	prefetched := 0 // keys, which are numbered in the order of their first rows
@@ -203,8 +206,9 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 				continue
 
 			// Special cases of match, which use no results of testCandidates.
-			case values[k].paged(1 - s): // some of the partners are in pages
-				j.matchPaged(s, j.batchKeys.Keys[k], values[k], row, op)
+			case values[k].paged(1 - s): // some of the partners are in trees
+				j.processPaged(s, b, rows, i, values[k], op)
+				continue
 			case j.matchesByKeyOnly(): // a semi or anti join without a condition
 				j.matchKey(s, values[k], row, op)
 			case j.stopsAtFirst(s, values[k]): // a semi or anti join in which one match is enough
@@ -222,9 +226,8 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 			j.updateState(s, k, values[k], row, op)
 		}
 	}
-	if j.usesPages {
-		j.pageOut(s, values)
-	}
+	j.dropCaches()
+	j.pageOut(s, values)
 	j.table.RemoveEmpty((*joinState).empty)
 	j.emit.Flush()
 	j.scheduleWakeUp()
@@ -235,6 +238,7 @@ func (j *symmetricJoin) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (j *symmetricJoin) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	j.debitCheckpoint()
 	return j.table.AddToSnapshot(s, j.ctx, &j.out)
 }
 

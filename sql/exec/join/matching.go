@@ -39,7 +39,7 @@ func (j *symmetricJoin) testCandidates(s int, b *column.Batch, rows []int32, i i
 	for j.passed = j.passed[:0]; i < side.input.Len() && len(j.passed) < maxPairs; i++ {
 		row, v := side.layout.Row(&side.input, i), values[j.batchKeys.KeyOfRow[i]]
 		// Skip the rows that processBatch does not pass to match. A row with a NULL key matches nothing, and matchFirst
-		// and matchPaged test their own pairs.
+		// and processPaged test their own pairs.
 		if !j.hasNullKey(side, row) && !j.stopsAtFirst(s, v) && !v.paged(1-s) {
 			j.tests = b.Op(int(rows[i]))
 			j.writeCandidates(s, row, v, j.partners(s, row, v))

@@ -54,6 +54,11 @@ func (o *lookupJoin) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
 }
 
+// Visits returns how many stored rows and pages the join has read. Tests bound it.
+func (j *symmetricJoin) Visits() int {
+	return j.side[0].layout.Visits + j.side[1].layout.Visits + j.trees.Visits
+}
+
 // Trace implements operators.Traceable.
 func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	allColumns := rowdata.UpTo(len(j.side[input].Types))

@@ -3,118 +3,157 @@ package join
 import (
 	"math"
 
-	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec/internal/rowstore"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
+	"github.com/weirstream/weir/state/keyed"
 )
 
-// This file connects a regular join to its pages. When state has a memory budget and one side of a key grows too large,
-// the older rows of that side move from joinState to pages: separate state entries of a bounded size, which the backend
-// can evict. v.paged(s) says whether side s has pages. Pages are numbered from 1, and the number 0 means no page.
+// This file decides when a side of a key is paged. A row in a tree takes several times as long to change as one in a bag, so a side is
+// paged only if it is too large for memory, for being written at each checkpoint, or for being scanned.
 
-// pageOut moves the oldest rows of side s to pages, for each key of the current batch that has grown too large.
+// These limits are variables so that tests can lower them.
+var (
+	// hugeBytes is the size from which a side does not belong in memory.
+	hugeBytes = (*keyed.Store).HugeValue
+	// minPagedRows are never worth a tree.
+	minPagedRows = 8
+	// maxScannedRows is the size above which a side gets the indexes that only a paged side has, once the other side probes it.
+	maxScannedRows = 1 << 10
+)
+
+const (
+	// bufferShare is the part of the limits that the bag of a paged side may use.
+	bufferShare = 16
+	// lopsided is how many times as large as the other side a side must be to be paged for the sake of checkpoints. Otherwise each
+	// change visits so many rows that writing the key costs no more.
+	lopsided = 8
+	// searchedShare multiplies hugeBytes for the joins that trees slow down most, because each row searches them.
+	searchedShare = 8
+)
+
+// paging is the part of a symmetricJoin for its paged sides.
+type paging struct {
+	trees     *overflow.Store
+	oldPages  oldPages
+	pagedKeys []string // during a restore, the keys that have pages
+	maxRows   int      // of a side that is written whole
+
+	// These last for one batch.
+	cached        map[*largeSide]*cachedSide
+	cachedInOrder []*cachedSide
+	cachedBytes   int
+	halfUpdates   map[int]halfUpdate // by the row of the insertion
+
+	// Scratch memory.
+	written          []storedRow
+	changes          []overflow.Entry
+	rowBuf, indexBuf []byte
+	retractions      []int32
+}
+
+// sidePaging is the part of a joinSide for the keys in which it is paged.
+type sidePaging struct {
+	indexes        []sideIndex
+	indexSignature int64
+	operands       *operandEvaluator   // nil until it is needed
+	probes         int                 // how many rows of the other side are yet to read this side of the current key
+	traffic        map[string]*traffic // by key
+
+	// Scratch memory.
+	part    part
+	serials []int64
+	chosen  []int32
+}
+
+func (j *symmetricJoin) openPaging() (err error) {
+	j.cached, j.halfUpdates = map[*largeSide]*cachedSide{}, map[int]halfUpdate{}
+	j.maxRows = overflow.LimitFor(j.ctx.CheckpointInterval)
+	if j.defersUnmatched() || j.ctx.CheckpointInterval <= 0 {
+		j.maxRows = math.MaxInt
+	}
+	j.chooseIndexes(0)
+	j.chooseIndexes(1)
+	if !j.defersUnmatched() && j.spec.Kind.EmitsPairs() {
+		err = j.openOldPages()
+	}
+	if err == nil {
+		j.trees, err = overflow.OpenAs(j.ctx, "join.overflow", j.codec().Name)
+	}
+	return err
+}
+
+// maxBytes is the size from which a side is paged, even if it is busy.
+func (j *symmetricJoin) maxBytes() int {
+	huge := hugeBytes(j.ctx.State())
+	if (j.defersUnmatched() || j.searchesBags()) && huge < math.MaxInt/searchedShare {
+		return huge * searchedShare
+	}
+	return huge
+}
+
+// pageOut moves the rows of side s to trees, for each key of the current batch whose bag has grown too large.
 func (j *symmetricJoin) pageOut(s int, values []*joinState) {
-	const sampled = 8 // rows that estimate the size; fewer are never worth a page
-	side, limit := &j.side[s], pagingThreshold(j.ctx.State())
-	if limit == math.MaxInt { // state has no memory budget
+	huge := j.maxBytes()
+	for k, v := range values {
+		if v.sides[s].Len() >= minPagedRows && j.isOverfull(j.batchKeys.Keys[k], s, v, huge) {
+			j.pagedSide(j.batchKeys.Keys[k], v, s).flush()
+		}
+		v.dropEmptyTrees()
+	}
+	j.pageOutUnchanged(1-s, values)
+}
+
+// pageOutUnchanged is pageOut for a side that has not grown, but is written with its key. It may be restored, or no longer busy.
+func (j *symmetricJoin) pageOutUnchanged(s int, values []*joinState) {
+	for k, v := range values {
+		if v.sides[s].List.Len() > j.maxRows/bufferShare && j.isOverfull(j.batchKeys.Keys[k], s, v, math.MaxInt) {
+			j.pagedSide(j.batchKeys.Keys[k], v, s).flush()
+		}
+	}
+}
+
+func (j *symmetricJoin) isOverfull(key string, s int, v *joinState, huge int) bool {
+	const sampled = 8 // rows that estimate the size
+	bag, layout, maxRows := &v.sides[s], j.side[s].layout, j.maxRows
+	if v.paged(s) {
+		maxRows, huge = maxRows/bufferShare, huge/bufferShare
+	}
+	if bag.Len() > maxRows && !j.mayExceedRows(key, s, v) {
+		return true
+	}
+	if huge >= math.MaxInt/bufferShare { // there is no limit
+		return false
+	}
+	size := 0
+	for i := range sampled {
+		size += layout.Bytes(layout.Row(&bag.List, (bag.List.Len()-1)*(i+1)/sampled))
+	}
+	return size*bag.Len()/sampled >= huge
+}
+
+// mayExceedRows reports whether a checkpoint of a large bag costs no more than the changes that cause it.
+func (j *symmetricJoin) mayExceedRows(key string, s int, v *joinState) bool {
+	t, rows := j.side[s].traffic[key], v.sides[s].Len()
+	if v.paged(s) {
+		return t != nil && rows <= min(t.changes, maxBufferedRows)
+	}
+	return t.busy() || j.visitsAllPartners() && rows <= lopsided*v.rows(1-s)
+}
+
+func (j *symmetricJoin) visitsAllPartners() bool {
+	return j.spec.Range == nil && !j.searchesBags() && !j.matchesByKeyOnly()
+}
+
+// dropEmptyTrees ends the paging of the sides that have lost all their rows.
+func (v *joinState) dropEmptyTrees() {
+	if v.large == nil {
 		return
 	}
-	for k, v := range values {
-		bag := &v.sides[s]
-		if bag.Len() < min(sampled, pageRows) {
-			continue
-		}
-		size := 0
-		for i := range sampled {
-			size += side.layout.Bytes(side.layout.Row(&bag.List, (bag.List.Len()-1)*(i+1)/sampled))
-		}
-		size = size * bag.Len() / sampled
-		// A side gets its first pages when it reaches the limit. From then on, rows move as soon as they fill a page.
-		if size >= limit || v.paged(s) && (size >= pageBytes || bag.Len() >= pageRows) {
-			j.pageOutKey(j.batchKeys.Keys[k], s, v)
+	for s := range v.large {
+		if v.rows(s) == 0 {
+			v.large[s] = largeSide{}
 		}
 	}
-}
-
-// pageOutKey moves the oldest rows of one side of a key to pages. It writes only full pages.
-func (j *symmetricJoin) pageOutKey(key string, s int, v *joinState) {
-	side, pages := &j.side[s], j.pagesOf(key, s)
-	all := *side.layout.LiveRows(&v.sides[s])
-	moved, size := 0, 0
-	sublist := func(from, to int) *rowstore.List {
-		return &rowstore.List{First: side.layout.Row(&all, from), N: int32(to - from)}
-	}
-	for i := 0; i < all.Len() && moved < maxMovedRows; i++ {
-		size += side.layout.Bytes(side.layout.Row(&all, i))
-		if size >= pageBytes || i+1-moved == pageRows {
-			indexed := !side.AppendOnly // only retractions need to find a row by its hash
-			pages.add(sublist(moved, i+1), indexed)
-			v.setPaged(s, true)
-			moved, size = i+1, 0
-		}
-	}
-	// Copy the remaining rows to a new list, so that the memory of the old one is freed.
-	v.sides[s] = rowstore.Bag{}
-	if moved < all.Len() {
-		side.layout.AddAll(&v.sides[s].List, sublist(moved, all.Len()))
+	if !v.paged(0) && !v.paged(1) {
+		v.large = nil
 	}
 }
-
-// matchPaged matches a row whose other side has pages, and emits the changes. It visits the partners in arrival order:
-// page by page, and then those in v.
-func (j *symmetricJoin) matchPaged(s int, key string, v *joinState, row rowstore.Row, op operators.Op) {
-	pages, matches := j.pagesOf(key, 1-s), int64(0)
-	var part joinState // holds one page at a time
-	for n, next := pages.first(), int64(0); n != 0; n = next {
-		rows := &part.sides[1-s].List
-		*rows, next = pages.read(n)
-		partners := part.sides[1-s].Positions(&j.positions)
-		found := j.matchPartners(s, &part, row, op, partners, j.testPartners(s, row, &part, partners))
-		matches += found
-		if found > 0 && j.side[1-s].countsMatches {
-			pages.write(n, rows) // the partners' match counts have changed
-		}
-	}
-	partners := j.partners(s, row, v)
-	matches += j.matchPartners(s, v, row, op, partners, j.testPartners(s, row, v, partners))
-	if j.side[s].countsMatches {
-		j.recordMatches(s, row, op, matches)
-	}
-}
-
-// retractPaged removes the newest row that equals row from a side that has pages.
-func (j *symmetricJoin) retractPaged(s int, key string, v *joinState, row rowstore.Row) {
-	before := v.sides[s].Len()
-	j.side[s].layout.Retract(&v.sides[s], row)
-	if v.sides[s].Len() == before { // the row was not among the newest rows, which are in v
-		pages := j.pagesOf(key, s)
-		pages.retract(row)
-		v.setPaged(s, pages.first() != 0)
-	}
-}
-
-// expirePaged removes the expired rows from the pages of a side.
-func (j *symmetricJoin) expirePaged(s int, key string, v *joinState, until flow.Time) {
-	pages := j.pagesOf(key, s)
-	pages.expire(until)
-	v.setPaged(s, pages.first() != 0)
-}
-
-// scheduleRestoredPages schedules the expiry of the paged rows of restored keys.
-func (j *symmetricJoin) scheduleRestoredPages(keys []string) {
-	for _, key := range keys {
-		for s := range j.side {
-			pages, last := j.pagesOf(key, s), flow.MinTime
-			for n := pages.first(); n != 0 && j.side[s].TTL > 0; {
-				var bag rowstore.Bag
-				bag.List, n = pages.read(n)
-				last = j.scheduleTTL(s, key, &bag, last)
-			}
-		}
-	}
-}
-
-// maxMovedRows bounds the rows of one key that move to pages after one batch, and so the pause. It exceeds the batch
-// size, so that paging keeps up with the input.
-const maxMovedRows = 4 * column.BatchRows

@@ -13,19 +13,16 @@ import (
 )
 
 // joinState is the state of one join key: the rows of both sides, in arrival order. The older rows of a large side may
-// be in pages instead: see pages.go.
+// be in trees instead: see large.go.
 type joinState struct {
 	sides [2]rowstore.Bag
-	// due has one of two meanings, depending on the join:
-	//   - A join that holds back unmatched rows, such as an interval join, has one timer for each key. due is the time of
-	//     that timer, which is when the key's earliest row expires.
-	//   - A regular join has no such timer, and uses the field to record which sides have pages. Only pagedSides and
-	//     setPaged know that encoding.
-	due flow.Time
+	// due is when the key's earliest row expires, in a join that holds back unmatched rows. In a regular join, see hasOldPages.
+	due   flow.Time
+	large *[2]largeSide // nil unless a side is paged
 }
 
 func (v *joinState) empty() bool {
-	return v.sides[0].List.N == 0 && v.sides[1].List.N == 0 && v.pagedSides() == 0
+	return v.sides[0].List.N == 0 && v.sides[1].List.N == 0 && v.large == nil && !v.hasOldPages()
 }
 
 // layOutSides derives the stored row layout of both sides from the spec.
@@ -49,18 +46,19 @@ func (j *symmetricJoin) layOutSides() {
 	}
 }
 
-// codec returns the stored format of a key: the left rows, the right rows, and due. Its name has the kind of join and
+// codec returns the stored format of a key: large, the left rows, the right rows, and due. Its name has the kind of join and
 // the column types, so that another join cannot restore the state by mistake.
 func (j *symmetricJoin) codec() opstate.Codec[joinState] {
 	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
 	return opstate.Codec[joinState]{
 		Name: "join2:" + kind.String() + ":" + left.layout.Form.Fingerprint() + ":" + right.layout.Form.Fingerprint(),
 		Encode: func(buf []byte, v *joinState) []byte {
-			buf = left.layout.Append(buf, left.layout.LiveRows(&v.sides[0]))
+			buf = left.layout.Append(appendLargeSides(buf, v.large), left.layout.LiveRows(&v.sides[0]))
 			return rowdata.AppendInt(right.layout.Append(buf, right.layout.LiveRows(&v.sides[1])), int64(v.due))
 		},
 		Decode: func(d *rowdata.Decoder, v *joinState) {
-			*v = joinState{[2]rowstore.Bag{{List: left.layout.Read(d)}, {List: right.layout.Read(d)}}, flow.Time(d.Int())}
+			large := readLargeSides(d)
+			*v = joinState{[2]rowstore.Bag{{List: left.layout.Read(d)}, {List: right.layout.Read(d)}}, flow.Time(d.Int()), large}
 		},
 	}
 }
@@ -72,7 +70,7 @@ func (j *symmetricJoin) updateState(s int, k int32, v *joinState, row rowstore.R
 	j.batchKeys.Counts[k]-- // now the key's remaining rows in this batch, for which space is reserved below
 	switch {
 	case op == operators.Delete && v.paged(s):
-		j.retractPaged(s, j.batchKeys.Keys[k], v, row)
+		j.pagedSide(j.batchKeys.Keys[k], v, s).retract(row)
 		return
 	case op == operators.Delete:
 		side.layout.Retract(&v.sides[s], row)
@@ -96,29 +94,44 @@ func (j *symmetricJoin) updateState(s int, k int32, v *joinState, row rowstore.R
 	side.layout.Put(&v.sides[s], row)
 }
 
-// bothPaged is the result of pagedSides when both sides have pages.
-const bothPaged = 0b11
+func (v *joinState) paged(s int) bool { return v.large != nil && v.large[s].serial != 0 }
 
-// pagedSides returns a bit mask in which bit s is set if side s has pages. The mask is stored in v.due, as an offset
-// from flow.MinTime. Any later time means that there are no pages.
-func (v *joinState) pagedSides() flow.Time {
-	if v.due > flow.MinTime+bothPaged {
-		return 0
+// rows returns the number of rows of side s.
+func (v *joinState) rows(s int) int {
+	if v.large == nil {
+		return v.sides[s].Len()
 	}
-	return v.due - flow.MinTime
+	return v.sides[s].Len() + int(v.large[s].rows)
 }
 
-func (v *joinState) paged(s int) bool { return v.pagedSides()>>s&1 != 0 }
+// largeMarker precedes a key that has a paged side. As a varint it is -2, which releases without trees refuse as a number of rows.
+const largeMarker = 3
 
-func (v *joinState) setPaged(s int, paged bool) {
-	sides := v.pagedSides() &^ (1 << s)
-	if paged {
-		sides |= 1 << s
+func appendLargeSides(buf []byte, large *[2]largeSide) []byte {
+	if large == nil {
+		return buf
 	}
-	v.due = 0
-	if sides != 0 {
-		v.due = flow.MinTime + sides
+	buf = append(buf, largeMarker)
+	for s := range large {
+		for _, word := range large[s].words() {
+			buf = rowdata.AppendInt(buf, *word)
+		}
 	}
+	return buf
+}
+
+func readLargeSides(d *rowdata.Decoder) *[2]largeSide {
+	if len(d.Buf) == 0 || d.Buf[0] != largeMarker {
+		return nil
+	}
+	d.Buf = d.Buf[1:]
+	large := new([2]largeSide)
+	for s := range large {
+		for _, word := range large[s].words() {
+			*word = d.Int()
+		}
+	}
+	return large
 }
 
 var errPagedState = connectors.Permanent(errors.New("the restored state is that of a regular join, which a join with a time bound " +

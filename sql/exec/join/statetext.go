@@ -1,6 +1,7 @@
 package join
 
 import (
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -11,11 +12,12 @@ import (
 // state's codec says how to decode it. Its parts are separated by colons, and "..." stands for the column types:
 //
 //	join2:LEFT:...             the rows of a key     {"left": [{"id": 1}], "right": []}
-//	joinpages1:join2:LEFT:...  a page of one side    {"right": [{"id": 1}]}
+//	overflow1:join2:LEFT:...   a page of one side    {"right": [{"id": 1}]}
+//	joinpages1:join2:LEFT:...  the same, up to 0.5   {"right": [{"id": 1}]}
 //	joinindex1:page            an index of pages     {"page": 3}
 //	temporal1:...              a temporal join       {"waiting": [], "versions": [{"row": {"id": 1}, "deleted": false}]}
 //
-// Pages hold the older rows of a key that is too large for memory.
+// Pages hold the older rows of a large key.
 
 // IsPageFormat reports whether name, the first part of a codec's name, is that of pages or of their index. A key of
 // such state is a join key followed by a suffix, which opstate.SplitPageKey separates.
@@ -45,6 +47,11 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 				"right": right.Stored(j.side[1].layout, v.sides[1].List),
 			}
 		})
+	case overflow.Format:
+		if format[1] == "join2" {
+			j := describedJoin(p, format[2])
+			return func(d *rowdata.Decoder) statetext.Object { return printTreePage(p, j, d) }
+		}
 	case pagesFormat:
 		j := describedJoin(p, format[2])
 		return func(d *rowdata.Decoder) statetext.Object {
@@ -64,6 +71,17 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		})
 	}
 	return nil
+}
+
+// printTreePage prints the rows in a page of a log. The pages of indexes have none.
+func printTreePage(p *statetext.Printer, j *symmetricJoin, d *rowdata.Decoder) statetext.Object {
+	var rows rowstore.List
+	tree, entries := overflow.TreeNumber(p.Suffix), overflow.ReadLeaf(d)
+	s := tree / treesPerSide
+	if tree%treesPerSide == 0 {
+		d.Damaged = j.side[s].readRows(&rows, entries) || d.Damaged
+	}
+	return statetext.Object{[]string{"left", "right"}[s]: p.Rows[s].Stored(j.side[s].layout, rows)}
 }
 
 // printPage prints a page of side s.

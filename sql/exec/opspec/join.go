@@ -89,6 +89,12 @@ type JoinSpec struct {
 	// AnyOf lists comparisons of which at least one holds whenever Condition does, as for ON l.a = r.a OR l.b = r.b; nil
 	// for none. A join can index its rows by each of them, and so need not test all pairs.
 	AnyOf []Comparison
+	// Range is nil if there is a Band or AnyOf, or if nothing compares the two sides.
+	Range *Range
+	// IndexDecides says that the Condition of a semi or anti join cannot fail, and is just the one inequality of Range, or that of NOT IN.
+	IndexDecides bool
+	// Updates is nil unless Consolidates is set. Rewrites switches it off too.
+	Updates *Updates
 }
 
 // ByEquality reports whether all candidates for a match can be found by looking up equal values, with no search of a

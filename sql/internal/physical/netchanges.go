@@ -62,6 +62,7 @@ func (p *Plan) planConsolidation() {
 		p.of(n).consolidates = use == netChanges
 		for _, in := range n.Inputs {
 			uses[in] = max(uses[in], use)
+			p.of(in).readers = append(p.of(in).readers, n)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		if c.batch {
 			return creating(batch.NewHashJoin, *c.hashJoin)
 		}
-		return creating(join.New, p.compiledJoin(n))
+		return creating(join.New, p.streamingJoin(n))
 	case *logical.TemporalJoinOp:
 		spec := op.TemporalSpec
 		spec.Condition, spec.EmitInTimeOrder = p.joinCondition(n, op.Conditions, n.Columns), !c.used.downstream.seesOrder

@@ -64,6 +64,8 @@ type choice struct {
 	// consolidates says that the node and all downstream of it need only the net changes of a batch.
 	consolidates bool
 	rewrites     opspec.Rewrites
+	// readers are the nodes that read this one. They are known wherever consolidates is set.
+	readers []*logical.Node
 }
 
 // New chooses the operators for the plan upstream of some sinks.

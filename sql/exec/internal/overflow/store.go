@@ -70,6 +70,9 @@ func (s *Store) Trim() {
 	}
 }
 
+// InMemory returns the number of pages that are not evicted. Tests bound it.
+func (s *Store) InMemory() int { return s.pages.Rows.Len() }
+
 // Tree returns one of the trees of a key, which is empty if it does not exist.
 func (s *Store) Tree(key string, number int) Tree { return Tree{s, key, number} }
 

@@ -221,6 +221,17 @@ func (l *Layout) Equal(a, b Row) bool {
 	return true
 }
 
+// EqualIn reports whether two rows are equal in one column.
+func (l *Layout) EqualIn(column int, a, b Row) bool {
+	at := l.offsets[column]
+	if l.IsNull(a, column) != l.IsNull(b, column) {
+		return false
+	} else if l.Form[column] == types.Texts {
+		return *a.Text(at) == *b.Text(at)
+	}
+	return *a.Word(at) == *b.Word(at)
+}
+
 // Load replaces the contents of a list by rows of a batch. The operator's words are 0.
 func (l *Layout) Load(s *List, b *column.Batch, rows []int32) {
 	s.N = 0
