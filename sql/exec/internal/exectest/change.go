@@ -14,6 +14,7 @@ import (
 // The column types that a Change can have.
 var (
 	Integer  = types.Type{Kind: types.BigInt}
+	Double   = types.Type{Kind: types.Double}
 	Text     = types.Type{Kind: types.Varchar, Length: types.MaxLength}
 	Datetime = types.Type{Kind: types.Timestamp, Precision: 3}
 )
@@ -43,6 +44,12 @@ func (c Change) Add(b *column.Batch, ts []types.Type) {
 			rowdata.AppendNull(col, p, b.N)
 		case p == types.Texts:
 			col.Texts = append(col.Texts, v)
+		case p == types.Floats:
+			f, err := strconv.ParseFloat(v, 64)
+			if err != nil {
+				panic(err)
+			}
+			col.Floats = append(col.Floats, f)
 		default:
 			n, err := strconv.ParseInt(v, 10, 64)
 			if err != nil {
@@ -78,6 +85,8 @@ func ChangesOf(b *column.Batch, ts []types.Type) (all []Change) {
 				row = append(row, "-")
 			case t.Physical() == types.Texts:
 				row = append(row, c.Texts[i])
+			case t.Physical() == types.Floats:
+				row = append(row, fmt.Sprint(c.Floats[i]))
 			case t.Kind == types.Timestamp:
 				row = append(row, fmt.Sprint(c.Ints[i]/1000))
 			default:

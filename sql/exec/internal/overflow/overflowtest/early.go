@@ -8,7 +8,7 @@ import (
 
 // Early makes keys with a few entries overflow into trees of tiny pages, until the test ends.
 func Early(t *testing.T) {
-	limit, bytes := overflow.MaxLimit, overflow.PageBytes
-	overflow.MaxLimit, overflow.PageBytes = 2, 40
-	t.Cleanup(func() { overflow.MaxLimit, overflow.PageBytes = limit, bytes })
+	limit, busy, bytes := overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes
+	overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes = 2, 12, 40
+	t.Cleanup(func() { overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes = limit, busy, bytes })
 }
