@@ -1,6 +1,8 @@
 package aggregation
 
 import (
+	"strings"
+
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -24,7 +26,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 			return p.WithResults(statetext.Object{"rows": statetext.CountJSON(v.header().Rows)}, v.accs)
 		})
 	case overflow.Format: // the values of accumulators are not printed, here as in their groups
-		if len(p.Aggs.Specs) > 0 {
+		if len(p.Aggs.Specs) > 0 && strings.HasPrefix(format[1], "page") { // those of OVER have another kind
 			return func(d *rowdata.Decoder) statetext.Object {
 				return statetext.Object{"values": statetext.CountJSON(int64(len(overflow.ReadLeaf(d))))}
 			}

@@ -30,6 +30,9 @@ type OverSpec struct {
 	// Top is set if a filter downstream keeps only the first ranks, as in WHERE rownum <= 10. With OnEveryChange, the
 	// operator may then omit the other rows. It is nil if all rows are needed.
 	Top *OverTop
+	// Deferred says that the results are read only from checkpoints, so that they may wait for the next barrier. Time must be
+	// OnEveryChange, and TTL must be 0.
+	Deferred bool
 	// EmitInTimeOrder makes the operator process a large advance of the watermark in small steps of time, so that the
 	// output of all keys stays roughly in the order of time. Otherwise it emits all due rows of one key before those of
 	// the next.

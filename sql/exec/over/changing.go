@@ -22,6 +22,9 @@ import (
 // These prefix the sort key of a waiting row, and say which kind of change it is.
 const insertPrefix, retractPrefix = '+', '-'
 
+// maxIdleChanges bounds the capacity that resultChanges keeps between batches, in rows.
+const maxIdleChanges = 1 << 19
+
 // resultChanges are the changes of the result that a batch causes in one partition.
 type resultChanges struct {
 	retracted, added []overRow
@@ -29,10 +32,10 @@ type resultChanges struct {
 	lastOldSerial    int64    // higher serial numbers belong to the current batch
 }
 
-// applyChanges applies the changes that a batch has left in v.waiting to the partition's history, replays the affected
-// rows, and emits the results that differ.
-func (o *overAggregate) applyChanges(v *partition) {
+// applyChanges applies changes to a partition, replays the affected rows, and emits the results that differ.
+func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata.SortedRow) {
 	c := &o.changes
+	earlier := o.results + len(v.frame) // the pass after decoding must not make a partition busy
 	if v.history == nil { // the partition is new, or was just decoded
 		v.history = &history{}
 		for i, r := range v.frame {
@@ -44,7 +47,31 @@ func (o *overAggregate) applyChanges(v *partition) {
 	}
 	h := v.history
 	c.lastOldSerial = h.serial
-	for _, r := range v.waiting.Recent {
+	paged := h.paged != nil
+	if paged {
+		o.pagesOf(key, h).apply(changes)
+	} else {
+		o.applyInMemory(h, changes)
+	}
+	work := max(len(changes), len(c.retracted), o.results-earlier)
+	o.emitChanges()
+	switch size := v.size(); {
+	case size == 0:
+		*v = partition{}
+	case !paged && size <= o.limit:
+	case o.traffic.Busy(o.pages.Tree(key, byOrder), work, size, paged):
+		if paged {
+			o.pagesOf(key, h).pageIn()
+		}
+	case !paged:
+		o.pagesOf(key, h).pageOut()
+	}
+}
+
+// applyInMemory applies changes to a history that is not paged, and records the results that differ.
+func (o *overAggregate) applyInMemory(h *history, changes []rowdata.SortedRow) {
+	c := &o.changes
+	for _, r := range changes {
 		if r.SortKey[0] == insertPrefix {
 			c.dirty = append(c.dirty, h.insert(r.SortKey[1:], r.Row))
 			continue
@@ -55,7 +82,6 @@ func (o *overAggregate) applyChanges(v *partition) {
 			c.retract(&removed)
 		}
 	}
-	v.waiting.Recent = nil
 	dirty := o.dirty[:0]
 	for _, key := range c.dirty {
 		dirty = append(dirty, h.find(key))
@@ -65,7 +91,6 @@ func (o *overAggregate) applyChanges(v *partition) {
 	for len(dirty) > 0 {
 		dirty = o.replay(h, dirty)
 	}
-	o.emitChanges()
 }
 
 // retract records the retraction of a row's result, if it has one.
@@ -74,6 +99,14 @@ func (c *resultChanges) retract(r *overRow) {
 		c.retracted = append(c.retracted, *r)
 		r.result = ""
 	}
+}
+
+// exclude retracts the result of a row that is beyond the limit of spec.Top, and reports whether the row was beyond it before.
+func (c *resultChanges) exclude(r *overRow) (wasBeyond bool) {
+	wasBeyond = r.result == "" && r.serial <= c.lastOldSerial
+	r.mark = nil
+	c.retract(r)
+	return wasBeyond
 }
 
 // update gives a row a result, and records the change if that is new.
@@ -110,8 +143,7 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 		p.unmarked += len(peers)
 		beyondLimit := false
 		o.advance(&p.partition, peers, func(_, result string) {
-			top := o.spec.Top
-			if top != nil && o.value.Columns[top.Aggregate].Ints[0] > top.Last { // o.value has the unpacked result, with the rank
+			if o.beyondLimit() {
 				beyondLimit = true
 				return
 			}
@@ -129,6 +161,12 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 		h.tail, h.tailOf = p, h.rows.At(at-1).serial
 	}
 	return nil
+}
+
+// beyondLimit reports whether the rank in the latest result exceeds that of spec.Top.
+func (o *overAggregate) beyondLimit() bool {
+	top := o.spec.Top
+	return top != nil && o.value.Columns[top.Aggregate].Ints[0] > top.Last
 }
 
 // peers returns the rows that enter the frame together, starting at a position: all peers for RANGE, and one row for
@@ -151,11 +189,9 @@ func (o *overAggregate) peers(h *history, at int) []rowdata.SortedRow {
 func (o *overAggregate) retractFrom(h *history, at int) {
 	h.tail = nil
 	for r := range h.rows.From(at) {
-		r.mark = nil
-		if r.result == "" && r.serial <= o.changes.lastOldSerial { // it was beyond the limit before
+		if o.changes.exclude(r) {
 			break
 		}
-		o.changes.retract(r)
 	}
 }
 
@@ -195,6 +231,9 @@ func (o *overAggregate) emitChanges() {
 	clear(c.added)
 	clear(c.dirty)
 	c.retracted, c.added, c.dirty = c.retracted[:0], c.added[:0], c.dirty[:0]
+	if cap(c.retracted)+cap(c.added)+cap(c.dirty) > maxIdleChanges {
+		*c = resultChanges{}
+	}
 }
 
 // cancelPairs finds the pairs of a retracted and an added row that are equal, and clears their results so that neither

@@ -48,18 +48,29 @@ func (o *overAggregate) withinReach(h *history, from, to int) (int, int) {
 	if s.From.Unbounded || s.To.Unbounded {
 		return 0, n
 	}
-	reach := max(s.From.Offset, -s.From.Offset, s.To.Offset, -s.To.Offset)
 	if o.spec.Rows {
-		rows := int(min(reach, int64(n)))
+		rows := int(min(o.reach(), int64(n)))
 		return max(from-rows, 0), min(to+rows, n)
 	}
-	near := func(earlier, later int) bool {
-		a, b := h.rows.At(earlier), h.rows.At(later)
-		if reach == 0 {
-			return a.sortKey == b.sortKey
-		}
-		pair := o.rangeValuesOf([]rowdata.SortedRow{{Row: a.row}, {Row: b.row}})
-		return pair.search(0, reach, strictlyAfter) == 2 || pair.search(1, -reach, atOrAfter) == 0 // floats may round differently
-	}
+	near := func(a, b int) bool { return o.near(h.rows.At(a), h.rows.At(b)) }
 	return sort.Search(from, func(k int) bool { return near(k, from) }), to + sort.Search(n-to, func(k int) bool { return !near(to-1, to+k) })
+}
+
+// reach returns the longer offset of the frame.
+func (o *overAggregate) reach() int64 {
+	s := o.spec.Span
+	return max(s.From.Offset, -s.From.Offset, s.To.Offset, -s.To.Offset)
+}
+
+// near reports whether two rows are within the reach of a RANGE.
+func (o *overAggregate) near(a, b *overRow) bool {
+	reach := o.reach()
+	if reach == 0 {
+		return a.sortKey == b.sortKey
+	}
+	if a.sortKey > b.sortKey {
+		a, b = b, a
+	}
+	pair := o.rangeValuesOf([]rowdata.SortedRow{{Row: a.row}, {Row: b.row}})
+	return pair.search(0, reach, strictlyAfter) == 2 || pair.search(1, -reach, atOrAfter) == 0 // floats may round differently
 }

@@ -34,6 +34,7 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 	if v.accs == nil {
 		v.accs = o.aggs.NewGroup()
 	}
+	o.results += len(rows)
 	together := !o.spec.Rows && o.spec.Time != opspec.ByArrival
 	if together {
 		o.shrinkFrame(v, rows[0])

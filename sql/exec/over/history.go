@@ -24,6 +24,8 @@ type history struct {
 	// tailOf is the serial number of the last row that it processed.
 	tail   *pass
 	tailOf int64
+	// paged is set if the rows are in pages instead, with their marks: see pages.go.
+	paged *pagedRows
 }
 
 // rowKey orders the rows of a partition: by sort key, and peers by arrival.

@@ -4,7 +4,6 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
-	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/state"
 )
@@ -50,20 +49,29 @@ func (o *overAggregate) resume(h *history, dirty int) (*pass, int) {
 		if m == nil {
 			continue
 		}
-		p := &pass{spacing: spacingOf(len(m.signature))}
+		var frame []rowdata.SortedRow
 		for r := range h.rows.From(at - m.frame) {
-			if len(p.frame) == m.frame {
+			if len(frame) == m.frame {
 				break
 			}
-			p.frame = append(p.frame, rowdata.SortedRow{SortKey: r.sortKey, Row: r.row})
+			frame = append(frame, rowdata.SortedRow{SortKey: r.sortKey, Row: r.row})
 		}
-		p.accs = o.accumulatorsOf(m.signature, p.frame)
-		return p, at
+		return o.passAt(m, frame), at
 	}
 	if h.rows.Len() > 0 {
 		h.rows.At(0).mark = nil // it is stale if the rows before it were retracted
 	}
-	return &pass{partition: partition{accs: o.aggs.NewGroup()}, spacing: minMarkSpacing}, 0
+	return o.newPass(), 0
+}
+
+// newPass returns a pass that starts at the first row.
+func (o *overAggregate) newPass() *pass {
+	return &pass{partition: partition{accs: o.aggs.NewGroup()}, spacing: minMarkSpacing}
+}
+
+// passAt returns a pass that starts at a mark, given the rows of its frame.
+func (o *overAggregate) passAt(m *mark, frame []rowdata.SortedRow) *pass {
+	return &pass{partition: partition{frame: frame, accs: o.accumulatorsOf(m.signature, frame)}, spacing: spacingOf(len(m.signature))}
 }
 
 // spacingOf returns the number of rows between marks whose signatures have the given size.
@@ -99,53 +107,36 @@ func (o *overAggregate) updateMark(p *pass, r *overRow, frameUnchanged bool) (st
 // follow from the rows of the frame, and their bytes could differ for equal results: the layout of a collection depends
 // on the rows that have left, and so does the rounding of a floating-point sum.
 func (o *overAggregate) signature(accs unsafe.Pointer) string {
-	if !o.hasBoundedFrame() {
-		return string(o.aggs.Append(nil, accs))
-	}
 	var buf []byte
-	for i := range o.aggs.Specs {
-		buf = append(buf, o.exactSum(accs, i)...)
+	for _, i := range o.signed {
+		buf = o.aggs.AppendOne(buf, accs, i)
 	}
 	return string(buf)
 }
 
-// exactSum returns the memory of accumulator i if it is an exact sum, and otherwise nil.
-func (o *overAggregate) exactSum(accs unsafe.Pointer, i int) []byte {
-	if o.sumSizes[i] == 0 {
-		return nil
-	}
-	return unsafe.Slice((*byte)(unsafe.Add(accs, o.aggs.Offsets[i])), o.sumSizes[i])
-}
-
-// sumSizes returns the size of each accumulator that is exact and has no pointers, and 0 for the others.
-func sumSizes(specs []opspec.Aggregate) []uintptr {
-	sizes := make([]uintptr, len(specs))
-	for i, s := range specs {
-		if s.Func != nil && codec.PointerFreeType(s.Func.Type) && !s.Func.Inexact() {
-			sizes[i] = s.Func.Type.Size()
+// signedAggregates returns the indexes of the aggregates that a signature has.
+func (o *overAggregate) signedAggregates() (signed []int) {
+	for i, s := range o.spec.Aggregates {
+		if !o.hasBoundedFrame() || s.Func != nil && codec.PointerFreeType(s.Func.Type) && !s.Func.Inexact() {
+			signed = append(signed, i)
 		}
 	}
-	return sizes
+	return signed
 }
 
-// accumulatorsOf rebuilds accumulators from their signature and the rows of their frame.
+// accumulatorsOf rebuilds accumulators from their signature and the rows of their frame, which is empty unless it is bounded.
 func (o *overAggregate) accumulatorsOf(signature string, frame []rowdata.SortedRow) unsafe.Pointer {
-	if !o.hasBoundedFrame() {
-		d := rowdata.Decoder{Buf: []byte(signature)}
-		accs := o.aggs.Read(&d)
-		if d.Damaged {
-			o.ctx.Fail(state.ErrDamaged)
-		}
-		return accs
-	}
 	accs := o.aggs.NewGroup()
 	for _, r := range frame {
 		o.load(&o.current, r.Row)
 		o.aggs.AddRow(accs, &o.current, 0)
 	}
-	for i := range o.aggs.Specs { // overwrite the exact sums with their saved bytes
-		n := copy(o.exactSum(accs, i), signature)
-		signature = signature[n:]
+	d := rowdata.Decoder{Buf: []byte(signature)}
+	for _, i := range o.signed {
+		o.aggs.ReadOne(&d, accs, i)
+	}
+	if d.Damaged {
+		o.ctx.Fail(state.ErrDamaged)
 	}
 	return accs
 }

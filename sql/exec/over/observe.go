@@ -59,3 +59,6 @@ func (o *overAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (o *overAggregate) Waits() (waits operators.Waits, ok bool) {
 	return opstate.WaitsOf("timers", o.timers), o.timers.Len() > 0
 }
+
+// Visits returns how many results were computed, and how many rows were read from pages. Tests bound it.
+func (o *overAggregate) Visits() int { return o.results + o.visits }

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
@@ -61,10 +62,18 @@ type overAggregate struct {
 	keepsResults bool // a packed result, or a string within it, is used after it has been emitted
 
 	// For opspec.OnEveryChange.
-	sumSizes []uintptr // the size of each accumulator that is saved as plain bytes; 0 for the others
+	signed   []int // the result of signedAggregates
 	changes  resultChanges
 	dirty    []int               // scratch memory of applyChanges
 	peerRows []rowdata.SortedRow // the result of peers
+	deferred deferredChanges
+	pages    *overflow.Store
+	limit    int // the most rows of a partition that is neither paged nor busy
+	traffic  overflow.Traffic
+	basis    int64  // the result of markBasis
+	entryKey []byte // scratch memory of entryOf
+	visits   int    // the rows that were read from pages
+	results  int    // the results that were computed
 }
 
 // New returns a streaming OVER aggregation. Its result has the input's columns, then the aggregates.
@@ -93,7 +102,6 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	o.resultForm = rowdata.FormOf(opspec.ResultTypes(o.spec.Aggregates)...)
 	o.order = rowdata.NewSortKeyEncoder(o.spec.By, o.spec.Types)
 	o.aggs = accum.Open(ctx, o.spec.Aggregates)
-	o.sumSizes = sumSizes(o.spec.Aggregates)
 	o.floats = accum.NewFloatFrames(&o.spec, &o.aggs)
 	o.current.Columns = make([]column.Column, len(o.rowForm))
 	o.leaving.Columns = make([]column.Column, len(o.rowForm))
@@ -109,6 +117,12 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	o.table, err = opstate.OpenTable(ctx, "partitions", o.codec())
 	if err != nil {
 		return err
+	}
+	if o.spec.Time == opspec.OnEveryChange {
+		o.signed, o.basis, o.limit = o.signedAggregates(), o.markBasis(), overflow.Limit(ctx)
+		if o.pages, err = overflow.OpenAs(ctx, "partitions.pages", pageKind); err != nil {
+			return err
+		}
 	}
 	o.timers = opstate.NewPerKeyTimers(ctx)
 	o.table.Prefetch, o.table.PrefetchMore = o.prefetchPartition, o.prefetchRows
@@ -181,14 +195,14 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 		o.processRow(o.batchKeys.Keys[k], values[k], b, int(rows[i]))
 	}
 	if o.spec.Time == opspec.OnEveryChange {
-		for _, v := range values {
-			o.applyChanges(v)
-			if v.history.rows.Len() == 0 {
-				*v = partition{} // RemoveEmpty drops it
-			}
+		for k, v := range values {
+			o.applyOrDefer(o.batchKeys.Keys[k], v)
 		}
 	}
 	o.table.RemoveEmpty((*partition).empty)
+	if o.deferred.bytes >= maxDeferredBytes {
+		o.EmitDeferred()
+	}
 	o.emit.Flush()
 }
 
@@ -264,6 +278,9 @@ func (o *overAggregate) emitRow(op operators.Op, row, result string) {
 // Watermark implements operators.Operator.
 func (o *overAggregate) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
+	if w.Time == flow.MaxTime {
+		o.EmitDeferred()
+	}
 	// At the end of the input, give each partition a timer. If timers exist, this call resumes after a pause.
 	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 {
 		o.table.ForEach(func(key string, _ *partition) { o.timers.Add(o.wm, key) })
@@ -314,10 +331,14 @@ func (o *overAggregate) ProcessingTime(now flow.Time) bool {
 }
 
 // Finish implements operators.Operator.
-func (o *overAggregate) Finish() bool { return true }
+func (o *overAggregate) Finish() bool {
+	o.EmitDeferred()
+	return true
+}
 
 // Snapshot implements operators.Operator.
 func (o *overAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.traffic.Checkpoint()
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
@@ -40,6 +41,19 @@ func (v *partition) empty() bool {
 	return v.accs == nil && v.history == nil && v.waiting.Len()+len(v.frame) == 0
 }
 
+// size returns the number of rows in the mode OnEveryChange.
+func (v *partition) size() int {
+	switch {
+	case v.history == nil:
+		return len(v.frame)
+	case v.isPaged():
+		return v.history.paged.count
+	}
+	return v.history.rows.Len()
+}
+
+func (v *partition) isPaged() bool { return v.history != nil && v.history.paged != nil }
+
 // pending returns the rows that have no result yet, read-only.
 func (v *partition) pending() []rowdata.SortedRow { return v.retracted.applied(v.waiting.All()) }
 
@@ -67,11 +81,14 @@ func (v *partition) applyRetractions() {
 }
 
 // codec encodes a partition as its last access time, its waiting rows, its frame, lastSortKey, its results, and a byte
-// that says whether accumulators follow.
+// that says whether accumulators follow. A paged one has its last access time, pagedMarker, its serial number and its pagedRows.
 func (o *overAggregate) codec() opstate.Codec[partition] {
 	return opstate.Codec[partition]{
 		Name: "over2:" + o.rowForm.Fingerprint() + o.aggs.Fingerprint(),
 		Encode: func(buf []byte, v *partition) []byte {
+			if v.isPaged() {
+				return appendPaged(append(rowdata.AppendInt(buf, int64(v.lastAccess)), pagedMarker), v.history)
+			}
 			frame, results := v.frame, v.results
 			if v.history != nil {
 				frame, results = v.history.flatten()
@@ -88,6 +105,11 @@ func (o *overAggregate) codec() opstate.Codec[partition] {
 		},
 		Decode: func(d *rowdata.Decoder, v *partition) {
 			*v = partition{lastAccess: flow.Time(d.Int())}
+			if len(d.Buf) > 0 && d.Buf[0] == pagedMarker && o.spec.Time == opspec.OnEveryChange {
+				d.Buf = d.Buf[1:]
+				v.history = &history{serial: d.Int(), paged: &pagedRows{count: int(d.Int()), indexed: d.Int() != 0, basis: d.Int()}}
+				return
+			}
 			v.waiting.Recent = rowdata.ReadSortedRows(d)
 			v.frame = rowdata.ReadSortedRows(d)
 			v.lastSortKey = d.Text()
@@ -105,4 +127,15 @@ func (o *overAggregate) codec() opstate.Codec[partition] {
 			}
 		},
 	}
+}
+
+func appendPaged(buf []byte, h *history) []byte {
+	var indexed int64
+	if h.paged.indexed {
+		indexed = 1
+	}
+	for _, n := range []int64{h.serial, int64(h.paged.count), indexed, h.paged.basis} {
+		buf = rowdata.AppendInt(buf, n)
+	}
+	return buf
 }

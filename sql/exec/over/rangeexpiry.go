@@ -45,5 +45,8 @@ func (o *overAggregate) dropIdle(key string, now flow.Time) {
 			return
 		}
 	}
+	if v := o.table.Find(key); v != nil && v.isPaged() {
+		o.pagesOf(key, v.history).drop()
+	}
 	o.table.Remove(key)
 }

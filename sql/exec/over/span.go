@@ -150,6 +150,7 @@ func (o *overAggregate) frameBounds(rows []rowdata.SortedRow) func(i int) (from,
 // advanceSpan computes the results of all sorted rows of a partition, for a frame given by spec.Span.
 func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, result string)) {
 	v := partition{accs: o.aggs.NewGroup()}
+	o.results += len(rows)
 	bounds := o.frameBounds(rows)
 	const asInsert, asRetraction = false, true
 	accumulate := func(row string, retract bool) {
