@@ -74,3 +74,11 @@ func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (r *topN) Waits() (waits operators.Waits, usesEventTime bool) {
 	return opstate.WaitsOf("timers", r.timers), r.hasDueColumn()
 }
+
+// Visits returns how many rows were compared or moved, and how many pages were read. Tests bound it.
+func (r *topN) Visits() int {
+	if r.tails == nil {
+		return r.layout.Visits
+	}
+	return r.layout.Visits + r.tails.Visits
+}

@@ -3,10 +3,13 @@ package rank
 import (
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"testing"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
 	"github.com/weirstream/weir/sql/exec/internal/overflow/overflowtest"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -14,9 +17,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-var tailSeeds = flag.Int("tail.seeds", 4, "the scripts of TestTailsChangeNothing")
+var tailSeeds = flag.Int("tail.seeds", 6, "the scripts of TestTailsChangeNothing")
 
-// Rows tie, repeat and are NULL. One round has a time to live, which ends the tails, and N grows in a later one.
+// Rows tie, repeat and are NULL. A time to live begins in some round, and may end again. N grows in a late one, or is unlimited.
 func TestTailsChangeNothing(t *testing.T) {
 	overflowtest.Early(t)
 	defer func(n int) { spareRows = n }(spareRows)
@@ -28,14 +31,18 @@ func TestTailsChangeNothing(t *testing.T) {
 		script := exectest.Churn(rng, 0, 400, func() string {
 			return fmt.Sprint(rng.IntN(8)/7, rng.IntN(30)-9, " ", []string{"-", "a", "a\x00", "ab"}[rng.IntN(4)])
 		})
+		script = exectest.EveryTenth(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + 30*i + i/95*5000))} })
 		var last *topN
 		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
 			spec := opspec.RankSpec{
 				Types: ts, Partition: []int{0}, By: orders[seed%len(orders)], Offset: seed % 3 / 2, End: 1 + seed%3 + round/7*9,
 				Number: seed%5 < 2, Updating: true, DueColumn: -1,
 			}
-			if round == 5 {
+			if round == 5 || seed%2 == 1 && round >= seed%7-1 {
 				spec.TTL = 1000
+			}
+			if seed%7 == 2 {
+				spec.Offset, spec.End, spec.Number = seed%4, math.MaxInt, false
 			}
 			last = NewTopN(spec).(*topN)
 			return exectest.InBatches(exectest.ByRow(last, spec.ResultTypes(), ts))
@@ -46,4 +53,18 @@ func TestTailsChangeNothing(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAStoredTailWithStampsIsRestored(t *testing.T) {
+	overflowtest.Early(t)
+	defer func(n int) { spareRows = n }(spareRows)
+	spareRows = 1
+	rng, ts := rand.New(rand.NewPCG(1, 2)), []types.Type{exectest.Integer, exectest.Integer}
+	script := exectest.Churn(rng, 0, 300, func() string { return fmt.Sprint(rng.IntN(40), rng.IntN(3)) })
+	script = exectest.EveryTenth(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + max(i-45, 0)*70))} })
+	var r *topN
+	exectest.CheckStored(t, "testdata/stampedtail.snapshot", script, func() operators.Operator {
+		r = NewTopN(opspec.RankSpec{Types: ts, By: []rowdata.Order{{}}, End: 5, Updating: true, DueColumn: -1, TTL: 1000}).(*topN)
+		return exectest.InBatches(exectest.ByRow(r, ts, ts))
+	}, func() int { return len(r.tails.Trees()) })
 }

@@ -21,6 +21,8 @@ type topNState struct {
 	rows       rowstore.Bag // in rank order; read them with rowAt
 	done       bool         // the partition was emitted, and is remembered so that later rows are dropped
 	hasTail    bool         // further rows follow in pages: see overflow.go
+	counted    bool         // the tail has had a time to live, so its rows may have stamps
+	tailRows   int32        // the size of a counted tail, which only decides whether the partition is busy
 	lastAccess flow.Time
 }
 
@@ -47,6 +49,7 @@ type topN struct {
 
 	tails     *overflow.Store // nil without retractions
 	headLimit int             // the result of overflow.Limit, or math.MaxInt
+	traffic   overflow.Traffic
 
 	// Scratch memory for the current batch.
 	entryKey       []byte
@@ -112,7 +115,9 @@ func (r *topN) codec() opstate.Codec[topNState] {
 	return opstate.Codec[topNState]{
 		Name: "rank2:" + r.layout.Form.Fingerprint(),
 		Encode: func(buf []byte, v *topNState) []byte {
-			if v.hasTail {
+			if v.hasTail && v.counted {
+				buf = rowdata.AppendInt(append(buf, countedTailMarker), int64(v.tailRows))
+			} else if v.hasTail {
 				buf = append(buf, tailMarker)
 			}
 			done := int64(0)
@@ -122,10 +127,14 @@ func (r *topN) codec() opstate.Codec[topNState] {
 			return rowdata.AppendInt(rowdata.AppendInt(r.appendRows(buf, &v.rows), done), int64(v.lastAccess))
 		},
 		Decode: func(d *rowdata.Decoder, v *topNState) {
-			var hasTail bool
-			d.Buf, hasTail = bytes.CutPrefix(d.Buf, []byte{tailMarker})
-			hasTail = hasTail && r.spec.Updating // otherwise its rows can no longer move up
-			*v = topNState{rowstore.Bag{List: r.readRows(d)}, d.Int() != 0, hasTail, flow.Time(d.Int())}
+			*v = topNState{}
+			d.Buf, v.hasTail = bytes.CutPrefix(d.Buf, []byte{tailMarker})
+			d.Buf, v.counted = bytes.CutPrefix(d.Buf, []byte{countedTailMarker})
+			if v.counted {
+				v.tailRows = int32(d.Int())
+			}
+			v.hasTail = (v.hasTail || v.counted) && r.spec.Updating // otherwise its rows can no longer move up
+			v.rows.List, v.done, v.lastAccess = r.readRows(d), d.Int() != 0, flow.Time(d.Int())
 		},
 	}
 }
@@ -161,6 +170,9 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 		r.prefetchRows(v)
 		if s.TTL > 0 && r.ttl.Renew(r.batchKeys.Keys[k], &v.lastAccess, now) && s.Updating {
 			// With retractions a partition stores rows beyond the first N, which expire one by one.
+			if v.hasTail {
+				r.tailOf(r.batchKeys.Keys[k], v).expire(now)
+			}
 			r.expireRows(&v.rows, now)
 		}
 	}
@@ -240,7 +252,7 @@ func (r *topN) processByRow(b *column.Batch, rows []int32, values []*topNState) 
 		switch {
 		case v.done: // the partition was already emitted, so drop the row
 		case v.hasTail:
-			r.tailOf(r.batchKeys.Keys[k]).apply(v, row, b.Op(int(rows[i])).Retracts())
+			r.tailOf(r.batchKeys.Keys[k], v).apply(row, b.Op(int(rows[i])).Retracts())
 		case b.Op(int(rows[i])).Retracts():
 			r.remove(&v.rows, row)
 		case !r.emitsOnce():
@@ -381,7 +393,7 @@ func (r *topN) ProcessingTime(now flow.Time) bool {
 			return v.lastAccess
 		}
 		return flow.MinTime
-	}, r.table.Remove)
+	}, r.removePartition)
 	return true
 }
 
@@ -390,6 +402,7 @@ func (r *topN) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (r *topN) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	r.traffic.Checkpoint()
 	return r.table.AddToSnapshot(s, r.ctx, &r.out)
 }
 
