@@ -79,6 +79,9 @@ type Function struct {
 	Collects   bool
 	// NewCounts is set if the accumulator counts each value, and needs only some of those counts at a time.
 	NewCounts func() Counts
+	Counting  Counting
+	// Pageable is set if the accumulator implements that interface, and converts a pointer to it.
+	Pageable func(acc unsafe.Pointer) Pageable
 	// Bounded says that the accumulator is known not to grow with the number of rows.
 	Bounded bool
 
@@ -282,8 +285,13 @@ func Bind(c Call) (*Function, error) {
 	if f.Scan != nil {
 		d.Scan = d.scan
 	}
-	if c.Retract {
+	switch {
+	case c.Retract:
 		d.NewCounts = func() Counts { return &distinctCounts{keys: newArgumentKeys(c.Args, nil)} }
+	case d.Type.Field(0).Type == reflect.TypeFor[Seen]():
+		d.Counting, d.NewCounts = CountsOnce, func() Counts { return &seenCounts{} }
+	default:
+		d.Counting, d.NewCounts = CountsOnce, func() Counts { return &keySetCounts{keys: newArgumentKeys(c.Args, nil)} }
 	}
 	return d, nil
 }

@@ -62,6 +62,30 @@ func (a *Bests[T]) best(before func(a, b T) bool) (best T, ok bool) {
 	return a.bestsHeap.best(before)
 }
 
+// count returns how often v is there.
+func (a *Bests[T]) count(v T) int64 {
+	for _, c := range a.few {
+		if c.value == v {
+			return c.n
+		}
+	}
+	return a.Counts[v]
+}
+
+// all yields the values with their counts, which may be 0.
+func (a *Bests[T]) all(yield func(T, int64) bool) {
+	for _, c := range a.few {
+		if !yield(c.value, c.n) {
+			return
+		}
+	}
+	for _, v := range a.Heap {
+		if !yield(v, a.Counts[v]) {
+			return
+		}
+	}
+}
+
 // heap turns the list into a heap, for good.
 func (a *Bests[T]) heap() *bestsHeap[T] {
 	if a.Counts == nil {

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"bytes"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -23,6 +24,75 @@ type Counts interface {
 	TakeAll(acc unsafe.Pointer, store func(key string, n int64))
 	// Ranked reports whether the result is the value of the lowest key with a positive count. The accumulator must then have that entry.
 	Ranked() bool
+}
+
+// Counting says what the entries of a Counts are.
+type Counting uint8
+
+const (
+	// CountsValues is for MIN, MAX and DISTINCT under retraction. Release 0.5 knows no other entries.
+	CountsValues Counting = iota
+	// CountsRows is for FIRST_VALUE and LAST_VALUE with an ORDER BY.
+	CountsRows
+	// CountsOnce is for DISTINCT without retractions. Each count is 1 for ever, so the operator may keep an entry that it puts back.
+	CountsOnce
+)
+
+// seenCounts is for a DISTINCT whose accumulator begins with a Seen.
+type seenCounts struct{ key []byte }
+
+func (*seenCounts) Ranked() bool               { return false }
+func (*seenCounts) Len(acc unsafe.Pointer) int { return int((*Seen)(acc).Used) }
+
+func (c *seenCounts) Missing(acc unsafe.Pointer, args []*column.Column, row int) (string, bool) {
+	s, v := (*Seen)(acc), args[0].Ints[row]
+	if v == 0 || args[0].Null(row) || s.Used > 0 && *s.slot(v) == v {
+		return "", false
+	}
+	c.key = append(c.key[:0], intKey(v)...)
+	return view(c.key), true
+}
+
+func (*seenCounts) Put(acc unsafe.Pointer, key string, _ int64) {
+	(*Seen)(acc).first(&column.Column{Ints: []int64{intAt(key)}}, 0)
+}
+
+func (*seenCounts) TakeAll(acc unsafe.Pointer, store func(string, int64)) {
+	s := (*Seen)(acc)
+	values := slices.DeleteFunc(s.Slots, func(v int64) bool { return v == 0 })
+	s.Slots, s.Used = nil, 0
+	slices.Sort(values)
+	for _, v := range values {
+		store(intKey(v), 1)
+	}
+}
+
+// keySetCounts is for a DISTINCT whose accumulator begins with a keySet.
+type keySetCounts struct {
+	keys argumentKeys
+	key  []byte
+}
+
+func (*keySetCounts) Ranked() bool               { return false }
+func (*keySetCounts) Len(acc unsafe.Pointer) int { return (*keySet)(acc).n }
+
+func (c *keySetCounts) Missing(acc unsafe.Pointer, args []*column.Column, row int) (string, bool) {
+	c.keys.use(args)
+	c.key = c.keys.append(c.key[:0], row)
+	return view(c.key), !(*keySet)(acc).has(c.key)
+}
+
+func (*keySetCounts) Put(acc unsafe.Pointer, key string, _ int64) {
+	packed := []byte(key)
+	(*keySet)(acc).add(packed, hashKey(packed))
+}
+
+func (*keySetCounts) TakeAll(acc unsafe.Pointer, store func(string, int64)) {
+	s := (*keySet)(acc)
+	for _, key := range slices.SortedFunc(s.all, bytes.Compare) {
+		store(view(key), 1)
+	}
+	*s = keySet{}
 }
 
 // distinctCounts is for DISTINCT under retraction, whose accumulator begins with a Bag.

@@ -110,17 +110,13 @@ func bindEnd(c Call) (*Function, error) {
 			return unpack(t, a.Value)
 		}}.make(), nil
 	}
-	return parts[Ends]{result: result, add: func(a *Ends, args []*column.Column, r int, n int64) {
-		if v := pack(t, args[0], r); n > 0 {
-			a.push(v)
-		} else {
-			a.take(v)
-		}
-	}, merge: func(a, other *Ends) {
+	f := parts[pageableEnds]{result: result, codec: endsCodec, add: func(a *pageableEnds, args []*column.Column, r int, n int64) {
+		a.change(pack(t, args[0], r), n)
+	}, merge: func(a, other *pageableEnds) {
 		for at := other.First; at != 0; at = other.Links[at].After {
 			a.push(other.Links[at].Value)
 		}
-	}, value: func(a *Ends) types.Value {
+	}, value: func(a *pageableEnds) types.Value {
 		at := a.First
 		if last {
 			at = a.Last
@@ -129,7 +125,9 @@ func bindEnd(c Call) (*Function, error) {
 			return unpack(t, l.Value)
 		}
 		return nil
-	}}.make(), nil
+	}}.make()
+	f.Pageable = func(acc unsafe.Pointer) Pageable { return (*pageableEnds)(acc) }
+	return f, nil
 }
 
 // bindSingle is the value of a subquery, which must have one row at most. The row that is one too many makes the result null.

@@ -29,11 +29,20 @@ func bindOrdered(c Call) (*Function, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Without retractions, FIRST_VALUE and LAST_VALUE need only one row that is not NULL.
-	keepsOne := !c.Retract && !c.Distinct && (c.Name == "FIRST_VALUE" || c.Name == "LAST_VALUE")
+	isEnd := !c.Distinct && (c.Name == "FIRST_VALUE" || c.Name == "LAST_VALUE")
+	if isEnd && c.Retract {
+		return bindOrderedEnd(c.Args[0], c.Name == "LAST_VALUE"), nil
+	}
+	return bindSorted(plain, inner, isEnd), nil
+}
+
+// bindSorted sorts the rows for inner, the function of the call without its ORDER BY. With keepsOne it is FIRST_VALUE or LAST_VALUE
+// without retractions, which need only one row that is not NULL.
+func bindSorted(plain Call, inner *Function, keepsOne bool) *Function {
+	key := len(plain.Args)
 	trim := func(a *Sorted) {
 		if keepsOne {
-			a.keepEnd(c.Name == "LAST_VALUE")
+			a.keepEnd(plain.Name == "LAST_VALUE")
 		}
 	}
 	f := parts[Sorted]{result: inner.Result, nulls: !keepsOne, add: func(a *Sorted, args []*column.Column, r int, n int64) {
@@ -52,7 +61,7 @@ func bindOrdered(c Call) (*Function, error) {
 		inner.put(acc, out, i)
 	}}.make()
 	f.Collects, f.Bounded = !keepsOne, keepsOne
-	return f, nil
+	return f
 }
 
 // Sorted is the accumulator of a function with an ORDER BY. Its rows are sorted only when they are read.

@@ -1,6 +1,8 @@
 package aggregate
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/weirstream/weir/sql/column"
@@ -49,6 +51,41 @@ func TestOrderedEndsKeepOneRow(t *testing.T) {
 		var out column.Column
 		if all.Result(&out, 0); out.Texts[0] != want || len(all.Append(nil)) != size {
 			t.Errorf("%s is %q, with the state %q", name, out.Texts[0], all.Append(nil))
+		}
+	}
+}
+
+// Release 0.5 sorted all rows for each result, and its accumulators are restored.
+func TestOrderedEndsUnderRetractionEqualSorting(t *testing.T) {
+	text := types.Of(types.Varchar)
+	for _, name := range []string{"FIRST_VALUE", "LAST_VALUE"} {
+		plain := Call{Name: name, Args: []types.Type{text}}
+		inner, err := Bind(plain)
+		if err != nil {
+			t.Fatal(err)
+		}
+		both := []*Accumulator{bindOrderedEnd(text, name == "LAST_VALUE").Accumulator(), bindSorted(plain, inner, false).Accumulator()}
+		rng := rand.New(rand.NewPCG(1, 2))
+		for step := range 600 {
+			args := []*column.Column{{Texts: []string{fmt.Sprint(rng.IntN(12))}}, {Texts: []string{fmt.Sprint(rng.IntN(9))}}}
+			if rng.IntN(5) == 0 {
+				args[0].SetNull(0)
+			}
+			if _, err := both[0].Read(both[step/50%2].Append(nil)); err != nil {
+				t.Fatal(err)
+			}
+			var out column.Column
+			for i, a := range both {
+				if step%200 < 60 {
+					a.Add(args, 0)
+				} else {
+					a.Retract(args, 0)
+				}
+				a.Result(&out, i)
+			}
+			if out.Value(text, 0) != out.Value(text, 1) {
+				t.Fatalf("%s, step %d: got %v, want %v", name, step, out.Value(text, 0), out.Value(text, 1))
+			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -115,8 +116,8 @@ func bindSpread(c Call) (*Function, error) {
 	}.make(), nil
 }
 
-// Shares is the accumulator of PERCENTILE: how often each number is there, as ordered has it, and the shares that are asked for.
-type Shares struct {
+// numberCounts is the stored part of PERCENTILE: how often each number is there, as ordered has it, and the shares that are asked for.
+type numberCounts struct {
 	Counts map[int64]int64
 	Shares []float64
 }
@@ -134,31 +135,34 @@ func bindPercentile(c Call) (*Function, error) {
 		elem := result
 		result = types.Type{Kind: types.Array, Elem: &elem}
 	}
-	return parts[Shares]{result: result, add: func(a *Shares, args []*column.Column, r int, n int64) {
+	f := parts[percentile]{result: result, codec: percentileCodec, add: func(a *percentile, args []*column.Column, r int, n int64) {
 		if a.Counts == nil {
 			a.Counts, a.Shares = map[int64]int64{}, sharesOf(share, args[1], r)
 		}
 		if len(args) == 3 {
 			n *= max(args[2].Ints[r], 0)
 		}
-		addCount(a.Counts, ordered(get(args[0], r)), n)
-	}, merge: func(a, other *Shares) {
+		a.add(ordered(get(args[0], r)), n)
+	}, merge: func(a, other *percentile) {
+		a.index = nil
 		if a.Counts == nil {
 			a.Counts, a.Shares = map[int64]int64{}, other.Shares
 		}
 		for v, n := range other.Counts {
 			addCount(a.Counts, v, n)
 		}
-	}, value: func(a *Shares) types.Value {
-		if len(a.Counts) == 0 {
+	}, value: func(a *percentile) types.Value {
+		if n, _ := a.Size(); n == 0 {
 			return nil
 		}
-		all := a.percentiles()
+		all := a.results()
 		if !many {
 			return all[0]
 		}
 		return all
-	}}.make(), nil
+	}}.make()
+	f.Pageable = func(acc unsafe.Pointer) Pageable { return (*percentile)(acc) }
+	return f, nil
 }
 
 func addCount[K comparable](counts map[K]int64, v K, n int64) {
@@ -186,7 +190,7 @@ func sharesOf(t types.Type, c *column.Column, r int) []float64 {
 }
 
 // percentiles are the numbers at the shares, with the two nearest mixed where a share lies between them.
-func (a *Shares) percentiles() []types.Value {
+func (a *numberCounts) percentiles() []types.Value {
 	values, total := make([]int64, 0, len(a.Counts)), int64(0)
 	for v, n := range a.Counts {
 		values, total = append(values, v), total+max(n, 0)
@@ -203,11 +207,7 @@ func (a *Shares) percentiles() []types.Value {
 	out := make([]types.Value, len(a.Shares))
 	for i, share := range a.Shares {
 		place := share * float64(total-1)
-		low, high := math.Floor(place), math.Ceil(place)
-		x, y := at(int64(low)), at(int64(high))
-		if out[i] = x; x != y {
-			out[i] = x*(high-place) + y*(place-low)
-		}
+		out[i] = interpolate(at(int64(math.Floor(place))), at(int64(math.Ceil(place))), place)
 	}
 	return out
 }

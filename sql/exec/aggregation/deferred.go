@@ -12,7 +12,7 @@ const (
 	// milliseconds at most.
 	maxDeferredKeys, maxDeferredBytes = 1 << 17, 8 << 20
 	// changedMark in GroupHeader.LastAccess marks a group that waits to be emitted. The field is otherwise unused without
-	// a time to live, and the mark is cleared before each snapshot.
+	// a time to live, and the mark is cleared before each snapshot. A group that also has overflowMark has their sum.
 	changedMark flow.Time = -1
 )
 
@@ -43,11 +43,15 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.loadGroups(b, rows)
 	o.aggs.SetInput(b)
+	o.loadCounts(rows)
+	o.attachTrees()
 	o.accumulate(b, rows, o.batchKeys.KeyOfRow)
+	o.detachTrees()
+	o.pageOutCounts()
 	for k, v := range o.groups {
 		h := v.header()
-		if h.LastAccess != changedMark {
-			h.LastAccess = changedMark
+		if h.LastAccess != changedMark && h.LastAccess != overflowMark+changedMark {
+			h.LastAccess = min(h.LastAccess, 0) + changedMark
 			o.changed = rowdata.AppendText(o.changed, o.batchKeys.Keys[k])
 			o.waiting++
 		}
@@ -68,7 +72,7 @@ func (o *deferredGroup) EmitDeferred() {
 			o.hashes = append(o.hashes, flow.HashString(key))
 		}
 		for k, v := range o.table.GetOrCreateAll(o.keys, o.hashes) {
-			v.header().LastAccess = 0 // clears changedMark
+			v.header().LastAccess -= changedMark
 			o.emitFinal(o.keys[k], v)
 		}
 		o.writer.Flush()

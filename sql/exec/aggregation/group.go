@@ -55,6 +55,7 @@ type groupAggregate struct {
 	// dryRun marks the copy that a remoteGroup runs to make the calls to a worker. Its results are discarded.
 	dryRun   bool
 	overflow groupOverflow
+	paging   groupPaging
 
 	// Scratch memory for the current batch.
 	batchKeys    rowdata.BatchKeys
@@ -175,14 +176,14 @@ func (g *groupAggregate) codec() opstate.Codec[groupState] {
 		Encode: func(buf []byte, v *groupState) []byte {
 			buf = rowdata.AppendInt(rowdata.AppendInt(buf, v.header().Rows), int64(v.header().LastAccess))
 			if v.overflows() {
-				buf = append(buf, overflowTag...)
+				buf = g.appendOverflowTag(buf)
 			}
 			return g.aggs.AppendParts(buf, v.accs)
 		},
 		Decode: func(d *rowdata.Decoder, v *groupState) {
 			rows, lastAccess := d.Int(), flow.Time(d.Int())
-			if lastAccess == overflowMark {
-				d.Buf = bytes.TrimPrefix(d.Buf, []byte(overflowTag))
+			if marksOverflow(lastAccess) {
+				d.Buf = bytes.TrimPrefix(bytes.TrimPrefix(d.Buf, []byte(overflowTag)), []byte(overflowTag))
 			}
 			v.accs = g.aggs.ReadParts(d)
 			v.header().Rows, v.header().LastAccess = rows, lastAccess
@@ -284,7 +285,9 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 		return
 	}
 	g.loadCounts(rows)
+	g.attachTrees()
 	g.update(b, rows)
+	g.detachTrees()
 	g.pageOutCounts()
 	g.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 	g.flush(b)
@@ -371,7 +374,12 @@ func (g *groupAggregate) emitAll() {
 func (g *groupAggregate) ProcessingTime(now flow.Time) bool {
 	done := !g.spec.ProcessingTime || g.fireTimers(now)
 	g.scheduleWakeUp()
-	opstate.ExpireKeys(&g.ttl, now, g.table, func(v *groupState) flow.Time { return v.header().LastAccess })
+	g.ttl.Expire(now, func(key string) flow.Time {
+		if v := g.table.Find(key); v != nil {
+			return v.header().LastAccess
+		}
+		return flow.MinTime
+	}, g.expireGroup)
 	return done
 }
 
@@ -380,6 +388,7 @@ func (g *groupAggregate) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (g *groupAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	g.overflow.traffic.Checkpoint()
 	return groupstate.Snapshot(s, g.ctx, &g.out, &g.aggs, g.table)
 }
 

@@ -167,3 +167,14 @@ func (o *singleValue) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (*singleValue) Account() (flow.Outcome, string) {
 	return flow.Stored, "stored; the value of the subquery has not changed"
 }
+
+// Visits returns how many pages were read. Tests bound it.
+func (g *groupAggregate) Visits() (n int) {
+	if g.overflow.trees != nil {
+		n += g.overflow.trees.Visits
+	}
+	if g.paging.trees != nil {
+		n += g.paging.trees.Visits
+	}
+	return n
+}

@@ -3,32 +3,51 @@ package aggregation
 import (
 	"math"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/exec/internal/groupstate"
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// Under retraction, MIN, MAX and DISTINCT count each of their values. When such an accumulator grows large, its counts move to a tree of
-// package overflow, which has the aggregate's index as its number. The accumulator is then a write-back cache: a value's count is in one
-// of the two, and returns to the accumulator before a batch changes it.
+// DISTINCT counts each of its values. Under retraction, so do MIN and MAX, and FIRST_VALUE and LAST_VALUE with an ORDER BY.
+// When such an accumulator grows large, its counts move to a tree of package overflow, which has the aggregate's index as its number. The
+// accumulator is then a write-back cache: a value's count returns to it before a batch changes that count.
 
 // overflowMark in GroupHeader.LastAccess marks a group that has a tree. The field is otherwise unused without a time to live.
 const overflowMark flow.Time = -2
 
-// overflowTag precedes the stored accumulators of such a group. It is no valid length, so earlier releases refuse the state.
+// overflowTag precedes the stored accumulators of such a group. It is no valid length, so earlier releases refuse the state. It is
+// written twice if release 0.5, which expects it once, would ignore the tree of an aggregate.
 const overflowTag = "\xff\xff\xff\xff"
 
-func (v *groupState) overflows() bool { return v.header().LastAccess == overflowMark }
+func (v *groupState) overflows() bool { return marksOverflow(v.header().LastAccess) }
+
+func marksOverflow(lastAccess flow.Time) bool {
+	return lastAccess == overflowMark || lastAccess == overflowMark+changedMark
+}
+
+// appendOverflowTag reads only what is constant, since a snapshot calls it on another goroutine.
+func (g *groupAggregate) appendOverflowTag(buf []byte) []byte {
+	if slices.ContainsFunc(g.aggs.Specs, func(a opspec.Aggregate) bool { return a.Func.Counting != aggregate.CountsValues }) {
+		buf = append(buf, overflowTag...)
+	}
+	return append(buf, overflowTag...)
+}
+
+// canPage reports whether each row is added to its group in keyed state, which is never merged.
+func (g *groupAggregate) canPage() bool { return !g.hasWindows() && !g.spec.AtEnd && !g.spec.Partials }
 
 // groupOverflow has the trees of a GROUP BY.
 type groupOverflow struct {
 	trees    *overflow.Store
 	counting []countingAggregate // nil if no group can have a tree
 	limit    int
+	traffic  overflow.Traffic
 }
 
 // countingAggregate is an aggregate that counts its values.
@@ -36,28 +55,43 @@ type countingAggregate struct {
 	aggregate.Counts
 	index  int
 	offset uintptr
+	once   bool // see aggregate.CountsOnce
 }
 
 func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(v.accs, c.offset) }
+
+// weight is how much a row counts towards a busy group. A checkpoint writes a set many times faster than a map of counts.
+func (c countingAggregate) weight() int {
+	const setWeight = 32
+	if c.once {
+		return setWeight
+	}
+	return 1
+}
 
 // openOverflow restores the trees. They return to their groups if the query now has other aggregates, or cannot have trees.
 func (g *groupAggregate) openOverflow() error {
 	o, s := &g.overflow, &g.spec
 	for i, a := range g.aggs.Specs {
 		if a.Func != nil && a.Func.NewCounts != nil {
-			o.counting = append(o.counting, countingAggregate{a.Func.NewCounts(), i, g.aggs.Offsets[i]})
+			o.counting = append(o.counting, countingAggregate{a.Func.NewCounts(), i, g.aggs.Offsets[i], a.Func.Counting == aggregate.CountsOnce})
 		}
 	}
 	written, err := groupstate.WrittenAggregates(g.ctx, &g.aggs)
 	unchanged := slices.Equal(written, rowdata.UpTo(len(g.aggs.Specs)))
+	o.limit = overflow.Limit(g.ctx)
+	if err == nil {
+		err = g.openPaging(written, unchanged)
+	}
 	if err != nil || unchanged && o.counting == nil {
 		return err
 	}
 	if o.trees, err = overflow.Open(g.ctx, "groups.pages"); err != nil {
 		return err
 	}
-	o.limit = overflow.Limit(g.ctx)
-	usable := s.TTL == 0 && !g.hasWindows() && !s.AtEnd && !s.Partials && !s.Deferred
+	// A set in memory is so much faster that only the frequent checkpoints of a materialized table make its tree worthwhile.
+	isSet := func(c countingAggregate) bool { return c.once }
+	usable := s.TTL == 0 && g.canPage() && (s.FeedsTables || !slices.ContainsFunc(o.counting, isSet))
 	if !usable || !unchanged {
 		g.dissolveTrees(written)
 	}
@@ -74,12 +108,12 @@ func (g *groupAggregate) dissolveTrees(written []int) {
 		v.header().LastAccess = 0
 		for _, c := range g.overflow.counting {
 			if c.index == written[t.Number] {
-				for e := range t.Drain {
+				for e := range t.From("") {
 					c.Put(c.in(v), e.Key, e.N)
 				}
 			}
 		}
-		t.Clear() // that of an aggregate which the query no longer has
+		t.Drop()
 		g.ctx.State().Trim()
 	}
 }
@@ -107,7 +141,13 @@ func (g *groupAggregate) loadCounts(rows []int32) {
 }
 
 func (c countingAggregate) load(v *groupState, t overflow.Tree, key string) {
-	if n := t.Set(key, 0); n != 0 {
+	var n int64
+	if c.once {
+		n = t.Get(key)
+	} else {
+		n = t.Set(key, 0)
+	}
+	if n != 0 {
 		c.Put(c.in(v), key, n)
 	}
 }
@@ -136,15 +176,18 @@ func (g *groupAggregate) pageOutCounts() {
 		}
 		for _, c := range o.counting {
 			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > o.limit
-			if large {
-				c.TakeAll(c.in(v), func(key string, n int64) { t.Set(key, n) })
+			busy := (had || large) && o.traffic.Busy(t, c.weight()*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had)
+			if large && !busy {
+				w := overflow.Writer{Tree: t}
+				c.TakeAll(c.in(v), func(key string, n int64) { w.Set(strings.Clone(key), n) })
+				w.Flush()
 			}
 			has = has || (had || large) && !t.Empty()
 		}
-		if has {
-			v.header().LastAccess = overflowMark
-		} else if had {
-			v.header().LastAccess = 0
+		if has && !had {
+			v.header().LastAccess = min(v.header().LastAccess, 0) + overflowMark // an earlier time to live may have left a time
+		} else if had && !has {
+			v.header().LastAccess -= overflowMark
 		}
 	}
 }

@@ -79,6 +79,8 @@ type GroupSpec struct {
 	// Deferred holds results back until the next checkpoint barrier. It then emits only the newest result of each changed
 	// group, and no retraction. It needs append-only input and no TTL.
 	Deferred bool
+	// FeedsTables says that the results reach only materialized tables.
+	FeedsTables bool
 }
 
 // SetKind is the kind of a set operation.

@@ -1,0 +1,197 @@
+package aggregate
+
+import (
+	"iter"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/weirstream/weir/sql/types"
+)
+
+// percentile is the accumulator of PERCENTILE, and implements Pageable. With more than fewNumbers numbers, it keeps them in order, and has a
+// cursor at each position that the result needs. A row moves such a position by at most its frequency.
+type percentile struct {
+	numberCounts            // its Counts are empty while it is paged
+	paged        *positions // nil unless the counts are in a tree
+	index        *numberIndex
+}
+
+// fewNumbers are sorted for each result, which saves the memory of an index.
+const fewNumbers = 16
+
+// numberIndex is the part of a percentile that is not stored. A paged one has it while it is attached, and uses only its tree.
+type numberIndex struct {
+	positions
+	numbers sortedNumbers
+	tree    Tree
+}
+
+// positions summarizes the counts. A negative count, from a retraction that came too early, adds no rows.
+type positions struct {
+	Numbers, Rows int64
+	Cursors       []cursor // two for each share
+}
+
+// cursor is a number, with how many rows have it and how many have a lower one.
+type cursor struct{ Number, Rows, Below int64 }
+
+var percentileCodec = newPageableCodec(func(a *percentile) (*numberCounts, **positions) { return &a.numberCounts, &a.paged })
+
+// update notes that the count of v has changed from old to now.
+func (p *positions) update(v, old, now int64) {
+	if old == 0 {
+		p.Numbers++
+	} else if now == 0 {
+		p.Numbers--
+	}
+	rows := max(now, 0) - max(old, 0)
+	p.Rows += rows
+	for i := range p.Cursors {
+		if c := &p.Cursors[i]; v < c.Number {
+			c.Below += rows
+		} else if v == c.Number {
+			c.Rows += rows
+		}
+	}
+}
+
+func (a *percentile) add(v, n int64) {
+	switch x := a.index; {
+	case n == 0:
+	case a.paged != nil:
+		key, guess := intKey(v), max(n, 0) // most numbers occur once
+		old := x.tree.Set(key, guess)
+		if old+n != guess {
+			x.tree.Set(key, old+n)
+		}
+		a.paged.update(v, old, old+n)
+	case x == nil:
+		addCount(a.Counts, v, n)
+	default:
+		old := a.Counts[v]
+		addCount(a.Counts, v, n)
+		x.update(v, old, old+n)
+		if old == 0 || old+n == 0 {
+			x.numbers.toggle(v)
+		}
+	}
+}
+
+func (a *percentile) buildIndex() {
+	x := &numberIndex{numbers: newSortedNumbers(slices.Sorted(maps.Keys(a.Counts)))}
+	x.Cursors = slices.Repeat([]cursor{{Number: math.MinInt64}}, 2*len(a.Shares))
+	for v, n := range a.Counts {
+		x.update(v, 0, n)
+	}
+	a.index = x
+}
+
+// walk returns the numbers from v on, with their counts, in the direction of step, which is 1 or -1.
+func (a *percentile) walk(v int64, step int) iter.Seq2[int64, int64] {
+	return func(yield func(v, n int64) bool) {
+		if a.paged == nil {
+			a.index.numbers.walk(v, step, func(v int64) bool { return yield(v, a.Counts[v]) })
+		} else if step > 0 {
+			a.index.tree.Ascend(intKey(v))(func(key string, n int64) bool { return yield(intAt(key), n) })
+		} else {
+			a.index.tree.Descend(intKey(v) + "\x00")(func(key string, n int64) bool { return yield(intAt(key), n) })
+		}
+	}
+}
+
+// seek moves a cursor to the number of a row, which counts from 0. Outside the rows, that is the lowest or the highest number.
+func (a *percentile) seek(c *cursor, row, rows int64) {
+	switch {
+	case row < 0:
+		v, n := head(a.walk(math.MinInt64, 1))
+		*c = cursor{v, max(n, 0), 0}
+	case row >= rows:
+		v, n := head(a.walk(math.MaxInt64, -1))
+		*c = cursor{v, max(n, 0), rows - max(n, 0)}
+	case row < c.Below:
+		for v, n := range a.walk(c.Number-1, -1) {
+			*c = cursor{v, max(n, 0), c.Below - max(n, 0)}
+			if row >= c.Below {
+				break
+			}
+		}
+	case row >= c.Below+c.Rows:
+		for v, n := range a.walk(c.Number+1, 1) {
+			*c = cursor{v, max(n, 0), c.Below + c.Rows}
+			if row < c.Below+c.Rows {
+				break
+			}
+		}
+	}
+}
+
+// settle moves all cursors to their rows.
+func (a *percentile) settle(p *positions) {
+	for i, share := range a.Shares {
+		place := share * float64(p.Rows-1)
+		a.seek(&p.Cursors[2*i], int64(math.Floor(place)), p.Rows)
+		a.seek(&p.Cursors[2*i+1], int64(math.Ceil(place)), p.Rows)
+	}
+}
+
+// results returns the percentile of each share. There must be a number.
+func (a *percentile) results() []types.Value {
+	p := a.paged
+	if p == nil {
+		if a.index == nil && len(a.Counts) <= fewNumbers {
+			return a.percentiles()
+		} else if a.index == nil {
+			a.buildIndex()
+		}
+		p = &a.index.positions
+	}
+	if a.index != nil { // otherwise Detach or PageOut has done so
+		a.settle(p)
+	}
+	out := make([]types.Value, len(a.Shares))
+	for i, share := range a.Shares {
+		out[i] = interpolate(unordered(p.Cursors[2*i].Number), unordered(p.Cursors[2*i+1].Number), share*float64(p.Rows-1))
+	}
+	return out
+}
+
+// interpolate returns the number at a place between two rows, whose numbers are x and y.
+func interpolate(x, y, place float64) float64 {
+	if x == y {
+		return x
+	}
+	return x*(math.Ceil(place)-place) + y*(place-math.Floor(place))
+}
+
+func (a *percentile) Size() (int, bool) {
+	if a.paged != nil {
+		return int(a.paged.Numbers), true
+	}
+	return len(a.Counts), false
+}
+
+func (a *percentile) PageOut(store func(string, int64)) {
+	if a.index == nil {
+		a.buildIndex()
+	}
+	a.settle(&a.index.positions)
+	for v, n := range a.walk(math.MinInt64, 1) {
+		store(intKey(v), n)
+	}
+	a.Counts, a.paged, a.index = map[int64]int64{}, new(a.index.positions), nil
+}
+
+func (a *percentile) PageIn(t Tree) {
+	a.Counts, a.paged = make(map[int64]int64, a.paged.Numbers), nil
+	for key, n := range t.Ascend("") {
+		a.Counts[intAt(key)] = n
+	}
+}
+
+func (a *percentile) Attach(t Tree) { a.index = &numberIndex{tree: t} }
+
+func (a *percentile) Detach() {
+	a.settle(a.paged)
+	a.index = nil
+}

@@ -1,0 +1,126 @@
+package aggregation
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/operators"
+	ot "github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/internal/overflow/overflowtest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// pagingTypes are a key, a number, an order key, a share and a frequency.
+var pagingTypes = []types.Type{exectest.Integer, exectest.Double, exectest.Text, exectest.Double, exectest.Integer}
+
+func pagingRow(rng *rand.Rand) string {
+	number := fmt.Sprint(rng.IntN(90) - 40)
+	if rng.IntN(8) == 0 {
+		number = []string{"-", "NaN", "-Inf", "-0"}[rng.IntN(4)]
+	}
+	return fmt.Sprint(rng.IntN(8)/6*rng.IntN(4), " ", number, " ", 10+rng.IntN(50), " 0.3 ", rng.IntN(20))
+}
+
+func aggregateOver(t *testing.T, c aggregate.Call, columns ...int) opspec.Aggregate {
+	for _, k := range columns {
+		c.Args = append(c.Args, pagingTypes[k])
+	}
+	a := exectest.AggregateOf(t, 0, c)
+	a.Args, a.Name = columns, fmt.Sprint(c.Name, columns)
+	return a
+}
+
+func retractingAggregates(t *testing.T) []opspec.Aggregate {
+	return []opspec.Aggregate{
+		aggregateOver(t, aggregate.Call{Name: "FIRST_VALUE", Retract: true}, 1),
+		aggregateOver(t, aggregate.Call{Name: "LAST_VALUE", Retract: true}, 2),
+		aggregateOver(t, aggregate.Call{Name: "PERCENTILE", Retract: true}, 1, 3),
+		aggregateOver(t, aggregate.Call{Name: "PERCENTILE", Retract: true}, 1, 3, 4),
+		aggregateOver(t, aggregate.Call{Name: "FIRST_VALUE", Retract: true, Ordered: true}, 1, 2),
+		aggregateOver(t, aggregate.Call{Name: "LAST_VALUE", Retract: true, Ordered: true}, 1, 2),
+	}
+}
+
+func appendingAggregates(t *testing.T) []opspec.Aggregate {
+	return []opspec.Aggregate{
+		aggregateOver(t, aggregate.Call{Name: "COUNT", Distinct: true}, 1),
+		aggregateOver(t, aggregate.Call{Name: "SUM", Distinct: true}, 4),
+		aggregateOver(t, aggregate.Call{Name: "PERCENTILE"}, 1, 3),
+	}
+}
+
+// Between the rounds, an aggregate is dropped and added again. At the end, a time to live removes all groups.
+func TestPagingChangesNothing(t *testing.T) {
+	overflowtest.Early(t)
+	all := retractingAggregates(t)
+	for seed := range *overflowSeeds {
+		rng := rand.New(rand.NewPCG(uint64(seed), 0))
+		script := append(exectest.Churn(rng, 0, 400, func() string { return pagingRow(rng) }), ot.Clock(20_000))
+		var last *groupAggregate
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
+			spec := opspec.GroupSpec{Types: pagingTypes, Keys: []int{0}, Aggregates: all, Updating: true, MiniBatch: seed%2 == 1, DueColumn: -1}
+			if round == 2 {
+				spec.Aggregates = slices.Delete(slices.Clone(all), seed%len(all), seed%len(all)+1)
+			} else if round > 7 {
+				spec.TTL = 1000
+			}
+			last = NewGroup(spec).(*groupAggregate)
+			return exectest.InBatches(exectest.ByRow(last, last.resultTypes(), pagingTypes))
+		}, func() int { return len(last.paging.trees.Trees()) })
+		if n := len(last.paging.trees.Trees()); n > 0 {
+			t.Errorf("seed %d: %d trees have outlived their groups", seed, n)
+		}
+	}
+}
+
+// deferring lets the subtask see the Deferrer within an adapter.
+type deferring struct {
+	operators.Operator
+	operators.Deferrer
+}
+
+func TestPagingOfAppendedRowsChangesNothing(t *testing.T) {
+	overflowtest.Early(t)
+	for seed := range *overflowSeeds {
+		rng := rand.New(rand.NewPCG(uint64(seed), 0))
+		script := appendedRows(rng)
+		var last *groupAggregate
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
+			spec := opspec.GroupSpec{Types: pagingTypes, Keys: []int{0}, Aggregates: appendingAggregates(t), FeedsTables: round != 6, DueColumn: -1}
+			last = NewGroup(spec).(*groupAggregate)
+			if seed%2 == 0 {
+				return exectest.InBatches(exectest.ByRow(last, last.resultTypes(), pagingTypes))
+			}
+			op := &deferredGroup{groupAggregate: last}
+			return deferring{exectest.InBatches(exectest.ByRow(op, last.resultTypes(), pagingTypes)), op}
+		}, func() int { return len(last.overflow.trees.Trees()) })
+	}
+}
+
+func TestStoredPagesAreRestored(t *testing.T) {
+	overflowtest.Early(t)
+	rng := rand.New(rand.NewPCG(1, 2))
+	check := func(name string, spec opspec.GroupSpec, script []ot.Event) {
+		spec.Types, spec.Keys, spec.DueColumn = pagingTypes, []int{0}, -1
+		var g *groupAggregate
+		exectest.CheckStored(t, "testdata/"+name+".snapshot", script, func() operators.Operator {
+			g = NewGroup(spec).(*groupAggregate)
+			return exectest.InBatches(exectest.ByRow(g, g.resultTypes(), pagingTypes))
+		}, func() int { return min(len(g.paging.trees.Trees()), len(g.overflow.trees.Trees())) })
+	}
+	changes := exectest.Churn(rng, 0, 200, func() string { return pagingRow(rng) })
+	check("pagedvalues", opspec.GroupSpec{Aggregates: retractingAggregates(t), Updating: true}, changes)
+	check("pagedsets", opspec.GroupSpec{Aggregates: appendingAggregates(t), FeedsTables: true}, appendedRows(rng))
+}
+
+func appendedRows(rng *rand.Rand) (script []ot.Event) {
+	for range 200 {
+		script = append(script, exectest.OneRow(0, pagingRow(rng)))
+	}
+	return script
+}
