@@ -29,3 +29,42 @@ func (p *Plan) isOnlyStored(n *logical.Node, group *logical.GroupOp) bool {
 	slices.Sort(key)
 	return in == n && slices.Equal(key, logical.UpTo(len(group.Keys)))
 }
+
+// isReadOnlyAtCheckpoints reports whether the changes of n reach only materialized tables, through operators that do not depend on when
+// they arrive between two barriers.
+func (p *Plan) isReadOnlyAtCheckpoints(n *logical.Node) bool {
+	if p.planner.Settings.Batch || p.planner.Settings.SkipErrors || hasTTL(n) { // each skipped row is counted
+		return false
+	}
+	reached, stored := map[*logical.Node]bool{n: true}, false
+	for _, reader := range logical.InputsFirst(p.sinks...) {
+		if !slices.ContainsFunc(reader.Inputs, func(in *logical.Node) bool { return reached[in] }) {
+			continue
+		}
+		if !ignoresArrivalTime(reader) {
+			return false
+		}
+		reached[reader], stored = true, stored || reader.Kind == logical.KindSink
+	}
+	return stored
+}
+
+func ignoresArrivalTime(n *logical.Node) bool {
+	if n.Async != nil || hasTTL(n) {
+		return false
+	}
+	switch op := n.Op.(type) {
+	case *logical.SinkOp:
+		return op.Stored
+	case *logical.GroupOp:
+		return op.DueColumn < 0
+	case *logical.RankOp:
+		return op.DueColumn < 0
+	case *logical.OverOp:
+		return op.Time == logical.OnEveryChange
+	}
+	return slices.Contains([]logical.Kind{
+		logical.KindAlias, logical.KindUnion, logical.KindCalc, logical.KindExpand, logical.KindJoin, logical.KindDistinct,
+		logical.KindSetOp, logical.KindSinkMaterializer,
+	}, n.Kind)
+}

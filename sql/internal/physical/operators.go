@@ -88,7 +88,9 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.RankOp:
 		return either(c, rank.NewTopN, batch.NewTopN, rankSpec(n, op, c.batch))
 	case *logical.OverOp:
-		return either(c, over.New, batch.NewOver, overSpec(n, c.used))
+		spec := overSpec(n, c.used)
+		spec.Deferred = spec.Time == opspec.OnEveryChange && p.isReadOnlyAtCheckpoints(n)
+		return either(c, over.New, batch.NewOver, spec)
 	case *logical.SortOp:
 		return either(c, rank.NewSort, batch.NewSort, opspec.SortSpec(*op))
 	case *logical.StreamSortOp:
@@ -148,6 +150,10 @@ func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
 	spec.ToEpoch, spec.Partials, spec.Rewrites = toEpoch(op.Zone), p.combining(n) != nil, p.of(n).rewrites
 	if n.Async != nil {
 		return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
+	}
+	spec.FeedsTables = spec.DueColumn < 0 && p.isReadOnlyAtCheckpoints(n)
+	if spec.FeedsTables && slices.ContainsFunc(spec.Aggregates, opspec.Aggregate.Collects) {
+		spec.MiniBatch = true // such a result is too expensive to compute after each row
 	}
 	if global := p.globalGroup(n, spec); global != nil {
 		return global
