@@ -34,7 +34,8 @@ type Pageable interface {
 // pagedMarker precedes a stored accumulator that is paged. It is no valid length, so earlier releases refuse the state.
 var pagedMarker = bytes.Repeat([]byte{0xff}, binary.MaxVarintLen64+1)
 
-// pageableCodec stores an accumulator A as its part P, which must begin with a map. For a paged one, pagedMarker and a summary S come first.
+// pageableCodec stores an accumulator A as its part P, which must begin with a map. For a paged one, pagedMarker and a summary S
+// come first.
 type pageableCodec[A, P, S any] struct {
 	plain   flow.Codec[P]
 	summary flow.Codec[S]

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// percentile is the accumulator of PERCENTILE, and implements Pageable. With more than fewNumbers numbers, it keeps them in order, and has a
-// cursor at each position that the result needs. A row moves such a position by at most its frequency.
+// percentile is the accumulator of PERCENTILE, and implements Pageable. With more than fewNumbers numbers, it keeps them in order, and
+// has a cursor at each position that the result needs. A row moves such a position by at most its frequency.
 type percentile struct {
 	numberCounts            // its Counts are empty while it is paged
 	paged        *positions // nil unless the counts are in a tree

@@ -47,7 +47,7 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	o.attachTrees()
 	o.accumulate(b, rows, o.batchKeys.KeyOfRow)
 	o.detachTrees()
-	o.pageOutCounts()
+	o.pageOutCounts(b.Ops)
 	for k, v := range o.groups {
 		h := v.header()
 		if h.LastAccess != changedMark && h.LastAccess != overflowMark+changedMark {

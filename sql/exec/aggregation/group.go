@@ -288,7 +288,7 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	g.attachTrees()
 	g.update(b, rows)
 	g.detachTrees()
-	g.pageOutCounts()
+	g.pageOutCounts(b.Ops)
 	g.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 	g.flush(b)
 }

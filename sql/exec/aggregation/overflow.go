@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/exec/internal/groupstate"
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
@@ -60,13 +61,17 @@ type countingAggregate struct {
 
 func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(v.accs, c.offset) }
 
-// weight is how much a row counts towards a busy group. A checkpoint writes a set many times faster than a map of counts.
-func (c countingAggregate) weight() int {
+// weight is how much a row counts towards a busy group. A checkpoint writes a set many times faster than a map of counts. For such a map,
+// a batch without retractions does not count, so that a table is paged while it fills, and not by its first small change.
+func (c countingAggregate) weight(batchRetracts bool) int {
 	const setWeight = 32
-	if c.once {
+	switch {
+	case c.once:
 		return setWeight
+	case batchRetracts:
+		return 1
 	}
-	return 1
+	return 0
 }
 
 // openOverflow restores the trees. They return to their groups if the query now has other aggregates, or cannot have trees.
@@ -164,11 +169,12 @@ func (c countingAggregate) loadNextBest(v *groupState, t overflow.Tree) {
 }
 
 // pageOutCounts empties the accumulators of the current batch that have grown too large, and updates the marks of their groups.
-func (g *groupAggregate) pageOutCounts() {
+func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	o := &g.overflow
 	if o.counting == nil {
 		return
 	}
+	retracts := slices.ContainsFunc(ops, operators.Op.Retracts)
 	for k, v := range g.groups {
 		had, has := v.overflows(), false
 		if !had && (o.limit == math.MaxInt || v.header().Rows == 0) {
@@ -176,7 +182,7 @@ func (g *groupAggregate) pageOutCounts() {
 		}
 		for _, c := range o.counting {
 			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > o.limit
-			busy := (had || large) && o.traffic.Busy(t, c.weight()*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had)
+			busy := (had || large) && o.traffic.Busy(t, c.weight(retracts)*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had)
 			if large && !busy {
 				w := overflow.Writer{Tree: t}
 				c.TakeAll(c.in(v), func(key string, n int64) { w.Set(strings.Clone(key), n) })

@@ -35,7 +35,6 @@ type resultChanges struct {
 // applyChanges applies changes to a partition, replays the affected rows, and emits the results that differ.
 func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata.SortedRow) {
 	c := &o.changes
-	earlier := o.results + len(v.frame) // the pass after decoding must not make a partition busy
 	if v.history == nil { // the partition is new, or was just decoded
 		v.history = &history{}
 		for i, r := range v.frame {
@@ -53,7 +52,7 @@ func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata
 	} else {
 		o.applyInMemory(h, changes)
 	}
-	work := max(len(changes), len(c.retracted), o.results-earlier)
+	work := max(weightOf(changes), len(c.retracted))
 	o.emitChanges()
 	switch size := v.size(); {
 	case size == 0:
@@ -66,6 +65,18 @@ func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata
 	case !paged:
 		o.pagesOf(key, h).pageOut()
 	}
+}
+
+// weightOf returns how much changes count towards a busy partition. A retraction also counts for the rows that an update replays. An
+// insert does not, so that a table is paged while it fills, and not by its first small change.
+func weightOf(changes []rowdata.SortedRow) int {
+	weight := len(changes)
+	for _, r := range changes {
+		if r.SortKey[0] == retractPrefix {
+			weight += 2 * minMarkSpacing
+		}
+	}
+	return weight
 }
 
 // applyInMemory applies changes to a history that is not paged, and records the results that differ.
