@@ -43,6 +43,9 @@ func (g *groupAggregate) appendOverflowTag(buf []byte) []byte {
 // canPage reports whether each row is added to its group in keyed state, which is never merged.
 func (g *groupAggregate) canPage() bool { return !g.hasWindows() && !g.spec.AtEnd && !g.spec.Partials }
 
+// cacheShare divides the limit of a group that has a tree, because each checkpoint after a change writes its caches whole.
+const cacheShare = 8
+
 // groupOverflow has the trees of a GROUP BY.
 type groupOverflow struct {
 	trees    *overflow.Store
@@ -180,8 +183,12 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 		if !had && (o.limit == math.MaxInt || v.header().Rows == 0) {
 			continue
 		}
+		limit := o.limit
+		if had {
+			limit /= cacheShare
+		}
 		for _, c := range o.counting {
-			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > o.limit
+			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > limit
 			busy := (had || large) && o.traffic.Busy(t, c.weight(retracts)*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had)
 			if large && !busy {
 				w := overflow.Writer{Tree: t}
