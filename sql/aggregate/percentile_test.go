@@ -4,6 +4,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // The numbers grow to several chunks and are all removed again. Some counts are negative.
@@ -26,5 +29,20 @@ func TestCursorsFindWhatSortingFinds(t *testing.T) {
 			a.add(v, -a.Counts[v])
 			check()
 		}
+	}
+}
+
+func TestPercentileMergesAnEmptyAccumulatorFirst(t *testing.T) {
+	f, err := Bind(Call{Name: "PERCENTILE", Args: []types.Type{types.Of(types.Double), types.Of(types.Double)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	window, pane := f.Accumulator(), f.Accumulator()
+	window.Merge(pane)
+	pane.Add([]*column.Column{{Floats: []float64{7}}, {Floats: []float64{0.5}}}, 0)
+	window.Merge(pane)
+	var out column.Column
+	if window.Result(&out, 0); out.Floats[0] != 7 {
+		t.Errorf("got %v", out.Floats[0])
 	}
 }

@@ -145,7 +145,7 @@ func bindPercentile(c Call) (*Function, error) {
 		a.add(ordered(get(args[0], r)), n)
 	}, merge: func(a, other *percentile) {
 		a.index = nil
-		if a.Counts == nil {
+		if a.Counts == nil && other.Counts != nil { // one that has had only NULLs does not know the shares
 			a.Counts, a.Shares = map[int64]int64{}, other.Shares
 		}
 		for v, n := range other.Counts {
