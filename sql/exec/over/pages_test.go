@@ -111,3 +111,20 @@ func TestStoredPagesAreRestored(t *testing.T) {
 	exectest.CheckStored(t, "testdata/over1.snapshot", churn(0),
 		func() operators.Operator { return keeping(&o, overShapes()["running sum"]) }, func() int { return len(o.pages.Trees()) })
 }
+
+// The second replay of each batch reads a frame of which the first has written only a part to the tree.
+func TestAReplayReadsTheFrameThatThePreviousOneRewrites(t *testing.T) {
+	overflowtest.Early(t)
+	var rows []exectest.Change
+	for i := range 200 {
+		rows = append(rows, exectest.Inserted(fmt.Sprint(i, i%7)))
+	}
+	script := []ot.Event{ot.Record(0, rows, 0)}
+	for i := range 10 {
+		script = append(script, ot.Record(0, []exectest.Change{exectest.Inserted(fmt.Sprint(i, 9)), exectest.Inserted("110 9")}, 0))
+	}
+	spec := overShapes()["sum of range"]
+	spec.Rows, spec.Preceding = true, 80
+	var o *overAggregate
+	exectest.CheckOverflow(t, script, func(int) operators.Operator { return keeping(&o, spec) }, func() int { return len(o.pages.Trees()) })
+}

@@ -189,14 +189,15 @@ func (t tail) expire(now flow.Time) {
 		}
 		previous = serial
 		stamp := stampOf(e)
-		if stamp == 0 || stamp <= until {
+		unstamped := stamp == 0 && now != 0
+		if unstamped {
+			t.restamp(e, now) // before the removal, because an empty tree forgets its serial numbers
+		}
+		if unstamped || stamp <= until {
 			t.ranks.Set(e.Key, 0)
 			t.unindex(e)
 		}
-		if stamp == 0 {
-			t.restamp(e, now)
-		}
-		if stamp == 0 || stamp > until {
+		if unstamped || stamp > until {
 			t.v.tailRows++
 		}
 		t.tails.Trim()
@@ -204,7 +205,7 @@ func (t tail) expire(now flow.Time) {
 	t.v.hasTail = !t.ranks.Empty()
 }
 
-// restamp adds a removed entry again, with another stamp.
+// restamp adds a copy of an entry, with another stamp.
 func (t tail) restamp(old overflow.Entry, stamp flow.Time) {
 	e := t.entryOf(t.decode(old, stamp), int64(binary.BigEndian.Uint64([]byte(serialOf(old)))^rowdata.SignBit))
 	if isIndexed(old) {

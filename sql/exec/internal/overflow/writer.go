@@ -1,7 +1,7 @@
 package overflow
 
-// writerBytes is the size of the keys that a Writer collects before it applies them.
-const writerBytes = 64 << 10
+// writerPages is how many pages of keys a Writer collects before it applies them.
+const writerPages = 64
 
 // Writer is Tree.Set for many keys. It rewrites a page only once for a run of ascending keys. The tree may lack the changes until Flush.
 type Writer struct {
@@ -12,22 +12,21 @@ type Writer struct {
 
 // Set gives a key a number, or removes it with 0. The key must stay valid until Flush.
 func (w *Writer) Set(key string, n int64) {
-	if k := len(w.pending); k > 0 && (key <= w.pending[k-1].Key || w.bytes >= writerBytes) {
+	if k := len(w.pending); k > 0 && (key <= w.pending[k-1].Key || w.bytes >= writerPages*PageBytes) {
 		w.Flush()
 		w.Tree.store.Trim()
 	}
 	w.pending, w.bytes = append(w.pending, Entry{key, n}), w.bytes+len(key)
 }
 
-// Replace removes one entry, and adds another that has the same neighbors.
+// Replace removes one entry, and adds another that has the same neighbors. A reader of the tree always finds exactly one of the two.
 func (w *Writer) Replace(old string, e Entry) {
-	if old < e.Key {
-		w.Set(old, 0)
-	}
-	w.Set(e.Key, e.N)
+	low, high := Entry{Key: old}, e
 	if old > e.Key {
-		w.Set(old, 0)
+		low, high = high, low
 	}
+	w.Set(low.Key, low.N)
+	w.pending, w.bytes = append(w.pending, high), w.bytes+len(high.Key)
 }
 
 // Flush applies the pending changes.
