@@ -25,6 +25,7 @@ type NodeDescription struct {
 	Parallelism    int    `json:"parallelism"`
 	MaxParallelism int    `json:"maxParallelism"`
 	Group          string `json:"group"`
+	StoredInputs   string `json:"storedInputs,omitempty"` // the rows that an edited join can take over
 }
 
 // EdgeDescription is one edge: output Output of node From, an index into Nodes, to input Input of node To.
@@ -52,7 +53,7 @@ func describe(name string, nodes []Node, edges []Edge) *Description {
 	for i := range nodes {
 		n := &nodes[i]
 		d.Nodes = append(d.Nodes, NodeDescription{
-			UID: n.UID, Name: n.Name, Kind: n.Kind, State: n.Format,
+			UID: n.UID, Name: n.Name, Kind: n.Kind, State: n.Format, StoredInputs: n.StoredInputs,
 			Parallelism: n.Parallelism, MaxParallelism: n.MaxParallelism, Group: n.Group,
 		})
 	}

@@ -79,6 +79,8 @@ type Node struct {
 	Unbounded string
 	// CountsFailedRows says that the operator has state while rows of a materialized table fail, even if it has no Format.
 	CountsFailedRows bool
+	// StoredInputs describes the rows that the operator stores of each input, if an edited operator can take them over.
+	StoredInputs string
 }
 
 // Source is what the job's master needs to know of a source.

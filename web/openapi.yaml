@@ -7713,6 +7713,9 @@ components:
         state:
           description: Its parameters, and the types of its state
           type: string
+        storedInputs:
+          description: The rows that an edited join can take over
+          type: string
         uid:
           type: string
       required:

@@ -1,6 +1,5 @@
 """Runs random joins of changelogs with the default plan, with joins of two inputs, and as a multi-way join."""
 
-import json
 import random
 import statistics
 import sys
@@ -22,13 +21,13 @@ def random_join(rng: random.Random, folder: Path, rows: int) -> str:
     for t, size in enumerate(sizes):
         targets = [other for other, referrer in referrers.items() if referrer == t]
         updates = min(rows // rng.choice([1, 30, 1000]), 10 * rows * size // sizes[0])  # the second bounds the size of the output
-        skew, current = rng.choice([1, 3]), dict[int, dict[str, int]]()
+        skew, prefixes, current = rng.choice([1, 3]), list[str](), ["null"] * size
         with (folder / f"t{t}").open("w") as file:
             for version, key in enumerate([*range(size), *rng.choices(range(size), k=updates)]):
-                old = current.get(key)
-                keys = old or {"id": key} | {f"k{other}": int(sizes[other] * rng.random() ** skew) for other in targets}
-                current[key] = keys | {"v": version}
-                print(json.dumps({"op": "u" if old else "c", "before": old, "after": current[key]}), file=file)
+                if version < size:
+                    prefixes.append(f'"id":{key},' + "".join(f'"k{k}":{int(sizes[k] * rng.random() ** skew)},' for k in targets))
+                old, current[key] = current[key], f'{{{prefixes[key]}"v":{version}}}'
+                file.write(f'{{"op":"{"c" if version < size else "u"}","before":{old},"after":{current[key]}}}\n')
         script += f"""CREATE TABLE t{t} (id INT PRIMARY KEY NOT ENFORCED, {"".join(f"k{other} INT, " for other in targets)} v INT)
             WITH ('connector' = 'filesystem', 'path' = '{folder}/t{t}', 'format' = 'debezium-json');"""
         if t > 0:

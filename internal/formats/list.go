@@ -131,6 +131,11 @@ var jobPlans = []Format{
 		Version: "3", Since: "0.5", Fixture: tables05, Marker: "streaming-plan-version' = '3'",
 	},
 	{
+		What:    "a SQL streaming job that aggregates before a join, or has a multi-way join with a time to live",
+		Version: "4", Since: "0.6", Marker: "streaming-plan-version' = '4'",
+		Fixture: Fixture{"sql/session", "../../suite/version4", "TestFixtureOfPlanVersion4"},
+	},
+	{
 		What:    "a SQL streaming job that writes an [Iceberg table](../connectors/iceberg.md#upserts) with a primary key or several writers",
 		Version: "3", Since: "0.5", Fixture: jobs05, Marker: `-committer"`,
 	},
@@ -187,6 +192,10 @@ var sqlStates = []Format{
 	{
 		What:  "a multi-way join that can set aside [rows without results](../sql/multi-way-joins.md#rows-without-results)",
 		Names: "multijoinrows2", Since: "0.6", Fixture: tables06,
+	},
+	{
+		What: "a multi-way join with a [time to live](../sql/multi-way-joins.md#time-to-live)", Names: "multijoinoldest1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/multijoin", "arrivals.state", "TestFixtureWithTimesOfArrival"},
 	},
 	{
 		What:  "float sums and variances of changing rows, without [`table.exec.rounded-float-sums`](../sql/reference.md#settings)",

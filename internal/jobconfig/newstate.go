@@ -18,3 +18,10 @@ const (
 	RetractErrors   = "table.exec.retract-errors"
 	RetractedErrors = "SET '" + RetractErrors + "' = 'true'"
 )
+
+// StreamingPlan4 is the statement that selects a version of the streaming planner which release 0.5 lacks.
+const StreamingPlan4 = "SET 'table.optimizer.streaming-plan-version' = '4'"
+
+// EditedJoin precedes the UID of a multi-way join in the names of a job's operators. The entry says which rows the join takes over from
+// the previous version of the job. Release 0.5 ignores it.
+const EditedJoin = "predecessor of "

@@ -36,10 +36,10 @@ func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(
 	return changes, nil
 }
 
-// lostOperators counts those that lose all of their state. Single aggregates do not count: they are lost with either plan.
+// lostOperators counts those that lose all their state, or an input. Single aggregates do not count: they are lost with either plan.
 func lostOperators(c *plan.Changes) (n int) {
 	for _, s := range c.Steps {
-		if s.Fate == plan.Dropped || s.Fate == plan.Anew {
+		if s.Fate == plan.Dropped || s.Fate == plan.Anew || s.Incomplete {
 			n++
 		}
 	}

@@ -212,3 +212,10 @@ func coalesce(t types.Type, args []Expr) *Call {
 		}
 	}}
 }
+
+// OrElse returns COALESCE(x, instead), for a value of the type of x that is not NULL.
+func OrElse(x Expr, instead types.Value) Expr {
+	t := x.Type()
+	t.NotNull = true
+	return coalesce(t, []Expr{x, &Literal{Value: instead, T: t}})
+}

@@ -1,11 +1,14 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/sql/internal/joinedit"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
@@ -27,12 +30,17 @@ type Change struct {
 	What string
 	// Added are parts that begin empty, and Gone those that nobody asks for any more: aggregates of groups, or columns of rows.
 	Added, Gone []string
+	// Incomplete says that an input of an edited join lacks all its earlier rows.
+	Incomplete bool `json:",omitempty"`
+	// Notes say what else an edit of a join does to its state and to the job's sinks.
+	Notes []string `json:",omitempty"`
 }
 
 // Changes is what becomes of all state of a job when another version takes over from its savepoint.
 type Changes struct {
 	Steps []Change
-	// Names are the UIDs of steps that take over the state of one with another UID, by their own: see Job.Names.
+	// Names are the UIDs of steps that take over the state of one with another UID, by their own: see Job.Names. Further entries
+	// say which rows an edited join takes over.
 	Names map[string]string
 	// Warning is set if keeping the state has a price.
 	Warning string `json:",omitempty"`
@@ -45,14 +53,15 @@ type step struct {
 	what, sinks string
 	parts       []string
 	partner     *step
+	node        int // the position in its job's description
 }
 
 func stepsOf(d *jobgraph.Description) (steps []*step) {
-	for _, n := range d.Nodes {
+	for i, n := range d.Nodes {
 		if n.State == "" {
 			continue
 		}
-		s := &step{NodeDescription: n, base: n.UID}
+		s := &step{NodeDescription: n, base: n.UID, node: i}
 		if p := strings.SplitN(n.UID, "-", 3); len(p) == 3 {
 			s.base = p[0] + "-" + p[1]
 		}
@@ -83,12 +92,18 @@ func Compare(old, now *jobgraph.Description) *Changes {
 			}
 		}
 	}
+	edits := editedJoins(version{old, had}, version{now, has})
 	for _, s := range has {
 		switch {
 		case s.partner == nil && taken[s.UID]: // by the state of another step
 			c.Names[s.UID] = s.base + "-" + logical.ShortHash(s.UID+now.Job)
 		case s.partner != nil && s.partner.UID != s.UID:
 			c.Names[s.UID] = s.partner.UID
+		}
+		if e := edits[s]; e != nil {
+			c.Names[jobconfig.EditedJoin+cmp.Or(c.Names[s.UID], s.UID)] = joinedit.Text(e.Edit)
+			c.Steps = append(c.Steps, e.change)
+			continue
 		}
 		c.Steps = append(c.Steps, s.change(had))
 	}
@@ -166,6 +181,9 @@ func (c *Changes) String() string {
 		}
 		for _, p := range s.Gone {
 			fmt.Fprintf(&b, "%9s%s: %s\n", "", gone, p)
+		}
+		for _, note := range s.Notes {
+			fmt.Fprintf(&b, "%9s%s\n", "", plainly(note))
 		}
 		if s.Fate == Anew && len(s.Added)+len(s.Gone) == 0 {
 			fmt.Fprintf(&b, "%9sits keys, its order or its kind have changed\n", "")

@@ -125,6 +125,7 @@ const (
 	StreamingV1 = contract.StreamingV1
 	StreamingV2 = contract.StreamingV2
 	StreamingV3 = contract.StreamingV3
+	StreamingV4 = contract.StreamingV4
 
 	// NewestStreaming is the version of new jobs.
 	NewestStreaming = contract.NewestStreaming

@@ -204,13 +204,16 @@ func (j *Job) Optimized() bool { return j.binder.Planner().Mode.Optimized }
 
 // StreamingVersion is the oldest Settings.StreamingVersion that gives the plan of the job.
 func (j *Job) StreamingVersion() int {
-	if p := j.binder.Planner(); p.HasMultiJoin || p.HasRewrittenJoins || p.HasSinkOperators {
+	switch p := j.binder.Planner(); {
+	case p.NeedsVersion4:
+		return StreamingV4
+	case p.HasMultiJoin || p.HasRewrittenJoins || p.HasSinkOperators:
 		return StreamingV3
 	}
 	return j.BinaryJoinVersion()
 }
 
-// BinaryJoinVersion is StreamingVersion for the same job without what StreamingV3 adds.
+// BinaryJoinVersion is StreamingVersion for the same job without what StreamingV3 and later versions add.
 func (j *Job) BinaryJoinVersion() int { return max(StreamingV1, j.binder.Planner().UsedVersion) }
 
 // Corrected reports whether Settings.LegacyPlan would give the job another plan.
@@ -238,6 +241,10 @@ type Growth = physical.Growth
 
 // Growth lists such operators, in the order of the data flow. Call it after the job is built.
 func (j *Job) Growth() []Growth { return j.running().Growth() }
+
+// CostWarnings names the operators of a materialized table whose cost for one change grows with their state. Call it after the job
+// is built.
+func (j *Job) CostWarnings() []string { return j.running().CostWarnings() }
 
 // Unremembered names the operators whose non-deterministic values may differ in a retraction. Call it after the job is built.
 func (j *Job) Unremembered() []string { return j.running().Unremembered() }

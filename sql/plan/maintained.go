@@ -25,6 +25,19 @@ func (q *Query) LooksUpChanges() bool {
 // MayRetractErrors reports whether the plan may depend on Settings.RetractsErrors.
 func (q *Query) MayRetractErrors() bool { return !q.Bounded() && physical.MayRetractErrors(q.node) }
 
+// MayNeedVersion4 reports whether the plan may differ between StreamingV3 and StreamingV4.
+func (q *Query) MayNeedVersion4() bool {
+	joined := map[*logical.Node]bool{}
+	for _, n := range logical.InputsFirst(q.node) {
+		follows := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return joined[in] })
+		if follows && (n.Kind == logical.KindGroupAggregate || n.Kind == logical.KindJoin && slices.Max(n.State.TTLs) > 0) {
+			return true
+		}
+		joined[n] = follows || n.Kind == logical.KindJoin
+	}
+	return false
+}
+
 // CheckMaintained compares a materialized table that is kept up to date by the query with running that query again. It
 // returns an error if the table would keep rows that the query no longer has, and a warning for each lesser difference.
 // rerun says that the table is refreshed in full.

@@ -20,11 +20,18 @@ import (
 // This file plans the job of a dataflow. Its first parts copy captured tables, one for each replication slot. Then comes a part for
 // each member. A lone member without a scope has an ordinary job, without parts.
 
-// pinnedPlan are the settings that keep the plan of a part the same in later releases.
-var pinnedPlan = Settings{keyStreamingVersion: strconv.Itoa(plan.NewestStreaming), keyLegacyPlan: "false"}
+// pinnedPlan are the settings that keep the plan of a part the same in later releases. pinNewestPlan overrides the version.
+var pinnedPlan = Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV3), keyLegacyPlan: "false"}
 
 // copyPlan is pinnedPlan for the copies of captured tables, which do not store it.
 var copyPlan = fmt.Sprintf("SET '%s' = '%d';\nSET '%s' = 'false';\n", keyStreamingVersion, plan.StreamingV1, keyLegacyPlan)
+
+// pinNewestPlan gives a new table the newest plan version if its query may gain from that. Nodes of release 0.5 can plan all others.
+func pinNewestPlan(m *catalog.Materialized, q *plan.Query) {
+	if !m.Full && m.Settings[keyStreamingVersion] == "" && q.MayNeedVersion4() {
+		m.Settings[keyStreamingVersion] = strconv.Itoa(plan.StreamingV4)
+	}
+}
 
 // copyParts returns the parts that copy the captured tables of a dataflow. Those of detached members stay, so that their
 // slots go on advancing.

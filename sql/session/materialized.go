@@ -151,6 +151,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if err := s.checkMaintained(q, m.Full, st.Table.As); err != nil {
 		return err
 	}
+	pinNewestPlan(&m, q)
 	e, err := s.Catalog.NewMaterialized(st.Table, script, storedFields(q.Columns), m)
 	if err != nil {
 		return err

@@ -48,10 +48,13 @@ func TestChoiceOfMultiJoins(t *testing.T) {
 	const (
 		star     = " FROM fact f JOIN dim x ON f.a = x.id JOIN dim y ON f.b = y.id"
 		manyMany = " FROM fact f JOIN fact g ON f.a = g.a JOIN fact h ON g.b = h.b"
+		ttl      = "SET 'table.exec.state.ttl' = '1 d';"
+		version3 = "SET 'table.optimizer.streaming-plan-version' = '3';"
 		off, on  = "SET 'table.optimizer.multi-join.enabled' = 'false';", "SET 'table.optimizer.multi-join.enabled' = 'true';"
 	)
 	for _, c := range []struct{ set, hint, from, want, warning string }{
 		{from: star, want: "MultiJoin3"},
+		{from: star + " LEFT JOIN big z ON y.up = z.id", set: ttl, want: "MultiJoin4"},
 		{from: star + " LEFT JOIN big z ON y.up = z.id", want: "MultiJoin4"},
 		{from: " FROM fact f, dim x, dim y WHERE f.a = x.id AND x.up = y.id AND f.b > 0", want: "MultiJoin3"},
 		{from: " FROM dim x JOIN dim y ON y.up = x.id JOIN fact f ON f.a = y.id WHERE x.s = 'a' AND y.s < f.s", want: "MultiJoin3"},
@@ -75,7 +78,9 @@ func TestChoiceOfMultiJoins(t *testing.T) {
 		{from: star, hint: "NO_MULTI_JOIN(nobody)", want: "MultiJoin3", warning: "names no table"},
 
 		// It would be wrong, or is not available.
-		{from: star, set: "SET 'table.exec.state.ttl' = '1 d';", hint: "MULTI_JOIN", want: "Join Join", warning: "time to live"},
+		{from: star, set: ttl + version3, hint: "MULTI_JOIN", want: "Join Join", warning: "time to live"},
+		{from: star, hint: "STATE_TTL('f' = '1d')", want: "Join Join"},
+		{from: strings.ReplaceAll(manyMany, "JOIN", "LEFT JOIN"), set: ttl, want: "Join Join"},
 		{from: star, set: "SET 'table.optimizer.streaming-plan-version' = '2';", hint: "MULTI_JOIN", want: "Join Join", warning: "version 3"},
 		{from: star + " AND x.up = y.up", hint: "MULTI_JOIN", want: "Join Join", warning: "keys come from several tables"},
 		{from: star + " AND RAND() < f.a + y.up", hint: "MULTI_JOIN", want: "Join Join", warning: "not deterministic"},
@@ -151,5 +156,24 @@ func TestMultiJoinsAreAvoidedWhereOrderDecides(t *testing.T) {
 		if got := strings.Join(joinsOf(submitJoin(t, sink+insert).Graph), " "); got != want {
 			t.Errorf("%s has %s, want %s", insert, got, want)
 		}
+	}
+}
+
+func TestAReleasedJobWithATimeToLiveKeepsItsJoins(t *testing.T) {
+	job := submitJoin(t, `SET 'execution.savepoint.path' = 'savepoint'; SET 'table.exec.state.ttl' = '1 d';
+		INSERT INTO o SELECT f.a FROM fact f JOIN dim x ON f.a = x.id JOIN dim y ON f.b = y.id`)
+	script, _ := session.OlderScript(job.Script)
+	released, err := session.Replay("job", script, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved := map[string]bool{}
+	for _, n := range released.Graph().Nodes {
+		saved[n.UID] = true
+	}
+	got := fmt.Sprint(joinsOf(job.Graph), joinsOf(job.Older), joinsOf(released))
+	isSaved := func(uid string) bool { return saved[uid] }
+	if got != "[MultiJoin3] [Join Join] [Join Join]" || !session.NeedsOlder(job.Graph, job.Older, isSaved) {
+		t.Errorf("the plans have %s, or the savepoint selects the first", got)
 	}
 }

@@ -19,11 +19,13 @@ import (
 const keyStreamingVersion = "table.optimizer.streaming-plan-version"
 
 // These lines begin a script whose version the user has not chosen, so that a savepoint may need an older one. The line of
-// version 3 also says which older version gives another plan: version 1, unless it names version 2.
+// version 3 also says which older version gives another plan: version 1, unless it names version 2. The line of version 4
+// follows that of version 3.
 const (
 	version2Line     = "SET '" + keyStreamingVersion + "' = '2'; -- by default\n"
 	version3Line     = "SET '" + keyStreamingVersion + "' = '3'; -- by default\n"
 	version3And2Line = "SET '" + keyStreamingVersion + "' = '3'; -- by default, else 2\n"
+	version4Line     = jobconfig.StreamingPlan4 + "; -- by default\n"
 )
 
 // Release 0.4 planned some clauses wrongly, and the right plan cannot use its state. A stored script has the wrong plan
@@ -83,7 +85,7 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 	var steps []Settings // each leads to an older plan, in the order of OlderScript
 	var line string
 	chosen := s.Settings[keyStreamingVersion] != ""
-	if !chosen && j.StreamingVersion() == plan.StreamingV3 {
+	if !chosen && j.StreamingVersion() >= plan.StreamingV3 {
 		line, steps = version3Line, append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV2)})
 	}
 	corrected := s.Settings[keyLegacyPlan] == "" && j.Corrected()
@@ -93,6 +95,9 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 	if !chosen && j.BinaryJoinVersion() == plan.StreamingV2 {
 		steps = append(steps, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV1)})
 		line = map[string]string{"": version2Line, version3Line: version3And2Line}[line]
+	}
+	if !chosen && j.StreamingVersion() == plan.StreamingV4 {
+		line, steps = line+version4Line, slices.Insert(steps, 0, Settings{keyStreamingVersion: strconv.Itoa(plan.StreamingV3)})
 	}
 	if j.HasExactSum() && s.Settings[jobconfig.RoundedSums] == "" {
 		line += jobconfig.ExactSums + ";\n"
@@ -134,6 +139,11 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 func OlderScript(script string) (older string, ok bool) {
 	rest, corrected := strings.CutPrefix(script, correctedLine)
 	first := script[:len(script)-len(rest)]
+	for _, line := range []string{version3Line, version3And2Line} {
+		if body, ok := strings.CutPrefix(rest, line+version4Line); ok {
+			return first + line + body, true
+		}
+	}
 	if body, ok := strings.CutPrefix(rest, version3And2Line); ok {
 		return first + version2Line + body, true
 	}

@@ -117,6 +117,9 @@ func (s *Session) review(j *Job, planned *plan.Job, statements []ast.Node) error
 		return err
 	}
 	s.checkGrowth(j, planned)
+	for _, text := range planned.CostWarnings() {
+		s.warn(text)
+	}
 	if !s.refreshes && !j.Query && strings.EqualFold(jobconfig.Value(s.Settings, jobconfig.RetractErrors), "true") {
 		s.warn(IgnoredText("setting", "it applies only to materialized tables", []string{jobconfig.RetractErrors}))
 	}

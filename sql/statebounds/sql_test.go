@@ -100,6 +100,7 @@ var boundedQueries = map[exec.Bound]map[string]string{
 
 // expiringQueries grow without a time to live, and not with one.
 var expiringQueries = map[string]string{
+	"multi-way join":         "SELECT /*+ MULTI_JOIN */ l.id, r.s, x.s FROM a l JOIN b r ON l.id = r.id JOIN b x ON l.k = x.id",
 	"group":                  "SELECT k, SUM(id) FROM a GROUP BY k",
 	"distinct integers":      "SELECT hot, COUNT(DISTINCT id) FROM a GROUP BY hot",
 	"distinct strings":       "SELECT COUNT(DISTINCT s) FILTER (WHERE hot > 0), SUM(DISTINCT id * 0.5e0) FROM a",
@@ -203,7 +204,7 @@ type query struct {
 // version is that of the streaming planner: the one with multi-way joins for a query that could have one.
 func (q query) version() int {
 	if strings.Count(q.text, " JOIN ") > 1 {
-		return plan.StreamingV3
+		return plan.StreamingV4
 	}
 	return plan.StreamingV1
 }

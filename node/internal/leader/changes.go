@@ -126,6 +126,8 @@ func newStateOf(next *Submission) string {
 		return "non-deterministic values"
 	case strings.Contains(script, jobconfig.RetractedErrors):
 		return "failed rows"
+	case strings.Contains(script, jobconfig.StreamingPlan4), strings.Contains(next.Params[registry.Steps], jobconfig.EditedJoin):
+		return "joins"
 	}
 	return ""
 }

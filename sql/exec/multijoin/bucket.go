@@ -75,7 +75,8 @@ func (p *page) splice(from, to int, with []byte) {
 type buckets struct {
 	table *state.Table[uint64, page]
 	// width is the size in bytes of the entries of an index, which may repeat. It is 0 for rows, which have a header
-	// instead: twice their size, plus 1 if a count of equal rows follows.
+	// instead: twice their size, plus 1 if a count of equal rows follows. A count of 0 is followed by the real count and the time of
+	// the rows' arrival.
 	width int
 	// repeats says that an entry is appended without a search for an equal one. Only a page of rows that has grown to maxPageLoads
 	// is searched even so, since no split would separate equal rows.
@@ -83,7 +84,9 @@ type buckets struct {
 	// pinned has the hashes of the buckets in which a reader has paused. Their pages are not merged, and oversized has those of them
 	// that have too many.
 	pinned, oversized []uint32
-	key               uint64 // of the current call on the table; a local variable would move to the heap
+	// oldest is no later than any arrival in the table, apart from the key groups that a sweep has yet to visit.
+	oldest flow.Time
+	key    uint64 // of the current call on the table; a local variable would move to the heap
 }
 
 func pageKey(hash, number uint32) uint64 { return uint64(hash)<<32 | uint64(number) }
@@ -252,15 +255,45 @@ func (b *buckets) next(entries string) (entry string, count int64, rest string) 
 	if header&1 != 0 {
 		n, w := rowdata.Uvarint(entries[at:])
 		count, at = int64(n), at+w
+		if count == 0 {
+			count, _, at = readStamp(entries, at)
+		}
 	}
 	return entries[at : at+header>>1], count, entries[at+header>>1:]
 }
 
-// appendHeader appends what precedes an entry with a count.
-func (b *buckets) appendHeader(buf []byte, entry string, count int64) []byte {
+// longOrCounted are the bits of the first byte of a header which say that it has further bytes.
+const longOrCounted = 0x81
+
+// maxHeader is the most bytes that precede an entry.
+const maxHeader = 3*binary.MaxVarintLen64 + 1
+
+// readStamp reads what follows a count of 0 in a header.
+func readStamp(entries string, at int) (count int64, arrival flow.Time, end int) {
+	n, w := rowdata.Uvarint(entries[at:])
+	t, v := rowdata.Uvarint(entries[at+w:])
+	return int64(n), flow.Time(t), at + w + v
+}
+
+// arrivalOf returns when the first of some entries has arrived; 0 if it was stored without a time to live.
+func (b *buckets) arrivalOf(entries string) (arrival flow.Time) {
+	if b.width > 0 || entries[0]&1 == 0 {
+		return 0
+	}
+	if _, at := rowdata.Uvarint(entries); entries[at] == 0 {
+		_, arrival, _ = readStamp(entries, at+1)
+	}
+	return arrival
+}
+
+// appendHeader appends what precedes an entry with a count. arrival is 0 without a time to live.
+func (b *buckets) appendHeader(buf []byte, entry string, count int64, arrival flow.Time) []byte {
 	switch {
 	case b.width > 0:
 		return buf
+	case arrival != 0:
+		buf = append(binary.AppendUvarint(buf, uint64(len(entry))<<1|1), 0)
+		return binary.AppendUvarint(binary.AppendUvarint(buf, uint64(count)), uint64(arrival))
 	case count == 1:
 		return binary.AppendUvarint(buf, uint64(len(entry))<<1)
 	}
@@ -289,9 +322,19 @@ func (b *buckets) find(entries, wanted string) (from, to int, count int64) {
 	}
 }
 
+// findArrival is find for the entry with a time of arrival.
+func (b *buckets) findArrival(entries, wanted string, arrival flow.Time) (from, to int, count int64) {
+	for at := 0; ; at += to {
+		from, to, count = b.find(entries[at:], wanted)
+		if count == 0 || b.arrivalOf(entries[at+from:]) == arrival {
+			return at + from, at + to, count
+		}
+	}
+}
+
 // skipOthers passes over the short rows without a count that differ from wanted in their size or their last 4 bytes.
 func skipOthers(entries, wanted string, at int) int {
-	const longOrCounted, tail = 0x81, 4
+	const tail = 4
 	if len(wanted) < tail {
 		return at
 	}
@@ -304,6 +347,25 @@ func skipOthers(entries, wanted string, at int) int {
 		at = end
 	}
 	return at
+}
+
+// skipTo drops the rows of a page that end before the first occurrence of a cell. That is much faster than decoding them.
+func (b *buckets) skipTo(entries, cell string) string {
+	found := strings.Index(entries, cell)
+	if found < 0 {
+		return ""
+	}
+	for at := 0; ; {
+		end := at + 1 + int(entries[at]>>1)
+		if entries[at]&longOrCounted != 0 {
+			_, _, rest := b.next(entries[at:])
+			end = len(entries) - len(rest)
+		}
+		if end > found {
+			return entries[at:]
+		}
+		at = end
+	}
 }
 
 // count returns how many copies of a row a bucket has.
@@ -332,8 +394,9 @@ func (b *buckets) locate(hash uint32, entry string) (head *page, number uint32) 
 
 // add adds count copies of an entry, which is 1 in an index. It reports whether the bucket has one more entry now.
 // more is about how many bytes the next calls add to the same bucket.
-func (b *buckets) add(hash uint32, entry string, count int64, more int) (created bool) {
-	var room [2 * binary.MaxVarintLen64]byte
+func (b *buckets) add(hash uint32, entry string, count int64, arrival flow.Time, more int) (created bool) {
+	b.oldest = min(b.oldest, arrival)
+	var room [maxHeader]byte
 	p, number := b.locate(hash, entry)
 	p.load += loadOf(entry)
 	load, pages := p.load, p.pages
@@ -341,13 +404,13 @@ func (b *buckets) add(hash uint32, entry string, count int64, more int) (created
 		p = b.edit(hash, number)
 	}
 	if !b.repeats || b.width == 0 && int64(len(p.entries)) >= maxPageLoads*pageLoad {
-		if from, to, had := b.find(p.entries, entry); had > 0 {
-			p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had+count))
+		if from, to, had := b.findArrival(p.entries, entry, arrival); had > 0 {
+			p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had+count, arrival))
 			b.head(hash).load -= loadOf(entry)
 			return false
 		}
 	}
-	header := b.appendHeader(room[:0], entry, count)
+	header := b.appendHeader(room[:0], entry, count, arrival)
 	buf := p.extend(len(header)+len(entry), more)
 	copy(buf[copy(buf, header):], entry)
 	if load > int64(max(pages, 1))*pageLoad {
@@ -356,18 +419,21 @@ func (b *buckets) add(hash uint32, entry string, count int64, more int) (created
 	return true
 }
 
-// remove takes count copies from the first equal entry, or all if it has fewer. It returns how many that had. refills keeps an emptied
-// bucket in the table, for a caller that will add to it.
-func (b *buckets) remove(hash uint32, entry string, count int64, refills bool) (had int64) {
+// remove takes count copies from the first equal entry, or all if it has fewer. It returns how many that had, and their arrival.
+// refills keeps an emptied bucket in the table, for a caller that will add to it.
+func (b *buckets) remove(hash uint32, entry string, count int64, refills bool) (had int64, arrival flow.Time) {
 	p, number := b.locate(hash, entry)
 	if number > 0 {
 		p = b.edit(hash, number)
 	}
 	from, to, had := b.find(p.entries, entry)
+	if had > 0 {
+		arrival = b.arrivalOf(p.entries[from:])
+	}
 	if had > count {
-		var room [2 * binary.MaxVarintLen64]byte
-		p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had-count))
-		return had
+		var room [maxHeader]byte
+		p.splice(from, to-len(entry), b.appendHeader(room[:0], entry, had-count, arrival))
+		return had, arrival
 	}
 	if had > 0 {
 		p.splice(from, to, nil)
@@ -382,7 +448,7 @@ func (b *buckets) remove(hash uint32, entry string, count int64, refills bool) (
 		p.load -= loadOf(entry)
 	}
 	b.shrink(hash, p, refills)
-	return had
+	return had, arrival
 }
 
 // shrink merges the pages that a bucket no longer needs. head is its page 0.

@@ -11,6 +11,7 @@ import (
 
 // takeChanges turns the pending rows of an input into its delta.
 func (o *operator) takeChanges(in *input) {
+	in.grace /= 2
 	if len(in.pending) == 0 {
 		return
 	}
@@ -24,6 +25,9 @@ func (o *operator) takeChanges(in *input) {
 	in.delta[retraction].link()
 	// While the other inputs load, each visits a row once, and all but the last in vain. That is no reason to evict it.
 	o.tolerate((len(o.inputs) - 2) * len(in.delta[insertion].changes))
+	if growth := len(in.delta[insertion].changes) - len(in.delta[retraction].changes); growth > 0 {
+		in.grace = min(in.grace+gracePerRow*int64(growth), maxTolerance)
+	}
 }
 
 // startPaths starts the paths of the changes of an input, once no row that they may need is waiting.
@@ -161,6 +165,9 @@ func (o *operator) retract(in *input, n *netChange) {
 	}
 	kept := min(stored, n.retracted, n.inserted)
 	n.retracted, n.inserted = n.retracted-kept, n.inserted-kept
+	if kept > 0 && in.TTL > 0 {
+		in.rows.renew(n.hash, n.row, in.arrival(o.now))
+	}
 	if n.retracted == 0 {
 		return
 	}
@@ -170,7 +177,7 @@ func (o *operator) retract(in *input, n *netChange) {
 	}
 	for removed < wanted {
 		refills := in.Unique && in.delta[insertion].hasBucket(n.hash) && o.phase == joining
-		had := in.rows.remove(n.hash, n.row, wanted-removed, refills)
+		had, _ := in.rows.remove(n.hash, n.row, wanted-removed, refills)
 		if had == 0 {
 			break
 		}
@@ -212,7 +219,7 @@ func (o *operator) changePadding(in *input, s sign) {
 
 // storeInsertions adds the inserted rows of the round to state.
 func (o *operator) storeInsertions(in *input) {
-	changes := in.delta[insertion].changes
+	changes, arrival := in.delta[insertion].changes, in.arrival(o.now)
 	in.rows.readAhead(len(changes), func(i int) uint32 { return changes[i].hash })
 	for group := range slices.Chunk(changes, accessGroup) {
 		o.group.load(in.rows, len(group), !in.Distinct,
@@ -224,7 +231,7 @@ func (o *operator) storeInsertions(in *input) {
 			}
 		}
 		for i, c := range group {
-			if in.rows.add(c.hash, c.row, c.count, more[i]) {
+			if in.rows.add(c.hash, c.row, c.count, arrival, more[i]) {
 				o.updateIndexes(in, c.hash, c.row, insertion)
 			}
 		}
@@ -269,7 +276,7 @@ func (o *operator) applyUpdates(updates []indexUpdate) {
 				func(i int) uint32 { return group[i].hash }, func(i int) uint32 { return entryHash(entry(i)) })
 			for i, u := range group {
 				if u.sign == insertion {
-					x.locators.add(u.hash, entry(i), 1, 0)
+					x.locators.add(u.hash, entry(i), 1, 0, 0)
 				} else {
 					x.locators.remove(u.hash, entry(i), 1, false)
 				}

@@ -33,6 +33,15 @@ type cluster struct {
 	emitted func(subtask int, element any)
 	// output, if it is set, gets the output instead.
 	output operators.Shipper
+	// predecessor may be nil.
+	predecessor *opspec.Predecessor
+}
+
+func (c *cluster) uid() string {
+	if c.predecessor != nil {
+		return "edited"
+	}
+	return "join"
 }
 
 // subtask is the operators.Host of one runner.
@@ -131,9 +140,12 @@ func (c *cluster) start(parallelism int, snapshots [][]byte, onDisk bool) {
 			cluster: c, index: i, op: New(c.spec).(*operator), lanes: make([][]flow.Element, lanes), held: make([]bool, lanes),
 			wake: flow.MaxTime, snapshots: map[flow.CheckpointID][]byte{},
 		}
+		if c.predecessor != nil {
+			Inheriting(s.op, *c.predecessor)
+		}
 		exit := operators.Exit{Spec: operators.PartitionSpec{Strategy: operators.Forward, Channels: 1, MaxParallelism: keyGroups}}
 		spec := operators.TaskSpec{
-			Steps: []operators.Step{{UID: "join", Name: "join", New: func() operators.Operator { return s.op }, Exits: []operators.Exit{exit}}},
+			Steps: []operators.Step{{UID: c.uid(), Name: "join", New: func() operators.Operator { return s.op }, Exits: []operators.Exit{exit}}},
 			Ships: []operators.Shipper{cmp.Or[operators.Shipper](c.output, output{s})}, Feedback: feedback{s}, Counters: []*operators.Counters{{}},
 			Context: operators.Context{
 				Attempt: 1, Subtask: i, Parallelism: parallelism, MaxParallelism: keyGroups, Groups: flow.Range(i, parallelism, keyGroups),
@@ -207,7 +219,7 @@ func (s *subtask) actions() (all []func()) {
 	if len(s.aborts) > 0 {
 		all = append(all, func() { s.runner.Abort(s.aborts[0]); s.aborts = s.aborts[1:] })
 	}
-	if s.wake != flow.MaxTime {
+	if s.wake <= s.clock.Now().Add(flow.Duration(maxPause)) { // later alarms are those of a time to live
 		all = append(all, func() {
 			s.clock.Set(max(s.clock.Now(), s.wake))
 			s.wake = flow.MaxTime

@@ -81,7 +81,8 @@
 // probe.go runs them, and queue.go moves tuples between them. result.go builds the output, and message.go is what travels between
 // subtasks. input.go has the state of an input, bucket.go its data structure, and row.go the format of a row. prefetch.go warms the
 // cache, and statetext.go prints stored state. side.go says which partners a row needs, waiting.go moves the rows that lack one, and
-// rejected.go finds those that fail a condition. trace.go follows traced rows.
+// rejected.go finds those that fail a condition. expiry.go applies a time to live, inherit.go takes over the rows of an edited
+// join, and trace.go follows traced rows.
 //
 // The invariants of package exec apply, and these:
 //

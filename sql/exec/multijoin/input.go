@@ -43,6 +43,10 @@ type input struct {
 	delta   [2]delta // the changes of the current round, by sign
 	// transient has the rows that the round both inserts and retracts, if the operator rewrites them.
 	transient delta
+	// grace is how many more rows may miss a partner in this input without counting as dead ends, because it is still loading.
+	grace int64
+	// unswept is how many key groups the current sweep for expired rows has yet to visit.
+	unswept int
 }
 
 // index finds the rows of an input by another key than the one by which they are stored. It has a locator for each
@@ -129,6 +133,15 @@ func (in *input) indexOn(columns []int) *index {
 
 // stateName returns the name of one of the input's tables.
 func (in *input) stateName(table string) string { return fmt.Sprintf("input%d.%s", in.number+1, table) }
+
+// rowTables returns the tables that have rows of the input.
+func (in *input) rowTables() []*buckets {
+	all := []*buckets{in.rows}
+	for _, s := range in.guarded {
+		all = append(all, s.waiting)
+	}
+	return all
+}
 
 // open opens the tables of the input. Its rows have the format fencedRowsFormat if it is the last input.
 func (in *input) open(ctx *operators.Context, isLast bool) (err error) {

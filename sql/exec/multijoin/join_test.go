@@ -522,7 +522,7 @@ func TestHotKey(t *testing.T) {
 // A message from another node may be damaged in any way.
 func FuzzMessage(f *testing.F) {
 	m := message{tuples: []*tuples{{rows: []string{"\x00a"}, heads: []tupleHead{{1, 2}}}}, updates: []indexUpdate{{3, 4, 5, insertion}}}
-	m.moves = []move{{"\x00b", 1, 2, 3, moveCheck, inserted}}
+	m.moves = []move{{"\x00b", 1, 2, 3, moveCheck, inserted, 4}}
 	data, _ := messageCodec{}.Append(nil, &m)
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -26,6 +26,8 @@ type status struct {
 	congested [2]int
 	// moving says that the sender has just sent moves, or has rows left to release.
 	moving bool
+	// inheriting says that the sender has read rows of the predecessor for the next round.
+	inheriting bool
 	// waiting has the sides at which the sender may have waiting rows: when the round began, or in the last step.
 	waiting sideSet
 	// stop is where the sender's input stood when it began the round.
@@ -52,6 +54,7 @@ func (s *status) merge(other *status) {
 	}
 	s.stop.ended, s.workNanos = s.stop.ended && other.stop.ended, max(s.workNanos, other.workNanos)
 	s.taken, s.moving, s.waiting = max(s.taken, other.taken), s.moving || other.moving, s.waiting|other.waiting
+	s.inheriting = s.inheriting || other.inheriting
 }
 
 // indexUpdate adds a locator to a bucket of an index, or removes it.
@@ -96,7 +99,7 @@ func bit(b bool) int64 {
 // Append implements flow.Codec.
 func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
 	buf = appendInts(buf, int64(m.from), int64(m.stop.barrier), bit(m.stop.ended), m.workNanos, int64(m.taken))
-	buf = appendInts(buf, bit(m.moving), int64(m.waiting))
+	buf = appendInts(buf, bit(m.moving), int64(m.waiting), bit(m.inheriting))
 	for s := range m.busy {
 		buf = appendInts(buf, bit(m.busy[s]), int64(m.congested[s]))
 	}
@@ -113,7 +116,7 @@ func (messageCodec) Append(buf []byte, m *message) ([]byte, error) {
 	}
 	buf = appendInts(buf, int64(len(m.moves)))
 	for _, v := range m.moves {
-		buf = appendInts(buf, int64(v.origin)<<16|int64(v.kind)<<8|int64(v.side), int64(v.hash), v.count)
+		buf = appendInts(buf, int64(v.origin)<<16|int64(v.kind)<<8|int64(v.side), int64(v.hash), v.count, int64(v.arrival))
 		buf = rowdata.AppendText(buf, v.row)
 	}
 	buf = appendInts(buf, int64(len(m.updates)))
@@ -130,7 +133,7 @@ func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
 	d, memory := rowdata.Decoder{Buf: buf}, arena{make([]byte, 0, min(len(buf), arenaChunk))}
 	*m = message{from: int(d.Int())}
 	m.stop, m.workNanos, m.taken = inputStop{flow.CheckpointID(d.Int()), d.Int() != 0}, d.Int(), int(d.Int())
-	m.moving, m.waiting = d.Int() != 0, sideSet(d.Int())
+	m.moving, m.waiting, m.inheriting = d.Int() != 0, sideSet(d.Int()), d.Int() != 0
 	for s := range m.busy {
 		m.busy[s], m.congested[s] = d.Int() != 0, int(d.Int())
 	}
@@ -148,8 +151,8 @@ func (messageCodec) Read(buf []byte, m *message) ([]byte, error) {
 	}
 	m.moves = make([]move, d.Count())
 	for i := range m.moves {
-		tag, hash, count := d.Int(), d.Int(), d.Int()
-		m.moves[i] = move{memory.add(d.Bytes()), count, uint32(hash), uint8(tag), moveKind(tag >> 8), origin(tag >> 16)}
+		tag, hash, count, arrival := d.Int(), d.Int(), d.Int(), flow.Time(d.Int())
+		m.moves[i] = move{memory.add(d.Bytes()), count, uint32(hash), uint8(tag), moveKind(tag >> 8), origin(tag >> 16), arrival}
 	}
 	m.updates = make([]indexUpdate, d.Count())
 	for i := range m.updates {

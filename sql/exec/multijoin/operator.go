@@ -30,6 +30,10 @@ type operator struct {
 	traces   traces
 	rewrites bool // spec.Rewrites applies
 
+	inheritance *inheritance // nil once all subtasks have taken over the rows of the predecessor
+	expiring    []*input     // those with a time to live
+	sweepDue    bool         // some of their rows may have expired
+
 	subtaskOfGroup []uint16
 	ownHash        uint32 // a hash whose bucket this subtask owns
 
@@ -58,6 +62,7 @@ type operator struct {
 
 	// The current round.
 	phase         phase
+	now           flow.Time // when it began
 	peers         []peer
 	heard         int       // peers with a message in their inbox
 	own           status    // after the last step
@@ -132,7 +137,7 @@ func (o *operator) Open(ctx *operators.Context) error {
 		}
 	}
 	o.openPairs()
-	return nil
+	return errors.Join(o.openExpiry(), o.openPredecessor())
 }
 
 // collect keeps the rows of a batch for the next round.
@@ -168,19 +173,21 @@ func (o *operator) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *operator) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	if o.phase != idle || o.pendingRows > 0 {
+	if o.phase != idle || o.pendingRows > 0 || o.inheritance != nil {
 		return errors.New("a multi-way join cannot take a snapshot while it has rows to process")
 	}
 	mayHaveKeys := func(s *side) bool { return o.store.MayHaveKeys(s.active().table.Rows) || s.mayHaveWaiting() }
 	if o.out.Description != nil && slices.ContainsFunc(o.sides, mayHaveKeys) {
 		s.AddBytes(o.ctx.Section(exec.DescriptionState, state.Task, exec.DescriptionFormat), o.out.Description)
 	}
-	// An empty table writes no section, but fencedRowsFormat must be in each snapshot that has waiting rows.
-	if last := o.inputs[len(o.inputs)-1]; last.rows.table.Rows.Len() == 0 && slices.ContainsFunc(o.sides, (*side).mayHaveWaiting) {
+	// An empty table writes no section, but fencedRowsFormat must be in each snapshot that has waiting rows or times of arrival.
+	needsFence := o.expiring != nil || slices.ContainsFunc(o.sides, (*side).mayHaveWaiting)
+	if last := o.inputs[len(o.inputs)-1]; last.rows.table.Rows.Len() == 0 && needsFence {
 		fence := o.ctx.Section(last.stateName("rows"), state.Keyed, last.rows.table.Rows.Format())
 		fence.KeyGroup = o.ctx.Groups.From
 		s.AddBytes(fence, make([]byte, 4)) // the number of entries
 	}
+	o.snapshotExpiry(s)
 	return o.store.Snapshot(s)
 }
 
@@ -189,5 +196,15 @@ func (o *operator) Close() error { return nil }
 
 // Retention implements exec.Retainer.
 func (o *operator) Retention() exec.Retention {
-	return exec.RetainedByTTL(0, "every row of all its inputs", exec.AdviceTTL+" before the job starts, or join within a time interval")
+	shortest, keeps := flow.MaxTime, "every row of all its inputs"
+	for _, in := range o.inputs {
+		shortest = min(shortest, in.TTL)
+		if in.TTL > 0 {
+			keeps = "every row of its inputs without a time to live"
+		}
+	}
+	return exec.RetainedByTTL(shortest, keeps, exec.AdviceTTL+", or join within a time interval")
 }
+
+// Visits returns how often the subtask has accessed its state.
+func (o *operator) Visits() int { return int(o.visits) }

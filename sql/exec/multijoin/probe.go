@@ -168,6 +168,12 @@ func (o *operator) joinUnchanged(s *stage, h tupleHead, rows []string) bool {
 		if o.budget <= 0 {
 			return false
 		}
+		if byRowHash { // the page has many rows with other keys
+			c.entries = in.rows.skipTo(c.entries, o.value[0])
+			if c.entries == "" {
+				continue
+			}
+		}
 		row, count, rest := in.rows.next(c.entries)
 		c.entries = rest
 		if in.format.matches(row, s.targetKey, o.value) && (!byRowHash || entryHash(row) == uint32(h.target)) {

@@ -87,7 +87,7 @@ func (o *operator) Ready() bool {
 		return o.heard == len(o.peers)-1
 	}
 	announces := o.stop.ended != o.own.stop.ended || o.stop.barrier != 0 && o.stop.barrier != o.own.stop.barrier
-	return o.heard > 0 || announces || o.pendingRows > 0 && (!o.pausing || o.Saturated())
+	return o.heard > 0 || announces || o.inheritance != nil || o.sweepDue || o.pendingRows > 0 && (!o.pausing || o.Saturated())
 }
 
 // Work implements operators.Iterator. It does one step.
@@ -133,14 +133,15 @@ func (o *operator) Work() {
 }
 
 func (o *operator) beginRound() {
-	o.phase, o.own = joining, status{stop: o.stop, taken: o.pendingRows, waiting: o.ownWaiting()}
+	o.phase, o.own, o.now = joining, status{waiting: o.ownWaiting()}, o.ctx.Clock.Now()
 	if o.waiting != 0 {
 		o.phase = withdrawing
 	}
-	o.pendingRows, o.pendingBytes = 0, 0
-	o.traces.inRound = len(o.traces.retractions)
-	for _, in := range o.inputs {
-		o.takeChanges(in)
+	o.sweep()
+	if o.inheritance != nil {
+		o.takeInherited()
+	} else {
+		o.takeInput()
 	}
 	if o.phase == withdrawing {
 		o.runMoves(moveWithdraw)
@@ -150,10 +151,22 @@ func (o *operator) beginRound() {
 	}
 }
 
+// takeInput brings the pending rows into the round.
+func (o *operator) takeInput() {
+	o.own.stop, o.own.taken = o.stop, o.pendingRows
+	o.pendingRows, o.pendingBytes = 0, 0
+	o.traces.inRound = len(o.traces.retractions)
+	for _, in := range o.inputs {
+		o.takeChanges(in)
+	}
+}
+
 func (o *operator) beginJoining() {
 	o.phase, o.stuck = joining, false
 	for _, in := range o.inputs {
-		o.startPaths(in)
+		if o.inheritance == nil || o.inheritance.Replays {
+			o.startPaths(in)
+		}
 	}
 	o.join(&status{busy: [2]bool{len(o.peers) > 1}}) // before the first messages, another subtask may have retractions
 }
@@ -247,6 +260,7 @@ func (o *operator) close() {
 	for _, in := range o.inputs {
 		o.storeInsertions(in)
 	}
+	o.sendInherited()
 	for i := range o.peers {
 		if p := &o.peers[i]; i == o.ctx.Subtask {
 			o.applyUpdates(p.updates)
@@ -261,6 +275,10 @@ func (o *operator) close() {
 func (o *operator) endRound(all *status) {
 	o.phase, o.agreed, o.blockedSince = idle, all.stop, 0
 	o.endTraces()
+	if o.inheritance != nil && !all.inheriting {
+		o.inheritance, o.processed = nil, o.processed+1
+	}
+	o.awaitSweep()
 	o.setWaiting(all.waiting)
 	switch took := time.Duration(all.workNanos); {
 	case took > 2*roundTime:
@@ -290,6 +308,7 @@ func (o *operator) awaitPause() {
 // ProcessingTime implements operators.Operator.
 func (o *operator) ProcessingTime(flow.Time) bool {
 	o.awaitPause()
+	o.awaitSweep()
 	return true
 }
 

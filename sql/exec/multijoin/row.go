@@ -68,6 +68,20 @@ func (f *rowFormat) encode(buf []byte, b *column.Batch, i int) []byte {
 	return buf
 }
 
+// convert appends a row of another format to buf. columns has the column of that format for each of this one.
+func (f *rowFormat) convert(buf []byte, row string, from *rowFormat, columns []int) []byte {
+	bitmap := len(buf)
+	buf = append(buf, make([]byte, f.bitmap)...)
+	for k, c := range f.columns {
+		if cell := slices.Index(from.columns, columns[c]); isNull(row, cell) {
+			buf[bitmap+k>>3] |= 1 << (k & 7)
+		} else {
+			buf = append(buf, from.cell(row, cell)...)
+		}
+	}
+	return buf
+}
+
 func isNull(row string, cell int) bool { return row[cell>>3]>>(cell&7)&1 != 0 }
 
 // hasNull reports whether a row is padding, or has a NULL in a key. It then matches no row.

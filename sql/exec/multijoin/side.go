@@ -112,7 +112,7 @@ func (s *side) mayHaveWaiting() bool {
 
 // wait adds the row of a move to the waiting rows.
 func (s *side) wait(m move) {
-	s.waiting.add(m.hash, m.row, m.count, 0)
+	s.waiting.add(m.hash, m.row, m.count, m.arrival, 0)
 	s.hasWaited = true
 }
 

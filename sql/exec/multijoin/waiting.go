@@ -3,6 +3,8 @@ package multijoin
 import (
 	"math"
 	"slices"
+
+	"github.com/weirstream/weir/flow"
 )
 
 // This file moves rows that have no results out of the join, and back when they may have some. See "Waiting rows" in doc.go.
@@ -14,6 +16,10 @@ var firstTolerance, maxTolerance int64 = 8 << 10, 4 << 20
 // retractionWeight is for how many dead ends that of a retraction counts. Those of insertions may only mean that a table is still
 // loading, whereas a retraction visits rows that have been visited before.
 const retractionWeight = 8
+
+// gracePerRow is how much input.grace each additional row brings. An eviction and a release cost about so many visits. The grace halves
+// with each round, so it ends soon after the input has loaded.
+const gracePerRow = 16
 
 // releaseRows is about how many waiting rows are released before they move on.
 const releaseRows = 1024
@@ -27,6 +33,8 @@ type move struct {
 	side   uint8
 	kind   moveKind
 	origin origin
+	// arrival is that of a stored row with a time to live.
+	arrival flow.Time
 }
 
 // moveKind says how a subtask handles a move. It handles the kinds in this order.
@@ -51,6 +59,8 @@ const (
 	moveEvict
 	moveUnlink
 	moveWait
+	// moveInherit has a row of the join's predecessor. It stays queued until the next round begins.
+	moveInherit
 	moveKinds
 )
 
@@ -176,7 +186,7 @@ func (o *operator) runMove(s *side, m move) {
 	switch m.kind {
 	case moveWithdraw:
 		for had := int64(1); m.count > 0 && had > 0 && s.waiting.has(m.hash); m.count -= min(had, m.count) {
-			had = s.waiting.remove(m.hash, m.row, m.count, false)
+			had, _ = s.waiting.remove(m.hash, m.row, m.count, false)
 		}
 		if m.count > 0 {
 			o.withdraw(in, in.guardedAfter(s), m.row, m.count)
@@ -196,12 +206,12 @@ func (o *operator) runMove(s *side, m move) {
 		d := &in.delta[insertion]
 		d.changes = append(d.changes, change{m.row, m.hash, insertion, m.count})
 	case moveRestore:
-		if in.rows.add(m.hash, m.row, m.count, 0) {
+		if in.rows.add(m.hash, m.row, m.count, m.arrival, 0) {
 			o.sendLocator(moveLink, in, m)
 		}
 		o.releasePartners(s, m.hash)
 	case moveLink:
-		s.index.locators.add(m.hash, locator(m.count).entry(&room, in.locatorWidth()), 1, 0)
+		s.index.locators.add(m.hash, locator(m.count).entry(&room, in.locatorWidth()), 1, 0, 0)
 		o.releasePartners(s, m.hash)
 	case moveReject:
 		if row := m.row[:m.count]; s.needs[0].isOnlyRow(m.hash, m.row[m.count:]) {
@@ -221,7 +231,7 @@ func (o *operator) evictRow(s *side, m move) {
 	in := s.input
 	o.stuck = o.stuck || in.delta[insertion].hasBucket(m.hash)
 	for more := true; more; more = in.rows.has(m.hash) {
-		m.count = in.rows.remove(m.hash, m.row, math.MaxInt64, false)
+		m.count, m.arrival = in.rows.remove(m.hash, m.row, math.MaxInt64, false)
 		if m.count == 0 {
 			return
 		}
@@ -284,7 +294,7 @@ func (o *operator) introduce() {
 		d := &in.delta[insertion]
 		if o.checked.hasAny(in.guarded) {
 			for _, c := range d.changes {
-				o.check(in, in.guarded, move{row: c.row, count: c.count, origin: inserted})
+				o.check(in, in.guarded, move{row: c.row, count: c.count, origin: inserted, arrival: in.arrival(o.now)})
 			}
 			d.reset()
 		}
@@ -356,7 +366,7 @@ func (o *operator) admit() {
 				o.releases = o.releases[:len(o.releases)-1]
 			}
 			for ; entries != ""; rows++ {
-				m := move{origin: released}
+				m := move{origin: released, arrival: s.waiting.arrivalOf(entries)}
 				m.row, m.count, entries = s.waiting.next(entries)
 				o.check(s.input, s.input.guarded, m)
 			}
@@ -395,6 +405,8 @@ func (o *operator) countDeadEnds(n int, ofRetractions bool) {
 // its tolerance, the row is evicted.
 func (o *operator) deadEnd(at *stage, row string, hash uint32) {
 	switch s := at.evicts; {
+	case at.target.grace > 0:
+		at.target.grace--
 	case o.tolerance > 0:
 		o.countDeadEnds(1, at.path.sign == retraction)
 	case !o.knowsArrivals:

@@ -3,6 +3,7 @@ package opspec
 import (
 	"slices"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -39,6 +40,25 @@ type MultiJoinInput struct {
 	Unique bool
 	// Distinct says that equal rows are rare, so that an insertion need not look for one. It affects only speed and size.
 	Distinct bool
+	// TTL is for how many milliseconds a row is kept after its arrival; 0 for ever. The only row of a key of an Outer input also stays
+	// while the parent has rows with that key, because those were emitted without padding.
+	TTL flow.Time
+}
+
+// Predecessor is the multi-way join of an earlier version of a query, whose rows another one takes over.
+type Predecessor struct {
+	UID    string
+	Inputs []MultiJoinInput
+	Heirs  []Heir
+	// Replays emits the results of those rows. Otherwise they count as emitted already.
+	Replays bool
+}
+
+// Heir says that the input To gets the rows of the predecessor's input From. Columns has the column of From for each column of To.
+type Heir struct {
+	From    int   `json:"from"`
+	To      int   `json:"to"`
+	Columns []int `json:"columns"`
 }
 
 // Rerooted returns the same join with another root, which must not be Outer. The inputs between the two roots get other

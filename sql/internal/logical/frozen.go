@@ -143,6 +143,8 @@ const (
 	// FILTER. Their value is the origin of the sort key or of the condition.
 	OrderedPartSuffix  = " ORDER BY %s"
 	FilteredPartSuffix = " FILTER (WHERE %s)"
+	// InsertOnlyPartSuffix follows the name of an aggregate that a rule has moved to an input without retractions.
+	InsertOnlyPartSuffix = " before retractions"
 	// queuedColumnsText identifies the columns of the rows that an asynchronous operator has queued (Async.Columns). Its
 	// value is the origins of the input's columns.
 	queuedColumnsText = " of %s"
@@ -218,6 +220,15 @@ func PartName(c aggregate.Call, args []string, suffix string) string {
 // MarkReordered gives a join that a rule has created another UID than any written join. A savepoint of the written joins
 // thus selects their plan.
 func (n *Node) MarkReordered() { n.State.Parameters += ", reordered" }
+
+// MarkSplit does the same for the two halves of an aggregation that a rule has split around a join. The final half passes the joins
+// between the two. It must start empty whenever they do, or it would add the partial results again.
+func (n *Node) MarkSplit(joins []*Node) {
+	n.State.Parameters += ", split"
+	for _, join := range joins {
+		n.State.Parameters += " " + ShortHash(join.Identity(false))
+	}
+}
 
 // TableList returns the names of the tables upstream of n, separated by commas.
 func (n *Node) TableList() string { return strings.Join(n.tables(), ", ") }

@@ -73,6 +73,9 @@ func (p *Plan) details(n *logical.Node, changelog bool) (all []string) {
 		}
 		all = append(all, "stateTTL=["+strings.Join(ttls, ", ")+"]")
 	}
+	if c := p.changeCost(n); c.reads != "" {
+		all = append(all, "changeCost=["+c.reads+"]")
+	}
 	if r, ok := p.retention(n); ok {
 		all = append(all, "stateBound=["+string(r.Bound)+"]")
 	}

@@ -131,6 +131,7 @@ func (b *builder) add(n *logical.Node) []int {
 	}
 	if n.Kind == logical.KindMultiJoin {
 		step.Feedback = multijoin.Feedback(len(n.Inputs))
+		b.allowEdits(n, step)
 	}
 	b.ports[n] = []int{step.ID}
 	return b.ports[n]

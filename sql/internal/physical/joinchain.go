@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -31,33 +32,38 @@ const maxChainInputs = 32
 
 // The reasons why a join does not become part of a multi-way join, for EXPLAIN and for the warning about a hint.
 const (
-	byHint         = "switched off"
-	hasOtherKind   = "only inner and left joins qualify"
-	hasTimeToLive  = "its state has a time to live"
-	hasNoKey       = "it has no equality that excludes NULL"
-	hasVolatile    = "a column or a condition is not deterministic"
-	hasOuterFilter = "its left join has a condition beside the keys"
-	hasSplitKey    = "its keys come from several tables"
-	hasComputed    = "a column is computed between the joins"
-	hasOtherReader = "the previous join has other readers"
-	hasManyInputs  = "too many inputs"
-	inProgram      = "the job has operators of a program"
-	hasFewInputs   = "it needs at least three inputs"
-	needsOrder     = "an operator downstream depends on the order of rows"
-	savesLittle    = "the previous result is small"
-	isSlower       = "changes would visit rows that an earlier join or condition drops"
+	byHint             = "switched off"
+	hasOtherKind       = "only inner and left joins qualify"
+	hasTimeToLive      = "its state has a time to live"
+	hasOwnTTL          = "the previous result has another time to live than its tables"
+	hasExpiringMatches = "its left join has a time to live, and no unique key on the right"
+	hasNoKey           = "it has no equality that excludes NULL"
+	hasVolatile        = "a column or a condition is not deterministic"
+	hasOuterFilter     = "its left join has a condition beside the keys"
+	hasSplitKey        = "its keys come from several tables"
+	hasComputed        = "a column is computed between the joins"
+	hasOtherReader     = "the previous join has other readers"
+	hasManyInputs      = "too many inputs"
+	inProgram          = "the job has operators of a program"
+	hasFewInputs       = "it needs at least three inputs"
+	needsOrder         = "an operator downstream depends on the order of rows"
+	savesLittle        = "the previous result is small"
+	isSlower           = "changes would visit rows that an earlier join or condition drops"
 )
 
 // obstacle says why a join cannot be part of any multi-way join; empty if it can.
 func (p *Plan) obstacle(n *logical.Node) string {
+	const right = logical.RightSide
 	op := n.Join()
 	switch {
 	case op.MultiJoin == logical.NeverMultiJoin:
 		return byHint
 	case op.Kind != opspec.Inner && op.Kind != opspec.LeftOuter:
 		return hasOtherKind
-	case slices.ContainsFunc(n.State.TTLs, func(ttl flow.Time) bool { return ttl > 0 }):
+	case hasTTL(n) && p.planner.Settings.StreamingVersion < contract.StreamingV4:
 		return hasTimeToLive
+	case op.Kind == opspec.LeftOuter && n.State.TTLs[right] > 0 && !isUnique(n.Inputs[right], op.Keys[right]):
+		return hasExpiringMatches
 	case len(op.NullSafe) == 0 || slices.Contains(op.NullSafe, true):
 		return hasNoKey
 	case len(p.of(n).feeds) > 0 || slices.ContainsFunc(op.Conditions, logical.Unpushable):
@@ -75,8 +81,19 @@ func newChain(n *logical.Node) *joinChain {
 		inputs: []*logical.Node{left}, columns: logical.UpTo(len(left.Columns)),
 		specs: []opspec.MultiJoinInput{{Types: left.Types(), Parent: opspec.NoParent, Keys: keys, Unique: isUnique(left, keys)}},
 	}
+	c.specs[0].TTL = n.State.TTLs[logical.LeftSide]
 	c, _ = c.extended(n) // all keys are from the one input
 	return c
+}
+
+// resultTTL returns the time to live of a result in a multi-way join: the shortest of the rows that it needs, or 0 if they have none.
+func (c *joinChain) resultTTL() (shortest flow.Time) {
+	for _, spec := range c.specs {
+		if spec.TTL > 0 && !spec.Outer && (shortest == 0 || spec.TTL < shortest) {
+			shortest = spec.TTL
+		}
+	}
+	return shortest
 }
 
 // locate returns the input and its column at a position.
@@ -152,7 +169,7 @@ func isUnique(n *logical.Node, key []int) bool {
 func (c *joinChain) extended(n *logical.Node) (next *joinChain, ok bool) {
 	op, right := n.Join(), n.Inputs[logical.RightSide]
 	spec := opspec.MultiJoinInput{Types: right.Types(), Keys: op.Keys[logical.RightSide], Outer: op.Kind == opspec.LeftOuter}
-	spec.Unique = isUnique(right, spec.Keys)
+	spec.Unique, spec.TTL = isUnique(right, spec.Keys), n.State.TTLs[logical.RightSide]
 	for i, k := range op.Keys[logical.LeftSide] {
 		input, column := c.locate(c.columns[k])
 		if i > 0 && input != spec.Parent {

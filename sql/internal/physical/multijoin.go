@@ -51,6 +51,7 @@ func (p *Plan) planMultiJoins() {
 			}
 			p.of(n).replacement = p.multiJoin(c)
 			p.planner.HasMultiJoin = true
+			p.planner.NeedsVersion4 = p.planner.NeedsVersion4 || slices.ContainsFunc(c.joins, hasTTL)
 			p.passAllDeletes(n)
 		}
 	}
@@ -106,6 +107,8 @@ func (p *Plan) chainOf(n *logical.Node, chains map[*logical.Node]*joinChain, rea
 		return nil, hasOtherReader
 	case len(c.inputs) == maxChainInputs:
 		return nil, hasManyInputs
+	case n.State.TTLs[logical.LeftSide] != c.resultTTL() && n.Join().MultiJoin == logical.MultiJoinIfCheaper:
+		return nil, hasOwnTTL
 	}
 	for _, step := range between {
 		c = c.through(step)
@@ -171,7 +174,10 @@ func (p *Plan) multiJoin(c *joinChain) *logical.Node {
 		Description: fmt.Sprintf(logical.MultiJoinState, n.TableList(), strings.Join(keyNames, "; ")),
 		Parameters:  strings.Join(parameters, "\n"),
 	}
-	p.of(n).retractsErrors = p.chainRetractsErrors(c)
+	for _, spec := range specs {
+		n.State.TTLs = append(n.State.TTLs, spec.TTL)
+	}
+	p.of(n).retractsErrors, p.of(n).chain = p.chainRetractsErrors(c), c
 	n.Op = creating(multijoin.New, opspec.MultiJoinSpec{
 		Inputs: specs, Output: c.columns, Condition: p.joinCondition(n, c.conditions, c.fields()), PairCondition: p.pairCondition(c),
 		PartitionInput: top.Parent, PartitionKeys: top.ParentKeys, Rewrites: p.of(last).rewrites,

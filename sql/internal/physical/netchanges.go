@@ -56,26 +56,42 @@ func (p *Plan) planConsolidation() {
 	if p.planner.Settings.Batch || p.planner.Settings.SkipErrors { // each failed row is counted, or becomes a dead letter
 		return
 	}
-	nodes, uses := logical.InputsFirst(p.sinks...), map[*logical.Node]changeUse{}
-	for _, n := range slices.Backward(nodes) {
-		use := p.changesUsedBy(n, uses[n])
-		p.of(n).consolidates = use == netChanges
+	nodes := logical.InputsFirst(p.sinks...)
+	isNet := NeedsOnlyNetChanges(nodes, p.planner.Settings.MiniBatch)
+	for _, n := range nodes {
+		p.of(n).consolidates = isNet[n]
 		for _, in := range n.Inputs {
-			uses[in] = max(uses[in], use)
 			p.of(in).readers = append(p.of(in).readers, n)
 		}
 	}
 }
 
+// NeedsOnlyNetChanges reports for each node whether it and all downstream of it need only the net changes of a batch. nodes has the plan,
+// inputs first.
+func NeedsOnlyNetChanges(nodes []*logical.Node, miniBatch bool) map[*logical.Node]bool {
+	isNet, uses := map[*logical.Node]bool{}, map[*logical.Node]changeUse{}
+	for _, n := range slices.Backward(nodes) {
+		use := changesUsedBy(n, uses[n], miniBatch)
+		isNet[n] = use == netChanges
+		for _, in := range n.Inputs {
+			uses[in] = max(uses[in], use)
+		}
+	}
+	return isNet
+}
+
 // changesUsedBy returns what n needs of its inputs, given what its readers need of it.
-func (p *Plan) changesUsedBy(n *logical.Node, readers changeUse) changeUse {
+func changesUsedBy(n *logical.Node, readers changeUse, miniBatch bool) changeUse {
 	// A row that is inserted again renews its time to live, becomes the newest, and gets new non-deterministic values.
 	if readers == allChanges || hasTTL(n) || n.Async != nil || choosesByOrder(n) ||
 		slices.ContainsFunc(slices.Concat(n.Expressions, n.Conditions()), logical.Unpushable) {
 		return allChanges
 	}
-	miniBatch := p.planner.Settings.MiniBatch
 	switch n.Kind {
+	case logical.KindOutput: // EXPLAIN shows the plan with which the query would run
+		if miniBatch {
+			return netChanges
+		}
 	case logical.KindSink:
 		switch op := logical.OpOf[logical.SinkOp](n); {
 		case op.Stored: // its readers see only checkpoints

@@ -40,6 +40,8 @@ type choice struct {
 	// replacement is the multi-way join that runs in place of this join and those before it, or the operator that remembers the results
 	// of this filter or projection. It is not part of the plan.
 	replacement *logical.Node
+	// chain has the joins that a multi-way join runs.
+	chain *joinChain
 	// feeds run in place of the inputs with the same index. They have the same columns, and are not part of the plan.
 	feeds map[int]*logical.Node
 	// deletes emit keys whose source row is gone. They are the second input of a SinkMaterializer.

@@ -94,6 +94,8 @@ func (w *Rewriter) Apply(sinks []*logical.Node) {
 		o.reorderStreamingJoins()
 		o.begin(w)
 		o.pruneStreamingJoins()
+		o.begin(w)
+		o.aggregateBeforeJoins()
 	case p.Mode.Optimized:
 		version := contract.VersionOf(p.Settings)
 		o := &optimizer{Planner: p, operators: physical.OperatorsOf(version), sinks: sinks}

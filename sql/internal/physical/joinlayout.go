@@ -1,0 +1,89 @@
+package physical
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/multijoin"
+	"github.com/weirstream/weir/sql/internal/joinedit"
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// allowEdits describes the state of a multi-way join for the next version of its job, and gives it the rows of the previous version.
+func (b *builder) allowEdits(n *logical.Node, step *jobgraph.Node) {
+	if b.sharedIdentity(n) != "" { // a shared source decides by itself which tables it reads again after an edit
+		return
+	}
+	layout := b.of(n).chain.layout()
+	step.StoredInputs = joinedit.Text(layout)
+	edit := b.Renamed[jobconfig.EditedJoin+step.UID]
+	if edit == "" {
+		return
+	}
+	from, err := layout.Predecessor(edit)
+	if err != nil {
+		step.Check = func() error { return err }
+		return
+	}
+	create := step.New
+	step.Inner, step.New = []string{from.UID}, func() operators.Operator { return multijoin.Inheriting(create(), from) }
+}
+
+func (c *joinChain) layout() (l joinedit.Layout) {
+	for i, spec := range c.rooted() {
+		n, written := c.inputs[i], c.specs[i]
+		in := joinedit.Input{
+			Tables: n.TableList(), Rows: selectionOf(n), Columns: layoutColumns(n),
+			Parent: spec.Parent, Keys: spec.Keys, ParentKeys: spec.ParentKeys, Outer: spec.Outer, Unique: spec.Unique,
+		}
+		l.Inputs, l.Joins = append(l.Inputs, in), digest(l.Joins, in.Rows, written.Parent, written.Outer, logical.Origins(n, written.Keys))
+		if i > 0 {
+			l.Joins = digest(l.Joins, logical.Origins(c.inputs[written.Parent], written.ParentKeys))
+		}
+	}
+	fields := c.fields()
+	for _, x := range c.conditions {
+		l.Joins = digest(l.Joins, logical.NewBound(x, func(position int) (logical.Field, bool) {
+			input, _ := c.locate(position)
+			return logical.Field{Lineage: fmt.Sprint(input, fields[position].Origin())}, true
+		}).Field.Origin())
+	}
+	return l
+}
+
+// selectionOf is joinedit.Input.Rows. It does not depend on the projections.
+func selectionOf(top *logical.Node) (text string) {
+	for _, n := range logical.InputsFirst(top) {
+		switch {
+		case n.IsFilter():
+			for _, c := range logical.OpOf[logical.FilterOp](n).Conditions {
+				text = digest(text, c.Field.Origin())
+			}
+		case !n.IsProjection():
+			text = digest(text, n.Kind, n.Text)
+		}
+	}
+	return text
+}
+
+// layoutColumns describes the columns of n. An origin does not name its table, so those downstream of a join or a union match only
+// by their positions. So do different columns with one origin, such as two calls of LAG.
+func layoutColumns(n *logical.Node) (all []joinedit.Column) {
+	isCombined := slices.ContainsFunc(logical.InputsFirst(n), func(up *logical.Node) bool { return len(up.Inputs) > 1 })
+	for i, f := range n.Columns {
+		c := joinedit.Column{Origin: f.Origin() + " " + f.Type.Nullable().String(), Form: joinedit.FormOf(f.Type), NotNull: f.Type.NotNull}
+		isAmbiguous := isCombined
+		for k, other := range n.Columns {
+			isCopy := k == i || n.Mapping != nil && n.Mapping[i] >= 0 && n.Mapping[i] == n.Mapping[k]
+			isAmbiguous = isAmbiguous || !isCopy && other.Origin() == f.Origin()
+		}
+		if isAmbiguous {
+			c.Origin += fmt.Sprintf(" (%d of %d)", i+1, len(n.Columns))
+		}
+		all = append(all, c)
+	}
+	return all
+}
