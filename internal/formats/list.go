@@ -205,6 +205,22 @@ var sqlStates = []Format{
 		What: "[non-deterministic values](../sql/reference.md#non-deterministic-values) of changing rows", Names: "remembered1",
 		Since: "0.6", Fixture: tables06,
 	},
+	{
+		What: "a large partition of `OVER` on changing input", Names: "over1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/over", "over1.snapshot", "TestStoredPagesAreRestored"},
+	},
+	{
+		What: "the values of a large group, for aggregates such as `PERCENTILE`", Version: "`group2` with pages", Since: "0.6",
+		Fixture: Fixture{"sql/exec/aggregation", "pagedvalues.snapshot", "TestStoredPagesAreRestored"}, Marker: "groups.values",
+	},
+	{
+		What: "the distinct values of a large group of append-only input", Version: "`group2` with pages", Since: "0.6",
+		Fixture: Fixture{"sql/exec/aggregation", "pagedsets.snapshot", "TestStoredPagesAreRestored"}, Marker: "groups.pages",
+	},
+	{
+		What: "a large key of a Top-N with a time to live", Version: "`rank2` with pages", Since: "0.6",
+		Fixture: Fixture{"sql/exec/rank", "stampedtail.snapshot", "TestAStoredTailWithStampsIsRestored"}, Marker: "rank.pages",
+	},
 }
 
 var materializedTables = []Format{
