@@ -32,6 +32,9 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	}
 	unaligned, inFlight := b.Checkpoint == s.outbox.unaligned, s.runner.InFlightBytes()
 	s.outbox.urgent, s.work.worked = false, false
+	if snap.Unsettled() { // otherwise the first change after a burst would wait for a checkpoint of the whole table
+		s.noteWork()
+	}
 	var err error
 	master, completed, reported := s.job, s.completed, false
 	report := func() {

@@ -31,7 +31,7 @@ func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte) {
 
 // writeColdGroup runs on the goroutine of the upload: of s it reads only what never changes.
 func (s *RawTable) writeColdGroup(w *SnapshotWriter, sec Section, head []byte, rows *frozenRows, view DiskView, shard int) (err error) {
-	body := bodies{w: w, sec: sec, buf: append(append(w.Buffer(), head...), 0, 0, 0, 0), head: len(head) + 4, most: coldBody}
+	body := newBodies(w, sec, head)
 	defer func() { w.Recycle(body.buf) }()
 	inMemory := func(r uint32) (err error) {
 		if body.buf, err = rows.appendEntry(body.buf, shard, r); err == nil {
@@ -165,6 +165,10 @@ type bodies struct {
 	head int // how many bytes are in front of the entries: the last four are the number of entries
 	most int // about the most bytes of a section
 	n    uint32
+}
+
+func newBodies(w *SnapshotWriter, sec Section, head []byte) bodies {
+	return bodies{w: w, sec: sec, buf: append(append(w.Buffer(), head...), 0, 0, 0, 0), head: len(head) + 4, most: coldBody}
 }
 
 func (b *bodies) added() error {

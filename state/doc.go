@@ -82,11 +82,6 @@
 //	handles          backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go
 //	without keys     operatorstates.go, operatorlist.go, broadcast.go
 //
-// The package is large because the two tiers and the snapshots all work on the memory layout of a shard: eviction and
-// incremental checkpoints read its rows and dirty bits in place, and batched look-ups probe the buckets of its index
-// directly. Each kind of state also reads and writes its own sections of the snapshot file. The parts with a narrow
-// interface are packages already: disk, disk/pebbledb, keyed and schema.
-//
 // # Concurrency and invariants
 //
 // Everything here runs on the goroutine of the subtask that owns it, but for what Snapshot.Add was given, which runs on

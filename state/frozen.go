@@ -54,7 +54,7 @@ func (f *Frozen) AppendGroup(buf []byte, group int) ([]byte, error) {
 	return f.rows.appendGroup(buf, group)
 }
 
-// Write writes one section for each key group that has entries, named like sec but for the key group, and releases f.
+// Write writes the sections of each key group that has entries, named like sec but for the key group, and releases f.
 // sec.Format should be the EntriesFormat.
 func (f *Frozen) Write(w *SnapshotWriter, sec Section) error { return f.write(w, sec, nil) }
 
@@ -66,17 +66,41 @@ func (f *Frozen) write(w *SnapshotWriter, sec Section, head []byte) error {
 	defer f.Release()
 	f.rows.writer = w
 	for _, g := range f.Groups() {
+		sec.KeyGroup = g
+		if f.rows.max == 0 && !f.rows.image {
+			if err := f.rows.writeShard(w, sec, head); err != nil {
+				return fmt.Errorf("%v: %w", sec, err)
+			}
+			continue
+		}
 		buf, err := f.AppendGroup(append(w.Buffer(), head...), g)
 		if err != nil {
 			return fmt.Errorf("%v: %w", sec, err)
 		}
-		sec.KeyGroup = g
 		if err := w.Write(sec, buf); err != nil {
 			return err
 		}
 		w.Recycle(buf)
 	}
 	return nil
+}
+
+// writeShard writes the key group of sec in sections of bounded size. All pages of a hot key are in one group, and encoding
+// them at once would multiply their memory.
+func (f *frozenRows) writeShard(w *SnapshotWriter, sec Section, head []byte) (err error) {
+	body, shard := newBodies(w, sec, head), sec.KeyGroup-f.from
+	defer func() { w.Recycle(body.buf) }()
+	f.shards[shard].live.all(func(r uint32) bool {
+		body.buf, err = f.appendEntry(body.buf, shard, r)
+		if err == nil {
+			err = body.added()
+		}
+		return err == nil
+	})
+	if err != nil {
+		return err
+	}
+	return body.flush()
 }
 
 // Release says that f is not needed any more. It may be called more than once.

@@ -298,3 +298,23 @@ func FuzzLoad(f *testing.F) {
 		}
 	})
 }
+
+func TestALargeKeyGroupIsWrittenInBoundedSections(t *testing.T) {
+	key, value, all := mustKey[int64](t), mustCodec[string](t), flow.KeyGroupRange{To: 1}
+	tab, restored := NewKeyedTable(key, value, all, 1), NewKeyedTable(key, value, all, 1)
+	for k := range int64(50) {
+		v, _ := tab.Upsert(key.Hash(&k), &k)
+		*v = strings.Repeat("x", coldBody/10)
+	}
+	var s Snapshot
+	tab.Rows.Snapshot(&s, Section{Operator: "op", Name: "t"})
+	r := restoreOf(t, fileOf(t, &s))
+	r.Files[0].Extents(func(sec Section, _, size int64) {
+		if size > 2*coldBody {
+			t.Errorf("%v has %d bytes", sec, size)
+		}
+	})
+	if err := restored.Rows.Restore(r, "op", "t"); err != nil || restored.Rows.Len() != 50 {
+		t.Errorf("%d of 50 rows were restored: %v", restored.Rows.Len(), err)
+	}
+}

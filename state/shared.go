@@ -274,6 +274,10 @@ func (c *Cold) sharedAs(name string, size int64) SharedFile {
 // Shared reports whether later snapshots may build on s.
 func (s *Snapshot) Shared() bool { return s.upload != nil && !s.alone }
 
+// Unsettled reports whether s has a large table in full, because much of it has changed. Once the changes end, a checkpoint writes
+// that table again, as runs.
+func (s *Snapshot) Unsettled() bool { return s.unsettled }
+
 // Lineage is what a checkpoint consists of whose snapshot s was written into a file of that name.
 func (s *Snapshot) Lineage(name string, size int64, sum uint32) []SharedFile {
 	return append([]SharedFile{{name, size, sum}}, s.older...)

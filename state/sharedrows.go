@@ -114,6 +114,10 @@ func (c *coldRows) installed(last bool) {
 // leastShared is from which size on a table in memory is worth runs, in multiples of Cold.FileCost.
 const leastShared = 4
 
+// burstRows is the number of changed rows from which a table counts for Snapshot.Unsettled. A table of a few large rows would be
+// written whole again after its next change.
+const burstRows = 64
+
 // shares reports whether snap keeps the table as runs. A table that is all in memory is written whole if it is small or much of it has changed,
 // which is several times cheaper for each row.
 func (c *coldRows) shares(snap *Snapshot) bool {
@@ -132,10 +136,12 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 	}
 	// The limits differ, so that a table near one of them does not go back and forth. The first checkpoint cannot know how much changes.
 	calm := changed <= rows/8 || c.mirrored && changed <= rows/3 || c.shared == 1
-	if c.spilled || calm && rows > 0 && c.rows.memory() >= leastShared*c.FileCost {
+	large := c.spilled || rows > 0 && c.rows.memory() >= leastShared*c.FileCost
+	if c.spilled || calm && large {
 		c.saving = &savingRows{deleted: map[int][][]byte{}}
 		return true
 	}
+	snap.unsettled = snap.unsettled || large && changed >= burstRows
 	if c.mirrored {
 		c.dropDisk()
 		for i := range c.keys.shards {

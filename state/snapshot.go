@@ -69,6 +69,7 @@ type Snapshot struct {
 	// For the runs of a disk: see Cold.Share and Cold.Native.
 	upload    DiskUpload // nil: there are none
 	alone     bool       // no later snapshot builds on it
+	unsettled bool       // see Unsettled
 	sstables  bool       // upload is that of a PebbleDisk
 	tables    []TableSpec
 	older     []SharedFile

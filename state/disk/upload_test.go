@@ -106,3 +106,19 @@ func TestMoveChecksLinkedRuns(t *testing.T) {
 		t.Errorf("the error is %v, and suspect is %v", err, suspect)
 	}
 }
+
+func TestATableSettlesInTheCheckpointAfterABurst(t *testing.T) {
+	c := newCheckpointed(t, smallArea(t), 1<<30)
+	for i, step := range []struct {
+		changes           int64
+		unsettled, inRuns bool
+	}{{0, false, false}, {5000, true, false}, {0, false, true}, {1, false, true}} {
+		c.change(step.changes)
+		s, id := new(state.Snapshot), flow.CheckpointID(i+1)
+		c.cold.Share(s, id, id)
+		c.write(s)
+		if s.Unsettled() != step.unsettled || s.InRuns("op", "sums") != step.inRuns {
+			t.Errorf("checkpoint %d: unsettled %v, in runs %v", id, s.Unsettled(), s.InRuns("op", "sums"))
+		}
+	}
+}
