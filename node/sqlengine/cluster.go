@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/internal/jobconfig"
@@ -32,6 +33,8 @@ type Cluster struct {
 	Job func(ctx context.Context, id string) (web.Job, error)
 
 	plan func(web.Submission) error // see PlanOnly
+
+	lastReason atomic.Pointer[jobReason]
 }
 
 // RunsInsertsElsewhere implements sql.Remote.

@@ -111,8 +111,21 @@ func (c *Cluster) fillingText(ctx context.Context, at web.TableCheckpoint) strin
 	if at.Stale != "" {
 		return text + "; " + c.cause(ctx, at)
 	}
-	return text + c.reasonOf(ctx, at.Job)
+	last := c.lastReason.Load()
+	if last == nil || last.job != at.Job || hasEnded(at) || time.Since(last.read) > reasonLife {
+		last = &jobReason{at.Job, c.reasonOf(ctx, at.Job), time.Now()}
+		c.lastReason.Store(last)
+	}
+	return text + last.reason
 }
+
+// jobReason caches reasonOf for reasonLife. The description of a job grows with its tables, and a listing needs it for each that fills.
+type jobReason struct {
+	job, reason string
+	read        time.Time
+}
+
+const reasonLife = 200 * time.Millisecond
 
 // cause says why a table is not being refreshed.
 func (c *Cluster) cause(ctx context.Context, at web.TableCheckpoint) string {
