@@ -30,7 +30,8 @@ type dataflow struct {
 	status  TableStatus
 	lost    error
 
-	subject string // the table that the statement names
+	subject string            // the table that the statement names
+	offers  map[string]*offer // the new tables of other statements, by name
 	// start says that a job runs afterwards, and scratch that it has no state. captures says that it reads a further table
 	// through a slot, and revises that the subject has a new query on its old state.
 	start, scratch, captures, revises bool

@@ -118,14 +118,7 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 			return err
 		}
 		if home != nil {
-			if s.awaitTurn(ctx, home.Materialized.Dataflow.ID) {
-				return errLocked
-			}
-			d, err = s.loadDataflow(ctx, engine, home, all.ByName)
-			if err == nil {
-				s.connectMember(d, e)
-				id, err = s.applyChange(ctx, engine, d)
-			}
+			d, id, err = s.joinHome(ctx, engine, e, home, all)
 			if needed || !errors.As(err, new(unchanged)) || errors.Is(err, catalog.ErrChanged) {
 				return err
 			}
@@ -140,6 +133,32 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 		s.warnOfMirrors(d.tables[e.Name()], d.stored)
 	}
 	return id, err
+}
+
+// joinHome is one attempt of join, for the dataflow of home.
+func (s *Session) joinHome(ctx context.Context, engine Materializer, e, home *catalog.Entry, all catalog.Tables) (
+	d *dataflow, id string, err error) {
+	var accepted *offer
+	var waited bool
+	sharesChange := s.config.Turns != nil && all.ByName[e.Name()] == nil && e.Materialized.Start == nil
+	if sharesChange {
+		accepted, waited = s.offerUntilTurn(ctx, home.Materialized.Dataflow.ID, e)
+	} else {
+		waited = s.awaitTurn(ctx, home.Materialized.Dataflow.ID)
+	}
+	if accepted != nil {
+		return accepted.joined, accepted.job, accepted.err
+	} else if waited {
+		return nil, "", errLocked
+	}
+	d, err = s.loadDataflow(ctx, engine, home, all.ByName)
+	if err == nil && sharesChange {
+		id, err = s.joinWithOffers(ctx, engine, d, e, all)
+	} else if err == nil {
+		s.connectMember(d, e)
+		id, err = s.applyChange(ctx, engine, d)
+	}
+	return d, id, err
 }
 
 // warnOfMirrors says which changing tables e follows from outside their job.

@@ -89,6 +89,8 @@ type Config struct {
 	MarksUUIDs bool
 	// Turns is shared by sessions that may change materialized tables at the same time. It may be nil.
 	Turns *Turns
+	// User is equal among the sessions that share Turns only if they have the same rights. Their statements may then share a change.
+	User string
 	// Notes is told what statements without a result have done; nil for nobody.
 	Notes func(text string)
 	// Unused gets warnings, each once: of options, settings, hints and jars that have no effect, and of definitions that differ

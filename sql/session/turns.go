@@ -15,6 +15,7 @@ const turnPatience = 5 * time.Minute
 type Turns struct {
 	mu     sync.Mutex
 	queues map[string]*turnQueue // by the id of the dataflow
+	offers []*offer
 }
 
 type turnQueue struct {

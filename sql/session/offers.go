@@ -1,0 +1,105 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/sql/catalog"
+)
+
+// Each change restarts the job of a dataflow, so concurrent CREATE statements of one user share a change. A statement that waits for
+// its turn offers its table, and the one that has the turn adds the offered tables with its own. If that change is refused, each
+// statement goes on alone, and so gets its own error.
+
+// offer is a new table whose statement waits for its turn.
+type offer struct {
+	dataflow, user string
+	table          *catalog.Entry
+	settled        chan struct{} // closed when the statement that has taken the offer has set the next fields
+
+	joined   *dataflow // nil if the table was not part of a change
+	job      string
+	warnings []string
+	err      error
+}
+
+func (o *offer) warn(text string) { o.warnings = append(o.warnings, text) }
+
+func (t *Turns) addOffer(o *offer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.offers = append(t.offers, o)
+}
+
+// takeOffers removes and returns the offers that match.
+func (t *Turns) takeOffers(matches func(*offer) bool) (taken []*offer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.offers = slices.DeleteFunc(t.offers, func(o *offer) bool {
+		if matches(o) {
+			taken = append(taken, o)
+		}
+		return matches(o)
+	})
+	return taken
+}
+
+// maxGathering bounds the time for which a statement that has its turn waits for further offers.
+const maxGathering = 300 * time.Millisecond
+
+// offerUntilTurn is awaitTurn for a new table. It returns the offer if another statement has made the table part of its change.
+func (s *Session) offerUntilTurn(ctx context.Context, dataflow string, e *catalog.Entry) (accepted *offer, waited bool) {
+	own, began := &offer{dataflow: dataflow, user: s.config.User, table: e, settled: make(chan struct{})}, time.Now()
+	s.config.Turns.addOffer(own)
+	waited = s.awaitTurn(ctx, dataflow)
+	withdrawn := s.config.Turns.takeOffers(func(o *offer) bool { return o == own })
+	if len(withdrawn) == 0 {
+		<-own.settled // also if the statement was cancelled, because it must report whether the table exists
+	}
+	if own.joined != nil {
+		for _, text := range own.warnings {
+			s.warn(text)
+		}
+		return own, waited
+	}
+	if waited { // the clients of the previous change are about to send their next statements
+		select {
+		case <-time.After(min(time.Since(began)/10, maxGathering)):
+		case <-ctx.Done():
+		}
+	}
+	return nil, waited
+}
+
+// joinWithOffers adds the new table e to d, with those that the same user has offered. It returns errLocked if the change has had no
+// effect, and one of those may be the cause.
+func (s *Session) joinWithOffers(ctx context.Context, engine Materializer, d *dataflow, e *catalog.Entry, all catalog.Tables) (
+	id string, err error) {
+	taken := s.config.Turns.takeOffers(func(o *offer) bool { return o.dataflow == d.ID && o.user == s.config.User })
+	defer func() {
+		for _, o := range taken {
+			close(o.settled)
+		}
+	}()
+	d.offers = map[string]*offer{}
+	for _, o := range taken {
+		name := o.table.Name()
+		home, _, _ := s.homeOf(o.table, all) // its own statement reports the error
+		if home != nil && d.Member(home.Name()) != nil && name != e.Name() && all.ByName[name] == nil && d.offers[name] == nil {
+			guest := s.quietSession()
+			guest.config.Unused, d.offers[name] = o.warn, o
+			guest.connectMember(d, o.table)
+		}
+	}
+	s.connectMember(d, e)
+	id, err = s.applyChange(ctx, engine, d)
+	if err != nil && len(d.offers) > 0 && !errors.Is(err, ErrPending) && !errors.Is(err, ErrRolledBack) {
+		return "", errLocked
+	}
+	for _, o := range d.offers {
+		o.joined, o.job, o.err = d, id, err
+	}
+	return id, err
+}
