@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/network"
 )
 
@@ -117,9 +118,10 @@ func (p *Client) Send(address, id string, message []byte) {
 // serve writes what is queued for a peer.
 func (p *Client) serve(address string, queue chan letter) {
 	defer p.wait.Done()
-	pause, said := firstPause, ""
+	initial := backoff.Exponential{First: firstPause, Longest: lastPause}
+	pauses, said := initial, ""
 	for p.ctx.Err() == nil {
-		sent, err := p.connection(address, queue, func() { pause, said = firstPause, "" })
+		sent, err := p.connection(address, queue, func() { pauses, said = initial, "" })
 		if err == nil {
 			return // idle
 		}
@@ -134,11 +136,7 @@ func (p *Client) serve(address string, queue chan letter) {
 			p.o.Log.Log(p.ctx, level, "a process cannot be reached", "peer", address, "error", text)
 			said = text
 		}
-		select {
-		case <-p.ctx.Done():
-		case <-time.After(pause):
-		}
-		pause = min(2*pause, lastPause)
+		pauses.Wait(p.ctx)
 		if !sent && p.forget(address, queue) {
 			return // nobody has written to it since
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/backoff"
 	sql "github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -58,7 +59,8 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 	}
 	var first time.Time // of the attempts without a result
 	told := time.Now()
-	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
+	pauses := backoff.Exponential{First: firstTablePause, Longest: lastTablePause}
+	for {
 		r.Restart()
 		var local error
 		at, err := c.read(ctx, q, func(rows []byte) error { local = r.Add(rows); return local })
@@ -97,9 +99,7 @@ func (c *Cluster) ReadTable(ctx context.Context, r sql.TableRead) (version, stal
 			r.Waiting(err.Error())
 			told = time.Now()
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !pauses.Wait(ctx) {
 			return "", "", ctx.Err()
 		}
 	}
@@ -188,9 +188,7 @@ func (c *Cluster) CheckpointTable(ctx context.Context, t sql.TableJob) error {
 			time.Since(began) > tablePatience {
 			return err
 		}
-		select {
-		case <-time.After(lastTablePause):
-		case <-ctx.Done():
+		if !backoff.Sleep(ctx, lastTablePause) {
 			return ctx.Err()
 		}
 	}
@@ -223,9 +221,7 @@ func (c *Cluster) TableStatus(ctx context.Context, table, id string) (sql.TableS
 		} else if client.StatusOf(err) != http.StatusServiceUnavailable || time.Since(began) > tablePatience {
 			return sql.TableStatus{}, err
 		}
-		select {
-		case <-time.After(lastTablePause):
-		case <-ctx.Done():
+		if !backoff.Sleep(ctx, lastTablePause) {
 			return sql.TableStatus{}, ctx.Err()
 		}
 	}
@@ -259,7 +255,8 @@ func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.Tabl
 // AwaitLSN implements sql.LSNWaiter.
 func (c *Cluster) AwaitLSN(ctx context.Context, table, id string, lsn uint64) (visible uint64, _ error) {
 	why := errors.New("the leader has not answered")
-	for pause := firstTablePause; ; pause = min(2*pause, lastTablePause) {
+	pauses := backoff.Exponential{First: firstTablePause, Longest: lastTablePause}
+	for {
 		at, err := c.read(ctx, web.TableQuery{Table: table, ID: id, LSN: lsn}, func([]byte) error { return nil })
 		complete := (at.Filling == "" || at.Failing) && at.Location != "" && at.Next == nil
 		switch status := client.StatusOf(err); {
@@ -279,9 +276,7 @@ func (c *Cluster) AwaitLSN(ctx context.Context, table, id string, lsn uint64) (v
 		default:
 			visible, why = at.LSN, errors.New(cmp.Or(at.Filling, at.Stale, "its source has not read that far"))
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !pauses.Wait(ctx) {
 			return visible, why
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/web"
 )
 
@@ -46,7 +47,7 @@ func (c *Client) AwaitChange(ctx context.Context, last web.Change, seen func(web
 			if seen != nil {
 				seen(now)
 			}
-		case status != 0 && status < http.StatusInternalServerError, time.Since(answered) > patience, sleep(ctx, lastPoll) != nil:
+		case status != 0 && status < http.StatusInternalServerError, time.Since(answered) > patience, !backoff.Sleep(ctx, lastPoll):
 			return last, fmt.Errorf("%w; %w", err, ErrChangePending)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/web"
 )
 
@@ -48,7 +49,7 @@ func (c *Client) insist(ctx context.Context, k Request, out any) error {
 	k.Repeatable = true
 	c.learn(ctx)
 	began := time.Now()
-	pause := firstPoll
+	pauses := backoff.Exponential{First: firstPoll, Longest: lastPoll}
 	for open := false; ; {
 		err := c.do(ctx, k, out)
 		if err == nil {
@@ -56,10 +57,9 @@ func (c *Client) insist(ctx context.Context, k Request, out any) error {
 		}
 		now := uncertain(err)
 		open = open || now
-		if !open || StatusOf(err) != 0 && !now || time.Since(began) > patience || sleep(ctx, pause) != nil {
+		if !open || StatusOf(err) != 0 && !now || time.Since(began) > patience || !pauses.Wait(ctx) {
 			return err
 		}
-		pause = min(2*pause, lastPoll)
 	}
 }
 
@@ -159,7 +159,7 @@ func (c *Client) trigger(ctx context.Context, k Request, job, id string) (string
 		return "", err
 	}
 	began := time.Now()
-	pause := firstPoll
+	pauses := backoff.Exponential{First: firstPoll, Longest: lastPoll}
 	for {
 		p, err := get[web.Progress](ctx, c, jobPath(job)+"/triggers/"+id, nil)
 		switch {
@@ -176,10 +176,9 @@ func (c *Client) trigger(ctx context.Context, k Request, job, id string) (string
 		case StatusOf(err) != 0 && StatusOf(err) < 500, time.Since(began) > patience:
 			return "", err
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return "", fmt.Errorf("gave up waiting for the operation %s, which is still running: %w", id, err)
+		if !pauses.Wait(ctx) {
+			return "", fmt.Errorf("gave up waiting for the operation %s, which is still running: %w", id, ctx.Err())
 		}
-		pause = min(2*pause, lastPoll)
 	}
 }
 
@@ -189,7 +188,7 @@ func (c *Client) Await(ctx context.Context, id string, seen func(web.Job)) (web.
 	last := web.JobState("")
 	c.learn(ctx)
 	began := time.Now()
-	pause := firstPoll
+	pauses := backoff.Exponential{First: firstPoll, Longest: lastPoll}
 	for {
 		j, err := c.Job(ctx, id)
 		switch {
@@ -205,20 +204,8 @@ func (c *Client) Await(ctx context.Context, id string, seen func(web.Job)) (web.
 		case ctx.Err() != nil, StatusOf(err) != 0 && StatusOf(err) < 500, time.Since(began) > patience:
 			return j, err
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return j, err
+		if !pauses.Wait(ctx) {
+			return j, ctx.Err()
 		}
-		pause = min(2*pause, lastPoll)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
