@@ -62,7 +62,7 @@ func (m mounted) checkReachable(n ast.Node) error {
 // checkSameData refuses options of an attached database from which the materialized tables over it could not resume.
 func (s *Session) checkSameData(a *ast.AlterCatalog, old, next []ast.Option) error {
 	for _, option := range []string{"database-name", "slot.name", "debezium.slot.name"} {
-		if optionOf(old, option) == optionOf(next, option) {
+		if OptionOf(old, option) == OptionOf(next, option) {
 			continue
 		}
 		readers, _, err := s.needing(func(key, digest string) bool {

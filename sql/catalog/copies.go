@@ -149,6 +149,6 @@ func (s *Session) CanCopyAgain(in Input) bool {
 		return false
 	}
 	options := in.Start.applyTo(e.Table.Options)
-	return cmp.Or(optionOf(options, "scan.startup.mode"), "initial") == "initial" &&
-		!slices.Contains([]string{"never", "schema_only"}, optionOf(options, "debezium.snapshot.mode"))
+	return cmp.Or(OptionOf(options, "scan.startup.mode"), "initial") == "initial" &&
+		!slices.Contains([]string{"never", "schema_only"}, OptionOf(options, "debezium.snapshot.mode"))
 }

@@ -17,7 +17,7 @@ const inMemory = "generic_in_memory"
 
 // CreateCatalog makes a catalog.
 func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
-	if optionOf(c.Options, "type") == "" {
+	if OptionOf(c.Options, "type") == "" {
 		return ast.Errorf(c, "the catalog has no type; write WITH ('type' = '%s')", inMemory)
 	}
 	external, err := s.open(c.Name, c.Options)
@@ -67,7 +67,7 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 			options[o.Key] = o.Value
 		}
 	}
-	if options["type"] != optionOf(c.Options, "type") {
+	if options["type"] != OptionOf(c.Options, "type") {
 		return ast.Errorf(a, "the type of a catalog cannot be changed: drop this one, and create another")
 	}
 	var sorted []ast.Option

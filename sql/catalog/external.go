@@ -47,7 +47,7 @@ func (s *Session) mount(name, text string) (mounted, error) {
 	if err != nil {
 		return mounted{}, fmt.Errorf("catalog %s: %w", name, err)
 	}
-	m.text, m.first = text, optionOf(c.Options, "default-database")
+	m.text, m.first = text, OptionOf(c.Options, "default-database")
 	if c, ok := m.catalog.(interface{ DefaultDatabase() (string, error) }); ok {
 		if m.first, err = c.DefaultDatabase(); err != nil {
 			return mounted{}, fmt.Errorf("catalog %s: %w", name, err)
@@ -73,7 +73,8 @@ func (s *Session) external(name string) (mounted, error) {
 	return m, nil
 }
 
-func optionOf(options []ast.Option, key string) (value string) {
+// OptionOf returns the last value of a key, which overrides earlier ones, or "" if the options lack the key.
+func OptionOf(options []ast.Option, key string) (value string) {
 	for _, o := range options {
 		if o.Key == key {
 			value = o.Value

@@ -95,7 +95,7 @@ func digestOf(e *Entry) string {
 	if e.Table != nil {
 		text = ""
 		for _, key := range selectingOptions {
-			text += quoteText(optionOf(e.Table.Options, key))
+			text += quoteText(OptionOf(e.Table.Options, key))
 		}
 	}
 	sum := sha256.Sum256([]byte(text))
@@ -163,7 +163,7 @@ func (s *Session) newInput(e *Entry) (*Input, error) {
 		def := *e.Table
 		def.Options = nil
 		in.Kind, in.Text, in.Digest = InputTable, tableText(e.Path, &def, e.texts), digestOf(e)
-		in.Generated = optionOf(e.Table.Options, "connector") == "datagen"
+		in.Generated = OptionOf(e.Table.Options, "connector") == "datagen"
 		in.Keyless = in.Attached && def.PrimaryKey == nil
 		in.Plain = def.Watermark == nil && (def.PrimaryKey != nil || in.Keyless)
 	}
@@ -177,7 +177,7 @@ func (s *Session) addUse(in *Input, e *Entry, ref ast.TableRef) error {
 	for _, h := range ref.Hints {
 		in.hintsStart = in.hintsStart || slices.ContainsFunc(h.Options, isStartOption)
 	}
-	if !strings.HasSuffix(optionOf(e.Table.Options, "connector"), "-cdc") { // it spares connecting the others
+	if !strings.HasSuffix(OptionOf(e.Table.Options, "connector"), "-cdc") { // it spares connecting the others
 		return nil
 	}
 	r, err := s.Relation(ref.Name, ref.Hints)
@@ -186,7 +186,7 @@ func (s *Session) addUse(in *Input, e *Entry, ref ast.TableRef) error {
 	}
 	if c, ok := r.Connector.(plan.SlotReader); ok && c.Slot() != (plan.Slot{}) && !slices.Contains(in.Slots, c.Slot()) {
 		in.Slots = append(in.Slots, c.Slot())
-		in.ReservedSlot = in.ReservedSlot || c.Slot().Name == optionOf(r.Table.Options, "slot.reserved")
+		in.ReservedSlot = in.ReservedSlot || c.Slot().Name == OptionOf(r.Table.Options, "slot.reserved")
 		in.DefaultSlot = !slices.ContainsFunc(r.Table.Options, func(o ast.Option) bool {
 			return strings.HasSuffix(o.Key, "slot.name") || strings.HasSuffix(o.Key, "publication.name")
 		})

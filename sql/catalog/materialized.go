@@ -135,18 +135,18 @@ func (m *Materialized) flags() map[string]*bool {
 
 // MaterializedOf reads the options of a table. It returns nil if the table is not materialized.
 func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
-	if def == nil || optionOf(def.Options, "connector") != materializedConnector {
+	if def == nil || OptionOf(def.Options, "connector") != materializedConnector {
 		return nil, nil
 	}
-	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
-	m.ID, m.From = optionOf(def.Options, optionID), optionOf(def.Options, optionFrom)
-	m.Failure, m.Basis = optionOf(def.Options, optionFailure), optionOf(def.Options, optionBasis)
-	m.Head, m.Name = optionOf(def.Options, optionHead), optionOf(def.Options, optionName)
+	m = &Materialized{Jobs: strings.Fields(OptionOf(def.Options, optionJobs)), Settings: map[string]string{}}
+	m.ID, m.From = OptionOf(def.Options, optionID), OptionOf(def.Options, optionFrom)
+	m.Failure, m.Basis = OptionOf(def.Options, optionFailure), OptionOf(def.Options, optionBasis)
+	m.Head, m.Name = OptionOf(def.Options, optionHead), OptionOf(def.Options, optionName)
 	if m.From != "" {
 		return m, nil
 	}
 	for key, value := range m.structured() {
-		text := optionOf(def.Options, key)
+		text := OptionOf(def.Options, key)
 		if text == "" {
 			continue
 		}
@@ -154,27 +154,27 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 			return nil, fmt.Errorf("the option '%s': %w", key, err)
 		}
 	}
-	m.Dataflow, err = dataflowJSON.decode(optionOf(def.Options, optionDataflow))
+	m.Dataflow, err = dataflowJSON.decode(OptionOf(def.Options, optionDataflow))
 	if err != nil {
 		return nil, fmt.Errorf("the option '%s': %w", optionDataflow, err)
 	}
 	for key, flag := range m.flags() {
-		*flag = optionOf(def.Options, key) == "true"
+		*flag = OptionOf(def.Options, key) == "true"
 	}
-	m.Refreshed, _ = time.Parse(time.RFC3339, optionOf(def.Options, optionRefreshed)) // without it the table is due
+	m.Refreshed, _ = time.Parse(time.RFC3339, OptionOf(def.Options, optionRefreshed)) // without it the table is due
 	for _, o := range def.Options {
 		if key, ok := strings.CutPrefix(o.Key, settingPrefix); ok {
 			m.Settings[key] = o.Value
 		}
 	}
-	for _, text := range strings.Fields(optionOf(def.Options, optionKey)) {
+	for _, text := range strings.Fields(OptionOf(def.Options, optionKey)) {
 		k, err := strconv.Atoi(text)
 		if err != nil || k < 0 || k >= len(def.Columns) {
 			return nil, fmt.Errorf("the option '%s' names no column", optionKey)
 		}
 		m.Key = append(m.Key, k)
 	}
-	if m.Freshness, err = time.ParseDuration(optionOf(def.Options, optionFreshness)); err != nil {
+	if m.Freshness, err = time.ParseDuration(OptionOf(def.Options, optionFreshness)); err != nil {
 		return nil, fmt.Errorf("the option '%s': %w", optionFreshness, err)
 	}
 	return m, nil

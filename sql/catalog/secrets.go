@@ -13,7 +13,7 @@ import (
 
 // open makes an external catalog. The session talks to it, so its secrets are resolved in this process.
 func (s *Session) open(name string, options []ast.Option) (m mounted, err error) {
-	if s.OpenOther != nil && !slices.Contains(connector.CatalogTypes(), optionOf(options, "type")) {
+	if s.OpenOther != nil && !slices.Contains(connector.CatalogTypes(), OptionOf(options, "type")) {
 		if m.catalog, err = s.OpenOther(name, options); m.catalog != nil || err != nil {
 			return m, err
 		}

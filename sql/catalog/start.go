@@ -58,12 +58,12 @@ func isStartOption(o ast.Option) bool {
 // options returns those that make a table with the given ones start at s; nil if it cannot.
 func (s Start) options(given []ast.Option) []ast.Option {
 	const mode = "scan.startup.mode"
-	switch c := optionOf(given, "connector"); {
-	case strings.EqualFold(optionOf(given, mode), "snapshot"):
+	switch c := OptionOf(given, "connector"); {
+	case strings.EqualFold(OptionOf(given, mode), "snapshot"):
 	case s.Mode == fromNow && (c == "postgres-cdc" || c == "mysql-cdc" || c == "mongodb-cdc"): // the database's clock may be behind
 		return []ast.Option{{Key: mode, Value: "latest-offset"}}
 	case c == "kafka", c == "upsert-kafka", c == "mysql-cdc", c == "mongodb-cdc",
-		(c == "rabbitmq" || c == "redis") && optionOf(given, "stream") != "":
+		(c == "rabbitmq" || c == "redis") && OptionOf(given, "stream") != "":
 		return []ast.Option{{Key: mode, Value: "timestamp"}, {Key: "scan.startup.timestamp-millis", Value: strconv.FormatInt(s.Time, 10)}}
 	case c == "kinesis":
 		at := time.UnixMilli(s.Time).UTC().Format("2006-01-02T15:04:05.000Z")
@@ -116,7 +116,7 @@ func (s *Session) checkStart(in Input, start Start) error {
 	case r.Table == nil:
 		return errNoStart
 	case start.options(r.Table.Options) == nil:
-		return fmt.Errorf("the connector %s %w", cmp.Or(optionOf(r.Table.Options, "connector"), "of its catalog"), errNoStart)
+		return fmt.Errorf("the connector %s %w", cmp.Or(OptionOf(r.Table.Options, "connector"), "of its catalog"), errNoStart)
 	case in.Kind == InputOther:
 		return errors.New("it is in an external catalog: set its start with the hint OPTIONS")
 	case in.hintsStart:
@@ -165,13 +165,13 @@ func (s *Session) CheckStartsAtBeginning(e *Entry) error {
 			continue
 		}
 		key, earliest, byDefault := "scan.startup.mode", []string{"earliest-offset", "initial", "snapshot"}, true
-		switch optionOf(source.Table.Options, "connector") {
+		switch OptionOf(source.Table.Options, "connector") {
 		case "kafka":
 			byDefault = false
 		case "kinesis":
 			key, earliest, byDefault = "source.init.position", []string{"trim_horizon"}, false
 		}
-		mode := strings.ToLower(optionOf(source.Table.Options, key))
+		mode := strings.ToLower(OptionOf(source.Table.Options, key))
 		if mode == "" && !byDefault || mode != "" && !slices.Contains(earliest, mode) {
 			return fmt.Errorf("START_MODE asks for all rows, but table %s does not start at its earliest: set its option '%s', or omit "+
 				"START_MODE", in.Path[2], key)

@@ -35,18 +35,8 @@ func (s *Session) forgetSources() {
 	s.Catalog.ForgetAttached()
 }
 
-// optionOf returns the value that counts for a key; "" for none.
-func optionOf(def *ast.CreateTable, key string) (value string) {
-	for _, o := range def.Options {
-		if o.Key == key {
-			value = o.Value
-		}
-	}
-	return value
-}
-
 func isCaptured(def *ast.CreateTable) bool {
-	return slices.Contains([]string{"postgres-cdc", "mysql-cdc"}, optionOf(def, "connector"))
+	return slices.Contains([]string{"postgres-cdc", "mysql-cdc"}, catalog.OptionOf(def.Options, "connector"))
 }
 
 // askSource calls ask. A declared table is used even without an answer, because only the nodes may be able to reach its database.
@@ -86,7 +76,7 @@ func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
 		found = m.SourceTypes
 	} else if isSource {
 		attached, _ := s.Catalog.Attached(r.Path[0]) // the table was found there
-		if attached == nil && (s.sources.trustsDeclared || optionOf(r.Table, "connector") != "postgres-cdc") {
+		if attached == nil && (s.sources.trustsDeclared || catalog.OptionOf(r.Table.Options, "connector") != "postgres-cdc") {
 			return nil
 		}
 		s.askSource(r.Path, attached != nil, func(ctx context.Context) (err error) { found, err = source.SourceTypes(ctx); return err })
@@ -166,8 +156,8 @@ func (s *Session) using(use sourceUse) (end func()) {
 
 // hasReservedSlot reports whether a table has the replication slot of an attached database.
 func hasReservedSlot(def *ast.CreateTable) bool {
-	slot := optionOf(def, "slot.reserved")
-	return slot != "" && slot == optionOf(def, "slot.name")
+	slot := catalog.OptionOf(def.Options, "slot.reserved")
+	return slot != "" && slot == catalog.OptionOf(def.Options, "slot.name")
 }
 
 // asUsed returns the definition by which the statement reads a table. A query that must end gets the present rows of a captured one.
@@ -176,21 +166,21 @@ func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable,
 	const modeKey = "scan.startup.mode"
 	if s.flow != nil && s.flow.Captures { // the job of materialized tables copies it
 		return def, nil
-	} else if optionOf(def, "scan.skipped-columns") != "" { // state would keep their NULLs
+	} else if catalog.OptionOf(def.Options, "scan.skipped-columns") != "" { // state would keep their NULLs
 		return nil, errors.New("the option 'scan.skipped-columns' is internal: leave the columns out of the table")
-	} else if optionOf(def, "scan.assumed-types") != "" {
+	} else if catalog.OptionOf(def.Options, "scan.assumed-types") != "" {
 		return nil, errors.New("the option 'scan.assumed-types' is internal: remove it")
 	}
-	if s.use == useOther || !isCaptured(def) || optionOf(def, modeKey) == "snapshot" {
+	if s.use == useOther || !isCaptured(def) || catalog.OptionOf(def.Options, modeKey) == "snapshot" {
 		return def, nil
 	}
 	attached, err := s.Catalog.Attached(path[0])
 	if err != nil {
 		return nil, err
 	}
-	mode, batch := optionOf(def, modeKey), strings.EqualFold(s.Settings[keyMode], "batch")
+	mode, batch := catalog.OptionOf(def.Options, modeKey), strings.EqualFold(s.Settings[keyMode], "batch")
 	reserved := hasReservedSlot(def)
-	catalogsLog := reserved || attached != nil && optionOf(def, "connector") == "mysql-cdc"
+	catalogsLog := reserved || attached != nil && catalog.OptionOf(def.Options, "connector") == "mysql-cdc"
 	switch {
 	case s.use == useQuery && (mode == "" && catalogsLog || batch && (mode == "" || mode == "initial")):
 		s.warn("queries read table " + path[2] + " from its database, in pages, so concurrent changes may show in part")
@@ -199,7 +189,8 @@ func (s *Session) asUsed(path []string, def *ast.CreateTable) (*ast.CreateTable,
 		return &snapshot, nil
 	case reserved:
 		return nil, fmt.Errorf("the replication slot %s is for materialized tables: read one of those, or write "+
-			"/*+ OPTIONS('slot.name' = '…') */ or /*+ OPTIONS('%s' = 'snapshot') */ after the table's name", optionOf(def, "slot.name"), modeKey)
+			"/*+ OPTIONS('slot.name' = '…') */ or /*+ OPTIONS('%s' = 'snapshot') */ after the table's name",
+			catalog.OptionOf(def.Options, "slot.name"), modeKey)
 	}
 	return def, nil
 }
