@@ -10,23 +10,30 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// This file restores in-flight data. Each subtask reads the sections of all old subtasks, keeps the records that its edges
-// would send to it now, and processes them before any new input. So the records of a key keep their order.
+// This file restores in-flight data: the records that the barrier of an unaligned checkpoint has overtaken. They are
+// stored with the operator (a Step) that was to receive them, in segments. A segment is a batch with its edge and its
+// watermark.
+//
+// restoreInFlight reads the segments of the old subtasks, and keeps the records that the edges would send to this
+// subtask now. Start and replayNext process them before any new input, so the records of a key keep their order.
+// Usually only the head, the first operator of the chain, has such records. A later operator has some if it was a head
+// before a rescale chained it.
 
 // BundleRoute is implemented by the Route of a Hash edge whose records are Bundles.
 type BundleRoute interface {
-	// Select points to a record with the rows of *v for whose hash keep is true. It may share their memory.
+	// Select returns a pointer to a Bundle with those rows of *v whose hashes keep accepts. It may share their memory.
 	Select(v any, keep func(hash uint64) bool) any
 }
 
 // restoredInput is the in-flight data of the steps of a chain, until the subtask starts.
 type restoredInput struct {
 	steps [][]segment // by step; nil if there is no in-flight data
-	// since has for each step where its event time stood. It is below the head's if the step has just joined the chain.
+	// since has the watermark at which each operator is restored. It may be below that of the head for a newly chained
+	// operator, and for those downstream of it.
 	since []flow.Time
 }
 
-// restoreInFlight reads the in-flight data for a subtask whose head is restored at the watermark from.
+// restoreInFlight reads the in-flight data of all operators of a subtask. from is the restored watermark of its head.
 func restoreInFlight(spec *TaskSpec, from flow.Time) (restoredInput, error) {
 	r := restoredInput{since: slices.Repeat([]flow.Time{from}, len(spec.Steps))}
 	restore := spec.Context.Restore
@@ -45,19 +52,20 @@ func restoreInFlight(spec *TaskSpec, from flow.Time) (restoredInput, error) {
 		if r.steps[i] = segments; i == 0 {
 			continue
 		}
-		own, err := restoredWatermark(restore, step.UID, false)
+		watermark, err := restoredWatermark(restore, step.UID, false)
 		if err != nil {
 			return r, err
 		}
 		for k := i; k < len(r.since); k++ {
-			r.since[k] = min(r.since[k], own)
+			r.since[k] = min(r.since[k], watermark)
 		}
 	}
 	return r, nil
 }
 
-// readInFlight returns the step's records in the order of their watermarks, and then the last watermark. So each record
-// meets the watermark that it would have met in its old subtask.
+// readInFlight returns the operator's segments in the order of their watermarks, so each record meets the watermark
+// that it would have met in its old subtask. A last segment without records has the final watermark. The result is nil
+// if nothing was stored.
 func (s *Step) readInFlight(ctx *Context, from flow.Time) (all []segment, _ error) {
 	r := ctx.Restore
 	if r == nil {
@@ -133,7 +141,8 @@ func (s *Step) appendRouted(all []segment, stored *storedInFlight, ctx *Context)
 	return all, nil
 }
 
-// automatic reports whether the job graph chooses among this and other such strategies by the parallelism.
+// automatic reports whether the job graph chooses this strategy from the parallelism, so that a rescale may replace it
+// by another automatic one.
 func (s Strategy) automatic() bool { return s == Forward || s == Rebalance || s == Pinned }
 
 // Reroutable reports whether stored records of an edge with this strategy can be spread over other subtasks.
@@ -218,10 +227,11 @@ func (t *TaskRunner) AwaitsStart() bool { return t.restoredInput.steps != nil }
 func (t *TaskRunner) Start() {
 	steps := t.restoredInput.steps
 	t.restoredInput = restoredInput{}
-	joined := false
+	newlyChained := false
 	for i := len(steps) - 1; i > 0; i-- { // steps that a new parallelism has chained; the oldest records are furthest downstream
 		for _, s := range steps[i] {
-			if joined = true; s.batch != nil {
+			newlyChained = true
+			if s.batch != nil {
 				t.chain.ins[i][t.chain.steps[i].Edges[s.edge].Input].Consume(s.batch, 0, s.batch.Len())
 				t.state.trim()
 			}
@@ -233,7 +243,7 @@ func (t *TaskRunner) Start() {
 	// After an unaligned checkpoint, consumers may be behind this subtask, and would wait for its next watermark.
 	switch {
 	case t.watermark.Time == flow.MinTime:
-	case joined:
+	case newlyChained:
 		t.chain.Pass(t.watermark)
 	case t.source == nil:
 		for _, tail := range t.chain.tails {
@@ -242,7 +252,8 @@ func (t *TaskRunner) Start() {
 	}
 }
 
-// replayNext does the next step with the restored in-flight data of the head.
+// replayNext passes the next restored watermark or batch to the head. It reports whether the runner may continue at
+// once.
 func (t *TaskRunner) replayNext() bool {
 	s := &t.replay[0]
 	if s.watermark > t.gate.watermark.Time {

@@ -15,14 +15,17 @@ import (
 	"time"
 )
 
-// Who may ask. A request must name this node as its host, as a page elsewhere can lead a browser here by a name of its own. It must
-// have the token, where there is one, or the proof of another member that it has it, too.
+// This file has two checks of incoming requests, and logs the requests that are refused or change something.
+//
+// The Host header must name this node. That prevents DNS rebinding, in which a foreign web page points its own host
+// name at the node. If the cluster has a token, a request must carry that token, or a proof that its sender is a member
+// who knows it.
 
 // AnyHost among Config.Hosts lets requests name any host.
 const AnyHost = "*"
 
-// knowsHost reports whether a request to host (with or without a port) means this node. Addresses do: no other site has one of
-// ours. A page does not know a token, so where one is needed names do not matter.
+// knowsHost reports whether host, with or without a port, names this node. IP addresses and localhost always do,
+// because they cannot be rebound. With a token any name is accepted, because a foreign page does not have the token.
 func (s *Server) knowsHost(host string) bool {
 	if s.cfg.Token != "" || slices.Contains(s.cfg.Hosts, AnyHost) {
 		return true
@@ -31,23 +34,24 @@ func (s *Server) knowsHost(host string) bool {
 		host = h
 	}
 	host = strings.TrimSuffix(strings.Trim(host, "[]"), ".")
-	// It only tests for an IP address.
+	// An error only means that host is a name.
 	if _, err := netip.ParseAddr(host); err == nil || host == "" || strings.EqualFold(host, "localhost") {
 		return true
 	}
 	return slices.ContainsFunc(s.cfg.Hosts, func(own string) bool { return strings.EqualFold(own, host) })
 }
 
-// proofHeader says that a member knows the token, without the token: a time, and a code made of it, the request and the token. It
-// holds for one host and path, so that who gets it can do nothing with it elsewhere.
+// proofHeader shows that a member knows the token, without sending the token. It has a time, and an HMAC of that time
+// and of the method, host and URI. So its receiver cannot use it for another host or URI.
 const proofHeader = "Weir-Proof"
 
-// proofTime is how far the clocks of two members may be apart.
-const proofTime = 5 * time.Minute
+// maxClockSkew is how far the clocks of two members may be apart.
+const maxClockSkew = 5 * time.Minute
 
+// proof computes the HMAC of proofHeader. at is the time in Unix seconds.
 func proof(token, method, host, uri, at string) string {
 	m := hmac.New(sha256.New, []byte(token))
-	_, _ = fmt.Fprintf(m, "weir-proof-1\n%s\n%s\n%s\n%s", method, host, uri, at) // a hash takes all
+	_, _ = fmt.Fprintf(m, "weir-proof-1\n%s\n%s\n%s\n%s", method, host, uri, at) // writing to a hash cannot fail
 	return hex.EncodeToString(m.Sum(nil))
 }
 
@@ -57,7 +61,8 @@ func (p *peers) prove(r *http.Request) {
 	r.Header.Set(proofHeader, at+" "+proof(p.token, r.Method, r.URL.Host, r.URL.RequestURI(), at))
 }
 
-// proven reports whether r has the proof of a member, in a time that says nothing about the token.
+// proven reports whether r has a valid and recent proof. It compares in constant time, so its duration does not reveal
+// the token.
 func (s *Server) proven(r *http.Request) bool {
 	at, code, ok := strings.Cut(r.Header.Get(proofHeader), " ")
 	if !ok {
@@ -66,18 +71,19 @@ func (s *Server) proven(r *http.Request) bool {
 	seconds, err := strconv.ParseInt(at, 10, 64)
 	apart := int64(s.cfg.Clock.Now())/1000 - seconds
 	want := proof(s.cfg.Token, r.Method, r.Host, r.RequestURI, at)
-	return subtle.ConstantTimeCompare([]byte(code), []byte(want)) == 1 && err == nil && max(apart, -apart) <= int64(proofTime.Seconds())
+	return subtle.ConstantTimeCompare([]byte(code), []byte(want)) == 1 && err == nil && max(apart, -apart) <= int64(maxClockSkew.Seconds())
 }
 
-// refuse answers a request that may not enter, and has it in the log.
+// refuse logs a request that has failed a check, and answers it with an error.
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text string) {
 	s.noise.Warn("refused an HTTP request", "status", status, "method", r.Method, "path", fmt.Sprintf("%.256s", r.URL.Path),
 		"host", fmt.Sprintf("%.256s", r.Host), "from", r.RemoteAddr)
 	s.send(w, reply{status: status, body: failures{[]string{text}}})
 }
 
-// note has a request in the log that may have changed something: who sent it, and what came of it. Its parameters may be secret.
-func (s *Server) note(r *http.Request, sent *sentWriter) {
+// logChange logs the sender and the status of a request that may have changed something. It omits the parameters, which
+// may be secret.
+func (s *Server) logChange(r *http.Request, sent *sentWriter) {
 	status := sent.status
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:

@@ -184,7 +184,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	adaptJolokia(r)
 	sent := &sentWriter{ResponseWriter: w}
 	defer func() {
-		s.note(r, sent)
+		s.logChange(r, sent)
 		s.audit(sent, r)
 	}()
 	defer s.recovered(sent, r)

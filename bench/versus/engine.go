@@ -127,7 +127,7 @@ func (p *process) next(within time.Duration) ([]byte, error) {
 	}
 }
 
-// run has a query run.
+// run asks the engine's process to run a query, and returns its answer.
 func (p *process) run(r *runner.Request) (*runner.Answer, error) {
 	line, err := json.Marshal(r)
 	if err != nil {

@@ -37,7 +37,7 @@ type enumerator struct {
 	pause   int   // discoveries that Monitor leaves out before the next look
 	failed  error // of a peek in this discovery
 
-	missing  absence
+	missing  missingFiles
 	snapshot []byte // nil after each look
 }
 

@@ -13,30 +13,34 @@ import (
 	"github.com/weirstream/weir/filesystem"
 )
 
-// This file keeps a source that watches from trusting an empty or failed listing (I9). Times are counted in discoveries, which are
-// about a second apart.
+// This file keeps a watching source from trusting an empty or failed listing (I9). If a mount vanishes and returns, its
+// files must not be read again as new ones. So the enumerator remembers the files that it has taken, which means
+// divided into splits, for a while after they vanish. It recognizes a returning file by its print: a hash of its first
+// and last bytes.
+
+// Times are counted in listings, which are about a second apart.
 const (
-	// missingLooks is how long a missing file is remembered, while the listings have other files.
-	missingLooks = 3600
+	// rememberListings is how long a missing file is remembered, while the listings have other files.
+	rememberListings = 3600
 	// spareMissing is how many missing files are remembered beyond the size of the largest listing.
 	spareMissing = 10_000
-	// failedLooks is how many listings in a row may fail before the job does.
-	failedLooks = 60
-	// warnLooks is the least time between two warnings: a folder whose files are removed once they are read is often empty.
-	warnLooks = 600
+	// maxFailedListings is how many listings in a row may fail before the job does.
+	maxFailedListings = 60
+	// warnListings is the least time between two warnings: a folder whose files are removed once they are read is often empty.
+	warnListings = 600
 )
 
 // missingFile is a taken file that the listings no longer have.
 type missingFile struct {
 	taken
-	since int64
+	since int64 // the listing that first lacked it
 }
 
-// absence is what a watching enumerator knows about files that are not there.
-type absence struct {
+// missingFiles is a watching enumerator's record of vanished files and failed listings.
+type missingFiles struct {
 	files   map[string]missingFile
-	now     int64 // discoveries so far, over all restores
-	largest int   // files in one listing
+	now     int64 // the number of listings so far, over all restores
+	largest int   // the most files that a listing has had
 
 	lastEmpty int64 // when a listing was last empty or failed
 	failures  int   // of listings, in a row
@@ -47,61 +51,63 @@ type absence struct {
 // SetLog implements connectors.LogSetter.
 func (e *enumerator) SetLog(log *slog.Logger) { e.missing.log = log }
 
-func (a *absence) warn(msg string, args ...any) {
-	if a.log != nil && a.now >= a.nextWarn {
-		a.nextWarn = a.now + warnLooks
-		a.log.Warn(msg, args...)
+func (mf *missingFiles) warn(msg string, args ...any) {
+	if mf.log != nil && mf.now >= mf.nextWarn {
+		mf.nextWarn = mf.now + warnListings
+		mf.log.Warn(msg, args...)
 	}
 }
 
 // tolerates reports whether the source waits after a failed listing. The first listing must succeed: its path may be mistyped.
 func (e *enumerator) tolerates(ctx context.Context, err error) bool {
-	a := &e.missing
-	if !e.options.watch || e.taken == nil || ctx.Err() != nil || connectors.IsPermanent(err) || a.failures >= failedLooks {
+	mf := &e.missing
+	if !e.options.watch || e.taken == nil || ctx.Err() != nil || connectors.IsPermanent(err) || mf.failures >= maxFailedListings {
 		return false
 	}
-	a.failures++
-	a.lastEmpty, e.pause = a.now, 0
-	a.warn("a watched path cannot be listed: the source keeps trying for a minute", "path", e.path, "error", err)
+	mf.failures++
+	mf.lastEmpty, e.pause = mf.now, 0
+	mf.warn("a watched path cannot be listed: the source keeps trying for a minute", "path", e.path, "error", err)
 	return true
 }
 
-// update notes the result of a listing of path with n files. gone were in the previous one, and present are taken now.
-func (a *absence) update(path string, n int, gone, present map[string]taken) {
-	if a.files == nil {
-		a.files = map[string]missingFile{}
+// update records a successful listing of path with n files. gone are the taken files that have vanished since the
+// previous listing, and present are those that exist. It forgets the files that have returned or been missing for long,
+// and then the oldest beyond the limit.
+func (mf *missingFiles) update(path string, n int, gone, present map[string]taken) {
+	if mf.files == nil {
+		mf.files = map[string]missingFile{}
 	}
-	a.failures, a.largest = 0, max(a.largest, n)
+	mf.failures, mf.largest = 0, max(mf.largest, n)
 	for name, t := range gone {
 		t.last, t.still, t.info = look{}, 0, nil
-		a.files[name] = missingFile{t, a.now}
+		mf.files[name] = missingFile{t, mf.now}
 	}
 	if n == 0 {
-		a.lastEmpty = a.now
+		mf.lastEmpty = mf.now
 	}
 	if n == 0 && len(gone) > 0 {
-		a.warn("all files of a watched path have vanished: check its mount; files that return unchanged are not read again",
+		mf.warn("all files of a watched path have vanished: check its mount; files that return unchanged are not read again",
 			"path", path, "files", len(gone))
 	}
-	maps.DeleteFunc(a.files, func(name string, m missingFile) bool {
+	maps.DeleteFunc(mf.files, func(name string, m missingFile) bool {
 		_, back := present[name]
-		return back || a.now-max(m.since, a.lastEmpty) > missingLooks
+		return back || mf.now-max(m.since, mf.lastEmpty) > rememberListings
 	})
-	excess := len(a.files) - a.largest - spareMissing
+	excess := len(mf.files) - mf.largest - spareMissing
 	if excess <= 0 {
 		return
 	}
-	oldest := slices.SortedFunc(maps.Keys(a.files), func(x, y string) int {
-		return cmp.Or(cmp.Compare(a.files[x].since, a.files[y].since), cmp.Compare(x, y))
+	oldest := slices.SortedFunc(maps.Keys(mf.files), func(x, y string) int {
+		return cmp.Or(cmp.Compare(mf.files[x].since, mf.files[y].since), cmp.Compare(x, y))
 	})
 	for _, name := range oldest[:excess] {
-		delete(a.files, name)
+		delete(mf.files, name)
 	}
 }
 
 // returned reports whether f is the missing file of its name, possibly with more lines.
-func (a *absence) returned(f found) (t taken, same bool, err error) {
-	m, known := a.files[f.name]
+func (mf *missingFiles) returned(f found) (t taken, same bool, err error) {
+	m, known := mf.files[f.name]
 	if !known {
 		return t, false, nil
 	}
@@ -112,7 +118,7 @@ func (a *absence) returned(f found) (t taken, same bool, err error) {
 	}
 	_, versioned := f.info.(filesystem.Versioned)
 	switch {
-	case t.size == wasWhole && print == 0: // an earlier release has taken it, and went by its name
+	case t.size == wasWhole && print == 0: // an earlier release has read it, and recorded only its name
 		return t, true, nil
 	case length == 0 || size < length:
 		return t, false, nil

@@ -91,7 +91,7 @@ func testEmptyAndFailedListings(t *testing.T) {
 		t.Errorf("%d warnings: %s", n, &log)
 	}
 	must(t, os.Remove(dir))
-	w.look(failedLooks)
+	w.look(maxFailedListings)
 	if _, _, err := w.e.Discover(t.Context()); err == nil || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("a folder that stays away: %v", err)
 	}
@@ -101,9 +101,9 @@ func testEmptyAndFailedListings(t *testing.T) {
 }
 
 func TestMissingFilesAreForgotten(t *testing.T) {
-	a := absence{now: 1}
+	a := missingFiles{now: 1}
 	a.update("in", 0, map[string]taken{"a": {}}, nil)
-	for _, c := range []struct{ after, listed, want int }{{10 * missingLooks, 0, 1}, {missingLooks, 1, 1}, {1, 1, 0}} {
+	for _, c := range []struct{ after, listed, want int }{{10 * rememberListings, 0, 1}, {rememberListings, 1, 1}, {1, 1, 0}} {
 		a.now += int64(c.after)
 		if a.update("in", c.listed, nil, nil); len(a.files) != c.want {
 			t.Errorf("%+v: %d files", c, len(a.files))

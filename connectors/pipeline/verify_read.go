@@ -19,8 +19,14 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file reads both sides of a verification in one form: the rows of a target, and those of its source tables after
+// the pipeline's transforms. Each row is reduced to two hashes, of its key and of all its compared columns.
+//
+// A first pass over both sides finds the suspects: the keys whose rows differ. A suspect may only be a change that the
+// job has not committed yet, so verify.go reads its rows again before it reports a difference.
+
 const (
-	// maxLookups is the most suspects that are read by their keys. For more, the source's table is scanned.
+	// maxLookups is the largest number of suspects that are looked up by key. With more, the source table is scanned.
 	maxLookups = 5000
 	// maxKeyText, in characters, bounds the text of a key, which in a table without a key is the whole row.
 	maxKeyText = 200
@@ -32,11 +38,11 @@ type comparison struct {
 	name   replica.Name
 	inputs []*input
 
-	table    *replica.Table // the columns that are compared
-	identity []int          // those that tell rows apart: the key, or all
-	lacking  []string       // the columns that the target cannot give back
-	byKey    bool           // the source can be read by the key of the target
-	suspects map[uint64]*suspect
+	table    *replica.Table      // the columns that are compared
+	identity []int               // the columns that identify a row: the key, or all columns if there is none
+	lacking  []string            // the columns that cannot be read from the target
+	byKey    bool                // the source can be read by the key of the target
+	suspects map[uint64]*suspect // by the hash of the key
 }
 
 // input is a table of the source that is routed to a target.
@@ -52,7 +58,8 @@ func (c *comparison) giveUp(problem error) {
 	}
 }
 
-// prepare decides which columns are compared.
+// prepare decides which columns are compared. It begins with those of all source tables, drops the ones that merge has
+// ruled out, and then the ones that cannot be read from the target. It fails if that drops a column of the key.
 func (v *verifier) prepare(ctx context.Context, c *comparison) (err error) {
 	var columns []replica.Column
 	for _, in := range c.inputs {
@@ -65,7 +72,7 @@ func (v *verifier) prepare(ctx context.Context, c *comparison) (err error) {
 	}
 	first := c.inputs[0].mapped
 	key := keyNames(first.Table)
-	narrow := func() error {
+	dropUncompared := func() error {
 		t := *first.Table
 		t.Columns = slices.DeleteFunc(slices.Clone(columns), func(k replica.Column) bool { return slices.Contains(c.Uncompared, k.Name) })
 		t.Key, c.table = nil, &t
@@ -77,7 +84,7 @@ func (v *verifier) prepare(ctx context.Context, c *comparison) (err error) {
 		}
 		return nil
 	}
-	if err := narrow(); err != nil {
+	if err := dropUncompared(); err != nil {
 		return err
 	}
 	c.lacking, err = v.target.Uncompared(ctx, c.table, c.name)
@@ -85,7 +92,7 @@ func (v *verifier) prepare(ctx context.Context, c *comparison) (err error) {
 		return err
 	}
 	c.Uncompared = append(c.Uncompared, c.lacking...)
-	if err := narrow(); err != nil {
+	if err := dropUncompared(); err != nil {
 		return err
 	}
 	c.identity = c.table.Key
@@ -155,7 +162,7 @@ func (c *comparison) merge(columns []replica.Column, m *mappedTable) ([]replica.
 	return columns, nil
 }
 
-// plainKey matches the types of a source whose values it reads back from their text in the target.
+// plainKey matches the source's types for which a value, printed from the target, can be used to look its row up.
 var plainKey = regexp.MustCompile(`^((tiny|small|medium|big)?int(eger)?|text|string|uuid|character varying|varchar)\b`)
 
 // readsByKey reports whether the key of a target's row selects its row in the source.
@@ -196,10 +203,12 @@ type rowRef struct {
 	row   int
 }
 
-// visitor takes a row, with the hashes of its identity and of all its compared values. The first is below prime.
+// visitor is called for each row, with the hash of its identity and the hash of all its compared values. key is below
+// prime, as the checksums require.
 type visitor func(key, row uint64, at rowRef)
 
-// describe returns the identity of a row for people, and for readRows.
+// describe returns the identity of a row twice: as text for the report, and as the values by which readRows looks it
+// up.
 func (c *comparison) describe(at rowRef, zone *time.Location) (key string, lookup []string) {
 	var words []string
 	for _, i := range c.identity {

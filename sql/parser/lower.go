@@ -17,7 +17,7 @@ import (
 type lowering struct {
 	inlinedNodes int // of all calls of stored functions so far
 	*dialect
-	stored  bool
+	stored  bool          // the query defines a view or a table, so its columns need distinct names
 	repeats int           // how many calls around the current node repeat their arguments
 	with    []ast.CTE     // those in scope
 	from    ast.TableExpr // of the current SELECT, lowered
@@ -27,8 +27,8 @@ func refuseInDialect(n ast.Node, what string) {
 	panic(ast.Errorf(n, "%s is not supported in PostgreSQL's dialect", what))
 }
 
-// query lowers q. shown says that its rows go to the client as they are.
-func (l *lowering) query(q *ast.Query, shown bool) {
+// query lowers q. toClient says that its rows are the final result, and not the input of another query.
+func (l *lowering) query(q *ast.Query, toClient bool) {
 	q.Postgres, q.RepeatsNames, q.PaddedChars = true, !l.stored, l.paddedChars
 	defer func(outer []ast.CTE) { l.with = outer }(l.with)
 	for _, c := range q.With {
@@ -36,7 +36,7 @@ func (l *lowering) query(q *ast.Query, shown bool) {
 		l.with = append(l.with, c)
 	}
 	if s, ok := q.Body.(*ast.Select); ok {
-		l.selects(s, q.OrderBy, shown)
+		l.selects(s, q.OrderBy, toClient)
 	} else {
 		l.order(q.OrderBy)
 		l.body(q.Body)
@@ -46,7 +46,7 @@ func (l *lowering) query(q *ast.Query, shown bool) {
 	}
 }
 
-// limitByRank is FETCH FIRST … WITH TIES.
+// limitByRank rewrites FETCH FIRST n ROWS WITH TIES to QUALIFY RANK() OVER (ORDER BY …) <= n.
 func limitByRank(q *ast.Query) {
 	s, ok := q.Body.(*ast.Select)
 	if !ok || s.Distinct || s.Qualify != nil || q.OrderBy == nil || q.Offset != nil {
@@ -78,6 +78,7 @@ func (l *lowering) body(b ast.Body) {
 	}
 }
 
+// order lowers ORDER BY, and writes out PostgreSQL's default, in which NULL is larger than any value.
 func (l *lowering) order(items []ast.OrderItem) {
 	for i := range items {
 		o := &items[i]
@@ -88,7 +89,9 @@ func (l *lowering) order(items []ast.OrderItem) {
 	}
 }
 
-func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, shown bool) {
+// selects lowers a SELECT with the ORDER BY of its query. With toClient, it wraps computed columns in the operation
+// SHOWN. That tells the binder that no operator reads the value, so a numeric can stay text and need not fit a DECIMAL.
+func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, toClient bool) {
 	defer func(outer ast.TableExpr) { l.from = outer }(l.from)
 	l.from = nil
 	s.From = l.table(s.From)
@@ -112,7 +115,7 @@ func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, shown bool) {
 		l.firstOfEach(s, on, order)
 	}
 	byPosition := slices.ContainsFunc(order, func(o ast.OrderItem) bool { _, ok := o.X.(*ast.Literal); return ok })
-	if !shown || s.Distinct || byPosition && slices.ContainsFunc(s.Items, isStar) {
+	if !toClient || s.Distinct || byPosition && slices.ContainsFunc(s.Items, isStar) {
 		return
 	}
 	for i, item := range s.Items {
@@ -132,7 +135,8 @@ func isColumnOrConstant(x ast.Expr) bool {
 	return false
 }
 
-// selected returns the item that a position or an output's name stands for, if it is wanted. Otherwise it returns x.
+// selected resolves x, a position or an alias as in ORDER BY 2, to its expression in the select list. It returns x
+// itself if the list has no such item, or if wanted rejects the item.
 func selected(s *ast.Select, x ast.Expr, wanted func(ast.Expr) bool) ast.Expr {
 	var item ast.Expr
 	switch x := x.(type) {
@@ -161,7 +165,8 @@ func selected(s *ast.Select, x ast.Expr, wanted func(ast.Expr) bool) ast.Expr {
 	return item
 }
 
-// position is selected for the clauses in which the planner knows no positions.
+// position resolves x as selected does, but fails for a position that it cannot resolve. It serves the clauses in which
+// the planner accepts no positions.
 func position(s *ast.Select, x ast.Expr) ast.Expr {
 	item := selected(s, x, func(ast.Expr) bool { return true })
 	if _, constant := x.(*ast.Literal); constant && item == x {
@@ -195,7 +200,7 @@ func (l *lowering) groups(s *ast.Select, items []ast.GroupItem) {
 	}
 }
 
-// firstOfEach is DISTINCT ON.
+// firstOfEach rewrites DISTINCT ON (keys) to QUALIFY ROW_NUMBER() OVER (PARTITION BY keys ORDER BY …) = 1.
 func (l *lowering) firstOfEach(s *ast.Select, on []ast.Expr, order []ast.OrderItem) {
 	over := &ast.Over{At: s.At, OrderBy: slices.Clone(order)}
 	for _, x := range on {
@@ -272,7 +277,8 @@ var typeNames = map[types.Kind]string{
 
 var markedNames = map[string]string{types.PostgresJSON: "json", types.PostgresJSONB: "jsonb", types.PostgresChar: "bpchar"}
 
-// columnName is PostgreSQL's name for a column without an alias. A cast or a CASE keeps a firm name of its value.
+// columnName returns PostgreSQL's name for a column without an alias. firm says that an enclosing cast or CASE keeps
+// that name: price::int is named price, but 1::int is named int4.
 func columnName(x ast.Expr) (name string, firm bool) {
 	switch x := x.(type) {
 	case *ast.Ref:
@@ -385,7 +391,8 @@ func likeUUID(x, other ast.Expr) ast.Expr {
 	return x
 }
 
-// compared is expr, but leaves $1::int in the form that lookups of keys take. The slot has that type, so no value is cast.
+// compared lowers an operand of a comparison. Unlike expr, it leaves $1::int in the form that look-ups by key
+// recognize. The parameter gets that type, so no value is cast.
 func (l *lowering) compared(x ast.Expr) ast.Expr {
 	c, ok := x.(*ast.Operation)
 	if !ok || c.Name != "CAST" || !c.To.IsWhole() && c.To.Kind != types.Date && c.To.Length != types.MaxLength {

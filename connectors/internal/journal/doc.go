@@ -3,7 +3,7 @@
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
 // Read in this order: store.go (what a connector provides), step.go, shape.go, sink.go, planner.go (targets to steps), writer.go
-// (steps to committables), heldkeys.go, progress.go, committer.go, queue.go, postpone.go, pace.go, values.go, rounding.go and text.go.
+// (steps to committables), bufferedkeys.go, progress.go, committer.go, queue.go, postpone.go, pace.go, values.go, rounding.go and text.go.
 //
 // Who runs it: one subtask calls the writer, and its helper goroutine the committer. Each has a Store of its own.
 //

@@ -65,9 +65,9 @@ type writer struct {
 	restored uint64
 	swept    bool
 
-	holding   []*feed
-	heldBytes int
-	heldKeys  heldKeys
+	holding      []*feed
+	heldBytes    int
+	bufferedKeys bufferedKeys
 
 	lastTable uint64 // of the last Write
 }
@@ -79,7 +79,7 @@ type pendingCommit struct {
 	spent   int
 }
 
-// feed collects the rows of an announced table.
+// feed buffers the rows of one source table, and names the targets that get them.
 type feed struct {
 	source  uint64
 	types   []types.Type
@@ -110,8 +110,8 @@ func (s Sink) Writer(ctx connectors.WriterContext, states [][]byte) (_ connector
 		planner: planner{server: s.Server, warn: func(text string) { ctx.Log.Warn(text) }},
 		state:   state{Format: stateFormat, Pipeline: idOf(ctx.Job, ctx.Run, ctx.UID)}, id: attemptID(ctx),
 		budget: cmp.Or(s.Budget, defaultBudget), lease: ctx.AwaitLease,
-		heldKeys: heldKeys{by: map[uint64]*feed{}},
-		pacer:    pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
+		bufferedKeys: bufferedKeys{feedOf: map[uint64]*feed{}},
+		pacer:        pacer{clock: ctx.Clock, backlog: cmp.Or(s.Backlog, defaultBacklog), patience: cmp.Or(s.Patience, defaultPatience)},
 	}
 	w.Options, w.Tables, w.Changed = s.Options, tables{w}, true
 	if w.Stops, states, err = replica.WriterStops(ctx, s.Options, states); err != nil {
@@ -161,7 +161,7 @@ func (tables) Feed(source *replica.Table, targets []*target) (*feed, error) {
 
 func (w *writer) hold(f *feed, b *replica.Batch) error {
 	rows := &b.Rows
-	for f.rows.N > 0 && !slices.Equal(f.spared, b.Spared) || !w.heldKeys.claim(f, rows) { // at most once
+	for f.rows.N > 0 && !slices.Equal(f.spared, b.Spared) || !w.bufferedKeys.claim(f, rows) { // at most once
 		if err := w.flush(); err != nil {
 			return err
 		}
@@ -205,7 +205,7 @@ func (w *writer) flush() error {
 		f.rows = column.Batch{}
 	}
 	w.holding, w.heldBytes = nil, 0
-	clear(w.heldKeys.by)
+	clear(w.bufferedKeys.feedOf)
 	return nil
 }
 

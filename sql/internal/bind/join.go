@@ -14,17 +14,21 @@ import (
 	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
-// join plans l JOIN r. pool are conditions of WHERE, of which inner joins use those that are about both sides.
+// join plans l JOIN r. pool has the conditions of WHERE that are not applied yet, or is nil if none may be applied
+// here. A condition that an input or the join applies is removed from it. An inner join takes those that refer to both
+// inputs.
 func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 	kind := logical.JoinKinds[t.Kind]
-	mine, theirs := pool, pool
+	// WHERE is pushed into the left input unless that is padded with NULLs, and into the right input only in an inner
+	// join.
+	whereForLeft, whereForRight := pool, pool
 	if kind == logical.RightOuter || kind == logical.FullOuter {
-		mine = nil
+		whereForLeft = nil
 	}
 	if kind != logical.Inner {
-		theirs = nil
+		whereForRight = nil
 	}
-	l, err := p.leftOf(t, mine, outer)
+	l, err := p.leftOf(t, whereForLeft, outer)
 	if err != nil {
 		return rel{}, err
 	}
@@ -35,14 +39,15 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 		if err := unambiguous(t.On, r.scope); err != nil {
 			return rel{}, err
 		}
-		return p.use(r, theirs)
+		return p.use(r, whereForRight)
 	}
 	on := p.withImpliedKeys(syntax.Conjuncts(t.On))
-	var own *[]ast.Expr // of ON, about the right alone
+	// Conditions of ON may filter the right input, unless the join must keep its rows without a match.
+	var onForRight *[]ast.Expr
 	if kind == logical.Inner || kind == logical.LeftOuter {
-		own = &on
+		onForRight = &on
 	}
-	r, err := p.table(t.R, theirs, outer)
+	r, err := p.table(t.R, whereForRight, outer)
 	if err != nil {
 		return rel{}, err
 	}
@@ -68,11 +73,11 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 		on = append(on, eq)
 	}
 	if len(using) == 0 {
-		if r, err = p.use(r, own); err != nil {
+		if r, err = p.use(r, onForRight); err != nil {
 			return rel{}, err
 		}
 		if kind == logical.LeftOuter {
-			r = p.useQueries(r, own)
+			r = p.useQueries(r, onForRight)
 		}
 		l, r = p.narrow(l), p.narrow(r)
 	}

@@ -100,7 +100,7 @@ func (b *binder) construct(items []value) value {
 	return b.of(b.lenient("array", arrayOf(t), func(a []types.Value) (types.Value, error) { return slices.Clone(a), nil }, all...))
 }
 
-// arrayType is the engine's type for that of a cast.
+// arrayType returns the engine's type for the result of a cast to the array type to.
 func (b *binder) arrayType(to types.Type) types.Type {
 	return arrayOf(b.settle(b.cast(value{x: &expr.Literal{}}, *to.Elem)).Type())
 }
