@@ -21,11 +21,6 @@
 //   - restorecheck.go: the checks before a job starts from a checkpoint.
 //   - env.go, system.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
 //
-// The package is large because its actors form one supervision tree with one protocol of unexported messages, and most
-// features (rescaling, adoption, unaligned checkpoints) have a part in the job master, the TaskManager and the subtask.
-// Even the mailbox knows some of these messages. What needs none of them is in other packages: the transports (control,
-// dataplane, shuffle), the work-stealing pool (internal/workpool), and the state machines (scheduler, checkpoint).
-//
 // A mailbox takes, in this order: system messages, control messages, work that is pending in the subtask, frames of
 // lanes that are not held (round robin), polls of the source, and flushes. Pending work, frames and polls wait while
 // any output lacks credit. The snapshot of an unaligned checkpoint precedes them, and does not wait for credit.

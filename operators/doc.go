@@ -10,11 +10,6 @@
 // without a prefix are shared. The table_ files may use the window_ files; otherwise no area uses another (a house
 // rule).
 //
-// The package is large because the runtime and the operators share the per-record path. Output, which every operator
-// calls, has the exchange, the probe and the tracer built in, and the debloater and unaligned checkpoints work on the
-// private state of TaskRunner and its channels. The operators in turn use unexported parts of Context and of the
-// tracer, so a package for each area would export those internals.
-//
 // Start with the runtime:
 //
 //  1. operator.go: the operator interface and its life cycle. context.go: an operator's context, including its state

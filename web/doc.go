@@ -10,11 +10,6 @@
 // make from the findings of faults.go, holds.go and waits.go. watch.go presents it as the overview. page.go
 // serves the web UI, whose sources are in ui. Package internal/connlimit limits open connections.
 //
-// The package is large because it declares every route of two APIs next to its handler and its response types. The
-// handlers share the unexported request and route types, which do the forwarding and authorization, and each is
-// independent of most others. The diagnosis reads the same job and checkpoint types that the handlers return, and these
-// contain its types in turn.
-//
 // The node creates a Server for its Cluster and calls Serve with a listener. Each request runs on its own goroutine,
 // and so does each triggered operation, until Shutdown. Invariants:
 //

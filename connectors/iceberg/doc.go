@@ -4,9 +4,6 @@
 // for SQL's batches of rows. Data files are Parquet. Format versions 1 to 3 are read and written, except for the new types and
 // the default values of version 3. [WriteTables] copies many tables for package pipeline, and [IndexedSink] writes one for SQL.
 //
-// The package is large because it implements the table specification, on Weir's own Parquet and Avro code, and its reading, writing and
-// maintenance all work on the same unexported model of metadata and manifests.
-//
 // Reading order:
 //
 //   - The table format: schema.go, evolution.go, convert.go, values.go, partition.go, metadata.go, manifest.go.

@@ -5,7 +5,7 @@
 // Reading order: repo.go (the parsed source, and findings), layers.go, imports.go (owners), direction.go, clocks.go
 // (concurrency, clocks and random numbers), goroutines.go (the loops of a node are actors),
 // seam.go (operators must not depend on disk state), names.go, examples.go,
-// sizes.go (files, functions, packages, package comments, formatting). Exemptions are listed next to their rule, each
+// sizes.go (files, functions, package comments, formatting). Exemptions are listed next to their rule, each
 // with its reason. Invariants:
 //
 //	I1  Every rule has a snippet in lint_test.go that violates it.

@@ -248,35 +248,6 @@ func TestExemptions(t *testing.T) {
 	}
 }
 
-func TestLargePackages(t *testing.T) {
-	const reason = "// Package x is a snippet. The package is\n// large because it is a test.\npackage x\n"
-	for _, c := range []struct {
-		name, doc string
-		lines     int // outside tests
-		refused   bool
-	}{
-		{"at the limit", head, maxPackageLines, false},
-		{"above the limit", head, maxPackageLines + 1, true},
-		{"with a reason", reason, maxPackageLines + 1, false},
-	} {
-		code := func(lines int) *fstest.MapFile {
-			return &fstest.MapFile{Data: []byte("package x\n" + strings.Repeat("\n", lines-1))}
-		}
-		r, err := Load(fstest.MapFS{
-			"state/doc.go": {Data: []byte(c.doc)}, "state/a.go": code(c.lines - strings.Count(c.doc, "\n")), "state/a_test.go": code(10),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		refused := slices.ContainsFunc(Run(r), func(f Finding) bool {
-			return strings.HasPrefix(f.String(), "state/doc.go:1: [size] package state has")
-		})
-		if refused != c.refused {
-			t.Errorf("%s: refused is %v", c.name, refused)
-		}
-	}
-}
-
 func TestLoadSkips(t *testing.T) {
 	bad := &fstest.MapFile{Data: []byte("not Go")}
 	r, err := Load(fstest.MapFS{

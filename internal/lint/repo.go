@@ -71,7 +71,6 @@ func Rules() []Rule {
 		{"examples", checkExamples},
 		{"aliases", checkAliases},
 		{"size", checkSizes},
-		{"size", checkPackageSizes},
 		{"gofmt", checkFormat},
 	}
 }

@@ -19,12 +19,6 @@ const (
 	maxFunctionLines = 100
 )
 
-// A package with more than maxPackageLines outside its tests needs a sentence in its doc.go that starts with largeReason.
-const (
-	maxPackageLines = 8000
-	largeReason     = "The package is large because"
-)
-
 // longFunctions are exempt from maxFunctionLines, as "folder.Function" or "folder.Type.Method", with the reason.
 var longFunctions = map[string]string{}
 
@@ -70,29 +64,6 @@ func checkSizes(r *Repo, report func(*File, token.Pos, string, ...any)) {
 	for _, name := range slices.Sorted(maps.Keys(longFunctions)) {
 		if f := fileIn(r, name); !used[name] && f != nil {
 			report(f, token.NoPos, "%s is short enough now: remove it from longFunctions in internal/lint/sizes.go", name)
-		}
-	}
-}
-
-// checkPackageSizes reports a large package whose doc.go does not say why it is not split.
-func checkPackageSizes(r *Repo, report func(*File, token.Pos, string, ...any)) {
-	sizes := map[string]int{}
-	docs := map[string]*File{} // the doc.go of each package, or else its first file
-	for _, f := range r.Files {
-		if f.Test {
-			continue
-		}
-		sizes[f.Dir] += lines(f)
-		if docs[f.Dir] == nil || path.Base(f.Path) == "doc.go" {
-			docs[f.Dir] = f
-		}
-	}
-	for _, dir := range slices.Sorted(maps.Keys(sizes)) {
-		doc := docs[dir]
-		text := strings.Join(strings.Fields(doc.AST.Doc.Text()), " ") // the sentence may be wrapped
-		if sizes[dir] > maxPackageLines && !strings.Contains(text, largeReason) {
-			report(doc, token.NoPos, "package %s has %d lines, the limit is %d: move a concept to a package of its own, "+
-				"or give the reason in its doc.go, starting with %q", dir, sizes[dir], maxPackageLines, largeReason)
 		}
 	}
 }

@@ -4,10 +4,6 @@
 // cluster), local.go (running one in this process), view.go and readings.go (the progress display). Commands run on the
 // main goroutine. Besides that there is a signal handler, and actors send events to the view.
 //
-// The package is large because it has the flags, help and output of every command. The commands share the unexported
-// connection to a cluster, the look-up of jobs, usage errors and tables, but are otherwise mostly independent: to
-// change one, read its file and connect.go.
-//
 // Invariants:
 //
 //	I1  An invalid command line (an unknown name, conflicting flags) exits with status 2 before anything is done.

@@ -6,10 +6,6 @@
 // helpers of those for collections. shared.go, documents.go, matches.go and pertext.go avoid repeated work within a
 // batch. limit.go bounds what they build.
 //
-// The package is large because it defines all built-in scalar functions, in the fn_ files. They use the unexported
-// binder and row types, and the binder in turn calls them to cast and to fold constants. Java's math and string functions,
-// which need no SQL types, are in internal/javamath and internal/javatext.
-//
 // A kernel is used by one goroutine. Invariants:
 //
 //	I1  A kernel's result is either its own memory, valid until its next call, or a column of the input batch.
