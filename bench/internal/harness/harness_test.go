@@ -87,9 +87,10 @@ func TestRecordingReplacesOnlyWhatWasMeasured(t *testing.T) {
 	record("bb", "x", "y", "z")
 	record("cccc", "y")
 	const want = "before\n<!-- table: t -->\n\n" +
-		"|  | speed, goal ≥ 3× |\n| --- | --- |\n| x | **2×** |\n| y | 4× |\n| z | **2×** |\n\n" +
+		"|  | speed, goal ≥ 3× |\n| --- | --- |\n| x | **2×** |\n| z | **2×** |\n\n" +
 		"Measured with `run bb`, today, at commit bb, on a machine.\n\n" +
-		"Measured for *y* with `run cccc`, today, at commit cccc, on a machine.\n\n<!-- end -->\nafter\n"
+		"|  | speed, goal ≥ 3× |\n| --- | --- |\n| y | 4× |\n\n" +
+		"Measured with `run cccc`, today, at commit cccc, on a machine.\n\n<!-- end -->\nafter\n"
 	if got := read(t, root, pages[1]); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

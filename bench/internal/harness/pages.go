@@ -22,7 +22,7 @@ var pages = []string{
 
 // block matches a generated part of a page. Its first line is one of:
 //
-//	<!-- table: NAME -->        a table, and the runs that its figures come from
+//	<!-- table: NAME -->        a table for each run that has figures of that name
 //	<!-- curves: NAME -->       the same as line charts
 //	<!-- headline: README -->   the headline figures
 //	<!-- sizing: NAME -->       a part of the manual's page on sizing: see sizing.go
@@ -124,7 +124,7 @@ func (g *generator) block(kind, name string) string {
 	case kind == "curves":
 		return g.curves(figures) + g.sources(figures)
 	}
-	return figures.markdown("") + g.sources(figures)
+	return g.tables(figures)
 }
 
 func (g *generator) quote(reference string) string {
@@ -139,25 +139,25 @@ func (g *generator) quote(reference string) string {
 	return v.Unit.Format(v.Median)
 }
 
-// sources describes the runs of a table (I1). The one with most figures comes first, and the others name their cells.
+// tables prints a table for each run that has some of the figures, because figures of different runs are not comparable.
+func (g *generator) tables(figures Figures) string {
+	var tables []string
+	for _, run := range figures.byRun() {
+		tables = append(tables, run.markdown("")+g.sources(run))
+	}
+	return strings.Join(tables, "\n")
+}
+
+// sources describes each run of the figures in one line (I1).
 func (g *generator) sources(figures Figures) (text string) {
-	of := func(id string) Figures { return figures.where(func(f Figure) bool { return f.Run == id }) }
-	ids := figures.where(func(f Figure) bool { return f.Run != "" || f.Absent == "" }).distinct(func(f Figure) string { return f.Run })
-	slices.SortStableFunc(ids, func(a, b string) int { return len(of(b)) - len(of(a)) })
-	for n, id := range ids {
-		i := slices.IndexFunc(g.Runs, func(r Run) bool { return r.ID == id })
+	for _, run := range figures.where(func(f Figure) bool { return f.Run != "" || f.Absent == "" }).byRun() {
+		i := slices.IndexFunc(g.Runs, func(r Run) bool { return r.ID == run[0].Run })
 		if i < 0 {
-			return g.failf("%s has no run %q, which %v names", resultsFile, id, of(id)[0].Cell)
+			return g.failf("%s has no run %q, which %v names", resultsFile, run[0].Run, run[0].Cell)
 		}
-		r, own, scope := g.Runs[i], of(id), "Measured"
-		if n > 0 && len(own.rows()) < len(figures.rows()) {
-			scope += " for *" + strings.Join(own.rows(), "*; *") + "*"
-		}
-		if n > 0 && len(own.columns()) < len(figures.columns()) {
-			scope += " (" + strings.Join(own.columns(), ", ") + ")"
-		}
-		said := fmt.Sprintf("%s with `%s`, %s, at commit %s, on %s.", scope, r.Command, r.Date, r.Commit, r.Machine)
-		text += "\n" + strings.Join(append([]string{said}, r.Conditions...), "\n") + "\n"
+		r := g.Runs[i]
+		method := fmt.Sprintf("Measured with `%s`, %s, at commit %s, on %s.", r.Command, r.Date, r.Commit, r.Machine)
+		text += "\n" + strings.Join(append([]string{method}, r.Conditions...), " ") + "\n"
 	}
 	return text
 }

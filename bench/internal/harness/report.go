@@ -54,6 +54,14 @@ func (fs Figures) table(name string) Figures {
 	return fs.where(func(f Figure) bool { return f.Table == name })
 }
 
+// byRun groups the figures by the run that measured them.
+func (fs Figures) byRun() (runs []Figures) {
+	for _, id := range fs.distinct(func(f Figure) string { return f.Run }) {
+		runs = append(runs, fs.where(func(f Figure) bool { return f.Run == id }))
+	}
+	return runs
+}
+
 func (fs Figures) distinct(of func(Figure) string) (all []string) {
 	for _, f := range fs {
 		if !slices.Contains(all, of(f)) {

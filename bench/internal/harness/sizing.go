@@ -17,7 +17,7 @@ func (g *generator) sizing(table string, figures Figures) string {
 	case len(figures) == 0:
 		return "No figures are recorded for this comparison.\n"
 	case table == "steady/nodes":
-		return figures.markdown("") + g.sources(figures)
+		return g.tables(figures)
 	}
 	var brief Figures // has a row for each case
 	for _, column := range []string{cpuColumn, memoryColumn, latencyColumn} {
@@ -28,7 +28,7 @@ func (g *generator) sizing(table string, figures Figures) string {
 			}
 		}
 	}
-	text := brief.markdown("") + g.sources(brief)
+	text := g.tables(brief)
 	if table == "steady/budgets" {
 		return g.costOfLatency(figures) + "\n" + text
 	}
