@@ -2,6 +2,13 @@
 // Decisions are made by pure state machines in lower packages. An actor feeds them events and carries out their
 // effects. docs/internals/actors.md has the supervision tree.
 //
+// A [Node] is the root of a process. On the leader it runs the JobManager, which assigns task slots and starts a job
+// master for each job. The job master deploys its job to the task slots of TaskManagers. Each task slot starts its
+// subtasks, which restore their state. A subtask takes frames of records from its [Mailbox], passes them through its
+// operators, and sends the results through an [Outbox], which needs the consumer's credit for each frame.
+// Acknowledgements of checkpoints and failures return to the job master, which completes the checkpoint or restarts the
+// region.
+//
 // In Flink's terms, the JobManager is the Dispatcher with the ResourceManager, a job's actor the JobMaster, the
 // TaskManager a TaskExecutor, and a subtask a Task. Mailbox is the MailboxProcessor, and a channel of an Outbox a
 // ResultSubpartition. Package dataplane replaces the Netty shuffle, package control Pekko's RPC, and journal.go with

@@ -11,6 +11,9 @@
 // partial matches that time out, and can match in processing time. ProcessRules matches patterns that are added and
 // replaced while the job runs. docs/go/cep.md describes the pattern language.
 //
+// The operator queues the events of each key until they are due, and then passes them to the pattern's automaton. The
+// queue and the partial matches are keyed state, and timers end the matches that exceed their time.
+//
 // Reading order: pattern.go, conditions.go, skip.go, process.go, operator.go, queue.go, inbox.go; then rules.go and
 // ruleset.go. The automaton is in internal/nfa. Patterns are built in the user's program; their conditions run in
 // subtasks, possibly several at once.

@@ -1,6 +1,9 @@
 // Package chaos injects faults into a cluster of real node processes, at times derived from a seed, while a
 // self-checking job (examples/ledger) runs. It then compares the job's committed output with the expected output.
 //
+// The seed determines a plan, which is a list of faults with their times. A run starts the cluster, and injects those
+// faults while it runs the job in rounds. The output of each round is checked, and the report has the verdict.
+//
 // Reading order: plan.go (the fault schedule), faults.go (the kinds of faults), strikes.go, disasters.go, damage.go,
 // datadir.go and commands.go (their implementation), run.go (a whole run), round.go (one job of a run), cluster.go and process.go
 // (nodes), network.go, netns.go and proxy.go (the network between nodes), jar.go (the job as a Flink jar), leader.go, verdict.go,

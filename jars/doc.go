@@ -8,6 +8,11 @@
 // The classes Sql*.java give a program's Table API to Weir's planner instead: see dialog.go, query.go and package
 // tablebridge.
 //
+// A client JVM runs the jar's main(), which yields a plan and the serialized operators. Each node builds the job's
+// graph from that plan, without Java. At run time, an operator sends batches of serialized records to its thread in the
+// JVM, and passes the output to Weir's exchange. Before a barrier, the JVM sends its changed keyed state, which Weir
+// stores.
+//
 // Reading order: program.go (main() in a client JVM), settings.go, plan.go (the job's graph), chain.go (the operator),
 // calls.go, gather.go, state.go, operatorstate.go, source.go, coordinator.go, results.go (on the master),
 // protocol.go, wire.go and session.go, jvm.go (processes), sdk.go, hadoop.go.

@@ -6,6 +6,11 @@
 //
 // A graph is plain data. Every node that runs a job builds the same graph from the same code and arguments.
 //
+// The API adds operators and edges to a [Graph]. [Graph.Job] chains the operators that need no exchange into vertices,
+// and returns a [JobGraph]. The channels follow from each edge's partitioning and the parallelism at its ends. Subtasks
+// that channels connect form a region, which restarts as a unit. Nodes compare a fingerprint of the graph to check that
+// they have built the same job.
+//
 // Reading order: graph.go (what the API builds), chaining.go (operators into vertices), channels.go (subtasks, lanes
 // and channels), regions.go, scaling.go (the parallelism of single operators), layout.go (record layouts),
 // fingerprint.go, revision.go, differences.go, batch.go, feedback.go. Invariants:

@@ -1,6 +1,15 @@
 // Package operators implements what a subtask does with records: the operators, the chain that connects them, the input
 // gate at its start, the exchange at its end, and the runner that drives them.
 //
+// A record takes this path through a subtask:
+//
+//	lanes ──> Gate ──> Chain: operator ──> operator ──> exchange ──> channels
+//
+// A lane is the receiving end of a channel. The [Gate] merges the watermarks of all lanes, and aligns their barriers.
+// In the [Chain], each [Operator] calls the next through its [Output]. The exchange chooses a channel for each record,
+// and collects batches. A source's reader takes the place of the lanes, and a sink's writer that of the exchange. The
+// [TaskRunner] drives all of these, one frame, timer or snapshot at a time.
+//
 // In Flink's terms, Operator is a StreamOperator, Chain an OperatorChain, and TaskRunner a StreamTask. Gate aligns
 // barriers, and the exchange (subtask_partition.go, subtask_exchange.go) is the StreamPartitioner with the
 // RecordWriter.

@@ -2,6 +2,11 @@
 // reader gets which split. It consists of pure state machines: events go in, effects come out, and the owner of a Job
 // carries them out.
 //
+// A [Plan] divides a job graph into task slots and into regions, which restart as a unit. A [Job] asks the [SlotPool]
+// for places, and deploys each region when it has them. After a failure it stops the region, waits for the restart
+// delay, and deploys a new attempt from the latest checkpoint. Meanwhile [Splits] answers the requests of a source's
+// readers.
+//
 // In Flink's terms, Job is the ExecutionGraph, and a flow.Attempt an execution attempt. plan.go has slot sharing, and
 // region.go and restart.go have the failover strategy.
 //

@@ -1,6 +1,10 @@
 // Package timeservice provides time to the layers that must not read the wall clock: the injected Clock, the timers of
 // keyed operators, the watermark strategies of sources, and the merging of watermarks.
 //
+// In a source, a [WatermarkStrategy] derives a watermark for each split from its records, and [SplitWatermarks] emits
+// the least of them. Downstream, a [Merger] takes the least watermark of the inputs that are not idle. [Timers] in
+// event time fire when that watermark reaches them, and those in processing time when the [Clock] does.
+//
 // In Flink's terms, the timers are the InternalTimerService, and Merger is the StatusWatermarkValve.
 //
 // Reading order: clock.go, timers.go (with frozen.go for snapshots, and disk.go for timers that spill to disk),

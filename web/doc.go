@@ -2,6 +2,11 @@
 // /weir/v1. It accesses the cluster only through the Cluster interface. openapi.yaml, which is generated, describes the
 // API, and package web/client calls it.
 //
+// The [Server] limits and authenticates a request, and finds its route. A route declares the permission that it needs,
+// and who answers it: this node, the leader, one member or all. The request is authorized and, if necessary, forwarded.
+// Its handler then calls the [Cluster], and returns a value that is sent as JSON. Work that takes long, such as a
+// savepoint, becomes a trigger, whose progress the client polls.
+//
 // Reading order: cluster.go and optional.go (what handlers need from a node), job.go, node.go and actor.go (data types),
 // failure.go (errors and status codes), server.go (limits, authentication, panics), routes.go (how a route is declared),
 // route.go (which node answers a request), access*.go (permissions), forward.go (forwarding to the leader, one member or

@@ -1,5 +1,10 @@
 // Package consensus uses Raft to replicate one state machine across all jobmanager nodes, and to elect their leader.
 //
+// A [Node] wraps the Raft library. The leader proposes a command, the transport sends it to the other servers, and each
+// appends it to its store on disk. When a majority has the command, each server applies it to the state machine. The
+// Node announces each change of leadership. On the leader it also compares Raft's servers with the known jobmanagers,
+// and adds or removes one server at a time.
+//
 // Reading order: config.go (configuration), node.go (Start, Propose, Close), leadership.go (leadership changes),
 // election.go (when an election begins), resign.go (transferring leadership), servers.go (pure decisions: when to
 // bootstrap, which servers to add and remove), reconcile.go (carrying them out), seats.go (listing and removing servers),

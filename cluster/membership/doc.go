@@ -1,6 +1,11 @@
 // Package membership tracks the live nodes of a cluster by gossip. Gossip is only a hint: a node that is declared dead
 // may be alive behind a partition, and one that is declared alive may be hung.
 //
+// The library memberlist probes the other nodes, and tells the delegate what it finds. [Membership] passes those
+// findings through the table of members, which turns them into ordered events: joined, left or dead. A member that
+// answers a direct ping is not announced as dead. A lost member is contacted again until it returns or is forgotten, so
+// a partition heals by itself.
+//
 // Reading order: config.go, membership.go (Start, Members, Leave), delegate.go (memberlist's callbacks), table.go (the
 // pure state machine of a member), verdict.go (pauses and refused connections), rejoin.go (partitions), twin.go (copies
 // of a node), keys.go and message.go (encryption and key rotation), link.go and guard.go (the network), gossiplog.go

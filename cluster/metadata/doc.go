@@ -1,6 +1,10 @@
 // Package metadata is the state that jobmanagers replicate: the jobs, their attempt counters, their completed
 // checkpoints and their outcomes.
 //
+// The leader encodes a command with its term, and proposes it to Raft. Each jobmanager then applies it to its [Store],
+// which has a [Job] for each job, a [Change] for each replacement of one, and the objects of the catalog. A snapshot of
+// the Store replaces the earlier commands in Raft's log.
+//
 // Reading order: job.go (the records), command.go (the commands and their encoding), state.go (the effect of each
 // command), store.go (Store: Apply, Snapshot, and reads), selection.go, change.go (the replacement of a job).
 //

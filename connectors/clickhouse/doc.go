@@ -3,6 +3,10 @@
 //	clickhouse.Sink(clickhouse.SinkConfig[Click]{Server: s, Table: "clicks", ExactlyOnce: true}) // appends
 //	clickhouse.Sink(clickhouse.SinkConfig[Stock]{Server: s, Table: "stock", Key: []string{"item"}}) // upserts
 //
+// A writer asks the server for the table's columns, and encodes records into blocks. Each block is one INSERT with a
+// deduplication token, so it can be repeated. With ExactlyOnce, the blocks go into the checkpoint, and the committer
+// inserts them when it has completed. An upsert is a row with a higher version.
+//
 // Read in this order: server.go (requests and their errors), describe.go, insert.go (rows to bytes), sink.go, writer.go with
 // writer_scattered.go. tables.go and tables_ddl.go are the sink of a pipeline.
 //

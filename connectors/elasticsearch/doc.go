@@ -1,5 +1,9 @@
 // Package elasticsearch writes documents to Elasticsearch and OpenSearch, by their bulk API.
 //
+// An encoder turns each record into an action on one document. A batch of actions is one bulk request, whose answer has
+// a result for each action. Those that have failed for a temporary reason are retried, in the order of each document's
+// actions. A barrier waits until all are accepted.
+//
 // Read in this order: sink.go (what is written, and when), bulk.go (a request and its answer). tables.go and tables_indexes.go are
 // the sink of a pipeline.
 //

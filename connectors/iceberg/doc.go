@@ -4,6 +4,22 @@
 // for SQL's batches of rows. Data files are Parquet. Format versions 1 to 3 are read and written, except for the new types and
 // the default values of version 3. [WriteTables] copies many tables for package pipeline, and [IndexedSink] writes one for SQL.
 //
+// A catalog points to the current metadata file of a table. That file lists snapshots, a snapshot lists manifests, and
+// a manifest lists files of rows or of deletes. A commit writes new files, and then moves the catalog's pointer
+// atomically.
+//
+// A source's enumerator divides the data files of a snapshot into splits. Readers read those, and drop the deleted
+// rows. A sink's writers close their files at each barrier, and the committer adds them to the table when the
+// checkpoint has completed.
+//
+// The indexed sinks delete a row by its position in its file, and have three stages:
+//
+//	distributor or router ──> indexed writers ──> gatherer and committer
+//
+// The first stage sends each row to the writer of its key. A writer has the location of each key's row in keyed state.
+// The gatherer merges the results of all writers into one commit for each table. Maintenance compacts files and expires
+// snapshots.
+//
 // Reading order:
 //
 //   - The table format: schema.go, evolution.go, convert.go, values.go, partition.go, metadata.go, manifest.go.

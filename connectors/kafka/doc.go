@@ -1,6 +1,11 @@
 // Package kafka provides a source and a sink for Apache Kafka and for systems that speak its protocol. Start with
 // [Source] and [Sink]. Package embedded has a broker for development and tests.
 //
+// The source's enumerator makes a split of each partition. In each subtask a fetcher requests messages in the
+// background, and the reader decodes them and keeps the offsets for checkpoints. The sink's writers encode records, and
+// wait at each barrier until the brokers have acknowledged them. For exactly-once delivery, a committer then commits
+// their transactions.
+//
 // # Raw messages
 //
 // A program that does its own decoding, as SQL does, can work with complete Kafka messages: key, value (nil for a

@@ -1,5 +1,10 @@
 // Package kinesis provides a source and a sink for Amazon Kinesis Data Streams. Start with [Source] and [Sink].
 //
+// The enumerator makes a split of each shard. A shard is read after its parents, so the records of a key stay in order
+// when the stream is resharded. A fetcher reads each shard ahead, and the reader unpacks aggregated records and decodes
+// them. The sink's writer sends at most one entry for each partition key in a request, so a retry cannot reorder them,
+// unless the sink is Unordered.
+//
 // Reading order: stream.go (the client and its errors), clock.go, aggregate.go (the Kinesis Producer Library's format),
 // hashrange.go. For sources: source.go, enumerator.go, fetcher.go, reader.go. For sinks: sink.go, writer.go.
 //

@@ -2,6 +2,11 @@
 // then the change stream, [Lookup] finds documents by key, and [Sink] upserts and deletes. Records are converted with
 // the driver's bson package, so struct fields take its tags.
 //
+// A scan divides the _id index into ranges, which are its splits. For changes, a follower notes the cluster time, reads
+// the snapshot in pages, and reads the change stream from that time. It runs ahead of its split, which emits the
+// documents and keeps the position for checkpoints. For pipelines, a captureFollower adds the list of collections and a
+// state for each. The sink sends batches in the background, and waits for their acknowledgements at each barrier.
+//
 // Reading order: server.go (connections and errors), silence.go, scan.go (reading a range of the _id index), source.go,
 // changes.go, follower.go (the snapshot and the change stream), pacer.go, shardkey.go, sink.go, lookup.go. [Capture], the source of
 // pipelines, is in capture.go, capture_rows.go, capture_states.go, capture_pending.go, capture_snapshot.go,

@@ -2,6 +2,13 @@
 //
 // [Parse] reads a file, and [Pipeline.Job] returns its job. The command "weir run pipeline.yaml" does both.
 //
+//	source ── events ──> converter ── batches ──> sink ──> targets
+//
+// Parse looks the types of the source and the sink up in a registry, and checks the file against the keys that they
+// declare. The source emits rows and schema changes in one stream, with values as text. The converter maps their types,
+// applies the transforms, and finds the targets by the routes. It emits the batches of package replica, each with rows
+// of one table. The sink writes those to tables or topics. docs/internals/pipelines.md has the design.
+//
 // Reading order: pipeline.go, file.go (the YAML), keys.go and registry.go (declared keys, and the types of sources and sinks),
 // settings.go, source.go, snapshot.go and sink.go, route.go, transform.go, types.go, mapping.go, convert.go (the operator that turns the
 // source's events into batches) with rows.go, evaluate.go, order.go and owners.go (the keys of merged tables), the sinks values.go,

@@ -1,6 +1,11 @@
 // Package rabbitmq provides a source for RabbitMQ queues and streams, and a sink that publishes to RabbitMQ, over AMQP
 // 0-9-1. Start with [Source] and [Sink].
 //
+// A consumer keeps a subscription alive across connections, and passes its messages to a reader. The reader of a stream
+// keeps an offset in checkpoints. A queue has no offsets, so its reader acknowledges messages after their checkpoint,
+// and keeps their fingerprints to drop redeliveries. The sink waits at each barrier until the broker has confirmed its
+// messages.
+//
 // Reading order: broker.go (connections and errors), message.go. For sources: source.go, consumer.go (one subscription
 // and its reconnects), queue.go (acknowledgements), memory.go (duplicates), deliverylimit.go, stream.go (offsets). For
 // sinks: sink.go.

@@ -1,6 +1,10 @@
 // Package hdfs is Hadoop's distributed file system as a filesystem.FS. Importing it makes hdfs:// URLs work in file
 // sources, file sinks, checkpoints and savepoints. The client is pure Go: it needs neither Java nor Hadoop's libraries.
 //
+// A [Cluster] is one namespace. It reads Hadoop's configuration, logs in, and repeats the calls whose replies were
+// lost. A file is written under a hidden name, and renamed when it is complete. A failed write is not retried: the job
+// restarts from its checkpoint, and writes another file.
+//
 // Reading order: config.go (Hadoop's configuration files), login.go (users, Kerberos, tokens), cluster.go (retries),
 // connection.go (replacing a connection whose credentials are outdated), read.go, write.go, staged.go, register.go, private.go.
 //

@@ -1,5 +1,9 @@
 // Package s3 implements filesystem.FS for S3-compatible object storage. It owns the dependency on the AWS SDK.
 //
+// A [Bucket] turns each call into requests, which package objects retries. An open file reads ranges of its object. A
+// writer uploads a small file in one request, and a large one in parts. A file sink leaves its upload incomplete, and
+// thus invisible, until the commit completes it.
+//
 // # Server requirements
 //
 // The server must support GetObject with ranges, PutObject with If-None-Match, ListObjectsV2, DeleteObject,

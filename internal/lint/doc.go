@@ -2,6 +2,8 @@
 // concurrency, injected clocks, package comments, sizes and formatting. It runs as a test, with go test
 // ./internal/lint, and imports only the standard library.
 //
+// [Load] parses the source into a [Repo]. [Run] applies each rule to it, and returns a [Finding] for each violation.
+//
 // Reading order: repo.go (the parsed source, and findings), layers.go, imports.go (owners), direction.go, clocks.go
 // (concurrency, clocks and random numbers), goroutines.go (the loops of a node are actors),
 // seam.go (operators must not depend on disk state), names.go, examples.go,

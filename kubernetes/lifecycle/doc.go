@@ -1,6 +1,10 @@
 // Package lifecycle decides what happens to the job of a resource: it starts, upgrades, suspends and rolls it back. It knows no
 // Kubernetes client. Each reconciliation is one Pass over the resource's status, which is its only durable memory.
 //
+// A [Pass] adopts the resource's spec, asks the [Cluster] for the state of the job, takes the next step towards the
+// spec, and reports the result. It saves each intention in the status before it sends the request, so a restarted
+// operator repeats the same request. Slow requests run as [Tasks], whose results a later pass collects.
+//
 // Reading order: pass.go, adopt.go (specs and rollback), observe.go, start.go, end.go, delegate.go, follow.go, heirs.go, bluegreen.go,
 // triggers.go, report.go, tasks.go. Invariants:
 //

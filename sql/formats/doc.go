@@ -1,6 +1,10 @@
 // Package formats turns the bytes of messages and lines into columns and back: json, csv, raw, and the changelogs of Debezium and
 // its like, with the results and the options that they have in Flink SQL.
 //
+// A connector passes each message to a [Decoder], which appends its values to the columns of [Rows]. A changelog format
+// also unwraps the message's envelope, so an update can become two rows. An [Encoder] turns a row of a batch into a
+// message.
+//
 // Read rows.go (what rows are written to), then format.go, json.go, csv.go, changes.go and debezium.go.
 //
 // Common values take fast paths, which give the results of the general ones and leave all errors to them: quick.go and quickwrite.go

@@ -2,6 +2,12 @@
 // ClickHouse and Elasticsearch. It records the rows and schema changes of each checkpoint as a list of steps, and applies those once the
 // checkpoint is complete. So a replay of the source never meets a target that has the later schema.
 //
+//	batches ──> writer and planner ── steps, in a checkpoint ──> committer ──> Store
+//
+// A [Step] is one change of one table. The writer buffers rows into steps, and the planner adds those that create,
+// alter or replace a target. The committer applies them through the connector's [Store], where it also records its
+// progress. The steps of a locked or forbidden table wait in a queue there, so that the other tables continue.
+//
 // Read in this order: store.go (what a connector provides), step.go, shape.go, sink.go, planner.go (targets to steps), writer.go
 // (steps to committables), bufferedkeys.go, progress.go, committer.go, queue.go, postpone.go, pace.go, values.go, rounding.go and text.go.
 //

@@ -1,5 +1,11 @@
 // Package leader has what a node does when it leads the cluster, and how it comes to lead.
 //
+// When the node wins an election, a term begins: [Metadata] becomes writable, the JobManager starts, and the recorded
+// jobs are recovered. The [Loader] turns a submission into a record, and a record into a job that the actors can run.
+// The [Dispatcher] starts that job, and passes later commands to its master. The master writes its attempts and
+// checkpoints back to the record through the journal. [Changes] replaces jobs, the [Autoscaler] rescales them, and the
+// [Sweeper] deletes the files that [Owners] finds unused.
+//
 // Read in this order:
 //
 //   - seat.go: the node's part in the consensus. A jobmanager is a [Voter], any other node a [Bystander].

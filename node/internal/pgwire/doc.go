@@ -2,6 +2,11 @@
 // parser.Postgres. Queries of the system catalogs go to package pgcatalog. The package decides nothing about access:
 // its Gate does.
 //
+// The server logs a client in, and gives its connection a SQL session. Each text is parsed into statements. A statement
+// is a command about the connection, a query of the system catalogs, or SQL for the session. Binding its arguments
+// makes a portal, which runs the statement and holds the rest of its result. An output encodes the rows in PostgreSQL's
+// types.
+//
 // Reading order: server.go, login.go, messages.go, statement.go, portal.go. commands.go and settings.go are the
 // statements that concern the connection, and copy.go and cursor.go those that wrap a query. snapshot.go is REPEATABLE
 // READ. catalog.go and names.go show the tables, and input.go, arrays.go and output.go convert values.

@@ -1,5 +1,10 @@
 // Package tables reads materialized tables on any node. It uses the checkpoint store, never a table's job.
 //
+// A [Reader] finds a table's job in the catalog, and loads a version: the table as of one checkpoint. The version tells
+// whether the table is complete and can be read. A look-up then reads its keys from the state files of their subtasks,
+// and a scan reads the files of all subtasks. Another node asks the leader only which checkpoint to read, and
+// concurrent reads share that question.
+//
 // The leader holds a checkpoint against deletion only during a scan, or if the query may return to it, because each
 // kept checkpoint makes deleting the others cost more.
 //
