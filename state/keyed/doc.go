@@ -1,6 +1,10 @@
 // Package keyed has the containers in which operators keep state by key. It is the seam between operators and the state backend: an
 // operator opens containers in the Store of its Context, and uses them in the same way on the heap and with a disk below.
 //
+// The Store restores each container when it is opened, and adds it to every snapshot. There are three families of containers. Tables
+// map a key to one value, as for an aggregate. Records and Windows keep whole input records by key, as for a join. Panes keep an
+// accumulator for each key and window, and find the windows that are due.
+//
 // Read in this order: store.go (tables, timers, the states of process functions), derived.go (indexes that spare a scan at a restore),
 // slices.go (a table for each slice of time); records.go, side.go, pool.go, expiry.go, retractions.go (whole records by key), windows.go,
 // windowssnapshot.go (the same by window), recordtable.go (the keys of both, in memory and on disk), otherkey.go (a changed key function);

@@ -2,6 +2,10 @@
 // subqueries, and determines whether the output of each node is insert-only or updating. It creates no operators, and
 // knows the batch plan version only by logical.Mode.
 //
+// A Binder takes a statement and the catalog. For each SELECT it binds the FROM clause first, which gives a node and a scope: the
+// columns that names can refer to. Each further clause resolves its expressions in that scope, and adds a node above the previous one.
+// A subquery in an expression becomes a join.
+//
 // Start with binder.go, then query.go, select.go and from.go. scope.go resolves names. Subqueries in expressions are in
 // subquery.go, correlated.go and domain.go, and functions in workers in remote.go and remotesplit.go. modifiers.go
 // refuses what a function does not implement, and order.go binds ORDER BY.
@@ -11,7 +15,6 @@
 // mode.
 // revised.go decides which subqueries stay compatible with the state of older releases.
 //
-// The package is large because SQL's clauses nest in each other: a SELECT binds its FROM and its expressions, and both
-// bind queries. So the files for the clauses are mutually recursive methods of one type, pass. What needs no binder is in
-// package syntax, and the properties of nodes are derived in package logical.
+// The files for the clauses have mutually recursive methods of one type, pass: a SELECT binds its FROM and its expressions, and both
+// bind queries. Package syntax has the functions that need no binder, and package logical derives the properties of nodes.
 package bind
