@@ -11,8 +11,12 @@ import (
 
 // This file lets Sink write to a table that scatters the rows of a key, as tables_scattered.go describes. Until its block is made, each
 // record is kept as its key and its row, which is empty for a delete. Both have their lengths in front, and the version follows.
+//
+// A table scatters if the rows of one key may be in different partitions, or expire at different times. A new row then does not reliably
+// replace the old one. So each old row gets a marker: a copy of that row with a higher version, which is flagged as deleted.
 
-// prepareScattered decides whether blocks mark the older rows of their keys. It warns if they should and cannot.
+// prepareScattered turns markers on if the table needs them. It warns instead if the table lacks a column for the version or for the
+// deleted flag, or if the server is too old.
 func (e *encoder[T]) prepareScattered(t *table, info serverInfo, ctx *connectors.WriterContext) {
 	switch {
 	case len(e.Key) == 0 || !t.scatters():
@@ -44,6 +48,7 @@ func (e *encoder[T]) appendScattered(buf []byte, deletes bool) ([]byte, error) {
 func (e *encoder[T]) gather(b *block) {
 	var keys []byte
 	var rows []string
+	// first is the version of the block's first record. The markers get the version below it, so they hide no row of this block.
 	var first uint64
 	places := map[string]int{}
 	for rest := b.data[len(e.insert.header):]; len(rest) > 0; rest = rest[8:] {
@@ -68,8 +73,9 @@ func (e *encoder[T]) gather(b *block) {
 	}
 }
 
-// Recover implements connectors.Recoverer. A marker is copied from a row that is there, so the blocks with markers must be inserted in the
-// order of their writer. A rescale deals them to any subtasks, so each inserts them all; a repeated one changes nothing.
+// Recover implements connectors.Recoverer. Markers are copied from the rows that the table already has, so blocks with markers must be
+// inserted in the order in which they were written. A rescale may spread one writer's blocks over several subtasks, so each subtask
+// inserts all of them. Repeating a block changes nothing.
 func (c committer) Recover(ctx context.Context, r connectors.Recovery) error {
 	return c.insertAll(ctx, r.Committables, func(b block) bool { return b.Marks != "" })
 }

@@ -17,6 +17,9 @@ import (
 
 // This file tells the failure of one table of a pipeline from an outage of the catalog or the storage. The error alone cannot: an
 // unmounted warehouse has no tables, and an expired login is forbidden everything.
+//
+// Start with diagnosis.reason. It reproduces the error, checks that another table works, and reproduces the error once more. Only then
+// does it blame the table.
 
 // maxPeers is how many other tables may be broken too, before a failure counts as an outage.
 const maxPeers = 16
@@ -90,7 +93,8 @@ func (d diagnosis) isListed(ctx context.Context) bool {
 	return slices.Contains(names, d.table.Name)
 }
 
-// confirm returns the error that the table's present state gives, or nil. The file of an earlier error may have expired.
+// confirm tries to reproduce an earlier error on the table's present state. It returns the error that it meets, or nil. An unreadable
+// file counts only if the table or a pending commit still refers to it.
 func (d diagnosis) confirm(ctx context.Context, earlier error) error {
 	t, err := d.catalog.load(ctx, d.table.Database, d.table.Name)
 	if err != nil {
@@ -149,6 +153,8 @@ func (d diagnosis) tryWriting(t *table) error {
 func (d diagnosis) othersWork(ctx context.Context, fault error) bool {
 	broken, vanished := 0, false
 	for name := range d.peers(ctx) {
+		// Each peer is tested with the kind of access that has failed: loading the table, writing a file, or reading its manifest list.
+		// One peer that passes rules out an outage.
 		t, err := d.catalog.load(ctx, name.Database, name.Table)
 		_, used := d.sink.used.Load(name)
 		switch {
@@ -168,10 +174,12 @@ func (d diagnosis) othersWork(ctx context.Context, fault error) bool {
 			return err == nil
 		}
 	}
+	// No peer has passed. That is an outage if a peer has failed, or if the fault could be that of a login, a server or a mount.
 	_, inFolders := d.catalog.(*hadoop) // a writer may have created the folder of a database where the warehouse is unmounted
 	if broken > 0 || vanished && inFolders || isForbidden(fault) || errors.As(fault, new(*statusError)) && !isGone(fault) {
 		return false
 	}
+	// There is no peer to test. The table's own metadata folder then shows that the storage is there.
 	if t, err := d.catalog.load(ctx, d.table.Database, d.table.Name); err == nil { // otherwise the catalog must answer, below
 		return t.files.stat(strings.TrimSuffix(t.metadataPath(""), "/")) == nil
 	}

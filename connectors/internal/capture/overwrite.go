@@ -14,12 +14,13 @@ import (
 // A consumer with CaptureConfig.Overwrites keeps the rows that a new snapshot lacks. So while a table waits for that snapshot, the changes
 // that remove its rows are still emitted. They have the schema that was emitted last, although the logged rows may be older or newer.
 
-// OverwritesTable reports whether the consumer treats a table so. s is nil for one that it does not have yet.
+// OverwritesTable reports whether the consumer keeps those rows of a table that a new snapshot lacks. s is nil for a table that the
+// consumer does not have yet.
 func (c *Options) OverwritesTable(s *TableSchema) bool {
 	return c.Overwrites || s != nil && c.WantsOldRows(s)
 }
 
-// WantsOldRows reports whether the consumer gets more than the keys of such changes.
+// WantsOldRows reports whether the consumer needs whole rows, and not only keys, for the changes of a table that waits for its snapshot.
 func (c *Options) WantsOldRows(s *TableSchema) bool {
 	return c.NeedsOldRows != nil && c.NeedsOldRows(s)
 }
@@ -30,6 +31,7 @@ func (c *Options) WantsOldRows(s *TableSchema) bool {
 func (c *Options) SkippedChange(s *TableSchema, old, row []*string, sameType func(column int) bool) Item {
 	old, whole := fitRow(s, old, sameType)
 	row, complete := fitRow(s, row, sameType)
+	// moved says that the old key may be gone, so the snapshot cannot be relied on to overwrite its row.
 	moved := row == nil || !HasKey(row, s.Key) || HasKey(old, s.Key) && !SameKey(old, row, s.Key)
 	switch needed := c.WantsOldRows(s); {
 	case !HasKey(old, s.Key): // the consumer has no such row
@@ -44,7 +46,7 @@ func (c *Options) SkippedChange(s *TableSchema, old, row []*string, sameType fun
 	return Item{}
 }
 
-// fitRow returns a row with NULL for the values that a schema cannot hold, and reports whether there are none of those.
+// fitRow converts a logged row to the types of a schema. A value that is omitted or does not fit becomes NULL, and whole is then false.
 func fitRow(s *TableSchema, row []*string, sameType func(column int) bool) (_ []*string, whole bool) {
 	row, whole = slices.Clone(row), true
 	for i, value := range row {
@@ -62,7 +64,8 @@ func fitRow(s *TableSchema, row []*string, sameType func(column int) bool) (_ []
 
 var integerBits = map[string]int{"tinyint": 8, "smallint": 16, "mediumint": 24, "int": 32, "integer": 32, "bigint": 64}
 
-// parsedTypes begin the names of the other types whose values are not plain strings.
+// parsedTypes has the prefixes of type names whose values have a syntax that fitValue does not check. Such a value fits only if it was
+// logged with the same type.
 var parsedTypes = []string{
 	"bool", "bit", "binary", "varbinary", "bytea", "date", "time", "year", "float", "double", "real", "oid", "geom", "point", "line", "poly",
 	"multi",

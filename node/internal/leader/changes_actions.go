@@ -17,9 +17,14 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
+// This file carries out the actions that change.Decide returns. Stop, Cancel and Checkpoint are requests to a job. Each other action is a
+// step: one command that writes the change's record together with any new job and catalog entries. The functions that take a pendingStep
+// fill in that command. advance then records it, and only afterwards starts the job, so a new leader finds all of a step or none of it.
+
 // askPatience is how long an action waits for a job's master before the change is looked at again.
 const askPatience = 5 * time.Second
 
+// perform carries out one action. A request to a job that times out is not an error, because the next decision repeats it if necessary.
 func (r *changeRun) perform(a change.Action) (err error) {
 	if a.Op >= change.Record {
 		return r.advance(a)
@@ -145,7 +150,8 @@ func (r *changeRun) commitTables(s *pendingStep) error {
 // linkFrom is the size of state, in bytes, that takes longer to write again than to link.
 const linkFrom = 32 << 20
 
-// takeOverFiles keeps the pause of some tables from growing with their state: their next job neither reads nor writes all of it.
+// takeOverFiles links the files of a large checkpoint into the directory of the next job of some materialized tables. That job then need
+// not read and write all of its state, so the tables' pause does not grow with it. A failure only costs time.
 func (r *changeRun) takeOverFiles(c *metadata.Change, next *Submission) {
 	if c.Old[0].Restart == "" { // nothing is paused, and RESUME is how users get all files written with a new key
 		return
@@ -158,7 +164,8 @@ func (r *changeRun) takeOverFiles(c *metadata.Change, next *Submission) {
 	}
 }
 
-// restart adds a version that has ended to a step again, and the entries of its tables.
+// restart fills in the step of a rollback: it submits the ended job id again as a new job, from its savepoint or last checkpoint. For
+// materialized tables, it also points their catalog entries to that new job.
 func (r *changeRun) restart(s *pendingStep, id flow.JobID) error {
 	j, _ := r.meta.Records.Job(id) // the change keeps its record
 	v, err := r.meta.recordedVersion(j)
@@ -196,6 +203,7 @@ func (r *changeRun) lastCheckpoint(id flow.JobID) (string, error) {
 	return place, err
 }
 
+// add builds the job of a submission, puts it into the step, and protects its programs from deletion. It does not start the job.
 func (r *changeRun) add(s *pendingStep, next *Submission) error {
 	r.live.followRecorded()                // a new leader may not have looked yet
 	for name, value := range next.Params { // an error may quote them, and others can read why a change was rolled back
@@ -211,7 +219,8 @@ func (r *changeRun) add(s *pendingStep, next *Submission) error {
 	return r.sweeper.ClaimPrograms(j)
 }
 
-// commitObjects adds the objects of an upgrade to a step. Its new version stays even if the catalog has become too full.
+// commitObjects adds the catalog definitions of an upgrade to a step. Except for an outage, an error such as a full catalog is only a
+// warning, because the new version already runs.
 func (r *changeRun) commitObjects(s *pendingStep) error {
 	p, err := r.planOf(&s.Change)
 	if err == nil {

@@ -8,6 +8,15 @@ import (
 )
 
 // This file moves rows that have no results out of the join, and back when they may have some. See "Waiting rows" in doc.go.
+//
+// Read side.go first. A side is one join key of one input, and is guarded if rows need a partner there. The delta has the changes of the
+// current round. A row's keys belong to different subtasks, so each operation is a sequence of messages, called moves:
+//
+//   - Eviction: moveEvict takes the row from its table, and sends moveUnlink to its indexes and moveWait to the side that lacks a partner.
+//   - Release: moveAnnounce reports a new partner. The row passes its guarded sides by moveCheck, and returns by moveRestore and moveLink.
+//   - Insertion: the row passes the checked sides by moveCheck, and returns to the delta by moveAdmit. If it lacks a partner, it is held
+//     at that side, and begins to wait unless the partner arrives in the same admitting phase.
+//   - Retraction: moveWithdraw visits the guarded sides that have waiting rows, until it has found the row.
 
 // A subtask accepts firstTolerance dead ends when it opens, and saves up at most maxTolerance, which are about a second of work. They are
 // variables so that tests can lower them.

@@ -11,6 +11,14 @@ import (
 )
 
 // This file has the functions and aggregates that build JSON. Each writes json, with PostgreSQL's spacing. jsonb is a cast of that.
+//
+// The names in upper case are operations that the parser generates. It rewrites the aggregates to ARRAY_AGG:
+//
+//	json_agg(x)            JSON ARRAY(ARRAY_AGG(JSON ENTRY(x)))
+//	json_agg(DISTINCT x)   JSON SET(ARRAY_AGG(JSON ENTRY(x)))
+//	json_object_agg(k, v)  JSON OBJECT(ARRAY_AGG(JSON ENTRY(k, v)))
+//
+// JSON ROW builds an object from a whole row, and JSON ROW ENTRY is the entry of such an object.
 
 // layout is the punctuation of an array, or of an object if it has a colon.
 type layout struct{ open, colon, comma, end string }
@@ -52,7 +60,7 @@ func (l layout) join(items []types.Value) (types.Value, error) {
 	return string(b) + l.end, nil
 }
 
-// scalarJSON writes a value that is not null. A numeric is spelled.
+// scalarJSON returns the JSON text of a scalar that is not null. A numeric must already be in its text form.
 func scalarJSON(v types.Value, k types.Kind, zone *time.Location) string {
 	s := format(v, k, zone)
 	switch {
@@ -67,7 +75,7 @@ func scalarJSON(v types.Value, k types.Kind, zone *time.Location) string {
 	return string(appendQuoted(nil, s))
 }
 
-// toJSON is to_json.
+// toJSON binds to_json(v), which converts a value to its JSON text.
 func (b *binder) toJSON(v value) value {
 	if v.argument {
 		b.fail("a parameter that becomes JSON needs a cast, as in $1::text or $1::jsonb")
@@ -123,8 +131,8 @@ func (b *binder) jsonItems(l layout, args []value) (items []expr.Expr) {
 	return items
 }
 
-// buildJSON binds the builders, and the operations that the parser puts around the ARRAY_AGG of a JSON aggregate. Each row gives that
-// an entry: the JSON texts of its key and its value, separated by entrySeparator. A null is empty.
+// buildJSON binds a function that builds JSON, or one of the parser's operations above. It reports false for any other name. An entry of
+// an object is one string: the JSON texts of its key and its value, separated by entrySeparator. A null is empty there.
 func (b *binder) buildJSON(name string, args []value) (_ value, ok bool) {
 	built := func(l layout) value { return b.of(b.lenient(name, storage(jsonKind), l.join, b.jsonItems(l, args)...)) }
 	switch k, function := jsonFamily(name); {
@@ -162,6 +170,7 @@ func (b *binder) buildJSON(name string, args []value) (_ value, ok bool) {
 // entrySeparator occurs in no JSON text. An entry of an array has no key, or lineBreak in its place.
 const entrySeparator = "\x01"
 
+// objectOfEntries joins the entries that ARRAY_AGG has collected in a[0] into a JSON object.
 func objectOfEntries(a []types.Value) (types.Value, error) {
 	var items []types.Value
 	for _, entry := range a[0].([]types.Value) {
@@ -176,6 +185,7 @@ func objectOfEntries(a []types.Value) (types.Value, error) {
 	return aggregatedObject.join(items)
 }
 
+// arrayOfEntries joins entries into a JSON array. With distinct, it keeps only the first of the entries that are equal as jsonb.
 func arrayOfEntries(entries []types.Value, distinct bool) (types.Value, error) {
 	items, seen := make([]types.Value, 0, len(entries)), map[types.Value]bool{}
 	for _, item := range entries {

@@ -9,14 +9,19 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture/mysqltype"
 )
 
+// This file derives the value that ALTER TABLE … ADD COLUMN gives to the existing rows, for which the log has no row events. It accepts
+// only constants whose text is certain. For anything else it returns the zero AddedColumn, which means that the value is unknown.
+
 var (
 	plainInteger = regexp.MustCompile(`^(0|-?[1-9]\d*)$`)
 	plainDecimal = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
 	// plainString is the same in every character set and SQL mode, and is not trimmed.
+	// It matches printable ASCII without a backslash or a trailing space.
 	plainString = regexp.MustCompile(`^([ -\[\]-~]*[!-\[\]-~])?$`)
 )
 
-// initial reads the attributes of a new column c.
+// initial parses the attributes of a new column c, and returns its value in the existing rows. An attribute that it does not recognize
+// makes that value unknown.
 func (p tokens) initial(c *mysqltype.Column) mysqltype.AddedColumn {
 	var literal *string
 	notNull := false

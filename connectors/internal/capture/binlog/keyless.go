@@ -49,6 +49,8 @@ func (f *follower) execute(ctx context.Context, statements ...string) error {
 }
 
 // copyWithoutKey reads the first pending snapshot, which is of t. If it is interrupted, it starts over.
+// All pages come from one query. If it is the log's turn before they end (capture.ErrTurnOver), that query and its connection stay open,
+// and KeepOpen takes over the duty to close them.
 func (f *follower) copyWithoutKey(ctx context.Context, t *mysqlTable) (err error) {
 	reader, disconnect, err := f.pinned(ctx)
 	if err != nil {
@@ -124,6 +126,8 @@ func (f *follower) beginSnapshot(ctx context.Context, reader *follower, t *mysql
 	if err != nil {
 		return place, err
 	}
+	// asked is the connection that reports the place. In MySQL it is a second one, which blocks the table's writers until it has
+	// answered.
 	asked := reader
 	if f.locksForSnapshots() {
 		var unlock func()
@@ -187,17 +191,19 @@ func (f *follower) errMayNotLock(t *mysqlTable) error {
 		"or GRANT LOCK TABLES ON %s.* TO %s", t.QualifiedName, dbserver.Enclose("`", t.Schema), dbserver.Enclose("`", f.config.User))
 }
 
-// inSnapshot reports whether the snapshot of a table without a key stands for the current event.
+// inSnapshot reports whether the snapshot of a table without a key already has the effect of the current event, which is then skipped.
 func (f *follower) inSnapshot(id string) bool {
 	place, read := f.At.ReadAt[id]
 	return read && (f.SnapshotOnly || !place.Before(f.here))
 }
 
-// sendWithoutKey is sendRows for a table without a key. It then passes on a position that counts the rows, also after an error.
+// sendWithoutKey emits the rows of one event for a table without a key, unless a snapshot has or will have them. It then queues a
+// position that counts the emitted rows, also after an error, so that the next session does not repeat them.
 func (f *follower) sendWithoutKey(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	if f.inSnapshot(d.id) {
 		return nil
 	}
+	// The rows of a revocable transaction may have been rolled back, so the table is marked to be read when the transaction ends.
 	if _, noted := f.txn.touched[d.id]; f.txn.revocable && !noted {
 		f.txn.touch(d.id, nil)
 	}
@@ -225,7 +231,8 @@ func counterOf(id string, schema *capture.TableSchema) uint64 {
 	return schema.ID
 }
 
-// sendKeyless emits a change for a selection that is Keyless. old is nil except for an update.
+// sendKeyless emits one row's change for a selection that is Keyless; the tables of Capture use sendWhole instead. An update becomes a
+// delete and an insert. old is nil except for an update.
 func (f *follower) sendKeyless(ctx context.Context, d *rowDecoder, old, row []*string, kind capture.EventKind, at flow.Time) error {
 	if f.countRow(counterOf(d.id, nil)) {
 		return nil
@@ -246,7 +253,8 @@ func (f *follower) countRow(table uint64) (repeated bool) {
 	return f.At.Within != nil && f.txn.counted[table] <= f.At.Within.Messages[table]
 }
 
-// reloadAfterFailover reloads the tables without a key of which only the previous server's log tells which changes were emitted.
+// reloadAfterFailover schedules a new snapshot of each table without a key that has a recorded place or a count of emitted rows. Both
+// refer to the previous server's log, so they no longer tell which changes to skip.
 func (f *follower) reloadAfterFailover(ctx context.Context) error {
 	within := cmp.Or(f.At.Within, &capture.PartialTransaction{})
 	f.At.Within = nil

@@ -22,8 +22,11 @@ import (
 //
 // If a statement cannot be followed, the catalog tells the layout, provided that the rest of the log has no DDL on the table.
 // Otherwise the table has no Layout, and its rows up to Described are left out with a warning.
+//
+// "The log" is the server's binary log, whereas "for a log" and the suffix ForLog refer to the consumer, such as a Kafka topic. A variable
+// named then is a table as it was at the current event, and now is that table in the server's catalog, which may be far ahead.
 
-// awaitsCopy is pending for a log.
+// awaitsCopy reports whether a table's first copy is scheduled but has not begun. Its logged rows are skipped meanwhile.
 func (f *follower) awaitsCopy(id string) bool {
 	at := f.At.FirstCopy(id, 0)
 	return at >= 0 && f.At.Copies[id] == nil && !f.At.Snapshots[at].Open
@@ -41,7 +44,8 @@ func (f *follower) settled(ctx context.Context, name capture.QualifiedName) (*my
 	return now, nil
 }
 
-// createForLog handles the rest p of a CREATE TABLE.
+// createForLog starts to track the table of a CREATE TABLE, without a snapshot if possible. p has the tokens after the table's name, and
+// conditional says that the statement has IF NOT EXISTS.
 func (f *follower) createForLog(ctx context.Context, p *tokens, name capture.QualifiedName, conditional bool) error {
 	id := f.id(name)
 	if !f.selects(name) && !f.shadows(name) {
@@ -162,7 +166,8 @@ func (f *follower) declaredBy(ctx context.Context, name capture.QualifiedName, p
 	return t, nil
 }
 
-// alteredForLog is altered for a table whose rows are not skipped. now is the catalog's table, and may be nil.
+// alteredForLog emits the new schema of a table whose rows are being emitted, after DDL has changed its entry from before to t. doubt is
+// a reason to copy the table again, or empty. now is the catalog's table, and may be nil.
 func (f *follower) alteredForLog(ctx context.Context, before *capture.Table, t capture.Table, now *mysqlTable, doubt string) error {
 	if t.Layout == nil || before.Layout == nil || t.Described != (capture.Place{}) {
 		return f.learn(ctx, t.QualifiedName, nil, "a statement on it could not be followed")
@@ -189,7 +194,7 @@ func (f *follower) alteredForLog(ctx context.Context, before *capture.Table, t c
 	return f.align(ctx, now)
 }
 
-// rewritten defines a table as then, and schedules a later copy.
+// rewritten handles a table whose rows may have changed without row events. It adopts the definition in then, and schedules a later copy.
 func (f *follower) rewritten(ctx context.Context, then *mysqlTable, reason string) error {
 	emitted, held := f.At.Captured[f.id(then.QualifiedName)].Definition, len(f.held)
 	f.adopt(then)
@@ -237,7 +242,8 @@ func (t *mysqlTable) matches(m *replication.TableMapEvent) bool {
 		(names == nil || !slices.ContainsFunc(t.all, func(c mysqltype.Column) bool { return !strings.EqualFold(names[c.Place], c.Name) }))
 }
 
-// relearn is wholeDecoder for rows that do not have the tracked layout.
+// relearn returns a decoder for rows that do not have the tracked layout, by taking the layout from the catalog. It returns nil if the
+// rows are skipped, and records a gap if that is because their layout is still unknown.
 func (f *follower) relearn(ctx context.Context, m *replication.TableMapEvent) (*rowDecoder, error) {
 	name := nameOf(m)
 	id := f.id(name)
@@ -260,7 +266,8 @@ func (f *follower) relearn(ctx context.Context, m *replication.TableMapEvent) (*
 	return nil, nil
 }
 
-// copyAgain is reload for a table whose schema the consumer has. emitted is the schema of its rows so far.
+// copyAgain schedules and announces a new copy of a table whose schema the consumer has. Where possible, the table's changes are still
+// emitted meanwhile. emitted is the schema of its rows so far.
 func (f *follower) copyAgain(ctx context.Context, name capture.QualifiedName, emitted *capture.TableSchema, reason string) error {
 	id := f.id(name)
 	s, err := f.dueAtEnd(ctx, name)
@@ -308,7 +315,8 @@ func (f *follower) deferCopies(ctx context.Context, name capture.QualifiedName) 
 	return err
 }
 
-// deferSnapshots makes the snapshots of a table due with due. A first one keeps its progress, which its ranges describe.
+// deferSnapshots makes all pending snapshots of due.Table wait for the same place in the log as due. A first copy keeps its progress,
+// which its ranges describe. A later copy starts over.
 func deferSnapshots(p *capture.Position, due capture.Snapshot) {
 	p.Snapshots = slices.Clone(p.Snapshots)
 	for i := range p.Snapshots {
@@ -321,7 +329,7 @@ func deferSnapshots(p *capture.Position, due capture.Snapshot) {
 	}
 }
 
-// postponeForLog is postpone.
+// postponeForLog delays the copies of a table whose definition in the catalog is ahead of the log, until the log has caught up.
 func (f *follower) postponeForLog(ctx context.Context, name capture.QualifiedName) error {
 	if s := f.At.Snapshots[0]; !s.Again && s.After != nil && f.At.Copies[s.Table] == nil { // an earlier release has read its pages
 		f.startOver(s)
@@ -340,7 +348,8 @@ func (f *follower) startOver(s capture.Snapshot) {
 	f.At.Snapshots = slices.Insert(f.At.Snapshots, 0, s)
 }
 
-// movedForLog is moved for a new name that is selected. It reports false if there is no difference for a log.
+// movedForLog handles the renaming of a table to a selected name. online says that from is the working table of an online schema change.
+// It reports false if the caller must handle the renaming as for any other consumer.
 func (f *follower) movedForLog(ctx context.Context, from, to capture.QualifiedName, online bool) (handled bool, _ error) {
 	old, replaced := f.At.Captured[f.id(from)], f.At.Captured[f.id(to)]
 	switch {
@@ -386,7 +395,8 @@ func alsoUnder[V any](all map[string]V, key, other string) map[string]V {
 	return all
 }
 
-// voidPlaces forgets what only the previous server's log could tell.
+// voidPlaces forgets, after a failover, up to which places the snapshots have seen the log, because those places are valid only on the
+// previous server. It records a warning for each table that may therefore get changes twice.
 func (f *follower) voidPlaces() {
 	if !f.Logs() {
 		return

@@ -13,6 +13,12 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
+// This file turns the messages of pgoutput into events. A transaction arrives as 'B' (begin), its changes ('I', 'U', 'D', and 'T' for
+// TRUNCATE), and 'C' (commit). An 'R' message describes a relation, which is a table or a partition, before its first change.
+//
+// The code serves two kinds of consumers. A table with a Definition belongs to database.Capture, which follows whole tables with their
+// schemas. A table without one belongs to a source with a fixed list of columns.
+
 // postgresEpoch is 2000-01-01, from which the log counts its times.
 const postgresEpoch = flow.Time(946_684_800_000)
 
@@ -194,6 +200,7 @@ func (f *follower) begin(m *message) {
 }
 
 // once handles a message about a relation for each of its captured tables, unless an earlier session has done so.
+// The server sends an interrupted transaction again from its start, so the messages that were already emitted are skipped by their count.
 func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 	relations, described := f.relations[oid]
 	if !described {
@@ -245,7 +252,8 @@ func (f *follower) ignores(t *pgTable, oid uint64) bool {
 	return seen != nil && seen.Sees(f.xid, f.commit)
 }
 
-// markWithin passes on a position within the current transaction. It does not wait for room.
+// markWithin queues a position within the current transaction, so that a checkpoint can be taken before a large transaction ends. It does
+// not wait for room in the queue.
 func (f *follower) markWithin() {
 	if !f.replaying() {
 		f.At.Within = f.within()
@@ -302,6 +310,7 @@ func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pg
 
 // decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'),
 // or not at all.
+// The new row has the form 'N'. letter is the kind of the message: 'I', 'U' or 'D'.
 func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, letter uint64) error {
 	var old []*string
 	t, keyAt := r.table, r.table.Of.KeyAt
@@ -319,8 +328,11 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	if m.short {
 		return errShort
 	}
+	// A change is unidentified if the log does not say which row it affects: it lacks the key or, in a table without a key, the whole
+	// row.
 	unidentified := len(keyAt) == 0 && (letter != 'I' && form != 'O' || slices.Contains(old, capture.Omitted))
 	f.wholeOld = form == 'O' && !slices.Contains(old, capture.Omitted) && (!t.Partitioned || len(keyAt) == 0)
+	// The new row omits large values that have not changed. The old row may have them.
 	for i, v := range old {
 		if row[i] == capture.Omitted && v != nil { // an omitted value is never NULL, but a partition may log a key as a "whole" row
 			row[i] = v
@@ -330,6 +342,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 		}
 	}
 	unidentified = unidentified || !capture.HasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, capture.Omitted)
+	// A consumer that is a log must not get the part of a change that the table's first copy has already seen.
 	if p, replayed := f.probe(ctx, t, r.oid); replayed && !unidentified {
 		change, err := p.Unseen(capture.Item{Kind: capture.EventUpdate, Row: row, Before: old}, keyAt) // a delete has its old row as row too
 		switch {
@@ -363,6 +376,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 		f.emit(t, capture.EventDelete, nil, old)
 		return nil
 	}
+	// An insert or an update with a key remains. The row has moved if the update has changed that key.
 	moved := old != nil && !capture.SameKey(old, row, keyAt)
 	found, err := true, error(nil)
 	if slices.Contains(row, capture.Omitted) {
