@@ -36,7 +36,7 @@ func (c *Cluster) ChangeTables(ctx context.Context, t sql.TableChange) (job stri
 	case change.Phase == web.ChangeRolledBack:
 		return "", change.Warnings, fmt.Errorf("%s; %w", change.Reason, sql.ErrRolledBack)
 	case change.Phase == web.ChangeFailed:
-		return "", nil, fmt.Errorf("%s; the tables of job %s are suspended: remove the cause, and RESUME one", change.Reason, change.Old)
+		return "", nil, fmt.Errorf("%s; the tables of job %s are suspended: %w", change.Reason, change.Old, sql.ErrSuspended)
 	}
 	c.Client.Warn(change.JobWarnings)
 	return change.Job, change.Warnings, nil

@@ -140,7 +140,7 @@ func (s *Session) joinHome(ctx context.Context, engine Materializer, e, home *ca
 	d *dataflow, id string, err error) {
 	var accepted *offer
 	var waited bool
-	sharesChange := s.config.Turns != nil && all.ByName[e.Name()] == nil && e.Materialized.Start == nil
+	sharesChange := s.config.Turns != nil && all.ByName[e.Name()] == nil && canShareChange(e)
 	if sharesChange {
 		accepted, waited = s.offerUntilTurn(ctx, home.Materialized.Dataflow.ID, e)
 	} else {

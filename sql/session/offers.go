@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,12 +18,20 @@ import (
 type offer struct {
 	dataflow, user string
 	table          *catalog.Entry
+	wake           func()        // ends the wait for the turn
 	settled        chan struct{} // closed when the statement that has taken the offer has set the next fields
 
 	joined   *dataflow // nil if the table was not part of a change
 	job      string
 	warnings []string
 	err      error
+}
+
+// canShareChange excludes a table with a START_MODE, which needs a checkpoint of its own, and one with a private replication slot,
+// because conflicts over those are found among the stored tables.
+func canShareChange(e *catalog.Entry) bool {
+	hasPrivateSlot := func(in catalog.Input) bool { return in.Slots != nil && !isCopied(in) }
+	return e.Materialized.Start == nil && !slices.ContainsFunc(e.Materialized.Inputs, hasPrivateSlot)
 }
 
 func (o *offer) warn(text string) { o.warnings = append(o.warnings, text) }
@@ -51,9 +60,11 @@ const maxGathering = 300 * time.Millisecond
 
 // offerUntilTurn is awaitTurn for a new table. It returns the offer if another statement has made the table part of its change.
 func (s *Session) offerUntilTurn(ctx context.Context, dataflow string, e *catalog.Entry) (accepted *offer, waited bool) {
-	own, began := &offer{dataflow: dataflow, user: s.config.User, table: e, settled: make(chan struct{})}, time.Now()
+	waiting, wake := context.WithCancel(ctx)
+	defer wake()
+	own, began := &offer{dataflow: dataflow, user: s.config.User, table: e, wake: wake, settled: make(chan struct{})}, time.Now()
 	s.config.Turns.addOffer(own)
-	waited = s.awaitTurn(ctx, dataflow)
+	waited = s.awaitTurn(waiting, dataflow)
 	withdrawn := s.config.Turns.takeOffers(func(o *offer) bool { return o == own })
 	if len(withdrawn) == 0 {
 		<-own.settled // also if the statement was cancelled, because it must report whether the table exists
@@ -95,11 +106,13 @@ func (s *Session) joinWithOffers(ctx context.Context, engine Materializer, d *da
 	}
 	s.connectMember(d, e)
 	id, err = s.applyChange(ctx, engine, d)
-	if err != nil && len(d.offers) > 0 && !errors.Is(err, ErrPending) && !errors.Is(err, ErrRolledBack) {
-		return "", errLocked
+	recorded := err == nil || errors.Is(err, ErrPending) || errors.Is(err, ErrRolledBack) || errors.Is(err, ErrSuspended)
+	if !recorded && len(d.offers) > 0 {
+		return "", cmp.Or(ctx.Err(), errLocked)
 	}
 	for _, o := range d.offers {
 		o.joined, o.job, o.err = d, id, err
+		o.wake()
 	}
 	return id, err
 }

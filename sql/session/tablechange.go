@@ -32,6 +32,8 @@ var (
 	ErrNotPermitted = errors.New("the statement is not permitted")
 	// ErrRolledBack is wrapped by it if the leader has undone the change.
 	ErrRolledBack = errors.New("the statement is rolled back")
+	// ErrSuspended is wrapped by it if neither the new job nor the old one could start.
+	ErrSuspended = errors.New("remove the cause, and RESUME one")
 	// ErrPending is wrapped by it if the change may still be in progress.
 	ErrPending = errors.New("the outcome of the statement is not known")
 )
