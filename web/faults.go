@@ -165,17 +165,20 @@ func checkpointFault(j *Job, c *Checkpoints, now flow.Time) (f *Finding, failing
 		last = fmt.Sprintf("The last one completed %s ago.", spanText(int64(now-k.Completed)))
 		usual, quietSince = k.Completed-k.Triggered, max(quietSince, k.Completed)
 	}
-	store := fmt.Sprintf("Check the checkpoint store %s.", c.Settings.Storage)
+	advice := fmt.Sprintf("Check the checkpoint store %s.", c.Settings.Storage)
 	pause := flow.Time(max(c.Settings.Interval, c.Settings.IdleInterval, c.Settings.BacklogInterval, c.Settings.MinPause))
 	switch {
 	case len(failures) > 0 && failures[0].FailedAt > j.Changed: // a restart aborts one, which is no fault
 		f.Text, f.Since = "This job cannot complete checkpoints: "+firstLine(failures[0].Cause), failures[len(failures)-1].FailedAt
-		f.More = fmt.Sprintf("%s in a row failed, the last being %d. %s %s", plural(len(failures), "checkpoint"), failures[0].ID, last, store)
+		f.More = fmt.Sprintf("%s in a row failed, the last being %d. %s %s", plural(len(failures), "checkpoint"), failures[0].ID, last, advice)
 		return f, true
 	case pending != nil && now-pending.Triggered >= max(overdueAfter, overdueFactor*usual):
 		f.Text = fmt.Sprintf("This job has waited %s for checkpoint %d: %s.", spanText(int64(now-pending.Triggered)), pending.ID,
 			awaitedBy(j, pending))
 		f.Since = pending.Triggered
+		if v := busyBeforeAcknowledging(j, pending); v != nil {
+			advice = v.Name + " is busy all the time. If it writes to another system, look for a lock there."
+		}
 	case pending == nil && c.Completed != nil && c.Settings.Interval > 0 && now-quietSince >= max(overdueAfter, overdueFactor*pause):
 		f.Text = fmt.Sprintf("This job has started no checkpoint for %s, though their interval is %s.", spanText(int64(now-quietSince)),
 			spanText(c.Settings.Interval))
@@ -183,10 +186,23 @@ func checkpointFault(j *Job, c *Checkpoints, now flow.Time) (f *Finding, failing
 	default:
 		return nil, false
 	}
-	if f.More = last + " " + store; len(failures) > 0 {
+	if f.More = last + " " + advice; len(failures) > 0 {
 		f.More += fmt.Sprintf(" Checkpoint %d failed: %s", failures[0].ID, firstLine(failures[0].Cause))
 	}
 	return f, false
+}
+
+// busyBeforeAcknowledging returns the last vertex that a checkpoint waits for and that is fully busy, or nil. A sink is so while it
+// waits for its target, whereas an upload to the checkpoint store keeps no subtask busy.
+func busyBeforeAcknowledging(j *Job, k *Checkpoint) (busy *Vertex) {
+	for i := range j.Vertices {
+		v := &j.Vertices[i]
+		acknowledged := slices.ContainsFunc(k.Vertices, func(p CheckpointVertex) bool { return p.ID == v.ID && p.Acked >= p.Subtasks })
+		if k.Acked < k.Subtasks && !acknowledged && loadOf(v).most >= limitShare {
+			busy = v
+		}
+	}
+	return busy
 }
 
 // awaitedBy says what a checkpoint in progress still needs.

@@ -142,3 +142,24 @@ func TestViewersGetNoRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceNamesTheRightRemedy(t *testing.T) {
+	j := stalled()
+	sink := &j.Vertices[len(j.Vertices)-1]
+	sink.Subtasks[0].Busy = 1
+	overdue, _ := checkpointFault(j, &Checkpoints{History: []Checkpoint{{Status: InProgress, Triggered: noon - 90_000, Subtasks: 4}}}, noon)
+	if !strings.Contains(overdue.More, sink.Name+" is busy") || strings.Contains(overdue.More, "store") {
+		t.Errorf("with a blocked sink: %s", overdue.More)
+	}
+	for _, resumes := range []bool{false, true} {
+		j.StoppedTables = []PipelineTable{{Name: "orders", Resumes: resumes}}
+		if advice := stoppedTables(j).More; strings.Contains(advice, "reload") == resumes {
+			t.Errorf("with a table that resumes (%v): %s", resumes, advice)
+		}
+	}
+	j.State = "FAILED"
+	ended := (&Facts{Now: noon}).judgeEnded(&JobFacts{Job: j, Checks: Checkpoints{Completed: &Checkpoint{}}}, &Condition{})
+	if !strings.Contains(ended.More, "weir resume "+j.ID+" --from-savepoint "+j.ID) {
+		t.Errorf("with a checkpoint: %s", ended.More)
+	}
+}

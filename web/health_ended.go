@@ -26,7 +26,11 @@ func (f *Facts) judgeEnded(j *JobFacts, h *Condition) Finding {
 		answer = Finding{Kind: failed, Text: "This job has failed: " + errorLine(j.Reason), Since: j.Ended, Page: "failures"}
 	}
 	next, c := f.successor(j), f.lastChange(j)
-	advice := fmt.Sprintf("Remove the cause and start it again, or dismiss the failure with weir cancel %s.", j.ID)
+	restart := "start it again"
+	if j.Checks.Completed != nil || j.Checkpointed != 0 {
+		restart = fmt.Sprintf("resume it with weir resume %s --from-savepoint %[1]s", j.ID)
+	}
+	advice := fmt.Sprintf("Remove the cause and %s, or dismiss the failure with weir cancel %s.", restart, j.ID)
 	switch {
 	case next != nil:
 		answer.More = fmt.Sprintf("Job %s has replaced it.", next.ID)

@@ -244,8 +244,12 @@ func stoppedTables(j *Job) *Finding {
 	if n := len(j.StoppedTables) - 1; n > 0 {
 		others = " and " + plural(n, "other table")
 	}
+	advice := fmt.Sprintf("Remove the cause, and copy the table again with weir pipeline reload %s %s.", j.ID, t.Name)
+	if t.Resumes { // a needless reload would cost an archive its rows
+		advice = "Remove the cause. The job then copies the table by itself."
+	}
 	return &Finding{
 		Kind: failed, Text: fmt.Sprintf("This job has stopped copying %s%s: %s", t.Name, others, firstLine(t.Reason)), Since: flow.Time(t.Since),
-		More: fmt.Sprintf("Remove the cause, and copy the table again with weir pipeline reload %s %s.", j.ID, t.Name), Page: "tables",
+		More: advice, Page: "tables",
 	}
 }

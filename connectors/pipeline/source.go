@@ -221,6 +221,10 @@ func (d *definition) selectors(k *keys, key, list, form string) (all []selector)
 			}
 			parts = parts[1:]
 		}
+		if slices.Contains(parts, "*") {
+			k.failf(key, `'%s': %s: write \.* to match any name`, key, pattern)
+			continue
+		}
 		schema, err := regexp.Compile("(?i)^(?:" + parts[0] + ")$")
 		table, err2 := regexp.Compile("(?i)^(?:" + parts[1] + ")$")
 		if err = cmp.Or(err, err2); err != nil {

@@ -41,7 +41,7 @@ func resolve(reference string, allowFile func(path string) error) (value string,
 	switch provider, where, _ := strings.Cut(name, ":"); provider {
 	case "env":
 		if value = os.Getenv(where); value == "" {
-			err = errors.New("the variable is not set, or is empty")
+			err = errors.New("the variable is not set, or is empty; a job on a cluster reads it from the environment of each node")
 		}
 	case "file":
 		value, err = fromFile(where, allowFile)

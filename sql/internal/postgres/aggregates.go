@@ -58,7 +58,7 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 func (b *binder) summand(name string, v value) value {
 	switch {
 	case !isNumber(v.kind):
-		b.noFunction("sum, avg, percentile_cont or a variance", []value{v})
+		b.fail("function does not exist: sum, avg, percentile_cont and the variances need a number, not %s; add a cast", nameOf(v.kind))
 	case name == "FLOAT" || isFloating(v.kind) && name != "SUMMAND":
 		return b.convert(v, types.Double)
 	case isFloating(v.kind):
