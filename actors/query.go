@@ -57,7 +57,7 @@ func (n *node) stopQuery(c actor.Context, name string) {
 	c.Stop(actor.NewPID(c.Self().Address, c.Self().Id+"/"+queryPrefix+name))
 }
 
-// query is one incarnation of the actor of a Query. A second one only shows the statement until that has ended.
+// query is the actor of a Query. A failure cancels the statement, so a restarted actor only keeps the query visible until it has ended.
 type query struct {
 	Query
 	env  *Env

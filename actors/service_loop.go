@@ -8,6 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
+// This file puts a long-running function under the root actor's supervision. The function runs on a helper goroutine. If it fails, the
+// root replaces the actor by a new instance, or incarnation, which calls the function again after a pause.
+
 // A loop that fails pauses before its next run. The pause doubles between these bounds, so that a lasting fault neither keeps a core busy
 // nor floods the log. A run that has lasted for maxLoopPause resets it.
 const minLoopPause, maxLoopPause = 50 * time.Millisecond, 10 * time.Second
@@ -62,6 +65,7 @@ func (l *loop) Receive(c actor.Context) {
 	}
 }
 
+// runOnce waits for the previous incarnation's run to return, pauses if that run has failed, and then calls run.
 func (l *loop) runOnce(ctx context.Context) {
 	l.stepping.Lock()
 	defer l.stepping.Unlock()

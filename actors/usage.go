@@ -28,13 +28,15 @@ func (s *SubtaskStats) usage() SubtaskUsage {
 	return u
 }
 
-// readTurnRates limits both rates to 1, since a long turn or wait is counted only at its end.
+// readTurnRates returns the recent CPU time and queueing time per second. It reuses the meter for record rates, with nanoseconds in place
+// of records. Both rates are limited to 1, since a long turn or wait is counted only at its end.
 func (s *SubtaskStats) readTurnRates(now int64) (cores, waiting float64) {
 	_, recent := s.turnRates.read(totals{at: now, in: s.turns.CPU.Load(), out: s.turns.Waited.Load()})
 	return min(1, recent.RecordsIn/float64(time.Second)), min(1, recent.RecordsOut/float64(time.Second))
 }
 
-// memory is the larger of two estimates that overlap. That of the heap misses the buffers of a disk backend, and may not have been made.
+// memory returns the larger of two overlapping estimates: the operators' heap, and the memory of their states. The heap estimate misses
+// the buffers of a disk backend, and may not have been made.
 func (s *SubtaskStats) memory() int64 {
 	var heap, states int64
 	for _, c := range s.steps {

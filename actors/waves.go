@@ -66,7 +66,7 @@ func (s *subtask) setWaves(period flow.Time) {
 	s.waves.holds = period > 0 && source != nil && !source.Bounded && s.graph.Coordination == nil
 }
 
-// paceInput is connectors.ReaderContext.Pace.
+// paceInput implements connectors.ReaderContext.Pace. The reader now waits for the waves, so the subtask stops holding its batches.
 func (s *subtask) paceInput() connectors.Waves {
 	if source := s.graph.Vertices[s.id.Vertex].Source; source == nil || source.Bounded {
 		return connectors.Waves{}
@@ -89,7 +89,8 @@ func (s *subtask) inWave(now int64) bool {
 	return now-s.waves.busySince <= flushNanos || s.awaitsWave()
 }
 
-// keepForWave is idle for a source between two waves. The timer's turn ends in idle again.
+// keepForWave is called instead of a flush when a source runs out of input between two waves. It sets a timer that wakes the subtask at
+// the next wave, so that idle runs again and flushes.
 func (s *subtask) keepForWave() {
 	w := &s.waves
 	if !s.runner.Rest() || w.armed {
@@ -99,7 +100,8 @@ func (s *subtask) keepForWave() {
 	s.env.at(s.life, w.next, func() { s.mailbox.PostUserMessage(async{s.life.unless(func() { w.armed = false })}) })
 }
 
-// endWave follows the flush of a subtask that has run out of input. If its source has read anything, further records wait.
+// endWave is called after a subtask has run out of input and flushed. If its source has read anything since the last wave, further
+// records wait for the next one.
 func (s *subtask) endWave() {
 	if w := &s.waves; w.holds && s.runner.Source().Read() != w.read {
 		w.read, w.next = s.runner.Source().Read(), connectors.Waves{Period: w.period}.Next(s.env.Clock.Now())

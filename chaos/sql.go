@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-// answered ends each script. A node that shuts down can end its response early, and without an error.
+// answered is a statement that is appended to each script. Its row proves that the response is complete: a node that shuts down can end
+// its response early, and without an error.
 const answered = "; SHOW CURRENT DATABASE"
 
 // sql runs one statement in a session of any node, so a fault of that node is also the loss of the client. It returns the rows, with ""

@@ -6,10 +6,15 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Link copies the incremental checkpoint in directory at into the directory dir of another job, without reading its files. A job
-// that starts from the copy builds its checkpoints on them, where it would otherwise write all of its state again. Link returns
-// the directory of the copy, or at if the checkpoint has less than least bytes of shared files, or if a job of term could not delete
-// them. It may be repeated.
+// Link copies the incremental checkpoint in directory at into the directory dir of another job, without reading its files. A job that
+// starts from the copy builds its checkpoints on those files, instead of writing all of its state again. Link returns the directory of
+// the copy, and may be repeated.
+//
+// It copies nothing, and returns at, in these cases:
+//
+//   - The store is not a Copier.
+//   - The shared files of the checkpoint have fewer bytes than least.
+//   - The checkpoint is from a later term than term, so the job could not delete its files.
 func Link(s Store, at, dir string, term flow.Term, least int64) (string, error) {
 	m, err := LoadAt(s, at)
 	if err != nil {

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
+// This file stores the changes of jobs, which the leader carries out. Each step of a change is one PutChange command. It replaces the
+// record, and may atomically add a job and write objects of the catalog. Steps are numbered, so a repeated or outdated step fails with
+// ErrChanged. A change is open until Ended is set. No two open changes share a job or a claim, which is a name that a change reserves.
+
 // Limits of changes.
 const (
 	MaxEndedChanges = 200      // the one that began first goes
@@ -150,7 +154,7 @@ func (s *state) openChanges() (open []*Change) {
 	return open
 }
 
-// changing are the jobs of the open changes.
+// changing returns the ids of the jobs of all open changes.
 func (s *state) changing() (ids []flow.JobID) {
 	for _, c := range s.openChanges() {
 		ids = append(ids, c.Jobs()...)
@@ -240,7 +244,8 @@ func (s *state) closeChange(c *Change) {
 	}
 }
 
-// Outdated is the Reason of a change that a later history has continued. Doing so again would repeat that one's output.
+// Outdated returns the Reason for a change that was open when the metadata was copied. The original cluster may have continued the change
+// since, so continuing it from the copy could repeat output.
 func (c *Change) Outdated() string {
 	return fmt.Sprintf("the metadata is from a copy that was taken during this change, which may have gone on since: if no version runs, "+
 		"resume the job from the newest checkpoint that node checkpoints lists for it, which may be of one of the jobs %v", c.Jobs())

@@ -14,8 +14,8 @@ const compressFrom, maxExpanded = 64 << 10, 64 << 20
 // The first byte of the body of a command that may be compressed.
 const plainBody, deflatedBody = 0, 1
 
-// compressed is w for a command with much repetition. The entries of a job's tables all list each other, and Raft keeps and
-// sends its commands by their number, not by their size.
+// compressed wraps the encoding w, so that large commands are deflated. Such commands are repetitive, because the catalog entries of a
+// job's tables all list each other. Their size matters, because Raft limits only the number of the commands that it keeps and sends.
 func compressed(w wire) wire {
 	return wire{
 		write: func(buf []byte, c Command) ([]byte, error) {

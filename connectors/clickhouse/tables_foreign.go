@@ -13,6 +13,12 @@ import (
 )
 
 // This file keeps the values of foreign columns: those that others have added to a target.
+//
+// A pipeline copies a table again by filling a second table, the copy, which a journal.Swap step then puts in the target's place. The
+// source has no values for foreign columns, so keepForeign first carries them over, matching rows by key. A column is claimed if the
+// source now has a column of that name. A Swap that would lose or overwrite values is refused, unless a user has requested it.
+//
+// In the functions for a Swap, t is the target and copied is the copy.
 
 // definedColumn is a column with its default. Kind is empty, DEFAULT, MATERIALIZED, ALIAS or EPHEMERAL.
 type definedColumn struct{ Name, Type, Kind, Expression string }
@@ -111,8 +117,9 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 	return s.carry(ctx, step, t, copied, kept, carried)
 }
 
-// checkClaimed refuses a Swap that overwrites a foreign column with a new one of the source. A column that was filled ahead of the source's
-// passes: each row has the value of its key in the copy, or all have one value that the source has too.
+// checkClaimed refuses a Swap that would overwrite the values of a foreign column with a new column of the source. It accepts a column
+// that was filled in advance: either each row has the same value as its row in the copy, or all rows share one value that occurs in the
+// copy.
 func (s *store) checkClaimed(ctx context.Context, step *journal.Step, t, copied *table, c definedColumn) error {
 	value := "toString(tuple(" + identifier(c.Name) + "))"
 	condition := fmt.Sprintf("%s AND ((SELECT min(%s) != max(%[2]s)%s) OR %[2]s NOT IN (SELECT %[2]s%[4]s))",
@@ -154,8 +161,8 @@ func (s *store) prepareForeign(ctx context.Context, step *journal.Step, t, copie
 	return carries, s.refuseValues(ctx, t, c, unmatched, replica.LosesValues(c.Name))
 }
 
-// carry inserts the rows of the copy again whose foreign columns are set in the table. They get the step's version, so it can be repeated.
-// The columns in kept keep the values that they have in the copy.
+// carry inserts rows of the copy again, with the values that their foreign columns have in t. It skips rows that have only defaults
+// there. The columns in kept keep the copy's values. The new rows get the step's version, so the step can be repeated.
 func (s *store) carry(ctx context.Context, step *journal.Step, t, copied *table, kept []string, foreign []definedColumn) error {
 	names, values := append(slices.Clip(kept), copied.version), []string{identifiers(kept), fmt.Sprint(step.Version)}
 	var old, anySet []string

@@ -20,8 +20,8 @@ var (
 	tableComment = regexp.MustCompile(` COMMENT '(?:[^'\\]|\\.)*'$`)
 )
 
-// retyped returns the type that a column must get for a field of a step, or "" if it keeps the one that is declared. That changes only
-// if the source's type has, and if the column has the type that the sink would have chosen, with or without Nullable.
+// retyped returns the new type for the column of step.Fields[at], or "" if the column keeps its declared type. The type changes only if
+// the source's type has changed, and the column still has the type that the sink chose, apart from Nullable and LowCardinality.
 func retyped(step *journal.Step, at int, declared string) string {
 	was, f := step.Before(), step.Fields[at]
 	old, inner := was.IndexOf(step.OldName(f.Name)), declared
@@ -43,8 +43,8 @@ func (s *store) storedDefinition(ctx context.Context, t *table) (string, error) 
 	return tableComment.ReplaceAllString(createHead.ReplaceAllString(text, ""), ""), err
 }
 
-// isPlain reports whether a table with a definition has nothing but what the sink would create for a shape, which may be nil.
-// The definition lacks the settings, to which the server adds its own.
+// isPlain reports whether nobody has customized t: its definition has only what the sink would create for the shape was. If was is nil,
+// any columns are accepted. The caller must remove the settings from definition, because the server adds its own.
 func (t *table) isPlain(definition string, was *journal.Shape) bool {
 	var columns []string
 	for _, c := range t.columns {
@@ -59,8 +59,8 @@ func (t *table) isPlain(definition string, was *journal.Shape) bool {
 	return found && strings.Trim(order, "()") == strings.Trim(t.orderBy, "()")
 }
 
-// derive returns the definition of a table like t with the key and the types of a step. Unless fresh is set, that still has the names
-// of t's columns.
+// derive returns the definition of a table like t, with the key and the types of a step. fresh says that t was plain, and the definition
+// was generated from the step. Otherwise it still has the columns of t, and the caller must rename, add and drop columns.
 func (s *store) derive(ctx context.Context, t *table, step *journal.Step) (text string, fresh bool, err error) {
 	if text, err = s.storedDefinition(ctx, t); err != nil {
 		return "", false, err
@@ -85,7 +85,8 @@ func (s *store) derive(ctx context.Context, t *table, step *journal.Step) (text 
 	return text, false, nil
 }
 
-// createCopy marks the copy by its comment; see swap.
+// createCopy creates the empty table for a new copy, modelled on the target if that exists. The table gets its own name as its comment,
+// which marks it as the copy; see swap.
 func (s *store) createCopy(ctx context.Context, step *journal.Step) error {
 	t, err := s.describe(ctx, step.From)
 	text, fresh := definition(step), true

@@ -13,6 +13,8 @@ import (
 
 // This file writes to a table whose partitions or TTL depend on columns outside of its key. A row replaces another only within its
 // partition, and only until it expires. A delete may lack the old values, so each old row gets a marker that is copied from the row.
+//
+// A marker is a copy of an old row with a higher version, which is flagged as deleted. It has the same partition and expiry as that row.
 
 // scatters reports whether the rows of one key may be in different partitions, or expire at different times.
 func (t *table) scatters() bool {

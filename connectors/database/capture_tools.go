@@ -44,8 +44,9 @@ func DropSlot(ctx context.Context, server Server, slot, publication string) (not
 	return postgres.DropOwnSlot(ctx, &capture.Reader{Server: dbserver.Server(server), Slot: slot, Publication: cmp.Or(publication, slot)})
 }
 
-// DropCapture drops the replication slot of a Capture of PostgreSQL that has ended for good, whoever has created that, and its
-// publication if a job has. It fails if the slot is being read. report has a line for each of the two, also if it is gone or was left.
+// DropCapture cleans up after a Capture of PostgreSQL that has ended for good. It drops the replication slot, whoever has created it, and
+// drops the publication only if a job has created it. It fails if the slot is being read. report has one line for the slot and one for
+// the publication, even if they were already gone or were kept.
 func DropCapture(ctx context.Context, c CaptureConfig) (report []string, err error) {
 	if c.Server.endpoint().IsMySQL() || c.SnapshotOnly {
 		return nil, nil

@@ -16,6 +16,10 @@ import (
 )
 
 // This file keeps the values of foreign fields: those that others have added to the documents of a target.
+//
+// A pipeline copies a table again by filling a second index, the copy, which a journal.Swap step then puts in the old index's place. The
+// source has no values for foreign fields, so keepForeign first carries them over, matching documents by ID. A field is claimed if the
+// source now has a column of that name. A Swap that would lose or overwrite values is refused, unless a user has requested it.
 
 func isNull(v json.RawMessage) bool { return v == nil || string(v) == "null" }
 
@@ -93,8 +97,8 @@ func spelling(f types.Field, document map[string]json.RawMessage) string {
 	return string(journal.AppendJSON(nil, f.Type, v))
 }
 
-// checkClaimed refuses a Swap that overwrites a foreign field with a new column of the source. A field that was filled ahead of the
-// source's passes: each document has the value of its ID in the copy, or all have one value that the source has too.
+// checkClaimed refuses a Swap that would overwrite the values of a foreign field with a new column of the source. It accepts a field that
+// was filled in advance: either each document has the same value as in the copy, or all share one value that occurs in the copy.
 func (s *store) checkClaimed(ctx context.Context, step *journal.Step, old, copied *index, f types.Field) error {
 	sameColumns, sameValues := step.KeepsKey()
 	var first *string
@@ -160,7 +164,7 @@ func (s *store) carry(ctx context.Context, step *journal.Step, copied *index, fo
 	return s.send(ctx, batch)
 }
 
-// documents returns those of a refreshed index that have the IDs of some hits, by ID.
+// documents fetches the documents that have the IDs of hits, and returns their fields by ID. The index must have been refreshed.
 func (s *store) documents(ctx context.Context, index string, hits []hit) (map[string]map[string]json.RawMessage, error) {
 	var ids []string
 	for _, h := range hits {

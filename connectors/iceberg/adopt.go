@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
+// This file decides whether a pipeline may write to an Iceberg table that it has not written before. The table may already have rows, or
+// belong to another source. A table property records which source fills it.
+
 // ownerProperty has the replica.Existing.Owner of a table.
 const ownerProperty = "weir.pipeline.owner"
 

@@ -14,6 +14,10 @@ import (
 )
 
 // This file stops a pipeline's table that a writer or the committer finds broken, and lets a new copy resume it (I12).
+//
+// A fault is a lasting failure of one table, as opposed to an outage; diagnosis.go tells them apart. An epoch numbers the periods between
+// a table's faults, and each committable carries its epoch. A writer reports a fault in place of its files, while the committer adds one
+// directly to the faultList. The remaining commits of that epoch are then dropped, and the distributor stops the table's sources.
 
 // fault ends an epoch of a table.
 type fault struct {
@@ -65,7 +69,7 @@ func (l *faultList) states() [][]byte {
 	return [][]byte{append([]byte(faultsPrefix), mustJSON(l.tables)...)}
 }
 
-// restore reports false for another state.
+// restore adds the faults of a state that states has encoded. It reports false for any other state of the gatherer.
 func (l *faultList) restore(state []byte) bool {
 	var all map[string]fault
 	encoded, ok := bytes.CutPrefix(state, []byte(faultsPrefix))
@@ -155,7 +159,7 @@ func (d *distributor) isMirror(t *target, source *replica.Table) bool {
 	return !d.options.Archives(source) && (t == nil || !t.Inherited && !t.SoftDeletes)
 }
 
-// refuseBroken makes a refusal of an error that is a table's own.
+// refuseBroken turns err into a replica.Refusal if the diagnosis blames the table, so that the other tables can continue.
 func (d *distributor) refuseBroken(b *replica.Batch, name replica.Name, err error) error {
 	if err == nil || errors.As(err, new(replica.Refusal)) {
 		return err
@@ -177,7 +181,7 @@ func (d *distributor) refuseBroken(b *replica.Batch, name replica.Name, err erro
 	return err
 }
 
-// mayReturn reports whether the absence of a table may end, as that of a whole warehouse does.
+// mayReturn reports whether a missing table may reappear, because its absence looks like an outage, such as an unmounted warehouse.
 func (d *distributor) mayReturn(ctx context.Context, absent *target, source *replica.Table) bool {
 	examined := diagnosis{sink: d.sink, catalog: d.catalog, table: d.tableOf(absent.Name), mirror: d.isMirror(absent, source)}
 	return d.sink.isolates && !d.sink.config.SkipLostCommits && examined.reason(ctx, ErrNotExist) == ""

@@ -29,7 +29,8 @@ func isForbidden(err error) bool {
 	return ok && status.status == http.StatusForbidden || errors.Is(err, fs.ErrPermission)
 }
 
-// restartable lets a pipeline restart while a table that it has written is forbidden, since the privilege may return.
+// restartable reduces a pipeline's permission error to its text, so that the error is no longer permanent. The job then restarts instead
+// of failing, since the privilege may be granted again. Other errors are returned unchanged.
 func (s *tablesSink) restartable(err error) error {
 	if s.isolates && isForbidden(err) {
 		return errors.New(err.Error() + "; grant the privilege")
@@ -60,7 +61,8 @@ func (c *tablesCommitter) commitOrPostpone(t *tableCommitter, committables [][]b
 	return nil
 }
 
-// postponed returns the result of a commit to some tables.
+// postponed returns a partialcommit.Error with the committables that these tables, given by UUID, must retry. It returns nil if none
+// waits.
 func (c *tablesCommitter) postponed(tables []string) error {
 	partial := &partialcommit.Error{Pause: forbiddenPause}
 	for _, uuid := range tables {

@@ -8,7 +8,11 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// foreignFields returns Foreign. If the state lacks that, a field counts as foreign unless a source is known to have fed it.
+// A foreign column is one that another engine has added to a pipeline's table. A new copy replaces all data files, and the source has no
+// values for such columns. This file checks that the copy would lose none.
+
+// foreignFields returns the IDs of the foreign columns. If the restored state does not list them, a column counts as foreign unless a
+// source is known to have written it.
 func (t *target) foreignFields() (ids []int) {
 	if t.ListsForeign {
 		return t.Foreign

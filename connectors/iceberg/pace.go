@@ -7,6 +7,9 @@ import (
 
 // This file holds checkpoints back while commits are slower than they are. The changes of the delayed checkpoints then become one commit,
 // where they would otherwise queue without bound.
+//
+// The gatherer queues the commit of each checkpoint (enqueue), and removes it when it has succeeded (Committed). A checkpoint that finds
+// two or more commits in the queue waits for all but the last of them (Settle).
 
 // commitPatience is the longest that a checkpoint waits for a commit. It is far below the default timeout of checkpoints, because a
 // compaction may rightly take longer, and the commits of aborted checkpoints cannot begin before a later one completes.

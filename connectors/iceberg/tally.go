@@ -9,6 +9,11 @@ import (
 
 // This file stops a pipeline's table without a key when its rows no longer follow from the job's changes. With a key, a repeated change or
 // a delete that finds no row does no harm.
+//
+// There are two such cases, and commits record the evidence in table properties:
+//
+//   - The job was restored from an older checkpoint, and would apply changes twice. The table then has a higher Round than the state.
+//   - A delete has found no row, although the table should have all rows of its source.
 
 const (
 	// tallyProperty has the ID and the Round of the last commit.
@@ -28,7 +33,8 @@ type tally struct {
 
 var errLacksRow = replica.Refusal{Err: errors.New(replica.LacksRow)}
 
-// advanceTally is called before a feed sends rows.
+// advanceTally must be called before a feed sends rows. For a target without a key, it raises Round once per checkpoint, and puts the
+// tally into the layout that travels with the rows.
 func (d *distributor) advanceTally(f *feed) {
 	t := f.target
 	if len(t.Key) > 0 {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
+// This file connects subtasks to the pool, and accounts for their CPU time. A turn is one run of a task. A pool is shared while it has
+// several jobs, or a recent guest: urgent work outside the pool, such as a look-up. Only a shared pool limits the length of turns, and
+// charges them to lanes. queue.go explains lanes, and light and heavy jobs.
+
 const (
 	// turnTime is after how many nanoseconds a task should end while jobs compete for the cores.
 	turnTime = int64(500 * time.Microsecond)
@@ -32,7 +36,7 @@ type Client struct {
 	left    bool         // tenants.mu guards it
 }
 
-// tenants are those who use the cores of a pool.
+// tenants records the jobs and guests that use the cores of a pool.
 type tenants struct {
 	several    atomic.Bool  // there is more than one job
 	guestUntil atomic.Int64 // in Clock.Nanos
@@ -41,6 +45,7 @@ type tenants struct {
 	jobs map[flow.JobID]*tenant
 }
 
+// tenant is one job in a pool. It is removed when its last client leaves.
 type tenant struct {
 	clients int
 	lanes   map[*Worker]*lane
@@ -122,7 +127,8 @@ func (c *Client) othersWait() bool {
 	return len(waiting) > 1 || len(waiting) == 1 && waiting[0] != c.lane
 }
 
-// laneFor returns the lane in which a task waits. Among very many busy jobs none is heavy, but their turns are full. w.mu is held.
+// laneFor returns the lane in which a task waits: that of its job, or the light lane. Among very many busy jobs, none gets enough CPU
+// time to count as heavy. So a client whose last turn was full also uses its job's lane. w.mu is held.
 func (w *Worker) laneFor(t task) *lane {
 	if c := t.client; c != nil && w.pool.shared(t.since) && (c.lane.heavy(t.since) || c.lastCPU.Load() >= fullTurn) {
 		return c.lane

@@ -25,7 +25,7 @@ const (
 	longestTurn = int64(200 * time.Millisecond)
 )
 
-// crowding is the state of a pool.
+// crowding records whether a pool is crowded (on), and whether it has borrowed threads (spare).
 type crowding struct {
 	borrow    func() (giveBack func())
 	active    func() int // activeGoroutines, except in tests
@@ -36,6 +36,7 @@ type crowding struct {
 // BorrowThreads sets the function that gets spare threads for a crowded pool, or returns nil. It must precede the first task.
 func (p *Pool) BorrowThreads(borrow func() (giveBack func())) { p.crowding.borrow = borrow }
 
+// noteCrowding begins or prolongs the crowding. Only the call that begins it borrows threads.
 func (p *Pool) noteCrowding(now int64) {
 	c := &p.crowding
 	if now-c.seenAt.Load() > int64(crowdedFor/8) {
@@ -67,8 +68,8 @@ func (p *Pool) awaitCalm(giveBack func()) {
 	})
 }
 
-// computing reports whether the current task of a crowded pool's worker uses its core. Its CPU time says so only of the past, so Go
-// must also have a goroutine for each core, beside the caller. w.mu is held.
+// computing reports whether the pool is crowded, and the current task of w seems to use its core instead of being blocked. CPU time shows
+// only that the task has computed earlier. So Go must also report an active goroutine for each worker, besides the caller. w.mu is held.
 func (w *Worker) computing() bool {
 	p := w.pool
 	if !p.crowding.on.Load() || w.current == nil || p.threads.clock == nil {
@@ -110,6 +111,7 @@ func (w *Worker) lightLane() int {
 	})
 }
 
+// overtake runs light tasks until none waits, or the worker starts another task. longTurn is w.tasksStarted during the overtaken turn.
 func (w *Worker) overtake(longTurn int) {
 	GrowStack()
 	watch := w.pool.threads.stopwatch()

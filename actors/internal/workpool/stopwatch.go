@@ -9,6 +9,9 @@ import (
 // Go has no CPU clock for a goroutine. A short turn is therefore charged its duration. A longer one may have been blocked, so it is
 // charged the CPU time of the thread on which it began, until it ends or another turn claims that thread. Locking the goroutine to its
 // thread would be exact, but ends the process if a function keeps an iter.Pull from one turn to the next.
+//
+// Each goroutine that runs turns has a stopwatch. To claim a thread is to become its owner, which is charged the thread's CPU time from
+// then on. A lap collects the time that was charged to a stopwatch, and claims the current thread.
 
 const (
 	// shortTurn is the longest turn, in nanoseconds, that is charged its duration. It is also the least time between two readings of a
@@ -71,7 +74,7 @@ type stopwatch struct {
 
 func (all *threads) stopwatch() *stopwatch { return &stopwatch{threads: all, lapAt: -shortTurn} }
 
-// begin precedes a turn.
+// begin must be called before each turn. It starts a new lap, unless the last one is recent.
 func (s *stopwatch) begin(now int64) {
 	if now-s.lapAt >= shortTurn && s.threads.clock != nil {
 		s.lap(now)
@@ -87,7 +90,7 @@ func (s *stopwatch) end(began, now int64) int64 {
 	return min(max(0, s.lap(now)-earlier), now-began)
 }
 
-// yielded follows a yield, after which the goroutine may be on another thread.
+// yielded must be called after a yield. It gives up the claim if the goroutine has moved to another thread.
 func (s *stopwatch) yielded() {
 	if t := s.thread.Load(); t != nil && t.id != s.threads.clock.current() {
 		s.release()

@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file has the catalogs postgres-cdc and mysql-cdc. They generate each table's declaration from the database when it is looked up.
+// Such a table is called attached, and has the option scan.attached.
+
 func init() {
 	connector.RegisterCatalog(connector.CatalogSpec{
 		Type: "postgres-cdc", New: newPostgresCatalog,

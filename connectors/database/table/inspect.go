@@ -144,7 +144,8 @@ func (p *changesTable) hiddenTruncates(ctx context.Context) (warnings []error, _
 	return warnings, err
 }
 
-// columnProblem says why a declared column cannot be read. Any type will do that has its values, so it tries some of those.
+// columnProblem says why a declared column cannot be read. The declared type may differ from the source's as long as the values fit, so
+// it tries to convert the values of up to 100 rows. The second result is the failure of that query.
 func (p *changesTable) columnProblem(ctx context.Context, t *database.TableSchema, c ast.ColumnDef) (problem, _ error) {
 	i := slices.IndexFunc(t.Columns, func(own database.ColumnSchema) bool { return p.sameName(own.Name, c.Name) })
 	if i < 0 {
@@ -172,7 +173,8 @@ func (p *changesTable) columnProblem(ctx context.Context, t *database.TableSchem
 	return nil, err
 }
 
-// checkType is ChangesConfig.CheckType for an attached table. Its queries would compute with the old type, even if all values fit that.
+// checkType implements ChangesConfig.CheckType for a table of a catalog. It fails if own, the column's type in the database, no longer
+// maps to the declared type. Even if all values still fit, queries would compute with the wrong type.
 func (p *changesTable) checkType(column, own string) error {
 	i := slices.IndexFunc(p.columns, func(c ast.ColumnDef) bool { return p.sameName(c.Name, column) && !p.skipped[c.Name] })
 	if i < 0 || typeOf(own, p.isMySQL()).Nullable().String() == p.columns[i].Type.Nullable().String() {

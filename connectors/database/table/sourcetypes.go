@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// Weir carries many of a database's types as strings, although the database compares them differently. For example, an enum sorts by the
+// order of its labels, and a collation may ignore case. This file describes such columns to the planner.
+
 // These queries return each column with its base type, the labels of an enum, a collation under which different texts are equal, and one
 // that only has its own order. PostgreSQL's follows domains and arrays to their elements.
 const (
@@ -71,7 +74,7 @@ func (p *changesTable) textTypes(ctx context.Context, db *database.DB) (map[stri
 	return found, err
 }
 
-// sourceType takes a row of postgresTypes or mysqlTypes.
+// sourceType describes how the database compares the column c. row is the column's row of postgresTypes or mysqlTypes.
 func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.ColumnDef, row []sql.NullString) (
 	t *plan.SourceType, err error) {
 	labels, equality, locale := row[2], row[3], row[4]
@@ -112,7 +115,8 @@ func mysqlLabels(definition string) []string {
 	return labels
 }
 
-// lowerCase is collation.OfLower for the locale of the database, by which citext compares.
+// lowerCase finds out how citext compares, which depends on the database's locale. It lets the server convert capital letters to lower
+// case, and passes the answer to collation.OfLower. The results are empty unless the database uses UTF-8.
 func lowerCase(ctx context.Context, db *database.DB) (name, uncased string, _ error) {
 	const query = `SELECT lower(convert_from($1, 'UTF8') COLLATE "default") WHERE current_setting('server_encoding') = 'UTF8'`
 	rows, err := queryRows(ctx, db, query, []byte(collation.Capitals()))

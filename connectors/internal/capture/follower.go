@@ -70,6 +70,7 @@ var ErrNewSession = errors.New("the session must be restarted")
 // errFinished ends a follower that reads only snapshots.
 var errFinished = errors.New("all snapshots are read")
 
+// Finish saves the last position of a source that reads only snapshots, and returns the error that ends its follower.
 func (f *Follower) Finish(ctx context.Context) error {
 	if f.At.Behind {
 		f.At.Horizon = &Place{}

@@ -9,8 +9,11 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// A new snapshot makes up for the changes that a mirror has missed. It does not for a log, or for a consumer that keeps its rows, so the
-// job's status names such a table until a user has it copied again.
+// This file keeps the warnings about changes that the consumer has missed. A gap is a known loss, and a doubt is a possible one.
+//
+// A mirror is a consumer that holds only the current rows, so a new snapshot makes up for its gaps. That does not help a consumer that
+// keeps every change (log.go), or one that keeps the rows which a snapshot lacks (overwrite.go). For those, the job's status names the
+// table until a user requests a new copy.
 
 // NoteGap records that the consumer does not get some changes of a table, at a place of the log.
 func (f *Follower) NoteGap(id, place, reason string) {
@@ -37,7 +40,8 @@ func (f *Follower) WarnUntilCopied(t *Table, warning string) {
 	f.Context.Log.Warn(warning)
 }
 
-// NoteDoubt warns of a trace that both a gap and routine work leave. It replaces the table's previous doubt, and hides no known gap.
+// NoteDoubt warns that a table may lack changes. trace describes the evidence, which routine work on the database can leave too. The
+// warning replaces the table's previous doubt, but not the warning about a known gap.
 func (f *Follower) NoteDoubt(t *Table, trace string) {
 	warning := fmt.Sprintf("the target of %s may lack changes from before %s: %s; check it with `weir verify`, unless it is a topic; "+
 		"this warning ends when you copy the table again", t, timeservice.Wall{}.Now().Std().UTC().Format(time.RFC3339), trace)
@@ -45,7 +49,7 @@ func (f *Follower) NoteDoubt(t *Table, trace string) {
 	f.Context.Log.Warn(warning)
 }
 
-// ForgetGap ends those warnings, and the count of repairs, when a user has asked for a copy.
+// ForgetGap clears a table's gap, its doubt and its count of repairs. It is called when a user has asked for a copy.
 func (p *Position) ForgetGap(id string) {
 	p.Repairs = without(p.Repairs, id)
 	if t := p.Captured[id]; t != nil && t.Definition != nil {

@@ -13,6 +13,9 @@ import (
 // The first copy of a table stands for all changes that it has seen. Its pages are read at different times, so the position records
 // what the query of each range of keys has seen, and the replay of the log drops exactly those changes. A later copy stands for
 // nothing: all changes before, during and after it are emitted.
+//
+// For example, one page reads the keys up to 100, a transaction then updates the keys 50 and 150, and the next page reads the rest. The
+// update of 50 is emitted. The update of 150 is dropped, because the second page already has its result.
 
 // Logs reports whether the consumer is a log that gets changes.
 func (f *Follower) Logs() bool {
@@ -202,7 +205,8 @@ func (p *Position) FirstCopy(table string, partition uint64) int {
 	return slices.IndexFunc(p.Snapshots, func(s Snapshot) bool { return s.Table == table && s.Partition == partition && !s.Again })
 }
 
-// UnreadAbove is CopyProbe.Unread for a table or, unless that is 0, one of its partitions.
+// UnreadAbove returns the last key that the pending first copy has read, or nil if the copy has not begun or has ended. partition is 0
+// for a whole table.
 func (p *Position) UnreadAbove(table string, partition uint64) []string {
 	if at := p.FirstCopy(table, partition); at >= 0 {
 		return p.Snapshots[at].After

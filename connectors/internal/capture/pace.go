@@ -15,6 +15,8 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// A wave is one of the periodic times at which all sources of a job pass their records on; see actors/waves.go.
+
 // backlogBytes in a socket are read at once, without waiting for a wave. They must fit into the smallest receive window.
 const backlogBytes = 32 << 10
 
@@ -78,7 +80,8 @@ func (c *PacedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// awaitWave also returns for a backlog, at the end of the connection, and at the caller's deadline.
+// awaitWave blocks until the next wave. It returns earlier if backlogBytes have arrived, the connection ends, or the caller's deadline
+// passes.
 func (c *PacedConn) awaitWave() error {
 	wave := c.wave
 	if c.clock.Now() >= wave {

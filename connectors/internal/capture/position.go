@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/cdcprogress"
 )
 
+// This file defines the state that checkpoints store, as JSON. It serves the three sources of package database: Changes reads declared
+// columns, SharedChanges combines several such readers, its members, and Capture reads whole tables with their schemas.
+
 // Position is the state of the only split of a source that reads a log.
 //
 // Copies share their maps and slices, so these are replaced and never modified.
@@ -83,7 +86,9 @@ type PartialTransaction struct {
 	Messages map[uint64]int `json:"messages"`
 }
 
-// replay is set while the output is no state that the database has had.
+// replay is the part of a position that is set while the output matches no state that the database has had. A snapshot reads rows that
+// are newer than the position, so the log must be replayed up to Horizon before the output is consistent. Follower.Save then clears all
+// fields.
 type replay struct {
 	// Behind says that rows were read from the tables, or found missing there, ahead of the log. That ends when no
 	// snapshot is pending and the log has reached Horizon, which is nil until it is known.
@@ -118,7 +123,7 @@ func (p *Position) complete() bool {
 // Fill notes that a snapshot is being read.
 func (p *Position) Fill() { p.Behind, p.Filling, p.Horizon = true, true, nil }
 
-// ConsistentAtStart lets a job that takes no snapshot report that with its first position.
+// ConsistentAtStart makes the first saved position emit EventConsistent, if the job takes no snapshot.
 func (p *Position) ConsistentAtStart() {
 	if len(p.Snapshots) == 0 {
 		p.replay = replay{Behind: true, Filling: true, Horizon: &Place{}}

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// PostgreSQL's log has no DDL. So the position keeps these facts from the catalog, and package postgres compares them with a later
+// reading to find out what has happened to a table, also while the job was stopped.
+
 // PostgresTable is the part of a table's catalog entry that the position keeps, to notice changes across restarts.
 type PostgresTable struct {
 	OID        uint64   `json:"oid,omitempty"`
@@ -60,7 +63,8 @@ type Rewrites struct {
 	Truncated map[uint64]uint32 `json:"truncated,omitempty"`
 }
 
-// Found records a new file.
+// Found records that the catalog shows a new file for a relation, which the transaction xid has made before the LSN by. The file stays
+// unexplained unless the log shows a TRUNCATE by that transaction.
 func (r *Rewrites) Found(relation uint64, xid uint32, by uint64) {
 	if xid != 0 && r.Truncated[relation] == xid {
 		r.Unexplained = without(r.Unexplained, relation)

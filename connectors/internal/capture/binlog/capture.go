@@ -143,7 +143,8 @@ func (f *follower) listNames(ctx context.Context) (names []capture.QualifiedName
 	return names, err
 }
 
-// reselect is reconcile for Capture, whose filter may have changed.
+// reselect compares the tables of Capture with its filter, which may have changed. It drops the tables that are no longer selected, and
+// schedules snapshots of the new ones.
 func (f *follower) reselect(ctx context.Context) error {
 	names, err := f.listNames(ctx)
 	if err != nil {
@@ -184,7 +185,8 @@ func (f *follower) checkWhole(t *mysqlTable) error {
 	return nil
 }
 
-// readAs follows checkWhole. It sets the schema of a table's rows, in which the columns that the consumer does not read are NULL.
+// readAs sets the schema of a table's rows, in which the columns that the consumer does not read are NULL. checkWhole must be called
+// first.
 func (t *mysqlTable) readAs(schema *capture.TableSchema) {
 	t.Definition, t.columns = schema, slices.Clone(t.columns)
 	for _, at := range t.Of.Options.Unused(schema) {
@@ -234,7 +236,8 @@ func (f *follower) snapshotWhole(ctx context.Context, s capture.Snapshot) error 
 	})
 }
 
-// postpone is for a table that is ahead of the log.
+// postpone delays the snapshot of a table that was altered after the snapshot was scheduled, until the log has caught up with the
+// catalog.
 func (f *follower) postpone(ctx context.Context, name capture.QualifiedName) error {
 	if f.Logs() && f.At.Captured[f.id(name)].Definition != nil {
 		return f.postponeForLog(ctx, name)
@@ -305,7 +308,7 @@ func (f *follower) wholeDecoder(ctx context.Context, m *replication.TableMapEven
 	return &rowDecoder{described.RowOrigin, id, m.TableID, described.columns}, nil
 }
 
-// sendWhole emits a change of a row.
+// sendWhole emits one row's change for Capture. In a table without a key, it skips a change that an earlier session has emitted.
 func (f *follower) sendWhole(ctx context.Context, d *rowDecoder, e capture.Item) error {
 	if f.Logs() {
 		return f.sendToLog(ctx, d, e)

@@ -19,7 +19,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// mysqlTable is a table as the catalog describes it now.
+// This file reads the definitions of tables from information_schema (describe), checks that they can be captured (inspect, checkAccess),
+// and updates the tables of a restored position (reconcile). The catalog shows the present, so it may include DDL that the follower has
+// not reached in the log.
+
+// mysqlTable is a table as the catalog describes it now. all has every column that the user may read, and columns those that are
+// captured. hidden counts the columns that only logged rows have, for some kinds of index. problem says why the table cannot be captured,
+// or is nil.
 type mysqlTable struct {
 	capture.RowOrigin
 	all     mysqltype.Layout
@@ -41,7 +47,7 @@ func (t *mysqlTable) captured() capture.Table {
 	return capture.Table{QualifiedName: t.QualifiedName, Member: t.Of.Member, MySQLTable: state}
 }
 
-// knownHidden is MySQLTable.Hidden as of the catalog.
+// knownHidden returns the number of columns that only logged rows have, or nil if the user cannot see enough of the table to tell.
 func (t *mysqlTable) knownHidden() *int {
 	if t.partial {
 		return nil
@@ -49,7 +55,8 @@ func (t *mysqlTable) knownHidden() *int {
 	return &t.hidden
 }
 
-// selectRows is each for the follower's columns of a table. where is the rest of the query after that keyword.
+// selectRows queries the captured columns of a table, and calls row for each row until it returns false. The values have the same text as
+// those decoded from the log. where is the rest of the query after WHERE.
 func (f *follower) selectRows(ctx context.Context, t *mysqlTable, where string, args []any, row func([]*string) bool) error {
 	list := make([]string, len(t.columns))
 	var spatial []int
@@ -226,7 +233,8 @@ func (t *mysqlTable) addColumn(row []*string) {
 	}
 }
 
-// inspect is describe for a table that must be fit for capture. Only a table of a pattern may be missing.
+// inspect reads a table's definition, picks the captured columns, and fails if the table cannot be captured. A missing table is an error,
+// unless the selection is a pattern: then the result is nil.
 func (f *follower) inspect(ctx context.Context, name capture.QualifiedName) (*mysqlTable, error) {
 	t, err := f.describe(ctx, name)
 	if err == nil && t == nil && !f.ByPattern() {

@@ -13,6 +13,9 @@ import (
 
 // This file reads as much of CREATE TABLE and ALTER TABLE as decides how rows are laid out in the log. The server has
 // accepted each statement, so clauses that do not concern columns are skipped without being checked.
+//
+// A statement is parsed into a tableChange, whose method apply computes the next layout. A value is coerced if the server replaces it to
+// fit a new definition, for example by cutting a string. The log has no row events for that.
 
 // typeSynonyms maps the names of types to those of information_schema.
 var typeSynonyms = map[string]string{
@@ -180,7 +183,8 @@ func (c *tableChange) findCoerced(before, after mysqltype.Layout) (names []strin
 	return names
 }
 
-// coercedByCopy is findCoerced for an online schema change, whose tools copy rows with INSERT IGNORE.
+// coercedByCopy returns the columns whose values an online schema change may have replaced. Its tools copy rows with INSERT IGNORE, which
+// coerces values in any SQL mode.
 func coercedByCopy(before, after mysqltype.Layout) []string {
 	return (&tableChange{coerces: true}).findCoerced(before, after)
 }
@@ -280,7 +284,7 @@ func (c *tableChange) addClause(p *tokens, table capture.QualifiedName) {
 	}
 }
 
-// effective drops the changes whose condition does not hold.
+// effective removes the column changes whose IF EXISTS or IF NOT EXISTS does not hold for the layout l.
 func (c *tableChange) effective(l mysqltype.Layout) {
 	c.columns = slices.DeleteFunc(slices.Clone(c.columns), func(change columnChange) bool {
 		dropped := slices.ContainsFunc(c.columns, func(other columnChange) bool {

@@ -23,6 +23,18 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file runs a session: it connects, finds the position, reads the pending snapshots, and then streams the binary log. Each event
+// passes admit (outcome.go) and then handle. At the end of a transaction, commit saves the position.
+//
+// The follower serves the sources of package database, which the whole package tells apart as follows:
+//
+//   - Changes reads declared columns. f.Options is nil. SharedChanges has several such selections, each with its f.Member.
+//   - Capture reads whole tables with their schemas. f.Options is set.
+//   - If f.Logs() is true, the consumer of Capture is itself a log, such as a topic, and must get each change once.
+//
+// The catalog is the server's information_schema, which shows tables as they are now. A layout lists a table's columns as they were at
+// the position, f.At. A table map is the event that precedes logged rows, and gives their table and column types.
+
 const (
 	// binlogHeartbeats is how many heartbeats an idle server sends within Server.SilenceLimit, after which it counts as
 	// gone.
@@ -272,7 +284,8 @@ func (f *follower) read(ctx context.Context, from capture.Place, after protocol.
 	return f.readPaced(ctx, from, after, handle, false)
 }
 
-// readPaced is read, for which new events may wait until the job's next wave.
+// readPaced streams events to handle, starting as read does. If paces is set, new events may wait in the socket until the job's next
+// wave.
 func (f *follower) readPaced(ctx context.Context, from capture.Place, after protocol.GTIDSet, handle eventHandler, paces bool) error {
 	conn, err := (&net.Dialer{Timeout: f.Server.SilenceLimit()}).DialContext(ctx, "tcp", f.config.Addr)
 	if err != nil {
@@ -369,7 +382,7 @@ func nameOf(m *replication.TableMapEvent) capture.QualifiedName {
 	return capture.QualifiedName{Schema: string(m.Schema), Name: string(m.Table)}
 }
 
-// track moves here to the end of an event.
+// track advances f.here to the end of an event.
 func (f *follower) track(e *replication.BinlogEvent) {
 	switch x := e.Event.(type) {
 	case *replication.RotateEvent:
@@ -486,7 +499,7 @@ func (f *follower) commit(ctx context.Context) error {
 	return f.savePosition(ctx)
 }
 
-// savePosition is save between two transactions.
+// savePosition emits the held events about tables, and then the position that includes them. It is called between two transactions.
 func (f *follower) savePosition(ctx context.Context) error {
 	if err := f.FindHorizon(ctx, f.LoggedUpTo); err != nil {
 		return err

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// This file handles changes whose rows the log lacks, or has only in part. Capture repairs such a gap by copying the table again, and
+// stops a table that needs too many repairs. capture/gaps.go has the warnings.
+
 const unknownLayout = "DDL on it was not logged or could not be followed, and it has been altered or dropped since"
 
 // noteGap records that the consumer does not get some changes of a table.
@@ -17,7 +20,7 @@ func (f *follower) noteGap(name capture.QualifiedName, reason string) {
 	f.NoteGap(f.id(name), fmt.Sprint(f.here.File, ":", f.here.Offset), reason)
 }
 
-// miss is lose for inserts, updates or deletes that the log lacks.
+// miss handles inserts, updates or deletes that the log lacks. It records and reports the gap, or stops a table that has had too many.
 func (f *follower) miss(ctx context.Context, name capture.QualifiedName, what string) error {
 	f.noteGap(name, what)
 	if err := f.countRepair(name, what); err != nil {

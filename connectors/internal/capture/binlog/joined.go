@@ -9,9 +9,12 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// A member that joins a shared source knows its table as it is now, while the position may precede DDL on it. The member skips the log
-// up to the last such statement. That has waited for all earlier writers, so the snapshot has their rows. Only a copy of an attached table
-// does so, because it starts empty. A sink that already has rows needs the deletes in that part of the log.
+// A member that joins a shared source knows its table only as it is now, while the source's position may precede DDL on that table. So
+// the member skips the log up to the last such statement. The statement has waited for all earlier writers, so the member's snapshot has
+// their rows.
+//
+// Only the copy of an attached table (Selection.Reloads) skips events, because it starts empty. A sink that already has rows needs the
+// deletes in that part of the log.
 
 // skipEarlierLayouts sets MySQLTable.Joined for a table that has just been described.
 func (f *follower) skipEarlierLayouts(ctx context.Context, name capture.QualifiedName) error {
@@ -38,7 +41,7 @@ func (f *follower) skipEarlierLayouts(ctx context.Context, name capture.Qualifie
 	return err
 }
 
-// forEachJoined is forEach for the selections that the current event concerns.
+// forEachJoined calls work with each selection as the current one, except for members that still skip the log at the current event.
 func (f *follower) forEachJoined(work func() error) error {
 	if f.lastJoined == nil {
 		f.lastJoined = f.findLastJoined()

@@ -24,7 +24,8 @@ type emittedRows struct {
 	counted map[uint64]int // of their whole transaction; see countRow
 }
 
-// rowsForLog is sendRows, with or without a key.
+// rowsForLog emits the rows of one event to a consumer that is a log, unless the table's snapshot already has them. Held events about
+// tables are emitted first, because the rows may need their schemas.
 func (f *follower) rowsForLog(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	if len(f.held) > 0 { // the transaction has created the table, or its rows have shown another layout
 		for _, held := range f.held {
@@ -99,7 +100,8 @@ func (f *follower) countsWith(counted map[uint64]int) *capture.PartialTransactio
 	return &capture.PartialTransaction{Messages: counts}
 }
 
-// probe returns the probe of the current event for a table. It reports false if no first copy has seen or will see that.
+// probe returns a CopyProbe, which tells for each key whether the table's first copy includes the current event. It reports false if the
+// position has no ranges of such a copy.
 func (f *follower) probe(ctx context.Context, id string) (capture.CopyProbe, bool) {
 	c := f.At.Copies[id]
 	if c == nil {

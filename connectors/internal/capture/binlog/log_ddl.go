@@ -11,10 +11,12 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// A log gets the rows of every layout that a table has had, also of those that the catalog no longer shows. This file reads what else
-// their schemas need from the statements: the sizes of types, and the key.
+// A consumer that is a log gets the rows of every layout that a table has had, even if the catalog no longer shows that layout. A schema
+// needs two things that a layout lacks: the arguments of the types, such as "(8,2)", and the key. This file reads both from the DDL into
+// a capture.Declaration. atPosition then combines the declaration with the layout.
 
-// declarationOf returns a copy of what is known about the columns of Layout.
+// declarationOf returns the type arguments and the key of t, from its declaration or else its last schema. The caller may modify the
+// result.
 func declarationOf(t *capture.Table) *capture.Declaration {
 	d := &capture.Declaration{Sizes: map[string]string{}, Unique: t.UniqueKey}
 	if t.Declared != nil {
@@ -94,7 +96,8 @@ func applyChange(d *capture.Declaration, c tableChange) {
 	}
 }
 
-// addKeys reads the constraints among the elements of a definition. A unique index counts if notNull, which may be nil, has its columns.
+// addKeys sets the key of d from the constraints among the elements of a definition. If d has no key, a unique index stands in for one,
+// provided that notNull holds for all its columns. With a nil notNull, only a primary key counts.
 func addKeys(d *capture.Declaration, elements []*tokens, notNull func(column string) bool) {
 	for _, element := range elements {
 		if element.accept("CONSTRAINT") && !element.peek().isAny("PRIMARY", "UNIQUE") {

@@ -20,6 +20,9 @@ import (
 	"github.com/weirstream/weir/internal/backoff"
 )
 
+// This file reads the first copy of a table with a key, for a consumer that must get each change once; see capture/log.go. A page is the
+// result of one query for a range of keys. Start with exactPages, which repeats tryPage until the page's place in the log is certain.
+//
 // Each page of a log's first copy has the rows as they were at one place of the binary log. MariaDB reports that place for a
 // transaction of InnoDB. Otherwise the query lies between two places: all transactions before the low one were visible to it, and none
 // after the high one. The changes between them are merged into the page by key, which makes it that of the high place.
@@ -137,7 +140,7 @@ func (f *follower) planExactCopy(ctx context.Context, t *mysqlTable) (none exact
 	return exactCopy{order, len(rows) > 0, f.At.Place()}, err
 }
 
-// exactPages is pagesOf for an exactCopy, which may be zero.
+// exactPages returns a reader whose pages record the place in the log that they have seen. If c is zero, it returns an ordinary reader.
 func (f *follower) exactPages(t *mysqlTable, c exactCopy) capture.PageReader {
 	if c.order == nil {
 		return f.pagesOf(t)
@@ -190,8 +193,9 @@ func (r *exactReader) beginPage(ctx context.Context) error {
 	return r.execute(ctx, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")
 }
 
-// beginInMariaDB is beginPage, and returns the place that the transaction has seen. The server may report a place after an XA COMMIT
-// that queries do not see yet. Such a commit was either logged while the transaction began, or XA RECOVER has still listed it before.
+// beginInMariaDB begins the transaction of a page, and returns the place that the transaction has seen. The server may report a place
+// after an XA COMMIT that queries do not see yet. Such a commit was either logged while the transaction began, or XA RECOVER has still
+// listed it before. The error is errPageUncertain in both cases.
 func (r *exactReader) beginInMariaDB(ctx context.Context) (seen capture.Place, _ error) {
 	const commits = "SHOW GLOBAL STATUS LIKE 'Com\\_xa\\_commit'" // it counts the statements when they begin
 	before, err := r.query(ctx, commits)
@@ -307,6 +311,8 @@ type window struct {
 	spoiled bool // it has too many rows, or a statement whose effect on them is not plain
 }
 
+// openWindow begins a window at *low, which it sets to the end of the log if it is zero. It counts the transactions that may be logged
+// but not yet visible. It fails with errPageUncertain if there are any, and the log has not grown past *low.
 func (r *exactReader) openWindow(ctx context.Context, low *capture.Place) (w *window, err error) {
 	w = &window{rows: map[string][]*string{}}
 	if w.checked, _, err = r.end(ctx); err != nil {
@@ -336,7 +342,8 @@ func (r *exactReader) openWindow(ctx context.Context, low *capture.Place) (w *wi
 	return w, nil
 }
 
-// closeWindow reads the changes up to the end of the log.
+// closeWindow sets w.high to the end of the log, and collects the table's changes up to there. It fails with errPageUncertain if the
+// window is spoiled, or if a transaction before w.low may have been invisible to the page.
 func (r *exactReader) closeWindow(ctx context.Context, w *window) (err error) {
 	if w.high, _, err = r.end(ctx); err != nil || w.high == w.low {
 		return err
@@ -383,6 +390,7 @@ func (r *exactReader) isNamedIn(statement string) bool {
 	return slices.ContainsFunc(tokenize(statement), func(t token) bool { return strings.EqualFold(t.text, r.table.Name) })
 }
 
+// collect adds the rows of an event to the window, if they belong to the table. Incomplete or too many rows spoil the window.
 func (r *exactReader) collect(ctx context.Context, w *window, h *replication.EventHeader, e *replication.RowsEvent) error {
 	t := r.table
 	if len(e.Rows) == 0 || r.id(nameOf(e.Table)) != r.id(t.QualifiedName) {

@@ -36,7 +36,7 @@ func (f *follower) mark(ctx context.Context) (p capture.Position, _ error) {
 	return capture.Position{File: end.File, LSN: end.Offset, GTIDs: gtids, ServerID: f.serverID}, err
 }
 
-// includes reports whether p is not before q. flavor is that of MySQL's GTIDs.
+// includes reports whether the position p has reached q. flavor says whether their GTIDs are those of MySQL or of MariaDB.
 func includes(p *capture.Position, q *capture.Position, flavor string) bool {
 	// Binlog files and offsets are comparable only on the same server, so after a failover the GTIDs decide.
 	if p.ServerID == q.ServerID && !p.Place().Before(q.Place()) {

@@ -12,7 +12,12 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// sendSkippedDeletes emits what a consumer with CaptureConfig.Overwrites needs of an event of a pending table; see capture/overwrite.go.
+// The logged rows of a table are normally skipped while it waits for a new snapshot. But a consumer with CaptureConfig.Overwrites keeps
+// the rows that the snapshot lacks, so it still needs the deletes and the changes of keys. This file decodes those into the schema that
+// the consumer got last, although DDL may have changed the table since. See capture/overwrite.go.
+
+// sendSkippedDeletes emits those changes of a skipped rows event that the consumer still needs. It records a gap if their layout is
+// unknown.
 func (f *follower) sendSkippedDeletes(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent) error {
 	id := f.id(nameOf(e.Table))
 	t := f.At.Captured[id]
@@ -108,8 +113,8 @@ func (f *follower) skippedDecoder(ctx context.Context, t *capture.Table, m *repl
 	return f.decoders[cached], nil
 }
 
-// layoutOfSkipped returns the tracked layout if that describes the rows of a table map. After DDL that was not logged, the catalog's does
-// unless more DDL follows. Otherwise the result is nil.
+// layoutOfSkipped returns the layout of the rows of a table map, or nil if it is unknown. It tries the tracked layout first. After DDL
+// that was not logged, it uses the catalog's layout, provided that no further DDL on the table follows in the log.
 func (f *follower) layoutOfSkipped(ctx context.Context, t *capture.Table, m *replication.TableMapEvent) (mysqltype.Layout, error) {
 	names, hidden := m.ColumnNameString(), int(m.ColumnCount)-len(t.Layout)
 	renamed := func(c mysqltype.Column) bool { return !strings.EqualFold(names[c.Place], c.Name) }

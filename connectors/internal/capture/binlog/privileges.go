@@ -27,7 +27,7 @@ var privilegeWords = regexp.MustCompile(`(?i)\b(grant|revoke|privileges|role)\b`
 // The numbers of the server's errors.
 const errTableDenied, errColumnDenied = 1142, 1143
 
-// maySelect takes the column privileges of information_schema.columns.
+// maySelect reports whether a value of information_schema.columns.privileges allows SELECT.
 func maySelect(privileges *string) bool {
 	return privileges != nil && strings.Contains(*privileges, "select")
 }
@@ -153,7 +153,8 @@ func (f *follower) align(ctx context.Context, now *mysqlTable) error {
 	return nil
 }
 
-// alignWhole is the end of align for Capture. A column that the user may no longer read leaves the schema, as if it were dropped.
+// alignWhole handles a table of Capture whose readable columns differ from its layout. A column that the user may no longer read leaves
+// the schema, as if it were dropped. After any other difference, the table is read again.
 func (f *follower) alignWhole(ctx context.Context, t capture.Table, now *mysqlTable) error {
 	const reason = "the columns that the user may read have changed"
 	before := t
@@ -208,7 +209,7 @@ func (f *follower) changesAhead(ctx context.Context, name capture.QualifiedName)
 	return all, err
 }
 
-// covers reports whether a name that redefined has returned stands for a table.
+// covers reports whether n names the table or its whole database. n is a result of tokens.redefined.
 func (f *follower) covers(n, table capture.QualifiedName) bool {
 	return f.id(n) == f.id(table) || f.id(n) == f.id(capture.QualifiedName{Schema: table.Schema})
 }
@@ -245,7 +246,8 @@ func (c *tableChange) movesColumns() bool {
 	})
 }
 
-// applyToPart is apply for a partial layout, to which it adds no column. ok is false if the result depends on the other columns.
+// applyToPart returns a partial layout after the change, without any added columns. It fills the places of unreadable columns with
+// placeholders, applies the change, and removes them again. ok is false if the result depends on the unreadable columns.
 func (c tableChange) applyToPart(l mysqltype.Layout, charset string, mariadb bool) (result mysqltype.Layout, ok bool) {
 	const unknown = "\x00" // no name has it
 	var whole mysqltype.Layout

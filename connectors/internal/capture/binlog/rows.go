@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
+// This file decodes rows events into text, and emits their changes. A logged row has its values by position. So each table has a cached
+// rowDecoder with the places and types of the captured columns, which is rebuilt when the table map has a new ID.
+
 // rowDecoder turns the rows of one table map into the follower's columns.
 type rowDecoder struct {
 	capture.RowOrigin
@@ -103,7 +106,8 @@ func (d *rowDecoder) hasPartialValues(rows [][]any) bool {
 	return false
 }
 
-// repairLater has the rows of an event read from the table at the end of its transaction.
+// repairLater records the keys of an event with incomplete values, so that repair reads their rows from the table when the transaction
+// ends.
 func (f *follower) repairLater(ctx context.Context, d *rowDecoder, e *replication.RowsEvent) error {
 	keys := &rowDecoder{RowOrigin: d.RowOrigin, columns: slices.Clone(d.columns)}
 	for i := range keys.columns {
@@ -259,8 +263,9 @@ func (f *follower) decodeRow(
 	return row, nil
 }
 
-// exactLabel returns the text of the value n of an ENUM or a SET. The catalog has listed, in which each four-byte
-// character shows as '?'.
+// exactLabel returns the text of the value n of an ENUM or a SET. listed is the text according to the catalog, which shows each four-byte
+// character as '?'. The exact text comes from the table map, or else from a row with that value. Without either, it warns and returns
+// listed.
 func (f *follower) exactLabel(
 	ctx context.Context, m *replication.TableMapEvent, c mysqltype.Column, n int64, listed *string,
 ) (*string, error) {

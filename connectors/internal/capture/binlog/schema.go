@@ -13,6 +13,9 @@ import (
 
 // This file turns the DDL of MySQL's log into the schemas of Capture. The tracked layout has the names, the order and the
 // identity of the columns at the position. Their other properties come from the catalog, if that still has the same column.
+//
+// A doubt is a reason, worded for the user, why DDL may have changed rows without logging them. Without a doubt, the consumer gets only a
+// new schema. With one, the table is read again. statements.go explains online schema changes and their working tables.
 
 // sameColumn reports whether two columns have the same name, and values of the same form.
 func sameColumn(a, b mysqltype.Column) bool {
@@ -123,8 +126,8 @@ func (f *follower) altered(ctx context.Context, name capture.QualifiedName, befo
 	return f.reload(ctx, name, doubt)
 }
 
-// derive returns the schema of the table's layout, and gives IDs to its new columns. Otherwise it says why the rows that were
-// emitted with the layout before may differ from those of the table.
+// derive returns the schema for the layout of t, and gives IDs to the new columns in t. before is the layout before the DDL. If the rows
+// that were already emitted may now differ from the table's, it returns only a doubt, and leaves t unchanged.
 func derive(t *capture.Table, before mysqltype.Layout, now *mysqlTable) (_ *capture.TableSchema, doubt string) {
 	old, numbers, columns := t.Definition, t.Numbers, slices.Clone(t.Layout)
 	schema := &capture.TableSchema{TableName: capture.TableName(t.QualifiedName), ID: old.ID, Comment: now.comment}
@@ -178,7 +181,8 @@ func (c *tableChange) doubt() string {
 	return ""
 }
 
-// moved is rename for one pair of Capture. online says that from is the working table that replaces to.
+// moved handles the renaming of one table for Capture. online says that from is the working table of an online schema change, and
+// replaces to.
 func (f *follower) moved(ctx context.Context, from, to capture.QualifiedName, online bool) error {
 	old, replaced := f.At.Captured[f.id(from)], f.At.Captured[f.id(to)]
 	if !f.selects(to) {

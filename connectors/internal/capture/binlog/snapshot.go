@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file supplies the queries with which capture.Follower.CopyTable reads a snapshot. A table with a key is read in pages, in the
+// order of that key. keyless.go reads the other tables.
+
 // copyRows reads the first pending snapshot, which is of t. check is as in TableScan.
 func (f *follower) copyRows(ctx context.Context, t *mysqlTable, check func(context.Context, error) error) error {
 	err := f.EstimateRows(func() (map[string]int64, error) {
@@ -74,7 +77,8 @@ func (f *follower) pagesOf(t *mysqlTable) capture.PageReader {
 	}
 }
 
-// chunkEnd is TableScan.Bound.
+// chunkEnd implements TableScan.Bound. It returns the last key of a chunk of so many rows above the key after, or nil if fewer rows
+// remain.
 func (f *follower) chunkEnd(ctx context.Context, t *mysqlTable, after []string, rows int) (key []string, _ error) {
 	keys := &mysqlTable{RowOrigin: capture.RowOrigin{QualifiedName: t.QualifiedName}, key: t.key}
 	for _, at := range t.Of.KeyAt {

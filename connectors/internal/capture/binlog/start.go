@@ -104,8 +104,9 @@ func (f *follower) placeAt(ctx context.Context, second int64, end capture.Place)
 	return found, err
 }
 
-// survey is for Capture, which has defined its tables as they are at end. It reads the log from the position up to there. A table whose
-// rows precede DDL on it gets a snapshot in place of those changes, since their columns are unknown. So does one that was renamed.
+// survey prepares Capture for a start in the past. The tables are defined as they are at end, so it searches the log from the position up
+// to end for DDL. Rows that precede DDL on their table have unknown columns, so that table gets a snapshot in place of its changes. A
+// renamed table gets one too.
 func (f *follower) survey(ctx context.Context, tables []*mysqlTable, end capture.Place) error {
 	written, doubtful := map[string]bool{}, map[string]bool{}
 	var visit func(*replication.BinlogEvent) error

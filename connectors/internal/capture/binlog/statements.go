@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture/mysqltype"
 )
 
+// This file applies logged statements to the tables of the position. DDL updates their layouts. A statement that changes rows without row
+// events leaves a gap: Capture then reads the table again, and the other sources report the gap to their consumer.
+//
+// An online schema change, as by gh-ost, alters the table t by creating a working table such as _t_gho, altering and filling that, and
+// renaming it to t. The working table is tracked as a shadow: its DDL is followed and its rows are ignored, so its layout is known at the
+// swap.
+
 // statement applies a statement of the log to the captured tables.
 func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 	if foreignKeyWords.MatchString(s.text) {
@@ -74,7 +81,7 @@ func (f *follower) lose(ctx context.Context, name capture.QualifiedName, what st
 	return f.sendGap(ctx, name, what)
 }
 
-// forget is lose for a table that no longer exists.
+// forget removes a table that no longer exists from the position. Capture emits an EventDrop, and the other sources report a gap.
 func (f *follower) forget(ctx context.Context, name capture.QualifiedName, what string) (err error) {
 	if t := f.At.Captured[f.id(name)]; t != nil && f.Options != nil {
 		f.holdGone(t.Definition)
@@ -230,6 +237,7 @@ func (f *follower) change(ctx context.Context, name capture.QualifiedName, c tab
 	if old == nil {
 		return nil
 	}
+	// included says that the layout was read from the catalog after this statement, and so already has its effect.
 	t, included := *old, !old.Described.Before(f.here)
 	if included && t.Assumed && slices.ContainsFunc(c.columns, func(c columnChange) bool { return c.from != "" || c.first || c.after != "" }) {
 		return errUnknownLayout(name)

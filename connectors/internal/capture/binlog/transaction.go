@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/internal/backoff"
 )
 
+// This file finds the boundaries of transactions, and repairs rows whose values the log does not tell, as after a rollback to an unknown
+// savepoint. touch records the keys of such rows. When the transaction ends, repair queries each key, and emits its current row or a
+// delete.
+
 // binlogTransaction tracks the current transaction of the log.
 type binlogTransaction struct {
 	open      bool // statements do not end it
@@ -89,7 +93,8 @@ func (t *binlogTransaction) addTo(set protocol.GTIDSet) bool {
 	return t.mysql != nil || t.mariadb != nil
 }
 
-// touch records the key of a row that is to be repaired.
+// touch records the key of a row that is to be repaired. Beyond capture.MostTouched keys, the table's entry becomes nil and stays so,
+// which means that any of its rows may be affected.
 func (t *binlogTransaction) touch(table string, key []string) {
 	if t.touched == nil {
 		t.touched = capture.TouchedRows{}
@@ -130,7 +135,8 @@ func (f *follower) awaitPrepared(ctx context.Context) error {
 	}
 }
 
-// distrustPrepared is for a table that is read again. Its snapshot may lack the rows of prepared transactions, as if they were skipped.
+// distrustPrepared is called for a table that is read again, since its snapshot may lack the rows of prepared XA transactions. It sets
+// the table's keys in those transactions to nil, so that the table is read once more when they are decided.
 func distrustPrepared(p *capture.Position, id string) {
 	p.Prepared = maps.Clone(p.Prepared)
 	for xid, touched := range p.Prepared {
@@ -141,8 +147,8 @@ func distrustPrepared(p *capture.Position, id string) {
 	}
 }
 
-// decideXA reports whether a statement is XA COMMIT or XA ROLLBACK. It has the rows repaired that releases up to 0.5 have emitted when the
-// transaction was prepared.
+// decideXA reports whether a statement is XA COMMIT or XA ROLLBACK. Releases up to 0.5 emitted the rows of an XA transaction when it was
+// prepared. If the position lists such rows, and they were rolled back or skipped, decideXA marks them for repair.
 func (f *follower) decideXA(statement string) bool {
 	xid, rollback := strings.CutPrefix(statement, "XA ROLLBACK ")
 	xid, commit := strings.CutPrefix(xid, "XA COMMIT ")

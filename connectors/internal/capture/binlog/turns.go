@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// This file is the snapshotter of MySQL.
+// This file has the methods with which capture/turns.go alternates between the snapshots and the log of MySQL. A snapshot that takes
+// turns must not hold up the other tables. So it uses impatient connections, whose queries give up on a lock after a second.
 
 // mysqlImpatience is the lock_wait_timeout, in seconds, of a snapshot that takes turns. MySQL has no shorter one.
 const mysqlImpatience = "1"
@@ -24,7 +25,8 @@ func (f *follower) LoggedUpTo(ctx context.Context) (capture.Place, error) {
 // Obstacle finds nothing, because listing metadata locks needs a plugin or further privileges. A query runs into them instead.
 func (f *follower) Obstacle(context.Context, int) (string, error) { return "", nil }
 
-// AwaitLogged has nothing to do for MariaDB, where each snapshot calls awaitLastRows. For MySQL, see log_pages.go.
+// AwaitLogged waits until queries see all transactions before the position, by the method that log_pages.go explains. It has nothing to
+// do for MariaDB, where each snapshot calls awaitLastRows.
 func (f *follower) AwaitLogged(ctx context.Context) error {
 	low := f.At.Place()
 	for f.flavor == protocol.MySQLFlavor && low.File != "" {
@@ -53,6 +55,7 @@ func (f *follower) AwaitLogged(ctx context.Context) error {
 	return nil
 }
 
+// ReadFirst reads the first pending snapshot. It returns capture.ErrLocked if an impatient query has given up on a lock.
 func (f *follower) ReadFirst(ctx context.Context) error {
 	s := f.At.Snapshots[0]
 	if f.Options == nil {

@@ -131,7 +131,8 @@ func (l Layout) Pick(names []string) (Layout, error) {
 	return picked, nil
 }
 
-// Named returns the wanted columns at the places where names has them. It is nil without names, or if l lacks a type.
+// Named returns the wanted columns with their types from l and their places from names, which lists the columns of a logged row. It
+// returns nil if names is empty, or has a wanted column that l lacks.
 func (l Layout) Named(names, wanted []string) (found Layout) {
 	for place, name := range names {
 		if slices.ContainsFunc(wanted, func(w string) bool { return strings.EqualFold(w, name) }) {

@@ -14,6 +14,9 @@ import (
 )
 
 // The log of PostgreSQL has no DDL. The follower polls the catalog instead, and starts a new session if that changes.
+//
+// Start with stableCatalog. It calls readCatalog, which lists the selected tables, and completes each pgTable with a few queries for all
+// tables at once. Two readings are compared by their fingerprints.
 
 // catalogEvery is the number of status updates between two polls of the catalog.
 const catalogEvery = 3
@@ -260,7 +263,16 @@ func (t *pgTable) addColumn(row []*string) {
 	}
 }
 
-// addMember takes a row of pgTreeQuery.
+// addMember records a row of pgTreeQuery, which describes the table itself, a partition, or a table that inherits from it. Its columns
+// are:
+//
+//   - 0 to 3: the OID of the root table, and the member's OID, name and file number.
+//   - 4 and 5: whether the member is a child by INHERITS, and whether it has REPLICA IDENTITY NOTHING.
+//   - 6: the kinds of the generated columns in its replica identity, "s" for stored and "v" for virtual.
+//   - 7 to 9: whether it is foreign or unlogged, whether it is partitioned, and whether its replica identity is an index.
+//   - 10 and 11: whether it has a new file without statistics, and whether it has REPLICA IDENTITY FULL.
+//   - 12 to 14: its estimated rows, the transaction that has attached it, and the OID of its TOAST table.
+//   - 15 and 16: whether its primary key is deferrable, and an index that could become its replica identity.
 func (t *pgTable) addMember(row []*string) {
 	if t.Of.Options != nil && isTrue(row[4]) { // for Capture, a child by INHERITS is a table of its own
 		t.child = *row[2]
