@@ -8,6 +8,9 @@ import (
 	"slices"
 )
 
+// This file reads the present rows of one table, or those with given keys, without following the log. The backend runs the queries. A
+// RowReader remembers how far they have got, so that a retry emits no row twice.
+
 // ReadRows implements database.ReadRows.
 func (r *Reader) ReadRows(ctx context.Context, table TableName, keys [][]string, emit func(*Event) error) error {
 	rows := &RowReader{Name: QualifiedName(table), keys: keys, all: keys == nil, emit: emit}

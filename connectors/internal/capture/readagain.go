@@ -2,8 +2,8 @@ package capture
 
 import "fmt"
 
-// Changes and SharedChanges have no EventReload. They void the rows of a table by the gap of a TRUNCATE, which a consumer that keeps a copy
-// follows, and any other rejects.
+// This file lets Changes and SharedChanges replace a table's rows, although they have no EventReload. They emit the same Item.Gap as for
+// a TRUNCATE. A consumer that keeps a copy of the table then empties it, and any other consumer rejects the gap as a bad record.
 
 // void reports that the rows which were emitted for a table no longer count.
 func (f *Follower) void(of *Selection, table QualifiedName, why string) {

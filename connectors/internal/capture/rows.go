@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// A row is a []*string with the text of each value, in which nil is NULL. keyAt has the indexes of the key's columns in a row.
+
 func QuotedKey(key []string) string { return fmt.Sprintf("%q", key) }
 
 func RowBytes(row []*string) (n int) {
@@ -28,7 +30,7 @@ func RowKey(row []*string, keyAt []int) []string {
 	return key
 }
 
-// TextsOf returns the values of a row without NULL.
+// TextsOf returns the values of a row, none of which may be NULL.
 func TextsOf(row []*string) (texts []string) {
 	for _, v := range row {
 		texts = append(texts, *v)

@@ -52,7 +52,8 @@ func (s *Selection) Name() string {
 	return cmp.Or(s.Table, s.Tables.Schema+"."+s.Tables.Table)
 }
 
-// Blame adds the member, if there is one, to an error that concerns only its tables. That of a connection concerns all.
+// Blame adds the name of the member of SharedChanges, if there is one, to an error. It leaves temporary errors as they are, because a
+// failed connection concerns all members.
 func (s *Selection) Blame(err error) error {
 	if err == nil || s.Member == "" || dbserver.Temporary(err) {
 		return err

@@ -185,7 +185,8 @@ func chunkReader(read PageReader, rows *rowMaker) chunked.Reader[chunk, *Snapsho
 	}
 }
 
-// scanInParallel is ScanTable with further connections. It reports false if the server has refused the first of them.
+// scanInParallel continues a scan on several new connections, and emits their pages in order. It reports false if it cannot open any, in
+// which case the caller continues on its own connection.
 func (f *Follower) scanInParallel(ctx context.Context, s *TableScan) (done bool, _ error) {
 	var readers []chunked.Reader[chunk, *SnapshotPage]
 	for n := range f.SnapshotConfig.Readers {

@@ -2,6 +2,9 @@ package capture
 
 import "slices"
 
+// This file turns the rows of a snapshot's query into events. If the consumer provides a BatchBuilder, the rows go directly into columnar
+// batches. A row that the builder declines ends the current batch and becomes an event of its own, so the order is kept.
+
 // batchRows is the most rows in an Event.Batch, between two of which a checkpoint can be taken.
 const batchRows = 1024
 
@@ -52,7 +55,7 @@ func (p *SnapshotPage) AddBytes(values [][]byte) bool {
 	return !p.Overflows()
 }
 
-// Add is AddBytes for a row that the page may keep.
+// Add adds a row that the page may keep without copying it. It reports whether the page has room for more.
 func (p *SnapshotPage) Add(row []*string) bool {
 	if p.builder == nil || !p.build(p.bytesOf(row)) {
 		p.addEvent(row)
@@ -124,4 +127,5 @@ func (p *SnapshotPage) finish() {
 	}
 }
 
+// Overflows reports whether the page has grown so far beyond its intended size that the query should stop early.
 func (p *SnapshotPage) Overflows() bool { return p.Bytes > 4*snapshotPageBytes }

@@ -20,6 +20,12 @@ import (
 	"github.com/weirstream/weir/internal/rawconn"
 )
 
+// This file is the subtask's side of the source. Open starts the follower's goroutine. changeSplit takes the follower's items from the
+// queue, emits their rows, and remembers the last position among them for the next checkpoint.
+//
+// The split also influences when checkpoints are taken. It holds them back within a transaction (yields). It requests one at the first
+// position, before any row is emitted, and another when the output has become a consistent state of the database (pass).
+
 // A checkpoint waits for the end of a transaction until that has this many rows, or for this long. The time keeps the
 // checkpoints of a job with a slow sink within their timeout. Only tests change them.
 var (
@@ -126,7 +132,7 @@ func (r *logReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], erro
 	if c := r.Selections[0].Options; c != nil {
 		tables = newTableProgress(at.Progress)
 	}
-	if !restored && !at.Copied { // the first snapshots fulfil them
+	if !restored && !at.Copied { // the first snapshots fulfil all present requests for new copies
 		for _, request := range r.recopies() {
 			at.Recopies = append(at.Recopies, request.ID)
 		}
@@ -172,8 +178,8 @@ type changeSplit[T any] struct {
 	owed     bool // a checkpoint is to be requested once the output is complete
 
 	ahead    bool      // changes were emitted after at
-	bound    bool      // one of them is undivided
-	changes  int       // how many the current transaction has had
+	bound    bool      // one of those changes is Item.Undivided, so a checkpoint must wait for the next position
+	changes  int       // the number of changes emitted for the current transaction
 	deadline flow.Time // when the checkpoint that is waiting may divide the transaction; 0 if none is
 	overdue  bool
 }

@@ -47,7 +47,8 @@ type Cursor struct {
 	Within *PartialTransaction `json:"within,omitempty"`
 }
 
-// Includes reports whether a message was emitted: that with an index among those of a relation in the transaction with a commit LSN.
+// Includes reports whether a message precedes the cursor, and so was already emitted. commit is the commit LSN of the message's
+// transaction, and index counts the earlier messages of the same relation in that transaction.
 func (c *Cursor) Includes(commit, relation uint64, index int) bool {
 	return commit < c.LSN || c.Within != nil && c.Within.Commit == commit && index < c.Within.Messages[relation]
 }
@@ -110,7 +111,8 @@ type repairs struct {
 	Count int       `json:"count"`
 }
 
-// CountRepair precedes such a Reload. It fails if the table must be stopped instead.
+// CountRepair counts a Reload that is needed because the log lacks a table's rows. It fails if the table has had mostRepairs of them
+// within an hour, and must be stopped instead.
 func (p *Position) CountRepair(id, reason string, now flow.Time) error {
 	if state := p.StateOf(id); state == Unknown || state == Queued { // that costs no further copy
 		return nil
@@ -181,7 +183,8 @@ func (p *Position) Unschedule(id string) {
 	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s Snapshot) bool { return s.Table == id })
 }
 
-// forgetSnapshots is Unschedule for a table whose next snapshot also takes its definition from the catalog.
+// forgetSnapshots cancels the snapshots of a table, and forgets that any has begun. So its next snapshot takes the definition from the
+// catalog.
 func (p *Position) forgetSnapshots(id string) {
 	p.Unschedule(id)
 	p.Read = slices.DeleteFunc(slices.Clone(p.Read), func(read string) bool { return read == id })

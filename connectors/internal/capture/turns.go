@@ -72,6 +72,7 @@ func newTurns(all bool, checkpointInterval time.Duration) turns {
 	return turns{All: all, length: chunked.TurnLength(checkpointInterval)}
 }
 
+// Yields reports whether a snapshot takes turns with the log. Otherwise it is read to its end at once.
 func (t *turns) Yields(s *Snapshot) bool { return t.All || s.Yields }
 
 // begin starts a turn. setUp is how long the session took to get there.
@@ -79,7 +80,9 @@ func (t *turns) begin(now int64, setUp time.Duration) {
 	t.endsAt = now + int64(max(t.length, min(setUpShare*setUp, longestSetUp)))
 }
 
-// next returns the index of the snapshot that is to be read before more of the log, or -1.
+// next returns the index of the snapshot to read now, or -1 if it is the log's turn. Snapshots that are due and not blocked are read in
+// order, except that a paused one lets small new ones go first, and those with an open transaction. The snapshots of one table never
+// overtake each other.
 func (t *turns) next(p *Position, now int64) int {
 	if len(p.Snapshots) == 0 || p.Within != nil {
 		return -1
@@ -108,6 +111,7 @@ func (t *turns) next(p *Position, now int64) int {
 	return chosen
 }
 
+// isDue reports whether the log has reached the place at which a snapshot may begin, and its table is not postponed.
 func (p *Position) isDue(s *Snapshot) bool {
 	return !p.Place().Before(Place{s.File, s.NotBefore}) && p.Cursors[s.Table] == nil
 }

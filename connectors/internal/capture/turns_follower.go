@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// This file carries out the schedule of turns.go; start with ReadSnapshots. The snapshots' turn ends when its time is up and the log has
+// something to read. The end of the log at that moment becomes Turns.ResumeAt, and the log's turn lasts until it is read up to there.
+
 // snapshotter has the database-specific operations of snapshots that take turns.
 type snapshotter interface {
 	// AwaitLogged waits until queries see the transactions that the log has shown. It may give up with a BlockedError.
@@ -32,7 +35,7 @@ func (e BlockedError) Error() string { return "the snapshot waits for " + e.Reas
 
 var ErrLocked = BlockedError{"a lock on the table, such as that of a migration"}
 
-// nextSnapshot is turns.next for the present.
+// nextSnapshot returns the index of the snapshot to read now, or -1 if it is the log's turn.
 func (f *Follower) nextSnapshot() int {
 	if len(f.At.Snapshots) == 0 {
 		return -1
@@ -172,6 +175,7 @@ func (f *Follower) yieldToLog(ctx context.Context, db snapshotter, read bool) (e
 	return f.Save(ctx)
 }
 
+// pause records that the log is read before the pending snapshot i has ended.
 func (f *Follower) pause(i int) {
 	if f.At.Snapshots[i].Paused {
 		return
@@ -203,7 +207,8 @@ func (f *Follower) overlaps(s *Snapshot, from *RowOrigin) bool {
 	return s.Paused && from.Definition != nil && len(from.Definition.Key) > 0 && !f.Logs() && !f.unchanged[from.Definition.ID]
 }
 
-// TurnOf returns the TableScan.TurnIsOver of the first pending snapshot.
+// TurnOf returns the function that tells the scan of the first pending snapshot when to pause. It is nil if that snapshot does not take
+// turns.
 func (f *Follower) TurnOf(db snapshotter) func(context.Context) (bool, error) {
 	if !f.Turns.Yields(&f.At.Snapshots[0]) {
 		return nil

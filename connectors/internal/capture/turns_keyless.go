@@ -56,7 +56,8 @@ func (f *Follower) withholdsChange(e *Item) bool {
 	return true
 }
 
-// TurnOfKeyless is TurnOf for the transaction that reads a table without a key.
+// TurnOfKeyless returns the function that tells the scan of a table without a key when to pause. The scan pauses only if all snapshots
+// take turns, and only while there is room for the table's waiting changes.
 func (f *Follower) TurnOfKeyless(db snapshotter, table *TableSchema) func(context.Context) (bool, error) {
 	return func(ctx context.Context) (bool, error) {
 		if !f.Turns.All || f.unpaused[table.ID] {
@@ -66,7 +67,8 @@ func (f *Follower) TurnOfKeyless(db snapshotter, table *TableSchema) func(contex
 	}
 }
 
-// KeepOpen is called when the first turn of that transaction is over.
+// KeepOpen registers the open transaction of the first pending snapshot at the end of its first turn. resume continues the scan, and
+// closeIt ends the transaction. From now on, the table's changes wait for the end of the snapshot.
 func (f *Follower) KeepOpen(table *TableSchema, resume func(context.Context) error, closeIt func()) {
 	f.open[table.ID] = &openSnapshot{table: f.At.Snapshots[0].Table, resume: resume, close: closeIt}
 	f.At.Change(0, func(s *Snapshot) { s.Open = true })
@@ -133,7 +135,7 @@ func (f *Follower) closeUnscheduled() {
 	}
 }
 
-// giveUpOpen ends all such transactions.
+// giveUpOpen ends the transactions of all open snapshots, which must then start over.
 func (f *Follower) giveUpOpen() {
 	for _, o := range f.open {
 		o.giveUp()

@@ -18,7 +18,7 @@ import (
 // pgHazard says why the server refuses the updates and deletes of a table while it is published. It is zero if it does not.
 type pgHazard struct{ why, cure string }
 
-// hazard returns what the server would hold against a table or one of its partitions.
+// hazard says why publishing a table would make updates and deletes fail on it or on one of its partitions, and how to prevent that.
 func (f *follower) hazard(t *pgTable) pgHazard {
 	const otherIdentity = "give it a primary key without generated columns, and REPLICA IDENTITY DEFAULT"
 	switch {
@@ -133,8 +133,8 @@ func (f *follower) checkIdentified(t *pgTable, read []string) error {
 	return nil
 }
 
-// reloadUnidentified handles a change that does not identify its row. If further changes would not either, the session that is to read the
-// table again stops it instead.
+// reloadUnidentified schedules a new snapshot after a change that does not identify its row. It also marks the table, so that
+// checkIdentified can stop it in the next session if later changes would have the same defect.
 func (f *follower) reloadUnidentified(ctx context.Context, t *pgTable) error {
 	if f.unidentified == nil {
 		f.unidentified = map[uint64]bool{}
@@ -261,7 +261,9 @@ func (f *follower) failureOf(t *pgTable) error {
 	return nil
 }
 
-// tableFailed handles a permanent error of a query on a table of Capture. A change of the catalog may explain it, such as a revoked grant.
+// tableFailed handles a permanent error of a query on a table of Capture. If the catalog has changed, as by a revoked grant, the next
+// session adopts it and checks the table again. Otherwise the error is recorded so that the next session stops the table. If the
+// configuration does not allow that, the error is returned.
 func (f *follower) tableFailed(ctx context.Context, t *pgTable, failure error) error {
 	now, err := f.readCatalog(ctx)
 	if err != nil {
@@ -284,7 +286,7 @@ func (f *follower) tableFailed(ctx context.Context, t *pgTable, failure error) e
 	return capture.ErrNewSession
 }
 
-// stop returns the position's entry for a table that has a problem.
+// stop stops a table that has a problem, and returns its new entry in the position.
 func (f *follower) stop(old *capture.Table, t *pgTable) *capture.Table {
 	if !old.Stopped {
 		f.Context.Log.Error("a table is stopped, and is copied again once the cause is removed", "table", t.String(), "reason", t.problem)

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file is the dry run of Capture. It lists the selected tables, and the problems with them, the server or the user's privileges that
+// a job would meet. It creates neither a slot nor a publication.
+
 // Describe implements capture.Backend.
 func (Backend) Describe(ctx context.Context, r *capture.Reader) (plan capture.CapturePlan, err error) {
 	err = inspect(ctx, r, "describe the tables", func(ctx context.Context, f *follower) error {

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file drops a job's replication slot and publication. DropOwnSlot spares a slot that no job is known to have created, while
+// DropAnySlot does not. The evidence is the slot's prefix "weir_", or the comment that createPublication has put on the publication.
+
 // dropPatience is how long DropSlot waits for the server, and for the job that has just ended to release the slot.
 const dropPatience = 15 * time.Second
 

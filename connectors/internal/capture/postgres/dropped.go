@@ -10,8 +10,9 @@ import (
 // The catalog may be adopted before the log has reached the last changes of a table that was dropped. A mirror loses that table anyway.
 // For a log or an archive, it lingers in the position with its last definition, until the log has passed the drop.
 
-// lingers returns the entry with which a table that the catalog lacks stays in the position, or nil. gone says that it was dropped, and
-// kept has the tables that remain.
+// lingers decides whether a table that the adopted catalog lacks stays in the position. It returns the table's entry, or nil if the table
+// is to be released now. gone says that the table was dropped, and not merely deselected. kept has the tables that remain, and now is the
+// end of the log.
 func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *capture.Table {
 	entry := *f.At.Captured[id]
 	entry.DroppedBy = cmp.Or(entry.DroppedBy, now)

@@ -68,6 +68,7 @@ func (f *follower) enterSystem(ctx context.Context) error {
 	return nil
 }
 
+// checkFork fails if the job has read the timeline old beyond the LSN at which the server's timeline now has branched off.
 func (f *follower) checkFork(ctx context.Context, old, now uint64) error {
 	var fork uint64
 	if now > old {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file warns of row filters that may have hidden changes between two readings of the catalog. An entry is a row of
+// pg_publication_rel, which adds one relation to one publication.
+//
 // A partition that is published through its table can get an entry of its own with a row filter, and lose it again. Neither the catalog nor
 // the log shows that afterwards, but the server's statistics count the inserts and deletes of pg_publication_rel. If both exceed those that
 // the job has seen, an entry has come and gone. It may have been any, so the tables with such partitions only get a warning.
@@ -22,7 +25,8 @@ const pgReadingQuery = `SELECT txid_snapshot_xmin(txid_current_snapshot()), coun
 		count(*) FILTER (WHERE oid::bigint > $1::bigint), extract(epoch FROM now())::bigint
 	FROM pg_publication_rel`
 
-// pgReading is a reading of the catalog, compared with that of the position.
+// pgReading has the counts of entries at one reading of the catalog. missedEntry says that an entry seems to have been added and removed
+// since the reading that the position has.
 type pgReading struct {
 	capture.CatalogReading
 	missedEntry bool
@@ -42,7 +46,9 @@ func (f *follower) beginReading(ctx context.Context) (pgReading, error) {
 	}, count(5)), nil
 }
 
-// compareReadings completes a reading that has found a number of new entries. The statistics lag behind the catalog by some seconds.
+// compareReadings computes which statistics the new reading, is, should show after the changes that the job has seen since the reading
+// was. added is the number of new entries. An entry was missed if the server has counted both more inserts and more deletes than
+// expected. The statistics lag behind the catalog by some seconds.
 func compareReadings(was, is capture.CatalogReading, added int64) pgReading {
 	added = max(added, is.Entries-was.Entries) // OIDs wrap around
 	counted, seen := is.Counted, capture.RowCounts{Inserted: added, Deleted: was.Entries + added - is.Entries}
@@ -77,8 +83,8 @@ func (f *follower) takeReading(r pgReading, tables []*pgTable) {
 	}
 }
 
-// hidesFilter reports whether a row filter on the partition chain[0] would apply, and need not replace an entry that the position has.
-// The others of chain are its ancestors.
+// hidesFilter reports whether the partition chain[0] could have had a row filter without gaps.go noticing: the filter would apply, while
+// the entry of an ancestor stays unchanged. The rest of chain has the partition's ancestors.
 func (p *pgPublication) hidesFilter(chain []pgCover) bool {
 	if p.allTables || p.viaRoot || len(chain) == 0 || chain[0].bySchema {
 		return false

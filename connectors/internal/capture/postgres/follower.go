@@ -20,6 +20,17 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// This file runs a session, whose steps doc.go lists. The whole package uses these terms:
+//
+//   - Capture is the source database.Capture, which follows whole tables with their schemas. Its selection has Options, and its tables
+//     have a Definition. The sources Changes and SharedChanges read fixed lists of columns, and have neither.
+//   - The position, f.At, is the state that checkpoints store. To adopt the catalog is to replace the table definitions in the position
+//     with the server's present ones.
+//   - "The log" is the server's write-ahead log, and an LSN is an offset in it. A relation is a table or a partition.
+//   - The consumer of Capture keeps a mirror, an archive or a log. A mirror has the same rows as the source. An archive also keeps rows
+//     that the source has lost. "A log" (f.Logs), such as a Kafka topic, must get each change once, and cannot remove earlier rows.
+//   - To void a table is to tell the consumer that the rows emitted so far no longer count.
+
 // pgTransactionTimeoutSince is the first major version with the setting transaction_timeout.
 const pgTransactionTimeoutSince = 17
 
@@ -33,7 +44,7 @@ type follower struct {
 
 	tables   map[uint64][]*pgTable // the captured tables of all selections, by their OIDs and those of their partitions
 	catalog  string                // the fingerprint of the catalog when the session began
-	reading  pgReading             // of that catalog
+	reading  pgReading             // the publication statistics that were read with that catalog; see filters.go
 	statuses int                   // how many status updates were sent
 	checkDue bool                  // the catalog is to be compared at the end of the current transaction
 	warnedAt uint64                // how many bytes of log the slot retained at the last warning
@@ -55,16 +66,16 @@ type follower struct {
 	// adoptsEarly says that the log has not reached adoptAt before the session.
 	adoptsEarly bool
 
-	met   map[uint64]bool                 // see meet
-	shown map[uint64]*capture.TableSchema // see show; it has only the tables whose last rows were older than their definitions
+	met   map[uint64]bool                 // the OIDs of the unknown relations for which meet has already ended a session
+	shown map[uint64]*capture.TableSchema // by OID, the schema that show has emitted last, if it is not the table's present one
 
 	failures     map[uint64]pgFailure // by the OIDs of the tables that they have stopped
-	unidentified map[uint64]bool      // see reloadUnidentified
+	unidentified map[uint64]bool      // the OIDs of the tables with a logged change that did not identify its row
 	warnings     []string             // see warningsOf
 	publishDue   bool                 // a new table was locked, so the next poll of the catalog starts a new session
 	tidyAfter    uint64               // see unpublishUnselected: the LSN that a completed checkpoint must pass; 0 if nothing is due
 
-	partitioned bool // one of the tables is
+	partitioned bool // at least one captured table is partitioned
 	synchronous bool // the server may count the replication connection as a synchronous standby
 }
 
@@ -217,7 +228,7 @@ func (f *follower) awaitVisible(ctx context.Context) error {
 	return nil
 }
 
-// index makes tables those of the session.
+// index fills f.tables, so that each table is found by its own OID and by those of its partitions.
 func (f *follower) index(tables []*pgTable) {
 	f.tables = map[uint64][]*pgTable{}
 	f.partitioned = slices.ContainsFunc(tables, func(t *pgTable) bool { return t.Partitioned })
@@ -263,6 +274,7 @@ func (f *follower) status(ctx context.Context) error {
 	return f.sendStatus()
 }
 
+// statusUpdate encodes a standby status update. It reports durable as flushed, which lets the server discard its log up to that LSN.
 func (f *follower) statusUpdate(durable uint64) *pgproto3.CopyData {
 	b := []byte{'r'}
 	for _, n := range []uint64{f.readUpTo(), durable, durable, uint64(timeservice.Wall{}.Now()-postgresEpoch) * 1000} {
@@ -366,7 +378,8 @@ func (f *follower) betweenTransactions(ctx context.Context) error {
 	return f.takeTurn(ctx)
 }
 
-// checkCatalog compares the catalog with that of the session.
+// checkCatalog looks for changes of the catalog since the session began. After a change, Capture first reads the log up to its present
+// end with the old definitions. The other sources start a new session at once.
 func (f *follower) checkCatalog(ctx context.Context) error {
 	f.checkDue = false
 	now, err := f.readCatalog(ctx)

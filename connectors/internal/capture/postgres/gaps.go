@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
+// This file detects gaps: changes of a captured table that the server has not sent.
+//
 // The server decodes each change with the publication as it was then, and skips what that did not have. So a publication that is right
 // today may have left a gap. The position keeps the identities of the catalog's rows that publish each table. Whatever takes a table out,
 // filters it or stops publishing an operation replaces one of these rows, even if it is undone later.
@@ -15,7 +17,7 @@ import (
 // gapReason is why Capture reads a table again after such a gap.
 const gapReason = "the log may lack some of its changes: its publication was altered, or the table was stopped"
 
-// hasGap reports whether the log may lack changes of a table since the position has recorded it as old.
+// hasGap reports whether the log may lack changes of t since old, the table's entry in the position, was recorded.
 func (f *follower) hasGap(old *capture.Table, t *pgTable) bool {
 	if old.Stopped || f.wasRepublished(t) {
 		return true
@@ -86,8 +88,8 @@ func (f *follower) publicationMissed(ctx context.Context) error {
 	return err
 }
 
-// skipUnpublished handles the refusal of earlier versions to decode such changes: the next session begins after them. That is no gap if
-// they precede the first snapshots of all tables.
+// skipUnpublished moves the position past changes from a time when the publication did not exist, and ends the session. Before version
+// 18, the server refuses to decode those changes. Skipping them leaves a gap, unless they precede the first snapshots of all tables.
 func (f *follower) skipUnpublished(ctx context.Context) error {
 	if f.replaying() { // an earlier session has recorded this gap
 		return f.advanceReplay(ctx, f.At.LSN)

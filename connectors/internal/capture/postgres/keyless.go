@@ -62,7 +62,8 @@ func (f *follower) blocksOf(ctx context.Context, t *pgTable) (*pgBlocks, error) 
 	}, nil
 }
 
-// bound is TableScan.Bound.
+// bound implements TableScan.Bound with block numbers as keys. It returns the block that is about so many rows further, or nil if the
+// table ends earlier.
 func (b *pgBlocks) bound(_ context.Context, after []string, rows int) ([]string, error) {
 	if end := dbserver.ToNumber(&after[0]) + max(1, uint64(rows)/b.rowsEach); end < b.count {
 		return []string{fmt.Sprint(end)}, nil
@@ -89,7 +90,8 @@ func (f *follower) snapshotWithoutKey(ctx context.Context, t *pgTable) error {
 	return f.readInTransaction(ctx, t)
 }
 
-// readOldRows reads a table by blocks, if it has begun to or that is likely to last.
+// readOldRows emits the old rows of a table in ranges of blocks, or resumes doing so. It begins only for a large table whose statistics
+// show no update or delete, because one such change would waste the work.
 func (f *follower) readOldRows(ctx context.Context, t *pgTable) error {
 	blocks, err := f.blocksOf(ctx, t)
 	if blocks == nil { // the transaction finds out that the table is gone
@@ -162,7 +164,8 @@ func (f *follower) readInTransaction(ctx context.Context, t *pgTable) error {
 	return f.execute(ctx, "COMMIT")
 }
 
-// keepTransaction leaves the follower's connection to a scan whose turn is over, and opens another. Without one, it finishes the scan.
+// keepTransaction pauses a scan whose turn is over. The scan keeps the current connection with its open transaction, and the follower
+// opens a new connection. If that fails, the scan runs to its end instead.
 func (f *follower) keepTransaction(ctx context.Context, scan *capture.TableScan) error {
 	own := f.db
 	other, err := f.connect(ctx, false)

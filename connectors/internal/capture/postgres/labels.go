@@ -25,7 +25,7 @@ const pgShapeQuery = `SELECT typtype, COALESCE(atttypid, rngsubtype, NULLIF(typb
 // pgShape says where the text of a value has labels. It is nil for a type without enums.
 type pgShape struct {
 	oid   uint64
-	kind  string // as in pg_type.typtype, where an array is a base type
+	kind  string // pg_type.typtype: "e" enum, "d" domain, "c" composite, "r" range, "m" multirange, "b" array
 	parts []*pgShape
 }
 
@@ -152,6 +152,7 @@ func (f *follower) checkLabels(ctx context.Context, r *pgRelation, row []*string
 	return err
 }
 
+// findLabel looks for a logged label in the catalog, and schedules a new snapshot of the table if the label no longer exists.
 func (f *follower) findLabel(ctx context.Context, t *pgTable, label pgLabel, column string) error {
 	if err := f.readLabels(ctx, t, label.enum); err != nil || f.labels[label] {
 		return err

@@ -11,15 +11,22 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// This file has PostgreSQL's part of capture/log.go: which changes a first copy stands for, and which tables need none.
+// This file serves consumers that are logs, and so must get each change once (see capture/log.go). It answers two questions:
+//
+//   - Does a new table or partition need a first copy, which is its first snapshot? It needs none if it has been published and logged
+//     since its creation, because all its rows then arrive as changes. See birth and scheduleNew.
+//   - Does a first copy already contain a change? The change is then skipped. leftToCopy decides that before the copy begins, and probe
+//     afterwards.
 
-// birth says whether the log has all rows of a table or a partition that the position does not have yet.
+// birth says whether the server's log has all rows of a relation that is new to the position. With bornEarlier, the relation may have
+// rows from before it was published. With bornPublished, it seems to have been published since its creation, so the log probably has them
+// all.
 type birth uint8
 
 const (
 	bornEarlier birth = iota
 	bornPublished
-	bornLogged // it is certain
+	bornLogged // the log certainly has all rows, so no snapshot is needed
 )
 
 // pgBirthQuery says for each relation whether it is bornLogged, and whether it was published by the transaction that created it. The rows
@@ -70,8 +77,8 @@ func (f *follower) dateRelations(ctx context.Context) error {
 	return err
 }
 
-// scheduleNew schedules the first snapshot of a table or, unless that is 0, of a partition that has appeared, if it needs one.
-// It reports whether changes from before now may be emitted.
+// scheduleNew schedules the first snapshot of a new table, or of a new partition if partition is not 0, unless the log has all its rows.
+// It reports whether changes from before the LSN now may be emitted.
 func (f *follower) scheduleNew(t *pgTable, partition, now uint64) (early bool) {
 	born := t.births[cmp.Or(partition, t.OID)]
 	for i := 0; partition == 0 && i < len(t.Partitions); i++ {
@@ -114,7 +121,10 @@ func (f *follower) meet(ctx context.Context, oid uint64, d pgDescription, isPart
 	return nil
 }
 
-// leftToCopy reports whether a pending first copy stands for the changes of a relation of t. One that is Born gives way to older ones.
+// leftToCopy reports whether the current change of the relation oid is skipped, because a first copy of t that has not begun will see it.
+//
+// A copy that is marked Born is the exception. If the change precedes the copy's NotBefore, the rows are taken from the log instead.
+// leftToCopy then cancels the copy of a table without a key, and turns any other into a later copy, which replaces no changes.
 func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
 	if len(f.At.Snapshots) == 0 {
 		return false
@@ -136,7 +146,8 @@ func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
 	return false
 }
 
-// probe returns the probe of the current transaction for a relation of t. It reports false if no first copy is being replayed over.
+// probe returns a CopyProbe, which tells whether the first copy of a relation of t already has a change of the current transaction. It
+// reports false if the position records no such copy, as when the log has passed the copy's end.
 func (f *follower) probe(ctx context.Context, t *pgTable, oid uint64) (capture.CopyProbe, bool) {
 	if len(f.At.Copies) == 0 {
 		return capture.CopyProbe{}, false
@@ -155,6 +166,7 @@ func (f *follower) probe(ctx context.Context, t *pgTable, oid uint64) (capture.C
 // pgOrderTypes has the types with which the server compares the columns that could be compared locally.
 var pgOrderTypes = map[capture.ColumnOrder]string{capture.IntegerOrder: "bigint", capture.Bytewise: "uuid"}
 
+// askAbove asks the server whether key sorts after bound, with the types and collations in order.
 func (f *follower) askAbove(ctx context.Context, order []capture.ColumnOrder, key, bound []string) (bool, error) {
 	var left, right []string
 	for i, o := range order {
@@ -188,7 +200,8 @@ func (f *follower) orderOf(ctx context.Context, t *pgTable) (order []capture.Col
 	return order, nil
 }
 
-// seeing makes a reader of f's connection record what each of its pages has seen.
+// seeing wraps a reader of f's connection. Each page is read in a transaction of its own, and records which other transactions were
+// visible.
 func (f *follower) seeing(read capture.PageReader) capture.PageReader {
 	return func(ctx context.Context, p *capture.SnapshotPage) (err error) {
 		p.Seen.Seen, err = f.beginSnapshot(ctx)

@@ -29,7 +29,8 @@ func (f *follower) typeName(ctx context.Context, c pgLoggedColumn) (string, erro
 // unknownColumns is the first ID for the columns that only the log knows. The number of a column is at most 1,600.
 const unknownColumns = 10_000
 
-// keepAsLogged makes a relation, whose columns have been located, describe its rows as they were logged.
+// keepAsLogged gives r a table definition with the types, the key and the dropped columns that its rows had when they were logged.
+// r.locate must have been called. r keeps the present definition if there is no difference.
 func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
 	t, schema := r.table, *r.table.Definition
 	schema.Columns = slices.Clone(schema.Columns)
@@ -91,7 +92,8 @@ func (t *pgTable) droppedOf(earlier *capture.TableSchema) (numbers []uint64) {
 	return numbers
 }
 
-// show emits the schema of a table, unless its last rows have had that.
+// show emits an EventSchema if t's definition differs from the one that the consumer has last got for the table. It does nothing unless
+// the consumer is a log.
 func (f *follower) show(t *pgTable) {
 	if !f.Logs() {
 		return

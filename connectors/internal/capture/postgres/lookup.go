@@ -94,7 +94,8 @@ func (f *follower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*str
 	return row[1:], nil
 }
 
-// lookUpFrom is selectFrom with a first column for the transaction that has written the row, if the user may read that.
+// lookUpFrom returns the start of a look-up query, up to WHERE. The selected columns follow a first one with the ID of the transaction
+// that has written the row, which is NULL if the user may not read system columns.
 func (t *pgTable) lookUpFrom() string {
 	writer := "xmin"
 	if t.SomeColumns {
@@ -122,7 +123,8 @@ func (t *pgTable) amongKeys(keys [][]string) string {
 	return "(" + strings.Join(alternatives, " OR ") + ")"
 }
 
-// lookAhead notes that the table is ahead of the log.
+// lookAhead records that a look-up may have seen a later state than the log has reached. The position then counts as incomplete until the
+// log catches up. Further calls extend that wait only within longestLookAhead.
 func (f *follower) lookAhead() {
 	now := timeservice.Wall{}.Nanos()
 	if f.aheadUntil == 0 {
@@ -133,7 +135,8 @@ func (f *follower) lookAhead() {
 	}
 }
 
-// withholds reports whether the subtask is not to get the present position, so that its checkpoints wait for a later one.
+// withholds reports whether the present position must be kept from the subtask, because looked-up values may be newer than it.
+// Checkpoints then wait for a later position.
 func (f *follower) withholds() bool {
 	if h := f.At.Horizon; f.aheadUntil == 0 || h == nil || f.At.LSN >= h.Offset {
 		f.aheadUntil = 0

@@ -19,6 +19,8 @@ const lookUpMessages, lookUpBytes = 256, 8 << 20
 // pgDataHeader is the length of what precedes the letter of a message of pgoutput.
 const pgDataHeader = 25
 
+// lookUpBatch holds the messages that wait for a shared look-up. gathers is set from a transaction's first look-up until the next
+// transaction begins.
 type lookUpBatch struct {
 	gathers  bool
 	messages [][]byte // not decoded yet

@@ -20,10 +20,11 @@ import (
 // After a replay has met a lock, the other tables are read for replayPause times as long as it has taken.
 const replayPause = 4
 
-// replay is the state of the follower for postponed tables. Its times are readings of the monotonic clock.
+// replay is the state of the follower for postponed tables. began is when the session started, and notBefore is the earliest time for the
+// next replay. Both are readings of the monotonic clock.
 type replay struct {
 	tables           []string // the IDs of those that the session replays; nil if it follows the others
-	lsn              uint64   // up to where it has
+	lsn              uint64   // the LSN up to which the session has replayed them
 	began, notBefore int64
 	pollDue          bool // the locks are to be looked at after the current transaction
 }
@@ -38,7 +39,8 @@ func (f *follower) readUpTo() uint64 {
 	return f.At.LSN
 }
 
-// skips reports whether the session leaves the changes of a table to another.
+// skips reports whether this session ignores the changes of a table. A replay ignores all tables except its own, and a normal session
+// ignores the postponed ones.
 func (f *follower) skips(t *pgTable) bool {
 	if f.replaying() {
 		return !slices.Contains(f.replay.tables, t.id())
@@ -133,7 +135,7 @@ func (f *follower) pollLocks(ctx context.Context) error {
 	return capture.ErrNewSession
 }
 
-// beginReplay makes a new session the replay of those of some tables that are still postponed, if there are any.
+// beginReplay makes the new session a replay for the tables in free that are still postponed. If there are none, it is a normal session.
 func (f *follower) beginReplay(free []string) {
 	f.replay = replay{lsn: f.At.LSN, began: timeservice.Wall{}.Nanos(), notBefore: f.replay.notBefore}
 	f.At.WithinReplay = false

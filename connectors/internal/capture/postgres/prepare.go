@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file has the start of a session; begin with prepare. Its last step compares the catalog with the position. For Changes and
+// SharedChanges, reconcile and compare do that here. For Capture, follow does it in schema.go.
+
 var errReplaced = errors.New("the table was dropped, renamed or replaced by another of its name: " +
 	"drop the slot and the publication, empty the sink, and start the job without its state")
 
@@ -240,7 +243,7 @@ func (f *follower) compare(old *capture.Table, t *pgTable, now uint64) {
 	}
 }
 
-// rewrittenColumn returns a selected column whose values DDL may have changed since the table was old, or "".
+// rewrittenColumn returns a selected column whose values DDL may have changed since the entry old was recorded, or "".
 func (t *pgTable) rewrittenColumn(old *capture.Table) string {
 	altered := t.columnOfAlteredType(old)
 	for _, name := range t.Of.Columns {

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file reads how the publication covers each table: whether the server sends its changes, under which relation's name, and with
+// which row filter and column list. A column is withheld if a column list leaves it out. publish.go changes the publication.
+//
 // The view pg_publication_tables is not used. It locks each table from PostgreSQL 16 on, and it does not say which entries of the
 // publication cover a table, by which gaps are noticed (gaps.go).
 
@@ -203,7 +206,8 @@ func (f *follower) unlessWithheld(ctx context.Context, t *pgTable, more ...uint6
 	return nil
 }
 
-// checkPage is TableScan.Check.
+// checkPage implements TableScan.Check. It ends the session if the table was altered, or if a column that the page has read is now
+// withheld.
 func (f *follower) checkPage(ctx context.Context, t *pgTable, failure error) error {
 	if err := f.unlessAltered(ctx, t, failure); err != nil {
 		return err
@@ -211,8 +215,8 @@ func (f *follower) checkPage(ctx context.Context, t *pgTable, failure error) err
 	return f.unlessWithheld(ctx, t)
 }
 
-// checkLogged is unlessWithheld for a relation that the log has described with these columns. The server describes a relation again after
-// each change of its publication.
+// checkLogged ends the session if a column that the job reads is missing from a Relation message because the publication now withholds
+// it. logged has the message's columns. The server describes a relation again after each change of its publication.
 func (f *follower) checkLogged(ctx context.Context, t *pgTable, oid uint64, logged []string) error {
 	for i, name := range t.Of.Columns {
 		if !t.reads(i) || slices.Contains(logged, name) {

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file creates the publication, adds the selected tables to it, and removes those that are no longer selected. Where the job may not
+// do so, the error names the statement for an administrator to run.
+
 // pgLockTimeout bounds the wait of ALTER PUBLICATION for a table's lock, during which no change is read.
 const pgLockTimeout = "SET LOCAL lock_timeout = '1s'"
 
@@ -93,7 +96,8 @@ func (f *follower) inTransaction(ctx context.Context, statements ...string) erro
 	return err
 }
 
-// errIncomplete is temporary for a Capture with state, whose publication may be about to return.
+// errIncomplete returns the error for a publication that is missing, or omits some kind of change. For a Capture with state the error is
+// temporary, because the publication may be about to return.
 func (f *follower) errIncomplete() error {
 	problem := "the publication " + f.Publication + " is gone, or leaves out inserts, updates or deletes: "
 	switch {

@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
+// This file handles Relation messages. A row in the log is a tuple: a list of values without names. The preceding Relation message,
+// called its description, lists the columns that the table had at that time. describe turns the message into one pgRelation for each
+// captured table, which maps the tuple's values to the selected columns.
+//
+// A description may be older or newer than the definition in the position. So this is also where the follower notices DDL between two
+// polls of the catalog.
+
 // pgDescription is a Relation message: a table or a partition as it was at that point of the log.
 type pgDescription struct {
 	capture.QualifiedName
@@ -173,8 +180,9 @@ func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescript
 	return f.reloadNow(ctx, t, reason)
 }
 
-// locate finds the table's columns in a description, by their present and former names. exact says that it has the table's
-// definition, and known that its rows can be converted to that. A partition has its own order of columns, and its own key.
+// locate sets r.places and r.added by finding the table's columns in a description, under their present or former names. exact says that
+// the description has the table's present columns and types. known says that the logged rows can be converted to the present definition.
+// The column order and the key of a partition are not compared, because they may differ from the table's.
 func (r *pgRelation) locate(d pgDescription, partition bool) (exact, known bool) {
 	t, history := r.table, cmp.Or(r.table.history, &capture.History{Columns: r.table.Numbers})
 	exact, known = true, true

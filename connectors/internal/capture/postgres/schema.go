@@ -103,7 +103,9 @@ func (f *follower) unlessAltered(ctx context.Context, t *pgTable, failure error)
 	return f.tableFailed(ctx, t, failure)
 }
 
-// follow is reconcile for Capture.
+// follow compares the catalog's tables with the position at the start of a session of Capture. If they differ, it adopts the catalog, or
+// defers that until the log has reached now, its present end, or until postponed tables are replayed. In each case, it then builds the
+// session's tables from the position.
 func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) error {
 	seen := []byte(f.catalog)
 	for _, t := range tables { // the configuration also decides which tables pass their checks
@@ -451,7 +453,8 @@ func (f *follower) reload(t *pgTable, emitted *capture.TableSchema, reason strin
 	t.reloading = true
 }
 
-// reloadNow is reload for a reason that the log has given.
+// reloadNow schedules a new snapshot of a table for when the log has reached its present end, unless one is already queued. It is called
+// while the log is being decoded.
 func (f *follower) reloadNow(ctx context.Context, t *pgTable, reason string) error {
 	t = f.tables[t.OID][0] // with its present schema
 	if t.reloading {

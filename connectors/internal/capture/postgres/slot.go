@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file creates and checks the replication slot, for which the server retains its log. A job can resume only if the slot still has
+// all changes after the job's position, and no other process is reading it.
+
 // SlotWarning is how many bytes of log a slot may retain without a warning. Another follows each time that doubles.
 // Only tests change it.
 var SlotWarning uint64 = 1 << 30
@@ -77,7 +80,7 @@ func (f *follower) errSlotLost() error {
 		f.Slot, f.LostAdvice("drop the slot, "+capture.StartOver))
 }
 
-// renewsSlot is CaptureConfig.RenewsSlot.
+// renewsSlot reports whether a job without state may replace a slot that the server has invalidated. See CaptureConfig.RenewsSlot.
 func (f *follower) renewsSlot() bool {
 	return f.Selections[0].Options != nil && f.Selections[0].Options.RenewsSlot
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file has the queries with which capture.TableScan reads a table in pages, in the order of its key. It also waits for the open
+// transactions whose writes a snapshot must see. keyless.go reads the tables without a key.
+
 // selectList has the selected columns of a table.
 func (t *pgTable) selectList() string {
 	list := make([]string, len(t.Of.Columns))
@@ -144,7 +147,8 @@ func (f *follower) execute(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// eachBytes is each for values that are valid only during the call.
+// eachBytes runs a query under the watchdog, and calls row for each row until it returns false. The values are valid only during the
+// call.
 func (f *follower) eachBytes(ctx context.Context, text string, args []string, row func([][]byte) bool) error {
 	params := make([][]byte, len(args))
 	for i, a := range args {
@@ -228,7 +232,8 @@ func (f *follower) listWriters(ctx context.Context, relations string) (*string, 
 	return rows[0][0], nil
 }
 
-// awaitWriter returns one of writers that has not ended, after a pause of some seconds. process is empty, at once, if all have.
+// awaitWriter checks whether any of the transactions in writers is still open. If so, it sleeps for pause seconds, and returns the
+// process and the table of one of them. Otherwise it returns empty strings at once.
 func (f *follower) awaitWriter(ctx context.Context, relations, writers, pause string) (process, table string, _ error) {
 	rows, err := f.query(ctx, "SELECT pg_sleep($3), COALESCE(pid::text, 'none: it is prepared'), relation::regclass"+pgWriters+
 		" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, writers, pause)

@@ -132,7 +132,8 @@ func (f *follower) isTransient(oid uint64) bool {
 	return f.tables[oid] != nil && f.At.Captured[f.tables[oid][0].id()].Transient
 }
 
-// describeTransient is describe for a transient table.
+// describeTransient handles a Relation message of a transient table. The message becomes the table's definition, since the catalog has
+// none.
 func (f *follower) describeTransient(ctx context.Context, oid uint64, d pgDescription) error {
 	f.relations[oid] = nil
 	if !f.Selections[0].Matches(d.QualifiedName) || len(d.names) == 0 {

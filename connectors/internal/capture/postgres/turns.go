@@ -11,12 +11,15 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file is the snapshotter of PostgreSQL.
+// This file lets snapshots alternate with the log. It implements the interface snapshotter of capture/turns_follower.go.
+//
+// A commit appears in the log a moment before queries see it. A page that is read in between could overwrite an emitted change with an
+// older row. So the position lists the decoded transactions in Unseen, and a snapshot's turn begins by waiting until they are visible.
 
 // pgImpatience is the lock_timeout of a Capture whose tables must not wait for each other.
 const pgImpatience = "200ms"
 
-// mostUnseen is the length of replay.Unseen at which the transactions that queries see by now are removed from it.
+// mostUnseen is how many transactions are added to Position.Unseen, at most, before the visible ones are removed.
 const mostUnseen = 256
 
 // noteLogged records the transaction that has just ended, if a turn must wait for it.
@@ -31,7 +34,7 @@ func (f *follower) noteLogged(ctx context.Context) (err error) {
 	return err
 }
 
-// forgetSeen keeps the transactions that still hold the lock on their IDs; see awaitVisible.
+// forgetSeen removes the transactions that queries can see from Position.Unseen. Those have released the locks on their IDs.
 func (f *follower) forgetSeen(ctx context.Context) error {
 	var unseen []uint64
 	const text = "SELECT transactionid FROM pg_locks WHERE transactionid = ANY ($1::xid[]) AND mode = 'ExclusiveLock'"
@@ -45,8 +48,8 @@ func (f *follower) forgetSeen(ctx context.Context) error {
 	return err
 }
 
-// AwaitLogged keeps acknowledging the log, because a commit may be waiting for the job as its synchronous standby. Without a
-// replication connection it cannot, and soon gives up.
+// AwaitLogged waits until queries see all transactions in Position.Unseen. Meanwhile it keeps acknowledging the log, because a commit may
+// be waiting for the job as its synchronous standby. Without a replication connection it cannot do so, and soon gives up.
 func (f *follower) AwaitLogged(ctx context.Context) (err error) {
 	const patience = 20 // rounds
 	for round := 0; err == nil && len(f.At.Unseen) > 0; round++ {
@@ -66,7 +69,7 @@ func (f *follower) AwaitLogged(ctx context.Context) (err error) {
 	return err
 }
 
-// LoggedUpTo differs from logEnd in that it writes nothing, and so need not wait for the server to flush that.
+// LoggedUpTo returns the place up to which the server can send its log now. Unlike logEnd, it writes nothing, and so waits for no flush.
 func (f *follower) LoggedUpTo(ctx context.Context) (capture.Place, error) {
 	rows, err := f.query(ctx, "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'")
 	if err != nil {
@@ -86,6 +89,8 @@ const pgLockerQuery = `SELECT COALESCE(pid::text, 'none: it is prepared') FROM p
 	AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 	AND (relation = ANY ($1::oid[]) OR relation IN (SELECT indexrelid FROM pg_index WHERE indrelid = ANY ($1::oid[]))) LIMIT 1`
 
+// Obstacle names the lock or the open transaction for which the pending snapshot i would have to wait, or returns "". Once the
+// transactions that the snapshot must see have ended, it delays the snapshot until the log has passed them.
 func (f *follower) Obstacle(ctx context.Context, i int) (string, error) {
 	s := f.At.Snapshots[i]
 	relations := oidArray(f.pendingTable(&s).members())
@@ -121,6 +126,7 @@ func (f *follower) Obstacle(ctx context.Context, i int) (string, error) {
 	return "", err
 }
 
+// ReadFirst reads the first pending snapshot. If tables must not wait for each other, a lock timeout becomes capture.ErrLocked.
 func (f *follower) ReadFirst(ctx context.Context) error {
 	s := f.At.Snapshots[0]
 	t := f.pendingTable(&s)

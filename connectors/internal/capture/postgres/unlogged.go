@@ -36,7 +36,8 @@ const (
 			txid_snapshot_xmax(txid_current_snapshot()) s (next)`
 )
 
-// findRewrites sets the rewrites of tables that are about to be compared with the position.
+// findRewrites looks for relations that have got a new file since the position recorded them. It notes those that it cannot prove
+// harmless in the rewrites of their tables.
 func (f *follower) findRewrites(ctx context.Context, tables []*pgTable) error {
 	for _, t := range tables {
 		if !f.knows(t) || t.problem != nil || f.SnapshotOnly {
@@ -79,8 +80,8 @@ func (f *follower) findRewritesOf(ctx context.Context, old *capture.Table, t *pg
 	return nil
 }
 
-// examineFile reports whether the rows of a relation prove its new file harmless. Otherwise it returns the transaction whose TRUNCATE
-// would, or 0 for none.
+// examineFile reports whether the rows of a relation prove its new file harmless. If they do not, the file is still harmless provided
+// that the log has a TRUNCATE by the transaction xid. xid is 0 if no TRUNCATE can explain the file.
 func (f *follower) examineFile(ctx context.Context, t *pgTable, oid uint64) (xid uint32, harmless bool, _ error) {
 	rows, err := f.query(ctx, pgRewriterQuery, fmt.Sprint(oid))
 	if err != nil || len(rows) == 0 {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// This file finds out which transactions a snapshot's query sees, so that their changes can be skipped in the log. On a primary they are
+// identified by their IDs, and on a standby by the LSN up to which it has replayed the log.
+
 const (
 	pgBeginSnapshot   = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
 	pgVisibilityQuery = "SELECT txid_snapshot_xmax(txid_current_snapshot()) UNION ALL SELECT txid_snapshot_xip(txid_current_snapshot())"
@@ -35,8 +38,9 @@ func (f *follower) beginSnapshot(ctx context.Context, first ...string) (*capture
 	return v, nil
 }
 
-// beginOnStandby tries until the standby has replayed nothing while it took the snapshot. All statements are sent at once, so that this
-// is a fraction of a millisecond.
+// beginOnStandby opens the transaction, and reads the replayed LSN before and after it takes its snapshot. It retries until both are
+// equal, because only then is the snapshot's LSN known. All statements are sent at once, so the readings are a fraction of a millisecond
+// apart.
 func (f *follower) beginOnStandby(ctx context.Context, begin []string) (*capture.Visibility, error) {
 	script := strings.Join(slices.Concat([]string{"BEGIN", pgReplayedQuery, "COMMIT"}, begin, []string{pgReplayedQuery}), "; ")
 	for {

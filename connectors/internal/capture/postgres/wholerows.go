@@ -8,7 +8,12 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// This file is about the selections of Changes and SharedChanges that are Keyless, or that reload their tables.
+// This file implements two options of Changes and SharedChanges.
+//
+// With Keyless, a row is identified by all its values, and an update becomes a delete and an insert. A delete must match a row that was
+// emitted earlier. So the table is read again if DDL changes its values, or if a new partition may have brought rows.
+//
+// With Reloads, a table is read again if it may have lost rows that the log does not list, as when a partition is dropped.
 
 // wholeChange is a change of a table without a key. A delete has its old row as row too.
 type wholeChange struct {
@@ -85,7 +90,8 @@ func (f *follower) readAgain(ctx context.Context, t *pgTable, why string) error 
 	return err
 }
 
-// whyReadAgain says why a new snapshot must replace the rows of a table that was once old. It is empty if none must, or may.
+// whyReadAgain says why a new snapshot must replace the rows of a table, given its earlier entry old. It is empty if no snapshot is
+// needed, or if the selection's options allow none.
 func (t *pgTable) whyReadAgain(old *capture.Table) string {
 	switch {
 	case t.Of.Keyless && t.rewrittenColumn(old) != "":
