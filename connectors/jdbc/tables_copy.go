@@ -64,6 +64,9 @@ func (s *store) createCopy(ctx context.Context, step *journal.Step) error {
 	return s.exec(ctx, r.statements...)
 }
 
+// swap applies a Swap: the table step.Table gets the rows of its finished copy step.From. Usually the rows are changed in place
+// (replaceRows). In MySQL, a new key or a type that cannot keep a column's values makes the copy replace the table (exchange). DDL
+// commits at once there, so swap may find that an earlier try has done the work.
 func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	copied, err := s.columns(ctx, step.From)
 	if err != nil {
@@ -184,7 +187,8 @@ func (s *store) insertCopied(w *swapping, values, foreign []string) string {
 	return fmt.Sprintf("%s SELECT %s FROM %s c", head, strings.Join(values, ", "), s.quoted(w.From))
 }
 
-// refill gives the table t of a Swap the rows of its copy c, which has the same key.
+// refill makes the table t equal to its copy c, which has the same key. It deletes the rows that the copy lacks, updates those that
+// differ, and inserts the new ones. values has an expression over c for each field.
 func (s *store) refill(ctx context.Context, w *swapping, values []string) error {
 	table, copied := w.table.only(), s.quoted(w.From)
 	var joins, equal, sets, foreign []string

@@ -52,8 +52,9 @@ func (s *store) refuseIf(ctx context.Context, reason error, condition string, ar
 	return journal.Refusef("%w", reason)
 }
 
-// checkClaimed refuses an unrequested Swap that overwrites a foreign column with a new one of the source. A column that was added ahead
-// of the source's passes: each row has NULL or the value of its key in the copy, or all have one value that the source has too.
+// checkClaimed refuses an unrequested Swap that would overwrite a foreign column with a new source column of the same name. A user may
+// just have added the column to the target first, so two cases pass: each row has NULL or the same value as its row in the copy, or all
+// rows have a single value that also occurs in the copy.
 func (s *store) checkClaimed(ctx context.Context, w *swapping) error {
 	for _, f := range w.Fields {
 		if !w.Claims(f.Name) || indexOf(w.have, f.Name) < 0 || indexOf(w.have, w.OldName(f.Name)) < 0 {
@@ -70,8 +71,8 @@ func (s *store) checkClaimed(ctx context.Context, w *swapping) error {
 	return nil
 }
 
-// differsByKey returns the condition that a row has a value in a column which the copy lacks for it. A row that is known to be deleted
-// does not count.
+// differsByKey returns an SQL condition that holds if some row of the table has a value in column, and the copy does not have that value
+// under the same key. A row that is known to be deleted does not count.
 func (s *store) differsByKey(w *swapping, column string) string {
 	join, _ := s.sharedJoin(w)
 	if join == "" {
@@ -197,8 +198,9 @@ func (s *store) sharedJoin(w *swapping) (join, columns string) {
 	return strings.Join(joins, " AND "), strings.Join(names, ", ")
 }
 
-// keepForeign precedes a Swap that replaces all rows. It returns the foreign columns whose values are now in the copy. Unless the key
-// stays the same, a row that the copy lacks may just have changed, so only a requested copy may lose its values.
+// keepForeign writes the values of the foreign columns into the copy, before a Swap replaces all rows. It returns the columns that it has
+// saved. With sameKey, a row that the copy lacks was deleted. Otherwise the row may only have another key, so keepForeign refuses to lose
+// its values unless a user has requested the copy.
 func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]string, error) {
 	foreign, err := s.foreignColumns(ctx, w)
 	if err != nil {

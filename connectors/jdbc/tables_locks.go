@@ -31,8 +31,8 @@ func (s *store) lockSettings(wait time.Duration) string {
 	return fmt.Sprintf("LOCAL lock_timeout = '%ds'", int64(wait.Seconds()))
 }
 
-// definePatiently is define. A step may need a lock at its end, as when MySQL rebuilds a table. So that its work is not lost over and
-// over, the next try waits for as long as that work took.
+// definePatiently applies a step through define, with a lock timeout that adapts. A step may need a lock at its end, as when MySQL
+// rebuilds a table. So that its work is not lost over and over, the next try waits for as long as that work took.
 func (s *store) definePatiently(ctx context.Context, step *journal.Step) error {
 	clock, wait := timeservice.Wall{}, max(lockWait, s.lostWork[step.Version])
 	delete(s.lostWork, step.Version)

@@ -22,7 +22,9 @@ func (s *store) nextNumber(ctx context.Context, w *swapping) (string, error) {
 	return option[1], err
 }
 
-// carryNumbers runs the update of carry. It first moves the copy's numbers out of the way, and then gives the new rows the next ones.
+// carryNumbers runs the statement carry, which writes the table's foreign values into the copy. To avoid duplicates, it first shifts the
+// copy's numbers above all that the table has used. Rows that still have such a number afterwards are new, and get the table's next
+// numbers.
 func (s *store) carryNumbers(ctx context.Context, w *swapping, carry string) error {
 	next, err := s.nextNumber(ctx, w)
 	if err != nil {
@@ -38,7 +40,8 @@ func (s *store) carryNumbers(ctx context.Context, w *swapping, carry string) err
 		update+s.onlySetting(w, name+" = (@weir_number := @weir_number + 1)")+" WHERE "+name+" > @weir_last ORDER BY "+name)
 }
 
-// continueNumbers gives a copy that will replace its table the counter of that. The server raises it above the copy's numbers.
+// continueNumbers gives the copy the AUTO_INCREMENT counter of the table that it will replace. The server raises the counter above the
+// copy's numbers.
 func (s *store) continueNumbers(ctx context.Context, w *swapping) error {
 	if w.numbered == "" {
 		return nil

@@ -9,9 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// A run that dies before its first checkpoint is unknown to the next, which restores the same checkpoint. Its open transactions block the
-// readers of their topics. They must be told from those of a live copy of the job that writes elsewhere, and only their topics tell. A
-// sink whose messages choose their topics does not know its own at the start, so it decides when it has written to them.
+// This file aborts the transactions that a dead run of the job has left open, because they block the readers of their topics.
+//
+// A run that dies before its first checkpoint is unknown to the next run, which restores the same checkpoint. Both have the same origin:
+// the first run from whose state they descend. But so does a live copy of the job that writes elsewhere. So a transaction of such a run,
+// a sibling, is aborted only if it shares a topic with this run. A sink that chooses a topic for each message does not know its topics at
+// the start. It remembers the siblings, and decides after it has written messages.
 
 // offsetsTopic is in every transaction, which marks its commit there.
 const offsetsTopic = "__consumer_offsets"
@@ -22,7 +25,8 @@ type sibling struct {
 	topics kadm.TopicsSet
 }
 
-// noteSibling reports whether such a transaction has messages in the sink's own topic. If not, it is kept for abortReplaced.
+// noteSibling reports whether the sibling with a transactional id has messages in the sink's configured topic. If not, it remembers the
+// sibling for abortReplaced.
 func (c *committer) noteSibling(ctx context.Context, id string) (replaced bool, _ error) {
 	all, err := c.brokers.admin().DescribeTransactions(ctx, id)
 	if err != nil {

@@ -30,7 +30,7 @@ func (s *Server) openMySQL() (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
-// CheckPostgresFiles covers the options of a URL from which the driver reads files.
+// CheckPostgresFiles fails if an option of the URL would make the driver read a file that package confine forbids.
 func (s *Server) CheckPostgresFiles() error {
 	address := strings.ReplaceAll(s.URL+"&", "sslrootcert=system&", "&") // that names the machine's authorities
 	return confine.CheckParameters(address, "sslrootcert", "sslcert", "sslkey", "passfile", "servicefile")
@@ -114,6 +114,7 @@ func (s *Server) parseMySQL() (c *mysql.Config, stores map[string]string, _ erro
 	return c, stores, nil
 }
 
+// Check validates the URL without connecting.
 func (s *Server) Check() error {
 	db, err := s.Open()
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Mapper selects a column of the tables of mappings. Its zero value is that of the JDBC catalog, without booleans.
+// Mapper maps the column types of a database to SQL types. Its zero value maps them as the JDBC catalog does, with TINYINT(1) as an
+// integer.
 type Mapper struct {
 	// Pipeline selects the mappings of pipelines.
 	Pipeline bool
@@ -114,8 +115,8 @@ var nativeTypes = []string{
 	"int4multirange", "int8multirange", "nummultirange", "datemultirange", "tsmultirange", "tstzmultirange",
 }
 
-// Native returns the type of PostgreSQL that a target there keeps although the pipeline carries its values as strings, or "".
-// It has no upper bound of a length or a precision, so that the source can raise those.
+// Native returns the type that a column should get in a PostgreSQL target although the pipeline carries its values as strings, such as
+// uuid. It returns "" if there is no such type. The result omits a maximum length or precision, so that the source can raise those.
 func (m Mapper) Native(text string) string {
 	element, _ := strings.CutSuffix(text, "[]")
 	switch name := parsePostgres(element).name; {

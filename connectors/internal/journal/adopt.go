@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
-// This file takes over tables that exist. An entry of Table has the replica.Existing.Owner of each, and outlasts the pipeline.
+// This file handles a Create whose table already exists. The committer adopts the table if its key fits and replica.Existing.Adopt
+// accepts its rows. That decision depends on the table's owner: the source table from which it was filled. The store keeps each owner in
+// an entry that outlasts the pipeline, so a job that starts without state can recognize the rows of an earlier job.
 
 func ownerKey(table replica.Name) string { return "owner/" + idOf(table.Database, "/", table.Table) }
 
@@ -38,7 +40,8 @@ func existing(ctx context.Context, s Store, table replica.Name) (e replica.Exist
 	return e, err
 }
 
-// noteRemoval follows an applied step that may have taken all older rows from a table.
+// noteRemoval updates the records after a step was applied. A target that has lost all its older rows no longer counts as prefilled, and
+// the name of a dropped or renamed table no longer has an owner.
 func (c *committer) noteRemoval(ctx context.Context, p *progress, s *Step) error {
 	switch {
 	case s.Copy:

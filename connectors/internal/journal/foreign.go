@@ -6,12 +6,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file tells a Swap's own columns and keys from what others have added to its table.
+// A Swap replaces the rows of a target with those of a new copy. Users may have added columns to the target, called foreign columns,
+// whose values exist nowhere else. This file tells a Store which columns are foreign, and whether the key can match old rows with new
+// ones.
 
-// Foreign reports whether a column of the table is the pipeline's neither before nor after a Swap.
+// Foreign reports whether a column of the target is foreign: the pipeline writes it neither before nor after the Swap.
 func (s *Step) Foreign(column string) bool { return s.IndexOf(column) < 0 && s.Was.IndexOf(column) < 0 }
 
-// Claims reports whether a Swap that nobody has requested makes a column the pipeline's.
+// Claims reports whether the pipeline begins to write a column with a Swap that no user has requested. If the target already has that
+// column, the Swap could overwrite a user's values.
 func (s *Step) Claims(column string) bool {
 	return !s.Requested && s.Was != nil && s.Was.IndexOf(column) < 0 && s.IndexOf(column) >= 0
 }

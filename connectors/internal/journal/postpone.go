@@ -13,7 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/partialcommit"
 )
 
-// This file queues the steps of a target that is locked or forbidden, and applies them when it is free again.
+// This file keeps one blocked target from delaying the others. A target is blocked if its table is locked, or the user lacks a privilege.
+//
+// postpone gives the target a queue, and enqueue saves its steps in the store instead of applying them. resume retries the queues that
+// are due, and drain applies their steps in order. While a queue remains, Commit returns a partialcommit.Error, so that the engine calls
+// it again even if there is no new checkpoint.
 
 const (
 	// A queue is tried again after pauseFactor times as long as its last try took, within these bounds. Other tables wait during a try.
@@ -54,6 +58,7 @@ func (c *committer) postpone(ctx context.Context, next *commit, s *Step, why blo
 	})
 }
 
+// enqueue saves a step of the commit next, together with its rows, as the last entry of q.
 func (c *committer) enqueue(ctx context.Context, q *queue, next *commit, s *Step) error {
 	step := *s
 	if s.Staged != "" { // that entry is discarded with the commit
@@ -73,8 +78,9 @@ func (c *committer) enqueue(ctx context.Context, q *queue, next *commit, s *Step
 	return c.store.Save(ctx, key, entry)
 }
 
-// resume gives the queues a turn, and returns the result of Commit. last is the last commit that it has seen, and waiting has the
-// committables from that one on, if they could not be queued.
+// resume applies queued steps for about queueTurn, and returns the result of Commit. last is the last commit that Commit has seen.
+// waiting has the committables from that one on, if they could not be queued. If only queues remain, a copy of last without steps stays
+// pending as a reminder.
 func (c *committer) resume(ctx context.Context, last *commit, waiting [][]byte) error {
 	due := func(a, b *queue) int { return cmp.Compare(c.retryAt[a.ID], c.retryAt[b.ID]) }
 	rest := &partialcommit.Error{Rest: waiting, Reason: "the tables are catching up"}
@@ -124,7 +130,8 @@ func describeQueues(queues []*queue, othersWait bool) string {
 	return text + ", and the other tables continue"
 }
 
-// drain is advance for the oldest commit of a queue, so that a refusal undoes no earlier one. It removes a queue that is empty.
+// drain applies the next steps of the queue with an ID, and returns the step that has failed, if any. It takes the steps of only one
+// commit, so that a refusal rolls back no earlier commit. It removes a queue that is empty.
 func (c *committer) drain(ctx context.Context, p *progress, pipeline string, id uint64) (failed *Step, _ error) {
 	at := slices.IndexFunc(p.Queues, func(q *queue) bool { return q.ID == id })
 	if at < 0 {

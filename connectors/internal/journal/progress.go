@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
+// This file has the record that the committer keeps on the target's server. Commits are repeated after a failure, and the record says
+// which of their steps are already applied. It also reveals a job that was restored from too old a checkpoint, or a server that has lost
+// commits (begin), and it remembers the stopped targets (admit).
+
 // maxWriters is how many attempts a progress record remembers. A checkpoint has the pending commits of a few at most.
 const maxWriters = 100
 
@@ -27,6 +31,7 @@ type progress struct {
 	Queues []*queue `json:"queues,omitempty"`
 }
 
+// turn says that the attempt Writer has made the commits from the number From on.
 type turn struct {
 	Writer string `json:"writer"`
 	From   uint64 `json:"from"`
@@ -101,7 +106,9 @@ func (p *progress) begin(c *commit) error {
 
 func (s *Step) changesDefinition() bool { return s.Action != Write && s.Action != Truncate }
 
-// admit reports whether a step is to be applied, and follows the stop of its target (I3).
+// admit reports whether a step is to be applied, and updates the stop of its target (I3). A stopped target skips its writes until a
+// CreateCopy begins a new copy, whose Swap ends the stop. If the table has missed a schema change, admit modifies s to start from the
+// shape that the table really has.
 func (p *progress) admit(s *Step) bool {
 	stop := p.Stopped[s.Target]
 	switch {

@@ -60,7 +60,7 @@ func (p *progress) queuesOf(s *Step) (all []*queue) {
 	return all
 }
 
-// cursorOf returns the version up to which the sequence that has a step is applied.
+// cursorOf returns the counter that records whether s is applied: the Version of the queue that holds s up, or else the pipeline's.
 func (p *progress) cursorOf(s *Step) *uint64 {
 	if queues := p.queuesOf(s); queues != nil {
 		return &queues[0].Version

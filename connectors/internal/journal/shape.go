@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file describes a target's columns and key before and after a step. A Store compares the two shapes, so that it alters only what
+// the source has changed, and keeps the changes of users (I6).
+
 // Shape is the part of a table's definition that the pipeline owns. The table may have more columns, and other types.
 type Shape struct {
 	// Key has indexes in Fields.

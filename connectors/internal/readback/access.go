@@ -1,6 +1,6 @@
 package readback
 
-// Access describes what a topic takes from a writer.
+// Access describes whether a writer may write to a topic, and how large its messages may be.
 type Access struct {
 	// Problem says why the brokers would refuse all messages. It is empty if they would not, or do not tell.
 	Problem  string

@@ -8,6 +8,12 @@ import (
 	"slices"
 )
 
+// This file has the decisions that all sinks with tables share; start with Lifecycle.Take. A source is a table of the captured database,
+// and a target is a table of the sink. A source may have several targets, and several sources may be merged into one target.
+//
+// A source is announced at its first batch in an attempt, and again at each Schema or Reload. The Lifecycle then asks the sink for the
+// names of the targets (Route), lets it create or alter them (Bind), and keeps the feed with which it writes the following rows (Feed).
+
 // Target is the part of a sink's record of a table that a Lifecycle uses. A sink embeds it, and keeps it in its state as JSON.
 type Target struct {
 	Layout
@@ -174,7 +180,7 @@ func (l *Lifecycle[T, F]) announce(b *Batch) error {
 type Start uint8
 
 const (
-	// KeepsRows writes the rows that follow over them.
+	// KeepsRows keeps the target's rows, and writes the following rows over them.
 	KeepsRows Start = iota
 	// DeletesRows truncates the target first.
 	DeletesRows
@@ -228,7 +234,8 @@ func (l *Lifecycle[T, F]) truncate(source *announced[T, F], b *Batch) error {
 	return nil
 }
 
-// drop drops the targets of a source only if that is gone, so that no edit of the selection loses a table.
+// drop handles a source that was dropped or is no longer selected. Its targets may be dropped only in the first case, so that no edit of
+// the selection loses a table.
 func (l *Lifecycle[T, F]) drop(b *Batch) error {
 	id, what := b.Table.ID, b.Table.Source+" is no longer selected"
 	if b.Gone {

@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file serves sinks that append messages, as to a Kafka topic. They have no table to alter, but the policy for schema changes still
+// decides which columns the messages have. These are the shown columns. For example, if the policy ignores a new column, Log.Announce
+// leaves it out of the Shown table, and Shown.Arrange removes it from the rows.
+
 // Log is the life cycle of the targets that are logs. It applies schema.change.behavior to the columns that their messages show of each
 // source table, and keeps the stopped tables.
 type Log struct {

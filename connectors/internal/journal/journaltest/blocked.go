@@ -18,7 +18,7 @@ func (s fusedStore) Obstacle(err error) journal.Obstacle {
 	return s.Store.Obstacle(err)
 }
 
-// Postpones is Commit, after which a table must be postponed for a reason.
+// Postpones commits the batches, and fails the test unless a table is then postponed with a message that contains reason.
 func (j *Job) Postpones(reason string, batches ...replica.Batch) {
 	j.t.Helper()
 	j.Commit(batches...)
