@@ -56,7 +56,7 @@ func (c *contact) reset() {
 
 var errSilent = errors.New("they are reachable, but report no error")
 
-// reason is what was wrong last, if nothing has been right since.
+// reason returns the last connection error, or errSilent if no connection has failed since a broker last answered.
 func (c *contact) reason() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,7 +72,7 @@ func refused(err error) bool {
 		errors.Is(err, kerr.IllegalSaslState)
 }
 
-// lost is an error when no broker has answered for so long.
+// lost returns an error if the brokers refuse the login, or if a connection has failed and no broker has answered for the given time since.
 func (c *contact) lost(after time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,6 +21,10 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// This file sends one fetch request for the partitions of many readers. fetchsharing.go defines loans, and decides when they begin and end.
+// Each group has a client and a goroutine, which requests all lent partitions, delivers the messages to their readers, and then waits for
+// the next wave (connectors.Waves).
+
 const (
 	// A shared response has at most so many bytes for one partition, and for all. A partition with more has a backlog.
 	sharedPartitionBytes, sharedResponseBytes = 1 << 20, 8 << 20
@@ -30,7 +34,7 @@ const (
 	sharedWait = time.Second
 )
 
-// fetchGroups are those of this process.
+// fetchGroups is the registry of this process's fetch groups.
 var fetchGroups = struct {
 	// Mutex guards all, and the loans of its groups. It is locked after that of a fetcher.
 	sync.Mutex
@@ -74,6 +78,8 @@ type fetchGroup struct {
 	sorted []*loan
 }
 
+// joinFetchGroup adds a loan to a group with the given key, and starts that group if necessary. A group fetches each partition only once,
+// so a second reader of the partition joins the group with the next ordinal.
 func joinFetchGroup(key fetchGroupKey, n *loan) {
 	fetchGroups.Lock()
 	defer fetchGroups.Unlock()
@@ -114,6 +120,7 @@ func (g *fetchGroup) members() []*loan {
 	return g.sorted
 }
 
+// run fetches until the group has no loans. After a failure, it delivers the error to each loan, which ends that loan.
 func (g *fetchGroup) run(ctx context.Context, c Cluster) {
 	err := kit.Guard(func() error { return g.fetchWaves(ctx, &c) })
 	for ctx.Err() == nil { // loans may be added until the last has ended
@@ -202,6 +209,8 @@ func (s *sharedFetch) fetch(ctx context.Context, loans []*loan) (bool, error) {
 	return len(woken) > 0, nil
 }
 
+// unpin gives each partition of a large response its own copy of its bytes, so that one queued message does not keep the whole response in
+// memory.
 func unpin(resp *kmsg.FetchResponse) {
 	bytes := 0
 	for _, t := range resp.Topics {
@@ -219,7 +228,8 @@ func unpin(resp *kmsg.FetchResponse) {
 	}
 }
 
-// request also returns the part of each loan.
+// request builds one fetch request for loans that are sorted by topic. The second result has the request's entry for each loan, in the same
+// order.
 func (s *sharedFetch) request(loans []*loan) (*kmsg.FetchRequest, []kmsg.FetchRequestTopicPartition) {
 	req, asked := kmsg.NewPtrFetchRequest(), make([]kmsg.FetchRequestTopicPartition, len(loans))
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(sharedWait.Milliseconds()), 1, sharedResponseBytes

@@ -12,11 +12,14 @@ import (
 // The reader's own client keeps the partition, paused. It gets it back for anything unusual: an error, a new leader, a backlog,
 // backpressure or silence. So all of those are handled in one place, as if nothing were shared. Each side continues at or before
 // lane.fetched, so a move leaves no gap, and the split reader skips the messages that both have delivered.
+//
+// A lane is a reader's queue of fetched messages for one partition. A loan begins in considerLoan. The group then calls deliver with each
+// response, until endLoan. Finally the subtask calls reclaim, which resumes the reader's own client.
 
 const (
 	// A partition is lent after calmResponses in a row that have at most calmResponseBytes, and are at most calmGap apart.
 	calmResponses, calmResponseBytes, calmGap = 8, sharedPartitionBytes / 4, 2 * time.Second
-	// After a failure, and after a backlog or backpressure, it needs so many more.
+	// These are the additional calm responses that a partition needs after a failure, and after a backlog or backpressure.
 	failurePenalty, backlogPenalty = 400, 40
 	// A partition returns after quietAfter without a message, so that its next one does not wait for the waves of other partitions.
 	quietAfter = 10 * time.Second
@@ -50,7 +53,8 @@ func (f *fetcher) keepsUp(l *lane) bool {
 	return l.err == nil && !l.behind && f.waiting <= maxWaiting && len(l.queue) <= maxSharedResponses
 }
 
-// considerLoan follows each response of the reader's own client, which had so many bytes for l. The caller holds mu.
+// considerLoan lends the partition of l to a group once it has had enough calm responses. It is called after each response of the reader's
+// own client, with the bytes that the response had for l. The caller holds mu.
 func (f *fetcher) considerLoan(l *lane, bytes int) {
 	if l.err != nil {
 		f.endLoan(l)
@@ -119,7 +123,8 @@ func (n *loan) deliver(p kgo.FetchPartition, next int64) bool {
 	return len(p.Records) > 0 || l.loan == nil
 }
 
-// endLoan does nothing for a lane without one. The caller holds mu.
+// endLoan removes a lane from its group, if it has one. If the reader's own client has paused the partition, it queues the loan for
+// reclaim. The caller holds mu.
 func (f *fetcher) endLoan(l *lane) {
 	if l.loan == nil {
 		return
@@ -137,7 +142,8 @@ type returnedLoan struct {
 	at kgo.EpochOffset
 }
 
-// takeReturned omits the lanes that are, or will be, forgotten.
+// takeReturned empties the queue of ended loans, and returns those whose partitions must be resumed. It omits the lanes that the client no
+// longer fetches, or is about to give up.
 func (f *fetcher) takeReturned() (all []returnedLoan) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/connectors/internal/readback"
 )
 
-// This file lets a writer read what its topics have got.
+// This file lets a pipeline read back the messages of the topics that it writes, to compare them with a new copy of a table. An extent is a
+// range of offsets in one partition.
 
 // Drainer is implemented by the writers of Sink.
 type Drainer interface {

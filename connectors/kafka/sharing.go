@@ -19,6 +19,9 @@ import (
 // use one client in each process, and a wave takes one request for each broker. A subtask that writes much uses its own, because the
 // subtasks of a backlog would contend for a shared one. A writer changes clients only while none of its messages is in flight, so they
 // stay in order.
+//
+// An outbox tracks a writer's messages in flight on one client. A writer has one outbox for its own client, and may get a second for the
+// shared client. review and outboxFor choose between the two, and route makes the switch.
 
 const (
 	// A writer shares once it has written no more than calmBytes in calmTime, and until it writes more.
@@ -27,7 +30,7 @@ const (
 	maxSharedMessage = 64 << 10
 )
 
-// writerGroups are those of this process. Each subtask may have a sink of its own, so that their writers must meet here.
+// writerGroups is the registry of this process's writer groups. It is global, because each subtask may have its own instance of the sink.
 var writerGroups = struct {
 	// Mutex guards all, and the groups in it.
 	sync.Mutex
@@ -79,7 +82,8 @@ func joinWriters(c *Cluster, topic string, ctx *connectors.WriterContext, own *o
 	return &sharing{key: key, group: g, cluster: c, clock: ctx.Clock, log: ctx.Log, own: own, since: ctx.Clock.Nanos()}
 }
 
-// review is called when the subtask has run out of input. s may be nil.
+// review decides, at most once in calmTime, whether the writer has written little enough to use the shared client. It is called when the
+// subtask has run out of input. s may be nil.
 func (s *sharing) review() error {
 	if s == nil || time.Duration(s.clock.Nanos()-s.since) < calmTime {
 		return nil
@@ -145,7 +149,8 @@ func (s *sharing) leave(abandons bool) {
 	}
 }
 
-// route sets w.out for a message.
+// route sets w.out to the outbox for a message. If messages are in flight, a switch to the writer's own client waits for them, and a switch
+// to the shared client is left to a later message.
 func (w *writer[T]) route(r *kgo.Record) error {
 	switch to := w.sharing.outboxFor(r); {
 	case to == w.out:

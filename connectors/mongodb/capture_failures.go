@@ -39,7 +39,8 @@ type probe struct {
 	passed atomic.Pointer[bson.Timestamp] // the cluster time after its success
 }
 
-// copyPatiently is copyFirst, except that it returns errBlocked if a page keeps the stream waiting for too long.
+// copyPatiently continues the first pending snapshot. If snapshots take turns with the change stream, it limits each wait for the server,
+// and returns errBlocked when that limit is exceeded.
 func (f *captureFollower) copyPatiently(ctx context.Context) error {
 	if f.turnLength == 0 {
 		return f.copyFirst(ctx, func(bool) {})

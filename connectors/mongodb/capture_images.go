@@ -15,6 +15,9 @@ import (
 )
 
 // This file reports the collections whose changes lack their pre- and post-images.
+//
+// A pre-image is the document before a change, and a post-image is the document after it. MongoDB keeps them only for collections that
+// enable them. Without a post-image, the document is looked up later, when it may have changed again or been deleted.
 
 var errNoImages = errors.New("enable changeStreamPreAndPostImages for the collection, and keep the images long enough")
 

@@ -18,8 +18,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/chunked"
 )
 
-// A consumer that is a log must get each change once. So each page of a collection's first snapshot is read at one cluster time, the state
-// records these times by ranges of _id, and the stream drops the changes that their page has seen. A later snapshot replaces no change.
+// This file keeps a log, such as a Kafka topic, from getting a change twice: once within a snapshot, and again from the change stream.
+//
+// Each page of a collection's first snapshot is read at one cluster time, and the state records these times by ranges of _id (exactReader,
+// noteRange). The stream drops a change if the page with its _id was read at or after the time of the change (inFirstCopy). For example, if
+// a page was read at time 10, an update of one of its documents at time 9 is dropped, and one at time 11 is emitted.
+//
+// A later snapshot is one of a collection that the consumer already has. No change is dropped for it.
 
 // The wire versions of MongoDB 5.1, which reads at a cluster time and compares values without a collection, and of 6.0, whose streams
 // report new collections and have images.
@@ -41,7 +46,7 @@ type firstCopy struct {
 	Ranges    []readRange `json:"ranges"`              // ascending
 }
 
-// with returns a map that has one more entry.
+// with returns a copy of a map in which key has the value. Copies of captureState share their maps, so those must not be modified.
 func with[K comparable, V any](all map[K]V, key K, value V) map[K]V {
 	more := make(map[K]V, len(all)+1)
 	maps.Copy(more, all)
@@ -95,7 +100,8 @@ func (f *captureFollower) copiedBefore(name string) bool {
 	return !slices.ContainsFunc(f.state.Copies[name].Ranges, func(r readRange) bool { return !r.At.Before(at) })
 }
 
-// renamedInLog is moved for a collection whose first snapshot the stream has passed.
+// renamedInLog handles the rename of a collection whose first snapshot the stream has passed. The new name gets a later snapshot if one was
+// pending, or if the stream does not require post-images.
 func (f *captureFollower) renamedInLog(from, to string) {
 	old := f.schemas[from]
 	if repeats, later := f.state.Later[from]; later {
@@ -134,7 +140,8 @@ func (f *captureFollower) beginFirstCopy(ctx context.Context, c *mongo.Collectio
 // errPageRead ends a scan after its first page.
 var errPageRead = errors.New("the page is read")
 
-// exactReader is chunkReader for a first copy. The first step of each page has only its range, and the last page of a chunk no more.
+// exactReader returns the reader of chunks for a first snapshot. It reads each page at one cluster time. A page begins with a step that has
+// only its range and that time. The last page of a chunk has no documents.
 func (f *captureFollower) exactReader(c *mongo.Collection, rows int) chunked.Reader[idRange, []step] {
 	start, schema := f.at.Start, f.schemas[f.at.Snapshot[0]]
 	return func(ctx context.Context, chunk idRange, send func([]step) error) error {
@@ -184,7 +191,7 @@ func (f *captureFollower) pageAt(
 	return nil, err
 }
 
-// noteRange gives the first step of a page of exactReader the state that records its range.
+// noteRange records the range and the read time of a page from exactReader, and attaches the resulting state to the page's first step.
 func (f *captureFollower) noteRange(first *step) {
 	name, r := f.at.Snapshot[0], *first.seen
 	c := f.state.Copies[name]

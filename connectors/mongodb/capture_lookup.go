@@ -13,7 +13,8 @@ import (
 
 var errLookUpFailed = errors.New("cannot look up an updated document")
 
-// lookUpPatiently is follower.guardLookUp.
+// lookUpPatiently runs read, which looks up updated documents of a collection, with a time limit. It returns errLookUpFailed if the
+// collection is stopped, if the read is forbidden, or if it times out twice although the server answers. It serves as follower.guardLookUp.
 func (f *captureFollower) lookUpPatiently(ctx context.Context, name string, read func(context.Context) error) error {
 	if f.isStopped(name) {
 		return errLookUpFailed

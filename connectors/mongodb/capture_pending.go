@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// This file keeps the list of pending snapshots. The position in the first is changesState.Range, and those in the others are in
-// captureState.Ranges.
+// This file keeps the list of pending snapshots, changesState.Snapshot. Only the first snapshot in that list is being read, and its
+// position is changesState.Range. The positions of the other snapshots are in captureState.Ranges.
 
 // schedule adds a snapshot, whose reads include all that the stream has reported (I2). A pending one starts over, and a stop ends.
 func (f *captureFollower) schedule(name string) {

@@ -51,7 +51,8 @@ func (f *captureFollower) snapshotDue(quiet bool) bool {
 	return f.rescheduled || f.nextReadable() >= 0 && (quiet || !tokenTime(f.at.Token).Before(f.resumeAt))
 }
 
-// inSnapshot is follower.copied: it reports whether a snapshot has seen a change of the document with an _id, or will.
+// inSnapshot reports whether the stream must drop a change of the document with an _id: a snapshot has seen the change or will see it, or
+// the collection is stopped. It serves as follower.copied.
 func (f *captureFollower) inSnapshot(ctx context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error) {
 	if len(f.state.Stopped) > 0 && f.skips(e.database+"."+e.collection, e) { // this also prevents a look-up, which could fail
 		return true, nil

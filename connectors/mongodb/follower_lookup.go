@@ -8,8 +8,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 )
 
-// A stream has either the post-images of all collections, or the present documents. To use post-images where they exist, the follower
-// asks for those, and looks up the other documents itself.
+// A change stream can deliver an update with its post-image, or with the document as it is now, but that choice applies to all collections.
+// To use post-images where they exist, the follower asks for post-images, and itself looks up the documents of the updates that have none.
 
 // lookUpBytes bounds the documents that are looked up for one page.
 const lookUpBytes = 32 << 20

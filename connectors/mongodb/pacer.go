@@ -36,7 +36,8 @@ func (p *replyPacer) count(change bson.Raw) {
 	p.changes, p.bytes = p.changes+1, p.bytes+len(change)
 }
 
-// await follows a reply, which could have had fetchSize changes. It does not wait after an empty or a full one.
+// await is called after each reply, and waits for the next wave if the follower has caught up. It does not wait after an empty reply, or
+// after one that suggests a backlog. fetchSize is the number of changes in a full reply.
 func (p *replyPacer) await(ctx context.Context, fetchSize int) {
 	caughtUp := p.changes > 0 && p.changes < fetchSize && p.bytes < backlogBytes
 	p.changes, p.bytes = 0, 0

@@ -47,7 +47,7 @@ func (b *changeBuffer) reset(t *messageTable, rows column.Batch) {
 	}
 }
 
-// encode returns a row as the value after of a change.
+// encode encodes a row of the batch into change.after, whatever its operation, and its key for each target into change.keys.
 func (b *changeBuffer) encode(t *messageTable, row int) (c change, err error) {
 	start, firstKey := len(b.text), len(b.keys)
 	b.text, err = t.row(b.text, &b.rows, row)
@@ -67,6 +67,8 @@ func (b *changeBuffer) encode(t *messageTable, row int) (c change, err error) {
 	return c, nil
 }
 
+// changesOf turns the rows of a batch into changes. It joins the two rows of an update into one change, or into a delete and an insert if
+// the key differs. A batch may end between those two rows, so t.old keeps the old row for the next batch.
 func (b *changeBuffer) changesOf(t *messageTable, batch *replica.Batch) ([]change, error) {
 	rows, err := t.Arrange(&batch.Rows)
 	if err != nil {

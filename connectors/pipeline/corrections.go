@@ -16,7 +16,9 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file connects a messageWriter to package reconcile.
+// This file connects the Kafka sink's messageWriter to package reconcile. When a table is copied again, a repair compares that copy with
+// the messages in the topic, and writes the difference as additional messages, the corrections. Repairs run on the writer's goroutine, in
+// short turns between the changes from the source's log.
 
 // correctionHeader marks the messages that report no change of the source's log.
 var correctionHeader = kafka.Header{Key: "weir.correction", Value: []byte("true")}
@@ -39,7 +41,7 @@ func (w *messageWriter) followTable(b *replica.Batch) {
 	}
 }
 
-// noteChange passes a change to the repair of the target with an index. written says that its message follows.
+// noteChange passes a change to the repair of t.targets[target]. written says that the caller will also write the change as a message.
 func (w *messageWriter) noteChange(t *messageTable, target int, c change, origin []byte, written bool) error {
 	to, key := &t.targets[target], ""
 	if written { // the repair may outlast the table, so it must not count a refused message
@@ -81,7 +83,8 @@ func (w *messageWriter) sendCorrection(to *messageTarget, key []byte, rows recon
 	return w.send(to, key, c, origin)
 }
 
-// corrector is reconcile.Config.Corrector.
+// corrector returns a function that writes corrections to the only target of a table. For a row without a key, the message's key has only
+// the target's name. It serves as reconcile.Config.Corrector.
 func (w *messageWriter) corrector(table *replica.Table) (func(string, reconcile.Change) error, error) {
 	t, err := w.sink.newTable(&replica.Shown{Table: *table})
 	if err != nil {

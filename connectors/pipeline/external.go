@@ -64,7 +64,8 @@ func (s externalLog) add(in stream.Stream[replica.Batch], o replica.Options) {
 
 func (externalLog) describe(context.Context, replica.Name) (string, error) { return "not checked", nil }
 
-// copiesRenamed spares a table without a key, which a new copy would stop.
+// copiesRenamed reports whether a renamed table must be copied again because its targets have changed. It is false for a table without a
+// key, which a new copy would stop.
 func (externalLog) copiesRenamed(t *replica.Table, before []replica.Name) bool {
 	return len(t.Key) > 0 && !slices.Equal(before, t.Targets)
 }

@@ -12,7 +12,10 @@ import (
 	"github.com/weirstream/weir/sql/connector"
 )
 
-// sectionReader reads the sections of a file with the options of SQL's connectors, and gives their findings the file's lines.
+// This file reads the keys of one section of a pipeline file, such as source or sink. It uses the option parser of SQL's connectors, and
+// turns the parser's findings into errors and warnings with line numbers.
+
+// sectionReader reads the sections of one file, and collects their mistakes.
 type sectionReader struct {
 	mistakes *mistakes
 	expand   func(key, value string) (string, error) // replaces references to secrets

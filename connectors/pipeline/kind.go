@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/connectors/pipeline/target"
 )
 
-// kindOf says what the targets of a table are. The tables that share a target are not all known, so it counts as an archive if one with
-// soft deletes could be among them.
+// kindOf returns the kind of a table's targets. Not all tables that share a target are known, so a shared target counts as an archive if
+// any transform has soft deletes.
 func (d *definition) kindOf(name database.TableName, targets []replica.Name) target.Kind {
 	rule, _ := d.ruleFor(name) // tableOf reports the error
 	shared := func(to replica.Name) bool { return d.merges(d.tableID(name), to) }

@@ -11,6 +11,9 @@ import (
 )
 
 // This file tells the lasting problem of one topic from an outage. A stopped table loses logged changes, and a restart loses none.
+//
+// So a table that has logged changes to lose is stopped only if its topic was replaced, or if the problem lasts while another topic of the
+// job works. In doubt, the job restarts.
 
 // A problem must last for confirmTime, in which brokers catch up with new topics and rights. They are asked after each confirmPause.
 const confirmTime, confirmPause = 3 * time.Second, 250 * time.Millisecond
@@ -45,7 +48,8 @@ func (w *messageWriter) examine(table uint64, topic string) error {
 	return topicRefusal(problem)
 }
 
-// problemOf says why a topic does not take the messages of a table. It is empty if the topic does, and with an error.
+// problemOf says why a topic does not take the messages of a table. The text is empty if the topic takes them, or if the brokers could not
+// be asked.
 func (w *messageWriter) problemOf(table uint64, topic string) (string, error) {
 	access, err := w.accessTo(topic)
 	if err != nil {

@@ -16,6 +16,10 @@ import (
 
 // This file tells a sink that corrects its targets where each later copy of a table begins and ends. The source announces a copy before
 // the log has reached its cause, and the changes in between say nothing about the rows that the copy will find.
+//
+// A later copy is a snapshot of a table whose targets already have its rows. The source's EventReload makes the copy due. At the copy's
+// first row, or at its end if it is empty, the converter emits replica.Reload. Once the log has passed all snapshots, it emits
+// replica.CaughtUp for each complete copy, and replica.Uncopied for each missing or incomplete one.
 
 const copiesSection, copiesFormat = "later-copies", "pipeline.copies/1"
 
@@ -55,7 +59,8 @@ func (c *converter) snapshotCopies(s *state.Snapshot) {
 	}
 }
 
-// variesByChange is replica.Batch.ByKey.
+// variesByChange reports whether the transform may give different results for the same source row, through soft deletes or volatile
+// columns. The sink can then match messages only by key (replica.Batch.ByKey).
 func (m *mappedTable) variesByChange() bool {
 	if m.transform == nil {
 		return false
@@ -64,7 +69,8 @@ func (m *mappedTable) variesByChange() bool {
 	return m.SoftDeletes || len(columns) > 0
 }
 
-// copyLacksRows is replica.Batch.Incomplete: a filter passes other rows than it used to, or a stopped table may share a target.
+// copyLacksRows reports whether a new copy may lack rows that belong in its targets (replica.Batch.Incomplete). That is so if the filter is
+// volatile, or if a stopped table may share a target.
 func (c *converter) copyLacksRows(m *mappedTable) bool {
 	if m.transform != nil && !m.SoftDeletes { // with soft deletes, no copy deletes a row anyway
 		if _, filter := m.transform.volatile(); filter {
@@ -74,7 +80,8 @@ func (c *converter) copyLacksRows(m *mappedTable) bool {
 	return len(c.stops.States()) > 0 && slices.ContainsFunc(m.Targets, func(to replica.Name) bool { return c.merges(m.Source, to) })
 }
 
-// sourceMark is the value of readback.SourceHeader.
+// sourceMark returns a short hash of the source's address. Messages carry it in readback.SourceHeader, so that a repair can recognize the
+// messages of another database.
 func (d *definition) sourceMark() string {
 	return fmt.Sprintf("%.4x", sha256.Sum256([]byte(cmp.Or(d.hosts, d.capture.Server.String()))))
 }
@@ -113,7 +120,8 @@ func (c *converter) followCopies(e *database.Event) {
 	}
 }
 
-// advance takes a row of a snapshot, or its end.
+// advance handles a row of a snapshot, or its end. If the event is the first of the copy that is due, it tells the sink that the copy
+// begins.
 func (c *converter) advance(l *laterCopy, e *database.Event) {
 	l.Ended = e.Kind == database.EventSnapshotEnd
 	switch {

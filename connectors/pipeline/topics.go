@@ -17,8 +17,9 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file stops a table whose topic does not take its messages. A message that the brokers refuse fails the transaction of all tables,
-// so each attempt checks a topic before its first message, and each size. The attempt after a refusal finds its cause.
+// This file stops a table whose topic does not take its messages. A message that the brokers refuse fails the transaction of all tables. So
+// each attempt of the job checks a topic before the first message to it, and checks the size of every message. If the brokers still refuse
+// a message, the job restarts, and these checks find the cause in the next attempt.
 
 // Brokers may create a deleted topic again without refusing any message. So a checkpoint looks for deleted topics if reviewInterval has
 // passed, and waits at most reviewTimeout for the answer.
@@ -45,7 +46,8 @@ func (w *messageWriter) stopAtRefusal(t *replica.Table, err error) error {
 	return w.schemas.Stop(t, err)
 }
 
-// checkTopics is called before the messages of a table.
+// checkTopics must be called before a table's messages are written. If any of the table's targets is unchecked, it examines their topics,
+// and records their identities. It returns a replica.Refusal if the table must stop.
 func (w *messageWriter) checkTopics(t *messageTable) error {
 	if !w.schemas.Corrects {
 		return nil
@@ -72,6 +74,8 @@ func (w *messageWriter) checkTopics(t *messageTable) error {
 	return nil
 }
 
+// accessTo returns the rights and limits for a topic. It asks the brokers, unless their last answer showed an existing topic without a
+// problem.
 func (w *messageWriter) accessTo(topic string) (*readback.Access, error) {
 	if known := w.topics.access[topic]; known != nil && known.Problem == "" && !known.Identity.Absent {
 		return known, nil

@@ -38,7 +38,7 @@ func (c *converter) explainFiltered(t *tableRows) {
 	}
 }
 
-// batchText is the operators.Step.Text of the converter.
+// batchText formats a replica.Batch for traces, with its rows and the names of its targets. It is the converter's operators.Step.Text.
 func batchText(v any) string {
 	b, text := v.(*replica.Batch), "{}"
 	if b.Kind == replica.Rows {

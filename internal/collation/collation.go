@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Key returns valid UTF-8 without a zero byte. Any goroutine may call it.
+// Key maps a string to its sort key, which is valid UTF-8 without a zero byte. Any goroutine may call it.
 type Key func(text string) string
 
 // The names of the collations of citext.
@@ -41,7 +41,7 @@ func OfMySQL(name string) string {
 	return name
 }
 
-// Find returns nil for an unknown name. uncased has the letters that LowerUnicode leaves as they are.
+// Find returns the Key of a collation, or nil for an unknown name. uncased has the letters that LowerUnicode leaves as they are.
 func Find(name, uncased string) Key {
 	switch {
 	case name == LowerASCII:
@@ -78,7 +78,8 @@ func Capitals() string {
 	return string(all)
 }
 
-// OfLower returns the arguments of Find for a server that has made lowered of Capitals. name is "" if it has rules of its own.
+// OfLower identifies how a server converts to lower case, and returns the matching arguments for Find. lowered is the server's result for
+// the string from Capitals. name is "" if no supported collation gives that result.
 func OfLower(lowered string) (name, uncased string) {
 	capitals := Capitals()
 	if Find(LowerASCII, "")(capitals) == lowered {
@@ -103,6 +104,8 @@ const (
 	beforeGreater
 )
 
+// key returns the Key that concatenates the weights of a string's characters. pads selects PAD SPACE, under which trailing spaces do not
+// count.
 func (w weights) key(pads bool) Key {
 	space := w.appendOf(nil, ' ')[0]
 	return func(text string) string {

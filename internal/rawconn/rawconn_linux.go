@@ -23,7 +23,7 @@ type rawConn struct {
 	socket syscall.RawConn
 }
 
-// Wrap returns conn itself unless it is a TCP connection.
+// Wrap returns a connection whose small reads and writes use raw system calls. It returns conn itself if that is not a TCP connection.
 func Wrap(conn net.Conn) net.Conn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -36,7 +36,7 @@ func Wrap(conn net.Conn) net.Conn {
 	return &rawConn{conn, socket}
 }
 
-// WriteBuffers is all.WriteTo(dst), which would not write several buffers of a wrapped connection in one system call.
+// WriteBuffers writes all buffers to dst. Unlike all.WriteTo, it can write several buffers in one system call even if dst comes from Wrap.
 func WriteBuffers(dst io.Writer, all *net.Buffers) (int64, error) {
 	if c, ok := dst.(*rawConn); ok && len(*all) > 1 {
 		dst = c.Conn

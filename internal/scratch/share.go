@@ -30,8 +30,9 @@ func (p *Pool) Check() error {
 	return p.watch(0)
 }
 
-// Holder returns a function that counts one buffer of a share, before it grows to so many bytes. The largest size stays counted
-// until ReleaseBuffers. One goroutine may call the function at a time.
+// Holder returns a function that accounts for one growing buffer in a pool from Share. Call the function with the buffer's new size before
+// allocating it, and allocate only if there is no error. The largest size stays counted until ReleaseBuffers. One goroutine may call the
+// function at a time.
 func (p *Pool) Holder() func(bytes int64) error {
 	var largest int64
 	return func(bytes int64) error {

@@ -20,12 +20,16 @@ import (
 )
 
 // This file asks a cluster's leader to carry out an upgrade. follow.go waits for the outcome.
+//
+// The operator can upgrade a job by its own steps, in which it ends the job and submits the next one. Where the result is the same, it
+// instead requests a change, in which the leader stops the job, starts the new version, and rolls back if necessary. If the leader does not
+// carry the change out, Run.Declined records the version, and the operator takes its own steps for it.
 
 // leaderTimeout is never reached. The operator cancels a late change itself, because the readiness timeout may be edited during an
 // upgrade, and does not count the time in which no operator could create pods.
 const leaderTimeout = 365 * 24 * time.Hour
 
-// digest has the 32 hex digits of a key.
+// digest returns a hash of its arguments as 32 hex digits, which is the form of a change's key.
 func digest(parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 	return hex.EncodeToString(sum[:16])

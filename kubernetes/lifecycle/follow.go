@@ -14,13 +14,17 @@ import (
 )
 
 // This file follows a job through the changes that its leader carries out, for the operator or for a user (I5).
+//
+// Run.Change records the change in the resource's status, and its field Own says that the operator has requested it. Each pass looks the
+// change up at the leader, and calls attend while it is in progress, or conclude once it has ended. The parameter slot points to the field
+// of the status that holds the job, so that the job's successor can be stored there.
 
 const changeEvent = "JobChange"
 
 // Phases of a web.Change in progress.
 const phaseStopping, phaseVerifying, phaseRollingBack = "stopping", "verifying", "rolling-back"
 
-// Changes lists those of a cluster, the newest first. A cluster of release 0.5 has none.
+// Changes lists the job changes of a cluster, the newest first. A cluster of release 0.5 has none.
 func Changes(ctx context.Context, c Cluster) ([]web.Change, error) {
 	all, err := c.Changes(ctx)
 	if err != nil && client.StatusOf(err) != http.StatusNotFound {
@@ -29,7 +33,8 @@ func Changes(ctx context.Context, c Cluster) ([]web.Change, error) {
 	return all, nil
 }
 
-// track is observe for a job that may be replaced by its leader. It puts the successor in *slot, and fails while there is a change.
+// track returns the present view of the job in *slot. If the leader has replaced that job, it first puts the successor in *slot. It returns
+// an error while a change is in progress.
 func (p *Pass) track(ctx context.Context, slot **api.Run) (*view, error) {
 	for {
 		seen, err := p.observe(ctx, *slot)
@@ -79,7 +84,8 @@ func (p *Pass) changesOf(ctx context.Context, cluster string) (Cluster, []web.Ch
 	return c, all, err
 }
 
-// follow takes the next step for the change of *slot. It returns nil once that has none. old is nil if the old version had ended before.
+// follow takes the next step for the change of the job in *slot. It returns nil once the job in *slot has no change. old is the view of the
+// old version, or nil if that version had already ended.
 func (p *Pass) follow(ctx context.Context, slot **api.Run, old *view) error {
 	run := *slot
 	home := p.Fleet.Cluster(run.Cluster)
@@ -204,7 +210,8 @@ func (p *Pass) conclude(ctx context.Context, c Cluster, slot **api.Run, seen web
 	return p.delayed()
 }
 
-// postpones reports whether a change keeps the version of the spec from having its chance. trouble is that of the change.
+// postpones reports whether it is too early to judge the spec's version, because the outcome of a change must be awaited. trouble is the
+// error of this pass's step.
 func postpones(change *api.Change, trouble error) bool {
 	if change.Own && change.Phase == phaseVerifying {
 		return change.Next.Checkpoint > 0

@@ -12,10 +12,14 @@ import (
 )
 
 // This file finds the job and the state that a change has left, also without the leader's record of it (I4).
+//
+// The heirs of a job are the three jobs that its change may start: the new version, a restart of the new version, and a restart of the old
+// version in a rollback. Their ids follow from the id of the change, so the operator can look for these jobs and their checkpoints by
+// itself.
 
 func hasID(id string) func(api.Run) bool { return func(run api.Run) bool { return run.ID == id } }
 
-// programOf is the inverse of web.JobID.
+// programOf returns the program's name from the id of a job, which web.JobID has built from that name and a key.
 func programOf(run *api.Run) string { return run.ID[:max(0, strings.LastIndex(run.ID, "-"))] }
 
 // renamed returns the record of another job of the same version, on the same cluster.

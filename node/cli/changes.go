@@ -54,7 +54,8 @@ func (s *session) changesOf(job []string) ([]web.Change, error) {
 	return slices.DeleteFunc(all, func(c web.Change) bool { return c.Origin != cmp.Or(j.Origin, j.ID) }), err
 }
 
-// finishChange waits for the end of a change, which it may cancel first. It fails if the outcome is the other one.
+// finishChange waits for the end of a change, and fails unless the change is done. With cancel, it first cancels the change, and fails
+// unless the change is rolled back.
 func (s *session) finishChange(c web.Change, cancel bool) (err error) {
 	want := web.ChangeDone
 	if cancel {

@@ -10,6 +10,8 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
+// This file lets a command name a job by a table: a materialized table that the job refreshes, or a table that it inserts into.
+
 // tables returns the materialized tables that the user may see. A node of release 0.5 lists none.
 func (s *session) tables() ([]web.TableHealth, error) {
 	h, err := s.ClusterHealth(s.ctx)
@@ -57,7 +59,8 @@ func tablesNamed(tables []web.TableHealth, name string, w which) (found []web.Ta
 	return found
 }
 
-// jobToEnd is job for a command that ends it. The name of one table must not end the refresh of others.
+// jobToEnd finds the live job that a command is to end. It refuses a table's name if the job also refreshes other tables, because their
+// refresh would end too.
 func (s *session) jobToEnd(name string) (web.Job, error) {
 	j, err := s.job(name, liveJob)
 	if err != nil || identifies(name, j) || !strings.HasPrefix(j.Name, web.TableJobPrefix) {

@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
+// This file serves the requests for changes. A change replaces a job by its next version: in an upgrade, a resumption, or a statement on
+// materialized tables. begin completes the request and checks the user's rights, and leader.Changes then records it and carries it out. The
+// client chooses the change's key, so a repeated request finds the same change.
+
 const (
 	// upgradeTimeout is the default of web.ChangeRequest.Timeout.
 	upgradeTimeout = time.Minute
@@ -285,7 +289,8 @@ func (a *changes) summary(c metadata.Change) web.Change {
 	return w
 }
 
-// view is summary with the warnings that a submission of the new version would have got.
+// view describes a change for clients. For a change that is done, it includes the warnings that a submission of the new version would have
+// got.
 func (a *changes) view(c metadata.Change) web.Change {
 	w := a.summary(c)
 	if c.Phase == metadata.PhaseDone {

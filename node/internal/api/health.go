@@ -143,7 +143,8 @@ func (h *health) sampleInputs() {
 	h.inputs = next
 }
 
-// keepUnresolved keeps the jobs that have an alert, which would end with their records.
+// keepUnresolved keeps the metadata from forgetting the ended jobs that still have a problem. Removing a job's record would also end its
+// alert.
 func (h *health) keepUnresolved(ctx context.Context) error {
 	f, err := web.GatherFacts(ctx, h.api, h.api.Clock, &web.Job{})
 	if err != nil {

@@ -10,6 +10,9 @@ import (
 )
 
 // A source tells how many records wait, but not since when. This file derives that from samples of the end of each split.
+//
+// For example, a split had 100 records at 12:00 and 150 at 12:01. If 120 have been read, the oldest unread record has waited since 12:01 at
+// the latest. Each such sample is a mark, which is dropped when the reader has passed it.
 
 // maxMarks bounds the samples of one backlog. Every second one is dropped beyond it.
 const maxMarks = 128
@@ -91,7 +94,8 @@ func (b *backlog) sample(read, pending int64, now flow.Time) {
 	}
 }
 
-// unreadSince is web.JobNotes.UnreadSince.
+// unreadSince returns when the oldest unread record was first seen, or when a source became unreadable if that is earlier. It is 0 if no
+// input waits.
 func (in *inputHistory) unreadSince() flow.Time {
 	since := in.unreadable
 	for _, b := range in.backlogs {

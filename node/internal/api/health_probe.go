@@ -20,7 +20,9 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// This file fetches the facts about sources for which no request should wait: errors from checkpoints, and the slots of jobs that are down.
+// This file collects, in the background, the facts about sources that are too slow to fetch during a request. For a running job, it reads
+// the error of an unreachable source from the last checkpoint. For a job that does not run, it measures the replication slots, for which
+// PostgreSQL keeps retaining its log.
 
 const (
 	// probeEvery is the pause between two rounds, and probePatience the time for one measurement.

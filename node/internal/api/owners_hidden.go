@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// This file checks writes of which the client or the leader lacks a part: an old name, an error, or an object's whole text.
+// This file checks writes to the catalog that are made with incomplete knowledge. A client of release 0.5 does not say that a write is part
+// of a rename. A user may not be allowed to see a table's error, or a view that calls a function. And the leader may be unable to decrypt
+// an object.
 
 // definedName matches a definition up to the end of its name.
 var definedName = regexp.MustCompile("(?s)^.*?CREATE (?:TABLE|VIEW|MODEL) (?:`[^`]*`\\.?)+")
@@ -50,7 +52,8 @@ func (a *owners) checkWhole(ctx context.Context, x *ownerIndex, key string) erro
 	return &web.Forbidden{Text: o.name + " has failed on inputs that user " + u.Name + " may not read: ask an admin to change it"}
 }
 
-// describeTables is TableChanger.DescribeTables with the checks of this file.
+// describeTables completes a request through TableChanger.DescribeTables. It refuses a change to a table whose error is hidden from the
+// user. It also refuses a change with claims while any table cannot be decrypted, because that table may read the same replication slot.
 func (a *owners) describeTables(ctx context.Context, r *leader.ChangeRequest) error {
 	x, err := a.index()
 	if err != nil {
@@ -71,7 +74,8 @@ func (a *owners) describeTables(ctx context.Context, r *leader.ChangeRequest) er
 	return nil
 }
 
-// checkReadableContent keeps a database or a catalog with an object that cannot be decrypted. A session does not see that object.
+// checkReadableContent refuses to drop a database or a catalog that contains an object which cannot be decrypted. A session does not see
+// that object.
 func (a *owners) checkReadableContent(c web.ObjectChange) error {
 	kind, path, _ := strings.Cut(c.Key, "\x00")
 	if kind != "database" && kind != "catalog" || c.Text != "" && c.Text != c.Old {
@@ -89,7 +93,8 @@ func (a *owners) checkReadableContent(c web.ObjectChange) error {
 	return nil
 }
 
-// checkCallers keeps a function that a view calls, if the user's session cannot see that view. It has a copy of the function's body.
+// checkCallers refuses to change or drop a function that a view calls, if the user's session cannot see that view. The view has a copy of
+// the function's body.
 func (a *owners) checkCallers(x *ownerIndex, u security.User, c web.ObjectChange) error {
 	if c.Old == "" || c.Text == c.Old || !strings.HasPrefix(c.Key, "function\x00") {
 		return nil

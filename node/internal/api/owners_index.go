@@ -18,6 +18,9 @@ import (
 )
 
 // This file tells the Guard who owns what. owners_writes.go gives owners to new jobs and objects, and owners_transfer.go changes them.
+//
+// An object is an entry of the SQL catalog, such as a table or a view. Its key is its kind and the parts of its path, separated by zero
+// bytes. Rights go by its full name, which lacks the kind. An ownerIndex caches the decrypted objects until the catalog changes.
 
 // Definition is the part of an object's text that rights depend on.
 type Definition struct {
@@ -148,6 +151,7 @@ func (x *ownerIndex) withInputs(names ...string) map[string]bool {
 	return x.reach(names, func(*ownedObject) bool { return true })
 }
 
+// reach returns the given names and their transitive inputs. It visits the inputs of an object only if follows accepts that object.
 func (x *ownerIndex) reach(names []string, follows func(*ownedObject) bool) map[string]bool {
 	found := map[string]bool{}
 	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
@@ -188,7 +192,8 @@ func (x *ownerIndex) holding(job string) (tables []*ownedObject) {
 	return tables
 }
 
-// tableOfJob returns web.Job.Table. Names of jobs lack special characters, so several tables may have the same.
+// tableOfJob returns the path of the materialized table after which a job is named, or nil. Names of jobs lack special characters, so
+// several tables may match. It prefers a table whose definition lists the job.
 func (a *owners) tableOfJob(id, name string) (path []string) {
 	if !strings.HasPrefix(name, web.TableJobPrefix) {
 		return nil
@@ -209,7 +214,8 @@ func (a *owners) tableOfJob(id, name string) (path []string) {
 	return path
 }
 
-// ownerOfJob returns the owner of a job whose record or checkpoint names recorded.
+// ownerOfJob returns the present owner of a job. That is recorded, the owner in the job's record or checkpoint, unless the job was
+// transferred with a materialized table.
 func (a *owners) ownerOfJob(id, recorded string) string {
 	if a.access.Guard == nil {
 		return recorded
@@ -221,7 +227,7 @@ func (a *owners) ownerOfJob(id, recorded string) string {
 	return cmp.Or(x.transferred[id], recorded)
 }
 
-// ownerOfRecord is ownerOfJob for a job that the cluster knows.
+// ownerOfRecord returns the present owner of a job that has a record in the metadata.
 func (a *owners) ownerOfRecord(j metadata.Job) string {
 	return a.ownerOfJob(string(j.ID), leader.OptionsOf(j).Owner)
 }
@@ -286,7 +292,8 @@ func (a *owners) ListOwners(_ context.Context, job, object string) (all []web.Ow
 // singleLookups is how many objects one Lookup asks the leader for, before it gets the whole list.
 const singleLookups = 3
 
-// newLookup is security.Options.NewLookup. Nothing is cached between two of them, so a transfer takes effect on all nodes at once.
+// newLookup returns a function with which the Guard asks the leader about jobs and objects (security.Options.NewLookup). Each such function
+// has its own cache, so a transfer takes effect on all nodes at once.
 func (a *owners) newLookup() security.Lookup {
 	type id struct {
 		kind security.Kind

@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// A renamed materialized table keeps its rows under its earlier name. Clients write that name and the jobs of a definition, so this file
-// keeps them from pointing a table of their own at the rows of another.
+// A materialized table finds its rows by two parts of its definition: the jobs whose checkpoints have the rows, and its stored names in
+// those checkpoints. After a rename, a stored name is the table's earlier name. Clients write both parts, so this file keeps a user from
+// pointing a table of their own at the rows of another table.
 
 // renamedIn returns the renamed tables whose rows a job has.
 func (x *ownerIndex) renamedIn(job string) []*ownedObject {
@@ -35,8 +36,8 @@ func (a *owners) checkRenames(ctx context.Context, x *ownerIndex, p *leader.Chan
 	return nil
 }
 
-// checkStoredNames refuses a text for a key with which a table could get the rows of another. old is the object that it continues, or nil.
-// started is the job that the statement starts, or "".
+// checkStoredNames refuses a new definition, text, with which the table under key could get the rows of another table. old is the table's
+// present object, or nil. started is the job that the statement starts, or "".
 func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObject, key, text, started string) error {
 	var was Definition
 	if old != nil {

@@ -16,6 +16,10 @@ import (
 
 // The catalog is written by PutObject, and by changes of jobs. Both keep the owner of an object that exists. A job and all its
 // materialized tables have one owner, because whoever controls the job can stop and read each of them.
+//
+// This file chooses the owners of new objects and jobs, and checks the rights for both kinds of write. PutObject does both for a single
+// object. For a change, authorizeObjects checks the rights at the start, and ownedTables adds the owners when the leader stores the
+// definitions.
 
 func alterOf(name string) security.Permission { return web.Owned{Name: name}.Permission() }
 
@@ -36,7 +40,8 @@ func (a *owners) ownerReading(x *ownerIndex, u security.User, inputs []string) s
 	return team
 }
 
-// newInputs returns those that a materialized table gains with a text. It is nil if no rule limits reads.
+// newInputs returns the inputs that a materialized table reads under the definition text, but not under its stored definition. It is nil if
+// no rule limits reads.
 func (a *owners) newInputs(x *ownerIndex, key, text string) []string {
 	if !a.access.Guard.LimitsReads() {
 		return nil
@@ -47,7 +52,7 @@ func (a *owners) newInputs(x *ownerIndex, key, text string) []string {
 	})
 }
 
-// checkInputs keeps u from giving rows to an owner from whom the rules withhold them.
+// checkInputs fails if owner may not read one of the inputs. The user u could otherwise disclose their rows through a job of that owner.
 func (a *owners) checkInputs(x *ownerIndex, u security.User, owner string, inputs []string) error {
 	for _, input := range inputs {
 		if owner == "" || owner == u.AsOwner() || x.byName[input] == nil {
@@ -63,7 +68,7 @@ func (a *owners) checkInputs(x *ownerIndex, u security.User, owner string, input
 	return nil
 }
 
-// checkUpgrade applies checkInputs to the tables that the next version of a SQL job gains.
+// checkUpgrade refuses the next version of a SQL job if it adds a table that the job's owner may not read.
 func (a *owners) checkUpgrade(r *leader.ChangeRequest) error {
 	if r.Plan.User == nil || r.Change.Kind == metadata.ChangeTables || r.Next.Job.Name != registry.SQL || !a.access.Guard.LimitsReads() {
 		return nil
@@ -80,7 +85,8 @@ func (a *owners) checkUpgrade(r *leader.ChangeRequest) error {
 
 const separateJob = "use a separate job, with its own 'slot.name' for a captured table"
 
-// ownership returns that of the object with a key, which may be about to be created for an owner.
+// ownership returns the Ownership of the object with a key. A new object gets the owner of an existing object with the same name, or else
+// creator.
 func (x *ownerIndex) ownership(key, creator string) leader.Ownership {
 	if o := x.byKey[key]; o != nil {
 		return o.Ownership
@@ -127,7 +133,8 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 	})
 }
 
-// checkRename comes before the first of the two writes that rename an object.
+// checkRename requires that the user may alter and drop an object, and that the new name has the same access rules. It is called before the
+// first of the two writes that rename the object.
 func (a *owners) checkRename(ctx context.Context, x *ownerIndex, from *ownedObject, to string) error {
 	if err := a.access.require(ctx, "rename", alterOf(from.name), ""); err != nil {
 		return err
@@ -158,7 +165,8 @@ func (a *owners) checkContent(ctx context.Context, x *ownerIndex, key string) er
 	return nil
 }
 
-// checkDrop protects the objects that depend on one, and that the user's session may be unable to see.
+// checkDrop refuses to drop an input of a materialized table that the user may not use, and that the user's session therefore cannot see.
+// For a database or a catalog, it checks all objects within.
 func (a *owners) checkDrop(ctx context.Context, x *ownerIndex, key string) error {
 	u, known := security.UserOf(ctx)
 	dropped := x.byKey[key]
@@ -227,7 +235,8 @@ func (a *owners) checkJoin(x *ownerIndex, r *leader.ChangeRequest, table web.Cha
 	return a.checkInputs(x, *r.Plan.User, owner, a.newInputs(x, cmp.Or(r.Plan.Renamed[table.Key], table.Key), table.Text))
 }
 
-// attach returns the text that a change stores for an object.
+// attach returns a definition with its Ownership in front, as a change stores it. While a table is being refilled, queries still see the
+// rows of its earlier query, so the Ownership keeps that query's inputs.
 func (a *owners) attach(x *ownerIndex, key, text, creator string) string {
 	o := x.ownership(key, creator)
 	if old := x.byKey[key]; old != nil && a.access.Guard != nil && a.access.Guard.LimitsReads() {

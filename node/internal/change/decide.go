@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
+// Each phase of a change has a function here. stopping ends the old jobs, and starts the new version. verifying waits for the new version's
+// first checkpoint, which makes that version final. rollingBack cancels the new version, and restarts the old jobs. finishing waits until
+// the leader has loaded and placed the started jobs, and records the outcome.
+//
+// A change of materialized tables skips verifying, unless its job is bounded. computing then waits for the end of that job. In an open
+// change, a non-empty Reason means that the change is to be undone. The zero Action means to wait.
+
 const (
 	// stopAttempts is how often a job's master may fail to stop it. One failure may be that of a worker.
 	stopAttempts = 2
@@ -55,11 +62,12 @@ func (j Job) status() string { return strings.TrimSuffix(j.State.String()+": "+j
 type Failure struct {
 	Op    Op
 	Cause string
-	// Refusals counts those that no outage explains. For is the time since the first attempt.
+	// Refusals counts the failed attempts that no outage explains. For is the time since the first attempt.
 	Refusals int
 	For      time.Duration
 }
 
+// outlasts reports whether the action op has been refused at least attempts times, or has kept failing for patience.
 func (f Failure) outlasts(op Op, attempts int, patience time.Duration) bool {
 	return f.Op == op && (f.Refusals >= attempts || f.For >= patience)
 }
@@ -82,7 +90,7 @@ const (
 	Stop          // stop Job with a savepoint
 	Cancel        // cancel Job
 	Checkpoint    // trigger a checkpoint of Job
-	Record        // nothing else
+	Record        // only write the record
 	Start         // add the new version, if there is one
 	Restart       // add the version Job again, with the id As
 	Finish        // first delete the checkpoints and replication slots that no table needs
@@ -120,7 +128,8 @@ func Decide(c metadata.Change, o Observation) Action {
 	}
 }
 
-// isOutdated ignores a job that had ended before the change began, because a restored cluster resumes such jobs.
+// isOutdated reports whether a job of the change has ended in a history that the metadata lacks. It ignores a job that had ended before the
+// change began, because a restored cluster resumes such jobs.
 func isOutdated(c metadata.Change, o Observation) bool {
 	return slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool {
 		return o.Jobs[id].Outdated && !slices.Contains(c.Old, metadata.Replaced{Job: id})
@@ -149,7 +158,8 @@ func end(c metadata.Change, o Observation, outcome metadata.ChangePhase, reason 
 	return Action{Op: Finish, To: step(c, outcome)}
 }
 
-// stopping goes on even if the change is cancelled, because a request to stop cannot be withdrawn.
+// stopping ends the old jobs, and then starts the new version or rolls back. It ends them even if the change is cancelled, because a
+// request to stop cannot be withdrawn.
 func stopping(c metadata.Change, o Observation) Action {
 	for _, old := range c.Old {
 		j := o.Jobs[old.Job]
@@ -215,7 +225,7 @@ func computing(c metadata.Change, o Observation) Action {
 	return keep(c, Action{Op: Record})
 }
 
-// keep completes an action that makes a version that has been started final.
+// keep extends the action a so that it makes the new version final. The reason for a pending rollback becomes a warning.
 func keep(c metadata.Change, a Action) Action {
 	if c.Reason != "" {
 		c.Warnings = append(slices.Clone(c.Warnings), "the new version stays, because it has completed a checkpoint, and the old one would "+

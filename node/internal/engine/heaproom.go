@@ -30,7 +30,8 @@ func newHeapRoom(limit int64, failFraction float64, size func() int64, collect f
 	return &heapRoom{high: high, full: high * 8 / 9, size: size, collect: collect}
 }
 
-// fits is queries.Config.Fits. Queries stand still during its collection, so they cannot outrun the collector.
+// fits reports whether a query may allocate more bytes, and collects the garbage first if the heap is nearly full. Queries wait during that
+// collection, so they cannot outrun the collector. It serves as queries.Config.Fits.
 func (r *heapRoom) fits(bytes int64) bool {
 	if r.high == 0 || r.size()+bytes <= r.high {
 		return true

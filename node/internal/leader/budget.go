@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// latencyBudget is larger for a job whose results wait for checkpoints. Those of a program may not, as its functions may have effects.
+// latencyBudget returns how long a job may delay records to form larger batches. The budget is larger if the job's results become visible
+// only at checkpoints anyway. A user's program never gets the larger budget, because its functions may have side effects.
 func latencyBudget(set *settings.Settings, s *Submission, name string, graph *jobgraph.JobGraph) (time.Duration, error) {
 	switch {
 	case s.Program != "":

@@ -55,7 +55,8 @@ func (m *Metadata) OpenObject(key, stored string) (o Ownership, text string, _ e
 	return o, text, err
 }
 
-// CheckOwnership fails while a jobmanager could lead that takes an Ownership for a part of the definition.
+// CheckOwnership fails while any jobmanager runs a release without owners. As the leader, that node would mistake the line with the
+// Ownership for a part of the definition.
 func (m *Metadata) CheckOwnership() error {
 	for _, member := range m.peers.Members() {
 		if member.Roles.Has(cluster.JobManager) && !member.KnowsChanges {

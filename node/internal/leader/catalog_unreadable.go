@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// An object whose key was removed too early must not stop the work on all others.
+// An object of the catalog cannot be decrypted if its encryption key was removed too early. This file keeps the other objects usable.
 
 // AffectsAllObjects reports whether an error of OpenObject is caused by the node's keys as a whole.
 func (m *Metadata) AffectsAllObjects(err error) bool {
@@ -19,8 +19,8 @@ func (m *Metadata) AffectsAllObjects(err error) bool {
 	return err != nil
 }
 
-// ReadableObjects is Objects with a refusal in the place of each object that cannot be decrypted. Whatever deletes unused files must
-// call Objects instead.
+// ReadableObjects returns the definitions in the catalog, by key. For an object that cannot be decrypted, it has the error instead, under
+// web.RefusedPrefix and the key. Code that deletes unused files must call Objects, so that it overlooks no object.
 func (m *Metadata) ReadableObjects() (map[string]string, error) {
 	return m.unsealReadable(m.Records.Objects(), "")
 }

@@ -46,8 +46,8 @@ func (r *changeRun) cleanUp(c *metadata.Change) []string {
 	return warnings
 }
 
-// awaitDeletions deletes the checkpoints that no table needs any more, and returns warnings. It leaves a slow store to itself,
-// because the next statement waits for this one.
+// awaitDeletions deletes the checkpoints that no table needs any more, and returns warnings. After askPatience it lets the deletions
+// continue in the background, because the next statement waits for this change.
 func (r *changeRun) awaitDeletions(unused []metadata.Setting) []string {
 	done := make(chan []string, 1)
 	r.spawn(func() { done <- r.deleteUnused(unused) })
@@ -75,7 +75,8 @@ func (c *Changes) deleteUnused(unused []metadata.Setting) (warnings []string) {
 	return warnings
 }
 
-// release catches up on what had to wait for the end of a change.
+// release runs after the end of a change is recorded. It frees the change's programs, discards the files of a table job that was undone,
+// and catches up on encrypting the catalog again.
 func (r *changeRun) release(c *metadata.Change) {
 	for _, digest := range c.Programs {
 		if digest != "" {

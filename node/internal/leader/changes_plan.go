@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// ChangePlan is metadata.Change.Plan, which stores it as JSON, compressed and encrypted like the parameters of a job.
+// ChangePlan describes the job that a change starts, and the objects that it writes to the catalog. A new leader reads it from
+// metadata.Change.Plan, which stores it as JSON, compressed and encrypted like the parameters of a job.
 type ChangePlan struct {
 	// Next is nil if no job takes the place of the old ones. Changes.Begin sets it.
 	Next *Version `json:"next,omitempty"`
@@ -62,7 +63,8 @@ type TableChanger interface {
 	CheckWriters(ctx context.Context, p *ChangePlan) error
 	// CommitTables returns the entries that name a new job, which starts from a checkpoint, and metadata.Change.Unused.
 	CommitTables(ctx context.Context, p *ChangePlan, job, from string) (texts map[string]string, unused []metadata.Setting, _ error)
-	// RevertTables returns those of some entries that name the job old, with the job that continues it.
+	// RevertTables is for a rollback. It returns new texts for the entries among keys that name the job old, in which they name job
+	// instead.
 	RevertTables(ctx context.Context, keys []string, old, job string) (texts map[string]string, _ error)
 	// CleanUp removes what is left in other systems by a change that is done, or else rolled back. It may be repeated.
 	CleanUp(ctx context.Context, p *ChangePlan, done bool) (warnings []string)
@@ -118,7 +120,8 @@ func (m *Metadata) recordedVersion(j metadata.Job) (*Version, error) {
 	return v, err
 }
 
-// submission starts a version from a checkpoint of its predecessor, whose state the user was allowed when the change began.
+// submission returns the Submission that starts v from the checkpoint from. It does not check the user's right to that state, which was
+// checked when the change began.
 func (v *Version) submission(key, from string, p *predecessor) *Submission {
 	return &Submission{
 		Key: key, Job: registry.Job{Name: v.Job}, Program: v.Program, Params: v.Params, Parallelism: v.Parallelism, Restore: from,

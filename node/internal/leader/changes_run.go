@@ -82,7 +82,8 @@ func (c *Changes) claimRuns() (idle []*changeRun) {
 	return idle
 }
 
-// keepPlan gives the run of a new change the plan that has been checked, unless it has begun without.
+// keepPlan passes the checked plan of a new change to its run, which then need not decode the plan. It does nothing if the run already
+// exists.
 func (c *Changes) keepPlan(term flow.Term, id string, p *ChangePlan) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,6 +134,7 @@ func (r *changeRun) attempt(a change.Action) (err error) {
 	return r.perform(a)
 }
 
+// note records the result of an action in r.failure, from which change.Decide learns when to give up.
 func (r *changeRun) note(op change.Op, err error) {
 	switch {
 	case err == nil && op < change.Record: // a request that has no answer yet says nothing
@@ -208,7 +210,8 @@ func (r *changeRun) observeJob(j metadata.Job) change.Job {
 	return seen
 }
 
-// stoppedAt is change.Job.StoppedAt. A leader that was lost may have left the last checkpoint without its savepoint.
+// stoppedAt returns the savepoint or checkpoint after which a job has read no input, or "". It prefers the savepoint, but a leader that was
+// lost may have left the last checkpoint without one.
 func stoppedAt(j metadata.Job) string {
 	for _, all := range [][]metadata.Checkpoint{j.Savepoints, j.Checkpoints} {
 		for _, c := range all {

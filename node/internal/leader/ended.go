@@ -10,6 +10,9 @@ import (
 )
 
 // This file records what becomes of jobs that have ended. It uses only commands that earlier releases apply in the same way.
+//
+// The metadata keeps only metadata.MaxEnded of these jobs. KeepEnded protects the records that still need attention, and Dismiss marks a
+// job that a user has dealt with.
 
 // dismissedPrefix precedes the id of a dismissed job, in the key of a setting.
 const dismissedPrefix = "dismissed/"

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
+// This file decides what a new version of a job inherits. A job can be rescaled and have its settings changed while it runs, and an upgrade
+// should not silently undo that. So a job also records the values that its submission asked for. For example, a job is submitted with
+// parallelism 2, and rescaled to 8. A new version that asks for 2 again keeps 8, and one that asks for 4 gets 4.
+
 // predecessor is the version that a new job continues. What was changed while it ran carries over, unless the new version
 // asks for something else than the old one did. The methods accept nil, for a job without one.
 type predecessor struct {
@@ -39,12 +43,12 @@ func (c *Changes) predecessorOf(x *metadata.Change, p *ChangePlan) *predecessor 
 	}
 }
 
-// ParallelismOf is that of the new version of a request; 0 for the default.
+// ParallelismOf returns the parallelism that the new version of a request will get; 0 for the default.
 func (c *Changes) ParallelismOf(r *ChangeRequest) int {
 	return c.predecessorOf(&r.Change, &r.Plan).parallelism(r.Next.Parallelism)
 }
 
-// parallelism returns that of a new job which was submitted with asked, or with 0 for none.
+// parallelism returns the parallelism of the new job. asked is the value in its submission, or 0 for none.
 func (p *predecessor) parallelism(asked int) int {
 	if p == nil {
 		return asked
@@ -57,7 +61,8 @@ func (p *predecessor) parallelism(asked int) int {
 	return asked
 }
 
-// askedSettings is AskedSettings. In a job of an earlier release, any live setting may have been added while it ran.
+// askedSettings returns the submitted values of the settings that were changed while the job ran. An earlier release has not recorded them,
+// so each setting of its jobs that can change at run time counts as added later.
 func (o *JobOptions) askedSettings() map[string]string {
 	if o.AskedSettings != nil {
 		return o.AskedSettings
@@ -71,7 +76,8 @@ func (o *JobOptions) askedSettings() map[string]string {
 	return asked
 }
 
-// settings returns those of a new job, and its JobOptions.AskedSettings.
+// settings merges the submitted settings of a new job with the changes that were made while its predecessor ran. replaced has the
+// originally submitted values of the inherited settings, and becomes JobOptions.AskedSettings.
 func (p *predecessor) settings(asked map[string]string) (all, replaced map[string]string) {
 	if p == nil || len(p.options.askedSettings()) == 0 {
 		return asked, map[string]string{}

@@ -29,7 +29,7 @@ func (m *Metrics) addQueries(set *metrics.Set, node []metrics.Label) {
 	own(set, "", "query_disk_budget_bytes", "Size that the temporary files of queries may reach.").Add(float64(t.DiskBudget), node)
 }
 
-// FreeInDataDir is queries.Supervisor.FreeDisk.
+// FreeInDataDir returns the space that is available on the disk of the data directory. It serves as queries.Supervisor.FreeDisk.
 func (w *DiskWatch) FreeInDataDir() (bytes int64, known bool) {
 	if d := w.data.read(w.Scope, "data", w.Set.DataDir); d != nil {
 		return d.Available, true

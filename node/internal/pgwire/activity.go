@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/sql/session"
 )
 
+// This file provides the rows of pg_stat_activity, and carries out pg_cancel_backend and pg_terminate_backend. PostgreSQL has a process, or
+// backend, for each connection. Here each connection and each query over HTTP appears as a backend with a made-up process id.
+
 // Activity is the part of an Engine that shows a node's queries, with the rights of the session's user.
 type Activity interface {
 	// Queries lists those of all users.
@@ -84,7 +87,7 @@ type backend struct {
 	cancel, terminate func()
 }
 
-// allBackends lists those of all users by their process ids, with their secrets.
+// allBackends returns the backends of all users, by process id. The secrets in their statements are not masked yet.
 func (c *conn) allBackends() map[int]*backend {
 	all := map[int]*backend{}
 	for _, value := range c.conns.Range {
@@ -111,7 +114,7 @@ func (c *conn) allBackends() map[int]*backend {
 	return all
 }
 
-// backends is pgcatalog.Database.Backends.
+// backends returns the rows of pg_stat_activity that the connection's user may see, with secrets masked.
 func (c *conn) backends() (rows []pgcatalog.Backend) {
 	for _, b := range c.allBackends() {
 		switch {
@@ -128,7 +131,7 @@ func (c *conn) backends() (rows []pgcatalog.Backend) {
 	return rows
 }
 
-// signal is pgcatalog.Database.Signal.
+// signal cancels the statement of a backend, or with terminate closes its connection, if the user may control that backend.
 func (c *conn) signal(pid int, terminate bool) (found bool, _ error) {
 	b := c.allBackends()[pid]
 	switch {
@@ -166,7 +169,8 @@ type systemQuery struct {
 	hold        func(bytes int64) error
 }
 
-// grow is pgcatalog.Database.Grow.
+// grow counts the query's memory, now bytes in all, against the node's budget. The first call begins the supervision. It serves as
+// pgcatalog.Database.Grow.
 func (q *systemQuery) grow(bytes int64) (err error) {
 	c, p := q.conn, q.portal
 	if c.config.Supervise == nil {

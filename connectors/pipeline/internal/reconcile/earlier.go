@@ -13,7 +13,7 @@ import (
 // searchTime bounds the search for earlier messages, which waits for open transactions and delays all tables.
 const searchTime = 3 * time.Second
 
-// Uses reports whether Begin has been called for a topic.
+// Uses reports whether the job has begun to write a topic. Begin records that.
 func (r *Reconciler) Uses(topic string) bool { return r.Topics[topic] }
 
 // Begin is called before the job's first message to a topic. targets names those that will write a first snapshot to it.

@@ -7,6 +7,12 @@ import (
 	"slices"
 )
 
+// This file has the arithmetic of a repair. To add messages up, each old row counts as -1, and each new row as +1. For example, an insert
+// of A and an update from A to B add up to B. If the table has C under that key, the correction is an update from B to C.
+//
+// Some readers of a topic add its messages up in this way, and others keep only the last message of each key. A tally tracks both views, so
+// that corrections can serve both kinds of reader.
+
 // Change is the content of a message: two JSON objects, of which either may be empty for none.
 type Change struct {
 	Before, After string
@@ -36,7 +42,7 @@ type counted struct {
 	Copy uint64
 }
 
-// bag is never modified, because a snapshot of the state may share it.
+// bag is a multiset of rows. It is never modified in place, because a snapshot of the state may share it.
 type bag []counted
 
 func (b bag) plus(c counted) bag {
@@ -111,7 +117,7 @@ func difference(have, want bag) (all bag) {
 	return all
 }
 
-// correctRow is correctKey for equal rows without a key.
+// correctRow emits the inserts and deletes that turn the rows have into the rows want. That suffices for messages without a key.
 func correctRow(have, want bag, emit func(Change)) {
 	for _, c := range difference(have, want) {
 		for range c.N {
@@ -166,7 +172,8 @@ func repeat(rows bag, emit func(Change)) {
 	}
 }
 
-// correctLast is correctKey for a target whose readers can only keep the last message.
+// correctLast emits at most one change, after which the last message of a key has a row of want, or is a delete if want is empty. It is for
+// targets whose readers can only keep the last message.
 func correctLast(last string, want bag, emit func(Change)) {
 	c := Change{Before: last}
 	if len(want) > 0 {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/connectors/internal/readback"
 )
 
+// This file is the first stage of a round (round.go). A goroutine reads and parses the topics. The writer's goroutine adds each page of
+// messages to the entries, and records the unread offsets, from which a restored job continues.
+
 // pagesAhead is how many pages may wait for the writer.
 const pagesAhead = 4
 
@@ -19,7 +22,7 @@ type reader struct {
 	stop  context.CancelFunc
 }
 
-// page has consecutive messages of one partition, and what is left of that.
+// page has consecutive messages of one partition, and the range of that partition's offsets that is still unread.
 type page struct {
 	messages []message
 	rest     readback.Extent

@@ -15,6 +15,15 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
+// This file has the calls by which the sink's writer reports tables and their changes.
+//
+// A target is the set of messages whose keys have one table name. Several source tables may be routed to a target, and several targets may
+// share a topic. A repair compares one target with new copies of its tables, and keeps an entry for each key (entry.go). A doubt is a
+// warning in the job's status that a target's messages may not add up to its tables.
+//
+// The writer calls Announce for each table. Reload begins a repair, and Note then collects the rows of the copy and the logged changes.
+// After CaughtUp, calls of Step read the topic back and write the corrections (round.go).
+
 // Entries is the keyed state of a Reconciler. It is empty unless a table is being copied again.
 type Entries struct {
 	store *keyed.Store
@@ -57,7 +66,7 @@ type Reconciler struct {
 	scanAt  int
 }
 
-// Open restores from the states of a writer, and returns the other states.
+// Open restores a Reconciler from the checkpointed states of its writer. It also returns the states that are not a Reconciler's.
 func Open(c Config, states [][]byte) (_ *Reconciler, others [][]byte, _ error) {
 	r := &Reconciler{Config: c, routes: map[uint64][]string{}, due: true}
 	r.Targets, r.Repairs, r.Topics = map[string]*target{}, map[string]*repair{}, map[string]bool{}
@@ -82,7 +91,7 @@ func Open(c Config, states [][]byte) (_ *Reconciler, others [][]byte, _ error) {
 	return r, others, nil
 }
 
-// State returns a state of the writer.
+// State encodes the record, which the writer adds to its states in a checkpoint. The entries are saved separately, as keyed state.
 func (r *Reconciler) State() []byte {
 	if r.encoded == nil {
 		body, _ := json.Marshal(r.record) // it has only strings, numbers and collections of those
@@ -102,6 +111,7 @@ func (r *Reconciler) ignores(c replica.Change) bool {
 // reloadCures ends a target.Doubt that a requested copy removes.
 const reloadCures = "; to correct them, run"
 
+// doubt records why a target's messages may not add up. The warning appends a reload command to the reason, which must lead up to it.
 func (r *Reconciler) doubt(name, reason string) {
 	t := r.Targets[name]
 	t.Doubt = reason
@@ -152,6 +162,7 @@ func (p *repair) describe(t *replica.Shown, to replica.Name) {
 	p.Table.Targets, p.Table.SoftDeletes = []replica.Name{to}, soft
 }
 
+// leave removes a dropped or renamed table from a target. The table's messages stay in the topic, so the target gets a doubt.
 func (r *Reconciler) leave(table uint64, name string) {
 	t := r.Targets[name]
 	source := t.Tables[table]
@@ -272,7 +283,8 @@ func (r *Reconciler) Note(table uint64, name, key string, c Change, written bool
 	})
 }
 
-// add adds a message to a tally.
+// add adds a message to a tally. A message with a key replaces all earlier rows of that key if its old row cannot be subtracted reliably,
+// as in a compacted topic, or in a delete that has only the key.
 func (p *repair) add(t *tally, key string, c Change) {
 	switch {
 	case key == "":

@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
+// This file has the part of a Reconciler's state that checkpoints store as JSON. reconciler.go defines the terms.
+
 // record is the state of a Reconciler apart from its entries.
 type record struct {
 	Targets map[string]*target `json:"targets"` // by name
@@ -18,7 +20,7 @@ type record struct {
 	Round   *round             `json:"round,omitempty"`
 	// Sources has each Config.Source that the job has had. A database may get another address.
 	Sources []string `json:"sources,omitempty"`
-	// Topics has those that the job has begun to write.
+	// Topics has the topics that the job has begun to write.
 	Topics map[string]bool `json:"topics,omitempty"`
 	// Identities has the topics with the messages of each table, by name.
 	Identities map[uint64]map[string]readback.Identity `json:"identities,omitempty"`
@@ -32,12 +34,12 @@ type record struct {
 
 // target stands for the messages whose keys have one TableId.
 type target struct {
-	Tables map[uint64]string `json:"tables"` // the names of those that are routed to it
+	Tables map[uint64]string `json:"tables"` // the names of the source tables that are routed to the target, by ID
 	// Doubt says why its messages may not add up, and what to do.
 	Doubt string `json:"doubt,omitempty"`
 	// Keeps says that it has rows whose removal the sink has been told to ignore.
 	Keeps bool `json:"keeps,omitempty"`
-	// Claimed says that a requested copy has taken the messages without a source for those of this job.
+	// Claimed says that a user has requested a copy. Messages without a source header then count as this job's own.
 	Claimed bool `json:"claimed,omitempty"`
 }
 
@@ -47,10 +49,11 @@ type repair struct {
 	Entries int64                 `json:"entries"` // how many it has
 	Topic   string                `json:"topic"`
 	Copies  map[uint64]*tableCopy `json:"copies"` // by table
-	// Table has the present columns of the messages, and only this target. Derived is as in hasOnlyKey.
+	// Table has the present columns of the messages, and only this target. Derived names the key columns and the computed columns, which
+	// have values even if the database logs only the key of an old row.
 	Table   replica.Table `json:"table"`
 	Derived []string      `json:"derived,omitempty"`
-	// Requested and ByKey are as in replica.Batch.
+	// Requested says that a user has asked for the copy. ByKey says that messages can be matched only by key, and not by their old rows.
 	Requested bool `json:"requested,omitempty"`
 	ByKey     bool `json:"byKey,omitempty"`
 	// Advanced says that Reconciler.Advance has inserted rows. The repair then outlasts its last copy, to retract them.
@@ -61,7 +64,7 @@ type repair struct {
 
 // findings describe a repair within a round.
 type findings struct {
-	Round     uint64 `json:"round,omitempty"` // 0 before it
+	Round     uint64 `json:"round,omitempty"` // 0 until the repair joins a round
 	Compacted bool   `json:"compacted,omitempty"`
 	// Unknown says why the sum of the topic cannot be known.
 	Unknown string `json:"unknown,omitempty"`
@@ -80,7 +83,7 @@ type findings struct {
 type tableCopy struct {
 	Number     uint64 `json:"number"`
 	CaughtUp   bool   `json:"caughtUp,omitempty"`
-	Incomplete bool   `json:"incomplete,omitempty"` // as in replica.Batch
+	Incomplete bool   `json:"incomplete,omitempty"` // the copy may lack rows that belong in the target
 	// Spent says that an interrupted round has removed some of its entries.
 	Spent bool `json:"spent,omitempty"`
 }
@@ -106,7 +109,7 @@ func (r *record) nextNumber() uint64 {
 	return r.Last
 }
 
-// decode reports false for another state of a writer.
+// decode reads one of a writer's states into r. It reports false if that state is not a Reconciler's.
 func (r *record) decode(state []byte) (bool, error) {
 	encoded, ok := bytes.CutPrefix(state, []byte(replica.RepairsPrefix))
 	if !ok {

@@ -11,7 +11,7 @@ import (
 
 // This file notices a topic that was deleted, and ends the repairs of tables whose messages are refused.
 
-// Writes reports whether Identify has been called for a table and a topic.
+// Writes reports whether a table is recorded as writing to a topic. Identify records that.
 func (r *Reconciler) Writes(table uint64, topic string) bool {
 	_, known := r.Identities[table][topic]
 	return known
@@ -67,7 +67,7 @@ func (r *Reconciler) Abandon(table uint64) {
 	}
 }
 
-// failed passes the error of a target's corrections on for each of its copies.
+// failed handles an error in writing a target's corrections, by calling Config.Failed for each table that has a copy in the repair.
 func (r *Reconciler) failed(name string, cause error) error {
 	if len(r.Repairs[name].Copies) == 0 {
 		if !errors.As(cause, new(replica.Refusal)) {

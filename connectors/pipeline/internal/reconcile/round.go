@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
+// A round completes the repairs whose copies have all caught up. It advances in small calls of Step, between which the writer keeps writing
+// logged changes.
+//
+// beginRound notes the end offsets of the topics. The stage reading adds up the messages before those offsets (reader.go). Two sweeps over
+// the entries follow: the stage deleting corrects the keys that the tables no longer have, and the stage correcting handles the rest.
+// endRound records a doubt for each target that could not be corrected completely.
+//
+// Sweeps also delete the entries of repairs that were given up. A round may run for that purpose alone.
+
 // Busy reports whether Step has work, now or later.
 func (r *Reconciler) Busy() bool { return r.Entries != nil && (r.due || r.Round != nil) }
 
@@ -152,7 +161,8 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 	return false, err
 }
 
-// correct emits as much of the difference as is certain.
+// correct emits the corrections for one entry. have is the effect of the topic's messages, and want has the tables' rows. If either side is
+// known only in part, it repeats the wanted rows as updates that change no sum, instead of writing a difference that may be wrong.
 func (c *corrector) correct(have tally, want bag, hasKey bool, emit func(Change)) {
 	empty := len(have.Sum) == 0 && have.Last == ""
 	switch {
