@@ -9,6 +9,9 @@ import (
 
 // This file measures how long records wait until a sink has committed them. A sink counts from when it takes a record until its commit.
 // A source of changes counts from the commit in its database until a checkpoint completes, which covers a sink that takes nothing.
+//
+// Only the time of the oldest record between two barriers is kept. The operator calls uncommitted.note for its records, cut at a barrier,
+// and settle when a checkpoint or a commit completes. These publish the oldest remaining time in a Delivery, which other goroutines read.
 
 // ChangeTimed marks a type of record whose timestamp is the commit time of the oldest change in it, or flow.MinTime. A sink measures the
 // age of such a record from that time. The method has a pointer receiver, and is never called.
@@ -51,7 +54,8 @@ func (d *Delivery) noteError(err error) { d.failure.Store(new(err.Error())) }
 
 func (d *Delivery) noteRetained(bytes int64) { d.retained.Store(&bytes) }
 
-// waitingSince describes the records between two barriers. Its times are as in DeliveryReading.
+// waitingSince describes the records between two barriers. checkpoint is that of the second barrier, or 0 if that barrier has not arrived
+// yet. oldest and due are as in DeliveryReading.
 type waitingSince struct {
 	checkpoint  flow.CheckpointID
 	oldest, due flow.Time
@@ -88,7 +92,7 @@ func (u *uncommitted) start(ctx *Context, restored flow.Time) {
 	u.publish()
 }
 
-// note counts a record of a time. Without one, and for one in the future, it counts the present time.
+// note records that a record with the time t awaits its commit. If t is unknown or in the future, the present time is used.
 func (u *uncommitted) note(t flow.Time) {
 	if u.to == nil || !u.blank && (t <= 0 || t >= u.open) {
 		return

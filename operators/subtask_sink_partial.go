@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/partialcommit"
 )
 
-// This file carries out the contract of partialcommit.Error.
+// This file handles a commit that has succeeded only in part, which a committer reports with partialcommit.Error. The remaining
+// committables stay pending. They are tried again after a pause, or together with those of the next completed checkpoint.
 
-// postpone replaces the oldest pending commit by its rest.
+// postpone replaces the committables of the oldest pending commit by those that remain, and schedules the next attempt.
 func (s *Sink) postpone(partial *partialcommit.Error) {
 	if w, ok := s.writer.(connectors.CommitHearer); ok {
 		w.Committed(s.pending[0].committables)

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
+// This file implements the time to live of keyed operators. An operator reports each arriving record to a timeToLive, which counts it in
+// keyed.Ages. When records are due, the callback keep tells the operator how many of a key's newest records may stay. Arrival times are
+// rounded up to a step, so that a key needs only one timer for each step.
+
 // ttlSteps is the number of steps into which a time to live is divided. State may outlive it by one step.
 const ttlSteps = 8
 
@@ -66,7 +70,7 @@ func (e *timeToLive[K]) addNow(hashes []uint64, keys []K) {
 	}
 }
 
-// remove notes the retraction of a record that has so many newer ones.
+// remove notes the retraction of a record. newer is the number of the key's records that arrived after it.
 func (e *timeToLive[K]) remove(hash uint64, key *K, newer int64) {
 	if e.ages != nil {
 		e.ages.Remove(hash, key, newer)
@@ -81,7 +85,7 @@ func (e *timeToLive[K]) scheduleWakeUp() {
 	}
 }
 
-// expire is the operator's ProcessingTime.
+// expire drops one batch of the state that is due, and reports whether no more is due. The operator calls it from ProcessingTime.
 func (e *timeToLive[K]) expire(now flow.Time) (done bool) {
 	if e.ages == nil {
 		return true
@@ -103,8 +107,8 @@ func (j *Join[K, L, R, O]) openTTL() error {
 	return j.ttlR.open(j.ctx, rightRecords, j.spec.KeyType, j.records.AllKeys, j.keepRights)
 }
 
-// keepRights expires right records. In an outer join, the last one stays while its key has left records. It shows that those have no
-// padded row, which the next right record would otherwise retract.
+// keepRights drops all but the newest right records of a key. In an outer join, the last right record stays while the key has left
+// records. Otherwise the next right record would count as the first match, and retract null-padded rows that are not in the result.
 func (j *Join[K, L, R, O]) keepRights(hash uint64, key *K, newest int64) {
 	if j.spec.Outer && newest == 0 {
 		if p := j.records.Peek(*key); p.Left.Len > 0 && p.Right.Len > 0 {

@@ -9,7 +9,7 @@ import (
 // ProxySampler begins traces for a source that is not a Source, because its reader runs in another process. The zero value is ready.
 type ProxySampler[T any] struct{ sampler sampler[T] }
 
-// Watches is asked before a run of records. If it is true, they must pass Emit.
+// Watches reports whether any of the next records may be traced. If so, the caller must emit each of them through Emit.
 func (p *ProxySampler[T]) Watches(ctx *Context) bool {
 	s := &p.sampler
 	s.plan(ctx.Tracer, 1, ctx.Clock.Now())

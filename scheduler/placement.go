@@ -64,6 +64,9 @@ func (r *ranking) healthier(a, b *member) bool {
 	return a.avoided < b.avoided || a.avoided == b.avoided && r.better(a, b)
 }
 
+// better reports whether the next slot should be on a rather than b. Fill prefers fewer free slots, and Spread a larger share of free
+// slots. ByLoad prefers a TaskManager that already runs the job, then one that keeps the job on fewer nodes, and then the lower load.
+// Fractions are compared by cross-multiplying.
 func (r *ranking) better(a, b *member) bool {
 	switch {
 	case r.placement == Fill:
@@ -76,7 +79,7 @@ func (r *ranking) better(a, b *member) bool {
 	return cmp.Or(r.nodesLike(a)-r.nodesLike(b), a.burden()*len(b.holder)-b.burden()*len(a.holder)) < 0
 }
 
-// nodesLike is how many TaskManagers with the free slots of m the rest of the request would take.
+// nodesLike returns how many TaskManagers the rest of the request would need, if each had as many free slots as m.
 func (r *ranking) nodesLike(m *member) int { return (r.missing + m.free() - 1) / m.free() }
 
 // burden is the load of m including its taken slots, multiplied by its number of slots to make it an integer.

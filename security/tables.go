@@ -9,6 +9,12 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// This file decides who may read and alter the objects of the catalog, once the user's role allows the action at all. The decision depends
+// on the object's owner, and on the rules under "tables" in the access file.
+//
+// Reading is allowed unless a rule limits it. A view or a materialized table without a read rule inherits the limits of its inputs.
+// Altering is limited by a rule, or by the object having an owner (but see Guard.HasTeams). Start with authorizeTable.
+
 // TableRule limits objects of the catalog to their owners, the admins, and the members that the rules for them name.
 type TableRule struct {
 	// Names may omit the default catalog and database. One that ends in * is a prefix.
@@ -51,7 +57,8 @@ func (c *Config) checkTables() error {
 	return nil
 }
 
-// checkEmptyRights refuses a key without a value in a rule. It remains when its last member is deleted, and must not lift the limit.
+// checkEmptyRights refuses a rule in which "read" or "alter" has no value. Deleting the last member leaves such a key, which decodes as
+// nil, and so would silently lift the limit.
 func checkEmptyRights(text []byte) error {
 	var c struct{ Tables []map[string]any }
 	if err := yaml.Unmarshal(text, &c); err != nil {
@@ -112,7 +119,8 @@ func matchesTable(pattern, name string) bool {
 	return name == pattern || open && strings.HasPrefix(name, prefix)
 }
 
-// grant is the result of the rules for one name, for one action of a user.
+// grant is what the rules for one object say about one action of a user. limited says that some rule restricts the action, and named that
+// such a rule includes the user.
 type grant struct{ limited, named bool }
 
 func (g *grant) add(m *Members, u User) {
@@ -155,6 +163,7 @@ func (a *Authorizer) authorizeTable(p Permission) error {
 	return &Denied{User: a.user.Name, Permission: p, Reason: reason, ByOwner: true}
 }
 
+// whyNotAlter returns the reason why the user may not alter or create an object, or "" if the user may.
 func (a *Authorizer) whyNotAlter(name string) (string, error) {
 	_, alter := a.rules.grants(a.user, name)
 	if alter.named {

@@ -11,7 +11,9 @@ import (
 	"github.com/weirstream/weir/security"
 )
 
-// This file knows where answers have errors and other free text, which may quote a row of a private table.
+// This file hides errors and other free text in responses, because such text may quote a row of a private table. An ErrorFilter has a
+// method for each type of response with such text. Most handlers need not call these methods, because request.cluster gives them a Cluster
+// whose results are already filtered.
 
 // ErrorFilter hides such text from one user, for one request. A nil filter hides nothing. If a right cannot be checked, it counts as
 // denied. The methods change no memory that their arguments share with others. It is not safe for concurrent use.
@@ -22,7 +24,7 @@ type ErrorFilter struct {
 	shown  map[string]bool // by the ids of jobs
 }
 
-// ErrorFilter returns that of a user. It is nil for an admin, and while no rule limits reads. The zero User sees no errors.
+// ErrorFilter returns the filter for a user. The filter is nil for an admin, and while no rule limits reads. The zero User sees no errors.
 func (s *Server) ErrorFilter(ctx context.Context, u security.User) *ErrorFilter {
 	guard := s.cfg.Guard
 	if guard == nil || !guard.LimitsReads() || u.Name != "" && guard.Authorize(u, administer, nil) == nil {

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/secret"
 )
 
+// This file collects Facts: all that Judge needs to know about jobs, tables and nodes. Collecting them first lets Judge be a pure
+// function. The two routes for diagnoses gather the facts, hide what the user may not see, and return the judgement.
+
 func init() {
 	declare(
 		route{
@@ -102,7 +105,8 @@ type HealthWatcher interface {
 	TableFacts(ctx context.Context) []TableFacts
 }
 
-// GatherFacts asks the leader c. Unless only is nil, that job alone gets details, and the judgement of the others is incomplete.
+// GatherFacts collects the input of Judge from c, which must be the leader. If the argument only is not nil, details and checkpoints are
+// included for that job alone, so the judgement of other jobs is incomplete.
 func GatherFacts(ctx context.Context, c Cluster, clock interface{ Now() flow.Time }, only *Job) (*Facts, error) {
 	f := &Facts{Leader: c.Self().Member}
 	var notes map[string]JobNotes

@@ -11,6 +11,10 @@ import (
 )
 
 // This file judges one job. The order in which it adds causes is their rank: a cause comes before its symptoms.
+//
+// A finding is a sentence for the user, and a cause is its kind of problem (health_causes.go). Each check returns a finding or nil.
+// Condition.add ignores nil, so judgeLive reads as a list of checks. The answer is the headline of the diagnosis: normally the first
+// finding, or else a description of what the job is doing.
 
 // failingTime is within how many milliseconds two failures make a job a failing one, though it runs between them.
 const failingTime = flow.Time(2 * 60 * 1000)
@@ -44,7 +48,7 @@ type Diagnosis struct {
 	inactive bool // its sources are silent, and no vertex is occupied
 }
 
-// Diagnose is Judge for a job of which nothing else is known.
+// Diagnose judges a job by its own description alone, without facts about its checkpoints, its tables or the cluster.
 func Diagnose(j *Job, now flow.Time) *Diagnosis {
 	return (&Facts{Now: now}).diagnose(&JobFacts{Job: j})
 }

@@ -11,7 +11,8 @@ import (
 
 // This file determines how far a job is behind its input.
 
-// muchLog is from how many bytes on the log that the slot of a live job retains is reported. It is PostgreSQL's default max_wal_size.
+// muchLog is the size in bytes at which the log that a live job's replication slot retains is reported. It is PostgreSQL's default
+// max_wal_size.
 const muchLog = 1 << 30
 
 // restartPoint is the time from which a restart would read the input again.
@@ -22,8 +23,9 @@ func (j *JobFacts) restartPoint() flow.Time {
 	return max(j.Started, j.Checkpointed)
 }
 
-// lag is Condition.Lag for a job that has not ended. h has the causes that stall it. No term is a last measured value, so the lag grows
-// while the job is stuck, and is 0 while its input is idle.
+// lag returns the age in milliseconds of the oldest input of a live job that readers cannot see yet, or UnknownLag. h must already have
+// the causes that stall the job. Each estimate is an age as of now, rather than the last measured latency. So the lag grows while the job
+// is stuck, and is 0 while its input is idle.
 func (j *JobFacts) lag(h *Condition, now flow.Time) int64 {
 	lag, sinceCheckpoint := int64(0), int64(max(0, now-j.restartPoint()))
 	if j.Checks.Settings.Interval == 0 {

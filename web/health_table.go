@@ -39,7 +39,7 @@ func (f *Facts) judgeTables(jobs map[string]*Diagnosis) []TableHealth {
 	return all
 }
 
-// judgeTable takes nil for a job that the cluster has forgotten.
+// judgeTable returns the health of one table, without the lag of its inputs. job is nil if the cluster has forgotten the table's job.
 func (f *Facts) judgeTable(t *TableFacts, job *Diagnosis) TableHealth {
 	h, reason := t.TableHealth, errorLine(t.Reason)
 	h.Status, h.Lag, h.Answer = StatusHealthy, UnknownLag, *t.finding(calm, "is up to date.", "")

@@ -39,7 +39,8 @@ func (r *request) hideQuery(a *Actor) {
 	}
 }
 
-// killPermission lets whoever may run queries ask for the end of one. Only its node knows whose it is: see authorizeKill.
+// killPermission returns the permission that a request to kill an actor needs. For the actor of a query, the right to run SQL is enough at
+// this point. Only the query's node knows its user, so authorizeKill checks the user there.
 func killPermission(r *request) security.Permission {
 	u, known := security.UserOf(r.Context())
 	if known && strings.Contains(r.pid(), "/query/") && r.server.cfg.Guard.Authorize(u, administer, nil) != nil {

@@ -124,7 +124,8 @@ func postOwner(r *request) (reply, error) {
 	return ok(OwnedList{all})
 }
 
-// LeadersOwners is Owners.ListOwners on any node. ctx has no user.
+// LeadersOwners lists owners as the leader knows them. On the leader it calls local, and on another node it sends a request. job and
+// object are the parameters of GET /weir/v1/owners. ctx must have no user.
 func (s *Server) LeadersOwners(ctx context.Context, local Owners, job, object string) ([]Owned, error) {
 	var list OwnedList
 	err := s.OnLeader(ctx, func(leader string) (err error) {

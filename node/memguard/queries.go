@@ -21,7 +21,8 @@ type shedding struct {
 	until int // the step at which the wait for this round ends
 }
 
-// shedQueries reports whether the jobs are to be left alone in this step.
+// shedQueries begins or continues an attempt to free memory by canceling queries. live is the size of the live heap. It reports whether
+// the jobs are to be left alone in this step, because canceled queries are still ending, or because the shortage is over.
 func (g *Guard) shedQueries(live int64) bool {
 	queries, s := g.cfg.Queries, &g.shedding
 	if queries == nil || s.round == 0 && !g.threatensJob(live) {
@@ -54,8 +55,9 @@ func (g *Guard) shedQueries(live int64) bool {
 	return !threatens
 }
 
-// threatensJob reports whether the node is full, or a job would be asked to move. That restarts it. A job that has been asked
-// already cannot be spared any more, nor can one that would move even without the queries.
+// threatensJob reports whether canceling queries could spare a job. That is so if the node is full, or if a job is about to be asked to
+// move its state to disk, which restarts the job. A move does not count if it has been asked for already, or if the jobs alone exceed the
+// threshold.
 func (g *Guard) threatensJob(live int64) bool {
 	asked := g.moving.job != "" && g.step-g.moving.step < settleSteps
 	return g.full(live) || !asked && g.above(live, g.cfg.Warn) && len(g.movable(live)) > 0 && !g.above(g.heldByJobs(), g.cfg.Warn)

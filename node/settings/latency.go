@@ -10,7 +10,7 @@ import (
 // BufferTimeout holds execution.buffer-timeout.*.
 type BufferTimeout struct {
 	Enabled bool
-	// Interval is never for Flink's -1.
+	// Interval is the timeout. Flink's value -1, for no limit, is stored as the constant never.
 	Interval time.Duration
 }
 
@@ -25,8 +25,9 @@ func (b BufferTimeout) Budget() time.Duration {
 	return b.Interval
 }
 
-// BudgetAtCheckpoints is the budget of a job whose results appear only with its checkpoints. Unless a timeout was given, waves take up to a
-// tenth of the checkpoint interval. Their period divides a second, so that all windows of processing time get equally many.
+// BudgetAtCheckpoints returns the latency budget of a job whose results appear only with its checkpoints. Sources collect records and pass
+// them on periodically, in waves. Unless a timeout was given, such a job can afford a period of up to a tenth of its checkpoint interval.
+// The period divides a second, so that all windows of processing time get the same number of waves.
 func (s *Settings) BudgetAtCheckpoints() time.Duration {
 	given := s.isGiven(jobconfig.BufferTimeout) || !s.BufferTimeout.Enabled
 	for _, period := range []time.Duration{500 * time.Millisecond, 200 * time.Millisecond} {

@@ -56,7 +56,7 @@ func (a *Ages[K]) Add(hash uint64, key *K, now flow.Time) {
 	(*list)[len(*list)-1].Records++
 }
 
-// Remove stops counting the record that has so many newer ones.
+// Remove stops counting one record of a key. newer identifies the record: it is the number of the key's records that arrived after it.
 func (a *Ages[K]) Remove(hash uint64, key *K, newer int64) {
 	list, fresh := a.table.Upsert(hash, key)
 	if fresh {
@@ -75,8 +75,9 @@ func (a *Ages[K]) Remove(hash uint64, key *K, newer int64) {
 // Oldest returns the earliest time for which Expire has a key.
 func (a *Ages[K]) Oldest() (flow.Time, bool) { return a.timers.Next() }
 
-// Expire calls keep for keys that may have records from until or earlier, with the number of their newer records. A key may no longer
-// exist. It reports whether no such key is left, and otherwise has stopped after BatchKeys.
+// Expire forgets the arrivals up to the time until. For each affected key it calls keep with the number of records that arrived later, and
+// the caller drops the key's other records. The key may already be gone from the container. Expire stops after BatchKeys calls, and then
+// reports false.
 func (a *Ages[K]) Expire(until flow.Time, keep func(hash uint64, key *K, newest int64)) (done bool) {
 	for range BatchKeys {
 		due, ok := a.timers.PopDue(until)

@@ -37,7 +37,8 @@ func (p *port) release() {
 	}
 }
 
-// portLease is the listener of one incarnation. Closing it leaves the port open, and the Accept in progress to the next lease.
+// portLease is the listener for one call of serve. Closing the lease leaves the port open. An Accept on the port cannot be interrupted
+// without closing the port, so it runs on a goroutine of its own, and the next lease receives its result.
 type portLease struct {
 	*port
 	closed <-chan struct{}

@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/internal/units"
 )
 
+// This file decides which queries are canceled when a limit is exceeded. There are three triggers. A query checks the limits as it works
+// (check), its actor checks them periodically (enforce), and the node's memory guard asks for memory for the jobs (Shed).
+//
+// When the shared budget is exceeded, the largest queries are canceled first. When the heap of the process is nearly full, the query that
+// notices it is canceled, unless that query is small.
+
 const (
 	memoryAdvice = "Narrow the query, aggregate smaller groups, or raise weir.query.memory.size"
 	nodeIsShort  = "the node's memory is nearly full, and its jobs come first. Narrow the query, or raise weir.memory.size"
@@ -17,7 +23,8 @@ const (
 // A small query runs even if the heap is full. Its work is limited too, because it may hold memory that nothing counts.
 const smallBytes, smallChecks = 4 << 20, 16
 
-// check is called by the query's operators between batches, and before they allocate a large buffer.
+// check returns an error if the query must end. The query's operators call it between batches, and before they allocate a large buffer.
+// unallocated is the size of that buffer, or 0.
 func (q *Query) check(unallocated int64) error {
 	s := q.supervisor
 	overMemory := s.pool.Used() > s.cfg.Memory
@@ -73,6 +80,7 @@ func (s *Supervisor) enforce() {
 	s.admit()
 }
 
+// trim cancels the largest queries, as measured by size, until the others are within limit. Their errors wrap kind. The caller holds mu.
 func (s *Supervisor) trim(size func(*Query) int64, limit int64, kind error, advice string) {
 	if s.sum(size) <= limit {
 		return

@@ -19,10 +19,14 @@ import (
 )
 
 // This file connects package tablechange to the leader, which carries out the statements on materialized tables.
+//
+// A session sends the encoded change and a draft of each catalog entry. DescribeTables and CheckTables examine that request. CommitTables
+// computes the final entries once the old job has ended, and RevertTables computes them for a rollback. Both only return texts by catalog
+// key, which the leader writes.
 
 var _ api.TableChanger = (*Cluster)(nil)
 
-// decodedChange is leader.ChangePlan.Decoded.
+// decodedChange caches the result of readChange in leader.ChangePlan.Decoded.
 type decodedChange struct {
 	change  tablechange.Change
 	entries tablechange.Entries
@@ -139,6 +143,8 @@ func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, f
 	return texts, unused, err
 }
 
+// lastRows describes a table as of the last checkpoint of its job. A temporary failure is returned as an error. Any other failure means
+// that the rows cannot be read, and is reported in Rows.Lost.
 func (a *Cluster) lastRows(e *catalog.Entry) (tablechange.Rows, error) {
 	at, err := a.ownCheckpoint(e)
 	if errors.As(err, new(*web.Unavailable)) || errors.As(err, new(*web.NotLeader)) || a.Ctx.Err() != nil {

@@ -17,6 +17,10 @@ import (
 )
 
 // This file describes materialized tables for web.Judge. Their states are those of SHOW MATERIALIZED TABLES.
+//
+// A table's state comes from the checkpoint store, which may be slow or down just when a user asks about health. So a background goroutine
+// reads the states, in a pass that is called a survey. A request starts a survey if one is due, waits briefly for it, and answers with the
+// last known states.
 
 const (
 	// surveyPatience is how long a request waits for the checkpoint store. It then gets the previous states.
@@ -38,6 +42,8 @@ type tableSurvey struct {
 	refreshErrors sync.Map // by key, the refreshError of the last scheduled refresh
 }
 
+// surveyedTable is the last known status of one table. failingSince is when its reads began to fail. failure is their error, and is set
+// only once they have failed for unreadableAfter.
 type surveyedTable struct {
 	at *web.TableCheckpoint // the source of the status; nil for none
 	session.TableStatus
@@ -45,13 +51,14 @@ type surveyedTable struct {
 	failingSince time.Time
 }
 
-// refreshError is the failure of a scheduled refresh of the rows from some time.
+// refreshError is the failure of a scheduled refresh. refreshed is the table's Materialized.Refreshed at that time, so the error no longer
+// applies once a later refresh has succeeded.
 type refreshError struct {
 	refreshed time.Time
 	text      string
 }
 
-// tableFacts is api.SQL.TableFacts.
+// tableFacts describes all materialized tables, for api.SQL.TableFacts. It waits at most surveyPatience for the checkpoint store.
 func (a *Cluster) tableFacts(ctx context.Context) (all []web.TableFacts) {
 	objects, _ := a.Objects(ctx) // every SQL statement reports that failure
 	tables := a.survey.tablesOf(objects)
@@ -114,7 +121,9 @@ func (s *tableSurvey) tablesOf(objects map[string]string) (tables []keptEntry) {
 	return tables
 }
 
-// startSurvey returns the survey that is under way, or nil if the last one is recent enough.
+// startSurvey starts a survey if one is needed and none runs. The survey reads all tables if the pause since the last whole survey is
+// over, and otherwise only those whose job has changed. done is closed when the running survey ends, and is nil if none runs. patience is
+// how much longer the caller should wait for it.
 func (a *Cluster) startSurvey(tables []keptEntry) (done <-chan struct{}, patience time.Duration) {
 	s := &a.survey
 	s.mu.Lock()

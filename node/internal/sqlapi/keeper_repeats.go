@@ -14,8 +14,11 @@ import (
 	"github.com/weirstream/weir/sql/session"
 )
 
-// repeatingEngine starts only jobs that repeat some of an earlier one. A restart takes the current options of its inputs,
-// such as a host that gets a password, and others than the job's owner may have changed those.
+// repeatingEngine is the engine with which the keeper restarts a shared job in a cluster with users. It refuses a job with any statement
+// or part that the earlier job did not have.
+//
+// A restart is planned with the current options of the input tables. Someone other than the job's owner may have changed those options,
+// for example the host to which a password is sent.
 type repeatingEngine struct {
 	*sqlengine.Cluster
 	params map[string]string // of the earlier job, with its secrets hidden
@@ -45,7 +48,7 @@ func repeats(job *session.Job, earlier map[string]string) bool {
 	return err == nil && bad == nil && !slices.ContainsFunc(statementTexts(now, job.Script), func(text string) bool { return !known[text] })
 }
 
-// includesPart reports whether a part is an earlier one, or has some of its copies.
+// includesPart reports whether part equals earlier, except that it may lack some of earlier's copies of captured tables.
 func includesPart(earlier, part session.Part) bool {
 	isNew := func(c session.CapturedCopy) bool { return !slices.Contains(earlier.Copies, c) }
 	return earlier.Scope == part.Scope && earlier.Revision == part.Revision && (len(earlier.Copies) == 0) == (len(part.Copies) == 0) &&

@@ -12,7 +12,10 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// define is api.SQL.Define.
+// This file has the parts of ownership that need SQL's parser or catalog. A materialized table has an owner, and may also have an author:
+// the user with whose rights the leader refreshes it. The author is recorded in a signed first line of the definition.
+
+// define parses an object of the catalog, for api.SQL.Define. It returns the object's inputs and, for a materialized table, its jobs.
 func define(key, text string) api.Definition {
 	inputs, m := catalog.Reads(key, text)
 	if m == nil {
@@ -26,7 +29,7 @@ func define(key, text string) api.Definition {
 	return d
 }
 
-// declared is api.SQL.Declared.
+// declared lists the tables and views that a job's script defines, and the catalogs of those tables, for api.SQL.Declared.
 func declared(script string) (names []string) {
 	all, _ := parser.ParseTolerant(script) // planning reports it
 	for _, p := range all {

@@ -22,7 +22,7 @@ func (a *Cluster) queryAccess(ctx context.Context) queryAccess {
 	return queryAccess{a.Queries, a.Access.Guard, u}
 }
 
-// supervise is session.Config.Supervise.
+// supervise begins a query of this user within the node's budget, for session.Config.Supervise. It may wait for memory.
 func (a queryAccess) supervise(ctx context.Context, text string, subscription bool) (session.Supervision, error) {
 	st := queries.StatementOf(ctx, text)
 	st.User, st.Subscription = a.user.Name, subscription
@@ -47,8 +47,8 @@ func (a queryAccess) SeesOthers() bool {
 // InterruptBy implements session.Interruptible.
 func (o *sqlOutput) InterruptBy(ctx context.Context) { o.query = ctx }
 
-// sendRows returns when the query is canceled, even if the client reads nothing, so that the query releases its memory.
-// The request must wait for sending.
+// sendRows runs send on another goroutine, and waits until it returns or the query is canceled. So a canceled query releases its memory
+// even if the client reads nothing. send may then still be running, so the handler must call sending.Wait before it returns.
 func sendRows(query context.Context, sending *sync.WaitGroup, send func()) error {
 	if query.Err() != nil {
 		return query.Err()

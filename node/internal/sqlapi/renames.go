@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/tablechange"
 )
 
-// renamedKeys returns leader.ChangePlan.Renamed.
+// renamedKeys maps the new catalog key of each renamed table to its present key.
 func renamedKeys(c tablechange.Change, all tablechange.Entries) map[string]string {
 	keys := map[string]string{}
 	for name := range c.Renames {

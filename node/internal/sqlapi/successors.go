@@ -53,7 +53,8 @@ func (a *Cluster) markSuccessor(d *catalog.Dataflow, job string) {
 	}
 }
 
-// ResumePoint implements leader.TableChanger.
+// ResumePoint implements leader.TableChanger. own is the location of the checkpoint that the catalog leads to. If jobs that the catalog
+// does not know have newer checkpoints of the same tables, ResumePoint returns the newest of those instead.
 func (a *Cluster) ResumePoint(ctx context.Context, p *leader.ChangePlan, own string) (string, error) {
 	var c tablechange.Change
 	err := json.Unmarshal([]byte(p.Tables), &c)

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/sql/catalog"
 )
 
-// definitions caches the catalog. Each checkpoint changes the records, and a scrape then loads the version of every table.
+// definitions caches the parsed catalog. Each checkpoint changes the cluster's records, and the next scrape of the metrics then loads the
+// version of every table. The cache spares each of those loads from parsing the catalog again.
 type definitions struct {
 	mu     sync.Mutex // guards what follows
 	index  uint64     // parsed is at least as new as the records with this index

@@ -13,8 +13,8 @@ import (
 // scopeOf returns the prefix of a UID that names its part of a job; "" for none.
 func scopeOf(uid string) string { return uid[:strings.IndexByte(uid, '/')+1] }
 
-// noteFailedRows says whether the query of a table fails for some rows in a checkpoint (I4). That counts only if the table is otherwise
-// complete, because a part of its input can give values that the source never had.
+// noteFailedRows marks v as failing if, in the checkpoint, the table's query fails for some rows (I4). scope is the prefix of the UIDs of
+// the table's operators. A table that is still filling is not marked, because partial input can give values that the source never had.
 func (l *loader) noteFailedRows(v *version, scope string, manifest *checkpoint.Manifest) error {
 	if manifest == nil || v.Filling != "" {
 		return nil
@@ -41,7 +41,7 @@ func (l *loader) noteFailedRows(v *version, scope string, manifest *checkpoint.M
 	return nil
 }
 
-// fail marks a table as failing. Only cause may quote a row, because it is hidden from those who may not read that.
+// fail marks a table as failing. why must not quote a row. cause may, because it is hidden from users who may not read the row.
 func (v *version) fail(why string, cause deadline) {
 	v.Failing, v.Filling, v.deadlines = true, why, slices.Insert(v.deadlines, 0, cause)
 }

@@ -39,7 +39,8 @@ func (r *run) activityRows() [][]any {
 	return r.activity
 }
 
-// signals are the functions that end something. The value says whether that is the connection.
+// signals lists the functions that stop another backend. The value is true if the function ends the connection, and false if it only
+// cancels the statement.
 var signals = map[string]bool{"pg_cancel_backend": false, "pg_terminate_backend": true}
 
 func defineSignals() {
