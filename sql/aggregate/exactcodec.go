@@ -9,8 +9,16 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// An exact accumulator is stored as a rounded one whose count is one of these marks, followed by its own count and its sums. So a job
-// reads both forms, whether it has Call.Exact or not.
+// This file encodes the exact accumulators of exactsum.go. A job must read both those and the ordinary, rounded accumulators (Sum and
+// Spread), whether it has Call.Exact or not. So each encoding begins with a rounded accumulator. If more follows, the count in that head
+// is an impossible value, a mark:
+//
+//	a sum that fits one float   Sum{high, n}
+//	a sum in two floats         Sum{high, markNarrow}, n, low
+//	any other sum               Sum{0, markWide}, n, an exactFloat
+//	a variance                  Spread{N: markWide}, n, the exactFloats of the values and of their squares
+
+// markNarrow and markWide are below every real count.
 const markNarrow, markWide = math.MinInt64, math.MinInt64 + 1
 
 var sumCodec, spreadCodec = codec.MustFor[Sum[float64]](), codec.MustFor[Spread]()

@@ -14,7 +14,7 @@ const exactBits = 4400
 // exactFloat is a sum of float64 values without rounding, so it does not depend on their order, and subtracting one undoes adding it.
 type exactFloat struct {
 	finite big.Float
-	// The other values are counted.
+	// These count the terms that are NaN, +Inf and -Inf.
 	nans, positive, negative int64
 }
 
@@ -41,7 +41,8 @@ func (e *exactFloat) add(x float64, n int64) {
 	}
 }
 
-// lose makes the sum keep the value x, which is not finite. A rounded sum with such a value has lost all its other terms.
+// lose restores a rounded sum whose value x is infinite or NaN. The finite terms of such a sum are lost, so x gets a count that is too
+// large for retractions to remove.
 func (e *exactFloat) lose(x float64) { e.add(x, 1<<40) }
 
 func (e *exactFloat) merge(other *exactFloat) {

@@ -5,9 +5,11 @@ import (
 	"math/big"
 )
 
-// This file has the accumulators for Call.Exact.
+// This file has the accumulators for Call.Exact. With ordinary floats, a retraction does not undo an addition: 1 + 1e20 - 1e20 is 0. These
+// accumulators round only their result. Their add methods take n = 1 to add a value, and n = -1 to retract it.
 
-// exactSum is that of SUM and AVG. Most sums fit two floats, which is far cheaper than an exactFloat.
+// exactSum is the accumulator of SUM and AVG. Most sums fit two floats, which is far cheaper than an exactFloat. The sum moves to the
+// field wide when two floats would lose a bit.
 type exactSum struct {
 	// The sum is high + low, and high is the nearest float64. Both are 0 unless wide is nil.
 	high, low float64

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/sql/connector"
 )
 
-// This file is about attached databases, whose catalogs are of the type connector.SourceCatalog.
+// This file handles attached databases. An attached database is a source database that is registered as a catalog of the type
+// connector.SourceCatalog. Its tables are not declared with CREATE TABLE: the session asks the database for their definitions.
 
 // Attached returns the catalog of an attached database by its name; nil for any other.
 func (s *Session) Attached(catalog string) (connector.SourceCatalog, error) {
@@ -19,7 +20,8 @@ func (s *Session) Attached(catalog string) (connector.SourceCatalog, error) {
 // ForgetAttached makes the session ask for the definitions of attached tables again. Call it between statements.
 func (s *Session) ForgetAttached() { clear(s.attached) }
 
-// mountedEntry is externalEntry, but asks an attached database only once: all plans of a statement must have the same columns.
+// mountedEntry returns a table of an external catalog. The answer of an attached database is cached until ForgetAttached, because all
+// plans of a statement must have the same columns.
 func (s *Session) mountedEntry(m mounted, path []string) (*Entry, error) {
 	key := keyOf(ofTable, path...)
 	if s.attached[key] != nil {

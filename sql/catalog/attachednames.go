@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 )
 
-// withAttachedNames lets a view be written as for its source: a table that the current catalog lacks is that of an attached PostgreSQL
-// database. The statement gets its full name, so a table that is created later does not change the view.
+// withAttachedNames resolves the table names that the current catalog lacks in the attached PostgreSQL databases, so that a view can be
+// written just as in its source database. The returned statement has the full names, so a table that is created later does not change the
+// view.
 func (s *Session) withAttachedNames(t *parser.Template) (*parser.Template, error) {
 	var w walker
 	w.walk(reflect.ValueOf(t.Statement))
@@ -66,7 +67,7 @@ func (s *Session) attachedName(n ast.Name) (found string, _ error) {
 	return found, nil
 }
 
-// firstTable is fullName for the first of some schemas that has the table.
+// firstTable returns the quoted full name of a table in the first of the schemas that has it, or "".
 func (s *Session) firstTable(catalog string, schemas []string, table string) (string, error) {
 	for _, schema := range schemas {
 		if schema == DefaultDatabase {

@@ -12,8 +12,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file defines the copies of captured tables. A copy has all columns of Input.Text, but those that no reader needs are not read.
-// Their values are then NULL or outdated, so a copy can lose columns, and never gains one.
+// This file defines the copies of captured tables. A captured table is read from the log of its database. A dataflow keeps that table's
+// rows in a hidden stored table, the copy, which its materialized tables read in place of the source. Each of these readers describes the
+// copy with an Input.
+//
+// A copy has all columns of Input.Text, but the source skips the columns that no reader needs. Their stored values are then NULL or
+// outdated, so a copy can lose columns, and never gains one.
 
 // CopyScript returns statements that define a captured table and its copy, and the INSERT from one into the other. Both
 // have names that are derived from in.From, and the database of the session. in.Columns are those of all readers.
@@ -75,7 +79,8 @@ func skipUnread(def *ast.CreateTable, read []string) {
 	}
 }
 
-// Covers reports whether in has all columns that other needs.
+// Covers reports whether the copy that in describes has all columns that the reader other needs. Without a key, both must have the same
+// columns, because a delete finds its row by all of them.
 func (in Input) Covers(other Input) bool {
 	if in.Keyless {
 		return slices.Equal(slices.Sorted(slices.Values(in.Columns)), slices.Sorted(slices.Values(other.Columns)))

@@ -11,8 +11,11 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 )
 
-// This file protects the stored definitions that the next job of a materialized table is planned from. Other jobs have all their
-// definitions in their scripts, and functions belong to a session.
+// This file refuses DDL that would leave a materialized table unable to start its next job. That job is planned from the catalog, so the
+// tables, views and models that the query reads must remain (refuseRemoval), and must select the same data (checkReplacement). A digest
+// covers the part of a definition that must not change: see Input.Digest.
+//
+// Other jobs need no such protection, because their scripts have all their definitions. Functions belong to a session.
 
 // needs returns the keys of the tables, views and models without which e cannot be planned again. The value is the digest that the object
 // must keep, or "" if any definition will do. It adds the objects that it loads to all.
@@ -101,7 +104,7 @@ func (s *Session) refuseRemoval(n ast.Node, kind string, path ...string) error {
 		"ALTER and CREATE OR REPLACE change a definition in place", path[len(path)-1], readerNames(readers))
 }
 
-// refuseEntryRemoval is refuseRemoval for a table or a view, which may be the session's own.
+// refuseEntryRemoval returns an error if a materialized table needs the table or view e. A temporary entry can always be removed.
 func (s *Session) refuseEntryRemoval(n ast.Node, e *Entry) error {
 	if s.temporary[keyOf(ofTable, e.Path...)] == e {
 		return nil
@@ -109,8 +112,9 @@ func (s *Session) refuseEntryRemoval(n ast.Node, e *Entry) error {
 	return s.refuseRemoval(n, ofTable, e.Path...)
 }
 
-// checkReplacement is called before a stored table or view gets the definition text. If its readers cannot resume from that, they must be
-// computed again, which is the way to move them to another source. It is refused if independent tables would be blocked until then.
+// checkReplacement is called before the stored table or view old gets the definition text. If the new definition selects other data, the
+// materialized tables that read it cannot resume, and must be computed again. That is how users move them to another source, so it causes
+// only a warning. It is an error if a reader shares its job with independent tables, which would be blocked meanwhile.
 func (s *Session) checkReplacement(n ast.Node, old *Entry, text string) error {
 	if old == nil || old.Text == text {
 		return nil

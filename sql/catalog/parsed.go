@@ -36,7 +36,7 @@ func NewParsed(objects map[string]string, previous *Parsed) *Parsed {
 	return p
 }
 
-// Find is FindMaterialized.
+// Find returns the materialized table with the name catalog.database.table, if it passes the given test, and otherwise nil.
 func (p *Parsed) Find(name string, is func(*Materialized) bool) *Entry {
 	for _, key := range p.keys[name] {
 		if e := p.entries[key](); e != nil && is(e.Materialized) {

@@ -14,6 +14,9 @@ import (
 
 // This file renames materialized tables. The UIDs of operators depend on the names of tables, so jobs go on planning a query with the
 // names that it was written with: Materialized.StoredAs and Input.WrittenAs. A new query drops them, together with the state.
+//
+// For example, if b reads a, and a is renamed to c, then c has the StoredAs a. The query of b still says a, and its Input has the Path c
+// and the WrittenAs a.
 
 // Renames has the new paths of materialized tables, by their present full names.
 type Renames map[string][]string
@@ -30,7 +33,8 @@ func pathOr(path, other []string) []string {
 	return path
 }
 
-// firstPath returns the path that an object had first, or nil if it gets that back. first is nil if it has not been renamed before.
+// firstPath returns the original path to record when an object is renamed, or nil if the object returns to that path. first is the path
+// recorded so far, which is nil before the first rename.
 func firstPath(first, from, to []string) []string {
 	first = pathOr(first, from)
 	if slices.Equal(first, to) {
@@ -42,13 +46,13 @@ func firstPath(first, from, to []string) []string {
 // StoredName is the full name by which checkpoints know the materialized table e.
 func (e *Entry) StoredName() string { return nameOr(e.Materialized.StoredAs, e.Name()) }
 
-// StoredName is Entry.StoredName for the previous rows of a table.
+// StoredName returns the full name by which their checkpoint knows the previous rows. table is the table's present full name.
 func (p *Previous) StoredName(table string) string { return nameOr(p.StoredAs, table) }
 
-// StoredName is that of the member's Entry.
+// StoredName returns the full name by which checkpoints know the member.
 func (m Member) StoredName() string { return cmp.Or(m.StoredAs, m.Name) }
 
-// StoredNames are those of the rows and of the previous rows of a table with a full name.
+// StoredNames returns the distinct names by which checkpoints know a table's rows and its previous rows. table is its present full name.
 func (m *Materialized) StoredNames(table string) []string {
 	names := []string{nameOr(m.StoredAs, table)}
 	if m.Previous != nil {

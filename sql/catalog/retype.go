@@ -12,6 +12,9 @@ import (
 )
 
 // This file gives a materialized table the present types of its inputs. The table keeps its query, its views and the names of its columns.
+//
+// Each Input keeps a definition from when the query was planned. Following and FollowingSource update that definition, PlanAgain plans the
+// query with it, and Retyped writes the resulting types into the table's entry.
 
 // Following returns in with the types and the key of member, the table of the same dataflow that it stands for. It gains no column.
 // changed says that the reader may get another plan.

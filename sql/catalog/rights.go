@@ -15,7 +15,8 @@ const RefusedPrefix = "refused-"
 // ErrRefused is wrapped by the error for such an object.
 var ErrRefused = errors.New("permission denied")
 
-// mayDrop asks the Store whether the user may drop a database or a catalog with all its content.
+// mayDrop returns an error unless the user may drop a database or a catalog with all its content. It writes the object's text back
+// unchanged, which only makes the Store check the user's rights.
 func (s *Session) mayDrop(kind string, path ...string) error {
 	key := keyOf(kind, path...)
 	text, err := s.stored(key)
@@ -31,7 +32,7 @@ type Renamer interface {
 	PutRenamed(from, key, text string) error
 }
 
-// PutRenamed is that of a Renamer, and Put for another Store.
+// PutRenamed creates an object at key. If s is a Renamer, the object gets the owner of the one at the key from.
 func PutRenamed(s Store, from, key, text string) error {
 	if r, ok := s.(Renamer); ok {
 		return r.PutRenamed(from, key, text)

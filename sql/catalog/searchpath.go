@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 )
 
+// This file implements PostgreSQL's search path, in which a schema is a database of the current catalog. The planner knows neither that
+// path nor stored functions, so Complete rewrites the text of a statement first. The body of an inlined function may name further tables
+// and functions, so the rewrite repeats until nothing is left to replace.
+
 // PublicSchema is another name of the default database, unless a database has that name.
 const PublicSchema = "public"
 
@@ -97,6 +101,8 @@ func (s *Session) withFullNames(t *parser.Template) (*parser.Template, error) {
 	return nil, fmt.Errorf("functions call each other %d levels deep: recursion is not supported", maxFunctionDepth)
 }
 
+// replacements returns one round of rewrites, by their positions in t: a definition for each call of a stored function, and a full name
+// for each table that the search path finds.
 func (s *Session) replacements(t *parser.Template) (map[ast.At]string, error) {
 	texts, known := map[ast.At]string{}, map[string]string{}
 	add := func(kind string, n ast.Name, find func([]string) (string, error)) (err error) {
@@ -128,7 +134,7 @@ func (s *Session) replacements(t *parser.Template) (map[ast.At]string, error) {
 	return texts, nil
 }
 
-// fullName is "" unless a table has this path.
+// fullName returns path as a quoted name if a table has that path, and otherwise "".
 func (s *Session) fullName(path []string) (string, error) {
 	if e, err := s.Entry(path); e == nil {
 		return "", err

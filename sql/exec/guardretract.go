@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 )
 
-// This file is the part of a Guard for opspec.ErrorPolicy.Retractable.
+// This file is the part of a Guard for opspec.ErrorPolicy.Retractable. A row whose expression fails does not fail the job. Its error is
+// counted in a failedrows.Set until the row is retracted, so a materialized table recovers when the row is corrected.
 
 // storedErrorBytes bounds the message of a failed row, with its expression.
 const storedErrorBytes = 1500

@@ -5,7 +5,12 @@ import (
 	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
-// arrayOfQuery lowers ARRAY(q) to a subquery with an aggregate.
+// arrayOfQuery lowers ARRAY(q) to a subquery with an aggregate. ARRAY(SELECT x FROM t ORDER BY y) becomes roughly
+//
+//	coalesce((SELECT ARRAY_AGG(x ORDER BY y, x) FROM t), '{}')
+//
+// The element is the last sort key, so that the result depends only on the rows. A query with further clauses or with aggregates is first
+// wrapped in a derived table.
 func (l *lowering) arrayOfQuery(c *ast.Call, q *ast.Query) ast.Expr {
 	l.query(q, false)
 	alias := ast.Alias{Name: "$array", Columns: []string{"$element"}}

@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file rewrites the JSON constructs of PostgreSQL that are not scalar functions. A set-returning function in FROM becomes an UNNEST.
+// A whole row, as in row_to_json(t), becomes a list of names and columns. An aggregate becomes a function of ARRAY_AGG.
+// sql/internal/postgres/jsonbuild.go implements the generated operations, such as JSON ROW.
+//
+// The parser has no catalog, so it knows the columns of a whole row only if FROM is a single subquery that lists them.
+
 // jsonColumns returns the columns of a set-returning function of JSON, or nil. A column without a name takes that of the alias.
 func jsonColumns(function string) []string {
 	switch strings.Replace(function, "jsonb_", "json_", 1) {
@@ -23,7 +29,7 @@ func jsonColumns(function string) []string {
 	return nil
 }
 
-// jsonTable reads such a function in FROM.
+// jsonTable reads a call of a set-returning JSON function in FROM, and returns it as an UNNEST.
 func (p *parser) jsonTable(start ast.Pos) ast.TableExpr {
 	name := p.next().text
 	args, _ := p.args()

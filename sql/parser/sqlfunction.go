@@ -13,8 +13,11 @@ import (
 // A call of a function in LANGUAGE sql carries the definition, so that a stored query keeps it:
 //
 //	FUNCTION `name` (a int) RETURNS int [STRICT] AS (SELECT a + 1) (arguments)
+//
+// The catalog puts that text in place of the function's name (InlineFunction), and inlinedCall parses it. lowering.inline then replaces
+// the call by the body. If the body is one expression, the arguments are substituted into it. Any other body becomes a subquery.
 
-// sqlFunction is such a definition.
+// sqlFunction is the parsed definition of a function in LANGUAGE sql. strict says that a NULL argument makes the result NULL.
 type sqlFunction struct {
 	parameters []types.Field
 	result     types.Type

@@ -13,7 +13,7 @@ const (
 	OpaqueClass    = contract.OpaqueClass
 )
 
-// SourceTypes returns those that the query's columns have, by their names; nil for none.
+// SourceTypes returns the source types of the query's result columns, by column name. It returns nil if no column has one.
 func (q *Query) SourceTypes() map[string]*SourceType {
 	found := map[string]*SourceType{}
 	for _, c := range q.node.Columns {
@@ -27,7 +27,7 @@ func (q *Query) SourceTypes() map[string]*SourceType {
 	return found
 }
 
-// SourceTypeAt returns that of the column at a position, since names may be repeated; nil for none.
+// SourceTypeAt returns the source type of the result column at a position, or nil. Unlike SourceTypes, it works for repeated names.
 func (q *Query) SourceTypeAt(column int) *SourceType { return q.node.Columns[column].Source }
 
 // MayRead reports whether the query may read a column of this name, in any of its tables.

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/sql/plan"
 )
 
-// This file renews catalog.Input.Assumed. The source of a copy fails when one of those types no longer holds.
+// This file renews catalog.Input.Assumed, which records how the source database compared each text column when a query was planned. The
+// source of a copy fails when one of those assumptions no longer holds, as after a change of collation.
 
 // presentTypes asks the database of an attached table how it compares the table's text columns.
 func (s *Session) presentTypes(in catalog.Input) (map[string]*plan.SourceType, error) {
@@ -22,7 +23,8 @@ func (s *Session) presentTypes(in catalog.Input) (map[string]*plan.SourceType, e
 	return source.SourceTypes(ctx)
 }
 
-// followingSource is catalog.Session.FollowingSource, which also follows collations and enums.
+// followingSource returns an input from an attached database with the column types, collations and enums that it has there now. changed
+// says that a column which the query reads has another type, or is compared differently.
 func (s *Session) followingSource(old catalog.Input) (in catalog.Input, changed bool, err error) {
 	in, changed, err = s.Catalog.FollowingSource(old)
 	if err != nil || !in.Attached {

@@ -13,6 +13,10 @@ import (
 )
 
 // This file decides which copy of a captured table each member of a dataflow reads.
+//
+// A member is one of the materialized tables that share the job. A copy is a hidden table in that job with the rows of a source table (see
+// sql/catalog/copies.go). Copies have no catalog entries: they exist through the inputs of the members, whose field From names them. A
+// copy is lost if the job has continued without it, as after a fault of its source table.
 
 // isCopied reports whether an input of a new query is read from a copy that other tables can share.
 func isCopied(in catalog.Input) bool { return in.Plain && in.Slots != nil }
@@ -44,8 +48,8 @@ func (d *dataflow) copies() (copies []catalog.Input) {
 	return copies
 }
 
-// assignCopy finds the copy of a captured table among those of a dataflow. It reports whether a new one is needed. The
-// names of new ones are random, so they never meet the state of one that was dropped.
+// assignCopy sets in.From and in.Capture to one of the given copies that fits the input, or else to a new copy, and reports whether the
+// copy is new. The name of a new copy is random, so it never meets the state of a copy that was dropped.
 func assignCopy(in *catalog.Input, copies []catalog.Input) (isNew bool) {
 	in.From, in.Capture = in.Path[2]+"$"+randomName(), newScope()
 	for _, other := range copies {
@@ -157,7 +161,8 @@ func (s *Session) narrowCopies(ctx context.Context, engine Materializer, table *
 	return err
 }
 
-// narrowed returns a reader of a captured table without the columns which that has lost; nil if nothing changes.
+// narrowed returns the materialized table reader with its input from table reduced to the columns that table still declares. It returns
+// nil if nothing changes.
 func narrowed(reader, table *catalog.Entry) *catalog.Entry {
 	m := reader.Materialized
 	i := slices.IndexFunc(m.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Name() == table.Name() })

@@ -62,7 +62,8 @@ func decodeParts(text string) (parts []Part, _ error) {
 	return parts, nil
 }
 
-// ReplayParts is ReplayWith for a job that may have Job.Parts.
+// ReplayParts builds the graph of a submitted job by planning its script again. partsJSON has the encoded Job.Parts, if there are any.
+// Each part is planned in a session of its own.
 func ReplayParts(tables TableReader, name, script, partsJSON string, names map[string]string) (*stream.Job, error) {
 	cfg := Config{Names: names, AllowSecret: writtenIn(script), tables: tables}
 	if partsJSON == "" && !hasReleasedParts(script) {

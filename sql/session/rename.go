@@ -137,7 +137,8 @@ func (s *Session) warnOfRenamed(renames catalog.Renames, all catalog.Tables) {
 // maxRenames bounds how often one query adapts to tables that are renamed while it is planned, and during each read.
 const maxRenames = 5
 
-// notePlanned sets s.metRename if the plan of a query has seen the catalog both before and after a swap.
+// notePlanned is told the name and the ID of a table that a query reads. It sets s.metRename if the query has already seen that name with
+// another ID, or that ID under another name. The plan would then mix the catalogs from before and after a swap.
 func (s *Session) notePlanned(table, id string) {
 	for _, p := range s.pins {
 		for name, known := range p.tables {
@@ -146,7 +147,7 @@ func (s *Session) notePlanned(table, id string) {
 	}
 }
 
-// steadyQueryJob is queryJob, which it repeats if tables are swapped meanwhile.
+// steadyQueryJob plans the job of a query, and starts over if materialized tables are renamed or swapped during the planning.
 func (s *Session) steadyQueryJob(ctx context.Context, q *ast.Query, to *shown) (Job, *plan.Query, error) {
 	for range maxRenames {
 		s.metRename = false
@@ -179,7 +180,8 @@ func (f renameFollower) ReadTable(ctx context.Context, r TableRead) (version, st
 	return version, stale, err
 }
 
-// nameOf returns "" if no table has an ID. The query's session may be running another statement by now.
+// nameOf returns the present name of the table with this ID, or "". It uses a new catalog session, because the query's own session may be
+// running another statement by now.
 func (f renameFollower) nameOf(id string) string {
 	all, _ := catalog.NewSession(f.store, nil).MaterializedTables() // the error of the read stands
 	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {

@@ -11,9 +11,14 @@ import (
 	"github.com/weirstream/weir/sql/catalog"
 )
 
-// This file passes a changed type or key on to the readers of a table. Only a member that starts without state can take one.
+// This file passes a changed column type or key on to the materialized tables that read it. State depends on those types, so only a member
+// of the dataflow that starts without state can take new ones. Such a member is new, or has a new Scope.
+//
+// When a type changes in a source database, replaceRetypedCopies marks the copy of that table as lost, and has its readers filled again.
+// renewCopies gives the readers a new copy, and retypeMembers plans their queries with its types.
 
-// retypeMembers plans those members again that start without state, and whose inputs have changed. Each follows those that it reads.
+// retypeMembers plans each member again that starts without state and whose inputs have changed. A member comes after the members that it
+// reads, so one pass carries a change all the way downstream.
 func (s *Session) retypeMembers(d *dataflow) error {
 	for _, m := range d.Attached() {
 		if was := d.was.Member(m.Name); d.renames != nil || was != nil && was.Scope == m.Scope {
@@ -79,8 +84,8 @@ func (s *Session) retype(d *dataflow, name string) error {
 	return checkReaders(old, e, all)
 }
 
-// replaceRetypedCopies discards those of some copies whose source table has other types now, and fills their readers again. renewCopies
-// then gives them new ones. It reports whether there was such a copy.
+// replaceRetypedCopies discards each of the given copies whose source table has other types now, provided that the table can be copied
+// again. It reports whether it has discarded any.
 func (s *Session) replaceRetypedCopies(d *dataflow, copies []catalog.Input) (found bool, _ error) {
 	for _, old := range copies {
 		_, changed, unknown := s.followingSource(old)
@@ -116,7 +121,8 @@ func (d *dataflow) discardCopy(copied string) error {
 	return nil
 }
 
-// leaveCopy fills a member again if it reads a copy. One that has failed because of that copy is resumed.
+// leaveCopy does nothing unless the named member reads the copy called copied. It then marks that input as lost, and has the member and
+// its dependents filled again. With d.resumesReaders, a member that has failed because of that copy is resumed.
 func (d *dataflow) leaveCopy(name, copied string) error {
 	e := d.tables[name]
 	i := slices.IndexFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.From == copied })
@@ -138,7 +144,8 @@ func (d *dataflow) leaveCopy(name, copied string) error {
 	return d.refuseRefill(readers)
 }
 
-// suspectCopies are those whose types RESUME of a member checks: its lost ones, and all if the job has failed.
+// suspectCopies returns the copies whose types are checked when a member is resumed: the member's lost copies, and all copies of the
+// dataflow if the job has failed.
 func (d *dataflow) suspectCopies(name string) []catalog.Input {
 	lost := slices.DeleteFunc(slices.Clone(d.tables[name].Materialized.Inputs), func(in catalog.Input) bool { return !in.Lost })
 	if d.status.Failed {

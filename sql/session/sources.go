@@ -15,6 +15,10 @@ import (
 )
 
 // This file asks the databases of captured tables about them, and decides how a statement reads such a table.
+//
+// A captured table is read by a CDC connector. It is either declared, with CREATE TABLE, or attached, which means that its definition
+// comes from a catalog of the source database. If the database does not answer, a declared table causes a warning, and an attached table
+// an error.
 
 // inspectPatience is how long a statement waits for each answer.
 const inspectPatience = 10 * time.Second
@@ -63,7 +67,8 @@ func (s *Session) askSource(path []string, attached bool, ask func(context.Conte
 	}
 }
 
-// sourceTypes is plan.Settings.SourceTypes.
+// sourceTypes tells the planner the source types of a table's columns, by column name. A materialized table has them in its definition.
+// For a captured table, the database is asked at most once in each statement.
 func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
 	name := strings.Join(r.Path, ".")
 	found, known := s.sources.types[name]

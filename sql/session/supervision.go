@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file puts statements under the node's budget for queries, through Config.Supervise. A query, an EXPLAIN or a SUBSCRIBE is
+// supervised from start to end. For an INSERT, and for DDL with a query, only the planning is supervised.
+
 // Supervision is the control of a node over one query, from before it is planned until its last row.
 type Supervision interface {
 	// Context ends when the query must.
@@ -97,7 +100,7 @@ func (s *Session) planWithin(ctx context.Context) (done func()) {
 	return func() { s.pool = nil }
 }
 
-// DescribeSupervised is Describe under Config.Supervise.
+// DescribeSupervised returns the result columns of a statement, as Describe does, and plans it within the node's budget for queries.
 func (s *Session) DescribeSupervised(ctx context.Context, p parser.Parsed,
 	parameterType func(*ast.Parameter, types.Type) types.Type) (fields []types.Field, err error) {
 	err = s.supervise(ctx, p, func(ctx context.Context) (err error) {

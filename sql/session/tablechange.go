@@ -56,7 +56,8 @@ func retryChanges(ctx context.Context, change func() error) error {
 	}
 }
 
-// changeTables returns the id of the job that the change has started, if any.
+// changeTables sends a change to the leader, and waits for its outcome. If the statement is canceled meanwhile, it still waits for up to
+// cleanupTime. It returns the id of the job that the change has started, if any.
 func (s *Session) changeTables(statement context.Context, engine Materializer, c TableChange) (string, error) {
 	if err := statement.Err(); err != nil {
 		return "", err
@@ -115,7 +116,8 @@ func ownJobChange(old, next *catalog.Entry, job *Job) (c TableChange) {
 	return c
 }
 
-// recomputation is ownJobChange for a job without state. If its input ends, queries get the table only when it has finished.
+// recomputation returns the change that computes a table from scratch, in a job of its own. If the job is bounded, queries get the new
+// table only when the job has finished.
 func recomputation(old, next *catalog.Entry, job *Job) TableChange {
 	if job.Bounded {
 		m := *next.Materialized

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file implements Config.MarksUUIDs.
+// This file implements Config.MarksUUIDs. The engine carries a uuid of an attached database as a string. A mark in the type of the
+// result's column lets the caller present it as a uuid again.
 
 // resultType is the type of a result's column. source may be nil.
 func (s *Session) resultType(t types.Type, source *plan.SourceType) types.Type {
@@ -16,7 +17,7 @@ func (s *Session) resultType(t types.Type, source *plan.SourceType) types.Type {
 	return t
 }
 
-// resultFields is fieldsOf for the result of a query that was planned with checkingTypes.
+// resultFields returns the result columns of a query, with their UUIDs marked. The query must have been planned under checkingTypes.
 func (s *Session) resultFields(q *plan.Query) []types.Field {
 	fields := fieldsOf(q.Columns)
 	for i, c := range q.Columns {

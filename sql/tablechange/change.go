@@ -160,7 +160,7 @@ func (all Entries) NewSlots() (slots []plan.Slot) {
 	return slots
 }
 
-// holding returns those of some jobs whose directory has a checkpoint.
+// holding returns those of the jobs whose directory contains the given checkpoint location.
 func holding(jobs []string, checkpoint string) []string {
 	return slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return !strings.Contains(checkpoint, job+"/") })
 }

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/sql/catalog"
 )
 
+// This file completes the drafts of a change with what is known only when the old job has ended: which jobs have each table's checkpoints,
+// and which rows queries get in the meantime.
+//
+// A member is a table of a dataflow. It is attached if the shared job refreshes it, and otherwise detached. While a table is filled again,
+// queries get its previous rows (catalog.Previous) from a checkpoint of an earlier job. The dataflow is frozen while its other members are
+// read from that checkpoint too, so that a query of several tables stays consistent.
+
 // Rows describes a stored table by the last checkpoint of its job, which has ended.
 type Rows struct {
 	// Location is that of the checkpoint; "" if there is none.
@@ -78,6 +85,7 @@ func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused
 	return texts, unused, x.err
 }
 
+// ownJob completes the draft of a table that is in no dataflow.
 func (x *commit) ownJob() {
 	for name, m := range x.tables {
 		if x.Bounded {
@@ -89,6 +97,7 @@ func (x *commit) ownJob() {
 	}
 }
 
+// sharedJob completes the dataflow, and the drafts of all its members.
 func (x *commit) sharedJob() {
 	x.flow = *x.Next
 	x.flow.Members, x.flow.Generation = slices.Clone(x.flow.Members), x.Was.Generation+1
@@ -121,7 +130,8 @@ func (x *commit) sharedJob() {
 	}
 }
 
-// ancestors are the jobs that may have the checkpoint of the new one. After a restore, the catalog may not have named it.
+// ancestors returns the jobs that may own the checkpoint from which the new job starts. After the catalog was restored from a backup, the
+// owner may be a job that the catalog does not name.
 func (x *commit) ancestors() []string {
 	job, rest, _ := strings.Cut(x.From, "/")
 	if strings.HasPrefix(rest, "chk-") && !slices.Contains(x.Was.Jobs, job) {
@@ -130,9 +140,10 @@ func (x *commit) ancestors() []string {
 	return x.Was.Jobs
 }
 
-// detach makes a member that leaves the job name the one with its checkpoint. The stopped job may have completed none, and its
-// record, which says where it has started, is not kept for ever. It also notes whether the member is incomplete: that depends
-// on its inputs, which may change from now on.
+// detach updates a member that leaves the shared job. Its Jobs are reduced to the job that owns its checkpoint. The stopped job may have
+// completed no checkpoint, and the record of where that job started is not kept for ever.
+//
+// detach also notes whether the member is incomplete, because that depends on its inputs, which may change from now on.
 func (x *commit) detach(member *catalog.Member, m *catalog.Materialized) {
 	member.Partial = x.isFilling(member.Name)
 	jobs := holding(m.Jobs, x.From)
@@ -141,7 +152,8 @@ func (x *commit) detach(member *catalog.Member, m *catalog.Materialized) {
 	}
 }
 
-// jobsOf is Materialized.Jobs for a member. One that is detached from its creation on gets those of its input.
+// jobsOf returns the jobs that have a member's checkpoints. These are the dataflow's jobs. If there are none, the member is detached from
+// its creation on, and gets the jobs of a member that it reads.
 func (x *commit) jobsOf(m *catalog.Materialized) []string {
 	for _, in := range m.Inputs {
 		if len(x.flow.Jobs) == 0 && in.Capture == "" && x.tables[in.From] != nil {
@@ -207,7 +219,8 @@ func (x *commit) isFilling(name string) bool {
 	return rows.Filling
 }
 
-// rows also asks after an error, because the damage of each table is believed only when it has lasted.
+// rows describes a stored table as of its last checkpoint, and keeps the first error in x.err. It calls Outcome.Rows even after an error,
+// because a table counts as damaged only when its own reads have failed for some time.
 func (x *commit) rows(name string) Rows {
 	rows, err := x.Rows(x.stored[name])
 	x.err = cmp.Or(x.err, err)

@@ -11,6 +11,9 @@ import (
 
 // This file measures the accumulators of a node's query. Those of LISTAGG or COUNT(DISTINCT) grow with their rows and cannot spill,
 // so the node must know their size to end the query in time.
+//
+// Measuring all groups is expensive. So the estimate is the last measurement of all groups, plus the growth that samples of the groups
+// have shown since.
 
 const (
 	// measuresPerBudget is how often the accumulators are measured while as many bytes arrive as all queries may hold.

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// This file keeps retractions correct for expressions such as RAND(). Computing such an expression again would retract a row that was
+// never emitted. The state maps a key of the input (RememberSpec.Key) to the results of that key's rows. A retraction finds its result
+// there by a hash of the input columns that it is sure to repeat (RememberSpec.Stable).
+
 // A remembered result is the hash of its input row. Unless a filter has dropped that row, passedMark and the packed result follow.
 const hashBytes, passedMark = 8, '+'
 

@@ -28,7 +28,9 @@ type Set struct {
 	cells map[uint64]cell
 }
 
-// cell has sums over its messages: of the fields below, and then of each four bytes. It does not end with a zero.
+// cell is the element-wise sum of some messages. Each message contributes a count of 1, its hash, its length, and then its text in words
+// of four bytes. If all messages of a cell are equal, dividing by the count restores the text, and the hash confirms it. Trailing zeros
+// are trimmed, so a cell is empty once its messages are removed.
 type cell []int64
 
 const (

@@ -65,7 +65,8 @@ func (r *LogReader) TracesAfter(p Position) string {
 	return strings.Join(all, " ")
 }
 
-// CutTraced separates the changes of traced keys, by their traceparents, from the rest. A key continues its newest trace.
+// CutTraced splits encoded changes into those of traced keys, grouped by W3C traceparent, and the rest. traces is a result of
+// LogReader.TracesAfter. A key with several traces continues the newest.
 func (k *StoredKeys) CutTraced(changes []byte, traces string) (traced map[string][]byte, rest []byte) {
 	if traces == "" {
 		return nil, changes

@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// processTruncating is processBatch for the copy of a captured table. The rows before the last exec.Truncate do not count.
+// processTruncating applies a batch to the copy of a captured table. If the batch has an exec.Truncate, all stored rows are deleted, and
+// only the rows after the last Truncate are applied.
 func (o *store) processTruncating(b *column.Batch, t flow.Time) {
 	if !slices.Contains(b.Ops, exec.Truncate) {
 		o.processBatch(b, t)
@@ -32,7 +33,8 @@ func (o *store) processTruncating(b *column.Batch, t flow.Time) {
 	}
 }
 
-// deleteAll deletes each row as if the source had. It reads up to windowBytes of them at a time.
+// deleteAll empties the table by processing an ordinary delete for each row, so that the table's readers see the changes. To bound its
+// memory, it collects about windowBytes of rows at a time, and reads a key group again until the group is empty.
 func (o *store) deleteAll(t flow.Time) {
 	deletes := rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { o.processBatch(b, t) })
 	for group := o.ctx.Groups.From; o.ctx.Groups.Contains(group); {

@@ -9,7 +9,11 @@ import (
 	"github.com/weirstream/weir/sql/exec"
 )
 
-// queuedTraces are the traced rows of a Queue. A position counts the rows that the queue has had before.
+// This file continues the trace of a row across a remote call. The trace is held while the row is queued, and resumes when the row's
+// results are emitted. An operator that knows which results belong to which row uses EmitUpTo. Any other sets Queue.Isolates, which gives
+// traced rows a call of their own, and uses ResumeCall.
+
+// queuedTraces are the traced rows of a Queue. The position of a row is the number of rows that entered the queue before it.
 type queuedTraces struct {
 	operators.Links[int64, struct{}]              // by position
 	rows                             []tracedRows // in order
@@ -59,7 +63,7 @@ func (p *Queue) ResumeCall(apply func()) {
 	p.traces.Resume(from, "answer", "", apply)
 }
 
-// CallIsTraced reports to the function of ResumeCall whether it runs in a span.
+// CallIsTraced reports whether the function that ResumeCall is running continues a trace.
 func (p *Queue) CallIsTraced() bool { return p.traces.resumed }
 
 // EmitUpTo calls emit(n), which emits the remaining results of the first n rows of the call. Before that it uses smaller numbers to emit

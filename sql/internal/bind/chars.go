@@ -21,7 +21,7 @@ func paddedFields(fields []logical.Field) []logical.Field {
 	return fields
 }
 
-// withPaddedChars is paddedFields for a table or a view.
+// withPaddedChars returns the table or view q with its CHAR columns marked as PostgreSQL's char(n).
 func (p *pass) withPaddedChars(q *result) *result {
 	if !slices.ContainsFunc(q.columns(), isChar) {
 		return q
@@ -31,7 +31,8 @@ func (p *pass) withPaddedChars(q *result) *result {
 	return &marked
 }
 
-// trimmedKeys returns the equation of a join between a char(n) and another type of string as one of texts. x and y are their types.
+// trimmedKeys rewrites a join's equality between a char(n) and another string type, so that both sides can be compared by their bytes.
+// Each side whose type has a length limit loses its trailing blanks. x and y are the types of the sides. The result is valid only if ok.
 func (p *pass) trimmedKeys(e equal, x, y types.Type) (_ equal, ok bool) {
 	ok = p.dialect.postgres && x.IsText() && y.IsText() && !types.Same(x, y) &&
 		(x.Mark() == types.PostgresChar || y.Mark() == types.PostgresChar)

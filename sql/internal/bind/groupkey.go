@@ -10,7 +10,12 @@ import (
 	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
-// In PostgreSQL's dialect, GROUP BY a table's primary key allows its other columns. They become further keys, which split no group.
+// In PostgreSQL's dialect, a query that groups by a table's primary key may also select that table's other columns:
+//
+//	SELECT u.id, u.name, count(*) FROM users u JOIN orders o ON o.user_id = u.id GROUP BY u.id
+//
+// This file finds such columns, here u.name. They become further grouping keys, which split no group because the primary key determines
+// them. Expressions are compared by their digests (scope.digest).
 
 // keyNames returns the primary key of a table, or nil. scanned are its columns, and aliased the same under the names of its alias.
 func keyNames(t *contract.Relation, scan *logical.Node, scanned, aliased []logical.Field) (key []string) {
@@ -35,7 +40,7 @@ func keyNames(t *contract.Relation, scan *logical.Node, scanned, aliased []logic
 	return key
 }
 
-// determines reports whether each grouping has the primary key of l. digests are those of g.keys.
+// determines reports whether each grouping set includes the whole primary key of the table l. digests are the digests of g.keys.
 func (g *grouping) determines(l leaf, sc *scope, digests []string) bool {
 	for _, name := range l.key {
 		places := l.named(name)

@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file makes joins, groups and sorts use the keys of sourcekeys.go.
+// This file makes joins, groups and sorts use the comparison keys of sourcekeys.go. Operators compare bytes, so the binder gives them a
+// column with the key in place of the value. A key cannot be turned back into its value, so aggregations also carry the value along.
 
-// isKeyed is typeCheck.hasKey for a column. An array has the type of its elements, but no key.
+// isKeyed reports whether the column f is compared by keys: for its order if orders is set, and otherwise for equality. An array has the
+// source type of its elements, but no key.
 func (p *pass) isKeyed(f logical.Field, orders bool) bool {
 	return f.Type.IsText() && p.typeCheck.hasKey(f.Source, orders)
 }
@@ -22,7 +24,8 @@ func (p *pass) mappedColumn(n *logical.Node, column int, m mapping) (*logical.No
 	return n, column
 }
 
-// groupingColumn returns the column whose bytes are equal if the values of another are.
+// groupingColumn returns the column to group by in place of the given one. That is the same column, unless its values need comparison
+// keys, which are then appended to n.
 func (p *pass) groupingColumn(n *logical.Node, column int) (*logical.Node, int) {
 	if !p.isKeyed(n.Columns[column], false) {
 		return n, column
@@ -30,7 +33,7 @@ func (p *pass) groupingColumn(n *logical.Node, column int) (*logical.Node, int) 
 	return p.mappedColumn(n, column, keyOf(n.Columns[column].Source))
 }
 
-// partitionColumn is groupingColumn for an item of PARTITION BY.
+// partitionColumn binds an item of PARTITION BY, and returns the column with its value, or with its comparison key if it needs one.
 func (p *pass) partitionColumn(r rel, e ast.Expr) (*logical.Node, int, error) {
 	n, column, err := p.extend(r.node, r.scope, e)
 	if err == nil {
@@ -39,7 +42,8 @@ func (p *pass) partitionColumn(r rel, e ast.Expr) (*logical.Node, int, error) {
 	return n, column, err
 }
 
-// sortingKey is keyOf for ORDER BY.
+// sortingKey returns the mapping by which ORDER BY sorts values of type t. An enum sorts in the order of its labels, even with a
+// collation.
 func (p *pass) sortingKey(t *contract.SourceType) mapping {
 	p.typeCheck.noteOrder(t)
 	if t.Labels != nil {
@@ -48,7 +52,8 @@ func (p *pass) sortingKey(t *contract.SourceType) mapping {
 	return keyOf(t)
 }
 
-// keyedEquation returns the equation of a join as one of keys. Those that the planner adds for a correlated query mean the same text.
+// keyedEquation rewrites a join's equality between the columns a and b to compare their keys, and reports whether it has done so. An
+// equality that the planner has added for a correlated subquery is left alone, because it must match identical text.
 func (p *pass) keyedEquation(e equal, a, b logical.Field) (_ equal, ok bool) {
 	added := e.nullSafe && isNumbered(e.l) && isNumbered(e.r)
 	if added || !p.isKeyed(a, false) || !p.isKeyed(b, false) || !comparesAlike(a.Source, b.Source) {
@@ -58,8 +63,8 @@ func (p *pass) keyedEquation(e equal, a, b logical.Field) (_ equal, ok bool) {
 	return e, true
 }
 
-// keyedAggregate is aggregate for a group. MIN and MAX of a type with keys get each value after its key. It then returns that type, and
-// the result needs withoutKey.
+// keyedAggregate binds an aggregate call whose argument may need comparison keys. COUNT(DISTINCT) then counts the keys. MIN and MAX get
+// each value with its key as a prefix. In that case t is the value's source type, and the caller must remove the prefix with withoutKey.
 func (p *pass) keyedAggregate(r rel, c *ast.Call, rows rowsOf) (_ *logical.Node, _ logical.Call, t *contract.SourceType, _ error) {
 	name := strings.ToUpper(c.Name.Last())
 	extreme := name == "MIN" || name == "MAX"
@@ -80,7 +85,7 @@ func (p *pass) keyedAggregate(r rel, c *ast.Call, rows rowsOf) (_ *logical.Node,
 	return n, call, t, err
 }
 
-// withValue returns a mapping to the key and the value.
+// withValue returns a mapping whose result is the key, a zero byte, and the original value.
 func withValue(key mapping) mapping {
 	return mapping{key.name + "_AND_VALUE", key.detail, func(text string) (string, error) {
 		first, err := key.apply(text)
@@ -101,8 +106,9 @@ func (p *pass) withoutKey(n *logical.Node, column int, t *contract.SourceType) (
 	return n, column
 }
 
-// groupByKeys replaces the columns of a grouping that have keys by those. A group may have several spellings of such a value, of which
-// the source shows any. So this adds a call for the lowest. shown has the place of each value in the result of the aggregation.
+// groupByKeys replaces, in columns, each grouping column that needs comparison keys by a column with those keys. A group may then have
+// several spellings of its value, such as 'a' and 'A'. The source shows any of them, and a MIN that is added to calls picks the lowest.
+// shown has the position of each grouping value in the result of the aggregation.
 func (p *pass) groupByKeys(n *logical.Node, columns []int, calls []logical.Call) (_ *logical.Node, _ []logical.Call, shown []int, _ error) {
 	shown = logical.UpTo(len(columns))
 	for i, column := range columns {
@@ -123,7 +129,7 @@ func (p *pass) groupByKeys(n *logical.Node, columns []int, calls []logical.Call)
 	return n, calls, shown, nil
 }
 
-// distinct is Planner.Distinct for columns that may have keys.
+// distinct removes duplicate rows. Columns that need comparison keys are compared by those keys.
 func (p *pass) distinct(in *logical.Node, ttl flow.Time) (*logical.Node, error) {
 	keys := logical.UpTo(len(in.Columns))
 	n, calls, shown, err := p.groupByKeys(in, keys, nil)

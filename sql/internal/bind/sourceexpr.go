@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file checks the source types (see sourcetypes.go) within one expression. exprCheck.typeOf walks the syntax tree, derives the source
+// type of each part, and refuses the operations that are not known to be safe for that type. It also collects the comparisons that need
+// comparison keys (sourcekeys.go). If there are any, withSourceType rewrites the expression and binds it again.
+
 // withSourceType checks the expression e, which is bound as b, and gives b the source type of its value.
 func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bound, error) {
 	if err := p.checkSourceCasts(e); err != nil || !p.typeCheck.active {
@@ -111,7 +115,8 @@ func operandsOf(e ast.Expr) (operands []ast.Expr) {
 	return operands
 }
 
-// cast allows the types that read the same value from the text. The digits of bits are not those of their number.
+// cast checks the cast e of x, and returns the source type of its result. It refuses a cast that would read another value from the text
+// than the source does: any cast of a padded char(n), and a cast of a bit string to anything but text.
 func (c exprCheck) cast(e, x ast.Expr, to types.Type) *contract.SourceType {
 	t := c.typeOf(x)
 	c.require(t == nil || t.Class != contract.PaddedClass && (to.IsText() || t.Name != "bit" && t.Name != "varbit"), t, e, "this cast")
@@ -129,6 +134,7 @@ var passesValues = []string{
 // readsJSON matches the operators and functions that parse their argument, in upper case.
 var readsJSON = regexp.MustCompile(`^(->|#>|@>|<@|\?|JSONB?_(VALUE|QUERY|EXISTS|TYPEOF|ARRAY_LENGTH|ARRAY_ELEMENTS|EXTRACT_PATH))`)
 
+// call checks an operator or a function with its arguments, and returns the source type of its result.
 func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *contract.SourceType) {
 	upper := strings.ToUpper(name)
 	switch upper {
@@ -192,7 +198,8 @@ func (c exprCheck) ltreeCall(e ast.Expr, name string, args []ast.Expr) (result *
 	return result
 }
 
-// caseOf takes the operand or nil, each condition with its result, and the result of ELSE.
+// caseOf checks a CASE, and returns the source type of its result. args has the operand or nil, then each condition followed by its
+// result, and last the result of ELSE.
 func (c exprCheck) caseOf(e ast.Expr, args []ast.Expr) *contract.SourceType {
 	var results []ast.Expr
 	compared := []ast.Expr{args[0]}
@@ -226,6 +233,7 @@ func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr, or
 	return common
 }
 
+// checkConstants refuses a string constant that may equal a value of type t without having the same text, such as a UUID in upper case.
 func (c exprCheck) checkConstants(e ast.Expr, operation string, t *contract.SourceType, operands []ast.Expr) {
 	for _, operand := range operands {
 		text, isString := stringConstant(operand)

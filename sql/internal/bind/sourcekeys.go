@@ -16,8 +16,13 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Text with a collation, and an enum, have a key: a string whose bytes compare as the value does at the source. This file puts the keys
-// into comparisons, and sourceclauses.go into clauses. A key has no source type, so the checks refuse just what neither has replaced.
+// This file reproduces how a source database compares enums, and text with a collation. Each such value has a comparison key: a string
+// whose bytes compare as the value does at the source. For an enum, the binder rewrites
+//
+//	status < 'paid'   to   ENUM_KEY(status) < ENUM_KEY('paid')
+//
+// sourceclauses.go does the same for joins, groups and sorts. A key has no source type, so the checks of sourcetypes.go accept the
+// rewritten operations, and refuse only the others.
 
 // mapping is a function of a string that the binder inserts. State depends on its name and its detail.
 type mapping struct {
@@ -42,7 +47,7 @@ func (c *typeCheck) mapped(m mapping, x ast.Expr) ast.Expr {
 	return &ast.Call{Name: ast.Name{Parts: []string{mappedCall, strconv.Itoa(i)}}, Args: []ast.Expr{x}}
 }
 
-// bindMapped binds such a call.
+// bindMapped binds a call that mapped has created. A constant argument is converted at once.
 func (c *typeCheck) bindMapped(call *ast.Call, s *expr.Scope) (expr.Expr, error) {
 	i, err := strconv.Atoi(call.Name.Last())
 	if err != nil || i < 0 || i >= len(c.mappings) || len(call.Args) != 1 {
@@ -70,7 +75,8 @@ func (c *typeCheck) bindMapped(call *ast.Call, s *expr.Scope) (expr.Expr, error)
 	return &expr.Literal{Value: text, T: t}, nil
 }
 
-// hasKey reports whether values of type t are compared by their keys: for their order, or else for equality.
+// hasKey reports whether values of type t are compared by their keys. orders says that the comparison depends on their order, and not only
+// on equality. An enum without a collation needs keys only for its order.
 func (c *typeCheck) hasKey(t *contract.SourceType, orders bool) bool {
 	if t == nil || !t.Restricts(c.dialect.postgres) {
 		return false
@@ -86,7 +92,7 @@ func comparesAlike(a, b *contract.SourceType) bool {
 		(a.Collation != "" || slices.Equal(a.Labels, b.Labels))
 }
 
-// keyOf returns the mapping of a type that hasKey.
+// keyOf returns the mapping from values of type t to their comparison keys. hasKey must be true for t.
 func keyOf(t *contract.SourceType) mapping {
 	if t.Collation == "" {
 		return labelOrder(t)
@@ -138,7 +144,8 @@ func operandPlaces(e ast.Expr) (places []*ast.Expr) {
 	return places
 }
 
-// comparesByKeys adds a comparison to byKeys if its operands, whose types are all, have the same keys or are constants.
+// comparesByKeys reports whether the comparison e is to compare keys, and if so adds it to byKeys. All operands must have the same kind of
+// key, or be constants. The parameter all has the source type of each operand.
 func (c exprCheck) comparesByKeys(e ast.Expr, operands []ast.Expr, all []*contract.SourceType, orders bool) bool {
 	t := cmp.Or(all...)
 	if !c.hasKey(t, orders) || operands[0] == nil || operandPlaces(e) == nil || !c.areStrings(operands) {

@@ -11,9 +11,15 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file and sourceexpr.go follow columns with a contract.SourceType through a query, and refuse what their text is not good for.
+// Some types of a source database, such as enums, UUIDs and text with a collation, arrive as strings, but do not compare as strings in
+// that database. A contract.SourceType describes such a column. The binder follows these types through a query, and refuses any operation
+// whose result could differ from the source's.
+//
+// noteSourceTypes marks the columns of each table, and sourceexpr.go checks expressions. Where the source's comparison can be reproduced,
+// sourcekeys.go and sourceclauses.go rewrite the operation instead. The checks only record the first refusal, which checkKeys returns at
+// the end. A nil SourceType stands for an ordinary column.
 
-// typeCheck is the state of that in one pass.
+// typeCheck is the state of the check of source types during one pass.
 type typeCheck struct {
 	dialect *dialect // that of the pass
 	active  bool     // a table has such a column
@@ -89,7 +95,7 @@ func (p *pass) checkStoredTypes() error {
 		"ALTER MATERIALIZED TABLE … AS")
 }
 
-// noteOrder is for an operation that depends on the order of values of type t.
+// noteOrder warns if the source sorts values of type t by a locale that Weir does not apply. Operations that depend on order call it.
 func (c *typeCheck) noteOrder(t *contract.SourceType) {
 	if t != nil && t.Locale != "" && c.warn != nil && (c.dialect.postgres || !t.Declared) {
 		c.warn("the source sorts " + t.Locale + ", but Weir sorts text by its bytes, so ORDER BY, <, MIN and MAX may have other results: " +
@@ -97,7 +103,7 @@ func (c *typeCheck) noteOrder(t *contract.SourceType) {
 	}
 }
 
-// checkSorted is for an item of any ORDER BY, whose value is f.
+// checkSorted refuses an item of ORDER BY if its value f does not sort as its text does.
 func (c *typeCheck) checkSorted(item ast.OrderItem, f logical.Field) {
 	c.require(f.Source.Sorts(), f.Source, item.X, "ORDER BY")
 	c.noteOrder(f.Source)
@@ -124,10 +130,10 @@ func (c *typeCheck) ofAggregate(call *ast.Call, args []logical.Field) (result *c
 	return result
 }
 
-// isLabel reports whether functions that take a value of a type get its text at the source too.
+// isLabel reports whether a value of type t may be passed to a function as its text. That holds for ordinary text, UUIDs and enums.
 func isLabel(t *contract.SourceType) bool { return t.Sorts() || t.Class == contract.EnumClass }
 
-// eitherType is the type of a value that has one of two.
+// eitherType returns the source type of a value that may come from type a or type b, such as the result of COALESCE.
 func eitherType(a, b *contract.SourceType) *contract.SourceType {
 	switch {
 	case a.IsText() && b.IsText():
@@ -156,7 +162,7 @@ func derived(t *contract.SourceType) *contract.SourceType {
 	return &text
 }
 
-// checkEqual is for a comparison of two values that are not constants.
+// checkEqual refuses an equality between values of the types a and b, unless comparing their texts gives the source's result.
 func (c *typeCheck) checkEqual(a, b *contract.SourceType, where ast.Node, operation string) {
 	alike := a != nil && b != nil && a.Name == b.Name
 	c.require(isLabel(a) || alike && a.Groups(), a, where, operation)

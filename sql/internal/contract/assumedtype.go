@@ -24,8 +24,8 @@ func (a AssumedType) Equal(b AssumedType) bool {
 	return a.Column == b.Column && a.Class == b.Class && a.Collation == b.Collation && slices.Equal(a.Labels, b.Labels)
 }
 
-// Holds reports whether a column of the type t still compares its values so. Labels may come and go, because a query fails when it has
-// to order one that it does not know.
+// Holds reports whether a column that now has the type t still compares its values as assumed. An enum may gain or lose labels if the
+// others keep their order, because a query fails when it has to order a label that it does not know.
 func (a AssumedType) Holds(t *SourceType) bool {
 	now := t.Assumed(a.Column)
 	sameKind := (len(a.Labels) == 0) == (len(now.Labels) == 0) // the class does not tell MySQL's enums from its text

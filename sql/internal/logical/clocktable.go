@@ -100,7 +100,8 @@ func (n *Node) IsClockTable() bool {
 	return values != nil && values.Differs != nil
 }
 
-// trendOf is expr.TrendOf. Only JoinsClock lets it see through AT TIME ZONE and CASE, because released jobs must keep their plans.
+// trendOf returns whether x rises or falls as time passes. It looks through AT TIME ZONE and CASE only under JoinsClock, because released
+// jobs must keep their plans.
 func (p *Planner) trendOf(x expr.Expr) expr.Trend {
 	if p.JoinsClock() {
 		x = withoutCases(postgres.WithoutZones(x))

@@ -11,9 +11,15 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file gives state to the filters and projections of changing rows whose non-deterministic values must be retracted as they were
-// emitted. A value that only reaches a sink with another key needs none, and neither does one that a join or a Top-N merely stores.
+// This file finds the filters and projections that must remember their results. If a projection computes RAND() again for a retraction,
+// the retraction no longer matches the row that was emitted. Such a node is replaced by an operator that stores its results
+// (changelog.NewRememberingCalc).
+//
+// That costs state, so it is done only for a non-deterministic condition, or for a column that an operator downstream compares. A value
+// needs no such state if it only reaches a sink outside the sink's key, or if a join or a Top-N merely stores it.
 
+// planRememberedResults chooses the nodes to replace. It walks from the sinks to the sources, and collects in compared the output columns
+// of each node that a retraction must repeat exactly.
 func (p *Plan) planRememberedResults() {
 	nodes := logical.InputsFirst(p.sinks...)
 	if s := &p.planner.Settings; s.Batch || s.RecomputesRetractions || !slices.ContainsFunc(nodes, recomputesValues) {
@@ -57,7 +63,7 @@ func recomputesValues(n *logical.Node) bool {
 	return n.Updating && (n.IsCalc() || n.Scan() != nil) && slices.ContainsFunc(n.Expressions, isNondeterministic)
 }
 
-// needsSameValues reports whether a condition of such a node, or one of some columns, is not deterministic.
+// needsSameValues reports whether n has a non-deterministic condition, or computes one of the given columns non-deterministically.
 func needsSameValues(n *logical.Node, columns []int) bool {
 	return hasVolatileCondition(n) || slices.ContainsFunc(columns, func(c int) bool {
 		return n.Columns[c].Time != logical.Proctime && isNondeterministic(n.Expressions[c])

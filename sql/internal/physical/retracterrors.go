@@ -22,6 +22,8 @@ func mayFail(n *logical.Node) bool {
 	return n.Kind == logical.KindSingleValue || slices.ContainsFunc(slices.Concat(n.Expressions, n.Conditions()), logical.MayFail)
 }
 
+// planRetractableErrors sets choice.retractsErrors and choice.exact, from the sources to the sink. A node is inexact if its retractions
+// may not match its inserts one to one, as after a time to live has dropped state. Its readers cannot retract their errors.
 func (p *Plan) planRetractableErrors() {
 	s := &p.planner.Settings
 	if !s.RetractsErrors || s.SkipErrors || s.Batch || len(p.sinks) != 1 || p.bounded(p.sinks[0]) {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file has the tree on which the JSON operators work. Columns hold json and jsonb as strings, so an operator parses its operand into
+// a document, and prints its result. As in PostgreSQL, json keeps its spelling. jsonb is normalized: numbers lose their exponents, the
+// keys of an object are sorted by length and then by bytes, and only the last of equal keys remains.
+
 // shape is the type of a JSON value, in the order in which jsonb sorts.
 type shape byte
 
@@ -36,7 +40,7 @@ type document struct {
 	items []*document
 }
 
-// documentReader reads valid JSON.
+// documentReader parses text that json.Valid has accepted, so it checks neither syntax nor bounds. binary selects jsonb.
 type documentReader struct {
 	rest   string
 	binary bool
@@ -132,6 +136,7 @@ func (r *documentReader) bare(d *document) error {
 	return nil
 }
 
+// quoted reads a string. It refuses an escaped NUL and half a surrogate pair. The latter shows as a U+FFFD that the input did not have.
 func (r *documentReader) quoted() (s string, _ error) {
 	end, escaped, replacements := 1, false, 0
 	for ; r.rest[end] != '"'; end++ {
@@ -257,7 +262,7 @@ func elementAt(items []*document, i int64) *document {
 	return items[i]
 }
 
-// follow returns the last value at a path, or nil.
+// follow returns the value at a path of keys and indexes, or nil. Of duplicate keys, it takes the last under which the path exists.
 func (d *document) follow(path []types.Value) *document {
 	if d == nil || len(path) == 0 {
 		return d

@@ -14,6 +14,8 @@ import (
 // documentFunc is a function of a JSON value and further arguments. It may change d.
 type documentFunc func(d *document, a []types.Value) (types.Value, error)
 
+// onDocument binds a call with the result type t. For each row, the call parses the JSON value v, and passes it to f with the values of
+// more.
 func (b *binder) onDocument(name string, t types.Type, v value, f documentFunc, more ...expr.Expr) value {
 	return b.of(b.call(nameOf(v.kind)+" "+name, t, func(a []types.Value) (types.Value, error) {
 		d, err := readDocument(a[0].(string), v.kind)

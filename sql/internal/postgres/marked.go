@@ -10,8 +10,11 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file has the casts and comparisons of json, jsonb and char(n), which columns hold as marked strings. Their kinds are not in
-// kindNames, so a construct refuses them unless it knows them. An interval is marked only in a column: see settle.
+// This file has the casts and comparisons of json, jsonb and char(n). The engine has no such types, so a column holds their values as a
+// VARCHAR whose type carries a mark (types.Marked). Within this package, each mark has a kind of its own.
+//
+// These kinds are not in kindNames, so a construct refuses them unless it handles them explicitly. An interval is marked only in a column:
+// see settle.
 
 const (
 	jsonKind  types.Kind = 100
@@ -79,7 +82,7 @@ func SortKey(x expr.Expr) (expr.Expr, error) {
 	return expr.NewCall(nameOf(k)+" key", ":postgres", []expr.Expr{x}, text, true, func(*expr.Env) expr.Scalar { return key }), nil
 }
 
-// sortKeys is comparable for a marked kind.
+// sortKeys converts values to the marked kind k, and returns strings whose bytes compare as those values do.
 func (b *binder) sortKeys(k types.Kind, values []value) (keys []expr.Expr) {
 	for _, v := range values {
 		key, err := SortKey(b.convert(v, k).x)
@@ -108,7 +111,7 @@ func (b *binder) retyped(v value, t types.Type) value {
 	return b.of(b.call("retype", t, func(a []types.Value) (types.Value, error) { return a[0], nil }, v.x))
 }
 
-// convertMarked is convert from or to a marked kind.
+// convertMarked converts v to another kind, where at least one of the two kinds is json, jsonb or char(n).
 func (b *binder) convertMarked(v value, to types.Kind) value {
 	switch {
 	case v.kind == charKind:
@@ -139,7 +142,7 @@ func (b *binder) scalarOf(v value, want shape) value {
 	})
 }
 
-// castMarked is cast to a marked type.
+// castMarked binds a cast to a marked type. A cast to char(n) truncates or pads the value to n characters.
 func (b *binder) castMarked(v value, to types.Type) value {
 	v = b.convert(v, kindOf(to))
 	if to.Length == types.MaxLength {

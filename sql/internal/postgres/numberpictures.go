@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// numberPicture is a template of to_char for a number.
+// numberPicture is a template of to_char for a number. 'FM9,990.00%' has the integer "9,990", the fraction "00" and the suffix "%". A 0
+// always prints a digit, whereas a 9 prints no leading zero. FM removes the padding, and the fraction's trailing zeros at a 9.
 type numberPicture struct {
 	compact                   bool // FM
 	integer, fraction, suffix string
