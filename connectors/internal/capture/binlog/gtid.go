@@ -174,7 +174,7 @@ func (f *follower) resume(ctx context.Context) (err error) {
 	f.At.Snapshots, f.lastRows = slices.Clone(f.At.Snapshots), capture.Place{}
 	for i, s := range f.At.Snapshots {
 		if s.File != "" { // a place in the other server's log; the snapshot is scheduled again
-			f.At.Snapshots[i] = capture.Snapshot{Table: s.Table, After: s.After, Again: s.Again, Repeats: s.Repeats}
+			f.At.Snapshots[i] = capture.Snapshot{Table: s.Table, After: s.After, Again: s.Again, Repeats: s.Repeats, Overwrites: s.Overwrites}
 		}
 	}
 	for _, id := range f.At.CapturedIDs() {

@@ -71,7 +71,7 @@ func (p *tokens) literal() *string {
 
 // initialOf converts a default to the text of a value. Without one, a NOT NULL column has the zero of its type.
 func initialOf(c *mysqltype.Column, literal *string) mysqltype.AddedColumn {
-	integer := strings.HasSuffix(c.Type, "int") && c.LoggedAs() != nil
+	integer := c.IsInteger() && c.LoggedAs() != nil
 	switch {
 	case literal != nil:
 	case integer, c.Type == "decimal":

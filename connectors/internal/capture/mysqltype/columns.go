@@ -39,10 +39,14 @@ type Column struct {
 	Added *AddedColumn `json:"added,omitempty"` // set by ALTER TABLE … ADD
 }
 
+// IsInteger reports whether the type is one of TINYINT to BIGINT.
+func (c *Column) IsInteger() bool {
+	return strings.HasSuffix(c.Type, "int") && !strings.HasSuffix(c.Type, "point")
+}
+
 // KeepsValuesOf reports whether redefining a column from old to c leaves the text of its values as it is, provided that
 // the server refuses values that do not fit, as it does in strict mode.
 func (c *Column) KeepsValuesOf(old *Column) bool {
-	integer := func(c *Column) bool { return strings.HasSuffix(c.Type, "int") }
 	switch {
 	case c.Type == "char", c.Type == "binary": // these trim or pad
 		return old.Type == c.Type && (c.Type == "char" || c.Size == old.Size)
@@ -52,8 +56,8 @@ func (c *Column) KeepsValuesOf(old *Column) bool {
 		return old.IsText() || old.Labels != nil
 	case c.IsBytes():
 		return old.IsBytes()
-	case integer(c):
-		return integer(old)
+	case c.IsInteger():
+		return old.IsInteger()
 	case c.Type == "float", c.Type == "double": // a scale of 0 means no rounding
 		return old.Type == c.Type && c.Scale == old.Scale
 	}
@@ -220,7 +224,7 @@ func (c *Column) Selected() string {
 // Argument returns a placeholder and its value, which compare with the column as the value of this text does
 // in ORDER BY.
 func (c *Column) Argument(text string) (place string, value any) {
-	switch integer := strings.HasSuffix(c.Type, "int") || c.Type == "bit" || c.Type == "year"; {
+	switch integer := c.IsInteger() || c.Type == "bit" || c.Type == "year"; {
 	case c.IsBytes():
 		value, _ = hex.DecodeString(strings.TrimPrefix(text, `\x`)) // it is our own encoding
 	case c.Type == "enum":
