@@ -270,5 +270,6 @@ func deleteChange(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	r.errorFilter().change(&c)
 	return accepted(c)
 }

@@ -41,5 +41,8 @@ func (a *submissions) CheckPipeline(ctx context.Context, s web.Submission) (web.
 	for i, problem := range found.Problems {
 		found.Problems[i] = secret.Scrub(problem)
 	}
+	for i, warning := range found.Warnings {
+		found.Warnings[i] = secret.Scrub(warning)
+	}
 	return web.PipelineCheck(found), nil
 }
