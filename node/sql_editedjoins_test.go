@@ -62,7 +62,8 @@ func TestAJoinSurvivesEdits(t *testing.T) {
 	const four = three + " JOIN d ON a.id = d.id"
 	run("a.s || b.s || c.s"+three, "job")
 	writes("a1b1c2")
-	run("a.s || b.s || c.s || d.s"+four, done, upgrade)
+	run("a.s || b.s || c.s || d.s"+four, "would write its whole result again", upgrade)
+	run("a.s || b.s || c.s || d.s"+four, done, upgrade, "--allow-non-restored-state")
 	writes("a1b1c2d1")
 	script += "SET 'table.exec.state.ttl' = '1 d';"
 	run("a.s || c.s || d.s"+four, done, upgrade)

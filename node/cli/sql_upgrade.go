@@ -168,6 +168,10 @@ func (f *sqlFlags) change(c *cobra.Command) error {
 			return fmt.Errorf("job %s keeps running unchanged: state would be dropped: %s: allow that with "+
 				"--allow-non-restored-state", u.old.ID, listed(lost))
 		}
+		if u.changes.Replays() && !f.allowNonRestored {
+			return fmt.Errorf("job %s keeps running unchanged: its edited join would write its whole result again, which cannot be "+
+				"undone: allow that with --allow-non-restored-state", u.old.ID)
+		}
 		u.next.AllowNonRestored = f.allowNonRestored
 		r := web.ChangeRequest{Next: &u.next}
 		tables.Changes(func(key, old, text string) { r.Objects = append(r.Objects, sqlengine.ChangedObject(key, old, text)) })

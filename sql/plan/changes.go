@@ -32,6 +32,8 @@ type Change struct {
 	Added, Gone []string
 	// Incomplete says that an input of an edited join lacks all its earlier rows.
 	Incomplete bool `json:",omitempty"`
+	// Replays says that an edited join emits its whole result again.
+	Replays bool `json:",omitempty"`
 	// Notes say what else an edit of a join does to its state and to the job's sinks.
 	Notes []string `json:",omitempty"`
 }
@@ -44,6 +46,11 @@ type Changes struct {
 	Names map[string]string
 	// Warning is set if keeping the state has a price.
 	Warning string `json:",omitempty"`
+}
+
+// Replays reports whether a step emits its whole result again.
+func (c *Changes) Replays() bool {
+	return slices.ContainsFunc(c.Steps, func(s Change) bool { return s.Replays })
 }
 
 // step is a step with state, as package physical has described it.
