@@ -73,6 +73,9 @@ chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into ta
 	WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test ./chaos -run '^TestPipeline$$' -count=1 -v -timeout=2h \
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
 
+test-costs: ## the rows visited and the bytes written for a change, for each kind of query at two sizes, on each backend
+	go test -timeout 30m ./sql/statebounds -run TestAChangeCosts -all-costs
+
 test-tables: databases ## stacked materialized tables and random graphs of them over PostgreSQL and MariaDB, with migrations, whose every read is checked while transactions run and FAULTS=10 nodes are killed: SEED=1
 	WEIR_TEST_DATABASES=1 go test ./node -run '^Test(TransfersUnderKills|Random(Graphs|Migrations)|WaitForLSN|BackupsRestoreDataflows|TablesAdvanceDuringSnapshots)$$' \
 		-count=1 -v -timeout=1h \

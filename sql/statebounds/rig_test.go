@@ -2,15 +2,18 @@ package statebounds
 
 import (
 	"bytes"
+	"cmp"
 	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
@@ -33,6 +36,11 @@ type scenario struct {
 	// grows says that nothing bounds the state. drains says that time alone removes all of it.
 	grows, drains bool
 	noWatermarks  bool
+	// result gets the changes of the materialized table "stored". It may be nil.
+	result operators.InputPort
+	// interval is that of checkpoints, and memory replaces diskMemory. Both may be 0.
+	interval time.Duration
+	memory   int64
 }
 
 // rig runs all operators of a job but its sinks on the test's goroutine, as one subtask. Unlike operatortest.Harness it
@@ -48,12 +56,15 @@ type rig struct {
 	cold  *state.Cold // nil on the heap
 	dir   string
 	last  flow.CheckpointID
+
+	emitted int // rows of all operators, if the scenario has a result
 }
 
 // task is one operator with its operators.Runtime.
 type task struct {
 	rig           *rig
 	op            operators.Operator
+	chain         *operators.Chain // of op alone
 	ctx           *operators.Context
 	inputs        []*task
 	seen, emitted flow.Time // watermarks
@@ -88,7 +99,7 @@ func start(t *testing.T, s scenario, backend string, rounds int, checkpoint []by
 		r.dir = filepath.Join(t.TempDir(), "state")
 		r.store, err = disk.Open(r.dir, disk.MinBudget)
 		r.must(err)
-		r.store.Budget().SetLimit(diskMemory)
+		r.store.Budget().SetLimit(cmp.Or(s.memory, diskMemory))
 		r.cold, err = r.store.SubtaskOn(backend)
 		r.must(err)
 		r.cold.FileCost = 0 // no state is too small for an incremental checkpoint
@@ -102,7 +113,7 @@ func start(t *testing.T, s scenario, backend string, rounds int, checkpoint []by
 			k.ctx.RestoredWatermark = r.watermark()
 			k.ctx.Restore = &state.Restore{Files: []*state.SnapshotFile{f}, Kept: true, Own: f, Watermark: r.watermark()}
 		}
-		r.must(k.op.Open(k.ctx))
+		r.must(k.chain.Open(func(operators.Step) *operators.Context { return k.ctx }))
 		if head, ok := k.op.(operators.SourceHead); ok {
 			r.must(head.Assign(theSplit, true))
 		}
@@ -117,11 +128,18 @@ func (r *rig) wire(g *jobgraph.Graph) {
 		if n.Kind == "sink" && n.UID != matview.StoreUID("stored") && n.UID != matview.StoreUID("totals") || n.Revision == jobgraph.Removed {
 			continue
 		}
-		k := &task{rig: r, op: n.New(), seen: flow.MinTime, emitted: flow.MinTime, wake: flow.MaxTime}
+		chain, err := operators.NewChain([]operators.Step{{UID: n.UID, Name: n.Name, New: n.New}}, nil)
+		r.must(err)
+		k := &task{rig: r, op: chain.Head(), chain: chain, seen: flow.MinTime, emitted: flow.MinTime, wake: flow.MaxTime}
 		k.ctx = &operators.Context{
 			UID: n.UID, Name: n.Name, Attempt: 1, Parallelism: 1, MaxParallelism: keyGroups, Groups: flow.KeyGroupRange{To: keyGroups},
 			Clock: r.clock, RestoredWatermark: flow.MinTime, Cold: r.cold, Counters: &operators.Counters{}, Task: k,
-			Log: slog.New(slog.DiscardHandler), Wake: func() {},
+			Log: slog.New(slog.DiscardHandler), Wake: func() {}, CheckpointInterval: r.interval,
+		}
+		if _, outputs := k.op.Ports(); r.result != nil && n.UID == matview.StoreUID("stored") {
+			r.must(outputs[0].Attach(r.result))
+		} else if r.result != nil {
+			r.must(outputs[0].Attach(&operators.Input[column.Batch]{Record: func(b *column.Batch, _ flow.Time) { r.emitted += b.RowCount() }}))
 		}
 		tasks[n.ID], r.tasks = k, append(r.tasks, k)
 	}
@@ -172,7 +190,7 @@ func (r *rig) pass(d flow.Time) {
 	for _, k := range r.tasks {
 		k.advance()
 		for k.wake <= r.clock.Now() {
-			for k.wake = flow.MaxTime; !k.op.ProcessingTime(r.clock.Now()); {
+			for k.wake = flow.MaxTime; !k.chain.ProcessingTime(r.clock.Now()); {
 				r.settle()
 			}
 			r.settle()
@@ -224,10 +242,20 @@ func (r *rig) settle() {
 
 // checkpoint returns all files of a checkpoint as one. An incremental one has state as the disk has it, with all
 // garbage.
-func (r *rig) checkpoint(incremental bool) []byte {
+func (r *rig) checkpoint(incremental bool) []byte { return r.checkpointSince(incremental, r.last+1) }
+
+// checkpointSince returns the new file of a checkpoint that may build on an earlier one.
+func (r *rig) checkpointSince(incremental bool, since flow.CheckpointID) []byte {
 	r.last++
+	for _, k := range r.tasks { // a barrier of this kind only makes operators emit what they hold back
+		if op, ok := k.op.(operators.Deferrer); ok {
+			op.EmitDeferred()
+		}
+		r.must(k.chain.Snapshot(new(state.Snapshot), flow.Barrier{Kind: flow.Commit}))
+		r.settle()
+	}
 	snap := &state.Snapshot{Watermark: r.watermark()}
-	shared := incremental && r.cold != nil && r.cold.Share(snap, r.last, r.last)
+	shared := incremental && r.cold != nil && r.cold.Share(snap, r.last, since)
 	for _, k := range r.tasks {
 		r.must(k.op.Snapshot(snap, flow.Barrier{Checkpoint: r.last}))
 		r.must(k.ctx.State().Snapshot(snap))
