@@ -186,7 +186,8 @@ func checkpointFault(j *Job, c *Checkpoints, now flow.Time) (f *Finding, failing
 	default:
 		return nil, false
 	}
-	if f.More = last + " " + advice; len(failures) > 0 {
+	f.More = last + " " + advice
+	if len(failures) > 0 {
 		f.More += fmt.Sprintf(" Checkpoint %d failed: %s", failures[0].ID, firstLine(failures[0].Cause))
 	}
 	return f, false
