@@ -318,3 +318,18 @@ func TestALargeKeyGroupIsWrittenInBoundedSections(t *testing.T) {
 		t.Errorf("%d of 50 rows were restored: %v", restored.Rows.Len(), err)
 	}
 }
+
+func TestRowsAreUploadedInTheOrderOfTheirWholeHashes(t *testing.T) {
+	hashes := []uint64{2<<32 | 9, 3 << 32, 2<<32 | 1, 1<<32 | 7, 2<<32 | 5}
+	var order, got []uint64
+	for r, h := range hashes {
+		order = append(order, h>>32<<32|uint64(r))
+	}
+	sortByHash(order, func(r uint32) uint64 { return hashes[r] })
+	for _, x := range order {
+		got = append(got, hashes[uint32(x)])
+	}
+	if !slices.Equal(got, slices.Sorted(slices.Values(hashes))) {
+		t.Errorf("the order is %x", got)
+	}
+}

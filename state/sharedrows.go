@@ -204,7 +204,7 @@ func uploadRows(w *SnapshotWriter, to DiskUpload, prefix []byte, rows *frozenRow
 			order = append(order, hash(r)&^math.MaxUint32|uint64(r))
 			return true
 		})
-		slices.Sort(order)
+		sortByHash(order, hash)
 		for i, x := range order {
 			w.Row(i)
 			r, ok := uint32(x), false
@@ -221,6 +221,25 @@ func uploadRows(w *SnapshotWriter, to DiskUpload, prefix []byte, rows *frozenRow
 		rows.shards[shard] = frozenShard{} // the table may have dropped or copied its blocks
 	}
 	return nil
+}
+
+// sortByHash sorts words that have the upper half of a row's hash above the row's number. It may overwrite those halves. All pages of a
+// large key share the upper half, and their runs would overlap, and be compacted, unless the lower half ordered them.
+func sortByHash(order []uint64, hash func(r uint32) uint64) {
+	slices.Sort(order)
+	for len(order) > 0 {
+		n := 1
+		for n < len(order) && order[n]>>32 == order[0]>>32 {
+			n++
+		}
+		if ties := order[:n]; n > 1 {
+			for i, x := range ties {
+				ties[i] = hash(uint32(x))<<32 | x&math.MaxUint32
+			}
+			slices.Sort(ties)
+		}
+		order = order[n:]
+	}
 }
 
 // adoptRows takes the subtask's key groups of tables.
