@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/types"
@@ -127,4 +128,21 @@ func TestJoinTimeToLive(t *testing.T) {
 	exectest.Check(t, got[0], map[string]int{
 		"1 1 1 2": 1, "1 3 1 2": 1, "1 3 1 4": 1, "1 6 1 2": 1, "1 6 1 4": 1, "1 6 1 5": 1, "1 7 1 4": 1, "1 7 1 5": 1,
 	})
+}
+
+// The pairs of an updated row fill several batches of the condition.
+func TestJoinRetractsAnUpdatedRowWithManyPartners(t *testing.T) {
+	ts := []types.Type{exectest.Integer, exectest.Integer}
+	side := opspec.Side{Types: ts, Keys: []int{0}}
+	spec := opspec.JoinSpec{Kind: opspec.Semi, Left: side, Right: side, Condition: exectest.LessFilter(1, 3)}
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return exectest.ByRow(New(spec), ts, ts, ts) }})
+	for i := range 2 * column.BatchRows {
+		h.Do(ot.Record(1, exectest.Inserted(fmt.Sprint("1 ", i)), 0))
+	}
+	h.Do(ot.Record(0, exectest.Inserted("1 5"), 0), ot.Record(0, exectest.Change{Op: operators.UpdateBefore, Row: "1 5"}, 0))
+	h.Flush()
+	got, want := ot.Take[exectest.Change](h, 0), []exectest.Change{exectest.Inserted("1 5"), exectest.Deleted("1 5")}
+	if !slices.Equal(got, want) {
+		t.Errorf("the output is %v, want %v", got, want)
+	}
 }

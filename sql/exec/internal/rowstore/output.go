@@ -75,12 +75,12 @@ func (o *Output) Put(first int, l *Layout, r Row) {
 // PutInt writes v to a column.
 func (o *Output) PutInt(column int, v int64) { o.words[o.offsets[column].words+o.batch.N] = v }
 
-// EndRow ends a row. The two rows of an update stay in one batch.
+// EndRow ends a row. The two rows of an update stay in one batch, unless several UpdateBefore rows follow each other.
 func (o *Output) EndRow(op operators.Op) {
 	o.ops[o.batch.N] = op
 	o.changes = o.changes || op != operators.Insert
 	o.batch.N++
-	if o.batch.N >= o.capacity-1 && op != operators.UpdateBefore { // the last place is reserved for an UpdateAfter
+	if o.batch.N == o.capacity || o.batch.N == o.capacity-1 && op != operators.UpdateBefore { // the last place is reserved for an UpdateAfter
 		o.Flush()
 	}
 }
