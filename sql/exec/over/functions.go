@@ -1,6 +1,8 @@
 package over
 
 import (
+	"math"
+
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -50,6 +52,9 @@ func (a *ranking) Add(args []*column.Column, i int) {
 	b := column.Batch{Columns: make([]column.Column, len(args))}
 	for k, c := range args {
 		b.Columns[k] = *c
+		if a.form[k] == types.Floats && c.Floats[i] == 0 && math.Signbit(c.Floats[i]) { // -0 is a peer of 0
+			b.Columns[k].Floats = make([]float64, i+1)
+		}
 	}
 	key := string(a.form.Append(nil, &b, rowdata.UpTo(len(args)), i))
 	first := a.n == 0

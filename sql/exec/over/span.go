@@ -2,7 +2,6 @@ package over
 
 import (
 	"cmp"
-	"math"
 	"math/big"
 	"sort"
 
@@ -17,7 +16,7 @@ import (
 
 // rangeValues holds the first ORDER BY column of a sorted partition, for finding the bounds of a RANGE frame.
 type rangeValues struct {
-	values []int64 // ascending, so negated for DESC; times are in milliseconds
+	values []int64 // ascending, so inverted for DESC; times are in milliseconds
 	// compare replaces values for floating-point and decimal columns. It compares row k with row i plus an offset.
 	compare func(k, i int, offset int64) int
 	// The rows in [low, high) are not NULL.
@@ -53,7 +52,7 @@ func (o *overAggregate) rangeValuesOf(rows []rowdata.SortedRow) rangeValues {
 	for i := p.low; i < p.high; i++ {
 		p.values[i] = normalize(o.rowForm.Int(rows[i].Row, by.Column))
 		if by.Desc {
-			p.values[i] = -p.values[i]
+			p.values[i] = ^p.values[i] // the lowest integer has no negation
 		}
 	}
 	return p
@@ -99,9 +98,9 @@ func (p *rangeValues) search(i int, offset int64, after bool) int {
 	}
 	v := p.values[i] + offset
 	if offset > 0 && v < p.values[i] { // the sum has overflowed
-		v = math.MaxInt64
+		return p.high
 	} else if offset < 0 && v > p.values[i] {
-		v = math.MinInt64
+		return p.low
 	}
 	return p.low + sort.Search(p.high-p.low, func(k int) bool {
 		c := cmp.Compare(p.values[p.low+k], v)
