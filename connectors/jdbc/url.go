@@ -49,10 +49,11 @@ func postgresQuery(jvm url.Values) url.Values {
 	return q
 }
 
-// MySQLOptions translates the TLS parameters of a JDBC URL. It asks for at least the protection that the JDBC driver would.
+// MySQLOptions translates the TLS parameters of a JDBC URL. It asks for at least the protection that the JDBC driver would. If sslMode
+// has several values, the strictest applies.
 func MySQLOptions(jvm url.Values) url.Values {
 	is := func(key string) bool { return strings.EqualFold(jvm.Get(key), "true") }
-	q, mode := url.Values{}, strings.ToLower(jvm.Get("sslMode"))
+	q, mode := url.Values{}, strictestMode(jvm["sslMode"])
 	switch {
 	case strings.HasPrefix(mode, "verify"), is("verifyServerCertificate"):
 		q.Set("tls", "true")
@@ -69,6 +70,20 @@ func MySQLOptions(jvm url.Values) url.Values {
 	}
 	addStore(q, "ssl.keystore", jvm, keyStore)
 	return q
+}
+
+// mysqlModes are the values of sslMode in the drivers of MySQL and MariaDB that ask for TLS, from the weakest to the strictest.
+var mysqlModes = []string{"preferred", "required", "trust", "verify_ca", "verify-ca", "verify_identity", "verify-full"}
+
+// strictestMode returns one of the given values of sslMode, in lower case, or "" if there is none.
+func strictestMode(modes []string) (strictest string) {
+	for _, mode := range modes {
+		mode = strings.ToLower(mode)
+		if strictest == "" || slices.Index(mysqlModes, mode) > slices.Index(mysqlModes, strictest) {
+			strictest = mode
+		}
+	}
+	return strictest
 }
 
 // The prefixes of Connector/J's parameters for certificates.

@@ -49,7 +49,6 @@ var mysqlSpec = connectorSpec{
 	),
 }
 
-// mysqlTLSModes grow stricter.
 var mysqlTLSModes = []string{"disabled", "preferred", "required", "verify_ca", "verify_identity"}
 
 // mysqlStoreOptions declares the trust store and the key store of Connector/J.
@@ -113,9 +112,7 @@ func mysqlURL(k *keys) string {
 		driver.Set(name, strconv.FormatBool(k.Bool("jdbc.properties."+name)))
 	}
 	for _, key := range []string{"jdbc.properties.sslMode", "debezium.database.ssl.mode"} {
-		if mode := k.unlessEmpty(key); slices.Index(mysqlTLSModes, mode) > slices.Index(mysqlTLSModes, driver.Get("sslMode")) {
-			driver.Set("sslMode", mode)
-		}
+		driver.Add("sslMode", k.unlessEmpty(key))
 	}
 	for _, o := range mysqlStoreOptions() {
 		driver.Set(strings.TrimPrefix(o.Key, "jdbc.properties."), k.String(o.Key))

@@ -61,6 +61,24 @@ func connect(t *testing.T, create string) (*ast.CreateTable, connector.Connector
 	return def, c, err
 }
 
+func TestTheStricterOfTwoTLSModesApplies(t *testing.T) {
+	for _, modes := range [][3]string{
+		{"VERIFY_IDENTITY", "disabled", "true"}, {"VERIFY_IDENTITY", "preferred", "true"}, {"DISABLED", "required", "skip-verify"},
+		{"PREFERRED", "verify_ca", "true"}, {"DISABLED", "disabled", ""},
+	} {
+		_, c, err := connect(t, fmt.Sprintf(`CREATE TABLE t (id INT, PRIMARY KEY (id) NOT ENFORCED) WITH ('connector' = 'mysql-cdc',
+			'hostname' = 'db', 'username' = 'ann', 'password' = 'x', 'database-name' = 'shop', 'table-name' = 't',
+			'jdbc.properties.sslMode' = '%s', 'debezium.database.ssl.mode' = '%s')`, modes[0], modes[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, got, _ := strings.Cut(c.(*changesTable).config.Server.URL, "?tls=")
+		if got != modes[2] {
+			t.Errorf("with %s and %s, tls is %q, want %q", modes[0], modes[1], got, modes[2])
+		}
+	}
+}
+
 // The fast path agrees with the type mapping wherever it takes a value.
 func FuzzPlainValues(f *testing.F) {
 	for _, text := range []string{"-12", "2147483648", "t", "1.005", "1e3", "NaN", "2024-02-29 10:00:00.1239", "2023-02-29 10:00:00+00",

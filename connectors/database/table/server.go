@@ -33,10 +33,7 @@ func mysqlServer(o *connector.Options, db string) database.Server {
 	for key, value := range o.WithPrefix("jdbc.properties.") {
 		driver.Set(key, value)
 	}
-	debezium := o.WithPrefix("debezium.")
-	if mode := debezium["database.ssl.mode"]; mode != "" {
-		driver.Set("sslMode", mode)
-	}
+	driver.Add("sslMode", o.WithPrefix("debezium.")["database.ssl.mode"])
 	for name, reason := range jdbc.UnusedMySQLStores(driver) {
 		o.Ignore("jdbc.properties."+name, reason)
 	}
