@@ -18,6 +18,9 @@ import (
 // Run.Change records the change in the resource's status, and its field Own says that the operator has requested it. Each pass looks the
 // change up at the leader, and calls attend while it is in progress, or conclude once it has ended. The parameter slot points to the field
 // of the status that holds the job, so that the job's successor can be stored there.
+//
+// A view is what the cluster reports of a job now. Pass.show copies a view to the status, and Pass.serve also checks the job's health and
+// runs its triggers. The heirs of a job are the jobs that its change may have started: the new version, or the old one after a rollback.
 
 const changeEvent = "JobChange"
 
@@ -105,12 +108,12 @@ func (p *Pass) follow(ctx context.Context, slot **api.Run, old *view) error {
 	}
 	at := slices.IndexFunc(all, func(c web.Change) bool { return c.ID == run.Change.ID })
 	switch {
-	case at < 0 && old == nil:
+	case at < 0 && old == nil: // the leader does not know the change, but the old job has ended, so an heir may run
 		return p.findHeir(ctx, c, slot)
-	case at < 0 && run.Change.Own && run.Change.Phase == "":
+	case at < 0 && run.Change.Own && run.Change.Phase == "": // the request has not reached the leader yet
 		p.show(old)
 		return p.request(old)
-	case at < 0:
+	case at < 0: // the leader has forgotten a change that left the old job running, so it is not asked for that version again
 		run.Declined, run.Change = run.Change.Next.Version, nil
 		return nil
 	}
@@ -211,7 +214,10 @@ func (p *Pass) conclude(ctx context.Context, c Cluster, slot **api.Run, seen web
 }
 
 // postpones reports whether it is too early to judge the spec's version, because the outcome of a change must be awaited. trouble is the
-// error of this pass's step.
+// error of this pass's step. To judge a version is to accept it as stable, or to consider rolling it back.
+//
+// While the leader verifies the operator's own change, the operator's timeout applies. But once the new version has a checkpoint, the
+// leader is about to make it final, and a rollback would be wrong. In the other phases, only a failure of the step ends the wait.
 func postpones(change *api.Change, trouble error) bool {
 	if change.Own && change.Phase == phaseVerifying {
 		return change.Next.Checkpoint > 0

@@ -16,12 +16,15 @@
 //
 // Read in this order: event.go and options.go (the contract), position.go, follower.go, queue.go and split.go (the flow above),
 // table.go (the state machine of a table), snapshot.go (pages and their readers), and turns.go (when the snapshots and the log are
-// read). log.go and overwrite.go serve the consumers that keep a log or an archive instead of a mirror.
-// pace.go lets changes gather in the socket until the job's next wave.
+// read). pace.go lets changes gather in the socket until the job's next wave.
+//
+// The consumer of the events is of one of three kinds. A mirror holds the present rows, so a new snapshot replaces all of them. An archive
+// also keeps the rows that a new snapshot lacks (overwrite.go). A log, such as a topic, must get each change exactly once (log.go).
 //
 //	I1  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
 //	I2  No row is emitted before a completed checkpoint has a position in the log.
 //	I3  A checkpoint has exactly the events that precede its position. Only a MySQL transaction's rows with a key may repeat,
-//	    and not for a log.
-//	I4  A checkpoint whose progress is complete has the tables as they were after one transaction, except for looked-up values.
+//	    and not if the consumer is a log.
+//	I4  A checkpoint that reports neither a pending snapshot nor an open transaction has the tables as they were after one
+//	    transaction. The exceptions are the values that the database's log lacks, and that were queried from the table.
 package capture

@@ -12,8 +12,8 @@ import (
 )
 
 // TablePattern selects tables by two regular expressions in Java's syntax. As in Flink CDC, each must match the whole
-// name, and case is ignored. System schemas, the table weir_commits and the working tables of online schema change
-// tools never match.
+// name, and case is ignored. A system schema matches only if Schema is its plain name. The tables of Weir's own sinks,
+// and the working tables of online schema change tools, never match.
 type TablePattern struct {
 	// Schema matches the schema in PostgreSQL, and the database in MySQL.
 	Schema string

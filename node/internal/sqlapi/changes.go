@@ -20,9 +20,9 @@ import (
 
 // This file connects package tablechange to the leader, which carries out the statements on materialized tables.
 //
-// A session sends the encoded change and a draft of each catalog entry. DescribeTables and CheckTables examine that request. CommitTables
-// computes the final entries once the old job has ended, and RevertTables computes them for a rollback. Both only return texts by catalog
-// key, which the leader writes.
+// A session sends the encoded change and a draft of each catalog entry. DescribeTables, CheckTables and PreviewTables examine that request
+// while the old job still runs. CommitTables computes the final entries once the old job has ended, and RevertTables computes them for a
+// rollback. Both only return texts by catalog key, which the leader writes.
 
 var _ api.TableChanger = (*Cluster)(nil)
 
@@ -59,7 +59,8 @@ func (a *Cluster) readChange(ctx context.Context, p *leader.ChangePlan) (c table
 	return c, all, err
 }
 
-// DescribeTables implements api.TableChanger.
+// DescribeTables implements api.TableChanger. It copies the jobs that the statement ends into the change's record. It also claims the
+// replication slots that the statement creates or drops, so that no other change can use them meanwhile.
 func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) error {
 	c, all, err := a.readChange(ctx, &r.Plan)
 	if err != nil {
@@ -85,7 +86,7 @@ func (a *Cluster) DescribeTables(ctx context.Context, r *leader.ChangeRequest) e
 	return err
 }
 
-// CheckTables implements leader.TableChanger.
+// CheckTables implements leader.TableChanger. It refuses a new replication slot that another table has taken since the planning.
 func (a *Cluster) CheckTables(ctx context.Context, p *leader.ChangePlan) error {
 	_, all, err := a.readChange(ctx, p)
 	needed := all.NewSlots()
@@ -104,7 +105,7 @@ func (a *Cluster) CheckTables(ctx context.Context, p *leader.ChangePlan) error {
 	return err
 }
 
-// PreviewTables implements leader.TableChanger.
+// PreviewTables implements leader.TableChanger. It computes the entries as if the old job had no checkpoint.
 func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job string) (texts map[string]string, _ error) {
 	c, all, err := a.readChange(ctx, p)
 	if err == nil {
@@ -114,14 +115,18 @@ func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job s
 	return texts, err
 }
 
-// CommitTables implements leader.TableChanger.
+// CommitTables implements leader.TableChanger. job is the new job, and from the checkpoint that it starts from. Each element of unused has
+// a job whose checkpoints no table needs any more as its key, and one of that job's tables as its value.
+//
+// On a cluster with users, each entry is signed for the statement's user, with whose rights the leader may later restart the job. A rename
+// that restarts no job keeps the earlier signers.
 func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, from string) (
 	_ map[string]string, unused []metadata.Setting, _ error) {
 	c, all, err := a.readChange(ctx, p)
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.Next != nil && len(c.Was.Members) > 0 {
+	if c.Next != nil && len(c.Was.Members) > 0 { // a cluster that is restored from a backup must find the new job
 		a.markSuccessor(c.Next, job)
 	}
 	texts, jobs, err := c.Commit(all, tablechange.Outcome{Job: job, From: from, Rows: a.lastRows})
@@ -153,7 +158,7 @@ func (a *Cluster) lastRows(e *catalog.Entry) (tablechange.Rows, error) {
 	return tablechange.Rows{Location: at.Location, Filling: at.Filling != "", Lost: err}, nil
 }
 
-// RevertTables implements leader.TableChanger.
+// RevertTables implements leader.TableChanger. job is the old version, which has been started again under a new id.
 func (a *Cluster) RevertTables(ctx context.Context, keys []string, old, job string) (map[string]string, error) {
 	objects, err := a.Objects(ctx)
 	if err != nil {

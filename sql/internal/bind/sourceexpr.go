@@ -14,9 +14,22 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file checks the source types (see sourcetypes.go) within one expression. exprCheck.typeOf walks the syntax tree, derives the source
-// type of each part, and refuses the operations that are not known to be safe for that type. It also collects the comparisons that need
-// comparison keys (sourcekeys.go). If there are any, withSourceType rewrites the expression and binds it again.
+// A source type describes a column that arrives as a string, but that its database compares otherwise, such as an enum (sourcetypes.go).
+// An ordinary value has the source type nil, for which the methods of SourceType answer as for plain text.
+//
+// This file checks the source types within one expression. exprCheck.typeOf walks the syntax tree, derives the source type of each part,
+// and refuses the operations that are not known to be safe for that type. It also collects the comparisons that are safe if each operand is
+// replaced by its comparison key, such as the rank of an enum's label (sourcekeys.go). If there are any, withSourceType rewrites the
+// expression and binds it again.
+//
+// Some names below are operations that the parser adds for PostgreSQL's dialect:
+//
+//	VALUE       an expression that must have a definite type
+//	SHOWN       an item of a SELECT list that is sent to the client
+//	FLINK       an expression in Flink's dialect, such as the value of a parameter
+//	EXTREME     the argument of MIN or MAX
+//	RANGE KEY   the ORDER BY expression of a RANGE frame
+//	IN NOTHING  a comparison with an empty array
 
 // withSourceType checks the expression e, which is bound as b, and gives b the source type of its value.
 func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bound, error) {
@@ -81,7 +94,7 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 	case *ast.Cast:
 		return c.cast(e, e.X, e.To)
 	case *ast.Call:
-		if isMapped(e) {
+		if isMapped(e) { // its argument has been replaced by a comparison key, which is an ordinary value
 			c.typeOf(e.Args[0])
 			return nil
 		}

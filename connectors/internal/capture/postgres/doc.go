@@ -7,6 +7,7 @@
 //  3. It compares the catalog with the position, and emits the differences (schema.go). The log has no DDL.
 //  4. It reads the pending snapshots (snapshot.go, keyless.go) in turns with the log (turns.go).
 //  5. It decodes the log (pgoutput.go), and queries the values that the log lacks (lookup.go, postpone.go).
+//     overwrite.go handles the changes of a table that waits for a snapshot, if the consumer is an archive.
 //
 // A change of the catalog ends the session, and the next one adopts it.
 //

@@ -17,7 +17,17 @@ import (
 // TRUNCATE), and 'C' (commit). An 'R' message describes a relation, which is a table or a partition, before its first change.
 //
 // The code serves two kinds of consumers. A table with a Definition belongs to database.Capture, which follows whole tables with their
-// schemas. A table without one belongs to a source with a fixed list of columns.
+// schemas. A table without one belongs to a source with a fixed list of columns. Package capture further defines mirrors, archives and
+// logs. The methods Logs and overwrites tell the last two.
+//
+// A change is not always emitted when it arrives:
+//
+//   - Its table may be postponed, because it was locked when a value had to be queried. The position then has a cursor for the table,
+//     from which a later session replays the log for the postponed tables alone. replaying reports that this is such a session, and
+//     passesOver that the change belongs to another session (postpone.go).
+//   - It may be early, which means that it precedes a snapshot of its table. The snapshot has its new row, but cannot tell the consumer
+//     to remove an old one. So an early change emits at most what removes a row.
+//   - If the consumer is a log, the table's first snapshot may have read the row after the change. probe tells that for each key.
 
 // postgresEpoch is 2000-01-01, from which the log counts its times.
 const postgresEpoch = flow.Time(946_684_800_000)
@@ -204,7 +214,7 @@ func (f *follower) begin(m *message) {
 func (f *follower) once(oid uint64, handle func(*pgRelation) error) error {
 	relations, described := f.relations[oid]
 	if !described {
-		return errShort
+		return fmt.Errorf("the replication stream has a change of the relation %d, which it has not described", oid)
 	}
 	if f.repeated[oid] > 0 {
 		f.repeated[oid]--
@@ -285,8 +295,11 @@ func (f *follower) reach(ctx context.Context, lsn uint64) error {
 // truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
 func (f *follower) truncate(ctx context.Context, r *pgRelation, reported map[*pgTable]bool) error {
 	t := r.table
-	switch p, replayed := f.probe(ctx, t, r.oid); {
-	case reported[t], replayed && !slices.ContainsFunc(p.Ranges, func(c capture.ReadRange) bool { return !p.Sees(c.ReadPoint) }):
+	p, replayed := f.probe(ctx, t, r.oid)
+	wasReadBefore := func(c capture.ReadRange) bool { return !p.Sees(c.ReadPoint) }
+	switch {
+	case reported[t]:
+	case replayed && !slices.ContainsFunc(p.Ranges, wasReadBefore): // the consumer has only rows from after the TRUNCATE
 	case r.early && f.overwrites(t): // the consumer keeps its rows
 	case r.early:
 		f.Context.Log.Warn("the table was truncated before its snapshot: if the sink has rows of an earlier job, the truncated ones stay there",
@@ -394,7 +407,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 		f.emit(t, capture.EventDelete, nil, old)
 	}
 	switch {
-	case !found:
+	case !found: // a later change has removed the row from the table, so the consumer is ahead of the log until that change is read
 		f.At.Behind, f.At.Horizon = true, nil
 	case letter == 'I':
 		f.emit(t, capture.EventInsert, row, nil)
