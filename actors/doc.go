@@ -23,6 +23,7 @@
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
 //   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.
 //   - job_rescale.go, jobmanager_rescale.go and standby.go: rescaling, with state that is loaded ahead.
+//   - subtask_upload.go: writing a snapshot. subtask_reuse.go: the unchanged file of an idle subtask.
 //   - job_unaligned.go and subtask_unaligned.go: unaligned checkpoints.
 //   - alignment.go and needs.go: readers that wait for each other.
 //   - restorecheck.go: the checks before a job starts from a checkpoint.

@@ -79,6 +79,7 @@ type subtask struct {
 	copies     *checkpoint.SubtaskCopies
 	fromCopies int               // how many files of the restored checkpoint were local copies
 	completed  flow.CheckpointID // the newest that is known to be
+	reusable   reusableFile      // of the latest incremental checkpoint
 
 	sizes          []state.Reading // of the states without a disk, in the last snapshot
 	largeSnapshots int             // whole ones in a row, of state with a disk

@@ -31,6 +31,10 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
 	}
 	unaligned, inFlight := b.Checkpoint == s.outbox.unaligned, s.runner.InFlightBytes()
+	var reusable *reusableFile // the upload's own copy; nil if it does not look for an unchanged file
+	if s.cold != nil && b.Since != 0 && !s.work.worked {
+		reusable = new(s.reusable)
+	}
 	s.outbox.urgent, s.work.worked = false, false
 	if snap.Unsettled() { // otherwise the first change after a burst would wait for a checkpoint of the whole table
 		s.noteWork()
@@ -44,7 +48,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	}
 	s.env.async(s.self, s.life, func() {
 		local := s.copies.Begin(b.Checkpoint, completed)
-		ack.Info, err = s.upload(b, ack, snap, local)
+		ack.Info, err = s.upload(b, ack, snap, local, reusable)
 		if err := local.End(err == nil, ack.Info.Sum); err != nil {
 			s.env.Log.Warn("a checkpoint has no local copy; a recovery will read the store", "job", s.jobID, "subtask", s.id.String(), "error", err)
 		}
@@ -61,6 +65,9 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		}
 		if s.cold != nil && snap.Shared() {
 			s.cold.Wrote(b.Checkpoint, snap.Lineage(path.Base(ack.Info.File), ack.Info.Size, ack.Info.Sum))
+		}
+		if reusable != nil && reusable.checkpoint > s.reusable.checkpoint {
+			s.reusable = *reusable
 		}
 		s.sizes = snap.Sizes(s.cold != nil)
 		s.suggestIncremental(b, ack.Info.Size)
@@ -143,26 +150,39 @@ func writeSnapshot(snap *state.Snapshot, to io.Writer, clock timeservice.Clock) 
 	return size, sum, buffer.Flush()
 }
 
-// upload writes a snapshot to the store, and to its local copy. It runs on a helper goroutine.
-func (s *subtask) upload(b flow.Barrier, ack checkpoint.Ack, snap *state.Snapshot, local io.Writer) (checkpoint.AckInfo, error) {
-	info := ack.Info
+// upload writes a snapshot to the store, and to its local copy. It runs on a helper goroutine. If last is not nil, the store gets no file
+// with the same bytes as that one, and last is updated for the next checkpoint.
+func (s *subtask) upload(b flow.Barrier, ack checkpoint.Ack, snap *state.Snapshot, local io.Writer, last *reusableFile) (
+	info checkpoint.AckInfo, err error) {
+	info = ack.Info
 	info.File = checkpoint.StateFile(s.id, ack.Attempt)
-	if snap.Shared() {
+	if snap.Shared() || last != nil {
 		info.File = checkpoint.SharedStateFile(b.Checkpoint, s.id, ack.Attempt)
 	}
 	snap.Name = checkpoint.Locate(cmp.Or(b.Elsewhere, checkpoint.Directory(s.deploy.Dir, b.Checkpoint)), info.File)
-	w, err := s.env.Store.Create(snap.Name)
-	if err != nil {
-		snap.Discard()
-		return info, err
-	}
+	w := &delayedFile{store: s.env.Store, name: snap.Name}
 	defer w.Abort()
+	if last == nil {
+		if err := w.create(); err != nil {
+			snap.Discard()
+			return info, err
+		}
+	}
 	snap.Compress = true
 	info.Size, info.Sum, err = writeSnapshot(snap, io.MultiWriter(w, local), s.env.Clock)
 	if err != nil {
 		return info, err
 	}
 	info.Private, info.Watermark, info.Older = snap.Private(), snap.Watermark, checkpoint.OlderFiles(snap.Older())
+	digest, known := w.digest()
+	switch {
+	case last == nil || !known || snap.HasNewRuns():
+	case last.servesFor(b, ack.Attempt) && last.digest == digest:
+		info.File, last.checkpoint = last.name, b.Checkpoint
+		return info, nil
+	default:
+		*last = reusableFile{b.Checkpoint, ack.Attempt, info.File, digest}
+	}
 	return info, w.Commit()
 }
 

@@ -141,7 +141,8 @@ func (p *pending) ack(e Ack, now flow.Time) (verdict, error) {
 	}
 	p.acks[vertex][e.Subtask.Index], p.ackedAt[vertex][e.Subtask.Index] = &e.Info, now
 	p.missing--
-	p.bytes += e.Info.Size
+	uploaded := p.uploaded(&e.Info)
+	p.bytes, p.shared = p.bytes+uploaded, p.shared+e.Info.Size-uploaded
 	for _, f := range e.Info.Older {
 		if p.older == nil {
 			p.older = map[string]bool{}
@@ -151,6 +152,14 @@ func (p *pending) ack(e Ack, now flow.Time) (verdict, error) {
 		}
 	}
 	return ackTaken, nil
+}
+
+// uploaded is the size of a subtask's file, or 0 if it has not changed since an earlier checkpoint wrote it.
+func (p *pending) uploaded(a *AckInfo) int64 {
+	if IsShared(a.File) && writer(a.File) < p.id {
+		return 0
+	}
+	return a.Size
 }
 
 // countedEnumerator is the size in bytes from which an enumerator's state, such as a list of files, counts in the size of a checkpoint.
@@ -276,12 +285,12 @@ func (p *pending) vertices() []VertexStats {
 			}
 			at := p.ackedAt[i][k]
 			v.Acked++
-			v.Bytes += a.Size
+			v.Bytes += p.uploaded(a)
 			v.LastAck = max(v.LastAck, at)
 			o := p.overtaken[flow.SubtaskID{Vertex: v.ID, Index: k}]
 			v.InFlight += o.inFlight
 			v.Parts = append(v.Parts, SubtaskStats{
-				Index: k, Bytes: a.Size, Acked: at, Aligned: a.Aligned, Wrote: a.Wrote, Unaligned: o.unaligned, InFlight: o.inFlight,
+				Index: k, Bytes: p.uploaded(a), Acked: at, Aligned: a.Aligned, Wrote: a.Wrote, Unaligned: o.unaligned, InFlight: o.inFlight,
 			})
 		}
 		if len(v.Parts) > MaxParts {

@@ -15,8 +15,8 @@ import (
 //
 //	<job>/shared/<n>-<vertex>-<subtask>-<attempt>.state
 //
-// n is the checkpoint that wrote the file. A later one may build on it, and names it in its manifest. Who needs a file is always found out by reading the
-// manifests. So whoever dies while deleting leaves files that the next one finds.
+// n is the checkpoint that wrote the file. A later one names it in its manifest if it builds on the file, or if the subtask's state is
+// still the same. Only the manifests tell who needs a file. So whoever dies while deleting leaves files that the next one finds.
 const sharedPrefix = "shared/"
 
 // SharedStateFile is the name, relative to the job's directory, of what a subtask writes for checkpoint id and for later ones.

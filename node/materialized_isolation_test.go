@@ -2,14 +2,18 @@ package node
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/sql"
+	"github.com/weirstream/weir/web"
 )
 
 func init() {
@@ -111,4 +115,71 @@ func testIdleTablesTakeFewCheckpoints(t *testing.T) {
 	s.expect("TABLE due", "a")
 	wait.Elapse(3 * time.Second) // the row expires
 	s.expect("TABLE due", "")
+}
+
+// While one table changes, the checkpoints name the same files for the other tables of its job, and restore from them.
+func TestIdleTablesWriteNoFiles(t *testing.T) { bubble.Test(t, testIdleTablesWriteNoFiles) }
+
+func testIdleTablesWriteNoFiles(t *testing.T) {
+	port := portblock.For(t)
+	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	addInput(t, dir, "first", numberedRows(20_000))
+	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE base"+eachSecond+"SELECT g, SUM(n) AS n FROM feed GROUP BY g;"+
+		"CREATE MATERIALIZED TABLE keys"+eachSecond+"SELECT g, n FROM base WHERE g <> 'busy';"+
+		"CREATE MATERIALIZED TABLE large"+eachSecond+"SELECT g, n + 1 AS n FROM keys;"+
+		"CREATE MATERIALIZED TABLE small"+eachSecond+"SELECT n, COUNT(*) AS c FROM large GROUP BY n", "")
+	s.await("TABLE small", "2|20000")
+	job, changes := jobOfTable(s, "base"), 0
+
+	// change returns the files of the tables large and small, in a checkpoint after a change that concerns neither.
+	change := func() (files []string) {
+		changes++
+		addInput(t, dir, fmt.Sprint(changes), "busy,1\n")
+		s.await("SELECT n FROM base WHERE g = 'busy'", fmt.Sprint(changes))
+		c, err := n.Checkpoints(t.Context(), job)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := checkpoint.Load(n.p.Storage.Store, job, flow.CheckpointID(c.Completed.ID))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range m.Vertices[len(m.Vertices)-3:] { // large, the reader of small, which has no state, and small
+			files = append(files, v.Subtasks[0].File)
+		}
+		return files
+	}
+	settled := func() []string {
+		for range 4 {
+			change()
+		}
+		first := change()
+		for range 5 { // the checkpoints that wrote them are deleted meanwhile
+			if now := change(); !slices.Equal(now, first) {
+				t.Fatalf("the idle tables had the files %q, and now have %q", first, now)
+			}
+		}
+		return first
+	}
+
+	before := settled()
+	addInput(t, dir, "second", "k1,1\n")
+	s.await("SELECT * FROM small ORDER BY n", "2|19999 3|1")
+	if after := settled(); slices.Equal(before, after) {
+		t.Errorf("the tables have changed, and still have the files %q", after)
+	}
+
+	j, err := n.Job(t.Context(), job)
+	if err == nil {
+		err = n.KillActor(t.Context(), j.Vertices[0].Subtasks[0].PID, web.Kill{Mode: web.Panic})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	addInput(t, dir, "third", "k1,1\nk2,1\n")
+	s.await("SELECT * FROM small ORDER BY n", "2|19998 3|1 4|1")
+	settled()
+	s.expect("CREATE MATERIALIZED TABLE total"+eachSecond+"SELECT SUM(n) AS n FROM large; TABLE total", "40003")
 }

@@ -70,6 +70,7 @@ type Snapshot struct {
 	upload    DiskUpload // nil: there are none
 	alone     bool       // no later snapshot builds on it
 	unsettled bool       // see Unsettled
+	newRuns   bool       // see HasNewRuns
 	sstables  bool       // upload is that of a PebbleDisk
 	tables    []TableSpec
 	older     []SharedFile

@@ -80,6 +80,10 @@ func (s *Snapshot) InRuns(operator, name string) bool {
 	return slices.ContainsFunc(s.tables, func(t TableSpec) bool { return t.sectionOf(operator, name) >= 0 })
 }
 
+// HasNewRuns reports, after WriteFile, whether the file itself has runs. The disk then knows them by Snapshot.Name, so the file must be
+// stored under that name.
+func (s *Snapshot) HasNewRuns() bool { return s.newRuns }
+
 // writeTables writes the new runs and the list of the tables. It leaves those files in s.older that are needed.
 func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 	if len(s.tables) == 0 {
@@ -93,10 +97,12 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 	if err := w.Write(runs, nil); err != nil {
 		return err
 	}
+	before := w.size
 	directories, older, err := s.upload.Write(RunTarget{
 		Name: s.sharedName(), Write: w.extend, Offset: w.size, Older: s.older, MaxFiles: maxOlder, SmallFile: s.smallFile,
 	})
-	if s.older = older; err != nil {
+	s.older, s.newRuns = older, w.size > before
+	if err != nil {
 		return err
 	}
 	var b []byte
