@@ -135,7 +135,7 @@ test-lean: ## binaries built with -tags weir_lean: SQL has only the connectors t
 	wc -c bin/first-lean
 
 test-install: ## installs the last commit from a git URL, and the packages into temporary directories, and follows the manual. Needs root on Debian
-	@which rpm skopeo umoci systemd-sysusers >/dev/null || $(call install,rpm skopeo umoci systemd)
+	@which rpm skopeo umoci bwrap jq systemd-sysusers >/dev/null || $(call install,rpm skopeo umoci bubblewrap jq systemd)
 	cd deploy/packaging && go vet . && go test -count=1 . && rm -rf ../../out/dist && go run . -platforms linux/$$(go env GOARCH) -out ../../out/dist
 	WEIR_TEST_DIST=$(CURDIR)/out/dist go test -count=1 -timeout 60m -v -run TestInstall ./cmd/weir
 

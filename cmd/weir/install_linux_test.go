@@ -104,13 +104,32 @@ func TestInstallOtherFormats(t *testing.T) {
 		rpm/usr/bin/weir sql --local --output json -e 'SELECT 6 * 7 AS answer'`), `{"answer":42}`, "/etc/weir/weir.yaml")
 	u.shell(`grep -q 'github.com/spf13/cobra@.*Apache-2.0' weir_*/share/doc/weir/THIRD_PARTY_NOTICES.txt
 		cmp weir_*/share/doc/weir/THIRD_PARTY_NOTICES.txt rpm/usr/share/doc/weir/THIRD_PARTY_NOTICES.txt`)
-	// The image is run with nothing but its own files.
+}
+
+// A node starts from nothing but the files of the image, with the command, environment and user of its configuration. Only its volume
+// and /tmp are writable.
+func TestInstallImage(t *testing.T) {
+	shared, err := os.MkdirTemp("", "weir-image-") // the image's user cannot enter t.TempDir
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(shared) })
+	u := newUser(t, "/nonexistent", "DIST="+dist(t), "BUNDLE="+shared+"/bundle")
 	out := u.shell(`skopeo --insecure-policy copy -q oci-archive:$(ls "$DIST"/weir_*_image.tar) oci:image:weir
 		skopeo inspect --config docker-archive:$(ls "$DIST"/weir_*_image.tar)
-		umoci unpack --image image:weir bundle
-		grep -c 'BEGIN CERTIFICATE' bundle/rootfs/etc/ssl/certs/ca-certificates.crt
-		chmod 755 bundle/rootfs
-		chroot --userspec=65532:65532 bundle/rootfs /usr/bin/weir sql --local --output json \
-			-e "SELECT CONVERT_TZ('2026-01-01 12:00:00', 'UTC', 'Asia/Tokyo') AS tokyo"`)
-	expect(t, out, `"User": "65532:65532"`, `{"tokyo":"2026-01-01 21:00:00"}`)
+		umoci unpack --image image:weir "$BUNDLE"
+		grep -c 'BEGIN CERTIFICATE' "$BUNDLE"/rootfs/etc/ssl/certs/ca-certificates.crt
+		mkdir "$BUNDLE"/rootfs/{proc,dev}
+		chmod 755 "$BUNDLE"/.. "$BUNDLE" "$BUNDLE"/rootfs
+
+		process() { jq -r ".process.$1" "$BUNDLE"/config.json; }
+		container="setpriv --reuid=$(process user.uid) --regid=$(process user.gid) --clear-groups env -i $(process 'env[]')
+			bwrap --die-with-parent --ro-bind $BUNDLE/rootfs / --bind $BUNDLE/rootfs/data /data --tmpfs /tmp --proc /proc --dev /dev
+			--chdir $(process cwd)"
+		$container $(process 'args[]') &
+		until $container weir list; do kill -0 $!; sleep 1; done
+		$container weir run auction --param events=20000 --param rate=0 --param output=/data/out --verify
+		$container weir sql --output json -e "SELECT CONVERT_TZ('2026-01-01 12:00:00', 'UTC', 'Asia/Tokyo') AS tokyo"
+		stat -c 'data of %u' "$BUNDLE"/rootfs/data/VERSION`)
+	expect(t, out, `"User": "65532:65532"`, "equal", `{"tokyo":"2026-01-01 21:00:00"}`, "data of 65532")
 }
