@@ -5,7 +5,7 @@
 // a case runs), and registry_test.go (which fails for a stateful operator that no case runs).
 //
 // cost_test.go has a second property: one changed row costs the same in a large table as in a small one. Its queries are in
-// testdata/costs.sql, and their tables in shops_test.go.
+// testdata/costs.sql, and their tables in shops_test.go. churn_test.go fills and empties the large keys of those tables.
 //
 // Invariants:
 //
