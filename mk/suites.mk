@@ -106,7 +106,8 @@ drills: build databases ## incidents with their alerts, diagnoses and cures, as 
 drills-calm: build databases ## upgrades and rescales raise no alert: DURATION=1h uses the unscaled rules. Needs Debian
 	$(DRILLS) -run TestCalm -drills.calm=$(or $(DURATION),3m)
 
-test-drills: drills drills-calm ## make drills and make drills-calm. Needs Debian and root
+# The list of suites has its two parts instead.
+test-drills: drills drills-calm
 
 soak: build ## SQL jobs on three nodes for two hours; fails if memory, files or checkpoints grow: SOAKARGS="-duration 10m -jobs 500". Needs Linux
 	go run ./chaos/soak/cmd -node bin/node $(SOAKARGS)
