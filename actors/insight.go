@@ -22,6 +22,8 @@ type Insight struct {
 	Input *operators.InputLeft `json:"input,omitempty"`
 	// Deliveries has those that are not empty, by step. Unlike Steps, they are current while the subtask is blocked or has failed.
 	Deliveries map[int]operators.DeliveryReading `json:"deliveries,omitempty"`
+	// CostlyKeys has the keys that operators have reported, by step. Like Deliveries, they are current.
+	CostlyKeys map[int]*operators.CostlyKey `json:"costly,omitempty"`
 	// Usage is zero in programs that were built with release 0.5.
 	Usage SubtaskUsage `json:"usage,omitzero"`
 }
@@ -45,6 +47,12 @@ func (s *SubtaskStats) insight() Insight {
 			}
 			r.Error = shorten(r.Error, maxSinkError)
 			in.Deliveries[step] = r
+		}
+		if k := c.CostlyKey.Load(); k != nil {
+			if in.CostlyKeys == nil {
+				in.CostlyKeys = map[int]*operators.CostlyKey{}
+			}
+			in.CostlyKeys[step] = k
 		}
 	}
 	m, d := s.meter.Load(), s.details.Load()

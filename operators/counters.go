@@ -25,6 +25,8 @@ type Counters struct {
 	Unfired atomic.Int64
 	// HeapBytes is about how much memory the operator held when TaskRunner.MeasureHeap was last called.
 	HeapBytes atomic.Int64
+	// CostlyKey is set by Context.NoteCostlyKey; nil for none.
+	CostlyKey atomic.Pointer[CostlyKey]
 	// Delivery is used by sinks, and by sources of changes.
 	Delivery Delivery
 	// User are those of the user's function.

@@ -32,7 +32,7 @@
 //  6. subtask_debloat.go, subtask_headroom.go: limiting a subtask's input to what it can process in a given time.
 //  7. subtask_overtake.go, subtask_inflight.go, subtask_replay.go: unaligned checkpoints.
 //  8. probe.go, source_insight.go: time and dropped records per operator, and the progress of sources.
-//     subtask_delivery.go: the age of what is not committed yet.
+//     subtask_delivery.go: the age of what is not committed yet. costlykey.go: keys whose changes read many rows.
 //  9. subtask_batch.go: operators that collect an input to its end. subtask_feedback.go: iterations.
 //     subtask_rounds.go: operators that use a feedback edge while their input arrives.
 //     subtask_proxy.go: heads that stand for operators in another process.

@@ -210,7 +210,7 @@ func (r *request) hideRecords(j *Job) {
 		v := &j.Vertices[i]
 		v.Subtasks = slices.Clone(v.Subtasks)
 		for k := range v.Subtasks {
-			v.Subtasks[k].HotKeys, v.Subtasks[k].RejectReason = nil, ""
+			v.Subtasks[k].HotKeys, v.Subtasks[k].CostlyKeys, v.Subtasks[k].RejectReason = nil, nil, ""
 		}
 	}
 }

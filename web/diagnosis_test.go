@@ -58,6 +58,22 @@ func TestFaultsOfTheStoreAreFindings(t *testing.T) {
 	}
 }
 
+func TestCostlyKeysAreFindings(t *testing.T) {
+	j := stalled()
+	v := &j.Vertices[1]
+	v.Operators = []Operator{{Name: "Join", Title: "join by shop"}}
+	v.Subtasks[0].CostlyKeys = []CostlyKey{{"Join", "7", 20_000, noon}, {"Over", "[]", 30_000, noon}, {"Group", "1", 90_000, noon - 600_000}}
+	v.Subtasks = append(v.Subtasks, Subtask{Index: 1, CostlyKeys: []CostlyKey{{"Join", `"x"`, 50_000, noon - 2000}}})
+	var got []string
+	for _, f := range Diagnose(j, noon).CostlyKeys {
+		got = append(got, f.Subject+" "+f.Text)
+	}
+	if len(got) != 2 || got[0] != `join by shop read 50000 rows for one change of key "x", 2.0 s ago.` ||
+		!strings.HasPrefix(got[1], "Over read 30000 rows for one change, ") {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestDiagnose(t *testing.T) {
 	split := func(j *Job) *Split { return &j.Vertices[0].Subtasks[0].Splits[0] }
 	for _, c := range []struct {

@@ -12,8 +12,8 @@
 // route.go (which node answers a request), access*.go (permissions), forward.go (forwarding to the leader, one member or
 // all), trigger.go (work that outlives its request), ids.go (32-digit hex ids), then flink_*.go and weir_*.go, each with
 // the declarations of its routes and their handlers. health.go has the one judgement of jobs and tables, which health_*.go
-// make from the findings of faults.go, holds.go and waits.go. watch.go presents it as the overview. page.go
-// serves the web UI, whose sources are in ui. Package internal/connlimit limits open connections.
+// make from the findings of faults.go, holds.go, costlykeys.go and waits.go. watch.go presents it as the overview.
+// page.go serves the web UI, whose sources are in ui. Package internal/connlimit limits open connections.
 //
 // The node creates a Server for its Cluster and calls Serve with a listener. Each request runs on its own goroutine,
 // and so does each triggered operation, until Shutdown. Invariants:

@@ -119,6 +119,7 @@ func TestViewersGetNoRecords(t *testing.T) {
 		for i := range v.Subtasks {
 			s := &v.Subtasks[i]
 			s.Busy, s.HotKeys, s.RejectReason = 1, []HotKey{{`"patient-7"`, 0.9}}, `cannot parse "patient-7"`
+			s.CostlyKeys = []CostlyKey{{"join", `"patient-7"`, 50_000, flow.MaxTime / 2}}
 		}
 	}
 	leader := u.serve(t, f)

@@ -39,6 +39,8 @@ type Diagnosis struct {
 	// DeadEnds are operators that receive records and emit none. Outputs say when what the sinks have written becomes visible.
 	DeadEnds []Finding `json:"dead-ends,omitempty"`
 	Outputs  []Finding `json:"outputs,omitempty"` // when what the sinks have written becomes visible
+	// CostlyKeys name the keys for which a recent change has read many rows, the costliest first.
+	CostlyKeys []Finding `json:"costly-keys,omitempty"`
 	// Faults are those of what the job depends on: checkpoints that fail or are overdue, full disks, and silent sources.
 	Faults []Finding `json:"faults,omitempty"`
 	Health Condition `json:"health"`
@@ -96,7 +98,7 @@ func (f *Facts) judgeLive(j *JobFacts, d *Diagnosis) Finding {
 	if j.State == "RUNNING" {
 		h.Status = StatusHealthy
 		d.Holds, d.DeadEnds, d.Outputs = holdsBack(j.Job), deadEnds(j.Job, d.Waits, f.Now), heldOutputs(j.Job, f.Now)
-		d.Faults = silentSources(j.Job, f.Now)
+		d.Faults, d.CostlyKeys = silentSources(j.Job, f.Now), costlyKeys(j.Job, f.Now)
 	}
 	h.add(changeStuck, stuckChange(change, f.Now))
 	h.add(f.downtime(d))

@@ -191,5 +191,6 @@ func (d *Diagnosis) NarrowTo(t *TableHealth) {
 	d.Answer, d.Health, d.Tables, d.Outputs = t.Answer, t.Condition, []TableHealth{*t}, nil
 	d.Faults = slices.DeleteFunc(d.Faults, func(f Finding) bool { return f.Cause != "" || !passed[f.Vertex] })
 	d.DeadEnds = slices.DeleteFunc(d.DeadEnds, func(f Finding) bool { return !passed[f.Vertex] })
+	d.CostlyKeys = slices.DeleteFunc(d.CostlyKeys, func(f Finding) bool { return !passed[f.Vertex] })
 	d.Waits = slices.DeleteFunc(d.Waits, func(w Wait) bool { return !passed[w.Vertex] })
 }

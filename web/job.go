@@ -178,6 +178,8 @@ type Subtask struct {
 	// HotKeys are the five most frequent keys of its recent records at most, the busiest first. Like RejectReason, they
 	// are only for users who may read the job's state or traces.
 	HotKeys []HotKey `json:"hot-keys,omitempty"`
+	// CostlyKeys has at most one key for each operator. It is only for the same users as HotKeys.
+	CostlyKeys []CostlyKey `json:"costly-keys,omitempty"`
 	// KeyedStates are its states that have been used. A state without a disk has only Memory: its encoded size in the last checkpoint.
 	KeyedStates []KeyedState `json:"keyed-states,omitempty"`
 }
@@ -201,6 +203,18 @@ type HotKey struct {
 	Key string `json:"key"`
 	// Share of the subtask's records, 0 to 1, in a sample of 512.
 	Share float64 `json:"share"`
+}
+
+// CostlyKey is a key for which one changed row has made a SQL operator read 10,000 stored rows or more.
+type CostlyKey struct {
+	// Operator is the name of that operator.
+	Operator string `json:"operator"`
+	// Key is JSON, cut off. It is [] for an operator without a key.
+	Key string `json:"key"`
+	// Rows is how many rows the operator has read.
+	Rows int64 `json:"rows"`
+	// At is when it has read them.
+	At flow.Time `json:"at" schema:"time"`
 }
 
 // Rates are means of the last minute, a second.

@@ -3788,6 +3788,30 @@ components:
           format: byte
           type: string
       type: object
+    CostlyKey:
+      additionalProperties: false
+      description: A key for which one changed row has made a SQL operator read 10,000 stored rows or more.
+      properties:
+        at:
+          description: When it has read them. (milliseconds since the epoch)
+          format: int64
+          type: integer
+        key:
+          description: JSON, cut off. It is [] for an operator without a key.
+          type: string
+        operator:
+          description: The name of that operator.
+          type: string
+        rows:
+          description: How many rows the operator has read.
+          format: int64
+          type: integer
+      required:
+        - operator
+        - key
+        - rows
+        - at
+      type: object
     Delivery:
       additionalProperties: false
       description: Delivery says how far the commits of a job's sinks lag. It is measured only in jobs that take periodic checkpoints, except for SinkError.
@@ -3840,6 +3864,11 @@ components:
           allOf:
             - $ref: '#/components/schemas/Finding'
           description: The one sentence, Holds what holds the job back, nil for nothing.
+        costly-keys:
+          description: costly-keys name the keys for which a recent change has read many rows, the costliest first.
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
         dead-ends:
           description: Operators that receive records and emit none. Outputs say when what the sinks have written becomes visible.
           items:
@@ -8895,6 +8924,11 @@ components:
         bytes-out:
           format: int64
           type: integer
+        costly-keys:
+          description: costly-keys has at most one key for each operator. It is only for the same users as HotKeys.
+          items:
+            $ref: '#/components/schemas/CostlyKey'
+          type: array
         ended:
           format: int64
           type: integer

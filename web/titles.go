@@ -76,7 +76,11 @@ func (j *Job) Titled() *Job {
 			for n := range waits {
 				waits[n].Step = cmp.Or(titles[waits[n].Step], waits[n].Step)
 			}
-			v.Subtasks[k].Waits = waits
+			costly := slices.Clone(v.Subtasks[k].CostlyKeys)
+			for n := range costly {
+				costly[n].Operator = cmp.Or(titles[costly[n].Operator], costly[n].Operator)
+			}
+			v.Subtasks[k].Waits, v.Subtasks[k].CostlyKeys = waits, costly
 		}
 	}
 	for i := range titled.Failures {

@@ -115,7 +115,7 @@ func whyText(d *web.Diagnosis) string {
 		}
 	}
 	shown := map[string]bool{d.Answer.Subject + d.Answer.Text: true}
-	for _, f := range slices.Concat(d.Health.Causes, d.Faults, d.DeadEnds, d.Outputs) {
+	for _, f := range slices.Concat(d.Health.Causes, d.Faults, d.DeadEnds, d.CostlyKeys, d.Outputs) {
 		if !shown[f.Subject+f.Text] {
 			shown[f.Subject+f.Text] = true
 			fmt.Fprintf(&b, "\n%s\n", text(f))

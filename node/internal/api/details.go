@@ -124,7 +124,7 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 			s := observe.SubtaskOf(i, r, read)
 			s.State = subtaskState(w.State, r, read, live[r.Place.TaskManager])
 			in := insights[flow.SubtaskID{Vertex: v.ID, Index: i}]
-			s.Written, s.WrittenPerSecond = in.Written, in.WrittenPerSecond
+			s.Written, s.WrittenPerSecond, s.CostlyKeys = in.Written, in.WrittenPerSecond, costlyKeysOf(v, in)
 			for _, x := range r.Waits {
 				if x.Step < len(v.Steps) {
 					s.Waits = append(s.Waits, web.StepWaits{Step: v.Steps[x.Step].PlanName, Kind: x.Kind, Next: x.Next, Count: x.Count})

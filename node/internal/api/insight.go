@@ -48,6 +48,15 @@ func operatorsOf(g *jobgraph.JobGraph, v *jobgraph.Vertex, subtasks []web.Subtas
 	return all
 }
 
+func costlyKeysOf(v *jobgraph.Vertex, in actors.Insight) (all []web.CostlyKey) {
+	for i := range v.Steps {
+		if k := in.CostlyKeys[i]; k != nil {
+			all = append(all, web.CostlyKey{Operator: v.Steps[i].PlanName, Key: secret.ScrubKnown(k.Key), Rows: k.Rows, At: k.At})
+		}
+	}
+	return all
+}
+
 func operatorList(g *jobgraph.JobGraph, v *jobgraph.Vertex) []web.Operator {
 	all := make([]web.Operator, len(v.Steps))
 	for k, step := range v.Steps {

@@ -38,6 +38,7 @@ type symmetricJoin struct {
 	positions []int32      // the memory of the slice that the method partners returns
 	tests     operators.Op // the op of the pairs that are tested, by which an error of the condition is counted or retracted
 	tested    []bool       // the memory of the slice that testPartners returns
+	visited   int          // the partners that the current row has visited
 
 	consolidation consolidation
 }
@@ -194,7 +195,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 			if b.Op(int(rows[i])).Retracts() {
 				op = operators.Delete
 			}
-			j.tests = op
+			j.tests, j.visited = op, 0
 			switch {
 			// Rows that do not probe.
 			case j.spec.Windows && flow.Time(*row.Word(rowstore.TimeWord)) <= j.wm: // the window has ended
@@ -208,6 +209,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 			// Special cases of match, which use no results of testCandidates.
 			case values[k].paged(1 - s): // some of the partners are in trees
 				j.processPaged(s, b, rows, i, values[k], op)
+				j.noteCost(side, k)
 				continue
 			case j.matchesByKeyOnly(): // a semi or anti join without a condition
 				j.matchKey(s, values[k], row, op)
@@ -223,6 +225,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 					passed = passed[len(partners):] // each row consumes one result for each of its partners
 				}
 			}
+			j.noteCost(side, k)
 			j.updateState(s, k, values[k], row, op)
 		}
 	}

@@ -53,6 +53,7 @@ func (p pagedSide) dropCount(row rowstore.Row) {
 func (p pagedSide) hasMatch(row rowstore.Row) bool {
 	anyIn := func(source parts) bool {
 		for in, positions := range source {
+			p.j.visited += len(positions)
 			if slices.Contains(p.j.testPartners(0, row, &in.joinState, positions), true) {
 				return true
 			}
@@ -129,6 +130,7 @@ func (p pagedSide) changeClass(row rowstore.Row, spans []span, class int, moves 
 	}
 	var inClass []int32
 	for in, positions := range p.candidates(spans, bothClasses[class:][:1]) {
+		p.j.visited += len(positions)
 		inClass = slices.DeleteFunc(append(inClass[:0], positions...), func(at int32) bool {
 			return (matchesOf(p.layout.Row(&in.sides[0].List, int(at))) > 0) != (class == 1)
 		})

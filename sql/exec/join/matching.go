@@ -69,6 +69,7 @@ func (j *symmetricJoin) match(s int, v *joinState, row rowstore.Row, op operator
 func (j *symmetricJoin) matchPartners(s int, v *joinState, row rowstore.Row, op operators.Op, partners []int32, passed []bool) (n int64) {
 	other, others := &j.side[1-s], &v.sides[1-s].List
 	other.layout.Visits += len(partners) // a measure of work, for tests
+	j.visited += len(partners)
 	for k, at := range partners {
 		if j.testsPairs() && !passed[k] {
 			continue

@@ -54,6 +54,18 @@ func (o *lookupJoin) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
 }
 
+// noteCost reports key k of the current batch if the current row has visited many partners.
+func (j *symmetricJoin) noteCost(side *joinSide, k int32) {
+	if j.visited >= operators.CostlyRows {
+		j.reportCost(side, k)
+	}
+}
+
+// reportCost is a function of its own, so that noteCost is inlined.
+func (j *symmetricJoin) reportCost(side *joinSide, k int32) {
+	opstate.NoteCostlyKey(j.ctx, side.Types, side.Keys, j.batchKeys.Keys[k], j.visited)
+}
+
 // Visits returns how many stored rows and pages the join has read. Tests bound it.
 func (j *symmetricJoin) Visits() int {
 	return j.side[0].layout.Visits + j.side[1].layout.Visits + j.trees.Visits

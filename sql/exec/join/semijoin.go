@@ -37,6 +37,7 @@ func (j *symmetricJoin) matchFirst(s int, v *joinState, row rowstore.Row, op ope
 		const growth = 8
 		for limit := growth; ; limit *= growth {
 			partners := j.probe(s, row, v, limit)
+			j.visited = len(partners)
 			if slices.Contains(j.testPartners(s, row, v, partners), true) {
 				j.recordMatches(s, row, op, rowstore.Uncounted)
 				return
@@ -48,6 +49,7 @@ func (j *symmetricJoin) matchFirst(s int, v *joinState, row rowstore.Row, op ope
 		}
 	}
 	left, rows, partners := &v.sides[0], j.side[0].layout, j.probe(s, row, v, math.MaxInt)
+	j.visited = len(partners)
 	for k, passed := range j.testPartners(s, row, v, partners) {
 		partner := rows.Row(&left.List, int(partners[k]))
 		if passed {

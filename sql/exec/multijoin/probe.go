@@ -3,7 +3,9 @@ package multijoin
 import (
 	"slices"
 
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
 )
 
 // This file runs the stages. Each call works on the first batch of a stage's queue, until that is finished or the step's
@@ -16,6 +18,7 @@ type cursor struct {
 	// number is the current page, and last the last one to read.
 	number, last uint32
 	matched      bool // a row has been found
+	visited      int  // the stored rows or locators that have been found
 	// lastChange is the 1-based position in delta.changes of the last change that was joined, or 0 if there is none.
 	lastChange int32
 	locators   []locator // of a stageIndex: the rest of the current page
@@ -105,7 +108,7 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 	}
 	if !c.active {
 		c.active = true
-		c.matched, c.lastChange = false, 0
+		c.matched, c.lastChange, c.visited = false, 0, 0
 		// A small bucket has all its entries in page 0. A large one has them in the pages 1 to bucket.pages.
 		c.entries = bucket.entries
 		c.number, c.last = 0, bucket.pages
@@ -125,7 +128,19 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 		finished = o.joinUnchanged(s, h, rows) && o.joinChanged(s, h, rows)
 	}
 	c.active = !finished
+	if finished && c.visited >= operators.CostlyRows {
+		o.noteCost(s, rows[s.slot])
+	}
 	return finished
+}
+
+// noteCost reports the key of a row for which a stage has found many partners.
+func (o *operator) noteCost(s *stage, row string) {
+	f, columns := s.source.format, make([]int, len(s.sourceKey))
+	for i, cell := range s.sourceKey {
+		columns[i] = f.columns[cell]
+	}
+	opstate.NoteCostlyKey(o.ctx, s.source.Types, columns, string(f.appendKey(nil, row, s.sourceKey)), s.cursor.visited)
 }
 
 // turnPage moves a cursor to the next page that has entries, unless it still has some. It reports false at the end.
@@ -156,6 +171,7 @@ func (o *operator) sendLocators(s *stage, h tupleHead, rows []string) bool {
 		last := len(c.locators) - 1
 		o.send(s.next, rows, "", tupleHead{c.locators[last], h.count})
 		c.locators = c.locators[:last]
+		c.visited++
 	}
 	return true
 }
@@ -178,6 +194,7 @@ func (o *operator) joinUnchanged(s *stage, h tupleHead, rows []string) bool {
 		c.entries = rest
 		if in.format.matches(row, s.targetKey, o.value) && (!byRowHash || entryHash(row) == uint32(h.target)) {
 			c.matched = true
+			c.visited++
 			o.forward(s.next, rows, row, h.count*count)
 		}
 	}

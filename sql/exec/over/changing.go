@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
@@ -46,11 +47,14 @@ func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata
 	}
 	h := v.history
 	c.lastOldSerial = h.serial
-	paged := h.paged != nil
+	paged, computed := h.paged != nil, o.results
 	if paged {
 		o.pagesOf(key, h).apply(changes)
 	} else {
 		o.applyInMemory(h, changes)
+	}
+	if rows := (o.results - computed) / max(len(changes), 1); rows >= operators.CostlyRows {
+		opstate.NoteCostlyKey(o.ctx, o.spec.Types, o.spec.Partition, key, rows)
 	}
 	work := max(weightOf(changes), len(c.retracted))
 	o.emitChanges()
