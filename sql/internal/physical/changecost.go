@@ -19,6 +19,9 @@ type changeCost struct{ reads, reason string }
 const (
 	rowsOfKey       = "all rows of its join key"
 	rowsOfPartition = "all rows of its partition"
+	rowsInRange     = "all rows of its join key that pass one of its comparisons"
+	rowsInTime      = "all rows of its join key within the time bounds"
+	matchingRows    = "all rows that it matches"
 	valuesOfGroup   = "all values of its group"
 )
 
@@ -47,13 +50,15 @@ func (p *Plan) changeCost(n *logical.Node) (c changeCost) {
 	switch {
 	case p.planner.Settings.Batch:
 	case n.Kind == logical.KindJoin:
-		c = costOfJoin(n)
+		c = p.costOfJoin(n)
+	case n.Kind == logical.KindIntervalJoin || n.Kind == logical.KindWindowJoin:
+		c = costOfTimedJoin(logical.OpOf[logical.JoinOp](n))
 	case n.Kind == logical.KindMultiJoin:
 		c = costOfChain(p.of(n).chain)
 	case n.IsFilter():
 		c = p.costOfFilter(n)
 	case n.Kind == logical.KindGroupAggregate:
-		c = costOfGroup(n)
+		c = p.costOfGroup(n)
 	case n.Kind == logical.KindOverAggregate:
 		c = costOfOver(n)
 	}
@@ -79,13 +84,64 @@ func hasRange(op *logical.JoinOp, conditions []expr.Expr) bool {
 	return len(found) > 0
 }
 
-func costOfJoin(n *logical.Node) changeCost {
+func (p *Plan) costOfJoin(n *logical.Node) changeCost {
 	op := n.Join()
-	if !slices.ContainsFunc(n.Conditions(), isSelective) || op.Band != nil || joinSpec(n).AnyOf != nil || hasRange(op, op.Conditions) ||
-		isOneToOne(n) {
+	if len(op.Conditions) == 0 || isOneToOne(n) {
 		return changeCost{}
 	}
-	return changeCost{rowsOfKey, "its condition has no index: compare an expression of one input with an expression of the other"}
+	spec := p.streamingJoin(n)
+	countsMatches := op.Kind.IsSemiOrAnti() && !spec.Right.AppendOnly
+	switch hasIndex := spec.Band != nil || spec.AnyOf != nil || spec.Range != nil && !spec.Range.Downstream; {
+	case !hasIndex && (countsMatches || slices.ContainsFunc(n.Conditions(), isSelective)):
+		return changeCost{rowsOfKey, "its condition has no index: compare an expression of one input with an expression of the other"}
+	case countsMatches && (!spec.IndexDecides || spec.Right.TTL > 0):
+		return changeCost{matchingRows, "it counts the matches in its subquery: use a single inequality, and no time to live"}
+	case spec.Range == nil || spec.Range.Downstream || len(spec.Range.Bounds) == 1 && spec.Range.Bounds[0].Op == "=":
+		return changeCost{}
+	}
+	_, rest := p.rangeOf(op, op.Conditions)
+	if len(spec.Range.Bounds) == 1 && slices.ContainsFunc(rest, isSelective) {
+		return changeCost{rowsInRange, "only one of its conditions has an index"}
+	}
+	for side := range n.Inputs {
+		if isChangingScalar(n, side) && (spec.Updates == nil || op.Kind.Keeps(side)) {
+			return changeCost{matchingRows, "a changed aggregate retracts and inserts them: use mini-batches, and no time to live"}
+		}
+	}
+	return changeCost{}
+}
+
+// isChangingScalar reports whether an input of a join is an aggregation with one row for many rows of the other input.
+func isChangingScalar(join *logical.Node, side int) bool {
+	in := join.Inputs[side]
+	if !in.Updating || !IsKeyOf(in, join.Join().Keys[side]) {
+		return false
+	}
+	for in.Mapping != nil {
+		in = in.Inputs[0]
+	}
+	return in.Kind == logical.KindGroupAggregate || in.Kind == logical.KindSingleValue
+}
+
+// costOfTimedJoin is for an interval join or a window join.
+func costOfTimedJoin(op *logical.JoinOp) changeCost {
+	width := len(op.Fields[logical.LeftSide])
+	isNoTime := func(c int) bool {
+		return c != op.Time.Rowtime[logical.LeftSide] && c != width+op.Time.Rowtime[logical.RightSide]
+	}
+	lacksIndex := func(x expr.Expr) bool {
+		return comparesSides(x, width) && slices.ContainsFunc(expr.Columns(x), isNoTime)
+	}
+	if op.Time.Unique == [2]bool{true, true} || !slices.ContainsFunc(logical.AllConjuncts(op.Conditions), lacksIndex) ||
+		anyOf(op.Conditions, slices.Concat(op.Fields[:]...), width, false) != nil {
+		return changeCost{}
+	}
+	return changeCost{rowsInTime, "its further condition has no index"}
+}
+
+// comparesSides reports whether a selective condition reads both inputs of a join, of which the left has width columns.
+func comparesSides(x expr.Expr, width int) bool {
+	return isSelective(x) && logical.SideOf(x, width) < 0
 }
 
 func costOfChain(c *joinChain) changeCost {
@@ -98,26 +154,65 @@ func costOfChain(c *joinChain) changeCost {
 // costOfFilter is for a filter that compares the two sides of a join, as one on a scalar subquery does.
 func (p *Plan) costOfFilter(n *logical.Node) changeCost {
 	conditions, join := n.Conditions(), n.Inputs[0]
-	for ; join.Mapping != nil && !slices.ContainsFunc(conditions, logical.Unpushable); join = join.Inputs[0] {
-		conditions = logical.Substituted(conditions, join.Projection())
+	isOnlyReader := p.onlyReader(join) != nil
+	for join.Mapping != nil && !slices.ContainsFunc(conditions, logical.Unpushable) {
+		conditions, join = logical.Substituted(conditions, join.Projection()), join.Inputs[0]
+		isOnlyReader = isOnlyReader && p.onlyReader(join) != nil
 	}
-	if join.Kind != logical.KindJoin || isOneToOne(join) {
+	if join.Kind != logical.KindJoin {
 		return changeCost{}
 	}
-	comparesSides := func(x expr.Expr) bool { return isSelective(x) && logical.SideOf(x, len(join.Inputs[0].Columns)) < 0 }
-	hasIndex := p.of(join).consolidates && p.replaced(join) == join && len(join.Conditions()) == 0 && hasRange(join.Join(), conditions)
-	if hasIndex || !slices.ContainsFunc(conditions, comparesSides) {
+	for _, x := range conditions {
+		for side, columns := range bySide(join, expr.Columns(x)) {
+			if isSelective(x) && spansJoin(join.Inputs[side], columns) {
+				return changeCost{rowsOfKey, "another join is between it and the join whose inputs it compares"}
+			}
+		}
+	}
+	width := len(join.Inputs[logical.LeftSide].Columns)
+	if isOneToOne(join) || !slices.ContainsFunc(conditions, func(x expr.Expr) bool { return comparesSides(x, width) }) {
 		return changeCost{}
+	}
+	if isOnlyReader && p.replaced(join) == join && hasRange(join.Join(), conditions) {
+		if r := p.streamingJoin(join).Range; r != nil && r.Downstream {
+			return changeCost{}
+		}
 	}
 	return changeCost{rowsOfKey, "the join before it has no index for its condition"}
 }
 
-func costOfGroup(n *logical.Node) changeCost {
-	keys := logical.OpOf[logical.GroupOp](n).Keys
-	if IsKeyOf(n.Inputs[0], keys) {
-		return changeCost{}
+// bySide returns some columns of a join as those of its inputs.
+func bySide(join *logical.Node, columns []int) (of [2][]int) {
+	width := len(join.Inputs[logical.LeftSide].Columns)
+	for _, c := range columns {
+		if c < width {
+			of[logical.LeftSide] = append(of[logical.LeftSide], c)
+		} else {
+			of[logical.RightSide] = append(of[logical.RightSide], c-width)
+		}
 	}
-	for _, c := range n.Calls {
+	return of
+}
+
+// spansJoin reports whether some columns of n are computed from both inputs of a join that repeats rows, directly upstream of n.
+func spansJoin(n *logical.Node, columns []int) bool {
+	for ; n.Mapping != nil; n = n.Inputs[0] {
+		var read []int
+		for _, x := range logical.Picked(n.Projection(), columns) {
+			read = union(read, expr.Columns(x))
+		}
+		columns = read
+	}
+	if n.Kind != logical.KindJoin || len(columns) < 2 {
+		return false
+	}
+	of := bySide(n, columns)
+	return of[0] != nil && of[1] != nil && !isOneToOne(n) || spansJoin(n.Inputs[0], of[0]) || spansJoin(n.Inputs[1], of[1])
+}
+
+// costOfCalls is for the aggregates of a group with many rows.
+func costOfCalls(calls []logical.Call) changeCost {
+	for _, c := range calls {
 		switch name := c.Signature.Name; {
 		case slices.Contains([]string{"LISTAGG", "ARRAY_AGG", "COLLECT", "JSON_ARRAYAGG", "JSON_OBJECTAGG"}, name):
 			return changeCost{valuesOfGroup, "the result of " + name + " contains them"}
@@ -125,15 +220,42 @@ func costOfGroup(n *logical.Node) changeCost {
 			return changeCost{valuesOfGroup, "PERCENTILE with DISTINCT has no index"}
 		}
 	}
-	if changing := repeatedInput(n.Inputs[0], map[*logical.Node]bool{}); changing != nil {
+	return changeCost{}
+}
+
+func (p *Plan) costOfGroup(n *logical.Node) changeCost {
+	keys := logical.OpOf[logical.GroupOp](n).Keys
+	if IsKeyOf(n.Inputs[0], keys) {
+		return changeCost{}
+	}
+	if c := costOfCalls(n.Calls); c.reads != "" {
+		return c
+	}
+	if changing := p.repeatedInput(n.Inputs[0], map[*logical.Node]bool{}); changing != nil && !p.isJoinedWithItsInput(n) {
 		tables := strings.ReplaceAll(tablesRead(changing), "default_catalog.default_database.", "")
 		return changeCost{rowsOfKey, "the partners of a row of " + tables + " are not aggregated before their join"}
 	}
 	return changeCost{}
 }
 
+// isJoinedWithItsInput reports whether the groups of n are joined with the rows that they aggregate. That join needs those rows anyway.
+func (p *Plan) isJoinedWithItsInput(n *logical.Node) bool {
+	join := p.onlyReader(n)
+	if join == nil || join.Kind != logical.KindJoin {
+		return false
+	}
+	in := n.Inputs[0]
+	return slices.Contains(join.Inputs, in) || in.IsProjection() && slices.Contains(join.Inputs, in.Inputs[0])
+}
+
+// ignoresUpdates reports whether a join emits nothing for the partners that a row of one side matches before and after its update.
+func (p *Plan) ignoresUpdates(join *logical.Node, side int) bool {
+	updates, op := p.streamingJoin(join).Updates, join.Join()
+	return updates != nil && !op.Kind.Keeps(side) && logical.ContainsAll(op.Keys[side], updates.Read[side])
+}
+
 // repeatedInput returns an input of the joins directly upstream of n whose updates are repeated for many partners, or nil.
-func repeatedInput(n *logical.Node, seen map[*logical.Node]bool) *logical.Node {
+func (p *Plan) repeatedInput(n *logical.Node, seen map[*logical.Node]bool) *logical.Node {
 	join, _ := previousJoin(n)
 	if join == nil || seen[join] || join.Join().Kind.IsSemiOrAnti() {
 		return nil
@@ -143,10 +265,11 @@ func repeatedInput(n *logical.Node, seen map[*logical.Node]bool) *logical.Node {
 	for side, in := range join.Inputs {
 		partners := join.Inputs[1-side]
 		hasGroups := slices.ContainsFunc(logical.InputsFirst(partners), isGroup)
-		if in.Updating && len(in.Columns) > len(keys[side]) && !hasGroups && !IsKeyOf(partners, keys[1-side]) && len(keys[side]) > 0 {
+		if in.Updating && len(in.Columns) > len(keys[side]) && !hasGroups && !IsKeyOf(partners, keys[1-side]) && len(keys[side]) > 0 &&
+			!p.ignoresUpdates(join, side) {
 			return in
 		}
-		if found := repeatedInput(in, seen); found != nil {
+		if found := p.repeatedInput(in, seen); found != nil {
 			return found
 		}
 	}
