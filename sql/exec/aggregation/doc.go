@@ -19,6 +19,7 @@
 //
 //   - windowed.go keeps new windows in a write buffer, so that one that ends before the next checkpoint needs no keyed state.
 //   - deferred.go emits each changed group once before a barrier, for results that are read only from checkpoints.
+//   - held.go does so with retractions, for a join downstream that would repeat each change many times.
 //   - global.go gives a materialized table the row that an aggregation without keys has for an empty input.
 //   - materialized.go stores the row of a materialized table in the entry of its group. revise.go keeps those groups for a new query.
 //   - remote.go calls aggregates that run in a worker without delaying barriers. running.go makes one such call for a batch.

@@ -50,12 +50,12 @@ func (o *globalGroup) processBatch(b *column.Batch, t flow.Time) {
 
 // EmitDeferred implements operators.Deferrer.
 func (o *globalGroup) EmitDeferred() {
-	if !o.emitsEmpty || o.table.Find(globalKey) != nil {
-		return
+	if o.emitsEmpty && o.table.Find(globalKey) == nil {
+		v, _ := o.table.GetOrCreate(globalKey)
+		v.accs = o.aggs.NewGroup()
+		o.emitResult(operators.Insert, v)
 	}
-	v, _ := o.table.GetOrCreate(globalKey)
-	v.accs = o.aggs.NewGroup()
-	o.emitResult(operators.Insert, v)
+	o.groupAggregate.EmitDeferred()
 }
 
 func (o *globalGroup) emitResult(op operators.Op, v *groupState) {

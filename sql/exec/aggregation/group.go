@@ -56,6 +56,7 @@ type groupAggregate struct {
 	dryRun   bool
 	overflow groupOverflow
 	paging   groupPaging
+	held     *heldChanges // nil without spec.HoldsChanges
 
 	// Scratch memory for the current batch.
 	batchKeys    rowdata.BatchKeys
@@ -129,6 +130,9 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 	g.prepare(ctx)
 	g.writer = groupstate.NewResultWriter(g.key, &g.aggs, &g.out)
 	g.emit = g.out.Emitter()
+	if g.spec.HoldsChanges {
+		g.holdChanges()
+	}
 	g.timers = opstate.NewTimers(ctx)
 	if err := g.openTable(); err != nil {
 		return err
@@ -248,6 +252,9 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 		// dropped only then, and not for each batch.
 		if g.spec.TTL > 0 && g.ttl.Renew(g.batchKeys.Keys[k], &v.header().LastAccess, now) && !fresh {
 			g.aggs.Expire(v.accs, g.ttl.ExpiredUntil(now))
+		}
+		if g.spec.ReadsAllValues {
+			g.noteCost(k)
 		}
 	}
 }
@@ -384,7 +391,10 @@ func (g *groupAggregate) ProcessingTime(now flow.Time) bool {
 }
 
 // Finish implements operators.Operator.
-func (g *groupAggregate) Finish() bool { return true }
+func (g *groupAggregate) Finish() bool {
+	g.EmitDeferred()
+	return true
+}
 
 // Snapshot implements operators.Operator.
 func (g *groupAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {

@@ -83,6 +83,9 @@ func (g *groupAggregate) holdTrace(t *operators.Tracer, v any) {
 func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	b := v.(*column.Batch)
 	g.holdTrace(t, v)
+	if g.held != nil {
+		g.held.traced = true
+	}
 	key := string(g.key.Append(nil, b, g.spec.Keys, exec.TracedRow(b)))
 	t.ShowState(func(show opstate.ShowFunc) {
 		var results any
@@ -166,6 +169,17 @@ func (o *singleValue) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 // Account implements operators.Accountable.
 func (*singleValue) Account() (flow.Outcome, string) {
 	return flow.Stored, "stored; the value of the subquery has not changed"
+}
+
+// noteCost reports key k of the current batch if its result reads many values for each of its rows in the batch.
+func (g *groupAggregate) noteCost(k int) {
+	rows := int(g.groups[k].header().Rows)
+	if g.spec.MiniBatch {
+		rows /= int(g.batchKeys.Counts[k])
+	}
+	if rows >= operators.CostlyRows {
+		opstate.NoteCostlyKey(g.ctx, g.spec.Types, g.spec.Keys, g.batchKeys.Keys[k], rows)
+	}
 }
 
 // Visits returns how many pages were read. Tests bound it.

@@ -81,6 +81,10 @@ type GroupSpec struct {
 	Deferred bool
 	// FeedsTables says that the results reach only materialized tables.
 	FeedsTables bool
+	// HoldsChanges emits one change of a group for all its rows between two checkpoint barriers. It needs FeedsTables.
+	HoldsChanges bool
+	// ReadsAllValues says that computing a result takes time in proportion to the rows of its group.
+	ReadsAllValues bool
 }
 
 // SetKind is the kind of a set operation.

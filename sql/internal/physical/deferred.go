@@ -68,3 +68,14 @@ func ignoresArrivalTime(n *logical.Node) bool {
 		logical.KindSetOp, logical.KindSinkMaterializer,
 	}, n.Kind)
 }
+
+// isRepeatedByJoin reports whether the rows of n reach a join, through filters and projections, in which each may have many partners.
+func (p *Plan) isRepeatedByJoin(n *logical.Node) bool {
+	return slices.ContainsFunc(p.of(n).readers, func(reader *logical.Node) bool {
+		if reader.Kind != logical.KindJoin {
+			return reader.Mapping != nil && p.isRepeatedByJoin(reader)
+		}
+		other := 1 - slices.Index(reader.Inputs, n)
+		return !IsKeyOf(reader.Inputs[other], reader.Join().Keys[other])
+	})
+}

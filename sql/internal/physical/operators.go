@@ -152,8 +152,10 @@ func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
 		return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
 	}
 	spec.FeedsTables = spec.DueColumn < 0 && p.isReadOnlyAtCheckpoints(n)
-	if spec.FeedsTables && slices.ContainsFunc(spec.Aggregates, opspec.Aggregate.Collects) {
-		spec.MiniBatch = true // such a result is too expensive to compute after each row
+	spec.HoldsChanges = spec.FeedsTables && p.isRepeatedByJoin(n)
+	spec.ReadsAllValues = spec.DueColumn < 0 && !spec.AtEnd && costOfCalls(n.Calls).reads != ""
+	if spec.HoldsChanges || spec.FeedsTables && slices.ContainsFunc(spec.Aggregates, opspec.Aggregate.Collects) {
+		spec.MiniBatch = true // such a result is not needed after each row, or is too expensive to compute then
 	}
 	if global := p.globalGroup(n, spec); global != nil {
 		return global
