@@ -91,7 +91,7 @@ func TestATableAggregatesBeforeItsJoin(t *testing.T) {
 	addInput(t, dir, "2", "a,3\nb,3\n")
 	s.await("TABLE cheap", "3|11")
 	ofCheap := s.notices
-	s.expect("CREATE MATERIALIZED TABLE costly"+eachSecond+"SELECT top, SUM(n * top)"+from, "")
+	s.expect("CREATE MATERIALIZED TABLE costly"+eachSecond+"SELECT top, SUM(n + top)"+from, "")
 	if strings.Contains(ofCheap, "costly changes") || !strings.Contains(s.notices, "costly changes") {
 		t.Errorf("notices: %s", s.notices)
 	}

@@ -24,6 +24,9 @@ func arithmetic(op string, l, r Expr) *Call {
 	return &Call{Name: op, Args: []Expr{cast(l, in), cast(r, in)}, T: t, compile: numbers}
 }
 
+// Product returns l * r, for two numbers.
+func Product(l, r Expr) Expr { return arithmetic("*", l, r) }
+
 // numbers is for whole numbers, which wrap round, and for FLOAT and DOUBLE.
 func numbers(c *Call, args []Kernel, _ *Env) Kernel {
 	in := c.Args[0].Type()

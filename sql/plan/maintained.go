@@ -30,7 +30,8 @@ func (q *Query) MayNeedVersion4() bool {
 	joined := map[*logical.Node]bool{}
 	for _, n := range logical.InputsFirst(q.node) {
 		follows := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return joined[in] })
-		if follows && (n.Kind == logical.KindGroupAggregate || n.Kind == logical.KindJoin && slices.Max(n.State.TTLs) > 0) {
+		if n.AggregatesWholePartitions() ||
+			follows && (n.Kind == logical.KindGroupAggregate || n.Kind == logical.KindJoin && slices.Max(n.State.TTLs) > 0) {
 			return true
 		}
 		joined[n] = follows || n.Kind == logical.KindJoin

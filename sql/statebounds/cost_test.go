@@ -35,9 +35,16 @@ var (
 const smallTable, largeTable = 3000, 24_000
 
 // cost is that of a change, for each changed row of the input and of the result.
-type cost struct{ visits, bytes float64 }
+type cost struct {
+	visits, bytes float64
+	fill          float64  // the visits for each order while the table fills
+	warnings      []string // of the planner, about costly changes
+	named         bool     // an operator has reported a costly key after the table has filled
+}
 
-func (c cost) String() string { return fmt.Sprintf("%.0f visits and %.0f bytes", c.visits, c.bytes) }
+func (c cost) String() string {
+	return fmt.Sprintf("%.0f visits and %.0f bytes (%.0f visits to fill)", c.visits, c.bytes, c.fill)
+}
 
 func (c cost) growsTo(large cost) bool {
 	return large.visits > 2*c.visits+20 || large.bytes > 2*c.bytes+1000
@@ -58,6 +65,12 @@ func TestAChangeCostsTheSameInALargerTable(t *testing.T) {
 					if grows := small.growsTo(large); grows != exception {
 						t.Errorf("the cost grows: %v; the query is listed as an exception: %v", grows, exception)
 					}
+					if len(large.warnings) > 0 != exception || exception && !large.named {
+						t.Errorf("the query is listed as an exception: %v; a key is named: %v; warnings: %q", exception, large.named, large.warnings)
+					}
+					if !exception && large.fill > 2*small.fill+20 {
+						t.Error("filling is not linear")
+					}
 				})
 			}
 		}
@@ -74,6 +87,10 @@ func costOf(t *testing.T, text, backend, keys string, orders int64) (highest cos
 	}
 	m.rig = start(t, s, backend, 0, nil)
 	m.step()
+	highest.fill, highest.warnings = float64(m.visits())/float64(orders), m.warnings
+	for _, k := range m.rig.tasks {
+		k.ctx.Counters.CostlyKey.Store(nil)
+	}
 	for _, last := range []int64{10, orders} { // a change of an old order may change so many results that it hides a scan
 		var visits, bytes []float64
 		for range 11 {
@@ -81,7 +98,8 @@ func costOf(t *testing.T, text, backend, keys string, orders int64) (highest cos
 			c := m.step()
 			visits, bytes = append(visits, c.visits), append(bytes, c.bytes)
 		}
-		highest = cost{max(highest.visits, median(visits)), max(highest.bytes, median(bytes))} // some checkpoints merge older files
+		highest.visits, highest.bytes = max(highest.visits, median(visits)), max(highest.bytes, median(bytes)) // some checkpoints merge files
+		highest.named = highest.named || slices.ContainsFunc(m.rig.tasks, func(k *task) bool { return k.ctx.Counters.CostlyKey.Load() != nil })
 		saved := m.rig.checkpoint(true)
 		m.rig.close()
 		m.rig = start(t, s, backend, 0, saved)
@@ -123,6 +141,7 @@ type maintained struct {
 	db            *shopDatabase
 	text          string
 	rows, changes multiset
+	warnings      []string
 }
 
 func (m *maintained) query(t *testing.T, job *plan.Job) *plan.Query {
@@ -149,6 +168,7 @@ func (m *maintained) build(t *testing.T, in *input) *jobgraph.Graph {
 	if err != nil {
 		t.Fatal(err)
 	}
+	m.warnings = job.CostWarnings()
 	return built.Graph()
 }
 
@@ -181,7 +201,7 @@ func (m *maintained) step() cost {
 	}
 	clear(m.changes)
 	clear(m.db.pending)
-	return cost{float64(m.visits()-before) / changed, float64(bytes) / changed}
+	return cost{visits: float64(m.visits()-before) / changed, bytes: float64(bytes) / changed}
 }
 
 // visits counts the stored rows and pages that operators have read, and the rows that they have emitted.

@@ -120,7 +120,7 @@ const (
 	StreamingV2 = 2
 	// StreamingV3 reorders and prunes regular joins, runs a chain of them as one multi-way join, and writes a table with its SinkOperators.
 	StreamingV3 = 3
-	// StreamingV4 aggregates before a join, and has multi-way joins with a time to live.
+	// StreamingV4 aggregates before a join, runs an OVER of whole partitions as a join, and has multi-way joins with a time to live.
 	StreamingV4 = 4
 
 	// NewestStreaming is the version of new jobs.

@@ -164,3 +164,15 @@ func NewExpand(in *Node, spec ExpandOp, columns []Field) *Node {
 		Op: &spec,
 	}
 }
+
+// AggregatesWholePartitions reports whether n is a streaming OVER that corrects its results, and whose frame is the whole partition.
+func (n *Node) AggregatesWholePartitions() bool {
+	op := OpOf[OverOp](n)
+	switch {
+	case op == nil || op.Time != opspec.OnEveryChange:
+		return false
+	case op.Span != nil:
+		return op.Span.From.Unbounded && op.Span.To.Unbounded
+	}
+	return len(op.By) == 0 && !op.Rows && op.Preceding < 0
+}

@@ -7,6 +7,6 @@
 //
 //   - I1. A rule keeps the rows and columns of each node that it replaces.
 //   - I2. A rule evaluates no expression that can fail for additional rows: see logical.Movable.
-//   - I3. A rule changes no plan of a released version. In streaming mode only merge.go, streamjoins.go and
-//     streamprune.go run, because state belongs to the nodes.
+//   - I3. A rule changes no plan of a released version. In streaming mode only merge.go, streamjoins.go,
+//     streamprune.go, streamaggregate.go and streamover.go run, because state belongs to the nodes.
 package rules

@@ -96,6 +96,7 @@ func (w *Rewriter) Apply(sinks []*logical.Node) {
 		o.pruneStreamingJoins()
 		o.begin(w)
 		o.aggregateBeforeJoins()
+		o.joinWholePartitions()
 	case p.Mode.Optimized:
 		version := contract.VersionOf(p.Settings)
 		o := &optimizer{Planner: p, operators: physical.OperatorsOf(version), sinks: sinks}

@@ -15,7 +15,8 @@ import (
 //	SELECT s.name, SUM(o.cents) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.name
 //
 // a changed shop retracts and inserts all its orders. The rule sums the orders by their shop first, so the join has one row for them.
-// The input that is aggregated is called the facts, and the other input of its join the dimension. splitcalls.go splits the functions.
+// The input that is aggregated is called the facts, and the other input of its join the dimension. splitcalls.go splits the functions,
+// and splitproducts.go the sums of products.
 //
 // A changed fact then costs a little more. So the rule applies only if the dimension changes, and a group depends on more than its key.
 
@@ -34,7 +35,19 @@ func (o *optimizer) aggregateBeforeJoins() {
 	}
 	for _, n := range nodes {
 		if n.Kind == logical.KindGroupAggregate && isNet[n] && !keepsChangelog[n] && len(n.Calls) > 0 {
-			(&splitGroup{optimizer: o, isNet: isNet, volatile: volatile}).split(n)
+			(&splitGroup{optimizer: o, isNet: isNet, volatile: volatile}).splitOrFactor(n)
+		}
+	}
+}
+
+// splitOrFactor replaces the aggregation in place, if that is possible with its calls as they are, or with either factor of its products.
+func (g *splitGroup) splitOrFactor(n *logical.Node) {
+	if g.split(n, unfactored(n)) {
+		return
+	}
+	for first := range 2 {
+		if f, ok := g.factor(n, first); ok && g.split(n, f) {
+			return
 		}
 	}
 }
@@ -88,12 +101,12 @@ func sortedSet(columns ...[]int) []int {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(columns...))))
 }
 
-// split replaces the aggregation in place, if that is possible.
-func (g *splitGroup) split(n *logical.Node) {
-	in, keys := n.Inputs[0], logical.OpOf[logical.GroupOp](n).Keys
-	d := groupDemand{values: make([]expr.Expr, len(in.Columns)), used: sortedSet(keys), grouped: keys}
+// split replaces the aggregation in place, and reports whether that was possible. f has its input and its calls.
+func (g *splitGroup) split(n *logical.Node, f factored) bool {
+	in, keys := f.in, logical.OpOf[logical.GroupOp](n).Keys
+	d := groupDemand{values: make([]expr.Expr, len(in.Columns)), used: sortedSet(keys, within(f.weights, 0, len(in.Columns))), grouped: keys}
 	order := orderByName(n.Calls)
-	g.calls = logical.Picked(n.Calls, order)
+	g.calls, g.joins = logical.Picked(f.calls, order), nil
 	for _, c := range g.calls {
 		for _, k := range columnsOfCall(c) {
 			d.values[k] = in.Column(k)
@@ -101,18 +114,25 @@ func (g *splitGroup) split(n *logical.Node) {
 	}
 	s, ok := g.rebuild(in, d)
 	if !ok || len(keys) == 0 {
-		return
+		return false
 	}
 	rows, finals := s.node, make([]logical.Call, len(n.Calls))
-	for i, c := range g.calls {
-		rows, finals[order[i]], ok = g.finalCall(c, rows, s.partials()[i], s.padded)
+	for i, at := range order {
+		partial := s.partials()[i]
+		if weight := f.weights[at]; weight != noWeight {
+			rows, partial, ok = g.weighted(rows, partial, s.position(weight), g.calls[i].Signature.Args[0])
+		}
+		if ok {
+			rows, finals[at], ok = g.finalCall(n.Calls[at], rows, partial, s.padded)
+		}
 		if !ok {
-			return
+			return false
 		}
 	}
 	final := g.half(rows, s.positions(keys), finals)
 	final.Columns = n.Columns
 	*n, g.NeedsVersion4 = *final, true
+	return true
 }
 
 // half creates one of the two aggregations. It emits one change of a group for each batch.
@@ -126,10 +146,7 @@ func (g *splitGroup) half(in *logical.Node, keys []int, calls []logical.Call) *l
 
 // mayCross reports whether the aggregation may move upstream of n. No expression that can fail gets other rows than before.
 func (g *splitGroup) mayCross(n *logical.Node) bool {
-	readsClock := func(f logical.Field) bool { return f.Time == logical.Proctime || f.FromProctime }
-	isSpecial := func(in *logical.Node) bool {
-		return g.volatile[in] != nil || in.Windows != nil || slices.ContainsFunc(in.Columns, readsClock)
-	}
+	isSpecial := func(in *logical.Node) bool { return isSpecialInput(in, g.volatile) }
 	isJoin := n.Kind == logical.KindJoin && n.Join().Kind < logical.Semi && n.Join().MultiJoin != logical.MultiJoinByHint
 	return (isJoin || isPlainCalc(n) && n.Updating == n.Inputs[0].Updating) && g.isNet[n] && !g.shared(n) &&
 		!slices.ContainsFunc(n.Inputs, isSpecial) &&

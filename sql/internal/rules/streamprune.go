@@ -46,12 +46,15 @@ type prunedTree struct {
 	storesLess bool
 }
 
+// isSpecialInput reports whether a node has volatile columns, windows or processing time. Streaming rules leave its readers as they are.
+func isSpecialInput(in *logical.Node, volatile map[*logical.Node][]bool) bool {
+	readsClock := func(f logical.Field) bool { return f.Time == logical.Proctime || f.FromProctime }
+	return volatile[in] != nil || in.Windows != nil || slices.ContainsFunc(in.Columns, readsClock)
+}
+
 // includes reports whether n is part of the tree, and not one of its inputs.
 func (t *prunedTree) includes(n *logical.Node) bool {
-	readsClock := func(f logical.Field) bool { return f.Time == logical.Proctime || f.FromProctime }
-	isSpecial := func(in *logical.Node) bool {
-		return t.volatile[in] != nil || in.Windows != nil || slices.ContainsFunc(in.Columns, readsClock)
-	}
+	isSpecial := func(in *logical.Node) bool { return isSpecialInput(in, t.volatile) }
 	return (n.Kind == logical.KindJoin || isPlainCalc(n)) && (n == t.root || !t.shared(n)) && !slices.ContainsFunc(n.Inputs, isSpecial) &&
 		!slices.ContainsFunc(slices.Concat(n.Expressions, n.Conditions()), logical.Unpushable)
 }

@@ -72,7 +72,7 @@ SELECT id, LAG(cents) OVER (PARTITION BY shop ORDER BY id) FROM orders;
 POSTGRES (SELECT id, LEAD(cents) OVER (PARTITION BY shop ORDER BY id) FROM orders);
 -- dense_rank
 SELECT id, DENSE_RANK() OVER (PARTITION BY shop ORDER BY id) FROM orders;
--- maximum_of_partition: grows, because the frame of each row is the whole partition
+-- maximum_of_partition
 SELECT id, MAX(cents) OVER (PARTITION BY shop) FROM orders;
 -- arbitrary_condition: grows, because no index orders rows by an expression of both sides
 SELECT o.id FROM orders o JOIN shops s ON o.shop = s.id AND ABS(o.id - s.sold) < 5;
@@ -114,5 +114,26 @@ SELECT s.sold, COUNT(*), SUM(o.cents), MIN(o.cents) FROM orders o LEFT JOIN shop
 SELECT s.id, s.sold, AVG(o.cents), COUNT(DISTINCT o.customer) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.id, s.sold;
 -- sum_over_two_joins
 SELECT b.low, s.sold, SUM(o.cents) FROM orders o JOIN shops s ON o.shop = s.id LEFT JOIN bands b ON s.region = b.id GROUP BY b.low, s.sold;
--- sum_of_both_sides: grows, because an aggregate that reads both inputs cannot precede their join
+-- sum_of_product
 SELECT s.id, SUM(o.cents * s.sold) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.id;
+-- sum_of_both_sides: grows, because of the aggregates that read both inputs, only a sum of products can precede their join
+SELECT s.id, SUM(GREATEST(o.cents, s.sold)) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.id;
+-- above_average_of_partition
+SELECT id FROM (SELECT id, cents, AVG(cents) OVER (PARTITION BY shop) AS mean FROM orders) WHERE cents > mean * 1.9;
+-- newest_of_partition
+SELECT id FROM (SELECT id, MAX(id) OVER (PARTITION BY shop) AS newest FROM orders) WHERE id = newest;
+-- extremes_of_all
+SELECT id, MIN(cents) OVER (), MAX(cents) OVER (PARTITION BY shop) FROM orders;
+-- share_of_partition: grows, because a division might fail for a transient row of a join
+SELECT id, cents * 100 / SUM(cents) OVER (PARTITION BY shop) FROM orders;
+-- total_of_shop
+SELECT o.id, total FROM orders o JOIN (SELECT shop, SUM(cents) AS total FROM orders GROUP BY shop) t ON o.shop = t.shop;
+-- rest_of_partition: grows, because a frame that ends with the partition is computed again for all rows
+POSTGRES (SELECT id, MAX(cents) OVER (PARTITION BY shop ORDER BY id ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) FROM orders);
+-- exists_other: grows, because no index finds the rows that differ
+SELECT id FROM orders o WHERE EXISTS (SELECT 1 FROM shops s WHERE s.id = o.shop AND s.sold <> o.id);
+-- between_two_scalars
+SELECT id FROM orders WHERE cents > (SELECT AVG(cents) + 400000000 FROM orders) AND cents < (SELECT MAX(cents) FROM orders);
+-- selected_scalars: grows, because the second join gets all rows when the first scalar changes
+SELECT id FROM (SELECT id, cents, (SELECT AVG(cents) FROM orders) AS mean, (SELECT MAX(cents) FROM orders) AS most FROM orders)
+WHERE cents - mean > most / 3;
