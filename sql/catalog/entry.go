@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // Entry is a table or a view. Text is its CREATE statement, with the whole name: what SHOW CREATE prints and a Store keeps.
@@ -161,12 +163,24 @@ func Definition(t *ast.CreateTable, watermark string) string {
 	return text[strings.IndexByte(text, '('):]
 }
 
+// typeText is a column's type in a definition. It keeps the mark of a numeric without a precision, which Full omits.
+func typeText(t types.Type) string {
+	element := t
+	for element.Kind == types.Array {
+		element = *element.Elem
+	}
+	if element.Kind == types.Decimal && element.Interval == pgtext.Numeric {
+		return strings.Replace(t.Full(), "DECIMAL", "PG_NUMERIC", 1)
+	}
+	return t.Full()
+}
+
 func columnText(c ast.ColumnDef, texts map[string]string) string {
 	text := Quote(c.Name) + " "
 	if c.As != nil {
 		text += "AS " + texts[c.Name]
 	} else {
-		text += c.Type.Full()
+		text += typeText(c.Type)
 	}
 	if c.Metadata {
 		text += " METADATA"

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -84,6 +85,10 @@ func (p *parser) baseType() types.Type {
 		return p.sized(types.Varbinary)
 	case "DECIMAL", "DEC", "NUMERIC":
 		return p.decimalType()
+	case "PG_NUMERIC": // a numeric of PostgreSQL whose values may each have fewer decimals
+		t := p.decimalType()
+		t.Interval = pgtext.Numeric
+		return t
 	case "TIME":
 		return types.Type{Kind: types.Time, Precision: min(p.zoned(p.precision(0, 9)), types.MaxTimePrecision)}
 	case "TIMESTAMP":

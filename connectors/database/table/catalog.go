@@ -26,7 +26,11 @@ func init() {
 		Description: "The schemas and tables of a PostgreSQL database, for materialized tables. All are read through one replication slot.",
 		Options: append(catalogOptions(postgresOptions),
 			connector.Option{Key: "database-name", Required: true, Description: "The database."},
-			connector.Option{Key: "slot.name", Description: "The replication slot. The default is `weir_` and the name of the catalog."}),
+			connector.Option{Key: "slot.name", Description: "The replication slot. The default is `weir_` and the name of the catalog."},
+			connector.Option{
+				Key: "numeric.decimals", Choices: []string{"unknown", "fixed"}, Default: "unknown",
+				Description: "With `fixed`, a `numeric` without a precision counts as a `numeric(38, 18)`, also in text and quotients.",
+			}),
 	})
 	connector.RegisterCatalog(connector.CatalogSpec{
 		Type: "mysql-cdc", New: newMySQLCatalog, Options: catalogOptions(mysqlOptions),
@@ -49,6 +53,7 @@ const catalogTimeout = 30 * time.Second
 type sourceCatalog struct {
 	server      database.Server
 	mysql       bool
+	fixesScale  bool // the option numeric.decimals is fixed
 	publication string
 	first       string            // the database that USE CATALOG selects
 	options     map[string]string // of all tables
@@ -79,6 +84,7 @@ func newPostgresCatalog(name string, o *connector.Options) (connector.Catalog, e
 	}
 	c.options["database-name"], c.options["slot.name"], c.options["slot.reserved"] = db, slot, slot
 	c.server, c.publication, c.first = postgresServer(o, db), cmp.Or(c.options["debezium.publication.name"], slot), cmp.Or(c.first, "public")
+	c.fixesScale = o.String("numeric.decimals") == "fixed"
 	return c, nil
 }
 
@@ -133,7 +139,7 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 	t := plan.Tables[0]
 	var parts, key []string
 	for _, column := range t.Columns {
-		parts = append(parts, sqltext.Identifier(column.Name)+" "+typeOf(column.Type, c.mysql).String()) // a migration may drop NOT NULL
+		parts = append(parts, sqltext.Identifier(column.Name)+" "+c.typeText(column.Type)) // a migration may drop NOT NULL
 	}
 	for _, at := range t.Key {
 		key = append(key, sqltext.Identifier(t.Columns[at].Name))
@@ -155,6 +161,15 @@ func (c *sourceCatalog) Options(schema, name string) string {
 		list = append(list, sqltext.Literal(key)+" = "+sqltext.Literal(options[key]))
 	}
 	return "WITH (" + strings.Join(list, ", ") + ")"
+}
+
+// typeText is the type of a column in a declaration.
+func (c *sourceCatalog) typeText(own string) string {
+	text := typeOf(own, c.mysql).String()
+	if !c.mysql && !c.fixesScale && strings.TrimRight(own, "[]") == "numeric" {
+		return strings.Replace(text, "DECIMAL", "PG_NUMERIC", 1)
+	}
+	return text
 }
 
 // maxWideScale is the most decimals with which a numeric of more than 38 digits is a DECIMAL. That leaves 20 digits before the point, as in

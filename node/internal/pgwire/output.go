@@ -80,7 +80,7 @@ func columnsOf(fields []types.Field, dialect bool) (columns []pgcatalog.Column) 
 				c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
 			}
 		case pgtype.NumericOID:
-			if !f.Type.IsText() {
+			if f.Type.Interval != pgtext.Numeric {
 				c.Modifier = pgcatalog.NumericModifier(f.Type.Precision, f.Type.Scale)
 			}
 		case pgtype.TimeOID, pgtype.TimestampOID, pgtype.TimestamptzOID:
@@ -186,6 +186,10 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 		if o.dialect {
 			return pgtext.Float(v.(float64), 8*int(pgcatalog.TypeSize(oid)))
 		}
+	case pgtype.NumericOID:
+		if o.trims(t) {
+			return trimmedDecimal(t, v)
+		}
 	case pgtype.TimeOID:
 		if o.dialect {
 			return time.Unix(0, v.(int64)).UTC().Format("15:04:05.999999")
@@ -206,11 +210,23 @@ func (o *output) text(oid uint32, t types.Type, v types.Value) string {
 	return types.Text(t, v, o.zone)
 }
 
+// trims reports whether t is a source's numeric without a precision, which the dialect shows without trailing zeros.
+func (o *output) trims(t types.Type) bool {
+	return o.dialect && t.Kind == types.Decimal && t.Interval == pgtext.Numeric && t.Scale > 0
+}
+
+func trimmedDecimal(t types.Type, v types.Value) string {
+	return strings.TrimSuffix(strings.TrimRight(v.(types.Int128).Text(t.Scale), "0"), ".")
+}
+
 // epochDays is the start of PostgreSQL's time, the year 2000, in days since 1970.
 const epochDays = 10957
 
 func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error) {
-	if spelled[t.Interval] == oid || t.Mark() == types.PostgresInterval {
+	if o.trims(t) {
+		t, v = types.Marked(pgtext.Numeric), trimmedDecimal(t, v)
+	}
+	if t.IsText() && spelled[t.Interval] == oid || t.Mark() == types.PostgresInterval {
 		if o.codecs == nil {
 			o.codecs = pgtype.NewMap()
 		}

@@ -194,7 +194,8 @@ func (p *pass) eitherSide(j rel, left, right *scope, using []string, t *ast.Join
 			return rel{}, err
 		}
 		f := n.Columns[len(n.Columns)-1]
-		f.Name = name
+		f.Name, f.Type = name, withCommonMark(f.Type, j.node.Columns[a.column].Type, j.node.Columns[b.column].Type)
+		n.Columns[len(n.Columns)-1].Type = f.Type
 		j.node, both.columns = n, append(both.columns, f)
 	}
 	for i := range j.scope.leaves {

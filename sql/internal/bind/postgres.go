@@ -3,6 +3,7 @@ package bind
 import (
 	"strings"
 
+	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/postgres"
@@ -27,6 +28,14 @@ func (p *pass) postgresExpr(e ast.Expr, s *scope, x *expr.Scope) (expr.Expr, err
 	}
 	computed := func(e ast.Expr) bool { _, _, ok := s.knows(e); return ok }
 	return postgres.Bind(e, postgres.Context{Scope: x, Computed: computed, ParameterType: p.Settings.ParameterType, Now: p.now})
+}
+
+// withCommonMark returns the type t of a value that is either x or y. It is a numeric without a precision if one of those is.
+func withCommonMark(t, x, y types.Type) types.Type {
+	if t.Kind == types.Decimal && (x.Interval == pgtext.Numeric || y.Interval == pgtext.Numeric) {
+		t.Interval = pgtext.Numeric
+	}
+	return t
 }
 
 // converted casts x to the result of commonType.

@@ -104,6 +104,9 @@ func (b *binder) spread(name string, sum, count, squares value) value {
 			return "0", nil
 		}
 		pairs := rows.combine("*", numeric{digits: big.NewInt(divisor)})
+		if sum.plain {
+			return estimatedSpread(name, deviations, pairs)
+		}
 		variance, err := divide(deviations, pairs, sum.vague || squares.vague, false, numeric.equals)
 		if err != nil {
 			return nil, err
@@ -112,6 +115,19 @@ func (b *binder) spread(name string, sum, count, squares value) value {
 		}
 		return variance.text()
 	}, b.spell(sum).x, count.x, b.spell(squares).x))
-	v.vague = sum.vague || squares.vague
+	v.vague, v.plain = sum.vague || squares.vague, sum.plain
+	if v.plain {
+		v.certainty = estimated
+	}
 	return v
+}
+
+func estimatedSpread(name string, deviations, pairs numeric) (types.Value, error) {
+	variance, err := spanning(deviations, deviations).over(spanning(pairs, pairs))
+	if err != nil {
+		return nil, err
+	} else if strings.HasPrefix(name, "STDDEV") {
+		return variance.root().text()
+	}
+	return variance.text()
 }

@@ -35,6 +35,9 @@ type value struct {
 	varies, vague bool
 	// vagueOperands has vague of the dividend and the divisor, if x is a quotient.
 	vagueOperands [2]bool
+	// plain and certainty are described in plainnumeric.go. A plain numeric is also vague.
+	plain     bool
+	certainty certainty
 }
 
 // Context is what expressions are bound in.
@@ -165,7 +168,8 @@ func (b *binder) of(x expr.Expr) value {
 	case t.IsInterval():
 		b.fail("a column of type %v is not supported in PostgreSQL's dialect", t.Nullable())
 	case t.Kind == types.Decimal:
-		return value{x: x, kind: t.Kind, scale: t.Scale, varies: t.Interval == vagueMark, vague: t.Interval == vagueMark}
+		vague := t.Interval == vagueMark || isPlain(t)
+		return value{x: x, kind: t.Kind, scale: t.Scale, varies: vague, vague: vague, plain: isPlain(t)}
 	}
 	return value{x: x, kind: kindOf(x.Type())}
 }
@@ -183,6 +187,9 @@ const vagueMark = "vague"
 // settle returns a value as a column of the engine can hold it.
 func (b *binder) settle(v value) expr.Expr {
 	v = b.known(v)
+	if v.plain && !isPlain(v.x.Type()) {
+		v = b.spell(v)
+	}
 	switch {
 	case v.kind == intervalKind:
 		return b.call("interval", types.Marked(types.PostgresInterval), printInterval, v.x)
@@ -192,6 +199,9 @@ func (b *binder) settle(v value) expr.Expr {
 		t := types.Type{Kind: types.Decimal, Precision: types.MaxDigits, Scale: v.scale}
 		if v.varies || v.vague || v.scale > looseScale {
 			t.Scale, t.Interval = min(v.scale, looseScale), vagueMark
+		}
+		if v.plain {
+			t.Interval = pgtext.Numeric
 		}
 		return b.call("numeric", t, func(a []types.Value) (types.Value, error) { return numericOf(a[0]).exactly(t) }, v.x)
 	}
@@ -219,6 +229,9 @@ func (b *binder) shown(v value) expr.Expr {
 		t.Interval = pgtext.Interval
 		return b.call("interval", t, printInterval, v.x)
 	case v.spelled:
+		if v.plain {
+			v = b.trimScale(v)
+		}
 		t.Interval = pgtext.Numeric
 		return b.call("numeric", t, func(a []types.Value) (types.Value, error) { return a[0], nil }, v.x)
 	case isFloating(v.kind):

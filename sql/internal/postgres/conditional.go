@@ -34,6 +34,7 @@ func (b *binder) unify(name string, values []value) (result value, alternatives 
 		}
 		values[i], result.scale, result.spelled = v, max(result.scale, v.scale), result.spelled || v.spelled
 		result.varies, result.vague = result.varies || v.varies || len(scales) > 1, result.vague || v.vague
+		result.plain, result.certainty = result.plain || v.plain, max(result.certainty, v.certainty)
 	}
 	result.spelled = result.spelled || result.varies
 	for _, v := range values {
@@ -41,7 +42,7 @@ func (b *binder) unify(name string, values []value) (result value, alternatives 
 		case result.kind == charKind:
 			v = b.retyped(v, storage(charKind))
 		case result.spelled:
-			v = b.spell(v)
+			v = b.spellOrEstimate(v)
 		case result.kind == types.Time || result.kind == types.Varchar && !varchar:
 			v.x = b.flinkCast(v.x, storage(result.kind))
 		case varchar && v.x.Type().Length == types.MaxLength:
@@ -126,7 +127,10 @@ func (b *binder) choice(name string, args []value) value {
 		}
 		return best, nil
 	}
-	if spelled {
+	if result.certainty != exact {
+		result.x = b.lenient(name+" estimate", t, extremeEstimate(sign), alternatives...)
+		return result
+	} else if spelled {
 		name = "numeric " + name
 	}
 	result.x = b.lenient(name, t, best, alternatives...)

@@ -103,7 +103,9 @@ func Common(x, y types.Type, compared bool) (t types.Type, ok bool) {
 			t.Length = types.MaxLength
 		}
 	case t.Kind == types.Decimal:
-		if x.Scale != y.Scale || x.Interval != "" || y.Interval != "" {
+		if isPlain(x) || isPlain(y) {
+			t.Interval = pgtext.Numeric
+		} else if x.Scale != y.Scale || x.Interval != "" || y.Interval != "" {
 			t.Interval = vagueMark
 		}
 	case t.IsFloating() && x.Kind != y.Kind:
@@ -135,7 +137,7 @@ func (b *binder) known(v value) value {
 
 // spell returns a number as a spelled numeric.
 func (b *binder) spell(v value) value {
-	v = b.convert(v, types.Decimal)
+	v = b.certain(b.convert(v, types.Decimal))
 	if !v.spelled {
 		scale := v.scale
 		f := func(a []types.Value) (types.Value, error) { return a[0].(types.Int128).Text(scale), nil }
@@ -165,6 +167,13 @@ func (b *binder) convert(v value, to types.Kind) value {
 		return b.of(b.flinkCast(v.x, v.x.Type().AsDecimal().Nullable()))
 	case isWhole(v.kind) && isWhole(to) && v.kind < to:
 		return b.of(b.flinkCast(v.x, types.Of(to)))
+	case v.certainty != exact && isFloating(to):
+		v = b.approximate(v)
+	case v.certainty != exact && isWhole(to):
+		v = b.beforeRounding(v, "round", 0)
+	case v.plain && to == types.Varchar:
+		b.fail("the decimals of a numeric without a precision are not known: apply ROUND or trim_scale before it becomes text or JSON, %s",
+			plainAdvice)
 	case v.kind == types.Decimal && to == types.Varchar && v.vague:
 		b.fail("the decimals of this numeric are not known after a subquery or an aggregate: ROUND it before it becomes text")
 	case v.kind == types.Decimal:
@@ -225,7 +234,7 @@ func (b *binder) cast(v value, to types.Type) value {
 	if to.Kind == types.Decimal && to.Precision > 0 {
 		return b.of(b.call("numeric cast", to, func(a []types.Value) (types.Value, error) {
 			return numericOf(a[0]).round(to.Scale).exactly(to)
-		}, b.beforeRounding(v, to.Scale, nearest).x))
+		}, b.beforeRounding(v, "round", to.Scale).x))
 	}
 	v = b.convert(v, to.Kind)
 	switch {

@@ -95,7 +95,8 @@ var (
 		least nullif now transaction_timestamp statement_timestamp date cardinality array_length array_upper array_to_string string_to_array
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
-		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket`)
+		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket
+		trim_scale`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
 		array_elements array_elements_text object_keys each each_text`)
 )

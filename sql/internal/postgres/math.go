@@ -46,6 +46,8 @@ func (b *binder) math(name string, args []value) (_ value, ok bool) {
 	case (name == "round" || name == "trunc") && len(args) == 2 && !isFloating(v.kind) && widens(args[1].kind, types.Int):
 		return b.rounded(name, v, b.convert(args[1], types.Int).x), true
 	case len(args) > 1 || v.kind == unknownKind:
+	case name == "trim_scale" && widens(v.kind, types.Decimal):
+		return b.trimScale(v), true
 	case name == "abs":
 		return b.abs(v), true
 	case name == "sign" && v.kind == types.Decimal:
@@ -65,7 +67,10 @@ func (b *binder) math(name string, args []value) (_ value, ok bool) {
 }
 
 func (b *binder) abs(v value) value {
-	if v.kind == types.Decimal {
+	if v.certainty != exact {
+		v.x = b.call("abs of estimate", text, func(a []types.Value) (types.Value, error) { return estimateOf(a[0]).abs().text() }, v.x)
+		return v
+	} else if v.kind == types.Decimal {
 		v = b.spell(v)
 	}
 	k := v.kind
@@ -86,7 +91,7 @@ func (b *binder) rounded(name string, v value, decimals expr.Expr) value {
 	var scale int64
 	if constant {
 		scale, _ = l.Value.(int64)
-		v = b.beforeRounding(v, int(scale), roundings[name].quotient)
+		v = b.beforeRounding(v, name, int(scale))
 	}
 	r := loose(b.call(name, text, func(a []types.Value) (types.Value, error) {
 		if n := a[1].(int64); max(n, -n) > maxNumericDigits {

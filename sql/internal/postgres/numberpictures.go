@@ -40,6 +40,9 @@ func (b *binder) numberToChar(v, picture value) value {
 	if v.kind == types.SmallInt {
 		v = b.convert(v, types.Double)
 	} else if v.kind != types.Double {
+		if v.certainty != exact {
+			v = b.beforeRounding(v, "round", len(p.fraction))
+		}
 		v = b.spell(v)
 	}
 	return b.of(b.call("to_char "+m[0], text, func(a []types.Value) (types.Value, error) {

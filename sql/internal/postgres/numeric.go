@@ -88,10 +88,11 @@ func (n numeric) equals(m numeric) bool { return n.combine("-", m).digits.Sign()
 
 // trimmed has no zeros at the end of its decimals.
 func (n numeric) trimmed() numeric {
-	for n.scale > 0 && n.round(n.scale-1).equals(n) {
-		n = n.round(n.scale - 1)
+	if n.digits.Sign() == 0 {
+		return numeric{digits: n.digits}
 	}
-	return n
+	s := n.digits.String()
+	return n.round(n.scale - min(n.scale, len(s)-len(strings.TrimRight(s, "0"))))
 }
 
 // exactly returns n as a value of a DECIMAL type.
@@ -132,15 +133,20 @@ func (n numeric) leading() (digit int64, weight int) {
 	return all.Quo(all, pow10(4*below)).Int64(), below - groups
 }
 
-// over is n / m with the decimals that PostgreSQL gives it, which follow from an estimate of its size in base 10,000.
-func (n numeric) over(m numeric) numeric {
+// quotientScale is the fewest decimals that PostgreSQL gives n / m. They follow from its approximate size in base 10,000.
+func (n numeric) quotientScale(m numeric) int {
 	first, weight := n.leading()
 	divisor, divisorWeight := m.leading()
 	weight -= divisorWeight
 	if first <= divisor {
 		weight--
 	}
-	scale := max(quotientDigits-4*weight, n.scale, m.scale)
+	return quotientDigits - 4*weight
+}
+
+// over is n / m with the decimals that PostgreSQL gives it.
+func (n numeric) over(m numeric) numeric {
+	scale := max(n.quotientScale(m), n.scale, m.scale)
 	return numeric{nearest(n.round(scale+m.scale).digits, m.digits), scale}
 }
 
@@ -169,7 +175,11 @@ func divide(n, m numeric, nVague, mVague bool, alike func(a, b numeric) bool) (n
 
 // beforeRounding spells a numeric that is only rounded to some decimals. A quotient then does not fail for digits that are rounded away.
 // Its call keeps its name, on which the UIDs of released jobs depend.
-func (b *binder) beforeRounding(v value, decimals int, rounding func(a, b *big.Int) *big.Int) value {
+func (b *binder) beforeRounding(v value, name string, decimals int) value {
+	rounding := roundings[name].quotient
+	if v.certainty != exact && max(decimals, -decimals) <= maxNumericDigits {
+		return b.decided(fmt.Sprintf("numeric %s %d", name, decimals), v, func(n numeric) numeric { return n.rescale(decimals, rounding) })
+	}
 	v = b.spell(v)
 	strict, ok := v.x.(*expr.Call)
 	if !ok || strict.Name != "numeric /" || v.vagueOperands == [2]bool{} || max(decimals, -decimals) > maxNumericDigits {

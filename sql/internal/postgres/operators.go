@@ -131,6 +131,7 @@ func floatArithmetic(op string, x, y float64, k types.Kind) (types.Value, error)
 
 func (b *binder) numericArithmetic(op string, l, r value) value {
 	v := value{kind: types.Decimal, scale: max(l.scale, r.scale), varies: l.varies || r.varies, vague: l.vague || r.vague, spelled: true}
+	v.plain = l.plain || r.plain
 	if op == "*" {
 		v.scale = l.scale + r.scale
 	}
@@ -141,6 +142,9 @@ func (b *binder) numericArithmetic(op string, l, r value) value {
 	}
 	if op == "/" {
 		v.scale, v.varies, v.vagueOperands = looseScale, true, [2]bool{l.vague, r.vague}
+	}
+	if op == "/" && v.plain || op != "%" && max(l.certainty, r.certainty) != exact {
+		return b.estimatedArithmetic(op, v, l, r)
 	}
 	v.x = b.call("numeric "+op, text, func(a []types.Value) (types.Value, error) {
 		x, y := numericOf(a[0]), numericOf(a[1])
@@ -230,7 +234,11 @@ func floatKey(a []types.Value) (types.Value, error) {
 }
 
 func (b *binder) compare(op string, l, r value) value {
-	operands := b.comparable(b.operandKind(op, l, r), []value{l, r})
+	k := b.operandKind(op, l, r)
+	if k == types.Decimal && max(l.certainty, r.certainty) != exact && !strings.HasPrefix(op, "IS") {
+		l, r = b.signOfDifference(l, r)
+	}
+	operands := b.comparable(k, []value{l, r})
 	return b.of(b.flink(&ast.Binary{Op: op, L: hole(0), R: hole(1)}, operands...))
 }
 
