@@ -173,6 +173,14 @@ groups:
           summary: '{{ $labels.job_name }} waits for a lock or a transaction on its source.'
           do: weir why {{ $labels.job_id }}
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/alerts.md#a-source-cannot-be-read
+      - alert: WeirSourceCannotCheckTypes
+        expr: max without (instance, host, cause) (max_over_time(weir_jobmanager_job_problem{cause="source_unchecked"}[1m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job_name }} cannot check whether collations and enums have changed at its source.'
+          do: weir why {{ $labels.job_id }}
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/alerts.md#a-source-cannot-be-read
       - alert: WeirSinkFails
         expr: max without (instance, host, cause) (max_over_time(weir_jobmanager_job_problem{cause="sink_failing"}[1m])) > 0
         for: 2m

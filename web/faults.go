@@ -265,6 +265,15 @@ func blockedSource(j *JobFacts) *Finding {
 		More: strings.Join(j.SourceWaits[1:], "\n")}
 }
 
+func uncheckedSource(j *JobFacts) *Finding {
+	split := findSplit(j.Job, func(l *Lag) bool { return l.TypesUnchecked })
+	if split == "" || j.State != "RUNNING" {
+		return nil
+	}
+	return &Finding{Kind: failed, Text: "This job cannot check whether collations and enums have changed, in " + split + ".",
+		More: "Its log has the error. Let the catalog's user open another connection to the database."}
+}
+
 // droppedRecords names the vertex that has dropped the most late records, if the job has dropped one lately.
 func droppedRecords(j *JobFacts, now flow.Time) (f *Finding) {
 	if j.LateAt == 0 || now-j.LateAt >= lateLately {

@@ -31,6 +31,7 @@ var (
 	notRunning        = declareCause("not_running", StatusStalled, "a-job-does-not-run", "")
 	sourceUnreachable = declareCause("source_unreachable", StatusStalled, "a-source-cannot-be-read", "A source cannot reach its server")
 	sourceBlocked     = declareCause("source_blocked", StatusDegraded, "a-source-cannot-be-read", "A source table is blocked")
+	sourceUnchecked   = declareCause("source_unchecked", StatusDegraded, "a-source-cannot-be-read", "A source cannot check its types")
 	sinkFailing       = declareCause("sink_failing", StatusStalled, "a-sink-does-not-commit", "A sink does not commit")
 	sinkBlocked       = declareCause("sink_blocked", StatusStalled, "a-sink-does-not-commit", "A sink does not commit")
 	checkpointsFail   = declareCause("checkpoints_failing", StatusStalled, "checkpoints-do-not-complete", "Checkpoints fail")

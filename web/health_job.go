@@ -117,6 +117,7 @@ func (f *Facts) judgeLive(j *JobFacts, d *Diagnosis) Finding {
 	h.add(tablesStopped, stoppedTables(j.Job))
 	h.add(tableDetached, f.detachedTables(j.ID))
 	h.add(sourceBlocked, blockedSource(j))
+	h.add(sourceUnchecked, uncheckedSource(j))
 	h.add(busyNeighbour, f.neighbourOf(j.Job))
 	h.add(d.slowOperator())
 	if !failing && d.Holds != nil { // backpressure delays barriers
@@ -193,7 +194,7 @@ func stateFinding(j *Job) *Finding {
 }
 
 func (d *Diagnosis) unreachableSource(j *JobFacts) *Finding {
-	split, end := unreachableSplit(j.Job), "."
+	split, end := findSplit(j.Job, func(l *Lag) bool { return l.Unreachable }), "."
 	if split == "" || j.State != "RUNNING" {
 		return nil
 	} else if j.SourceError != "" {

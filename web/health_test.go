@@ -108,6 +108,8 @@ func TestHealthOfLiveJobs(t *testing.T) {
 		"small neighbour":     {neighbour("a", 0.2), "healthy", 0},
 		"busy job elsewhere":  {neighbour("b", 2), "healthy", 0},
 		"locked source table": {func(_ *Facts, j *JobFacts) { j.SourceWaits = []string{"t waits"} }, "degraded source_blocked", 0},
+		"types not checked": {func(_ *Facts, j *JobFacts) { j.Vertices[0].Subtasks[0].Splits[0].Lag = &Lag{TypesUnchecked: true} },
+			"degraded source_unchecked", 0},
 		"large slot": {func(_ *Facts, j *JobFacts) { j.Delivery = &Delivery{RetainedLog: new(int64(muchLog))} },
 			"degraded slot_retains_log", 0},
 		"hot key in one of two subtasks": {func(_ *Facts, j *JobFacts) {

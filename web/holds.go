@@ -151,13 +151,13 @@ func pendingOf(j *Job) (sum int64) {
 	return sum
 }
 
-// unreachableSplit names a split whose server does not answer; "" for none.
-func unreachableSplit(j *Job) string {
+// findSplit names a split whose Lag matches; "" for none.
+func findSplit(j *Job, matches func(*Lag) bool) string {
 	for i := range j.Vertices {
 		v := &j.Vertices[i]
 		for k := range v.Subtasks {
 			for _, x := range v.Subtasks[k].Splits {
-				if x.Lag != nil && x.Lag.Unreachable {
+				if x.Lag != nil && matches(x.Lag) {
 					return fmt.Sprintf("split %s of %s", x.ID, v.Name)
 				}
 			}

@@ -7511,6 +7511,9 @@ components:
           description: records and Bytes are what was read since the subtask has the split, PerSecond the records a second in the recent time.
           format: int64
           type: integer
+        types-unchecked:
+          description: types-unchecked says that the source cannot ask its database whether collations and enums have changed.
+          type: boolean
         unreachable:
           description: unreachable says that the server of the split does not answer.
           type: boolean

@@ -40,6 +40,8 @@ type Lag struct {
 	PerSecond float64 `json:"per-second"` // records read per second, recently
 	// Unreachable says that the server of the split does not answer.
 	Unreachable bool `json:"unreachable,omitempty"`
+	// TypesUnchecked says that the source cannot ask its database whether collations and enums have changed.
+	TypesUnchecked bool `json:"types-unchecked,omitempty"`
 }
 
 // Wait is a step that goes by event time, over all its subtasks.

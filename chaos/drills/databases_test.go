@@ -90,6 +90,16 @@ var databaseDrills = []drill{
 		source.growLog()
 		return func() { source.exec("SELECT pg_drop_replication_slot('cancelled_capture')") }
 	}},
+	{"refused_login", "WeirSourceCannotCheckTypes", "cannot check whether collations", "limit of connections", func(s *scene) func() {
+		source := s.source()
+		source.exec("ALTER TABLE orders ADD note text")
+		s.sql(fmt.Sprintf(`CREATE CATALOG $NAME WITH ('type' = 'postgres-cdc', 'hostname' = '127.0.0.1', 'port' = '%d', 'username' = 'app',
+			'password' = 'made-up-word', 'database-name' = 'postgres');
+			CREATE MATERIALIZED TABLE $NAME %s SELECT note, COUNT(*) AS n FROM $NAME.public.orders GROUP BY note`, source.Port, freshTable))
+		s.awaitHealthyTable()
+		source.exec("ALTER ROLE app NOLOGIN")
+		return func() { source.exec("ALTER ROLE app LOGIN") }
+	}},
 	{"dead_source", "WeirTableIsStale", "^dead_source is stalled: its job .*refused", "follow the link", func(s *scene) func() {
 		source := s.capturedTable()
 		<-source.ShutDown()

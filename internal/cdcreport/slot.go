@@ -17,3 +17,7 @@ type SlotSize struct {
 	// Active says that it has a reader.
 	Active bool
 }
+
+// TypesUnchecked is the value of connectors.Progress.Pending while a source reads its changes, but cannot ask its database whether
+// collations and enums have changed.
+const TypesUnchecked = -3

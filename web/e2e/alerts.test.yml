@@ -56,6 +56,7 @@ tests:
       - {series: 'weir_jobmanager_job_problem{cause="change_stuck"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="source_unreachable"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="source_blocked"}', values: 1x30}
+      - {series: 'weir_jobmanager_job_problem{cause="source_unchecked"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="sink_failing"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="sink_blocked"}', values: 1x30}
       - {series: 'weir_jobmanager_job_problem{cause="lagging"}', values: 1x30}
@@ -73,7 +74,7 @@ tests:
       - {series: flink_taskmanager_job_task_operator_numLateRecordsDropped, values: 0+7x30}
       - {series: 'flink_taskmanager_job_task_currentInputWatermark{task_name="other"}', values: 253402300799000x30}
     promql_expr_test:
-      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 31}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 32}]}
   - name: an election does not interrupt an alert
     interval: 15s
     input_series:

@@ -105,11 +105,12 @@ func newSharedSource(members []plan.SharedMember) (connectors.Source[column.Batc
 }
 
 func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
-	changes, err := s.Source.Reader(ctx)
+	r := &sharedReader{source: s, ctx: ctx}
+	changes, err := s.Source.Reader(r.withTypeChecks(ctx))
 	if err != nil {
 		return nil, err
 	}
-	r := &sharedReader{changes: changes, source: s, ctx: ctx}
+	r.changes = changes
 	for _, m := range s.members {
 		table, in := m.Table.(*changesTable), &inbox{}
 		rows, err := table.onError.Guard(table.gathering(func(database.ChangesConfig) connectors.Source[database.Change] {
@@ -140,7 +141,9 @@ type sharedReader struct {
 	member  int
 	rows    int64
 
-	outdated atomic.Pointer[error] // set by watchTypes
+	// These are set by watchTypes.
+	outdated  atomic.Pointer[error]
+	unchecked atomic.Bool
 }
 
 func (r *sharedReader) Member() int { return r.member }

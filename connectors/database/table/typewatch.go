@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/kit"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/sql/plan"
 )
 
@@ -17,7 +18,8 @@ import (
 // start and then periodically.
 const firstTypeCheck, typeCheckPeriod = 3 * time.Second, 30 * time.Second
 
-// watchTypes checks the option scan.assumed-types of all members in the background, until stop is called. It sets r.outdated.
+// watchTypes checks the option scan.assumed-types of all members in the background, until stop is called. It sets r.outdated, and
+// r.unchecked while the database does not answer.
 func (r *sharedReader) watchTypes() (stop func()) {
 	members := slices.DeleteFunc(slices.Clone(r.source.members), func(m plan.SharedMember) bool {
 		return len(m.Table.(*changesTable).assumed) == 0
@@ -35,13 +37,35 @@ func (r *sharedReader) watchTypes() (stop func()) {
 			case <-time.After(pause):
 			}
 			err := kit.Guard(func() error { return r.checkTypes(ctx, members) })
-			if err != nil && ctx.Err() == nil {
+			if ctx.Err() != nil {
+				return
+			}
+			r.unchecked.Store(err != nil)
+			if err != nil {
 				r.ctx.Log.Warn("cannot check whether the collations and enums of the captured tables have changed", "error", err)
 			}
 		}
 		r.ctx.Wake()
 	}()
 	return cancel
+}
+
+// withTypeChecks returns a context whose splits report cdcreport.TypesUnchecked while the check fails, so that the job counts as degraded.
+func (r *sharedReader) withTypeChecks(ctx connectors.ReaderContext) connectors.ReaderContext {
+	measure := ctx.Measure
+	if measure == nil {
+		return ctx
+	}
+	ctx.Measure = func(split string, progress func() connectors.Progress) {
+		measure(split, func() connectors.Progress {
+			p := progress()
+			if r.unchecked.Load() && p.Pending != connectors.Unreachable {
+				p.Pending = cdcreport.TypesUnchecked
+			}
+			return p
+		})
+	}
+	return ctx
 }
 
 func (r *sharedReader) checkTypes(ctx context.Context, members []plan.SharedMember) error {

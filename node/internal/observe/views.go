@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
@@ -48,7 +49,7 @@ func SubtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 		split := web.Split{ID: secret.Hide("", x.ID), Watermark: x.Watermark, Moved: x.Gave, Idle: x.Idle}
 		if x.Measured {
 			split.Lag = &web.Lag{Pending: max(x.Pending, -1), Unreachable: x.Pending == connectors.Unreachable, Records: x.Records,
-				Bytes: x.Bytes, PerSecond: x.PerSecond}
+				Bytes: x.Bytes, PerSecond: x.PerSecond, TypesUnchecked: x.Pending == cdcreport.TypesUnchecked}
 		}
 		s.Splits = append(s.Splits, split)
 	}
