@@ -21,7 +21,6 @@ FORMATS = {
     "inet": "10.0.0.{}",
     "cidr": "10.0.{}.0/24",
     "interval": "{} hours",
-    "hstore": "a=>{}",
     "point": "({},1)",
     "int4range": "[0,{}]",
     "int8range": "[0,{}]",
@@ -70,7 +69,7 @@ class Generator:
         self.casts = {name: CAST_TYPES[to] for name, to in re.findall(r"(\w+)(?:'::text\))?\)::(\w+)", text) if to in CAST_TYPES}
         self.json_arrays = set(re.findall(r"jsonb?_array_\w+\(+\w+\.(\w+)", text))
         self.json_keys: dict[str, set[str]] = defaultdict(set)  # by the column or the key that contains them
-        for outer, key in re.findall(r"(\w+)(?:'::text)?\)?(?= ->>? '(\w+)')", text):
+        for outer, key in re.findall(r"(\w+)(?:'::text)?\)?(?= (?:->>?|OPERATOR\(\w+\.->\)) '(\w+)')", text):
             self.json_keys[outer].add(key)
 
     def fill(self) -> list[str]:
@@ -125,6 +124,9 @@ class Generator:
                 return self.value(name, self.casts[name], n)
             case _ if of.name == "ltree":  # the parent of row n is row n / 2
                 return ".".join(f"{n:b}")
+            case _ if of.name == "hstore":
+                fields = self.document(name, n, depth=0).items()
+                return ", ".join(f"{key}=>{'NULL' if value is None else json.dumps(str(value))}" for key, value in fields)
             case "B":
                 return self.random.choice(("true", "false"))
             case "E":

@@ -10,6 +10,12 @@ from generate import Generator
 from schema import Object, Schema
 
 FILLS = 6  # attempts to generate rows for which each view has several
+UNCOMPUTABLE = (
+    psycopg.DataError,
+    psycopg.errors.CardinalityViolation,
+    psycopg.errors.FunctionExecutedNoReturnStatement,
+    psycopg.errors.RaiseException,
+)
 PLAN_CHOICES = ("hashagg", "hashjoin", "mergejoin", "nestloop", "incremental_sort")
 
 # Skips the statements that violate a unique index, or whose values do not fit.
@@ -59,7 +65,7 @@ class Source:
 
     def apply(self, statements: list[str], views: list[Object]) -> None:
         """Commits the statements, except those after which PostgreSQL cannot compute one of the views."""
-        with suppress(psycopg.DataError, psycopg.errors.CardinalityViolation, psycopg.errors.RaiseException), self.db.transaction():
+        with suppress(*UNCOMPUTABLE), self.db.transaction():
             self.db.execute("SELECT pg_temp.try_each(%s)", [statements])
             self.current = self.answers(views)
             return
