@@ -33,3 +33,12 @@ func TestViewsOfApplications(t *testing.T) {
 	}
 	a.s.expect("CREATE MATERIALIZED VIEW sorted AS SELECT max(subpath(path, 1)) FROM places", "!ltree")
 }
+
+func TestATableWithAChildIsRefused(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY); CREATE TABLE d.parent (id int PRIMARY KEY); CREATE TABLE d.child () INHERITS (d.parent);
+		INSERT INTO d.t VALUES (1)`)
+	f.follow("SELECT id FROM d.t")
+	f.s.expect("CREATE MATERIALIZED VIEW family AS SELECT id FROM d.parent", "!d.child inherits from d.parent")
+	f.after("INSERT INTO d.t VALUES (2)")
+}

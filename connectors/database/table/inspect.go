@@ -92,6 +92,9 @@ func (p *changesTable) Problems(ctx context.Context, columns []string) ([]error,
 	}
 	t := described.Tables[0]
 	problem, err := p.keyProblem(ctx, t)
+	if problem == nil && err == nil {
+		problem, err = p.childProblem(ctx)
+	}
 	for i := 0; problem == nil && err == nil && i < len(read); i++ {
 		problem, err = p.columnProblem(ctx, t, read[i])
 	}
@@ -118,6 +121,21 @@ func (p *changesTable) keyProblem(ctx context.Context, t *database.TableSchema) 
 	rows, err := ask(ctx, p.config.Server, query, name.Quoted(`"`))
 	if len(rows) > 0 {
 		problem = capture.ErrDeferrableKey(name)
+	}
+	return problem, err
+}
+
+// childProblem refuses a table from which another inherits. Its rows include those of the child, but its changes do not.
+func (p *changesTable) childProblem(ctx context.Context) (problem, _ error) {
+	if p.isMySQL() {
+		return nil, nil
+	}
+	const query = `SELECT inhrelid::regclass::text FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
+		WHERE inhparent = to_regclass($1) AND NOT relispartition ORDER BY 1 LIMIT 1`
+	rows, err := ask(ctx, p.config.Server, query, capture.QualifiedName(p.tableName()).Quoted(`"`))
+	if len(rows) > 0 {
+		problem = fmt.Errorf("the table %s inherits from %s, and its changes are logged separately: make it a partition, "+
+			"or detach it with NO INHERIT", rows[0][0].String, p.config.Table)
 	}
 	return problem, err
 }
