@@ -34,6 +34,21 @@ func TestViewsOfApplications(t *testing.T) {
 	a.s.expect("CREATE MATERIALIZED VIEW sorted AS SELECT max(subpath(path, 1)) FROM places", "!ltree")
 }
 
+func TestKeysOfAnHstore(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE EXTENSION hstore; CREATE TABLE d.t (id int PRIMARY KEY, k text, h hstore);
+		INSERT INTO d.t VALUES (1, 'a', 'a=>1, b=>NULL'), (2, 'b', 'b=>NULL'), (3, NULL, ''), (4, 'a', NULL),
+			(5, 'q"\', hstore(ARRAY['q"\', 'x"=>"y', '', '"a"=>"7", ']))`)
+	f.follow("SELECT id, h -> k AS v, (h OPERATOR(public.->) 'a')::int AS a, (h ? k)::text AS has, h -> '' AS e FROM d.t")
+	f.follow("SELECT count(*) AS n, h -> 'a' AS a FROM (SELECT h FROM d.t) s WHERE h OPERATOR(public.?) 'a' GROUP BY 2")
+	f.s.expect("CREATE VIEW plain AS SELECT h -> 'a' AS a FROM d.t WHERE id = 1; TABLE plain", "1")
+	f.after("UPDATE d.t SET h = 'a=>1' WHERE id = 3")
+	f.s.expect("SELECT k -> 'a' FROM src.d.t", "!->")
+	f.s.expect("SELECT h -> ARRAY['a'] FROM src.d.t", "!only for one key")
+	f.s.expect("SELECT h || 'a=>2' FROM src.d.t", "!the source's type hstore")
+	f.s.expect("SELECT d.total(id) FROM src.d.t GROUP BY k", "!function d.total does not exist")
+}
+
 func TestATableWithAChildIsRefused(t *testing.T) {
 	f := followSource(t, false, "")
 	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY); CREATE TABLE d.parent (id int PRIMARY KEY); CREATE TABLE d.child () INHERITS (d.parent);

@@ -172,7 +172,7 @@ func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
 		if least > bindOther {
 			return nil, true
 		}
-		return p.qualifiedComparison(x), true
+		return p.qualifiedOperator(x), true
 	case p.accept("COLLATE"):
 		if name := p.name("a collation's"); name.Last() != "C" && name.Last() != "POSIX" && name.Last() != "default" {
 			panic(ast.Errorf(name, `the collation %s is not supported: strings are compared as in "C"`, name.Last()))
@@ -300,7 +300,7 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 		to = p.sized(kind)
 		to.Interval = "varchar" // for the name of the column
 	case kind == types.Decimal && p.isSymbol("("):
-		to = p.decimalType()
+		to = p.decimalUpTo(maxNumericPrecision)
 	case kind == types.Decimal:
 		to.Precision = 0
 	case kind == types.Time:

@@ -6,8 +6,9 @@ import "github.com/weirstream/weir/sql/ast"
 
 var extensionFunctions = set("icount intset nlevel subpath")
 
-// qualifiedComparison reads OPERATOR(schema.=) or another comparison, and its right operand. The types of the operands select the operator.
-func (p *parser) qualifiedComparison(x ast.Expr) ast.Expr {
+// qualifiedOperator reads a comparison such as OPERATOR(schema.=) or an operator of hstore, and its right operand. The types of the
+// operands select the operator.
+func (p *parser) qualifiedOperator(x ast.Expr) ast.Expr {
 	p.next()
 	p.next()
 	if p.ahead(1).isSymbol(".") {
@@ -16,9 +17,13 @@ func (p *parser) qualifiedComparison(x ast.Expr) ast.Expr {
 	}
 	t := p.next()
 	bind, op := symbolBinding(t.text)
-	if t.kind != symbol || bind != bindCompare || !p.acceptSymbol(")") {
-		p.fail(t, "OPERATOR(…) is supported only for comparisons in PostgreSQL's dialect")
+	ofHstore := t.isSymbol("->") || t.isSymbol("?")
+	if t.kind != symbol || bind != bindCompare && !ofHstore || !p.acceptSymbol(")") {
+		p.fail(t, "OPERATOR(…) is supported only for comparisons, -> and ? in PostgreSQL's dialect")
 	}
 	r := p.binds(bindOther + 1)
+	if ofHstore {
+		return p.operation(x.Pos(), t.text, x, r)
+	}
 	return &ast.Binary{At: p.at(x.Pos()), Op: op, L: x, R: r}
 }

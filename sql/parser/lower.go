@@ -248,10 +248,10 @@ func (l *lowering) table(t ast.TableExpr) ast.TableExpr {
 			t.Alias.Columns = append(t.Alias.Columns, "ordinality")
 		}
 	case *ast.TableFunc:
-		if t.Call.Name.Last() == "generate_series" {
-			name := cmp.Or(t.Alias.Name, "generate_series")
-			series := operationOf(t, "SERIES", l.all(t.Call.Args)...)
-			return &ast.Unnest{At: t.At, Args: []ast.Expr{series}, Alias: ast.Alias{Name: name, Columns: append(t.Alias.Columns, name)[:1]}}
+		if function, ok := arraysOfSets[t.Call.Name.Last()]; ok {
+			name := cmp.Or(t.Alias.Name, t.Call.Name.Last())
+			array := operationOf(t, function, l.all(t.Call.Args)...)
+			return &ast.Unnest{At: t.At, Args: []ast.Expr{array}, Alias: ast.Alias{Name: name, Columns: append(t.Alias.Columns, name)[:1]}}
 		}
 		if !slices.Contains([]string{"tumble", "hop", "cumulate", "session"}, t.Call.Name.Last()) {
 			refuseInDialect(t, "the table function "+t.Call.Name.Last())

@@ -14,6 +14,9 @@ const maxRepeats = 6
 var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
 	"percentile_cont percentile_disc mode array json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
+// arraysOfSets has for a set-returning function the operation that returns its rows as an array.
+var arraysOfSets = map[string]string{"generate_series": "SERIES", "regexp_split_to_table": "regexp_split_to_array"}
+
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {
 	if f := l.inlined[c]; f != nil {
@@ -66,8 +69,8 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		refuseInDialect(c, "the aggregate "+name)
 	case name == "unnest" && len(c.Args) == 1:
 		return operationOf(c, "ELEMENTS", operationOf(c, "UNNESTED", c.Args...))
-	case name == "generate_series":
-		return operationOf(c, "ELEMENTS", operationOf(c, "SERIES", c.Args...))
+	case arraysOfSets[name] != "":
+		return operationOf(c, "ELEMENTS", operationOf(c, arraysOfSets[name], c.Args...))
 	case len(jsonColumns(name)) == 1:
 		return operationOf(c, "ELEMENTS", operationOf(c, name, c.Args...))
 	case jsonColumns(name) != nil:

@@ -132,15 +132,22 @@ func (p *parser) sized(kind types.Kind) types.Type {
 	return t
 }
 
-func (p *parser) decimalType() types.Type {
+// maxNumericPrecision is the most digits that PostgreSQL lets a numeric declare.
+const maxNumericPrecision = 1000
+
+func (p *parser) decimalType() types.Type { return p.decimalUpTo(types.MaxDigits) }
+
+// decimalUpTo reads (precision, scale), and reduces a precision of up to most digits to that of the widest DECIMAL.
+func (p *parser) decimalUpTo(most int) types.Type {
 	t := types.Type{Kind: types.Decimal, Precision: 10}
 	if !p.acceptSymbol("(") {
 		return t
 	}
 	at := p.peek()
-	if t.Precision = p.integer("digits"); t.Precision < 1 || t.Precision > 38 {
-		p.fail(at, "the precision of DECIMAL must be between 1 and 38")
+	if t.Precision = p.integer("digits"); t.Precision < 1 || t.Precision > most {
+		p.fail(at, "the precision of DECIMAL must be between 1 and %d", most)
 	}
+	t.Precision = min(t.Precision, types.MaxDigits)
 	if p.acceptSymbol(",") {
 		at = p.peek()
 		if t.Scale = p.integer("decimals"); t.Scale > t.Precision {

@@ -27,7 +27,27 @@ func (p *pass) postgresExpr(e ast.Expr, s *scope, x *expr.Scope) (expr.Expr, err
 		return nil, nil
 	}
 	computed := func(e ast.Expr) bool { _, _, ok := s.knows(e); return ok }
-	return postgres.Bind(e, postgres.Context{Scope: x, Computed: computed, ParameterType: p.Settings.ParameterType, Now: p.now})
+	isHstore := func(e ast.Expr) bool {
+		if _, isColumn := e.(*ast.Ref); p.Settings.SourceTypes == nil && p.insertNeeds == nil {
+			return isColumn // a view is checked when it is read
+		}
+		found := isHstoreColumn(e, s)
+		p.typeCheck.casts = p.typeCheck.casts || found
+		return found
+	}
+	return postgres.Bind(e, postgres.Context{
+		Scope: x, Computed: computed, IsHstore: isHstore, ParameterType: p.Settings.ParameterType, Now: p.now,
+	})
+}
+
+// isHstoreColumn reports whether e names a column that has the type hstore at its source.
+func isHstoreColumn(e ast.Expr, s *scope) bool {
+	_, f, known := s.knows(e)
+	if r, ok := e.(*ast.Ref); ok && !known {
+		found, _, _ := s.lookup(r.Name) // binding has found it
+		f = found.field
+	}
+	return f.Source != nil && f.Source.Name == "hstore"
 }
 
 // withCommonMark returns the type t of a value that is either x or y. It is a numeric without a precision if one of those is.

@@ -153,6 +153,10 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	switch upper {
 	case "SUBPATH", "NLEVEL":
 		return c.ltreeCall(e, name, args)
+	case "->", "?":
+		if isHstoreColumn(args[0], c.scope) {
+			return c.call(e, "this key", args[1])
+		}
 	case "CASE OF":
 		return c.caseOf(e, args)
 	case "CASE":

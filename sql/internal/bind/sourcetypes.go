@@ -29,7 +29,7 @@ type typeCheck struct {
 	tables   []string                          // the full names of all that the pass has met, in that order
 	columns  []map[string]*contract.SourceType // of each of those, the ones that are read and are no ordinary text
 	mappings []mapping                         // see sourcekeys.go
-	casts    bool                              // the query has a cast to a type of the source
+	casts    bool                              // the query has a cast to a type of the source, or an operator of one
 }
 
 // require refuses an operation on a value of type t, unless it is allowed.

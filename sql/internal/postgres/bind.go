@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/pgtext"
@@ -46,6 +47,8 @@ type Context struct {
 	Scope *expr.Scope
 	// Computed reports whether an earlier step has computed an expression, such as a key of GROUP BY.
 	Computed func(ast.Expr) bool
+	// IsHstore reports whether a string is a column that has the type hstore at its source.
+	IsHstore func(ast.Expr) bool
 	// ParameterType is that of the planner's settings.
 	ParameterType func(*ast.Parameter, types.Type) types.Type
 	// Now is the time of the statement. If it is zero, the clock is read for each row.
@@ -350,7 +353,13 @@ func (b *binder) operation(o *ast.Operation) value {
 		b.known(b.bind(o.Args[0]))
 		return b.of(&expr.Literal{Value: false, T: types.Of(types.Boolean).Required()})
 	}
+	if strings.Contains(o.Name, ".") { // the arguments of an aggregate would be refused first, for not being grouped
+		b.fail("function %s does not exist, or is not supported in PostgreSQL's dialect; nor are user-defined aggregates", o.Name)
+	}
 	args := b.all(o.Args...)
+	if (o.Name == "->" || o.Name == "?") && args[0].kind == types.Varchar && b.IsHstore(o.Args[0]) {
+		return b.hstoreOperator(o.Name, args[0], args[1])
+	}
 	if v, ok := b.aggregate(o.Name, args); ok {
 		return v
 	}

@@ -92,19 +92,26 @@ func (o overloads) define(signatures string, f func(a arguments) (types.Value, e
 // unlisted are the functions that have no signatures, apart from those of JSON. jsonFunctions are those, without json_ or jsonb_.
 var (
 	unlisted = strings.Fields(`abs sign mod round trunc floor ceil ceiling sqrt exp ln log log10 power pow concat concat_ws coalesce greatest
-		least nullif now transaction_timestamp statement_timestamp date cardinality array_length array_upper array_to_string string_to_array
+		least nullif now transaction_timestamp statement_timestamp cardinality array_length array_upper array_to_string string_to_array
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
 		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket
-		trim_scale`)
+		trim_scale regexp_split_to_table`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
 		array_elements array_elements_text object_keys each each_text`)
 )
 
+// castFunctions are the casts that may be written as a call of the type's name.
+var castFunctions = map[string]types.Kind{
+	"date": types.Date, "int2": types.SmallInt, "int4": types.Int, "int8": types.BigInt, "float4": types.Float, "float8": types.Double,
+	"numeric": types.Decimal,
+}
+
 // Defines reports whether the dialect has a function of this name.
 func Defines(name string) bool {
 	_, rest := jsonFamily(name)
-	return functions[name] != nil || slices.Contains(unlisted, name) || slices.Contains(jsonFunctions, rest)
+	_, casts := castFunctions[name]
+	return functions[name] != nil || casts || slices.Contains(unlisted, name) || slices.Contains(jsonFunctions, rest)
 }
 
 func (b *binder) noFunction(name string, args []value) {
@@ -141,8 +148,8 @@ func (b *binder) function(name string, args []value) value {
 		k := b.operandKind(name, args[0], args[1])
 		args = []value{b.convert(args[0], k), b.convert(args[1], k)}
 	}
-	if name == "date" && len(args) == 1 {
-		return b.convert(args[0], types.Date)
+	if to, ok := castFunctions[name]; ok && len(args) == 1 {
+		return b.convert(args[0], to)
 	}
 	v, ok := b.overload(name, functions[name], args)
 	if !ok {

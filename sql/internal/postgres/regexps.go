@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -23,6 +24,7 @@ func defineRegexps() {
 		}
 		return groups, nil
 	})
+	functions.define("regexp_split_to_array text text: text[],regexp_split_to_array text text text: text[]", regexpSplit)
 	functions.define("substring_regex text text: text", func(a arguments) (types.Value, error) {
 		groups, err := firstMatch(a)
 		if groups == nil {
@@ -81,6 +83,25 @@ func firstMatch(a arguments) (groups []types.Value, _ error) {
 		}
 	}
 	return groups, nil
+}
+
+// regexpSplit ignores an empty match at either end of the string. Go already skips one that follows another match.
+func regexpSplit(a arguments) (types.Value, error) {
+	re, err := longest(a, a.textOr(2, ""), false)
+	if err != nil {
+		return nil, err
+	}
+	s := a.text(0)
+	matches := re.FindAllStringIndex(s, -1)
+	return expr.LargeArray{Elements: len(matches) + 1, Build: func() (types.Value, error) {
+		parts, start := make([]types.Value, 0, len(matches)+1), 0
+		for _, m := range matches {
+			if m[1] > 0 && m[0] < len(s) {
+				parts, start = append(parts, s[start:m[0]]), m[1]
+			}
+		}
+		return append(parts, s[start:]), nil
+	}}, nil
 }
 
 var replacementEscape = regexp.MustCompile(`\\[1-9&\\]`)
