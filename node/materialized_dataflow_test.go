@@ -210,6 +210,21 @@ func TestSharedJobsObeyPoliciesAndRecover(t *testing.T) {
 	awaitState(ann, "hidden", "FAILED")
 }
 
+// A table stores the texts of all views beneath it, which together exceed the limit for one view.
+func TestATableOverLongViews(t *testing.T) { bubble.Test(t, testATableOverLongViews) }
+
+func testATableOverLongViews(t *testing.T) {
+	s := pgConnect(t, startPostgresNode(t, 1), "")
+	addInput(t, createFeed(s), "1", "a,1\na,2\n")
+	other := strings.Repeat("x", 40_000)
+	s.expect("CREATE VIEW inner_view AS SELECT g, n FROM feed WHERE g <> '"+other+"';"+
+		"CREATE VIEW outer_view AS SELECT g, n FROM inner_view WHERE g <> 'y"+other+"';"+
+		"SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE sums"+eachSecond+"SELECT g, SUM(n) AS n FROM outer_view GROUP BY g", "")
+	s.await("TABLE sums", "a|3")
+	s.expect("ALTER MATERIALIZED TABLE sums AS SELECT g, MAX(n) AS n FROM outer_view GROUP BY g", "") // the leader rewrites the entry
+	s.await("TABLE sums", "a|2")
+}
+
 // A multi-way join keeps its state while other tables come and go. A plan that would lose it is refused.
 func TestTablesKeepTheirState(t *testing.T) {
 	if testing.Short() {

@@ -227,7 +227,7 @@ func (s *state) objectsAfter(writes []Setting) ([]Setting, error) {
 	draft := state{Objects: slices.Clone(s.Objects)}
 	for _, o := range writes {
 		put := PutObject{Key: o.Key, Old: draft.object(o.Key), Text: o.Value}
-		if err := put.apply(&draft); err != nil {
+		if err := put.applyUpTo(&draft, maxLargeObject); err != nil {
 			return nil, err
 		}
 	}

@@ -36,7 +36,7 @@ func TestAChangeHoldsItsObjectsAndJobs(t *testing.T) {
 	}
 
 	c.Step, c.Ended = 2, 1
-	tooLarge := &PutChange{Change: c, Add: &Job{ID: "next"}, Write: []Setting{{"a", "new"}, {"b", strings.Repeat("x", maxObject+1)}}}
+	tooLarge := &PutChange{Change: c, Add: &Job{ID: "next"}, Write: []Setting{{"a", "new"}, {"b", strings.Repeat("x", maxLargeObject+1)}}}
 	expect(ErrExists, &PutChange{Change: c, Add: &Job{ID: "0", Run: "other"}, Write: []Setting{{"a", "new"}}})
 	if s.do(1, tooLarge) == nil || s.object("a") != "old" || s.job("next") != nil {
 		t.Error("a refused step has had an effect")
@@ -45,6 +45,25 @@ func TestAChangeHoldsItsObjectsAndJobs(t *testing.T) {
 	expect(nil, &PutObject{Key: "b", Old: "new", Text: "newer"})
 	if s.job("0") != nil || len(s.Objects) != 1 || len(s.Changes) != MaxEndedChanges || s.change("c").Plan != "" || s.format() != 1 {
 		t.Errorf("%d jobs, %d objects and %d changes are left", len(s.Jobs), len(s.Objects), len(s.Changes))
+	}
+}
+
+// Release 0.5 must give each PutObject the same outcome, as long as it can read the log.
+func TestOnlyAChangeMakesADefinitionLarge(t *testing.T) {
+	s, key, large := new(state), "table\x00c\x00d\x00t", strings.Repeat("x", maxObject+1)
+	err := s.do(1, &PutObject{Key: key, Text: large})
+	if err == nil || !strings.Contains(err.Error(), "table c.d.t has 65537 bytes, and the limit is 65536") {
+		t.Errorf("a new large definition: %v", err)
+	}
+	err = errors.Join(
+		s.do(1, &PutChange{Change: Change{ID: "c", Step: 1, Ended: 1}, Write: []Setting{{key, large}}}),
+		s.do(1, &PutObject{Key: key, Old: large, Text: large + "y"}),
+	)
+	if err != nil || s.object(key) != large+"y" {
+		t.Errorf("a change, and then an edit: %v", err)
+	}
+	if s.do(1, &PutObject{Key: key, Old: large + "y", Text: strings.Repeat("x", maxLargeObject+1)}) == nil {
+		t.Error("an edit has exceeded the larger limit")
 	}
 }
 

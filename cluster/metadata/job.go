@@ -16,6 +16,7 @@ const (
 	MaxSettings    = 256      // settings of the cluster
 	MaxObjects     = 10_000   // tables, views and databases of the SQL catalog
 	maxObject      = 64 << 10 // bytes of the definition of one
+	maxLargeObject = 1 << 20  // bytes of one that a change writes: a materialized table has the texts of the views beneath it
 	maxCatalog     = 64 << 20 // bytes of all keys and definitions: a snapshot has them beside twice maxAllArgs
 	maxName        = 256      // bytes of an id, a name, a state
 	maxPath        = 4 << 10  // bytes

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
@@ -113,9 +114,22 @@ func (c *PutSetting) apply(s *state) error {
 	return nil
 }
 
+// apply accepts a large text only in place of another. Release 0.5 refuses all large texts, and must reach the same state from the same
+// log. Only PutChange, which that release does not know, writes the first one.
 func (c *PutObject) apply(s *state) error {
-	if c.Key == "" || len(c.Key) > maxPath || len(c.Text) > maxObject {
-		return fmt.Errorf("object %.80q of %d bytes: a key has 1 to %d bytes, a definition up to %d", c.Key, len(c.Text), maxPath, maxObject)
+	if len(s.object(c.Key)) > maxObject {
+		return c.applyUpTo(s, maxLargeObject)
+	}
+	return c.applyUpTo(s, maxObject)
+}
+
+// applyUpTo refuses a text of more than limit bytes.
+func (c *PutObject) applyUpTo(s *state, limit int) error {
+	if c.Key == "" || len(c.Key) > maxPath {
+		return fmt.Errorf("object %.80q: a key has 1 to %d bytes", c.Key, maxPath)
+	} else if len(c.Text) > limit {
+		name := strings.ReplaceAll(strings.Replace(c.Key, "\x00", " ", 1), "\x00", ".")
+		return fmt.Errorf("the definition of %.256s has %d bytes, and the limit is %d: divide it into several", name, len(c.Text), limit)
 	}
 	i, found := slices.BinarySearchFunc(s.Objects, c.Key, func(x Setting, key string) int { return cmp.Compare(x.Key, key) })
 	old := ""
