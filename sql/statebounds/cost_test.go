@@ -98,7 +98,13 @@ func costOf(t *testing.T, text, backend, keys string, orders int64) (highest cos
 			c := m.step()
 			visits, bytes = append(visits, c.visits), append(bytes, c.bytes)
 		}
-		highest.visits, highest.bytes = max(highest.visits, median(visits)), max(highest.bytes, median(bytes)) // some checkpoints merge files
+		// Some checkpoints merge older files. Pebble compacts in the background, so most of those of a large table may have such files.
+		// A key that is written whole shows in all of them.
+		written := median(bytes)
+		if backend == disk.Pebble && orders == largeTable {
+			written = slices.Min(bytes)
+		}
+		highest.visits, highest.bytes = max(highest.visits, median(visits)), max(highest.bytes, written)
 		highest.named = highest.named || slices.ContainsFunc(m.rig.tasks, func(k *task) bool { return k.ctx.Counters.CostlyKey.Load() != nil })
 		saved := m.rig.checkpoint(true)
 		m.rig.close()
