@@ -144,7 +144,8 @@ func (p *parser) decimalUpTo(most int) types.Type {
 		return t
 	}
 	at := p.peek()
-	if t.Precision = p.integer("digits"); t.Precision < 1 || t.Precision > most {
+	t.Precision = p.integer("digits")
+	if t.Precision < 1 || t.Precision > most {
 		p.fail(at, "the precision of DECIMAL must be between 1 and %d", most)
 	}
 	t.Precision = min(t.Precision, types.MaxDigits)

@@ -80,8 +80,9 @@ func (o *optimizer) joinedWithGroups(n *logical.Node) *logical.Node {
 		}
 		c.Signature.Over = false
 		var err error
-		c.Spec.Func, err = aggregate.Bind(c.Signature) // OVER has the variant that cannot retract
-		if err != nil {
+		// OVER has the variant that cannot retract.
+		c.Spec.Func, err = aggregate.Bind(c.Signature)
+		if err != nil { // GROUP BY lacks this function, so the OVER stays
 			return nil
 		}
 	}
