@@ -19,7 +19,7 @@ import (
 // change up at the leader, and calls attend while it is in progress, or conclude once it has ended. The parameter slot points to the field
 // of the status that holds the job, so that the job's successor can be stored there.
 //
-// A view is what the cluster reports of a job now. Pass.show copies a view to the status, and Pass.serve also checks the job's health and
+// A view holds the cluster's latest report of a job. Pass.show copies it to the status, and Pass.serve also checks the job's health and
 // runs its triggers. The heirs of a job are the jobs that its change may have started: the new version, or the old one after a rollback.
 
 const changeEvent = "JobChange"
