@@ -34,7 +34,7 @@ type Change struct {
 	Incomplete bool `json:",omitempty"`
 	// Replays says that an edited join emits its whole result again.
 	Replays bool `json:",omitempty"`
-	// Notes say what else an edit of a join does to its state and to the job's sinks.
+	// Notes say which kept values are stale, and what else an edit of a join does to its state and to the job's sinks.
 	Notes []string `json:",omitempty"`
 }
 
@@ -148,6 +148,9 @@ func (s *step) change(had []*step) Change {
 		o.partner = s
 	}
 	c.Added, c.Gone = without(s.parts, o.parts), without(o.parts, s.parts)
+	if c.Fate == Kept {
+		c.Notes = s.staleValues(o)
+	}
 	return c
 }
 

@@ -287,6 +287,10 @@ func TestCompare(t *testing.T) {
 		return d
 	}
 	sums := "a: SELECT k, SUM(v) AS s FROM t GROUP BY k"
+	joined := func(input string) string { return "a: SELECT i.x, u.w FROM (" + input + ") i JOIN u ON i.k = u.k" }
+	union := func(later string) string {
+		return "SELECT k, v AS x FROM t WHERE z > 0 UNION ALL SELECT k, " + later + " FROM t"
+	}
 	for _, x := range []struct {
 		name      string
 		old, now  []string
@@ -303,7 +307,17 @@ func TestCompare(t *testing.T) {
 		{"a column of a join", []string{"a: SELECT t.v, u.w FROM t JOIN u ON t.k = u.k"}, []string{"a: SELECT t.v, u.w, t.z FROM t JOIN u ON t.k = u.k"},
 			[]string{"reset    t, u by k = k", "added to its rows: z BIGINT"}, nil},
 		{"a filter on a joined table", []string{"a: SELECT t.v, u.w FROM t JOIN u ON t.k = u.k"}, []string{"a: SELECT t.v, u.w FROM t JOIN u ON t.k = u.k WHERE t.z > 1"},
-			[]string{"kept     t, u by k = k"}, []string{"reset", "dropped"}},
+			[]string{"kept     t, u by k = k"}, []string{"reset", "dropped", "earlier"}},
+		{"another expression for a joined column", []string{joined("SELECT k, v AS x FROM t")}, []string{joined("SELECT k, z + 1 AS x FROM t")},
+			[]string{"kept     t, u by k = k\n         earlier rows keep the values of t.v, which"}, []string{"from scratch"}},
+		{"another expression for changing rows", []string{joined("SELECT k, SUM(v) + 1 AS x FROM t GROUP BY k")},
+			[]string{joined("SELECT k, SUM(v) + 2 AS x FROM t GROUP BY k")}, []string{"earlier rows keep the values of", "from scratch"}, nil},
+		{"another column in a later branch", []string{joined(union("v"))}, []string{joined(union("z"))},
+			[]string{"kept     t, u by k = k\n         it may keep earlier values of t.v, which a later branch"}, nil},
+		{"another column in a later branch of sums", []string{"a: SELECT k, SUM(x) FROM (" + union("v") + ") GROUP BY k"},
+			[]string{"a: SELECT k, SUM(x) FROM (" + union("z") + ") GROUP BY k"}, []string{"it may keep earlier values of t.v,"}, nil},
+		{"a further branch", []string{joined(union("v"))}, []string{joined(union("v") + " UNION ALL SELECT k, z FROM t")},
+			[]string{"kept     t, u by k = k\n"}, []string{"earlier"}},
 		{"another sink in front", []string{sums}, []string{"b: SELECT k, SUM(v) AS s FROM t WHERE z > 1 GROUP BY k", sums},
 			[]string{"kept     groups of t by k\n", "new      groups of t by k\n", "new      output to b"}, []string{"dropped"}},
 		{"a sink less", []string{"b: SELECT k, SUM(v) AS s FROM t WHERE z > 1 GROUP BY k", sums}, []string{sums},

@@ -2,6 +2,7 @@
 //
 // Package physical gives each such join a Layout. plan.Compare matches the layouts of two versions of a job, and stores an Edit with the
 // new version. Package physical turns that into the operator's opspec.Predecessor. layout.go has both types.
+// Other stateful operators have a Layout with only the Origins of origins.go.
 //
 // Invariants:
 //

@@ -9,11 +9,13 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Layout describes what a multi-way join stores.
+// Layout describes what an operator stores. Only a multi-way join has Joins and Inputs.
 type Layout struct {
 	// Joins is equal for two operators that join the same inputs on the same keys and conditions in the same way.
 	Joins  string  `json:"joins"`
 	Inputs []Input `json:"inputs"`
+
+	Origins Origins `json:"origins,omitzero"`
 }
 
 // Input is one input of a join. Its last five fields are those of opspec.MultiJoinInput.

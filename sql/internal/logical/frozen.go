@@ -294,11 +294,7 @@ func (n *Node) StateFormat(sinks []string) string {
 func (n *Node) storedColumns() (all []string) {
 	for _, in := range n.Inputs {
 		for _, c := range in.Columns {
-			name := c.Name
-			if strings.HasPrefix(name, "$") { // a generated name
-				name = c.Origin()
-			}
-			all = append(all, name+" "+c.Type.Nullable().String())
+			all = append(all, c.StoredName()+" "+c.Type.Nullable().String())
 		}
 	}
 	return all

@@ -15,6 +15,14 @@ func (f Field) Origin() string {
 	return f.Name
 }
 
+// StoredName is Name, or the origin in place of a generated name, which begins with "$".
+func (f Field) StoredName() string {
+	if strings.HasPrefix(f.Name, "$") {
+		return f.Origin()
+	}
+	return f.Name
+}
+
 // maxOrigin is the maximum length of an origin in bytes. Longer ones are hashed, since nested views multiply the length.
 const maxOrigin = 120
 
@@ -55,17 +63,14 @@ func Origins(n *Node, columns []int) string {
 	return strings.Join(all, ", ")
 }
 
-// KeyNames is ColumnNames, but has the origin in place of a generated name, which begins with "$".
+// KeyNames is ColumnNames with the StoredName of each column.
 func KeyNames(n *Node, columns []int) string {
 	if len(columns) == 0 {
 		return noKeysText
 	}
 	names := make([]string, len(columns))
 	for i, c := range columns {
-		names[i] = n.Columns[c].Name
-		if strings.HasPrefix(names[i], "$") {
-			names[i] = n.Columns[c].Origin()
-		}
+		names[i] = n.Columns[c].StoredName()
 	}
 	return strings.Join(names, ", ")
 }

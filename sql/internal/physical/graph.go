@@ -118,6 +118,7 @@ func (b *builder) add(n *logical.Node) []int {
 		}
 	}
 	b.addRevisedEdges(n, step.ID)
+	step.StoredInputs = b.storedInputs(n)
 	planned := step.Name
 	configure(step, n.Op)
 	if step.Name != planned { // the user's program has named it
@@ -131,7 +132,7 @@ func (b *builder) add(n *logical.Node) []int {
 	}
 	if n.Kind == logical.KindMultiJoin {
 		step.Feedback = multijoin.Feedback(len(n.Inputs))
-		b.allowEdits(n, step)
+		b.inheritRows(n, step)
 	}
 	b.ports[n] = []int{step.ID}
 	return b.ports[n]

@@ -12,18 +12,19 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// allowEdits describes the state of a multi-way join for the next version of its job, and gives it the rows of the previous version.
-func (b *builder) allowEdits(n *logical.Node, step *jobgraph.Node) {
-	if b.sharedIdentity(n) != "" { // a shared source decides by itself which tables it reads again after an edit
-		return
-	}
-	layout := b.of(n).chain.layout()
-	step.StoredInputs = joinedit.Text(layout)
+// allowsEdits reports whether n is a multi-way join whose rows an edited query can take over. Downstream of a shared source it is
+// not, because that source decides by itself which tables it reads again after an edit.
+func (b *builder) allowsEdits(n *logical.Node) bool {
+	return n.Kind == logical.KindMultiJoin && b.sharedIdentity(n) == ""
+}
+
+// inheritRows gives an edited multi-way join the rows of the previous version of its job.
+func (b *builder) inheritRows(n *logical.Node, step *jobgraph.Node) {
 	edit := b.Renamed[jobconfig.EditedJoin+step.UID]
-	if edit == "" {
+	if edit == "" || !b.allowsEdits(n) {
 		return
 	}
-	from, err := layout.Predecessor(edit)
+	from, err := b.of(n).chain.layout().Predecessor(edit)
 	if err != nil {
 		step.Check = func() error { return err }
 		return
