@@ -180,13 +180,15 @@ func (c *Cluster) staleness(ctx context.Context, table string, at web.TableCheck
 // CheckpointTable implements sql.Materializer. It waits for a job that is starting.
 func (c *Cluster) CheckpointTable(ctx context.Context, t sql.TableJob) error {
 	for began := time.Now(); ; {
+		failure := c.Client.Checkpoint(ctx, t.Job)
+		if failure == nil || client.StatusOf(failure) == http.StatusForbidden || time.Since(began) > tablePatience {
+			return failure
+		}
 		j, err := c.Client.Job(ctx, t.Job)
 		if err != nil {
 			return err
-		}
-		if err = c.Client.Checkpoint(ctx, t.Job); err == nil || j.State.Terminal() || client.StatusOf(err) == http.StatusForbidden ||
-			time.Since(began) > tablePatience {
-			return err
+		} else if j.State.Terminal() {
+			return failure
 		}
 		if !backoff.Sleep(ctx, lastTablePause) {
 			return ctx.Err()

@@ -142,16 +142,28 @@ func tableText(path []string, t *ast.CreateTable, texts map[string]string) strin
 		fmt.Fprintf(&b, "\nPARTITIONED BY (%s)", quoteAll(t.PartitionedBy))
 	}
 	if len(t.Options) > 0 {
-		b.WriteString("\nWITH (\n")
-		for i, o := range slices.SortedStableFunc(slices.Values(t.Options), byKey) {
-			if i > 0 {
-				b.WriteString(",\n")
-			}
-			fmt.Fprintf(&b, "  %s = %s", quoteText(o.Key), quoteText(o.Value))
-		}
-		b.WriteString("\n)")
+		writeOptions(&b, t.Options)
 	}
 	return b.String()
+}
+
+// writeOptions writes a WITH clause. It copies each value once, because that of a large dataflow has many kilobytes.
+func writeOptions(b *strings.Builder, options []ast.Option) {
+	size := len("\nWITH (\n)")
+	for _, o := range options {
+		size += len(o.Key) + len(o.Value) + len(",\n  '' = ''")
+	}
+	b.Grow(size)
+	b.WriteString("\nWITH (")
+	for i, o := range slices.SortedStableFunc(slices.Values(options), byKey) {
+		if i > 0 {
+			b.WriteByte(',')
+		}
+		b.WriteString("\n  " + quoteText(o.Key) + " = '")
+		b.WriteString(strings.ReplaceAll(o.Value, "'", "''"))
+		b.WriteByte('\'')
+	}
+	b.WriteString("\n)")
 }
 
 func byKey(a, b ast.Option) int { return strings.Compare(a.Key, b.Key) }

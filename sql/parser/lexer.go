@@ -145,9 +145,14 @@ func (l *lexer) quotedText(quote byte, what string) string {
 			}
 			l.fail(start, start+end, "%s that begins with %c has no end; close it with %c, and write %c%c for one inside", what, quote, quote, quote, quote)
 		}
-		b.WriteString(l.src[l.pos : l.pos+n])
+		piece := l.src[l.pos : l.pos+n]
 		l.pos += n + 1
-		if l.pos >= len(l.src) || l.src[l.pos] != quote {
+		ends := l.pos >= len(l.src) || l.src[l.pos] != quote
+		if ends && b.Len() == 0 { // no quote was doubled, so the text needs no copy
+			return piece
+		}
+		b.WriteString(piece)
+		if ends {
 			return b.String()
 		}
 		b.WriteByte(quote)

@@ -73,7 +73,7 @@ func ReplayParts(tables TableReader, name, script, partsJSON string, names map[s
 	if err != nil {
 		return nil, err
 	}
-	flow, readable := materialized.NewDataflow(JobName(name)), TablesRead(script)
+	flow, readable := materialized.NewDataflow(JobName(name)), tablesReadBy(statements)
 	flow.Released = partsJSON == ""
 	open := func() *Session { return replaySession(name, cfg, readable, &capture{}) }
 	if err := addParts(flow, parts, statements, script, open); err != nil {

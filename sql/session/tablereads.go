@@ -37,17 +37,21 @@ var ErrTableChanged = errors.New("it was dropped, or its columns have changed")
 
 // TablesRead lists the materialized tables that the script of a job may read. A node authorizes them when it accepts
 // the job, and Replay refuses all others.
-func TablesRead(script string) (names []string) {
-	for _, t := range materializedIn(script) {
+func TablesRead(script string) []string {
+	statements, _ := parser.ParseTolerant(script) // Replay reports it
+	return tablesReadBy(statements)
+}
+
+func tablesReadBy(statements []parser.Parsed) (names []string) {
+	for _, t := range materializedIn(statements) {
 		names = append(names, t.Table)
 	}
 	return names
 }
 
-// materializedIn returns the names and IDs of the materialized tables that the script of a job declares.
-func materializedIn(script string) (tables []TableRead) {
-	all, _ := parser.ParseTolerant(script) // Replay reports it
-	for _, p := range all {
+// materializedIn returns the names and IDs of the materialized tables that the statements of a job declare.
+func materializedIn(statements []parser.Parsed) (tables []TableRead) {
+	for _, p := range statements {
 		def, _ := p.Statement.(*ast.CreateTable)
 		// A table that is not listed is refused by Replay.
 		if m, _ := catalog.MaterializedOf(def); m != nil && m.ID != "" {
@@ -63,7 +67,8 @@ func (s *Session) warnOfStaleInputs(ctx context.Context, job Job) {
 	if !ok || s.config.Dropped == nil {
 		return
 	}
-	for _, t := range materializedIn(job.Script) {
+	statements, _ := parser.ParseTolerant(job.Script) // the job has been planned
+	for _, t := range materializedIn(statements) {
 		status, err := engine.TableStatus(ctx, t.Table, t.ID)
 		if why := cmp.Or(status.Stale, status.Filling); err == nil && why != "" { // the job reports a table that cannot be read
 			s.config.Dropped(fmt.Sprintf("the INSERT reads materialized table %s, which is not up to date: %s", t.Table, why))

@@ -205,16 +205,28 @@ func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
 	}
 	first.Expect = nil
 	for _, o := range p.Objects {
-		stored := c.meta.Records.Object(o.Key)
-		text, err := c.meta.unsealObject(o.Key, stored)
+		digest, err := c.storedDigest(o)
 		if err != nil {
 			return err
-		} else if metadata.Digest(text) != o.Digest {
-			return web.Conflictf("another session has just changed the %s; try again", objectName(o.Key))
 		}
-		first.Expect = append(first.Expect, metadata.Setting{Key: o.Key, Value: metadata.Digest(stored)})
+		first.Expect = append(first.Expect, metadata.Setting{Key: o.Key, Value: digest})
 	}
 	return nil
+}
+
+// storedDigest returns the digest of an object as the metadata stores it, if it still has the text that a request was planned from.
+func (c *Changes) storedDigest(o web.ChangedObject) (string, error) {
+	stored := c.meta.Records.Object(o.Key)
+	text, err := c.meta.unsealObject(o.Key, stored)
+	switch {
+	case err != nil:
+		return "", err
+	case metadata.Digest(text) != o.Digest:
+		return "", web.Conflictf("another session has just changed the %s; try again", objectName(o.Key))
+	case text == stored: // it is not encrypted
+		return o.Digest, nil
+	}
+	return metadata.Digest(stored), nil
 }
 
 // checkStoppable refuses a job that has no master to take a savepoint.
