@@ -26,7 +26,12 @@ func (o *operator) takeChanges(in *input) {
 	// While the other inputs load, each visits a row once, and all but the last in vain. That is no reason to evict it.
 	o.tolerate((len(o.inputs) - 2) * len(in.delta[insertion].changes))
 	if growth := len(in.delta[insertion].changes) - len(in.delta[retraction].changes); growth > 0 {
-		in.grace = min(in.grace+gracePerRow*int64(growth), maxTolerance)
+		in.grace, in.hasGrown = min(in.grace+gracePerRow*int64(growth), maxTolerance), true
+		for _, s := range in.sides {
+			for _, needing := range s.neededBy {
+				needing.countPartners(growth)
+			}
+		}
 	}
 }
 

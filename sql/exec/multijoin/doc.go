@@ -47,6 +47,8 @@
 // rows: a purchase leaves its table and its indexes, and waits in the subtask of the key for which it lacks a partner. No path visits it
 // there. It is still stored once.
 //
+// If nearly all inserted rows of an input lack a partner, the later ones wait from the start (sparse.go).
+//
 // A row waits for one partner, however many it lacks, as a clause of a SAT solver watches one literal. Other partners may come and go at
 // no cost. A row whose partners all wait at other keys lacks a partner too, so evictions spread along a chain. Partners that wait at the
 // same key count as present, so no two rows wait for each other. A row also waits if it fails a condition together with its only partner.

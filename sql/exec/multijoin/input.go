@@ -45,6 +45,8 @@ type input struct {
 	transient delta
 	// grace is how many more rows may miss a partner in this input without counting as dead ends, because it is still loading.
 	grace int64
+	// hasGrown says that a round has added rows since the subtask opened.
+	hasGrown bool
 	// unswept is how many key groups the current sweep for expired rows has yet to visit.
 	unswept int
 }

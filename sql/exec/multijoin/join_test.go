@@ -312,10 +312,16 @@ func TestAgainstNestedLoops(t *testing.T) {
 				switch r.IntN(30) {
 				case 0:
 					snapshots := m.checkpoint(m.barrier())
-					if conditional && r.IntN(2) == 0 {
+					edited := conditional && r.IntN(2) == 0
+					if edited {
 						m.requireAtRandom()
 					}
 					m.restart(1+r.IntN(4), snapshots, r.IntN(4) == 0)
+					// The model now has results that the old condition had rejected. Until a round has released their rows, the join knows
+					// that it has never emitted those, and does not retract them.
+					if edited {
+						m.checkpoint(m.barrier())
+					}
 				case 1:
 					id := m.barrier()
 					m.changeAtRandom(values, most)

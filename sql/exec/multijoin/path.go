@@ -69,6 +69,8 @@ type stage struct {
 	outer, seesDelta bool
 	// evicts is the side of sourceKey, if a tuple without a match may be one of many that a single change has caused. Otherwise it is nil.
 	evicts *side
+	// watches is that side if the stage counts how many inserted rows lack a partner there. See sparse.go.
+	watches *side
 
 	queue    queue
 	cursor   cursor
@@ -150,11 +152,14 @@ func (o *operator) newPath(start *input, s sign, kind pathKind) *path {
 		if multiplied && hop.slot > 0 && !hop.outer {
 			hop.evicts = l.from.sideOn(from)
 		}
+		if s == insertion && kind == ofRows && hop.slot == 0 && !multiplied && !hop.outer {
+			hop.watches = l.from.sideOn(from)
+		}
 		multiplied = multiplied || l.multiplies()
 		if hop.index != nil {
 			hop.kind = stageIndex
 			add(hop)
-			hop.kind, hop.evicts = stageFetch, nil
+			hop.kind, hop.evicts, hop.watches = stageFetch, nil, nil
 		}
 		add(hop)
 		p.slots[l.to.number] = width
@@ -197,4 +202,5 @@ func (o *operator) planPaths() {
 		l := o.levelOf(st)
 		l.stages = append(l.stages, st)
 	}
+	o.unwatchSides()
 }

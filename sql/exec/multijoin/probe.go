@@ -103,10 +103,15 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 	if isEmpty && !s.outer && (!s.seesDelta || !s.target.delta[s.path.sign].hasBucket(h.hash())) {
 		if s.evicts != nil {
 			o.deadEnd(s, rows[s.slot], h.hash())
+		} else if s.watches != nil {
+			s.watches.countMiss(s.target)
 		}
 		return true
 	}
 	if !c.active {
+		if s.watches != nil {
+			s.watches.countPartners(1)
+		}
 		c.active = true
 		c.matched, c.lastChange, c.visited = false, 0, 0
 		// A small bucket has all its entries in page 0. A large one has them in the pages 1 to bucket.pages.

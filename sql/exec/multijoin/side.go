@@ -30,6 +30,8 @@ type side struct {
 	// rejected are the sides of the pairs that have further rows of this side. Such a side has only waiting rows, and isRejected.
 	rejected   []*side
 	isRejected bool
+	// misses is by how much the inserted rows without a partner outweigh the partners. See sparse.go.
+	misses int64
 
 	// The rest lasts for one round.
 	moves [moveKinds][]move

@@ -275,10 +275,10 @@ func (o *operator) withdraw(in *input, sides []*side, row string, count int64) {
 }
 
 // ownWaiting returns the sides at which this subtask may have waiting rows. A subtask that is stuck claims all, so that all changed
-// rows are checked.
+// rows are checked. It claims a sparse side for the same reason.
 func (o *operator) ownWaiting() (set sideSet) {
 	for _, s := range o.sides {
-		if o.stuck || s.mayHaveWaiting() {
+		if o.stuck || s.isSparse() || s.mayHaveWaiting() {
 			set |= 1 << s.number
 		}
 	}

@@ -264,6 +264,38 @@ func TestLoadingEvictsNothing(t *testing.T) {
 	}
 }
 
+// The first change after a load does not visit and evict the rows that have lacked a partner all along.
+func TestRowsOfASparseJoinWaitFromTheStart(t *testing.T) {
+	const perRound = 20
+	setTolerance(t, 2*perRound)
+	j := selectiveJoin{
+		joins:  []opspec.MultiJoinInput{on(0, id, id), on(1, refA, id)},
+		tables: []table{{few, none, none}, {none, none, none}, {few, none, none}},
+	}
+	for root := range j.tables {
+		visits := func(n int) int64 {
+			m := j.load(t, 0, root, 1+root, false)
+			for from := 0; from < n; from += perRound {
+				var changes []exectest.Change
+				for i := range perRound {
+					m.rows[1] = append(m.rows[1], rowOf(from+i, "", 0, 0))
+					changes = append(changes, exectest.Inserted(m.rows[1][from+i]))
+				}
+				m.change(1, changes...)
+				m.settle()
+			}
+			defer m.retractAll()
+			before := m.visits()
+			m.update(2, 0)
+			m.settle()
+			return m.visits() - before
+		}
+		if small, large := visits(500), visits(2000); large > small {
+			t.Errorf("root %d: %d visits after a small load, and %d after a large one", root, small, large)
+		}
+	}
+}
+
 // Release 0.5 ignores the tables of waiting rows. A snapshot that has some must have a format that makes it refuse the rest.
 func TestWaitingRowsAreFenced(t *testing.T) {
 	setTolerance(t, 0)
