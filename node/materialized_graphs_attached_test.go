@@ -196,13 +196,26 @@ const divisor, ratiosInput = "MOD(SUM(id) + COUNT(v), 7)", "shop.a GROUP BY k"
 // checkRatios expects the error of a table and of its reader exactly while the source has a zero divisor.
 func (g *attachedGraph) checkRatios() {
 	divisors := "(SELECT " + divisor + " AS n FROM " + ratiosInput + ") x"
-	want := "!division by zero"
+	const zeroDivisor = "division by zero"
+	want := zeroDivisor
 	if g.ask("SELECT COUNT(*) FROM "+divisors+" WHERE n = 0") == "0" {
 		want = g.ask("SELECT CAST(COALESCE(SUM(60 / n), 0) AS INTEGER) FROM " + divisors)
 	}
 	g.t.Log("the ratios give", want)
 	for _, table := range []string{"ratios", "above_ratios"} {
-		g.s.expect("SELECT CAST(COALESCE(SUM(v), 0) AS INTEGER) FROM "+table, want)
+		var got string
+		// A table that fails while it is filled again keeps its previous rows, with the error as a warning, until the leader has switched.
+		wait.Until(g.t, table+" has its new rows, or their error", func() bool {
+			g.s.notices = ""
+			got = g.s.run("SELECT CAST(COALESCE(SUM(v), 0) AS INTEGER) FROM " + table)
+			if want == zeroDivisor && strings.Contains(got+g.s.notices, zeroDivisor) {
+				got = zeroDivisor
+			}
+			return got == zeroDivisor || g.s.notices == ""
+		})
+		if got != want {
+			g.t.Errorf("%s gives %s, want %s", table, got, want)
+		}
 	}
 }
 
