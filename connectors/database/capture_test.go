@@ -227,6 +227,13 @@ var captureCases = map[string]func(c *changeCase){
 		if err != nil || !strings.Contains(notice, "pg_drop_replication_slot('dropped_slot')") || left() != "[dropped_slot dropped_slot]" {
 			c.t.Errorf("the user's slot: %q, %v; %s are left", notice, err, left())
 		}
+		c.exec("SELECT pg_drop_replication_slot('dropped_slot'); DROP PUBLICATION dropped_slot")
+		c.exec("CREATE ROLE publisher; CREATE PUBLICATION weir_given FOR TABLE t; ALTER PUBLICATION weir_given OWNER TO publisher")
+		c.exec("SELECT pg_create_logical_replication_slot('weir_given', 'pgoutput')")
+		notice, err = database.DropSlot(context.Background(), c.config, "weir_given", "")
+		if err != nil || notice != "" || left() != "[weir_given]" {
+			c.t.Errorf("the publication of another role: %q, %v; %s are left", notice, err, left())
+		}
 	},
 	"described": func(c *changeCase) {
 		c.exec(`CREATE DOMAIN price AS NUMERIC(8, 2); CREATE DOMAIN net AS price; CREATE TABLE h (n INT); CREATE USER guest;

@@ -29,16 +29,20 @@ func DropOwnSlot(ctx context.Context, r *capture.Reader) (notice string, err err
 
 func (f *follower) dropSlot(ctx context.Context) (notice string, _ error) {
 	const thisSlot = " FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database()"
+	const thisPublication = " FROM pg_publication WHERE pubname = $2"
 	rows, err := f.query(ctx, "SELECT EXISTS (SELECT"+thisSlot+"), "+
-		"(SELECT COALESCE(obj_description(oid, 'pg_publication'), '') FROM pg_publication WHERE pubname = $2)", f.Slot, f.Publication)
+		"(SELECT COALESCE(obj_description(oid, 'pg_publication'), '')"+thisPublication+"), "+
+		"(SELECT pg_get_userbyid(pubowner) = current_user"+thisPublication+")", f.Slot, f.Publication)
 	if err != nil {
 		return "", err
 	}
 	hasSlot, comment := isTrue(rows[0][0]), rows[0][1]
 	dropPublication := "DROP PUBLICATION IF EXISTS " + dbserver.Enclose(`"`, f.Publication)
 	ownsSlot := strings.HasPrefix(f.Slot, "weir_") || comment != nil && *comment == madeWithSlot+f.Slot
-	// A publication with another name than the slot's may serve other slots too.
-	ownsPublication := comment != nil && f.Publication == f.Slot && (ownsSlot || *comment == madePublication)
+	// A publication with another name than the slot's may serve other slots too. One that another role has created is not Weir's,
+	// unless it has the comment. Release 0.4 wrote no comments.
+	created := comment != nil && (strings.HasPrefix(*comment, madePublication) || isTrue(rows[0][2]))
+	ownsPublication := created && f.Publication == f.Slot && (ownsSlot || *comment == madePublication)
 	if hasSlot && !ownsSlot {
 		notice = fmt.Sprintf("the replication slot %s of %v was left, since no job is known to have created it. The server retains "+
 			"its log until you run: SELECT pg_drop_replication_slot('%[1]s')", f.Slot, f.Server)
