@@ -74,6 +74,19 @@ func TestCostlyKeysAreFindings(t *testing.T) {
 	}
 }
 
+// Two watched directories are quiet. An idle timeout helps only if the other one is past the window.
+func TestIdlenessIsAdvisedBesideAQuietInputThatIsAhead(t *testing.T) {
+	for other, want := range map[flow.Time]bool{noon + 1000: true, noon - 500: false} {
+		j := stalled()
+		j.Vertices[0].Subtasks[0].Splits = nil
+		j.Vertices = append([]Vertex{{ID: "3", Name: "views", Subtasks: []Subtask{{State: "RUNNING", Watermark: other}}}}, j.Vertices...)
+		j.Edges = append(j.Edges, Edge{From: "3", To: "1", Ship: "HASH"})
+		if advice := Diagnose(j, noon).Waits[0].Holder.Release; slices.Contains(advice, idleness) != want {
+			t.Errorf("beside the watermark %d: %q", other-noon, advice)
+		}
+	}
+}
+
 func TestDiagnose(t *testing.T) {
 	split := func(j *Job) *Split { return &j.Vertices[0].Subtasks[0].Splits[0] }
 	for _, c := range []struct {
@@ -110,6 +123,9 @@ func TestDiagnose(t *testing.T) {
 			s.Idle, s.Splits = true, []Split{{ID: "a", Moved: noon - 30_000, Idle: true}, {ID: "b", Moved: noon - 50_000, Idle: true}}
 		}, timeHeld, "split a of clicks has sent nothing for 30 s, and all inputs are idle"},
 		{"empty directory", func(j *Job) { j.Vertices[0].Subtasks[0].Splits = nil }, timeHeld, "subtask 1 of clicks has nothing to read"},
+		{"blocked function in the chain of a file source", func(j *Job) {
+			j.Vertices[0].Subtasks[0].Splits, j.Vertices[0].Subtasks[0].Busy = nil, 1
+		}, atLimit, "clicks is the bottleneck"},
 		{"another input far behind", func(j *Job) {
 			old := Subtask{State: "RUNNING", Watermark: noon - 3_600_000, Splits: []Split{{ID: "c", Watermark: noon - 3_600_000, Moved: noon}}}
 			j.Vertices = append([]Vertex{{ID: "3", Name: "views", Subtasks: []Subtask{old}}}, j.Vertices...)

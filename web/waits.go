@@ -213,17 +213,7 @@ func holderOf(g *topology, v *Vertex, due, now flow.Time) *Holder {
 	if h == nil || s.Backpressured >= limitShare { // a source that is blocked is not silent by itself
 		return nil
 	}
-	newest, moving := flow.MinTime, false
-	for _, source := range sources {
-		for i := range source.Subtasks {
-			for _, x := range source.Subtasks[i].Splits {
-				if x.Watermark <= max(now, s.Watermark)+farAhead { // nobody is behind because of another's wrong clock
-					newest = max(newest, x.Watermark)
-				}
-				moving = moving || x.Moved != 0 && now-x.Moved < silentAfter
-			}
-		}
-	}
+	newest, moving := sourceProgress(sources, max(now, s.Watermark)+farAhead, now)
 	var split *Split
 	for i := range s.Splits {
 		if x := &s.Splits[i]; !x.Idle && (split == nil || x.Watermark < split.Watermark) {
@@ -231,13 +221,13 @@ func holderOf(g *topology, v *Vertex, due, now flow.Time) *Holder {
 		}
 	}
 	if split == nil {
-		if len(s.Splits) > 0 || now-s.Started < silentAfter || s.Watermark >= due {
+		if len(s.Splits) > 0 || now-s.Started < silentAfter || s.Watermark >= due || s.Busy >= limitShare { // a busy one has input
 			return nil
 		}
 		if !slices.ContainsFunc(v.Subtasks, func(s Subtask) bool { return len(s.Splits) > 0 }) {
 			h.Why = "has nothing to read"
 			h.Release = []string{"Provide input\nCheck the path or topic, and that its producer is running.", drain}
-			if moving {
+			if moving || newest >= due {
 				h.Release = slices.Insert(h.Release, 1, idleness)
 			}
 			return h
@@ -251,6 +241,27 @@ func holderOf(g *topology, v *Vertex, due, now flow.Time) *Holder {
 	}
 	h.Split, h.Since = split.ID, split.Moved
 	return cmp.Or(h.look(split, s, due, newest, now, moving), splitAhead(sources, max(now, s.Watermark), now))
+}
+
+// sourceProgress returns the greatest watermark of some sources, and whether any of them is sending records. It ignores watermarks above
+// plausible, so that no input counts as behind because of another's wrong clock.
+func sourceProgress(sources []*Vertex, plausible, now flow.Time) (newest flow.Time, moving bool) {
+	newest = flow.MinTime
+	for _, source := range sources {
+		for i := range source.Subtasks {
+			s := &source.Subtasks[i]
+			if len(s.Splits) == 0 && s.Watermark <= plausible { // it has read its files to their end
+				newest = max(newest, s.Watermark)
+			}
+			for _, x := range s.Splits {
+				if x.Watermark <= plausible {
+					newest = max(newest, x.Watermark)
+				}
+				moving = moving || x.Moved != 0 && now-x.Moved < silentAfter
+			}
+		}
+	}
+	return newest, moving
 }
 
 // sourcesBefore are the sources whose records reach v, which may be one itself. The last comes first.
