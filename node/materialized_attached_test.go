@@ -50,6 +50,7 @@ func TestAttachedPostgres(t *testing.T) {
 	s.expect("CREATE CATALOG typo WITH ('type' = 'postgres-cdc', "+a.login()+", 'database-name' = 'sohp')", `!"sohp" does not exist`)
 	s.expect("SHOW TABLES FROM shop.public", "customers log orders")
 	s.expect("SELECT sum(cents) FROM shop.public.orders", "60")
+	s.expect("SELECT sum(cents) FROM orders", "!did you mean shop.public.orders?")
 	s.expect(`SELECT count("a ""b") FROM shop."Old"."it's"`, "0")
 	a.create("m", "SELECT * FROM shop.public.ordres", "!did you mean orders")
 	a.create("m", "SELECT * FROM shop.public.log", `!"log" REPLICA IDENTITY FULL`)

@@ -226,8 +226,12 @@ func (s *Session) missing(name ast.Name, path []string) error {
 	if err != nil {
 		return err
 	}
-	hint := ""
-	if near := nearest.Of(path[2], names, max(1, len(path[2])/3)); near != "" {
+	hint, near := "", nearest.Of(path[2], names, max(1, len(path[2])/3))
+	if near == "" && len(name.Parts) < len(path) {
+		attached, _ := s.attachedName(name) // a database that cannot be asked only costs the hint
+		near = strings.ReplaceAll(attached, "`", "")
+	}
+	if near != "" {
 		hint = "; did you mean " + near + "?"
 	} else if len(names) == 0 {
 		hint = "; there are no tables in " + path[0] + "." + path[1]

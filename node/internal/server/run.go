@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -66,7 +67,7 @@ func Run(set *settings.Settings, jobs []registry.Job, w io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.CloseWithin(closeTimeout)) }()
-	s.Log.Info("node started", "version", version.Of(version.Info()), "gossip", s.Peers.Gossip().Self().Gossip,
+	s.Log.Info("node started", "version", strings.TrimSuffix(version.Of(version.Info()), ","), "gossip", s.Peers.Gossip().Self().Gossip,
 		"control", s.Engine.ControlAddress(), "http", s.Credentials.URL(s.API.Access.Address),
 		"roles", set.Roles.String(), "slots", set.Slots, "took", time.Since(begun).Round(time.Millisecond).String())
 	for running := true; running; {
