@@ -76,7 +76,7 @@ var databaseDrills = []drill{
 		source.growLog()
 		return func() { s.weir("pipeline", "drop-slot", s.pipelineFile()) }
 	}},
-	{"suspended_slot", "WeirSlotRetainsMuchLog", `slot suspended_slot retains [\d.]+ Mi?B`, "drop the tables", func(s *scene) func() {
+	{"suspended_slot", "WeirSlotRetainsMuchLog", `slot suspended_slot retains [\d.]+ Mi?B`, "drop the job", func(s *scene) func() {
 		source := s.capturedTable()
 		s.sql("ALTER MATERIALIZED TABLE $NAME SUSPEND")
 		source.growLog()

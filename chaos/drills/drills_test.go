@@ -27,7 +27,7 @@ type drill struct {
 	name string
 	// alert must fire, and the first line of weir why must match the pattern why.
 	alert, why string
-	// remedy is a phrase of the step in the manual that the cure follows.
+	// remedy is a phrase of the step in the manual that the cure follows. TestRulesLinkToTheirSteps looks for it.
 	remedy string
 	// cause starts a job, breaks it, and returns the cure. That is nil if only time ends the alert.
 	cause func(s *scene) (cure func())
@@ -36,9 +36,14 @@ type drill struct {
 // outcome is one row of the table.
 type outcome struct{ result, why string }
 
+// allDrills has the longest first.
+func allDrills() []drill {
+	return slices.Concat(streamDrills, storeDrills, jobDrills, tableDrills, databaseDrills, nodeDrills)
+}
+
 func TestDrills(t *testing.T) {
 	needsDrills(t)
-	all := slices.Concat(streamDrills, storeDrills, jobDrills, tableDrills, databaseDrills, nodeDrills) // the longest first
+	all := allDrills()
 	shared, outcomes := newCluster(t, *speedup, "--slots 64"), make([]outcome, len(all))
 	var running sync.WaitGroup // t.Parallel would run only one drill for each core
 	places := make(chan struct{}, *atOnce)
@@ -97,11 +102,6 @@ func (d drill) run(s *scene, o *outcome) {
 		}
 		return nil
 	})
-
-	o.result = "NO REMEDY"
-	if link := raised.Annotations["runbook_url"]; !strings.Contains(sectionAt(t, link), d.remedy) {
-		t.Fatalf("%s does not say %q", link, d.remedy)
-	}
 
 	if cure == nil {
 		o.result = "raised"

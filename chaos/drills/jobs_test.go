@@ -99,7 +99,7 @@ var tableDrills = []drill{
 		bad := s.feed("1,0")
 		return func() { must(s.t, os.Remove(bad)) }
 	}},
-	{"suspended_input", "WeirTableIsStale", "is stale: it reads suspended_input_sums", "`RESUME` that one", func(s *scene) func() {
+	{"suspended_input", "WeirTableIsStale", "is stale: it reads suspended_input_sums", "`RESUME` that other table", func(s *scene) func() {
 		s.feed("1,1")
 		s.sql(sums + "CREATE TABLE $NAME_ticks" + generated +
 			"CREATE MATERIALIZED TABLE $NAME" + freshTable + "SELECT v FROM $NAME_ticks t JOIN $NAME_sums s ON t.k = s.k")

@@ -129,8 +129,14 @@ func TestRulesLinkToTheirSteps(t *testing.T) {
 	for _, rule := range strings.Split(read(t, rulesFile), "- alert: ")[1:] {
 		name := strings.Fields(rule)[0]
 		_, link, _ := strings.Cut(rule, "runbook_url: ")
-		if section := sectionAt(t, firstLine(link)); !strings.Contains(section, "`"+name+"`") || !strings.Contains(section, "\n1. ") {
+		section := sectionAt(t, firstLine(link))
+		if !strings.Contains(section, "`"+name+"`") || !strings.Contains(section, "\n1. ") {
 			t.Errorf("the section of %s does not name it, or has no steps", name)
+		}
+		for _, d := range allDrills() {
+			if d.alert == name && !strings.Contains(section, d.remedy) {
+				t.Errorf("the section of %s lacks %q, which cures %s", name, d.remedy, d.name)
+			}
 		}
 	}
 }
