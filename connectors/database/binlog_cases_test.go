@@ -61,7 +61,15 @@ func gap(statement, words string) func(c *changeCase) {
 }
 
 var binlogCases = map[string]func(c *changeCase){
-	"random_ddl":       randomDDL,
+	"random_ddl": randomDDL,
+	"moved_and_partitioned": func(c *changeCase) {
+		r := c.follow()
+		c.exec("ALTER TABLE t MODIFY n INT FIRST PARTITION BY HASH (id); INSERT INTO t (id, n, note) VALUES (5, 6, 'x')")
+		r.until(func(int) bool { return r.rows["5"]+r.rows["6"] != "" }, "")
+		if r.rows["6"] != "" {
+			c.t.Errorf("the columns are swapped: %v", r.rows)
+		}
+	},
 	"swapped":          gap("CREATE TABLE t2 LIKE t; RENAME TABLE t TO old, t2 TO t", "renamed or replaced"),
 	"renamed_by_alter": gap("ALTER TABLE t RENAME TO old", "renamed or replaced"),
 	"database_dropped": gap("DROP DATABASE database_dropped", "database was dropped"),
@@ -162,6 +170,8 @@ var mariadbOnlyCases = map[string]func(c *changeCase){
 }
 
 var mysqlOnlyCases = map[string]func(c *changeCase){
+	"statement_after_with": gap("SET binlog_format = STATEMENT; WITH one (n) AS (SELECT 1) UPDATE t SET n = n + (SELECT n FROM one)",
+		"logged without its rows"),
 	"partial_json": func(c *changeCase) {
 		c.exec(`ALTER TABLE t DROP note, ADD note JSON; UPDATE t SET note = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))`)
 		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT DEFAULT 5)")

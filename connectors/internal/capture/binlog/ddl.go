@@ -112,7 +112,7 @@ func (p *tokens) column() (change columnChange) {
 	p.columnType(c)
 	change.initial, change.numbered = p.initial(c), serial
 	shorthands := map[string]string{"ASCII": "latin1", "UNICODE": "ucs2", "BYTE": "binary"}
-	for len(p.rest) > 0 {
+	for len(p.rest) > 0 && !p.startsPartitioning() {
 		if charset := p.charsetOption(); charset != "" {
 			c.Charset = charset
 		} else if p.accept("NOT", "NULL") {
@@ -131,6 +131,12 @@ func (p *tokens) column() (change columnChange) {
 		}
 	}
 	return change
+}
+
+// startsPartitioning reports whether the partition options of an ALTER TABLE come next. They follow its last clause without a comma.
+func (p *tokens) startsPartitioning() bool {
+	ahead := *p
+	return ahead.accept("PARTITION", "BY") || ahead.accept("REMOVE", "PARTITIONING")
 }
 
 // startsColumn reports whether an element of a table definition is a column, rather than an index or a constraint.

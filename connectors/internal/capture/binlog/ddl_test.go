@@ -34,9 +34,11 @@ func TestAlterTableClauses(t *testing.T) {
 		"DROP PRIMARY KEY, ADD CONSTRAINT c CHECK (a IN (1, 2)), FORCE":  "a int, b text latin1",
 		"NOWAIT ADD period TEXT CHARSET binary, RENAME KEY a TO b":       "a int, b text latin1, period blob",
 		"ADD c JSON /*!50100 PARTITION BY HASH (a) */":                   "a int, b text latin1, c longtext utf8mb4",
-		"DROP z":            "",
-		"ADD a INT":         "",
-		"ADD c INT AFTER z": "",
+		"MODIFY b INT FIRST PARTITION BY HASH (a)":                       "b int, a int",
+		"ADD c INT FIRST REMOVE PARTITIONING":                            "c int, a int, b text latin1",
+		"DROP z":                                                         "",
+		"ADD a INT":                                                      "",
+		"ADD c INT AFTER z":                                              "",
 	} {
 		if got, ok := alterText(clauses); got != want || ok != (want != "") {
 			t.Errorf("%s: got %q, %v; want %q", clauses, got, ok, want)

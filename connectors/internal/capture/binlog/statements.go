@@ -31,6 +31,13 @@ func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 		strict = strict && !slices.ContainsFunc(p.rest, func(t token) bool { return strings.EqualFold(t.text, "sql_mode") })
 		p.skipPast("FOR")
 	}
+	if p.accept("WITH") { // MySQL allows common table expressions before UPDATE and DELETE
+		for len(p.rest) > 0 && !p.peek().isAny("UPDATE", "DELETE") {
+			if p.group() == nil {
+				p.next()
+			}
+		}
+	}
 	switch verb := p.next(); {
 	case verb.is("TRUNCATE"):
 		p.skip("TABLE")
