@@ -481,6 +481,8 @@ func (f *fakeCluster) History(q HistoryQuery) History {
 	return History{To: q.To, Step: 1000, Series: []Series{{ID: "0", In: v, Out: v, Busy: v, Blocked: v, Behind: v}}}
 }
 
+func (f *fakeCluster) WorkerStacks(context.Context) []Stacks { return nil }
+
 func (f *fakeCluster) Profile(context.Context, ProfileQuery) (Profile, error) {
 	return Profile{Seconds: 1, Total: 2, Root: Frame{Name: "all", Value: 2}}, nil
 }

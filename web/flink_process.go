@@ -1,7 +1,8 @@
 package web
 
 import (
-	"bytes"
+	"fmt"
+	"os"
 	"runtime"
 	"strings"
 )
@@ -25,7 +26,7 @@ func init() {
 		route{
 			method: get, path: "/taskmanagers/{taskmanagerid}/thread-dump", answer: ofTaskManager(getFlinkThreadDump),
 			out: flinkThreadDump{},
-			doc: "The goroutines of a taskmanager's process.",
+			doc: "The goroutines of a taskmanager's process, and of its worker processes.",
 		},
 		route{
 			method: get, path: "/taskmanagers/{taskmanagerid}/profiler", answer: ofTaskManager(getFlinkProfiles), out: flinkProfiles{},
@@ -61,14 +62,30 @@ type flinkThread struct {
 // maxStacks bounds the stacks of all goroutines, in bytes.
 const maxStacks = 4 << 20
 
-// getFlinkThreadDump has a goroutine for each thread.
-func getFlinkThreadDump(*request) (reply, error) {
+// Stacks has the stacks of all goroutines of a process, as Go prints them.
+type Stacks struct {
+	PID  int
+	Text string
+}
+
+// OwnStacks returns those of this process.
+func OwnStacks() Stacks {
 	text := make([]byte, maxStacks)
-	text = text[:runtime.Stack(text, true)]
-	out := flinkThreadDump{[]flinkThread{}}
-	for one := range bytes.SplitSeq(text, []byte("\n\n")) {
-		name, _, _ := strings.Cut(string(one), ":")
-		out.Threads = append(out.Threads, flinkThread{name, string(one) + "\n\n"})
+	return Stacks{os.Getpid(), string(text[:runtime.Stack(text, true)])}
+}
+
+// getFlinkThreadDump has a thread for each goroutine of the node. Those of its worker processes follow, with their process in front.
+func getFlinkThreadDump(r *request) (reply, error) {
+	var out flinkThreadDump
+	add := func(prefix string, s Stacks) {
+		for one := range strings.SplitSeq(s.Text, "\n\n") {
+			name, _, _ := strings.Cut(one, ":")
+			out.Threads = append(out.Threads, flinkThread{prefix + name, prefix + one + "\n\n"})
+		}
+	}
+	add("", OwnStacks())
+	for _, s := range r.cluster().WorkerStacks(r.Context()) {
+		add(fmt.Sprintf("worker process %d, ", s.PID), s)
 	}
 	return ok(out)
 }

@@ -92,6 +92,8 @@ type Watching interface {
 	Traces(ctx context.Context, q TraceQuery) (SpanList, error)
 	// Profile measures for d where the processor's time goes.
 	Profile(ctx context.Context, q ProfileQuery) (Profile, error)
+	// WorkerStacks leaves out the worker processes that do not answer, and programs that were built with release 0.5 or earlier.
+	WorkerStacks(ctx context.Context) []Stacks
 }
 
 // Limits of a history.

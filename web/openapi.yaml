@@ -1445,7 +1445,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: The goroutines of a taskmanager's process.
+      summary: The goroutines of a taskmanager's process, and of its worker processes.
     parameters:
       - $ref: '#/components/parameters/taskmanagerid'
     servers:

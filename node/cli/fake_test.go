@@ -246,6 +246,8 @@ func (f *fakeCluster) History(q web.HistoryQuery) web.History {
 	return web.History{To: q.To, Step: 1000, Series: []web.Series{{ID: "0", In: v, Out: v, Busy: v, Blocked: v, Behind: v}}}
 }
 
+func (f *fakeCluster) WorkerStacks(context.Context) []web.Stacks { return nil }
+
 func (f *fakeCluster) Profile(context.Context, web.ProfileQuery) (web.Profile, error) {
 	return web.Profile{Seconds: 1, Total: 2, Root: web.Frame{Name: "all", Value: 2}}, nil
 }

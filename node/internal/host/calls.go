@@ -26,6 +26,7 @@ const (
 	CallRecent       = "recent"
 	CallTraces       = "traces"
 	CallProfile      = "profile"
+	CallStacks       = "stacks"
 	CallSettings     = "settings"
 	callCommitters   = "committers"
 )

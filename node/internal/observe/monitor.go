@@ -76,6 +76,11 @@ func (m *Monitor) tick() []actors.Task {
 	return tasks
 }
 
+// WorkerStacks implements web.Watching.
+func (m *Monitor) WorkerStacks(ctx context.Context) []web.Stacks {
+	return host.AskWorkers[web.Stacks](ctx, m.workers, host.CallStacks, struct{}{})
+}
+
 // Traces implements web.Watching.
 func (m *Monitor) Traces(ctx context.Context, q web.TraceQuery) (out web.SpanList, err error) {
 	if q.Sample != "" {

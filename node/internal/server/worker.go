@@ -175,6 +175,7 @@ func (c *workerCalls) calls() map[string]programs.Handler {
 		host.CallProfile: onWorker(c, func(ctx context.Context, w *worker, q web.ProfileQuery) (web.Profile, error) {
 			return w.monitor.Profile(ctx, q)
 		}),
+		host.CallStacks: host.Handler(func(context.Context, struct{}) (web.Stacks, error) { return web.OwnStacks(), nil }),
 		host.CallSettings: onWorker(c, func(_ context.Context, w *worker, from *settings.Settings) (struct{}, error) {
 			set := *w.monitor.Set
 			set.Adopt(from)
