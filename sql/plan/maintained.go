@@ -27,14 +27,19 @@ func (q *Query) MayRetractErrors() bool { return !q.Bounded() && physical.MayRet
 
 // MayNeedVersion4 reports whether the plan may differ between StreamingV3 and StreamingV4.
 func (q *Query) MayNeedVersion4() bool {
-	joined := map[*logical.Node]bool{}
+	joined, divided := map[*logical.Node]bool{}, map[*logical.Node]bool{}
 	for _, n := range logical.InputsFirst(q.node) {
 		follows := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return joined[in] })
 		if n.AggregatesWholePartitions() ||
 			follows && (n.Kind == logical.KindGroupAggregate || n.Kind == logical.KindJoin && slices.Max(n.State.TTLs) > 0) {
 			return true
 		}
+		readsQuotient := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return divided[in] })
+		if readsQuotient && (n.IsFilter() || n.Kind == logical.KindJoin) {
+			return true
+		}
 		joined[n] = follows || n.Kind == logical.KindJoin
+		divided[n] = n.IsProjection() && (readsQuotient || slices.ContainsFunc(n.Expressions, logical.MayDivideByZero))
 	}
 	return false
 }

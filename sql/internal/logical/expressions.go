@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -206,6 +207,9 @@ func MayFail(x expr.Expr) bool {
 		return !isCall || cannotFail(c)
 	})
 }
+
+// MayDivideByZero reports whether x has a division of PostgreSQL's dialect whose divisor may be zero.
+func MayDivideByZero(x expr.Expr) bool { return postgres.MayDivideByZero(x) }
 
 func cannotFail(c *expr.Call) bool {
 	switch c.Name {

@@ -90,6 +90,7 @@ func (w *Rewriter) Apply(sinks []*logical.Node) {
 	case !slices.ContainsFunc(sinks, func(s *logical.Node) bool { return !w.done[s] }):
 	case !p.Settings.Batch:
 		o := &optimizer{Planner: p, sinks: sinks}
+		o.postponeDivisions()
 		o.begin(w)
 		o.reorderStreamingJoins()
 		o.begin(w)
