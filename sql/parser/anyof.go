@@ -9,16 +9,17 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// anyOf reads the rest of x = ANY (array) or x <> ALL (array). They become IN, so that keys are looked up.
+// anyOf reads the rest of x op ANY (array) or x op ALL (array). = ANY and <> ALL become IN, so that keys are looked up.
 func (p *parser) anyOf(x ast.Expr, op string) ast.Expr {
-	t := p.next()
-	all := t.upper == "ALL"
-	if all && op != "<>" || !all && op != "=" {
-		p.fail(t, "%s %s of an array is not supported: only = ANY and <> ALL are", op, t.upper)
-	}
+	all := p.next().upper == "ALL"
 	p.expectSymbol("(", "")
 	array := p.expr()
 	p.expectSymbol(")", "after the array")
+	if all && op != "<>" {
+		return p.comparedWithAll(x, op, array)
+	} else if !all && op != "=" {
+		return negated(p.comparedWithAll(x, opposites[op], array), true)
+	}
 	in := &ast.In{At: p.at(x.Pos()), X: x, Not: all}
 	var known bool
 	in.List, known = elementsOf(array)
@@ -30,6 +31,19 @@ func (p *parser) anyOf(x ast.Expr, op string) ast.Expr {
 		return negated(empty, all)
 	}
 	return in
+}
+
+// opposites has for a comparison the one that is true where it is false.
+var opposites = map[string]string{"<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
+
+// comparedWithAll returns x op ALL (array) as the operation QUANTIFIED, whose arguments are op, x and the array. The elements of an
+// array without a type, such as '{1,2}', take the type of x, so they are the arguments of an operation UNTYPED ARRAY.
+func (p *parser) comparedWithAll(x ast.Expr, op string, array ast.Expr) ast.Expr {
+	if l, ok := array.(*ast.Literal); ok && (l.Kind == ast.String || l.Kind == ast.Null) {
+		elements, _ := elementsOf(l) // those of such a literal are known
+		array = operationOf(l, "UNTYPED ARRAY", elements...)
+	}
+	return p.operation(x.Pos(), "QUANTIFIED", &ast.Literal{At: spanOf(x), Kind: ast.String, Text: op}, x, array)
 }
 
 func negated(x ast.Expr, not bool) ast.Expr {

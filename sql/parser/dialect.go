@@ -267,6 +267,9 @@ var dialectTypes = map[string]types.Kind{
 
 // dialectCast reads the type of a cast of x.
 func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
+	if _, constant := x.(*ast.Literal); constant && p.accept("REGCONFIG") {
+		return p.operation(start, "REGCONFIG", x)
+	}
 	if p.namesSourceType(x) {
 		return p.sourceCast(start, x)
 	}

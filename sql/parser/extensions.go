@@ -4,7 +4,8 @@ import "github.com/weirstream/weir/sql/ast"
 
 // This file has the names of PostgreSQL's extensions. A dump qualifies them with the schema of the extension, which may be any.
 
-var extensionFunctions = set("icount intset nlevel subpath")
+var extensionFunctions = set(`icount intset nlevel subpath uuid_generate_v3 uuid_generate_v5 uuid_nil uuid_ns_dns uuid_ns_oid
+uuid_ns_url uuid_ns_x500`)
 
 // qualifiedOperator reads a comparison such as OPERATOR(schema.=) or an operator of hstore, and its right operand. The types of the
 // operands select the operator.

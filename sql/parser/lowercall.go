@@ -15,7 +15,9 @@ var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var
 	"percentile_cont percentile_disc mode array json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
 // arraysOfSets has for a set-returning function the operation that returns its rows as an array.
-var arraysOfSets = map[string]string{"generate_series": "SERIES", "regexp_split_to_table": "regexp_split_to_array"}
+var arraysOfSets = map[string]string{
+	"generate_series": "SERIES", "generate_subscripts": "SUBSCRIPTS", "regexp_split_to_table": "regexp_split_to_array",
+}
 
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {

@@ -124,7 +124,8 @@ func TestDialectAgainstPostgres(t *testing.T) {
 	url := servertest.Postgres(t).URL
 	connectAndRun(t, url, "CREATE DATABASE unicode TEMPLATE template0 LOCALE 'C.utf8'")
 	theirs := connectAndRun(t, strings.Replace(url, "/postgres?", "/unicode?", 1), berlin, dialectTable, dialectFunctions,
-		"CREATE SCHEMA ext; CREATE EXTENSION ltree SCHEMA ext; CREATE EXTENSION intarray SCHEMA ext")
+		"CREATE SCHEMA ext; CREATE EXTENSION ltree SCHEMA ext; CREATE EXTENSION intarray SCHEMA ext",
+		`CREATE EXTENSION "uuid-ossp" SCHEMA ext`)
 	ours := connectAndRun(t, serveLocally(t)+"postgres", berlin, dialectTable, dialectFunctions)
 	if *dialectRecord {
 		lines := sampleLines(t)
@@ -268,7 +269,12 @@ func TestDialectRefusesByName(t *testing.T) {
 		"SELECT to_char(1, 'RN')":                              "to_char of a number",
 		"SELECT ARRAY[ARRAY[i]] FROM t":                        "an array of ARRAY",
 		"SELECT i FROM t ORDER BY ARRAY[i]":                    "ORDER BY an array",
-		"SELECT unnest(ARRAY[1]), unnest(ARRAY[2])":            "beside another",
+		"SELECT DISTINCT ON (i) unnest(ARRAY[1]) FROM t":       "DISTINCT ON",
+		"SELECT to_tsvector('english', x) FROM t":              "configuration 'simple'",
+		"SELECT to_tsvector('simple', 'see example.com')":      `"example.com"`,
+		"SELECT length(to_tsvector('simple', x)) FROM t":       "type tsvector",
+		"SELECT to_tsvector('simple', x) FROM t ORDER BY 1":    "type tsvector",
+		"SELECT ARRAY[i] < ARRAY[i] FROM t":                    "comparing values",
 		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t":       "alternatives",
 		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t":       "empty string",
 		"SELECT count(*) FROM t GROUP BY ts - d":               "values of type interval",

@@ -105,6 +105,19 @@ var grammar = map[string][2]string{
 		"SELECT {CX} FROM t ORDER BY id;SELECT {CX} FROM t ORDER BY id;SELECT to_char({Y}, '{FM}{DIGITS}{DECIMALS}') FROM t ORDER BY id;" +
 		"SELECT id FROM t ORDER BY {JB} {DIR}, id;SELECT k -> {STEP}, k FROM (SELECT id, {JB} AS k FROM t) u ORDER BY id"},
 
+	"ORDER": {"=;<>;<;<=;>;>=", ""},
+	"EVERY": {"ANY;ALL", ""},
+	"SET": {"", "unnest({L});unnest({U});unnest(ARRAY[{E}]);generate_series({K}, {K});generate_subscripts({L}, {K});" +
+		"generate_subscripts({U}, 1, {B});regexp_split_to_table({T}, ',')"},
+	"AX": {"", "{Y} {ORDER} {EVERY} ({L});{Y} {ORDER} {EVERY} (ARRAY[{Y}, {Y}]);{T} {ORDER} {EVERY} ({U});" +
+		"{M} {ORDER} {EVERY} (ARRAY[{M}, {M}]);{B} {ORDER} {EVERY} (ARRAY[{B}, {B}]);{Y} {ORDER} {EVERY} ('{1,7}');" +
+		"{C} {ORDER} {EVERY} ('{}');{C} {ORDER} {EVERY} (NULL);{L} = {L};{U} <> {U};ARRAY[{E}] = ARRAY[{E}];" +
+		"ext.uuid_generate_v5(ext.uuid_ns_url(), {T})::text;ext.uuid_generate_v3(ext.uuid_ns_x500(), {T})::text"},
+	"QA": {"", "SELECT {AX} FROM t ORDER BY id;SELECT {AX} FROM t ORDER BY id;SELECT id, {SET}, {SET} FROM t ORDER BY 1, 2, 3;" +
+		"SELECT {SET} AS k, {SET} AS j, count(*) FROM t GROUP BY k, j ORDER BY 1, 2;{QS}"},
+	"PIECE": {`a;B;e;é;中;1;20;Ab;.;.;-;-;-; ; ;+;_;,;'';&;:;(;);\;’;€;/;@;~;<`, ""},
+	"QS":    {"", "SELECT to_tsvector('simple', '{PIECE}{PIECE}{PIECE}{PIECE}{PIECE}{PIECE}{PIECE}{PIECE}')::text"},
+
 	"OP":    {"=;<>;<;>=;IS DISTINCT FROM", ""},
 	"FIELD": {"century;decade;year;quarter;month;week;day;dow;isodow;doy;isoyear;hour;minute;second;milliseconds;microseconds;epoch", ""},
 	"UNIT":  {"century;decade;year;quarter;month;week;day;hour;minute;second;milliseconds", ""},
@@ -118,7 +131,7 @@ var grammar = map[string][2]string{
 		"BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING;BETWEEN 2 FOLLOWING AND 1 FOLLOWING", ""},
 	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
 	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
-		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};" +
+		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};{QA};{QA};{QA};" +
 		"SELECT {G} FROM t;SELECT {G}, {G} FROM t WHERE {B};SELECT {C} AS k, {G} FROM t GROUP BY k ORDER BY k {DIR};" +
 		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +
 		"SELECT DISTINCT {C} FROM t ORDER BY 1;SELECT DISTINCT ON (k) {C} AS k, id FROM t ORDER BY k, id DESC;" +

@@ -396,6 +396,11 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
+	return p.unnestBound(l, t, b, outer)
+}
+
+// unnestBound is unnest for the bound argument b.
+func (p *pass) unnestBound(l rel, t *ast.Unnest, b logical.Bound, outer bool) (rel, error) {
 	var from int
 	l.node, from = p.WithColumn(l.node, b)
 	of := b.Field.Type

@@ -30,9 +30,12 @@ import (
 //	EXTREME     the argument of MIN or MAX
 //	RANGE KEY   the ORDER BY expression of a RANGE frame
 //	IN NOTHING  a comparison with an empty array
+//	QUANTIFIED  a comparison with ANY or ALL elements of an array, other than = ANY and <> ALL
+//	SUBSCRIPTS  the rows of generate_subscripts
 
 // withSourceType checks the expression e, which is bound as b, and gives b the source type of its value.
 func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bound, error) {
+	p.noteTextSearch(e)
 	if err := p.checkSourceCasts(e); err != nil || !p.typeCheck.active {
 		return b, err
 	}
@@ -153,6 +156,18 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	switch upper {
 	case "SUBPATH", "NLEVEL":
 		return c.ltreeCall(e, name, args)
+	case "QUANTIFIED":
+		for _, a := range args {
+			t := c.typeOf(a)
+			c.require(t.IsText(), t, e, "this comparison with an array")
+			c.noteOrder(t)
+		}
+		return nil
+	case "SUBSCRIPTS":
+		return c.call(e, "IS", args...)
+	case "TO_TSVECTOR":
+		c.call(e, "this text", args...)
+		return tsvectorType
 	case "->", "?":
 		if isHstoreColumn(args[0], c.scope) {
 			return c.call(e, "this key", args[1])

@@ -347,6 +347,14 @@ func (b *binder) operation(o *ast.Operation) value {
 		return b.known(b.bind(o.Args[0]))
 	case "SERIES":
 		return b.series(b.all(o.Args...))
+	case "SUBSCRIPTS":
+		return b.subscripts(b.all(o.Args...))
+	case "QUANTIFIED":
+		return b.quantified(o)
+	case "to_tsvector":
+		return b.toTSVector(o.Args)
+	case "REGCONFIG":
+		b.fail("the type regconfig is supported only in the first argument of to_tsvector")
 	case "ANY":
 		return b.anyOf(o)
 	case "IN NOTHING":

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file has functions of the extensions ltree, intarray and hstore. Defines omits them, so a stored function may have one of their
-// names.
+// This file has functions of the extensions ltree, intarray and hstore, and uuids.go those of uuid-ossp. Defines omits them, so a stored
+// function may have one of their names.
 
 var ltreeFunctions = overloads{}
 
@@ -26,6 +26,9 @@ func (b *binder) extension(name string, args []value) (_ value, ok bool) {
 	case name == "intset" && len(args) == 1 && widens(args[0].kind, types.Int):
 		single := func(a []types.Value) (types.Value, error) { return []types.Value{a[0]}, nil }
 		return b.of(b.call(name, arrayOf(types.Of(types.Int)), single, b.convert(args[0], types.Int).x)), true
+	}
+	if v, ok := b.overload(name, uuidFunctions[name], args); ok {
+		return v, true
 	}
 	return b.overload(name, ltreeFunctions[name], args)
 }

@@ -67,6 +67,7 @@ func init() {
 	definePatterns()
 	defineRegexps()
 	defineLtree()
+	defineUUIDs()
 	defineTimes()
 	defineTimeOperators()
 }
@@ -96,7 +97,7 @@ var (
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
 		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket
-		trim_scale regexp_split_to_table`)
+		trim_scale regexp_split_to_table generate_subscripts to_tsvector`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
 		array_elements array_elements_text object_keys each each_text`)
 )

@@ -235,6 +235,9 @@ func floatKey(a []types.Value) (types.Value, error) {
 
 func (b *binder) compare(op string, l, r value) value {
 	k := b.operandKind(op, l, r)
+	if k == types.Array && (op == "=" || op == "<>") {
+		return b.equalArrays(op, l, r)
+	}
 	if k == types.Decimal && max(l.certainty, r.certainty) != exact && !strings.HasPrefix(op, "IS") {
 		l, r = b.signOfDifference(l, r)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/sql/expr"
@@ -82,4 +83,60 @@ func fillSeries(all []types.Value, v types.Value, last int64, direction int,
 		}
 	}
 	return all, nil
+}
+
+// subscripts returns the rows of generate_subscripts as an array.
+func (b *binder) subscripts(args []value) value {
+	if len(args) == 2 {
+		args = append(args, b.of(&expr.Literal{Value: false, T: types.Of(types.Boolean).Required()}))
+	}
+	if len(args) != 3 || args[0].kind != types.Array || !widens(args[1].kind, types.Int) || !widens(args[2].kind, types.Boolean) {
+		b.noFunction("generate_subscripts", args)
+	}
+	b.elementType(args[0])
+	return b.of(b.call("generate_subscripts", arrayOf(types.Of(types.Int)), func(a []types.Value) (types.Value, error) {
+		positions := []types.Value{}
+		if a[1].(int64) != 1 {
+			return positions, nil
+		}
+		for i := range a[0].([]types.Value) {
+			positions = append(positions, int64(i+1))
+		}
+		if a[2].(bool) {
+			slices.Reverse(positions)
+		}
+		return positions, nil
+	}, args[0].x, b.convert(args[1], types.Int).x, b.convert(args[2], types.Boolean).x))
+}
+
+// Zip returns an array of rows, whose row n has element n of each array. It is as long as the longest array, and the others are padded
+// with nulls. That is how PostgreSQL combines the set-returning functions of one select list.
+func Zip(arrays []expr.Expr) expr.Expr {
+	row := types.Type{Kind: types.Row, NotNull: true}
+	for i, a := range arrays {
+		row.Fields = append(row.Fields, types.Field{Name: fmt.Sprintf("EXPR$%d", i), Type: a.Type().Elem.Nullable()})
+	}
+	t := types.Type{Kind: types.Array, Elem: &row}
+	return expr.NewCall("zip", fmt.Sprintf(":postgres %v", t), arrays, t, false, func(*expr.Env) expr.Scalar { return zip })
+}
+
+func zip(arrays []types.Value) (types.Value, error) {
+	lists, longest := make([][]types.Value, len(arrays)), 0
+	for i, a := range arrays {
+		lists[i], _ = a.([]types.Value) // a null array has no elements
+		longest = max(longest, len(lists[i]))
+	}
+	return expr.LargeArray{Elements: longest * len(lists), Build: func() (types.Value, error) {
+		rows := make([]types.Value, longest)
+		for n := range rows {
+			row := make([]types.Value, len(lists))
+			for i, list := range lists {
+				if n < len(list) {
+					row[i] = list[n]
+				}
+			}
+			rows[n] = row
+		}
+		return rows, nil
+	}}, nil
 }
