@@ -7,8 +7,16 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// This file decides the outcome of a span. The tracer itself sees that a record was emitted, late, rejected or held in Links, and
-// whether the state of ShowState has changed. An operator has to explain only the rest.
+// This file decides the outcome of a span, which says what has become of a traced record in one operator. As in
+// tracer.go, a step is an operator's position in the chain, and a visit is the span of a record in one step while that
+// is open.
+//
+// The tracer itself sees that a record was late, emitted or rejected, or that the operator holds it in Links for a
+// later result. For any other record it takes the first of these that exists:
+//
+//   - the outcome that the operator has given to Explain;
+//   - the answer of an Accountable operator;
+//   - a guess from whether the state that the operator has passed to ShowState has changed.
 
 // Accountable is an operator that can say why it has emitted nothing for a traced record.
 type Accountable interface {
@@ -34,24 +42,26 @@ func (c *Context) Explain(outcome flow.Outcome, note string) {
 	}
 }
 
+// wasRejected reports whether the step has counted a rejected record since the visit began.
 func (t *Tracer) wasRejected(s *visit) bool { return t.counters[s.step].Rejected.Load() > s.rejected }
 
-// conclude notes what has become of the record.
+// conclude sets the outcome and the note of a visit whose operator has finished with the record. If the operator has
+// called UntilCheckpoint, it also keeps the trace open until a checkpoint with the record completes.
 func (t *Tracer) conclude(s *visit) {
 	switch {
 	case t.counters[s.step].LateDropped.Load() > s.late:
 		t.Explain(flow.Late, "late: the watermark had passed it")
-	case s.outputs > 0 && s.kept:
+	case s.outputs > 0 && s.kept: // the note still says what the record waits for
 		s.Outcome = flow.Emitted
 	case s.outputs > 0:
 		t.Explain(flow.Emitted, "")
 	case t.wasRejected(s):
 		t.Explain(flow.Rejected, "skipped because of an error, and counted as rejected")
 	default:
-		if s.after != nil && s.Outcome != flow.Filtered {
+		if s.after != nil && s.Outcome != flow.Filtered { // the function of IfHeld, which may keep the record in Links
 			s.after()
 		}
-		if s.kept {
+		if s.kept { // a later span continues the trace
 			s.Children++
 		} else if s.Outcome == "" {
 			t.Explain(t.account(s))
@@ -64,6 +74,7 @@ func (t *Tracer) conclude(s *visit) {
 	if s.cut {
 		s.addNote(fmt.Sprintf("further results are not traced: the limit is %d spans in a chain", maxVisits))
 	}
+	// While key is set, a source is only trying the record out, and its trace may be discarded.
 	if s.commit != "" && s.Outcome != flow.Filtered && s.Outcome != flow.Rejected && t.key == "" && len(t.uncommitted) < maxLinks {
 		t.uncommitted = append(t.uncommitted, awaited{from: t.sent(), step: s.step, note: s.commit})
 	}
@@ -90,7 +101,8 @@ func (t *Tracer) account(s *visit) (flow.Outcome, string) {
 	return flow.Untracked, "the operator does not report what has become of it"
 }
 
-// end reports a span without duration, with which a trace ends in a step.
+// end ends the trace from in a step, outside of any visit. It reports a span without duration, whose name is the step's
+// followed by what. waitedFor says what the record has waited for since from was sent.
 func (t *Tracer) end(step int, what string, from flow.Trace, waitedFor string, outcome flow.Outcome, note string) {
 	s := t.newSpan(t.stepName(step)+", "+what, from, waitedFor)
 	s.End, s.Outcome, s.Note = s.Start, outcome, note

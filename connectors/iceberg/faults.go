@@ -15,9 +15,19 @@ import (
 
 // This file stops a pipeline's table that a writer or the committer finds broken, and lets a new copy resume it (I12).
 //
-// A fault is a lasting failure of one table, as opposed to an outage; diagnosis.go tells them apart. An epoch numbers the periods between
-// a table's faults, and each committable carries its epoch. A writer reports a fault in place of its files, while the committer adds one
-// directly to the faultList. The remaining commits of that epoch are then dropped, and the distributor stops the table's sources.
+// A fault is a lasting failure of one table, as opposed to an outage; diagnosis.go tells them apart. An epoch numbers
+// the periods between a table's faults, and each committable carries its epoch. A target is the distributor's record of
+// an Iceberg table, and its sources are the database's tables that are copied into it. A target is a mirror if a new
+// copy would restore all its rows. Any other target has a fault only if it is gone, because a new copy would erase
+// rows.
+//
+// A fault passes through the sink's stages, in the order of this file:
+//
+//   - A writer that finds it discards the table's files, and reports the fault in place of them (indexedTable.abandon).
+//   - The committer adds a fault that it finds directly to the faultList (tablesCommitter.abandon). The remaining
+//     commits of a listed epoch are dropped.
+//   - At its next barrier, the distributor stops the table's sources, and begins the next epoch (stopAtFault).
+//   - A new copy of the table clears the fault (target.resume).
 
 // fault ends an epoch of a table.
 type fault struct {
@@ -35,6 +45,7 @@ type faultList struct {
 	tables map[string]fault
 }
 
+// add records a fault, unless the table already has one of the same or a later epoch.
 func (l *faultList) add(uuid string, f fault) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -46,7 +57,8 @@ func (l *faultList) add(uuid string, f fault) {
 	}
 }
 
-// ending returns the fault that has ended an epoch.
+// ending reports whether an epoch of a table has ended. If so, it returns the table's last fault, which may be of a
+// later epoch.
 func (l *faultList) ending(uuid string, epoch int) (_ fault, ended bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,6 +72,7 @@ func (l *faultList) voids(c *committable) bool {
 	return ended
 }
 
+// states encodes the faults as one entry of the gatherer's state. It returns no entry if there is no fault.
 func (l *faultList) states() [][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,12 +95,16 @@ func (l *faultList) restore(state []byte) bool {
 	return true
 }
 
+// diagnose returns the reason of a fault, or "" if err is not one. mirror is as in diagnosis.
 func (t *indexedTable) diagnose(ctx context.Context, err error, mirror bool) string {
 	return diagnosis{sink: t.operator.sink, catalog: t.tables.catalog, table: t.Table, uuid: t.uuid, mirror: mirror}.reason(ctx, err)
 }
 
-// prefetch loads a sealed table for its next rows, which would otherwise wait for one table after another. It returns an error only if
-// the sealed files may be lost: the table is gone, or there is an outage, as when the warehouse is unmounted.
+// prefetch reloads the metadata of a table whose files the writer has just sealed, that is, completed for a commit.
+// That happens for several tables in parallel, whereas their next rows would load them one after another.
+//
+// A failure matters only if the sealed files may be lost. If the table is gone, prefetch abandons it. If there is an
+// outage, as when the warehouse is unmounted, it returns the error.
 func (t *indexedTable) prefetch(ctx context.Context) error {
 	_, err := t.tables.reload(ctx)
 	switch {
@@ -102,7 +119,9 @@ func (t *indexedTable) prefetch(ctx context.Context) error {
 	return nil
 }
 
-// abandon replaces the table's part of the next commit by a fault, or returns the error if that is not the table's own.
+// abandon handles a writer's error. If that is a fault, it discards all that the writer has for the table's next
+// commit, puts the fault in its place, and returns nil. The writer then ignores the table's rows until a new copy
+// begins. Any other error is returned, to fail the subtask.
 func (t *indexedTable) abandon(ctx context.Context, err error) error {
 	reason := t.diagnose(ctx, err, t.binding.Mirror)
 	if reason == "" {
@@ -116,7 +135,8 @@ func (t *indexedTable) abandon(ctx context.Context, err error) error {
 	return nil
 }
 
-// failed handles the error of a piece for a table.
+// failed handles an error that has occurred while a piece, which is a batch of rows or a change of one table, was
+// written to t. If the error is that of spilling another table's rows to make room, that table is abandoned instead.
 func (o *indexedWriter) failed(t *indexedTable, err error) {
 	if spilled, ok := errors.AsType[*spillError](err); ok {
 		t = o.active[slices.IndexFunc(o.active, func(t *indexedTable) bool { return &t.writer == spilled.writer })]
@@ -130,7 +150,8 @@ func (o *indexedWriter) failed(t *indexedTable, err error) {
 	o.active = slices.DeleteFunc(o.active, func(other *indexedTable) bool { return other == t })
 }
 
-// abandon records a fault, and reports true, if the error of some committables is their table's own.
+// abandon handles the error of committing some committables to a table. If that is a fault, it records the fault and
+// reports true, and the caller drops the committables.
 func (c *tablesCommitter) abandon(ctx context.Context, uuid string, committables [][]byte, err error) bool {
 	t := c.tables[uuid]
 	pending := func(path string) bool {
@@ -144,7 +165,8 @@ func (c *tablesCommitter) abandon(ctx context.Context, uuid string, committables
 	return reason != ""
 }
 
-// stopAtFault stops the sources of a target whose epoch has ended.
+// stopAtFault does nothing unless a fault has ended the target's epoch. It then begins the next epoch, and stops the
+// target's sources.
 func (d *distributor) stopAtFault(t *target) error {
 	f, ended := d.sink.faults.ending(t.UUID, t.Epoch)
 	if !ended {
@@ -187,8 +209,9 @@ func (d *distributor) mayReturn(ctx context.Context, absent *target, source *rep
 	return d.sink.isolates && !d.sink.config.SkipLostCommits && examined.reason(ctx, ErrNotExist) == ""
 }
 
-// resume ends the fault of a target that is copied again. It returns the change from the table's schema to the target's, because the
-// dropped commits may have had schema changes.
+// resume clears the fault of a target whose sources are announced again. It refuses unless they start with a new copy,
+// because the dropped commits have lost rows. Those commits may also have had schema changes, so it returns the change
+// from the schema of loaded, the table in the catalog, to the target's.
 func (t *target) resume(loaded *table, start replica.Start) (*schemaChange, error) {
 	if start != replica.CopiesRows {
 		return nil, refusef("%s", t.Fault)

@@ -6,12 +6,20 @@ import (
 	"time"
 )
 
-// Go has no CPU clock for a goroutine. A short turn is therefore charged its duration. A longer one may have been blocked, so it is
-// charged the CPU time of the thread on which it began, until it ends or another turn claims that thread. Locking the goroutine to its
-// thread would be exact, but ends the process if a function keeps an iter.Pull from one turn to the next.
+// This file estimates the CPU time of a turn, which is one run of a task. The pool needs it to share the cores among
+// jobs, and must not charge a job for time in which its task was blocked.
 //
-// Each goroutine that runs turns has a stopwatch. To claim a thread is to become its owner, which is charged the thread's CPU time from
-// then on. A lap collects the time that was charged to a stopwatch, and claims the current thread.
+// The system has a CPU clock for each thread, but Go has none for a goroutine. Locking the goroutine to its thread
+// would make that clock exact, but ends the process if a function keeps an iter.Pull from one turn to the next. So a
+// short turn is charged its duration. A longer one may have been blocked, so it is charged the CPU time of the thread
+// on which it began, until it ends or another turn claims that thread.
+//
+// The terms are:
+//
+//   - A stopwatch belongs to one goroutine that runs turns, and collects the time that is charged to it.
+//   - To claim a thread is to become its owner. The owner is charged the thread's CPU time from then on. Time in which
+//     a thread has no owner is unowned.
+//   - A lap takes the time that a stopwatch has collected, resets it, and claims the current thread.
 
 const (
 	// shortTurn is the longest turn, in nanoseconds, that is charged its duration. It is also the least time between two readings of a
@@ -35,6 +43,7 @@ type threads struct {
 	byID  sync.Map    // of *thread
 }
 
+// thread records who is charged the CPU time of one thread of the system.
 type thread struct {
 	id int
 
@@ -43,6 +52,7 @@ type thread struct {
 	owner *stopwatch // is charged the time since; nil for none
 }
 
+// current returns the record of the calling thread, and creates it at the first call. The clock must not be nil.
 func (all *threads) current() *thread {
 	id := all.clock.current()
 	t, known := all.byID.Load(id)
@@ -72,6 +82,7 @@ type stopwatch struct {
 	lapAt   int64                  // in Clock.Nanos
 }
 
+// stopwatch returns a new stopwatch. Its last lap counts as old, so that its first turn begins a lap.
 func (all *threads) stopwatch() *stopwatch { return &stopwatch{threads: all, lapAt: -shortTurn} }
 
 // begin must be called before each turn. It starts a new lap, unless the last one is recent.
@@ -81,7 +92,7 @@ func (s *stopwatch) begin(now int64) {
 	}
 }
 
-// end returns the CPU time of a turn.
+// end must be called after each turn. It returns the turn's CPU time in nanoseconds, which is at most its duration.
 func (s *stopwatch) end(began, now int64) int64 {
 	if now-began < shortTurn || s.threads.clock == nil {
 		return now - began
@@ -90,7 +101,8 @@ func (s *stopwatch) end(began, now int64) int64 {
 	return min(max(0, s.lap(now)-earlier), now-began)
 }
 
-// yielded must be called after a yield. It gives up the claim if the goroutine has moved to another thread.
+// yielded must be called after the goroutine has yielded to Go's scheduler. If it has moved to another thread, the old
+// thread now runs other work, so the stopwatch gives up its claim, and the next turn begins a lap.
 func (s *stopwatch) yielded() {
 	if t := s.thread.Load(); t != nil && t.id != s.threads.clock.current() {
 		s.release()
@@ -102,7 +114,7 @@ func (s *stopwatch) yielded() {
 func (s *stopwatch) lap(now int64) int64 {
 	t := s.threads.current()
 	if s.thread.Load() != t {
-		s.peek()
+		s.peek() // collects the time of the previous thread, before the claim on it ends
 		s.release()
 	}
 	t.mu.Lock()
@@ -113,12 +125,14 @@ func (s *stopwatch) lap(now int64) int64 {
 	s.thread.Store(t)
 	s.lapAt = now
 	if used >= preemptedAfter {
-		used += min(unowned, 2*used) // some of it may be older than the turn
+		// A turn that has computed for so long was probably preempted, and has continued on this thread without a claim.
+		// So the unowned time is charged too. It is capped, because some of it may be older than the turn.
+		used += min(unowned, 2*used)
 	}
 	return used
 }
 
-// peek returns the CPU time since the last lap.
+// peek returns the CPU time since the last lap, without starting a new lap. Any goroutine may call it.
 func (s *stopwatch) peek() int64 {
 	if t := s.thread.Load(); t != nil {
 		t.mu.Lock()

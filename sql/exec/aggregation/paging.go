@@ -9,17 +9,23 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 )
 
-// PERCENTILE, and FIRST_VALUE and LAST_VALUE under retraction, cannot tell before a batch which values it will need. A large accumulator
-// of theirs therefore moves all values to a tree, and works on that (aggregate.Pageable). The tree's number is the aggregate's index.
+// This file moves the values of a large accumulator out of its group's entry, so that a checkpoint writes only the
+// pages that have changed. It serves PERCENTILE, and FIRST_VALUE and LAST_VALUE under retraction. Unlike the aggregates
+// of overflow.go, these cannot tell before a batch which values they will need, so they cache none and work directly on
+// the tree.
+//
+// An accumulator (aggregate.Pageable) is paged while all its values are in an overflow.Tree, which is a sorted map in
+// keyed state. The tree's owner is the group's key, and its number is the aggregate's index. A paged accumulator takes
+// rows only while it is attached to its tree, so each batch runs between attachTrees and detachTrees.
 
-// groupPaging has those trees of a GROUP BY.
+// groupPaging holds the trees of the paged accumulators of one GROUP BY operator.
 type groupPaging struct {
 	trees    *overflow.Store
 	pageable []int // the indexes of the aggregates; nil if no group can have a tree
 	attached []attachment
 }
 
-// attachment is a paged accumulator of the current batch.
+// attachment is a paged accumulator that is attached to its tree for the current batch.
 type attachment struct {
 	acc   aggregate.Pageable
 	tree  overflow.Tree
@@ -38,11 +44,16 @@ func pairs(entries iter.Seq[overflow.Entry]) iter.Seq2[string, int64] {
 	}
 }
 
+// pageable returns the accumulator of aggregate i in a group. That aggregate must be one of paging.pageable.
 func (g *groupAggregate) pageable(v *groupState, i int) aggregate.Pageable {
 	return g.aggs.Specs[i].Func.Pageable(unsafe.Add(v.accs, g.aggs.Offsets[i]))
 }
 
-// openPaging restores the trees. They return to their groups if the query now has other aggregates, or cannot have trees.
+// openPaging finds the aggregates that can be paged, and opens their restored trees. written maps each aggregate's
+// index in the restored state to its index in the current query, and unchanged says that this map is the identity.
+//
+// The trees stay as they are only if the aggregates are unchanged and the operator can page. Otherwise each tree is
+// dropped, after its values have returned to their accumulator if the query still has that aggregate.
 func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 	p := &g.paging
 	for i, a := range g.aggs.Specs {
@@ -71,7 +82,8 @@ func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 	return nil
 }
 
-// attachTrees prepares the paged accumulators of the current batch for its rows.
+// attachTrees attaches each paged accumulator of the current batch's groups to its tree. It must be called before the
+// batch's rows are accumulated.
 func (g *groupAggregate) attachTrees() {
 	p := &g.paging
 	for _, i := range p.pageable {
@@ -86,7 +98,12 @@ func (g *groupAggregate) attachTrees() {
 	}
 }
 
-// detachTrees follows a batch, and moves the values of its accumulators to where they now belong.
+// detachTrees undoes attachTrees after a batch, and then decides for each accumulator of the batch where its values
+// belong.
+//
+// An accumulator is paged out once it has more values than the limit. It stays in memory, or returns there, if it or
+// its group is empty, or if it changes so often that a tree would cost more than it saves (overflow.Traffic). Falling
+// below the limit alone does not bring it back.
 func (g *groupAggregate) detachTrees() {
 	p := &g.paging
 	for _, a := range p.attached {

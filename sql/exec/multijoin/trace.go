@@ -11,32 +11,46 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file continues the trace of a row with its first result. Any subtask may emit that, so all of them hold the trace, and look for
-// the row's bytes in their complete tuples. The news of a trace travels no later than the first tuple with its row. A subtask that finds
-// a result tells the others to forget the trace.
+// This file continues the trace of an input row with the first result that contains the row.
+//
+// The subtask that receives the row need not be the one that emits that result, and tuples carry no trace. So every
+// subtask holds the trace, and recognizes the row by its bytes:
+//
+//   - Trace holds the trace in this subtask, and sends a traceNews to all others. The news is part of the next message
+//     of the round, so it arrives no later than the first tuple with the row.
+//   - noteCandidates marks each complete tuple, which is a row of the output batch, that may contain a traced row.
+//   - emitResults checks those candidates, and continues the trace with the first that passes the join's condition. It
+//     tells the other subtasks to forget the trace.
+//   - endTraces ends the traces that have had no result. Only the subtask that has received the row does that.
 
-// While a trace waits, each result is checked. So a subtask gives up that of an inserted row after matchPatience milliseconds, or after
-// maxTracedInsertions newer ones.
+// An inserted row may find its match much later, but each result costs a check while any trace waits. So a subtask ends
+// the trace of an inserted row after matchPatience milliseconds, or after maxTracedInsertions newer ones.
 const matchPatience, maxTracedInsertions = 5 * 60_000, 1024
 
-// tracedInsertion is a traced row of this subtask's input, which may have had its result.
+// tracedInsertion is a traced row that this subtask has received as an insertion, with the processing time of its
+// arrival. It stays listed until endTraces gives it up, even if it has had its result.
 type tracedInsertion struct {
 	traceNews
 	at flow.Time
 }
 
-// traces are the traced rows that wait for a result.
+// traces are the traced rows that wait for a result. Links holds those of all subtasks. Its value is the span that has
+// kept the row, which tells the traces of equal rows apart.
 type traces struct {
 	operators.Links[tracedChange, flow.SpanID]
+	// next passes a batch of results to the next operator.
 	next func(b *column.Batch)
-	// retractions are those of this subtask's input. The first inRound of them are in the current round, and have no result after it.
+	// retractions and insertions are the traced rows that this subtask has received itself, oldest first. The first
+	// inRound retractions are in the current round, and can have no result after it.
 	retractions []traceNews
 	inRound     int
 	insertions  []tracedInsertion
-	// waiting counts the traces of each input, so that the rows of the others need no check. It includes those that Links have evicted.
+	// waiting counts the held traces of each input, so that the rows of inputs without any need no check. It may be too
+	// high, because it still counts the traces that Links has evicted.
 	waiting []int
 }
 
+// count adds change to the number of held traces of an input.
 func (t *traces) count(input, change int) {
 	for len(t.waiting) <= input {
 		t.waiting = append(t.waiting, 0)
@@ -44,14 +58,16 @@ func (t *traces) count(input, change int) {
 	t.waiting[input] += change
 }
 
-// tracedChange identifies a traced row. Its results have the same sign.
+// tracedChange identifies a traced row by its encoded bytes, its input and its sign. Only a result with the same sign
+// continues its trace: an insertion for an inserted row, and a retraction for a retracted one.
 type tracedChange struct {
 	row   string
 	input int
 	sign  sign
 }
 
-// hash reads only both ends of the row, because it is computed for each row of each result while a trace waits.
+// hash is for Links.MayHave. It reads only the first and last 8 bytes of the row, because it is computed for each row
+// of each result while a trace waits. A collision only adds a candidate.
 func (c tracedChange) hash() uint64 {
 	const word = 8
 	h := uint64(c.input)
@@ -71,13 +87,15 @@ type traceNews struct {
 	forget bool
 }
 
-// candidate says that a row of the output batch may be the result of a traced row.
+// candidate says that row number at of the output batch may be the result of a traced row. Only the hash has been
+// compared.
 type candidate struct {
 	tracedChange
 	at int32
 }
 
-// Trace implements operators.Traceable.
+// Trace implements operators.Traceable. It holds the trace of the row in all subtasks, unless the row can have no
+// result: it has a NULL in a required key, or is the second half of an update whose halves cancel each other.
 func (o *operator) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	b, in := v.(*column.Batch), o.inputs[input]
 	i, first := exec.TracedRow(b), int(rowdata.RowsOf(b)[0])
@@ -102,6 +120,7 @@ func (o *operator) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	}
 }
 
+// tellPeers adds news to the next message for each other subtask.
 func (o *operator) tellPeers(news traceNews) {
 	for i := range o.peers {
 		if m := &o.peers[i].next; i != o.ctx.Subtask {
@@ -110,8 +129,10 @@ func (o *operator) tellPeers(news traceNews) {
 	}
 }
 
+// isOf reports whether span has kept this trace. As an argument of Links.Take, it spares the traces of equal rows.
 func (n traceNews) isOf(span flow.SpanID) bool { return span == n.from.Span }
 
+// applyTraceNews holds or forgets the traces that a message of another subtask names.
 func (o *operator) applyTraceNews(all []traceNews) {
 	for _, n := range all {
 		if n.forget {
@@ -123,7 +144,8 @@ func (o *operator) applyTraceNews(all []traceNews) {
 	}
 }
 
-// takeTraces is Links.Take for all subtasks.
+// takeTraces removes and returns the traces of a row for which part is true, or all of them if part is nil. It tells
+// the other subtasks to forget them too.
 func (o *operator) takeTraces(c tracedChange, part func(flow.SpanID) bool) []flow.Trace {
 	all := o.traces.Take(c, part)
 	o.traces.count(c.input, -len(all))
@@ -133,7 +155,8 @@ func (o *operator) takeTraces(c tracedChange, part func(flow.SpanID) bool) []flo
 	return all
 }
 
-// noteCandidates is called before a complete tuple is added to the output batch.
+// noteCandidates adds a candidate for each row of a complete tuple that may be traced. s is the sign of the result. It
+// must be called before the tuple is added to the output batch, whose length is then the tuple's row number.
 func (o *operator) noteCandidates(p *path, s sign, tuple []string) {
 	for input, waiting := range o.traces.waiting {
 		if slot := p.slots[input]; waiting > 0 && slot >= 0 {
@@ -144,7 +167,9 @@ func (o *operator) noteCandidates(p *path, s sign, tuple []string) {
 	}
 }
 
-// emitResults emits the output batch, with the first result of each traced row by itself.
+// emitResults emits the output batch, in order. It cuts the batch so that the first result of a traced row is emitted
+// by itself, within that row's trace. A result that contains several traced rows continues one trace, and the others
+// link to it.
 func (o *operator) emitResults(b *column.Batch) {
 	candidates := o.result.candidates
 	if len(candidates) == 0 {
@@ -160,6 +185,7 @@ func (o *operator) emitResults(b *column.Batch) {
 	}
 	var from []flow.Trace
 	for i, c := range candidates {
+		// b selects only the rows that have passed the condition. k is the candidate's position among those.
 		k, passed := slices.BinarySearch(rowdata.RowsOf(b), c.at)
 		if passed {
 			from = append(from, o.takeTraces(c.tracedChange, nil)...)
@@ -173,7 +199,9 @@ func (o *operator) emitResults(b *column.Batch) {
 	emitUpTo(b.RowCount())
 }
 
-// endTraces ends the traces of the round's retractions that had no result, and those of old insertions.
+// endTraces is called at the end of a round. It ends the traces of the round's retractions that have had no result, and
+// those of the insertions that have waited too long. A trace that has had its result is no longer held, so it gets no
+// further span.
 func (o *operator) endTraces() {
 	t := &o.traces
 	for _, n := range t.retractions[:t.inRound] {
@@ -187,6 +215,7 @@ func (o *operator) endTraces() {
 	}
 }
 
+// appendTraceNews encodes the news of a message, and readTraceNews decodes them.
 func appendTraceNews(buf []byte, all []traceNews) []byte {
 	buf = appendInts(buf, int64(len(all)))
 	for _, n := range all {
