@@ -9,12 +9,18 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// This file spends a job's latency budget. A job that keeps up with its input would wake all of its subtasks for every few records.
-// Instead, its unbounded sources pass their records on in waves, at times that they all share. Only sources wait, so a record waits
-// once, however many exchanges follow.
+// This file trades latency for CPU time. A job's latency budget is its buffer timeout: how long a record may be
+// delayed. A job that keeps up with its input would wake all of its subtasks for every few records. Instead, its
+// unbounded sources pass their records on in waves, at periodic times that they all share. With a budget of 100 ms,
+// there is a wave every 75 ms. Only sources wait, so a record waits once, however many exchanges follow.
 //
-// A reader that paces its own requests (connectors.ReaderContext.PaceInput) does the waiting itself. Any other reader is polled as
-// usual, because only it could tell a backlog from a trickle, and its subtask keeps partly filled batches until the next wave.
+// The waiting happens in one of two places:
+//
+//   - A reader that paces its own requests (connectors.ReaderContext.PaceInput) waits for the wave itself.
+//   - Any other reader is polled as usual, because only it could tell a backlog from a trickle. Its subtask holds its
+//     open batches, which are the partly filled ones, until the next wave. When the subtask runs out of input,
+//     subtask.idle calls keepForWave if that wave is still to come. Otherwise it flushes, and calls endWave.
+//
 // Full batches, barriers and the end of input never wait, nor does the first record after a period without any.
 
 const (
@@ -26,7 +32,8 @@ const (
 	wavesExtension extension = "waves"
 )
 
-// wavePeriod leaves a quarter of a budget for the wave to pass the operators and the sinks' clients.
+// wavePeriod returns the time between two waves. It leaves a quarter of the budget for a wave to pass through the
+// operators and the sinks' clients.
 func wavePeriod(budget time.Duration) time.Duration {
 	return min(budget-budget/4, maxWavePeriod).Truncate(time.Millisecond)
 }
@@ -38,7 +45,8 @@ type pacedDeploy struct {
 	WavePeriod flow.Time
 }
 
-// withWaves returns the message that deploys d. A slot of an earlier release lets no record wait, which is within any budget.
+// withWaves returns the message that deploys d: a pacedDeploy if the job has a budget and the slot supports waves, and
+// otherwise d itself. A slot of an earlier release thus lets no record wait, which is within any budget.
 func (j *job) withWaves(e scheduler.Deploy, d deploy) any {
 	if period := wavePeriod(j.spec.BufferTimeout); period > 0 && j.slotSupports(e.Slot, e.Place, wavesExtension) {
 		return pacedDeploy{d, flow.Duration(period)}
@@ -46,20 +54,21 @@ func (j *job) withWaves(e scheduler.Deploy, d deploy) any {
 	return d
 }
 
-// waves is the state of one subtask.
+// waves is what one subtask knows about its job's waves.
 type waves struct {
 	period time.Duration // of the job; 0 if it has no budget
 	// holds says that this is a source that keeps its open batches between waves.
 	holds bool
-	next  flow.Time // the time until which it keeps them
-	read  int64     // records of the source up to the last wave
-	armed bool      // a timer will give it a turn at next
-	// busySince is when it got input after it had run out of it, in Clock.Nanos; 0 while it has none.
+	next  flow.Time // the next wave, until which it keeps them
+	read  int64     // how many records the source had read at the last wave
+	armed bool      // a timer is set that wakes the subtask at next
+	// busySince is when the subtask got its first input after being idle, in Clock.Nanos; 0 while it is idle.
 	busySince int64
 }
 
-// setWaves must precede the opening of the source's reader. A bounded source is a backlog from its start to its end. The chains of a
-// jar, which has a coordinator, spend its budget themselves.
+// setWaves sets the period, in milliseconds, and decides whether the subtask holds its batches. It must be called
+// before the source's reader is opened, which may call paceInput. Two kinds of source hold none. A bounded source has a
+// backlog from its start to its end. A job from a jar, whose graph has a Coordination, applies the budget itself.
 func (s *subtask) setWaves(period flow.Time) {
 	source := s.graph.Vertices[s.id.Vertex].Source
 	s.waves.period = time.Duration(period) * time.Millisecond
@@ -80,8 +89,9 @@ func (s *subtask) awaitsWave() bool {
 	return s.waves.holds && s.runner.Phase() == operators.Running && !s.outbox.behind.Load() && s.env.Clock.Now() < s.waves.next
 }
 
-// inWave reports whether a subtask that is busy should leave its batches open. It will probably run out of input soon, and ship
-// the whole wave in one frame for each channel. now is a reading of Clock.Nanos at the end of a turn.
+// inWave reports whether a busy subtask should skip its periodic flush. It should if it awaits a wave, or if it has
+// only just become busy: it will then probably run out of input soon, and ship the whole wave in one frame for each
+// channel. now is a reading of Clock.Nanos at the end of a turn.
 func (s *subtask) inWave(now int64) bool {
 	if s.waves.period == 0 || s.runner.Blocked() || s.outbox.Full() { // it does not get to idle while it waits
 		return false

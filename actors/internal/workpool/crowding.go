@@ -7,19 +7,28 @@ import (
 	"time"
 )
 
-// A shared pool is crowded while heavy jobs keep all of its workers busy. Go then polls the network only every 10 ms, and each further
-// busy goroutine delays all others by its time slice. So a crowded pool borrows spare threads for the rest of the process, and keeps
-// heavy jobs off them: it does not replace a goroutine that is computing. Only light jobs may overtake such a turn.
+// This file keeps the rest of the process responsive while heavy jobs keep all workers of a shared pool busy. Such a
+// pool is crowded. client.go explains turns and shared pools, and queue.go light and heavy jobs.
+//
+// When all threads are busy, Go polls the network only every 10 ms, and each further busy goroutine delays all others
+// by its time slice. So a crowded pool does three things:
+//
+//   - It borrows spare threads for the rest of the process (noteCrowding), until the crowding has ended (awaitCalm).
+//   - It keeps heavy jobs off those threads. The watchdog of pool.go normally takes a long turn for a blocked one, and
+//     gives the worker another goroutine. It does not if the turn is computing, that is, using its core.
+//   - It lets light jobs overtake such a turn: an extra goroutine runs their tasks meanwhile (startOvertaking).
 
 const (
-	// Heavy jobs load a worker while they are more than crowdedBurst nanoseconds of CPU time ahead of 1/crowdedShare of a core.
+	// A worker is loaded while its heavy jobs have used 1/crowdedShare of a core, and more than crowdedBurst nanoseconds
+	// of CPU time on top of that. Client.charge calls noteCrowding if a worker is loaded and none is idle.
 	crowdedShare, crowdedBurst = 3, int64(30 * time.Millisecond)
 	// crowdedFor is the least time for which a pool stays crowded. Changing the number of threads stops all goroutines for a moment.
 	crowdedFor = 5 * time.Second
 	// crowdedSlice replaces yieldAfter while there are spare threads, since each yield wakes one of them.
 	crowdedSlice = int64(2 * time.Millisecond)
-	// A turn is computing while its CPU time is 1/computingShare of its duration. The kernel may give its core away just as it begins,
-	// so the CPU time of the previous turn counts too, up to trustedCPU nanoseconds.
+	// A turn counts as computing while its CPU time is at least 1/computingShare of its duration. The kernel may give its
+	// core away just as it begins. So the CPU time of the client's previous turn, up to trustedCPU nanoseconds, is used
+	// instead if that is higher.
 	computingShare, trustedCPU = 4, int64(25 * time.Millisecond)
 	// longestTurn is after how many nanoseconds any turn counts as blocked: its thread may be working for other goroutines.
 	longestTurn = int64(200 * time.Millisecond)
@@ -33,7 +42,8 @@ type crowding struct {
 	seenAt    atomic.Int64 // about when the pool was last found crowded, in Clock.Nanos
 }
 
-// BorrowThreads sets the function that gets spare threads for a crowded pool, or returns nil. It must precede the first task.
+// BorrowThreads sets the function with which a crowded pool gets spare threads. borrow returns the function that gives
+// them back, or nil if it has got none. BorrowThreads must be called before the first task is scheduled.
 func (p *Pool) BorrowThreads(borrow func() (giveBack func())) { p.crowding.borrow = borrow }
 
 // noteCrowding begins or prolongs the crowding. Only the call that begins it borrows threads.
@@ -87,14 +97,16 @@ func activeGoroutines() int {
 	return int(samples[0].Value.Uint64() + samples[1].Value.Uint64())
 }
 
-// holdsUp reports whether a new task would wait for a job whose messages outlast any turn. The watchdog would notice that only after
-// a delay, for each subtask that a row passes. w.mu is held.
+// holdsUp reports whether the new task t will probably wait for a long turn: the pool has spare threads, and the worker
+// is running another client, whose last turn took more than lightBurst. The caller then starts overtaking at once. The
+// watchdog would do so only after a delay, which a row would suffer at each subtask that it passes. w.mu is held.
 func (w *Worker) holdsUp(t task) bool {
 	c := w.current
 	return w.pool.crowding.spare.Load() && c != nil && c != t.client && c.lastCPU.Load() > lightBurst
 }
 
-// startOvertaking runs the tasks of light jobs beside the current one: on one goroutine, unless that is blocked too. w.mu is held.
+// startOvertaking starts a goroutine that runs the waiting tasks of light jobs beside the current turn. If there is one
+// already, it starts another only if that one has spent more than lightBurst in a task. w.mu is held.
 func (w *Worker) startOvertaking() {
 	if now := w.pool.clock.Nanos(); now-w.overtakenAt > lightBurst && w.lightLane() >= 0 {
 		w.overtakenAt = now
@@ -121,6 +133,7 @@ func (w *Worker) overtake(longTurn int) {
 	}
 }
 
+// nextLight removes and returns the next task for overtake. If it returns none, the goroutine must exit.
 func (w *Worker) nextLight(longTurn int) task {
 	w.mu.Lock()
 	defer w.mu.Unlock()
