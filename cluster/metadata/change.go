@@ -9,14 +9,21 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// This file stores the changes of jobs, which the leader carries out. Each step of a change is one PutChange command. It replaces the
-// record, and may atomically add a job and write objects of the catalog. Steps are numbered, so a repeated or outdated step fails with
-// ErrChanged. A change is open until Ended is set. No two open changes share a job or a claim, which is a name that a change reserves.
+// This file stores changes. A change replaces a job by its next version, as for an upgrade or a statement on
+// materialized tables. The leader carries it out, and records its progress here, so that a later leader can continue
+// it.
+//
+// Each step of a change is one PutChange command. It replaces the Change record, and may atomically add a job and write
+// objects of the catalog. Steps are numbered, so a repeated or outdated step fails with ErrChanged. For example, a
+// successful upgrade passes the phases stopping, verifying, finishing and done.
+//
+// A change is open until Ended is set. A claim is a name that an open change reserves, such as the catalog key of a
+// table. No two open changes share a job or a claim.
 
 // Limits of changes.
 const (
-	MaxEndedChanges = 200      // the one that began first goes
-	maxReplaced     = 2        // jobs of one change
+	MaxEndedChanges = 200      // ended changes that are kept; the one that began first is dropped first
+	maxReplaced     = 2        // entries in Change.Old
 	maxAllPlans     = 24 << 20 // bytes of the plans of all open changes
 )
 
@@ -24,13 +31,14 @@ const (
 // command changes the objects that it claims, and the records of its jobs are kept.
 type Change struct {
 	ID string `msgpack:"ID"`
-	// Step counts the commands that have written it.
+	// Step is the number of the last PutChange that has written this record. The first is 1.
 	Step  int         `msgpack:"Step"`
 	Kind  ChangeKind  `msgpack:"Kind"`
 	Phase ChangePhase `msgpack:"Phase"`
 	// Bounded says that the new version computes a table from input that ends, and is final when it has finished.
 	Bounded bool `msgpack:"Bounded"`
-	// Subject names the job or the table, and User who has asked. Request is a digest of what was asked for.
+	// Subject names the job or the table. User is the user who has requested the change, and Request a digest of that
+	// request.
 	Subject string `msgpack:"Subject"`
 	User    string `msgpack:"User"`
 	Request string `msgpack:"Request"`
@@ -41,15 +49,16 @@ type Change struct {
 	// Old are the jobs that end. Next resumes from the first of them, and is "" if no job takes their place.
 	Old  []Replaced `msgpack:"Old"`
 	Next flow.JobID `msgpack:"Next"`
-	// Again is the id that Next gets if it completes a checkpoint while it is being cancelled, and so must run after all.
+	// Again is a second ID for the new version. If Next completes a checkpoint while it is being cancelled, its sinks may
+	// have committed. The change then cannot be rolled back, and starts the new version again under this ID.
 	Again flow.JobID `msgpack:"Again"`
-	// Started are the jobs that it has added, in order.
+	// Started lists the jobs that the change has added, in order.
 	Started []flow.JobID `msgpack:"Started"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint.
 	Timeout flow.Time `msgpack:"Timeout"`
 	// Directory is where its old version writes the savepoint; "" for the configured one.
 	Directory string `msgpack:"Directory"`
-	// Slots is how many are reserved for its jobs.
+	// Slots is the number of task slots that are reserved for the change's jobs.
 	Slots int `msgpack:"Slots"`
 	// From is the savepoint or checkpoint between the versions, once that is known.
 	From string `msgpack:"From"`
@@ -60,7 +69,7 @@ type Change struct {
 	Began    flow.Time `msgpack:"Began"`
 	Ended    flow.Time `msgpack:"Ended"` // 0 while it is open
 
-	// The remaining fields are dropped when it ends. Claims are keys of the catalog, and other names that it needs for itself.
+	// The remaining fields are cleared when the change ends. Claims are the catalog keys and other names that it reserves.
 	Claims []string `msgpack:"Claims"`
 	// Programs are the digests of the uploads that its versions need.
 	Programs []string `msgpack:"Programs"`
@@ -102,7 +111,7 @@ const (
 	PhaseFailed     ChangePhase = "failed"      // no version runs
 )
 
-// Jobs are the ids that its versions have, or would get.
+// Jobs returns the IDs of the old and the new jobs, including those that a rollback or a second start would use.
 func (c *Change) Jobs() []flow.JobID {
 	ids := []flow.JobID{c.Next, c.Again}
 	for _, o := range c.Old {
@@ -127,7 +136,8 @@ func (c *Change) clone() Change {
 	return x
 }
 
-// Digest stands for the text of an object. It is "" for none.
+// Digest returns the SHA-256 of a catalog object's text, in hex. It returns "" for an empty text, which means no
+// object.
 func Digest(text string) string {
 	if text == "" {
 		return ""
@@ -166,7 +176,8 @@ func (s *state) isClaimed(key string) bool {
 	return slices.ContainsFunc(s.openChanges(), func(c *Change) bool { return slices.Contains(c.Claims, key) })
 }
 
-// admit checks the first step of a change.
+// admit checks the first step of a change. It fails if the change overlaps an open one, exceeds a limit, or was planned
+// from catalog objects that have changed since (PutChange.Expect).
 func (s *state) admit(c *PutChange) error {
 	open, size := s.openChanges(), len(c.Change.Plan)
 	for _, other := range open {
@@ -222,7 +233,7 @@ func (c *PutChange) apply(s *state) error {
 	return nil
 }
 
-// objectsAfter returns the catalog with some writes, and leaves s as it is.
+// objectsAfter returns the catalog as it would be after some writes. It does not modify s.
 func (s *state) objectsAfter(writes []Setting) ([]Setting, error) {
 	draft := state{Objects: slices.Clone(s.Objects)}
 	for _, o := range writes {
@@ -234,7 +245,8 @@ func (s *state) objectsAfter(writes []Setting) ([]Setting, error) {
 	return draft.Objects, nil
 }
 
-// closeChange frees what a change has held, and forgets the oldest other one if there are too many.
+// closeChange releases the claims, programs and plan of a change that has ended. If more than MaxEndedChanges have
+// ended, it drops the oldest of the others.
 func (s *state) closeChange(c *Change) {
 	c.Claims, c.Programs, c.Unused, c.Plan = nil, nil, nil, ""
 	s.forgetOld()
@@ -263,7 +275,7 @@ func (s *state) abandonChanges() {
 	}
 }
 
-// Change is one change. The copy is the caller's.
+// Change returns a copy of the change with this ID, and reports whether there is one.
 func (s *Store) Change(id string) (Change, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -274,7 +286,7 @@ func (s *Store) Change(id string) (Change, bool) {
 	return c.clone(), true
 }
 
-// Changes are all changes, in the order in which they began. The copies are the caller's.
+// Changes returns copies of all changes, in the order in which they began.
 func (s *Store) Changes() []Change {
 	s.mu.Lock()
 	defer s.mu.Unlock()
