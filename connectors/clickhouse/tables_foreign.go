@@ -18,7 +18,10 @@ import (
 // source has no values for foreign columns, so keepForeign first carries them over, matching rows by key. A column is claimed if the
 // source now has a column of that name. A Swap that would lose or overwrite values is refused, unless a user has requested it.
 //
-// In the functions for a Swap, t is the target and copied is the copy.
+// In the functions for a Swap, t is the target and copied is the copy. The checks run on the server: each builds an SQL
+// condition for the rows of t whose value would be lost, and passes it to refuseValues. Step.KeepsKey says how far rows
+// can be matched. With sameColumns, the key has the same columns in both tables. With sameValues, its values also have
+// the same text, so a row that the copy lacks was deleted at the source, and needs no value.
 
 // definedColumn is a column with its default. Kind is empty, DEFAULT, MATERIALIZED, ALIAS or EPHEMERAL.
 type definedColumn struct{ Name, Type, Kind, Expression string }
@@ -32,17 +35,19 @@ func (s *store) definedColumns(ctx context.Context, name replica.Name) ([]define
 
 func (c definedColumn) writable() bool { return c.Kind == "" || c.Kind == "DEFAULT" }
 
-// differs returns the condition that a row has another value than an expression. The tuples make NULL comparable.
+// differs returns the SQL condition that the column's value differs from an expression. The tuples make NULL
+// comparable.
 func (c definedColumn) differs(expression string) string {
 	return fmt.Sprintf("toString(tuple(%s)) != toString(tuple(CAST(%s, %s)))", identifier(c.Name), expression, literal(c.Type))
 }
 
-// isSet returns the condition that a row has another value than the default.
+// isSet returns the SQL condition that the column's value differs from its default.
 func (c definedColumn) isSet() string {
 	return c.differs(cmp.Or(c.Expression, "defaultValueOfTypeName("+literal(c.Type)+")"))
 }
 
-// refuseValues returns a refusal if a row that meets a condition has a value in a column, other than NULL and the default.
+// refuseValues returns a refusal with the given reason if some row of t meets an SQL condition, and has a value in the
+// column c that is neither NULL nor the default.
 func (s *store) refuseValues(ctx context.Context, t *table, c definedColumn, condition string, reason error) error {
 	found, err := s.value(ctx, request{long: true, text: fmt.Sprintf("SELECT '1' AS _weir_value%s AND isNotNull(%s) AND %s AND %s LIMIT 1",
 		t.current(), identifier(c.Name), c.isSet(), condition)})
@@ -52,7 +57,8 @@ func (s *store) refuseValues(ctx context.Context, t *table, c definedColumn, con
 	return journal.Refusef("%w", reason)
 }
 
-// checkFill refuses to give an added column a value in all rows, if the table has that column already, with other values.
+// checkFill is for a step that adds a column, and sets it to the SQL expression value in all existing rows. It refuses
+// the step if the table already has a column of that name, with other values that would be overwritten.
 func (s *store) checkFill(ctx context.Context, step *journal.Step, value string) error {
 	columns, err := s.definedColumns(ctx, step.Table)
 	at := slices.IndexFunc(columns, func(c definedColumn) bool { return c.Name == step.Edit.Field.Name })
@@ -66,7 +72,8 @@ func (s *store) checkFill(ctx context.Context, step *journal.Step, value string)
 	return s.refuseValues(ctx, t, columns[at], columns[at].differs(value), replica.OverwritesValues(columns[at].Name))
 }
 
-// keyTexts returns an expression by which the rows of two tables are matched, also if their keys have different types.
+// keyTexts returns an SQL expression for a row's key as one string. It matches the rows of two tables even if their
+// keys have different types.
 func keyTexts(shape *journal.Shape) string {
 	var texts []string
 	for _, at := range shape.Key {
@@ -122,14 +129,15 @@ func (s *store) keepForeign(ctx context.Context, step *journal.Step) error {
 // copy.
 func (s *store) checkClaimed(ctx context.Context, step *journal.Step, t, copied *table, c definedColumn) error {
 	value := "toString(tuple(" + identifier(c.Name) + "))"
+	// A value is at risk if the copy has rows, and either t has several values in the column, or the copy lacks this one.
 	condition := fmt.Sprintf("%s AND ((SELECT min(%s) != max(%[2]s)%s) OR %[2]s NOT IN (SELECT %[2]s%[4]s))",
 		copied.hasRows(), value, t.current(), copied.current())
 	sameColumns, sameValues := step.KeepsKey()
 	old, now := keyTexts(step.Was), keyTexts(&step.Shape)
-	if sameColumns {
+	if sameColumns { // but not if the copy's row with that key has the same value
 		condition += fmt.Sprintf(" AND (%s, %s) NOT IN (SELECT %s, %[2]s%[4]s)", old, value, now, copied.current())
 	}
-	if sameValues { // any other row was deleted
+	if sameValues { // nor if the copy lacks the key, because that row was deleted
 		condition += " AND " + old + " IN (SELECT " + now + copied.current() + ")"
 	}
 	return s.refuseValues(ctx, t, c, condition, replica.OverwritesValues(c.Name))
@@ -138,8 +146,12 @@ func (s *store) checkClaimed(ctx context.Context, step *journal.Step, t, copied 
 // hasRows returns the condition that a table is not empty. An empty copy loses no value that a truncation would keep.
 func (t *table) hasRows() string { return "(SELECT count() FROM " + quoted(t.name) + ") > 0" }
 
-// prepareForeign adds a foreign column to a copy that began without it, and reports whether its values can be carried over. Those that
-// decide a row's partition or order cannot, because the row would not replace the one that has the default.
+// prepareForeign adds a foreign column to the copy if that lacks it, and reports whether the column's values can be
+// carried over. They cannot if the key has other columns now. Nor can they if the column is part of the partition key
+// or the sorting key, because the row that carry inserts would then not replace the copy's row.
+//
+// It refuses an unrequested Swap if a value would be lost: any value if none can be carried over, and otherwise one
+// whose row may have another key text in the copy. A column that the server computes loses nothing.
 func (s *store) prepareForeign(ctx context.Context, step *journal.Step, t, copied *table, c definedColumn) (carries bool, err error) {
 	if copied.index(c.Name) < 0 {
 		err = s.run(ctx, fmt.Sprintf("ALTER TABLE %s ADD COLUMN %s %s %s %s", quoted(copied.name), identifier(c.Name), c.Type, c.Kind,

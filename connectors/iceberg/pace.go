@@ -5,11 +5,14 @@ import (
 	"time"
 )
 
-// This file holds checkpoints back while commits are slower than they are. The changes of the delayed checkpoints then become one commit,
-// where they would otherwise queue without bound.
+// This file delays checkpoints while commits take longer than the checkpoint interval. The changes of a delayed
+// checkpoint and of those that would have followed then become one commit. Otherwise the commits would queue without
+// bound.
 //
-// The gatherer queues the commit of each checkpoint (enqueue), and removes it when it has succeeded (Committed). A checkpoint that finds
-// two or more commits in the queue waits for all but the last of them (Settle).
+// The gatherer queues the commit of each checkpoint (enqueue), and removes it when it has succeeded (Committed). A
+// checkpoint that finds two or more commits in the queue waits for all but the last of them (Settle). For example, if
+// the commits of checkpoints 1 and 2 are still queued, checkpoint 3 is not acknowledged until the first has succeeded,
+// or commitPatience has passed.
 
 // commitPatience is the longest that a checkpoint waits for a commit. It is far below the default timeout of checkpoints, because a
 // compaction may rightly take longer, and the commits of aborted checkpoints cannot begin before a later one completes.
@@ -17,12 +20,14 @@ const commitPatience = 30 * time.Second
 
 // queuedCommit is the commit of one checkpoint of this attempt.
 type queuedCommit struct {
-	first   []byte // of its committables
-	done    chan struct{}
-	awaited bool
+	first   []byte        // the first of its committables, by which Committed recognizes it
+	done    chan struct{} // closed when it has succeeded, or the gatherer is closed
+	awaited bool          // a checkpoint has been told to wait while this commit was the oldest
 }
 
-// enqueue notes the committables of a checkpoint, and whether that must wait. One commit may run while the next is prepared.
+// enqueue queues the commit of a checkpoint's committables. It sets g.await to the channel that this checkpoint must
+// wait for, or to nil. The newest commit in the queue is not waited for, so that one commit may run while the next is
+// prepared. Only the sink of a pipeline is paced, and not an IndexedSink (g.only).
 func (g *gatherer) enqueue(committables [][]byte, last bool) {
 	g.await = nil
 	if len(committables) == 0 || g.only.Name != "" {
@@ -34,7 +39,8 @@ func (g *gatherer) enqueue(committables [][]byte, last bool) {
 	g.queue = append(g.queue, &queuedCommit{first: committables[0], done: make(chan struct{})})
 }
 
-// Settle implements connectors.Settler.
+// Settle implements connectors.Settler. Its function waits for the commit that enqueue has chosen, for at most
+// commitPatience.
 func (g *gatherer) Settle() func() error {
 	done := g.await
 	if done == nil {

@@ -14,6 +14,18 @@ import (
 //
 //   - The job was restored from an older checkpoint, and would apply changes twice. The table then has a higher Round than the state.
 //   - A delete has found no row, although the table should have all rows of its source.
+//
+// A target is the distributor's record of an Iceberg table, and has the table's tally. The tally passes through the
+// sink as follows:
+//
+//  1. The distributor raises its Round in each checkpoint that has rows for the table, and sends it along with them
+//     (advanceTally).
+//  2. The commit stores it in the table's properties, and notes there if a delete has found no row (recordTally).
+//  3. After a restore, the distributor compares the restored tally with those properties (checkTally). While the job
+//     runs, it learns of a missing row from tablesSink.lacking instead (EmitDeferred).
+//
+// For example, a job has committed round 7, and is then restored from the checkpoint of round 5. It would apply the
+// changes of rounds 6 and 7 again, so checkTally refuses the table.
 
 const (
 	// tallyProperty has the ID and the Round of the last commit.
@@ -22,9 +34,10 @@ const (
 	lackingProperty = "weir.pipeline.lacks-rows"
 )
 
-// tally counts the checkpoints in which a target has got rows. It travels with them to the commit.
+// tally counts the checkpoints in which a target has received rows. Round is that count.
 type tally struct {
-	// ID changes with each new copy. The checkpoints of release 0.5 have none.
+	// ID changes with each new copy, so that the properties from an earlier copy no longer apply. The checkpoints of
+	// release 0.5 have none.
 	ID    string `json:"id,omitempty"`
 	Round int64  `json:"round,omitempty"`
 	// Complete says that the table has all rows of its source, so a delete must find its row.
@@ -52,7 +65,8 @@ func (d *distributor) advanceTally(f *feed) {
 	}
 }
 
-// recordTally adds the properties of a commit.
+// recordTally adds the commit's tally to the table properties that the commit sets. It also sets lackingProperty if the
+// table should be complete, and a delete has found no row.
 func (c *commit) recordTally(change *propertyChange) {
 	indexed := c.committable.Indexed
 	if indexed == nil || indexed.Tally.ID == "" {
@@ -64,7 +78,9 @@ func (c *commit) recordTally(change *propertyChange) {
 	}
 }
 
-// checkTally compares a restored target with its table, before the attempt's first batch changes that.
+// checkTally returns a refusal if the properties of loaded show that the table lacks a row, or is ahead of the restored
+// target. It must be called before the attempt's first batch, b, changes the table. It accepts a Reload, which replaces
+// all rows.
 func (t *target) checkTally(loaded *table, b *replica.Batch) error {
 	var last tally
 	switch {

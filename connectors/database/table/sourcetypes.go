@@ -19,8 +19,13 @@ import (
 // Weir carries many of a database's types as strings, although the database compares them differently. For example, an enum sorts by the
 // order of its labels, and a collation may ignore case. This file describes such columns to the planner.
 
-// These queries return each column with its base type, the labels of an enum, a collation under which different texts are equal, and one
-// that only has its own order. PostgreSQL's follows domains and arrays to their elements.
+// These queries take a schema and a table, and return one row for each column:
+//
+//  1. The column's name.
+//  2. Its base type. PostgreSQL's query follows domains and arrays to their elements.
+//  3. The labels of an enum, or NULL. PostgreSQL gives a JSON array, and MySQL a type such as enum('a','b').
+//  4. The collation, if different strings can be equal under it, or else NULL.
+//  5. The locale by which PostgreSQL sorts the column, or NULL. It affects only the order. For MySQL it is always NULL.
 const (
 	postgresTypes = `WITH RECURSIVE c (name, type, coll) AS (
 			SELECT attname, atttypid, attcollation FROM pg_attribute JOIN pg_class r ON r.oid = attrelid
@@ -41,7 +46,8 @@ const (
 // byteOrder matches the locales that sort by code points.
 var byteOrder = regexp.MustCompile(`^(C|POSIX|C\..*|PG_UNICODE_FAST)$`)
 
-// SourceTypes implements plan.Inspector.
+// SourceTypes implements plan.Inspector. It leaves out the columns of plain text, which the database compares as Weir
+// does.
 func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.SourceType, error) {
 	if p.config.Table == "" || !slices.ContainsFunc(p.columns, func(c ast.ColumnDef) bool { return hasText(c.Type) }) {
 		return nil, nil
@@ -84,6 +90,8 @@ func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.Co
 		t.Locale = p.tableName().Name + "." + c.Name + " by the collation " + locale.String
 	}
 	switch {
+	// The text does not decide equality, so the class is opaque. The planner can still compare the values if t.Collation
+	// is set.
 	case equality.Valid:
 		if p.isMySQL() && (t.Class == plan.TextClass || t.Class == plan.EnumClass) {
 			t.Collation = collation.OfMySQL(equality.String)
@@ -128,6 +136,7 @@ func lowerCase(ctx context.Context, db *database.DB) (name, uncased string, _ er
 
 func hasText(t types.Type) bool { return t.IsText() || t.Kind == types.Array && hasText(*t.Elem) }
 
+// classOf returns the class of a base type, which tells the planner what it may conclude from the text of the values.
 func (p *changesTable) classOf(name string, isEnum bool) plan.TypeClass {
 	is := func(list string) bool { return slices.Contains(strings.Fields(list), name) }
 	switch {

@@ -16,6 +16,13 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
+// This file has the loop that runs a backend's sessions, and the methods with which a session passes its results to the
+// subtask.
+//
+// A session updates f.At as it reads. It queues events with Send or Push, and calls Save where a checkpoint may resume.
+// Save queues a copy of f.At after those events, and keeps it as f.Saved. When a session ends, its unsaved changes of
+// f.At are discarded, and the next session starts from f.Saved.
+
 // StatusEvery is how often a follower tells PostgreSQL that it is alive. By default the server waits for a minute.
 const StatusEvery = time.Second
 
@@ -38,9 +45,11 @@ type Follower struct {
 
 	Turns        turns
 	sessionBegan int64 // on the monotonic clock
-	// unchanged has the tables with a paused snapshot and no emitted change, by TableSchema.ID. It is emptied at each reconnect.
+	// unchanged has the tables whose snapshots are paused, and of which no change has been emitted meanwhile, by
+	// TableSchema.ID. It is emptied when a session starts.
 	unchanged map[uint64]bool
-	// See turns_keyless.go. These have the same keys. unpaused has the tables whose snapshots no longer take turns.
+	// open has the snapshots of tables without a key whose queries stay open while the log is read. unpaused has the
+	// tables whose snapshots no longer take turns with the log. Both are keyed by TableSchema.ID. See turns_keyless.go.
 	open      map[uint64]*openSnapshot
 	unpaused  map[uint64]bool
 	Impatient bool // queries give up on locks
@@ -50,7 +59,8 @@ type Follower struct {
 	Group    string                   // the Event.Group of the request that is being taken up
 }
 
-// Another returns a follower that serves only the queries of another connection.
+// Another returns a follower for the queries of a further connection. It has the same configuration and its own
+// watchdog, but no queue or position, so it cannot emit events.
 func (f *Follower) Another() *Follower {
 	return &Follower{Reader: f.Reader, Watch: dbserver.NewWatchdog(&f.Server), Impatient: f.Impatient}
 }
@@ -78,7 +88,10 @@ func (f *Follower) Finish(ctx context.Context) error {
 	return cmp.Or(f.Save(ctx), errFinished)
 }
 
-// Run starts one session after another. The time limit for retries starts over whenever a session has made progress.
+// Run calls session repeatedly, each time with f.At reset to the last saved position. It returns when ctx ends, an
+// error is permanent, or temporary errors have outlasted the time limit for retries. That limit starts over whenever a
+// session has saved a new position, or has returned ErrNewSession.
+//
 // locate returns the Origin of the change that a session is decoding.
 func (f *Follower) Run(ctx context.Context, session func(context.Context) error, locate func(*RowOrigin) *Origin) (err error) {
 	if c := f.Selections[0].Options; c != nil && c.Origins {
@@ -97,7 +110,7 @@ func (f *Follower) Run(ctx context.Context, session func(context.Context) error,
 	f.requests.Store(new(f.recopies()))
 	ctx, stopWatching := f.startRecopyWatch(ctx)
 	defer func() { err = cmp.Or(stopWatching(), err) }()
-	for err = f.announce(ctx); err == nil; {
+	for err = f.announce(ctx); err == nil; { // runs until Retry returns an error
 		err = f.Server.Retry(ctx, "capture changes of "+name, func(ctx context.Context) error {
 			f.At, f.unchanged, f.sessionBegan = *f.Saved, map[uint64]bool{}, timeservice.Wall{}.Nanos()
 			before := f.At.encode()
@@ -110,7 +123,7 @@ func (f *Follower) Run(ctx context.Context, session func(context.Context) error,
 				f.Queue.setStall(err.Error())
 			}
 			if ctx.Err() == nil && (errors.Is(err, ErrNewSession) || dbserver.Temporary(err) && !bytes.Equal(before, f.Saved.encode())) {
-				return nil
+				return nil // ends this Retry, so that the outer loop starts a new one
 			}
 			return err
 		})
@@ -131,7 +144,8 @@ func (f *Follower) announce(ctx context.Context) error {
 	return f.Save(ctx)
 }
 
-// Push passes an event to the subtask, even if the queue is full.
+// Push passes an event to the subtask, even if the queue is full. A change of a table with an open snapshot may be
+// withheld instead; see turns_keyless.go.
 func (f *Follower) Push(e Item) {
 	if f.locate != nil && e.Time != 0 {
 		e.origin = f.locate(e.From)
@@ -174,7 +188,12 @@ func (f *Follower) AwaitRoom(ctx context.Context) error {
 	return nil
 }
 
-// Save makes the current position the one that checkpoints record.
+// Save makes the current position the one that checkpoints record, and that the next session starts from. It waits
+// while the queue is full.
+//
+// If the position has reached its Horizon between two transactions, the log has caught up with everything that was read
+// from the tables. Save then clears the replay state, and emits EventConsistent if snapshots were the reason for the
+// replay.
 func (f *Follower) Save(ctx context.Context) error {
 	if h := f.At.Horizon; h != nil && f.At.Within == nil && !f.At.Place().Before(*h) {
 		if f.At.Filling {
@@ -191,7 +210,9 @@ func (f *Follower) Save(ctx context.Context) error {
 	return f.Send(ctx, Item{At: f.Saved})
 }
 
-// FindHorizon finds out how far the log must be replayed, once no snapshot is pending. logEnd returns the end of the log.
+// FindHorizon sets Position.Horizon to the end of the log, which logEnd returns. No query so far can have seen a later
+// change. It does nothing unless a replay is needed and has no horizon yet, and no snapshot or postponed table is
+// pending.
 func (f *Follower) FindHorizon(ctx context.Context, logEnd func(context.Context) (Place, error)) error {
 	if !f.At.Behind || f.At.Horizon != nil || len(f.At.Snapshots) > 0 || len(f.At.Cursors) > 0 {
 		return nil
@@ -203,6 +224,7 @@ func (f *Follower) FindHorizon(ctx context.Context, logEnd func(context.Context)
 	return err
 }
 
+// SendRow sends one row's change. For Capture, a deleted row goes into Item.Before, and otherwise into Item.Row.
 func (f *Follower) SendRow(ctx context.Context, from *RowOrigin, row []*string, kind EventKind, at flow.Time) error {
 	if from.Definition != nil && kind == EventDelete {
 		return f.Send(ctx, Item{Before: row, From: from, Kind: kind, Time: at})
@@ -224,7 +246,8 @@ func (f *Follower) Truncation(of *Selection, table QualifiedName) Item {
 	return gap
 }
 
-// ScheduleFirst schedules the initial snapshot of a table, or the rest of it.
+// ScheduleFirst schedules the initial snapshot of a table, unless that is complete or skipped. With state in the
+// SingleTable format, it continues after the last key read if it can. order is the result of Selection.KeyOrder.
 func (f *Follower) ScheduleFirst(of *Selection, id string, order []int) {
 	if f.At.Copied || of.Member != "" && of.SkipSnapshot {
 		return

@@ -16,6 +16,10 @@ import (
 //
 // For example, one page reads the keys up to 100, a transaction then updates the keys 50 and 150, and the next page reads the rest. The
 // update of 50 is emitted. The update of 150 is dropped, because the second page already has its result.
+//
+// The ranges are stored in CopiedRanges. In the example there are two, {After: nil} and {After: [100]}, each with the
+// ReadPoint of its page. During the replay, a backend passes each change to CopyProbe.Unseen, which looks up the range
+// of its key. ScheduleLater handles the later copies.
 
 // Logs reports whether the consumer is a log that gets changes.
 func (f *Follower) Logs() bool {
@@ -65,7 +69,8 @@ func RangesID(table string, partition uint64) string {
 	return fmt.Sprint(table, "/", partition)
 }
 
-// copiedRange records what the next page of the first pending snapshot has seen. It extends the last range if that has seen the same.
+// copiedRange records what the next page of the first pending snapshot has seen. If the previous page has the same
+// ReadPoint, its range covers the new page too, and nothing is added.
 func (p *Position) copiedRange(order []ColumnOrder, r ReadRange) {
 	id := RangesID(p.Snapshots[0].Table, p.Snapshots[0].Partition)
 	c := *cmp.Or(p.Copies[id], &CopiedRanges{Order: order})
@@ -170,8 +175,12 @@ func (p CopyProbe) has(key []string) (bool, error) {
 	return low > 0 && p.Sees(ranges[low-1].ReadPoint), nil // release 0.5 has recorded no ranges for the pages that it read
 }
 
-// Unseen returns the part of a change that the copy lacks, which has the kind 0 if there is none. An update that moves a row from one
-// range to another may become an insert or a delete.
+// Unseen returns the part of a change that the copy lacks. The result has the kind 0 if the copy has all of it. keyAt
+// has the indexes of the key's columns in a row.
+//
+// An update that changes the key may concern two ranges. If only the page of the new key has seen it, the copy has both
+// rows, so the update becomes a delete of the old one. If only the page of the old key has seen it, the copy has
+// neither row, so the update becomes an insert.
 func (p CopyProbe) Unseen(e Item, keyAt []int) (_ Item, err error) {
 	newKey, oldKey := []string(nil), []string(nil)
 	if e.Row != nil {
@@ -214,18 +223,26 @@ func (p *Position) UnreadAbove(table string, partition uint64) []string {
 	return nil
 }
 
-// LaterCopy describes a table that would be voided and read again, if the consumer were no log.
+// LaterCopy is a request to read a table again for a consumer that is a log. Any other consumer would discard the
+// table's rows, and replace them by those of the new snapshot.
 type LaterCopy struct {
 	Snapshot // its Table, and when it is due
-	// Emitted is the schema of the rows so far, and present that of the copy.
+	// Emitted is the schema of the rows emitted so far, and Present is the schema that the copy will have.
 	Emitted, Present *TableSchema
 	// Asked says that the consumer is to get the rows as new ones: they were requested, or the log is known to lack some.
 	Asked bool
 }
 
-// ScheduleLater schedules a later copy without skipping any change, and returns the EventReload that announces it, if there is one.
-// It reports false if the table must start over after all: if its first copy cannot continue, or it has no key and was asked for.
-// The announcement has Replaces if the rest of the first copy comes before the later one.
+// ScheduleLater schedules a later copy without skipping any change. It returns the EventReload that announces the copy,
+// which the caller must emit. The cases are:
+//
+//   - The first copy has not begun, and c is not Asked. c then takes the first copy's place, and needs no announcement.
+//   - The first copy is under way, and can continue. c follows it, and the announcement has Replaces set.
+//   - The first copy has ended. c is scheduled, except that a table without a key gets only the announcement.
+//
+// c replaces any later copy that is already pending. ok is false, and nothing has changed, if the caller must start the
+// table over instead. That is so if c is Asked and either the first copy has not begun or the table has no key. It is
+// also so if the first copy is under way, and the table has no key or its key no longer sorts alike.
 func (f *Follower) ScheduleLater(c LaterCopy) (announcement *Item, ok bool) {
 	keyed := len(c.Present.Key) > 0
 	if at := f.At.FirstCopy(c.Table, 0); at >= 0 {

@@ -15,9 +15,16 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// A wave is one of the periodic times at which all sources of a job pass their records on; see actors/waves.go.
+// A wave is one of the periodic times at which all sources of a job pass their records on; see actors/waves.go. This
+// file makes the reads of a replication connection wait for the next wave.
+//
+// A read waits only if there were reads in two successive periods (busy), and the last one has emptied the socket
+// (drained). It then blocks in awaitWave until backlogBytes have arrived. The wave's timer interrupts that wait by
+// setting a read deadline in the past (release). PacedConn therefore remembers the caller's own deadline, and restores
+// it after each wait.
 
-// backlogBytes in a socket are read at once, without waiting for a wave. They must fit into the smallest receive window.
+// backlogBytes is the amount of waiting data at which a socket is read at once, without waiting for a wave. It must fit
+// into the smallest receive window.
 const backlogBytes = 32 << 10
 
 // PacedConn spends the job's latency budget on a replication connection. A server sends each row by itself, and each would wake the
@@ -31,9 +38,9 @@ type PacedConn struct {
 	started atomic.Bool
 
 	// These belong to the goroutine that reads.
-	wave    flow.Time // the first one after the last read
+	wave    flow.Time // the first wave after the last read
 	armed   flow.Time // the last wave for which a timer was set
-	busy    bool      // the period before that of wave had a read too
+	busy    bool      // the period of the last read and the preceding period both had a read
 	drained bool      // the last read has emptied the socket
 
 	// mu guards what is below, and orders the changes of the socket's deadline.
@@ -52,6 +59,7 @@ func (r *Reader) Pace(conn net.Conn) *PacedConn {
 	return &PacedConn{Conn: rawconn.Wrap(conn), socket: socket, waves: r.waves, clock: r.Context.Clock}
 }
 
+// paces reports whether waves are further apart than GatherTime, for which changes gather even without waves.
 func (r *Reader) paces() bool { return r.waves.Period > GatherTime }
 
 // Start begins the pacing, which would otherwise delay each step of the login. c may be nil.

@@ -15,6 +15,17 @@ import (
 
 // This file defines the state that checkpoints store, as JSON. It serves the three sources of package database: Changes reads declared
 // columns, SharedChanges combines several such readers, its members, and Capture reads whole tables with their schemas.
+//
+// A Position has four main parts:
+//
+//   - The place in the log from which reading resumes: LSN, File, GTIDs and Within.
+//   - Captured, which has each table with its definition. position_postgres.go and position_mysql.go have the parts for
+//     each database. The id or Table by which other fields and methods name a table is its key in this map.
+//   - Snapshots, which lists the reads of existing rows that are still pending.
+//   - replay, which says how far the log must be read until the output is consistent.
+//
+// The methods that add, stop and release tables are in table.go. Below, "for a log" means for a consumer that must get
+// each change once (log.go), whereas "the log" is that of the database.
 
 // Position is the state of the only split of a source that reads a log.
 //
@@ -28,9 +39,11 @@ type Position struct {
 	Timeline Timeline `json:"timeline,omitzero"`
 	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
 	GTIDs *string `json:"gtids,omitempty"`
-	// Within is set if a part of the next transaction was emitted. In MySQL, only for a log or for tables without a key.
+	// Within is set if a part of the next transaction has been emitted, and says which part a new session must skip. MySQL
+	// uses it only for a log, and for tables without a key.
 	Within *PartialTransaction `json:"within,omitempty"`
-	// Cursors has the places of the postponed tables, by their keys in Captured.
+	// Cursors has the place in the log of each postponed table, by its key in Captured. Such a table lags behind LSN,
+	// because a lock has kept the source from decoding its changes.
 	Cursors map[string]*Cursor `json:"cursors,omitempty"`
 	// WithinReplay says that a part of a transaction of those tables has just been emitted.
 	WithinReplay bool `json:"-"`
@@ -44,17 +57,17 @@ type Position struct {
 	Members []string `json:"members,omitempty"`
 	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
 	Catalog string `json:"catalog,omitempty"`
-	// Reading is for PostgreSQL.
+	// Reading describes the last reading of PostgreSQL's catalog.
 	Reading CatalogReading `json:"reading,omitzero"`
-	// SnapshotOnly is that of the configuration. Such a position does not say which changes were emitted.
+	// SnapshotOnly says that the source reads only snapshots. Such a position does not say which changes were emitted.
 	SnapshotOnly bool `json:"snapshotOnly,omitempty"`
 	// LastID is the highest TableSchema.ID that Capture has given to a table of MySQL.
 	LastID uint64 `json:"lastID,omitempty"`
-	// Ages is for CaptureConfig.Log in PostgreSQL.
+	// Ages tells PostgreSQL's new tables from old ones. It is only kept for a log.
 	Ages RelationAges `json:"ages,omitzero"`
 	// Snapshots lists the snapshots still to be read. The first is the one that is being read; see turns.go.
 	Snapshots []Snapshot `json:"snapshots,omitempty"`
-	// Recopies has the IDs of the requests to copy a table again that were taken up.
+	// Recopies has the IDs of the Recopy requests that the source has already acted on.
 	Recopies []string `json:"recopies,omitempty"`
 	// Unfit has the new tables that Capture could not take. See unfitTables for those that still count.
 	Unfit []cdcprogress.Unfit `json:"unfit,omitempty"`
@@ -62,7 +75,8 @@ type Position struct {
 	Gaps map[uint64]string `json:"gaps,omitempty"`
 	// Doubts is like Gaps, for changes that it may have missed. See NoteDoubt.
 	Doubts map[uint64]string `json:"doubts,omitempty"`
-	// Repairs has the keys of Captured. See CountRepair.
+	// Repairs counts how often each table was recently read again because the log lacked its rows, by its key in Captured.
+	// See CountRepair.
 	Repairs map[string]repairs `json:"repairs,omitempty"`
 	// Missed has the last tables that are gone, and whose changes the consumer has missed. See NoteMissed.
 	Missed []missedTable `json:"missed,omitempty"`
@@ -94,7 +108,8 @@ type replay struct {
 	// snapshot is pending and the log has reached Horizon, which is nil until it is known.
 	Behind  bool   `json:"behind,omitempty"`
 	Horizon *Place `json:"horizon,omitempty"`
-	// Filling says that snapshots are the reason.
+	// Filling says that Behind was set because of snapshots, so that EventConsistent is due at Horizon. Rows counts the
+	// rows that those snapshots have read.
 	Filling       bool  `json:"filling,omitempty"`
 	Rows          int64 `json:"rows,omitempty"`
 	EstimatedRows int64 `json:"estimatedRows,omitempty"`
@@ -110,6 +125,8 @@ type replay struct {
 	Copies map[string]*CopiedRanges `json:"copies,omitempty"`
 }
 
+// filling reports whether snapshots are pending, are not yet followed by their replay, or may still be scheduled
+// because the tables have not been listed.
 func (p *Position) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
 
 // divided reports whether the position is within a transaction.
@@ -130,7 +147,7 @@ func (p *Position) ConsistentAtStart() {
 	}
 }
 
-// Lists reports whether Captured has the tables of a selection.
+// Lists reports whether the tables of a selection have already been looked up and entered in Captured.
 func (p *Position) Lists(s *Selection) bool {
 	if s.Member != "" {
 		return slices.Contains(p.Members, s.Member)
@@ -138,8 +155,9 @@ func (p *Position) Lists(s *Selection) bool {
 	return p.Selection == s.Name()
 }
 
-// keepMembers forgets the members that the job no longer has. That must precede its first checkpoint, which has dropped their state
-// downstream, and may be taken before the server answers.
+// keepMembers forgets the members that the job no longer has, and their tables. It must be called before the restored
+// job's first checkpoint, which no longer has those members' state downstream. That checkpoint may be taken before the
+// server answers, so this cannot wait for a session.
 func (p *Position) keepMembers(selections []*Selection) {
 	gone := func(member string) bool {
 		return member != "" && !slices.ContainsFunc(selections, func(of *Selection) bool { return of.Member == member })
@@ -216,12 +234,15 @@ type Snapshot struct {
 	// Yields says that the snapshot takes turns with the log: see turns.go. Paused says that the log has had one since it began.
 	Yields bool `json:"yields,omitempty"`
 	Paused bool `json:"paused,omitempty"`
-	// These are for CaptureConfig.Log. Again says that this is not the first snapshot, and Repeats is as in Event. Born says that the
-	// log has probably had the rows from the start, so that this becomes a later snapshot if the log has a change before it.
+	// These are for a log. Again says that this is not the table's first snapshot, and Repeats is as in Event. Born says
+	// that the database's log probably has all of the table's rows since its creation. If that log shows a change of the
+	// table before NotBefore, the snapshot becomes a later one, or is cancelled if the table has no key.
 	Again   bool `json:"again,omitempty"`
 	Repeats bool `json:"repeats,omitempty"`
 	Born    bool `json:"born,omitempty"`
-	// For Capture of MySQL, File has the offset NotBefore, and Catalog is a digest of the table's definition by then.
+	// These are for Capture of MySQL. File is the binlog file in which NotBefore is an offset. Catalog is a digest of the
+	// definition that the table had when the snapshot was scheduled. If it has another by the time of reading, the
+	// snapshot is postponed.
 	File    string `json:"file,omitempty"`
 	Catalog string `json:"catalog,omitempty"`
 
@@ -246,7 +267,7 @@ func (p *Position) Place() Place {
 	return Place{p.File, p.LSN}
 }
 
-// CopiedUpTo records the progress of the first snapshot.
+// CopiedUpTo records the key of the last row that Snapshots[0] has read.
 func (p *Position) CopiedUpTo(key []string) {
 	p.Change(0, func(s *Snapshot) { s.After = key })
 }
@@ -257,6 +278,8 @@ type Place struct {
 	Offset uint64 `json:"offset"`
 }
 
+// Before reports whether p precedes q in the same server's log. A shorter file name comes first, because the number at
+// its end can outgrow its padding.
 func (p Place) Before(q Place) bool {
 	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), strings.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset)) < 0
 }
@@ -264,7 +287,8 @@ func (p Place) Before(q Place) bool {
 // SharedSelection is Position.Selection for SharedChanges.
 const SharedSelection = "shared"
 
-// copiedBlocks records that the old rows before a block were read, or with nil that all were.
+// copiedBlocks records the progress of Snapshots[0] if that is read by blocks; see BlockProgress. next has the number
+// of the next block, or is nil after the last. sum is the sum of the hashes of the rows that were just read.
 func (p *Position) copiedBlocks(next []string, sum uint64) {
 	p.CopiedUpTo(next)
 	s := &p.Snapshots[0]

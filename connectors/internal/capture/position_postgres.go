@@ -7,6 +7,9 @@ import (
 
 // PostgreSQL's log has no DDL. So the position keeps these facts from the catalog, and package postgres compares them with a later
 // reading to find out what has happened to a table, also while the job was stopped.
+//
+// A relation is a table or a partition, and is identified by its OID. It gets a new file, with another file number,
+// when it is truncated or rewritten. The Version of a catalog row is the ID of the transaction that last wrote it.
 
 // PostgresTable is the part of a table's catalog entry that the position keeps, to notice changes across restarts.
 type PostgresTable struct {
@@ -54,7 +57,11 @@ type Storage struct {
 	Toast uint64 `json:"toast,omitempty"`
 }
 
-// Rewrites matches the new files of a table with the TRUNCATEs in the log. Both maps have IDs of transactions, by the OIDs of relations.
+// Rewrites finds out whether a TRUNCATE explains each new file of a table. A file that stays unexplained may hide
+// changes, because the relation may have been UNLOGGED for a while; see postgres/unlogged.go.
+//
+// The catalog may show the file (Found) before or after the log shows the TRUNCATE (Logged), so both are remembered.
+// They match if they have the same transaction. Both maps have transaction IDs, by the OIDs of relations.
 type Rewrites struct {
 	// Unexplained has the transactions that have made new files before the LSN By. The ID is 0 if no TRUNCATE can explain the file.
 	Unexplained map[uint64]uint32 `json:"unexplained,omitempty"`
@@ -89,14 +96,19 @@ func (r *Rewrites) Retain(relations map[uint64]Storage) {
 	maps.DeleteFunc(r.Truncated, gone)
 }
 
-// CatalogReading describes the last reading of the catalog that has agreed with the position. It is zero in those of earlier releases.
+// CatalogReading describes the last reading of the catalog that has agreed with the position. It is zero in the
+// positions of earlier releases.
+//
+// An entry is a row of pg_publication_rel, which adds a relation to a publication, perhaps with a row filter. The
+// counts reveal an entry that was added and removed again between two readings; see postgres/filters.go.
 type CatalogReading struct {
 	// Oldest is the 64-bit ID of the oldest transaction that the reading may not have seen.
 	Oldest uint64 `json:"oldest"`
 	// Entries is the number of rows of pg_publication_rel, and Newest the highest OID that they have had.
 	Entries int64  `json:"entries,omitempty"`
 	Newest  uint64 `json:"newest,omitempty"`
-	// Counted is from the server's statistics of that table. Expected is what they reach by the changes that the job has seen.
+	// Counted has the inserts and deletes of entries according to the server's statistics. Expected is what those should
+	// be, given the changes that the job has seen.
 	Counted  RowCounts `json:"counted,omitzero"`
 	Expected RowCounts `json:"expected,omitzero"`
 	// Since is when the entries or their statistics were last seen to change, in Unix seconds of the server.
@@ -109,6 +121,8 @@ type RowCounts struct {
 	Deleted  int64 `json:"deleted"`
 }
 
+// Attribute is what the position keeps of a column's row in pg_attribute. Number stays the same when the column is
+// renamed.
 type Attribute struct {
 	Number uint64 `json:"number"`
 	// Version is the transaction that last altered the column.
@@ -131,7 +145,8 @@ type Publishing struct {
 	// OID is that of the publication, and Version the transaction that has last altered its row.
 	OID     uint64 `json:"oid,omitempty"`
 	Version uint64 `json:"version,omitempty"`
-	// Settings has the parts of that row which decide about no change: the owner, and whether generated columns are published.
+	// Settings has the parts of that row which do not affect which changes are published: the owner, and whether generated
+	// columns are published.
 	Settings string `json:"settings,omitempty"`
 	// Entries has the pgCover.entries of the table, or else of each partition. It is empty for a publication of all tables.
 	Entries map[uint64][]string `json:"entries,omitempty"`
@@ -139,11 +154,14 @@ type Publishing struct {
 	Skipped bool `json:"skipped,omitempty"`
 }
 
-// BlockProgress describes the old rows that were read of a table without a key. Snapshot.After has the number of the next block.
+// BlockProgress is the progress of a snapshot of a table without a key. Such a snapshot first reads the old rows, which
+// are those written before the transaction Cut, in ranges of disk blocks. One transaction then checks by their checksum
+// that they are unchanged, and reads the newer rows. See postgres/keyless.go. Snapshot.After has the number of the next
+// block.
 type BlockProgress struct {
 	// Cut is the lowest ID of a transaction whose rows are not old. Any ID gives the right result.
 	Cut uint32 `json:"cut"`
-	// Sum adds up the rows' hashes.
+	// Sum is the sum of the hashes of the old rows read so far. Done says that all of them have been read.
 	Sum  uint64 `json:"sum"`
 	Done bool   `json:"done,omitempty"`
 }
@@ -160,11 +178,13 @@ type RelationAges struct {
 	Known []uint64 `json:"known,omitempty"`
 }
 
+// IsNew reports whether a relation was created after the job's start, and has not been passed to Know.
 func (a RelationAges) IsNew(oid uint64) bool {
 	_, known := slices.BinarySearch(a.Known, oid)
 	return a.Newest != 0 && oid > a.Newest && !known
 }
 
+// Know makes a relation count as old from now on.
 func (a *RelationAges) Know(oid uint64) {
 	if !a.IsNew(oid) {
 		return
@@ -176,7 +196,8 @@ func (a *RelationAges) Know(oid uint64) {
 	}
 }
 
-// History says how rows that were logged before Until differ from a table's definition.
+// History helps to decode rows that are older than a table's definition. The catalog is ahead of the log, so the rows
+// that were logged before the LSN Until may still have other columns.
 type History struct {
 	Until uint64 `json:"until"`
 	// Former has the numbers of the columns that were renamed or dropped, by their old names.
@@ -188,7 +209,8 @@ type History struct {
 	Dropped    []uint64 `json:"dropped,omitempty"`
 }
 
-// TypeVersion identifies the definition of a type in a position.
+// TypeVersion identifies the definition of an enum or a composite type. Parts is the number of an enum's labels, or 1
+// for a composite type, and Hash is a hash of those parts. See postgres/types.go.
 type TypeVersion struct {
 	Parts int    `json:"parts"`
 	Hash  uint64 `json:"hash"`

@@ -16,10 +16,21 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// This file has the part of Capture that is about MySQL. The log has DDL in order with the rows, so a change whose effect on
-// existing rows is certain becomes an EventSchema at its place (schema.go). After any other, the table is pending: its
-// rows are skipped until the log has reached the catalog's present, and it is then defined by the catalog and read again. A
-// new table starts as a pending one. Events about tables are held until their transaction's position is saved.
+// This file manages the tables of Capture, the source that reads whole tables with their schemas. capture/table.go has
+// their states.
+//
+// The log has DDL in order with the rows. If the effect of a statement on the existing rows is certain, it becomes an
+// EventSchema at its place (schema.go). After any other statement, and for a new table, these steps follow:
+//
+//  1. reload schedules a snapshot for the present end of the log, and notes a digest of the table's definition in the
+//     catalog. The table is now pending, which means that its logged rows are skipped.
+//  2. When the log has reached that place, snapshotWhole compares the digest with the catalog. If they differ, the
+//     table was altered again, and it goes back to step 1.
+//  3. Otherwise the catalog describes the table as it is at the position. The table gets that definition, and is read.
+//
+// A table that fails its checks is unfit, and is stopped. Events about tables are held until their transaction's
+// position is saved. "Whole" in a function's name marks the variant for Capture. A consumer that is a log skips fewer
+// rows; see log_tables.go.
 
 // pending reports whether the rows of a captured table are skipped.
 func (f *follower) pending(id string) bool {
@@ -27,7 +38,8 @@ func (f *follower) pending(id string) bool {
 	return t == nil || t.Definition == nil || t.Stopped || f.Logs() && f.awaitsCopy(id) || !f.Logs() && f.At.Queued(id)
 }
 
-// hold keeps an event about a table until the next position.
+// hold keeps an event about a table until savePosition emits it together with the position. It does nothing if schema
+// is nil, because the consumer has never heard of that table.
 func (f *follower) hold(kind capture.EventKind, schema, previous *capture.TableSchema) {
 	if schema != nil {
 		f.held = append(f.held, capture.Item{Kind: kind, From: &capture.RowOrigin{Definition: schema}, Previous: previous})
@@ -49,7 +61,8 @@ func (t *mysqlTable) digest() string {
 	if t.problem != nil {
 		return t.problem.Error()
 	}
-	// Positions have digests, so these stay the fields that release 0.5 has printed. The details include the others.
+	// Checkpoints store digests, so the hashed fields must remain those that release 0.5 has hashed. t.details covers the
+	// fields that were added to Column since.
 	type printed struct {
 		Name, Place, Type, Unsigned, Charset, Size, Labels, Scale, ID, Added any
 	}
@@ -60,7 +73,9 @@ func (t *mysqlTable) digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, columns, t.key, t.details)))
 }
 
-// reload voids the rows of a table, and schedules a snapshot for when the log has reached the present. It stops a table that is unfit.
+// reload schedules a snapshot of a table for when the log has reached its present end, and holds an EventReload, which
+// tells the consumer to discard the table's rows. It also adds a table that is new, and resumes one that was stopped.
+// If the table is unfit, it stops the table instead. reason completes the sentence "a table is read again, because".
 func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reason string) error {
 	now, err := f.describe(ctx, name)
 	if err != nil {
@@ -87,6 +102,7 @@ func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reaso
 	if schema := f.At.Captured[id].Definition; schema != nil && f.Logs() {
 		return f.copyAgain(ctx, name, schema, reason)
 	}
+	// No second EventReload is needed while an earlier snapshot has not begun, unless it is for a Recopy with a Group.
 	waits := slices.ContainsFunc(f.At.Snapshots, func(s capture.Snapshot) bool { return s.Table == id && s.After == nil })
 	if schema := f.At.Captured[id].Definition; schema != nil && (!waits || f.Group != "" || slices.Contains(f.At.Read, id)) {
 		f.Context.Log.Info("a table is read again, because "+reason, "table", name.String())
@@ -262,6 +278,10 @@ func (f *follower) awaitLastRows(ctx context.Context) error {
 }
 
 // wholeDecoder returns the decoder for the rows of a table map, or nil if they are skipped.
+//
+// It also checks the map against the tracked layout. If they differ, the table was altered by a statement that is not
+// in the log, and is reloaded. If the catalog still agrees with the layout, a reload would not help, so the table is
+// stopped.
 func (f *follower) wholeDecoder(ctx context.Context, m *replication.TableMapEvent) (*rowDecoder, error) {
 	name := nameOf(m)
 	id := f.id(name)
@@ -323,12 +343,16 @@ func (f *follower) sendWhole(ctx context.Context, d *rowDecoder, e capture.Item)
 		}
 	}
 	e.From, e.Whole, e.Undivided = &d.RowOrigin, e.Before != nil, !keyed
+	// An insert may find its key at the consumer if a query has read the row ahead of the log, if an earlier session has
+	// emitted it, or if the consumer may have rows that were rolled back.
 	replayed := f.At.Behind || f.repeats || f.txn.revocable || len(f.At.Prepared) > 0
 	e.Replaces = e.Kind == capture.EventUpdate || e.Kind == capture.EventInsert && keyed && replayed
 	return f.Send(ctx, e)
 }
 
-// repairable returns a table whose rolled-back rows can be read again. Otherwise it reloads the table, and returns nil.
+// repairable returns the catalog's table, from which repair (transaction.go) can read the rows with these keys. That
+// needs a list of keys, and a table that is not pending and still has the tracked columns and key. Otherwise repairable
+// reloads the table, and returns nil.
 func (f *follower) repairable(ctx context.Context, id string, keys [][]string) (*mysqlTable, error) {
 	captured := f.At.Captured[id]
 	t, err := f.describe(ctx, captured.QualifiedName)

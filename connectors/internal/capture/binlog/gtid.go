@@ -18,6 +18,11 @@ import (
 
 // This file finds the position in the log of whichever server answers. A set of GTIDs is valid on every server of a
 // replication topology. A file and an offset are valid only on the server that wrote them.
+//
+// A GTID is the global ID of a transaction, and the position has the set of those that were read. A session calls
+// checkServer first. A job without state then calls begin, which takes the end of the log or the configured start.
+// Every session passes through resume, which notices a failover by the server's ID. The methods for an earlier start
+// are in start.go.
 
 // checkServer verifies that the server logs all changes with whole rows.
 func (f *follower) checkServer(ctx context.Context) error {
@@ -66,7 +71,8 @@ func (f *follower) logStatus(ctx context.Context) ([]*string, error) {
 	return rows[0], nil
 }
 
-// end returns the end of the log. With MariaDB or with GTIDs, queries already see all transactions before it.
+// end returns the end of the log. gtids is the set of executed transactions if the server is MySQL with GTIDs, and nil
+// otherwise. With MariaDB or with GTIDs, queries already see all transactions before it.
 func (f *follower) end(ctx context.Context) (at capture.Place, gtids *string, err error) {
 	if f.flavor == protocol.MySQLFlavor {
 		status, err := f.logStatus(ctx)
@@ -115,6 +121,8 @@ func (f *follower) begin(ctx context.Context) error {
 		}
 		stable = slices.EqualFunc(before, tables, func(a, b *mysqlTable) bool { return a.digest() == b.digest() })
 	}
+	// With a configured start, the position will be moved back from end, and the layouts may then be newer than the
+	// position.
 	end, earlier := f.At.Place(), f.Start != capture.BinlogStart{}
 	for _, t := range tables {
 		if f.Options != nil {
@@ -148,7 +156,11 @@ func (f *follower) begin(ctx context.Context) error {
 	return f.survey(ctx, tables, end)
 }
 
-// resume checks that the position is valid on this server, and gives it GTIDs if it has none yet.
+// resume checks that the position is valid on this server, gives it GTIDs if it has none yet, and sets f.gtids.
+//
+// After a failover, the new server must have every transaction that the job has read, and reading resumes by GTIDs
+// alone. The places of the position, of its snapshots and of its tables refer to the previous server's log, so resume
+// clears them. It schedules a new snapshot of each table without a key that has depended on them.
 func (f *follower) resume(ctx context.Context) (err error) {
 	moved := f.At.ServerID != f.serverID
 	switch f.gtids = nil; {
@@ -197,6 +209,7 @@ func (e *serverBehind) Error() string {
 
 func (e *serverBehind) Unwrap() error { return io.EOF }
 
+// checkCaughtUp returns a serverBehind error unless the server has executed all transactions in f.gtids.
 func (f *follower) checkCaughtUp(ctx context.Context) error {
 	text := "SELECT @@global.gtid_executed"
 	if f.flavor == protocol.MariaDBFlavor {
@@ -228,6 +241,7 @@ func (f *follower) checkCaughtUp(ctx context.Context) error {
 	return nil
 }
 
+// errCaughtUp is not a failure. A handler of events returns it to stop reading the log.
 var errCaughtUp = errors.New("the log was read up to the wanted place")
 
 // gtidsAt returns the GTIDs of the transactions before a place, or nil if they cannot be known.

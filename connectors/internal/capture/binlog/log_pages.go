@@ -20,17 +20,31 @@ import (
 	"github.com/weirstream/weir/internal/backoff"
 )
 
-// This file reads the first copy of a table with a key, for a consumer that must get each change once; see capture/log.go. A page is the
-// result of one query for a range of keys. Start with exactPages, which repeats tryPage until the page's place in the log is certain.
+// This file reads the first copy of a table with a key, for a consumer that must get each change once; see
+// capture/log.go. A page is the result of one query for a range of keys. Each page must have its rows exactly as they
+// were at one place of the binary log, so that the replay can drop the changes up to there. exactPages repeats tryPage
+// until that place is certain.
 //
-// Each page of a log's first copy has the rows as they were at one place of the binary log. MariaDB reports that place for a
-// transaction of InnoDB. Otherwise the query lies between two places: all transactions before the low one were visible to it, and none
-// after the high one. The changes between them are merged into the page by key, which makes it that of the high place.
+// MariaDB reports the place for a transaction of InnoDB (beginInMariaDB). Otherwise the page is read within a window,
+// which is the part of the log between a low and a high place:
 //
-// MySQL logs a transaction a moment before queries see it, so the end of its log is not such a low place at once. But it commits in the
-// order of the log, and reports how many transactions are in that state. An earlier end is safe once as many have followed it.
+//  1. openWindow chooses the low place. The query must see all transactions before it.
+//  2. The query's transaction begins. For an engine without transactions, the query itself runs.
+//  3. closeWindow takes the end of the log as the high place, and collects the table's changes within the window. The
+//     query may have seen any of them, but none after the high place.
+//  4. merge replaces the query's rows with the collected ones, by key. That makes the page exact for the high place.
+//
+// For example, the window has an update of key 5 and a delete of key 7. The page gets the logged row for 5 and no row
+// for 7, whichever versions the query has returned.
+//
+// MySQL logs a transaction a moment before queries see it, so the end of its log is not a safe low place at once. But
+// it commits in the order of the log, so the invisible transactions are the last ones, and it reports an upper bound of
+// their number. If that is n, a place is safe if at least n logged transactions follow it. So a retry keeps its low
+// place, and lets the log grow past it.
 
-// These begin a ColumnOrder that has the labels of its column. Any other has SQL that converts a parameter to the column's type.
+// enumOrder and setOrder begin the ColumnOrder of an ENUM or a SET. The labels follow, separated by NUL. Apart from
+// these, IntegerOrder and Bytewise, a ColumnOrder is SQL that converts a parameter to the column's type, so that the
+// server can compare two values.
 const enumOrder, setOrder = "#enum\x00", "#set\x00"
 
 // orderOf returns how the server sorts the key of a table.
@@ -95,7 +109,8 @@ func (f *follower) above(ctx context.Context, order []capture.ColumnOrder, key, 
 	return false, nil
 }
 
-// exactCopy describes the first copy of a log's table with a key.
+// exactCopy describes a copy whose pages must be exact: the first copy of a table with a key, for a consumer that is a
+// log.
 type exactCopy struct {
 	order  []capture.ColumnOrder
 	innoDB bool
@@ -303,7 +318,9 @@ func readAhead(read func(row func([]*string) bool) error) (func(row func([]*stri
 // window has the changes of a table between two places.
 type window struct {
 	low, high capture.Place
-	// When the log had reached checked, so many of its transactions were not yet visible, at most.
+	// checked is the end of the log when the window was opened. invisible is an upper bound of the transactions before
+	// checked that queries could not see yet. It is counted down for each transaction between low and checked. If it stays
+	// above 0, one before low may have been invisible.
 	checked   capture.Place
 	invisible int
 	// rows has the last version of each row that was changed, by the text of its key. It is nil for one that was deleted.
@@ -415,7 +432,12 @@ func (r *exactReader) collect(ctx context.Context, w *window, h *replication.Eve
 	return nil
 }
 
-// merge fills a page with the rows of its query, of which there are at most limit, and with the changed ones in their place.
+// merge fills a page with the rows that read returns, of which there are at most limit. changed is window.rows. A row
+// whose key is in changed is left out, and the rows of changed that lie in the page's range of keys are added at the
+// end.
+//
+// If the query has stopped at its limit or overflowed, that range ends at the last key read, which is stored in p.Cut.
+// The page's own rows no longer show where the next page must begin.
 func (r *exactReader) merge(
 	ctx context.Context, p *capture.SnapshotPage, changed map[string][]*string, limit int, read func(row func([]*string) bool) error,
 ) error {

@@ -25,19 +25,26 @@ import (
 //   - The rows of an XA transaction are emitted at its XA COMMIT. The position records where they are, in case they must be read again.
 //
 // Rows of engines without transactions are logged apart from the transaction that wrote them, so no rollback concerns them.
+//
+// The parts work together as follows. admit gets each event first, and keeps it in the binlogGate, whose outcome notes
+// what was rolled back. release passes the waiting events to handle, without the rows that were undone. foresee is the
+// reading ahead, and decideDeferred handles XA COMMIT and XA ROLLBACK.
 
 // mostWaitingBytes bounds the logged size of the events that wait for the end of their transaction, and also that of the events which
 // wait for an XA COMMIT. Decoded rows take up to ten times as much.
 const mostWaitingBytes = 4 << 20
 
-// outcome collects what the events of one transaction say about its rows. It numbers the rows events of all tables from 0.
+// outcome collects what the events of one transaction say about its rows. It numbers the rows events of all tables from
+// 0. For example, this transaction leaves undone as [[1, 3]], so only the events 0 and 3 take effect:
+//
+//	rows 0, SAVEPOINT a, rows 1, rows 2, ROLLBACK TO a, rows 3, COMMIT
 type outcome struct {
-	start  capture.Place
-	bounds binlogTransaction
-	rows   int
+	start  capture.Place     // of the transaction's first event
+	bounds binlogTransaction // finds its beginning and its end
+	rows   int               // the number of rows events so far
 
 	savepoints []savepoint
-	undone     [][2]int // ascending ranges of rows events, without their ends
+	undone     [][2]int // the rolled-back rows events, as ascending half-open ranges
 	// uncertain says that a ROLLBACK TO names no savepoint of the log. The server compares these names by a collation.
 	uncertain bool
 	// prepared has the ID of an XA transaction whose outcome is logged later.
@@ -114,6 +121,7 @@ func (o *outcome) rollBackTo(name string) {
 	o.uncertain = true
 }
 
+// undoFrom marks the rows events from the number first up to the latest as rolled back.
 func (o *outcome) undoFrom(first int) {
 	for len(o.undone) > 0 && o.undone[len(o.undone)-1][0] >= first {
 		o.undone = o.undone[:len(o.undone)-1]
@@ -189,7 +197,7 @@ type preparedRows struct {
 // admit takes the next event of the log, and passes those on to handle whose outcome is known.
 func (f *follower) admit(ctx context.Context, e *replication.BinlogEvent) error {
 	g := &f.gate
-	if beginsAnother(e) && len(g.waiting) > 0 {
+	if beginsAnother(e) && len(g.waiting) > 0 { // the waiting transaction was cut off, so none of its rows count
 		g.undoFrom(0)
 		if err := f.release(ctx, &g.outcome); err != nil {
 			return err
@@ -214,7 +222,8 @@ func (f *follower) admit(ctx context.Context, e *replication.BinlogEvent) error 
 	case g.bytes <= mostWaitingBytes:
 		return nil
 	}
-	// The server may drop this connection while it is not read. The next session then need not read ahead again.
+	// Too many events wait, so a second connection reads ahead to the transaction's end. Meanwhile this connection is not
+	// read, and the server may drop it. f.foreseen outlasts the session, so that the next one need not read ahead again.
 	if f.foreseen == nil || f.foreseen.start != g.start || f.foreseenOn != f.serverID {
 		known, err := f.foresee(ctx, g.start, nil, capture.Place{File: g.start.File, Offset: math.MaxUint64}, func(*outcome) bool { return true })
 		if err != nil {
@@ -230,7 +239,9 @@ func (f *follower) admit(ctx context.Context, e *replication.BinlogEvent) error 
 	return f.release(ctx, g.known)
 }
 
-// release handles the waiting events, except for rows that do not take effect now.
+// release passes the waiting events to handle, and empties the gate. It leaves out the rows that o shows to be rolled
+// back, and all rows of a prepared XA transaction. It records such a transaction in Position.Deferred just before its
+// last event, whose handling saves the position.
 func (f *follower) release(ctx context.Context, o *outcome) error {
 	g := &f.gate
 	events := g.waiting
@@ -269,7 +280,8 @@ func (f *follower) lookout() *follower {
 	return &follower{Follower: f.Follower, Selection: f.Selection, config: f.config, flavor: f.flavor, skipsRows: true}
 }
 
-// foresee returns the outcome of the first wanted transaction. The other arguments are those of scan.
+// foresee reads the log on another connection, and returns the final outcome of the first transaction for which wanted
+// reports true. It fails with errNotInLog if there is none before end. The other arguments are those of scan.
 func (f *follower) foresee(
 	ctx context.Context, from capture.Place, after protocol.GTIDSet, end capture.Place, wanted func(*outcome) bool,
 ) (*outcome, error) {

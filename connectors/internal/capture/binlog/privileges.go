@@ -20,6 +20,14 @@ import (
 // on which the user has no privilege. So the layout of such a table is partial: it has the columns that the user may read, each with its
 // true place in a row, and does not tell how many others follow them. Layouts are compared with the catalog after DDL, when the source
 // starts, and when the user's privileges have changed.
+//
+// For example, a table has the columns (id, salary, name, notes), and the user may read id and name. The partial layout
+// has id at place 0 and name at place 2. The logged rows have four values, so the other two count as hidden
+// (MySQLTable.Hidden).
+//
+// reviewPrivileges notices new privileges, review finds the tables that they may affect, and align updates their
+// layouts. The catalog may be ahead of the log, so changesAhead checks for later DDL before its layout is trusted.
+// applyToPart follows an ALTER TABLE with a partial layout.
 
 // privilegeWords matches the statements that may change what the user may read.
 var privilegeWords = regexp.MustCompile(`(?i)\b(grant|revoke|privileges|role)\b`)
@@ -100,12 +108,19 @@ func (f *follower) alignWithCatalog(ctx context.Context, name capture.QualifiedN
 	return f.align(ctx, now)
 }
 
-// align adapts a table's layout to the columns that the user may read now. It is called between two transactions.
+// align adapts a table's tracked layout to the columns that the user may read now. now is the table in the catalog. It
+// is called between two transactions.
+//
+// If both layouts are complete, any difference normally comes from DDL that the log has yet to show, so nothing
+// changes. If either is partial, align takes the catalog's columns, but normally only once no DDL on the table follows
+// in the log. Capture then continues in alignWhole. The other sources fail if the user may no longer read a captured
+// column, and read the table again if one has appeared or moved.
 func (f *follower) align(ctx context.Context, now *mysqlTable) error {
 	id := f.id(now.QualifiedName)
 	t := *f.At.Captured[id]
 	same, contradicts := t.Layout.SamePlaces(now.all), t.Layout.Contradicts(now.all)
-	// Releases up to 0.5 have numbered the columns that they saw, and have taken the others for hidden ones at the end of the row.
+	// misplaced says that the layout is from a release up to 0.5, and has wrong places. Those releases numbered the
+	// readable columns consecutively, and took the others for hidden ones at the end of the row.
 	misplaced := !t.Partial && contradicts && (hiddenColumns(&t) > now.hidden ||
 		now.partial && !slices.ContainsFunc(t.Layout, func(c mysqltype.Column) bool { return !now.all.Has(c.Name) }))
 	switch {
@@ -172,8 +187,9 @@ func (f *follower) alignWhole(ctx context.Context, t capture.Table, now *mysqlTa
 	return f.reload(ctx, t.QualifiedName, reason)
 }
 
-// changesAhead returns the DDL on a table from the current transaction up to the end of the log. A statement that is no ALTER TABLE has
-// an empty change. If there is none, the catalog describes the table as it is at the current place.
+// changesAhead reads the log from the current transaction to its end, and returns one tableChange for each DDL
+// statement on a table. That is empty for a statement other than ALTER TABLE. A nil result means that the catalog
+// describes the table as it is at the current place.
 func (f *follower) changesAhead(ctx context.Context, name capture.QualifiedName) (all []tableChange, _ error) {
 	end, _, err := f.end(ctx)
 	from, after := f.At.Place(), f.gtids
@@ -214,7 +230,10 @@ func (f *follower) covers(n, table capture.QualifiedName) bool {
 	return f.id(n) == f.id(table) || f.id(n) == f.id(capture.QualifiedName{Schema: table.Schema})
 }
 
-// explains reports whether the columns that a logged row has beyond its complete layout can be hidden ones, which come last.
+// explains reports whether the extra columns of a logged row can be hidden ones. hidden is how many more columns the
+// row has than the layout of t. The layout is usable only if they come last, as those that the server adds for some
+// indexes do. explains reports false if neither the catalog nor later DDL accounts for them, which suggests that a
+// column was added without being logged.
 func (f *follower) explains(ctx context.Context, t *capture.Table, hidden int) (bool, error) {
 	if hidden == 0 || t.Partial || t.Hidden != nil {
 		return true, nil

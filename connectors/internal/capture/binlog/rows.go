@@ -26,7 +26,15 @@ type rowDecoder struct {
 	columns mysqltype.Layout
 }
 
-// rows emits the changes of a rows event.
+// rows emits the changes of a rows event for the current selection. It has three steps:
+//
+//  1. It finds the table's decoder, or builds one: with wholeDecoder for Capture, and with columnsOf for the other
+//     sources.
+//  2. It handles rows that are incomplete, because the writer's session has logged only some columns, or only the
+//     changed part of a JSON value. Capture reloads the table. The other sources fail for missing columns, and read
+//     partial values from the table when the transaction ends.
+//  3. It passes complete rows to sendRows. rowsForLog and sendWithoutKey come first where a change must not be emitted
+//     twice.
 func (f *follower) rows(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent) error {
 	if len(e.Rows) == 0 { // rows of other tables are not decoded, except in compressed transactions
 		return nil
@@ -149,6 +157,8 @@ func (f *follower) columnsOf(ctx context.Context, m *replication.TableMapEvent) 
 	}
 	t := *f.At.Captured[id]
 	all := t.Layout.Named(names, f.Columns)
+	// Without names, the number of columns selects the layout: the first that the rows match, allowing for hidden columns.
+	// Older has entries only in state from the single-table format.
 	if names == nil {
 		for _, l := range append([]mysqltype.Layout{t.Layout}, t.Older...) {
 			if hidden := int(m.ColumnCount) - len(l); hidden >= 0 && (t.Hidden == nil || hidden == *t.Hidden) && len(l) > 0 {
@@ -156,6 +166,7 @@ func (f *follower) columnsOf(ctx context.Context, m *replication.TableMapEvent) 
 				break
 			}
 		}
+		// If that choice rests on a new assumption, it is checked once, and recorded in the position.
 		if old := f.At.Captured[id]; all != nil && (old.Hidden == nil || old.Assumed != t.Assumed) {
 			if explained, err := f.explains(ctx, old, *t.Hidden); err != nil || !explained {
 				return nil, cmp.Or(err, errUnknownLayout(name))
@@ -181,7 +192,8 @@ func (f *follower) columnsOf(ctx context.Context, m *replication.TableMapEvent) 
 	return columns, nil
 }
 
-// sendRows emits the changes of an event. An update has the old and the new version of each row.
+// sendRows decodes the rows of an event, and emits their changes. The rows of an update come in pairs: the old version,
+// then the new one. Except for Capture, an update that changes the key is preceded by a delete of the old key.
 func (f *follower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	f.At.Committed = at
 	kind := capture.EventUpdate
@@ -222,6 +234,8 @@ func (f *follower) sendRows(ctx context.Context, d *rowDecoder, e *replication.R
 	return nil
 }
 
+// sendChange emits a change of a table with a key, for the sources other than Capture. If the change may have been
+// rolled back, it also records the key for repair.
 func (f *follower) sendChange(ctx context.Context, d *rowDecoder, row []*string, kind capture.EventKind, at flow.Time) error {
 	if f.txn.revocable {
 		f.txn.touch(d.id, capture.RowKey(row, f.KeyAt))

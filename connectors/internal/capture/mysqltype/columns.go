@@ -18,10 +18,19 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
+// The methods of Column and Layout serve three purposes:
+//
+//   - Giving a value the same text on both paths. Selected is its expression in a snapshot's query, and Text formats it
+//     from the log. Argument converts such a text back into a parameter of a query.
+//   - Judging ALTER TABLE, which logs no rows. KeepsValuesOf and HoldsAllOf tell whether it may have changed values.
+//   - Checking a layout against a table map (Named, Fits), or against another layout (Within, Contradicts). A table map
+//     is the event that precedes logged rows, and has the type code of each column.
+
 // Layout lists columns of a MySQL table. By default the log has values only by position, without names, signedness or
 // character sets.
 type Layout []Column
 
+// Column has what is needed to decode the values of one column. Checkpoints store it as JSON.
 type Column struct {
 	Name     string   `json:"name"`
 	Place    int      `json:"place"` // in a row; -1 for a column that the table lacks
@@ -67,9 +76,10 @@ func (c *Column) KeepsValuesOf(old *Column) bool {
 // integerBytes has the sizes of the integer types.
 var integerBytes = map[string]int{"tinyint": 1, "smallint": 2, "mediumint": 3, "int": 4, "bigint": 8}
 
-// HoldsAllOf reports whether every value of old fits c, provided that KeepsValuesOf holds.
+// HoldsAllOf reports whether every value of old fits c, provided that KeepsValuesOf holds. Outside of strict mode, the
+// server replaces a value that does not fit.
 func (c *Column) HoldsAllOf(old *Column) bool {
-	inBytes := func(c *Column) bool { return strings.HasSuffix(c.Type, "text") }
+	inBytes := func(c *Column) bool { return strings.HasSuffix(c.Type, "text") } // a TEXT's Length counts bytes, not characters
 	switch {
 	case c.NotNull && !old.NotNull, c.Unsigned && !old.Unsigned:
 		return false
@@ -87,7 +97,8 @@ func (c *Column) HoldsAllOf(old *Column) bool {
 	return c.Length-c.Scale >= old.Length-old.Scale
 }
 
-// ImpliedLength is the Length that a type has by its name. sized says that its definition has a number.
+// ImpliedLength returns the Length that follows from the name of the type, such as 255 for TINYTEXT. It returns 0 if
+// sized says that the definition has an explicit length.
 func (c *Column) ImpliedLength(sized bool) int {
 	switch name := strings.TrimSuffix(strings.TrimSuffix(c.Type, "text"), "blob"); {
 	case sized:
@@ -118,7 +129,8 @@ func (l Layout) Index(name string) int {
 
 func (l Layout) Has(name string) bool { return l.Index(name) >= 0 }
 
-// Pick returns the columns of these names, and fails for one whose values cannot be decoded.
+// Pick returns the columns with these names, in that order. A name that l lacks gets the Place -1, and is read as NULL.
+// Pick fails for a column whose values cannot be decoded.
 func (l Layout) Pick(names []string) (Layout, error) {
 	picked := make(Layout, len(names))
 	for i, name := range names {
@@ -221,8 +233,9 @@ func (c *Column) Selected() string {
 	}
 }
 
-// Argument returns a placeholder and its value, which compare with the column as the value of this text does
-// in ORDER BY.
+// Argument converts the text of a value into a placeholder and its parameter, for a condition on this column. A
+// comparison with them agrees with the column's ORDER BY, so a snapshot can continue after a key. For example, an ENUM
+// sorts by the number of its label, so the parameter is that number.
 func (c *Column) Argument(text string) (place string, value any) {
 	switch integer := c.IsInteger() || c.Type == "bit" || c.Type == "year"; {
 	case c.IsBytes():
@@ -327,7 +340,9 @@ func inet6Text(b [16]byte) string {
 	return strings.Join(groups[:start], ":") + "::" + strings.Join(groups[start+length:], ":")
 }
 
-// Integer formats a value that the log has as a signed integer of so many bits.
+// Integer formats a value that the log has as a signed integer of so many bits. For an ENUM, n is the number of the
+// label, from 1. For a SET, it has one bit for each label. An unsigned column or a BIT has its bits read without a
+// sign.
 func (c *Column) Integer(n int64, bits int) string {
 	switch {
 	case c.Type == "enum" && n > 0 && n <= int64(len(c.Labels)):
