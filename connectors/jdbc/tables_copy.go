@@ -11,10 +11,23 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
-// This file makes a new copy of a table. The copy is filled beside the table, which then gets only the rows that differ. So the table
-// keeps its indexes, privileges, views and triggers, and the values of the columns that others have added.
+// This file replaces the rows of a target when its source is copied again. createCopy creates a second table, the copy,
+// into which the pipeline writes the new snapshot while readers still see the old rows. swap then moves the rows into
+// the table, in one of three ways:
+//
+//   - If the key is unchanged, refill writes only the rows that differ.
+//   - If there is no key, or PostgreSQL's table gets another, replaceRows deletes all rows and inserts those of the
+//     copy.
+//   - If MySQL's table gets another key, or a column loses its values to a new type, exchange renames the copy to the
+//     table.
+//
+// The first two change the table in place, so it keeps its indexes, privileges, views and triggers. tables_foreign.go
+// keeps the values of the columns that others have added, and tables_reshape.go finds the DDL. In all statements, t is
+// the table and c is its copy.
 
-// checkCascades refuses a table whose deletes or updates would change other rows. The sink never updates a primary key.
+// checkCascades refuses a table to which a foreign key refers with CASCADE, SET NULL or SET DEFAULT, because a Swap's
+// deletes and updates would then change other rows. An ON UPDATE action is allowed if it refers to the primary key,
+// which the sink never changes.
 func (s *store) checkCascades(ctx context.Context, table replica.Name) error {
 	text := `WITH RECURSIVE parts(id) AS (SELECT to_regclass(format('%I.%I', $1::text, $2::text))::oid
 			UNION SELECT inhrelid FROM parts JOIN pg_inherits ON inhparent = id JOIN pg_class c ON c.oid = inhrelid AND relispartition)
@@ -108,8 +121,10 @@ func (s *store) swap(ctx context.Context, step *journal.Step) error {
 	return s.replaceRows(ctx, w, r)
 }
 
-// replaceRows reshapes the table of a Swap, gives it the rows of the copy, and drops that.
+// replaceRows reshapes the table of a Swap, gives it the rows of the copy, and drops the copy.
 func (s *store) replaceRows(ctx context.Context, w *swapping, r reshaping) (err error) {
+	// matches says that the rows of the table and the copy can be matched by key. before and after enclose the other
+	// statements. They lift NOT NULL from the columns that are NULL between their change of type and the refill.
 	var before, after, foreign []string
 	table, matches := w.table.quoted, len(w.Key) > 0 && !r.rekeyed
 	if !matches {
@@ -148,8 +163,9 @@ func (s *store) replaceRows(ctx context.Context, w *swapping, r reshaping) (err 
 	return s.dropLeftovers(ctx, w.Step)
 }
 
-// refilledKey is the key of an entry that says that a table has the rows of its copy. MySQL commits those before it drops the copy, and a
-// repeated Swap would take their values for a user's.
+// refilledKey is the key of an entry which records that a table of MySQL already has the rows of its copy. The DROP
+// TABLE of the copy first commits those rows, together with the entry. If the Swap is then repeated, the entry keeps it
+// from mistaking the copied values of a new column for values that a user has written.
 func refilledKey(step *journal.Step) string {
 	return fmt.Sprintf("refilled/%s/%x/", step.From.Table, step.Version)
 }
@@ -187,8 +203,11 @@ func (s *store) insertCopied(w *swapping, values, foreign []string) string {
 	return fmt.Sprintf("%s SELECT %s FROM %s c", head, strings.Join(values, ", "), s.quoted(w.From))
 }
 
-// refill makes the table t equal to its copy c, which has the same key. It deletes the rows that the copy lacks, updates those that
-// differ, and inserts the new ones. values has an expression over c for each field.
+// refill makes the table t equal to its copy c, which has the same key. It deletes the rows that the copy lacks,
+// updates those that differ, and inserts the new ones. values has an expression over c for each field.
+//
+// The update can violate another unique index, as when two rows have exchanged their values. refill then rolls back,
+// saves the foreign columns in the copy, and deletes and inserts the differing rows instead.
 func (s *store) refill(ctx context.Context, w *swapping, values []string) error {
 	table, copied := w.table.only(), s.quoted(w.From)
 	var joins, equal, sets, foreign []string
@@ -242,7 +261,9 @@ func (s *store) replaced(step *journal.Step) string {
 	return s.quoted(replica.Name{Database: step.From.Database, Table: step.From.Table + "_old"})
 }
 
-// exchange puts the copy in the place of a table of MySQL, which cannot change a key or void a column within a transaction.
+// exchange replaces a table of MySQL with its copy by renaming both. It is used if the key changes or a column loses
+// its values, because MySQL cannot make those changes in one transaction with the new rows. It refuses a table with
+// triggers or foreign keys, which the copy would lack.
 func (s *store) exchange(ctx context.Context, w *swapping, r reshaping) error {
 	const attached = `SELECT CONCAT('trigger ', trigger_name) FROM information_schema.triggers
 		WHERE event_object_schema = ? AND event_object_table = ?

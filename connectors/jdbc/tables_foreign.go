@@ -87,7 +87,8 @@ func (s *store) differsByKey(w *swapping, column string) string {
 		w.table.only(), kind, s.quoted(w.From), join, name, s.exactText("t."+name), s.exactText("c."+name))
 }
 
-// foreignColumns returns the foreign columns that are not generated. Afterwards the copy has them all, with their defaults.
+// foreignColumns prepares the copy to receive the values of the foreign columns, and returns the names of those that
+// are not generated. Afterwards the copy has all of these, filled with their defaults.
 func (s *store) foreignColumns(ctx context.Context, w *swapping) (names []string, _ error) {
 	prepare := s.prepareInPostgres
 	if s.db.IsMySQL() {
@@ -108,7 +109,9 @@ func (s *store) foreignColumns(ctx context.Context, w *swapping) (names []string
 	return names, nil
 }
 
-// prepareInPostgres gives the copy a foreign column that was added meanwhile. An identity gets its numbers from the table's sequence.
+// prepareInPostgres adds the foreign column c to the copy, if the table has got it after the copy was created. An
+// identity column is always created again, as a plain column that takes its numbers from the table's sequence. A
+// generated column is only reported.
 func (s *store) prepareInPostgres(ctx context.Context, w *swapping, c database.ColumnInfo) (generated bool, _ error) {
 	const text = `SELECT is_generated = 'ALWAYS', is_identity = 'YES', CASE is_identity
 			WHEN 'YES' THEN format('nextval(%L)', pg_get_serial_sequence(format('%I.%I', table_schema, table_name), column_name::text))
@@ -124,8 +127,9 @@ func (s *store) prepareInPostgres(ctx context.Context, w *swapping, c database.C
 		s.db.Names(c.Name), c.Type, initial))
 }
 
-// prepareInMySQL gives the copy a foreign column that was added meanwhile, also a generated one, since the copy may replace the table.
-// Any other gets its default again, because an interrupted Swap may have committed the values of carry.
+// prepareInMySQL adds the foreign column c to the copy, if the table has got it after the copy was created. That
+// includes a generated column, since the copy may replace the table. An ordinary column that the copy already has is
+// reset to its default, because an interrupted Swap may have committed the values of carry.
 func (s *store) prepareInMySQL(ctx context.Context, w *swapping, c database.ColumnInfo) (generated bool, _ error) {
 	const text = `SELECT COALESCE(generation_expression, '') <> '', extra LIKE '%auto_increment%',
 			is_nullable = 'YES' OR column_default IS NOT NULL
@@ -160,7 +164,9 @@ func (s *store) onlySetting(w *swapping, sets ...string) string {
 	return "c." + strings.Join(sets, ", c.")
 }
 
-// sharedKey returns the fields of the table's key, or else of the copy's, if both tables have them all.
+// sharedKey returns the fields by which the rows of the table are matched with those of the copy. It prefers the
+// table's key, if the copy has all its columns. Otherwise it returns the copy's key, if the table has all of those
+// columns, or else nil.
 func (w *swapping) sharedKey() []string {
 	old := slices.DeleteFunc(w.Names(nil), func(name string) bool { return w.stored(name) < 0 || w.have[w.stored(name)].KeyPosition == 0 })
 	switch {
@@ -198,9 +204,14 @@ func (s *store) sharedJoin(w *swapping) (join, columns string) {
 	return strings.Join(joins, " AND "), strings.Join(names, ", ")
 }
 
-// keepForeign writes the values of the foreign columns into the copy, before a Swap replaces all rows. It returns the columns that it has
-// saved. With sameKey, a row that the copy lacks was deleted. Otherwise the row may only have another key, so keepForeign refuses to lose
-// its values unless a user has requested the copy.
+// keepForeign writes the values of the foreign columns into the copy, before a Swap replaces all rows. It returns the
+// columns that it has saved, which are none if there is no shared key.
+//
+// With sameKey, a row that the copy lacks was deleted, so its values may go. Otherwise the row may only have got
+// another key. Unless a user has requested the copy, keepForeign then refuses the Swap if a column would lose values:
+//
+//   - A row with a value other than NULL or the default has no matching row in the copy.
+//   - Rows with the same shared key have different values, of which only one could be kept.
 func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]string, error) {
 	foreign, err := s.foreignColumns(ctx, w)
 	if err != nil {
@@ -210,7 +221,8 @@ func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]s
 	// Without Was, any column may have been the pipeline's.
 	for i := 0; i < len(foreign) && !sameKey && !w.Requested && w.Was != nil; i++ {
 		name, copied := s.db.Names(foreign[i]), s.quoted(w.From)
-		// Each row of the copy has the default. An empty copy has no row for any value.
+		// rows selects the table's rows whose value is neither NULL nor the default. d supplies the default, which each row
+		// of the copy has. If the copy is empty, all rows were deleted, and none is selected.
 		rows := fmt.Sprintf("%s t JOIN (SELECT %s FROM %s LIMIT 1) d ON t.%[2]s IS NOT NULL AND (d.%[2]s IS NULL OR %[4]s <> %[5]s)",
 			w.table.only(), name, copied, s.exactText("t."+name), s.exactText("d."+name))
 		loses := "EXISTS (SELECT 1 FROM " + rows + ")"
@@ -231,7 +243,8 @@ func (s *store) keepForeign(ctx context.Context, w *swapping, sameKey bool) ([]s
 	return foreign, s.carry(ctx, w, foreign, join)
 }
 
-// carry writes the values of foreign columns into the rows of the copy that a condition joins with those of the table.
+// carry writes the values of the foreign columns from the rows of the table into the rows of the copy that match them
+// by the condition join.
 func (s *store) carry(ctx context.Context, w *swapping, foreign []string, join string) error {
 	if len(foreign) == 0 {
 		return nil

@@ -23,7 +23,8 @@ var (
 	spellings    = strings.NewReplacer(" without time zone", "", "timestamp with time zone", "timestamptz")
 )
 
-// spelled returns a type in a form in which the catalog and typeOf agree.
+// spelled normalizes a type, so that the server's spelling and that of typeOf can be compared. For example, "INT(11)"
+// becomes "int".
 func (s *store) spelled(declared string) string {
 	declared, _, _ = strings.Cut(strings.ToLower(declared), " character set")
 	if s.db.IsMySQL() && (declared == "boolean" || declared == "tinyint(1)") {
@@ -32,8 +33,9 @@ func (s *store) spelled(declared string) string {
 	return spellings.Replace(displayWidth.ReplaceAllString(declared, "$1"))
 }
 
-// bounds returns the values that a declared type takes. It reports false for a type that may take the text of any value, such as text,
-// uuid or a numeric without a precision: only the server can tell what fits there.
+// bounds returns the SQL type whose values a column of the declared type can hold. It reports false for a type that may
+// take the text of any value, such as text, uuid or a numeric without a precision. Only the server can tell what fits
+// there.
 func (s *store) bounds(declared string) (types.Type, bool) {
 	if element, isArray := strings.CutSuffix(declared, "[]"); isArray {
 		t, bounded := s.bounds(element)
@@ -50,8 +52,11 @@ func (s *store) bounds(declared string) (types.Type, bool) {
 	return t, !t.IsText() && !t.IsBytes() && declared != "numeric"
 }
 
-// retypes reports whether a column with a declared type must get the type of a field of a step. It must if the source's type has
-// changed, unless a user has chosen a type that holds the new values too.
+// retypes reports whether a column, which has the type declared, must be altered to the type of the step's field at. It
+// must if the source's type has changed, unless a user has chosen a type that may hold the new values too.
+//
+// For example, the source changes a column from SMALLINT to INT. The target's column is altered if it is still
+// SMALLINT, and stays as it is if a user has made it BIGINT.
 func (s *store) retypes(step *journal.Step, at int, declared string) bool {
 	field, want, was := step.Fields[at], s.spelled(s.typeOf(&step.Shape, at)), step.Before()
 	if s.spelled(declared) == want {
@@ -105,12 +110,16 @@ func (s *store) modification(ctx context.Context, table replica.Name, c database
 // reshaping is how a table gets the columns and the key of a CreateCopy or a Swap.
 type reshaping struct {
 	statements []string
-	// voided are the columns that lose their values, because these cannot be converted. rekeyed means that the key is another, or voided.
+	// voided has the columns that get a type to which their values cannot safely be converted. PostgreSQL sets them to
+	// NULL until the copy's values arrive, and in MySQL the copy replaces the table. rekeyed says that the key gets other
+	// columns, or that one of its columns is voided. The old rows then cannot be matched with the new ones by key.
 	voided  []database.ColumnInfo
 	rekeyed bool
 }
 
-// reshaping compares a step with a table that has the columns have. The result is empty once its statements have run.
+// reshaping returns the DDL that gives step.Table, whose present columns are have, the columns and the key of the step.
+// It does not run the DDL. Columns are renamed first, and most other changes share one ALTER TABLE. Once the statements
+// have run, another call finds nothing to change, so a step can be repeated.
 func (s *store) reshaping(ctx context.Context, step *journal.Step, have []database.ColumnInfo) (r reshaping, err error) {
 	if !step.Reshaped {
 		return r, nil

@@ -16,9 +16,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/readback"
 )
 
-// This file tells package pipeline in advance which messages the brokers would refuse. It creates no topic.
+// This file tells package pipeline in advance which messages the brokers would refuse, so that it can stop one table
+// and let the others continue. WriteAccess checks a topic's existence, rights and size limit, and SizeProblem checks
+// one message against the limits. No request here creates a topic.
 
-// WriteAccess describes what a topic takes. It is for package pipeline. A transaction needs the right Read too, for its mark.
+// WriteAccess reports whether the user may write to a topic, and how large its messages may be. It is for package
+// pipeline. A transactional writer needs the right Read too, because each transaction also commits an offset (I3). A
+// refusal is returned in Access.Problem, and not as an error.
 func (c *Cluster) WriteAccess(ctx context.Context, topic string, transactional bool) (a readback.Access, err error) {
 	err = c.administer(ctx, "describing the topic "+topic, func(ctx context.Context, admin *kadm.Client) error {
 		m, err := admin.Metadata(kadm.WithAuthorizedOps(ctx), topic)
@@ -56,8 +60,10 @@ type refusedRecord struct {
 func (e *refusedRecord) Error() string { return e.err.Error() }
 func (e *refusedRecord) Unwrap() error { return e.err }
 
-// HidesCause reports whether a message was refused for a size or a right that WriteAccess and SizeProblem do not show. It is for package
-// pipeline.
+// HidesCause is for package pipeline, which calls it after a message was refused for its size or for a missing right.
+// It reports true if WriteAccess and SizeProblem do not show the cause, so that a restarted job would pass its checks
+// and fail again. It reports false if they do show it, if the right has been granted since, or if the brokers cannot be
+// asked.
 func (c *Cluster) HidesCause(ctx context.Context, refusal error, transactional bool) bool {
 	e, ok := errors.AsType[*refusedRecord](refusal)
 	if !ok {
@@ -133,6 +139,8 @@ func (c *Cluster) SizeProblem(m *Message, maxBytes int) string {
 	return ""
 }
 
+// savedByCompression returns by how many bytes the producer's codec shrinks a value. A topic's limit applies to the
+// compressed size.
 func (c *Cluster) savedByCompression(value []byte) int {
 	compressor, _ := kgo.DefaultCompressor(*cmp.Or(c.tuning.codec, new(kgo.SnappyCompression()))) // the codec has been checked
 	if compressor == nil {

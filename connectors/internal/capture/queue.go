@@ -13,12 +13,18 @@ import (
 // A follower pauses while this many events or rows, or this many bytes of values, wait for the subtask.
 const queueEvents, queueBytes = 8192, 16 << 20
 
-// While changes come more slowly than it reads them, Capture lets them gather, because waking for each would cost more than decoding it.
-// The subtask waits for GatherTime or gatherEvents after it has emptied the queue, and the follower of PostgreSQL for GatherTime after it
-// has emptied the socket. With waves, all sources gather in the queue, and a PacedConn does the waiting at the socket.
+// When changes arrive more slowly than they are read, waking a goroutine for each would cost more than decoding it. So
+// Capture lets them gather, in two places:
+//
+//   - After it has emptied the queue, the subtask waits for GatherTime, or until gatherEvents are queued.
+//   - After it has emptied the socket, the follower of PostgreSQL waits for GatherTime.
+//
+// If the job has waves (connectors.Waves), the other sources gather in the queue too, and a PacedConn does the waiting
+// at the socket.
 const GatherTime, gatherEvents = 4 * time.Millisecond, 1024
 
-// Item holds the data of an Event, a gap or a new position. The first two may also carry the position that follows them.
+// Item is an element of a Queue. It holds the data of an Event, a gap or a new position. A gap reports that rows have
+// changed which the log does not list. An event or a gap may also carry, in At, the position that follows it.
 type Item struct {
 	Kind     EventKind // 0 for a gap or a position
 	Whole    bool      // see Event
@@ -85,7 +91,11 @@ func newChangeQueue(wake func()) *Queue {
 	return &Queue{wake: wake, room: make(chan struct{}, 1), closed: make(chan struct{})}
 }
 
-// push adds an event, and reports whether the follower should now wait for room.
+// push adds an item, and reports whether the follower should now wait for room. It never blocks. A mere position is
+// attached to the last waiting item, where it replaces any earlier position, so positions do not fill the queue.
+//
+// push wakes the subtask if the queue was empty. If the subtask is gathering, it does so only for a full queue, for
+// gatherEvents items or for a batch.
 func (q *Queue) push(e Item) (full bool) {
 	q.mu.Lock()
 	n := len(q.events)
@@ -113,8 +123,12 @@ func (q *Queue) push(e Item) (full bool) {
 	return full
 }
 
-// take returns the waiting events, and reuses the memory of used. The error applies once there are no more events. If there
-// are none, gather says that the caller comes back after GatherTime, and need not be woken for a few.
+// take returns all waiting items, and tells the follower that there is room. used is the result of the previous call,
+// whose memory is reused. The error is the one that has ended the follower, and the caller must act on it only when no
+// items are returned.
+//
+// gather promises that, if there are no items, the caller polls again after GatherTime. push then does not wake it for
+// just a few.
 func (q *Queue) take(used []Item, gather bool) (events []Item, _ error) {
 	clear(used)
 	q.mu.Lock()

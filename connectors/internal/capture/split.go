@@ -26,8 +26,9 @@ import (
 // The split also influences when checkpoints are taken. It holds them back within a transaction (yields). It requests one at the first
 // position, before any row is emitted, and another when the output has become a consistent state of the database (pass).
 
-// A checkpoint waits for the end of a transaction until that has this many rows, or for this long. The time keeps the
-// checkpoints of a job with a slow sink within their timeout. Only tests change them.
+// A checkpoint waits for the end of a transaction, unless the transaction has more than MostHeldRows rows or the wait
+// has lasted longestHold. The time limit keeps the checkpoints of a job with a slow sink within their timeout. Only
+// tests change them.
 var (
 	MostHeldRows = 1_000_000
 	longestHold  = time.Minute
@@ -81,7 +82,9 @@ func NewLogReader[T any](ctx connectors.ReaderContext, r *Reader, convert conver
 	return &logReader[T]{r, convert}
 }
 
-// Completed implements connectors.Acknowledged.
+// Completed implements connectors.Acknowledged. It sets Durable from the position in a completed checkpoint. If the
+// split is waiting for its first position to be saved, Completed lets it continue. It decodes only the start of the
+// state, so the fields that it reads must precede Captured in Position.
 func (r *Reader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
 	var at struct {
 		LSN       uint64
@@ -104,7 +107,8 @@ func (r *Reader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
 	}
 }
 
-// LostAdvice says how to go on without the job's position.
+// LostAdvice returns the advice for an error which says that the job cannot resume from its position. That is
+// Options.LostAdvice if it is set, and otherwise general.
 func (r *Reader) LostAdvice(general string) string {
 	if len(r.Selections) > 0 && r.Selections[0].Options != nil {
 		return cmp.Or(r.Selections[0].Options.LostAdvice, general)
@@ -184,6 +188,8 @@ type changeSplit[T any] struct {
 	overdue  bool
 }
 
+// Poll emits queued items until it has passed about most rows. It returns early if a waiting checkpoint can be taken,
+// and emits nothing until a completed checkpoint has the first position (I2).
 func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.Status, flow.Time, error) {
 	s.overdue = s.deadline != 0 && s.Context.Clock.Now() >= s.deadline
 	gathers := s.tables != nil || s.paces()
@@ -232,7 +238,12 @@ func (s *changeSplit[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.St
 	return connectors.More, flow.MinTime, nil
 }
 
-// pass moves the position past an event.
+// pass records that an item was emitted, and takes over its position if it has one. Until the next position, a snapshot
+// row is remembered in copied, because its key tells a checkpoint where the snapshot resumes. Any other event puts the
+// split ahead of its position.
+//
+// pass requests a checkpoint at the job's first position. It requests another when the output has become a consistent
+// state of the database, after a snapshot or after a checkpoint that was not consistent.
 func (s *changeSplit[T]) pass(e *Item) {
 	if s.tables != nil {
 		s.tables.note(e, s.now)
@@ -265,10 +276,15 @@ func (s *changeSplit[T]) pass(e *Item) {
 	}
 }
 
-// yields holds checkpoints back within a transaction. It reports whether one has waited, and can be taken now.
+// yields holds checkpoints back within a transaction. It reports whether a checkpoint is waiting and can be taken now,
+// in which case Poll must return.
 //
-// A transaction of PostgreSQL is divided only where the position counts its rows. One of MySQL is read again from its start,
-// except for the rows of tables without a key, which are counted too.
+// Beyond MostHeldRows or longestHold, a checkpoint may divide the transaction:
+//
+//   - In PostgreSQL, it still waits for the next position, which counts the emitted messages so that a restore can skip
+//     them.
+//   - In MySQL, it is taken at once, and a restore reads the transaction again from its start. Only after an Undivided
+//     change, which must not be repeated, does it wait for the next position.
 func (s *changeSplit[T]) yields() bool {
 	if s.Context.HoldCheckpoint == nil {
 		return false
@@ -294,6 +310,8 @@ func (s *changeSplit[T]) nextPoll() flow.Time {
 	return s.Context.Clock.Now().Add(flow.Duration(StatusEvery))
 }
 
+// Position encodes the state for a checkpoint: the last position that was passed, advanced to the last emitted row of a
+// snapshot. It adds the progress that the job's status shows.
 func (s *changeSplit[T]) Position() []byte {
 	at := *s.at
 	if s.copied.Row != nil {

@@ -8,14 +8,21 @@ import (
 	"github.com/weirstream/weir/connectors/internal/chunked"
 )
 
-// The log and the snapshots share one goroutine. This file decides whose turn it is. It does no I/O and
-// reads no clock; turns_follower.go acts on its decisions.
+// The log and the snapshots share one goroutine, so they take turns. This file decides whose turn it is. It does no I/O
+// and reads no clock; turns_follower.go acts on its decisions. A pending snapshot is described with these terms:
 //
-// Once a snapshot has begun, the changes of its table are emitted between the turns. For a log, only those of the keys that were read
-// are. Those of a table without a key wait for its last row: see turns_keyless.go. A snapshot is blocked while a lock or an open
-// transaction is in its way. The other snapshots and the log then go ahead.
+//   - It yields if it takes turns with the log. Otherwise it is read to its end at once.
+//   - It is due once the log has reached its NotBefore, unless its table is postponed.
+//   - It is blocked while a lock or an open transaction is in its way. The other snapshots and the log then go ahead.
+//   - It is paused once the log has had a turn since the snapshot began.
+//   - It is open if it keeps a transaction open between its turns, as that of a table without a key does.
 //
-// A turn begins by waiting until queries see every transaction that the log has shown, so no page is older than a change before it.
+// Once a snapshot has begun, the changes of its table are emitted between its turns. If the consumer is a log, that
+// applies only to the keys that were already read. The changes of a table without a key wait for the snapshot's last
+// row: see turns_keyless.go.
+//
+// A turn begins by waiting until queries see every transaction that the log has shown. So no page overwrites an emitted
+// change with an older row.
 
 const (
 	// Starting a session takes seconds with thousands of tables. The turn after it lasts setUpShare times as long, up to longestSetUp.
@@ -80,8 +87,11 @@ func (t *turns) begin(now int64, setUp time.Duration) {
 	t.endsAt = now + int64(max(t.length, min(setUpShare*setUp, longestSetUp)))
 }
 
-// next returns the index of the snapshot to read now, or -1 if it is the log's turn. Snapshots that are due and not blocked are read in
-// order, except that a paused one lets small new ones go first, and those with an open transaction. The snapshots of one table never
+// next returns the index of the snapshot to read now, or -1 if it is the log's turn. The log keeps its turn within a
+// transaction and, if the first snapshot yields, until it has reached ResumeAt.
+//
+// next chooses the first snapshot that is due and not blocked. If that one is paused, a later one may go first: a small
+// one that is not paused, so that it does not wait for a large table, or an open one. The snapshots of one table never
 // overtake each other.
 func (t *turns) next(p *Position, now int64) int {
 	if len(p.Snapshots) == 0 || p.Within != nil {
@@ -127,8 +137,9 @@ func (p *Position) bringForward(i int) {
 	p.Snapshots = slices.Concat(p.Snapshots[i:i+1], p.Snapshots[:i], p.Snapshots[i+1:])
 }
 
-// block postpones a snapshot. costly says that the attempt has delayed the log or the server's other clients. It returns true once for each
-// wait, when that has lasted long enough to be reported.
+// block records why a snapshot cannot be read, and sets the time of its next try. costly says that the attempt has
+// delayed the log or the server's other clients, so the pause grows with the time waited. It returns true once for each
+// wait, when the caller should report it: after a costly attempt, or after reportedAfter.
 func (s *Snapshot) block(reason string, costly bool, now int64) (report bool) {
 	w := &s.Wait
 	if w.reason == "" {

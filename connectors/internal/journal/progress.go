@@ -9,9 +9,13 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-// This file has the record that the committer keeps on the target's server. Commits are repeated after a failure, and the record says
-// which of their steps are already applied. It also reveals a job that was restored from too old a checkpoint, or a server that has lost
-// commits (begin), and it remembers the stopped targets (admit).
+// This file has the progress record, which the committer keeps on the target's server. A commit is the steps of one
+// checkpoint, and an attempt is one run of the sink between two restores. The record has three purposes:
+//
+//   - Commits are repeated after a failure. Each step has a version, and the record says up to which version they are
+//     applied.
+//   - It reveals a job that was restored from too old a checkpoint, or a server that has lost commits (begin).
+//   - It remembers the stopped targets, which are those that have refused a step (admit).
 
 // maxWriters is how many attempts a progress record remembers. A checkpoint has the pending commits of a few at most.
 const maxWriters = 100
@@ -37,7 +41,7 @@ type turn struct {
 	From   uint64 `json:"from"`
 }
 
-// stop is a step that a target has refused.
+// stop is the state of a stopped target. Version is that of the step that the target has refused, and Reason says why.
 type stop struct {
 	Version uint64 `json:"version"`
 	Reason  string `json:"reason"`
@@ -50,7 +54,8 @@ type stop struct {
 	Kept *Shape `json:"kept,omitempty"`
 }
 
-// miss records that the target does not get a step.
+// miss records that a step is not applied to the target. The first missed change of the definition makes the table
+// Diverged. After a missed Create or Rename, the table with the target's name may belong to somebody else.
 func (p *stop) miss(s *Step) {
 	if !p.Diverged && s.changesDefinition() {
 		p.Diverged, p.Kept = true, s.kept()
@@ -88,7 +93,11 @@ func (p *progress) writerOf(n uint64) (writer string) {
 var errOlderCheckpoint = connectors.Permanent(errors.New("the target has changes from after the restored checkpoint; resume from the " +
 	"pipeline's latest checkpoint, or start it without one"))
 
-// begin checks that a commit is the next one, or one that has begun before.
+// begin checks that a commit is the next one, or repeats one that has begun before, and records it.
+//
+// A repeated commit must come from the attempt that made it first. For example, attempt A has made the commits 1 to 4,
+// and B has made 5 and 6. A restored checkpoint may repeat B's commit 6. But a commit 5 of attempt C shows that C was
+// restored from a checkpoint before B's commits, which the target already has.
 func (p *progress) begin(c *commit) error {
 	switch writer := p.writerOf(c.N); {
 	case c.N > p.N+1:
@@ -106,9 +115,15 @@ func (p *progress) begin(c *commit) error {
 
 func (s *Step) changesDefinition() bool { return s.Action != Write && s.Action != Truncate }
 
-// admit reports whether a step is to be applied, and updates the stop of its target (I3). A stopped target skips its writes until a
-// CreateCopy begins a new copy, whose Swap ends the stop. If the table has missed a schema change, admit modifies s to start from the
-// shape that the table really has.
+// admit reports whether a step is to be applied, and updates the stop of its target (I3). A stopped target skips its
+// steps, with these exceptions:
+//
+//   - A CreateCopy begins a new copy, whose steps are applied, and whose Swap ends the stop. If the table is Foreign, a
+//     user must have requested the copy.
+//   - A Drop of the table ends the stop. It is applied, as is a Rename, unless the table has Diverged.
+//   - A Drop of a copy is always applied.
+//
+// If the table has Diverged, admit modifies s to start from the shape that the table really has.
 func (p *progress) admit(s *Step) bool {
 	stop := p.Stopped[s.Target]
 	switch {

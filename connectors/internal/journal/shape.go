@@ -39,12 +39,14 @@ func (s *Shape) IndexOf(name string) int {
 	return slices.IndexFunc(s.Fields, func(f types.Field) bool { return f.Name == name })
 }
 
-// shown is the part of a Layout that readers see while a new copy is made.
+// shown has the fields and the key that a target had when its new copy began. Readers of the table see those until the
+// Swap, while the target's Layout already describes the copy.
 type shown struct {
 	Fields []replica.Field `json:"fields"`
 	Key    []int           `json:"key,omitempty"` // IDs of fields
 }
 
+// shape converts v, whose key has IDs of fields, to a Shape, whose key has indexes. It returns nil if v is nil.
 func (v *shown) shape() *Shape {
 	if v == nil {
 		return nil
@@ -68,7 +70,12 @@ func (t *target) visible() *shown {
 	return &shown{slices.Clone(t.Fields), t.Key}
 }
 
-// compare tells a CreateCopy or a Swap how the copy differs from the table.
+// compare sets the fields of a CreateCopy or a Swap that say how the copy differs from the table: Reshaped, Requested,
+// Was and Renamed.
+//
+// A field counts as renamed if the table has its ID under another name. That is so only if the table lacks the new name
+// and the copy lacks the old one. For example, a column a that becomes b is renamed. If a and b exchange their names,
+// neither is, and each is matched with the table's column of the same name.
 func (t *target) compare(s *Step) {
 	s.Reshaped, s.Requested, s.Was = t.Reshaped, t.Requested, t.Shown.shape()
 	for _, f := range t.Fields {
@@ -86,7 +93,8 @@ func (t *target) compare(s *Step) {
 	}
 }
 
-// Before returns the shape that an Alter, a CreateCopy or a Swap changes, or nil if that is not known.
+// Before returns the shape that the table had before an Alter, a CreateCopy or a Swap, or nil if that is not known. An
+// Alter stores only the shape after it, so Before undoes its Edit.
 func (s *Step) Before() *Shape {
 	if s.Action != Alter {
 		return s.Was

@@ -17,8 +17,12 @@ type Identity struct {
 	Absent  bool   `json:"absent,omitempty"`
 }
 
-// Succeeds reports whether an earlier topic seems deleted. A topic of another cluster may be its replica. The caller must confirm an
-// absence, because a broker that lags or has just started does not know all topics.
+// Succeeds reports whether the topic that had the identity earlier seems to have been deleted, given its present
+// identity i. That is so if the same cluster now lacks the topic, or has it with another ID. It reports false for
+// another cluster, whose topic may be a replica of the earlier one.
+//
+// If i is Absent, the caller must confirm that, because a broker that lags or has just started does not know all
+// topics.
 func (i Identity) Succeeds(earlier Identity) bool {
 	return earlier.ID != "" && i.Cluster == earlier.Cluster && (i.Absent || i.ID != "" && i.ID != earlier.ID)
 }

@@ -188,8 +188,16 @@ const (
 	CopiesRows
 )
 
-// Start decides how the source of a batch begins in a target. It returns a copy of the target's Layout that records the decision, and on
-// which Bind then calls Follow.
+// Start decides what happens to the rows of a target when the source of a batch is bound to it. It returns a copy of
+// the target's Layout that records the decision, and on which Bind then calls Follow. There are three cases:
+//
+//   - The batch is the Reload of a requested copy (Layout.Regroup). The first such source begins a new copy, and the
+//     target's other sources write into that.
+//   - The batch is no Reload (Layout.Join). The rows stay, unless an earlier source of the same name has left them and
+//     the policy allows removing them. They are then deleted, or replaced by a new copy if the same table is selected
+//     again and the job takes snapshots.
+//   - The batch is any other Reload (Layout.Empty). A new copy replaces the rows, unless they must be kept, as in an
+//     archive. A source that is new to a merged target just adds its rows.
 func (l *Lifecycle[T, F]) Start(record T, b *Batch) (*Layout, Start, error) {
 	source, warn, next := b.Table, l.Warner(record), record.target().Clone()
 	switch begins, joins, err := next.Regroup(b, warn); {
@@ -198,6 +206,7 @@ func (l *Lifecycle[T, F]) Start(record T, b *Batch) (*Layout, Start, error) {
 	case begins:
 		return next, CopiesRows, nil
 	}
+	// returns says that a source of this name has left the target before. left is the ID that it had.
 	left, returns := next.Left[source.Source]
 	if b.Kind != Reload {
 		switch emptied, err := next.Join(source, l.Options.Policy, warn); {
@@ -270,7 +279,8 @@ func (l *Lifecycle[T, F]) Remove(record T) {
 	l.Targets, l.Changed = slices.DeleteFunc(l.Targets, func(other T) bool { return other == record }), true
 }
 
-// Stop stops a source, and those whose new copy it was part of. Its error is that of Stops.Stop.
+// Stop stops a source. If a new copy of a merged target was waiting for its snapshot, that copy cannot be completed, so
+// the target's other sources are stopped too. The error is that of Stops.Stop.
 func (l *Lifecycle[T, F]) Stop(source *Table, reason error) error {
 	delete(l.announced, source.ID)
 	if err := l.Stops.Stop(source, reason); err != nil {
@@ -280,7 +290,7 @@ func (l *Lifecycle[T, F]) Stop(source *Table, reason error) error {
 	return l.stopBroken()
 }
 
-// StopSources stops the sources of a target, other than those with some IDs.
+// StopSources stops all sources of a target, apart from those whose IDs are in except.
 func (l *Lifecycle[T, F]) StopSources(record T, reason error, except ...uint64) error {
 	names := record.target().Names
 	for _, id := range slices.Sorted(maps.Keys(names)) {

@@ -7,12 +7,22 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// The catalog may be adopted before the log has reached the last changes of a table that was dropped. A mirror loses that table anyway.
-// For a log or an archive, it lingers in the position with its last definition, until the log has passed the drop.
+// This file decides when a dropped table leaves the position. The follower may adopt a catalog that lacks the table
+// before it has read the table's last changes from the log. A mirror loses the table anyway, but a log or an archive
+// needs those changes. For them the table lingers: it stays in the position with its last definition, until the log has
+// passed the drop. The exact LSN of the drop is unknown, so Table.DroppedBy has the end of the log at the time when the
+// drop was noticed.
 
-// lingers decides whether a table that the adopted catalog lacks stays in the position. It returns the table's entry, or nil if the table
-// is to be released now. gone says that the table was dropped, and not merely deselected. kept has the tables that remain, and now is the
-// end of the log.
+// lingers decides whether a table that the adopted catalog lacks stays in the position. It returns the table's entry,
+// or nil if the table is to be released now. gone says that the table was dropped, and not merely deselected. kept has
+// the tables of the position that the catalog still has, and now is the end of the log.
+//
+// A dropped table whose changes have not been read up to the drop lingers, with these exceptions:
+//
+//   - The consumer is a mirror.
+//   - The consumer is a log, and the table's first copy is still pending, so it can never be completed.
+//   - The consumer is an archive, and the table is stopped, or has no key and a pending snapshot.
+//   - The consumer is an archive, and one of kept was renamed, and now has the table's name or target.
 func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *capture.Table {
 	entry := *f.At.Captured[id]
 	entry.DroppedBy = cmp.Or(entry.DroppedBy, now)

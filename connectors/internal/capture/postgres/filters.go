@@ -12,14 +12,23 @@ import (
 // This file warns of row filters that may have hidden changes between two readings of the catalog. An entry is a row of
 // pg_publication_rel, which adds one relation to one publication.
 //
-// A partition that is published through its table can get an entry of its own with a row filter, and lose it again. Neither the catalog nor
-// the log shows that afterwards, but the server's statistics count the inserts and deletes of pg_publication_rel. If both exceed those that
-// the job has seen, an entry has come and gone. It may have been any, so the tables with such partitions only get a warning.
+// A partition that is published through its table can get an entry of its own with a row filter, and lose it again.
+// Neither the catalog nor the log shows that afterwards, but the server's statistics count the inserts and deletes of
+// pg_publication_rel. So each reading compares two pairs of numbers:
+//
+//   - Counted has the inserts and deletes according to the statistics.
+//   - Expected has those that the job can account for, because it has seen the entries appear or disappear.
+//
+// For example, both are 5 inserts and 1 delete at one reading. The next reading finds one new entry, so it expects 6
+// and 1. If the statistics have 7 and 2, another entry has come and gone. That entry may have been of any table and any
+// publication, so the tables that could have been affected only get a warning.
 
 // settleSeconds is how long the statistics may lag. A difference that lasts longer has another cause, such as a rollback.
 const settleSeconds = 60
 
-// pgReadingQuery returns the fields of a CatalogReading, and the number of entries above the OID $1.
+// pgReadingQuery returns the oldest running transaction, the number of entries, the highest OID that they have had, the
+// inserts and deletes in the statistics, the number of new entries, and the time. $1 is the highest OID of the previous
+// reading.
 const pgReadingQuery = `SELECT txid_snapshot_xmin(txid_current_snapshot()), count(*), GREATEST(max(oid::bigint), $1::bigint),
 		pg_stat_get_tuples_inserted('pg_publication_rel'::regclass), pg_stat_get_tuples_deleted('pg_publication_rel'::regclass),
 		count(*) FILTER (WHERE oid::bigint > $1::bigint), extract(epoch FROM now())::bigint
@@ -32,7 +41,8 @@ type pgReading struct {
 	missedEntry bool
 }
 
-// beginReading must precede the other queries of a reading.
+// beginReading counts the entries, and compares them with the reading in the position. It must precede the other
+// queries of a reading, so that CatalogReading.Oldest holds for all of them.
 func (f *follower) beginReading(ctx context.Context) (pgReading, error) {
 	rows, err := f.query(ctx, pgReadingQuery, fmt.Sprint(f.At.Reading.Newest))
 	if err != nil {
@@ -46,9 +56,12 @@ func (f *follower) beginReading(ctx context.Context) (pgReading, error) {
 	}, count(5)), nil
 }
 
-// compareReadings computes which statistics the new reading, is, should show after the changes that the job has seen since the reading
-// was. added is the number of new entries. An entry was missed if the server has counted both more inserts and more deletes than
-// expected. The statistics lag behind the catalog by some seconds.
+// compareReadings sets Expected in the new reading, is, from the previous one, was. added is the number of new entries.
+// An entry was missed if the server has counted both more inserts and more deletes than expected. Expected then takes
+// the counted values, so that each missed entry is reported once.
+//
+// The statistics lag behind the catalog by some seconds, so a difference is carried over to the next reading. It is
+// forgotten when nothing has changed for settleSeconds.
 func compareReadings(was, is capture.CatalogReading, added int64) pgReading {
 	added = max(added, is.Entries-was.Entries) // OIDs wrap around
 	counted, seen := is.Counted, capture.RowCounts{Inserted: added, Deleted: was.Entries + added - is.Entries}

@@ -10,9 +10,13 @@ import (
 
 // This file detects gaps: changes of a captured table that the server has not sent.
 //
-// The server decodes each change with the publication as it was then, and skips what that did not have. So a publication that is right
-// today may have left a gap. The position keeps the identities of the catalog's rows that publish each table. Whatever takes a table out,
-// filters it or stops publishing an operation replaces one of these rows, even if it is undone later.
+// The server decodes each change with the publication as it was at the time of the change, and skips the changes that
+// it did not publish. So a publication that is right today may have left a gap, as when a table was removed from it for
+// an hour and then added again.
+//
+// To notice that, the position keeps the identities of the catalog rows that publish each table (capture.Publishing).
+// Any statement that removes a table, filters it or stops publishing an operation replaces one of these rows. Undoing
+// the statement does not bring the old row back.
 
 // gapReason is why Capture reads a table again after such a gap.
 const gapReason = "the log may lack some of its changes: its publication was altered, or the table was stopped"
@@ -29,7 +33,13 @@ func (f *follower) hasGap(old *capture.Table, t *pgTable) bool {
 	return false
 }
 
-// wasRepublished reports whether a table is published by other rows of the catalog than the position has for it.
+// wasRepublished reports whether the publication may have left out changes of a table since the position recorded it.
+// That is so in these cases:
+//
+//   - noteSkipped has marked the table.
+//   - The publication was dropped and created again.
+//   - The publication's row was altered, and no new owner or publish_generated_columns explains that.
+//   - The table, or a partition that it still has, is published by none of the entries that published it before.
 func (f *follower) wasRepublished(t *pgTable) bool {
 	if !f.knows(t) || f.SnapshotOnly || t.problem != nil {
 		return false
@@ -50,7 +60,8 @@ func (f *follower) wasRepublished(t *pgTable) bool {
 	return false
 }
 
-// whyRepublished says why Capture must read a table again because of its publication. It is empty if it need not.
+// whyRepublished says why Capture must read a table again because of its publication: the table has a gap, or a column
+// list no longer leaves out one of its older columns. It is empty if there is no reason.
 func (f *follower) whyRepublished(old *capture.Table, t *pgTable) string {
 	if f.hasGap(old, t) {
 		return gapReason
@@ -74,7 +85,8 @@ func noteSkipped(p *capture.Position) {
 	p.Captured, p.Catalog = captured, ""
 }
 
-// missingPublication has the routines of the server that fail if the publication did not exist at the place of the log that it decodes.
+// missingPublication has the names of the server's C functions that report an error if the publication did not exist
+// yet at the LSN being decoded. They tell that error from others with the same code.
 var missingPublication = []string{"get_publication_oid", "GetPublicationByName"}
 
 // publicationMissed handles the warning with which PostgreSQL 18 skips changes from a time when the publication did not exist.

@@ -12,25 +12,37 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// The changes of a table without a key cannot be applied twice. So its snapshot must have exactly the rows that one transaction sees:
-// the position records which other transactions that has seen, and the log skips those.
+// This file reads the snapshot of a table without a key; start with snapshotWithoutKey.
 //
-// If the table is only appended to, most of its rows are read before that transaction, in ranges of blocks. These are the old rows: those
-// written before a chosen transaction ID. The position has a checksum of their places and writers. The transaction computes that again
-// on the server. If it is the same, the rows emitted are those that the transaction sees, and it only reads the newer ones. Otherwise the
-// table is voided, and the transaction reads all of it. Further readers import its snapshot, as those of pg_dump do.
+// Without a key, a change cannot be applied twice. So the snapshot must have exactly the rows that one transaction
+// sees. Position.Seen records which other transactions were visible to it, and their changes are skipped in the log.
+//
+// A long transaction cannot be resumed after a failure. So a large table that is only appended to is read in two
+// phases:
+//
+//   - readOldRows chooses a transaction ID, the cut. The rows written before it are the old rows. It reads those in
+//     ranges of disk blocks, with a separate query for each range, and adds up a hash of each row in the position.
+//   - readInTransaction opens the transaction, and has the server compute the same sum. If the sums are equal, the
+//     emitted rows are exactly the old rows that the transaction sees, so it reads only the newer ones. Otherwise the
+//     table is voided, and the transaction reads all of it.
+//
+// Any other table has only the second phase. In that phase, parallel readers import the transaction's snapshot, as
+// those of pg_dump do.
 
-// isOld is the condition for an old row. A frozen row keeps its writer's ID, which may have wrapped around; it then counts as newer.
+// isOld returns the SQL condition for an old row. It compares the ID of the transaction that has written the row, xmin,
+// with the cut, modulo 2^32. A frozen row keeps its xmin, which may have wrapped around. It then counts as newer, which
+// is harmless because both phases use the same condition.
 func isOld(b *capture.BlockProgress) string {
 	return fmt.Sprintf("((xmin::text::bigint - %d) & 4294967295) >= 1073741824", b.Cut)
 }
 
-// rowHash identifies a version of a row by its place, its writer and its file, in which CLUSTER may have moved it to another's place.
+// rowHash returns an SQL expression that identifies a version of a row by its ctid, its xmin and the table's file
+// number. The file number is needed because CLUSTER may move a row to the ctid that another row had.
 func (t *pgTable) rowHash() string {
 	return fmt.Sprintf("hashtidextended(ctid, xmin::text::bigint # (SELECT pg_relation_filenode(%d)::bigint << 32))", t.OID)
 }
 
-// leastBlocks is the size of 1 MiB, up to which one transaction reads a whole table.
+// leastBlocks is 1 MiB in blocks of the default size. A table up to that size is not divided into ranges of blocks.
 const leastBlocks = 128
 
 // pgBlocks describes the file of a table.
@@ -71,7 +83,8 @@ func (b *pgBlocks) bound(_ context.Context, after []string, rows int) ([]string,
 	return nil, nil
 }
 
-// blockRange continues a condition with the blocks of a page.
+// blockRange returns the text that, appended to a WHERE condition, limits it to the blocks from p.After up to, but not
+// including, p.UpTo.
 func blockRange(p *capture.SnapshotPage) string {
 	text := fmt.Sprintf(" AND ctid >= '(%s,0)'", p.After[0])
 	if p.UpTo != nil {
@@ -112,6 +125,7 @@ func (f *follower) readOldRows(ctx context.Context, t *pgTable) error {
 	return f.ScanTable(ctx, s)
 }
 
+// readBlocks fills a page with the old rows in its range of blocks, and adds their hashes to p.Sum.
 func (f *follower) readBlocks(ctx context.Context, t *pgTable, old *capture.BlockProgress, p *capture.SnapshotPage) error {
 	text := fmt.Sprintf("SELECT %s, %s FROM %s WHERE %s%s", t.rowHash(), t.selectList(), t.own(), isOld(old), blockRange(p))
 	p.Whole = true
@@ -127,9 +141,10 @@ const pgNoIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = 0"
 
 func (t *pgTable) lockStatement() string { return "LOCK TABLE " + t.own() + " IN ACCESS SHARE MODE" }
 
-// readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over.
+// readInTransaction reads the rows that readOldRows has left. If it is interrupted, the whole snapshot starts over. It
+// returns capture.ErrTurnOver if the scan has paused with its transaction open.
 func (f *follower) readInTransaction(ctx context.Context, t *pgTable) error {
-	// The lock precedes the transaction's snapshot, for which a table that is rewritten in between would be empty.
+	// The lock is taken before the transaction's snapshot. A table that was rewritten between the two would look empty.
 	visible, err := f.beginSnapshot(ctx, pgNoIdleTimeout, t.lockStatement())
 	if err := f.unlessAltered(ctx, t, err); err != nil {
 		return err
@@ -219,7 +234,9 @@ func (f *follower) readAll(ctx context.Context, text string, p *capture.Snapshot
 	})
 }
 
-// remainingRows returns the condition for the rows that the open transaction must read, and whether those emitted so far are void.
+// remainingRows returns the SQL condition for the rows that the open transaction must read. voids says that the rows
+// emitted so far no longer count: either an earlier transaction was interrupted, or the sum of the old rows has
+// changed.
 func (f *follower) remainingRows(ctx context.Context, t *pgTable) (condition string, voids bool, _ error) {
 	old, interrupted := f.At.Snapshots[0].Blocks, f.At.Seen[t.id()] != nil
 	if old == nil || interrupted {

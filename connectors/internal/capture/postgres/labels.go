@@ -10,9 +10,16 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// The catalog cannot tell an enum's label that was added and then renamed from one that was added with its present name. So Capture looks
-// for the labels of each logged row in the catalog. If one is missing, the table is read again. Otherwise the position records the enum's
-// present version, against which types.go notices a later rename.
+// This file notices renamed enum labels that types.go cannot. types.go compares the labels that the position knows with
+// the catalog, so it misses a label that was both added and renamed between two readings. For example, the label 'sent'
+// is added, a row gets it, and it is renamed to 'shipped'. The catalog just shows a new label 'shipped', while the log
+// has the row with 'sent'.
+//
+// So checkLabels looks up the labels of each logged row in the catalog. If one is missing, the table is read again.
+// Otherwise the position records the enum's present version, against which types.go notices a later rename.
+//
+// The log has values as text, and labels may be nested in arrays, composite types, domains and ranges. A pgShape
+// describes that nesting, and eachLabel follows it to parse the text.
 
 // firstUserOID is the lowest OID of a type that is not built in.
 const firstUserOID = 16384
@@ -22,7 +29,9 @@ const pgShapeQuery = `SELECT typtype, COALESCE(atttypid, rngsubtype, NULLIF(typb
 	FROM pg_type t LEFT JOIN pg_range ON rngtypid = t.oid LEFT JOIN pg_attribute ON attrelid = typrelid AND attnum > 0 AND NOT attisdropped
 	WHERE t.oid = $1::oid ORDER BY attnum`
 
-// pgShape says where the text of a value has labels. It is nil for a type without enums.
+// pgShape is the tree of the types that a type consists of. It is nil for a type without enums. For example, an array
+// of a composite type (integer, enum) has the kind "b" and one part. That part has the kind "c", and its parts are nil
+// and a shape of the kind "e".
 type pgShape struct {
 	oid   uint64
 	kind  string // pg_type.typtype: "e" enum, "d" domain, "c" composite, "r" range, "m" multirange, "b" array
@@ -41,6 +50,7 @@ type pgEnumColumn struct {
 	shape *pgShape
 }
 
+// shapeOf returns the shape of a type, or nil if the type contains no enum. The result is cached for the session.
 func (f *follower) shapeOf(ctx context.Context, oid uint64) (*pgShape, error) {
 	if s, known := f.shapes[oid]; known || oid < firstUserOID {
 		return s, nil
@@ -166,7 +176,8 @@ func (f *follower) findLabel(ctx context.Context, t *pgTable, label pgLabel, col
 	return f.reloadNow(ctx, t, "a label of the enum of its column "+column+" was renamed")
 }
 
-// readLabels notes the present labels of an enum, and adds the new ones to its version in the position.
+// readLabels adds the present labels of an enum to f.labels. If labels were only added since the enum's version in the
+// position, it updates that version. After a rename it leaves the version, so that types.go still finds the difference.
 func (f *follower) readLabels(ctx context.Context, t *pgTable, enum uint64) error {
 	rows, err := f.query(ctx, "SELECT enumlabel, xmin FROM pg_enum WHERE enumtypid = $1::oid ORDER BY oid", fmt.Sprint(enum))
 	if err != nil {

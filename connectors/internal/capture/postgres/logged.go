@@ -10,8 +10,13 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// The rows in the log may be older than the definition that Capture has adopted. Where converting them would lose something, a mirror
-// reads the table again. A log gets them with the types, the key and the dropped columns that they had, after an EventSchema for those.
+// This file emits rows with the schema that they had when they were logged. It is used only if the consumer is a log.
+//
+// Rows in the write-ahead log may be older than the definition that Capture has adopted, and converting them may lose
+// something, such as the values of a column that was dropped since. A mirror can read the table again, but a log must
+// get each change as it happened. So keepAsLogged builds a temporary definition for such rows, and show emits an
+// EventSchema whenever the next event has another definition than the previous one. The position keeps the adopted
+// definition, to which showPresent returns.
 
 // pgTypeNameQuery returns the ColumnSchema.Type of a type with a modifier, or text for a type that is gone.
 const pgTypeNameQuery = `WITH RECURSIVE base (type, modifier, depth) AS (SELECT $1::oid, $2::int, 0
@@ -26,7 +31,8 @@ func (f *follower) typeName(ctx context.Context, c pgLoggedColumn) (string, erro
 	return *rows[0][0], nil
 }
 
-// unknownColumns is the first ID for the columns that only the log knows. The number of a column is at most 1,600.
+// unknownColumns is the first ID for logged columns whose numbers are unknown. It cannot collide with the number of a
+// column, which is at most 1,600.
 const unknownColumns = 10_000
 
 // keepAsLogged gives r a table definition with the types, the key and the dropped columns that its rows had when they were logged.
@@ -36,6 +42,7 @@ func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescript
 	schema.Columns = slices.Clone(schema.Columns)
 	history, loggedKey := cmp.Or(t.history, &capture.History{}), !partition && d.identity != 'f'
 	var key []int
+	// Add the logged columns that were dropped since or were in the key, and restore the logged types.
 	for i, logged := range d.columns {
 		at, former, inKey := slices.Index(r.places, i), history.Former[d.names[i]], loggedKey && logged.inKey
 		if at < 0 && (t.has(d.names[i]) || !slices.Contains(history.Dropped, former) && !inKey) { // any other column may be withheld
@@ -56,6 +63,8 @@ func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescript
 			key = append(key, at)
 		}
 	}
+	// Use the logged key. If the description does not tell it, the rows have no key when a column of the present one is
+	// newer than they are.
 	slices.Sort(key)
 	isNewer := func(at int) bool { return r.places[at] < 0 && !t.Attributes[schema.Columns[at].Name].Generated }
 	if loggedKey && !slices.Equal(key, slices.Sorted(slices.Values(schema.Key))) {
@@ -71,6 +80,7 @@ func (f *follower) keepAsLogged(ctx context.Context, r *pgRelation, d pgDescript
 	if slices.Equal(schema.Columns, t.Definition.Columns) && slices.Equal(schema.Key, t.Definition.Key) {
 		return nil
 	}
+	// Only r gets the new definition. Its rows cannot be looked up if their key is no longer that of the table.
 	entry := *f.At.Captured[t.id()]
 	entry.Definition = &schema
 	r.table = f.tableOf(&entry)
@@ -108,7 +118,9 @@ func (f *follower) show(t *pgTable) {
 	}
 }
 
-// showPresent returns to the definitions of the position, with which each session begins.
+// showPresent emits an EventSchema for each table that was last shown with a temporary definition. It is called before
+// a session ends or reads snapshots, because both the next session and the snapshots use the definitions of the
+// position.
 func (f *follower) showPresent() {
 	for _, oid := range slices.Sorted(maps.Keys(f.shown)) {
 		f.show(f.tables[oid][0])

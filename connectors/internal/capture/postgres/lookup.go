@@ -14,15 +14,21 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// The log lacks unchanged TOAST values and generated columns, so they are read from the table. If a later transaction has changed the
-// row, they may be newer than the rest of it, until the log reaches that transaction. The checkpoints of Capture wait for that, and
-// those of the other sources are not complete before.
+// This file fills in the values that the log lacks: unchanged TOAST values and generated columns. A look-up is a query
+// that reads them from the table by the row's key. Start with fillIn.
+//
+// A look-up sees the present row. If a later transaction has changed that, the emitted row mixes newer values with
+// older ones, until the log reaches that transaction. The follower is then said to look ahead. Meanwhile, Capture
+// withholds its positions so that checkpoints wait. The other sources take their checkpoints, but do not report them as
+// a consistent state.
 
-// longestLookAhead bounds that wait, which rows that are updated all the time would extend for as long as the job is behind.
+// longestLookAhead bounds how long checkpoints wait after a look-ahead. Without it, rows that are updated all the time
+// would delay them for as long as the job lags behind the server.
 const longestLookAhead = 10 * time.Second
 
-// fillIn replaces the omitted values of a row whose tuple is logged. It reports false if the change is to be left out, because the row is
-// gone. If tables must not wait for each other, it returns capture.ErrLocked for a locked one.
+// fillIn replaces the omitted values of row, whose tuple begins at logged. If the row is no longer in the table, it
+// tries to compute them as generated columns. It reports false if that fails too, in which case the caller must not
+// emit the row. If tables must not wait for each other, it returns capture.ErrLocked for a locked one.
 func (f *follower) fillIn(ctx context.Context, r *pgRelation, logged message, row []*string) (found bool, err error) {
 	if found, err = f.complete(ctx, r.table, row); err == nil && !found {
 		found, err = f.generate(ctx, r, logged, row)
@@ -70,7 +76,9 @@ func (f *follower) complete(ctx context.Context, t *pgTable, row []*string) (fou
 	return true, nil
 }
 
-// lookUp returns the current row of a key, or nil.
+// lookUp returns the current row of a key, or nil. It uses the row that the current batch has read, if there is one
+// (lookup_batch.go). It calls lookAhead if the row is gone, or was written by another transaction than the current one.
+// If the user may not read the writer's ID, Capture assumes another writer, and the other sources do not.
 func (f *follower) lookUp(ctx context.Context, t *pgTable, key []string) ([]*string, error) {
 	f.lookUps.gathers = true
 	row := f.lookUps.rows[lookUpKey{t, capture.QuotedKey(key)}]
@@ -104,7 +112,7 @@ func (t *pgTable) lookUpFrom() string {
 	return strings.Replace(t.selectFrom(), "SELECT", "SELECT "+writer+",", 1)
 }
 
-// amongKeys returns the condition for the rows with some keys.
+// amongKeys returns the SQL condition for the rows that have one of the keys. The values are written as literals.
 func (t *pgTable) amongKeys(keys [][]string) string {
 	var alternatives []string
 	for _, key := range keys {

@@ -11,12 +11,19 @@ import (
 	"github.com/weirstream/weir/connectors/internal/capture"
 )
 
-// Once a transaction has needed a look-up, its further rows are gathered, and one query for each table reads those that need one.
+// This file saves a round trip for each row in transactions that need many look-ups (lookup.go).
+//
+// After a transaction's first look-up, take holds back its further row messages in a batch. The batch ends when it is
+// full, or at any other kind of message, such as the commit. lookUpAll then reads the rows whose values are missing,
+// with one query for each table. Finally the messages are decoded in order as usual, and lookUp finds their rows in the
+// batch.
 
-// A batch has at most so many messages. Its messages, and the rows that were read for them, each take about so many bytes at most.
+// A batch ends at lookUpMessages messages, or when they have lookUpBytes. lookUpAll also stops reading a table's rows
+// once all rows together have lookUpBytes.
 const lookUpMessages, lookUpBytes = 256, 8 << 20
 
-// pgDataHeader is the length of what precedes the letter of a message of pgoutput.
+// pgDataHeader is the length of the header of an XLogData message: the letter 'w', two LSNs and a time. The pgoutput
+// message follows, and begins with its own letter.
 const pgDataHeader = 25
 
 // lookUpBatch holds the messages that wait for a shared look-up. gathers is set from a transaction's first look-up until the next
@@ -59,7 +66,8 @@ func isRowMessage(data []byte) bool {
 	return len(data) > pgDataHeader && data[0] == 'w' && bytes.IndexByte([]byte("IUD"), data[pgDataHeader]) >= 0
 }
 
-// lookUpAll reads the rows that some messages lack values of.
+// lookUpAll fills lookUps.rows with the current rows of the inserts and updates among messages that have omitted
+// values.
 func (f *follower) lookUpAll(ctx context.Context, messages [][]byte) error {
 	keys := map[*pgTable][][]string{}
 	for _, data := range messages {
@@ -89,7 +97,8 @@ func (f *follower) lookUpAll(ctx context.Context, messages [][]byte) error {
 	return nil
 }
 
-// keyToLookUp returns the key of an insert or an update whose row must be looked up, or nil. The message is after its OID.
+// keyToLookUp returns the key of an insert or an update whose row must be looked up, or nil. It predicts what decodeRow
+// will need, and emits nothing. The relation's OID must already have been read from m.
 func (r *pgRelation) keyToLookUp(m message, slab *capture.RowSlab) []string {
 	t := r.table
 	if t.unreadable || t.reloading || r.early || len(t.Of.KeyAt) == 0 {

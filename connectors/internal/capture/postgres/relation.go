@@ -64,7 +64,9 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 	return row
 }
 
-// describe handles a Relation message.
+// describe handles a Relation message, and sets f.relations[oid] for the changes that follow. The server sends one
+// before a relation's first change on a connection, and again after DDL. describe returns capture.ErrNewSession if the
+// message shows that the session's definition of the table is out of date.
 func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
 	if err == nil && f.Logs() && f.tables[oid] == nil && !f.replaying() {
@@ -111,7 +113,9 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 	return err
 }
 
-// checkName keeps the rows of a renamed table from passing for those of the table that has its name now.
+// checkName is called if a description has another name than its table. It ends the session unless the table has the
+// expected name now. Otherwise the rows of a renamed table would be emitted as those of the table that has taken its
+// name.
 func (f *follower) checkName(ctx context.Context, t *pgTable) error {
 	if err := f.awaitVisible(ctx); err != nil {
 		return err
@@ -124,7 +128,12 @@ func (f *follower) checkName(ctx context.Context, t *pgTable) error {
 	return err
 }
 
-// checkKey keeps a row from replacing another that has the same declared key. The periodic look at the catalog would come too late.
+// checkKey compares the key in a description with the key that Changes or SharedChanges has declared. Under another
+// key, two rows may have the same declared key, and one would replace the other downstream before the next poll of the
+// catalog.
+//
+// If the table's key has changed since the session began, the session ends. If it was changed and changed back,
+// checkKey reports a gap, except for a partitioned table.
 func (f *follower) checkKey(ctx context.Context, t *pgTable, d pgDescription) error {
 	var logged []string
 	for i, c := range d.columns {
@@ -151,8 +160,12 @@ func (f *follower) checkKey(ctx context.Context, t *pgTable, d pgDescription) er
 	return nil
 }
 
-// convertOlder handles a description that differs from the schema which Capture has emitted. If it is newer, the session ends
-// and the next adopts the catalog. If it is older, r is made to convert its rows.
+// convertOlder compares a description with the definition that Capture has emitted. If they differ, the catalog tells
+// which is newer:
+//
+//   - If the catalog differs from the definition too, the session ends, and the next one adopts the catalog.
+//   - Otherwise the description is older, and r is set up to convert its rows. If they cannot be converted, the table
+//     is read again.
 func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
 	t := r.table
 	exact, known := r.locate(d, partition)
@@ -180,18 +193,26 @@ func (f *follower) convertOlder(ctx context.Context, r *pgRelation, d pgDescript
 	return f.reloadNow(ctx, t, reason)
 }
 
-// locate sets r.places and r.added by finding the table's columns in a description, under their present or former names. exact says that
-// the description has the table's present columns and types. known says that the logged rows can be converted to the present definition.
-// The column order and the key of a partition are not compared, because they may differ from the table's.
+// locate sets r.places and r.added by finding the table's columns in a description, under their present or former
+// names. exact says that the description has the table's present columns and types. known says that the logged rows can
+// be converted to the present definition: each logged column is identified, its values have the same text in the
+// present type, and the key is the same. The column order and the key of a partition are not compared, because they may
+// differ from the table's.
+//
+// For example, rows were logged as (id, name). Then name was renamed to title, and price was added. For the definition
+// (id, title, price), places is [0, 1, -1] and added is [2]. The rows are known, but not exact.
 func (r *pgRelation) locate(d pgDescription, partition bool) (exact, known bool) {
 	t, history := r.table, cmp.Or(r.table.history, &capture.History{Columns: r.table.Numbers})
 	exact, known = true, true
+	// A table's columns are logged in the order of their numbers. Another order means that a name has passed to another
+	// column.
 	numbers := make([]uint64, len(d.names))
 	for i, name := range d.names {
 		numbers[i] = cmp.Or(t.Attributes[name].Number, history.Former[name])
 		exact = exact && t.has(name)
 		known = known && numbers[i] != 0 && (partition || i == 0 || numbers[i] > numbers[i-1])
 	}
+	// keyColumns ends at 0 only if the definition has every column of the logged key.
 	checksKey, keyColumns := !partition && d.identity != 'f', 0
 	for i, c := range t.Definition.Columns {
 		is := t.Attributes[c.Name]

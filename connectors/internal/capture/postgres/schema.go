@@ -16,11 +16,16 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// Capture follows the schemas of its tables. The log has no DDL, and the catalog has only the present. So the follower
-// decodes with the definitions of its position for as long as the log agrees with them. It adopts the catalog's when the
-// log describes a table differently, or has reached the place at which the catalog was seen to differ. Rows that are
-// older than the adopted definitions are converted to them (relation.go). Where the catalog leaves any doubt about the
-// values of existing rows, the table is read again.
+// This file lets Capture follow the schemas of its tables. Start with follow, which calls adopt, which calls alter for
+// each known table.
+//
+// The log has no DDL, and the catalog shows only the present. So the follower decodes with the definitions in its
+// position for as long as the log agrees with them. It adopts the catalog when a Relation message differs from them,
+// when a snapshot is due, or when the log reaches the LSN at which a poll found the catalog changed (f.adoptAt).
+//
+// The log may then still have rows that are older than the adopted definitions. relation.go converts those with the
+// help of the table's capture.History, which alter builds. If the catalog leaves any doubt about the values of existing
+// rows, the table is read again (whyReload, reload).
 
 const (
 	// pgSignatureQuery returns a text that changes with the name, the columns or the key of a table.
@@ -81,8 +86,12 @@ func (f *follower) readSchemas(ctx context.Context, tables []*pgTable) error {
 	})
 }
 
-// unlessAltered returns the error of a query on a table, which may be nil. If the table no longer has the definition that
-// Capture has emitted, neither that error nor the query's rows count, and the session ends.
+// unlessAltered checks the outcome of a query on a table of Capture. failure is the query's error, or nil.
+//
+// If the table no longer has the definition that Capture has emitted, neither the rows nor the error count, and
+// unlessAltered returns capture.ErrNewSession. Otherwise a permanent error of the server goes to tableFailed. It also
+// rolls back the open transaction after such an error. Other errors are returned unchanged, as are those for the tables
+// of other sources and for unreadable tables.
 func (f *follower) unlessAltered(ctx context.Context, t *pgTable, failure error) error {
 	if t.Definition == nil || t.unreadable || failure != nil && (dbserver.Temporary(failure) || !errors.As(failure, new(*pgconn.PgError))) {
 		return failure
@@ -103,9 +112,17 @@ func (f *follower) unlessAltered(ctx context.Context, t *pgTable, failure error)
 	return f.tableFailed(ctx, t, failure)
 }
 
-// follow compares the catalog's tables with the position at the start of a session of Capture. If they differ, it adopts the catalog, or
-// defers that until the log has reached now, its present end, or until postponed tables are replayed. In each case, it then builds the
-// session's tables from the position.
+// follow compares the catalog's tables with the position at the start of a session of Capture. now is the end of the
+// log. If they differ, it does the first of these that applies:
+//
+//   - If postponed tables can be replayed, it keeps the old definitions for that replay, because the catalog may no
+//     longer have those tables. The exception is an adoption that the previous session has asked for while it was
+//     itself a replay.
+//   - It adopts the catalog if the previous session has asked for that, if this is the first session, or if a snapshot
+//     is due.
+//   - Otherwise it defers the adoption until the log has reached now.
+//
+// In each case, it then builds the session's tables from the position, and not from the catalog.
 func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) error {
 	seen := []byte(f.catalog)
 	for _, t := range tables { // the configuration also decides which tables pass their checks
@@ -156,6 +173,7 @@ func (f *follower) follow(ctx context.Context, tables []*pgTable, now uint64) er
 	}
 	f.index(tables)
 	for _, t := range tables {
+		// The log may still have changes of the partitions that the table has lost.
 		for _, oid := range cmp.Or(t.history, &capture.History{}).Partitions {
 			if f.tables[oid] == nil && f.At.CursorOf(t.id()).LSN < t.history.Until {
 				f.tables[oid] = []*pgTable{t}
@@ -195,6 +213,8 @@ func (f *follower) findGone(ctx context.Context) (map[string]bool, error) {
 // tableAt returns a table as the position defines it.
 func (f *follower) tableAt(id string) *pgTable { return f.tableOf(f.At.Captured[id]) }
 
+// tableOf builds a table from an entry of the position. The table gets its own copy of the selection, with its columns
+// and its key.
 func (f *follower) tableOf(c *capture.Table) *pgTable {
 	of := *f.Selections[0]
 	t := &pgTable{
@@ -214,8 +234,9 @@ func (f *follower) tableOf(c *capture.Table) *pgTable {
 	return t
 }
 
-// adopt replaces the definitions of the position with those of the catalog, and emits the differences. No two tables have
-// the same name at any point of these events.
+// adopt replaces the definitions of the position with those of the catalog, and emits the differences: first the drops,
+// then the changes of known tables, and then the new tables. With this order, a mirror or an archive never has two
+// tables of the same name. gone is the result of findGone, and now is the end of the log.
 func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 	kept, fresh := f.orderRenames(tables)
 	captured := map[string]*capture.Table{}
@@ -228,7 +249,8 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 		}
 		if entry := f.lingers(id, gone[id], kept, now); entry != nil {
 			captured[id] = entry
-			// The adoption that drops it takes its successor.
+			// A new table with the same name or target waits for the adoption that releases this one, unless the consumer is a
+			// log.
 			fresh = slices.DeleteFunc(fresh, func(t *pgTable) bool { return !f.Logs() && f.succeeds(t, entry) })
 			f.At.Snapshots = slices.DeleteFunc(slices.Clone(f.At.Snapshots), func(s capture.Snapshot) bool { return s.Table == id })
 			continue
@@ -256,8 +278,11 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 	f.At.Captured = captured
 }
 
-// orderRenames returns the tables that the position has, in an order in which each finds its name free. Tables that have
-// exchanged their names are returned with the new ones, except for a log, which would lose their changes.
+// orderRenames divides the catalog's tables into those that the position has, kept, and the new ones, fresh. kept is
+// ordered so that each renamed table finds its new name free: if a became b and b became c, the former b comes first.
+//
+// Tables that have exchanged their names have no such order. They count as fresh, so they are dropped and copied again.
+// A log would lose their changes that way, so for a log all known tables are kept, in any order.
 func (f *follower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
 	var waiting []*pgTable
 	holders := map[capture.QualifiedName]*pgTable{}
@@ -282,7 +307,9 @@ func (f *follower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
 	return kept, append(fresh, waiting...)
 }
 
-// alter emits the changes of one table, and returns its new entry in the position.
+// alter emits the changes from a table's entry in the position, old, to its state in the catalog, t, and returns the
+// new entry. It schedules a snapshot if the table must be read again, or has a new partition. The entry's History
+// describes the older rows that the log may have up to the LSN now.
 func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Table {
 	if t.problem != nil {
 		return f.stop(old, t)
@@ -342,7 +369,8 @@ func (f *follower) alter(old *capture.Table, t *pgTable, now uint64) *capture.Ta
 	return entry
 }
 
-// whyReload says why the rows that were emitted for a table may differ from those that it has now. It is empty if they do not.
+// whyReload says why the rows that were emitted for a table may differ from those that it has now. It is empty if they
+// do not. former is the table's History.Former.
 func (t *pgTable) whyReload(old *capture.Table, former map[string]uint64) string {
 	keyIDs := func(s *capture.TableSchema) (ids []int) {
 		for _, at := range s.Key {
@@ -427,8 +455,9 @@ func printsAlike(a, b uint64) bool {
 	return a == b || (a == text || a == varchar) && (b == text || b == varchar)
 }
 
-// reload voids the rows of a table, and schedules a snapshot for when the log has reached now. Until then its changes are skipped.
-// A log gets them all the same, if that is possible.
+// reload voids the rows of a table, and schedules a snapshot for when the log has reached now. Until then its changes
+// are skipped. emitted is the definition that the consumer has. If the consumer is a log, reload first tries
+// ScheduleLater, which voids nothing and skips no change.
 func (f *follower) reload(t *pgTable, emitted *capture.TableSchema, reason string, now uint64) {
 	if t.unreadable {
 		return

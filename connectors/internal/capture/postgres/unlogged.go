@@ -11,16 +11,26 @@ import (
 	"github.com/weirstream/weir/connectors/internal/dbserver"
 )
 
-// A table or a partition can be UNLOGGED for a while, unless the publication names it. The only trace is a new file, which TRUNCATE,
-// VACUUM FULL and CLUSTER leave too. So a new file may hide a gap, unless one of these proves it harmless:
+// This file detects tables that may have been UNLOGGED for a while, so that the log lacks their changes. The server
+// forbids SET UNLOGGED only for a relation that the publication names, and not for one that it covers through a parent,
+// a schema or FOR ALL TABLES.
 //
-//   - The relation has kept its TOAST table. SET LOGGED replaces that.
-//   - It has a row that is older than the last reading of the catalog. SET LOGGED inserts all rows again.
-//   - The log has a TRUNCATE by the transaction that has made the file, and no row precedes the file within that transaction.
+// The only trace is that the relation has a new file (pg_class.relfilenode), which TRUNCATE, VACUUM FULL and CLUSTER
+// cause too. So a new file may hide a gap, unless one of these proves it harmless:
+//
+//   - The relation has kept its TOAST table, which SET LOGGED would have replaced.
+//   - It has a row that is older than the last reading of the catalog. SET LOGGED would have written all rows again.
+//   - The log has a TRUNCATE by the transaction that has made the file, and no row was written in that transaction
+//     before the file was made.
+//
+// findRewrites tries the first two. The third can be decided only once the log has been read up to the new file. Until
+// then the file is listed in Rewrites.Unexplained, from which noteTruncate removes it. If it is still listed then, the
+// table is read again or gets a warning (whyUnlogged).
 
 const unloggedReason = "it was rewritten, as by pg_repack or SET UNLOGGED"
 
-// mostRowsInDoubt is the estimated size up to which a table is read again because of a new file.
+// mostRowsInDoubt is the highest estimate of rows at which a table is read again because of a new file. A larger table
+// only gets a warning.
 const mostRowsInDoubt = 1_000_000
 
 const (
@@ -50,6 +60,9 @@ func (f *follower) findRewrites(ctx context.Context, tables []*pgTable) error {
 	return nil
 }
 
+// findRewritesOf sets t.rewrites from the table's entry in the position, old, and from the files that have changed
+// since. A file that no TRUNCATE can explain is recorded with the LSN 0, so that mayHaveBeenUnlogged reports it at
+// once.
 func (f *follower) findRewritesOf(ctx context.Context, old *capture.Table, t *pgTable) error {
 	t.rewrites = old.Rewrites
 	t.rewrites.Retain(t.Storage)
@@ -120,8 +133,10 @@ func (f *follower) mayHaveBeenUnlogged(t *pgTable) bool {
 	return len(t.rewrites.Unexplained) > 0 && f.At.LSN >= t.rewrites.By
 }
 
-// whyUnlogged says why Capture must read a table again because of a new file. It is empty if it need not. Routine work may have
-// made the file, so a warning replaces a copy that would be large, stop an archive or repeat the rows of a log.
+// whyUnlogged says why Capture must read a table again because of a new file. It is empty if it need not.
+//
+// Routine maintenance may have made the file, so Capture only warns where a copy would be costly or harmful: for a
+// partitioned or large table, and for a table without a key whose consumer is an archive or a log.
 func (f *follower) whyUnlogged(old *capture.Table, t *pgTable) string {
 	if !f.mayHaveBeenUnlogged(t) {
 		return ""
