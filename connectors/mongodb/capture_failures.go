@@ -20,9 +20,16 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// The failure of one collection neither fails nor delays the others. A snapshot that is blocked or has a temporary error is postponed, and
-// keeps its position. After a permanent error the collection is stopped, and is later copied from scratch. In both cases a probe on
-// another goroutine finds out when the collection can be read again.
+// This file keeps the failure of one collection from failing or delaying the others. Such a collection is postponed or
+// stopped:
+//
+//   - A snapshot that is blocked, or has a temporary error, is postponed. It keeps its position, and continues from
+//     there. This requires that snapshots take turns with the stream (capture_turns.go).
+//   - After a permanent error, the collection is stopped. Its changes are skipped, and it is later copied from scratch.
+//     This requires Capture.StopsTables.
+//
+// A probe is a goroutine that tries to read such a collection until it succeeds. The follower then continues the
+// postponed snapshot (nextReadable), or schedules a new copy of the stopped collection (resumeStopped).
 
 const (
 	// firstPatience is how long a snapshot may keep the stream waiting for a page. It doubles at each timeout, so slow pages are read too.
@@ -87,6 +94,9 @@ func (f *captureFollower) snapshotFailed(ctx context.Context, name string, cause
 }
 
 // stop skips the changes of a collection from here on. It returns an error if the source must fail instead.
+//
+// A log or an archive (see capture_gaps.go) loses versions by that. So if its snapshot is complete, and the cause is
+// only a missing image or a failed look-up, the stop is Partial: only the changes that lack their document are skipped.
 func (f *captureFollower) stop(ctx context.Context, name string, cause error) error {
 	if !f.config.StopsTables || f.snapshotOnly {
 		return connectors.Permanent(cause)
@@ -117,14 +127,16 @@ func (f *captureFollower) isStopped(name string) bool {
 	return stopped
 }
 
-// skips reports whether a change is left out because its collection is stopped. A table still gets the deletes, because the next copy does
-// not remove the rows of an archive.
+// skips reports whether a change is dropped because its collection is stopped. Deletes still pass unless the consumer
+// is a log, because the next copy does not remove rows from an archive.
 func (f *captureFollower) skips(name string, e *event) bool {
 	s, stopped := f.state.Stopped[name]
 	return stopped && !s.Partial && (f.config.Log || e.op != Deleted)
 }
 
-// resumeStopped copies the stopped collections whose probes have passed. It first lets the stream pass the changes that may lack images.
+// resumeStopped schedules a new copy of each stopped collection whose probe has succeeded. It waits until the stream
+// has reached the time of that success, because earlier changes may lack their images, and would stop the collection
+// again.
 func (f *captureFollower) resumeStopped() {
 	for _, name := range slices.Sorted(maps.Keys(f.probes)) {
 		at := f.probes[name].passed.Load()
@@ -176,7 +188,8 @@ func (f *captureFollower) startProbe(ctx context.Context, name string) {
 	})
 }
 
-// trialRead returns a function that runs each kind of query of a collection's snapshot. Any goroutine may call that.
+// trialRead returns the test that a probe repeats: a function that runs each kind of query that the collection's
+// snapshot needs. The function reads none of the follower's changing state, so any goroutine may call it.
 func (f *captureFollower) trialRead(name string) func(context.Context, *mongo.Collection) error {
 	needsImages, readsOptions, rest := f.state.Stopped[name].NeedsImages && f.postImages, f.exact, f.states().unread(name)
 	return func(ctx context.Context, c *mongo.Collection) error {

@@ -7,8 +7,14 @@ import (
 	"time"
 )
 
-// A new copy makes up for the changes that a mirror has missed during a stop. It does not for a log or an archive, so the job's status
-// names such a collection until a user has it copied again.
+// This file warns of gaps. A gap is a period in which the changes of a stopped collection were skipped. Whether that
+// matters depends on the consumer:
+//
+//   - A mirror has only the current documents, so the new copy after the stop makes up for the gap.
+//   - A log has every change, and an archive keeps documents after their delete or their collection's drop. A new copy
+//     has only the current documents, so it cannot bring back what they have missed.
+//
+// For a log or an archive, the job's status therefore names the collection until a user reloads it.
 
 // keepsVersions reports whether the consumer of a collection is a log or an archive.
 func (f *captureFollower) keepsVersions(name string) bool {

@@ -82,7 +82,11 @@ func (f *captureFollower) findFeatures(ctx context.Context) error {
 	return nil
 }
 
-// scheduleLater schedules a snapshot of a collection whose documents the consumer has got. repeats is as in database.Event.
+// scheduleLater schedules a later snapshot, of a collection whose documents the consumer already has. If the first
+// snapshot is still pending, it starts over and remains the first.
+//
+// repeats becomes database.Event.Repeats of the snapshot's rows. If a later snapshot is already pending, the flag is
+// set only if both ask for it.
 func (f *captureFollower) scheduleLater(name string, repeats bool) {
 	pending := slices.Contains(f.at.Snapshot, name)
 	f.schedule(name)
@@ -91,7 +95,9 @@ func (f *captureFollower) scheduleLater(name string, repeats bool) {
 	}
 }
 
-// copiedBefore reports whether no first snapshot under a name has read, or will read, after the stream's position.
+// copiedBefore reports whether the stream has passed the first snapshot under a collection's name: that snapshot is not
+// pending, and all its pages were read before the stream's position. Where the times of the pages are not known, it
+// requires that the stream has passed all snapshots.
 func (f *captureFollower) copiedBefore(name string) bool {
 	if _, later := f.state.Later[name]; !f.exact || !later && slices.Contains(f.at.Snapshot, name) {
 		return !f.state.Behind
@@ -115,7 +121,9 @@ func (f *captureFollower) renamedInLog(from, to string) {
 	f.define(to, old)
 }
 
-// beginFirstCopy reports whether the first pending snapshot, which is of c, must record its ranges.
+// beginFirstCopy is called before the snapshot at the front of the list, which is that of c, begins or continues. It
+// reports whether that is a first snapshot which must record the times of its pages. Unless the snapshot continues an
+// existing record, it starts a new one, with the collection's collation.
 func (f *captureFollower) beginFirstCopy(ctx context.Context, c *mongo.Collection) (bool, error) {
 	name := f.at.Snapshot[0]
 	if _, later := f.state.Later[name]; later || !f.exact {
@@ -204,7 +212,11 @@ func (f *captureFollower) noteRange(first *step) {
 	first.state = new(f.state)
 }
 
-// inFirstCopy reports whether the first snapshot of a collection has seen a change of the document with an _id.
+// inFirstCopy reports whether the first snapshot already includes the change e, which was made at the cluster time at
+// to the document with an _id. That is so if the range that contains the _id was read at or after that time.
+//
+// Comparing two values of _id may take a request to the server. So neighbouring ranges that give the same answer are
+// merged before the binary search. Usually at most two remain: those read before the change, and those read after it.
 func (f *captureFollower) inFirstCopy(ctx context.Context, e *event, id bson.RawValue, at bson.Timestamp) (bool, error) {
 	if len(f.state.Copies) == 0 {
 		return false, nil
@@ -234,7 +246,8 @@ func (f *captureFollower) inFirstCopy(ctx context.Context, e *event, id bson.Raw
 	return low > 0 && !ranges[low-1].At.Before(at), nil
 }
 
-// compare orders two values as an index with a collation does. It asks the server, in a database, unless their order is plain.
+// compare orders two values as an index with the given collation does. It compares ObjectIDs, integers, and strings
+// without a collation itself. For all other values it runs a command in the database db.
 func (c *client) compare(ctx context.Context, db string, a, b bson.RawValue, collation bson.Raw) (int, error) {
 	integer := func(v bson.RawValue) bool { return v.Type == bson.TypeInt32 || v.Type == bson.TypeInt64 }
 	switch {

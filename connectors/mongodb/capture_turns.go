@@ -10,12 +10,21 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// With Capture.Interleaves, the first pending snapshot takes turns with the change stream. Each turn reads at a time after all that the
-// stream has reported, so a change may be left to a snapshot that has not read its document yet.
+// This file lets the pending snapshots take turns with the change stream (Capture.Interleaves), so that a long snapshot
+// does not hold up the changes of all collections. Both run on the follower's goroutine.
+//
+//   - The snapshots' turn lasts for turnLength, or longer if nothing has been written to the server meanwhile
+//     (checkTurn).
+//   - The stream's turn lasts until the stream reaches resumeAt, the cluster time at which the snapshots paused, or
+//     until a reply has no change (snapshotDue).
+//
+// The stream can therefore report a change of a collection that is only partly copied. Each turn of the snapshots reads
+// at a time after all that the stream has reported. So if the snapshot has not read the changed document yet, it will
+// see the change, and the stream may drop it (inSnapshot).
 
 var errTurnOver = errors.New("the snapshot's turn is over")
 
-// beginTurn makes the following reads include all that the stream has reported (I2).
+// beginTurn starts a turn of the snapshots. Their reads will include all changes that the stream has reported (I2).
 func (f *captureFollower) beginTurn() {
 	if at := reportedTime(f.at.Token); at.After(f.at.Start) {
 		f.at.Start = at
@@ -23,7 +32,9 @@ func (f *captureFollower) beginTurn() {
 	f.turnEnds = timeservice.Wall{}.Nanos() + int64(f.turnLength)
 }
 
-// checkTurn returns errTurnOver if the time of the turn is up, and something has been written since the last one.
+// checkTurn is called after each page of a snapshot. Once the time of the turn is up, it returns errTurnOver if the
+// cluster time has advanced since the snapshots last paused. Otherwise the stream has nothing new to read, so it begins
+// another turn.
 func (f *captureFollower) checkTurn(ctx context.Context) error {
 	if f.turnLength == 0 || (timeservice.Wall{}).Nanos() < f.turnEnds {
 		return nil
@@ -39,14 +50,17 @@ func (f *captureFollower) checkTurn(ctx context.Context) error {
 	return errTurnOver
 }
 
-// pause records that changes come between the pages of the pending snapshots.
+// pause ends a turn while snapshots are still pending. It records in the state that changes now come between their
+// pages.
 func (f *captureFollower) pause() error {
 	f.state.Paused = true
 	f.save()
 	return f.flush(-1)
 }
 
-// snapshotDue reports whether the stream's turn is over. quiet says that its last reply had no change.
+// snapshotDue reports whether the stream's turn is over. That is so at once if the pending snapshots have changed.
+// Otherwise a snapshot must be readable, and the stream must have caught up. quiet says that its last reply had no
+// change.
 func (f *captureFollower) snapshotDue(quiet bool) bool {
 	return f.rescheduled || f.nextReadable() >= 0 && (quiet || !tokenTime(f.at.Token).Before(f.resumeAt))
 }
@@ -64,9 +78,12 @@ func (f *captureFollower) inSnapshot(ctx context.Context, e *event, id bson.RawV
 	_, later := f.state.Later[name]
 	switch pending, unread := slices.Contains(f.at.Snapshot, name), f.states().unread(name); {
 	case !pending || later:
-	case unread.From == nil: // a table may have the document from before this snapshot
+	// The snapshot has not begun, so it will see the change. It reports no deletes, though, and a table may have the
+	// document from before this snapshot.
+	case unread.From == nil:
 		return f.config.Log || e.op != Deleted, nil
 	case f.exact:
+		// Drop the change if its document is in the unread part of the collection.
 		order, err := f.client.compare(ctx, e.database, id, bson.Raw(unread.From).Lookup("_id"), f.state.Copies[name].Collation)
 		if err != nil || order > 0 || order == 0 && !unread.After {
 			return err == nil, err

@@ -10,24 +10,33 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file tells the lasting problem of one topic from an outage. A stopped table loses logged changes, and a restart loses none.
+// This file decides what happens when a topic does not take the messages of a table. The Kafka sink has two choices:
 //
-// So a table that has logged changes to lose is stopped only if its topic was replaced, or if the problem lasts while another topic of the
-// job works. In doubt, the job restarts.
+//   - It can stop the table. The other tables continue, but the table's logged changes (those from the source's log, as
+//     opposed to the rows of a snapshot) are lost from then on.
+//   - It can fail, so that the job restarts. That loses nothing, but holds up all tables.
+//
+// Stopping suits a lasting problem of one topic, and restarting suits an outage of the brokers. So a table that has
+// logged changes to lose is stopped only if its topic was deleted and created again, or if the problem lasts while
+// another topic of the job works. In doubt, the job restarts.
 
-// A problem must last for confirmTime, in which brokers catch up with new topics and rights. They are asked after each confirmPause.
+// A problem counts as lasting after confirmTime, which lets the brokers catch up with new topics and rights.
+// confirmPause is the time between two checks.
 const confirmTime, confirmPause = 3 * time.Second, 250 * time.Millisecond
 
-// examine returns a replica.Refusal if a table must stop because of a topic, and another error if the job must restart. Otherwise
-// w.topics.access has the topic.
+// examine checks that a topic takes the messages of a table. If so, it returns nil, and w.topics.access has an entry
+// for the topic. It returns a replica.Refusal if the table must stop, and any other error if the job must restart.
 func (w *messageWriter) examine(table uint64, topic string) error {
 	problem, err := w.problemOf(table, topic)
 	if problem == "" {
 		return err
 	}
 	now := w.topics.access[topic].Identity
-	follows := !w.sink.options.Snapshots || w.repairs.MayHaveWritten(table) // otherwise a later copy replaces its first snapshot
+	// follows says that a stop would lose logged changes. It is false before the table's first snapshot, because a later
+	// copy can take the place of that snapshot.
+	follows := !w.sink.options.Snapshots || w.repairs.MayHaveWritten(table)
 	switch {
+	// Stop at once if the topic was replaced, or if the table has nothing to lose and no table has had rows yet.
 	case !now.Absent && w.repairs.Deleted(table, topic, now), !follows && len(w.repairs.Written()) == 0:
 		return topicRefusal(problem)
 	case follows && !w.repairs.Writes(table, topic): // as after a rename

@@ -14,26 +14,37 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// This file tells a sink that corrects its targets where each later copy of a table begins and ends. The source announces a copy before
-// the log has reached its cause, and the changes in between say nothing about the rows that the copy will find.
+// This file tells the Kafka sink where each later copy of a table begins and ends. A later copy is a snapshot of a
+// table whose targets already have its rows. The sink compares it with the topic, and writes only the difference
+// (package reconcile).
 //
-// A later copy is a snapshot of a table whose targets already have its rows. The source's EventReload makes the copy due. At the copy's
-// first row, or at its end if it is empty, the converter emits replica.Reload. Once the log has passed all snapshots, it emits
-// replica.CaughtUp for each complete copy, and replica.Uncopied for each missing or incomplete one.
+// The source's EventReload cannot mark the beginning. The source announces a copy before the log has reached its cause,
+// and the changes in between say nothing about the rows that the copy will find. So the converter tracks each copy in a
+// laterCopy:
+//
+//   - EventReload makes the copy due.
+//   - At the copy's first row, or at its end if it is empty, the converter emits replica.Reload (advance). The batches
+//     with the copy's rows are marked as Copied.
+//   - Once the log has passed all snapshots, it emits replica.CaughtUp for each complete copy, and replica.Uncopied for
+//     each missing or incomplete one (endCopies).
 
 const copiesSection, copiesFormat = "later-copies", "pipeline.copies/1"
 
 // laterCopy is the state of a table from the announcement of a copy until the log has passed it.
 type laterCopy struct {
-	// Due says that an announced copy has not begun, and Queued that it follows the rest of the table's first snapshot.
+	// Due says that an announced copy has not begun. Queued says that the rest of the table's first snapshot comes before
+	// it.
 	Due    bool `json:"due,omitempty"`
 	Queued bool `json:"queued,omitempty"`
-	// Unmarked says that its rows may lack Event.Repeats.
+	// Unmarked says that the copy's rows may lack Event.Repeats. Otherwise only a row with that flag can begin the copy.
 	Unmarked bool `json:"unmarked,omitempty"`
-	// Optional says that the log may have all rows of the table, which then gets no snapshot.
+	// Optional says that the copy may never come, because the log may have all rows of the table. That is not reported as
+	// Uncopied.
+	// Group becomes the replica.Batch.Group of the Reload. Only a resync sets it.
 	Optional bool   `json:"optional,omitempty"`
 	Group    string `json:"group,omitempty"`
-	// Begun and Ended describe the copy that the sink is collecting.
+	// Begun says that the sink has got replica.Reload, and is collecting the copy. Ended says that the table's latest
+	// snapshot event was the end of a snapshot.
 	Begun bool `json:"begun,omitempty"`
 	Ended bool `json:"ended,omitempty"`
 }
@@ -86,7 +97,9 @@ func (d *definition) sourceMark() string {
 	return fmt.Sprintf("%.4x", sha256.Sum256([]byte(cmp.Or(d.hosts, d.capture.Server.String()))))
 }
 
-// followCopies sees each event before the rest of the converter does.
+// followCopies updates the state of the later copies. It must see each event before the rest of the converter does. It
+// sets c.copied, which marks the next batches as rows of a copy, and flushes the pending rows whenever that flag
+// changes.
 func (c *converter) followCopies(e *database.Event) {
 	copied := false
 	switch e.Kind {
@@ -127,6 +140,7 @@ func (c *converter) advance(l *laterCopy, e *database.Event) {
 	switch {
 	case !l.Due:
 	case l.Queued && !e.Replaces:
+		// The event still belongs to the first snapshot.
 		l.Queued = !l.Ended
 	case l.Unmarked || e.Repeats || l.Ended:
 		l.Due, l.Begun = false, true

@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Server implements journal.Server.
+// Server lets package journal write to a registered sink. That package plans the steps of each checkpoint and applies
+// them, as it does for the built-in sinks. Server and store only translate its calls to the smaller interfaces of
+// package target.
 type Server struct{ target.Tables }
 
 // Place implements journal.Server.
@@ -32,7 +34,9 @@ func (s Server) Open(ctx connectors.WriterContext) (journal.Store, error) {
 	return store{inner, ctx.AwaitLease}, nil
 }
 
-// store writes only while its attempt has the lease, since nothing else keeps an earlier attempt from writing.
+// store implements journal.Store. Each write first waits for the lease of its attempt of the job
+// (connectors.WriterContext.AwaitLease). A target.Store has no transactions or locks, so nothing else would keep a
+// superseded attempt from writing.
 type store struct {
 	target.Store
 	lease func() error
@@ -67,6 +71,7 @@ func (s store) Describe(ctx context.Context, name replica.Name) (*journal.Stored
 	return &journal.Stored{Columns: columns, Key: key}, nil
 }
 
+// errHasRows ends the Read in HasRows at the first row.
 var errHasRows = errors.New("the table has rows")
 
 func (s store) HasRows(ctx context.Context, name replica.Name) (bool, error) {
@@ -89,6 +94,11 @@ var (
 	}
 )
 
+// Apply translates a step, and applies it.
+//
+// A new copy of a table is written to a separate table, which CreateCopy creates, and Swap puts in the place of the
+// original. The journal may repeat both steps after a failure, but a target.Store is promised that it does not get them
+// twice. So CreateCopy is skipped if the copy exists, and Swap if the copy no longer does.
 func (s store) Apply(ctx context.Context, in *journal.Step) (err error) {
 	step := &target.Step{Action: actions[in.Action], Table: in.Table, From: in.From, Columns: in.Fields, Key: in.Key, Rows: in.Rows}
 	if len(in.Key) == 0 && (step.Action == target.CreateTable || step.Action == target.WriteRows) {

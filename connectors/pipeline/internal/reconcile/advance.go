@@ -1,10 +1,15 @@
 package reconcile
 
-// This file keeps the count of a row without a key from falling below zero. Until the topic has been read back, it may lack the old row
-// of a logged change. A correction then inserts that row in advance, and a later one deletes it if the topic turns out to have had it.
+// This file keeps the count of a row from falling below zero, in a table without a key. Readers of such a table's
+// messages can only count equal rows, and may fail at the retraction of a row that they do not have.
+//
+// During a repair, the topic may lack the old row of a logged change, and that is not known until it has been read
+// back. For example, the log deletes row A. An insert of A is then written first, which is called an advance. If the
+// topic turns out to have had A, it now has one A too many, and a later correction deletes that.
 
-// Advance is called before a message retracts a row of a table without a key, while its target is Repairing. It calls insert if a
-// correction must first insert the row.
+// Advance is called before a message retracts a row of a table without a key, while the target with that name is
+// Repairing. It calls insert to write an advance, unless the topic is known to have the row. It does nothing if the
+// table has no copy in the repair, or if the repair cannot count rows (ByKey or Unknown).
 func (r *Reconciler) Advance(table uint64, name, row string, insert func(Change) error) (err error) {
 	p := r.Repairs[name]
 	if p.Copies[table] == nil || p.ByKey || p.Unknown != "" {
@@ -24,7 +29,8 @@ func (r *Reconciler) Advance(table uint64, name, row string, insert func(Change)
 	return err
 }
 
-// noteWritten records a message that the topic gets during a repair.
+// noteWritten records a message that the topic gets during a repair. Before a round has begun, the message is not added
+// to e.Written, because the round will read it back. For a row without a key, it also updates e.Certain.
 func (p *repair) noteWritten(e *entry, key string, c Change) {
 	if p.Round != 0 {
 		p.add(&e.Written, key, c)
@@ -36,8 +42,9 @@ func (p *repair) noteWritten(e *entry, key string, c Change) {
 	}
 }
 
-// retractAdvances deletes the surplus among the rows that were inserted in advance, even if the repair may delete no other row. It returns
-// the effect of all messages.
+// retractAdvances deletes those advances that have left the topic with more of a row than the tables have, or all
+// advances if the topic's sum is unknown. It does so even if the repair may delete no other row. It returns the effect
+// of all messages, including these deletes.
 func (p *repair) retractAdvances(e *entry, emit func(Change)) tally {
 	have := e.topic()
 	for _, c := range e.Advanced {

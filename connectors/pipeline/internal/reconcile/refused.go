@@ -9,7 +9,12 @@ import (
 	"github.com/weirstream/weir/connectors/internal/replica"
 )
 
-// This file notices a topic that was deleted, and ends the repairs of tables whose messages are refused.
+// This file handles topics that no longer take a table's messages.
+//
+// A deleted topic may be created again under its name, without the earlier messages. To notice that, the Reconciler
+// records the readback.Identity of each topic that a table writes (Identify), and the writer compares it with the
+// brokers' current answer (Deleted). When the writer stops a table for that or another refusal, Abandon gives up the
+// table's copies.
 
 // Writes reports whether a table is recorded as writing to a topic. Identify records that.
 func (r *Reconciler) Writes(table uint64, topic string) bool {
@@ -17,7 +22,8 @@ func (r *Reconciler) Writes(table uint64, topic string) bool {
 	return known
 }
 
-// MayHaveWritten reports false for a table whose first rows are still to come.
+// MayHaveWritten reports whether any topic may have messages of a table. It is always true for a job that began in an
+// earlier release, which has not recorded that.
 func (r *Reconciler) MayHaveWritten(table uint64) bool {
 	return len(r.Identities[table]) > 0 || r.Upgraded
 }
@@ -35,7 +41,8 @@ func (r *Reconciler) Deleted(table uint64, topic string, now readback.Identity) 
 	return now.Succeeds(r.Identities[table][topic])
 }
 
-// Identify records the present identity of a topic that takes the messages of a table.
+// Identify records that a table writes to a topic, and the topic's present identity. An identity without an ID does not
+// replace a recorded one.
 func (r *Reconciler) Identify(table uint64, topic string, now readback.Identity) {
 	earlier, known := r.Identities[table][topic]
 	if r.Identities[table] == nil {

@@ -85,6 +85,12 @@ type corrector struct {
 	write func(key string, c Change) error
 }
 
+// correctorOf returns the corrector of a target, and decides whether that may delete rows.
+//
+// It may not if the repair is Partial, because a row that the copies lack may then belong to another table or source.
+// Nor may it if the target is meant to keep rows that the source has lost. A job from an earlier release has not
+// recorded whether it ignored a truncate or a drop. If its policy ignores them, it therefore keeps rows unless a user
+// has requested the copy.
 func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 	p, t := r.Repairs[name], r.Targets[name]
 	p.Partial = p.Partial || len(p.Copies) == 0
@@ -97,7 +103,9 @@ func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 	return c, err
 }
 
-// sweep turns some entries into corrections, and removes them. So it can start over after a restore.
+// sweep visits the next batch of entries, writes their corrections, and advances the stage when the scan is complete.
+// It removes each entry that it has corrected. So the position of the scan need not be in checkpoints, and a restored
+// job scans from the start.
 func (r *Reconciler) sweep() (err error) {
 	names, correctors := map[uint64]string{}, map[string]*corrector{}
 	for name, p := range r.Repairs {
@@ -136,7 +144,8 @@ func (r *Reconciler) sweep() (err error) {
 	return nil
 }
 
-// visit writes the corrections of an entry, unless they belong to a later stage.
+// visit writes the corrections of an entry. id is the entry's key without the repair's number. It reports pending, and
+// writes nothing, if the entry must wait for a later stage.
 func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error) {
 	c.refresh(&e)
 	if s == deleting && len(e.Present) > 0 {
@@ -161,8 +170,17 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 	return false, err
 }
 
-// correct emits the corrections for one entry. have is the effect of the topic's messages, and want has the tables' rows. If either side is
-// known only in part, it repeats the wanted rows as updates that change no sum, instead of writing a difference that may be wrong.
+// correct emits the corrections for one entry. have is the effect of the topic's messages, and want has the tables'
+// rows. The first case that applies decides:
+//
+//   - If the tables lack the row, and the repair may not delete, the row stays.
+//   - If the topic's sum is unknown, a difference could be wrong. A wanted row is then written as an update with equal
+//     old and new rows. That changes no sum, but corrects the readers that keep the last message of each key. An
+//     unwanted last row is deleted.
+//   - If the repair is Partial, and the topic has rows for the entry, they may come from another table. The wanted rows
+//     that the topic lacks are written as such updates too.
+//   - Otherwise the difference is written: by row if there is no key, for only the last message if old rows cannot be
+//     matched, and else for both kinds of reader.
 func (c *corrector) correct(have tally, want bag, hasKey bool, emit func(Change)) {
 	empty := len(have.Sum) == 0 && have.Last == ""
 	switch {
@@ -186,6 +204,8 @@ func (c *corrector) correct(have tally, want bag, hasKey bool, emit func(Change)
 	}
 }
 
+// endRound removes the repairs of the round, and records a doubt for each target that could not be corrected
+// completely.
 func (r *Reconciler) endRound() {
 	for name, p := range r.Repairs {
 		switch {
