@@ -97,7 +97,16 @@ func OfLower(lowered string) (name, uncased string) {
 	return LowerUnicode, uncased
 }
 
-// With PAD SPACE, a string is compared as if endless spaces followed it. So in a key, each space says what comes after the spaces.
+// With PAD SPACE, a string is compared as if endless spaces followed it. So "a" equals "a ", and is greater than "a
+// \t", because a tab is less than a space. Merely trimming the spaces would get the second case wrong.
+//
+// In a key, each space is therefore followed by one of these bytes. It says whether the next weight after the run of
+// spaces is less or greater than that of a space. The trailing spaces, if any, are replaced by one space with
+// beforeEnd, which ends every key. With _ for the weight of a space, these keys are in ascending order:
+//
+//	"a \t"      a _ 1 \t _ 2
+//	"a", "a "   a _ 2
+//	"a b"       a _ 3 b _ 2
 const (
 	beforeLess = 1 + iota
 	beforeEnd
@@ -134,7 +143,9 @@ func (w weights) key(pads bool) Key {
 	}
 }
 
-// AppendWeight appends a number to a key, as characters that keep its order. It avoids zero and the surrogates.
+// AppendWeight appends a number to a key, as UTF-8 whose bytes compare as the numbers do. It adds 1, to avoid a zero
+// byte. UTF-8 cannot encode the surrogates, so a weight from 0xD000 on takes two characters: its high bits as a
+// character above the surrogates, and then its low bits.
 func AppendWeight(key []byte, weight rune) []byte {
 	const small, afterSurrogates, lowBits = 0xD000, 0xE000, 10
 	if weight >= small {
