@@ -35,8 +35,13 @@ func digest(parts ...any) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// delegates reports whether the leader's upgrade does what the spec asks for. The leader always takes a savepoint, rolls back to the
-// job that it has stopped, and carries over what was changed while that job ran.
+// delegates reports whether an upgrade of old to next can be left to the leader, because the result is what the spec
+// asks for.
+//
+// The leader always takes a savepoint, rolls back to the job that it has stopped, and carries over what was changed
+// while that job ran. So the job must stay on its cluster, run with a checkpoint, and be due to end with a savepoint.
+// The spec must ask for rollbacks, and the job must be the last stable version, to which the operator would roll back
+// too. And the job must have no changed settings or parallelism that the new version would inherit.
 func (p *Pass) delegates(ctx context.Context, old *view, next web.Submission) bool {
 	switch {
 	case old.Cluster != p.Fleet.Target, old.Directory == "", old.Declined == p.Plan.Version:
@@ -55,7 +60,13 @@ func (p *Pass) delegates(ctx context.Context, old *view, next web.Submission) bo
 	return err == nil && stable.Version == old.Version && getsParallelism(ctx, old, next.Parallelism)
 }
 
-// getsParallelism reports whether the next version of a job is known to get the parallelism that a new job would. asked may be 0.
+// getsParallelism reports whether the leader would give the next version the same parallelism as a job that is
+// submitted from scratch. asked is the parallelism in the submission, or 0 for the cluster's default. It reports false
+// in case of doubt, as when the job scales automatically.
+//
+// A value that differs from the old job's replaces all of its parallelism. Otherwise the next version inherits that, so
+// no operator may have a parallelism of its own. If asked is 0, the old job's value must also equal the cluster's
+// default.
 func getsParallelism(ctx context.Context, old *view, asked int) bool {
 	scaling, err := old.cluster.Scaling(ctx, old.ID)
 	has := old.job.Parallelism
@@ -88,7 +99,9 @@ func (p *Pass) delegate(old *view, prepared web.Prepared) error {
 
 func changeTask(change *api.Change) string { return "change " + change.ID }
 
-// request sends a change that the leader has not recorded (I1).
+// request sends the change in old.Change to the leader, which has not recorded it yet. It saves the status first (I1).
+// Each pass calls it again, with the same key, until the leader confirms or refuses the change, or the operator no
+// longer wants it.
 func (p *Pass) request(old *view) error {
 	c, change := old.cluster, old.Change
 	if p.withdraws(change) {
@@ -138,7 +151,9 @@ func (p *Pass) withdraws(change *api.Change) bool {
 	return p.Deleting || change.Own && (!p.wanted(&change.Next) || p.Plan.UpgradeMode == api.Stateless)
 }
 
-// abandonChange forgets a request that the leader has not confirmed, once it can no longer arrive (I2).
+// abandonChange forgets a request that the leader has not confirmed. The request may still be on its way, and would
+// then start a second job (I2). So abandonChange waits until submitWindow has passed since the recorded time of
+// sending.
 func (p *Pass) abandonChange(run *api.Run) error {
 	change := run.Change
 	if !p.Elapsed(change.Next.Sent, submitWindow) || p.Tasks.Running(changeTask(change)) {

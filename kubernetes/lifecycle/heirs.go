@@ -34,7 +34,8 @@ func renamed(run *api.Run, id string) api.Run {
 	return next
 }
 
-// heirsOf lists the jobs that the change of run may start, the last first. The leader derives their ids from that of the change.
+// heirsOf lists the jobs that the change of run may start, the latest first: the restarted old version, the restarted
+// new version, and the new version. It derives their ids from that of the change, as the leader does.
 func heirsOf(run *api.Run) []api.Run {
 	restarted := func(r *api.Run) api.Run {
 		return renamed(r, web.JobID(programOf(r), web.RestartKey(run.Change.ID, r.ID)))
@@ -42,7 +43,11 @@ func heirsOf(run *api.Run) []api.Run {
 	return []api.Run{restarted(run), restarted(&run.Change.Next), run.Change.Next}
 }
 
-// succeed replaces *slot by a job that its change has started.
+// succeed replaces the job in *slot by the job with the given id, which its change has started.
+//
+// It also records the state that this job has started from, together with the version that wrote that state. If the job
+// ends without a checkpoint of its own, the next one resumes from there (I4). The second job of a blue/green upgrade
+// keeps that state in Run.From, and the resource's main job in the record's Restore.
 func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string) error {
 	run := *slot
 	job, err := c.Job(ctx, id)
@@ -81,7 +86,8 @@ func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string
 	return nil
 }
 
-// findHeir handles a job that has ended, and whose change the leader has forgotten or has never recorded.
+// findHeir handles a job that has ended, and whose change the leader has forgotten or has never recorded. It asks the
+// cluster for each heir, and puts the latest that exists in *slot. If there is none, the change is lost.
 func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
 	for _, heir := range heirsOf(*slot) {
 		_, err := c.Job(ctx, heir.ID)
@@ -95,7 +101,8 @@ func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
 	return nil
 }
 
-// loseChange ends a change whose outcome is unknown, and none of whose jobs runs.
+// loseChange ends a change whose outcome is unknown, and none of whose jobs runs. It keeps the heirs in run, because
+// they may have left checkpoints that are newer than those of run (see newestRestore).
 func loseChange(run *api.Run) {
 	run.Heirs = heirsOf(run)
 	run.Change, run.State = nil, api.Lost
