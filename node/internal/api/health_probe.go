@@ -41,7 +41,9 @@ type probeResult struct {
 	slot        *web.SlotReading
 }
 
-// slotProbe is the replication slot of one source of a job that does not run.
+// slotProbe measures the replication slot of one source of a job that does not run. size is the last result, and is nil
+// if the slot does not exist or has not been measured. due is the time of the next measurement. failures counts the
+// consecutive errors, and actives the consecutive results in which the slot had a reader.
 type slotProbe struct {
 	cdcreport.SlotMeter
 	size              *cdcreport.SlotSize
@@ -50,7 +52,7 @@ type slotProbe struct {
 	released          bool // it was dropped, or another job has it
 }
 
-// prober is the state of the service, which outlives its restarts.
+// prober is the state of the background service that calls round. It outlives the restarts of that service.
 type prober struct {
 	*health
 	down  map[flow.JobID]bool // the jobs that did not run in the last round
@@ -63,6 +65,11 @@ func (p *prober) run(ctx context.Context) {
 	}
 }
 
+// round probes all jobs once, and publishes the results in health.probed.
+//
+// Finding the slots of a job requires planning it, so that is done once, and only when the job has been down for two
+// rounds. Several jobs may name the same slot, as the versions of one job do, and it then counts only for the newest of
+// those that are down. A job's result is the largest of its slots that have no reader.
 func (p *prober) round(ctx context.Context) {
 	results, down := map[flow.JobID]probeResult{}, map[flow.JobID]bool{}
 	taken, tables := map[[2]string]bool{}, p.tableJobs(ctx)
@@ -94,6 +101,8 @@ func (p *prober) round(ctx context.Context) {
 	p.probed, p.down = results, down
 }
 
+// measure updates s, if a measurement is due. After a failure the last size stays, unless the user has dismissed the
+// job. The slot of an ended job is not measured again once it has been dropped, or another job has taken it over.
 func (p *prober) measure(ctx context.Context, s *slotProbe, j metadata.Job) {
 	if s.failures > 0 && p.api.jobs.meta.IsDismissed(j.ID) { // otherwise the last size stays, and with it the alert
 		s.size = nil
@@ -121,7 +130,9 @@ func (p *prober) measure(ctx context.Context, s *slotProbe, j metadata.Job) {
 	s.due = time.Now().Add(measureEvery << min(s.failures, maxDoublings))
 }
 
-// slotsOf plans a job to find its slots. It skips programs, whose code it would have to run, and the earlier jobs of tables.
+// slotsOf plans a job to find its slots. It considers only pipelines, and SQL jobs that mention postgres-cdc, because
+// planning a user's program would run its code. It also skips a job of materialized tables that is not in tables, the
+// result of TableJobs.
 func (p *prober) slotsOf(id flow.JobID, tables func() map[string]string) (all []*slotProbe) {
 	a := p.api.jobs
 	j, _ := a.meta.Records.Job(id)

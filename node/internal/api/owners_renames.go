@@ -14,6 +14,9 @@ import (
 // A materialized table finds its rows by two parts of its definition: the jobs whose checkpoints have the rows, and its stored names in
 // those checkpoints. After a rename, a stored name is the table's earlier name. Clients write both parts, so this file keeps a user from
 // pointing a table of their own at the rows of another table.
+//
+// For example, a private table a is renamed to b, and its rows stay in job J under the stored name a. Another user may
+// now create a table a. If its definition could list J, queries of it would return the rows of b.
 
 // renamedIn returns the renamed tables whose rows a job has.
 func (x *ownerIndex) renamedIn(job string) []*ownedObject {
@@ -36,8 +39,13 @@ func (a *owners) checkRenames(ctx context.Context, x *ownerIndex, p *leader.Chan
 	return nil
 }
 
-// checkStoredNames refuses a new definition, text, with which the table under key could get the rows of another table. old is the table's
-// present object, or nil. started is the job that the statement starts, or "".
+// checkStoredNames refuses a new definition, text, with which the table under key could get the rows of another table.
+// old is the table's present object, or nil. started is the job that the statement starts, or "". There are two rules
+// for each stored name:
+//
+//   - It must be the table's own name, or a stored name that the table already has.
+//   - If it differs from the table's name, or another table has it too, the user needs rights for each job in which the
+//     table would newly look it up (checkJobs). The started job is exempt.
 func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObject, key, text, started string) error {
 	var was Definition
 	if old != nil {
@@ -63,8 +71,8 @@ func (a *owners) checkStoredNames(x *ownerIndex, u security.User, old *ownedObje
 	return nil
 }
 
-// checkJobs requires the right to alter all tables that have rows in some jobs. It refuses a job that no table holds, since that may
-// still have the rows of any.
+// checkJobs requires the right to alter every table that has rows in one of the jobs. It refuses a job that no table
+// lists, because its checkpoints may still have the rows of any table.
 func (a *owners) checkJobs(x *ownerIndex, u security.User, jobs []string) error {
 	rights := a.access.Guard.For(u)
 	for _, job := range jobs {

@@ -14,7 +14,15 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// transfer is all that changes its owner together.
+// This file transfers jobs and objects of the catalog to another owner. A job and all its materialized tables have one
+// owner, so they are transferred together.
+//
+// A transfer is not atomic. planTransfer collects its parts, TransferOwner checks the rights for each, and
+// applyTransfer writes first the objects and then the jobs. The record of an ended job cannot change, so each table
+// also lists its transferred jobs in leader.Ownership.Jobs, which overrides the owner in their records and checkpoints
+// (ownerOfJob).
+
+// transfer lists the objects and the jobs that change their owner together.
 type transfer struct {
 	objects []*ownedObject
 	jobs    []string
@@ -54,6 +62,8 @@ func (a *owners) TransferOwner(ctx context.Context, asked web.Transfer) ([]web.O
 	return all, a.applyTransfer(ctx, t, asked.To)
 }
 
+// planTransfer returns the requested job or object, together with the materialized tables that share its job, and all
+// jobs of those tables. It refuses to transfer several tables unless the request allows that.
 func (a *owners) planTransfer(asked web.Transfer) (t transfer, _ error) {
 	x, err := a.index()
 	if err != nil {
@@ -95,7 +105,8 @@ func (a *owners) planTransfer(asked web.Transfer) (t transfer, _ error) {
 	return t, nil
 }
 
-// presentOwners lists the parts of a transfer.
+// presentOwners lists the objects and the jobs of a transfer, with their present owners. It fails if one of the jobs is
+// being changed.
 func (a *owners) presentOwners(u security.User, t transfer) (all []web.Owned, _ error) {
 	for _, o := range t.objects {
 		all = append(all, web.Owned{Kind: o.kind, Name: o.name, Owner: o.Owner})
@@ -126,6 +137,8 @@ func (a *owners) recordedOwner(u security.User, id string) string {
 	return owner
 }
 
+// applyTransfer writes the new owner. A job that has ended or been forgotten is no error if objects are transferred
+// too, because their Ownership then gives the job's owner.
 func (a *owners) applyTransfer(ctx context.Context, t transfer, to string) (err error) {
 	for _, o := range t.objects {
 		c := web.ObjectChange{Key: o.key, Old: o.text, Text: o.text}

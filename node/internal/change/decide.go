@@ -12,12 +12,20 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// Each phase of a change has a function here. stopping ends the old jobs, and starts the new version. verifying waits for the new version's
-// first checkpoint, which makes that version final. rollingBack cancels the new version, and restarts the old jobs. finishing waits until
-// the leader has loaded and placed the started jobs, and records the outcome.
+// This file has the state machine of a change, with a function for each phase. A version is one job in the history of
+// upgrades. The new version becomes final at the point after which it is no longer rolled back. An upgrade passes
+// through these phases:
 //
-// A change of materialized tables skips verifying, unless its job is bounded. computing then waits for the end of that job. In an open
-// change, a non-empty Reason means that the change is to be undone. The zero Action means to wait.
+//	stopping ──> verifying ─────────────────> finishing
+//	    └────────────┴──────> rollingBack ────────┘
+//
+//   - stopping ends the old jobs, and starts the new version.
+//   - verifying waits for the new version's first checkpoint, which makes that version final.
+//   - rollingBack cancels the new version, and restarts the old jobs.
+//   - finishing waits until the leader has loaded and placed the started jobs, and records the outcome.
+//
+// A change of materialized tables skips verifying, unless its job is bounded. computing then waits for the end of that
+// job. In an open change, a non-empty Reason means that the change is to be undone. The zero Action means to wait.
 
 const (
 	// stopAttempts is how often a job's master may fail to stop it. One failure may be that of a worker.
@@ -28,7 +36,8 @@ const (
 	startPatience, restartPatience = time.Minute, time.Hour
 	// placePatience is how long slots stay reserved for a version that does not ask for them.
 	placePatience = time.Minute
-	// probation is how long a new version with rare checkpoints may run into its faults before it is asked for one.
+	// probation is how long a new version with a long checkpoint interval runs before it is asked for a checkpoint. That
+	// checkpoint makes it final, so it first gets some time in which to fail.
 	probation = 10 * time.Second
 )
 
@@ -42,7 +51,7 @@ type Job struct {
 	Ended  bool
 	State  scheduler.State
 	Reason string
-	// Outdated says that it had ended in a history which the metadata lacks.
+	// Outdated says that the metadata was restored from a copy, and that the job had ended after that copy was taken.
 	Outdated bool
 	// Checkpointed says that it has completed a checkpoint of its own, and may have committed output.
 	Checkpointed bool
@@ -128,8 +137,9 @@ func Decide(c metadata.Change, o Observation) Action {
 	}
 }
 
-// isOutdated reports whether a job of the change has ended in a history that the metadata lacks. It ignores a job that had ended before the
-// change began, because a restored cluster resumes such jobs.
+// isOutdated reports whether the original cluster has continued the change after the metadata was copied. Continuing it
+// from the copy could then repeat output. It ignores a job that had ended before the change began, because a restored
+// cluster resumes such jobs.
 func isOutdated(c metadata.Change, o Observation) bool {
 	return slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool {
 		return o.Jobs[id].Outdated && !slices.Contains(c.Old, metadata.Replaced{Job: id})
@@ -192,6 +202,9 @@ func stopping(c metadata.Change, o Observation) Action {
 	return Action{Op: Start, To: step(c, metadata.PhaseVerifying)}
 }
 
+// verifying makes the new version final once it has a checkpoint or has finished. It rolls back if the change is
+// cancelled, or if the version ends or times out first. It triggers a checkpoint if the periodic ones might not come
+// before the timeout.
 func verifying(c metadata.Change, o Observation) Action {
 	j, timeout := o.Jobs[c.Next], time.Duration(c.Timeout)*time.Millisecond
 	switch {
@@ -236,6 +249,11 @@ func keep(c metadata.Change, a Action) Action {
 	return a
 }
 
+// rollingBack cancels the new version, and then restarts the old jobs, one in each step.
+//
+// The new version may complete a checkpoint while it is being cancelled, and so commit output that the old version
+// would repeat (I2). It then becomes final after all, and is restarted under the id c.Again. That does not apply to a
+// bounded version, whose checkpoints make no output visible.
 func rollingBack(c metadata.Change, o Observation) Action {
 	next := o.Jobs[c.Next]
 	switch {
@@ -260,6 +278,9 @@ func rollingBack(c metadata.Change, o Observation) Action {
 	return Action{Op: Record, To: step(c, metadata.PhaseFinishing)}
 }
 
+// finishing ends the change once the leader has loaded its live jobs. The change reserves their slots while it is open,
+// so it also waits up to placePatience until they have asked for those. The change fails if the last started job has
+// failed by then, unless it is a change of tables.
 func finishing(c metadata.Change, o Observation) Action {
 	unplaced := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Placed })
 	unloaded := slices.ContainsFunc(c.Jobs(), func(id flow.JobID) bool { return o.Jobs[id].live() && !o.Jobs[id].Loaded })

@@ -25,7 +25,14 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// This file checks and records the changes that clients ask for. changes_run.go carries them out.
+// This file checks and records the changes that clients ask for. A change replaces a job by its next version, and may
+// also write objects of the catalog. changes_run.go carries it out, and package change describes its phases.
+//
+// The record of a change is a metadata.Change. Each replicated write of it is called a step, and Begin writes the
+// first. A change claims its jobs and objects until it ends, so that overlapping changes run one after another.
+//
+// Begin does the slow checks, such as planning the new version, without a lock and while the old version still runs.
+// admit then repeats the checks against the current metadata under a lock, and records the change.
 
 // turnPatience is how long a request waits for another change of its job or its tables.
 const turnPatience = 10 * time.Second
@@ -132,7 +139,9 @@ func newStateOf(next *Submission) string {
 	return ""
 }
 
-// newRecord returns the first step of a change, and completes the request with the names of its new version.
+// newRecord returns the first step of a change, and completes the request with the key and the predecessor of its new
+// version. It fixes the ids of all jobs that the change may start, including those of a rollback, so that every leader
+// uses the same ones.
 func (c *Changes) newRecord(r *ChangeRequest) metadata.Change {
 	x := r.Change
 	x.Step, x.Phase, x.Began = 1, metadata.PhaseStopping, c.Clock.Now()
@@ -192,7 +201,9 @@ func (c *Changes) awaitTurn(ctx context.Context, x *metadata.Change) {
 	_ = c.Poll(ctx, func() (bool, error) { _, busy := c.overlapping(x); return !busy, nil }) // checkCurrent names the other change
 }
 
-// checkCurrent refuses a request that was planned for other jobs or objects than there are. It sets first.Expect.
+// checkCurrent refuses a request that overlaps an open change, whose job cannot be stopped for an upgrade, or whose
+// objects have changed since the client planned it. It puts the objects' digests into first.Expect, so that the
+// metadata checks them again when it applies the step.
 func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
 	other, busy := c.overlapping(&first.Change)
 	if busy {
@@ -239,8 +250,9 @@ func (c *Changes) checkStoppable(id flow.JobID) error {
 	return err
 }
 
-// checkVersion makes the record of the new version, as far as that is possible while the old one runs. A job that is resumed
-// waits for nothing, so the first step adds it.
+// checkVersion builds the job record of the new version as a trial, so that an invalid version is refused before the
+// old one is stopped. A resumption has no job to stop. For that kind, checkVersion puts the record into the first step,
+// and the change begins in the phase finishing.
 func (c *Changes) checkVersion(first *metadata.PutChange, s *Submission) error {
 	c.live.followRecorded() // a new leader may not have looked yet
 	id, run := s.names()
@@ -289,6 +301,8 @@ func (c *Changes) sealedWrites(texts map[string]string) (writes []metadata.Setti
 	return writes, c.meta.Records.CheckWrites(writes)
 }
 
+// admit encodes the plan into the first step, repeats the checks that a concurrent change could have invalidated, and
+// records the step.
 func (c *Changes) admit(term flow.Term, first *metadata.PutChange, p *ChangePlan) error {
 	text, err := json.Marshal(p)
 	if err == nil && first.Add == nil {
@@ -335,7 +349,8 @@ func (c *Changes) put(term flow.Term, step *metadata.PutChange) error {
 	return err
 }
 
-// CancelChange has the open change of a job undone, and returns its id. reason is shown to whoever waits for it.
+// CancelChange marks the open change of a job to be rolled back, and returns its id. It does not wait for the rollback.
+// reason is shown to whoever waits for the change.
 func (c *Changes) CancelChange(job flow.JobID, reason string) (string, error) {
 	for {
 		x, open := c.meta.Records.ChangeOf(job)
@@ -353,7 +368,8 @@ func (c *Changes) CancelChange(job flow.JobID, reason string) (string, error) {
 	}
 }
 
-// Reservations is actors.Env.Reserved.
+// Reservations returns the slots that the open changes keep for their jobs, so that no other job takes them between two
+// versions. It serves as actors.Env.Reserved.
 func (m *Metadata) Reservations() (all []scheduler.Reservation) {
 	for _, c := range m.Records.OpenChanges() {
 		if c.Next != "" {

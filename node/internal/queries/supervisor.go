@@ -104,17 +104,23 @@ func (s *Supervisor) Begin(ctx context.Context, st Statement) (*Query, error) {
 	return nil, q.End(q.ctx.Err())
 }
 
-// Estimates of the memory that no operator counts, in bytes.
+// Admission uses these estimates for the memory that no operator counts. Sizes are in bytes.
 const (
-	// startBytes stands for a query until its job has run for startTime: its plan, and its first batches.
+	// A query counts as at least startBytes until its job has run for startTime. That covers its plan and its first
+	// batches.
 	startBytes, startTime = 16 << 20, time.Second
-	// idleBytes is added to a query afterwards, for the batches between its operators. The sum is at most half of the budget.
+	// Afterwards, idleBytes is added to its measured memory, for the batches between its operators. These additions count
+	// for at most half of the budget in total.
 	idleBytes = 2 << 20
 	// minStarts is how many queries may start at once, however small the budget.
 	minStarts = 4
 )
 
-// admit lets the first waiting queries run, as far as there is room. The caller holds mu.
+// admit lets waiting queries run, in the order of their arrival, while the budget has room for one more to start. The
+// caller holds mu.
+//
+// A new query has hardly any measured memory, so without the estimates a burst of queries would all be admitted at
+// once. Subscriptions and queries of the system catalogs are always admitted.
 func (s *Supervisor) admit() {
 	start, now := min(startBytes, s.cfg.Memory/minStarts), time.Now()
 	var used, idle int64

@@ -16,13 +16,17 @@ import (
 	"github.com/weirstream/weir/sql/tablechange"
 )
 
-// A catalog from a backup may name a job that later statements have replaced. Its successors have advanced the replication
-// slots, so the tables can only resume from one of their checkpoints. The store lists them, as empty files:
+// This file lets materialized tables resume after the cluster's metadata has been restored from a backup.
+//
+// A dataflow is a set of tables that one job refreshes, and a statement on them replaces that job by a successor. So a
+// catalog from a backup may name a job that has since been replaced. The successors have advanced the replication
+// slots, and the tables can resume only from one of their checkpoints. To find those without the catalog, markSuccessor
+// lists each new job in the checkpoint store, as an empty file that is called a mark, and ResumePoint reads the marks:
 //
 //	dataflows/<dataflow>/<job>
 const dataflowsDir = "dataflows"
 
-// markedJobs lists the jobs of a dataflow that the store knows.
+// markedJobs returns the directory with the marks of a dataflow, and the jobs that have a mark.
 func (a *Cluster) markedJobs(d *catalog.Dataflow) (dir string, jobs []string, _ error) {
 	dir = dataflowsDir + "/" + d.ID
 	if err := checkpoint.CheckName(dir); err != nil {
@@ -35,7 +39,8 @@ func (a *Cluster) markedJobs(d *catalog.Dataflow) (dir string, jobs []string, _ 
 	return dir, jobs, err
 }
 
-// markSuccessor adds the next job of a dataflow to the store's list, and removes those without checkpoints.
+// markSuccessor writes the mark of a dataflow's next job, unless job is empty. It deletes the marks of other jobs that
+// have no checkpoints, or all earlier marks if the dataflow has no table left. A failure is only logged.
 func (a *Cluster) markSuccessor(d *catalog.Dataflow, job string) {
 	store := a.Storage.Store
 	dir, marked, err := a.markedJobs(d)
@@ -87,8 +92,9 @@ func (a *Cluster) ResumePoint(ctx context.Context, p *leader.ChangePlan, own str
 	return place, err
 }
 
-// continues reports whether a later checkpoint has all state of an earlier one, and the tables of d with the same queries. A new
-// query gives the operator with a table's rows another UID.
+// continues reports whether the tables of d can resume from the checkpoint later instead of earlier. later must have
+// every operator of earlier, and no additional operator that stores the rows of one of those tables. Such an operator
+// would mean that the table's query has changed, because a new query gives it another UID.
 func continues(later, earlier *checkpoint.Manifest, d *catalog.Dataflow) bool {
 	storesMember := func(uid string) bool {
 		return slices.ContainsFunc(d.Members, func(m catalog.Member) bool {
