@@ -7,11 +7,20 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file measures how long records wait until a sink has committed them. A sink counts from when it takes a record until its commit.
-// A source of changes counts from the commit in its database until a checkpoint completes, which covers a sink that takes nothing.
+// This file measures how long records wait until a sink has committed them. A sink measures from when it takes a record
+// until its commit. A source of changes measures from the commit in its database until a checkpoint completes, so the
+// delay also shows when no record reaches the sink.
 //
-// Only the time of the oldest record between two barriers is kept. The operator calls uncommitted.note for its records, cut at a barrier,
-// and settle when a checkpoint or a commit completes. These publish the oldest remaining time in a Delivery, which other goroutines read.
+// Only the time of the oldest record between two barriers is kept. The operator calls uncommitted.note for its records,
+// cut at a barrier, and settle when a checkpoint or a commit completes. These publish the oldest remaining time in a
+// Delivery, which other goroutines read. For a sink:
+//
+//	time  event                        Oldest  Due
+//	10    a record arrives             10      0
+//	12    barrier 1                    10      0
+//	13    a record arrives             10      0
+//	14    checkpoint 1 completes       10      14
+//	15    its commit succeeds          13      0
 
 // ChangeTimed marks a type of record whose timestamp is the commit time of the oldest change in it, or flow.MinTime. A sink measures the
 // age of such a record from that time. The method has a pointer receiver, and is never called.
@@ -66,13 +75,17 @@ type uncommitted struct {
 	to    *Delivery // nil in a job without periodic checkpoints, where output rightly waits for the end
 	clock timeservice.Clock
 	// open is the time of the oldest record since the last barrier. blank says that there is none, and that the next one is to be noted.
+	// closed has the earlier intervals between barriers whose records are not committed yet, the oldest first.
 	open   flow.Time
 	blank  bool
 	closed []waitingSince
 }
 
-// start begins an attempt. restored is the time of the oldest committable in its checkpoint, or 0. The records that the previous attempt
-// has lost come again, so they keep their age.
+// start begins an attempt. restored is the time of the oldest committable in the restored checkpoint, or 0.
+//
+// A Delivery outlives the attempts within one process, so start can keep a restart from resetting the delay. If the
+// oldest record of the previous attempt came after the restored checkpoint, it will be replayed, and keeps its age. If
+// it is among the restored committables, their commit keeps the time since which it is due.
 func (u *uncommitted) start(ctx *Context, restored flow.Time) {
 	if ctx.CheckpointInterval == 0 {
 		return
@@ -116,7 +129,8 @@ func (u *uncommitted) cut(id flow.CheckpointID) {
 	}
 }
 
-// settle forgets the records of the checkpoints up to completed, except for those that awaitsCommit reports.
+// settle forgets the records of the checkpoints up to completed. It stops at the first checkpoint for which
+// awaitsCommit reports true, and marks the remaining completed ones as due. awaitsCommit is nil for a source.
 func (u *uncommitted) settle(completed flow.CheckpointID, awaitsCommit func(flow.CheckpointID) bool) {
 	if len(u.closed) == 0 {
 		return
@@ -132,7 +146,8 @@ func (u *uncommitted) settle(completed flow.CheckpointID, awaitsCommit func(flow
 	u.publish()
 }
 
-// since returns the time of the oldest record that a checkpoint from first on has, or 0.
+// since returns the time of the oldest uncommitted record that belongs to the checkpoint first or a later one, or 0. A
+// sink stores it with its pending committables, and passes it to start after a restore.
 func (u *uncommitted) since(first flow.CheckpointID) flow.Time {
 	for _, w := range u.closed {
 		if w.checkpoint >= first {

@@ -7,7 +7,13 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// This file follows traced records to the checkpoint that makes them visible.
+// This file ends a trace with a span that shows when the record's effect became visible to readers. There are two ways:
+//
+//   - A sink with a committer keeps the traces of its records in Sink.followed, and ends them after their commit
+//     (written, visible).
+//   - Any other operator whose output appears with a checkpoint calls UntilCheckpoint. The tracer then keeps the record
+//     as awaited, assigns it to the next barrier (barrierPassed), and ends the trace when that checkpoint or a later
+//     one completes (checkpointCompleted).
 
 // awaited is a traced record that waits for a checkpoint.
 type awaited struct {
@@ -17,8 +23,10 @@ type awaited struct {
 	barrier flow.CheckpointID // the first after the record; 0 before that has come
 }
 
-// UntilCheckpoint adds a span to the current one when a checkpoint with the record is complete. Its note is the given one, followed
-// by "checkpoint" and the number. A record that is filtered or rejected gets none.
+// UntilCheckpoint declares that the current record becomes visible with the next completed checkpoint. The tracer then
+// adds a span, whose note is the given one followed by "checkpoint" and the number. A record that is filtered or
+// rejected gets no such span.
+// An empty note withdraws an earlier call.
 func (t *Tracer) UntilCheckpoint(note string) { t.current.commit = note }
 
 // barrierPassed is called after the snapshot of the chain. t may be nil.
@@ -49,7 +57,8 @@ type FilteringWriter interface {
 	Unwritten() string
 }
 
-// written notes that a traced record was written.
+// written sets the outcome of the current span after the writer has taken a traced record, and arranges for the span of
+// its commit.
 func (s *Sink) written() {
 	t := s.ctx.Tracer
 	if !t.in(s.ctx.step) || t.wasRejected(t.current) {

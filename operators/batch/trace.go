@@ -7,8 +7,12 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// traces follows records through scratch space. Each stored record begins with a mark: a varint that is 0 unless it is traced.
-// A trace continues with the first result after its record was read back, within the same group.
+// traces follows traced records through an operator that stores its input in scratch space, and reads it back later.
+//
+// A traced record gets a number, its mark, under which held keeps the trace. Each stored record begins with its mark as
+// a varint, which is 0 if the record is not traced. When a marked record is read back, its trace moves to read. The
+// next result that the operator emits continues all traces in read (resume). If the group ends without another result,
+// the traces end there (endGroup).
 type traces struct {
 	held     operators.Links[uint64, struct{}] // by mark
 	last     uint64                            // the newest mark
@@ -43,7 +47,7 @@ func (t *traces) cutMark(record []byte) []byte {
 
 func (t *traces) noteRead(mark uint64) { t.read = append(t.read, t.held.Take(mark, nil)...) }
 
-// resume continues the traces of the records that were read back with what emit emits.
+// resume calls emit. The records that it emits continue the traces of those that were read back since the last result.
 func (t *traces) resume(what string, emit func()) {
 	from := t.read
 	t.read = nil
