@@ -10,7 +10,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// bindOrderedEnd is FIRST_VALUE or LAST_VALUE with an ORDER BY, under retraction. It is the MIN or MAX of the rows whose value is not NULL.
+// bindOrderedEnd returns FIRST_VALUE, or LAST_VALUE if last is set, with an ORDER BY and under retraction. Its
+// arguments are the value and the row's encoded order key.
+//
+// It reuses the accumulator of MIN and MAX, Bests. Each row whose value is not NULL becomes one string that begins with
+// its order key (joined). The least of these strings then has the first value, and the greatest has the last. The
+// retraction of a row that the accumulator lacks is ignored.
 func bindOrderedEnd(t types.Type, last bool) *Function {
 	before := func(a, b string) bool { return a != b && (a < b) != last }
 	rowOf := func(args []*column.Column, r int) string {
@@ -50,6 +55,7 @@ func (r SortedRow) joined() string {
 	return r.Key + r.Args + string(binary.BigEndian.AppendUint32(make([]byte, 0, 4), uint32(len(r.Key))))
 }
 
+// splitRow reverses joined.
 func splitRow(joined string) SortedRow {
 	end := len(joined) - 4
 	n := binary.BigEndian.Uint32([]byte(joined[end:]))
@@ -84,6 +90,8 @@ func (c orderedEndCodec) Read(buf []byte, a *Bests[string]) ([]byte, error) {
 	return rest, err
 }
 
+// orderedEndCounts implements Counts, so that an operator can store most rows of a large group outside the accumulator.
+// It differs from that of MIN and MAX only in how it finds the entry of a row.
 type orderedEndCounts struct {
 	bestsCounts[string]
 	rowOf func(args []*column.Column, r int) string

@@ -6,8 +6,21 @@ import (
 	"strings"
 )
 
-// pageableEnds is an Ends that implements Pageable. Its tree has two keys for each value: arrivalPrefix, place, value; and valuePrefix,
-// length, value, place. While it is paged, Links has only the first and the last value.
+// pageableEnds is the accumulator of FIRST_VALUE and LAST_VALUE under retraction: an Ends that implements Pageable.
+//
+// The place of a value is its number in the order of arrival. While the accumulator is paged, Links has only the first
+// and the last value, and the tree has two keys for each value:
+//
+//   - The arrival key is arrivalPrefix, the place, and the value. It finds the next first or last value after a
+//     retraction.
+//   - The value key is valuePrefix, the value's length, the value, and the place. It finds the earliest place of a
+//     retracted value.
+//
+// For example, after x, y and x have arrived, the tree has these keys, in this order:
+//
+//	a 1 x,  a 2 y,  a 3 x,  v 1 x 1,  v 1 x 3,  v 1 y 2
+//
+// Retracting x removes both keys of place 1, and y becomes the first value.
 type pageableEnds struct {
 	Ends
 	paged *int64 // the number of values in the tree; nil without one
@@ -30,6 +43,7 @@ func placesOf(v string) string {
 	return string(binary.AppendUvarint([]byte(valuePrefix), uint64(len(v)))) + v
 }
 
+// change adds v if n is positive, and retracts it otherwise.
 func (a *pageableEnds) change(v string, n int64) {
 	switch {
 	case a.paged == nil && n > 0:
@@ -43,6 +57,7 @@ func (a *pageableEnds) change(v string, n int64) {
 	}
 }
 
+// pushTo appends v to a paged accumulator.
 func (a *pageableEnds) pushTo(t Tree, v string) {
 	a.Next++
 	*a.paged++
@@ -56,6 +71,7 @@ func (a *pageableEnds) pushTo(t Tree, v string) {
 	a.Last, a.Links[a.Next] = a.Next, Link{Value: v}
 }
 
+// takeFrom removes the earliest occurrence of v from a paged accumulator. It does nothing if there is none.
 func (a *pageableEnds) takeFrom(t Tree, v string) {
 	prefix := placesOf(v)
 	key, _ := head(t.Ascend(prefix))
@@ -75,6 +91,7 @@ func (a *pageableEnds) takeFrom(t Tree, v string) {
 		a.First, v = splitArrivalKey(key)
 		a.Links[a.First] = Link{Value: v}
 	case at == a.Last:
+		// All arrival keys are below valuePrefix, so this finds the last of them.
 		key, _ = head(t.Descend(valuePrefix))
 		a.Last, v = splitArrivalKey(key)
 		a.Links[a.Last] = Link{Value: v}

@@ -9,25 +9,44 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// percentile is the accumulator of PERCENTILE, and implements Pageable. With more than fewNumbers numbers, it keeps them in order, and
-// has a cursor at each position that the result needs. A row moves such a position by at most its frequency.
+// This file computes PERCENTILE incrementally, so that a large group is not sorted again for each result.
+//
+// A number is an input value, as the int64 that ordered returns for it. The accumulator counts the rows that have each
+// number. A share is a requested percentile, from 0 to 1. With the rows sorted and numbered from 0, a share's result
+// lies at the place share * (rows - 1), and is interpolated between the two rows around that place. A cursor remembers
+// each of those two rows. For example:
+//
+//	row      0   1   2   3   4   5
+//	number   10  10  20  30  30  30
+//
+// The share 0.5 has the place 2.5, and the result 25. Its cursors are {Number: 20, Rows: 1, Below: 2} and {Number: 30,
+// Rows: 3, Below: 3}. A change of the input only adjusts the counts in the cursors (update). Before a result is
+// computed, each cursor walks to its new row (settle), which is usually near.
+
+// percentile is the accumulator of PERCENTILE, and implements Pageable. It has three forms:
+//
+//   - With up to fewNumbers distinct numbers, it needs only the counts, and sorts them for each result.
+//   - With more, a result builds an index, which has the numbers in order, and the cursors.
+//   - While it is paged, the counts are in a Tree. The cursors are in paged, so that a result does not need the tree.
 type percentile struct {
 	numberCounts            // its Counts are empty while it is paged
 	paged        *positions // nil unless the counts are in a tree
 	index        *numberIndex
 }
 
-// fewNumbers are sorted for each result, which saves the memory of an index.
+// fewNumbers is the most distinct numbers for which no index is built, to save its memory.
 const fewNumbers = 16
 
-// numberIndex is the part of a percentile that is not stored. A paged one has it while it is attached, and uses only its tree.
+// numberIndex is the part of a percentile that is not stored in checkpoints. A paged percentile has one only between
+// Attach and Detach, and uses only its field tree.
 type numberIndex struct {
 	positions
 	numbers sortedNumbers
 	tree    Tree
 }
 
-// positions summarizes the counts. A negative count, from a retraction that came too early, adds no rows.
+// positions has the cursors, how many distinct numbers have a count, and how many rows there are. A negative count,
+// from a retraction that came before its insert, adds no rows.
 type positions struct {
 	Numbers, Rows int64
 	Cursors       []cursor // two for each share
@@ -56,10 +75,13 @@ func (p *positions) update(v, old, now int64) {
 	}
 }
 
+// add changes the count of the number v by n, which is negative for a retraction.
 func (a *percentile) add(v, n int64) {
 	switch x := a.index; {
 	case n == 0:
 	case a.paged != nil:
+		// Tree has no method that adds. So this stores the count that is right if v is new, or is gone after a retraction,
+		// and corrects it otherwise.
 		key, guess := intKey(v), max(n, 0) // most numbers occur once
 		old := x.tree.Set(key, guess)
 		if old+n != guess {
@@ -100,7 +122,8 @@ func (a *percentile) walk(v int64, step int) iter.Seq2[int64, int64] {
 	}
 }
 
-// seek moves a cursor to the number of a row, which counts from 0. Outside the rows, that is the lowest or the highest number.
+// seek moves a cursor to the number that a row has. row counts from 0, and rows is the total. For a row outside that
+// range, the cursor moves to the lowest or the highest number.
 func (a *percentile) seek(c *cursor, row, rows int64) {
 	switch {
 	case row < 0:
