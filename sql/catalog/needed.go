@@ -17,8 +17,13 @@ import (
 //
 // Other jobs need no such protection, because their scripts have all their definitions. Functions belong to a session.
 
-// needs returns the keys of the tables, views and models without which e cannot be planned again. The value is the digest that the object
-// must keep, or "" if any definition will do. It adds the objects that it loads to all.
+// needs returns the keys of the tables, views and models without which the materialized table e cannot be planned
+// again. The value is the digest that the object must keep, or "" if any definition will do. It adds the objects that
+// it loads to all.
+//
+// It walks the query of e, and those of the views that it meets. If e is planned from its recorded inputs, a view whose
+// text is among them is not needed itself, but what that text reads is. A table without recorded inputs, or with a full
+// refresh, is planned from the current catalog, and needs every object on the way.
 func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 	needed, seen := map[string]string{}, map[string]bool{}
 	current := e.Materialized.Inputs == nil || e.Materialized.Full // it is planned by the current definitions
@@ -68,7 +73,9 @@ func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 	return needed, nil
 }
 
-// needing returns the tables that need an object which matches, in the order of their names. It does not load the whole catalog.
+// needing returns the materialized tables for which matches accepts a key and a digest from needs, in the order of
+// their names. all has the materialized tables, and the other objects that were loaded on the way. It does not load the
+// whole catalog.
 func (s *Session) needing(matches func(key, digest string) bool) (readers []*Entry, all Tables, err error) {
 	all, err = s.loadTables(materializedPrefix + ofTable)
 	if err != nil {
@@ -141,7 +148,8 @@ func (s *Session) checkReplacement(n ast.Node, old *Entry, text string) error {
 	return nil
 }
 
-// checkOptions refuses new options of a table that its connector does not accept, if it has readers. They keep the old columns.
+// checkOptions refuses new options of a table if its connector does not accept them, and readers is not empty. It tries
+// the options with the old columns, because the readers keep those.
 func (s *Session) checkOptions(n ast.Node, old, next *Entry, readers []*Entry) error {
 	if len(readers) == 0 || old.Table == nil || next.Table == nil {
 		return nil

@@ -8,14 +8,16 @@ import (
 	"slices"
 )
 
-// Section is a set of options outside of a WITH clause, such as a section of a pipeline file. Its owner words the mistakes, and adds
-// their places. Unlike in a table, an empty value counts as missing, and a value is validated only if it may have an effect.
+// Section is a set of options outside of a WITH clause, such as a section of a pipeline file. It is read with the same
+// declarations as a table's options. Mistakes are returned as findings, so that the caller can write its own messages,
+// and add their positions in the file. Unlike in a table, an empty value counts as missing, and a value is validated
+// only if it may have an effect.
 type Section struct {
 	// Owner is a phrase such as "the sink 'kafka'".
 	Owner  string
 	Values map[string]string
-	// Expand is called once for each value before that is used, as to resolve references to secrets. If it reports false, the option
-	// reads as its default.
+	// Expand, if not nil, converts a value before its first use, for example to resolve references to secrets. It is
+	// called at most once for each key. If it reports false, the option has its default value.
 	Expand func(key, text string) (value string, ok bool)
 }
 
@@ -45,7 +47,9 @@ type Finding struct {
 func (f *Finding) Error() string { return f.Err.Error() }
 func (f *Finding) Unwrap() error { return f.Err }
 
-// Read calls read, which declares options with Options.Declare and reads them. It returns all findings.
+// Read calls read, which declares options with Options.Declare and reads them. It then examines the keys that read has
+// not used. It returns the missing and invalid options and other failures first, and then the unknown, refused and
+// ignored options in the order of their keys.
 func (s Section) Read(read func(*Options)) (all []Finding) {
 	o := newOptions(s.Owner, maps.Clone(s.Values))
 	o.section, o.expanded = &s, map[string]bool{}
@@ -81,7 +85,8 @@ func (s Section) Read(read func(*Options)) (all []Finding) {
 	return append(mistakes, all...)
 }
 
-// text returns the value of a whole key.
+// text returns the value of an option by its full key, including any prefix. In a Section, it expands the value at its
+// first use.
 func (o *optionSet) text(key string) (text string, given bool) {
 	text, given = o.values[key]
 	if !given || o.section == nil || o.section.Expand == nil {

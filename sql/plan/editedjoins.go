@@ -10,6 +10,17 @@ import (
 )
 
 // This file finds the rows that an edited multi-way join can take over from the previous version of its job.
+//
+// A multi-way join stores the rows of its inputs, and no results. So those rows remain useful when a query changes its
+// joins or its columns, although the operator then has another UID. The terms are:
+//
+//   - A step is a stateful operator. Its partner is the step of the other version that has the same state (changes.go).
+//   - The predecessor of a new join is the old join whose rows it takes over.
+//   - An opspec.Heir assigns the rows of one input of the predecessor to one input of the new join.
+//   - To replay is to emit the results of the inherited rows, as if they had just arrived.
+//
+// editedJoins tries each old join without a partner as the predecessor of each new one. The result is a joinedit.Edit
+// for the operator, and a Change that tells the user what is kept and what is lost.
 
 // version is a job with its stateful steps.
 type version struct {
@@ -17,7 +28,8 @@ type version struct {
 	steps []*step
 }
 
-// reachable returns the steps at some nodes, and at those to which edges lead from there. follow returns the two ends of an edge.
+// reachable returns the steps at the given nodes, and at all nodes that edges lead to from there, except for sinks.
+// follow sets the direction: it returns the end at which an edge is entered, and the end to which it leads.
 func (v version) reachable(nodes []int, follow func(*jobgraph.EdgeDescription) (from, to int)) []*step {
 	for i := 0; i < len(nodes); i++ {
 		for _, e := range v.Edges {
@@ -89,7 +101,11 @@ func editedJoins(old, now version) map[*step]*joinEdit {
 	return edits
 }
 
-// newJoinEdit returns nil if now can use no rows of old.
+// newJoinEdit plans how the join now takes over the rows of old. It returns nil in these cases:
+//
+//   - No input can inherit rows.
+//   - An outer input would lack its earlier rows.
+//   - An operator downstream keeps its state, and the new join may have other results than the old one.
 func newJoinEdit(old, now storedJoin) *joinEdit {
 	e := &joinEdit{joinedit.Edit{UID: old.step.UID, Inputs: old.Inputs}, old, now, Change{Fate: Kept, What: now.step.what}}
 	for i, in := range now.Inputs {
@@ -124,8 +140,12 @@ func (e *joinEdit) note(format string, args ...any) {
 	e.change.Notes = append(e.change.Notes, fmt.Sprintf(format, args...))
 }
 
-// fill finds the rows for one input of the new join, and reports those that it will lack. lacksRows says that the input starts
-// empty, although the job will not read its tables again.
+// fill adds the heir for the input of the new join at position to, if there is one, and notes in e.change which rows
+// that input will lack. An old input qualifies if it has the same filters and the same state upstream, and has stored
+// all columns that are needed.
+//
+// lacksRows says that none qualifies, although a step upstream keeps its state, so the job will not read the input's
+// rows again.
 func (e *joinEdit) fill(to int) (lacksRows bool) {
 	in, upstream := e.now.Inputs[to], e.now.job.upstream(e.now.step, to)
 	rows, reason := "rows of "+plainly(in.Tables), "the join has not stored them with the same filters and state upstream"
@@ -153,7 +173,8 @@ func (e *joinEdit) fill(to int) (lacksRows bool) {
 		}
 		return lacksRows
 	}
-	// Several inputs qualify if a table is joined more than once.
+	// Several inputs qualify if a table is joined more than once. The best has the fewest key columns for whose NULLs it
+	// has dropped rows that the new input needs. Among equals, one that has no heir yet is preferred.
 	unstored := func(h opspec.Heir) []string { return without(e.old.Required(h.From), e.now.Required(to)) }
 	cost := func(h opspec.Heir) int {
 		if slices.ContainsFunc(e.Heirs, func(other opspec.Heir) bool { return other.From == h.From }) {

@@ -10,9 +10,17 @@ import (
 	"github.com/weirstream/weir/sql/catalog"
 )
 
-// Each change restarts the job of a dataflow, so concurrent CREATE statements of one user share a change. A statement that waits for
-// its turn offers its table, and the one that has the turn adds the offered tables with its own. If that change is refused, each
-// statement goes on alone, and so gets its own error.
+// Each change restarts the job of a dataflow, so concurrent CREATE statements of one user share a change. Statements on
+// one dataflow take turns (turns.go), and this file lets the one that has the turn work for those that wait:
+//
+//   - A statement offers its table, and waits for its turn (offerUntilTurn).
+//   - The statement that has the turn takes the offers, and adds their tables together with its own (joinWithOffers).
+//   - If the leader has recorded that change, each of those offers gets its outcome, and the waiting statement returns
+//     that as its own.
+//   - Otherwise each statement continues alone, and so gets its own error.
+//
+// An offer is removed from Turns exactly once: by its own statement, or by one that takes it. A statement that finds
+// its offer taken must wait until the offer is settled.
 
 // offer is a new table whose statement waits for its turn.
 type offer struct {
@@ -84,8 +92,9 @@ func (s *Session) offerUntilTurn(ctx context.Context, dataflow string, e *catalo
 	return nil, waited
 }
 
-// joinWithOffers adds the new table e to d, with those that the same user has offered. It returns errLocked if the change has had no
-// effect, and one of those may be the cause.
+// joinWithOffers adds the new table e to d, together with the tables that the same user has offered for d, and settles
+// those offers. If a change with offered tables is refused, one of those may be the cause. It then returns errLocked,
+// so that the statement is tried again without them.
 func (s *Session) joinWithOffers(ctx context.Context, engine Materializer, d *dataflow, e *catalog.Entry, all catalog.Tables) (
 	id string, err error) {
 	taken := s.config.Turns.takeOffers(func(o *offer) bool { return o.dataflow == d.ID && o.user == s.config.User })

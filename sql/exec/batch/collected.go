@@ -9,20 +9,25 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// This file measures the accumulators of a node's query. Those of LISTAGG or COUNT(DISTINCT) grow with their rows and cannot spill,
-// so the node must know their size to end the query in time.
+// This file measures the memory that the accumulators of a hash aggregation refer to, in a query that runs within a
+// node's shared budget. The accumulators of LISTAGG or COUNT(DISTINCT) grow with their rows and cannot spill, so the
+// node must know their size to end the query before memory runs out.
 //
-// Measuring all groups is expensive. So the estimate is the last measurement of all groups, plus the growth that samples of the groups
-// have shown since.
+// Measuring all groups is expensive. So most measurements take a sample of the groups, and extrapolate it to the whole
+// table:
+//
+//	estimate = last measurement of all groups + (this sample - least sample since that measurement)
+//
+// All groups are measured again when the difference in parentheses exceeds the limit that trustedGrowth sets.
 
 const (
-	// measuresPerBudget is how often the accumulators are measured while as many bytes arrive as all queries may hold.
+	// A measurement is due whenever the input has grown by the shared budget divided by measuresPerBudget.
 	measuresPerBudget = 32
 	// sampledGroups is the most groups that are measured together.
 	sampledGroups = 1024
 	// trustedGrowth is the most growth that a sample alone may claim, as a multiple of collectionMeter.every.
 	trustedGrowth = 4
-	// growthPerByte bounds the memory of an accumulator by its input.
+	// growthPerByte caps the estimate, as a multiple of the bytes of input.
 	growthPerByte = 4
 )
 
@@ -46,7 +51,8 @@ type sampledGroup struct {
 // HeapType implements heapsize.Typed.
 func (s *groupSample) HeapType() reflect.Type { return s.groupType() }
 
-// measureCollected is called after n rows of b were aggregated. From time to time it counts what the accumulators really hold.
+// measureCollected must be called after n rows of b were aggregated. When a measurement is due, it estimates the memory
+// of the table with its accumulators, and takes from the scratch space whatever the operator has not reserved yet.
 func (g *hashAggregate) measureCollected(b *column.Batch, n int) {
 	m, t := &g.meter, &g.table
 	if m.every == 0 {
@@ -65,8 +71,8 @@ func (g *hashAggregate) measureCollected(b *column.Batch, n int) {
 	}
 }
 
-// estimate returns the bytes that the accumulators of t refer to. A sample multiplies any hot key that it hits, so all groups are
-// measured when it shows much growth.
+// estimate returns the bytes that the accumulators of t refer to. Extrapolation overstates a hot key that is in the
+// sample, so all groups are measured when the sample shows much growth.
 func (m *collectionMeter) estimate(t *groupTable) int64 {
 	groups := make([]int32, min(t.n, sampledGroups))
 	for i := range groups {

@@ -10,18 +10,29 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file keeps a large side in its bag while it is busy: while so many of its rows change that writing it whole at each checkpoint
-// costs less than searching trees would. The side earns credit for each search, and pays for each checkpoint and each scan. The unit is
-// the cost of copying one row. A side that only grows earns nothing, so a table is paged by the time that it is filled.
+// This file decides whether a large side of a key is busy. A busy side stays in its bag, or returns to it from its
+// trees (large.go). A bag is fast to search, but each checkpoint writes all of it. A tree is slow to search, but a
+// checkpoint writes only its changed pages.
+//
+// To compare those costs, each large side has a credit, whose unit is the cost of copying one row:
+//
+//   - The side earns credit for each search that it would need in a tree. That is each retraction of one of its rows,
+//     and each probe from the other side if the join can search a bag (searchesBags).
+//   - It pays for each checkpoint, in proportion to its rows.
+//   - In a join with an opspec.Range it also pays for each probe, which scans the bag, because only a tree has the
+//     index.
+//
+// A side that only grows earns nothing, so a table is paged by the time that it is filled.
 
 const (
+	// searchCredit is what a side earns for one search.
 	searchCredit = 16
-	// checkpointDebit is for each row, and scannedPerDebit rows cost one unit.
+	// A checkpoint costs checkpointDebit for each row of the side. A scan costs one unit for each scannedPerDebit rows.
 	checkpointDebit, scannedPerDebit = 2, 8
-	// fullCredit, for each row, is the most that a side can have, and moves it back to its bag. It stays there down to
-	// 1/fullCredit.
+	// A side can have up to fullCredit for each of its rows. A paged side returns to its bag only at that maximum, but
+	// remains busy down to 1/fullCredit for each row, so that it does not move back and forth.
 	fullCredit = 4
-	// maxBusyRows bounds the pause of a move.
+	// maxBusyRows is the most rows of a busy side. It bounds the pause while a side moves between its bag and its trees.
 	maxBusyRows = 1 << 19
 	// maxBufferedRows may wait in the bag of a side that grows quickly, so that several share the change of an index page.
 	maxBufferedRows = 1 << 13
@@ -81,7 +92,8 @@ func (j *symmetricJoin) countRetractions(b *column.Batch, rows []int32) []int32 
 	return j.retractions
 }
 
-// credit changes the credit of a side, and moves the side back to its bag if that is full.
+// credit adds amount, which may be negative, to the credit of side s, and returns the side's traffic. If the side is
+// paged, its credit is full, and it fits in memory, it moves back to its bag.
 func (j *symmetricJoin) credit(key string, v *joinState, s, amount int) *traffic {
 	side := &j.side[s]
 	t := side.traffic[key]
@@ -108,8 +120,10 @@ func (j *symmetricJoin) fitsInBag(v *joinState, s int) bool {
 	return int(v.large[s].bytes) < j.maxBytes()/2
 }
 
-// resumeCounting is moveToBag for the uncounted left side of a NOT IN. In a bag, a row can lose only matches that were counted, so
-// this counts them, against a right side that is in its bag too.
+// resumeCounting is moveToBag for the uncounted left side of a NOT IN (largesemi.go). A row in a bag can lose a match
+// only if its matches were counted. So the right side moves to its bag too, and the matches of each left row are
+// counted again. Nothing moves if the right side does not fit in memory, or if it is larger than the left side and not
+// busy.
 func (p pagedSide) resumeCounting() {
 	j, v := p.j, p.v
 	if !j.stopsCounting() || j.spec.AnyOf == nil || !j.fitsInBag(v, 1) || v.rows(1) > v.rows(0) && !j.side[1].traffic[p.owner].busy() {
@@ -126,6 +140,7 @@ func (p pagedSide) resumeCounting() {
 	}
 }
 
+// debitCheckpoint charges each large side for a checkpoint, and forgets the sides that have no credit left.
 func (j *symmetricJoin) debitCheckpoint() {
 	for s := range j.side {
 		for key, t := range j.side[s].traffic {

@@ -12,22 +12,31 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file stores a large side of a key in overflow trees. Such a side is called paged.
+// This file stores a large side of a key in overflow trees. Such a side is called paged. A tree is a sorted map from
+// strings to integers, and the integer of an entry is called its number.
 //
-// One tree, the log, has the rows in arrival order. Its key is a serial number and the row, and its number has the match count. The
-// other trees are the indexes of largeindex.go. The side's bag in joinState only buffers the newest rows, and is flushed to the trees
-// before the other side reads them.
+// One tree, the log, has the rows in arrival order. Each row gets the next serial number of its side, and has this
+// entry:
+//
+//	key     serial number (6 bytes, big-endian), TimeWord, columns
+//	number  (match count - largeSide.pending) << 1 | 1, or 1 if the side counts no matches
+//
+// The other trees are the indexes of largeindex.go, which lead to serial numbers. The side's bag in joinState only
+// buffers the newest rows, and is flushed to the trees before the other side reads them.
 
-// largeSide is what joinState has of a paged side.
+// largeSide is the summary of a paged side. It is stored with the joinState of its key, and not in the trees.
 type largeSide struct {
 	serial      int64 // of the next row; 0 unless the side is paged
 	rows, bytes int64 // in the log
-	// pending is added to each stored match count, and fewest is a lower bound of the sums. Without a condition, a row of the other
-	// side changes only these two.
+	// Without a condition, a row of the other side matches all rows of this one. To avoid rewriting each entry, it changes
+	// only pending, which is added to each count that is read from the log. fewest is a lower bound of the resulting
+	// counts. With it, a semi or anti join can tell that no row gains its first match or loses its last, without reading
+	// any.
 	pending, fewest int64
 	// signature identifies the indexes, which are rebuilt if a changed query needs others.
 	signature int64
-	// widest is the greatest distance, as a uint64, that the two operands of an opspec.Range have had in a row.
+	// widest is the greatest distance, as a uint64, that the two operands of an opspec.Range have had in a row: see
+	// hasIntervals.
 	widest int64
 	flags  int64
 }
@@ -57,7 +66,7 @@ const (
 	treesPerSide = 8
 	// writtenRows is the most rows that are encoded and sorted together.
 	writtenRows = 1 << 16
-	// noFewest is above any count, and cannot overflow when steps are added.
+	// noFewest is largeSide.fewest before any row has lowered it. It is above any count, and leaves room for increments.
 	noFewest = math.MaxInt64 / 2
 )
 
@@ -186,7 +195,9 @@ func (p pagedSide) setCount(row rowstore.Row, number int64) {
 	}
 }
 
-// find returns the newest row of the log that equals row. The result is valid until the side is read again.
+// find returns the newest row of the log that equals row, apart from its time and its match count. It searches the
+// first index, or scans the log backwards if the side has no index yet. The result is valid until the side is read
+// again.
 func (p pagedSide) find(row rowstore.Row) (found storedRow, ok bool) {
 	var newest overflow.Entry
 	p.j.rowBuf = p.appendColumns(p.j.rowBuf[:0], row)
@@ -220,6 +231,7 @@ func (p pagedSide) find(row rowstore.Row) (found storedRow, ok bool) {
 	return p.rowOf(&p.part, 0), true
 }
 
+// entryOf returns the log's entry for a serial number. It fails the subtask if there is none.
 func (p pagedSide) entryOf(serial int64) overflow.Entry {
 	var buf [serialBytes]byte
 	return p.checked(p.log().First(string(appendSerial(buf[:0], serial))), serial)

@@ -17,6 +17,16 @@ import (
 //   - the value by which the index sorts. No value is a prefix of another;
 //   - the row's hash, by which a retraction finds it in the first index;
 //   - the inverted serial number, so that the newest of equal rows comes first.
+//
+// An entry has no columns. A reader collects the serial numbers in some ranges of an index, called spans, and then
+// reads those rows from the log (largeread.go). The rows in the spans are only candidates, which the join's condition
+// still tests.
+//
+// If a side is indexed by a column v, and a row of the other side matches the values of v from 10 to 20, then the span
+// is
+//
+//	from  value 10
+//	to    value 20, followed by afterAll
 
 // indexKind says by what an index sorts. The names are part of largeSide.signature.
 type indexKind string
@@ -35,7 +45,8 @@ type sideIndex struct {
 	column int
 }
 
-// span selects the entries of an index from one value up to, but not including, another.
+// span selects the entries of an index from one value up to, but not including, another. Its bounds have no class. In a
+// list of spans, nil stands for all rows, and an empty list for none.
 type span struct {
 	index    int
 	from, to string
@@ -73,7 +84,7 @@ func (j *symmetricJoin) chooseIndexes(s int) {
 // indexesExpiry reports whether rows may expire in another order than they arrive.
 func (j *symmetricJoin) indexesExpiry() bool { return j.spec.Interval && !j.spec.Windows }
 
-// scansPerIndex take about as long as building an index.
+// scansPerIndex is the number of scans of a side that take about as long as building its index.
 const scansPerIndex = 64
 
 // delaysIndex reports whether side s gets the index of its range only once it has been scanned often. Events that are joined with a
@@ -82,7 +93,8 @@ func (j *symmetricJoin) delaysIndex(s int) bool {
 	return j.spec.Range != nil && j.side[s].AppendOnly && j.spec.Updates == nil && j.spec.Kind.EmitsPairs() && !j.defersUnmatched()
 }
 
-// expectProbes precedes a batch with n rows of the other side.
+// expectProbes must be called before n rows of the other side probe this one. If the side's index is delayed, it counts
+// those scans, and builds the index once they reach scansPerIndex.
 func (p pagedSide) expectProbes(n int64) {
 	if p.scansLeft() > n {
 		p.flags -= n << scansShift
@@ -91,7 +103,12 @@ func (p pagedSide) expectProbes(n int64) {
 	}
 }
 
-// rebuildIndexes gives a new or restored side the indexes that this join needs.
+// rebuildIndexes gives a new or restored side the indexes that this join needs, and decides whether the side is
+// uncounted. With delayed, a side that is not uncounted gets no entries in its indexes until expectProbes asks for
+// them.
+//
+// Dropped match counts cannot be recovered. So it fails the job if a changed query needs the counts of an uncounted
+// side.
 func (p pagedSide) rebuildIndexes(delayed bool) {
 	uncounted := p.s == 0 && p.j.testsPairs() && !p.j.spec.Windows && (p.j.stopsCounting() || p.uncounted())
 	if p.uncounted() && !uncounted && !p.j.spec.Right.AppendOnly {

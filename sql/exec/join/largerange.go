@@ -15,6 +15,16 @@ import (
 )
 
 // This file evaluates the operands of an opspec.Range, and turns them into spans of an index.
+//
+// A range has one or two comparisons, called bounds. Each compares an expression of the left side with one of the
+// right, and those expressions are its operands. A paged side is indexed by its operand of the first bound. For
+//
+//	e.time >= s.opened AND e.time < s.closed
+//
+// the side e has the same operand in both bounds. So a row of s selects exactly its matches, as the span from opened up
+// to closed. The side s has two operands, and is indexed only by opened. A row of e selects the span of opened from
+// time - widest through time, where widest is the greatest closed - opened that the side has had. The condition then
+// rejects the rows that have closed earlier.
 
 // operands has a row's value for each comparison, in a form whose bytes sort as the values do.
 type operands [2]string
@@ -136,7 +146,8 @@ func (p pagedSide) noteOperands(values operands) {
 	p.widest = int64(max(uint64(p.widest), high-min(low, high)))
 }
 
-// rangeFor returns the span for a row of the other side. It returns false if an operand of that row fails.
+// rangeFor returns the span for a row of the other side, which is empty if an operand of that row is NULL or NaN. It
+// returns false if an operand fails.
 func (p pagedSide) rangeFor(row rowstore.Row) (span, bool) {
 	values := p.j.evaluator(1 - p.s).evaluate([]storedRow{{Row: row}})[0]
 	if values[0] == nullOperand || values[0] == failedOperand {
@@ -181,6 +192,7 @@ func (p pagedSide) rangeOf(values operands) span {
 	return in
 }
 
+// withFailures adds the span of the rows whose operands have failed, if the side has had any.
 func (p pagedSide) withFailures(spans ...span) []span {
 	if p.flags&failuresFlag != 0 {
 		return append(spans, span{from: failedOperand, to: afterAll})
@@ -188,8 +200,12 @@ func (p pagedSide) withFailures(spans ...span) []span {
 	return spans
 }
 
-// spansForUpdate returns the spans outside which no reader of the join can tell that a row of the other side has changed from before
-// to after. It returns nil if it cannot narrow those of spansFor.
+// spansForUpdate narrows the rows that an update of a row of the other side must visit: see opspec.Updates. For the
+// rows outside the returned spans, no reader of the join can tell that the row has changed from before to after. It
+// returns nil if it cannot narrow the spans of spansFor.
+//
+// For example, take the condition price > threshold, where nothing else reads the threshold. If that changes from 10 to
+// 12, only the prices above 10 and up to 12 are visited.
 func (p pagedSide) spansForUpdate(before, after rowstore.Row) []span {
 	r, other := p.j.spec.Range, &p.j.side[1-p.s]
 	same := !slices.ContainsFunc(p.j.spec.Updates.Read[1-p.s], func(c int) bool { return !other.layout.EqualIn(c, before, after) })

@@ -13,8 +13,16 @@ import (
 )
 
 // This file reads the rows of a paged side, in arrival order and in parts of a bounded size.
+//
+// The main entry point is candidates, which chooses between two ways to read. It looks up rows by the serial numbers
+// that an index has for some spans (serialsIn, withSerials). If those are too many, it scans the whole log (all).
+//
+// If several more rows of the current batch will read the same side, a complete scan also caches the decoded side. Both
+// ways then read from that cache. The match counts that change in a cached side are written to the log only by
+// dropCaches.
 
-// part has some decoded rows of a paged side, in the form that the methods for small keys take.
+// part has some decoded rows of a paged side. It presents them as a bag of a joinState, so that the methods for keys
+// that are not paged can match against them.
 type part struct {
 	joinState
 	entries []overflow.Entry // of the log, by position
@@ -137,7 +145,8 @@ func (p pagedSide) all() parts {
 	}
 }
 
-// cache decodes the side for the rest of the batch, if that pays and it fits.
+// cache decodes the whole side for the rest of the batch. It does nothing if fewer than minProbes rows are yet to read
+// the side, or if the cached sides would exceed maxCachedBytes or hugeValues times the store's HugeValue.
 func (p pagedSide) cache() {
 	const minProbes, hugeValues = 3, 8
 	j, bytes := p.j, int(p.bytes+cachedRowBytes*p.rows)
@@ -150,7 +159,8 @@ func (p pagedSide) cache() {
 	j.cached[p.largeSide], j.cachedInOrder, j.cachedBytes = c, append(j.cachedInOrder, c), j.cachedBytes+bytes
 }
 
-// dropCaches must be called before a cached side gains or loses a row.
+// dropCaches saves the match counts of all cached sides, and forgets those sides. It must be called before a cached
+// side gains or loses a row.
 func (j *symmetricJoin) dropCaches() {
 	for _, c := range j.cachedInOrder {
 		if c.of.storesEachCount() {
@@ -182,7 +192,8 @@ func (p pagedSide) withSerials(serials []int64) parts {
 	})
 }
 
-// serialsIn returns the serial numbers in some spans of some classes, and whether it has found all within the limit.
+// serialsIn returns up to limit serial numbers from some spans of some classes, in the order of the index. complete
+// says that it has found fewer than limit, and therefore all. The result is valid until the next call.
 func (p pagedSide) serialsIn(spans []span, classes []string, limit int) (serials []int64, complete bool) {
 	serials = reusable(p.serials)
 	for _, class := range classes {
@@ -213,7 +224,8 @@ func inArrivalOrder(serials []int64) []int64 {
 // lookupLimit is the number of candidates from which a scan is cheaper.
 func (p pagedSide) lookupLimit() int { return min(max(int(p.rows)/lookupCost, minLookups), maxLookups) }
 
-// candidates reads at least the rows in some spans. nil stands for all rows. It saves the match counts that the loop changes.
+// candidates reads at least the rows in some spans of some classes, or all rows if spans is nil. It may yield any other
+// rows too, so the caller must test each. It saves the match counts that the caller's loop changes.
 func (p pagedSide) candidates(spans []span, classes []string) parts {
 	return func(yield func(*part, []int32) bool) {
 		source := p.all()

@@ -10,9 +10,18 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 )
 
-// This file has semi and anti joins with a condition whose paged left side is uncounted: it records only whether a row has a match,
-// since counting would visit all matching pairs. Its indexes have the unmatched and the matched rows apart, in two classes. A new
-// right row visits only the first class. A retracted one visits the second, and looks for another match for each row that it matched.
+// This file has semi and anti joins with a condition, for keys whose left side is paged. Such a join normally counts
+// the matches of each left row, which visits all matching pairs. An uncounted side records only whether a row has a
+// match.
+//
+// Each key in the indexes of an uncounted side begins with a class byte, which separates the unmatched rows from the
+// matched ones:
+//
+//   - A new right row can change the result only of unmatched rows, so it searches that class (gainMatch).
+//   - A retracted right row searches the matched class. For each row that it has matched, the join looks for another
+//     match on the right side, and moves the row to the unmatched class if there is none (loseMatch).
+//
+// A side is flushed if its bag is empty, so that its trees have all its rows.
 
 var (
 	noClasses   = []string{""}
@@ -42,14 +51,15 @@ func (p pagedSide) classOf(row rowstore.Row) string {
 	return p.classes()[0]
 }
 
-// dropCount prepares the match count of a row for an uncounted side.
+// dropCount replaces a positive match count by rowstore.Uncounted, if the side is uncounted.
 func (p pagedSide) dropCount(row rowstore.Row) {
 	if p.uncounted() {
 		*row.Word(rowstore.MatchesWord) = min(max(matchesOf(row), 0), 1) * rowstore.Uncounted
 	}
 }
 
-// hasMatch reports whether a flushed right side has a match for a left row.
+// hasMatch reports whether a flushed right side has a match for a left row. The first candidate often is one, so it
+// tries one candidate, and then ever more, before it scans the side.
 func (p pagedSide) hasMatch(row rowstore.Row) bool {
 	anyIn := func(source parts) bool {
 		for in, positions := range source {
@@ -101,7 +111,11 @@ func (p pagedSide) loseMatch(row rowstore.Row) {
 	})
 }
 
-// beyond returns the part of a span that not even the most extreme row of the right side matches. The condition is one inequality.
+// beyond narrows the span of a retracted right row to the left rows that no remaining right row matches. The condition
+// must be one inequality, so that the most extreme right row matches every left row that any other does.
+//
+// For l.v < r.v, if the right row 9 is retracted and the greatest remaining one is 7, only the left rows from 7 up to 9
+// lose their match.
 func (p pagedSide) beyond(in span, right pagedSide) span {
 	const hashBytes = 4
 	below := p.isBelow(p.j.spec.Range.Bounds[0])
@@ -123,7 +137,8 @@ func (p pagedSide) beyond(in span, right pagedSide) span {
 	return in
 }
 
-// changeClass visits the left rows of a class that match a right row, and moves those to the other class for which moves returns true.
+// changeClass visits the left rows of a class that match a right row. class is 0 for the unmatched rows, and 1 for the
+// matched ones. Each row for which moves returns true moves to the other class.
 func (p pagedSide) changeClass(row rowstore.Row, spans []span, class int, moves func(left rowstore.Row) bool) {
 	if spans == nil {
 		spans = []span{everyValue}

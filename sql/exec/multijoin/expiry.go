@@ -12,9 +12,14 @@ import (
 
 // This file removes the rows whose time to live has ended. That emits nothing.
 //
-// A row is stored with its time of arrival, rounded down to a step of the time to live. It has no timer, which would be as large as the
-// row. Instead a sweep reads all rows of an input when its oldest step has expired, so it reads each row about opstate.TTLSteps times.
-// A sweep advances by whole key groups, when rounds begin. As for retracted rows, the indexes follow when the round ends.
+// The time to live is divided into opstate.TTLSteps steps. A row is stored with its arrival: the processing time at
+// which it came, rounded down to a step. The arrival 0 stands for unknown, as for a row that was stored before the
+// query had a time to live.
+//
+// A row has no timer, which would be as large as the row. Instead each table remembers its oldest arrival. When that
+// has expired, a sweep reads all rows of the input, removes the expired ones, and finds the new oldest arrival. So each
+// row is read about opstate.TTLSteps times. A sweep advances by whole key groups, when rounds begin. As for retracted
+// rows, the indexes follow when the round ends.
 
 // oldestState has the oldest arrival of each input, so that a restore needs no sweep. It is 0 where that is not known.
 const oldestState, oldestFormat = "oldest", "multijoinoldest1"
@@ -29,7 +34,9 @@ func (in *input) arrival(now flow.Time) flow.Time {
 	return max(1, now/in.ttlStep()*in.ttlStep())
 }
 
-// expiryOf returns when the rows of an arrival are removed. Those without one are due at once, and then get one.
+// expiryOf returns when the rows of an arrival are removed. It adds one step, because the arrival was rounded down. An
+// unknown arrival is due at once, so that a sweep gives its rows the current one. flow.MaxTime, which stands for no
+// rows, is never due.
 func (in *input) expiryOf(arrival flow.Time) flow.Time {
 	if arrival == 0 || arrival == flow.MaxTime {
 		return arrival
@@ -37,7 +44,8 @@ func (in *input) expiryOf(arrival flow.Time) flow.Time {
 	return arrival.Add(in.TTL).Add(in.ttlStep())
 }
 
-// oldest returns the input's entry of oldestState.
+// oldest returns a lower bound of the arrivals of the input's rows, including the waiting ones. It is 0, for unknown,
+// during a sweep and without a time to live.
 func (in *input) oldest() flow.Time {
 	if in.TTL == 0 || in.unswept > 0 {
 		return 0
@@ -106,7 +114,8 @@ func (o *operator) awaitSweep() {
 	}
 }
 
-// sweep continues the sweeps that are due, each with the budget of a step.
+// sweep begins the sweeps that are due, and continues those in progress. Each input gets stepBudget for that, and
+// finishes the key group in which its budget ends.
 func (o *operator) sweep() {
 	for _, in := range o.expiring {
 		if in.unswept == 0 && in.expiryOf(in.oldest()) <= o.now {
@@ -147,6 +156,8 @@ func (o *operator) sweepGroup(in *input, b *buckets, group int) {
 	}
 }
 
+// sweepPage rewrites one page of a bucket without its expired rows. It keeps an expired row for which preventsPadding
+// holds.
 func (o *operator) sweepPage(in *input, b *buckets, hash, number uint32) {
 	kept, load := o.buf[:0], b.head(hash).load
 	for entries := b.read(hash, number).entries; entries != ""; {
@@ -172,8 +183,10 @@ func (o *operator) sweepPage(in *input, b *buckets, hash, number uint32) {
 	b.head(hash).load, o.buf = load, kept
 }
 
-// preventsPadding reports whether a row of an outer input may have a partner in its parent, and no other entry has its key. Without the
-// row, the next one of that key would retract padding that was never emitted.
+// preventsPadding reports whether an expired row of an outer input must stay. That is so if the parent may have a
+// partner for it, and none of others, which are the remaining entries of its page, has its key. Expiry emits no padding
+// for the parent's row. So if this row were removed, the next row of its key would retract padding that was never
+// emitted.
 func (o *operator) preventsPadding(in *input, hash uint32, row string, others ...string) bool {
 	o.value = in.format.value(o.value, row, in.key)
 	for _, entries := range others {

@@ -7,9 +7,21 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file evicts the rows that have a partner, but fail a condition together with it. They wait until that partner changes.
+// This file evicts the rows that have a partner, but fail a condition together with it. They wait until that partner
+// changes. See "Waiting rows" in doc.go.
+//
+// For example, in line JOIN purchase ON line.purchase = purchase.id AND line.shipped > purchase.due, each line has one
+// purchase. A line that was shipped in time has no result, whatever the other inputs have, yet each change of a further
+// input, such as its product, would visit it. It is evicted in these steps:
+//
+//   - note records the line and the purchase of each result, before the join's condition is applied.
+//   - judge counts the results that the condition drops as dead ends. Once the tolerance is used up, it evaluates the
+//     terms of the condition that read only those two inputs.
+//   - reject sends each line that fails them to the subtask of its purchase. That subtask evicts the line if the
+//     purchase is its only partner, and does not change in this round (isOnlyRow).
 
-// pair is an inner join in which the rows of one side normally have one partner.
+// pair is an inner join of two inputs, of which one is unique on the join key. A row of the other input, which is the
+// one that may be rejected, therefore normally has one partner.
 type pair struct {
 	// rejected has the rows that have failed the condition. It is a further side on their key, and needs only the partner's side.
 	rejected *side
@@ -19,7 +31,9 @@ type pair struct {
 	rows [][2]string
 }
 
-// newPairs finds the pairs of a join, and appends their sides. They depend only on the keys, as the restored state does.
+// newPairs finds the pairs of a join, and appends to sides one for the rejected rows of each. The pairs depend only on
+// the keys and not on the conditions, so that a query with an edited condition still finds its rejected rows after a
+// restore.
 func newPairs(inputs []*input, sides []*side) (pairs []*pair, all []*side) {
 	for _, child := range inputs {
 		if child.Parent == opspec.NoParent || child.Outer || len(sides) == maxSides {
@@ -71,7 +85,8 @@ func (p *pair) note(on *path, tuple []string) {
 	p.rows = append(p.rows, rows)
 }
 
-// judge counts the results of the current batch that the condition has dropped as dead ends.
+// judge is called for each batch of results, of which passed have met the join's condition. It counts the others as
+// dead ends, and starts to reject rows once the subtask has used up its tolerance.
 func (o *operator) judge(passed int) {
 	all := &o.result.all
 	dropped := all.N - passed

@@ -10,6 +10,14 @@ import (
 
 // This file says which partners a row needs in order to have a result, and whether they are there. waiting.go uses that to keep
 // rows without results out of the join.
+//
+// A side is one join key of one input. In refund JOIN purchase JOIN rate, purchase has two sides: its id and its
+// currency. A side needs another if the joins equate their keys, and a row of the first has no result without a row of
+// the second. Here purchase.id needs refund.purchase, and purchase.currency needs rate.currency. An inner join gives
+// each of its sides a need for the other, whereas the left side of a left join does not need the right one.
+//
+// A row of a needed side with the same key is a partner. Presence is tested by the hash of the key alone. A collision
+// therefore only keeps a row in the join that could have waited.
 
 // side is one of the keys on which an input is joined. The rows of several sides meet in the subtask of a hash if the joins
 // equate their keys.
@@ -27,7 +35,8 @@ type side struct {
 	// hasWaited says that waiting has had a row since the subtask opened. store may not know whether it still has one.
 	hasWaited bool
 	store     *keyed.Store
-	// rejected are the sides of the pairs that have further rows of this side. Such a side has only waiting rows, and isRejected.
+	// A pair (rejected.go) has an extra side, for the rows that have failed its condition. That side has isRejected set,
+	// and only waiting rows. The ordinary side of the same input and key lists it in rejected.
 	rejected   []*side
 	isRejected bool
 	// misses is by how much the inserted rows without a partner outweigh the partners. See sparse.go.
@@ -36,8 +45,9 @@ type side struct {
 	// The rest lasts for one round.
 	moves [moveKinds][]move
 	held  heldRows
-	// The round brings a row for each hash in arrivals or in touched. touched also says whether the waiting rows of the hash
-	// have been released. Most rounds never ask, so a hash enters the map only when one does.
+	// arrivals and touched together have the hashes for which the round brings a row to the side. touched is true for a
+	// hash whose waiting rows have been released. Most rounds never look a hash up, so announced hashes are collected in
+	// arrivals, and only isChanged moves them to the map.
 	arrivals []uint32
 	touched  map[uint32]bool
 }
@@ -150,15 +160,17 @@ func (s *side) touch(hash uint32, released bool) {
 	s.touched[hash] = released
 }
 
-// lacksPartner reports whether a row of the side with a hash has no partner so far. Rejected rows count, since a new row may suit them.
+// lacksPartner reports whether some side that s needs has no row with the hash so far. A rejected row counts as a
+// partner here, because it may pass the condition together with a new row of s.
 func (s *side) lacksPartner(hash uint32) bool {
 	return slices.ContainsFunc(s.needs, func(other *side) bool {
 		return !other.isPresent(hash) && !slices.ContainsFunc(other.rejected, func(r *side) bool { return r.hasWaiting(hash) })
 	})
 }
 
-// mayEvict reports whether the stored rows of the side with a hash have no results in this round. A row stays if it has rejected many
-// others, because its return would release them all.
+// mayEvict reports whether the stored rows of the side with a hash have no results in this round, and may start to
+// wait. It is false if their only partners are rejected rows that fill several pages, because the return of an evicted
+// row would release all of those.
 func (s *side) mayEvict(hash uint32) bool {
 	hasMany := func(r *side) bool { return r.mayHaveWaiting() && r.waiting.read(hash, 0).pages > 0 }
 	return slices.ContainsFunc(s.needs, func(other *side) bool {
@@ -166,7 +178,9 @@ func (s *side) mayEvict(hash uint32) bool {
 	})
 }
 
-// heldRows has the changed rows of a round that lack a partner so far, chained by their hashes.
+// heldRows has the changed rows of a round that lack a partner so far. The partner may still arrive in the same round,
+// so they are held in memory, and not yet stored as waiting rows. The rows of each hash form a linked list, the newest
+// first.
 type heldRows struct {
 	// moves has a count of 0 for a row that has been released.
 	moves []move

@@ -4,8 +4,13 @@ import "slices"
 
 // This file notices, while a table loads, that nearly all its rows lack a partner in another table. Later rows then wait from the
 // start. Otherwise the first change that leads to them would visit and evict them all, which takes as long as loading them.
+//
+// Each side keeps a balance, side.misses. An inserted row without a partner raises it, and partners lower it. The side
+// is sparse while the balance is above firstTolerance. Inserted rows are then checked at that side before they are
+// stored (waiting.go).
 
-// unwatchSides keeps stage.watches only for the sides from which some path may evict rows. No change visits the others in vain.
+// unwatchSides clears stage.watches unless some stage may evict rows at the same side. At any other side, no change
+// visits many rows without a partner, so nothing is gained if they wait.
 func (o *operator) unwatchSides() {
 	for _, s := range o.stages {
 		evicts := func(other *stage) bool { return other.evicts == s.watches }
@@ -15,7 +20,8 @@ func (o *operator) unwatchSides() {
 	}
 }
 
-// countMiss notes that an inserted row of the side has no partner in target. A target without rows may not have begun to load.
+// countMiss notes that an inserted row of the side has no partner in target. It ignores the miss until target has
+// gained rows, because target may not have begun to load.
 func (s *side) countMiss(target *input) {
 	if target.hasGrown {
 		s.misses = min(s.misses+1, maxTolerance)

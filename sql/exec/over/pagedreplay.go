@@ -7,8 +7,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file is the replay of changing.go and changingspan.go for a partition in pages, whose rows have keys but no positions. It
-// computes the same changes. A replay starts no earlier than where the previous one has stopped, so it does not need that one's writes.
+// This file is the replay of changing.go and changingspan.go for a partition in pages (pages.go). It computes the same
+// changes, but finds rows by their keys, because a tree has no positions. marks.go defines passes and marks.
+//
+// A dirty key is that of an inserted or removed row. The zero rowKey stands for the start of the partition. For the
+// first dirty key, a replay resumes a pass at the nearest mark before it. It recomputes results until the pass agrees
+// with a later mark, and the next replay takes the dirty keys that remain. Each replay starts no earlier than where the
+// previous one has stopped, so the writes of all can be flushed together.
+//
+// A frame with FOLLOWING has no marks. For it, replayAround loads the rows around the change into memory.
 
 // apply applies changes to the rows, and records the results that differ.
 func (t *pagedPartition) apply(changes []rowdata.SortedRow) {
@@ -33,8 +40,11 @@ func (t *pagedPartition) apply(changes []rowdata.SortedRow) {
 	t.rows.Flush()
 }
 
-// resumeBefore returns a pass that starts at or before a dirty key, and the key at which it starts. The pass is nil if that key is
-// beyond the limit of spec.Top.
+// resumeBefore returns a pass that starts at or before a dirty key, and the key at which it starts. The pass is nil if
+// the dirty key is beyond the limit of spec.Top.
+//
+// It scans backwards to the nearest row with a mark, and then further, to collect the rows of that mark's frame.
+// Without a mark, the pass starts at the first row.
 func (t *pagedPartition) resumeBefore(dirty rowKey) (*pass, rowKey) {
 	var marked storedRow
 	var frame []rowdata.SortedRow
@@ -101,7 +111,8 @@ func (t *pagedPartition) replayFrom(dirty []rowKey) []rowKey {
 	return nil
 }
 
-// advancePeers slides the frame over rows, and stores their results. It returns false if they are beyond the limit of spec.Top.
+// advancePeers slides the frame over rows that enter it together, and stores their results. If they are beyond the
+// limit of spec.Top, it retracts their results and those of all later rows, and returns false.
 func (t *pagedPartition) advancePeers(p *pass, peers []storedRow) bool {
 	t.peerRows = t.peerRows[:0]
 	for i := range peers {
@@ -170,7 +181,9 @@ func (t *pagedPartition) replayAround(dirty []rowKey) []rowKey {
 	return dirty
 }
 
-// margin follows a scan away from a change, over the rows whose results it may affect, and then over the frames of those.
+// margin tells a scan that moves away from a change when it has read enough. A reach is a run of rows that is as long
+// as the frame's longer offset. The scan needs two reaches: the rows whose results the change may affect, and then the
+// rows in the frames of those.
 type margin struct {
 	reaches  int     // how many reaches of the frame have begun
 	origin   overRow // the first row of the current one

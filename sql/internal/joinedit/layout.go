@@ -11,7 +11,8 @@ import (
 
 // Layout describes what an operator stores. Only a multi-way join has Joins and Inputs.
 type Layout struct {
-	// Joins is equal for two operators that join the same inputs on the same keys and conditions in the same way.
+	// Joins is a digest. It is equal for two operators that join the same inputs on the same keys and conditions in the
+	// same way, even if they store other columns.
 	Joins  string  `json:"joins"`
 	Inputs []Input `json:"inputs"`
 
@@ -69,7 +70,7 @@ func ParseLayout(text string) (l Layout) {
 	return l
 }
 
-// ColumnsIn returns where another input has each column of in. The position is -1 for those that it lacks.
+// ColumnsIn returns, for each column of in, the position of the column of other that has the same Origin, or -1.
 func (in Input) ColumnsIn(other Input) (columns []int) {
 	for _, c := range in.Columns {
 		columns = append(columns, slices.IndexFunc(other.Columns, func(o Column) bool { return o.Origin == c.Origin }))
@@ -77,7 +78,9 @@ func (in Input) ColumnsIn(other Input) (columns []int) {
 	return columns
 }
 
-// Required returns the origins of the nullable columns of an input in which a NULL keeps a row from being stored.
+// Required returns the origins of those nullable columns of an input that must not be NULL for a row to be stored. They
+// are its keys in the join with its parent, and in its inner joins with its children. A row with NULL there has no
+// result, so an edited join that would need the row cannot get it from this one.
 func (l Layout) Required(input int) (origins []string) {
 	var keys []int
 	for i, in := range l.Inputs {
@@ -99,7 +102,8 @@ func areIn[T any](all []T, positions ...int) bool {
 	return !slices.ContainsFunc(positions, func(i int) bool { return i < 0 || i >= len(all) })
 }
 
-// isTree reports whether each input leads to a root, and all keys are columns.
+// isTree reports whether the parents of each input lead to a root, without a cycle, and all keys are valid column
+// positions.
 func isTree(inputs []Input) bool {
 	for _, in := range inputs {
 		if !areIn(in.Columns, in.Keys...) {
@@ -117,7 +121,8 @@ func isTree(inputs []Input) bool {
 
 var errOtherJoin = errors.New("the parameter steps does not fit this join: upgrade the job with weir sql --upgrade")
 
-// Predecessor parses the Text of an Edit for the join with the layout l.
+// Predecessor parses the Text of an Edit for the join with the layout l. A user can set that text as a parameter of the
+// job, so it checks that all inputs and columns exist, and that each inherited column is stored in the same form.
 func (l Layout) Predecessor(text string) (p opspec.Predecessor, _ error) {
 	var e Edit
 	if json.Unmarshal([]byte(text), &e) != nil || !isTree(e.Inputs) {

@@ -14,14 +14,22 @@ import (
 
 // This file maintains expressions such as current_date under Settings.JoinsClock. They read the time from a table with one row, so when
 // that row is replaced, an ordinary join retracts all results and computes them again.
+//
+// The source of that table, exec.ClockTable, looks at the time once a minute. So only expressions that are constant
+// within each minute can use it (postgres.TruncatesClock).
+//
+// Replacing the row is expensive, so it is replaced only when a watched expression changes. Those are the largest parts
+// of the query's expressions that depend on the time alone. For date_trunc('day', now()), the row is replaced once a
+// day.
 
 var clockField = Field{Name: "$clock", Type: types.Type{Kind: types.BigInt, NotNull: true}}
 
 // JoinsClock reports whether Settings.JoinsClock applies.
 func (p *Planner) JoinsClock() bool { return p.Settings.JoinsClock && !p.Settings.Batch }
 
-// joinClock appends the time to the rows of in, and returns the expressions with that column in place of the clock wherever this gives the
-// same value. If that is nowhere, it returns its arguments.
+// joinClock joins in with the clock table, which adds a column with the time. It returns that join, and the expressions
+// rewritten to read the column wherever that gives the same value as the clock. If no expression can be rewritten, it
+// returns its arguments.
 func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
 	if !p.JoinsClock() || slices.ContainsFunc(in.Columns, func(f Field) bool { return f.Time != NoTime }) { // a join ends time attributes
 		return in, all
@@ -46,7 +54,7 @@ func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
 	return p.Join(in, p.clockTable(now, withoutRepeats(watched)), JoinOp{Kind: Inner}, make([]flow.Time, 2)), joined
 }
 
-// functionsOf returns the largest parts of x that depend on one column, and on nothing else.
+// functionsOf returns the largest parts of x that depend on the column only, and on nothing else.
 func functionsOf(only, x expr.Expr) (parts []expr.Expr) {
 	reads := false
 	alone := expr.Walk(x, func(x expr.Expr) bool {

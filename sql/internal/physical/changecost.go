@@ -11,9 +11,16 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file finds the streaming operators in which one changed row can cost as much as all rows of its key, however few results change.
+// This file finds the streaming operators in which one changed row can cost as much as all rows of its key, however few
+// results change. An example is a join whose condition no index serves: each change tests all rows of the other input
+// with the same join key. The findings become warnings and notes in EXPLAIN. They do not change the plan.
+//
+// Plan.changeCost calls one costOf function for each kind of operator. These predict what the operators in sql/exec do,
+// so they must follow changes of those operators' indexes. A condition is called selective if it may reject most of the
+// rows that it tests. Other conditions rarely need an index, because most rows that they test become results.
 
-// changeCost says what a change makes such an operator read, and why. It is zero for other operators.
+// changeCost has two phrases for the user: which rows one change makes an operator read, and why. It is zero for an
+// operator that has no such cost.
 type changeCost struct{ reads, reason string }
 
 const (
@@ -68,7 +75,8 @@ func (p *Plan) changeCost(n *logical.Node) (c changeCost) {
 	return c
 }
 
-// isSelective reports whether a condition may reject most pairs of a join. Most pass <>, and then are results.
+// isSelective reports whether a condition may reject most pairs of a join. It assumes that of each condition that reads
+// a column, except for <>, which most pairs pass.
 func isSelective(x expr.Expr) bool {
 	c, isCall := x.(*expr.Call)
 	return len(expr.Columns(x)) > 0 && (!isCall || c.Name != "<>")
@@ -84,6 +92,12 @@ func hasRange(op *logical.JoinOp, conditions []expr.Expr) bool {
 	return len(found) > 0
 }
 
+// costOfJoin is for a regular join with a condition besides its keys. It looks for these causes, in this order:
+//
+//   - No index serves the condition.
+//   - A semi or anti join over a changing subquery must count all matches of a row.
+//   - An index serves one inequality, and another selective condition is tested for all rows that pass it.
+//   - One input is a changing aggregate, and each of its updates retracts and inserts all its matches.
 func (p *Plan) costOfJoin(n *logical.Node) changeCost {
 	op := n.Join()
 	if len(op.Conditions) == 0 || isOneToOne(n) {
@@ -151,7 +165,9 @@ func costOfChain(c *joinChain) changeCost {
 	return changeCost{rowsOfKey, "a multi-way join has indexes only for its keys: try the hint NO_MULTI_JOIN"}
 }
 
-// costOfFilter is for a filter that compares the two sides of a join, as one on a scalar subquery does.
+// costOfFilter is for a filter that compares the two sides of a join, as one on a scalar subquery does. It rewrites the
+// conditions in terms of the join's columns, through the filters and projections in between. Such a filter is cheap if
+// the join has indexed its rows by the comparison (opspec.Range.Downstream).
 func (p *Plan) costOfFilter(n *logical.Node) changeCost {
 	conditions, join := n.Conditions(), n.Inputs[0]
 	isOnlyReader := p.onlyReader(join) != nil
@@ -223,6 +239,8 @@ func costOfCalls(calls []logical.Call) changeCost {
 	return changeCost{}
 }
 
+// costOfGroup is for a GROUP BY. It reports an aggregate that reads all values of its group, or else a join upstream
+// that repeats one update for many rows, which the aggregation then has to retract and add again.
 func (p *Plan) costOfGroup(n *logical.Node) changeCost {
 	keys := logical.OpOf[logical.GroupOp](n).Keys
 	if IsKeyOf(n.Inputs[0], keys) {
@@ -254,7 +272,9 @@ func (p *Plan) ignoresUpdates(join *logical.Node, side int) bool {
 	return updates != nil && !op.Kind.Keeps(side) && logical.ContainsAll(op.Keys[side], updates.Read[side])
 }
 
-// repeatedInput returns an input of the joins directly upstream of n whose updates are repeated for many partners, or nil.
+// repeatedInput returns an input of the joins directly upstream of n whose updates are repeated for many partners, or
+// nil. Such an input changes, and has columns besides its join key. The other input of its join may have many rows for
+// that key, and contains no aggregation.
 func (p *Plan) repeatedInput(n *logical.Node, seen map[*logical.Node]bool) *logical.Node {
 	join, _ := previousJoin(n)
 	if join == nil || seen[join] || join.Join().Kind.IsSemiOrAnti() {

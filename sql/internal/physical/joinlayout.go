@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
+// This file connects multi-way joins with package joinedit, so that an edited query can keep their rows. layout
+// describes a join for the comparison of two versions of a job. inheritRows applies the result of that comparison to
+// the new version's operator.
+
 // allowsEdits reports whether n is a multi-way join whose rows an edited query can take over. Downstream of a shared source it is
 // not, because that source decides by itself which tables it reads again after an edit.
 func (b *builder) allowsEdits(n *logical.Node) bool {
@@ -33,6 +37,9 @@ func (b *builder) inheritRows(n *logical.Node, step *jobgraph.Node) {
 	step.Inner, step.New = []string{from.UID}, func() operators.Operator { return multijoin.Inheriting(create(), from) }
 }
 
+// layout describes the state of the chain's multi-way join. Its inputs have the parents and keys with which the
+// operator stores them, after rooted has chosen the root. The digest Joins is of the joins as the query has them, so it
+// does not depend on that choice.
 func (c *joinChain) layout() (l joinedit.Layout) {
 	for i, spec := range c.rooted() {
 		n, written := c.inputs[i], c.specs[i]
@@ -55,7 +62,8 @@ func (c *joinChain) layout() (l joinedit.Layout) {
 	return l
 }
 
-// selectionOf is joinedit.Input.Rows. It does not depend on the projections.
+// selectionOf returns joinedit.Input.Rows for the input top: a digest of the nodes that decide which rows it has. It
+// leaves out projections, so it stays the same if a query only selects other columns.
 func selectionOf(top *logical.Node) (text string) {
 	for _, n := range logical.InputsFirst(top) {
 		switch {
@@ -70,8 +78,12 @@ func selectionOf(top *logical.Node) (text string) {
 	return text
 }
 
-// layoutColumns describes the columns of n. An origin does not name its table, so those downstream of a join or a union match only
-// by their positions. So do different columns with one origin, such as two calls of LAG.
+// layoutColumns describes the columns of n. Two versions of a query match their columns by origin, which is the
+// column's expression in terms of the tables' columns.
+//
+// An origin can be ambiguous. It does not name its table, which matters downstream of a join or a union, and different
+// columns may share one, as two calls of LAG do. An ambiguous origin gets a suffix such as "(2 of 5)", so it matches
+// only at the same position among as many columns.
 func layoutColumns(n *logical.Node) (all []joinedit.Column) {
 	isCombined := slices.ContainsFunc(logical.InputsFirst(n), func(up *logical.Node) bool { return len(up.Inputs) > 1 })
 	for i, f := range n.Columns {

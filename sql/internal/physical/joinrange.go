@@ -11,7 +11,13 @@ import (
 )
 
 // This file tells a streaming join how to avoid visiting all rows of a large key: see opspec.Range and opspec.Updates.
+//
+// A Range has the comparisons by which the join indexes its rows. Updates has the columns that are read downstream, so
+// that an update can skip the partners for which nothing visible changes. To find those columns, useOf follows the
+// filters and projections after the join. A comparison in one of those filters can also become the Range, as for WHERE
+// price > (SELECT AVG(price) …), whose join has no condition.
 
+// streamingJoin returns the spec of a regular join, with its Range and its Updates where they apply.
 func (p *Plan) streamingJoin(n *logical.Node) opspec.JoinSpec {
 	spec, op := p.compiledJoin(n), logical.OpOf[logical.JoinOp](n)
 	spec.Left.AppendOnly = !n.Inputs[logical.LeftSide].Updating
@@ -22,7 +28,8 @@ func (p *Plan) streamingJoin(n *logical.Node) opspec.JoinSpec {
 	if all := logical.AllConjuncts(op.Conditions); op.Kind.IsSemiOrAnti() && len(all) == 1 && logical.Movable(all[0]) {
 		spec.IndexDecides = spec.Range != nil && spec.Range.Bounds[0].Op != "=" || len(spec.AnyOf) == 1 && spec.AnyOf[0].OrNull
 	}
-	// A retractable error is counted by its message, which has all columns of the pair.
+	// Updates lets the join retract a pair with other values than it was inserted with. A retractable error is counted by
+	// its message, which has all columns of the pair, so such a retraction would not remove the error.
 	if spec.Consolidates && !op.AtEnd && !(p.of(n).retractsErrors && slices.ContainsFunc(rest, logical.MayFail)) {
 		p.planUpdates(n, &spec, rest)
 	}
@@ -85,7 +92,9 @@ type joinUse struct {
 	retractsErrors   bool // one of the filters does
 }
 
-// useOf follows a join's rows for as long as they have one reader that keeps nothing of them.
+// useOf describes what becomes of a join's rows. It follows them through filters and projections, for as long as each
+// node has only one reader, and nothing in between stores the rows. joinUse.results are the columns of the last such
+// node.
 func (p *Plan) useOf(n *logical.Node) joinUse {
 	use := joinUse{results: logical.ColumnsAt(n.Columns, 0)}
 	over := func(xs []expr.Expr) (all []expr.Expr) {

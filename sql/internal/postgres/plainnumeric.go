@@ -17,8 +17,15 @@ import (
 // PostgreSQL gives a quotient at least as many decimals as its operands have, so the last digits of a quotient of plain numerics are
 // unknown. Within an expression such a quotient is an estimate, which bounds PostgreSQL's value. Rounding or comparing an estimate gives
 // PostgreSQL's result if both bounds give the same, and otherwise fails for that row. Any other use is refused when the query is planned.
+//
+// For example, if a is 1 and b is 3, then a / b has the bounds 0.33…33 and 0.33…34. Both round to 0.33, so ROUND(a / b,
+// 2) is known.
+//
+// An estimate is passed between calls as text, like a spelled numeric (see value). The text is "value low high", or
+// only the value if the bounds are equal.
 
-// certainty says whether the x of a value is a spelled estimate.
+// certainty says whether a value is an estimate. A terminating estimate is an exception to the refusal above: it may be
+// used as an ordinary number, and fails only for a row whose bounds differ.
 type certainty uint8
 
 const (
@@ -76,7 +83,8 @@ func (e estimate) combine(op string, f estimate) estimate {
 		e.low.combine(op, f.low), e.low.combine(op, f.high), e.high.combine(op, f.low), e.high.combine(op, f.high))
 }
 
-// over is e / f. A quotient with further decimals lies between its neighbours with the fewest.
+// over is e / f. PostgreSQL's quotient has at least as many decimals as that of operands without trailing zeros. So it
+// lies between the two neighbours of the true quotient that have this least number of decimals.
 func (e estimate) over(f estimate) (estimate, error) {
 	if f.low.digits.Sign()*f.high.digits.Sign() <= 0 {
 		if f.isExact() {
@@ -164,7 +172,8 @@ func (b *binder) spellOrEstimate(v value) value {
 	return b.spell(v)
 }
 
-// certain returns a value that is no estimate.
+// certain converts v for a use that needs all its digits. It refuses the query if v is estimated, and adds a check of
+// each row if v is terminating.
 func (b *binder) certain(v value) value {
 	switch v.certainty {
 	case estimated:
@@ -177,7 +186,8 @@ func (b *binder) certain(v value) value {
 	return v
 }
 
-// decided applies f, which must never fall, to an estimate. It fails for a row whose bounds have different results.
+// decided applies f to an estimate, and returns an exact value. It fails for a row whose bounds have different results.
+// f must be non-decreasing, so that equal results for the bounds hold for all numbers between them.
 func (b *binder) decided(name string, v value, f func(numeric) numeric) value {
 	v.certainty, v.x = exact, b.call(name, text, func(a []types.Value) (types.Value, error) {
 		e := estimateOf(a[0])

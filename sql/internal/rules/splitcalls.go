@@ -10,7 +10,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file splits the aggregate functions for streamaggregate.go. The final call reads the results of the partial one.
+// This file splits the aggregate functions for streamaggregate.go. The partial call is the original function, applied
+// to the facts before their join. The final call combines the partial results after the join:
+//
+//	original and partial               final
+//	SUM, COUNT                         SUM
+//	MIN                                MIN
+//	MAX                                MAX
+//	AVG; SUM or COUNT with DISTINCT    MAX, which only passes the one partial result on
+//
+// The last line needs each final group to have a single partial group, and so does a SUM that rounds: see maySplit.
 
 // maxSplitDigits is the precision of the widest decimals whose sum is split. A partial sum that overflows is NULL, which the final sum
 // would skip. With these digits that takes a trillion rows of one key.
@@ -51,7 +60,9 @@ func (o *optimizer) withValue(n *logical.Node, x expr.Expr) (*logical.Node, int)
 	return o.WithColumn(n, logical.NewBound(x, func(c int) (logical.Field, bool) { return n.Columns[c], true }))
 }
 
-// partialCall moves a call to the facts, which it returns with its arguments. values are those of a groupDemand.
+// partialCall returns the call c as it applies to the facts, and the facts with further columns for its arguments and
+// its filter. values is groupDemand.values for the facts. ok is false if the function cannot be bound there, or depends
+// on the order of rows.
 func (o *optimizer) partialCall(c logical.Call, facts *logical.Node, values []expr.Expr) (_ *logical.Node, _ logical.Call, ok bool) {
 	columns := columnsOfCall(c)
 	for i, k := range columns {
@@ -69,7 +80,11 @@ func (o *optimizer) partialCall(c logical.Call, facts *logical.Node, values []ex
 	return facts, c, err == nil && !c.Signature.Ordered
 }
 
-// finalCall returns the call that combines the partial results of c in a column, and rows with its argument.
+// finalCall returns the call that combines the partial results of c, which are in a column of rows. It also returns
+// rows, with a further column if the call needs one.
+//
+// padded says that an outer join may have put NULL in place of a partial result. That stands for one padded row, which
+// counts as 1 for COUNT(*) without a filter, and as 0 for any other COUNT.
 func (o *optimizer) finalCall(c logical.Call, rows *logical.Node, column int, padded bool) (_ *logical.Node, _ logical.Call, ok bool) {
 	name := c.Signature.Name
 	switch {

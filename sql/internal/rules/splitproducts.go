@@ -29,8 +29,12 @@ func unfactored(n *logical.Node) factored {
 	return factored{n.Inputs[0], n.Calls, slices.Repeat([]int{noWeight}, len(n.Calls))}
 }
 
-// factor takes the given factor of the first product that reads several inputs of joins as the one of the facts. ok is false if
-// there is no such product.
+// factor rewrites each SUM(a * b) of the aggregation n whose factors come from different inputs of joins. One factor
+// remains the argument of the SUM, and the other becomes its weight.
+//
+// It is not known yet which input will be the facts, so the caller tries both. first, 0 or 1, says which factor of the
+// first such product comes from the facts. Each further product must have a factor from the same inputs. ok is false if
+// one does not, or if there is no such product.
 func (g *splitGroup) factor(n *logical.Node, first int) (f factored, ok bool) {
 	f = unfactored(n)
 	base, columns, fields := f.in, logical.ColumnsAt(f.in.Columns, 0), slices.Clone(f.in.Columns)
@@ -86,7 +90,9 @@ func (g *splitGroup) factor(n *logical.Node, first int) (f factored, ok bool) {
 	return f, true
 }
 
-// factorsOf returns the two factors if c sums a product that can be factored, or else nil. columns are those of its input.
+// factorsOf returns the two factors if c sums a product that can be factored, or else nil. columns has the expression
+// of each column of the call's input. The product must be exact, and must be the one that expr.Product builds, since
+// weighted multiplies with that function.
 func factorsOf(c logical.Call, columns []expr.Expr) []expr.Expr {
 	if c.Signature.Name != "SUM" || c.Signature.Distinct || c.Signature.Remote != nil {
 		return nil
@@ -116,7 +122,8 @@ func inputsRead(n *logical.Node, columns []int) []*logical.Node {
 	return []*logical.Node{n}
 }
 
-// weighted returns rows with the product of a partial sum and its weight, and the column of that. term is the type that was summed.
+// weighted appends to rows a column with the product of the columns partial and weight, and returns its position. term
+// is the type of the values that were summed in partial.
 func (o *optimizer) weighted(rows *logical.Node, partial, weight int, term types.Type) (_ *logical.Node, column int, ok bool) {
 	sum := rows.Column(partial)
 	if term.Kind == types.Decimal { // with all digits of the sum's type, the product would lose some of its scale

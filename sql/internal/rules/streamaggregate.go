@@ -19,6 +19,19 @@ import (
 // and splitproducts.go the sums of products.
 //
 // A changed fact then costs a little more. So the rule applies only if the dimension changes, and a group depends on more than its key.
+//
+// The example becomes:
+//
+//	final GROUP BY s.name: SUM(partial)
+//	  join on o.shop = s.id
+//	    shops
+//	    partial GROUP BY o.shop: SUM(o.cents) AS partial
+//	      orders
+//
+// The rewrite is one recursion, rebuild, from the aggregation upstream through filters, projections and joins. On the
+// way up it carries a groupDemand, which says what is needed of each node. At the last join that it can cross,
+// summarize aggregates the facts. On the way back, each node is built again over that partial aggregation, and returned
+// as a summarized. If no path succeeds, the plan stays as it is.
 
 func (o *optimizer) aggregateBeforeJoins() {
 	nodes := logical.InputsFirst(o.sinks...)
@@ -174,6 +187,8 @@ func (g *splitGroup) rebuild(n *logical.Node, d groupDemand) (s summarized, ok b
 	return g.join(n, logical.RightSide, d)
 }
 
+// projection is rebuild for a projection. The new one computes only the used columns, and passes the partial results
+// on.
 func (g *splitGroup) projection(n *logical.Node, d groupDemand) (s summarized, ok bool) {
 	columns, fields, below := logical.Picked(n.Projection(), d.used), logical.Picked(n.Columns, d.used), d
 	below.values = d.mapValues(func(x expr.Expr) expr.Expr { return expr.Over(x, n.Projection()) })
@@ -193,7 +208,8 @@ func (g *splitGroup) projection(n *logical.Node, d groupDemand) (s summarized, o
 	return s, true
 }
 
-// demandOfSide translates the demand on a join for one of its inputs. ok is false if the calls cannot be computed there.
+// demandOfSide translates the demand on a join for one of its inputs. ok is false if the calls cannot be computed
+// there: if they read the other input, or if an argument may have a value for the padding of this one.
 func demandOfSide(n *logical.Node, side int, d groupDemand) (below groupDemand, ok bool) {
 	op, first := n.Join(), [2]int{0, len(n.Inputs[0].Columns)}
 	of := func(side int, columns []int) []int {
@@ -230,7 +246,8 @@ func hasSemiJoin(dimension *logical.Node) bool {
 	return slices.ContainsFunc(logical.InputsFirst(dimension), isSemi)
 }
 
-// join is rebuild for a join whose facts are on one side, or upstream of that.
+// join is rebuild for a join whose facts are on the given side, or upstream of it. The join must have a key, on which
+// the other side is unique, so that it repeats no partial result.
 func (g *splitGroup) join(n *logical.Node, side int, d groupDemand) (s summarized, ok bool) {
 	op, other := n.Join(), n.Inputs[1-side]
 	below, ok := demandOfSide(n, side, d)
@@ -258,7 +275,14 @@ func (g *splitGroup) join(n *logical.Node, side int, d groupDemand) (s summarize
 	return summarized{pruned{g.Pick(join.node, picked), d.used}, s.padded || op.Pads(side)}, true
 }
 
-// summarize aggregates the facts by their used columns, if that pays. keys are those of their join.
+// summarize creates the partial aggregation, which groups the facts by their used columns. keys are the facts' columns
+// in the key of their join. ok is false if a call cannot be split, or in one of these cases:
+//
+//   - No changing dimension has a used column besides its join key, so no update is repeated for many facts.
+//   - The used columns are unique, or one of them is neither in keys nor grouped, so the partial groups may be as many
+//     as the facts.
+//   - A used column has a floating-point type.
+//   - The facts come from another join.
 func (g *splitGroup) summarize(facts *logical.Node, keys []int, d groupDemand) (s summarized, ok bool) {
 	isJoin := func(n *logical.Node) bool { return n.Kind == logical.KindJoin } // it would still store each row
 	if !d.hasAttributes || physical.IsKeyOf(facts, d.used) || !logical.ContainsAll(slices.Concat(keys, d.grouped), d.used) ||

@@ -13,7 +13,9 @@ func (t Tree) SetAll(changes []Entry) {
 	}
 }
 
-// merge applies changes to a subtree. It returns the encoded entries that the parent must add after that of the subtree.
+// merge applies sorted changes to the subtree of page id. If that page splits, siblings are the encoded entries for the
+// new pages, which the parent must insert after its entry for id. If the page is deleted, emptied tells the parent to
+// remove that entry.
 func (t Tree) merge(id int64, changes []Entry) (siblings []byte, emptied bool) {
 	p := t.read(id)
 	if p.level == 0 {
@@ -45,6 +47,8 @@ func (t Tree) merge(id int64, changes []Entry) (siblings []byte, emptied bool) {
 	return t.writeParts(id, p.level, merged), len(merged) == 0
 }
 
+// mergeLeaf appends to buf the encoded entries of a leaf, with the changes applied. A change with the number 0 removes
+// its key.
 func mergeLeaf(buf []byte, entries string, changes []Entry) []byte {
 	rest := page{entries: entries}
 	for _, e := range changes {
@@ -61,7 +65,11 @@ func mergeLeaf(buf []byte, entries string, changes []Entry) []byte {
 	return append(buf, rest.entries...)
 }
 
-// writeParts stores entries in page id, and in as many new pages as they need. It returns the parent's entries for the new pages.
+// writeParts stores entries in page id, and in as many new pages as they need. It returns the parent's entries for the
+// new pages.
+//
+// The root must keep its id, and has no parent. So if its entries do not fit, they all move to new pages, and the root
+// becomes their parent, one level higher.
 func (t Tree) writeParts(id, level int64, entries []byte) (siblings []byte) {
 	end, bound := firstPart(rowdata.View(entries), level)
 	grows := id == rootPage && end < len(entries)
@@ -82,10 +90,13 @@ func (t Tree) writeParts(id, level int64, entries []byte) (siblings []byte) {
 	return siblings
 }
 
-// wideEntries is how many wide entries share a page, up to as many times PageBytes. A scan would otherwise read the disk for each.
+// wideEntries is how many entries a page takes even if they exceed PageBytes, up to wideEntries times that size. With
+// fewer, a scan of large entries would read the disk for nearly each one.
 const wideEntries = 8
 
-// firstPart divides entries evenly among pages. It returns the end of the first page, and a lower bound of the keys after it.
+// firstPart divides encoded entries about evenly among pages. It returns the offset at which the first page ends, and a
+// lower bound of the keys after it, for the parent's entry. A remainder of less than half that page's size stays in the
+// page.
 func firstPart(entries string, level int64) (end int, bound string) {
 	if len(entries) <= PageBytes {
 		return len(entries), ""
