@@ -31,7 +31,8 @@ import (
 // The rewrite is one recursion, rebuild, from the aggregation upstream through filters, projections and joins. On the
 // way up it carries a groupDemand, which says what is needed of each node. At the last join that it can cross,
 // summarize aggregates the facts. On the way back, each node is built again over that partial aggregation, and returned
-// as a summarized. If no path succeeds, the plan stays as it is.
+// as a summarized. If no path succeeds, the plan stays as it is. The final aggregation is then split again, at each later join that
+// allows it.
 
 func (o *optimizer) aggregateBeforeJoins() {
 	nodes := logical.InputsFirst(o.sinks...)
@@ -48,21 +49,37 @@ func (o *optimizer) aggregateBeforeJoins() {
 	}
 	for _, n := range nodes {
 		if n.Kind == logical.KindGroupAggregate && isNet[n] && !keepsChangelog[n] && len(n.Calls) > 0 {
-			(&splitGroup{optimizer: o, isNet: isNet, volatile: volatile}).splitOrFactor(n)
+			g := &splitGroup{optimizer: o, isNet: isNet, volatile: volatile}
+			for split := g.splitOrFactor(n); split; {
+				split = g.splitAgain(n)
+			}
 		}
 	}
 }
 
 // splitOrFactor replaces the aggregation in place, if that is possible with its calls as they are, or with either factor of its products.
-func (g *splitGroup) splitOrFactor(n *logical.Node) {
+func (g *splitGroup) splitOrFactor(n *logical.Node) bool {
 	if g.split(n, unfactored(n)) {
-		return
+		return true
 	}
 	for first := range 2 {
 		if f, ok := g.factor(n, first); ok && g.split(n, f) {
-			return
+			return true
 		}
 	}
+	return false
+}
+
+// splitAgain splits a final aggregation once more, at a later join. If shops are joined with their regions, the sums of the shops are
+// then added up by region, so that a changed region does not visit all its shops.
+func (g *splitGroup) splitAgain(n *logical.Node) bool {
+	g.earlier = g.joins
+	isRebuilt := map[*logical.Node]bool{} // the joins, and the calculations between them and n
+	for _, up := range logical.InputsFirst(n) {
+		isRebuilt[up] = slices.Contains(g.joins, up) || len(up.Inputs) == 1 && isRebuilt[up.Inputs[0]]
+		g.isNet[up] = g.isNet[up] || isRebuilt[up]
+	}
+	return g.split(n, unfactored(n))
 }
 
 // splitGroup splits one aggregation into a partial one upstream of a join, and a final one.
@@ -74,6 +91,8 @@ type splitGroup struct {
 	calls []logical.Call
 	// joins are those that have been built downstream of the partial aggregation.
 	joins []*logical.Node
+	// earlier are the joins that previous splits of the same aggregation have built.
+	earlier []*logical.Node
 }
 
 // groupDemand is what the aggregation needs of a node on the path to the facts.
@@ -119,7 +138,7 @@ func (g *splitGroup) split(n *logical.Node, f factored) bool {
 	in, keys := f.in, logical.OpOf[logical.GroupOp](n).Keys
 	d := groupDemand{values: make([]expr.Expr, len(in.Columns)), used: sortedSet(keys, within(f.weights, 0, len(in.Columns))), grouped: keys}
 	order := orderByName(n.Calls)
-	g.calls, g.joins = logical.Picked(f.calls, order), nil
+	g.calls, g.joins = logical.Picked(f.calls, order), slices.Clone(g.earlier)
 	for _, c := range g.calls {
 		for _, k := range columnsOfCall(c) {
 			d.values[k] = in.Column(k)
@@ -282,12 +301,12 @@ func (g *splitGroup) join(n *logical.Node, side int, d groupDemand) (s summarize
 //   - The used columns are unique, or one of them is neither in keys nor grouped, so the partial groups may be as many
 //     as the facts.
 //   - A used column has a floating-point type.
-//   - The facts come from another join.
+//   - The facts come from another join, unless they are partial results already.
 func (g *splitGroup) summarize(facts *logical.Node, keys []int, d groupDemand) (s summarized, ok bool) {
 	isJoin := func(n *logical.Node) bool { return n.Kind == logical.KindJoin } // it would still store each row
 	if !d.hasAttributes || physical.IsKeyOf(facts, d.used) || !logical.ContainsAll(slices.Concat(keys, d.grouped), d.used) ||
 		slices.ContainsFunc(logical.Picked(facts.Types(), d.used), types.Type.IsFloating) ||
-		slices.ContainsFunc(logical.InputsFirst(facts), isJoin) {
+		g.earlier == nil && slices.ContainsFunc(logical.InputsFirst(facts), isJoin) {
 		return s, false
 	}
 	onePerGroup, partials := logical.ContainsAll(d.grouped, d.used), make([]logical.Call, len(g.calls))

@@ -114,6 +114,9 @@ SELECT s.sold, COUNT(*), SUM(o.cents), MIN(o.cents) FROM orders o LEFT JOIN shop
 SELECT s.id, s.sold, AVG(o.cents), COUNT(DISTINCT o.customer) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.id, s.sold;
 -- sum_over_two_joins
 SELECT b.low, s.sold, SUM(o.cents) FROM orders o JOIN shops s ON o.shop = s.id LEFT JOIN bands b ON s.region = b.id GROUP BY b.low, s.sold;
+-- counts_over_two_joins
+SELECT b.low, COUNT(*), MIN(o.cents), SUM(o.cents * s.sold) FROM orders o JOIN shops s ON o.shop = s.id JOIN bands b ON s.region = b.id
+GROUP BY b.low;
 -- sum_of_product
 SELECT s.id, SUM(o.cents * s.sold) FROM shops s JOIN orders o ON o.shop = s.id GROUP BY s.id;
 -- sum_of_both_sides: grows, because of the aggregates that read both inputs, only a sum of products can precede their join
