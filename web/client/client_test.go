@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -84,6 +86,24 @@ func TestUploadOfRemovedProgram(t *testing.T) {
 	e, err := dial(t, n.URL).Upload(t.Context(), "doc.go", true)
 	if heard := n.heard(); err != nil || !e.Complete || len(heard) != 5 || !strings.HasPrefix(heard[3], "PUT") {
 		t.Errorf("%v after %.30q", err, heard)
+	}
+}
+
+func TestUploadSurvivesAConnectionThatTimesOut(t *testing.T) {
+	n := newNode(t, map[string][]said{"GET": {{200, `{"piece-size":1000000}`}}, "PUT": {{200, `{}`}}, "POST": {{201, `{"complete":true}`}}})
+	var dials atomic.Int32
+	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		if dials.Add(1) == 2 { // the first request asks what the cluster has, and the second has the piece
+			return nil, &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}}
+	c, err := client.New(client.Config{Addresses: []string{n.URL}, Transport: transport})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if e, err := c.Upload(t.Context(), "doc.go", true); err != nil || !e.Complete || dials.Load() != 4 {
+		t.Errorf("%v after %.30q", err, n.heard())
 	}
 }
 

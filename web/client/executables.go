@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/web"
 )
@@ -139,7 +141,7 @@ func (c *Client) pieces(ctx context.Context, f io.ReaderAt, size int64, e web.Ex
 			data := make([]byte, min(int64(e.PieceSize), size-at))
 			_, err := f.ReadAt(data, at)
 			if err == nil || errors.Is(err, io.EOF) {
-				err = c.insist(ctx, Request{Method: "PUT", Path: executablePath(e.Digest) + "/pieces/" + strconv.Itoa(n), raw: data}, nil)
+				err = c.putPiece(ctx, Request{Method: "PUT", Path: executablePath(e.Digest) + "/pieces/" + strconv.Itoa(n), raw: data})
 			}
 			if err != nil {
 				mu.Lock()
@@ -151,4 +153,16 @@ func (c *Client) pieces(ctx context.Context, f io.ReaderAt, size int64, e web.Ex
 	}
 	wait.Wait()
 	return failed
+}
+
+// putPiece is insist that also repeats a request whose connection has timed out. The node has just answered, so it or the network is
+// probably only busy with the other pieces.
+func (c *Client) putPiece(ctx context.Context, k Request) error {
+	for began := time.Now(); ; {
+		err := c.insist(ctx, k, nil)
+		op, isNetwork := errors.AsType[*net.OpError](err)
+		if !isNetwork || op.Op != "dial" || !op.Timeout() || ctx.Err() != nil || time.Since(began) > patience {
+			return err
+		}
+	}
 }
