@@ -35,8 +35,8 @@ func digest(parts ...any) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// delegates reports whether an upgrade of old to next can be left to the leader, because the result is what the spec
-// asks for.
+// delegates reports whether an upgrade of old to next can be left to the leader, because the result matches the
+// spec.
 //
 // The leader always takes a savepoint, rolls back to the job that it has stopped, and carries over what was changed
 // while that job ran. So the job must stay on its cluster, run with a checkpoint, and be due to end with a savepoint.

@@ -121,7 +121,7 @@ type RowCounts struct {
 	Deleted  int64 `json:"deleted"`
 }
 
-// Attribute is what the position keeps of a column's row in pg_attribute. Number stays the same when the column is
+// Attribute holds the stored fields of a column's row in pg_attribute. Number stays the same when the column is
 // renamed.
 type Attribute struct {
 	Number uint64 `json:"number"`

@@ -25,7 +25,7 @@ import (
 // A side that only grows earns nothing, so a table is paged by the time that it is filled.
 
 const (
-	// searchCredit is what a side earns for one search.
+	// searchCredit is added to a side's credit for each search.
 	searchCredit = 16
 	// A checkpoint costs checkpointDebit for each row of the side. A scan costs one unit for each scannedPerDebit rows.
 	checkpointDebit, scannedPerDebit = 2, 8

@@ -20,7 +20,7 @@ import (
 //   - An update arrives as a retraction and then an insertion, its two halves. If both are in one batch, the join may
 //     skip the partners for which the update changes nothing (opspec.Updates).
 
-// halfUpdate is what the retraction of an update passes on to its insertion. symmetricJoin.halfUpdates holds it under
+// halfUpdate is the state that an update's retraction passes to its insertion. symmetricJoin.halfUpdates holds it under
 // the insertion's index in the batch.
 type halfUpdate struct {
 	spans   []span       // the retraction has visited only these, so the insertion must do the same
