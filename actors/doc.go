@@ -19,6 +19,7 @@
 //   - messages.go: all messages between actors. extensions.go: how to add one.
 //   - mailbox.go and outbox.go: receiving messages, and waiting for credit. outbox_large.go: the bytes of large frames.
 //   - waves.go and pacing.go: when open batches are shipped, while a job keeps up and during a backlog.
+//   - idle.go and firstbacklog.go: the reports by which a job takes fewer checkpoints.
 //   - subtask.go: the actor around operators.TaskRunner. slot.go: the unit of restart.
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
 //   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.

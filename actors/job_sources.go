@@ -295,6 +295,10 @@ func (j *job) requestSplits(m requestSplits) {
 		j.post(checkpoint.Worked{})
 		return
 	}
+	if m.Request == behindRequest || m.Request == caughtUpRequest {
+		j.noteBacklog(m)
+		return
+	}
 	if m.Request == alignRequest {
 		j.align(m)
 		return

@@ -78,12 +78,19 @@ func (p *pacing) endTurn(now int64) bool {
 	} else if p.pollingSince == 0 {
 		p.pollingSince = now
 	}
-	if p.told || p.polling && now-p.pollingSince >= behindAfter {
+	if p.told || p.pollsWithoutBreak(now) {
 		p.behindUntil = now + behindFor
 	}
 	p.told = false
 	return now < p.behindUntil
 }
+
+func (p *pacing) pollsWithoutBreak(now int64) bool {
+	return p.polling && now-p.pollingSince >= behindAfter
+}
+
+// isBehind is the result of endTurn for the middle of a turn. Under backpressure, the previous one may have ended long ago.
+func (p *pacing) isBehind(now int64) bool { return now < p.behindUntil || p.pollsWithoutBreak(now) }
 
 // paced calls flush unless the subtask must pause. It reports whether that has left nothing to ship.
 func (s *subtask) paced(flush func()) bool {

@@ -97,6 +97,7 @@ type subtask struct {
 	pacing    pacing
 	waves     waves
 	work      workWatch
+	backlog   backlogPhase
 	detailing detailing
 	heldAt    int64 // when the first lane was held for the barrier on its way; 0 for none
 	request   int64 // number of the last request for splits

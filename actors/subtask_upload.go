@@ -28,6 +28,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	}
 	if positions != nil {
 		s.given.checkpointed(b.Checkpoint, positions)
+		s.reportBacklog()
 		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
 	}
 	unaligned, inFlight := b.Checkpoint == s.outbox.unaligned, s.runner.InFlightBytes()

@@ -72,7 +72,7 @@ type Config struct {
 	// IdleInterval replaces a shorter Interval while the job has not Worked since its last checkpoint.
 	// execution.checkpointing.interval-during-idle
 	IdleInterval flow.Time `json:"IdleInterval,omitempty"`
-	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database.
+	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database, or is Behind.
 	// execution.checkpointing.interval-during-backlog
 	BacklogInterval flow.Time `json:"BacklogInterval,omitempty"`
 	// MinPause from the end of a checkpoint, complete or not, to the start of the next periodic one.

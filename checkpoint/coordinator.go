@@ -63,6 +63,7 @@ type Coordinator struct {
 	idleSince flow.CheckpointID
 	// backlogAt is the last checkpoint at which a source had a backlog, or 0.
 	backlogAt flow.CheckpointID
+	behind    firstBacklog
 
 	restore   flow.CheckpointID   // last one completed on the way to here
 	retained  []Completed         // ascending
@@ -108,6 +109,10 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 		c.tickAt = flow.MaxTime
 	case Worked:
 		c.idleSince = 0
+	case Behind:
+		c.onBehind(e)
+	case CaughtUp:
+		delete(c.behind.readers, e.Subtask)
 	case Trigger:
 		c.onTrigger(e)
 	case Ack:
@@ -453,7 +458,7 @@ func (c *Coordinator) onResume(e Resume) {
 	if _, settled := c.Restore(); !settled {
 		panic("checkpoint: Resume while a manifest is in doubt: wait for Settled")
 	}
-	c.state, c.plan, c.idleSince = Running, &e.Plan, 0
+	c.state, c.plan, c.idleSince, c.behind = Running, &e.Plan, 0, firstBacklog{}
 	c.planNext()
 	c.endIf(e.Ended)
 }

@@ -117,6 +117,36 @@ func testIdleTablesTakeFewCheckpoints(t *testing.T) {
 	s.expect("TABLE due", "")
 }
 
+// A new job takes few checkpoints while it reads the files that it finds. One follows at once when it has caught up.
+func TestFirstBacklogTakesFewCheckpoints(t *testing.T) {
+	bubble.Test(t, testFirstBacklogTakesFewCheckpoints)
+}
+
+func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
+	port := portblock.For(t)
+	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
+	s := pgConnect(t, port, "")
+	dir := createFeed(s)
+	const rows = 30_000 // they take as many milliseconds
+	// checkpointsFor returns how many checkpoints pass while the job reads a file.
+	checkpointsFor := func(file string, total int) int64 {
+		before, err := n.Checkpoints(t.Context(), jobOfTable(s, "total"))
+		addInput(t, dir, file, numberedRows(rows))
+		wait.Elapse(rows*time.Millisecond + 3*time.Second) // the source takes up to two seconds to find the file
+		s.expect("TABLE total", fmt.Sprint(total))
+		after, errAfter := n.Checkpoints(t.Context(), jobOfTable(s, "total"))
+		if err != nil || errAfter != nil {
+			t.Fatal(err, errAfter)
+		}
+		return after.Counts.Completed - before.Counts.Completed
+	}
+	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '0.2' SECOND AS "+
+		"SELECT SUM(delayed(n, 1)) AS n FROM feed", "")
+	if first, second := checkpointsFor("1", rows), checkpointsFor("2", 2*rows); first > 8 || second < 14 {
+		t.Errorf("the first backlog has %d checkpoints, and the second %d", first, second)
+	}
+}
+
 // While one table changes, the checkpoints name the same files for the other tables of its job, and restore from them.
 func TestIdleTablesWriteNoFiles(t *testing.T) { bubble.Test(t, testIdleTablesWriteNoFiles) }
 

@@ -201,7 +201,8 @@ var CheckpointGroup = []Setting{
 	},
 	{
 		Key: "execution.checkpointing.interval-during-backlog", Type: Duration, Default: "0 ms", Scope: Node | Job,
-		Doc: "Replaces a shorter interval while a snapshot of PostgreSQL or MySQL is read. Unlike in Flink, 0 keeps the ordinary interval.",
+		Doc: "Replaces a shorter interval while a snapshot of PostgreSQL or MySQL is read, or while a new job catches up with its input. " +
+			"Unlike in Flink, 0 keeps the ordinary interval.",
 	},
 	{
 		Key: "execution.checkpointing.interval-during-idle", Type: Duration, Default: "0 ms", Scope: Node | Job,
