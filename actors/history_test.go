@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -179,6 +180,24 @@ func TestEndedJobsAreFreed(t *testing.T) {
 	}
 	if _, newest := jobs.Spec(flow.JobID(rune('a' + 3*keptJobs - 1))); !newest || len(jobs.jobs) != keptJobs {
 		t.Errorf("%d jobs are kept; the newest: %t", len(jobs.jobs), newest)
+	}
+}
+
+func TestFewLargeJobsAreKept(t *testing.T) {
+	for vertices, want := range map[int]int{keptVertices / 20: 20, keptVertices: keptLargeJobs} {
+		jobs, stats := NewJobs(), NewStats()
+		for i := range keptJobs {
+			id := flow.JobID(rune('a' + i))
+			jobs.Add(JobSpec{ID: id, Graph: &jobgraph.JobGraph{Vertices: make([]*jobgraph.Vertex, vertices)}})
+			jobs.retire(0, id)
+			for v := range vertices {
+				stats.subtask(id, flow.SubtaskID{Vertex: flow.VertexID(v)}, &jobgraph.Vertex{}).ended.Store(int64(i + 1))
+			}
+		}
+		stats.subtask("running", flow.SubtaskID{}, &jobgraph.Vertex{})
+		if len(jobs.jobs) != want || len(stats.subtasks) != want+1 {
+			t.Errorf("of jobs with %d vertices, %d are kept, and the numbers of %d", vertices, len(jobs.jobs), len(stats.subtasks)-1)
+		}
 	}
 }
 

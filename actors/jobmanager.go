@@ -192,7 +192,7 @@ func (m *jobManager) Receive(c actor.Context) {
 			c.Stop(pid)
 			m.env.Jobs.failRequests(msg.Job, "the job has ended")
 			m.replies(c, m.pool.Keep(msg.Job, nil)) // slots that were reserved too late
-			if freed := m.env.Jobs.retire(m.term, msg.Job); freed != "" {
+			for _, freed := range m.env.Jobs.retire(m.term, msg.Job) {
 				m.env.Stats.Forget(freed)
 			}
 		}

@@ -378,20 +378,24 @@ func (j *Jobs) Begin(term flow.Term) {
 	j.tms, j.slots, j.ended = nil, nil, nil
 }
 
-// retire notes that a job's master has stopped for good. It frees the job that ended first if more than keptJobs have,
-// and returns that one.
-func (j *Jobs) retire(term flow.Term, id flow.JobID) (freed flow.JobID) {
+// retire notes that a job's master has stopped for good. It frees the surplus of the ended jobs, and returns those.
+func (j *Jobs) retire(term flow.Term, id flow.JobID) (freed []flow.JobID) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.term != term {
-		return ""
+		return nil
 	}
 	j.ended = append(j.ended, id)
-	if len(j.ended) <= keptJobs {
-		return ""
+	surplus := surplusJobs(j.ended, func(job flow.JobID) int {
+		if r := j.jobs[job]; r != nil && r.spec.Graph != nil {
+			return len(r.spec.Graph.Vertices)
+		}
+		return 0
+	})
+	freed, j.ended = j.ended[:surplus], j.ended[surplus:]
+	for _, job := range freed {
+		delete(j.jobs, job)
 	}
-	freed, j.ended = j.ended[0], j.ended[1:]
-	delete(j.jobs, freed)
 	return freed
 }
 

@@ -116,10 +116,27 @@ func (s *Stats) Forget(job flow.JobID) {
 	delete(s.subtasks, job)
 }
 
-// keptJobs is of how many jobs that run here no more the numbers are kept, for those who ask what came of them.
-const keptJobs = 100
+// The numbers and the graphs of ended jobs are kept for those who ask what came of them.
+const (
+	keptJobs = 100
+	// keptVertices bounds their memory, which is some 10 KB for each vertex of a SQL job. Each statement on a job of hundreds of
+	// materialized tables leaves such a job behind. The newest keptLargeJobs stay at any size.
+	keptVertices, keptLargeJobs = 2000, 5
+)
 
-// tidy forgets the jobs that have ended here first, when a new one comes and there are more than keptJobs. The caller holds mu.
+// surplusJobs returns how many of the ended jobs, which are listed from the oldest, are no longer kept.
+func surplusJobs(ended []flow.JobID, verticesOf func(flow.JobID) int) int {
+	vertices := 0
+	for i, job := range slices.Backward(ended) {
+		vertices += verticesOf(job)
+		if kept := len(ended) - i; kept > keptJobs || kept > keptLargeJobs && vertices > keptVertices {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// tidy forgets the surplus of the jobs that have ended here, when a new one comes. The caller holds mu.
 func (s *Stats) tidy(fresh flow.JobID) {
 	if fresh == s.tidied {
 		return // once for all subtasks of a job
@@ -137,9 +154,18 @@ func (s *Stats) tidy(fresh flow.JobID) {
 	oldest := slices.SortedFunc(maps.Keys(ended), func(a, b flow.JobID) int {
 		return cmp.Or(cmp.Compare(ended[a], ended[b]), cmp.Compare(a, b))
 	})
-	for _, job := range oldest[:max(0, len(oldest)-keptJobs)] {
+	for _, job := range oldest[:surplusJobs(oldest, s.verticesOf)] {
 		delete(s.subtasks, job)
 	}
+}
+
+// verticesOf counts the vertices of a job that have had a subtask here. The caller holds mu.
+func (s *Stats) verticesOf(job flow.JobID) int {
+	vertices := map[flow.VertexID]bool{}
+	for id := range s.subtasks[job] {
+		vertices[id.Vertex] = true
+	}
+	return len(vertices)
 }
 
 func (s *Stats) subtask(job flow.JobID, id flow.SubtaskID, v *jobgraph.Vertex) *SubtaskStats {
