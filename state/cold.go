@@ -119,10 +119,10 @@ func (c *Cold) NoteInput(bytes int64) {
 	if c.input < minMeasuredInput || c.input < c.budget.piece() {
 		return
 	}
-	c.input = 0
 	for _, t := range c.tables {
-		t.every = 0
+		t.noteInput(c.input)
 	}
+	c.input = 0
 }
 
 // Paused reports whether the disk has made the subtask pause since the last call. The subtask should then end its turn.

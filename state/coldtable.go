@@ -31,6 +31,7 @@ type coldRows struct {
 	news        int                      // rows that came since the budget was told
 	every       int                      // so many may come before it is told again
 	measured    int64                    // how many look-ups there had been then
+	input       int64                    // the bytes that the subtask has got since then
 	huge        int                      // the shard of the latest huge value that was read
 	until       int64                    // up to which look-up that shard stays in memory
 	into        unsafe.Pointer           // where read puts a value
@@ -212,7 +213,18 @@ func (s *RawTable) forget(hash uint64, k unsafe.Pointer, r uint32) bool {
 // measure tells the budget what the rows take now.
 func (c *coldRows) measure() {
 	c.takes(c.rows.memory())
-	c.news, c.measured = 0, c.reading.Lookups
+	c.news, c.measured, c.input = 0, c.reading.Lookups, 0
+}
+
+// noteInput makes a measurement due. A measurement encodes a sample of the rows, so a table of a few large values waits for more
+// input, but at most for an eighth of the budget.
+func (c *coldRows) noteInput(bytes int64) {
+	const inputPerSampledByte, budgetShare = 4, 8
+	sampled := c.reading.Memory * sampledRows / int64(max(c.keys.Len(), sampledRows))
+	c.input += bytes
+	if c.input >= min(inputPerSampledByte*sampled, c.budget.limit.Load()/budgetShare) {
+		c.every = 0
+	}
 }
 
 // measureIfDue measures whenever the table may have grown by a piece of the budget, at the pace at which it grew last.
