@@ -84,7 +84,7 @@ func (l *changeLog) writePage() {
 	l.put(l.next, page)
 	l.next++
 	l.size += int64(len(page)) + entryOverhead
-	l.digest, l.changes = int64(flow.HashBytes(page)), nil
+	l.digest, l.changes = int64(flow.HashBytes(page)), l.changes[:0]
 }
 
 // expire deletes the oldest pages while the log is too large or they are too old, and all pages after a gap. Changes since the

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
@@ -142,7 +143,8 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	o.batchKeys.Find(o.keyForm, b, o.key, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
-	if o.tracker.Round() != 0 {
+	inserts := o.tracker.takesInserts() && !slices.ContainsFunc(values, func(v *storedRow) bool { return v.copies != 0 })
+	if !inserts && o.tracker.Round() != 0 {
 		for k, key := range o.batchKeys.Keys {
 			o.tracker.Touch(key, cmp.Or(values[k].row, key), values[k].copies)
 		}
@@ -152,9 +154,21 @@ func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	} else {
 		o.countCopies(b, rows, values)
 	}
+	if inserts {
+		o.logInserts(values)
+	}
 	o.table.RemoveEmpty(func(v *storedRow) bool { return v.copies == 0 })
 	o.changes.Flush()
 	o.tracker.EndBatch()
+}
+
+// logInserts writes the entries of batchKeys, which were all empty before the batch, to the change log.
+func (o *store) logInserts(values []*storedRow) {
+	for k, v := range values {
+		if v.copies > 0 {
+			o.tracker.log.add(storedRow{}, storedRow{cmp.Or(v.row, o.batchKeys.Keys[k]), v.copies})
+		}
+	}
 }
 
 // upsert applies the last row of each key, in a table with a primary key. values are the entries of batchKeys.

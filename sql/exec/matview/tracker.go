@@ -11,8 +11,13 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// touchedBytes bounds the memory of the keys that a Tracker has noted.
-const touchedBytes = 16 << 20
+const (
+	// touchedBytes bounds the memory of the keys that a Tracker has noted.
+	touchedBytes = 16 << 20
+	// loadedKeys end a round early if nearly all are new, as while a table fills. Such keys rarely change again soon, and their rows are
+	// still in the processor's cache.
+	loadedKeys = 1 << 12
+)
 
 // Tracker keeps the change log and the indexes of a table equal to its rows at each checkpoint. It notes the row of a key
 // before its first change, and later compares that with the current row. So a hot key costs one change for each checkpoint.
@@ -33,6 +38,8 @@ type Tracker struct {
 	touched []touchedKey
 	seen    map[string]int // the place of each key in touched
 	size    int64          // of touched
+	fresh   int            // the touched keys that had no row
+	loads   bool           // a round has ended with loadedKeys since the last checkpoint
 }
 
 type touchedKey struct {
@@ -131,6 +138,9 @@ func (t *Tracker) Touch(key, row string, copies int64) {
 		t.changed.add(key)
 	}
 	before := existing(row, copies)
+	if copies == 0 {
+		t.fresh++
+	}
 	key, before.row = strings.Clone(key), strings.Clone(before.row)
 	t.seen[key], t.touched = len(t.touched), append(t.touched, touchedKey{key, before})
 	t.size += int64(len(key) + len(before.row) + entryOverhead)
@@ -141,9 +151,20 @@ func (t *Tracker) EndBatch() {
 	if t.size > 0 && t.size > t.log.limit {
 		t.log.gap = true
 	}
-	if t.size > touchedBytes || t.size > 0 && t.Round() == 0 {
+	loading := t.loading()
+	t.loads = t.loads || loading
+	if loading || t.size > touchedBytes || t.size > 0 && t.Round() == 0 {
 		t.drain()
 	}
+}
+
+// takesInserts reports whether a batch in which no key has a row yet may skip Touch, and pass its rows to log.add instead.
+func (t *Tracker) takesInserts() bool { return t.loads && len(t.touched) == 0 }
+
+// loading reports whether the round has loadedKeys. An index prefers long rounds, in which its pages take more keys at once.
+func (t *Tracker) loading() bool {
+	const oldShare = 8
+	return t.indexes == nil && t.fresh >= loadedKeys && len(t.touched)-t.fresh <= t.fresh/oldShare
 }
 
 // drain passes the changes of the touched keys on, and begins a new round.
@@ -166,7 +187,12 @@ func (t *Tracker) drain() {
 	for _, x := range t.indexes {
 		x.flush(0)
 	}
-	t.round, t.touched, t.seen, t.size = t.round+1, nil, nil, 0
+	clear(t.touched)
+	clear(t.seen)
+	t.round, t.touched, t.size, t.fresh = t.round+1, t.touched[:0], 0, 0
+	if cap(t.touched) > 2*loadedKeys {
+		t.touched, t.seen = nil, nil
+	}
 }
 
 // Seal must precede the snapshot of the operator's keyed state.
@@ -176,6 +202,7 @@ func (t *Tracker) Seal(b flow.Barrier) {
 	}
 	if t.log != nil {
 		t.drain()
+		t.touched, t.seen, t.loads = nil, nil, false // an idle table keeps no memory
 		t.log.seal(b.Checkpoint)
 	}
 }

@@ -218,6 +218,31 @@ func TestIndexAndLogFollowTheRows(t *testing.T) {
 	}
 }
 
+// A load bypasses the list of touched keys. Rows that it has inserted then change again before the checkpoint.
+func TestLogOfALoad(t *testing.T) {
+	r := newTableRig(t, operatortest.Setup{}, opspec.ServingSpec{LogBytes: 1 << 30, LogRetention: 1000})
+	r.write(map[int64]string{-1: "old", -2: "old"})
+	_, first := r.checkpoint()
+	before := maps.Clone(r.model)
+	for batch := range int64(3 * loadedKeys / 512) {
+		rows := map[int64]string{}
+		for id := range int64(512) {
+			rows[512*batch+id] = "loaded"
+		}
+		r.write(rows)
+		switch batch {
+		case loadedKeys/512 + 1:
+			r.write(map[int64]string{-1: "", 0: "changed"})
+			r.write(map[int64]string{-1: "back"})
+		case 2*loadedKeys/512 + 3:
+			r.write(map[int64]string{-3: "", -4: "new"})
+			r.write(map[int64]string{-4: "", 512 * batch: "changed"})
+		}
+	}
+	_, second := r.checkpoint()
+	r.check(r.replay(second, first.End, before))
+}
+
 func TestLogReportsEachGap(t *testing.T) {
 	rename := func(r *tableRig, rows int, name string) {
 		for id := range rows {
