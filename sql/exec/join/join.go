@@ -242,6 +242,7 @@ func (j *symmetricJoin) Finish() bool { return true }
 // Snapshot implements operators.Operator.
 func (j *symmetricJoin) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	j.debitCheckpoint()
+	j.trees.Flush()
 	return j.table.AddToSnapshot(s, j.ctx, &j.out)
 }
 

@@ -146,7 +146,7 @@ func (p pagedSide) setInIndexes(rows []storedRow, present bool) {
 		if index.kind == byOperand {
 			all = p.j.evaluator(p.s).evaluate(rows)
 		}
-		changes, buf := p.j.changes[:0], p.j.indexBuf[:0]
+		tree, changes, buf := p.index(i), p.j.changes[:0], p.j.indexBuf[:0]
 		for k, r := range rows {
 			var values operands
 			if all != nil {
@@ -155,14 +155,15 @@ func (p pagedSide) setInIndexes(rows []storedRow, present bool) {
 			}
 			start := len(buf)
 			buf = appendSerial(p.appendIdentity(append(buf, p.classOf(r.Row)...), i, r.Row, values), ^serialOf(r.key))
-			e := overflow.Entry{Key: rowdata.View(buf[start:])}
 			if present {
-				e.N = 1
+				tree.Add(rowdata.View(buf[start:]))
+				buf = buf[:start]
+			} else {
+				changes = append(changes, overflow.Entry{Key: rowdata.View(buf[start:])})
 			}
-			changes = append(changes, e)
 		}
 		slices.SortFunc(changes, func(a, b overflow.Entry) int { return strings.Compare(a.Key, b.Key) })
-		p.j.apply(p.index(i), changes)
+		p.j.apply(tree, changes)
 		p.j.indexBuf = reusable(buf)
 	}
 }

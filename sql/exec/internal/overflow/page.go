@@ -79,6 +79,10 @@ func appendEntry(buf []byte, e Entry) []byte {
 
 // entryAt decodes the entry at an offset, and returns the offset of the next.
 func entryAt(entries string, at int) (_ Entry, next int) {
+	if size := int(entries[at]); size < 0x80 && entries[at+1+size] < 0x80 { // both varints have one byte
+		n := int64(entries[at+1+size])
+		return Entry{entries[at+1 : at+1+size], n>>1 ^ -(n & 1)}, at + size + 2
+	}
 	size, width := rowdata.Uvarint(entries[at:])
 	end := at + width + size
 	n, nWidth := rowdata.Uvarint(entries[end:])

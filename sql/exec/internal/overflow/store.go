@@ -48,6 +48,10 @@ type Store struct {
 	entryBuf []byte
 	leafBuf  []byte
 	trimmed  int // Visits at the last trim
+
+	queues    map[Tree]*queue
+	lastQueue *queue // saves a look-up in queues
+	queued    int    // bytes
 }
 
 // Open opens the table of pages. Any backend needs it, since it may restore the pages of another.
@@ -78,6 +82,7 @@ func (s *Store) Tree(key string, number int) Tree { return Tree{s, key, number} 
 
 // Trees returns all trees that are not empty. It reads every page.
 func (s *Store) Trees() (all []Tree) {
+	s.Flush()
 	(&opstate.Table[page]{Table: s.pages}).ForEach(func(k string, _ *page) {
 		if key, suffix := opstate.SplitPageKey(k); suffix&pageMask == rootPage {
 			all = append(all, s.Tree(strings.Clone(key), TreeNumber(suffix)))

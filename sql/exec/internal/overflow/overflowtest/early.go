@@ -8,7 +8,9 @@ import (
 
 // Early makes keys with a few entries overflow into trees of tiny pages, until the test ends.
 func Early(t *testing.T) {
-	limit, busy, bytes := overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes
-	overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes = 2, 12, 40
-	t.Cleanup(func() { overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes = limit, busy, bytes })
+	limit, busy, bytes, queued := overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes, overflow.MaxQueuedBytes
+	overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes, overflow.MaxQueuedBytes = 2, 12, 40, 500
+	t.Cleanup(func() {
+		overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes, overflow.MaxQueuedBytes = limit, busy, bytes, queued
+	})
 }
