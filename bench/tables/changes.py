@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harne
 import harness
 
 CHANGES = 20
+FITTING_ROWS, FITTING_MEMORY = 1_000_000, "2gb"
 PATIENCE = 1800  # seconds
 COLUMNS = {"orders": "shop INT, cents BIGINT", "shops": "name STRING, sold INT"}
 QUERIES = {
@@ -32,6 +33,7 @@ class Costs:
     fill: float
     change: float
     written: float  # bytes for a change
+    state: int  # bytes of the last checkpoint
 
 
 def write(file: Path, changes: Iterable[tuple[Row | None, Row]]) -> None:
@@ -75,9 +77,19 @@ def bytes_written(pid: int) -> int:
     return int(Path(f"/proc/{pid}/io").read_text().split()[3])
 
 
+def state_bytes(port: int) -> int:
+    (job,) = (job for job in harness.rest(port, "/jobs")["jobs"] if job["status"] == "RUNNING")
+    return int(harness.rest(port, f"/jobs/{job['id']}/checkpoints")["latest"]["completed"]["state_size"])
+
+
 def measure(weir: str, folder: Path, query: str, rows: int, memory: str) -> Costs:
-    rng = random.Random(1)
-    write(folder / "orders" / "first", ((None, order(i, rng)) for i in range(rows)))
+    """The orders are kept beside folder, for the other queries."""
+    rng, orders = random.Random(1), folder.parent / f"{rows} orders"
+    if not orders.exists():
+        write(orders, ((None, order(i, rng)) for i in range(rows)))
+    rng.seed(2)
+    (folder / "orders").mkdir()
+    (folder / "orders" / "first").hardlink_to(orders)
     write(folder / "shops" / "first", ((None, shop(i, 0)) for i in range(3)))
     batch = batch_cpu(weir, folder, query)
     script = "".join(
@@ -89,6 +101,7 @@ def measure(weir: str, folder: Path, query: str, rows: int, memory: str) -> Cost
     with harness.node(weir, str(folder), {"taskmanager.memory.managed.size": memory}) as (pid, port):
         began = harness.cpu_seconds(pid)
         subprocess.run([weir, "sql", "--node", f"127.0.0.1:{port}", "-e", script], check=True, capture_output=True)
+        time.sleep(2)  # the source waits until a file has stopped growing
         fill = await_quiet(pid, 2) - began
         began, written = harness.cpu_seconds(pid), bytes_written(pid)
         for i in range(CHANGES):
@@ -96,10 +109,10 @@ def measure(weir: str, folder: Path, query: str, rows: int, memory: str) -> Cost
             write(folder / "shops" / f"more{i:02}", [(shop(0, i), shop(0, i + 1))])
             time.sleep(0.3)
             await_quiet(pid, 0.2)
-        costs = Costs(batch, fill, (harness.cpu_seconds(pid) - began) / CHANGES, (bytes_written(pid) - written) / CHANGES)
+        change, written = harness.cpu_seconds(pid) - began, bytes_written(pid) - written
         if harness.rest(port, "/overview")["jobs-running"] != 1:
             raise SystemExit(f"the job has ended: {query}")
-    return costs
+        return Costs(batch, fill, change / CHANGES, written / CHANGES, state_bytes(port))
 
 
 def main() -> None:
@@ -110,17 +123,21 @@ def main() -> None:
     args = p.parse_args()
     args.data.mkdir(parents=True, exist_ok=True)
     report = harness.Report("changes", f"{args.rows[0]:,} and {args.rows[1]:,} orders of three shops, with {args.memory} for state.")
+    costs: dict[str, list[Costs]] = {name: [] for name in args.queries}
+    for rows, memory in (args.rows[0], args.memory), (args.rows[1], args.memory), (FITTING_ROWS, FITTING_MEMORY):
+        with tempfile.TemporaryDirectory(dir=args.data.resolve()) as inputs:
+            for name in args.queries:
+                with tempfile.TemporaryDirectory(dir=inputs) as folder:
+                    costs[name].append(measure(args.weir, Path(folder), QUERIES[name], rows, memory))
+                print(name, rows, costs[name][-1], file=sys.stderr)
     for name in args.queries:
-        both = []
-        for rows in args.rows:
-            with tempfile.TemporaryDirectory(dir=args.data.resolve()) as folder:
-                both.append(measure(args.weir, Path(folder), QUERIES[name], rows, args.memory))
-            print(name, rows, both[-1], file=sys.stderr)
-        small, large = both
+        small, large, fitting = costs[name]
         report.add(name, "CPU of a change", large.change, "seconds")
         report.add(name, "against the small table", large.change / small.change, "times", most=2)
         report.add(name, "written for a change", large.written, "bytes")
-        report.add(name, "CPU of filling against batch mode", large.fill / large.batch, "times", most=3)
+        report.add(name, "state", large.state, "bytes")
+        report.add(name, "filling against batch mode", large.fill / large.batch, "times", most=3)
+        report.add(name, f"the same for {FITTING_ROWS:,} orders in memory", fitting.fill / fitting.batch, "times", most=3)
     report.publish(args.record)
 
 

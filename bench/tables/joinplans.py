@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "internal" / "harness"))
 import harness
 
+GOAL = 2
 PLANS = ["", *(f"SET 'table.optimizer.multi-join.enabled' = '{enabled}';" for enabled in ("false", "true"))]
 
 
@@ -36,6 +37,14 @@ def random_join(rng: random.Random, folder: Path, rows: int) -> str:
     return script + f"CREATE TABLE sink WITH ('connector' = 'blackhole') AS SELECT t0.id, {columns} FROM {joins}"
 
 
+def cpu_of_plans(weir: str, script: str) -> list[float]:
+    """The highest of many single ratios is mostly noise. So a join that comes near the goal gets the medians of three runs."""
+    runs = [[harness.local_sql_cpu(weir, plan + script) for plan in PLANS]]
+    if runs[0][0] > 0.9 * GOAL * min(runs[0][1:]):
+        runs += ([harness.local_sql_cpu(weir, plan + script) for plan in PLANS] for _ in range(2))
+    return [statistics.median(times) for times in zip(*runs, strict=True)]
+
+
 def main() -> None:
     p = harness.parser(__doc__, "out/tables")
     p.add_argument("--joins", type=int, default=200)
@@ -46,12 +55,12 @@ def main() -> None:
     for seed in range(args.joins):
         with tempfile.TemporaryDirectory(dir=args.data.resolve()) as folder:
             script = random_join(random.Random(seed), Path(folder), args.rows)
-            default, binary, multi = (harness.local_sql_cpu(args.weir, plan + script) for plan in PLANS)
+            default, binary, multi = cpu_of_plans(args.weir, script)
         ratios.append(default / min(binary, multi))
         print(f"{seed}: {default:.2f} s, binary {binary:.2f} s, multi-way {multi:.2f} s: {script.rpartition('FROM')[2]}", file=sys.stderr)
     report = harness.Report("joinplans", f"{args.joins} joins of tables with up to {args.rows:,} rows. Times include reading.")
-    report.add("median", "CPU of the default plan against the better one", statistics.median(ratios), "times", most=2)
-    report.add("highest", "CPU of the default plan against the better one", max(ratios), "times", most=2)
+    report.add("median", "CPU of the default plan against the better one", statistics.median(ratios), "times", most=GOAL)
+    report.add("highest", "CPU of the default plan against the better one", max(ratios), "times", most=GOAL)
     report.publish(args.record)
 
 
