@@ -210,6 +210,10 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/exec/over", "over1.snapshot", "TestStoredPagesAreRestored"},
 	},
 	{
+		What: "a large key of a temporal join", Names: "temporalpages1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/join", "temporalpages1.snapshot", "TestStoredTemporalPagesAreRestored"},
+	},
+	{
 		What: "the values of a large group, for aggregates such as `PERCENTILE`", Version: "`group2` with pages", Since: "0.6",
 		Fixture: Fixture{"sql/exec/aggregation", "pagedvalues.snapshot", "TestStoredPagesAreRestored"}, Marker: "groups.values",
 	},

@@ -47,6 +47,7 @@
 //
 // A temporal join (temporal.go) keeps the versions of each key of a table. A probe row waits for the watermark, and is then
 // joined with the version that was valid at its event time. Versions that no later row can need are dropped.
+// temporalpages.go moves a large key to a tree.
 //
 // A lookup join (lookup.go) queries an external table for each batch of keys. It has state only if its input has
 // retractions, so that a row is retracted with what was found for it. lookup_async.go makes the requests on another

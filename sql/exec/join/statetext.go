@@ -51,6 +51,8 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		if format[1] == "join2" {
 			j := describedJoin(p, format[2])
 			return func(d *rowdata.Decoder) statetext.Object { return printTreePage(p, j, d) }
+		} else if format[1] == temporalPages {
+			return func(d *rowdata.Decoder) statetext.Object { return printTemporalPage(p, d) }
 		}
 	case pagesFormat:
 		j := describedJoin(p, format[2])
@@ -62,15 +64,32 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		return statetext.Show(pageIndexCodec, func(n *int64) statetext.Object { return statetext.Object{"page": statetext.CountJSON(*n)} })
 	case "temporal1":
 		return statetext.Show((&temporalJoin{}).codec(), func(v *temporalState) statetext.Object {
-			return statetext.Object{
-				"waiting": statetext.ListOf(v.waiting.All(), func(x version) any { return left.Packed(x.row) }),
-				"versions": statetext.ListOf(v.versions, func(x version) any {
-					return statetext.Object{"row": right.Packed(x.row), "deleted": x.deleted}
-				}),
-			}
+			return printTemporal(p, v.waiting.All(), v.versions)
 		})
 	}
 	return nil
+}
+
+func printTemporal(p *statetext.Printer, waiting, versions []version) statetext.Object {
+	return statetext.Object{
+		"waiting": statetext.ListOf(waiting, func(x version) any { return p.Rows[0].Packed(x.row) }),
+		"versions": statetext.ListOf(versions, func(x version) any {
+			return statetext.Object{"row": p.Rows[1].Packed(x.row), "deleted": x.deleted}
+		}),
+	}
+}
+
+// printTemporalPage prints a page of a temporal join like a key.
+func printTemporalPage(p *statetext.Printer, d *rowdata.Decoder) statetext.Object {
+	var waiting, versions []version
+	for _, e := range overflow.ReadLeaf(d) {
+		if r, isProbe := readTemporalEntry(e); isProbe {
+			waiting = append(waiting, r)
+		} else {
+			versions = append(versions, r)
+		}
+	}
+	return printTemporal(p, waiting, versions)
 }
 
 // printTreePage prints the rows in a page of a log. The pages of indexes have none.

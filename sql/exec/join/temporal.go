@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/prefetch"
@@ -11,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -21,11 +23,12 @@ import (
 type temporalState struct {
 	waiting    rowstore.SortBuffer[version] // probe rows that wait for the watermark
 	versions   []version                    // the table's versions, sorted by time
+	paged      *pagedTemporal               // nil unless further rows of both kinds are in a tree
 	lastAccess flow.Time
 	round      uint64 // lets Watermark skip further timers of a key that it has just processed
 }
 
-func (v *temporalState) empty() bool { return v.waiting.Len()+len(v.versions) == 0 }
+func (v *temporalState) empty() bool { return v.waiting.Len()+len(v.versions) == 0 && v.paged == nil }
 
 // version is a packed row with its event time: a version of the table, or a waiting probe row.
 type version struct {
@@ -81,6 +84,9 @@ type temporalJoin struct {
 	timers *opstate.Timers
 	rounds opstate.VisitRounds
 
+	pages             *overflow.Store
+	maxRows, maxBytes int // of a key that is not paged
+
 	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
 	packed    []byte
@@ -114,6 +120,9 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 		o.pair = rowdata.NewBuilder(both, func(b *column.Batch) { o.passed = len(o.test(b, rowdata.RowsOf(b))) > 0 })
 	}
 	o.table, err = opstate.OpenTable(ctx, "versions", o.codec())
+	if err == nil {
+		err = o.openPages()
+	}
 	if err != nil {
 		return err
 	}
@@ -123,8 +132,18 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	// Stored timers are used only if they were written with this tag, and are otherwise rebuilt by o.restored. Older
 	// releases did not write it, and had no timers for deleted versions.
 	const timersTag = "deletes"
-	if err = o.table.RestoreTimers(ctx, timersTag, o.restored, o.timers, o.ttl.Timers); err != nil {
+	var paged []string
+	restored := func(key string, v *temporalState) {
+		o.restored(key, v)
+		if v.paged != nil {
+			paged = append(paged, strings.Clone(key))
+		}
+	}
+	if err = o.table.RestoreTimers(ctx, timersTag, restored, o.timers, o.ttl.Timers); err != nil {
 		return err
+	}
+	for _, key := range paged {
+		o.restoredPages(key)
 	}
 	o.ttl.ScheduleWakeUp()
 	o.in[0].Record, o.in[1].Record = o.processProbes, o.processVersions
@@ -139,7 +158,7 @@ func (o *temporalJoin) restored(key string, v *temporalState) {
 		o.timers.Add(r.time, key)
 	}
 	for i, r := range v.versions {
-		if i > 0 || r.deleted {
+		if i > 0 || r.deleted || v.paged != nil {
 			o.timers.Add(r.time, key)
 		}
 	}
@@ -149,10 +168,20 @@ func (o *temporalJoin) codec() opstate.Codec[temporalState] {
 	return opstate.Codec[temporalState]{
 		Name: "temporal1:" + o.rows[0].Fingerprint() + ":" + o.rows[1].Fingerprint(),
 		Encode: func(buf []byte, v *temporalState) []byte {
-			return appendVersions(appendVersions(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.versions)
+			buf = rowdata.AppendLastAccess(buf, v.lastAccess)
+			if v.paged != nil {
+				buf = rowdata.AppendInt(rowdata.AppendInt(append(buf, pagedMarker), v.paged.rows), v.paged.serial)
+			}
+			return appendVersions(appendVersions(buf, v.waiting.All()), v.versions)
 		},
 		Decode: func(d *rowdata.Decoder, v *temporalState) {
-			*v = temporalState{lastAccess: d.LastAccess(), waiting: rowstore.SortBuffer[version]{Recent: readVersions(d)}, versions: readVersions(d)}
+			*v = temporalState{lastAccess: d.LastAccess()}
+			if len(d.Buf) > 0 && d.Buf[0] == pagedMarker {
+				d.Buf = d.Buf[1:]
+				v.paged = &pagedTemporal{rows: d.Int(), serial: d.Int(), next: flow.MinTime}
+			}
+			v.waiting.Recent = readVersions(d)
+			v.versions = readVersions(d)
 		},
 	}
 }
@@ -176,6 +205,7 @@ func (o *temporalJoin) processProbes(b *column.Batch, _ flow.Time) {
 		o.ttl.Renew(key, &v.lastAccess, now)
 		v.waiting.Add(row)
 		o.timers.Add(row.time, key)
+		o.pageOutIfLarge(key, v, len(row.row))
 	}
 	o.table.RemoveEmpty((*temporalState).empty)
 }
@@ -244,6 +274,7 @@ func (o *temporalJoin) processVersions(b *column.Batch, _ flow.Time) {
 			v.versions = slices.Insert(v.versions, at, r)
 		}
 		o.timers.Add(r.time, key) // to remove the versions that this one supersedes
+		o.pageOutIfLarge(key, v, len(r.row))
 	}
 }
 
@@ -286,32 +317,13 @@ func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 	// horizon instead advances to the watermark in small steps, called rounds.
 	o.rounds.Begin(w.Time, o.spec.EmitInTimeOrder)
 	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*temporalState).empty, func(at flow.Time, key string, v *temporalState) {
-		if !o.rounds.IsFirstVisit(&v.round, at) {
+		switch first := o.rounds.IsFirstVisit(&v.round, at); {
+		case v.paged != nil:
+			o.joinPaged(key, v, at)
+		case first:
+			o.joinDue(key, v)
+		default:
 			return
-		}
-		versions := v.versions
-		if o.keys[0].HasNull(key) { // a NULL key matches nothing
-			versions = nil
-		}
-		ready := v.waiting.TakeDue(byTime, func(row version) bool { return row.time <= o.rounds.Horizon })
-		for _, row := range ready {
-			o.join(row, versions)
-		}
-		v.waiting.Reuse(ready)
-		// Of the versions that the watermark has passed, only the newest can still be joined.
-		obsolete := 0
-		for obsolete+1 < len(v.versions) && v.versions[obsolete+1].time <= o.rounds.Horizon {
-			obsolete++
-		}
-		// If that one is a delete, it is equivalent to no version.
-		if obsolete < len(v.versions) && v.versions[obsolete].deleted && v.versions[obsolete].time <= o.rounds.Horizon {
-			obsolete++
-		}
-		if 2*obsolete < len(v.versions) { // reslicing is cheaper than moving the majority
-			clear(v.versions[:obsolete])
-			v.versions = v.versions[obsolete:]
-		} else {
-			v.versions = slices.Delete(v.versions, 0, obsolete)
 		}
 		if !v.empty() {
 			o.ttl.Renew(key, &v.lastAccess, now)
@@ -321,10 +333,38 @@ func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 	return done
 }
 
+// joinDue handles the rows of a key that is not paged, up to the horizon.
+func (o *temporalJoin) joinDue(key string, v *temporalState) {
+	versions := v.versions
+	if o.keys[0].HasNull(key) { // a NULL key matches nothing
+		versions = nil
+	}
+	ready := v.waiting.TakeDue(byTime, func(row version) bool { return row.time <= o.rounds.Horizon })
+	for _, row := range ready {
+		o.join(row, versions)
+	}
+	v.waiting.Reuse(ready)
+	// Of the versions that the watermark has passed, only the newest can still be joined.
+	obsolete := 0
+	for obsolete+1 < len(v.versions) && v.versions[obsolete+1].time <= o.rounds.Horizon {
+		obsolete++
+	}
+	// If that one is a delete, it is equivalent to no version.
+	if obsolete < len(v.versions) && v.versions[obsolete].deleted && v.versions[obsolete].time <= o.rounds.Horizon {
+		obsolete++
+	}
+	if 2*obsolete < len(v.versions) { // reslicing is cheaper than moving the majority
+		clear(v.versions[:obsolete])
+		v.versions = v.versions[obsolete:]
+	} else {
+		v.versions = slices.Delete(v.versions, 0, obsolete)
+	}
+}
+
 // ProcessingTime implements operators.Operator.
 func (o *temporalJoin) ProcessingTime(now flow.Time) bool {
 	opstate.ExpireKeys(&o.ttl, now, o.table, func(v *temporalState) flow.Time {
-		if v.waiting.Len() > 0 { // the watermark renews the key when it joins them
+		if v.waiting.Len() > 0 || v.paged != nil { // the watermark renews the key when it joins them
 			return flow.MinTime
 		}
 		return v.lastAccess
