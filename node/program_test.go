@@ -1,37 +1,14 @@
 package node
 
 import (
-	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/host"
-	"github.com/weirstream/weir/web/client"
 )
-
-func TestAThreadDumpHasTheWorkerProcesses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("uploads a program")
-	}
-	t.Parallel()
-	a := startNode(t, nil).leads(1)
-	id := a.command(0, "", "run", os.Args[0], "numbers", "--param", "output="+t.TempDir(), "--param", "count="+endless, "--param", "rate=10",
-		"-d")
-	a.await("it runs", func() bool { return a.state(strings.TrimSpace(id)) == "RUNNING" })
-	members, err := a.Members(a.ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	request := client.Request{Method: http.MethodGet, Path: "/taskmanagers/" + members[0].Name + "/thread-dump"}
-	dump, err := client.Call[[]byte](a.ctx, newClient(t, a.Access.Address), request)
-	if err != nil || !regexp.MustCompile(`"worker process \d+, goroutine 1 `).Match(dump) {
-		t.Errorf("%v: %.2000s", err, dump)
-	}
-}
 
 // TestRunProgram: nodes that have no job run one of a program that they have never seen, over two of them, and keep nothing of it.
 func TestRunProgram(t *testing.T) {

@@ -92,7 +92,7 @@ type Watching interface {
 	Traces(ctx context.Context, q TraceQuery) (SpanList, error)
 	// Profile measures for d where the processor's time goes.
 	Profile(ctx context.Context, q ProfileQuery) (Profile, error)
-	// WorkerStacks leaves out the worker processes that do not answer, and programs that were built with release 0.5 or earlier.
+	// WorkerStacks has an entry for each worker process. If one does not answer, its text says so.
 	WorkerStacks(ctx context.Context) []Stacks
 }
 

@@ -46,27 +46,39 @@ func AskWorkers[Out any](ctx context.Context, w *Workers, op string, in any) []O
 
 // AskWorkersFor is AskWorkers for a call that may take as long as limit.
 func AskWorkersFor[Out any](ctx context.Context, w *Workers, op string, in any, limit time.Duration) []Out {
+	answers, _ := askAll[Out](ctx, w, op, in, limit) // these callers leave the others out
+	return answers
+}
+
+// Unanswered is a worker process whose call has failed.
+type Unanswered struct {
+	PID int
+	Err error
+}
+
+// AskEachWorker is AskWorkers that also returns the processes that it leaves out.
+func AskEachWorker[Out any](ctx context.Context, w *Workers, op string, in any) ([]Out, []Unanswered) {
+	return askAll[Out](ctx, w, op, in, WorkerTime)
+}
+
+func askAll[Out any](ctx context.Context, w *Workers, op string, in any, limit time.Duration) (all []Out, failed []Unanswered) {
 	running := w.running()
-	answers := make([]*Out, len(running))
+	answers, errs := make([]Out, len(running)), make([]error, len(running))
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var asked sync.WaitGroup
 	for i, process := range running {
-		asked.Go(func() { // ends with ctx
-			out := new(Out)
-			if process.Call(ctx, op, in, out) == nil {
-				answers[i] = out
-			}
-		})
+		asked.Go(func() { errs[i] = process.Call(ctx, op, in, &answers[i]) }) // ends with ctx
 	}
 	asked.Wait()
-	var all []Out
-	for _, out := range answers {
-		if out != nil {
-			all = append(all, *out)
+	for i, err := range errs {
+		if err == nil {
+			all = append(all, answers[i])
+		} else {
+			failed = append(failed, Unanswered{running[i].PID(), err})
 		}
 	}
-	return all
+	return all, failed
 }
 
 // launched is a worker process: actors.Process.

@@ -78,7 +78,11 @@ func (m *Monitor) tick() []actors.Task {
 
 // WorkerStacks implements web.Watching.
 func (m *Monitor) WorkerStacks(ctx context.Context) []web.Stacks {
-	return host.AskWorkers[web.Stacks](ctx, m.workers, host.CallStacks, struct{}{})
+	all, failed := host.AskEachWorker[web.Stacks](ctx, m.workers, host.CallStacks, struct{}{})
+	for _, w := range failed {
+		all = append(all, web.Stacks{PID: w.PID, Text: "no stacks: the process hangs, or was built with release 0.5 or earlier: " + w.Err.Error()})
+	}
+	return all
 }
 
 // Traces implements web.Watching.
