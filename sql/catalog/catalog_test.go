@@ -274,3 +274,17 @@ func TestDefinitionsWithRefusedClausesOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestDropFunctionPrefersTheStoredOneForAQualifiedName(t *testing.T) {
+	s, path := newSession(catalog.NewMemory()), []string{catalog.DefaultCatalog, catalog.DefaultDatabase, "f"}
+	f := &ast.CreateFunction{Name: ast.Name{Parts: path[2:]}, Class: "() RETURNS int RETURN 1"}
+	if err := errors.Join(s.CreateSQLFunction(f, path), s.CreateFunction(f), run(s, "DROP FUNCTION default_database.f")); err != nil {
+		t.Fatal(err)
+	}
+	if err := run(s, "DROP TEMPORARY FUNCTION f"); err != nil {
+		t.Errorf("the temporary function is gone: %v", err)
+	}
+	if run(s, "DROP FUNCTION f") == nil {
+		t.Error("the stored function has remained")
+	}
+}

@@ -63,19 +63,20 @@ func refuseOverload(f *ast.CreateFunction, old string) error {
 
 // replaceFunction changes or drops a function. Stored queries have a copy of it, which a view must not outlive.
 func (s *Session) replaceFunction(n ast.Name, path []string, old, text string) error {
+	const temporarySuffix = "\x00" // a temporary object must not hide the stored one of its name
 	tables, err := s.store.Load(ofTable)
 	if err != nil {
 		return err
 	}
 	for key, e := range s.temporary {
-		tables[key] = e.Text
+		tables[key+temporarySuffix] = e.Text
 	}
 	var kept []string
 	for _, key := range slices.Sorted(maps.Keys(tables)) {
 		if !strings.HasPrefix(key, ofTable) || !strings.Contains(tables[key], parser.FunctionPrefix(path)) {
 			continue
 		}
-		e, err := readEntry(strings.Split(key, "\x00")[1:], tables[key])
+		e, err := readEntry(strings.Split(strings.TrimSuffix(key, temporarySuffix), "\x00")[1:], tables[key])
 		if err != nil {
 			return err
 		} else if e.View != nil {
@@ -90,17 +91,19 @@ func (s *Session) replaceFunction(n ast.Name, path []string, old, text string) e
 	return err
 }
 
+// dropFunction drops a temporary function or a stored one. Temporary ones belong to no database, so a qualified name prefers the latter.
 func (s *Session) dropFunction(d *ast.Drop) error {
-	if key := strings.ToLower(d.Name.Last()); s.functions[key] != nil {
+	key, old := strings.ToLower(d.Name.Last()), ""
+	path, err := s.Path(d.Name)
+	if err == nil {
+		old, err = s.stored(keyOf(ofFunction, path...))
+	}
+	isStored := old != "" && !d.Temporary
+	switch {
+	case s.functions[key] != nil && (!isStored || len(d.Name.Parts) == 1):
 		delete(s.functions, key)
 		return nil
-	}
-	path, err := s.Path(d.Name)
-	if err != nil {
-		return err
-	}
-	switch old, err := s.stored(keyOf(ofFunction, path...)); {
-	case old != "" && !d.Temporary:
+	case isStored:
 		return s.replaceFunction(d.Name, path, old, "")
 	case err != nil || d.IfExists:
 		return err

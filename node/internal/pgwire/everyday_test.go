@@ -102,6 +102,8 @@ func TestFunctionsInSQL(t *testing.T) {
 		"CREATE VIEW w AS SELECT f(1), name_of(1); TABLE w", "[3 Ann]",
 		replace+"0", "!default_database.w calls",
 		"DROP FUNCTION f(int)", "!drop the view first",
+		"CREATE TEMPORARY VIEW w AS SELECT 1; DROP FUNCTION f", "!drop the view first",
+		"DROP TEMPORARY VIEW w; TABLE w", "[3 Ann]",
 		"SELECT f(1, 2)", "!takes 1 arguments",
 		"SELECT f(1.5)", "!takes integer here",
 		"SELECT name_of(max(id)) FROM t", "!an aggregate",
