@@ -86,7 +86,10 @@ func (p *Position) copiedRange(order []ColumnOrder, r ReadRange) {
 // forgetRanges forgets the copies of a table and of its partitions.
 func (p *Position) forgetRanges(table string) {
 	p.Copies = maps.Clone(p.Copies)
-	maps.DeleteFunc(p.Copies, func(id string, _ *CopiedRanges) bool { return id == table || strings.HasPrefix(id, table+"/") })
+	maps.DeleteFunc(p.Copies, func(id string, _ *CopiedRanges) bool {
+		_, isTable := p.Captured[id] // in MySQL, the name of another table may look like a partition
+		return id == table || !isTable && strings.HasPrefix(id, table+"/")
+	})
 }
 
 // comparesLocally reports whether keys can be compared without the server.

@@ -68,3 +68,13 @@ func TestTransitionsOfTables(t *testing.T) {
 		}
 	}
 }
+
+func TestUnscheduleKeepsTheRangesOfOtherTables(t *testing.T) {
+	const table, other = "db.orders", "db.orders/2024"
+	p := Position{Captured: map[string]*Table{table: {}, other: {}}}
+	p.Copies = map[string]*CopiedRanges{table: {}, RangesID(table, 7): {}, other: {}}
+	p.Unschedule(table)
+	if len(p.Copies) != 1 || p.Copies[other] == nil {
+		t.Errorf("the ranges are %v", p.Copies)
+	}
+}
