@@ -163,8 +163,14 @@ func (x *commit) jobsOf(m *catalog.Materialized) []string {
 	return x.flow.Jobs
 }
 
-// keepRows gives the members that are filled again their previous rows. If those are from the stopped job, the other members
-// are read from the same checkpoint, so that a query of several still sees one cut.
+// keepRows decides which rows queries get of each attached member, until the leader switches all of them to the new job:
+//
+//   - A new table has no previous rows.
+//   - A table that is filled again keeps the rows that queries got so far. They are Apart if they come from another job than the stopped
+//     one, because the table joins the dataflow or was detached.
+//   - If some previous rows are from the stopped job, the dataflow is frozen. The other members are then read from that checkpoint too, so
+//     that a query of several sees them at one point of their input.
+//   - If it was frozen already, the members keep the previous rows that they have.
 func (x *commit) keepRows() {
 	var others []string
 	x.flow.Frozen = false
@@ -183,7 +189,7 @@ func (x *commit) keepRows() {
 			others = append(others, m.Name)
 		}
 		if x.Was.Frozen && old.Materialized.Previous == nil && was != nil && !was.Detached {
-			p = nil // it is newer than the checkpoint that is served, and no query has seen it
+			p = nil // the table was added during the freeze, and no query has seen its rows
 		}
 		x.tables[m.Name].Previous = p
 		x.flow.Frozen = x.flow.Frozen || p != nil && !p.Apart
@@ -203,7 +209,7 @@ func (x *commit) lastRows(name string) *catalog.Previous {
 	}
 	rows, previous := x.rows(name), e.Materialized.Previous
 	switch {
-	case rows.Lost != nil: // previous rows that are lost would keep the leader from switching
+	case rows.Lost != nil: // previous rows that are lost would keep the leader from switching to the new ones
 		return nil
 	case previous != nil:
 		return new(*previous)

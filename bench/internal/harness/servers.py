@@ -35,7 +35,8 @@ def running(command: list[str], log: Path, user: str | None = None) -> Iterator[
 @contextlib.contextmanager
 def postgres(log: Path) -> Iterator[int]:
     """Runs a server, and yields its port."""
-    programs, user = max(Path("/usr/lib/postgresql").glob("*/bin")), "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
+    programs = max(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: float(path.parent.name))
+    user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
     with socket.create_server(("127.0.0.1", 0)) as s:
         port = int(s.getsockname()[1])
     with tempfile.TemporaryDirectory() as data:

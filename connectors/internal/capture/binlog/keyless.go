@@ -22,6 +22,10 @@ import (
 // The changes of a table without a key cannot be applied twice. So one transaction reads its whole snapshot, the position records the
 // place in the log up to which that transaction sees, and the table's rows before that place are skipped. Within a transaction of the log,
 // the position counts the rows of such tables that were emitted. Both hold only on one server: after a failover the table is read again.
+//
+// Two kinds of sources have such tables. One that reads a single selection has f.Keyless set, and emits rows with sendKeyless. One that
+// captures a whole database for a pipeline (Capture) has a schema for each table, and emits rows with sendWhole. For both, sendWithoutKey
+// decides whether an event is emitted at all, and then reaches those functions through sendRows.
 
 // pinned returns a follower whose queries share one new connection. disconnect ends its transaction and releases its locks.
 func (f *follower) pinned(ctx context.Context) (_ *follower, disconnect func(), _ error) {
@@ -216,8 +220,9 @@ func (f *follower) sendWithoutKey(ctx context.Context, d *rowDecoder, e *replica
 		maps.Copy(counts, f.Saved.Within.Messages)
 	}
 	counter := counterOf(d.id, d.Definition)
+	// txn.counted has the rows that this session has read of the transaction. After a reconnect that may be fewer than were emitted.
 	counts[counter] = max(counts[counter], f.txn.counted[counter])
-	f.Saved = new(*f.Saved) // at may have changes of tables whose events are still held
+	f.Saved = new(*f.Saved) // not f.At, which may have changes of tables whose events are not emitted yet
 	f.Saved.Within = &capture.PartialTransaction{Messages: counts}
 	f.Push(capture.Item{At: f.Saved})
 	return err

@@ -92,7 +92,7 @@ func (f *follower) chunkEnd(ctx context.Context, t *mysqlTable, after []string, 
 	return key, err
 }
 
-// keyRange returns the condition and the order of a query for the keys above after, up to and including UpTo. Either may be nil.
+// keyRange returns the condition and the order of a query for the keys above after, up to and including upTo. Either may be nil.
 func (f *follower) keyRange(t *mysqlTable, after, upTo []string) (where string, args []any) {
 	where = "TRUE"
 	if after != nil {
