@@ -151,7 +151,7 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 }
 
 // restored registers the timers of a key: for each waiting row, and for each version that supersedes an earlier one or
-// deletes the key.
+// deletes the key. In a paged key, the first version may supersede one in the tree.
 func (o *temporalJoin) restored(key string, v *temporalState) {
 	o.ttl.Restored(key, v.lastAccess)
 	for _, r := range v.waiting.All() {
@@ -364,7 +364,7 @@ func (o *temporalJoin) joinDue(key string, v *temporalState) {
 // ProcessingTime implements operators.Operator.
 func (o *temporalJoin) ProcessingTime(now flow.Time) bool {
 	opstate.ExpireKeys(&o.ttl, now, o.table, func(v *temporalState) flow.Time {
-		if v.waiting.Len() > 0 || v.paged != nil { // the watermark renews the key when it joins them
+		if v.waiting.Len() > 0 || v.paged != nil { // their timers renew the key, so paged versions may outlast their time to live
 			return flow.MinTime
 		}
 		return v.lastAccess
