@@ -14,6 +14,8 @@ const (
 	behindRequest, caughtUpRequest = -7, -8
 	// catchUpEvery is how often a reader that has reported a backlog looks for its end.
 	catchUpEvery = 50 * time.Millisecond
+	// firstInputWithin is how soon after its start, in milliseconds, a reader must find input for that to be its first backlog.
+	firstInputWithin = 30_000
 )
 
 // backlogPhase is how far a reader is with its first backlog.
@@ -28,7 +30,12 @@ const (
 // reportBacklog is called at each barrier of a source.
 func (s *subtask) reportBacklog() {
 	switch {
-	case s.backlog == backlogOver || s.deploy.Checkpoint != 0 || s.runner.Source().Read() == 0:
+	case s.backlog == backlogOver || s.deploy.Checkpoint != 0:
+		return
+	case s.runner.Source().Read() == 0:
+		if int64(s.env.Clock.Now())-s.stats.started.Load() > firstInputWithin {
+			s.backlog = backlogOver
+		}
 		return
 	case s.backlog == backlogUnseen && !s.pacing.polling:
 		s.backlog = backlogOver

@@ -186,7 +186,9 @@ func TestEndedJobsAreFreed(t *testing.T) {
 func TestFewLargeJobsAreKept(t *testing.T) {
 	for vertices, want := range map[int]int{keptVertices / 20: 20, keptVertices: keptLargeJobs} {
 		jobs, stats := NewJobs(), NewStats()
-		for i := range keptJobs {
+		jobs.Add(JobSpec{ID: "small"})
+		jobs.retire(0, "small")
+		for i := range keptJobs - 1 {
 			id := flow.JobID(rune('a' + i))
 			jobs.Add(JobSpec{ID: id, Graph: &jobgraph.JobGraph{Vertices: make([]*jobgraph.Vertex, vertices)}})
 			jobs.retire(0, id)
@@ -195,8 +197,8 @@ func TestFewLargeJobsAreKept(t *testing.T) {
 			}
 		}
 		stats.subtask("running", flow.SubtaskID{}, &jobgraph.Vertex{})
-		if len(jobs.jobs) != want || len(stats.subtasks) != want+1 {
-			t.Errorf("of jobs with %d vertices, %d are kept, and the numbers of %d", vertices, len(jobs.jobs), len(stats.subtasks)-1)
+		if jobs.jobs["small"] == nil || len(jobs.jobs) != want+1 || len(stats.subtasks) != want+1 {
+			t.Errorf("of jobs with %d vertices, %d are kept, and the numbers of %d", vertices, len(jobs.jobs)-1, len(stats.subtasks)-1)
 		}
 	}
 }

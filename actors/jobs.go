@@ -386,13 +386,13 @@ func (j *Jobs) retire(term flow.Term, id flow.JobID) (freed []flow.JobID) {
 		return nil
 	}
 	j.ended = append(j.ended, id)
-	surplus := surplusJobs(j.ended, func(job flow.JobID) int {
+	freed = surplusJobs(j.ended, func(job flow.JobID) int {
 		if r := j.jobs[job]; r != nil && r.spec.Graph != nil {
 			return len(r.spec.Graph.Vertices)
 		}
 		return 0
 	})
-	freed, j.ended = j.ended[:surplus], j.ended[surplus:]
+	j.ended = slices.DeleteFunc(j.ended, func(job flow.JobID) bool { return slices.Contains(freed, job) })
 	for _, job := range freed {
 		delete(j.jobs, job)
 	}

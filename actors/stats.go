@@ -119,21 +119,24 @@ func (s *Stats) Forget(job flow.JobID) {
 // The numbers and the graphs of ended jobs are kept for those who ask what came of them.
 const (
 	keptJobs = 100
-	// keptVertices bounds their memory, which is some 10 KB for each vertex of a SQL job. Each statement on a job of hundreds of
-	// materialized tables leaves such a job behind. The newest keptLargeJobs stay at any size.
-	keptVertices, keptLargeJobs = 2000, 5
+	// A SQL job takes some 10 KB for each vertex, and each statement on a job of hundreds of materialized tables leaves one behind. So
+	// the jobs with largeJobVertices or more may have keptVertices in all. The newest keptLargeJobs of them stay at any size.
+	largeJobVertices, keptVertices, keptLargeJobs = 50, 2000, 5
 )
 
-// surplusJobs returns how many of the ended jobs, which are listed from the oldest, are no longer kept.
-func surplusJobs(ended []flow.JobID, verticesOf func(flow.JobID) int) int {
-	vertices := 0
+// surplusJobs returns those of the ended jobs, which are listed from the oldest, that are no longer kept.
+func surplusJobs(ended []flow.JobID, verticesOf func(flow.JobID) int) (surplus []flow.JobID) {
+	large, vertices := 0, 0
 	for i, job := range slices.Backward(ended) {
-		vertices += verticesOf(job)
-		if kept := len(ended) - i; kept > keptJobs || kept > keptLargeJobs && vertices > keptVertices {
-			return i + 1
+		n := verticesOf(job)
+		if n >= largeJobVertices {
+			large, vertices = large+1, vertices+n
+		}
+		if len(ended)-i > keptJobs || n >= largeJobVertices && large > keptLargeJobs && vertices > keptVertices {
+			surplus = append(surplus, job)
 		}
 	}
-	return 0
+	return surplus
 }
 
 // tidy forgets the surplus of the jobs that have ended here, when a new one comes. The caller holds mu.
@@ -154,7 +157,7 @@ func (s *Stats) tidy(fresh flow.JobID) {
 	oldest := slices.SortedFunc(maps.Keys(ended), func(a, b flow.JobID) int {
 		return cmp.Or(cmp.Compare(ended[a], ended[b]), cmp.Compare(a, b))
 	})
-	for _, job := range oldest[:surplusJobs(oldest, s.verticesOf)] {
+	for _, job := range surplusJobs(oldest, s.verticesOf) {
 		delete(s.subtasks, job)
 	}
 }

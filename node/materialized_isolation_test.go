@@ -1,7 +1,9 @@
 package node
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -140,8 +142,17 @@ func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
 		}
 		return after.Counts.Completed - before.Counts.Completed
 	}
-	s.expect("SET 'parallelism.default' = '1'; CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '0.2' SECOND AS "+
-		"SELECT SUM(delayed(n, 1)) AS n FROM feed", "")
+	const create = "CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '0.2' SECOND AS SELECT SUM(delayed(n, 1)) AS n FROM feed"
+	s.expect("SET 'parallelism.default' = '1';"+create, "")
+	wait.Elapse(45 * time.Second) // input that comes later is no first backlog
+	if late := checkpointsFor("1", rows); late < 14 {
+		t.Errorf("a backlog long after the start has %d checkpoints", late)
+	}
+	s.expect("DROP MATERIALIZED TABLE total", "")
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	s.expect(create, "")
 	if first, second := checkpointsFor("1", rows), checkpointsFor("2", 2*rows); first > 8 || second < 14 {
 		t.Errorf("the first backlog has %d checkpoints, and the second %d", first, second)
 	}

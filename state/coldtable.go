@@ -217,9 +217,9 @@ func (c *coldRows) measure() {
 }
 
 // noteInput makes a measurement due. A measurement encodes a sample of the rows, so a table of a few large values waits for more
-// input, but at most for an eighth of the budget.
+// input, but at most for a small share of the budget, which all subtasks have in common.
 func (c *coldRows) noteInput(bytes int64) {
-	const inputPerSampledByte, budgetShare = 4, 8
+	const inputPerSampledByte, budgetShare = 4, 32
 	sampled := c.reading.Memory * sampledRows / int64(max(c.keys.Len(), sampledRows))
 	c.input += bytes
 	if c.input >= min(inputPerSampledByte*sampled, c.budget.limit.Load()/budgetShare) {

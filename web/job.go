@@ -295,7 +295,7 @@ type CheckpointSettings struct {
 	AlignedTimeout int64 `json:"aligned-timeout,omitempty"`
 	// IdleInterval replaces a shorter Interval while the job has no work.
 	IdleInterval int64 `json:"idle-interval,omitempty"`
-	// BacklogInterval replaces a shorter Interval while a source reads the snapshot of a database.
+	// BacklogInterval replaces a shorter Interval while a source reads a snapshot, or a new job catches up.
 	BacklogInterval int64 `json:"backlog-interval,omitempty"`
 }
 

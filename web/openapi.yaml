@@ -3559,7 +3559,7 @@ components:
           description: Of keyed state
           type: string
         backlog-interval:
-          description: backlog-interval replaces a shorter Interval while a source reads the snapshot of a database.
+          description: backlog-interval replaces a shorter Interval while a source reads a snapshot, or a new job catches up.
           format: int64
           type: integer
         delete-on-cancel:

@@ -67,7 +67,7 @@ var refreshDefaults = Settings{
 	jobconfig.CheckpointPrefix + "num-retained": "3",
 	jobconfig.CheckpointPrefix + "min-pause":    "0 ms",
 
-	jobconfig.CheckpointPrefix + "interval-during-backlog": "10 s", // the rows of those checkpoints are incomplete anyway
+	jobconfig.CheckpointPrefix + "interval-during-backlog": "10 s", // filling takes far longer with frequent checkpoints
 }
 
 func (s *Session) materializer() (Materializer, error) {

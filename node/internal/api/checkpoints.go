@@ -33,7 +33,7 @@ func (a *jobs) Checkpoints(_ context.Context, id string) (web.Checkpoints, error
 	known := a.env.Jobs.Checkpoints(j.ID)
 	known.Completed = stillKept(j, known.Completed, o.Checkpointing)
 	c := web.Checkpoints{Settings: a.checkpointSettings(o), History: checkpointHistory(j, known)}
-	spec, _ := a.env.Jobs.Spec(j.ID) // none for a job that ended under an earlier leader
+	spec, _ := a.env.Jobs.Spec(j.ID) // none for a job that ended long ago, or under an earlier leader
 	for i := range c.History {
 		h := &c.History[i]
 		h.Undeleted = slices.Contains(known.Undeleted.IDs, flow.CheckpointID(h.ID))

@@ -20,7 +20,8 @@ const (
 )
 
 // Tracker keeps the change log and the indexes of a table equal to its rows at each checkpoint. It notes the row of a key
-// before its first change, and later compares that with the current row. So a hot key costs one change for each checkpoint.
+// before its first change, and later compares that with the current row. So a hot key costs one change for each round,
+// which lasts until the next checkpoint unless many keys change.
 //
 // With indexes, its methods trim the subtask's state, so the operator must be the head of its chain.
 type Tracker struct {
