@@ -90,6 +90,10 @@ func (t Tree) writeParts(id, level int64, entries []byte) (siblings []byte) {
 	return siblings
 }
 
+// fillPercent is how full the parts of a divided page are. Insertions in random order leave about as much room. After a bulk load of full
+// pages, each change would split a leaf and its parents.
+const fillPercent = 70
+
 // wideEntries is how many entries a page takes even if they exceed PageBytes, up to wideEntries times that size. With
 // fewer, a scan of large entries would read the disk for nearly each one.
 const wideEntries = 8
@@ -101,7 +105,7 @@ func firstPart(entries string, level int64) (end int, bound string) {
 	if len(entries) <= PageBytes {
 		return len(entries), ""
 	}
-	size := len(entries) / (len(entries)/PageBytes + 1)
+	size := len(entries) / (len(entries)/(PageBytes*fillPercent/100) + 1)
 	var before Entry
 	for n := 0; end < len(entries); n++ {
 		e, next := entryAt(entries, end)
