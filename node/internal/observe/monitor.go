@@ -80,7 +80,8 @@ func (m *Monitor) tick() []actors.Task {
 func (m *Monitor) WorkerStacks(ctx context.Context) []web.Stacks {
 	all, failed := host.AskEachWorker[web.Stacks](ctx, m.workers, host.CallStacks, struct{}{})
 	for _, w := range failed {
-		all = append(all, web.Stacks{PID: w.PID, Text: "no stacks: the process hangs, or was built with release 0.5 or earlier: " + w.Err.Error()})
+		const missing = "no stacks: the process hangs, or was built with release 0.5 or earlier: "
+		all = append(all, web.Stacks{PID: w.PID, Text: missing + w.Err.Error()})
 	}
 	return all
 }
