@@ -129,7 +129,8 @@ func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
 	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
 	s := pgConnect(t, port, "")
 	dir := createFeed(s)
-	const rows = 30_000 // they take as many milliseconds
+	// The rows take as many milliseconds, which is 50 intervals. A first backlog has about seven checkpoints.
+	const rows, few, many = 10_000, 15, 35
 	// checkpointsFor returns how many checkpoints pass while the job reads a file.
 	checkpointsFor := func(file string, total int) int64 {
 		before, err := n.Checkpoints(t.Context(), jobOfTable(s, "total"))
@@ -145,7 +146,7 @@ func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
 	const create = "CREATE MATERIALIZED TABLE total FRESHNESS = INTERVAL '0.2' SECOND AS SELECT SUM(delayed(n, 1)) AS n FROM feed"
 	s.expect("SET 'parallelism.default' = '1';"+create, "")
 	wait.Elapse(45 * time.Second) // input that comes later is no first backlog
-	if late := checkpointsFor("1", rows); late < 14 {
+	if late := checkpointsFor("1", rows); late < many {
 		t.Errorf("a backlog long after the start has %d checkpoints", late)
 	}
 	s.expect("DROP MATERIALIZED TABLE total", "")
@@ -153,7 +154,7 @@ func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.expect(create, "")
-	if first, second := checkpointsFor("1", rows), checkpointsFor("2", 2*rows); first > 8 || second < 14 {
+	if first, second := checkpointsFor("1", rows), checkpointsFor("2", 2*rows); first > few || second < many {
 		t.Errorf("the first backlog has %d checkpoints, and the second %d", first, second)
 	}
 }
