@@ -102,7 +102,12 @@ func rowOf(name string) *row {
 }
 
 // Keys lists all settings, in the order of their groups.
-func Keys() []Key {
+func Keys() []Key { return slices.Clone(allKeys()) }
+
+// allKeys is computed once, because each SQL query looks through the keys.
+var allKeys = sync.OnceValue(listKeys)
+
+func listKeys() []Key {
 	plain := defaults()
 	var all []Key
 	for _, r := range rows() {
