@@ -15,7 +15,7 @@ func TestTablesOverLargeJoinKeys(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs 300 queries")
 	}
-	bubble.Test(t, testTablesOverLargeJoinKeys)
+	bubble.Alone(t, testTablesOverLargeJoinKeys)
 }
 
 func testTablesOverLargeJoinKeys(t *testing.T) {

@@ -56,7 +56,7 @@ func TestErrorsAreRetracted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs 800 queries")
 	}
-	bubble.Test(t, testErrorsAreRetracted)
+	bubble.Alone(t, testErrorsAreRetracted)
 }
 
 func testErrorsAreRetracted(t *testing.T) {
@@ -137,7 +137,7 @@ func TestNondeterministicValuesAreRetracted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it maintains 15 tables")
 	}
-	bubble.Test(t, testNondeterministicValuesAreRetracted)
+	bubble.Alone(t, testNondeterministicValuesAreRetracted)
 }
 
 func testNondeterministicValuesAreRetracted(t *testing.T) {

@@ -143,7 +143,7 @@ func failOnPrivateValue(c teamNode) {
 	c.await("the diagnosis has it", func() bool { return strings.Contains(c.get("root", "diagnosis"), "it reads open_shared") })
 }
 
-func TestTeamsSeeNoRowsInErrors(t *testing.T) { bubble.Test(t, testTeamsSeeNoRowsInErrors) }
+func TestTeamsSeeNoRowsInErrors(t *testing.T) { bubble.Alone(t, testTeamsSeeNoRowsInErrors) }
 
 func testTeamsSeeNoRowsInErrors(t *testing.T) {
 	lead := startTeams(t, twoTeams+"tables: [{names: ['feed*'], read: {}}, {names: ['open_*'], read: {users: ['*']}}]\n")

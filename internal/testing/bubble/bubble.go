@@ -23,6 +23,13 @@ var fabrics sync.Map
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	t.Parallel()
+	Alone(t, test)
+}
+
+// Alone is Test without other tests beside it. It is for a test that computes for tens of seconds: a bubble never waits, so several of
+// those leave the tests on the real clock too little of the process to meet their deadlines.
+func Alone(t *testing.T, test func(t *testing.T)) {
+	t.Helper()
 	now := time.Now().Round(0)
 	var inner *testing.T
 	synctest.Test(t, func(t *testing.T) {
