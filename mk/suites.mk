@@ -16,11 +16,29 @@ endif
 test-large: ## after make test: those of its tests that do more without -short, such as every combination of crashes
 	@$(GOTEST) -after bin/short-tests -larger -slowest 10 -- -count=1 -timeout 30m $(PARALLEL) $(PKG)
 
+# The long tests that take the most CPU time. CI has no room for them.
+SLOW_TESTS = TestAJoinWithTheClock TestBadPrograms TestBinlogIntoLog TestChangedQueriesKeepTheirGroups \
+	TestEncryptedFilesHaveNoPlantedValue TestEncryptionIsTurnedOn TestErrorsAreRetracted TestIndexesEqualScans TestJoinWithIndexes \
+	TestNativeCheckpoints TestNondeterministicValuesAreRetracted TestProgramForTwoPlatforms TestProgramKilledAtEachMoment \
+	TestReplaceWithRenamedField TestSinksExactlyOnce TestStateLargerThanMemory TestStateOfAJob TestStateThatOutgrowsTheHeapMovesToDisk \
+	TestStatementsDoNotRewriteState TestTablesOverLargeJoinKeys TestTeamsSeeNoRowsInErrors TestTwentyCarelessQueriesRestartNoJob \
+	TestVerifyWithJoinPages
+SLOW_NAMES = $(shell echo $(SLOW_TESTS) | tr ' ' '|')
+
+test-slow: ## the tests of test-all that CI leaves out, because they take the most CPU time. Needs the same as test-all
+	@$(MAKE) --no-print-directory test-all SLOW=run \
+		PKG="$$(git grep -lE '^func ($(SLOW_NAMES))\(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|' | xargs)"
+
 test-sql: ## every query of sql/suite in every configuration, or those of some files: ONLY=joins
 	go test ./node/sqlsuite -count=1 -timeout 60m -suite.all -run 'TestSuite$(if $(ONLY),/$(ONLY))'
 
 test-dialect: ## PostgreSQL's dialect against a real PostgreSQL, on generated queries: ARGS='-dialect.seed 2'
 	WEIR_TEST_DATABASES=1 go test ./node/internal/pgwire -count=1 -v -run TestDialectAgainstPostgres -dialect.queries 5000 $(ARGS)
+
+# These need neither SQL nor a connector. The race detector would have to compile those again, which takes longer than the tests.
+race-core: ## the short tests of the actors, the cluster and checkpoints, under the race detector. Needs a C compiler
+	@$(MAKE) --no-print-directory race \
+		PKG='./actors/... ./cluster/... ./checkpoint ./web/... ./metrics ./connectors/kit ./node/logging ./node/crashguard'
 
 race-all: ## the short tests of all packages with goroutines, under the race detector. Needs a C compiler
 	$(MAKE) race PKG='$(RACY)'
@@ -156,12 +174,12 @@ test-docs-site: docs-site ## the site in chromium: links, anchors, search, light
 	@which chromium >/dev/null || $(call install,chromium)
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec site.test.js
 
-test-python: build ## the Python package, installed from its wheel: ruff, mypy and pytest. Needs Python 3.9 or newer
+test-python: build ## the Python package, installed from its wheel: ruff, mypy and pytest, or only some files: PYTESTS=tests/test_run.py. Needs Python 3.9 or newer
 	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16' 'pytest>=8' pandas nbclient ipykernel
 	rm -rf python/build bin/wheel && bin/pytest/bin/pip wheel -q --no-deps -w bin/wheel ./python
 	bin/pytest/bin/pip install -q --force-reinstall bin/wheel/weir-*.whl
 	cd python && ../bin/pytest/bin/ruff check . && ../bin/pytest/bin/ruff format --check . && ../bin/pytest/bin/mypy
-	cd python && WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs
+	cd python && WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs $(PYTESTS)
 
 test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 17
 	$(INSTALL_PYFLINK)

@@ -40,6 +40,25 @@ func TestMakeHelpFitsOneScreen(t *testing.T) {
 	}
 }
 
+// A slow test that is renamed would return to CI, and leave its suite.
+func TestSlowTestsExist(t *testing.T) {
+	list := regexp.MustCompile(`(?s)\nSLOW_TESTS =(.*?[^\\])\n`).FindStringSubmatch(makefiles(t))
+	if list == nil {
+		t.Fatal("SLOW_TESTS is not defined")
+	}
+	c := exec.Command("git", "grep", "-ho", `^func Test[A-Za-z0-9]*(`, "--", "*_test.go")
+	c.Dir = "../.."
+	declared, err := c.Output()
+	if err != nil {
+		t.Skip("git cannot list the tests: ", err)
+	}
+	for name := range strings.FieldsSeq(strings.ReplaceAll(list[1], `\`, "")) {
+		if !strings.Contains(string(declared), "func "+name+"(") {
+			t.Errorf("SLOW_TESTS in mk/suites.mk has %s, which is no test", name)
+		}
+	}
+}
+
 // Every suite and benchmark is listed, and its name leads to its target.
 func TestMakeNames(t *testing.T) {
 	for goal, prefix := range map[string]string{"test-suite": "test-", "bench": "bench-"} {
