@@ -78,6 +78,9 @@ check: ## before a commit: gofmt, vet, house rules, short tests, simulator
 	go test -short ./...
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 
+# The linters and the compiler allocate much, so they get room to collect garbage less often.
+lint: export GOGC = 400
+lint: export GOMEMLIMIT = 5GiB
 lint: compat lint-bench bin/ownnode.work ## house rules, golangci-lint, the API against the last release, and the Python in bench and tools
 	go test ./internal/lint
 	cd tools && go test ./discarded && go run ./discarded
