@@ -58,12 +58,14 @@ async function open(t, url, options = {}) {
 
 const screenshot = (page, name) => page.screenshot({ path: path.join(root, 'out/site-shots', name + '.png') })
 
-test('every link and anchor resolves, and every page is in the navigation', async (t) => {
+test('every link and anchor resolves, and the navigation has every page but the redirects', async (t) => {
   const page = await open(t, base + 'index.html')
   const parsed = await page.evaluate((urls) => Promise.all(urls.map(async (url) => {
     const doc = new DOMParser().parseFromString(await (await fetch(url)).text(), 'text/html')
     const all = (selector, name) => [...doc.querySelectorAll(selector)].map((e) => e.getAttribute(name))
-    return [url, { ids: all('[id]', 'id'), links: all('a[href]', 'href'), loads: [...all('[src]', 'src'), ...all('link[href]', 'href')] }]
+    const moved = doc.title === 'This page has moved' // a redirect from an old URL
+    const loads = [...all('[src]', 'src'), ...all('link[href]', 'href')]
+    return [url, { moved, ids: all('[id]', 'id'), links: all('a[href]', 'href'), loads }]
   })), pages.map((name) => base + name))
   const documents = new Map(parsed)
   const broken = []
@@ -82,7 +84,7 @@ test('every link and anchor resolves, and every page is in the navigation', asyn
   }
   assert.deepEqual(broken, [])
   const listed = await page.locator('.md-nav--primary a').evaluateAll((all) => all.map((a) => a.href))
-  assert.deepEqual([...documents.keys()].filter((url) => !listed.includes(url)), [])
+  assert.deepEqual([...documents.keys()].filter((url) => listed.includes(url) === documents.get(url).moved), [])
   assert(pages.length > 50, `only ${pages.length} pages`)
   t.diagnostic(`${pages.length} pages, ${parsed.reduce((n, [, d]) => n + d.links.length, 0)} links`)
 })
