@@ -129,8 +129,8 @@ func testFirstBacklogTakesFewCheckpoints(t *testing.T) {
 	n := startNode(t, nil, fmt.Sprint("weir.postgres.port=", port)).leads(1)
 	s := pgConnect(t, port, "")
 	dir := createFeed(s)
-	// The rows take as many milliseconds, which is 50 intervals. A first backlog has about seven checkpoints.
-	const rows, few, many = 10_000, 15, 35
+	// The rows take as many milliseconds, which is 50 intervals. A first backlog has six checkpoints.
+	const rows, few, many = 10_000, 8, 35
 	// checkpointsFor returns how many checkpoints pass while the job reads a file.
 	checkpointsFor := func(file string, total int) int64 {
 		before, err := n.Checkpoints(t.Context(), jobOfTable(s, "total"))
