@@ -1,10 +1,12 @@
 package lint
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -46,14 +48,13 @@ func TestSlowTestsExist(t *testing.T) {
 	if list == nil {
 		t.Fatal("SLOW_TESTS is not defined")
 	}
-	c := exec.Command("git", "grep", "-ho", `^func Test[A-Za-z0-9]*(`, "--", "*_test.go")
-	c.Dir = "../.."
-	declared, err := c.Output()
+	r, err := repository()
 	if err != nil {
-		t.Skip("git cannot list the tests: ", err)
+		t.Fatal(err)
 	}
 	for name := range strings.FieldsSeq(strings.ReplaceAll(list[1], `\`, "")) {
-		if !strings.Contains(string(declared), "func "+name+"(") {
+		declares := func(f *File) bool { return f.Test && bytes.Contains(f.Src, []byte("\nfunc "+name+"(")) }
+		if !slices.ContainsFunc(r.Files, declares) {
 			t.Errorf("SLOW_TESTS in mk/suites.mk has %s, which is no test", name)
 		}
 	}
