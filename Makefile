@@ -116,12 +116,13 @@ servers: bin/s3server bin/kafka bin/iceberg databases
 
 # The long tests mostly wait for servers and timeouts, so twice as many packages run as there are cores.
 # With AFTER=bin/short-tests, it leaves out what the last `make test` has run completely. `make test-large` runs those at full size.
-# SLOW=skip leaves out the tests of `make test-slow`, and SLOW=run runs only those.
+# SLOW=skip leaves out the tests of `make test-slow`, and SLOW=run runs only those, unless RUN names others.
+SLOW_FLAG = $(if $(filter-out skip run,$(SLOW)),$(error SLOW=$(SLOW) is unknown: use skip or run))$(if $(SLOW),-$(SLOW) '^($(SLOW_NAMES))$$')
 LONGEST = ./connectors/kafka ./node ./chaos ./connectors/iceberg ./connectors/database ./connectors/files ./node/sqlsuite
 test-all: servers ## all Go tests, with real servers; needs Maven, Java 17, Python and root on Debian
 	@WEIR_S3_SERVER=$(CURDIR)/bin/s3server WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_ICEBERG=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 \
-		$(GOTEST) $(if $(AFTER),-after $(AFTER)) -slowest 10 -- -count=1 -timeout 30m -p $$((2 * $(CORES))) $(ONLY_RUN) \
-		$(if $(SLOW),-$(SLOW) '^($(SLOW_NAMES))$$') $(if $(filter ./...,$(PKG)),$(LONGEST)) $(PKG)
+		$(GOTEST) $(if $(AFTER),-after $(AFTER)) -slowest 10 -- -count=1 -timeout 30m -p $$((2 * $(CORES))) $(SLOW_FLAG) \
+		$(ONLY_RUN) $(if $(filter ./...,$(PKG)),$(LONGEST)) $(PKG)
 
 test-suite: $(call targets-of,test) ## list the further suites, or run one: NAME=python
 	@$(call list-unless-named,test,mk/suites.mk)
