@@ -21,6 +21,11 @@ var standardQueries = []string{
 	"SELECT a.id, n, m FROM d.a LEFT JOIN LATERAL (SELECT count(id) AS n, max(id) AS m FROM d.b WHERE b.k = a.k AND id > a.id) z ON true",
 	"SELECT a.id, n, m FROM d.a LEFT JOIN LATERAL (SELECT min(id) + 1 AS n, max(id) AS m FROM d.b WHERE b.k = a.k) z ON true",
 	"SELECT id FROM (SELECT id FROM d.a ORDER BY id LIMIT 9223372036854775807 OFFSET 1) z",
+	"(SELECT id FROM (SELECT id FROM d.a ORDER BY k DESC) z LIMIT 2) UNION ALL SELECT 0",
+	"WITH z AS (SELECT id FROM d.b ORDER BY y DESC, id) SELECT count(*) AS n, string_agg(id::text, '-') AS s FROM z GROUP BY ()",
+	"SELECT id, row_number() OVER () AS n FROM (SELECT id FROM d.b ORDER BY y DESC, id) z",
+	"SELECT id FROM d.a WHERE k NOT IN ((SELECT k FROM d.b))",
+	"SELECT id FROM d.b WHERE (y, id) > (5, 10)",
 }
 
 func TestCorrelatedQueriesAndTotalsAreThoseOfPostgres(t *testing.T) {

@@ -268,6 +268,8 @@ type OrderItem struct {
 	Desc bool
 	// NullsFirst and NullsLast are what was written; neither is the default: nulls are lowest.
 	NullsFirst, NullsLast bool
+	// Implied says that the parser has added the item to an aggregate, only to make its result deterministic.
+	Implied bool
 }
 
 func (*Literal) expr()         {}

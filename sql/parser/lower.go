@@ -412,6 +412,9 @@ func (l *lowering) compared(x ast.Expr) ast.Expr {
 }
 
 func (l *lowering) expr(x ast.Expr) ast.Expr {
+	if condition := l.rowCondition(x); condition != nil {
+		return condition
+	}
 	switch x := x.(type) {
 	case nil, *ast.Ref, *ast.Parameter:
 	case *ast.Literal:

@@ -35,7 +35,7 @@ func (l *lowering) arrayOfQuery(c *ast.Call, q *ast.Query) ast.Expr {
 	if q.OrderBy == nil {
 		list.OrderBy = (&lowering{from: s.From, with: append(l.with, q.With...)}).inputOrder(c)
 	}
-	list.OrderBy = append(list.OrderBy, ast.OrderItem{X: list.Args[0], NullsLast: true})
+	list.OrderBy = append(list.OrderBy, ast.OrderItem{X: list.Args[0], NullsLast: true, Implied: true})
 	s.Items[0].X, q.OrderBy = list, nil
 	return operationOf(c, "coalesce", &ast.Subquery{At: c.At, Query: q}, &ast.Literal{At: c.At, Kind: ast.String, Text: "{}"})
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -149,7 +148,7 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 		if list.OrderBy == nil {
 			list.OrderBy = l.inputOrder(c)
 		}
-		list.OrderBy = append(list.OrderBy, ast.OrderItem{X: entry, NullsLast: true}) // so the result depends only on the rows
+		list.OrderBy = append(list.OrderBy, ast.OrderItem{X: entry, NullsLast: true, Implied: true}) // so the result depends only on the rows
 	}
 	if strings.HasPrefix(name, "jsonb") {
 		return operationOf(c, "to_jsonb", x)
@@ -157,31 +156,14 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 	return x
 }
 
-// inputOrder returns the order in which PostgreSQL passes the rows of an array or of a sorted subquery to an aggregate.
-func (l *lowering) inputOrder(c *ast.Call) (order []ast.OrderItem) {
-	order = elementOrder(c, l.from)
-	if order != nil {
-		return order
-	}
-	q, a := l.onlySubquery()
-	if q == nil {
-		return nil
-	}
-	if s, ok := q.Body.(*ast.Select); ok && q.OrderBy == nil && !s.Distinct && returnsSets(s) {
-		panic(ast.Errorf(c, "%s cannot keep the order of a set-returning function in a select list: move that to FROM", c.Name.Last()))
-	}
-	for _, o := range q.OrderBy {
-		i := -1
-		if s, ok := q.Body.(*ast.Select); ok && len(s.Items) == len(a.Columns) {
-			i = slices.IndexFunc(s.Items, func(item ast.SelectItem) bool { return syntax.Equal(item.X, position(s, o.X)) })
+// inputOrder returns the order in which PostgreSQL passes the elements of an array to an aggregate. The binder adds the order of a subquery.
+func (l *lowering) inputOrder(c *ast.Call) []ast.OrderItem {
+	if q, _ := l.onlySubquery(); q != nil && q.OrderBy == nil {
+		if s, ok := q.Body.(*ast.Select); ok && !s.Distinct && returnsSets(s) {
+			panic(ast.Errorf(c, "%s cannot keep the order of a set-returning function in a select list: move that to FROM", c.Name.Last()))
 		}
-		if i < 0 {
-			panic(ast.Errorf(c, "%s keeps the order of a subquery only if that lists the sorted columns: write ORDER BY in the call", c.Name.Last()))
-		}
-		o.X = refTo(c, a.Name, a.Columns[i])
-		order = append(order, o)
 	}
-	return order
+	return elementOrder(c, l.from)
 }
 
 // elementOrder returns the positions of the elements of the arrays at the end of FROM, the outermost first.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // query reads [WITH …] body [ORDER BY …] [LIMIT …] [OFFSET …].
@@ -19,6 +20,9 @@ func (p *parser) query() *ast.Query {
 			if !p.acceptSymbol(",") {
 				break
 			}
+		}
+		if recursive {
+			p.refuseForwardReferences(with)
 		}
 	}
 	return p.queryFrom(start, with, p.bodyTerm())
@@ -100,6 +104,20 @@ func (p *parser) cte(recursive bool) ast.CTE {
 func (p *parser) refuseRecursion(table ast.Name) {
 	if len(table.Parts) == 1 && slices.Contains(p.recursive, table.Last()) {
 		p.refuseNode(table, "WITH RECURSIVE is not supported, and %s reads itself", table.Last())
+	}
+}
+
+// refuseForwardReferences fails if a query of WITH RECURSIVE reads a later one. The planner would read a table of that name instead.
+func (p *parser) refuseForwardReferences(with []ast.CTE) {
+	later := map[string]bool{}
+	for _, c := range slices.Backward(with) {
+		syntax.Walk(c.Query, func(n ast.Node) bool {
+			if t, ok := n.(*ast.TableRef); ok && len(t.Name.Parts) == 1 && later[t.Name.Last()] {
+				p.refuseNode(t.Name, "WITH RECURSIVE is not supported, and %s reads %s, which follows it: define that first", c.Name, t.Name.Last())
+			}
+			return true
+		})
+		later[c.Name] = true
 	}
 }
 

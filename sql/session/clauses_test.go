@@ -51,6 +51,7 @@ func TestNothingIsIgnored(t *testing.T) {
 	// parser.Template writes values in their place before a statement runs, which the parser's tests check.
 	delete(untested, "Parameter.Number")
 	delete(untested, "Parameter.Text")
+	delete(untested, "OrderItem.Implied") // no script can write it
 	for _, f := range slices.Sorted(maps.Keys(untested)) {
 		t.Errorf("sql/suite/clauses.txt has no case for ast.%s: show that it is obeyed, refused, or reported as ignored", f)
 	}

@@ -216,6 +216,7 @@ func TestDialectTakesParameters(t *testing.T) {
 		{"SELECT ('NaN'::float8 > ALL (SELECT 1::float8))::text", "true", nil},
 		{"SELECT ($1::jsonb -> $2 @> $3 AND '1'::jsonb = $4)::text", "true", []any{`{"a":[1]}`, "a", "1", "1.0"}},
 		{"SELECT count(*) FROM t WHERE x::char(5) = $1 AND x::char(5) = ANY($2)", "1", []any{"Ann ", []string{"Ann", "b"}}},
+		{"SELECT sum(id) FROM t WHERE (i, x) > ($1, $2) OR (id, d) IN (($3::int, $4))", "7", []any{7, "Ann", 2, "2024-02-29"}},
 		{"SELECT avg(i) FROM t", "-1.5000000000000000", nil},
 		{"SELECT count(DISTINCT now()) FROM t WHERE now() >= current_date", "1", nil},
 	} {
@@ -252,6 +253,20 @@ func TestUnreadColumnsOfAViewStillCount(t *testing.T) {
 			t.Errorf("%s: got %s, %v; want %s", view, got, err, want)
 		}
 	}
+}
+
+func TestAViewKeepsItsOrder(t *testing.T) {
+	url := serveLocally(t)
+	c := connectAndRun(t, url+"postgres", dialectTable, "CREATE VIEW best (k, y) AS (SELECT id, x FROM t ORDER BY n DESC)",
+		"CREATE VIEW few AS SELECT k, y FROM best WHERE k > 1")
+	connectAndRun(t, url+"weir", "CREATE VIEW flink AS SELECT id FROM t ORDER BY n")
+	expectAll(t, c,
+		"SELECT k FROM best", "[3][5][1][4][2]",
+		"SELECT * FROM few LIMIT 2", "[3 ][5 x,y,,z]",
+		"SELECT k FROM few ORDER BY k DESC LIMIT 2", "[5][4]",
+		"SELECT (SELECT array_agg(k) FROM few), count(*) FROM few NATURAL JOIN best", "[{3,5,4,2} 3]",
+		"SELECT array_agg(id) FROM flink", "[{3,2,4,1,5}]", // in Flink's dialect, NULL is the smallest value
+	)
 }
 
 func TestDialectRefusesByName(t *testing.T) {
@@ -293,6 +308,8 @@ func TestDialectRefusesByName(t *testing.T) {
 		`SELECT x FROM t ORDER BY x COLLATE "en_US"`:           "collation en_US",
 		"SELECT k FROM (SELECT 1 / 3e20 AS k) AS one":          "does not fit",
 
+		"WITH RECURSIVE a AS (SELECT * FROM t), t AS (SELECT 1) SELECT * FROM a": "a reads t, which follows it",
+		"SELECT 1 FROM t WHERE (i, id) = (SELECT 1, 2)":                          "comparing a row with anything but",
 		"SELECT 1 FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() u ON t.i = u.i": "only the last of several matches",
 	} {
 		if _, err := answer(t, c, query, true); err == nil || !strings.Contains(err.Error(), want) {

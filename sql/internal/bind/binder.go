@@ -34,10 +34,10 @@ func New(c contract.Catalog, s contract.Settings, mode func(history bool) logica
 func (b *Binder) restart(n needs) {
 	b.last = &pass{
 		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history)}, catalog: b.catalog, withHistory: b.mode(true), needs: n,
-		scans: map[string]*logical.Node{}, planned: map[string]*result{}, logs: map[string]map[string]*ast.CreateTable{},
+		scans: map[string]*logical.Node{}, planned: map[string]*sharedPlan{}, logs: map[string]map[string]*ast.CreateTable{},
 		joinOperands: map[*ast.TableRef]bool{}, now: b.now,
 		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
-		shadowed: map[*ast.Query]map[string]bool{},
+		shadowed: map[*ast.Query]map[string]bool{}, orderAsked: map[ast.TableExpr]bool{},
 	}
 }
 
@@ -71,7 +71,7 @@ func (b *Binder) Query(q *ast.Query) (n *logical.Node, _ error) {
 		b.now = b.settings.Now()
 	}
 	err := b.bind(q, func(p *pass) error {
-		r, err := p.query(q, nil, true)
+		r, err := p.query(q, nil, orderOfFinal)
 		if err == nil {
 			n = p.whole(r)
 		}
@@ -146,9 +146,9 @@ type pass struct {
 	logs        map[string]map[string]*ast.CreateTable // the tables that read each shared log, by name and options
 	with        *named
 	depth       int
-	constants   *expr.Budget       // of all VALUES together; nil before the first
-	views       []string           // being planned
-	planned     map[string]*result // views, by their names
+	constants   *expr.Budget           // of all VALUES together; nil before the first
+	views       []string               // being planned
+	planned     map[string]*sharedPlan // views, by their names
 	needs       needs
 	insertNeeds *needs // of the current INSERT alone; nil outside an INSERT, and within views, which all INSERTs share
 	asked       *asked // of the current SELECT
@@ -168,6 +168,8 @@ type pass struct {
 	givenUp  error // of the query that has had maxFailures
 	// selecting is the SELECT whose FROM is being planned, with its ORDER BY.
 	selecting *ast.Query
+	// orderAsked has the tables whose reader depends on the order of their rows. See inputorder.go.
+	orderAsked map[ast.TableExpr]bool
 	// revised has the subqueries whose joins must not take the state of older releases. See revised.go.
 	revised map[*ast.Query]bool
 	// operands are the tables of the inner joins that are being reordered, planned ahead. See joinorder.go.

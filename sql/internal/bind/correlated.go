@@ -23,7 +23,7 @@ func (p *pass) correlated(q *ast.Query, r rel, anyPairs bool, makesUp func(*resu
 	outer.rows, outer.anyPairs = r.node, anyPairs && p.rowByRow(q)
 	// For an aggregate of no rows, only lifting gives Flink's result.
 	if lifts := p.Mode.Decorrelates || !p.rowByRow(q); lifts && !p.needDomain[q] {
-		sub, err := p.query(q, &outer, false)
+		sub, err := p.query(q, &outer, orderUnused)
 		lacksRows := err == nil && outer.lacksEmptyGroup && !makesUp(sub) && p.standardizes("a correlated aggregate of no rows")
 		p.needDomain[q] = err != nil || lacksRows
 		if lacksRows {
@@ -34,7 +34,7 @@ func (p *pass) correlated(q *ast.Query, r rel, anyPairs bool, makesUp func(*resu
 		}
 	}
 	outer.domain = p.domainOf(q, r)
-	return p.query(q, &outer, false)
+	return p.query(q, &outer, orderUnused)
 }
 
 // lateral joins l with a query that may name its columns.
@@ -79,7 +79,7 @@ func isTrue(e ast.Expr) bool {
 // rowByRow says whether each row of a query's result is made of one row of its FROM, whatever other rows there are.
 func (p *pass) rowByRow(q *ast.Query) bool {
 	s, ok := q.Body.(*ast.Select)
-	return ok && q.Limit == nil && q.Offset == nil && !s.Distinct && len(s.GroupBy) == 0 && s.Having == nil && !p.aggregating(s) &&
+	return ok && q.Limit == nil && q.Offset == nil && !s.Distinct && !p.groups(s) &&
 		len(overCalls([]any{s.Items, s.Qualify}, &scope{})) == 0
 }
 

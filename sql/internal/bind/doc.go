@@ -8,7 +8,7 @@
 //
 // Start with binder.go, then query.go, select.go and from.go. scope.go resolves names. Subqueries in expressions are in
 // subquery.go, correlated.go and domain.go, and functions in workers in remote.go and remotesplit.go. modifiers.go
-// refuses what a function does not implement, and order.go binds ORDER BY.
+// refuses what a function does not implement, order.go binds ORDER BY, and inputorder.go keeps that of a subquery for its reader.
 //
 // Some rewrites happen here and not in package rules, because released plans depend on their working on the syntax
 // tree: needs.go and narrow.go prune columns by their names, and joinkeys.go and joinorder.go rewrite joins in batch

@@ -166,7 +166,7 @@ func (p *pass) joinDomain(r rel, conditions []ast.Expr, outer *scope, t ast.Node
 // derived plans a query in FROM. It has the domain only if it cannot be planned without.
 func (p *pass) derived(t *ast.Derived, outer *scope) (rel, error) {
 	if !outer.general() || !p.needDomain[t.Query] {
-		q, err := p.query(t.Query, nil, false)
+		q, err := p.query(t.Query, nil, p.useOfOrder(t))
 		if err == nil {
 			return p.under(q, t.Alias, t)
 		}
@@ -175,13 +175,13 @@ func (p *pass) derived(t *ast.Derived, outer *scope) (rel, error) {
 			return rel{}, err
 		}
 	}
-	q, err := p.query(t.Query, outer, false)
+	q, err := p.query(t.Query, outer, p.useOfOrder(t))
 	if err != nil {
 		return rel{}, err
 	}
 	r, err := p.under(q, t.Alias, t)
 	if err == nil && q.hidden > 0 {
-		r.scope.leaves = append(r.scope.leaves, outer.domain.leaf(q.fields))
+		r.scope.leaves = append(r.scope.leaves, outer.domain.leaf(q.fields+len(q.order)))
 	}
 	return r, err
 }
@@ -195,7 +195,9 @@ func (p *pass) correlatedWith(t *ast.TableRef, outer *scope) (rel, error) {
 		alias.Columns = n.cte.Columns
 	}
 	p.with = n.with
-	return p.derived(&ast.Derived{At: t.At, Query: n.cte.Query, Alias: alias}, outer)
+	d := &ast.Derived{At: t.At, Query: n.cte.Query, Alias: alias}
+	p.orderAsked[d] = p.orderAsked[t]
+	return p.derived(d, outer)
 }
 
 // correlatedJoin prepares the left side and the conditions of a join within a correlated query. pool is as for join.

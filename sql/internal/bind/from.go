@@ -133,7 +133,11 @@ func (p *pass) under(q *result, a ast.Alias, t ast.Node) (rel, error) {
 			fields[i].Name = a.Columns[i]
 		}
 	}
-	return rel{q.node, &scope{leaves: []leaf{{alias: a.Name, columns: fields, places: placesOf(fields)}}}}, nil
+	r := rel{q.node, &scope{leaves: []leaf{{alias: a.Name, columns: fields, places: placesOf(fields)}}}}
+	if q.order != nil {
+		r = p.withSortKeys(r, q)
+	}
+	return r, nil
 }
 
 // checkAsOf is for a table that is not the right side of a temporal join.
@@ -163,7 +167,7 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 				return rel{}, err
 			}
 		}
-		q, err := p.cte(n)
+		q, err := p.cte(n, p.useOfOrder(t))
 		if err != nil {
 			return rel{}, err
 		}
@@ -218,18 +222,12 @@ func (p *pass) relation(found *contract.Relation, t *ast.TableRef) (*result, err
 }
 
 // cte plans a query of WITH, once.
-func (p *pass) cte(n *named) (*result, error) {
-	if n.plan == nil {
-		saved := p.with
+func (p *pass) cte(n *named, use orderUse) (*result, error) {
+	return n.plan.plannedOnce(use, func(use orderUse) (*result, error) {
+		defer func(saved *named) { p.with = saved }(p.with)
 		p.with = n.with
-		q, err := p.query(n.cte.Query, nil, false)
-		p.with = saved
-		if err != nil {
-			return nil, err
-		}
-		n.plan = q
-	}
-	return n.plan, nil
+		return p.query(n.cte.Query, nil, use)
+	})
 }
 
 // view plans the query of a view, once for each set of columns that are needed of it.
@@ -242,19 +240,20 @@ func (p *pass) view(v *contract.Relation, t *ast.TableRef) (*result, error) {
 	if s, ok := query.Body.(*ast.Select); ok && len(v.Columns)+len(t.Alias.Columns) == 0 && (len(s.GroupBy) > 0 || !p.aggregating(s)) {
 		query, id = p.needs.some(v.View, name)
 	}
-	if q := p.planned[id]; q != nil {
+	if p.planned[id] == nil {
+		p.planned[id] = &sharedPlan{}
+	}
+	return p.planned[id].plannedOnce(p.useOfOrder(t), func(use orderUse) (*result, error) {
+		p.needs.of(query, len(v.Columns) > 0)
+		saved, mine := p.with, p.insertNeeds
+		p.views, p.with, p.insertNeeds = append(p.views, name), nil, nil
+		q, err := p.query(query, nil, use)
+		p.views, p.with, p.insertNeeds = p.views[:len(p.views)-1], saved, mine
+		if err != nil {
+			return nil, at(t, "view %s: %s", name, err)
+		}
 		return q, nil
-	}
-	p.needs.of(query, len(v.Columns) > 0)
-	saved, mine := p.with, p.insertNeeds
-	p.views, p.with, p.insertNeeds = append(p.views, name), nil, nil
-	q, err := p.query(query, nil, false)
-	p.views, p.with, p.insertNeeds = p.views[:len(p.views)-1], saved, mine
-	if err != nil {
-		return nil, at(t, "view %s: %s", name, err)
-	}
-	p.planned[id] = q
-	return q, nil
+	})
 }
 
 var windowKinds = map[string]logical.WindowKind{
@@ -343,7 +342,7 @@ func (p *pass) partitionBy(in rel, e ast.Expr, column int, spec *logical.WindowO
 // tableArg is TABLE t, or a query, as an argument.
 func (p *pass) tableArg(t *ast.TableArg) (rel, error) {
 	if t.Query != nil {
-		q, err := p.query(t.Query, nil, false)
+		q, err := p.query(t.Query, nil, orderUnused)
 		if err != nil {
 			return rel{}, err
 		}

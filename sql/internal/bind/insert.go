@@ -27,7 +27,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	}
 	p.insertNeeds = &needs{}
 	p.insertNeeds.of(i.Query, true)
-	r, err := p.query(i.Query, nil, true)
+	r, err := p.query(i.Query, nil, orderOfFinal)
 	p.insertNeeds = nil
 	if err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func (p *pass) narrow(r rel) rel {
 		var left []logical.Field
 		l.pruned = slices.Clip(l.pruned)
 		for k, c := range l.columns {
-			if n.has(c.Name) || keep[l.first+k] || l.domain {
+			if n.has(c.Name) || keep[l.first+k] || l.domain || isSortKey(c) {
 				columns, left = append(columns, l.first+k), append(left, c)
 			} else {
 				l.pruned = append(l.pruned, c)

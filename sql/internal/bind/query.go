@@ -15,7 +15,7 @@ type named struct {
 	cte  *ast.CTE
 	with *named // what the query itself sees
 	next *named
-	plan *result
+	plan sharedPlan
 }
 
 // result is a planned query.
@@ -37,6 +37,8 @@ type result struct {
 	nullsOfNoRows bool
 	// revised says that older releases had another value for ofNoRows.
 	revised bool
+	// order has the sort keys of a query whose reader has asked for them. The rows are not sorted.
+	order []sortKey
 }
 
 // columns are the query's own.
@@ -48,15 +50,15 @@ const maxDepth = 200
 // maxFailures bounds the attempts at one query. Each query around it may try in several ways, which would multiply.
 const maxFailures = 32
 
-// query plans a query. outer is what it may name of the query around; top says that its order matters.
-func (p *pass) query(q *ast.Query, outer *scope, top bool) (*result, error) {
+// query plans a query. outer is what it may name of the query around.
+func (p *pass) query(q *ast.Query, outer *scope, use orderUse) (*result, error) {
 	if p.givenUp != nil {
 		return nil, p.givenUp
 	}
 	if err := p.Settings.Pool.Check(); err != nil {
 		return nil, err
 	}
-	r, err := p.attempt(q, outer, top)
+	r, err := p.attempt(q, outer, use)
 	if err != nil {
 		p.failures[q]++
 		if p.failures[q] == maxFailures {
@@ -80,7 +82,7 @@ func withDistance(err error) error {
 }
 
 // attempt is query without regard to earlier failures.
-func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
+func (p *pass) attempt(q *ast.Query, outer *scope, use orderUse) (*result, error) {
 	if p.depth >= maxDepth {
 		return nil, at(q, "queries are nested more than %d deep: turn some into views", maxDepth)
 	}
@@ -98,40 +100,29 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 	if err := p.checkCalls(q); err != nil {
 		return nil, err
 	}
-	order, limited := q.OrderBy, limit >= 0 || skip > 0
-	matters := limited || top && (p.Settings.Batch || p.insertNeeds == nil)
-	if inner, ok := q.Body.(*ast.Query); ok && order == nil && matters && onlyOrders(inner) && p.Corrects("ORDER BY in parentheses") {
+	limited := limit >= 0 || skip > 0
+	matters := limited || use == orderOfFinal && (p.Settings.Batch || p.insertNeeds == nil)
+	if inner, ok := q.Body.(*ast.Query); ok && q.OrderBy == nil && matters && onlyOrders(inner) && p.Corrects("ORDER BY in parentheses") {
 		whole := *inner
 		whole.Offset, whole.Limit = q.Offset, q.Limit
-		return p.attempt(&whole, outer, top)
+		return p.attempt(&whole, outer, use)
 	}
-	if order != nil && !top && !limited {
-		p.ignoreOrder(q, "the rows of a subquery or a view have no order: write it in the outermost query or in the aggregate")
-		order = nil
+	if use == orderAsKeys && q.OrderBy != nil && !p.standardizesForReader("ORDER BY in a subquery") {
+		use = orderUnused
 	}
-	var r *result
-	var by []logical.Order
-	switch b := q.Body.(type) {
-	case *ast.Select:
-		r, by, err = p.selects(b, order, outer)
-	case *ast.Query:
-		r, err = p.query(b, outer, false)
-	default:
-		r, err = p.body(q.Body, outer)
-	}
+	r, keys, err := p.unsorted(q, outer, use, limited)
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := q.Body.(*ast.Select); !ok && len(order) > 0 {
-		if r, by, err = p.orderOf(r, order); err != nil {
-			return nil, err
-		}
+	if r.order = nil; use == orderAsKeys {
+		r.order = keys
 	}
-	if len(by) == 0 && !limited {
+	if !limited && (keys == nil || use != orderOfFinal) {
 		return r, nil
 	}
-	for i := range by {
-		if r.node, by[i], err = p.sortColumn(r.node, order[i], by[i].Column, i > 0); err != nil {
+	by := make([]logical.Order, len(keys))
+	for i, key := range keys {
+		if r.node, by[i], err = p.sortColumn(r.node, key.item, key.column, i > 0); err != nil {
 			return nil, err
 		}
 	}
@@ -140,6 +131,42 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 	}
 	r.node, err = p.ordered(q, r, by, skip, limit)
 	return r, err
+}
+
+// unsorted plans q without its LIMIT, and returns the keys by which its rows are to be sorted.
+func (p *pass) unsorted(q *ast.Query, outer *scope, use orderUse, limited bool) (r *result, keys []sortKey, err error) {
+	order := q.OrderBy
+	if order != nil && use == orderUnused && !limited && !p.groupsByOrder(q) {
+		p.ignoreOrder(q, "the rows of a subquery or a view have no order: write it in the outermost query or in the aggregate")
+		order = nil
+	}
+	inherits := q.OrderBy == nil && p.needsOrder(use, limited)
+	switch b := q.Body.(type) {
+	case *ast.Select:
+		return p.selects(b, order, inherits && p.passesOrder(b), outer)
+	case *ast.Query:
+		if !inherits {
+			r, err = p.query(b, outer, orderUnused)
+		} else if r, err = p.query(b, outer, orderAsKeys); err == nil {
+			keys = r.order
+		}
+	default:
+		r, err = p.body(q.Body, outer)
+	}
+	if err != nil || order == nil {
+		return r, keys, err
+	}
+	return p.orderOf(r, order)
+}
+
+// groupsByOrder reports whether only the ORDER BY of q has an aggregate, which makes one group of all its rows.
+func (p *pass) groupsByOrder(q *ast.Query) bool {
+	s, ok := q.Body.(*ast.Select)
+	if !ok || p.groups(s) {
+		return false
+	}
+	calls, _ := p.aggregates([]any{q.OrderBy}, &scope{}) // binding the SELECT refuses nested aggregates
+	return calls != nil && p.standardizes("an aggregate in the ORDER BY of a subquery")
 }
 
 // ignoreOrder warns that the ORDER BY of q has no effect, unless it chooses the rows of DISTINCT ON or WITH TIES.
@@ -162,10 +189,10 @@ func onlyOrders(q *ast.Query) bool {
 func (p *pass) body(b ast.Body, outer *scope) (*result, error) {
 	switch b := b.(type) {
 	case *ast.Select:
-		r, _, err := p.selects(b, nil, outer)
+		r, _, err := p.selects(b, nil, false, outer)
 		return r, err
 	case *ast.Query:
-		return p.query(b, outer, false)
+		return p.query(b, outer, orderUnused)
 	case *ast.SetOp:
 		return p.setOp(b, outer)
 	case *ast.Values:
@@ -196,9 +223,9 @@ func (p *pass) bounds(q *ast.Query) (skip, limit int, err error) {
 }
 
 // orderOf finds the columns of ORDER BY among those of a result.
-func (p *pass) orderOf(r *result, items []ast.OrderItem) (*result, []logical.Order, error) {
+func (p *pass) orderOf(r *result, items []ast.OrderItem) (*result, []sortKey, error) {
 	sc := &scope{leaves: []leaf{{columns: r.columns()}}}
-	var by []logical.Order
+	var by []sortKey
 	for _, item := range items {
 		column, err := ordinal(item.X, r.fields)
 		if err != nil {
@@ -209,7 +236,7 @@ func (p *pass) orderOf(r *result, items []ast.OrderItem) (*result, []logical.Ord
 				return nil, nil, err
 			}
 		}
-		by = append(by, orderBy(item, column))
+		by = append(by, sortKey{item, column})
 	}
 	return r, by, nil
 }

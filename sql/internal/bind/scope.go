@@ -36,11 +36,13 @@ type leaf struct {
 	key []string
 	// scalar is the column that the alias also names, as in jsonb_array_elements(a) AS e; empty for none.
 	scalar string
+	// order sorts the rows as the table's query does. It is nil unless the reader has asked for it. See inputorder.go.
+	order []ast.OrderItem
 }
 
 // hides reports whether * and NATURAL JOIN omit a column.
 func (l *leaf) hides(c logical.Field) bool {
-	return l.system && c.Name == ast.Rowtime || c.Name == ast.ElementPosition
+	return l.system && c.Name == ast.Rowtime || c.Name == ast.ElementPosition || isSortKey(c)
 }
 
 // wideTable is from how many columns on a table has places.

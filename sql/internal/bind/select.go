@@ -17,8 +17,9 @@ type rel struct {
 	scope *scope
 }
 
-// selects plans one SELECT, with the ORDER BY behind it, which may name what SELECT does not return.
-func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*result, []logical.Order, error) {
+// selects plans one SELECT, with the ORDER BY behind it, which may name what SELECT does not return. inherits says that its
+// rows keep the order of a sorted subquery in FROM.
+func (p *pass) selects(s *ast.Select, order []ast.OrderItem, inherits bool, outer *scope) (*result, []sortKey, error) {
 	if s.From == nil && s.Where != nil {
 		return nil, nil, at(s.Where, "WHERE needs a FROM clause")
 	}
@@ -31,6 +32,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	if p.alive, err = p.lifetimes(s); err != nil {
 		return nil, nil, err
 	}
+	p.askForOrder(s, order, inherits)
 	r, err := p.from(s.From, &pool, outer)
 	done()
 	if err != nil {
@@ -41,6 +43,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	}
 	tables, own := r.scope, *s
 	s = &own
+	order = p.inheritOrder(s, order, inherits, r.scope)
 	p.unifySubqueries(r, slices.Concat(pool, syntax.Conjuncts(s.Having)), &pool, &s.Items, &s.GroupBy, &s.Having, &s.Qualify, &order)
 	var lifted []ast.Expr
 	for _, c := range pool {
@@ -117,7 +120,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 // projected is the end of a SELECT: its items, DISTINCT, and the columns that others need behind them.
 func (p *pass) projected(
 	s *ast.Select, r rel, items []ast.SelectItem, order []ast.OrderItem, lifted, refs []ast.Expr,
-) (*result, []logical.Order, error) {
+) (*result, []sortKey, error) {
 	r, err := p.expandSets(s, r, items)
 	if err != nil {
 		return nil, nil, err
@@ -127,8 +130,8 @@ func (p *pass) projected(
 		exprs = append(exprs, i.X)
 	}
 	exprs = append(exprs, refs...)
-	by := make([]logical.Order, len(order))
-	for k, o := range order {
+	var by []sortKey
+	for _, o := range order {
 		d := r.scope.digest(o.X)
 		place := slices.IndexFunc(exprs, func(e ast.Expr) bool { return r.scope.digest(e) == d })
 		if place < 0 {
@@ -137,7 +140,7 @@ func (p *pass) projected(
 			}
 			place, exprs = len(exprs), append(exprs, o.X)
 		}
-		by[k] = orderBy(o, place)
+		by = append(by, sortKey{o, place})
 	}
 	if r, err = p.queries(r, exprs); err != nil {
 		return nil, nil, err
@@ -281,7 +284,7 @@ func (p *pass) restrict(r rel, c ast.Expr) (rel, error) {
 	if n, ok := p.top(r, c); ok {
 		return n, nil
 	}
-	if next, ok, err := p.semi(r, c); ok || err != nil {
+	if next, ok, err := p.semi(r, p.inSubquery(c)); ok || err != nil {
 		return next, err
 	}
 	r, err := p.queries(r, []ast.Expr{c})

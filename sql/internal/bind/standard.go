@@ -20,10 +20,12 @@ const keptPlanReason = "the job keeps the plan of release 0.5, so its results st
 // standardizes reports whether to plan a clause as in standard SQL. Ask only if that changes the plan. A job with the state of release
 // 0.5 keeps Flink's plan, and gets a warning.
 func (p *pass) standardizes(clause string) bool {
-	switch {
-	case !p.dialect.postgres:
-		return false
-	case p.Settings.Batch:
+	return p.dialect.postgres && p.standardizesForReader(clause)
+}
+
+// standardizesForReader is standardizes for a query in either dialect, whose reader is in PostgreSQL's.
+func (p *pass) standardizesForReader(clause string) bool {
+	if p.Settings.Batch {
 		return true
 	}
 	p.HasStandardClause = true
@@ -33,6 +35,17 @@ func (p *pass) standardizes(clause string) bool {
 	}
 	p.NeedsVersion4 = true
 	return true
+}
+
+// inSubquery returns x IN ((SELECT …)) as IN with a subquery, where Flink's dialect sees a list of one value. It returns any other e
+// unchanged.
+func (p *pass) inSubquery(e ast.Expr) ast.Expr {
+	if in, ok := e.(*ast.In); ok && len(in.List) == 1 {
+		if sub, ok := in.List[0].(*ast.Subquery); ok && p.standardizes("IN ((SELECT …))") {
+			return &ast.In{At: in.At, X: in.X, Not: in.Not, Query: sub.Query}
+		}
+	}
+	return e
 }
 
 // refuseOuterAggregates refuses an aggregate of only outer columns, which standard SQL computes in the outer query.

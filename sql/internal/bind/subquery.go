@@ -163,6 +163,13 @@ func (p *pass) queries(r rel, exprs []ast.Expr) (rel, error) {
 			case *ast.Exists:
 				r, err = p.marker(r, q, q.Query, nil)
 			case *ast.In:
+				if in := p.inSubquery(q); in != x {
+					if r, err = p.queries(r, []ast.Expr{in}); err == nil {
+						column, f, _ := r.scope.knows(in)
+						r.scope.learn(q, column, f)
+					}
+					return false
+				}
 				if q.Query == nil {
 					return true
 				}
