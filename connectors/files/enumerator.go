@@ -67,6 +67,12 @@ func (e *enumerator) Discover(ctx context.Context) (fresh []connectors.Split, do
 		}
 		return e.hold(ctx, fresh), false, err
 	}
+	if len(e.taken)+len(e.missing.files) > 0 { // restored from a source that watched, so only the rest is read
+		if fresh, err = e.watch(ctx, found); err != nil {
+			return nil, false, err
+		}
+		found = nil
+	}
 	for _, f := range found {
 		if err := ctx.Err(); err != nil {
 			return nil, false, err

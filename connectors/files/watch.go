@@ -70,7 +70,7 @@ func (t taken) suffix() string {
 	return fmt.Sprintf("#%d", t.turn)
 }
 
-// watch makes splits of new files, and of the new lines of known ones.
+// watch makes splits of new files, and of the new lines of known ones. Without the option Watch, this is the last look, and waits for nothing.
 func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors.Split, err error) {
 	next, wait := map[string]taken{}, map[string]waiting{}
 	var news []found
@@ -205,11 +205,11 @@ func (e *enumerator) readOn(fresh []connectors.Split, f found, t taken) ([]conne
 	} else {
 		t.last, t.still = now, 0
 	}
-	if now.size <= t.size || t.still > 0 && t.still != settledLooks {
+	if now.size <= t.size || e.options.watch && t.still > 0 && t.still != settledLooks {
 		return fresh, t, nil
 	}
 	end := now.size
-	if t.still == 0 {
+	if t.still == 0 && e.options.watch {
 		var err error
 		if end, err = lastLineEnd(f.name, t.size, now.size); err != nil || end == t.size {
 			return fresh, t, err
@@ -232,7 +232,7 @@ func (e *enumerator) welcome(fresh []connectors.Split, f found, again bool, next
 		return fresh, nil
 	}
 	w, known := e.waiting[f.name]
-	still := known && w.last == now || inBucket(f.name) // an object appears whole
+	still := known && w.last == now || inBucket(f.name) || !e.options.watch // an object appears whole
 	if !still {
 		w.last, w.changes = now, w.changes+1
 		if w.changes <= busyLooks || !e.grows(f) {

@@ -109,6 +109,23 @@ func TestWatchedFileThatGrows(t *testing.T) {
 	w.look(2, "", "e")
 }
 
+// A user lets a job finish by resuming it without Watch.
+func TestSourceThatStopsWatchingReadsOnlyTheRest(t *testing.T) {
+	dir := t.TempDir()
+	w := watch(t, dir)
+	add(t, filepath.Join(dir, "1.log"), "a\n")
+	add(t, filepath.Join(dir, "2.log"), "b\nhal")
+	w.look(2, "a", "b")
+	add(t, filepath.Join(dir, "2.log"), "f")
+	add(t, filepath.Join(dir, "3.log"), "c\nd")
+	w.src = Lines(dir)
+	w.restore()
+	splits, done, err := w.e.Discover(t.Context())
+	if got := pollAll(t, w.src, splits); err != nil || !done || !reflect.DeepEqual(got, []string{"half", "c", "d"}) {
+		t.Errorf("%q, done %v, %v", got, done, err)
+	}
+}
+
 func TestWatchedFileThatIsNeverStill(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.log")
 	w := watch(t, filepath.Dir(path))

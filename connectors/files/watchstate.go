@@ -86,8 +86,8 @@ func (e *enumerator) Restore(state []byte) error {
 		return fmt.Errorf("files: the state of the split enumerator of %s: %w", e.path, err)
 	}
 	if e.done && e.options.watch {
-		return fmt.Errorf("files: the checkpoint was taken without Watch, so it does not record which files of %s were read; start "+
-			"without the checkpoint, or without Watch", e.path)
+		return fmt.Errorf("files: the checkpoint was taken without Watch ('source.monitor-interval' in SQL), so it does not record which "+
+			"files of %s were read; start without the checkpoint, or without Watch", e.path)
 	}
 	return nil
 }

@@ -75,6 +75,9 @@ func RefuseUnsound(c *plan.Changes) error {
 		return fmt.Errorf("updates and deletes of earlier rows would give wrong results in %s: run the new version from scratch",
 			strings.Join(names, "; "))
 	}
+	if reasons := c.Mismatches(); reasons != nil {
+		return fmt.Errorf("%s: run the new version from scratch", strings.Join(reasons, "; "))
+	}
 	if c.Replays() {
 		return errors.New("its edited join would write its whole result again, which cannot be undone: run the new version from scratch")
 	}

@@ -3,10 +3,13 @@ package expr
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 	_ "time/tzdata" // the machine may have no time zones
+
+	"github.com/weirstream/weir/sql/types"
 )
 
 // shortZones are the names of three letters that Java knows, and the database of zones does not.
@@ -65,4 +68,21 @@ func (c zoneCache) of(r *row, i int) *time.Location {
 	}
 	c[strings.Clone(name)] = z
 	return z
+}
+
+// zoneNeutral are the functions of Flink's dialect that treat a TIMESTAMP_LTZ as an instant.
+var zoneNeutral = []string{"=", "<>", "<", "<=", ">", ">=", "+", "-", "IS NULL", "IS NOT NULL", "CASE", "COALESCE", "IN", "GREATEST", "LEAST"}
+
+// ReadsZone reports whether the result of c may depend on the session's time zone, apart from its arguments. In doubt it reports true.
+func (c *Call) ReadsZone() bool {
+	zoned := slices.ContainsFunc(c.Args, func(a Expr) bool { return hasZone(a.Type()) })
+	switch {
+	case c.Name == "FROM_UNIXTIME", c.Name == "UNIX_TIMESTAMP":
+		return true
+	case c.Name == "CAST", c.Name == "TRY_CAST":
+		return zoned != hasZone(c.T) || zoned && c.T.Kind != types.TimestampLtz
+	case zoned:
+		return !slices.Contains(zoneNeutral, c.Name) || strings.Contains(c.Detail, ":postgres")
+	}
+	return hasZone(c.T) && len(c.Args) > 0 && (c.Name != "TO_TIMESTAMP_LTZ" || c.Args[0].Type().IsText())
 }

@@ -36,6 +36,8 @@ type Change struct {
 	Replays bool `json:",omitempty"`
 	// Unsound says that the state is kept, but that the new version's retractions do not match it.
 	Unsound bool `json:",omitempty"`
+	// Mismatch is set if the state is kept, but would make the new version miss input. It is the note that says why.
+	Mismatch string `json:",omitempty"`
 	// Notes say which kept values are stale, and what else an edit of a join does to its state and to the job's sinks.
 	Notes []string `json:",omitempty"`
 }
@@ -63,6 +65,16 @@ func (c *Changes) Unsound() (names []string) {
 		}
 	}
 	return names
+}
+
+// Mismatches says for each state that would make the new version miss input, why it would.
+func (c *Changes) Mismatches() (reasons []string) {
+	for _, s := range c.Steps {
+		if s.Mismatch != "" {
+			reasons = append(reasons, plainly(s.What+": "+s.Mismatch))
+		}
+	}
+	return reasons
 }
 
 // Unread returns the columns that the old version of a job reads, and the new one does not read of the same table. Reading them still
@@ -177,7 +189,8 @@ func (s *step) like(o *step) (n int) {
 	sameRows := func(a, b joinedit.Received) bool {
 		return slices.Equal(a.Conditions, b.Conditions) && slices.Equal(a.Values, b.Values)
 	}
-	if slices.EqualFunc(s.origins.Inputs, o.origins.Inputs, sameRows) {
+	sameData := s.origins.Moved(o.origins) == nil && slices.Equal(s.origins.Hints, o.origins.Hints)
+	if sameData && slices.EqualFunc(s.origins.Inputs, o.origins.Inputs, sameRows) {
 		n += 3
 	}
 	if s.sinks == o.sinks {
@@ -205,6 +218,8 @@ func (s *step) change(had []*step) Change {
 	c.Added, c.Gone = without(s.parts, o.parts), without(o.parts, s.parts)
 	if c.Fate == Kept {
 		c.noteStale(o, s)
+		c.noteLocation(o, s)
+		c.noteTime(o, s)
 	}
 	return c
 }
@@ -254,7 +269,7 @@ func (c *Changes) String() string {
 			fmt.Fprintf(&b, "%9s%s\n", "", fromScratch)
 		}
 		if s.Fate == Anew && len(s.Added)+len(s.Gone) == 0 {
-			fmt.Fprintf(&b, "%9sits keys, its arguments, its order or its kind have changed\n", "")
+			fmt.Fprintf(&b, "%9sits keys, arguments, order, time or kind have changed\n", "")
 		}
 	}
 	if b.Len() == 0 {

@@ -16,7 +16,9 @@ const fromScratch = "an update or a delete of an earlier row may not undo it: fo
 
 // note adds a note on earlier rows. unsound says that later changes of those rows give wrong results.
 func (c *Change) note(text string, unsound bool) {
-	c.Notes, c.Unsound = append(c.Notes, text), c.Unsound || unsound
+	if c.Unsound = c.Unsound || unsound; !slices.Contains(c.Notes, text) {
+		c.Notes = append(c.Notes, text)
+	}
 }
 
 // isRetracted reports whether s relies on exact retractions of any input.
@@ -31,16 +33,13 @@ func (c *Change) noteStale(o, s *step) {
 	}
 	for i, now := range s.origins.Inputs {
 		old := o.origins.Inputs[i]
-		var replaced []string
-		for k, value := range old.Values {
-			if k < len(now.Values) && now.Values[k] != value && !slices.Contains(replaced, value) {
-				replaced = append(replaced, value)
-			}
-		}
-		if replaced != nil {
-			c.note("earlier rows keep the values of "+strings.Join(replaced, ", ")+", which the query no longer selects", now.Retracted)
+		if replaced := replacedValues(old.Values, now.Values); replaced != nil {
+			c.note("earlier rows keep the values of "+strings.Join(replaced, ", ")+", which the query no longer selects",
+				now.Retracted && s.Kind != "sink")
 		}
 		switch edit := editOf(old.OnChanges, now.OnChanges); {
+		case now.Retracted && !old.Retracted && s.Kind != "sink":
+			c.note("its input had only inserts, and now has updates and deletes", true)
 		case edit == "", slices.ContainsFunc(c.Notes, func(note string) bool { return strings.HasSuffix(note, edit) }):
 		case s.Kind == "sink":
 			c.note("it keeps the earlier rows that the query no longer selects, and lacks the others until they change: "+edit, false)
@@ -53,6 +52,47 @@ func (c *Change) noteStale(o, s *step) {
 		c.note("the new aggregates lack the earlier rows", true)
 	}
 }
+
+// replacedValues returns the expressions of old that are no longer at their place. If columns were added or removed, any place will do.
+func replacedValues(old, now []string) (replaced []string) {
+	for k, value := range old {
+		kept := len(old) == len(now) && now[k] == value || len(old) != len(now) && slices.Contains(now, value)
+		if !kept && now != nil && !slices.Contains(replaced, value) {
+			replaced = append(replaced, value)
+		}
+	}
+	return replaced
+}
+
+// noteLocation adds a note if the table of a scan or a sink is other data than before.
+func (c *Change) noteLocation(o, s *step) {
+	moved := strings.Join(s.origins.Moved(o.origins), " and ")
+	switch {
+	case moved == "":
+	case s.Kind == "sink" && s.isRetracted():
+		c.note("with another "+moved+", it lacks the earlier rows until they change", false)
+	case s.Kind == "sink":
+	case o.origins.Bounded:
+		c.mismatch("it has another " + moved + ", but the position in the old input is kept, so the new one would be read in part or not at all")
+	default:
+		c.note("it has another "+moved+", and the positions in the old input are kept", false)
+	}
+}
+
+// noteTime adds a note if the times in the state of s no longer fit the query.
+func (c *Change) noteTime(o, s *step) {
+	if old, now := o.origins.EventTime, s.origins.EventTime; old != "" && now != "" && old != now {
+		c.mismatch("its event time is now " + now + ", but the watermark of " + old + " is kept, so rows before that would be late")
+	}
+	for i, keep := range o.origins.Keeps {
+		if i < len(s.origins.Keeps) && s.origins.Keeps[i] > keep {
+			c.note("earlier rows are matched only within the old interval", false)
+			return
+		}
+	}
+}
+
+func (c *Change) mismatch(text string) { c.Notes, c.Mismatch = append(c.Notes, text), text }
 
 // editOf describes how a list of conditions has changed, or returns "".
 func editOf(old, now []string) string {

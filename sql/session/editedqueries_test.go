@@ -40,6 +40,8 @@ func stateAfter(c *plan.Changes) string {
 		return "lost"
 	case len(c.Unsound()) > 0:
 		return "unsound"
+	case len(c.Mismatches()) > 0:
+		return "mismatched"
 	case c.Replays():
 		return "replayed"
 	}
@@ -148,16 +150,20 @@ func TestBranchesKeepTheirOwnState(t *testing.T) {
 	}
 }
 
+// chooseVersion replaces each {old|new} by its version 0 or 1.
+func chooseVersion(text string, version int) string {
+	for {
+		from, to := strings.Index(text, "{"), strings.Index(text, "}")
+		if from < 0 {
+			return text
+		}
+		text = text[:from] + strings.Split(text[from+1:to], "|")[version] + text[to+1:]
+	}
+}
+
 // editedScript returns version 0 or 1 of a query. It may begin with the sink keyed, and end with a comment for editedTables.
 func editedScript(query string, version int) string {
-	for {
-		from, to := strings.Index(query, "{"), strings.Index(query, "}")
-		if from < 0 {
-			break
-		}
-		query = query[:from] + strings.Split(query[from+1:to], "|")[version] + query[to+1:]
-	}
-	query, columns, _ := strings.Cut(query, " -- ")
+	query, columns, _ := strings.Cut(chooseVersion(query, version), " -- ")
 	decimal, computed := "INT", "x"
 	if after, isComputed := strings.CutPrefix(columns, "INT, "); isComputed {
 		computed = after

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/vault"
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/internal/host"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/internal/proc"
@@ -110,6 +111,9 @@ func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, e
 		return a.Graph(ctx, s)
 	}
 	g, err := a.host.PlanOf(code)
+	if err != nil {
+		g, err = a.loadedGraph(code, err)
+	}
 	if errors.Is(err, host.ErrFetch) {
 		return web.Graph{}, host.ProgramError(err)
 	} else if err != nil {
@@ -130,6 +134,22 @@ func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, e
 		out.Writer, _ = a.access.meta.WriterOf(m.Run, nil)
 	}
 	return out, nil
+}
+
+// loadedGraph returns the graph of a loaded job with this code, or else failure, which is the error of planning it again. A job whose
+// input has moved can no longer be planned, and its upgrade to the new place must still compare the two versions.
+func (a *submissions) loadedGraph(code actors.Code, failure error) (*jobgraph.JobGraph, error) {
+	for _, j := range a.meta.Records.Jobs() {
+		spec, loaded := a.env.Jobs.Spec(j.ID)
+		if loaded && spec.Graph != nil && spec.Code.Job == code.Job && spec.Code.Program == code.Program && sameParams(spec.Code, code) {
+			return spec.Graph, nil
+		}
+	}
+	return nil, failure
+}
+
+func sameParams(a, b actors.Code) bool {
+	return len(a.Params) == len(b.Params) && !slices.ContainsFunc(a.Params, func(p actors.Param) bool { return !slices.Contains(b.Params, p) })
 }
 
 // previewFor is Loader.PreviewRestore for the user of ctx.

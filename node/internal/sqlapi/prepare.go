@@ -91,11 +91,12 @@ func (a *Cluster) takeOver(ctx context.Context, s *web.Submission, p web.Prepara
 	if err != nil {
 		return nil, err
 	}
-	if err := sqlengine.RefuseUnsound(changes); changes.Unsound() != nil && !s.AllowNonRestored {
-		return nil, web.Invalidf("%v, or accept that with allowNonRestoredState", err)
-	}
+	notes = changes.Mismatches()
 	for _, name := range changes.Unsound() {
 		notes = append(notes, "updates and deletes of earlier rows may give wrong results in "+name+": run the job from scratch")
+	}
+	if notes != nil && !s.AllowNonRestored {
+		return nil, web.Invalidf("%v, or accept that with allowNonRestoredState", sqlengine.RefuseUnsound(changes))
 	}
 	return notes, nil
 }

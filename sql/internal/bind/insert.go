@@ -62,7 +62,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	if err != nil {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
-	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Key: w.Key, Step: sink.Step}
+	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Key: w.Key, Step: sink.Step, Options: t.Table.Options}
 	spec.Sink, spec.Types, spec.Names, spec.DropNulls = sink.Sink, n.Types(), columnsOf(w.Columns), p.Settings.DropNulls
 	if sink.Stored {
 		return p.store(n, name, sink, spec), nil
@@ -285,7 +285,9 @@ func upsertKeyWithin(n *logical.Node, columns []int) bool {
 	case n.IsCalc():
 		var below []int
 		for _, c := range columns {
-			below = append(below, logical.LosslessColumn(n.Expressions[c]))
+			if source := logical.LosslessColumn(n.Expressions[c]); source >= 0 {
+				below = append(below, source)
+			}
 		}
 		return upsertKeyWithin(n.Inputs[0], below)
 	case n.Kind == logical.KindRank || n.Kind == logical.KindDeduplicate:

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+
+	"github.com/weirstream/weir/flow"
 )
 
 // Origins says what the state of an operator means, in terms of the tables' columns. The operator's UID has only a part of that, and
@@ -20,6 +22,15 @@ type Origins struct {
 	Arguments map[string][]string `json:"arguments,omitempty"`
 	// Reads are the names of the columns of a scan.
 	Reads []string `json:"reads,omitempty"`
+	// Location has a hash of each option of a scan or a sink that says which data its table is. Hints has one of each option in the hints
+	// of a scan.
+	Location map[string]string `json:"location,omitempty"`
+	Hints    []string          `json:"hints,omitempty"`
+	// Bounded says that a scan ends, and EventTime is the expression that its watermarks follow.
+	Bounded   bool   `json:"bounded,omitempty"`
+	EventTime string `json:"eventTime,omitempty"`
+	// Keeps is how long an interval join stores the rows of each input.
+	Keeps []flow.Time `json:"keeps,omitempty"`
 	// Retracts says that the output has retractions.
 	Retracts bool `json:"retracts,omitempty"`
 	// Inputs has an element for each input.
@@ -34,7 +45,7 @@ const OriginsVersion = 1
 
 // Received describes the rows that reach one input of an operator.
 type Received struct {
-	// Values are the expressions of their columns. It is empty unless the operator stores whole rows.
+	// Values are the expressions of their columns. It is empty unless the operator stores whole rows, or is a sink that updates them.
 	Values []string `json:"values,omitempty"`
 	// Conditions are the filters and joins upstream that select the rows, sorted.
 	Conditions []string `json:"conditions,omitempty"`
@@ -55,7 +66,7 @@ func ParseOrigins(text string) Origins {
 
 // Misreads reports whether an operator with the origins o would give another meaning to the state of one with old.
 func (o Origins) Misreads(old Origins) bool {
-	if old.Inputs == nil || o.Inputs == nil {
+	if old.Version == 0 || o.Version == 0 {
 		return false
 	}
 	for name, now := range o.Arguments {
@@ -65,6 +76,19 @@ func (o Origins) Misreads(old Origins) bool {
 		}
 	}
 	return !slices.Equal(o.Keys, old.Keys) || o.Parameters != old.Parameters
+}
+
+// Moved returns the options of Location that differ from those of old, sorted.
+func (o Origins) Moved(old Origins) (options []string) {
+	for _, location := range []map[string]string{o.Location, old.Location} {
+		for key := range location {
+			if old.Version != 0 && o.Location[key] != old.Location[key] {
+				options = append(options, "'"+key+"'")
+			}
+		}
+	}
+	slices.Sort(options)
+	return slices.Compact(options)
 }
 
 // Replaced returns the expressions of old whose key remains in now, but no longer stands for them. The result is sorted.

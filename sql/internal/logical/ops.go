@@ -155,6 +155,8 @@ type SinkOp struct {
 	Stored bool
 	// Key is the table's primary key, if any. A row may then replace an earlier one.
 	Key []int
+	// Options are those of the table.
+	Options []ast.Option
 	// Step replaces Sink, unless it is nil.
 	Step *contract.SinkStep
 	// Operators run in place of Sink, unless they are nil.

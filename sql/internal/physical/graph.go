@@ -46,7 +46,7 @@ type builder struct {
 // AddTo adds the operators of the plan to a graph, which may have others.
 func (p *Plan) AddTo(g *jobgraph.Graph, o GraphOptions) {
 	b := &builder{
-		naming: newNaming(p), GraphOptions: o, graph: g, runs: p.runningNodes(), lineage: newLineage(),
+		naming: newNaming(p), GraphOptions: o, graph: g, runs: p.runningNodes(), lineage: newLineage(p.planner.Settings.Zone),
 		ports: map[*logical.Node][]int{}, sources: map[*scanGroup]int{},
 		names: make(map[string]int, len(g.Nodes)), uids: make(map[string]int, len(g.Nodes)),
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
@@ -12,11 +13,12 @@ import (
 )
 
 // lineage tells how the rows of nodes are derived from the tables. It is more exact than Field.Origin, which UIDs have frozen: it has
-// the definitions of computed columns, the sides of self-joins, and the parameters of windows and grouping sets.
+// the definitions of computed columns, the sides of self-joins, the time zone, and the parameters of windows and grouping sets.
 //
 // Its strings do not depend on the names of columns, except in UNNEST. Nor do they depend on where in the plan a filter or a projection
 // is, unless that crosses a union.
 type lineage struct {
+	zone       *time.Location // of the session; nil is UTC
 	values     map[*logical.Node][]string
 	conditions map[selection][]string
 }
@@ -27,18 +29,43 @@ type selection struct {
 	onChanges bool
 }
 
-func newLineage() *lineage {
-	return &lineage{values: map[*logical.Node][]string{}, conditions: map[selection][]string{}}
+func newLineage(zone *time.Location) *lineage {
+	return &lineage{zone: zone, values: map[*logical.Node][]string{}, conditions: map[selection][]string{}}
 }
 
 // rendered returns x with the expressions of its input's columns.
-func rendered(x expr.Expr, input []string) string {
-	return logical.NewBound(x, func(column int) (logical.Field, bool) {
+func (l *lineage) rendered(x expr.Expr, input []string) string {
+	return logical.NewBound(l.withZone(x), func(column int) (logical.Field, bool) {
 		if column >= len(input) {
 			return logical.Field{}, false
 		}
 		return logical.Field{Lineage: input[column]}, true
 	}).Field.Origin()
+}
+
+// withZone returns a copy of x for rendering, in which the calls that depend on the session's time zone name it.
+func (l *lineage) withZone(x expr.Expr) expr.Expr {
+	c, ok := x.(*expr.Call)
+	if !ok || zoneName(l.zone) == "" {
+		return x
+	}
+	named := *c
+	named.Args = nil
+	for _, a := range c.Args {
+		named.Args = append(named.Args, l.withZone(a))
+	}
+	if c.ReadsZone() {
+		named.Detail += zoneName(l.zone)
+	}
+	return &named
+}
+
+// zoneName is empty for UTC, which is also the zone of a TIMESTAMP.
+func zoneName(zone *time.Location) string {
+	if zone == nil || zone.String() == "UTC" || zone.String() == "Etc/UTC" {
+		return ""
+	}
+	return " in " + zone.String()
 }
 
 // valuesOf returns the expression of each column of n.
@@ -66,7 +93,7 @@ func (l *lineage) leadingValues(n *logical.Node) []string {
 		for _, c := range scan.Read {
 			read = append(read, n.TableList()+"."+c.Name+c.Metadata)
 		}
-		return allRendered(n.Expressions, read)
+		return l.allRendered(n.Expressions, read)
 	}
 	if op := logical.OpOf[logical.ValuesOp](n); op != nil && strings.Join(op.Clocks, "") == "" && op.Differs == nil {
 		return constantValues(n, op)
@@ -77,7 +104,7 @@ func (l *lineage) leadingValues(n *logical.Node) []string {
 	in := l.valuesOf(n.Inputs[0])
 	switch op := n.Op.(type) {
 	case *logical.ProjectOp:
-		return allRendered(n.Expressions, in)
+		return l.allRendered(n.Expressions, in)
 	case *logical.JoinOp, *logical.TemporalJoinOp:
 		return l.joinedValues(n)
 	case *logical.GroupOp:
@@ -87,7 +114,7 @@ func (l *lineage) leadingValues(n *logical.Node) []string {
 	case *logical.PaneOp:
 		return logical.Picked(in, op.Keys)
 	case *logical.WindowOp:
-		return withAdded(in, n, fmt.Sprint(op.Kind, op.Size, op.Step, op.Offset))
+		return withAdded(in, n, fmt.Sprint(op.Kind, op.Size, op.Step, op.Offset)+timeOfWindows(n.Windows))
 	case *logical.ExpandOp:
 		values := slices.Concat(in, logical.Picked(in, op.Keys))
 		return withAdded(values, n, groupingSets(op, in))
@@ -102,6 +129,14 @@ func (l *lineage) leadingValues(n *logical.Node) []string {
 	return in[:kept]
 }
 
+// timeOfWindows names the time in which the bounds of windows are stored. It is empty for event time in UTC.
+func timeOfWindows(w *logical.Windows) string {
+	if w.Proctime {
+		return " of processing time" + zoneName(w.Zone)
+	}
+	return zoneName(w.Zone)
+}
+
 // constantValues lists the constants in each column of VALUES.
 func constantValues(n *logical.Node, op *logical.ValuesOp) (values []string) {
 	for i, c := range n.Columns {
@@ -114,9 +149,9 @@ func constantValues(n *logical.Node, op *logical.ValuesOp) (values []string) {
 	return values
 }
 
-func allRendered(all []expr.Expr, input []string) (values []string) {
+func (l *lineage) allRendered(all []expr.Expr, input []string) (values []string) {
 	for _, x := range all {
-		values = append(values, rendered(x, input))
+		values = append(values, l.rendered(x, input))
 	}
 	return values
 }
@@ -209,14 +244,14 @@ func withBranch(all []string, branch *logical.Node, values, conditions []string)
 func (l *lineage) ownConditions(n *logical.Node) []string {
 	switch op := n.Op.(type) {
 	case *logical.FilterOp:
-		return allRendered(n.Conditions(), l.valuesOf(n.Inputs[0]))
+		return l.allRendered(n.Conditions(), l.valuesOf(n.Inputs[0]))
 	case *logical.TemporalJoinOp:
-		return allRendered(logical.AllConjuncts(op.Conditions), l.joinedValues(n))
+		return l.allRendered(logical.AllConjuncts(op.Conditions), l.joinedValues(n))
 	case *logical.LookupJoinOp:
-		return allRendered(logical.AllConjuncts(op.Conditions), l.valuesOf(n))
+		return l.allRendered(logical.AllConjuncts(op.Conditions), l.valuesOf(n))
 	case *logical.JoinOp:
 		values, width := l.joinedValues(n), len(n.Inputs[0].Columns)
-		all := allRendered(n.Conditions(), values)
+		all := l.allRendered(n.Conditions(), values)
 		for i, left := range op.Keys[0] {
 			a, b := values[left], values[width+op.Keys[1][i]]
 			equals := " = "

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/joinedit"
@@ -24,8 +27,10 @@ func (b *builder) storedInputs(n *logical.Node) string {
 	for _, in := range n.Inputs {
 		l.Origins.Inputs = append(l.Origins.Inputs, b.lineage.received(n, in))
 	}
-	for i := 0; n.Scan() != nil && i < len(n.Columns); i++ {
-		l.Origins.Reads = append(l.Origins.Reads, n.Columns[i].Name)
+	if n.Scan() != nil {
+		b.lineage.describeScan(n, &l.Origins)
+	} else if sink := logical.OpOf[logical.SinkOp](n); sink != nil {
+		l.Origins.Location = locationOf(sink.Options)
 	}
 	l.Origins.Version, l.Origins.Retracts = joinedit.OriginsVersion, n.Updating
 	if n.HasKeyedState() {
@@ -37,7 +42,7 @@ func (b *builder) storedInputs(n *logical.Node) string {
 // received describes the rows that n gets from in.
 func (l *lineage) received(n, in *logical.Node) joinedit.Received {
 	r := joinedit.Received{Conditions: l.conditionsOf(in, false), OnChanges: l.conditionsOf(in, true), Retracted: in.Updating}
-	if n.StoresRows() {
+	if n.StoresRows() || in.Updating && keepsOutput(n) {
 		r.Values = l.valuesOf(in)
 	}
 	if join := n.Join(); n.Kind == logical.KindJoin && join.Kind != opspec.Inner { // it stores which rows have met its conditions
@@ -47,6 +52,63 @@ func (l *lineage) received(n, in *logical.Node) joinedit.Received {
 		r.OnChanges, r.Retracted = nil, false
 	}
 	return r
+}
+
+// keepsOutput reports whether n is a sink whose earlier rows are still somewhere.
+func keepsOutput(n *logical.Node) bool {
+	sink := logical.OpOf[logical.SinkOp](n)
+	return sink != nil && !slices.Contains([]string{"blackhole", "print", ""}, connectorOf(sink.Options))
+}
+
+func connectorOf(options []ast.Option) string {
+	for _, o := range options {
+		if o.Key == "connector" {
+			return o.Value
+		}
+	}
+	return ""
+}
+
+// locatingOptions are the options of connectors that say which data a table is. They lack the addresses of servers, which a failover changes.
+var locatingOptions = []string{
+	"connector", "path", "database-name", "schema-name", "table-name", "catalog-database", "catalog-table", "topic", "topic-pattern", "index",
+	"database", "collection", "stream", "stream.arn", "queue",
+}
+
+func locationOf(options []ast.Option) map[string]string {
+	location := map[string]string{}
+	for _, o := range options {
+		if slices.Contains(locatingOptions, o.Key) {
+			location[o.Key] = digestOf(o)
+		}
+	}
+	return location
+}
+
+// digestOf returns a hash of an option that does not depend on its secrets.
+func digestOf(o ast.Option) string {
+	return logical.ShortHash(o.Key + secret.Hide(o.Key, strings.TrimSuffix(o.Value, "/")))
+}
+
+func (l *lineage) describeScan(n *logical.Node, o *joinedit.Origins) {
+	scan := n.Scan()
+	for _, c := range n.Columns {
+		o.Reads = append(o.Reads, c.Name)
+	}
+	options := scan.Relation.Table.Options
+	o.Location, o.Bounded = locationOf(options), scan.Source.Bounded()
+	o.Parameters = strings.TrimPrefix(connectorOf(options), "upsert-") // both connectors of Kafka store the same positions
+	for _, hint := range scan.Ref.Hints {
+		for _, option := range hint.Options {
+			o.Hints = append(o.Hints, digestOf(option))
+		}
+	}
+	if scan.WatermarkExpr != nil {
+		o.EventTime = l.valuesOf(n)[scan.Rowtime]
+		if n.Columns[scan.Rowtime].Type.Kind == types.TimestampLtz {
+			o.EventTime += " as TIMESTAMP_LTZ"
+		}
+	}
 }
 
 func (l *lineage) describeState(n *logical.Node, o *joinedit.Origins) {
@@ -63,7 +125,17 @@ func (l *lineage) describeState(n *logical.Node, o *joinedit.Origins) {
 	case *logical.RankOp:
 		o.Parameters = placesOfNulls(op.By, op.Types)
 	case *logical.OverOp:
-		o.Parameters = placesOfNulls(op.By, op.Types)
+		o.Parameters = placesOfNulls(op.By, op.Types) + fmt.Sprint(op.Time)
+	case *logical.PaneOp, *logical.WindowOp:
+		o.Parameters = timeOfWindows(n.Windows)
+	case *logical.JoinOp:
+		if op.Time != nil {
+			o.Parameters, o.Keeps = fmt.Sprint(op.Time.Proctime), op.Time.Keep[:]
+		}
+	case *logical.TemporalJoinOp:
+		o.Parameters = fmt.Sprint(op.ProcessingTime)
+	case *logical.MatchOp:
+		o.Parameters = fmt.Sprint(op.ProcessingTime)
 	case *logical.SetOp:
 		o.Parameters = fmt.Sprint(op.Kind)
 	}
